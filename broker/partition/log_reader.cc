@@ -46,6 +46,7 @@ ReadResult LogReader::EmptyRead(KafkaError error) const {
 ReadResult LogReader::ResultOf(const ReadRequest& request, wal::BatchRange range) const {
   ReadResult out = EmptyRead(KafkaError::kNone);
   out.records = std::move(range.batches);
+  out.has_more = range.next_offset < ReadableEnd(request.isolation);
   if (request.isolation != Isolation::kReadCommitted || range.bytes == 0 || !log_.local())
     return out;
   if (KRONIKA_PLANTED("aborted-list-of-leader-only") && !leads()) return out;
@@ -147,6 +148,7 @@ void LogReader::OnBucketRead(ReadRequest request, Result<wal::RemoteRange> read,
   }
   log_.environment().tiering->Open(log_.catalog()).ReadAhead(*read, log_.local_start_offset());
   out.records = std::move(read->range.batches);
+  out.has_more = read->range.next_offset < ReadableEnd(request.isolation);
   if (request.isolation == Isolation::kReadCommitted) {
     for (const auto& each : read->aborted)
       out.aborted.push_back({each.producer_id, each.first_offset});

@@ -53,6 +53,11 @@ struct AppendRequest {
   // Called, perhaps later, if the batch would open a transaction that is not confirmed. An error
   // that it gives is the batch's. Without it such a batch is kInvalidTxnState.
   AskCoordinator ask_coordinator = nullptr;
+  // How long the batch may wait for room; the caller counts its memory for that long. With less
+  // than a second it waits a second, and only while little else does.
+  std::int32_t timeout_ms = 0;
+  // When a batch has waited too long, those of its connection that are behind it fail with it.
+  std::optional<std::uint64_t> connection = std::nullopt;
 };
 
 // A record that made its batch be refused.
@@ -103,6 +108,7 @@ struct ReadResult {
   Slices records = {};
   std::vector<AbortedFrom> aborted = {};  // with kReadCommitted: those that reach into `records`
   bool from_bucket = false;               // the offset lies below the local start
+  bool has_more = false;                  // readable records lie behind the last of `records`
 };
 using ReadDone = std::move_only_function<void(ReadResult)>;
 

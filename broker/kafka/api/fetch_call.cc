@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "broker/kafka/api/fetch_turns.h"
 #include "broker/kafka/request/lookup.h"
 #include "broker/kafka/rights/needs.h"
 #include "broker/model/topic_traffic.h"
@@ -27,6 +28,17 @@ std::size_t NotNegative(std::int32_t value) {
 std::size_t BytesWithinQuota(const RequestContext& context) {
   const auto throttle = context.throttle.lock();
   return throttle ? throttle->FetchBytesMax() : SIZE_MAX;
+}
+
+std::shared_ptr<FetchTurns> TurnsOf(ConnectionState& connection) {
+  if (!connection.fetch_turns) connection.fetch_turns = std::make_shared<FetchTurns>();
+  return connection.fetch_turns;
+}
+
+bool LeavesRecords(const ReadResult& read, std::int64_t offset, Isolation isolation) {
+  if (!read.records.empty()) return read.has_more;
+  const bool committed = isolation == Isolation::kReadCommitted;
+  return offset < (committed ? read.last_stable_offset : read.high_watermark);
 }
 
 // A client that calls itself a replica needs a broker's right (CVE-2018-1288).
@@ -72,6 +84,7 @@ FetchCall::FetchCall(const Services& services, const RequestContext& context,
                      const kafka::FetchRequest& request, FetchDone done)
     : services_(services),
       context_(context),
+      turns_(TurnsOf(*context.connection)),
       done_(std::move(done)),
       response_(MakeErrorResponse(request, KafkaError::kNone)),
       isolation_(request.isolation_level == 1 ? Isolation::kReadCommitted
@@ -116,6 +129,7 @@ void FetchCall::AddTargets(const kafka::FetchRequest& request) {
       target.out = &response_.responses[t].partitions[p];
     }
   }
+  if (!KRONIKA_PLANTED("fetch-session-without-turns")) turns_->Sort(targets_);
 }
 
 void FetchCall::ReadAll() {
@@ -150,6 +164,7 @@ void FetchCall::ReadOn() {
 }
 
 void FetchCall::ReadOne(Target& target) {
+  target.is_behind = false;
   if (target.error != KafkaError::kNone) return Refuse(target, target.error);
   const auto topic = services_.metadata->Image()->FindTopic(target.topic);
   if (topic == nullptr) return Refuse(target, KafkaError::kUnknownTopicOrPartition);
@@ -187,6 +202,7 @@ void FetchCall::OnRead(Target& target, ReadResult result) {
     Refuse(target, result.error);
   } else {
     target.out->error_code = KafkaError::kNone;
+    target.is_behind = LeavesRecords(result, target.offset, isolation_);
     bytes_read_ += TotalSize(result.records);
     target.out->records = std::move(result.records);
     read_done_ = true;
@@ -239,6 +255,7 @@ void FetchCall::SendElsewhere(Target& target, BrokerId nearer, const PartitionSt
 
 void FetchCall::OnAllRead() {
   if (must_answer_ || bytes_read_ >= bytes_min_) return Finish();
+  if (bytes_read_ > 0 && std::ranges::any_of(targets_, &Target::is_behind)) return Finish();
   if (changed_ || bytes_read_ + bytes_grown_ >= bytes_min_) return ReadAgainSoon();
   if (!connection_place_.waiting()) return Drop();  // the connection ended during a read
   is_parked_ = true;
@@ -308,7 +325,18 @@ void FetchCall::CheckRightsAgain() {
   }
 }
 
+void FetchCall::RememberTurns() {
+  std::vector<PartitionId> passed_over, served;
+  for (const Target& target : targets_) {
+    if (!target.is_behind) continue;
+    const bool has_records = target.out->records && !target.out->records->empty();
+    (has_records ? served : passed_over).push_back({target.topic, target.partition});
+  }
+  turns_->Remember(passed_over, served);
+}
+
 void FetchCall::Finish() {
+  RememberTurns();
   if (!KRONIKA_PLANTED("parked-fetch-keeps-its-right")) CheckRightsAgain();
   finished_ = true;
   services_.loop->Cancel(timer_);

@@ -1,4 +1,4 @@
-// FetchCall: one Fetch under way: reads its partitions in order, answers, or waits at them and
+// FetchCall: one Fetch under way: reads its partitions in turns, answers, or waits at them and
 // reads again.
 //
 //   read all ──enough, error, or time over──> answer
@@ -15,9 +15,11 @@
 // 4. It ends with its connection, and answers what there is when memory for requests is short.
 // 5. A follower that has not heard yet of the offset asked for is given the time to hear of it.
 // 6. A topic is read only with the right to it, and answered only if that right still holds.
+// 7. A round that has records and leaves others unread does not wait for `min_bytes`: reads end
+//    early at limits, whole batches and cached pieces, and no append would change that.
+// 8. Partitions are read in turns (fetch_turns.h), and answered in the order of the request.
 //
-// Source: Kafka's fetch semantics (limits, minimum bytes, order of partitions as the client gave
-// it).
+// Source: Kafka's fetch semantics (limits, minimum bytes); KIP-74.
 #pragma once
 
 #include <cstdint>
@@ -83,6 +85,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
     std::int64_t offset = 0;
     std::size_t bytes_max = 0;
     kafka::FetchResponse::Partition* out = nullptr;  // in response_
+    bool is_behind = false;                          // its last read left records
   };
 
   void AddTargets(const kafka::FetchRequest& request);
@@ -101,11 +104,13 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   void ReadAgainSoon();
   void OnTimeOver();
   void CheckRightsAgain();
+  void RememberTurns();
   void Finish();
   void Drop();
 
   const Services& services_;
   const RequestContext context_;
+  const std::shared_ptr<FetchTurns> turns_;  // a read may outlast the connection
   FetchDone done_;
   kafka::FetchResponse response_;
   const Isolation isolation_;

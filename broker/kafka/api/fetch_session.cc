@@ -1,11 +1,10 @@
-// Changes, turns and news; see fetch_session.h.
+// Changes and news; see fetch_session.h.
 #include "broker/kafka/api/fetch_session.h"
 
 #include <algorithm>
 #include <limits>
 #include <utility>
 
-#include "base/planted.h"
 #include "metadata/controller/topic_rules.h"
 
 namespace kronika::broker {
@@ -114,23 +113,15 @@ kafka::FetchRequest FetchSession::Whole(const kafka::FetchRequest& request) cons
   kafka::FetchRequest out = request;
   out.topics.clear();
   const Key* before = nullptr;
-  const auto add = [&](auto from, auto to) {
-    for (auto at = from; at != to; ++at) {
-      const Key& key = at->first;
-      if (before == nullptr || before->topic_id != key.topic_id || before->topic != key.topic) {
-        const auto resolved = names_.find(key.topic_id);
-        out.topics.push_back({.topic = resolved == names_.end() ? key.topic : resolved->second,
-                              .topic_id = key.topic_id});
-      }
-      out.topics.back().partitions.push_back(at->second.asked);
-      before = &key;
+  for (const auto& [key, fetched] : partitions_) {
+    if (before == nullptr || before->topic_id != key.topic_id || before->topic != key.topic) {
+      const auto resolved = names_.find(key.topic_id);
+      out.topics.push_back({.topic = resolved == names_.end() ? key.topic : resolved->second,
+                            .topic_id = key.topic_id});
     }
-  };
-  const auto first = KRONIKA_PLANTED("fetch-session-without-turns")
-                         ? partitions_.begin()
-                         : partitions_.upper_bound(last_served_);
-  add(first, partitions_.end());
-  add(partitions_.begin(), first);
+    out.topics.back().partitions.push_back(fetched.asked);
+    before = &key;
+  }
   return out;
 }
 
@@ -141,7 +132,6 @@ bool FetchSession::Tell(const Key& key, const kafka::FetchResponse::Partition& t
   const bool failed = told.error_code != KafkaError::kNone;
   const std::int64_t high_watermark = failed ? -1 : told.high_watermark;
   const bool has_records = told.records && !told.records->empty();
-  if (has_records) last_served_ = key;
   const bool moved =
       fetched.high_watermark != high_watermark || fetched.log_start_offset != told.log_start_offset;
   fetched.high_watermark = high_watermark;

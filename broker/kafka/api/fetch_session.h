@@ -8,7 +8,7 @@
 // 1. A session ends with its connection (decision 0019). Its id is unknown on any other.
 // 2. All sessions together hold at most kPartitionsMax partitions; a client that would exceed that
 //    gets no session, and sends whole requests.
-// 3. Partitions are read in turns: behind the last one that gave records.
+// 3. The order of reading is not the session's, but its connection's (fetch_turns.h).
 // 4. An error is told with every answer, and what changed meanwhile with the first one after it.
 // 5. A session by ids remembers the names of its topics, which decide the error once an id is gone.
 #pragma once
@@ -81,7 +81,6 @@ class FetchSession {
   std::int32_t epoch_ = 1;
   std::map<Key, Fetched> partitions_;
   std::map<Uuid, std::string> names_;  // of some of the topic ids in `partitions_`
-  Key last_served_;                    // the next request begins behind it
 };
 
 }  // namespace kronika::broker

@@ -62,8 +62,7 @@ ShareFetchCall::ShareFetchCall(const Services& services, const RequestContext& c
       group_(session->key.group),
       reply_(std::move(reply)),
       asked_(BudgetOf(request, services)),
-      arrival_(services.loop->Now()),
-      deadline_(arrival_ + std::chrono::milliseconds(std::max(request.max_wait_ms, 0))),
+      deadline_(services.loop->Now() + std::chrono::milliseconds(std::max(request.max_wait_ms, 0))),
       fetches_(request.share_session_epoch != kCloseShareSession && request.max_records > 0 &&
                !session->partitions.empty()) {
   if (!fetches_) return;
@@ -84,6 +83,7 @@ void ShareFetchCall::Start(ShareAcks acks) {
               [self = shared_from_this()](ShareAcks outcomes) {
                 self->acks_ = std::move(outcomes);
                 self->acknowledged_ = true;
+                self->turn_ends_ = self->services_.loop->Now() + kWaitInTurn;
                 self->Look();
               });
 }
@@ -128,7 +128,7 @@ void ShareFetchCall::Look() {
     return Answer(0);
   }
   Instant next = end;
-  if (round.expected > 0 && now < arrival_ + kWaitInTurn) next = arrival_ + kWaitInTurn;
+  if (round.expected > 0 && now < turn_ends_) next = turn_ends_;
   for (const Target& target : targets_) {
     if (target.find_again_at > now) next = std::min(next, target.find_again_at);
   }
@@ -154,12 +154,13 @@ void ShareFetchCall::LookAt(Target& target, Round& round) {
   SharePartition* share = Find(target, **leader);
   round.is_opening = round.is_opening || target.opening;
   if (share == nullptr) return round.unopened.push_back(&target);
+  if (asked_.bytes_max == 0) return;  // as in Kafka, not even a first batch
   share->Join(target);
   const bool is_confirmed = IsConfirmed(target, **leader);
   const std::int64_t backlog = round.budget.full() ? 0 : share->Backlog();
   if (backlog == 0) return;
   const bool has_none = round.budget.records == 0;
-  const bool in_turn = has_none && services_.loop->Now() < arrival_ + kWaitInTurn;
+  const bool in_turn = has_none && services_.loop->Now() < turn_ends_;
   if (!is_confirmed && has_none && (!in_turn || round.expected < asked_.records_max))
     Confirm(target, **leader);
   if (!is_confirmed || (in_turn && round.expected > 0)) {

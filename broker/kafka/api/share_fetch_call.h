@@ -86,8 +86,8 @@ class ShareFetchCall final : public std::enable_shared_from_this<ShareFetchCall>
   const std::string group_;
   Reply<kafka::ShareFetchResponse> reply_;
   const ShareBudget asked_;
-  const Instant arrival_;
   const Instant deadline_;
+  Instant turn_ends_;  // of invariant 3; it begins when the acknowledgements are committed
   std::deque<Target> targets_;
   ShareAcks acks_;  // with their outcomes
   bool acknowledged_ = false;

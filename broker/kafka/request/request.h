@@ -28,6 +28,7 @@ struct Caller;
 namespace kronika::broker {
 
 class FetchSession;
+class FetchTurns;
 class RefusedBatches;
 class TopicTraffic;
 
@@ -40,6 +41,7 @@ struct ConnectionState {
   // give up then; with OnAppended when memory for requests is short: they wait no longer.
   WaitList waiting;
   std::shared_ptr<FetchSession> fetch_session;     // null: none was opened
+  std::shared_ptr<FetchTurns> fetch_turns;         // null: it has not fetched yet
   std::shared_ptr<const metadata::Caller> caller;  // null: not known yet
   bool principal_told = false;                     // to the connection
   std::shared_ptr<Throttle> throttle;              // null: the cluster has had no quota yet
@@ -52,6 +54,7 @@ struct RequestContext {
   std::int16_t version = 0;
   std::int32_t correlation_id = 0;
   std::size_t request_bytes = 0;
+  std::uint64_t connection_id = 0;
   ConnectionState* connection = nullptr;      // good until `waiting` is woken with OnChanged
   TopicTraffic* traffic = nullptr;            // good as long as the Services
   RefusedBatches* refused_batches = nullptr;  // the same

@@ -98,6 +98,7 @@ class FakePartition final : public Partition {
     done({.base_offset = request.log_end});
   }
   WaitList& waiters() override { return waiters_; }
+  ShareLeader* shares() override { return share_leader; }
 
   // A batch becomes readable.
   void Commit(Slice batch) {
@@ -112,6 +113,7 @@ class FakePartition final : public Partition {
 
   PartitionStatus status{.leads = true, .readable = true, .leader_epoch = 5, .log_start_offset = 0};
   std::unique_ptr<PartitionState> state;  // of a partition of an internal topic
+  ShareLeader* share_leader = nullptr;
   std::vector<Slice> batches;
   std::vector<ActiveProducer> producers;
   std::vector<BrokerId> level;
@@ -159,6 +161,7 @@ inline void FakePartition::Read(ReadRequest request, ReadDone done) {
     if (bytes + batch.size() > request.bytes_max && !whole) break;
     bytes += batch.size();
     out.records.push_back(batch);
+    out.has_more = i + 1 < readable;
   }
   done(std::move(out));
 }

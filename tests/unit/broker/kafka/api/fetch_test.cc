@@ -92,8 +92,16 @@ TEST_F(FetchTest, LimitsTheAnswerButGivesTheFirstBatchWhole) {
   EXPECT_EQ(BytesOf(one.responses[0].partitions[1]), 0u);
   EXPECT_EQ(one.responses[0].partitions[1].high_watermark, 3);
   const auto all = cluster.Call(MakeRequest({{"t", 0}, {"t", 1}}, {.bytes_max = 450}), 11);
-  EXPECT_EQ(BytesOf(all.responses[0].partitions[0]), 300u);
-  EXPECT_EQ(BytesOf(all.responses[0].partitions[1]), 100u);
+  EXPECT_EQ(BytesOf(all.responses[0].partitions[0]), 100u);
+  EXPECT_EQ(BytesOf(all.responses[0].partitions[1]), 300u) << "it was passed over, and is first";
+}
+
+TEST_F(FetchTest, BacklogsTakeTurnsAtTheLargerPartOfTheLimit) {
+  Fill(0, 9);
+  Fill(1, 9);
+  const auto request = MakeRequest({{"t", 0, 0, 300}, {"t", 1, 0, 300}}, {.bytes_max = 400});
+  for (const std::size_t bytes : {300U, 100U, 300U})
+    EXPECT_EQ(BytesOf(cluster.Call(request, 11).responses[0].partitions[0]), bytes);
 }
 
 TEST_F(FetchTest, IsWokenByAnAppend) {
