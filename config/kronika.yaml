@@ -296,7 +296,7 @@ data_dir: /var/lib/kronika
 #   balance.settle.ms: 300000
 #   # How long the answer to a failed login is held back.
 #   connection.failed.authentication.delay.ms: 100
-#   # A client connection without requests is closed after this time.
+#   # A client connection without traffic is closed after this time.
 #   connections.max.idle.ms: 600000
 #   # A client has to log in again on its connection within this time; 0 means never.
 #   connections.max.reauth.ms: 0

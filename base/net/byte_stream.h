@@ -20,6 +20,8 @@ class ByteStream {
   virtual void Receive(MutableBytes into) = 0;
   // About how many bytes a Receive would get now; 0 where that is not known.
   virtual std::size_t Arrived() { return 0; }
+  // Whether the other end is known to have closed the stream. Its last bytes may still be unread.
+  virtual bool HasHungUp() { return false; }
   // Writes all pieces, in order. They stay valid until the answer, or until Close().
   virtual void Send(std::span<const Bytes> pieces) = 0;
   // Ends the stream; nothing is answered afterwards. `reason` is for people.

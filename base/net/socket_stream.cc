@@ -1,5 +1,6 @@
 #include "base/net/socket_stream.h"
 
+#include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
@@ -146,8 +147,9 @@ struct SocketStream::Impl : std::enable_shared_from_this<Impl> {
 
   void OnWritten(Step step, Owner owner) {
     After(step, tcp::socket::wait_write, [this, step, owner = std::move(owner)]() mutable {
-      if (step != Step::kDone) return Write(std::move(owner));
-      events.sent(sending_bytes);
+      if (step == Step::kDone) return events.sent(sending_bytes);
+      if (events.sent_part) events.sent_part();
+      Write(std::move(owner));
     });
   }
 
@@ -300,6 +302,11 @@ void SocketStream::Receive(MutableBytes into, Owner owner) {
 
 std::size_t SocketStream::Arrived() const {
   return impl_->Arrived();
+}
+
+bool SocketStream::HasHungUp() const {
+  pollfd watched{.fd = impl_->socket.native_handle(), .events = POLLRDHUP, .revents = 0};
+  return impl_->open && ::poll(&watched, 1, 0) > 0;
 }
 
 void SocketStream::Send(std::span<const Bytes> pieces, Owner owner) {

@@ -45,6 +45,8 @@ class SocketStream {
     std::function<void()> lost;  // once, the last: the other end closed it, or it failed
     // Sees the bytes before `received`, on the thread that read them and so has them in its cache.
     std::function<void(Bytes)> inspect = nullptr;
+    // The socket has taken a part of what is being sent, and has room for more.
+    std::function<void()> sent_part = nullptr;
   };
   // Keeps what is being sent, or read into, where it is.
   using Owner = std::shared_ptr<const void>;
@@ -60,6 +62,7 @@ class SocketStream {
   // As ByteStream's (byte_stream.h). Without an owner the loop reads.
   void Receive(MutableBytes into, Owner owner = nullptr);
   std::size_t Arrived() const;
+  bool HasHungUp() const;
   void Send(std::span<const Bytes> pieces, Owner owner);
   void Close();
 

@@ -8,6 +8,7 @@
 #include "metadata/acl/caller.h"
 #include "proto/kafka/advertised.h"
 #include "proto/kafka/frame.h"
+#include "proto/kafka/produce.h"
 #include "proto/kafka/wire.h"
 
 namespace kronika::broker {
@@ -42,6 +43,12 @@ metadata::QuotaType QuotaOf(kafka::ApiKey api, std::int16_t version) {
   return IsPermissiveMutation(api, version) ? kMutation : kRequest;
 }
 
+bool ExpectsAnswer(kafka::ApiKey api, std::int16_t version, const Slice& body) {
+  if (api != kafka::ApiKey::kProduce) return true;
+  const auto produce = kafka::ProduceRequest::Decode(body, version);
+  return !produce || produce->acks != 0;
+}
+
 // Cut short, since anybody chooses it, also before a login.
 std::string SoftwareOf(const ConnectionState& state) {
   if (state.software_name.empty()) return "unknown software";
@@ -71,7 +78,7 @@ void Dispatcher::HandleAs(std::shared_ptr<const metadata::Caller> caller, const 
     peer.set_principal(request->context.caller->principal);
   if (state.throttle == nullptr) {
     if (quotas_.image()->quotas.empty()) return Run(peer, *request);
-    state.throttle = std::make_shared<Throttle>(quotas_, peer.set_paused, services_.precise_now);
+    state.throttle = std::make_shared<Throttle>(quotas_, peer, services_.precise_now);
   }
   RunWithinQuotas(peer, *request);
 }
@@ -104,6 +111,10 @@ void Dispatcher::RunWithinQuotas(const net::Peer& peer, Accepted& request) {
 }
 
 void Dispatcher::Run(const net::Peer& peer, Accepted& request) {
+  const auto throttle = request.context.throttle.lock();
+  const bool given_up = throttle && throttle->client_gave_up();
+  if (given_up && ExpectsAnswer(request.api, request.context.version, request.body))
+    return request.path.done(net::Outcome::NoReply());
   const TimedWork work(request.context.throttle);
   const Serve serve = FindServe(std::to_underlying(request.api));
   const auto served = serve(services_, request.context, std::move(request.body), request.path);
@@ -146,6 +157,7 @@ std::optional<Dispatcher::Accepted> Dispatcher::ReadHeader(
       .version = version,
       .correlation_id = path.correlation_id,
       .request_bytes = frame_bytes,
+      .connection_id = peer.id,
       .connection = &connections_[peer.id],
       .traffic = &traffic_,
       .refused_batches = &refused_batches_,

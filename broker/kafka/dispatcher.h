@@ -10,7 +10,9 @@
 //    error 35 and its own row (KIP-511).
 // 2. Each (client software, key, version) that was refused is logged once, at most
 //    kRefusalsLoggedMax of them; all are counted. Malformed requests get a line a minute.
-// 3. Quotas apply to a client's connection from its login on (quota/throttle.h).
+// 3. Quotas apply to a client's connection from its login on (quota/throttle.h). Requests that the
+//    client gave up during a pause are dropped, as it may have sent them again. Produce with acks=0
+//    is never given up, so such a connection is still read to its end.
 // Source: Kafka protocol guide; KIP-482, KIP-511.
 #pragma once
 

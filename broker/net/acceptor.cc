@@ -41,4 +41,9 @@ Status Listen(tcp::acceptor& acceptor, const std::string& what) {
   return ToStatus(error, what, "port " + std::to_string(acceptor.local_endpoint(ignored).port()));
 }
 
+std::string HostOf(const boost::asio::ip::address& address) {
+  if (!address.is_v6() || !address.to_v6().is_v4_mapped()) return address.to_string();
+  return boost::asio::ip::make_address_v4(boost::asio::ip::v4_mapped, address.to_v6()).to_string();
+}
+
 }  // namespace kronika::broker::net

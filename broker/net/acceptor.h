@@ -20,4 +20,7 @@ Result<std::uint16_t> BindAcceptor(boost::asio::ip::tcp::acceptor& acceptor,
 // From here on connections wait to be accepted. kBusy, kIo.
 Status Listen(boost::asio::ip::tcp::acceptor& acceptor, const std::string& what);
 
+// An IPv4 client of a port that takes both families is the same client as at an IPv4 port.
+std::string HostOf(const boost::asio::ip::address& address);
+
 }  // namespace kronika::broker::net

@@ -84,6 +84,10 @@ void Connection::Start() {
   peer_.set_principal = [weak = weak_from_this()](const std::string& name) {
     if (const auto self = weak.lock()) self->SetPrincipal(name);
   };
+  peer_.has_hung_up = [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    return self == nullptr || self->closed_ || self->stream_->HasHungUp();
+  };
   Pump();
 }
 

@@ -39,12 +39,6 @@ enum class Trouble : std::uint8_t {
   kBeforeLogin
 };
 
-// An IPv4 client of a port that takes both families is the same client as at an IPv4 port.
-std::string HostOf(const asio::ip::address& address) {
-  if (!address.is_v6() || !address.to_v6().is_v4_mapped()) return address.to_string();
-  return asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6()).to_string();
-}
-
 class TcpListener;
 
 // One socket and its connection. Alive while it is in the listener's list or one of its calls runs.
@@ -56,6 +50,7 @@ class Session final : public ByteStream, public std::enable_shared_from_this<Ses
   void Receive(MutableBytes into) override { socket_->Receive(into, connection_); }
   // TLS may give fewer bytes than have arrived, which would leave a large block half empty.
   std::size_t Arrived() override { return UsesTls(peer_.protocol) ? 0 : socket_->Arrived(); }
+  bool HasHungUp() override { return socket_->HasHungUp(); }
   void Send(std::span<const Bytes> pieces) override { socket_->Send(pieces, connection_); }
   void Close(std::string reason) override;
   // The client is gone, the listener stops, or nothing moved for too long.
@@ -184,7 +179,8 @@ void Session::Serve(Descriptor socket, TlsSession tls) {
                   std::move(tls),
                   SocketStream::Events{.received = [this](std::size_t count) { OnReceived(count); },
                                        .sent = [this](std::size_t count) { OnSent(count); },
-                                       .lost = [this] { Abandon(); }});
+                                       .lost = [this] { Abandon(); },
+                                       .sent_part = [this] { listener_->Moved(*this, 0, 0); }});
   ConnectionLimits limits = listener_->options().limits;
   // Reads have to be large to be worth their way to a worker.
   if (shared.workers != nullptr) limits.read_bytes_max = RequestMemory::kRoomBytesMax;

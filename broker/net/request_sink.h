@@ -35,6 +35,9 @@ struct Peer {
   // Names the principal whose share of the loop and of memory the connection uses. Only the first
   // call counts.
   std::function<void(const std::string& principal)> set_principal = {};
+  // Whether the client has closed the connection, which is not noticed while reading stops. It
+  // costs a system call. A copy may be kept.
+  std::function<bool()> has_hung_up = {};
 };
 
 // What becomes of one request.

@@ -56,7 +56,7 @@ bool Throttle::MustWait(QuotaType type) {
 void Throttle::Hurry() {
   if (!held_) return;
   quotas_.loop().Post([weak = weak_from_this()] {
-    if (const auto self = weak.lock(); self && self->held_) std::exchange(self->held_, nullptr)();
+    if (const auto self = weak.lock(); self && self->held_) self->EndWait();
   });
 }
 
@@ -131,10 +131,15 @@ void Throttle::Arm() {
 void Throttle::OnTimer() {
   if (found_at_ != quotas_.image()->applied) FindBudgets();
   ShortenPauses();
-  if (held_ && PauseLeft() == Duration::zero()) std::exchange(held_, nullptr)();
+  if (PauseLeft() == Duration::zero()) EndWait();
   if (PauseLeft() > Duration::zero()) return Arm();
   paused_ = false;
   set_paused_(false);
+}
+
+void Throttle::EndWait() {
+  client_gave_up_ = has_hung_up_ && has_hung_up_();
+  if (held_) std::exchange(held_, nullptr)();
 }
 
 }  // namespace kronika::broker

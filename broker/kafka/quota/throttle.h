@@ -10,6 +10,7 @@
 // 3. If the overdraft then outlasts the longest pause, the connection is closed instead. That
 //    bounds what a client gains by connecting again.
 // 4. A refund, or a quota that is raised or deleted, shortens a pause within a second.
+// 5. A client that hangs up during a pause has given up the requests that waited.
 // Source: KIP-219.
 #pragma once
 
@@ -18,6 +19,7 @@
 #include <memory>
 
 #include "broker/kafka/quota/client_quotas.h"
+#include "broker/net/request_sink.h"
 
 namespace kronika::broker {
 
@@ -30,9 +32,11 @@ class Throttle : public std::enable_shared_from_this<Throttle> {
   static constexpr Duration kFirstWaitMax = std::chrono::seconds(20);
 
   // `precise_now` also advances within a turn of the loop.
-  Throttle(ClientQuotas& quotas, std::function<void(bool)> set_paused,
-           std::function<Instant()> precise_now)
-      : quotas_(quotas), set_paused_(std::move(set_paused)), precise_now_(std::move(precise_now)) {}
+  Throttle(ClientQuotas& quotas, const net::Peer& peer, std::function<Instant()> precise_now)
+      : quotas_(quotas),
+        set_paused_(peer.set_paused),
+        has_hung_up_(peer.has_hung_up),
+        precise_now_(std::move(precise_now)) {}
 
   // Call it before each request.
   void Identify(std::string_view principal, std::string_view client_id);
@@ -44,6 +48,7 @@ class Throttle : public std::enable_shared_from_this<Throttle> {
   void Hurry();
   // Whether a held request that is charged to `type` is refused by invariant 3.
   bool MustClose(metadata::QuotaType type);
+  bool client_gave_up() const { return client_gave_up_; }
 
   // Returns null if no quota of that type applies.
   const std::shared_ptr<QuotaBudget>& budget(metadata::QuotaType type) { return Of(type).budget; }
@@ -76,9 +81,11 @@ class Throttle : public std::enable_shared_from_this<Throttle> {
   void Pause(Applied& quota, Duration most);
   void Arm();
   void OnTimer();
+  void EndWait();
 
   ClientQuotas& quotas_;
   const std::function<void(bool)> set_paused_;
+  const std::function<bool()> has_hung_up_;
   const std::function<Instant()> precise_now_;
   std::string user_;
   std::string client_id_;
@@ -86,6 +93,7 @@ class Throttle : public std::enable_shared_from_this<Throttle> {
   std::array<Applied, std::to_underlying(metadata::QuotaType::kConnection)> applied_;  // by type
   std::optional<Instant> working_since_;
   Thunk held_;
+  bool client_gave_up_ = false;
   bool paused_ = false;  // and a timer runs
 };
 

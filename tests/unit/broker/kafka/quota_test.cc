@@ -139,6 +139,22 @@ TEST_F(Quotas, ANewConnectionWaitsForTheOverdraftButNotForItsTimeout) {
   EXPECT_EQ(cluster_.At(topic_, 0).batches.size(), 3U) << "a held request ends with its connection";
 }
 
+TEST_F(Quotas, WhatAClientGaveUpInAPauseIsDroppedUnlessItHasAcksZero) {
+  bool hung_up = false;
+  cluster_.peer.has_hung_up = [&] { return hung_up; };
+  Set(kProduce, 10'000);
+  cluster_.Call(Producing(150'000), 9);
+  Reconnect();
+  const std::size_t held = cluster_.Send(Producing(900'000), 9);
+  hung_up = true;
+  EXPECT_NEAR(PausedSeconds(), 5, 0.1) << "it is not charged";
+  EXPECT_EQ(cluster_.outcomes[held].value().kind, net::Outcome::Kind::kNoReply);
+  cluster_.Send(Producing(1), 9);
+  EXPECT_EQ(cluster_.At(topic_, 0).batches.size(), 1U) << "nor is the one behind it stored";
+  cluster_.Send(Producing(1, 0), 9);
+  EXPECT_EQ(cluster_.At(topic_, 0).batches.size(), 2U);
+}
+
 TEST_F(Quotas, ShortMemoryEndsTheWaitAndTenMinutesOfOverdraftTheConnection) {
   Set(kProduce, 1000);
   cluster_.Call(Producing(400'000), 9);

@@ -5,6 +5,7 @@
 
 #include <vector>
 
+#include "base/fake/sim_loop.h"
 #include "base/runtime/asio_loop.h"
 #include "tests/support/cpp/log_lines.h"
 #include "tests/unit/broker/net/socket_client.h"
@@ -19,12 +20,17 @@ struct EchoSink final : RequestSink {
   void Handle(const Peer& peer, Slice frame, Completion done) override {
     host = peer.host;
     ids.push_back(peer.id);
-    done(Outcome::Reply({std::move(frame)}));
+    last_peer = peer;
+    if (pauses) peer.set_paused(true);
+    done(Outcome::Reply(Slices(copies, frame)));
   }
   void OnClosed(const Peer&) override { ++closes; }
   void OnHurry(const Peer&) override {}
   std::string host;
   std::vector<std::uint64_t> ids;
+  Peer last_peer;
+  std::size_t copies = 1;
+  bool pauses = false;
   int closes = 0;
 };
 
@@ -38,7 +44,7 @@ class ListenerTest : public testing::Test {
     options.host = "127.0.0.1";
     options.port = 0;
     auto opened = Listener::Open({.io = &loop.context(),
-                                  .loop = &loop,
+                                  .loop = clock,
                                   .log = &log,
                                   .memory = memory,
                                   .descriptors = descriptors},
@@ -49,6 +55,10 @@ class ListenerTest : public testing::Test {
   bool Until(const std::function<bool()>& condition) { return loop.RunUntil(condition, kLimit); }
 
   AsioLoop loop;
+  SeededRng rng{1};
+  SimScheduler scheduler{rng};
+  SimLoop simulated{scheduler};
+  Loop* clock = &loop;  // of the listener's timers
   std::shared_ptr<RequestMemory> memory =
       std::make_shared<RequestMemory>(&loop, &NullLog(), RequestMemoryOptions{});
   std::shared_ptr<ClientDescriptors> descriptors = std::make_shared<ClientDescriptors>();
@@ -144,6 +154,39 @@ TEST_F(ListenerTest, ClosesWhatIsIdleForTooLong) {
   SocketClient idle(listener->port());
   EXPECT_TRUE(Until([&] { return idle.Closed(); }));
   EXPECT_EQ(sink.closes, 1);
+}
+
+TEST_F(ListenerTest, AClientThatReadsALargeAnswerIsIdleOnlyWhenItStops) {
+  clock = &simulated;
+  Open({.idle_max = std::chrono::seconds(10)});
+  sink.copies = 50'000;
+  SocketClient client(listener->port());
+  client.Send(Framed(std::string(8'000, 'x')));
+  for (int step = 0; step < 3; ++step) {
+    std::size_t left = 48 << 20;  // more than the sockets hold
+    ASSERT_TRUE(Until([&] {
+      loop.Post([] {});  // the client reads on even if the broker has nothing to do
+      left -= client.Skip(std::min<std::size_t>(left, 256 << 10));
+      return left == 0;
+    }));
+    scheduler.RunFor(std::chrono::seconds(6));
+    ASSERT_EQ(sink.closes, 0);
+  }
+  scheduler.RunFor(std::chrono::seconds(6));
+  EXPECT_EQ(sink.closes, 1);
+}
+
+TEST_F(ListenerTest, APausedConnectionCanTellThatItsClientHungUp) {
+  Open();
+  sink.pauses = true;
+  auto client = std::make_unique<SocketClient>(listener->port());
+  client->Send(Framed("x"));
+  ASSERT_TRUE(Until([&] { return client->Receive() == Framed("x"); }));
+  client->Send(Framed("unread"));
+  EXPECT_FALSE(sink.last_peer.has_hung_up());
+  client.reset();
+  EXPECT_TRUE(Until(sink.last_peer.has_hung_up));
+  EXPECT_EQ(sink.closes, 0);
 }
 
 TEST_F(ListenerTest, NamesAPortInUse) {

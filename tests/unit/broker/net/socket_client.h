@@ -58,6 +58,12 @@ class SocketClient {
       return received_;
     }
   }
+  // Drops up to `bytes` of what has arrived, and returns how many.
+  std::size_t Skip(std::size_t bytes) {
+    std::string buffer(bytes, '\0');
+    const auto got = ::recv(fd_, buffer.data(), bytes, MSG_DONTWAIT);
+    return got > 0 ? static_cast<std::size_t>(got) : 0;
+  }
   bool Closed() {
     Receive();
     return closed_;
