@@ -26,6 +26,13 @@ std::size_t RequestBytes(const GroupRequest& request) {
   return out;
 }
 
+bool SubscribesToAny(const ConsumerDraft& draft, const TopicChanges& changes) {
+  return HasAnyOf(draft.named_topics(), changes) ||
+         std::ranges::any_of(draft.stored().patterns, [&](const auto& item) {
+           return HasAnyOf(item.second.topics, changes);
+         });
+}
+
 }  // namespace
 
 ConsumerGroup::ConsumerGroup(std::string name, ConsumerDraft draft, const GroupOptions& options,
@@ -102,25 +109,23 @@ std::size_t ConsumerGroup::RemoveExpired() {
   return expired.size();
 }
 
-bool ConsumerGroup::Begin(GroupTime now) {
+void ConsumerGroup::Begin(GroupTime now) {
   now_ = now;
   removed_.clear();
-  if (!job_ || !job_->done) return false;
+  if (!job_ || !job_->done) return;
   const RunningJob job = *std::exchange(job_, std::nullopt);
-  if (job.outdated) return false;
+  if (job.outdated) return;
   if (job.match) {
     for (auto& [pattern, matched] : job.match->matches) {
       matched.timestamp_ms = now.wall_ms;
       draft_.SetMatches(pattern, std::move(matched));
     }
     matched_for_ = std::move(job.match->subscribers);
-    return false;
+    return;
   }
-  if (job.assign->epoch != stored().epoch() && !KRONIKA_PLANTED("stale-targets-taken"))
-    return false;
+  if (job.assign->epoch != stored().epoch() && !KRONIKA_PLANTED("stale-targets-taken")) return;
   for (auto& member : job.assign->members) draft_.SetTarget(member.id, std::move(member.target));
   draft_.SealTargets(now.wall_ms);
-  return true;
 }
 
 // Heartbeats also pass the commits of other members; otherwise a queue in which both alternate
@@ -221,6 +226,19 @@ std::shared_ptr<AssignJob> ConsumerGroup::MakeAssignJob() const {
   return job;
 }
 
+// Java's consumer passes an empty first assignment on to the application. For one member the
+// assignor costs about as much as the answer, so it runs on the loop. Patterns need a job first.
+void ConsumerGroup::AssignIfAlone() {
+  if (stored().members.size() != 1 || !draft_.named_patterns().empty()) return;
+  if (stored().epoch() == stored().target_epoch()) return;
+  if (job_ && job_->assign) job_->outdated = true;
+  const auto assign = MakeAssignJob();
+  assign->Run();
+  AssignJob::Member& member = assign->members.front();
+  draft_.SetTarget(member.id, std::move(member.target));
+  draft_.SealTargets(now_.wall_ms);
+}
+
 // Null: none is needed now. New subscribers are matched before anything is assigned to them. New
 // topics wait for an assignment that is due, so that a stream of them cannot hold it up.
 std::shared_ptr<MatchJob> ConsumerGroup::MakeMatchJob(bool assign_due) {
@@ -265,16 +283,9 @@ void ConsumerGroup::OnJobDone(std::uint64_t id) {
   if (job_ && job_->id == id) job_->done = true;
 }
 
-bool ConsumerGroup::SubscribesToAny(const TopicChanges& changes) const {
-  return HasAnyOf(draft_.named_topics(), changes) ||
-         std::ranges::any_of(stored().patterns, [&](const auto& item) {
-           return HasAnyOf(item.second.topics, changes);
-         });
-}
-
 void ConsumerGroup::OnTopicsChanged(const TopicChangesPtr& changes) {
   if (changes->names.empty()) return;
-  const bool subscribed = SubscribesToAny(*changes);
+  const bool subscribed = SubscribesToAny(draft_, *changes);
   if (subscribed) review_due_ = true;
   // A match that runs may yet bring a topic that has just gone.
   const bool matching = job_ && job_->match;

@@ -13,6 +13,7 @@
 // 5. A request that is answered with an error has changed no record.
 // 6. Another topic's change is no step. A pattern is tried on all topics when its subscribers or
 //    their rights change, and otherwise only on the names that changed.
+// 7. The first member gets the partitions of the topics that it names in the answer to its join.
 //
 // Source: KIP-848 and Kafka's group coordinator.
 #pragma once
@@ -37,8 +38,8 @@ class ConsumerGroup {
   ConsumerGroup(std::string name, ConsumerDraft draft, const GroupOptions& options,
                 const metadata::ImagePtr& image, GroupTime now);
 
-  // Takes in the result of a job. True if that gave new targets.
-  bool Begin(GroupTime now);
+  // Takes in the result of a job.
+  void Begin(GroupTime now);
   ConsumerHeartbeatAnswer Heartbeat(const ConsumerHeartbeatCall& call);
   // Serves the members' requests at the front of the queue.
   std::vector<GroupAnswer> Serve(std::deque<GroupRequest>& waiting);
@@ -90,9 +91,9 @@ class ConsumerGroup {
   void Remove(const std::string& member);
   std::size_t RemoveExpired();
   ByText<PatternSubscribers> Subscribers() const;
-  bool SubscribesToAny(const TopicChanges& changes) const;
   std::shared_ptr<MatchJob> MakeMatchJob(bool assign_due);
   std::shared_ptr<AssignJob> MakeAssignJob() const;
+  void AssignIfAlone();
 
   // consumer_members.cc
   KafkaError Identify(std::string_view member, const std::optional<std::string>& instance) const;

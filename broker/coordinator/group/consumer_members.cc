@@ -128,6 +128,7 @@ ConsumerHeartbeatAnswer ConsumerGroup::Heartbeat(const ConsumerHeartbeatCall& ca
     session.caller = call.caller;
     subscribers_changed_ = true;
   }
+  if (joins) AssignIfAlone();
   // A member that missed its epoch is not moved on: it could miss the next answer too, and what it
   // reports is older than what it was given.
   const MemberProgress& progress = stored().ProgressOf(call.member);
@@ -290,7 +291,9 @@ bool ConsumerGroup::Reconcile(const std::string& member, const std::optional<Ass
 // again, so that some member is always about to ask when partitions become free.
 std::int32_t ConsumerGroup::NextIntervalMs(Session& session) {
   const std::int64_t full = Times().heartbeat_interval_ms;
-  const bool was_hurried = std::exchange(session.hurried, !draft_.Settled());
+  // A first member is asked back soon, too: those that started with it wait for its partitions.
+  const bool is_changing = !draft_.Settled() || draft_.epoch_raised();
+  const bool was_hurried = std::exchange(session.hurried, is_changing);
   std::int64_t out = full;
   if (session.hurried) {
     const std::int64_t stalled_ms = draft_.changed() ? 0 : now_.steady_ms - changed_ms_;

@@ -189,7 +189,9 @@ void Group::FirstHeartbeat(const ClassicGroup& group, Ticket ticket,
   auto draft = stored ? ConsumerDraft(*stored) : Upgrade(group, context_.options, *context_.image);
   if (!draft) return queue_.Answer({ticket, CannotUpgrade(call.group, draft.error())});
   ConsumerGroup next(queue_.name(), std::move(*draft), context_.options, context_.image, now);
+  const std::int32_t target_epoch = next.stored().target_epoch();
   ConsumerHeartbeatAnswer answer = next.Heartbeat(call);
+  if (next.stored().target_epoch() != target_epoch) ++context_.counters.generations;
   if (answer.error != KafkaError::kNone) return queue_.Answer({ticket, std::move(answer)});
   InFlight step{.kind = stored ? InFlight::Kind::kConsumerStep : InFlight::Kind::kUpgrade};
   step.answers.push_back({ticket, std::move(answer)});
@@ -230,10 +232,12 @@ bool Group::Step(GroupTime now) {
     queue_.Arm(group->NextStepMs());
     return false;
   }
-  if (group->Begin(now)) ++context_.counters.generations;
+  const std::int32_t target_epoch = group->stored().target_epoch();
+  group->Begin(now);
   InFlight step{.kind = InFlight::Kind::kConsumerStep};
   // Commits at the front are not passed again, so that a stream of joins cannot hold them up.
   if (asked) step.answers = group->Serve(queue_.waiting());
+  if (group->stored().target_epoch() != target_epoch) ++context_.counters.generations;
   EndStep(*group, std::move(step));
   return true;
 }

@@ -44,12 +44,29 @@ class Consumers : public testing::Test, public GroupRig {
   Member a{Joining("a")}, b{Joining("b")};
 };
 
-TEST_F(Consumers, AMemberIsAskedBackSoonUntilTheGroupHasSettled) {
-  const auto first = Beat(a);
-  EXPECT_EQ(first.assignment, Assignment{});
-  EXPECT_EQ(first.interval_ms, 50);
-  EXPECT_EQ(state(), "Reconciling");
+TEST_F(Consumers, TheFirstMemberGetsItsPartitionsWithItsJoin) {
   EXPECT_EQ(Beat(a).assignment, Of({0, 1, 2, 3}));
+  EXPECT_EQ(state(), "Stable");
+  EXPECT_EQ(batches, 1u);
+  EXPECT_EQ(coordinator->counters().generations, 1u);
+  Leave(a);
+  EXPECT_EQ(Beat(b).assignment, Of({0, 1, 2, 3})) << "in a group that had become empty";
+}
+
+TEST_F(Consumers, AJoinOvertakesTheJobThatAssignsToItsMember) {
+  Settle({&a});
+  SetTopic("t", 5);
+  Apply();
+  ASSERT_EQ(jobs.size(), 1u);
+  a = {Joining("a")};
+  EXPECT_EQ(Beat(a).assignment, Of({0, 1, 2, 3, 4}));
+  Settle({&a});
+  EXPECT_EQ(Beat(a).interval_ms, 5'000);
+}
+
+TEST_F(Consumers, AMemberIsAskedBackSoonAfterItsJoin) {
+  EXPECT_EQ(Beat(a).interval_ms, 50);
+  Beat(a);
   const auto steady = Beat(a);
   EXPECT_EQ(steady.epoch, 2);
   EXPECT_EQ(steady.assignment, std::nullopt);
@@ -284,6 +301,7 @@ TEST_F(Consumers, APatternMatchesOnlyWhatItsSubscribersMayDescribe) {
 }
 
 TEST_F(Consumers, TargetsOfAnOlderEpochAreDropped) {
+  Ask(Joining("first"));
   for (const Member* member : {&a, &b}) {
     Send(member->next);
     Apply();
@@ -293,7 +311,7 @@ TEST_F(Consumers, TargetsOfAnOlderEpochAreDropped) {
   EXPECT_TRUE(proposals.empty());
   EXPECT_EQ(state(), "Assigning");
   Finish();
-  EXPECT_EQ(stored()->TargetOf("b"), Of({1, 3}));
+  EXPECT_EQ(stored()->TargetOf("b"), Of({2}));
 }
 
 TEST_F(Consumers, AReleaseCountsOnlyOnceItIsWritten) {
