@@ -184,23 +184,71 @@ std::vector<SpareMember> SpareMembers(const AssignorInput& input,
   return out;
 }
 
+// A member that was spread over the partitions of others has no claim to any of them.
+AssignorInput WithoutSpreadTargets(AssignorInput input) {
+  std::map<NumberAndTopic, std::size_t> readers;
+  for (const AssignorMember& member : input.members) {
+    for (const auto& [topic, numbers] : member.previous) {
+      for (const std::int32_t number : numbers) ++readers[{number, topic}];
+    }
+  }
+  for (AssignorMember& member : input.members) {
+    std::size_t shared = 0;
+    for (const auto& [topic, numbers] : member.previous) {
+      for (const std::int32_t number : numbers) shared += readers[{number, topic}] > 1 ? 1U : 0U;
+    }
+    if (shared > 1) member.previous.clear();
+  }
+  return input;
+}
+
+// Gives every partition at most one more member, and returns those that got one.
+std::set<NumberAndTopic> SeatOneRound(const std::vector<SpareMember>& spares,
+                                      std::vector<Assignment>& assigned) {
+  std::set<NumberAndTopic> joined;
+  for (const auto choices : {&SpareMember::previous, &SpareMember::possible}) {
+    for (const SpareMember& spare : spares) {
+      Assignment& own = assigned[spare.index];
+      for (const auto& partition : spare.*choices) {
+        if (!own.empty()) break;
+        if (joined.insert(partition).second) own[partition.second].insert(partition.first);
+      }
+    }
+  }
+  return joined;
+}
+
+// Takes the partitions that have the fewest spread members so far, which `counts` has.
+Assignment SpreadOver(std::vector<NumberAndTopic> partitions,
+                      std::map<NumberAndTopic, std::size_t>& counts) {
+  // This bounds the group's records. Partitions then differ by at most an eighth of a member.
+  constexpr std::size_t kSpreadMax = 8;
+  std::ranges::sort(partitions, {}, [&](const NumberAndTopic& partition) {
+    return std::pair(counts[partition], partition);
+  });
+  partitions.resize(std::min(partitions.size(), kSpreadMax));
+  Assignment out;
+  for (const NumberAndTopic& partition : partitions) {
+    ++counts[partition];
+    out[partition.second].insert(partition.first);
+  }
+  return out;
+}
+
 }  // namespace
 
-// Each round gives every partition at most one more member.
 std::vector<Assignment> AssignShared(const AssignorInput& input) {
-  std::vector<Assignment> out = AssignUniform(input);
-  for (auto spares = SpareMembers(input, out); !spares.empty();) {
-    std::set<NumberAndTopic> joined;
-    for (const auto choices : {&SpareMember::previous, &SpareMember::possible}) {
-      for (const SpareMember& spare : spares) {
-        for (const auto& partition : spare.*choices) {
-          if (!joined.insert(partition).second) continue;
-          out[spare.index][partition.second].insert(partition.first);
-          break;
-        }
-      }
-      std::erase_if(spares, [&](const SpareMember& spare) { return !out[spare.index].empty(); });
+  const AssignorInput claims = WithoutSpreadTargets(input);
+  std::vector<Assignment> out = AssignUniform(claims);
+  std::map<NumberAndTopic, std::size_t> spread_counts;
+  for (auto spares = SpareMembers(claims, out); !spares.empty();) {
+    const std::set<NumberAndTopic> joined = SeatOneRound(spares, out);
+    const auto is_left_out = [&](const NumberAndTopic& it) { return !joined.contains(it); };
+    for (const SpareMember& spare : spares) {
+      if (std::ranges::any_of(spare.possible, is_left_out))
+        out[spare.index] = SpreadOver(spare.possible, spread_counts);
     }
+    std::erase_if(spares, [&](const SpareMember& spare) { return !out[spare.index].empty(); });
   }
   return out;
 }

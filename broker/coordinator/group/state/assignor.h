@@ -8,7 +8,8 @@
 // 3. `range`: each topic is cut into consecutive ranges. Topics with equal partition counts and
 //    subscribers are cut alike. Static members keep their ranges when their member ids change.
 // 4. `simple`, of share groups, is `uniform`. Only here, members that are left without a partition
-//    join one that has the fewest members, and if they can, the one that they had.
+//    join one that has the fewest members, and if they can, the one that they had. Those beyond a
+//    multiple of the partitions are spread over several each, so that all partitions gain alike.
 //
 // Source: KIP-848, KIP-932.
 #pragma once

@@ -303,7 +303,8 @@ TEST(ShareAssignor, SpreadsMembersEvenlyAndMovesFew) {
       for (std::size_t i = 0; i < members; ++i) {
         for (const std::int32_t number : targets[i].at(topic))
           ++readers.at(static_cast<std::size_t>(number));
-        if (i < before && targets[i] != input.members[i].previous) ++moved;
+        const Assignment& previous = input.members[i].previous;
+        if (i < before && previous.at(topic).size() == 1 && targets[i] != previous) ++moved;
         input.members[i].previous = targets[i];
       }
       const auto [fewest, most] = std::ranges::minmax(readers);
@@ -312,6 +313,29 @@ TEST(ShareAssignor, SpreadsMembersEvenlyAndMovesFew) {
       if (std::cmp_greater_equal(before, partitions)) {
         EXPECT_EQ(moved, 0u) << partitions << " partitions, " << members << " members";
       }
+    }
+  }
+}
+
+TEST(ShareCapacity, EachFurtherMemberServesAllPartitionsAlike) {
+  const Uuid topic{{1}};
+  for (const std::int32_t partitions : {2, 3, 13}) {
+    AssignorInput input{.partition_counts = {{topic, partitions}}};
+    for (int members = 1; members <= 3 * partitions; ++members) {
+      input.members.insert(input.members.begin(),
+                           AssignorMember{.id = std::to_string(members), .topics = {topic}});
+      const auto targets = AssignShared(input);
+      std::vector<double> capacities(static_cast<std::size_t>(partitions));
+      for (std::size_t i = 0; i < targets.size(); ++i) {
+        const Numbers& own = targets[i].at(topic);
+        for (const std::int32_t number : own)
+          capacities[static_cast<std::size_t>(number)] += 1 / static_cast<double>(own.size());
+        input.members[i].previous = targets[i];
+      }
+      if (members < partitions) continue;
+      const auto [least, most] = std::ranges::minmax(capacities);
+      EXPECT_LT(most - least, 0.13) << partitions << " partitions, " << members << " members";
+      EXPECT_EQ(AssignShared(input), targets);
     }
   }
 }
