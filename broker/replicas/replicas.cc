@@ -108,7 +108,8 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
       Replica* replica = FindGroup(partition->group);
       if (!replica) continue;
       replica->log().SetSettings(settings);
-      if (change.after->hidden && !KRONIKA_PLANTED("fetch-waits-on-hidden-topic"))
+      if ((change.after->hidden || change.before->hidden) &&
+          !KRONIKA_PLANTED("fetch-waits-on-hidden-topic"))
         replica->waiters().NotifyChanged();
       if (RaiseEpoch(partition->group, *change.after)) due_.insert(partition->group);
     }

@@ -24,14 +24,10 @@ std::int64_t BackoffMs(const metadata::ShareSettings& settings, std::int16_t del
   return std::min(doubled, std::max(settings.backoff_max_ms, settings.backoff_ms));
 }
 
-// One bad record should not use up the deliveries of its neighbours. So from half the limit on each
-// delivery is half as large, and the last one goes alone. None: these are not that far.
-std::optional<std::int64_t> RedeliveryMax(std::int16_t deliveries, std::int32_t limit,
-                                          std::int64_t records_max) {
-  const std::int32_t half = std::max((limit + 1) / 2, 2);
-  if (deliveries < half) return std::nullopt;
-  if (deliveries + 1 >= limit) return 1;
-  return std::max<std::int64_t>(records_max >> std::min(deliveries - half + 1, 31), 1);
+// One bad record should not use up the deliveries of its neighbours. So after this many deliveries
+// each is half as large as the one before, and the last one has a single record.
+std::int32_t FullDeliveries(const metadata::ShareSettings& settings) {
+  return std::max((settings.delivery_count_limit + 1) / 2, 2);
 }
 
 bool HasExpired(const ReadWindow::Run& run, const wal::BatchHeader& header,
@@ -97,6 +93,17 @@ std::optional<Instant> InFlightRecords::NextDeadline(Time time) const {
 
 bool InFlightRecords::Acquire(const ReadWindow& window, Request request, ShareBudget& budget,
                               AcquiredRecords& out) {
+  const bool at_end = AcquireRuns(window, request, budget, out);
+  std::int64_t size = 0;
+  for (const auto& given : out.ranges) size += given.offsets.size();
+  for (const auto& [offsets, delivery_count] : out.ranges) {
+    if (delivery_count == FullDeliveries(settings_)) full_sizes_.Set(offsets, size);
+  }
+  return at_end;
+}
+
+bool InFlightRecords::AcquireRuns(const ReadWindow& window, Request request, ShareBudget& budget,
+                                  AcquiredRecords& out) {
   auto run = window.runs.begin();
   while (true) {
     const std::vector<Free> available = available_.Within(window.range, 1);
@@ -157,9 +164,14 @@ bool InFlightRecords::Decide(Free records, const ReadWindow& window, const ReadW
 bool InFlightRecords::HandOut(Free records, const ReadWindow::Batch& batch, const Request& request,
                               ShareBudget& budget, AcquiredRecords& out) {
   auto& [range, deliveries] = records;
-  const auto reduced =
-      RedeliveryMax(deliveries, settings_.delivery_count_limit, budget.records_max);
-  const std::int64_t records_max = reduced.value_or(budget.records_max);
+  const auto count = static_cast<std::int16_t>(std::min(deliveries + 1, INT16_MAX));
+  const bool reduced = deliveries >= FullDeliveries(settings_);
+  // A reduced delivery is a whole answer, and its records have failed equally often.
+  if (out.reduced && count != out.ranges.back().delivery_count) return false;
+  const bool begins_reduced = reduced && !out.reduced;
+  if (begins_reduced && budget.records > 0) return false;
+  const std::int64_t records_max =
+      begins_reduced ? ReducedSize(records, budget.records_max) : budget.records_max;
   const bool strict = budget.strict || reduced;
   const std::int64_t wanted =
       std::min(records_max - budget.records, settings_.record_locks_max - locked());
@@ -176,7 +188,7 @@ bool InFlightRecords::HandOut(Free records, const ReadWindow::Batch& batch, cons
   budget.strict = strict;
   budget.records += range.size();
   counts_.delivered += range.size();
-  const auto count = static_cast<std::int16_t>(std::min(deliveries + 1, INT16_MAX));
+  out.reduced = reduced;
   Take(range);
   SetLock(range, request.holder, count, request.time.now);
   if (!out.ranges.empty() && out.ranges.back().offsets.end == range.first &&
@@ -186,6 +198,20 @@ bool InFlightRecords::HandOut(Free records, const ReadWindow::Batch& batch, cons
     out.ranges.push_back({range, count});
   }
   return true;
+}
+
+std::int64_t InFlightRecords::ReducedSize(Free records, std::int64_t records_max) const {
+  const auto& [range, deliveries] = records;
+  if (deliveries + 1 >= settings_.delivery_count_limit) return 1;
+  const auto known = full_sizes_.Within(range, 1);
+  const std::int64_t full_size = known.empty() ? records_max : known.front().value;
+  const int halvings = std::min(deliveries - FullDeliveries(settings_) + 1, 31);
+  return std::max<std::int64_t>(std::min(full_size >> halvings, records_max), 1);
+}
+
+void InFlightRecords::End(OffsetRange range) {
+  full_sizes_.Erase(range);
+  unwritten_.Set(range, std::nullopt);
 }
 
 void InFlightRecords::Take(OffsetRange range) {
@@ -243,6 +269,12 @@ void InFlightRecords::ReleaseAll(Holder holder, Time time) {
     if (part.value.holder != holder && !KRONIKA_PLANTED("share-record-two-holders")) continue;
     counts_.released += part.range.size();
     Release(part, time);
+  }
+}
+
+void InFlightRecords::ExtendLocks(Holder holder, Duration by) {
+  for (const auto& [range, lock] : locked_.Within(kAllOffsets)) {
+    if (lock.holder == holder) locked_.Set(range, {holder, lock.deliveries, lock.until + by});
   }
 }
 

@@ -59,6 +59,7 @@ struct AcquiredRecords {
   std::vector<Range> ranges = {};  // ascending
   Slices batches = {};             // those that hold them
   std::int64_t batches_end = 0;    // the offset behind the last of these
+  bool reduced = false;            // they have failed often, and no others may come with them
 };
 
 class InFlightRecords {
@@ -99,6 +100,7 @@ class InFlightRecords {
   // `holder` does not hold one of the records.
   bool Acknowledge(Holder holder, std::span<const ShareAck> acks, std::int64_t start, Time time);
   void ReleaseAll(Holder holder, Time time);
+  void ExtendLocks(Holder holder, Duration by);
   // Ends locks and waits that are over.
   void OnTime(Time time);
   // Their dead letters are committed.
@@ -125,11 +127,15 @@ class InFlightRecords {
   // Records that are neither locked nor waiting, with their deliveries so far.
   using Free = RangeMap<std::int16_t>::Part;
 
+  bool AcquireRuns(const ReadWindow& window, Request request, ShareBudget& budget,
+                   AcquiredRecords& out);
   // Decides on a front part of `records`, which all lie in `run`. False: it cannot go on.
   bool Decide(Free records, const ReadWindow& window, const ReadWindow::Run& run, Request& request,
               std::pair<ShareBudget&, AcquiredRecords&> answer);
   bool HandOut(Free records, const ReadWindow::Batch& batch, const Request& request,
                ShareBudget& budget, AcquiredRecords& out);
+  // The size of a reduced delivery that begins with `records`.
+  std::int64_t ReducedSize(Free records, std::int64_t records_max) const;
   // From the available ones, or from behind the cursor.
   void Take(OffsetRange range);
   void SetLock(OffsetRange range, Holder holder, std::int16_t deliveries, Instant now);
@@ -140,7 +146,7 @@ class InFlightRecords {
   void Postpone(Free records, Instant until);
   // As a dead letter, if the group has a topic for those.
   void GiveUp(Free records, DeadLetterCause cause);
-  void End(OffsetRange range) { unwritten_.Set(range, std::nullopt); }
+  void End(OffsetRange range);
 
   const metadata::ShareSettings& settings_;
   ShareCounts& counts_;
@@ -155,6 +161,8 @@ class InFlightRecords {
   RangeMap<std::int16_t> postponed_;
   std::multimap<Instant, OffsetRange> postponed_until_;
   RangeMap<Unfinished> dead_letters_;
+  // For unfinished records that have had their last full delivery from this leader: its size.
+  RangeMap<std::int64_t> full_sizes_;
   RangeMap<std::optional<Unfinished>> unwritten_;
 };
 

@@ -21,20 +21,24 @@ bool HasDeadLetters(const ShareGroupState& state) {
   });
 }
 
+bool IsOfHiddenTopic(const metadata::Image& image, GroupId partition) {
+  const metadata::PartitionRef place = image.FindGroup(partition);
+  return place && place.topic->hidden;
+}
+
 }  // namespace
 
 ShareLeader::ShareLeader(ShareEnvironment& broker, ShareHost& host)
     : broker_(broker),
       host_(host),
       writer_(broker.loop, host, [this] { CollectChanges(); }),
-      context_{.broker = broker, .host = host, .writer = writer_} {
+      context_{.broker = broker, .host = host, .writer = writer_},
+      topic_is_hidden_(IsOfHiddenTopic(*broker.image(), host.group_id())) {
   context_.on_first_change = [this](const std::string& group) {
     changed_.push_back(group);
     writer_.FlushSoon();
   };
-  for (const auto& [group, state] : host.state().groups()) {
-    if (HasDeadLetters(state)) Find(group);
-  }
+  ResumeDeadLetters();
 }
 
 ShareLeader::~ShareLeader() {
@@ -46,6 +50,7 @@ ShareLeader::~ShareLeader() {
 SharePartition* ShareLeader::Find(const std::string& group) {
   if (const auto found = partitions_.find(group); found != partitions_.end())
     return found->second.get();
+  if (topic_is_hidden_) return nullptr;
   const ShareGroupState* state = host_.state().Find(group);
   if (state == nullptr || replacing_.contains(group) || host_.log().restoring) return nullptr;
   auto made = std::make_unique<SharePartition>(context_, group, *state);
@@ -152,24 +157,47 @@ void ShareLeader::Replace(ShareChange change, ShareDone done) {
 }
 
 void ShareLeader::Propose(ShareChange change, ShareDone done) {
-  ++replacing_[change.group];
-  writer_.AwaitCommit(scope_.Guard([this, group = change.group](KafkaError) {
-    if (--replacing_[group] == 0) replacing_.erase(group);
-    CountUnfinished();
-  }));
+  CloseUntilCommit(change.group);
   writer_.AwaitCommit(std::move(done));
   writer_.Add(std::move(change));
 }
 
-void ShareLeader::Describe(const std::string& group,
+void ShareLeader::CloseUntilCommit(const std::string& group) {
+  ++replacing_[group];
+  writer_.AwaitCommit(scope_.Guard([this, group](KafkaError) {
+    if (--replacing_[group] == 0) replacing_.erase(group);
+    CountUnfinished();
+  }));
+}
+
+void ShareLeader::SuspendGroups() {
+  if (partitions_.empty()) return;
+  CollectChanges();
+  for (const auto& [group, partition] : partitions_) CloseUntilCommit(group);
+  partitions_.clear();
+  // The topic may be back before that commit.
+  writer_.AwaitCommit(scope_.Guard([this](KafkaError) { ResumeDeadLetters(); }));
+}
+
+void ShareLeader::ResumeDeadLetters() {
+  for (const auto& [group, state] : host_.state().groups()) {
+    if (HasDeadLetters(state)) Find(group);
+  }
+}
+
+void ShareLeader::Describe(const std::string& group, bool from_beginning,
                            std::move_only_function<void(ShareProgress)> done) {
-  host_.Confirm([this, owner = scope_.watch(), group, done = std::move(done)](bool leads) mutable {
+  host_.Confirm([this, owner = scope_.watch(), group, from_beginning,
+                 done = std::move(done)](bool leads) mutable {
     if (!leads || owner.ended()) return done({.error = KafkaError::kNotLeaderOrFollower});
     ShareProgress out{.leader_epoch = static_cast<std::int32_t>(host_.term().value)};
+    const ShareLog log = host_.log();
     if (const ShareGroupState* state = host_.state().Find(group)) {
-      const ShareLog log = host_.log();
       out.start_offset = std::max(state->start_offset(), log.start);
       out.lag = state->Lag({log.start, log.high_watermark});
+    } else if (from_beginning) {
+      out.start_offset = log.start;
+      out.lag = log.high_watermark - log.start;
     }
     done(out);
   });
@@ -180,6 +208,10 @@ void ShareLeader::WakeFetches() {
 }
 
 void ShareLeader::OnChanged() {
+  const bool was_hidden =
+      std::exchange(topic_is_hidden_, IsOfHiddenTopic(*broker_.image(), host_.group_id()));
+  if (topic_is_hidden_) return SuspendGroups();
+  if (was_hidden) ResumeDeadLetters();
   for (const auto& [group, partition] : partitions_) partition->OnLogStart();
   CountUnfinished();
   WakeFetches();

@@ -6,6 +6,8 @@
 // 1. A SharePartition is made from applied state only, while no opening, reset or deletion of its
 //    group is under way. So a group's start is committed before its first answer (safety rule Q10).
 // 2. A reset or deletion ends the group's SharePartition with its locks, and voids its opening.
+// 3. A deleted topic that may yet come back has no SharePartition: no lock expires and no dead
+//    letter is written. If it comes back, its groups go on as under a new leader.
 #pragma once
 
 #include <cstdint>
@@ -48,14 +50,14 @@ class ShareLeader final : public ShareOffsets {
   void Reset(const std::string& group, ShareEpoch epoch, std::int64_t start,
              ShareDone done) override;
   void Delete(const std::string& group, ShareEpoch epoch, ShareDone done) override;
-  void Describe(const std::string& group,
+  void Describe(const std::string& group, bool from_beginning,
                 std::move_only_function<void(ShareProgress)> done) override;
 
   // The rest is for the replica.
   void OnApplied() { writer_.OnApplied(); }
   // More may be read than before.
   void WakeFetches();
-  // The log's start, or whether the leader may deliver, has changed.
+  // The log's start has changed, or whether the leader may deliver, or whether the topic is hidden.
   void OnChanged();
   // As raft::StateMachine's. A new leader knows no locks, so this one stops handing out records,
   // and gives their holders a moment to acknowledge.
@@ -74,6 +76,10 @@ class ShareLeader final : public ShareOffsets {
   void EndOpening(const std::string& group, KafkaError error);
   void Replace(ShareChange change, ShareDone done);
   void Propose(ShareChange change, ShareDone done);
+  // Find makes no SharePartition of the group until all changes so far are committed.
+  void CloseUntilCommit(const std::string& group);
+  void SuspendGroups();
+  void ResumeDeadLetters();
   void CollectChanges();
   void CountUnfinished();
 
@@ -82,10 +88,11 @@ class ShareLeader final : public ShareOffsets {
   ShareWriter writer_;
   ShareContext context_;
   std::vector<std::string> changed_;                   // groups with changes to collect
-  std::map<std::string, int, std::less<>> replacing_;  // openings, resets, deletions on their way
+  std::map<std::string, int, std::less<>> replacing_;  // see CloseUntilCommit
   std::map<std::string, Opening, std::less<>> openings_;
   std::uint64_t openings_begun_ = 0;
   std::map<std::string, std::unique_ptr<SharePartition>, std::less<>> partitions_;
+  bool topic_is_hidden_ = false;
   Instant transfer_at_;  // the end of the last wait for acknowledgements
   Scope scope_{broker_.loop};
 };

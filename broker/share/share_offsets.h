@@ -26,7 +26,7 @@ using ShareOpeningDone = std::move_only_function<void(ShareOpening)>;
 
 struct ShareProgress {
   KafkaError error = KafkaError::kNone;  // kNotLeaderOrFollower
-  std::int64_t start_offset = -1;        // -1: the group has no state in this partition
+  std::int64_t start_offset = -1;        // -1: the group's start is not known yet
   std::int64_t lag = -1;
   std::int32_t leader_epoch = -1;
 };
@@ -48,8 +48,9 @@ class ShareOffsets {
                      ShareDone done) = 0;
   // As Reset; the partition forgets the group.
   virtual void Delete(const std::string& group, ShareEpoch epoch, ShareDone done) = 0;
-  // Once a quorum has confirmed the leader.
-  virtual void Describe(const std::string& group,
+  // Once a quorum has confirmed the leader. With `from_beginning`, as in ShareOpening, a group
+  // without state has the whole log before it.
+  virtual void Describe(const std::string& group, bool from_beginning,
                         std::move_only_function<void(ShareProgress)> done) = 0;
 };
 

@@ -104,6 +104,7 @@ SharePartition::Acquisition SharePartition::Acquire(Holder holder, ShareBudget& 
       break;
     }
   }
+  if (out.records.reduced) budget.records_max = budget.records;
   out.more_soon = out.more_soon || reading_;
   if (out.records.ranges.empty()) out.error = std::exchange(read_error_, KafkaError::kNone);
   Settle();

@@ -77,6 +77,7 @@ class SharePartition {
   // has changed: `holder` does not hold them all, or the group may not renew.
   void Acknowledge(Holder holder, std::span<const ShareAck> acks, ShareDone done);
   void ReleaseAll(Holder holder);
+  void ExtendLocks(Holder holder, Duration by) { records_.ExtendLocks(holder, by); }
   // It keeps the place that it has.
   void Join(ShareWaiter& waiter);
 

@@ -98,10 +98,8 @@ void ShareCalls::ServeOpening(ShareQuestion question, Done<Slice> answer) {
   environment_.groups.Confirmed(group, std::move(read));
 }
 
-void ShareCalls::Describe(std::string group, const std::vector<PartitionId>& partitions,
-                          Described done) {
-  const auto survey = std::make_shared<Survey>(Survey{.question = {std::move(group)}});
-  for (const PartitionId& partition : partitions) survey->question.targets.push_back({partition});
+void ShareCalls::Describe(ShareQuestion question, Described done) {
+  const auto survey = std::make_shared<Survey>(Survey{.question = std::move(question)});
   const TimerId limit = scope_.RunAfter(kShareDescribeLimit, [survey] { survey->Finish(); });
   survey->done = [&loop = environment_.loop, limit,
                   done = std::move(done)](const std::vector<ShareProgress>& results) mutable {
@@ -232,7 +230,7 @@ void ShareCalls::ServeAsLeader(CallKind kind, const ShareQuestion& question, Don
     if (!offsets) {
       changed(KafkaError::kNotLeaderOrFollower);
     } else if (kind == CallKind::kDescribeShares) {
-      offsets->Describe(question.group, fill);
+      offsets->Describe(question.group, start == 0, fill);
     } else if (start < 0) {
       offsets->Delete(question.group, epoch, changed);
     } else {

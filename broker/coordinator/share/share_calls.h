@@ -49,7 +49,7 @@ class ShareCalls {
   // Asks the leaders. `done` runs once, within seconds and never inside the call. A partition that
   // has not answered by then has an error.
   using Described = std::move_only_function<void(const std::vector<ShareProgress>&)>;
-  void Describe(std::string group, const std::vector<PartitionId>& partitions, Described done);
+  void Describe(ShareQuestion question, Described done);
 
  private:
   struct Opening {

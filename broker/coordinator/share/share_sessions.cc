@@ -43,11 +43,21 @@ void ShareSessions::Close(const ShareSessionKey& key) {
   partitions_ -= std::exchange(session->partitions, {}).size();
   if (session->end_fetch) session->end_fetch();
   for (const PartitionId& id : session->acquired_from) {
-    Partition* partition = find_(id.topic, id.number);
-    ShareLeader* leader = partition != nullptr ? partition->shares() : nullptr;
-    SharePartition* share = leader != nullptr ? leader->Find(key.group) : nullptr;
-    if (share != nullptr) share->ReleaseAll(session->holder);
+    if (SharePartition* share = FindShare(key.group, id)) share->ReleaseAll(session->holder);
   }
+}
+
+void ShareSessions::ExtendLocks(const ShareSession& session, Duration by) const {
+  for (const PartitionId& id : session.acquired_from) {
+    if (SharePartition* share = FindShare(session.key.group, id))
+      share->ExtendLocks(session.holder, by);
+  }
+}
+
+SharePartition* ShareSessions::FindShare(const std::string& group, PartitionId id) const {
+  Partition* partition = find_(id.topic, id.number);
+  ShareLeader* leader = partition != nullptr ? partition->shares() : nullptr;
+  return leader != nullptr ? leader->Find(group) : nullptr;
 }
 
 }  // namespace kronika::broker

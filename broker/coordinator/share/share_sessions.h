@@ -21,6 +21,8 @@
 
 namespace kronika::broker {
 
+class SharePartition;
+
 struct ShareSessionKey {
   std::string principal;
   std::string group;
@@ -55,6 +57,7 @@ class ShareSessions {
   bool Add(ShareSession& session, PartitionId partition);
   void Forget(ShareSession& session, PartitionId partition);
   void Close(const ShareSessionKey& key);
+  void ExtendLocks(const ShareSession& session, Duration by) const;
 
   std::size_t size() const { return sessions_.size(); }
 
@@ -70,6 +73,9 @@ class ShareSessions {
     ShareSessions& owner_;
     const std::shared_ptr<ShareSession> session_ = std::make_shared<ShareSession>();
   };
+
+  // Null unless this broker leads the partition and the group is open there.
+  SharePartition* FindShare(const std::string& group, PartitionId id) const;
 
   const FindPartition find_;
   const std::size_t sessions_max_;

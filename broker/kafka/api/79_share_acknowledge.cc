@@ -26,6 +26,7 @@ void AnswerShareAcknowledge(const Services& services, const RequestContext& cont
     return reply(MakeErrorResponse(*request, session.error().code, session.error().text));
   const ShareSessionKey& key = (*session)->key;
   auto answer = [&services, context, lock_ms = LockDurationMs(services, key.group),
+                 holder = std::weak_ptr(*session),
                  reply = std::move(reply)](const ShareAcks& outcomes) mutable {
     ShareAcknowledgeResponse response;
     response.acquisition_lock_timeout_ms = lock_ms;
@@ -36,6 +37,7 @@ void AnswerShareAcknowledge(const Services& services, const RequestContext& cont
       if (out.error_code == KafkaError::kNotLeaderOrFollower)
         AddShareLeaderHint(services, context, id, response);
     }
+    ExtendLocksByPause(services, context, holder);
     reply(response);
   };
   Acknowledge(services, context, **session, AcksOf(*request), std::move(answer));

@@ -4,7 +4,7 @@
 //
 // The coordinator knows the group's topics, and asks the partitions' leaders. As in Kafka, unknown
 // groups, topics and partitions are no error: they have start offset -1, like a partition that the
-// group has not read yet.
+// group has not read yet. But one that was added to a topic of the group begins at its log start.
 #include "proto/kafka/describe_share_group_offsets.h"
 
 #include <map>
@@ -37,11 +37,12 @@ AskedShares AllSharesOf(const StoredShareGroup* group, const metadata::Image& im
   return out;
 }
 
-void AskShareLeaders(const Services& services, SharedOffsets out, const AskedShares& asked,
+void AskShareLeaders(const Services& services, const ShareMap& shares, SharedOffsets out,
+                     const AskedShares& asked,
                      std::move_only_function<void(const SharedOffsets&)> done) {
   const auto image = services.metadata->Image();
-  std::vector<PartitionId> partitions;
-  std::vector<std::pair<std::size_t, std::size_t>> places;  // of each of them in `out`
+  ShareQuestion question{out.group_id};
+  std::vector<std::pair<std::size_t, std::size_t>> places;  // of each target in `out`
   for (const auto& [name, numbers] : *asked) {
     const auto topic = image->FindTopic(name);
     auto& part = out.topics.emplace_back();
@@ -51,11 +52,12 @@ void AskShareLeaders(const Services& services, SharedOffsets out, const AskedSha
       part.partitions.push_back(
           {.partition_index = number, .start_offset = -1, .leader_epoch = -1});
       if (!topic || !HasPartition(*topic, number)) continue;
-      partitions.push_back({topic->id, number});
+      ShareTarget target{{topic->id, number}};
+      if (shares.OpeningOf(question.group, target.partition).from_beginning) target.start = 0;
+      question.targets.push_back(target);
       places.emplace_back(out.topics.size() - 1, part.partitions.size() - 1);
     }
   }
-  std::string group = out.group_id;
   auto fill = [out = std::move(out), places = std::move(places),
                done = std::move(done)](const std::vector<ShareProgress>& results) mutable {
     for (std::size_t i = 0; i < results.size(); ++i) {
@@ -69,7 +71,7 @@ void AskShareLeaders(const Services& services, SharedOffsets out, const AskedSha
     }
     done(out);
   };
-  services.share_calls->Describe(std::move(group), partitions, std::move(fill));
+  services.share_calls->Describe(std::move(question), std::move(fill));
 }
 
 void Answer(const Services& services, const RequestContext&,
@@ -95,7 +97,7 @@ void Answer(const Services& services, const RequestContext&,
       SharedOffsets out{.group_id = name, .error_code = error};
       if (error != KafkaError::kNone) return done(out);
       if (!asked) asked = AllSharesOf(map->shares().Find(name), *services.metadata->Image());
-      AskShareLeaders(services, std::move(out), asked, done);
+      AskShareLeaders(services, map->shares(), std::move(out), asked, done);
     };
     services.groups->Confirmed(group.group_id, std::move(read));
   }

@@ -169,4 +169,12 @@ void Acknowledge(const Services& services, const RequestContext& context,
   call->Wait(context.connection->waiting);
 }
 
+void ExtendLocksByPause(const Services& services, const RequestContext& context,
+                        const std::weak_ptr<ShareSession>& session) {
+  const auto throttle = context.throttle.lock();
+  const std::int32_t pause_ms = throttle ? throttle->ThrottleTimeMs() : 0;
+  if (const auto open = session.lock(); open && pause_ms > 0)
+    services.share_sessions->ExtendLocks(*open, std::chrono::milliseconds(pause_ms));
+}
+
 }  // namespace kronika::broker

@@ -109,4 +109,9 @@ void AddShareLeaderHint(const Services& services, const RequestContext& context,
                 response.node_endpoints);
 }
 
+// Call it right before an answer. While a quota pauses the connection the member cannot
+// acknowledge, so that time is added to its locks.
+void ExtendLocksByPause(const Services& services, const RequestContext& context,
+                        const std::weak_ptr<ShareSession>& session);
+
 }  // namespace kronika::broker

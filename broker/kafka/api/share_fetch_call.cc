@@ -271,6 +271,7 @@ void ShareFetchCall::Answer(std::size_t bytes) {
   }
   if (const auto throttle = context_.throttle.lock(); throttle && bytes > 0)
     throttle->Charge(metadata::QuotaType::kFetch, static_cast<double>(bytes));
+  ExtendLocksByPause(services_, context_, session_);
   reply_(response);
 }
 

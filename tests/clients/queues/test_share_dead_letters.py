@@ -21,6 +21,20 @@ COPY = "errors.deadletterqueue.copy.record.enable"
 
 @only_kronika
 class DeadLetters(QueueTest):
+    def test_those_of_a_deleted_topic_wait_until_it_comes_back(self):
+        queue, target = self.with_target(target_configs=dict.fromkeys(ENABLE, "false"))
+        queue.write(2)
+        member = queue.member()
+        member.take(2)
+        member.finish(REJECT, [0])
+        self.cluster.command("topic", "delete", queue.name)
+        target.set_configs(TOPIC, ENABLE)
+        self.assertEqual({}, target.read())
+        self.cluster.command("topic", "undelete", queue.name)
+        queue.reaches(1, 1)
+        self.assertEqual({"0"}, {about(letter)["offset"] for letter in target.read().values()})
+        self.assertEqual({1: 1}, queue.rest(), "the deletion ended its lock")
+
     def test_a_rejected_and_an_exhausted_record_get_six_headers_and_no_content(self):
         queue, target = self.with_target({LIMIT: 2})
         queue.write([Record(b"secret", (("own", b"1"),), b"key")] * 3)

@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
-from queues import ACCEPT, GROUP, LIMIT, LOCKS, OK, REJECT, RELEASE, SECONDS, START, QueueTest, Record, first_time, only_kronika
+from queues import ACCEPT, GROUP, LIMIT, LOCK, LOCKS, OK, REJECT, RELEASE, SECONDS, START, QueueTest, Record, first_time, only_kronika
 
 import bounds
 import results
@@ -81,6 +81,7 @@ class Mistakes:
         queue.ask("CreatePartitions", topics=[{"name": queue.name, "count": 2, "assignments": None}], timeout_ms=30_000)
         queue.write(3, partition=1)
         queue.join(2)
+        self.assertEqual([(-1, -1), (0, 3)], [queue.progress(0), queue.progress(1)], "before the first fetch")
         self.assertEqual(first_time(range(3)), queue.member(1).take(3))
 
     @only_kronika
@@ -123,6 +124,17 @@ class Mistakes:
             answers.append(slow.fetch(max_wait_ms=30_000))
             self.assertTrue(0 < len(answers[-1].counts) < batches, answers[-1].counts)
         self.assertEqual(first_time(range(max(answers[-1].counts) + 1, batches)), queue.rest())
+
+    @only_kronika
+    def test_the_pause_of_a_quota_does_not_run_a_lock_down(self):
+        self.cluster.command("quota", "set", "--client-id", "paused", "consumer_byte_rate=1000")
+        queue = self.queue({LOCK: 200})  # whoever knows this knows the quota
+        queue.write([Record(b"x" * 200_000)])
+        queue.write(1)
+        paused, other = queue.member(connection=queue.connect(client="paused")), queue.member()
+        self.assertEqual({0: 1}, paused.take(1))
+        self.assertEqual([{1: 1}, {1: 2}], [other.take(1), other.take(1)], "a later lock has expired")
+        self.assertEqual(OK, paused.acknowledge((0, 0, ACCEPT), connection=other.connection))
 
     @only_kronika
     def test_latest_is_kept_from_the_first_answer_on(self):

@@ -40,7 +40,8 @@ struct DeleteSharesCall {
   std::vector<std::string> topics = {};
 };
 
-// A partition's part of a call between brokers. Only changes have an epoch and a start.
+// A partition's part of a call between brokers. Only changes have an epoch. In a request for a
+// description, start 0 says that the group reads the partition from its beginning.
 struct ShareTarget {
   static constexpr std::int64_t kDelete = -1;
   PartitionId partition;

@@ -86,6 +86,84 @@ TEST_F(ShareLeaderTest, LateDeliveriesShrinkAndTheLastOneEndsTheRecord) {
   EXPECT_EQ(Lag(), 6);
 }
 
+TEST_F(ShareLeaderTest, ADeliveryOfManyBatchesIsHalvedOnce) {
+  Open({{"share.delivery.count.limit", "10"}});
+  for (int i = 0; i < 16; ++i) Produce(32);
+  for (const char* expected : {"0-511*1", "0-511*2", "0-511*3", "0-511*4", "0-511*5", "0-255*6",
+                               "0-127*7", "0-63*8", "0-31*9", "0-0*10"}) {
+    EXPECT_EQ(Fetch(kAnn, 512), expected);
+    leader_->Find(group_)->ReleaseAll(kAnn);
+  }
+}
+
+TEST_F(ShareLeaderTest, WhatFailedIsHalvedAndComesWithoutOtherRecords) {
+  Open();
+  Produce(61);
+  for (int i = 0; i < 3; ++i) {
+    Fetch(kAnn);
+    leader_->Find(group_)->ReleaseAll(kAnn);
+  }
+  Produce(60);
+  ShareBudget begun{.records_max = 500, .bytes_max = 1 << 20, .records = 1};
+  EXPECT_TRUE(leader_->Find(group_)->Acquire(kAnn, begun).records.ranges.empty());
+  EXPECT_EQ(Fetch(kAnn), "0-29*4");
+  EXPECT_EQ(Fetch(kAnn), "30-59*4");
+  ShareBudget last{.records_max = 500, .bytes_max = 1 << 20};
+  leader_->Find(group_)->Acquire(kAnn, last);
+  EXPECT_TRUE(last.full()) << "other partitions add nothing";
+  EXPECT_EQ(Fetch(kAnn), "61-120*1");
+}
+
+TEST_F(ShareLeaderTest, OnlyTheLocksOfOneHolderAreExtended) {
+  Open();
+  Produce(2);
+  Fetch(kAnn, 1);
+  Fetch(kBob, 1);
+  leader_->Find(group_)->ExtendLocks(kAnn, std::chrono::seconds(10));
+  Wait(39'999);
+  EXPECT_EQ(Fetch(kBob), "1-1*2");
+  Wait(1);
+  EXPECT_EQ(Fetch(kBob), "0-0*2");
+}
+
+TEST_F(ShareLeaderTest, ADeletedTopicsGroupsRestUntilItComesBack) {
+  Open({{"errors.deadletterqueue.topic.name", "dlq.jobs"}});
+  Produce(2);
+  Fetch(kAnn);
+  dead_letters_.is_up = false;
+  Ack(kAnn, {0, 1}, kReject);
+  WorkOn();
+  ASSERT_EQ(broker_.stuck_dead_letters.size(), 1U);
+  SetTopicHidden(true);
+  EXPECT_TRUE(broker_.stuck_dead_letters.empty());
+  EXPECT_EQ(broker_.counts.dead_letters_due + broker_.counts.locked, 0);
+  dead_letters_.is_up = true;
+  Wait(30'000);
+  WorkOn();
+  FailOver();
+  WorkOn();
+  EXPECT_TRUE(dead_letters_.letters.empty());
+  SetTopicHidden(false);
+  WorkOn();
+  EXPECT_EQ(dead_letters_.letters, std::vector<std::string>{"0:-"});
+  EXPECT_EQ(Fetch(kAnn), "1-1*1");
+}
+
+TEST_F(ShareLeaderTest, AcknowledgementsUnderWayOutliveAShortDeletion) {
+  Open({{"errors.deadletterqueue.topic.name", "dlq.jobs"}});
+  Produce(3);
+  Fetch(kAnn);
+  const Outcome accepted = Ack(kAnn, {0, 1});
+  Ack(kAnn, {1, 2}, kReject);
+  SetTopicHidden(true);
+  SetTopicHidden(false);
+  EXPECT_EQ(leader_->Find(group_), nullptr);
+  WorkOn();
+  EXPECT_EQ(*accepted, kNone);
+  EXPECT_EQ(dead_letters_.letters, std::vector<std::string>{"1:-"});
+  EXPECT_EQ(Fetch(kAnn), "2-2*1");
+}
+
 TEST_F(ShareLeaderTest, AStuckRecordHoldsUpNoOther) {
   Open({{"share.partition.max.record.locks", "3"}});
   Produce(1);

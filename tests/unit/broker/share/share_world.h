@@ -42,7 +42,8 @@ class FakeShareHost final : public ShareHost {
     std::size_t bytes = 0;
     for (auto it = batches_.upper_bound(offset); it != batches_.end() && bytes < bytes_max; ++it)
       bytes += out.batches.emplace_back(it->second).size();
-    done(std::move(out));
+    if (!delay_read) return done(std::move(out));
+    delay_read([out, done = std::move(done)]() mutable { done(std::move(out)); });
   }
   std::int64_t EndOfUnreadable(std::int64_t /*offset*/) const override { return lost.end; }
   void FindTimestamp(std::int64_t /*timestamp_ms*/,
@@ -71,6 +72,7 @@ class FakeShareHost final : public ShareHost {
   bool has_room = true;
   OffsetRange lost = {};  // by the bucket
   bool store_is_silent = false;
+  std::function<void(Thunk end)> delay_read;  // null: reads end inside the call
 
  private:
   const Loop& loop_;
@@ -117,6 +119,16 @@ class ShareLeaderTest : public testing::Test {
     next->group_configs.Set(group_,
                             std::make_shared<const metadata::ConfigValues>(std::move(configs)));
     image_ = next;
+  }
+  void SetTopicHidden(bool hidden) {
+    metadata::Topic topic{.name = "jobs", .id = Uuid{{1}}};
+    topic.partitions.push_back(std::make_shared<metadata::Partition>());
+    if (hidden) topic.hidden = metadata::Grace{};
+    auto next = std::make_shared<metadata::Image>(*image_);
+    next->topics.Set(topic.id, std::make_shared<metadata::Topic>(topic));
+    next->groups.Set(host_.group_id(), metadata::GroupPlace{topic.id, 0});
+    image_ = next;
+    leader_->OnChanged();
   }
   void Produce(int count, const wal::NewRecord& record = {.value = "v"},
                wal::RecordBuilder::Options options = {}) {
