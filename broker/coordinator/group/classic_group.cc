@@ -119,7 +119,11 @@ std::optional<std::vector<std::string>> ClassicGroup::SubscribedTopics() const {
 KafkaError ClassicGroup::CheckCommit(const CommitCall& call, GroupTime now) {
   const MemberRef& from = call.from;
   const bool outside = from.member.empty() && !from.instance;
-  if (Absent()) return from.generation < 0 ? KafkaError::kNone : KafkaError::kGroupIdNotFound;
+  if (Absent()) {
+    if (from.generation < 0) return KafkaError::kNone;
+    const bool is_old_version = !call.knows_member_epochs && !call.transaction;
+    return is_old_version ? KafkaError::kIllegalGeneration : KafkaError::kGroupIdNotFound;
+  }
   // A consumer that assigns partitions by hand may send an instance id all the same.
   if (from.generation < 0 && members_.empty()) return KafkaError::kNone;
   // Producers before KIP-447 do not say for which member they commit.

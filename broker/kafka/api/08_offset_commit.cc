@@ -4,7 +4,7 @@
 //   v2-v4   a retention time, in place of offsets.retention.minutes; -1: that
 //   v6      the leader epoch of the last record that was consumed
 //   v7      static members
-//   v9      members of the new protocol, with their epochs; GROUP_ID_NOT_FOUND
+//   v9      members of the new protocol, with their epochs; GROUP_ID_NOT_FOUND for an absent group
 //   v10     topics by id
 //
 // offsets_to_commit.h says which offsets are refused.
@@ -37,10 +37,7 @@ void Answer(const Services& services, const RequestContext&, Allowed<OffsetCommi
   OffsetCommitResponse response = TakeOffsets(services, *request, by_id, call);
   auto done = [response = std::move(response),
                reply = std::move(reply)](GroupAnswer answer) mutable {
-    KafkaError error = UnpackError(answer);
-    if (error == KafkaError::kGroupIdNotFound && reply.version() < kMemberEpochsFirstVersion)
-      error = KafkaError::kIllegalGeneration;
-    AnswerTaken(response, error);
+    AnswerTaken(response, UnpackError(answer));
     reply(response);
   };
   services.groups->CallInTime(request->group_id, std::move(call), std::move(done));

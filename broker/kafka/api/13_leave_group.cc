@@ -18,7 +18,7 @@ constexpr std::int16_t kManyMembersFirstVersion = 3;
 void Answer(const Services& services, const RequestContext& context,
             Allowed<LeaveGroupRequest> request, Reply<LeaveGroupResponse> reply) {
   if (request->group_id.empty())
-    return reply(MakeErrorResponse(*request, KafkaError::kInvalidGroupId));
+    return reply(LeaveGroupResponse{.error_code = KafkaError::kInvalidGroupId});
   LeaveCall call{.group = std::string(request->group_id), .members = {}};
   LeaveGroupResponse response;
   if (context.version < kManyMembersFirstVersion) {

@@ -11,6 +11,7 @@
 #include "proto/kafka/offset_commit.h"
 #include "proto/kafka/offset_delete.h"
 #include "proto/kafka/offset_fetch.h"
+#include "proto/kafka/share_group_heartbeat.h"
 #include "tests/unit/broker/kafka/api/fake_cluster.h"
 
 namespace kronika::broker {
@@ -107,6 +108,16 @@ TEST_F(ConsumerProtocol, OffsetsGoByTopicIdAndMemberEpoch) {
   EXPECT_EQ(found.topics.at(0).partitions.at(0).committed_offset, 42);
   EXPECT_EQ(found.topics.at(1).partitions.at(0).error_code, kUnknownTopicId);
   EXPECT_EQ(Fetch({.topics = std::nullopt}).topics.at(0).topic_id, topic_);
+}
+
+TEST_F(ConsumerProtocol, OldCommitsTellAShareGroupFromAnAbsentOne) {
+  cluster_.SetMetadataVersion(metadata::kVersionOfShareGroups);
+  kafka::ShareGroupHeartbeatRequest join{.group_id = "shared", .member_id = "m"};
+  join.subscribed_topic_names = std::vector<std::string_view>{"t"};
+  ASSERT_EQ(cluster_.Call(join, 1).error_code, kNone);
+  EXPECT_EQ(Commit(-1, 2, topic_, "shared"), kGroupIdNotFound);
+  EXPECT_EQ(Commit(1, 8, topic_, "shared"), kGroupIdNotFound);
+  EXPECT_EQ(Commit(1, 8, topic_, "absent"), kIllegalGeneration);
 }
 
 TEST_F(ConsumerProtocol, APartitionIsDescribedAsOwnedUntilItIsReleased) {

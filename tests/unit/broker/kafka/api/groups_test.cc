@@ -62,6 +62,12 @@ TEST_F(GroupsTest, AMemberLivesCommitsAndLeaves) {
   EXPECT_EQ(Heartbeat(member, 1), KafkaError::kUnknownMemberId);
 }
 
+TEST_F(GroupsTest, AnEmptyGroupIdIsNoErrorOfTheLeavingMembers) {
+  kafka::LeaveGroupRequest leave;
+  leave.members.push_back({.member_id = "m"});
+  EXPECT_TRUE(cluster_.Call(leave, 5).members.empty());
+}
+
 TEST_F(GroupsTest, OneMemberLeavesInOldVersions) {
   kafka::LeaveGroupRequest leave;
   leave.group_id = "g";
