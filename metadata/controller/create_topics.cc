@@ -39,7 +39,7 @@ class TopicPlanner {
 
   TopicResult Plan(const TopicRequest& request, Records& records) {
     TopicResult result{.name = request.name, .id = request.id};
-    if (auto refusal = CheckTopicName(image_, request.name))
+    if (auto refusal = CheckNewTopicName(image_, request.name))
       return Refused(result, std::move(*refusal));
     if (auto refusal = CheckAgainstPlanned(request.name))
       return Refused(result, std::move(*refusal));

@@ -131,7 +131,7 @@ class DeletionPlanner {
   std::optional<Refusal> CheckNewName(const std::string& name) const {
     if (auto known = NeedsFormatVersion(view_.image, kVersionOfUndeleteAs); !known)
       return Refusal{.code = RefusalCode::kUnsupportedVersion, .text = known.error().text};
-    if (!Topic{.name = name}.internal()) return CheckTopicName(names_, name);
+    if (!Topic{.name = name}.internal()) return CheckNewTopicName(names_, name);
     return Refusal{.code = RefusalCode::kInvalidTopicName,
                    .text = fmt::format("'{}' is the name of an internal topic.", name)};
   }

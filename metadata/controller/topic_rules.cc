@@ -57,6 +57,13 @@ std::optional<Refusal> CheckTopicName(const Image& image, std::string_view name)
   return collision;
 }
 
+std::optional<Refusal> CheckNewTopicName(const Image& image, std::string_view name) {
+  if (auto refusal = CheckTopicName(image, name)) return refusal;
+  if (name != "__cluster_metadata") return std::nullopt;
+  return Refuse(RefusalCode::kInvalidRequest,
+                fmt::format("Topic name '{}' is reserved for the metadata log.", name));
+}
+
 CheckedConfigs CheckTopicConfigs(
     const std::vector<std::pair<std::string, std::optional<std::string>>>& configs) {
   auto refuse = [](std::string text) {

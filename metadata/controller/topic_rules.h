@@ -21,6 +21,8 @@ inline constexpr std::size_t kTopicNameBytesMax = 249;
 
 // None = fine. Also refuses names that collide with an existing topic's.
 std::optional<Refusal> CheckTopicName(const Image& image, std::string_view name);
+// Also refuses the name of the metadata log. A topic that already has that name keeps it.
+std::optional<Refusal> CheckNewTopicName(const Image& image, std::string_view name);
 
 // The configs to keep, checked and sorted by name.
 struct CheckedConfigs {

@@ -104,6 +104,7 @@ TEST_F(HiddenTopicsTest, ItComesBackUnderAnotherNameAndKeepsItsFolders) {
   EXPECT_EQ(UndoAs("x.y"), RefusalCode::kTopicExists);
   for (const char* name : {"", "x_y", "a/b", "__consumer_offsets"})
     EXPECT_EQ(UndoAs(name), RefusalCode::kInvalidTopicName) << name;
+  EXPECT_EQ(UndoAs("__cluster_metadata"), RefusalCode::kInvalidRequest);
   EXPECT_FALSE(UndoAs("c"));
   EXPECT_FALSE(UndoAs("c")) << "the request came twice";
   EXPECT_EQ(UndoAs("d"), RefusalCode::kUnknownTopicId) << "only a deleted topic gets a new name";

@@ -42,6 +42,18 @@ TEST(CreateTopics, Names) {
   ExpectRefused(world, {.name = "a_b.c-D9"}, RefusalCode::kInvalidTopicName);
 }
 
+TEST(CreateTopics, OnlyAnOlderTopicHasTheNameOfTheMetadataLog) {
+  const std::string name = "__cluster_metadata";
+  World world = World::Registered(3);
+  ExpectRefused(world, {.name = name}, RefusalCode::kInvalidRequest);
+  const std::vector<TopicRequest> requests = {{.name = "t", .id = TestUuid(101)}};
+  auto plan = CreateTopics(world.View(), requests);
+  std::get<TopicCreated>(plan.records.at(0)).name = name;
+  world.Must(plan.records);
+  world.image = LoadImage(Dump(*world.image)).value();
+  ExpectRefused(world, {.name = name}, RefusalCode::kTopicExists);
+}
+
 TEST(CreateTopics, Counts) {
   World world = World::Registered(3);
   ExpectRefused(world, {.name = "t", .partitions = 0}, RefusalCode::kInvalidPartitions);
