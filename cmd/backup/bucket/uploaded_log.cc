@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <set>
 
 #include "base/text/name_list.h"
 #include "wal/record_builder.h"
@@ -94,13 +95,13 @@ class LogSearch final : private Watcher {
         std::ranges::find_if(listed_, [this](const auto& each) { return IsChosen(each); });
     for (const ListedExtent& last : listed_) {
       if (query_.last && query_.last != PinOf(last.name)) continue;
-      if (!IsChosen(last)) continue;
-      const auto broken = broken_from_.find(last.chain());
-      if (broken != broken_from_.end() && last.end() >= broken->second) continue;
+      if (!IsChosen(last) || broken_.contains(last.Key())) continue;
+      warnings_.clear();
       auto found = EndingWith(last);
       if (!found && !IsOfOneObject(found.error())) return std::unexpected(found.error());
       if (!found && !damage) damage = found.error();
       if (!found || !*found) continue;
+      for (const std::string& text : warnings_) Warn(text);
       if (damage)
         Warn(fmt::format("it ends earlier, at offset {}, because of {}", last.end(),
                          damage->Describe()));
@@ -190,7 +191,9 @@ class LogSearch final : private Watcher {
       out.lacks_objects = lacks_objects_;
       for (const auto& each : catalog.folders) out.adopted.push_back(each.folder);
     } else if (const Status read = ReadChain(catalog, out.log); !read) {
-      broken_from_[last.chain()] = checked_to_ + 1;
+      for (auto& [end, key] : visited_) {
+        if (end > checked_to_) broken_.insert(std::move(key));
+      }
       return std::unexpected(read.error());
     }
     return out;
@@ -213,9 +216,31 @@ class LogSearch final : private Watcher {
     return out;
   }
 
+  // Of the catalog's extent that holds `offset`.
+  Result<Trailer> ReadTrailerAt(const Catalog& catalog, std::int64_t offset) {
+    std::vector<wal::Span> spans = catalog.spans;
+    for (std::int64_t below = INT64_MAX;;) {
+      const auto span = std::ranges::upper_bound(spans, offset, {}, &wal::Span::end_offset);
+      if (span == spans.end() || span->end_offset >= below)
+        return Fail(ErrorCode::kCorruption, fmt::format("no extent holds offset {}", offset));
+      below = span->end_offset;
+      KRONIKA_ASSIGN(Trailer trailer, ReadTrailer(catalog.KeyOf(*span), span->last));
+      if (trailer.extent.span.base_offset <= offset) return trailer;
+      spans = std::move(trailer.before.spans);
+    }
+  }
+
+  // Of the catalog's oldest extent that is not deleted. The first listed object may be another
+  // one, which a repair has replaced, so the listing alone decides only if a trailer is lost.
+  Result<Trailer> ReadFirstTrailer(const Catalog& catalog, const ListedExtents& listed) {
+    auto first = ReadTrailerAt(catalog, listed.front().end() - 1);
+    if (first || !IsOfOneObject(first.error())) return first;
+    return ReadFirstListed(listed, catalog.start_offset);
+  }
+
   // Of the extent that has `start`, or else begins first. One without batches, or one that was
   // never committed, may end where that one does; one of an abandoned history may end before it.
-  Result<Trailer> ReadFirstTrailer(const ListedExtents& listed, std::int64_t start) {
+  Result<Trailer> ReadFirstListed(const ListedExtents& listed, std::int64_t start) {
     KRONIKA_ASSIGN(Trailer first, ReadTrailer(listed.front()));
     std::map first_ends = {std::pair(listed.front().chain(), listed.front().end())};
     for (const ListedExtent& each : std::span(listed).subspan(1)) {
@@ -232,12 +257,12 @@ class LogSearch final : private Watcher {
   Result<std::int64_t> FitToListing(Catalog& catalog) {
     KRONIKA_ASSIGN(const auto listed, ListChain(catalog));
     const auto first = listed.empty() ? Trailer{.extent = {.span = {catalog.end_offset()}}}
-                                      : ReadFirstTrailer(listed, catalog.start_offset);
+                                      : ReadFirstTrailer(catalog, listed);
     if (!first && !IsOfOneObject(first.error())) return std::unexpected(first.error());
     if (!first) {
-      Warn("its oldest records cannot be read: " + first.error().Describe());
+      warnings_.push_back("its oldest records cannot be read: " + first.error().Describe());
     } else if (const auto base = first->extent.span.base_offset; base > catalog.start_offset) {
-      Warn(
+      warnings_.push_back(
           fmt::format("the objects with the offsets {} to {} are deleted, so it starts behind them",
                       catalog.start_offset, base - 1));
       catalog.Trim(base);
@@ -259,7 +284,7 @@ class LogSearch final : private Watcher {
     }
     lacks_objects_ = !holes.empty();
     if (lacks_objects_) {
-      Warn(
+      warnings_.push_back(
           fmt::format("objects are missing or cut off among the offsets {}. Consumers will wait "
                       "there, until the objects are back or `kronika topic trim` has passed them",
                       FirstNames(holes)));
@@ -287,16 +312,21 @@ class LogSearch final : private Watcher {
     return out;
   }
 
-  // Gives `log` its segments and facts. After an error no log that goes beyond `checked_to_` is
-  // worth a try.
+  // Gives `log` its segments and facts. After an error, the extents in `visited_` that end beyond
+  // `checked_to_` lead to the damage.
   Status ReadChain(Catalog catalog, StoredLog& log) {
+    visited_.clear();
     std::vector<ChunkPlace> places;
     for (std::int64_t end = log.end; end > log.start;) {
       checked_to_ = end - 1;
       if (catalog.spans.empty() || catalog.end_offset() != end)
         return Fail(ErrorCode::kCorruption, fmt::format("no extent ends at offset {}", end));
       const wal::Span span = catalog.spans.back();
-      KRONIKA_ASSIGN(auto read, ReadTrailer(catalog.KeyOf(span), span.last));
+      const std::string key = catalog.KeyOf(span);
+      if (broken_.contains(key))
+        return Fail(ErrorCode::kCorruption, "it leads to a damaged object", bucket_.UrlOf(key));
+      visited_.emplace_back(end, key);
+      KRONIKA_ASSIGN(auto read, ReadTrailer(key, span.last));
       catalog = std::exchange(read.before, {});
       end = std::min(read.extent.span.base_offset, end - 1);
       const auto trailer = std::make_shared<const Trailer>(std::move(read));
@@ -322,9 +352,12 @@ class LogSearch final : private Watcher {
   Watcher& watcher_;
   ListedExtents listed_;  // of the query's folder; the newest first
   std::int64_t checked_to_ = 0;
-  bool lacks_objects_ = false;  // of the catalog that was last fitted to the listing
-  // By claim, generation and chain: a log that ends here or later has a damaged extent.
-  std::map<std::tuple<std::uint64_t, Generation, std::uint32_t>, std::int64_t> broken_from_;
+  std::vector<std::pair<std::int64_t, std::string>> visited_;  // end offsets and keys
+  // Both are of the catalog that was last fitted to the listing.
+  bool lacks_objects_ = false;
+  std::vector<std::string> warnings_;
+  // Keys of extents that lead to a damaged one. A repair puts the same offsets under other keys.
+  std::set<std::string> broken_;
 };
 
 }  // namespace

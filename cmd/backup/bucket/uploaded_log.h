@@ -1,7 +1,7 @@
 // UploadedLog: what a bucket has of one partition, found by a listing and the newest trailer.
 //
 // Any thread; blocks.
-// 1. Of a log that is adopted two trailers are read, and no batch. One that is copied is read and
+// 1. Of a log that is adopted a few trailers are read, and no batch. One that is copied is read and
 //    checked whole.
 // 2. If the newest extent cannot be used, the log ends with an earlier one, and the user is warned.
 //    Damage never makes a log empty: that is an error.

@@ -205,7 +205,7 @@ TEST_F(BackupBucket, OffsetsSkipNothingAndStayInsideTheLog) {
   EXPECT_EQ(chosen(old, 30), 5) << "the offset is another topic's";
 }
 
-TEST_F(BackupBucket, AnAdoptionReadsTwoTrailersAndAbortsWhatIsUnended) {
+TEST_F(BackupBucket, AnAdoptionReadsFewTrailersAndAbortsWhatIsUnended) {
   UploadMany(300);
   next_.unended = {{7, 2, 300}};
   Upload({InTransaction(300, "ab", 7)});
@@ -214,7 +214,7 @@ TEST_F(BackupBucket, AnAdoptionReadsTwoTrailersAndAbortsWhatIsUnended) {
   EXPECT_EQ(wal::Catalog::Decode(log.remote->catalog.bytes()).value(), catalog_);
   EXPECT_EQ(log.remote->markers.at(0).header.base_offset, 302);
   EXPECT_EQ(log.remote->facts->first_aborted, 300);
-  EXPECT_EQ(requests_, 5);
+  EXPECT_EQ(requests_, 6);
   EXPECT_EQ(Describe(Find({.start = 301, .copies = true}).value().log), "b@301 abort:7@302");
   EXPECT_EQ(Find({.start = 400}).value().log.end, 400);
   EXPECT_EQ(warnings_, "");
@@ -229,6 +229,29 @@ TEST_F(BackupBucket, MissingAndDamagedObjectsAreNamed) {
   EXPECT_TRUE(found.lacks_objects);
   for (const char* text : {"0 to 1 are deleted", "16 to 31, 2 to 15", "earlier, at offset 39"})
     EXPECT_TRUE(warnings_.contains(text)) << warnings_;
+}
+
+TEST_F(BackupBucket, ACopyFindsARepairBehindAnUploadThatLeadsToTheLostObject) {
+  UploadMany(1);
+  const wal::Catalog sound = catalog_;
+  UploadMany(100);
+  objects_.erase(keys_[1]);
+  catalog_ = sound;
+  Upload({Plain(1, "a"), Plain(2, "a")});
+  EXPECT_EQ(Describe(Find({.copies = true}).value().log), "a@0 a@1 a@2");
+  EXPECT_LT(requests_, 130) << "each trailer behind the loss is read once";
+  EXPECT_TRUE(warnings_.contains("earlier, at offset 3")) << warnings_;
+  EXPECT_FALSE(warnings_.contains("Consumers will wait"));
+}
+
+TEST_F(BackupBucket, ObjectsThatARepairReplacedDoNotMoveTheStart) {
+  UploadMany(3);
+  objects_.erase(keys_[0]);
+  catalog_ = {.sequence = catalog_.sequence};
+  Upload({Plain(0, "a"), Plain(1, "a"), Plain(2, "a")});
+  EXPECT_EQ(Find().value().log.start, 0);
+  EXPECT_EQ(Describe(Find({.copies = true}).value().log), "a@0 a@1 a@2");
+  EXPECT_EQ(warnings_, "");
 }
 
 TEST_F(BackupBucket, AClaimOutranksALongerHistory) {
