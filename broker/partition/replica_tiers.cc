@@ -46,6 +46,12 @@ void ReplicaTiers::FollowLeadership() {
       std::make_unique<Leading>(leader_->term(), log_.environment(), static_cast<TierHost&>(*this));
 }
 
+void ReplicaTiers::RestartLeading() {
+  const std::unique_ptr<Leading> before = std::exchange(leading_, nullptr);
+  FollowLeadership();
+  if (before && leading_) leading_->uploader.InheritLag(before->uploader);
+}
+
 wal::PartitionLog* ReplicaTiers::LeaderLog() const {
   const bool serves = leading_ && leader_ && leader_->term() == leading_->term && leader_->Serves();
   return serves ? log_.open_log() : nullptr;
@@ -62,6 +68,7 @@ void ReplicaTiers::OnTimer() {
   local->SetOptions(log_.options());  // they follow the room on the disk
   if (objects_) FollowLosses();
   if (leading_ && !repair_) leading_->uploader.Advance();
+  if (leading_ && repair_) leading_->uploader.TrackLag();
   log_.HoldCompaction(leading_ && leading_->uploader.HoldsCompaction());
   if (remover_) remover_->Advance();
   if (!leader_) LookUpCatalog(*local);
@@ -145,8 +152,7 @@ void ReplicaTiers::FollowLosses() {
     // A store that keeps losing objects is not sent the same records all day.
     repair_pause_ = std::clamp(2 * repair_pause_, kRepairPauseMin, kRepairPauseMax);
     next_repair_ = now + repair_pause_;
-    leading_.reset();  // its retention has looked up extents of the former catalog
-    FollowLeadership();
+    RestartLeading();  // its retention has looked up extents of the former catalog
   }
   if (lost.empty()) repair_pause_ = {};
   if (repair_ || !objects_->loss_is_confirmed() || now < next_repair_ ||
@@ -158,8 +164,7 @@ void ReplicaTiers::FollowLosses() {
 }
 
 void ReplicaTiers::BeginRepair(std::int64_t lost_from, std::optional<wal::Catalog> draft) {
-  leading_.reset();  // with an upload that is under way
-  FollowLeadership();
+  RestartLeading();  // ends an upload that is under way
   auto propose = [this, lost_from](const wal::Catalog& repaired) -> Result<Index> {
     if (LeaderLog() == nullptr || repaired_version_ != objects_->CurrentVersion())
       return Fail(ErrorCode::kNotLeader, "the leader or the catalog has changed");

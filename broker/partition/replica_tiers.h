@@ -55,6 +55,7 @@ class ReplicaTiers final : private TierHost {
     RemoteRetention retention;
   };
   void FollowLeadership();
+  void RestartLeading();
   void LookUpCatalog(const wal::PartitionLog& local);
   std::string BlockingLoss() const;
   void TakeCatalog(const wal::Catalog& found, const std::string& repaired_key);

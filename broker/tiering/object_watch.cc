@@ -164,7 +164,7 @@ void ObjectWatch::Probe(std::int64_t from, std::int64_t to) {
       shown_at_ = scope_.Now();
     }
     if (!outcome.failure || !IsSilence(*outcome.failure)) unanswered_since_.reset();
-    if (outcome.failure) tiering_.OnReadFailed(*outcome.failure);
+    if (outcome.failure) tiering_.OnProbeFailed(*outcome.failure);
     next_probe_ = scope_.Now() + (outcome.failure ? kAuditRetry : Duration());
     WakeAfter(next_probe_ - scope_.Now());
   };
@@ -190,12 +190,16 @@ std::string ObjectWatch::Describe(const LostRange& range) const {
       "the bucket lacks offsets {} to {} (object {}{})", range.first, range.end - 1, range.key,
       range.objects > 1 ? fmt::format(" and up to {} more", range.objects - 1) : "");
   if (range.first < local_start) {
-    const std::string own =
-        local_start < range.end ? fmt::format("those from {} on", local_start) : "none of them";
-    return lack + ", and this broker has " + own +
-           ". If `kronika cluster check` shows no broker with all, put the objects back, or give "
-           "up "
-           "all before the first offset that some broker has, with `kronika topic trim`";
+    const metadata::ImagePtr image = tiering_.environment().image();
+    const metadata::PartitionRef place = image->FindGroup(group_);
+    return fmt::format(
+        "{}, and this broker has {}. Put the objects back. If you cannot, and `kronika cluster "
+        "check` shows no broker that has more of them, `kronika topic trim {} --before {}` "
+        "deletes all records before that offset",
+        lack,
+        local_start < range.end ? fmt::format("those from {} on", local_start) : "none of them",
+        place ? fmt::format("{}:{}", place.topic->name, place.partition->number) : "PARTITION",
+        std::min(local_start, range.end));
   }
   const bool awaits_upgrade =
       host_.CurrentCatalog()->serves_reads() && !tiering_.MayRepairCatalogs();

@@ -14,6 +14,13 @@ namespace {
 constexpr std::int64_t kPacedBytesPerSecond = 32 << 20;
 constexpr Duration kAuditRequestGap = std::chrono::milliseconds(10);
 
+// Reserves `length` behind all earlier reservations, and gives the wait until it begins.
+Duration ReserveTurn(Instant& reserved_until, Instant now, Duration length) {
+  const Instant turn = std::max(reserved_until, now);
+  reserved_until = turn + length;
+  return turn - now;
+}
+
 }  // namespace
 
 Tiering::Tiering(Environment environment)
@@ -35,11 +42,15 @@ void Tiering::OnReadFailed(const Error& error) {
   }
 }
 
+void Tiering::OnProbeFailed(const Error& error) {
+  read_streak_.OnFailure(environment_.loop.Now(), error.Describe());
+  if (probe_failures_.Next(environment_.loop.Now()))
+    environment_.log.Warn("cannot check objects before dropping their local segments: {}",
+                          error.Describe());
+}
+
 Duration Tiering::PaceAudit() {
-  const Instant now = environment_.loop.Now();
-  const Instant turn = std::max(audits_paced_until_, now);
-  audits_paced_until_ = turn + kAuditRequestGap;
-  return turn - now;
+  return ReserveTurn(audits_paced_until_, environment_.loop.Now(), kAuditRequestGap);
 }
 
 Instant Tiering::LastAnswerOfStore() {
@@ -65,10 +76,8 @@ void Tiering::SetLoss(GroupId group, Loss loss) {
 }
 
 Duration Tiering::PaceUpload(std::uint64_t bytes) {
-  const Instant now = environment_.loop.Now();
-  const Instant turn = std::max(paced_until_, now);
-  paced_until_ = turn + Duration(std::chrono::seconds(bytes)) / kPacedBytesPerSecond;
-  return turn - now;
+  return ReserveTurn(paced_until_, environment_.loop.Now(),
+                     Duration(std::chrono::seconds(bytes)) / kPacedBytesPerSecond);
 }
 
 void Tiering::OnUploadFailed(std::string_view partition, const Error& error) {

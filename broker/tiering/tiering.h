@@ -80,7 +80,8 @@ class Tiering {
   // The same of reads, until none has failed for a while: those of other objects may succeed.
   std::string read_problem() const { return read_streak_.Problem(environment_.loop.Now()); }
 
-  void OnReadFailed(const Error& error);
+  // The check before a drop has failed. It shows in read_problem(), and is not counted as a read.
+  void OnProbeFailed(const Error& error);
   void OnUploaded() { upload_streak_.OnSuccess(); }
   void OnUploadFailed(std::string_view partition, const Error& error);
   void OnDeleteFailed(const Error& error);
@@ -88,13 +89,14 @@ class Tiering {
 
  private:
   wal::DownloadCache MakeCache(std::size_t bytes);
+  void OnReadFailed(const Error& error);
 
   const Environment environment_;
   TierCounters counters_;
   Instant paced_until_, audits_paced_until_, audit_answered_at_;
   std::uint64_t downloaded_bytes_ = 0;
   std::map<GroupId, Loss> losses_;
-  Rarely upload_failures_, read_failures_, delete_failures_, loss_lines_;
+  Rarely upload_failures_, read_failures_, probe_failures_, delete_failures_, loss_lines_;
   FailureStreak upload_streak_;
   FailureStreak read_streak_{std::chrono::seconds(30)};
   wal::RemoteCaches caches_;

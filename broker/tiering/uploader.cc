@@ -40,13 +40,21 @@ bool IsOutranked(const wal::Catalog& catalog, const metadata::Image& image) {
 void Uploader::Advance() {
   if (host_.LeaderLog() == nullptr) return;
   const std::optional<Plan> plan = PlanUpload();
-  if (!plan || (due_ && due_->end_offset < host_.CurrentCatalog()->end_offset())) due_.reset();
-  if (plan && !due_) due_ = {scope_.Now(), plan->end_offset};
+  NoteDue(plan);
   if (unproposed_) return Propose();
   if (!plan || host_.applied() < proposed_ || !MayUpload() || std::exchange(busy_, true)) return;
   tiering_->uploads().Ask(plan->bytes, scope_.Guard([this, bytes = plan->bytes](Slot slot) {
     Begin(std::move(slot), bytes);
   }));
+}
+
+void Uploader::TrackLag() {
+  if (host_.LeaderLog() != nullptr) NoteDue(PlanUpload());
+}
+
+void Uploader::NoteDue(const std::optional<Plan>& plan) {
+  if (!plan || (due_ && due_->end_offset < host_.CurrentCatalog()->end_offset())) due_.reset();
+  if (plan && !due_) due_ = {scope_.Now(), plan->end_offset};
 }
 
 bool Uploader::HoldsCompaction() const {

@@ -27,6 +27,9 @@ class Uploader {
 
   // Does what is due. To be called now and then, and when an extent was applied.
   void Advance();
+  // Takes the place of Advance() while uploads have to wait for a repair.
+  void TrackLag();
+  void InheritLag(const Uploader& predecessor) { due_ = predecessor.due_; }
   Duration lag() const { return due_ ? scope_.Now() - due_->since : Duration(); }
   // A pass of compaction might make the chain begin again, which is on its way.
   bool HoldsCompaction() const;
@@ -60,6 +63,7 @@ class Uploader {
   };
 
   std::optional<Plan> PlanUpload() const;
+  void NoteDue(const std::optional<Plan>& plan);
   bool NeedsNewChain(const wal::Catalog& catalog, const wal::PartitionLog& log) const;
   bool MayUpload() const {
     return tiering_ != nullptr && tiering_->environment().owner.MayUpload();

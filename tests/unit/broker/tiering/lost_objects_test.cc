@@ -130,9 +130,50 @@ TEST_F(LostObjects, AfterATrimTheRestOfAPartlyLocalRangeIsUploadedAgain) {
   bucket_.objects.erase(ObjectAt(0), ObjectAt(20));
   EXPECT_EQ(DropFor(10s), 10);
   EXPECT_TRUE(Warning().contains("those from 10 on")) << Warning();
+  EXPECT_TRUE(Warning().contains(":0 --before 10`"));
   DeleteBefore(10);
   EXPECT_EQ(DropFor(20s), 40);
   EXPECT_EQ(Unreadable(), Offsets());
+}
+
+TEST_F(LostObjects, TheRestOfAPartlyLocalRangeStaysEvenOnAFullDisk) {
+  AllowRepairs();
+  wal::SetLocalStart(*log().local(), 10);
+  bucket_.objects.erase(ObjectAt(0), ObjectAt(20));
+  FillDisk();
+  EXPECT_EQ(DropFor(10s), 10);
+  bucket_.faults.lost_request = 1;
+  EXPECT_EQ(DropFor(30s), 10);
+}
+
+TEST_F(LostObjects, TheUploadLagGrowsDuringARepair) {
+  AllowRepairs();
+  Lose(20);
+  bucket_.on_change = [this](ObjectCall, const std::string&) { may_upload_ = false; };
+  EXPECT_EQ(DropFor(10s), 20);
+  Write();
+  Pass(10s);
+  EXPECT_GE(partition_->tiers()->Describe().upload_lag_ms, 9'000);
+}
+
+TEST_F(LostObjects, TheUploadLagOutlastsAFailedRepair) {
+  AllowRepairs();
+  Lose(20);
+  may_upload_ = false;
+  Write();
+  EXPECT_EQ(DropFor(10s), 20);
+  bucket_.faults.lost_request = 1;
+  may_upload_ = true;
+  Pass(5s);
+  EXPECT_GE(partition_->tiers()->Describe().upload_lag_ms, 14'000);
+}
+
+TEST_F(LostObjects, AFailedCheckBeforeADropIsAProblemButNoReadError) {
+  wal::SetLocalStart(*log().local(), 35);
+  bucket_.faults.lost_request = 1;
+  EXPECT_EQ(DropFor(20s), 35);
+  EXPECT_NE(shared_.read_problem(), "");
+  EXPECT_EQ(shared_.counters().read_errors, 0U);
 }
 
 TEST_F(LostObjects, ADraftIsNotCommittedIfItsObjectsAreMissingToo) {
@@ -162,6 +203,7 @@ TEST_F(LostObjects, AFailedReadNamesTheLossUntilTheObjectIsBack) {
   EXPECT_EQ(Unreadable(), Offsets{7});
   Pass(10s);
   EXPECT_TRUE(Warning().contains("this broker has none of them")) << Warning();
+  EXPECT_TRUE(Warning().contains(":0 --before 8`"));
   bucket_.objects.insert(std::move(object));
   Pass(30s);
   EXPECT_EQ(Warning(), "");
