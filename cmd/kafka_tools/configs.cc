@@ -9,6 +9,7 @@
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
+#include "cmd/cli/tiering_loss.h"
 #include "cmd/client/consumer_groups.h"
 #include "cmd/kafka_tools/configs_quotas.h"
 #include "cmd/kafka_tools/java_order.h"
@@ -196,6 +197,11 @@ Status Alter(client::Cluster& cluster, const Entity& entity, const Arguments& ar
     KRONIKA_TRY(AlterClientConfigs(cluster, entity, edits));
   } else {
     KRONIKA_TRY(cluster.DescribeBrokers());
+    if (entity.type() == "topics") {
+      // As with Kafka's tool, the change does not depend on reading the configs.
+      const std::string loss = DescribeTieringLoss(cluster, entity.Owner(name), edits).value_or("");
+      if (!loss.empty()) PrintMessage("warning: " + loss);
+    }
     KRONIKA_TRY(client::AlterConfigs(cluster, entity.Owner(name), edits, /*dry_run=*/false));
   }
   PrintLine(

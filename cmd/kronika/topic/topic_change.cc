@@ -2,72 +2,31 @@
 // partitions.
 //
 // Main thread.
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cstdio>
-#include <map>
 
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/question.h"
+#include "cmd/cli/tiering_loss.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/admin/topic_changes.h"
 #include "cmd/kronika/topic/config_edits.h"
-#include "metadata/configs/topic_configs.h"
 
 namespace kronika::cmd {
 namespace {
 
 using client::Cluster;
 
-// Both configs count only where they are set on the topic itself.
-Result<bool> SwitchesTieringOff(Cluster& cluster, const client::ConfigOwner& topic,
-                                const std::vector<client::ConfigEdit>& edits) {
-  const std::string enable = "remote.storage.enable";
-  const std::string deletes = "remote.log.delete.on.disable";
-  const auto matters = [&](const auto& edit) {
-    return edit.name == enable || edit.name == deletes;
-  };
-  if (std::ranges::none_of(edits, matters)) return false;
-  KRONIKA_ASSIGN(const auto configs, client::DescribeConfigs(cluster, topic));
-  std::map<std::string, std::string> own;
-  for (const auto& config : configs) {
-    if (config.source == "DYNAMIC_TOPIC_CONFIG") own[config.name] = config.value;
-  }
-  for (const auto& edit : edits) {
-    if (matters(edit))
-      own[edit.name] =
-          NormalConfigValue(*metadata::FindTopicConfig(edit.name), edit.value.value_or(""));
-  }
-  return own[enable] == "false" && own[deletes] == "true";
-}
-
-Result<std::int64_t> CountOnlyInBucket(Cluster& cluster, const std::string& topic) {
-  constexpr std::int64_t kEarliestLocal = -4;  // KIP-405
-  KRONIKA_ASSIGN(auto starts, client::ListOffsets(cluster, topic, client::kStartOfLog,
-                                                  cluster.RequestDeadline()));
-  KRONIKA_ASSIGN(const auto local,
-                 client::ListOffsets(cluster, topic, kEarliestLocal, cluster.RequestDeadline()));
-  std::int64_t out = 0;
-  for (const auto& [partition, start] : local)
-    out += std::max<std::int64_t>(start - starts[partition], 0);
-  return out;
-}
-
 Status ConfirmTieringLoss(const Arguments& arguments, Cluster& cluster,
                           const client::ConfigOwner& topic,
                           const std::vector<client::ConfigEdit>& edits) {
-  KRONIKA_ASSIGN(const bool switches_off, SwitchesTieringOff(cluster, topic, edits));
-  if (!switches_off) return {};
-  const auto count = CountOnlyInBucket(cluster, topic.name);
-  if (count && *count == 0) return {};
-  if (!count) PrintMessage("warning: the records cannot be counted: " + count.error().Describe());
-  const std::string warning = fmt::format(
-      "switching tiering off deletes {} records of topic {} that only the bucket has. To keep them "
-      "and stop the uploads, give `-c remote.log.copy.disable=true -c local.retention.ms=-2 -c "
-      "local.retention.bytes=-2` instead",
-      count ? std::to_string(*count) : "all", topic.name);
+  KRONIKA_ASSIGN(const std::string loss, DescribeTieringLoss(cluster, topic, edits));
+  if (loss.empty()) return {};
+  const std::string warning =
+      loss +
+      ". To keep them and stop the uploads, give `-c remote.log.copy.disable=true -c "
+      "local.retention.ms=-2 -c local.retention.bytes=-2` instead";
   if (WarnAndAsk(warning, arguments.Has("--yes") || arguments.Has("--dry-run"))) return {};
   return Fail(ErrorCode::kInvalidArgument, "nothing was changed");
 }
