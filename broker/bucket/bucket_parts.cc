@@ -48,9 +48,17 @@ BucketParts::BucketParts(BucketEnvironment given, StorageReports::Environment fo
       });
 }
 
+// The check looks at every topic, so one serves all images of a second.
 void BucketParts::OnImage(const metadata::Image& image) {
-  if (environment.store || image.ownership.marks.empty() || std::exchange(lack_logged_, true))
-    return;
+  if (environment.store || image.ownership.marks.empty() || lack_logged_) return;
+  if (!std::exchange(check_scheduled_, true))
+    scope_.RunAfter(std::chrono::seconds(1), [this] { WarnIfBucketIsNeeded(); });
+}
+
+void BucketParts::WarnIfBucketIsNeeded() {
+  check_scheduled_ = false;
+  if (!NeedsBucket(*environment.image(), {})) return;
+  lack_logged_ = true;
   environment.log.Warn(
       "the cluster has a bucket, and this broker's node file has no storage_url: it uploads "
       "nothing, and cannot read records that only the bucket has");

@@ -5,6 +5,7 @@
 
 #include <optional>
 
+#include "base/scope.h"
 #include "broker/bucket/claim.h"
 #include "broker/bucket/folder_sweeper.h"
 #include "broker/bucket/owner_watch.h"
@@ -17,7 +18,7 @@ struct BucketParts {
   BucketParts(BucketEnvironment given, StorageReports::Environment for_reports,
               std::size_t cache_bytes);
 
-  // Logs once that this broker lacks the cluster's bucket.
+  // Logs once that this broker lacks the cluster's bucket, unless no topic is tiered.
   void OnImage(const metadata::Image& image);
 
   const BucketEnvironment environment;
@@ -28,7 +29,11 @@ struct BucketParts {
   StorageReports reports;
 
  private:
+  void WarnIfBucketIsNeeded();
+
+  bool check_scheduled_ = false;
   bool lack_logged_ = false;
+  Scope scope_{environment.loop};
 };
 
 }  // namespace kronika::broker

@@ -2,6 +2,7 @@
 #include "broker/bucket/mark_writer.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/contains.h"
 #include "base/planted.h"
@@ -64,7 +65,11 @@ void MarkWriter::CheckOlderMarks() {
     std::erase_if(*listed, [&](const auto& mark) { return mark.sequence >= recent.sequence; });
     const MarkVerdict found = JudgeMarks(image->ownership, newest, *listed);
     if (found.foreign) disputed_claim_ = block.claim;
-    if (found.own) return RemoveOldMarks(*listed, newest);
+    RemoveOldMarks(*listed, newest);
+    // The store may refuse to delete a mark, so a block is listed again only while it shrinks.
+    const bool shrinks = listed->size() < std::exchange(marks_in_block_, listed->size());
+    if (found.own && shrinks) return;
+    marks_in_block_ = SIZE_MAX;
     unchecked_end_ = block.sequence;
   };
   ListMarkBlock(*environment_.store, environment_.image()->cluster, block, lifetime_.Guard(check));

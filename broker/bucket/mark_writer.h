@@ -43,6 +43,7 @@ class MarkWriter {
   std::size_t removing_ = 0;
   bool checking_older_ = false;
   std::uint64_t unchecked_end_ = 0;              // CheckOlderMarks() goes on below this sequence
+  std::size_t marks_in_block_ = SIZE_MAX;        // at its last listing of that block
   std::optional<std::uint64_t> disputed_claim_;  // in which it found a foreign mark
   std::optional<metadata::OwnerMark> written_;
   Instant written_at_;

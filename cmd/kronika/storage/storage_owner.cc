@@ -30,7 +30,7 @@ void PrintStorageForPeople(const ShownStorage& shown, Format format) {
   }
   if (!shown.problems.empty()) PrintLine("");
   for (const std::string& problem : shown.problems) PrintLine("problem: " + Printable(problem));
-  if (shown.released.empty()) return;
+  if (shown.released.empty() || shown.is_given_up) return;
   PrintLine(fmt::format("\nfolders of deleted topics that are still to be emptied: {}",
                         shown.released_count));
   for (const std::string& prefix : shown.released) PrintLine("  " + prefix);

@@ -52,6 +52,7 @@ void AddBrokerStorage(const std::vector<BrokerStorageLines>& all, ShownStorage& 
       out.notes.push_back(fmt::format("broker {}: {}", id, why));
     }
   }
+  out.is_given_up = out.problems.empty() && locations == std::set<std::string>{"none"};
   if (locations.size() <= 1) return;
   out.problems.push_back(
       fmt::format("the brokers have different storage_url ({}): correct their node files, or "

@@ -18,7 +18,8 @@ struct ShownStorage {
   std::int64_t released_count = 0;
   std::vector<std::string> released;
   std::vector<std::string> origin_ids;
-  bool has_marks = false;  // the cluster has written owner marks to some bucket
+  bool is_given_up = false;  // no broker has a bucket, and none needs one
+  bool has_marks = false;    // the cluster has written owner marks to some bucket
   std::int64_t bucket_only_offsets = 0;
   std::vector<std::string> problems;  // they need an operator
   std::vector<std::string> notes;     // they do not

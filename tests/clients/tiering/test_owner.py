@@ -160,13 +160,30 @@ class Owner(unittest.TestCase):
         self.assertEqual((10, 1), (told.returncode, cluster.metric(0, "kronika_storage_unreached")))
         self.assertIn(f"{count} records", told.stdout)
         off = ("topic", "alter", "orders", "-c", "remote.storage.enable=false", "-c", "remote.log.delete.on.disable=true")
-        for words in ((*off, "--dry-run"), off):
-            self.assertIn(f"deletes {count} records", cluster.command(*words).stderr)
+        self.assertIn(f"deletes {count} records", cluster.command(*off, "--dry-run").stderr)
+        tool = Path(self.enterContext(tempfile.TemporaryDirectory())) / "kafka-configs.sh"
+        tool.symlink_to(Path(BINARY).resolve())
+        told = run([tool, "--bootstrap-server", cluster.bootstrap, "--alter", "--topic", "orders", "--add-config", f"{off[4]},{off[6]}"])
+        self.assertEqual("Completed updating config for topic orders.\n", told.stdout)
+        self.assertIn(f"deletes {count} records", told.stderr)
         wait_for(lambda: describe(cluster)["partitions"][0]["log_start_offset"] == count, 60, "just so many are deleted")
         cluster.command("topic", "trim", "orders", "--before=5")
         await_no_problem(cluster)
         self.assertEqual(0, cluster.metric(0, "kronika_storage_unreached"))
         self.assertIn("needs a bucket", cluster.command("topic", "create", "new", "-c", "remote.storage.enable=true", check=False).stderr)
+
+    @repeats("a bucket that is given up")
+    def test_a_bucket_that_was_given_up_is_not_mentioned_again(self):
+        cluster = self.start_with_a_tiered_topic(1, "{kronika.storage.interval.ms: 100}")
+        cluster.command("topic", "delete", "--now", "orders")
+        wait_for(lambda: "to be emptied" in storage(cluster, "status").stdout, 60, "the folder is released")
+        cluster.stop()
+        cluster.configure(0, **dict.fromkeys(self.store.settings()))
+        cluster.start()
+        time.sleep(SEVERAL_GRACES)  # in which nothing may be logged
+        self.assertNotIn("no storage_url", cluster.log(0))
+        self.assertNotIn("to be emptied", storage(cluster, "status", "--strict").stdout)
+        cluster.command("cluster", "health", "--strict")
 
     @repeats("BucketOwnerTest")
     def test_a_move_to_another_bucket_leaves_no_hole(self):
@@ -199,7 +216,7 @@ class Owner(unittest.TestCase):
         cluster.stop()
 
     @repeats("the status of a broker without its bucket")
-    def test_the_status_names_why_uploads_fail(self):
+    def test_status_and_health_name_why_uploads_fail(self):
         cluster = self.start_with_a_tiered_topic(1, "{kronika.storage.interval.ms: 600000}")
         self.store.limit_objects(1)
         cluster.command("topic", "produce", "orders", stdin="waits\n")
@@ -208,8 +225,12 @@ class Owner(unittest.TestCase):
         told = storage(cluster, "status", "--strict", check=False)
         self.assertEqual(10, told.returncode)
         self.assertRegex(told.stdout, "problem: broker 1: uploads fail.*quota")
+        strict = ("cluster", "health", "--strict")
+        wait_for(lambda: cluster.command(*strict, check=False).returncode == 10, 60, "health warns")
+        self.assertRegex(cluster.command("cluster", "health").stderr, "broker 1 uploads nothing.*quota.*kronika storage status")
         self.store.limit_objects("none")
         await_no_problem(cluster)
+        wait_for(lambda: cluster.command(*strict, check=False).returncode == 0, 60, "the warning ends")
 
     def test_a_survey_follows_a_claim_at_once(self):
         cluster = self.new_cluster(1)

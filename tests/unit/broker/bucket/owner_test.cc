@@ -50,6 +50,7 @@ struct VersionedStore final : ObjectStore {
     inner.List(std::move(request), std::move(done));
   }
   void Delete(std::string key, Done<void> done) override {
+    if (key == locked) return done(Fail(ErrorCode::kDenied, "the object is locked"));
     deleted.insert(key);
     inner.Delete(std::move(key), std::move(done));
   }
@@ -57,6 +58,7 @@ struct VersionedStore final : ObjectStore {
   ObjectCallCounts counts(ObjectCall call) const override { return inner.counts(call); }
 
   ObjectStore& inner;
+  std::string locked;  // a key that cannot be deleted
   std::set<std::string> deleted;
   std::ptrdiff_t passed_max = 0;
 };
@@ -210,6 +212,15 @@ TEST_F(BucketOwnerTest, MarksFarBehindTheNewestAreStillFound) {
   bucket.objects[MarkKey(kFirst, {0, 5, 7})];
   EXPECT_TRUE(Ever(*first, "upload", 6s));
   EXPECT_FALSE(Ever(*first, "delete"));
+}
+
+TEST_F(BucketOwnerTest, AMarkThatCannotBeDeletedHidesNoOlderOne) {
+  first->versioned.locked = MarkKey(kFirst, {0, 1005, NewestMark(first->image->ownership).nonce});
+  scheduler.RunFor(1200s);
+  ASSERT_TRUE(bucket.objects.contains(first->versioned.locked));
+  ASSERT_EQ(first->May(), "delete");
+  bucket.objects[MarkKey(kFirst, {0, 5, 7})];
+  EXPECT_TRUE(Ever(*first, "upload", 10s));
 }
 
 TEST_F(BucketOwnerTest, AClaimByTheCopyStopsTheOriginal) {
