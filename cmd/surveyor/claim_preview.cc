@@ -9,6 +9,7 @@
 #include "cmd/backup/bucket/orphaned_topics.h"
 #include "cmd/backup/bucket/survey_names.h"
 #include "cmd/client/admin/admin.h"
+#include "cmd/surveyor/image_survey.h"
 
 namespace kronika::surveyor {
 namespace {
@@ -31,10 +32,8 @@ std::int64_t CountNewerOffsets(const backup::StoredTopic& surveyed, const metada
 // A recovered cluster may have written surveys already. What it lost shows only in those before.
 Result<backup::ListedSurveys> SurveysToCompare(const backup::Bucket& bucket,
                                                const metadata::Image& image) {
-  const auto& marks = image.ownership.marks;
-  const backup::SurveyName::History own{marks.empty() ? 0 : marks.back().claim,
-                                        image.generation.value};
-  if (marks.empty() || image.ownership.generation == image.generation)
+  const backup::SurveyName::History own = HistoryOf(image);
+  if (image.ownership.marks.empty() || image.ownership.generation == image.generation)
     return backup::KnownSurveys(bucket, image.cluster).Refresh(own);
   KRONIKA_ASSIGN(auto listed, ListSurveys(bucket, image.cluster));
   std::erase_if(listed, [&](const auto& survey) { return survey.name.history == own; });

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/text/parse_number.h"
+#include "broker/bucket/marks.h"
 #include "metadata/configs/live_configs.h"
 
 namespace kronika::surveyor {
@@ -67,6 +68,10 @@ backup::StoredSurvey SurveyOf(const metadata::Image& image, BrokerId broker,
   });
   std::ranges::sort(out.contents.topics, {}, &backup::StoredTopic::name);
   return out;
+}
+
+backup::SurveyName::History HistoryOf(const metadata::Image& image) {
+  return {broker::NewestMark(image.ownership).claim, image.generation.value};
 }
 
 }  // namespace kronika::surveyor

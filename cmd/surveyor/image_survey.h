@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cmd/backup/bucket/stored_survey.h"
+#include "cmd/backup/bucket/survey_names.h"
 #include "metadata/image/image.h"
 
 namespace kronika::surveyor {
@@ -10,5 +11,8 @@ namespace kronika::surveyor {
 // being restored are left out.
 backup::StoredSurvey SurveyOf(const metadata::Image& image, BrokerId broker,
                               const metadata::ConfigMap& node_defaults);
+
+// The claim and generation under which the cluster uploads its surveys.
+backup::SurveyName::History HistoryOf(const metadata::Image& image);
 
 }  // namespace kronika::surveyor

@@ -7,7 +7,6 @@
 
 #include "base/text/name_list.h"
 #include "broker/bucket/bucket_parts.h"
-#include "broker/bucket/marks.h"
 #include "broker/node/broker.h"
 #include "broker/node/console_relay.h"
 #include "broker/tiering/bucket_owner.h"
@@ -43,10 +42,6 @@ bool IsController(const broker::Broker& broker) {
 bool MaySurvey(broker::Broker& broker) {
   return IsController(broker) && broker.MetadataIsFresh() && broker.bucket_owner() != nullptr &&
          broker.bucket_owner()->MayUpload();
-}
-
-backup::SurveyName::History HistoryOf(const metadata::Image& image) {
-  return {broker::NewestMark(image.ownership).claim, image.generation.value};
 }
 
 // The broker's store, for the surveyor's thread. kFenced: its owner forbids the change.

@@ -182,6 +182,8 @@ class FromGarage(unittest.TestCase):
         admin(old, "cluster", "recover", stdin="give up 2,3\n")
         wait_for(lambda: old.ready(0), 60, "the survivor serves")
         old.command("topic", "delete", "single", "--now")
+        wait_for(lambda: self.surveys(old)[-1]["topics"] == 1, 60, "the newest survey no longer has the topic")
+        self.assertRegex(admin(old, "storage", "claim", "--dry-run").stderr, r"hides about 100 records[^:]*: single\.")
         self.restore(old, f"--from-cluster={old.status(0)['broker']['cluster']}", "--generation=1", "--topic=single")
         self.assertEqual(before, backups.records(old, "single"))
         admin(old, "storage", "claim", "--yes", "--own-only")
