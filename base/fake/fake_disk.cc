@@ -42,6 +42,7 @@ void FakeDisk::EndLife() {
 }
 
 void FakeDisk::Crash(const CrashOptions& options) {
+  Collect();
   EndLife();
   DropPendingWrites(options.keep_block);
   std::vector<FakeContent::Block> stale;
@@ -54,6 +55,7 @@ void FakeDisk::Crash(const CrashOptions& options) {
 }
 
 void FakeDisk::Kill() {
+  Collect();
   EndLife();
   DropPendingWrites(0.5);
   Collect();

@@ -86,9 +86,8 @@ class FakeDisk {
     std::map<std::string, InodeId> entries;          // of a folder, as seen
     std::map<std::string, InodeId> durable_entries;  // of a folder, as it survives power loss
     std::uint32_t handles = 0;
-    // Only during Collect: whether anything leads here, and whether a visible name does.
-    bool reached = false;
-    bool named = false;
+    std::uint32_t links = 0;  // visible names; a power loss during renames can leave two
+    bool reached = false;     // only during Collect: whether anything leads here
   };
   struct Place {
     InodeId folder = 0;
@@ -129,6 +128,8 @@ class FakeDisk {
   void Change(NameChange change);
   void MakeDurable(const NameChange& change);
   void CrashNames(const CrashOptions& options);
+  void Unlink(const Place& place);
+  void FreeUnlinked();
   void Collect();
   void CollectFrom(const Inode& folder, bool durable);
   void ListFiles(InodeId folder, const std::string& prefix, std::vector<std::string>& out) const;
@@ -145,6 +146,8 @@ class FakeDisk {
   Rng& rng_;
   std::map<InodeId, Inode> inodes_;
   InodeId last_inode_ = kRoot;
+  std::size_t inodes_after_collect_ = 0;
+  std::vector<InodeId> unlinked_;    // without a name, but still part of used_bytes_
   std::vector<NameChange> changes_;  // in order; not durable
   std::map<std::uint64_t, PendingWrite> pending_writes_;
   std::uint64_t last_pending_ = 0;

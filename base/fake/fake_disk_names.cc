@@ -108,7 +108,7 @@ Status FakeDisk::Rename(std::string_view from, std::string_view to) {
     }
   }
   Change({.from = *source, .to = *target, .inode = *inode});
-  Collect();
+  FreeUnlinked();
   return {};
 }
 
@@ -120,7 +120,7 @@ Status FakeDisk::Remove(std::string_view path) {
     return Fail(ErrorCode::kInvalidArgument, "a folder, not a file", std::string(path));
   }
   Change({.from = *place, .to = {}, .inode = *inode});
-  Collect();
+  FreeUnlinked();
   return {};
 }
 
@@ -128,7 +128,7 @@ Status FakeDisk::RemoveAll(std::string_view path) {
   auto inode = Find(path);
   if (path.empty() || !inode) return {};
   RemoveTree(*Locate(path), *inode);
-  Collect();
+  FreeUnlinked();
   return {};
 }
 
@@ -161,9 +161,18 @@ void FakeDisk::ListFiles(InodeId folder, const std::string& prefix,
   }
 }
 
+void FakeDisk::Unlink(const Place& place) {
+  const auto entry = At(place.folder).entries.extract(place.name);
+  if (entry && --At(entry.mapped()).links == 0) unlinked_.push_back(entry.mapped());
+}
+
 void FakeDisk::Change(NameChange change) {
-  if (change.from) At(change.from->folder).entries.erase(change.from->name);
-  if (change.to) At(change.to->folder).entries[change.to->name] = change.inode;
+  if (change.to) {
+    ++At(change.inode).links;
+    Unlink(*change.to);
+    At(change.to->folder).entries[change.to->name] = change.inode;
+  }
+  if (change.from) Unlink(*change.from);
   changes_.push_back(std::move(change));
   // The kernel writes old changes back by itself.
   if (changes_.size() > kChangesMax) {
@@ -201,7 +210,7 @@ void FakeDisk::SyncFolder(InodeId folder) {
     }
   }
   changes_ = std::move(left);
-  Collect();
+  FreeUnlinked();
 }
 
 bool FakeDisk::BuildsOn(const NameChange& change, const NameChange& earlier) {
@@ -243,13 +252,24 @@ void FakeDisk::CrashNames(const CrashOptions& options) {
   for (auto& [id, inode] : inodes_) inode.entries = inode.durable_entries;
 }
 
+// Frees the space of files without a name or a handle. Collect walks the whole disk, so it only
+// runs when the number of inodes has doubled.
+void FakeDisk::FreeUnlinked() {
+  std::erase_if(unlinked_, [&](InodeId id) {
+    const Inode& inode = At(id);
+    if (inode.handles == 0) used_bytes_ -= inode.content.size();
+    return inode.handles == 0;
+  });
+  if (inodes_.size() > 2 * inodes_after_collect_) Collect();
+}
+
 void FakeDisk::CollectFrom(const Inode& folder, bool durable) {
   for (const auto& [name, child] : durable ? folder.durable_entries : folder.entries) {
     const auto found = inodes_.find(child);
     if (found == inodes_.end()) continue;
     Inode& inode = found->second;
     inode.reached = true;
-    inode.named = inode.named || !durable;
+    if (!durable) ++inode.links;
     if (inode.is_directory) CollectFrom(inode, durable);
   }
 }
@@ -259,6 +279,7 @@ void FakeDisk::Collect() {
   const auto reach = [&](InodeId id) {
     if (const auto found = inodes_.find(id); found != inodes_.end()) found->second.reached = true;
   };
+  for (auto& [id, inode] : inodes_) inode.links = 0;
   reach(kRoot);
   CollectFrom(At(kRoot), false);
   CollectFrom(At(kRoot), true);
@@ -269,12 +290,15 @@ void FakeDisk::Collect() {
     if (change.to) reach(change.to->folder);
   }
   used_bytes_ = 0;
+  unlinked_.clear();
   for (auto at = inodes_.begin(); at != inodes_.end();) {
     Inode& inode = at->second;
     const bool open = inode.handles > 0;
-    if (std::exchange(inode.named, false) || open) used_bytes_ += inode.content.size();
+    if (inode.links > 0 || open) used_bytes_ += inode.content.size();
+    if (inode.links == 0 && open) unlinked_.push_back(at->first);
     at = std::exchange(inode.reached, false) || open ? std::next(at) : inodes_.erase(at);
   }
+  inodes_after_collect_ = inodes_.size();
 }
 
 }  // namespace kronika
