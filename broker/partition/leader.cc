@@ -38,9 +38,7 @@ AppendResult NotLeading(const raft::Group* group, Acks acks) {
 Leader::Leader(ReplicaLog& log, Term term)
     : log_(log), term_(term), appended_end_(log.local()->end_offset()) {}
 
-Leader::~Leader() {
-  environment_.loop.Cancel(room_timer_);
-}
+Leader::~Leader() = default;
 
 bool Leader::Serves() const {
   return log_.is_open() && group_.status().serving;
@@ -65,6 +63,7 @@ void Leader::FailUnanswered(std::string_view why) {
 }
 
 void Leader::Advance(const raft::NodeStatus& status) {
+  queue_.Wake();
   if (unanswered_.empty()) return;
   // While the voters change this replica may be about to leave, with what nobody else has: acks=1
   // from the only replica of a partition would be no promise, then.
@@ -90,6 +89,10 @@ std::vector<BrokerId> InSyncNow(const PartitionEnvironment& environment, raft::G
 bool Leader::RefreshInSync() {
   const auto before = std::exchange(in_sync_, InSyncNow(environment_, group_));
   return before != in_sync_;
+}
+
+bool Leader::HasMajorityInSync() const {
+  return 2 * in_sync_.size() > group_.status().membership.voters.size();
 }
 
 bool Leader::FollowerHasCaughtUp(const raft::NodeStatus& status) const {
@@ -148,7 +151,7 @@ void Leader::ConfirmTransaction(ProducerAndEpoch producer, std::int32_t sequence
   confirmations_->Await({producer, sequence}, environment_.loop.Now(), ask, std::move(done));
 }
 
-void Leader::AppendWhenConfirmed(Checked checked, std::int16_t produce_version,
+void Leader::AppendWhenConfirmed(CheckedBatch checked, std::int16_t produce_version,
                                  const AskCoordinator& ask) {
   const ProducerAndEpoch producer = ProducerOf(checked.header);
   const std::int32_t sequence =
@@ -159,7 +162,7 @@ void Leader::AppendWhenConfirmed(Checked checked, std::int16_t produce_version,
     if (owner.ended()) return checked.done(NotLeading(nullptr, checked.acks));
     if (auto refused = Refuse(checked.acks, checked.despite_low_disk))
       return checked.done(std::move(*refused));
-    Admit(std::move(checked));
+    queue_.Add(std::move(checked));
   };
   ConfirmTransaction(producer, sequence, ask, std::move(confirmed));
 }
@@ -175,17 +178,17 @@ void Leader::AppendMarker(const TransactionMarker& marker, AppendDone done) {
       {.producer_id = marker.producer_id, .producer_epoch = marker.producer_epoch},
       group_.AgreedWallMs(), marker.commit, marker.coordinator_epoch);
   const wal::BatchHeader header = *wal::ParseBatchHeader(batch.bytes());
-  Admit({.batch = std::move(batch),
-         .header = header,
-         .done = std::move(done),
-         .despite_low_disk = despite_low_disk,
-         .marker = marker});
+  queue_.Add({.batch = std::move(batch),
+              .header = header,
+              .done = std::move(done),
+              .despite_low_disk = despite_low_disk,
+              .marker = marker});
 }
 
 // Batches and markers are judged in the turn in which they are proposed. However long a batch
 // waited, it cannot open a transaction behind that transaction's marker (SAFETY T5).
 // These refusals need no quorum: they rest on what a coordinator said, not on the log's end.
-std::optional<AppendResult> Leader::RefuseTransactional(const Checked& checked) const {
+std::optional<AppendResult> Leader::RefuseTransactional(const CheckedBatch& checked) const {
   const ProducerAndEpoch producer = ProducerOf(checked.header);
   const ProducerStanding standing = StandingOf(producer.id);
   if (checked.marker) {
@@ -208,7 +211,7 @@ bool Leader::PassesFirstBatch(const wal::BatchHeader& header) const {
          !StandingOf(producer.id).known();
 }
 
-void Leader::NoteTransactional(const Checked& checked) {
+void Leader::NoteTransactional(const CheckedBatch& checked) {
   if (!confirmations_) return;
   if (checked.marker) return confirmations_->OnMarker(*checked.marker);
   confirmations_->OnOpened(ProducerOf(checked.header));

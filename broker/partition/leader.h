@@ -14,8 +14,8 @@
 // 3. Nothing of Kafka is served before an entry of this leader's own term is applied (C2), nor
 //    while no quorum confirms the leader. It may go on in its term, with what it appended before.
 // 4. A batch for which the journal has no room at the moment waits for it in its partition's order,
-//    a second at most, so that a producer that is faster than the disk is slowed down and not
-//    refused. A batch that is being compressed anew keeps its place in the same way.
+//    up to its request's timeout, so that a producer that is faster than the disk is slowed down
+//    and not refused. A batch that is being compressed anew keeps its place in the same way.
 // 5. No batch is proposed that the journal of a replica, learners included, is too small for.
 #pragma once
 
@@ -26,7 +26,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/queue.h"
+#include "broker/partition/append_queue.h"
 #include "broker/partition/batch_validation.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/pending_appends.h"
@@ -36,7 +36,7 @@ namespace kronika::broker {
 
 class Confirmations;
 
-class Leader {
+class Leader final : private AppendQueue::Host {
  public:
   // `log` is open and outlives the leader. Everything that earlier leaders left is applied.
   Leader(ReplicaLog& log, Term term);
@@ -75,58 +75,30 @@ class Leader {
   bool FollowerHasCaughtUp(const raft::NodeStatus& status) const;
 
  private:
-  // Written beside the loop, and read once it is there.
-  struct Recompressed {
-    bool is_there = false;
-    Result<Slice> batch;
-  };
-  // A producer's batch that was checked, or a marker.
-  struct Checked {
-    Slice batch;
-    wal::BatchHeader header;
-    Acks acks = Acks::kAll;
-    AppendDone done;
-    bool despite_low_disk = false;
-    std::optional<TransactionMarker> marker = std::nullopt;
-    Instant until = {};                                    // the latest moment to wait for room
-    std::shared_ptr<Recompressed> recompressed = nullptr;  // null: it is ready
-    bool misnumbered = false;
-  };
   // 24 bytes each in the manifest, of which an install takes 64 MiB.
   static constexpr std::size_t kAbortedMax = 1'000'000;
 
   // Why a producer's batch or a marker is not taken now, if it is not.
-  std::optional<AppendResult> Refuse(Acks acks, bool despite_low_disk) const;
+  std::optional<AppendResult> Refuse(Acks acks, bool despite_low_disk) const override;
   std::optional<AppendResult> RefuseAnyEntry(Acks acks, bool despite_low_disk) const;
   // Why some replica might not take a batch of this size, if so.
   std::optional<AppendResult> RefuseLarge(std::size_t bytes) const;
   static AppendResult NotProposed(const Error& why);
   void OnChecked(BatchOrRefusal produced, const AppendRequest& request, AppendDone done);
-  // The batch takes its place in the partition's order.
-  void Admit(Checked checked);
   ProducerVerdict CheckProducer(const wal::BatchHeader& header) const;
-  // False, and nothing has happened: there is no room now.
-  bool TryAppend(Checked& checked);
-  void AppendInOrder(Checked checked);
-  void Recompress(Checked checked);
-  // Why its new form is not taken, if it is not.
-  std::optional<AppendResult> TakeRecompressed(Checked& checked);
-  // False: too much waits already, and it was refused.
-  bool Wait(Checked checked);
-  // In their order, as far as they are ready and there is room; refuses what waited too long.
-  void AppendWaiting();
-  void LookForRoomSoon();
-  void ConfirmRefusal(Checked checked);
+  bool TryAppend(CheckedBatch& checked) override;
+  bool HasMajorityInSync() const override;
+  void ConfirmRefusal(CheckedBatch checked);
   void AnswerDuplicate(const ProducerDuplicate& duplicate, Acks acks, AppendDone done);
 
   ProducerStanding StandingOf(std::int64_t producer_id) const;
-  void AppendWhenConfirmed(Checked checked, std::int16_t produce_version,
+  void AppendWhenConfirmed(CheckedBatch checked, std::int16_t produce_version,
                            const AskCoordinator& ask);
-  std::optional<AppendResult> RefuseTransactional(const Checked& checked) const;
+  std::optional<AppendResult> RefuseTransactional(const CheckedBatch& checked) const;
   // Whether an earlier batch of its producer has to open the transaction.
   bool PassesFirstBatch(const wal::BatchHeader& header) const;
   // It was proposed.
-  void NoteTransactional(const Checked& checked);
+  void NoteTransactional(const CheckedBatch& checked);
 
   std::optional<AppendResult> RefuseRestore(const RestoreRequest& request) const;
   Status ProposeRestored(const RestoreRequest& request, std::span<const Slice> batches);
@@ -142,9 +114,7 @@ class Leader {
   Index last_restored_;          // the last entry that this leader proposed for a restore
   bool confirmed_ = false;
   PendingAppends unanswered_;
-  Queue<Checked> waiting_;  // for room, or to be compressed; what comes later stays behind them
-  std::size_t waiting_bytes_ = 0;
-  TimerId room_timer_;
+  AppendQueue queue_{log_, *this};
   std::shared_ptr<Confirmations> confirmations_;  // from the first transaction on
   std::vector<BrokerId> in_sync_;
   Lifetime lifetime_;

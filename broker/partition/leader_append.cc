@@ -13,7 +13,6 @@
 #include "broker/partition/confirmations.h"
 #include "broker/partition/leader.h"
 #include "wal/journal/options.h"
-#include "wal/recompress.h"
 
 namespace kronika::broker {
 namespace {
@@ -28,11 +27,6 @@ KafkaError ToKafka(ErrorCode code) {
 AppendResult Refused(KafkaError error, std::string_view text) {
   return {.error = error, .text = std::string(text)};
 }
-
-constexpr Duration kWaitMax = std::chrono::seconds(1);
-constexpr Duration kWaitLook = std::chrono::milliseconds(5);
-constexpr std::size_t kWaitingBytesMax = std::size_t{16} << 20;  // of one partition
-constexpr std::string_view kNoRoom = "the leader's journal has no room for the batch";
 
 // With the smallest journal that a node file may ask for.
 std::size_t BatchBytesOfAnyJournal() {
@@ -113,110 +107,18 @@ void Leader::Append(AppendRequest request, AppendDone done) {
 
 void Leader::OnChecked(BatchOrRefusal produced, const AppendRequest& request, AppendDone done) {
   if (!produced) return done(std::move(produced).error());
-  Checked checked{std::move(produced->bytes), produced->header, request.acks, std::move(done),
-                  request.despite_low_disk};
+  CheckedBatch checked{std::move(produced->bytes), produced->header, request.acks, std::move(done),
+                       request.despite_low_disk};
   checked.misnumbered = produced->misnumbered;
-  if (!checked.header.transactional() || !request.ask_coordinator) return Admit(std::move(checked));
+  checked.timeout = std::chrono::milliseconds(request.timeout_ms);
+  checked.connection = request.connection;
+  if (!checked.header.transactional() || !request.ask_coordinator)
+    return queue_.Add(std::move(checked));
   AppendWhenConfirmed(std::move(checked), request.produce_version, request.ask_coordinator);
 }
 
-void Leader::Admit(Checked checked) {
-  checked.until = environment_.loop.Now() + kWaitMax;
-  const std::int8_t codec = settings_.codec;
-  const bool keeps_codec =
-      codec < 0 || checked.marker || codec == static_cast<std::int8_t>(checked.header.codec());
-  const bool as_it_is = keeps_codec && !checked.misnumbered;
-  return as_it_is ? AppendInOrder(std::move(checked)) : Recompress(std::move(checked));
-}
-
-void Leader::Recompress(Checked checked) {
-  const auto result = std::make_shared<Recompressed>();
-  wal::Compression wanted{.codec = checked.header.codec()};
-  if (settings_.codec >= 0)
-    wanted = {static_cast<wal::Codec>(settings_.codec), settings_.compression_level};
-  auto work = [result, batch = checked.batch, header = checked.header, wanted,
-               renumbers = checked.misnumbered] {
-    result->batch = renumbers ? wal::Renumber(batch.bytes(), header, wanted)
-                              : wal::Recompress(batch.bytes(), header, wanted);
-  };
-  checked.recompressed = result;
-  if (!Wait(std::move(checked))) return;
-  environment_.loop.Background(std::move(work), [this, owner = lifetime_.watch(), result] {
-    result->is_there = true;
-    if (!owner.ended()) AppendWaiting();
-  });
-}
-
-std::optional<AppendResult> Leader::TakeRecompressed(Checked& checked) {
-  const auto result = std::exchange(checked.recompressed, nullptr);
-  if (!result->batch) return Refused(KafkaError::kInvalidRecord, result->batch.error().text);
-  const std::int64_t max_timestamp = checked.header.max_timestamp;
-  waiting_bytes_ -= checked.batch.size();
-  checked.batch = std::move(*result->batch);
-  waiting_bytes_ += checked.batch.size();
-  checked.header = *wal::ParseBatchHeader(checked.batch.bytes());
-  checked.header.max_timestamp = max_timestamp;
-  checked.until = environment_.loop.Now() + kWaitMax;
-  const auto bytes_max =
-      std::min<std::int64_t>(settings_.message_bytes_max, settings_.segment_bytes);
-  if (static_cast<std::int64_t>(checked.batch.size()) <= bytes_max) return std::nullopt;
-  return Refused(
-      KafkaError::kMessageTooLarge,
-      "rewritten for compression.type or for its offset deltas, the batch is larger than "
-      "max.message.bytes or segment.bytes");
-}
-
-void Leader::AppendInOrder(Checked checked) {
-  if (!waiting_.empty() || !TryAppend(checked)) Wait(std::move(checked));
-}
-
-bool Leader::Wait(Checked checked) {
-  const bool full = !waiting_.empty() && waiting_bytes_ + checked.batch.size() > kWaitingBytesMax;
-  if (full || KRONIKA_PLANTED("no-room-refused-at-once")) {
-    checked.done(Refused(KafkaError::kNotEnoughReplicas, kNoRoom));
-    return false;
-  }
-  waiting_bytes_ += checked.batch.size();
-  waiting_.push_back(std::move(checked));
-  if (waiting_.size() == 1) LookForRoomSoon();
-  return true;
-}
-
-void Leader::LookForRoomSoon() {
-  if (waiting_.empty() || waiting_.front().recompressed) return;
-  environment_.loop.Cancel(room_timer_);
-  room_timer_ = environment_.loop.RunAfter(kWaitLook, [this] { AppendWaiting(); });
-}
-
-void Leader::AppendWaiting() {
-  Loop& loop = environment_.loop;
-  loop.Cancel(room_timer_);
-  while (!waiting_.empty()) {
-    if (waiting_.front().recompressed && !waiting_.front().recompressed->is_there) break;
-    // Its place stays taken. Whoever is answered may append more, which moves the queue.
-    Checked first = std::move(waiting_.front());
-    auto refused = first.recompressed ? TakeRecompressed(first) : std::nullopt;
-    const std::size_t bytes = first.batch.size();
-    if (!refused) refused = Refuse(first.acks, first.despite_low_disk);
-    if (!refused && !TryAppend(first)) {
-      if (loop.Now() < first.until) {
-        waiting_.front() = std::move(first);
-        break;
-      }
-      refused = Refused(KafkaError::kNotEnoughReplicas, kNoRoom);
-    }
-    waiting_.pop_front();
-    waiting_bytes_ -= bytes;
-    if (refused) first.done(std::move(*refused));
-  }
-  LookForRoomSoon();
-}
-
 void Leader::RefuseWaiting() {
-  environment_.loop.Cancel(room_timer_);
-  waiting_bytes_ = 0;
-  for (Checked& waiting : std::exchange(waiting_, {}))
-    waiting.done(NotLeading(&group_, waiting.acks));
+  for (CheckedBatch& waiting : queue_.TakeAll()) waiting.done(NotLeading(&group_, waiting.acks));
   if (confirmations_) confirmations_->RefuseWaiting(NotLeading(&group_, Acks::kAll));
 }
 
@@ -226,7 +128,7 @@ ProducerVerdict Leader::CheckProducer(const wal::BatchHeader& header) const {
   return log_.producers().Check(header, environment_.producer_expiration_ms);
 }
 
-bool Leader::TryAppend(Checked& checked) {
+bool Leader::TryAppend(CheckedBatch& checked) {
   // A leader that is leaving the group would step down before it could answer.
   const raft::Membership& members = group_.status().membership;
   if (members.joint() && !Contains(members.voters, group_.self())) return false;
@@ -283,7 +185,7 @@ bool Leader::TryAppend(Checked& checked) {
 // Such a refusal ends an idempotent producer for good, and a leader that was deposed without
 // knowing it lacks the batches that its successor took. So a quorum has to confirm this leader
 // before it says so (SAFETY C1).
-void Leader::ConfirmRefusal(Checked checked) {
+void Leader::ConfirmRefusal(CheckedBatch checked) {
   group_.ReadIndex([this, owner = lifetime_.watch(),
                     checked = std::move(checked)](Result<Index> confirmed) mutable {
     if (owner.ended() || !confirmed || !Serves()) {
@@ -297,7 +199,7 @@ void Leader::ConfirmRefusal(Checked checked) {
                       ? "the producer has an open transaction here, and the batch is not part of it"
                       : "the producer's epoch or sequence does not follow its last batch here"));
     }
-    AppendInOrder(std::move(checked));
+    queue_.Add(std::move(checked));
   });
 }
 

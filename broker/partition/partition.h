@@ -27,7 +27,7 @@
 #include "broker/model/kafka_error.h"
 #include "broker/model/tier_status.h"
 #include "broker/model/transactional.h"
-#include "broker/partition/wait_list.h"
+#include "broker/partition/waiting/wait_list.h"
 
 namespace kronika::broker {
 

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "broker/partition/disk_reserve.h"
+#include "broker/partition/waiting/journal_waiters.h"
 #include "raft/leader_states.h"
 #include "wal/journal/records.h"
 #include "wal/log/partition_log.h"
@@ -60,6 +61,7 @@ struct PartitionEnvironment {
   BatchChecker* checker = nullptr;     // none: each batch is checked at once
   ShareEnvironment* shares = nullptr;  // none: no share group is served
   Tiering* tiering = nullptr;          // none: this broker has no bucket
+  std::shared_ptr<JournalWaiters> journal_waiters = std::make_shared<JournalWaiters>(loop);
 };
 using PartitionEnvironmentPtr = std::shared_ptr<const PartitionEnvironment>;
 

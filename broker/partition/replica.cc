@@ -348,6 +348,7 @@ void Replica::OnAdvance(const raft::NodeStatus& status) {
   // Not left to the timer, which takes several rounds for the groups that a broker's return wakes.
   if (leader_ && leader_->FollowerHasCaughtUp(status) && leader_->RefreshInSync())
     PublishLeadership();
+  log_.environment().journal_waiters->Wake();
   if (leader_) leader_->Advance(status);
   if (shares_) shares_->leader().OnApplied();
 }

@@ -189,6 +189,8 @@ Result<Index> Group::Propose(EntryType type, Slice payload, std::uint32_t crc) {
     return Fail(ErrorCode::kInvalidArgument, "an entry is larger than the journal takes");
   }
   const std::size_t bytes = account_.BytesOf(payload);
+  if (type == EntryType::kData && account_.HasToCommitFirst(bytes))
+    return Fail(ErrorCode::kBusy, "the rest of the journal is reserved for other partitions");
   KRONIKA_TRY(account_.Admit(bytes, EntriesOf::kOwnProposal));
   auto index = AwakeNode().Propose(type, std::move(payload), AppendTime(), crc);
   if (!index) return index;

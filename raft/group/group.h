@@ -190,6 +190,7 @@ class Group : public std::enable_shared_from_this<Group> {
   }
   std::int64_t AgreedWallMs() const { return host_.AgreedWallMs(); }
   const NodeStatus& status() const { return status_; }
+  const WriteAccount& account() const { return account_; }
   StateMachine& state_machine() { return *state_machine_; }
   // For one that has to outlive its group, which may only be destroyed afterwards.
   std::unique_ptr<StateMachine> ReleaseStateMachine() { return std::move(state_machine_); }

@@ -22,6 +22,12 @@ Status WriteAdmission::Admit(std::size_t bytes, EntriesOf whose) const {
   return store_.Admit(bytes);
 }
 
+bool WriteAdmission::IsReservedForOthers(std::size_t bytes, std::size_t group_bytes) const {
+  const std::size_t reserve = uncommitted_bytes_max_ / 4;
+  return group_bytes > reserve / 128 &&
+         uncommitted_ + admitted_ + bytes > uncommitted_bytes_max_ - reserve;
+}
+
 WriteAccount::WriteAccount(WriteAdmission& admission, GroupId group,
                            const std::vector<Entry>& recovered)
     : admission_(admission), metadata_(group == kMetadataGroup) {
@@ -59,6 +65,10 @@ Status WriteAccount::Admit(std::size_t bytes, EntriesOf whose) const {
   return admission_.Admit(bytes, whose);
 }
 
+bool WriteAccount::HasToCommitFirst(std::size_t bytes) const {
+  return !metadata_ && admission_.IsReservedForOthers(bytes, uncommitted_bytes_ + admitted_);
+}
+
 void WriteAccount::CountAdmitted(std::size_t bytes) {
   if (metadata_ || KRONIKA_PLANTED("turn-admitted-entry-by-entry")) return;
   admitted_ += bytes;
@@ -85,21 +95,27 @@ bool WriteAccount::AdmitAppend(Message& append) {
 void WriteAccount::AddUncommitted(const std::vector<Entry>& entries) {
   for (const Entry& entry : entries) {
     uncommitted_.push_back({entry.index, BytesOf(entry.payload)});
+    uncommitted_bytes_ += uncommitted_.back().second;
     admission_.AddUncommitted(uncommitted_.back().second);
   }
+}
+
+void WriteAccount::RemoveUncommitted(std::size_t bytes) {
+  uncommitted_bytes_ -= bytes;
+  admission_.RemoveUncommitted(bytes);
 }
 
 void WriteAccount::CountAppended(const Write& write) {
   Index cut = write.truncate_from.value_or(write.entries.empty() ? Index{UINT64_MAX}
                                                                  : write.entries.front().index);
   for (; !uncommitted_.empty() && uncommitted_.back().first >= cut; uncommitted_.pop_back())
-    admission_.RemoveUncommitted(uncommitted_.back().second);
+    RemoveUncommitted(uncommitted_.back().second);
   AddUncommitted(write.entries);
 }
 
 void WriteAccount::CountCommitted(Index committed) {
   for (; !uncommitted_.empty() && uncommitted_.front().first <= committed; uncommitted_.pop_front())
-    admission_.RemoveUncommitted(uncommitted_.front().second);
+    RemoveUncommitted(uncommitted_.front().second);
 }
 
 }  // namespace kronika::raft

@@ -6,6 +6,8 @@
 // 2. A leader's own entries keep to a share for what is not committed. A follower's have none: two
 //    brokers that are full of what the other one lacks must be able to take it.
 // 3. The entries of the metadata group are always admitted.
+// 4. The last quarter of that share is for groups that have little uncommitted, so that those which
+//    cannot commit leave room for the others.
 #pragma once
 
 #include <functional>
@@ -37,6 +39,8 @@ class WriteAdmission {
   // These two fail with kBusy.
   Status RoomOnDisk() const;
   Status Admit(std::size_t bytes, EntriesOf whose) const;
+  // Whether a group with `group_bytes` uncommitted is kept from adding `bytes` by invariant 4.
+  bool IsReservedForOthers(std::size_t bytes, std::size_t group_bytes) const;
 
   void OnAdmitted(std::size_t bytes) { admitted_ += bytes, admitted_total_ += bytes; }
   void OnAppended(std::size_t bytes) { admitted_ -= bytes; }
@@ -62,6 +66,8 @@ class WriteAccount {
   // In the journal, where a large one may need as much room again (wal/journal/options.h).
   std::size_t BytesOf(const Slice& payload) const;
   Status Admit(std::size_t bytes, EntriesOf whose) const;
+  // Whether a proposal of data has to wait because of what this group has not committed.
+  bool HasToCommitFirst(std::size_t bytes) const;
   void CountAdmitted(std::size_t bytes);
   // Whether a follower takes the append, which is then counted. It may lose its last entries.
   bool AdmitAppend(Message& append);
@@ -74,10 +80,12 @@ class WriteAccount {
   std::size_t BytesToAdmit(const std::vector<Entry>& entries) const;
   bool Fit(const std::vector<Entry>& entries) const;
   void AddUncommitted(const std::vector<Entry>& entries);
+  void RemoveUncommitted(std::size_t bytes);
 
   WriteAdmission& admission_;
   const bool metadata_;
   std::size_t admitted_ = 0;
+  std::size_t uncommitted_bytes_ = 0;
   Queue<std::pair<Index, std::size_t>> uncommitted_;  // entries with their bytes
 };
 

@@ -7,6 +7,7 @@ import socket
 import struct
 import sys
 import threading
+import time
 import unittest
 from pathlib import Path
 
@@ -117,6 +118,27 @@ class HeldRequests(RequestMemoryTest):
             self.write_and_read(self.topic("meanwhile"), ["y" * 500_000])
             holder.receive()
         self.assertEqual(0, self.metric("closed_total"))
+
+
+class Burst(ClusterTest):
+    """More arrives at once than the smallest journal lets a partition have uncommitted."""
+
+    BROKERS = 1
+    PRODUCERS = 60
+
+    def test_a_burst_without_acknowledgements_is_stored_whole(self):
+        topic, batch = self.topic("burst"), wire.batch([bytes(900_000)], int(time.time() * 1000))
+        self.cluster.command("topic", "create", topic, "-p", "1")
+        producers = [self.enterContext(wire.Connection(self.cluster.port(0), seconds=60)) for _ in range(self.PRODUCERS)]
+        wait_for(lambda: producers[0].end_offset(topic) == (0, 0), 20, "the partition has a leader")
+        request = struct.pack(">hhihhhi", wire.PRODUCE, 3, 0, -1, -1, 0, 60_000)
+        frame = wire.blob(request + wire.array([wire.string(topic) + wire.array([struct.pack(">i", 0) + wire.blob(batch)])]))
+        for part in (frame[:-1], frame[-1:]):  # the last bytes leave together
+            for producer in producers:
+                producer.socket.sendall(part)
+        for producer in producers:
+            producer.api_versions()  # answered once its batch is appended; a refusal closes the connection
+        self.assertEqual((0, self.PRODUCERS), producers[0].produce(topic, batch, timeout_ms=60_000))
 
 
 if __name__ == "__main__":

@@ -20,6 +20,7 @@
 // gets none of its batches, and INVALID_REQUEST for each.
 #include "proto/kafka/produce.h"
 
+#include <algorithm>
 #include <memory>
 #include <set>
 #include <tuple>
@@ -48,6 +49,8 @@ constexpr std::int16_t kProduceHintsFirstVersion = 10;
 constexpr std::int16_t kAbortableFirstVersion = 11;
 constexpr std::int16_t kAddsPartitionFirstVersion = 12;
 constexpr std::int16_t kProduceTopicIdsFirstVersion = 13;
+// With acks=0 Kafka ignores the timeout, and a refused batch is lost.
+constexpr std::int32_t kUnacknowledgedWaitMs = 30'000;
 constexpr std::string_view kAdminClientId = "__admin_client";
 
 // Turns what a transaction's coordinator said into an error that producers of `version` act on.
@@ -90,6 +93,8 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
       : services_(services),
         context_(context),
         acks_(static_cast<Acks>(request.acks)),
+        timeout_ms_(acks_ == Acks::kNone ? std::max(request.timeout_ms, kUnacknowledgedWaitMs)
+                                         : request.timeout_ms),
         reply_(std::move(reply)),
         response_(MakeErrorResponse(request, KafkaError::kNone)) {}
 
@@ -110,7 +115,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     }
     all_started_ = true;
     if (waiting_ == 0) return Finish();
-    if (acks_ != Acks::kNone) StartTimer(request.timeout_ms);
+    if (acks_ != Acks::kNone) StartTimer();
   }
 
  private:
@@ -163,7 +168,9 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     AppendRequest append{.batch = std::move(batch),
                          .acks = acks_,
                          .produce_version = context_.version,
-                         .from_client = true};
+                         .from_client = true,
+                         .timeout_ms = timeout_ms_,
+                         .connection = context_.connection_id};
     if (header && header->transactional()) {
       if (auto refused = RefuseTransactional(transactional_id.has_value()))
         return done(std::move(*refused));
@@ -224,13 +231,13 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   }
 
   void OnAppended(Place place, const SentBatch& sent, AppendResult result) {
-    if (finished_) return;
     TranslateForProducer(result, context_.version);
     if (result.error != KafkaError::kNone) {
       const KafkaError error = context_.refused_batches->Note(sent, result.error);
       if (error != result.error)
         result = {.error = error, .text = "the batch before this one was refused: send both again"};
     }
+    if (finished_) return;
     Appended& out = At(place);
     out.error_code = result.error;
     out.base_offset = result.base_offset;
@@ -262,8 +269,8 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
                   At(place).current_leader, response_.node_endpoints);
   }
 
-  void StartTimer(std::int32_t timeout_ms) {
-    timer_ = services_.loop->RunAfter(WriteTimeLimit(timeout_ms, has_local_write_),
+  void StartTimer() {
+    timer_ = services_.loop->RunAfter(WriteTimeLimit(timeout_ms_, has_local_write_),
                                       [self = shared_from_this()] { self->OnTimeout(); });
   }
 
@@ -290,6 +297,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   const Services& services_;
   const RequestContext context_;
   const Acks acks_;
+  const std::int32_t timeout_ms_;
   Reply<ProduceResponse> reply_;
   ProduceResponse response_;
   std::size_t waiting_ = 0;

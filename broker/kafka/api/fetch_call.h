@@ -32,7 +32,7 @@
 #include "broker/kafka/request/request.h"
 #include "broker/kafka/request/services.h"
 #include "broker/kafka/rights/access.h"
-#include "broker/partition/wait_list.h"
+#include "broker/partition/waiting/wait_list.h"
 #include "proto/kafka/fetch.h"
 
 namespace kronika::broker {

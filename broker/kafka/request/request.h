@@ -18,7 +18,7 @@
 #include "broker/kafka/quota/throttle.h"
 #include "broker/model/error_counts.h"
 #include "broker/net/request_sink.h"
-#include "broker/partition/wait_list.h"
+#include "broker/partition/waiting/wait_list.h"
 #include "proto/kafka/response_errors.h"
 
 namespace kronika::metadata {

@@ -41,5 +41,15 @@ TEST_F(WriteAdmissionTest, EntriesCountUntilTheyAreTruncatedOrCommitted) {
   EXPECT_TRUE(TakesProposal(1000));
 }
 
+TEST_F(WriteAdmissionTest, TheLastQuarterIsForGroupsThatCommit) {
+  WriteAccount stuck(admission_, GroupId{7}, {{Index{1}, Term{1}}});
+  const WriteAccount other(admission_, GroupId{8}, {});
+  EXPECT_FALSE(stuck.HasToCommitFirst(750 - kEntryOverhead));
+  EXPECT_TRUE(stuck.HasToCommitFirst(800));
+  EXPECT_FALSE(other.HasToCommitFirst(800));
+  stuck.CountCommitted(Index{1});
+  EXPECT_FALSE(stuck.HasToCommitFirst(800));
+}
+
 }  // namespace
 }  // namespace kronika::raft

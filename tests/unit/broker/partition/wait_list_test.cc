@@ -1,5 +1,5 @@
 // WaitList: waking, leaving and joining from inside a wake-up.
-#include "broker/partition/wait_list.h"
+#include "broker/partition/waiting/wait_list.h"
 
 #include <gtest/gtest.h>
 

@@ -205,6 +205,13 @@ TEST_F(ProduceTest, WhatIsOpenAtTheTimeLimitIsTimedOut) {
   cluster.At(topic, 0).held[0]({.base_offset = 5});  // too late, and harmless
 }
 
+TEST_F(ProduceTest, ABatchMayWaitForRoomAsLongAsItsRequest) {
+  cluster.Call(MakeRequest({{"t", 0}}), 9);
+  cluster.Send(MakeRequest({{"t", 0}}, 0), 9);
+  EXPECT_EQ(cluster.At(topic, 0).appended.at(0).timeout_ms, 1000);
+  EXPECT_EQ(cluster.At(topic, 0).appended.at(1).timeout_ms, 30'000) << "acks=0";
+}
+
 // The partition decides by it whether zstd may be used.
 TEST_F(ProduceTest, ThePartitionLearnsTheVersion) {
   cluster.Call(MakeRequest({{"t", 0}}), 6);

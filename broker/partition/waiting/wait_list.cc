@@ -1,5 +1,5 @@
 // The intrusive list of parked fetches; see wait_list.h.
-#include "broker/partition/wait_list.h"
+#include "broker/partition/waiting/wait_list.h"
 
 #include <utility>
 

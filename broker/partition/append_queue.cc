@@ -1,0 +1,188 @@
+// See append_queue.h.
+#include "broker/partition/append_queue.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "base/planted.h"
+#include "wal/recompress.h"
+
+namespace kronika::broker {
+namespace {
+
+// For batches that may not wait for their request's timeout; the bytes are those of one partition.
+constexpr Duration kShortWait = std::chrono::seconds(1);
+constexpr std::size_t kShortWaitBytesMax = std::size_t{16} << 20;
+constexpr Duration kExpiryPeriod = std::chrono::milliseconds(250);
+constexpr std::size_t kRecompressAheadBytes = std::size_t{16} << 20;
+
+AppendResult NoRoomForBatch() {
+  return {.error = KafkaError::kNotEnoughReplicas,
+          .text = "the leader's journal has no room for the batch"};
+}
+
+}  // namespace
+
+AppendQueue::~AppendQueue() {
+  environment_.loop.Cancel(expiry_timer_);
+}
+
+void AppendQueue::Add(CheckedBatch checked) {
+  checked.admitted = environment_.loop.Now();
+  const std::int8_t codec = settings_.codec;
+  const bool keeps_codec =
+      codec < 0 || checked.marker || codec == static_cast<std::int8_t>(checked.header.codec());
+  const bool as_it_is = keeps_codec && !checked.misnumbered;
+  if (as_it_is && waiting_.empty() && TryAppend(checked)) return;
+  if (!as_it_is) checked.recompressed = std::make_shared<CheckedBatch::Recompressed>();
+  Wait(std::move(checked));
+}
+
+void AppendQueue::Recompress(const CheckedBatch& checked) {
+  const auto result = checked.recompressed;
+  if (!result || std::exchange(result->started, true)) return;
+  wal::Compression wanted{.codec = checked.header.codec()};
+  if (settings_.codec >= 0)
+    wanted = {static_cast<wal::Codec>(settings_.codec), settings_.compression_level};
+  auto work = [result, batch = checked.batch, header = checked.header, wanted,
+               renumbers = checked.misnumbered] {
+    result->batch = renumbers ? wal::Renumber(batch.bytes(), header, wanted)
+                              : wal::Recompress(batch.bytes(), header, wanted);
+  };
+  environment_.loop.Background(std::move(work), [this, owner = lifetime_.watch(), result] {
+    result->is_there = true;
+    if (!owner.ended()) AppendWaiting();
+  });
+}
+
+std::optional<AppendResult> AppendQueue::TakeRecompressed(CheckedBatch& checked) {
+  const auto result = std::exchange(checked.recompressed, nullptr);
+  if (!result->batch)
+    return AppendResult{.error = KafkaError::kInvalidRecord, .text = result->batch.error().text};
+  const std::int64_t max_timestamp = checked.header.max_timestamp;
+  waiting_bytes_ -= checked.batch.size();
+  checked.batch = std::move(*result->batch);
+  waiting_bytes_ += checked.batch.size();
+  checked.header = *wal::ParseBatchHeader(checked.batch.bytes());
+  checked.header.max_timestamp = max_timestamp;
+  checked.misnumbered = false;
+  const auto bytes_max =
+      std::min<std::int64_t>(settings_.message_bytes_max, settings_.segment_bytes);
+  if (static_cast<std::int64_t>(checked.batch.size()) <= bytes_max) return std::nullopt;
+  return AppendResult{
+      .error = KafkaError::kMessageTooLarge,
+      .text =
+          "rewritten for compression.type or for its offset deltas, the batch is larger than "
+          "max.message.bytes or segment.bytes"};
+}
+
+bool AppendQueue::TryAppend(CheckedBatch& checked) {
+  // The brokers' own batches, such as offset commits and markers, do not queue behind producers.
+  if (checked.connection && environment_.journal_waiters->others_are_first()) return false;
+  return host_.TryAppend(checked);
+}
+
+// A partition whose majority has fallen behind must not hold the request memory of the others.
+bool AppendQueue::MayWaitForTimeout(const CheckedBatch& checked) const {
+  return checked.timeout >= kShortWait && host_.HasMajorityInSync();
+}
+
+void AppendQueue::Wait(CheckedBatch checked) {
+  const std::size_t bytes = waiting_bytes_ + checked.batch.size();
+  const bool full = !waiting_.empty() && bytes > kShortWaitBytesMax && !checked.marker &&
+                    !MayWaitForTimeout(checked);
+  if (full || KRONIKA_PLANTED("no-room-refused-at-once")) return checked.done(NoRoomForBatch());
+  if (waiting_.empty() || bytes <= kRecompressAheadBytes) Recompress(checked);
+  waiting_bytes_ = bytes;
+  waiting_.push_back(std::move(checked));
+  if (waiting_.size() > 1) return;
+  environment_.loop.Cancel(expiry_timer_);
+  expiry_timer_ = environment_.loop.RunAfter(kExpiryPeriod, [this] { ExpireWaiting(); });
+  JoinJournalWaiters();
+}
+
+bool AppendQueue::NeedsSharedRoom() const {
+  if (waiting_.empty() || waiting_.front().recompressed) return false;
+  if (environment_.journal_waiters->others_are_first()) return true;
+  const raft::WriteAccount& account = log_.group()->account();
+  const std::size_t bytes = account.BytesOf(waiting_.front().batch);
+  return !account.HasToCommitFirst(bytes) && !account.Admit(bytes, raft::EntriesOf::kOwnProposal);
+}
+
+void AppendQueue::JoinJournalWaiters() {
+  if (among_journal_waiters_ || !NeedsSharedRoom()) return;
+  among_journal_waiters_ = true;
+  environment_.journal_waiters->Add([this, owner = lifetime_.watch()] {
+    if (owner.ended()) return true;
+    if (!AppendWaiting() && NeedsSharedRoom()) return false;
+    among_journal_waiters_ = false;
+    JoinJournalWaiters();
+    return true;
+  });
+}
+
+bool AppendQueue::AppendWaiting() {
+  bool advanced = false;
+  while (!waiting_.empty()) {
+    Recompress(waiting_.front());
+    if (waiting_.front().recompressed && !waiting_.front().recompressed->is_there) break;
+    // Its place stays taken. Whoever is answered may append more, which moves the queue.
+    CheckedBatch first = std::move(waiting_.front());
+    auto refused = first.recompressed ? TakeRecompressed(first) : std::nullopt;
+    const std::size_t bytes = first.batch.size();
+    if (!refused) refused = host_.Refuse(first.acks, first.despite_low_disk);
+    if (!refused && !TryAppend(first)) {
+      waiting_.front() = std::move(first);
+      break;
+    }
+    waiting_.pop_front();
+    waiting_bytes_ -= bytes;
+    advanced = true;
+    if (refused) first.done(std::move(*refused));
+  }
+  JoinJournalWaiters();
+  return advanced;
+}
+
+// A batch that is being compressed does not expire, so that such work cannot pile up; nor does one
+// that only waits for it within the same bound.
+void AppendQueue::ExpireWaiting() {
+  Loop& loop = environment_.loop;
+  const bool compresses = !waiting_.empty() && waiting_.front().recompressed;
+  std::size_t bytes_ahead = 0;
+  std::set<std::uint64_t> failed_connections;
+  std::vector<AppendDone> expired;
+  for (CheckedBatch& checked : waiting_) {
+    const bool spared = compresses && bytes_ahead < kRecompressAheadBytes;
+    bytes_ahead += checked.batch.size();
+    const Duration limit = MayWaitForTimeout(checked) ? checked.timeout : kShortWait;
+    const bool follows_failed =
+        checked.connection && failed_connections.contains(*checked.connection);
+    if (spared || (!follows_failed && loop.Now() - checked.admitted < limit)) continue;
+    if (checked.connection) failed_connections.insert(*checked.connection);
+    waiting_bytes_ -= checked.batch.size();
+    expired.push_back(std::exchange(checked.done, nullptr));
+  }
+  waiting_.EraseIf([](const CheckedBatch& checked) { return !checked.done; });
+  if (!waiting_.empty()) expiry_timer_ = loop.RunAfter(kExpiryPeriod, [this] { ExpireWaiting(); });
+  for (AppendDone& done : expired) done(NoRoomForBatch());
+  AppendWaiting();
+}
+
+void AppendQueue::Wake() {
+  if (waiting_.empty() || std::exchange(woken_, true)) return;
+  environment_.loop.Post(lifetime_.Guard([this] {
+    woken_ = false;
+    AppendWaiting();
+  }));
+}
+
+Queue<CheckedBatch> AppendQueue::TakeAll() {
+  environment_.loop.Cancel(expiry_timer_);
+  waiting_bytes_ = 0;
+  return std::exchange(waiting_, {});
+}
+
+}  // namespace kronika::broker
