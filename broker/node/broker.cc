@@ -22,6 +22,7 @@
 #include "broker/scrub/scrub_parts.h"
 #include "metadata/identity/additions.h"
 #include "metadata/image/directory_claim.h"
+#include "wal/log/early_removal.h"
 
 namespace kronika::broker {
 namespace {
@@ -30,6 +31,15 @@ void TellGroups(raft::GroupManager& groups, const metadata::Image& image) {
   groups.peers().SetMetadataIndex(image.applied.value);
   groups.peers().SetGeneration(image.generation);
   if (image.format_version >= metadata::kVersionOfTermIdentities) groups.DrawIdentities();
+}
+
+// Each log learns when a checkpoint has made its manifest durable.
+std::function<Thunk(GroupId)> TellLogs(Replicas& replicas) {
+  return [&replicas](GroupId group) {
+    Replica* replica = replicas.FindGroup(group);
+    wal::PartitionLog* log = replica != nullptr ? replica->log().open_log() : nullptr;
+    return log != nullptr ? wal::OnManifestStored(*log) : Thunk();
+  };
 }
 
 FitnessMonitor::Observe SymptomsOf(Broker& broker, const SegmentSink& segments) {
@@ -184,7 +194,7 @@ void Broker::Assemble(StoredState& stored) {
   };
   checkpointer_ = std::make_unique<Checkpointer>(
       Checkpointer::Environment{seams_.loop, seams_.kv, *journal_, *groups_, seams_.log,
-                                std::move(creations_pending)},
+                                std::move(creations_pending), TellLogs(*replicas_)},
       stored.mark());
   segment_sink_ =
       std::make_unique<SegmentSink>(seams_.loop, *journal_, *replicas_, *checkpointer_,

@@ -32,6 +32,12 @@ bool DiskReserve::ShouldDropUploaded() const {
   return RunsShort() || usable_bytes() < size / 5;
 }
 
+// File systems refuse writes some time before they report no free byte.
+bool DiskReserve::IsExhausted() const {
+  constexpr std::uint64_t kUnusableBytesMax = 64 << 20;
+  return space_ && space_->free_bytes <= std::min(kUnusableBytesMax, space_->total_bytes / 64);
+}
+
 void DiskReserve::Ask() {
   files_.Space(scope_.Guard([this](Result<SpaceInfo> space) {
     if (space) {

@@ -47,6 +47,8 @@ class DiskReserve {
   bool RunsShort() const { return space_ && usable_bytes() < space_->total_bytes / 10; }
   // It is less than a fifth: time to drop what the bucket has, so that a repair finds room.
   bool ShouldDropUploaded() const;
+  // So little is free that writes may be waiting for room, whatever the reserve is.
+  bool IsExhausted() const;
 
  private:
   void Ask();

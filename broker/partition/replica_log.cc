@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/planted.h"
 #include "broker/partition/log_failure.h"
+#include "wal/log/early_removal.h"
 #include "wal/log/scrub/repair.h"
 
 namespace kronika::broker {
@@ -135,12 +136,14 @@ void ReplicaLog::OnTimer(bool leads) {
   if (local_ && local_->pending_bytes() > 0) local_->WriteAged();
   if (group_ && !leads) FreeWhatIsDeleted();
   if (local_) NoteReplaced();
+  RemoveOverdueSegments();
 }
 
 // A replica that is behind takes nothing on a nearly full disk, and would never hear of the entry
 // that lets it free some. What its leader says is committed, so it may go before that.
 void ReplicaLog::FreeWhatIsDeleted() {
-  if (!environment_->disk || !environment_->disk->nearly_full() || !local_) return;
+  const DiskReserve* disk = environment_->disk;
+  if (!disk || !(disk->nearly_full() || disk->IsExhausted()) || !local_) return;
   const raft::LeaderState* told = environment_->leader_states.Find(group_->id());
   if (!told || told->leader == group_->self().broker) return;
   SetStart(std::min(told->log_start, local_->end_offset()));
@@ -198,27 +201,30 @@ void ReplicaLog::MakeManifestDurable(Done<void> done, int tries) {
   // While another checkpoint of this group is under way, or entries are not durable here yet.
   static constexpr Duration kTryAgain = std::chrono::milliseconds(20);
   if (!group_ || !local_) return done(Fail(ErrorCode::kUnavailable, "the log is being replaced"));
-  group_->CheckpointBetween([this, owner = lifetime_.watch(), tries, done = std::move(done)](
-                                Result<raft::Group::Checkpointed> made) mutable {
-    if (owner.ended()) return done(PartitionClosed());
-    const bool soon = !made && (made.error().code == ErrorCode::kBusy ||
-                                made.error().code == ErrorCode::kUnavailable);
-    if (soon && tries > 0 && local_) {
-      environment_->loop.RunAfter(kTryAgain,
-                                  [this, owner, tries, done = std::move(done)]() mutable {
-                                    if (owner.ended()) return done(PartitionClosed());
-                                    MakeManifestDurable(std::move(done), tries - 1);
-                                  });
-      return;
-    }
-    if (!made) return done(std::unexpected(std::move(made).error()));
-    environment_->kv.Apply(std::move(made->batch), Durability::kSynced,
-                           [this, owner, done = std::move(done)](Status stored) mutable {
-                             // What the batch took of the state is in no other one.
-                             if (!stored && !owner.ended()) OnLogFailure(stored.error());
-                             done(std::move(stored));
-                           });
-  });
+  group_->CheckpointBetween(
+      [this, owner = lifetime_.watch(), tries, tell_log = wal::OnManifestStored(*local_),
+       done = std::move(done)](Result<raft::Group::Checkpointed> made) mutable {
+        if (owner.ended()) return done(PartitionClosed());
+        const bool soon = !made && (made.error().code == ErrorCode::kBusy ||
+                                    made.error().code == ErrorCode::kUnavailable);
+        if (soon && tries > 0 && local_) {
+          environment_->loop.RunAfter(kTryAgain,
+                                      [this, owner, tries, done = std::move(done)]() mutable {
+                                        if (owner.ended()) return done(PartitionClosed());
+                                        MakeManifestDurable(std::move(done), tries - 1);
+                                      });
+          return;
+        }
+        if (!made) return done(std::unexpected(std::move(made).error()));
+        auto on_stored = [this, owner, tell_log = std::move(tell_log),
+                          done = std::move(done)](Status stored) mutable {
+          // What the batch took of the state is in no other one.
+          if (!stored && !owner.ended()) OnLogFailure(stored.error());
+          if (stored && tell_log) tell_log();
+          done(std::move(stored));
+        };
+        environment_->kv.Apply(std::move(made->batch), Durability::kSynced, std::move(on_stored));
+      });
 }
 
 // What a pass left: files that a reader held, and segments put in place whose manifest it could not
@@ -231,6 +237,22 @@ void ReplicaLog::NoteReplaced() {
     if (durable) let_go();
   };
   MakeManifestDurable(lifetime_.Guard(std::move(release)), 0);
+}
+
+// The manifest that would let deleted segments go may itself wait for their room.
+void ReplicaLog::RemoveOverdueSegments() {
+  constexpr Duration kManifestPatience = std::chrono::seconds(2);
+  const DiskReserve* disk = environment_->disk;
+  if (!disk || !disk->IsExhausted() || !open_log() || (group_ && group_->silent())) return;
+  const Instant now = environment_->loop.Now();
+  if (now < overdue_at_) return;
+  overdue_at_ = now + kManifestPatience;
+  const std::int64_t below = std::exchange(overdue_below_, local_->log_start_offset());
+  if (const std::uint64_t bytes = wal::RemoveDeletedEarly(*local_, below); bytes > 0) {
+    environment_->log.Warn(
+        "{}: the disk is too full to record a deletion; removing {} bytes below offset {} first",
+        directory(), bytes, below);
+  }
 }
 
 }  // namespace kronika::broker

@@ -142,6 +142,7 @@ class ReplicaLog {
 
   void FreeWhatIsDeleted();
   void NoteReplaced();
+  void RemoveOverdueSegments();
 
   PartitionEnvironmentPtr environment_;
   wal::Manifest manifest_;  // as opened; only its identity and offsets outlast Load()
@@ -158,6 +159,9 @@ class ReplicaLog {
   wal::CatalogPtr catalog_;
   std::uint32_t catalog_replacements_ = 0;
   std::optional<std::int64_t> unreadable_offset_;
+  // On an exhausted disk, segments below that offset have waited long enough at that time.
+  std::int64_t overdue_below_ = 0;
+  Instant overdue_at_;
   Lifetime lifetime_;
 };
 

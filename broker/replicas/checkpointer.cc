@@ -36,6 +36,7 @@ struct Checkpointer::Pass {
   TimerId patience;
   std::vector<std::pair<GroupId, Index>> applied;
   std::size_t released = 0;  // of these
+  std::vector<Thunk> when_durable;
   Done<void> done;
 };
 
@@ -184,6 +185,8 @@ void Checkpointer::StartGroup(const std::shared_ptr<Pass>& pass, raft::Group& gr
     pass->applied.emplace_back(id, captured->applied);
     environment_.kv.Apply(std::move(captured->batch), Durability::kBuffered, scope_.Guard(applied));
   });
+  if (Thunk tell = environment_.on_capture ? environment_.on_capture(id) : Thunk())
+    pass->when_durable.push_back(std::move(tell));
   group.Checkpoint(watchdog_.Watch<raft::Group::Checkpointed>(std::move(store)));
 }
 
@@ -259,6 +262,7 @@ void Checkpointer::Mark(const std::shared_ptr<Pass>& pass) {
   auto on_stored = [this, pass, mark](Status stored) {  // 5
     if (!stored) return End(pass, std::move(stored));
     last_ = mark;
+    for (Thunk& tell : pass->when_durable) tell();
     auto recorded = [this, pass](Status status) { End(pass, std::move(status)); };  // 6
     environment_.journal.Checkpoint(mark, scope_.Guard(recorded));
   };

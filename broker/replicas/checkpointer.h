@@ -42,6 +42,8 @@ class Checkpointer {
     Log& log;
     // No checkpoint may pass the creation of a replica that is not durable (SAFETY A3).
     std::function<bool()> creations_pending;
+    // Asked before a group is captured. The result, unless null, runs once that is durable.
+    std::function<Thunk(GroupId)> on_capture = nullptr;
   };
   static constexpr std::size_t kAtOnce = 8;
   // Records reach their segments after this time at the latest, also where too little is written

@@ -33,6 +33,10 @@ LogCore::LogCore(LogEnvironment e, LogOptions o, Manifest manifest)
                                      [](const auto& segment) { return segment->sparse(); });
     dense_from = sparse == segments.rend() ? FirstOffset(identity) : EndOfSegment(**sparse);
   }
+  if (!segments.empty()) {
+    segments.back()->MarkEndOfManifest();
+    stored_last_base = segments.back()->base_offset();
+  }
   // Each checkpoint makes these anew. As opened they would take memory, and be copied by each.
   FreeAll(identity.segments, identity.epochs, identity.replica, identity.producers, identity.shares,
           identity.catalog);
@@ -48,7 +52,8 @@ void LogCore::Fail(Error error) {
 
 void LogCore::Idle() {
   busy = false;
-  if (close && !compacting && !replacing_index && !replaced.settling()) return StartClose();
+  if (close && !compacting && !replacing_index && !removing_early && !replaced.settling())
+    return StartClose();
   Pump();
 }
 
@@ -191,6 +196,7 @@ void LogCore::Checkpoint(CheckpointState state, LastSegment last, Done<Manifest>
   if (state.applied > pending.durable()) {
     return refuse({ErrorCode::kUnavailable, "applied entries are not durable in the journal yet"});
   }
+  if (last == LastSegment::kEnds) joined = {log_start_offset, end_offset};
   CheckpointRun run;
   run.last = last;
   run.end_offset = end_offset;

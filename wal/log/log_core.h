@@ -87,7 +87,15 @@ struct LogCore : LocalLog {
   ReplacedSegments replaced;
   bool compacting = false;
   bool replacing_index = false;  // a repair creates files in the folder, so Close waits
+  bool removing_early = false;   // early_removal.h; Close waits for that, too
   std::vector<std::weak_ptr<Stream>> streams;
+  // The last segment of the stored manifest begins here or later.
+  std::int64_t stored_last_base = 0;
+  // The log as a partial install last took it into its own manifest.
+  struct Joined {
+    std::int64_t start_offset = 0;
+    std::int64_t end_offset = -1;
+  } joined;
 
  private:
   std::shared_ptr<LogCore> Self() { return std::static_pointer_cast<LogCore>(shared_from_this()); }

@@ -19,7 +19,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import clients  # noqa: E402
 import results  # noqa: E402
 from chaos import ChaosTest  # noqa: E402
-from cluster import LONG_FORM, SMALL_JOURNAL, Kronika  # noqa: E402
+from cluster import LONG_FORM, SMALL_JOURNAL, Kronika, repeats  # noqa: E402
 from process import run, wait_for
 
 DISK_BYTES = 640 * 2**20
@@ -28,7 +28,7 @@ CLEAN_EXIT_CODES = (None, 3)  # it goes on, or it ends with the code of a failed
 
 @clients.needs("kcat", "mount")
 @clients.needs_kafka_python()
-class FullDisk(ChaosTest):
+class SmallDiskTest(ChaosTest):
     SETTINGS = SMALL_JOURNAL | {"journal_io": "thread"}
     PARTITIONS = 6
     VICTIM = 2
@@ -56,6 +56,8 @@ class FullDisk(ChaosTest):
     def free(self):
         return shutil.disk_usage(self.cluster.data(self.VICTIM)).free
 
+
+class FullDisk(SmallDiskTest):
     def fill_nearly(self, ballast):
         """In steps, since the broker takes room meanwhile."""
         with ballast.open("wb") as file:
@@ -100,6 +102,38 @@ class FullDisk(ChaosTest):
         self.cluster.start()  # if it ended
         self.wait_in_sync(topic, 60)
         self.assert_everything_is_there(load, load.acks, range(self.BROKERS), "with room again")
+
+
+@repeats("ReplicaLogTest.OnlyAnExhaustedDiskLosesDeletedSegmentsWithoutAManifest")
+class FullFollower(SmallDiskTest):
+    def produce(self, topic, megabytes):
+        clients.kcat(self.at(0), "-P", "-t", topic, stdin=f"{'x' * 99_999}\n" * 10 * megabytes)
+
+    def take_the_last_byte(self):
+        with self.assertRaises(OSError), (self.cluster.data(self.VICTIM) / "filler").open("ab", buffering=0) as file:
+            while True:
+                file.write(bytes(2**20))
+
+    def logs(self, topic):
+        return list(self.cluster.data(self.VICTIM).glob(f"topics/{topic}-0/*.log"))
+
+    def test_a_trim_frees_it_though_its_journal_is_full_too(self):
+        self.move_to_a_small_disk()
+        self.wait_until_ready(self.VICTIM)
+        topic = self.create("trimmed", 1, **{"segment.bytes": str(4 * 2**20)})
+        self.produce(topic, 40)
+        wait_for(lambda: len(self.logs(topic)) > 8, 60, "the follower has written its segments")
+        pid = self.cluster.pid(self.VICTIM)
+        self.take_the_last_byte()
+        wait_for(lambda: not self.led_by(topic, self.VICTIM + 1, 0), 30, "another broker leads")
+        self.produce(topic, 100)
+        self.take_the_last_byte()
+        self.cluster.command("topic", "trim", topic, "--before", "end")
+        self.produce(topic, 1)
+        wait_for(lambda: [int(log.stem) for log in self.logs(topic)] == [1400], 90, "the follower has the new records and no others")
+        self.wait_in_sync(topic, 60)
+        self.assertEqual(pid, self.cluster.pid(self.VICTIM))
+        self.assertNotIn("damaged", self.cluster.log(self.VICTIM))
 
 
 @unittest.skipUnless(LONG_FORM, "only in the long form")

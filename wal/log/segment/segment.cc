@@ -103,6 +103,12 @@ SideFile& Segment::side(SegmentFile file) {
   std::unreachable();
 }
 
+void Segment::Abandon(std::int64_t end_offset) {
+  is_abandoned_ = true;
+  replaced_end_ = end_offset;
+  log_unsynced_.reset();  // an open file keeps its room
+}
+
 bool Segment::side_files_due() const {
   return !side_files_exist_ || !sums_.pending.empty() || !offset_index_.pending.empty() ||
          !time_index_.pending.empty();
@@ -368,6 +374,7 @@ void Segment::Sync(OpenFiles& files, bool indexes, Done<void> done) {
     steps.push_back([self, slot](Done<void> next) {
       auto file = (*self).*slot;
       file->Sync([self, slot, file, next = std::move(next)](Status status) mutable {
+        if (!((*self).*slot)) return next({});  // abandoned: the sync of a removed file fails
         // A file is let go of only when its sync came back well.
         if (status) ((*self).*slot).reset();
         next(std::move(status));

@@ -87,6 +87,13 @@ class Segment : public std::enable_shared_from_this<Segment> {
   // Replaced by a compaction; it ended at that offset.
   const std::optional<std::int64_t>& replaced_end() const { return replaced_end_; }
   void SetReplaced(std::int64_t end_offset) { replaced_end_ = end_offset; }
+  // Its records up to its end are deleted, and its .log is about to be removed (early_removal.h).
+  // That is not synced any more, and a failed read of it is no damage.
+  void Abandon(std::int64_t end_offset);
+  bool is_abandoned() const { return is_abandoned_; }
+  // It is the last segment of a manifest.
+  bool ends_a_manifest() const { return ends_a_manifest_; }
+  void MarkEndOfManifest() { ends_a_manifest_ = true; }
   // As of the last WriteSideFiles(), which nothing was appended since.
   SegmentManifest Describe() const;
   // Something a manifest would name is not written or not synced.
@@ -155,6 +162,8 @@ class Segment : public std::enable_shared_from_this<Segment> {
   std::uint32_t repairs_ = 0;
   bool sparse_ = false;
   bool has_final_names_ = true;
+  bool is_abandoned_ = false;
+  bool ends_a_manifest_ = false;
   std::optional<std::int64_t> replaced_end_;
   std::unique_ptr<SegmentDamage> damage_;
 };

@@ -25,6 +25,36 @@ TEST_F(ReplicaLogTest, OnlyDamageFencesAndOnlyOnce) {
   EXPECT_EQ(fences_[0].text, "first");
 }
 
+// Without a group no manifest is ever stored.
+TEST_F(ReplicaLogTest, OnlyAnExhaustedDiskLosesDeletedSegmentsWithoutAManifest) {
+  const auto environment = std::make_shared<PartitionEnvironment>(*Environment());
+  DiskReserve reserve(environment->loop, environment->files, NullLog(), 0);
+  environment->disk = &reserve;
+  reserve.Start();
+  ReplicaLog log(environment, {.group = kGroup, .directory = "t-0"}, Settings());
+  ASSERT_TRUE(log.Load());
+  log.set_state(ReplicaState::kOpen);
+  log.local()->SetOptions({.segment_bytes = 1, .chunk_bytes_min = 1});
+  for (std::uint64_t index = 1; index <= 2; ++index) {
+    wal::RecordBuilder builder({.base_offset = log.high_watermark()});
+    builder.Add({.value = "x"});
+    ASSERT_TRUE(log.local()->Append(builder.Build(), Index{index}, 0));
+  }
+  log.local()->SetDurable(Index{2});
+  const auto is_there_after = [&](int seconds) {
+    for (int i = 0; i < seconds; ++i) {
+      log.OnTimer(false);
+      scheduler_.RunFor(std::chrono::seconds(1));
+    }
+    return disk_.ReadAll("t-0/00000000000000000000.log").has_value();
+  };
+  log.SetStart(1);
+  EXPECT_TRUE(is_there_after(5));
+  disk_.SetCapacity(disk_.used_bytes());
+  EXPECT_TRUE(is_there_after(2));
+  EXPECT_FALSE(is_there_after(4));
+}
+
 TEST_F(ReplicaLogTest, UnreadableProducersMakeNoLog) {
   log_.set_manifest({.group = kGroup, .directory = "t-0", .producers = "x"});
   EXPECT_FALSE(log_.Load());

@@ -50,9 +50,12 @@ class CheckpointerTest : public testing::Test {
         raft::ManagerOptions{});
     groups_->Start([](const Error& error) { ADD_FAILURE() << error.Describe(); });
     kv_ = std::make_unique<FakeKv>(kept_, *loop_);
+    const auto on_capture = [this](GroupId) -> Thunk {
+      return [this] { unsynced_when_told_.push_back(kept_.unsynced_batches()); };
+    };
     checkpointer_ = std::make_unique<Checkpointer>(
         Checkpointer::Environment{*loop_, *kv_, world_.journal(), *groups_, NullLog(),
-                                  [] { return false; }},
+                                  [] { return false; }, on_capture},
         wal::CheckpointMark{});
   }
   void TearDown() override {
@@ -80,6 +83,7 @@ class CheckpointerTest : public testing::Test {
     });
   }
 
+  std::vector<std::size_t> unsynced_when_told_;
   wal::JournalWorld world_;
   FakeKvStore kept_{world_.rng()};
   std::unique_ptr<raft::JournalLogStore> store_;
@@ -124,6 +128,29 @@ TEST_F(CheckpointerTest, AGroupThatIsBusyForAMomentIsWaitedFor) {
   held(KvBatch{});
   ASSERT_TRUE(world_.RunUntil([&] { return ended.has_value(); }));
   EXPECT_EQ(ended, std::optional(Status{}));
+}
+
+TEST_F(CheckpointerTest, ALogIsToldOnlyOfAManifestThatIsDurable) {
+  bool fails = true;
+  Found(GroupId{1}, fails);
+  ASSERT_FALSE(Run());
+  fails = false;
+  ASSERT_TRUE(Run());
+  EXPECT_EQ(unsynced_when_told_, std::vector<std::size_t>{0});
+}
+
+TEST_F(CheckpointerTest, SegmentsThatTakeAMinuteHangUntilTheyAreWritten) {
+  const bool never = false;
+  Done<KvBatch> held;
+  dynamic_cast<SomeState&>(Found(GroupId{1}, never).state_machine()).HoldIn(held);
+  checkpointer_->Run(Checkpointer::Purpose::kClosing, [](const Status&) {});
+  world_.scheduler().RunFor(std::chrono::seconds(59));
+  EXPECT_FALSE(checkpointer_->Hangs());
+  world_.scheduler().RunFor(std::chrono::seconds(2));
+  EXPECT_TRUE(checkpointer_->Hangs());
+  std::exchange(held, nullptr)(KvBatch{});
+  EXPECT_FALSE(checkpointer_->Hangs());
+  EXPECT_TRUE(world_.RunUntil([&] { return checkpointer_->counters().completed == 1; }));
 }
 
 // The journal frees files by it, and after a power cut nothing else has what was in them.

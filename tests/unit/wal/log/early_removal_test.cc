@@ -1,0 +1,127 @@
+// Which deleted segments go before a manifest says so, and what a power cut leaves then.
+#include "wal/log/early_removal.h"
+
+#include "tests/unit/wal/log/log_world.h"
+
+namespace kronika::wal::early_removal_test {
+namespace {
+
+using Bases = std::vector<std::int64_t>;
+
+// Each batch is one offset and one segment. The stored manifest ends with segment 2.
+struct EarlyWorld : LogWorld {
+  explicit EarlyWorld(std::uint64_t seed = 1) : LogWorld(seed, SmallOptions()) {
+    Grow(3);
+    EXPECT_TRUE(Checkpoint());
+    Restart();
+    Grow(3);
+  }
+  void Grow(int segments) {
+    for (int i = 0; i < segments; ++i) Append(1, 4000, 0);
+    Settle();
+  }
+  Bases Logs() {
+    Bases out;
+    for (std::int64_t base = 0; base < log().end_offset(); ++base) {
+      if (disk().ReadAll(kDirectory + "/" + SegmentFileName(base, SegmentFile::kLog)))
+        out.push_back(base);
+    }
+    return out;
+  }
+  void BeginRemoval(std::int64_t start) {
+    log().SetLogStart(start);
+    RemoveDeletedEarly(log(), INT64_MAX);
+  }
+  Bases LeftAfter(std::int64_t start) {
+    BeginRemoval(start);
+    Settle();
+    return Logs();
+  }
+};
+
+TEST(EarlyRemoval, FreesRoomWithoutAWriteAndSparesTheStoredManifestsLastSegment) {
+  EarlyWorld world;
+  const std::uint64_t used = world.disk().used_bytes();
+  world.disk().SetCapacity(0);
+  EXPECT_EQ(world.LeftAfter(4), (Bases{2, 4, 5}));
+  EXPECT_LE(world.disk().used_bytes(), used - 12'000) << "also of the one that was not synced";
+  EXPECT_EQ(RemoveDeletedEarly(world.log(), INT64_MAX), 0U);
+  world.ExpectSame(4);
+}
+
+TEST(EarlyRemoval, EitherManifestMayBeTheStoredOneUntilTheOwnerTells) {
+  EarlyWorld world;
+  Thunk stored = OnManifestStored(world.log());
+  ASSERT_TRUE(world.Checkpoint());
+  world.Grow(2);
+  EXPECT_EQ(world.LeftAfter(7), (Bases{2, 5, 7}));
+  stored();
+  EXPECT_EQ(world.LeftAfter(7), (Bases{5, 7}));
+}
+
+TEST(EarlyRemoval, LeavesWhatASnapshotSends) {
+  EarlyWorld world;
+  auto stream = std::make_shared<LogCore::Stream>(LogCore::Stream{.next_offset = 1});
+  world.log().core()->streams.push_back(stream);
+  EXPECT_EQ(world.LeftAfter(4), (Bases{1, 2, 3, 4, 5}));
+}
+
+TEST(EarlyRemoval, LeavesWhatASnapshotContinues) {
+  EarlyWorld world;
+  world.log().SetLogStart(1);
+  ASSERT_TRUE(world.Wait<Manifest>([&](Done<Manifest> done) {
+    world.log().core()->Checkpoint({.applied = Index{6}}, LastSegment::kEnds, std::move(done));
+  }));
+  EXPECT_EQ(world.LeftAfter(4), (Bases{1, 2, 3, 4, 5}));
+  world.Grow(1);
+  EXPECT_EQ(world.LeftAfter(4), (Bases{2, 4, 5, 6}));
+}
+
+TEST(EarlyRemoval, ACloseWaitsForIt) {
+  EarlyWorld world;
+  ASSERT_TRUE(world.Checkpoint());
+  world.Restart();
+  world.BeginRemoval(5);
+  ASSERT_TRUE(world.Close());
+  EXPECT_EQ(world.Logs(), (Bases{5})) << "a late removal could hit a file of the next log";
+}
+
+TEST(EarlyRemoval, ACheckpointUnderWayEndsWell) {
+  for (int steps = 0; steps < 60; ++steps) {
+    SCOPED_TRACE(steps);
+    EarlyWorld world;
+    std::optional<Result<Manifest>> made;
+    world.log().Checkpoint({.applied = Index{6}}, [&](Result<Manifest> out) { made = out; });
+    for (int i = 0; i < steps && !made; ++i) world.scheduler().Step();
+    // As the sync of a real file without a name does.
+    world.disk().Inject({.call = DiskFault::Call::kSync, .path_part = "3.log"});
+    ASSERT_EQ(world.LeftAfter(5), (Bases{2, 5}));
+    ASSERT_TRUE(made && *made);
+  }
+}
+
+TEST(EarlyRemoval, APowerCutAtAnyStepLosesOnlyDeletedRecords) {
+  for (std::uint64_t steps = 0; steps < 60; ++steps) {
+    SCOPED_TRACE(steps);
+    EarlyWorld world(steps + 1);
+    world.log().Checkpoint({.applied = Index{6}}, [&](const Result<Manifest>& made) {
+      if (made && steps % 2 == 0) world.manifest() = *made;
+    });
+    world.BeginRemoval(4);
+    for (std::uint64_t i = 0; i < steps; ++i) world.scheduler().Step();
+    world.Crash();
+    world.Grow(1);
+    ASSERT_FALSE(world.log().failure());
+    world.ExpectSame(4);
+    world.log().SetLogStart(4);
+    Thunk let_go = world.log().ReplacedSoFar();
+    ASSERT_TRUE(world.Checkpoint());
+    let_go();
+    world.Settle();
+    ASSERT_EQ(world.Logs(), (Bases{4, 5, 6}));
+    ASSERT_TRUE(world.Verify());
+  }
+}
+
+}  // namespace
+}  // namespace kronika::wal::early_removal_test
