@@ -24,8 +24,9 @@ constexpr std::size_t kLongSamplesMin = 20;
 constexpr std::size_t kWritesMin = 3;
 
 constexpr Duration kBucketPatience = std::chrono::seconds(10);
-// After an outage each broker finds the store again at its own next retry.
-constexpr Duration kBucketPatienceAfterOutage = std::chrono::seconds(90);
+// After an outage each broker finds the store again at its own next retry, and a request that
+// got no answer is given up after 15 s. With the 5 s between the peers' probes it stays below 30 s.
+constexpr Duration kBucketPatienceAfterOutage = std::chrono::seconds(20);
 // A broker that leads nothing uploads nothing, and so cannot tell that its uploads would still
 // fail. Without this time a bucket that refuses all uploads would send leaderships round in
 // circles.

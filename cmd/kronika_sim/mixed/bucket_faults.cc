@@ -45,7 +45,7 @@ bool AwaitDrop(MixedCluster& mixed, std::string_view topic, std::int64_t end) {
 bool CutBrokerFromBucket(MixedCluster& mixed) {
   return mixed.WhileSound([&] {
     // Until each broker's next probe has shown that the store's last outage is over. A problem that
-    // continues such an outage is given 90 s.
+    // continues such an outage is given 20 s.
     mixed.cluster.RunFor(seconds(6));
     SimBroker* victim = mixed.LeaderOf(kKeptTopic);
     if (!victim) return false;

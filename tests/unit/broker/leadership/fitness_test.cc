@@ -51,8 +51,16 @@ TEST_F(LeaderMoves, AnOutageOfTheStoreMovesNothingThoughOneBrokerSeesItFirstAndL
   for (const BucketAccess access : {BucketAccess::kFails, BucketAccess::kWorks}) {
     At(2).SetBucket(access);
     At(3).SetBucket(access);
-    EXPECT_TRUE(AllStayFit(seconds(30)));
+    EXPECT_TRUE(AllStayFit(seconds(access == BucketAccess::kFails ? 30 : 18)));
   }
+}
+
+TEST_F(LeaderMoves, ALeaderThatAloneStaysWithoutTheBucketAfterAnOutageHandsOver) {
+  for (auto& node : nodes_) node->SetBucket(BucketAccess::kFails);
+  ASSERT_TRUE(AllStayFit(seconds(5)));
+  ASSERT_EQ(LeaderOf(kTiered), BrokerId{1});
+  At(2).SetBucket(BucketAccess::kWorks);
+  EXPECT_TRUE(RunUntil([&] { return LeaderOf(kTiered) == BrokerId{2}; }, seconds(24)));
 }
 
 TEST_F(LeaderMoves, ABucketThatRefusesAllUploadsIsTriedOnceByEachReplica) {
@@ -78,6 +86,8 @@ TEST_F(LeaderMoves, AWriteThatWaitsForRoomHandsOverAndDoesNotHang) {
   At(1).symptoms.free_bytes = 1 << 30;
   ASSERT_TRUE(RunUntil(hangs, seconds(6)));
   EXPECT_EQ(At(2).fitness.Unfit().size(), 2U) << "the journal and the segments";
+  EXPECT_TRUE(At(2).fitness.WhyHanging(BrokerId{1}).starts_with("broker 1 serves no clients"))
+      << "commands know a hanging broker by these words";
   At(1).symptoms.segment_write_overdue = false;
   At(1).write_time = milliseconds(3);
   EXPECT_TRUE(RunUntil([&] { return At(2).fitness.Unfit().empty(); }, seconds(6)));
