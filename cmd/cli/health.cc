@@ -300,6 +300,24 @@ std::string DiskAdvice(std::int32_t broker) {
          "disk_reserve_bytes";
 }
 
+std::vector<std::string> MissingAdvice(const Health& health) {
+  std::vector<std::string> out;
+  Numbers stopped;
+  for (const auto broker : health.missing) {
+    // As its peers word it (broker/leadership/fitness.cc).
+    const std::string hangs = "broker " + std::to_string(broker) + " serves no clients";
+    const auto warning = std::ranges::find_if(
+        health.warnings, [&](const std::string& line) { return line.starts_with(hangs); });
+    warning == health.warnings.end() ? stopped.push_back(broker) : out.push_back(*warning);
+  }
+  if (stopped.empty()) return out;
+  const bool one = stopped.size() == 1;
+  out.push_back(std::string(one ? "broker " : "brokers ") + JoinNumbers(stopped) +
+                (one ? " does" : " do") + " not answer: start " + (one ? "it" : "them") +
+                " again; `kronika cluster health` tells when all is well");
+  return out;
+}
+
 std::vector<std::string> TopicsInDoubt(const HealthView& view) {
   std::set<std::string> out;
   for (const auto& problem : Judge(view).partitions) out.insert(problem.topic);

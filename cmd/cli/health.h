@@ -74,6 +74,8 @@ std::string FirstLineOf(const Health& health);
 std::string DescribeCatchUp(const CatchUp& catch_up);
 // "broker 2 is short of disk", with the way out.
 std::string DiskAdvice(std::int32_t broker);
+// What to do about the missing brokers, a line each. One whose disk hangs is running already.
+std::vector<std::string> MissingAdvice(const Health& health);
 // Topics that have a replica which is not in sync: only there the number that must be matters.
 std::vector<std::string> TopicsInDoubt(const HealthView& view);
 

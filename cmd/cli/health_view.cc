@@ -171,11 +171,7 @@ int TopicError(client::ClientOptions options, const std::string& topic, const Er
   const Health health = Judge(LookAt(cluster, std::move(*info), 0));
   TellPartitions(health);
   for (const auto broker : health.short_of_disk) PrintNotice(DiskAdvice(broker));
-  if (health.missing.empty()) return code;
-  const bool one = health.missing.size() == 1;
-  PrintNotice(std::string(one ? "broker " : "brokers ") + JoinNumbers(health.missing) +
-              (one ? " does" : " do") + " not answer: start " + (one ? "it" : "them") +
-              " again; `kronika cluster health` tells when all is well");
+  for (const std::string& line : MissingAdvice(health)) PrintNotice(line);
   return code;
 }
 

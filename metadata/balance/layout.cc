@@ -78,7 +78,13 @@ void Layout::AddItem(const Partition& partition) {
       item.led && !pinned && !members.wish && std::ranges::all_of(item.places, &Node::live);
   if (pinned) plan_.pinned.push_back(partition.group);
   Count(item, 1);
-  if (const std::string why = WhySetAside(partition.group); !why.empty()) {
+  const auto failing = facts_.failing.find(partition.group);
+  const bool is_repair = members.wish && members.wish->reason == MoveReason::kRepair;
+  if (is_repair && failing != facts_.failing.end()) {
+    Warn(ObstacleKind::kBlockedRepair,
+         "a lost replica is not replaced yet: " + failing->second + "; run `kronika cluster check`",
+         item);
+  } else if (const std::string why = WhySetAside(partition.group); !why.empty()) {
     item.movable = false;
     const bool failed =
         facts_.failing.contains(partition.group) || facts_.set_aside.contains(partition.group);

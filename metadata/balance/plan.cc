@@ -16,7 +16,7 @@ std::int64_t SecondsUp(std::int64_t ms) {
 std::string WhyNothingMoves(const BalanceFacts& facts, const std::vector<BrokerId>& brokers) {
   if (3 * facts.away_ms.size() > brokers.size() && !KRONIKA_PLANTED("repairs-in-an-outage")) {
     return fmt::format(
-        "{} of {} brokers are away, which is more than a third: start them, or "
+        "{} of {} brokers are away, which is more than a third: bring them back, or "
         "decommission those that are dead",
         facts.away_ms.size(), brokers.size());
   }

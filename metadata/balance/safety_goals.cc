@@ -39,7 +39,7 @@ Layout::Node* Substitute(Layout& layout, const Layout::Item& item, const Layout:
   if (members.wish && Contains(members.voters, members.ReplicaOf(absent.id))) return nullptr;
   std::string_view why = "no other broker is there with room for it; add one";
   if (!item.led) {
-    why = "the partition has no leader; start that broker, or see recover.md";
+    why = "the partition has no leader; bring that broker back, or see recover.md";
   } else if (layout.facts().differing.contains(item.partition->group)) {
     why = "the replicas differ; run `kronika cluster check`";
   } else if (members.wish && members.wish->reason == MoveReason::kOperator &&

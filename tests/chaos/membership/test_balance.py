@@ -14,7 +14,7 @@ import clients
 import results
 from chaos import ChaosTest
 from cluster import BINARY, LONG_FORM, SMALL_JOURNAL, repeats
-from damage import flip_bit
+from damage import alter_under_right_sums, flip_bit
 from process import Process, run, wait_for
 
 PATIENCE = 120
@@ -163,6 +163,45 @@ class OneCannotBeCopied(BalanceTest):
         wait_for(lambda: "keeps failing" in str(self.plan()["obstacles"]), PATIENCE, "the plan names the failure", 0.5)
         wait_for(lambda: self.replicas() == {1: 2, 2: 2}, PATIENCE, "two other partitions have moved", 0.5)
         self.assertEqual([1], self.places()[0])
+
+
+@repeats("OneOfFourDies")
+class OneDiffersAndDies(BalanceTest):
+    def test_its_replica_is_replaced(self):
+        self.cluster.command("topic", "create", TOPIC, "-p", "1")
+        clients.kcat(self.at(0), "-P", "-t", TOPIC, stdin=f"{'x' * 999}\n")
+        self.cluster.grow()
+        self.cluster.stop()
+        alter_under_right_sums(min(self.cluster.data(2).glob(f"topics/{TOPIC}-0/*.log")), 500)
+        self.cluster.start()
+        wait_for(lambda: self.admin("cluster", "check", TOPIC, check=False).stdout.count("differs") >= 2, PATIENCE,
+                 "a sound broker knows of the difference, too", 0.5)
+        self.assertIn("replicas differ", str(self.plan()["obstacles"]))
+        self.cluster.kill(2)
+        self.configure("balance.repair.after.ms=1000")
+        wait_for(lambda: self.partitions(TOPIC, 0)[0][2] == [1, 2, 4], PATIENCE, "three replicas again", 0.5)
+
+
+@repeats("OneOfFourDies")
+@clients.needs("strace")
+class OneOfFourHangs(BalanceTest):
+    SETTINGS = BalanceTest.SETTINGS | {"journal_io": "thread"}
+
+    def test_others_take_its_replicas(self):
+        self.begin_load(2)
+        self.cluster.grow()
+        self.configure("balance.repair.after.ms=5000")
+        delay = ("-e", "trace=fdatasync", "-e", "inject=fdatasync:delay_enter=600000000")
+        with Process(["strace", "-f", "-p", self.cluster.pid(2), *delay], self.folder / "strace.log") as tracer:
+            wait_for(lambda: "attached" in tracer.output() or not tracer.running(), 20, "strace is attached")
+            if not tracer.running():
+                self.skipTest(f"strace cannot attach here: {tracer.output().strip()}")
+            wait_for(lambda: all(isr == [1, 2, 4] for _, _, isr in self.partitions(TOPIC, 0)), PATIENCE, "three replicas again", 0.5)
+            health = run([BINARY, "cluster", "health", "-b", self.at(0)], 60, False)
+            self.assertIn("broker 3 serves no clients because the write of its journal hangs", health.stdout + health.stderr)
+            self.assertNotRegex(health.stdout + health.stderr, r"\bstart ")
+        self.wait_until_ready(2)
+        self.assert_nothing_is_lost()
 
 
 @repeats("OneOfFourDies")

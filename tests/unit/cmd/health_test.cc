@@ -204,5 +204,15 @@ TEST(HealthWarnings, TheFirstLineCountsThemAndTheVerdictStays) {
   EXPECT_EQ(FirstLineOf(Judge(view)), "healthy, 1 warning");
 }
 
+TEST(MissingAdviceTest, ABrokerWhoseDiskHangsIsNotToBeStarted) {
+  HealthView view = Well();
+  view.away = {2, 3};
+  view.warnings = {"broker 3 serves no clients because the write of its journal hangs"};
+  const Reasons advice = MissingAdvice(Judge(view));
+  ASSERT_EQ(advice.size(), 2U);
+  EXPECT_EQ(advice[0], view.warnings[0]);
+  EXPECT_TRUE(advice[1].starts_with("broker 2 does not answer: start it again"));
+}
+
 }  // namespace
 }  // namespace kronika::cmd

@@ -75,6 +75,25 @@ TEST_F(BalanceTest, AnOperatorsFailingMoveStaysAndHoldsUpNoOther) {
   EXPECT_NE(std::get<MembershipWished>(next[0]).group, First().group);
 }
 
+TEST_F(BalanceTest, FailingRepairsKeepTryingAreReportedAndHoldUpNoOthers) {
+  Create({.name = "u", .partitions = 4});
+  silent.insert({3});
+  const Records begun = Schedule().Next(View());
+  Must(begun);
+  ASSERT_TRUE(Schedule().Next(View()).empty()) << "no more at a time";
+  BalanceFacts facts = Facts();
+  for (const Record& each : begun)
+    facts.failing[std::get<MembershipWished>(each).group] = "bad checksum";
+  const auto plan = std::make_shared<BalancePlan>(PlanBalance(facts));
+  ASSERT_EQ(plan->warnings.size(), 1u);
+  EXPECT_TRUE(plan->warnings.begin()->first.contains("bad checksum"));
+  EXPECT_EQ(plan->warnings.begin()->second, ObstacleKind::kBlockedRepair);
+  const Records next = MoveSchedule(plan).Next(View());
+  EXPECT_FALSE(next.empty());
+  for (const Record& each : next)
+    EXPECT_FALSE(facts.failing.contains(std::get<MembershipWished>(each).group));
+}
+
 TEST_F(BalanceTest, DifferingReplicasNeverMoveAndDamagedOnesOnlyForARepair) {
   const auto moves = [this](std::set<GroupId> BalanceFacts::* finding) {
     BalanceFacts facts = Facts();
