@@ -31,7 +31,7 @@ client_needs="kcat|kafkacat=kcat"
 # Tests that miss one of these skip, and say so. Without mold they are linked more slowly.
 optional_needs="
   $client_needs python3-kafka openjdk-21-jre-headless|openjdk-17-jre-headless|default-jre-headless=java
-  haproxy xfsprogs maven=mvn strace=strace curl=curl jq=jq binutils=strings
+  haproxy xfsprogs btrfs-progs maven=mvn strace=strace curl=curl jq=jq binutils=strings
   iproute2=ip nftables=nft vde-switch|vde2=vde_switch vde-wirefilter|vde2=wirefilter
   debootstrap buildah umoci runc=runc
   python3-snappy python3-lz4 python3-zstandard python3-venv golang-go=go
