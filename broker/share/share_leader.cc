@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "broker/share/lag_parts.h"
 
 namespace kronika::broker {
 namespace {
@@ -201,6 +202,21 @@ void ShareLeader::Describe(const std::string& group, bool from_beginning,
     }
     done(out);
   });
+}
+
+void ShareLeader::DescribeLag(const std::string& group,
+                              std::move_only_function<void(LagParts)> done) {
+  const ShareGroupState* state = host_.state().Find(group);
+  const ShareGroupState unread;
+  const auto served = partitions_.find(group);
+  const metadata::ImagePtr image = broker_.image();
+  const metadata::ShareSettings settings =
+      metadata::ResolveShareSettings(metadata::OwnGroupConfigs(*image, group), broker_.defaults);
+  SplitLag(broker_.loop, host_,
+           {.state = state != nullptr ? *state : unread,
+            .locked = served == partitions_.end() ? 0 : served->second->locked(),
+            .delay_ms = settings.delay_ms},
+           std::move(done));
 }
 
 void ShareLeader::WakeFetches() {

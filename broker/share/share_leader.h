@@ -52,6 +52,7 @@ class ShareLeader final : public ShareOffsets {
   void Delete(const std::string& group, ShareEpoch epoch, ShareDone done) override;
   void Describe(const std::string& group, bool from_beginning,
                 std::move_only_function<void(ShareProgress)> done) override;
+  void DescribeLag(const std::string& group, std::move_only_function<void(LagParts)> done) override;
 
   // The rest is for the replica.
   void OnApplied() { writer_.OnApplied(); }

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "broker/model/kafka_error.h"
@@ -24,11 +25,20 @@ struct ShareOpening {
 };
 using ShareOpeningDone = std::move_only_function<void(ShareOpening)>;
 
+// Unfinished records that cannot be delivered now. The rest of the lag is available.
+struct LagParts {
+  std::int64_t locked = 0;
+  std::int64_t delayed = 0;
+  std::int64_t dead_letters_due = 0;
+  std::int64_t oldest_age_ms = -1;  // of the first unfinished record; -1: none, or not known
+};
+
 struct ShareProgress {
   KafkaError error = KafkaError::kNone;  // kNotLeaderOrFollower
   std::int64_t start_offset = -1;        // -1: the group's start is not known yet
   std::int64_t lag = -1;
   std::int32_t leader_epoch = -1;
+  std::optional<LagParts> parts = std::nullopt;
 };
 
 // kNotLeaderOrFollower: the outcome is unknown. Repeating the call does no harm.
@@ -52,6 +62,9 @@ class ShareOffsets {
   // without state has the whole log before it.
   virtual void Describe(const std::string& group, bool from_beginning,
                         std::move_only_function<void(ShareProgress)> done) = 0;
+  // After Describe has given a lag. It reads a batch of the log.
+  virtual void DescribeLag(const std::string& group,
+                           std::move_only_function<void(LagParts)> done) = 0;
 };
 
 }  // namespace kronika::broker

@@ -85,6 +85,7 @@ CommandList TopicChangeCommands();
 CommandList TopicTrimCommands();
 CommandList GroupCommands();
 CommandList GroupConfigCommands();
+CommandList GroupReplayCommands();
 CommandList TxnCommands();
 CommandList ClusterCommands();
 CommandList BalanceCommands();

@@ -120,10 +120,12 @@ Result<std::optional<GroupInfo>> DescribeShareGroup(Coordinator& coordinator, Mo
   return info;
 }
 
-Result<SharePositions> DescribeShareOffsets(Coordinator& coordinator, Moment deadline) {
+Result<SharePositions> DescribeShareOffsets(Coordinator& coordinator, Moment deadline,
+                                            LagDetail detail) {
   kafka::DescribeShareGroupOffsetsRequest request;
   request.groups.emplace_back().group_id = coordinator.group();
   request.groups.back().topics.reset();
+  request.include_lag_parts = detail == LagDetail::kParts;
   KRONIKA_ASSIGN(const auto answer, AskAboutGroup(coordinator, request, deadline));
   const auto& found = answer.groups.front();
   SharePositions out;
@@ -135,6 +137,11 @@ Result<SharePositions> DescribeShareOffsets(Coordinator& coordinator, Moment dea
       position.error = each.error_code;
       if (each.error_code != KafkaError::kNone || each.start_offset < 0) continue;
       position = {each.start_offset, each.lag, each.leader_epoch};
+      if (each.locked < 0) continue;
+      const std::int64_t available = each.lag - each.locked - each.delayed - each.dead_letters_due;
+      position.parts = {std::max<std::int64_t>(available, 0), each.locked, each.delayed,
+                        each.dead_letters_due};
+      if (each.oldest_age_ms >= 0) position.parts.oldest_age_ms = each.oldest_age_ms;
     }
   }
   return out;

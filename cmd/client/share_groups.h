@@ -18,15 +18,28 @@ namespace kronika::client {
 // None: the cluster has no share group of this name.
 Result<std::optional<GroupInfo>> DescribeShareGroup(Coordinator& coordinator, Moment deadline);
 
+// What the unfinished records wait for. Only Kronika tells it.
+struct ShareLagParts {
+  std::optional<std::int64_t> available;
+  std::optional<std::int64_t> locked;
+  std::optional<std::int64_t> delayed;
+  std::optional<std::int64_t> dead_letters_due;
+  std::optional<std::int64_t> oldest_age_ms;
+};
+// The parts cost each leader a read of its log.
+enum class LagDetail : std::uint8_t { kTotal, kParts };
+
 struct SharePosition {
   std::int64_t start_offset = -1;  // of the first unfinished record; -1: the group has not begun
   std::int64_t lag = -1;           // unfinished records; -1: not known
   std::int32_t leader_epoch = -1;
   kafka::KafkaError error = kafka::KafkaError::kNone;  // why the partition's leader told nothing
+  ShareLagParts parts = {};
 };
 using SharePositions = std::map<TopicPartition, SharePosition>;
 // In all partitions that the group knows; none for a group that does not exist.
-Result<SharePositions> DescribeShareOffsets(Coordinator& coordinator, Moment deadline);
+Result<SharePositions> DescribeShareOffsets(Coordinator& coordinator, Moment deadline,
+                                            LagDetail detail = LagDetail::kTotal);
 
 // Of a group without members. The topics that were refused, and why.
 Result<std::map<std::string, Error>> DeleteShareOffsets(Coordinator& coordinator,

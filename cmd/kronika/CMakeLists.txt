@@ -20,7 +20,7 @@ kronika_library(kronika_commands
     cluster/survivor_ports.cc security/acl.cc security/acl_choice.cc security/cert.cc security/cert_authority.cc security/cert_folder.cc
     security/rights.cc security/user.cc tools/backup.cc tools/bench.cc tools/child_process.cc tools/copy_report.cc tools/dev.cc
     tools/dev_folder.cc tools/dump.cc tools/journal_batches.cc tools/verify.cc tools/verify_queue.cc tools/verify_transactions.cc
-    cluster/broker_can_stop.cc tools/kubernetes.cc group/group_config.cc security/quota.cc storage/storage_owner.cc
+    cluster/broker_can_stop.cc tools/kubernetes.cc group/group_config.cc group/group_replay.cc security/quota.cc storage/storage_owner.cc
     tools/bucket_restore.cc storage/bucket_arguments.cc storage/storage_check.cc storage/storage_report.cc
   DEPS kronika_daemon kronika_backup_bucket kronika_verify)
 target_link_libraries(kronika_commands PRIVATE PkgConfig::ABSL_STRINGS)

@@ -10,16 +10,16 @@ namespace kronika::cmd {
 CommandList AllCommands() {
   CommandList all;
   for (auto* list :
-       {&DevCommands,          &StartCommands,       &FormatCommands,      &CertCommands,
-        &ConfigCommands,       &LiveConfigCommands,  &TopicCommands,       &TopicChangeCommands,
-        &TopicTrimCommands,    &GroupCommands,       &GroupConfigCommands, &TxnCommands,
-        &ClusterCommands,      &FoundingCommands,    &BalanceCommands,     &CheckCommands,
-        &RecoverCommands,      &HoldCommands,        &PartitionCommands,   &BrokerCommands,
-        &BrokerMemberCommands, &BrokerStateCommands, &BackupCommands,      &StorageCheckCommands,
-        &StorageOwnerCommands, &UserCommands,        &AclCommands,         &RightsCommands,
-        &QuotaCommands,        &VerifyCommands,      &BenchCommands,       &DumpCommands,
-        &ProfileCommands,      &CompletionCommands,  &LinkCommands,        &CanStopCommands,
-        &KubernetesCommands,   &VersionCommands}) {
+       {&DevCommands,          &StartCommands,        &FormatCommands,      &CertCommands,
+        &ConfigCommands,       &LiveConfigCommands,   &TopicCommands,       &TopicChangeCommands,
+        &TopicTrimCommands,    &GroupCommands,        &GroupConfigCommands, &GroupReplayCommands,
+        &TxnCommands,          &ClusterCommands,      &FoundingCommands,    &BalanceCommands,
+        &CheckCommands,        &RecoverCommands,      &HoldCommands,        &PartitionCommands,
+        &BrokerCommands,       &BrokerMemberCommands, &BrokerStateCommands, &BackupCommands,
+        &StorageCheckCommands, &StorageOwnerCommands, &UserCommands,        &AclCommands,
+        &RightsCommands,       &QuotaCommands,        &VerifyCommands,      &BenchCommands,
+        &DumpCommands,         &ProfileCommands,      &CompletionCommands,  &LinkCommands,
+        &CanStopCommands,      &KubernetesCommands,   &VersionCommands}) {
     for (auto& command : list()) all.push_back(std::move(command));
   }
   return all;

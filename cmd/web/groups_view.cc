@@ -12,6 +12,7 @@ struct Group {
   client::GroupInfo info;
   ByPartition committed;   // of a share group its start offsets
   ByPartition unfinished;  // of a share group
+  std::map<TopicPartition, client::ShareLagParts> lag_parts;
   // Assigned or with an offset; with the places in info.members of the members that read it.
   std::map<TopicPartition, std::vector<std::size_t>> partitions;
 
@@ -28,20 +29,23 @@ Status ReadCommitted(Inquiry& inquiry, client::Coordinator& coordinator, Group& 
   return {};
 }
 
-Status ReadPositions(Inquiry& inquiry, client::Coordinator& coordinator, Group& out) {
+Status ReadPositions(Inquiry& inquiry, client::Coordinator& coordinator, client::LagDetail detail,
+                     Group& out) {
   KRONIKA_ASSIGN(const auto positions,
-                 client::DescribeShareOffsets(coordinator, inquiry.CallDeadline()));
+                 client::DescribeShareOffsets(coordinator, inquiry.CallDeadline(), detail));
   for (const auto& [where, each] : positions) {
     if (each.error != kafka::KafkaError::kNone)
       inquiry.Note(Sentence(client::FromKafka(each.error, where.Describe())));
     if (each.start_offset >= 0) out.committed[where] = each.start_offset;
     if (each.lag >= 0) out.unfinished[where] = each.lag;
+    if (each.parts.available) out.lag_parts[where] = each.parts;
     out.partitions.try_emplace(where);
   }
   return {};
 }
 
-Result<Group> ReadGroup(Inquiry& inquiry, const std::string& id) {
+Result<Group> ReadGroup(Inquiry& inquiry, const std::string& id,
+                        client::LagDetail detail = client::LagDetail::kTotal) {
   client::Coordinator coordinator(inquiry.cluster(), id);
   const auto silent = [](const Error& why) {
     if (why.code == ErrorCode::kDenied) return std::unexpected(why);
@@ -51,7 +55,7 @@ Result<Group> ReadGroup(Inquiry& inquiry, const std::string& id) {
   auto info = client::DescribeGroup(coordinator, inquiry.CallDeadline());
   if (!info) return silent(info.error());
   Group out{.info = std::move(*info)};
-  const Status read = out.is_share() ? ReadPositions(inquiry, coordinator, out)
+  const Status read = out.is_share() ? ReadPositions(inquiry, coordinator, detail, out)
                                      : ReadCommitted(inquiry, coordinator, out);
   if (!read) return silent(read.error());
   for (std::size_t i = 0; i < out.info.members.size(); ++i) {
@@ -86,7 +90,8 @@ std::vector<std::string> GroupIds(Inquiry& inquiry, const Filter& filter) {
   return {ids.begin(), ids.end()};
 }
 
-Result<Group> FindGroup(Inquiry& inquiry, const std::string& id) {
+Result<Group> FindGroup(Inquiry& inquiry, const std::string& id,
+                        client::LagDetail detail = client::LagDetail::kTotal) {
   const auto missing = Fail(ErrorCode::kNotFound, "there is no such consumer group");
   // Asking for a coordinator would make the offsets topic, and a view changes nothing.
   if (!inquiry.visitor().sees_offsets_topic) {
@@ -99,7 +104,7 @@ Result<Group> FindGroup(Inquiry& inquiry, const std::string& id) {
     return described.error().code == ErrorCode::kNotFound ? missing
                                                           : std::unexpected(described.error());
   }
-  auto group = ReadGroup(inquiry, id);
+  auto group = ReadGroup(inquiry, id, detail);
   if (group && group->info.state == "Dead" && group->committed.empty()) return missing;
   return group;
 }
@@ -221,7 +226,8 @@ Status ShowGroups(const Question& question, Inquiry& inquiry, Json& out) {
 }
 
 Status ShowGroup(const Question& question, Inquiry& inquiry, Json& out) {
-  KRONIKA_ASSIGN(const auto group, FindGroup(inquiry, question.form.group));
+  KRONIKA_ASSIGN(const auto group,
+                 FindGroup(inquiry, question.form.group, client::LagDetail::kParts));
   const ByPartition ends = EndsOf(inquiry, {&group, 1});
   AddSummary(group, ends, out);
   std::vector<TopicPartition> rows;
@@ -234,6 +240,14 @@ Status ShowGroup(const Question& question, Inquiry& inquiry, Json& out) {
     out.Set("committed", ValueAt(group.committed, where));
     out.Set("end", ValueAt(ends, where));
     out.Set("lag", LagOf(group, where, ends));
+    if (const auto found = group.lag_parts.find(where); found != group.lag_parts.end()) {
+      const client::ShareLagParts& parts = found->second;
+      out.Set("available", parts.available);
+      out.Set("locked", parts.locked);
+      out.Set("delayed", parts.delayed);
+      out.Set("dead_letters_pending", parts.dead_letters_due);
+      out.Set("oldest_age_ms", parts.oldest_age_ms);
+    }
     const auto& readers = group.partitions.at(where);
     if (group.is_share()) {
       out.Set("member_count", readers.size());

@@ -166,6 +166,7 @@ class Views(BrowserTest):
             self.expect_rows([("workers", "share", "1", "8")], "Groups", "Group", "Type", "Members", "Lag")
         self.open("group", group="workers")
         self.expect_rows([("1", "5", "3", "1"), ("0", "5", "5", "1")], "Lag", "Start offset", "End offset", "Lag", "Members")
+        self.expect_rows([("0", "0")] * 2, "Lag", "Delayed", "Dead letter pending")
         self.assertNotIn("charts", self.text("main"))
         self.open("members", group="workers")
         self.expect_rows([("worker", f"{topic}-0, {topic}-1")], "Members", "Client", "Partitions")

@@ -20,7 +20,13 @@ constexpr Duration kSharePauseStep = std::chrono::milliseconds(10);
 // The pause grows up to this many steps. By then 12 s have passed, and the log is told.
 constexpr int kShareFailuresMax = 50;
 
-struct GatheredShares {
+// Each reads a batch.
+constexpr std::size_t kLagPartsAtOnce = 8;
+
+}  // namespace
+
+struct ShareCalls::GatheredShares {
+  ShareQuestion question;
   std::vector<ShareProgress> results;
   std::size_t missing = 0;
   Done<Slice> answer;
@@ -30,8 +36,6 @@ struct GatheredShares {
     if (answer) std::exchange(answer, nullptr)(EncodeShareProgress(results));
   }
 };
-
-}  // namespace
 
 ShareCalls::ShareCalls(Environment environment) : environment_(std::move(environment)) {
   for (const CallKind kind :
@@ -166,7 +170,8 @@ void ShareCalls::Route(Attempt attempt) {
 
 void ShareCalls::AskLeader(BrokerId leader, Attempt attempt) {
   const Survey& survey = *attempt.survey;
-  ShareQuestion part{survey.question.group};
+  ShareQuestion part{.group = survey.question.group,
+                     .with_lag_parts = survey.question.with_lag_parts};
   for (const std::size_t i : attempt.targets) part.targets.push_back(survey.question.targets[i]);
   environment_.calls.Start(
       leader, survey.kind, EncodeShareQuestion(part), kShareCallLimit,
@@ -212,16 +217,16 @@ void ShareCalls::Retry(Attempt attempt) {
 void ShareCalls::ServeAsLeader(CallKind kind, const ShareQuestion& question, Done<Slice> answer) {
   const std::size_t count = question.targets.size();
   if (count == 0) return answer(Slice());
-  const auto gathered = std::make_shared<GatheredShares>(
-      GatheredShares{std::vector<ShareProgress>(count, {.error = KafkaError::kRequestTimedOut}),
-                     count, std::move(answer)});
+  const auto gathered = std::make_shared<GatheredShares>(GatheredShares{
+      question, std::vector<ShareProgress>(count, {.error = KafkaError::kRequestTimedOut}), count,
+      std::move(answer)});
   gathered->limit = scope_.RunAfter(kShareLeaderLimit, [gathered] { gathered->Send(); });
   for (std::size_t i = 0; i < count; ++i) {
     const auto fill = [this, owner = scope_.watch(), gathered, i](ShareProgress progress) {
       gathered->results[i] = progress;
       if (--gathered->missing > 0 || owner.ended()) return;
-      scope_.Cancel(gathered->limit);
-      gathered->Send();
+      gathered->missing = kLagPartsAtOnce;
+      for (std::size_t first = 0; first < kLagPartsAtOnce; ++first) AddLagParts(gathered, first);
     };
     const auto changed = [fill](KafkaError error) { fill({.error = error}); };
     const auto& [place, epoch, start] = question.targets[i];
@@ -237,6 +242,26 @@ void ShareCalls::ServeAsLeader(CallKind kind, const ShareQuestion& question, Don
       offsets->Reset(question.group, epoch, start, changed);
     }
   }
+}
+
+// Goes through every kLagPartsAtOnce-th target. The last such run to end sends the answer.
+void ShareCalls::AddLagParts(const std::shared_ptr<GatheredShares>& gathered, std::size_t target) {
+  const ShareQuestion& question = gathered->question;
+  const bool wanted = question.with_lag_parts && gathered->answer;
+  for (; wanted && target < question.targets.size(); target += kLagPartsAtOnce) {
+    const PartitionId& place = question.targets[target].partition;
+    Partition* partition = environment_.partition(place.topic, place.number);
+    ShareOffsets* offsets = partition ? partition->shares() : nullptr;
+    if (offsets == nullptr || gathered->results[target].lag < 0) continue;
+    return offsets->DescribeLag(question.group, scope_.Guard([this, gathered,
+                                                              target](LagParts parts) {
+      gathered->results[target].parts = parts;
+      scope_.Post([this, gathered, target] { AddLagParts(gathered, target + kLagPartsAtOnce); });
+    }));
+  }
+  if (--gathered->missing > 0) return;
+  scope_.Cancel(gathered->limit);
+  gathered->Send();
 }
 
 }  // namespace kronika::broker

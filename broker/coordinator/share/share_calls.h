@@ -87,6 +87,8 @@ class ShareCalls {
   void OnAnswer(Attempt attempt, const Result<Slice>& answer);
   void Retry(Attempt attempt);
   void ServeAsLeader(CallKind kind, const ShareQuestion& question, Done<Slice> answer);
+  struct GatheredShares;
+  void AddLagParts(const std::shared_ptr<GatheredShares>& gathered, std::size_t target);
 
   Environment environment_;
   std::map<std::string, std::vector<Opening>> unsent_;  // of this turn, by group

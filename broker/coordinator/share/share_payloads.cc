@@ -1,12 +1,22 @@
 // See share_payloads.h.
 #include "broker/coordinator/share/share_payloads.h"
 
+#include <type_traits>
 #include <utility>
 
 #include "broker/rpc/payload_parts.h"
 
 namespace kronika::broker {
 namespace {
+
+void ReadLagParts(LeReader& in, std::vector<ShareProgress>& progress) {
+  while (in.ok() && in.left() > 0) {
+    const auto target = in.Int<std::uint32_t>();
+    const LagParts parts{in.Int<std::int64_t>(), in.Int<std::int64_t>(), in.Int<std::int64_t>(),
+                         in.Int<std::int64_t>()};
+    if (target < progress.size()) progress[target].parts = parts;
+  }
+}
 
 template <class Item, class Read>
 std::vector<Item> DecodeShareItems(const Result<Slice>& answer, std::size_t count,
@@ -15,6 +25,7 @@ std::vector<Item> DecodeShareItems(const Result<Slice>& answer, std::size_t coun
     LeReader in(answer->bytes());
     std::vector<Item> out;
     while (out.size() < count) out.push_back(read(in, KafkaError{in.Int<std::int16_t>()}));
+    if constexpr (std::is_same_v<Item, ShareProgress>) ReadLagParts(in, out);
     if (in.ok() && in.left() == 0) return out;
   }
   return std::vector<Item>(count, Item{.error = otherwise});
@@ -29,6 +40,7 @@ Slice EncodeShareQuestion(const ShareQuestion& question) {
     payload_parts::Put(out, partition.topic);
     out.Int(partition.number).Int(epoch.leader_epoch).Int(epoch.offset).Int(start);
   }
+  if (question.with_lag_parts) out.Int(std::uint8_t{1});
   return Slice::CopyOf(out.Take());
 }
 
@@ -40,6 +52,7 @@ Result<ShareQuestion> DecodeShareQuestion(Bytes bytes) {
                        {in.Int<std::int32_t>(), in.Int<std::int64_t>()},
                        in.Int<std::int64_t>()};
   });
+  if (in.ok() && in.left() == 1) out.with_lag_parts = in.Int<std::uint8_t>() != 0;
   return payload_parts::Whole(in, std::move(out), "partitions of a share group");
 }
 
@@ -68,6 +81,12 @@ Slice EncodeShareProgress(const std::vector<ShareProgress>& progress) {
         .Int(each.start_offset)
         .Int(each.lag)
         .Int(each.leader_epoch);
+  for (std::uint32_t i = 0; i < progress.size(); ++i) {
+    if (const auto& parts = progress[i].parts) {
+      out.Int(i).Int(parts->locked).Int(parts->delayed);
+      out.Int(parts->dead_letters_due).Int(parts->oldest_age_ms);
+    }
+  }
   return Slice::CopyOf(out.Take());
 }
 

@@ -15,6 +15,7 @@
 #include "broker/kafka/api/gathered_answer.h"
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/request/lookup.h"
+#include "metadata/image/format_version.h"
 
 namespace kronika::broker {
 namespace {
@@ -37,11 +38,11 @@ AskedShares AllSharesOf(const StoredShareGroup* group, const metadata::Image& im
   return out;
 }
 
-void AskShareLeaders(const Services& services, const ShareMap& shares, SharedOffsets out,
+void AskShareLeaders(const Services& services, const ShareMap& shares, ShareQuestion question,
                      const AskedShares& asked,
                      std::move_only_function<void(const SharedOffsets&)> done) {
   const auto image = services.metadata->Image();
-  ShareQuestion question{out.group_id};
+  SharedOffsets out{.group_id = question.group};
   std::vector<std::pair<std::size_t, std::size_t>> places;  // of each target in `out`
   for (const auto& [name, numbers] : *asked) {
     const auto topic = image->FindTopic(name);
@@ -65,6 +66,12 @@ void AskShareLeaders(const Services& services, const ShareMap& shares, SharedOff
       to.start_offset = results[i].start_offset;
       to.leader_epoch = results[i].leader_epoch;
       to.lag = results[i].lag;
+      if (const auto& parts = results[i].parts) {
+        to.locked = parts->locked;
+        to.delayed = parts->delayed;
+        to.dead_letters_due = parts->dead_letters_due;
+        to.oldest_age_ms = parts->oldest_age_ms;
+      }
       if (results[i].error == KafkaError::kNone) continue;
       to.error_code = KafkaError::kLeaderNotAvailable;
       to.error_message = "no leader of the partition has answered: ask again";
@@ -81,6 +88,9 @@ void Answer(const Services& services, const RequestContext&,
   DescribeShareGroupOffsetsResponse response;
   response.groups.resize(request->groups.size());
   const auto gathered = Gather(std::move(reply), std::move(response));
+  const bool with_parts =
+      request->include_lag_parts &&
+      services.metadata->Image()->format_version >= metadata::kVersionOfLagParts;
   gathered->SendAfter(request->groups.size());
   for (std::size_t i = 0; i < request->groups.size(); ++i) {
     const auto& group = request->groups[i];
@@ -92,12 +102,14 @@ void Answer(const Services& services, const RequestContext&,
     }
     auto done = gathered->Expect([i](DescribeShareGroupOffsetsResponse& all,
                                      const SharedOffsets& part) { all.groups[i] = part; });
-    auto read = [&services, name = std::string(group.group_id), asked = std::move(asked), done](
-                    KafkaError error, const GroupMap* map, const Coordinator*) mutable {
-      SharedOffsets out{.group_id = name, .error_code = error};
-      if (error != KafkaError::kNone) return done(out);
+    auto read = [&services, with_parts, name = std::string(group.group_id),
+                 asked = std::move(asked),
+                 done](KafkaError error, const GroupMap* map, const Coordinator*) mutable {
+      if (error != KafkaError::kNone)
+        return done(SharedOffsets{.group_id = name, .error_code = error});
       if (!asked) asked = AllSharesOf(map->shares().Find(name), *services.metadata->Image());
-      AskShareLeaders(services, map->shares(), std::move(out), asked, done);
+      AskShareLeaders(services, map->shares(), {.group = name, .with_lag_parts = with_parts}, asked,
+                      done);
     };
     services.groups->Confirmed(group.group_id, std::move(read));
   }

@@ -52,10 +52,18 @@ Table SharePartitionTable(const GroupReport& report) {
                {"LOG-START", "log_start_offset", CellKind::kNumber},
                {"END", "end_offset", CellKind::kNumber},
                {"LAG", "lag", CellKind::kNumber},
-               {"MEMBERS", "member_count", CellKind::kNumber}});
+               {"MEMBERS", "member_count", CellKind::kNumber},
+               {"AVAILABLE", "available", CellKind::kNumber},
+               {"LOCKED", "locked", CellKind::kNumber},
+               {"DELAYED", "delayed", CellKind::kNumber},
+               {"DLQ-PENDING", "dead_letters_pending", CellKind::kNumber},
+               {"OLDEST-SECONDS", "oldest_age_seconds", CellKind::kNumber}});
   for (const auto& each : report.partitions) {
     table.Add({each.where.topic, std::to_string(each.where.partition), Text(each.committed),
-               Text(each.start), Text(each.end), Text(each.lag), std::to_string(each.readers)});
+               Text(each.start), Text(each.end), Text(each.lag), std::to_string(each.readers),
+               Text(each.parts.available), Text(each.parts.locked), Text(each.parts.delayed),
+               Text(each.parts.dead_letters_due),
+               each.parts.oldest_age_ms ? Text(*each.parts.oldest_age_ms / 1000) : ""});
   }
   return table;
 }
@@ -167,11 +175,13 @@ Result<PartitionReports> ReadOffsets(client::Coordinator& coordinator, GroupKind
     for (const auto& [where, each] : committed) out[where].committed = each.offset;
     return out;
   }
-  KRONIKA_ASSIGN(const auto positions, client::DescribeShareOffsets(coordinator, deadline));
+  KRONIKA_ASSIGN(const auto positions,
+                 client::DescribeShareOffsets(coordinator, deadline, client::LagDetail::kParts));
   for (const auto& [where, each] : positions) {
     PartitionReport& partition = out[where];
     if (each.start_offset >= 0) partition.committed = each.start_offset;
     if (each.lag >= 0) partition.lag = each.lag;
+    partition.parts = each.parts;
   }
   return out;
 }

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "cmd/cli/terminal/output.h"
-#include "cmd/client/consumer_groups.h"
+#include "cmd/client/share_groups.h"
 
 namespace kronika::cmd {
 
@@ -21,6 +21,7 @@ struct PartitionReport {
   std::size_t readers = 0;                          // the members that it is assigned to
   // Records behind the committed offset, or those that a share group has not finished.
   std::optional<std::int64_t> lag;
+  client::ShareLagParts parts;
 };
 
 struct GroupReport {

@@ -3,7 +3,7 @@ import { link } from "./address.js";
 import { useView } from "./api.js";
 import { Opener } from "./change.jsx";
 import { LagCharts } from "./charts.jsx";
-import { UNKNOWN, count, someOf } from "./format.js";
+import { UNKNOWN, count, duration, someOf } from "./format.js";
 import { Answer, Badge, Check, Facts, List, Table, TopicLink } from "./parts.jsx";
 import { ResetOffsets } from "./reset.jsx";
 
@@ -57,6 +57,11 @@ const SHARE_COLUMNS = [
   ["Start offset", Committed, "number"],
   ["End offset", (row) => row.end ?? UNKNOWN, "number"],
   ["Lag", (row) => count(row.lag), "number"],
+  ["Available", (row) => count(row.available), "number"],
+  ["Locked", (row) => count(row.locked), "number"],
+  ["Delayed", (row) => count(row.delayed), "number"],
+  ["Dead letter pending", (row) => count(row.dead_letters_pending), "number"],
+  ["Oldest", (row) => (row.oldest_age_ms == null ? UNKNOWN : duration(Number(row.oldest_age_ms))), "number"],
   ["Members", (row) => count(row.member_count), "number"],
 ];
 

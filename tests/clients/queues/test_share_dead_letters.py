@@ -35,6 +35,61 @@ class DeadLetters(QueueTest):
         self.assertEqual({"0"}, {about(letter)["offset"] for letter in target.read().values()})
         self.assertEqual({1: 1}, queue.rest(), "the deletion ended its lock")
 
+    def test_the_lag_is_split_by_what_records_wait_for(self):
+        queue, _ = self.with_target({"kronika.share.retry.backoff.ms": 600_000, "kronika.share.delay.ms": 600_000},
+                                    target_configs=dict.fromkeys(ENABLE, "false"))
+        queue.write(6, time_ms=now_ms() - 3_600_000)
+        member = queue.member()
+        member.take(6)
+        self.assertEqual(OK, member.acknowledge((0, 0, REJECT), (1, 2, RELEASE)))
+        queue.write(4, time_ms=now_ms() - 1_800_000)
+        queue.write(5)
+        row, = json.loads(self.cluster.command("group", "describe", queue.name, "--format", "json").stdout)["partitions"]
+        self.assertEqual([15, 4, 3, 7, 1], [row[key] for key in ("lag", "available", "locked", "delayed", "dead_letters_pending")])
+        self.assertAlmostEqual(3600, row["oldest_age_seconds"], delta=300)
+
+    def replay(self, queue, *words):
+        """(exit code, records, missing records)"""
+        done = self.cluster.command("group", "replay", queue.name, "--format", "json", *words, check=False)
+        rows = json.loads(done.stdout)
+        records = sum(row["records"] for row in rows)
+        self.assertEqual(records > 0, "other groups" in done.stderr, done.stderr)
+        return done.returncode, records, sum(row["missing"] for row in rows)
+
+    def test_a_replay_has_a_preview_and_continues_where_it_ended(self):
+        queue, _ = self.with_target({COPY: "true"})
+        records = [Record(b"value", (("own", b"1"), ("null", None)), b"key"), Record(None, key=b"deleted"), Record(b"")]
+        queue.write(records)
+        member = queue.member()
+        member.take(3)
+        member.finish(REJECT, [0, 1])
+        queue.reaches(2, 1)
+        self.assertEqual((0, 2, 0), self.replay(queue, "--dry-run"))
+        self.assertEqual((0, 0, 0), self.replay(queue, "--until", "2020-01-01"))
+        self.assertEqual((0, 2, 0), self.replay(queue))
+        member.finish(REJECT, [2])
+        queue.reaches(3, 2)
+        self.assertEqual((0, 1, 0), self.replay(queue))
+        self.assertEqual((0, 1, 0), self.replay(queue, "--topic", f"{queue.name}:0", "--offset", "1"))
+        self.assertEqual((0, 3, 0), self.replay(queue, "--again", "--dry-run"))
+        self.assertEqual([*records, *records, records[1]], [*queue.read().values()])
+
+    def test_a_replay_that_fails_skips_nothing_and_reads_content_from_the_topic(self):
+        queue, target = self.with_target()
+        large = Record(bytes(2000), key=b"key")
+        queue.write([Record(b"gone"), large])
+        reject(queue, 2)
+        queue.reaches(2, 0)
+        queue.delete_before(1)
+        forged = {"group": queue.name, "topic": target.name, "partition": "0", "offset": "0"}
+        target.write([Record(b"forged", tuple((f"__dlq.errors.{key}", text.encode()) for key, text in forged.items()))])
+        queue.set_configs(TOPIC, {"max.message.bytes": 1000})
+        self.assertEqual((1, 0, 1), self.replay(queue))
+        queue.set_configs(TOPIC, {"max.message.bytes": 3000})
+        self.assertEqual((1, 1, 1), self.replay(queue))
+        self.assertEqual(3, len(target.read()), "the group does not read the forged letter's topic")
+        self.assertEqual({2: 1}, queue.rest())
+
     def test_a_rejected_and_an_exhausted_record_get_six_headers_and_no_content(self):
         queue, target = self.with_target({LIMIT: 2})
         queue.write([Record(b"secret", (("own", b"1"),), b"key")] * 3)

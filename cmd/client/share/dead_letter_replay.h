@@ -1,0 +1,95 @@
+// DeadLetterReplay: produces the records of a share group's dead letters to their partitions again.
+//
+// Blocking, on one thread.
+// 1. Its position in the dead-letter topic is committed, as a consumer group's, only after the
+//    records before it are acknowledged. An interrupted replay may repeat records, and skips none.
+// 2. It ends where the dead-letter topic ended at its start, so records that fail again stay there.
+// Source: KIP-1191 for the headers of a dead letter.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cmd/client/consumer_groups.h"
+#include "cmd/client/fetcher.h"
+#include "cmd/client/producer.h"
+
+namespace kronika::client {
+
+struct RecordContent {
+  std::optional<std::string> key;
+  std::optional<std::string> value;
+  std::vector<std::pair<std::string, std::optional<std::string>>> headers;
+  std::int64_t timestamp = 0;
+};
+
+struct DeadLetter {
+  std::string group;
+  TopicPartition source;
+  std::int64_t source_offset = -1;
+  RecordContent content;  // its timestamp is the letter's own
+};
+
+struct ReplayOptions {
+  std::string dead_letter_topic;
+  std::string progress_group;
+  std::function<bool(const DeadLetter&)> is_chosen;
+  bool from_beginning = false;  // whatever the progress group has committed
+  bool dry_run = false;
+  wal::Codec codec = wal::Codec::kNone;
+  Milliseconds patience{};
+};
+
+// Of the chosen letters of one source partition.
+struct ReplayCounts {
+  std::int64_t records = 0;
+  std::int64_t missing = 0;  // the letter has no content, and the topic no longer has the record
+  std::int64_t first_offset = INT64_MAX;
+  std::int64_t last_offset = -1;
+};
+
+class DeadLetterReplay {
+ public:
+  DeadLetterReplay(Cluster& cluster, ReplayOptions options);
+
+  Status Start();
+  // Replays one fetch of letters. Only while letters_left() is positive.
+  Status Step();
+
+  std::int64_t letters_left() const { return letters_left_; }
+  // Whether an earlier run has passed letters that this one leaves out.
+  bool resumed() const { return resumed_; }
+  const std::map<TopicPartition, ReplayCounts>& counts() const { return counts_; }
+
+ private:
+  struct Range {
+    std::int64_t next = 0;
+    std::int64_t end = 0;
+  };
+  // Returns the offset behind what was read. kNotFound: the offset is out of range.
+  Result<std::int64_t> Fetch(const TopicPartition& where, std::int64_t offset,
+                             const TopicReader::OnPartitionRecord& on_record);
+  Result<std::optional<RecordContent>> FindContent(DeadLetter& letter);
+  Status Produce(const TopicPartition& where, const std::vector<RecordContent>& records);
+  Status Commit(const TopicPartition& where, std::int64_t offset);
+
+  Cluster& cluster_;
+  const ReplayOptions options_;
+  Coordinator coordinator_;
+  std::map<std::int32_t, Range> unread_;  // by partition of the dead-letter topic
+  std::int64_t letters_left_ = 0;
+  bool resumed_ = false;
+  std::map<std::string, Producer> producers_;
+  std::optional<Error> refusal_;
+  // The records of the last fetch from a source, by offset.
+  TopicPartition fetched_source_;
+  std::map<std::int64_t, RecordContent> fetched_;
+  std::map<TopicPartition, ReplayCounts> counts_;
+};
+
+}  // namespace kronika::client
