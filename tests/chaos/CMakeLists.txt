@@ -35,5 +35,6 @@ if(KRONIKA_TEST_BUILD)
     endforeach()
     # The long ones begin first.
     set_tests_properties(chaos_recover chaos_short_disk chaos_identity chaos_power_cut chaos_damage chaos_scrub PROPERTIES COST 200)
+    set_tests_properties(chaos_soak PROPERTIES COST 1500 TIMEOUT 3600)
   endif()
 endif()
