@@ -60,8 +60,13 @@ data_dir: /var/lib/kronika
 # never. (integer; 0 to 60000)
 # slow_sync_ms: 10
 
-# Memory for the newest records of all partitions. (size; 16MiB to 1024GiB)
-# tail_cache_bytes: 256MiB
+# Memory for requests, fetches, caches and replication together. auto: three quarters of the
+# container's limit, or of the machine's memory. (size; auto, or 256MiB to 1024GiB)
+# memory_budget_bytes: auto
+
+# Memory for the newest records of all partitions. auto: 256MiB, less in a small budget. (size;
+# auto, or 16MiB to 1024GiB)
+# tail_cache_bytes: auto
 
 # Records are refused by the partitions that this broker leads (KAFKA_STORAGE_ERROR) while less than
 # this is free on the disk of data_dir; reads go on. (size; 0 to 1024GiB)
@@ -198,8 +203,9 @@ data_dir: /var/lib/kronika
 # The time for one upload or other request to the store, with its retries. (integer; 1 to 3600)
 # storage_timeout_seconds: 60
 
-# Memory for records that were read from the bucket. (size; 32MiB to 1024GiB)
-# storage_cache_bytes: 256MiB
+# Memory for records that were read from the bucket. auto: 256MiB, less in a small budget. (size;
+# auto, or 32MiB to 1024GiB)
+# storage_cache_bytes: auto
 
 # Where log lines are added. SIGHUP opens it again, for who rotates it. Empty: standard error.
 # (text; a file)
@@ -291,6 +297,9 @@ data_dir: /var/lib/kronika
 #   # Other brokers take the replicas and the vote of one that is away for so long. Not in Kafka.
 #   # Can be changed while the cluster runs.
 #   balance.repair.after.ms: 900000
+#   # Whether the replication throttles also limit copies that replace a lost replica. Not in Kafka.
+#   # Can be changed while the cluster runs.
+#   balance.repair.throttled: true
 #   # The balancer only repairs for so long after a broker came, went or restarted. Not in Kafka.
 #   # Can be changed while the cluster runs.
 #   balance.settle.ms: 300000

@@ -219,10 +219,16 @@ constexpr OptionDefinition kTable[] = {
      "While syncs of the journal take longer than this, consumers' reads from the disk are slowed. "
      "0: never.",
      [](Options& o, std::string_view text) { return SetCount(o.slow_sync_ms, text, {0, 60000}); }},
-    {"tail_cache_bytes", "size", "256MiB", "16MiB to 1024GiB",
-     "Memory for the newest records of all partitions.",
+    {"memory_budget_bytes", "size", "auto", "auto, or 256MiB to 1024GiB",
+     "Memory for requests, fetches, caches and replication together. auto: three quarters of the "
+     "container's limit, or of the machine's memory.",
      [](Options& o, std::string_view text) {
-       return SetSize(o.tail_cache_bytes, text, {16 * kMiB, 1024 * kGiB});
+       return SetSizeOrAuto(o.memory_budget_bytes, text, {256 * kMiB, 1024 * kGiB});
+     }},
+    {"tail_cache_bytes", "size", "auto", "auto, or 16MiB to 1024GiB",
+     "Memory for the newest records of all partitions. auto: 256MiB, less in a small budget.",
+     [](Options& o, std::string_view text) {
+       return SetSizeOrAuto(o.tail_cache_bytes, text, {16 * kMiB, 1024 * kGiB});
      }},
     {"disk_reserve_bytes", "size", "1GiB", "0 to 1024GiB",
      "Records are refused by the partitions that this broker leads (KAFKA_STORAGE_ERROR) while "
@@ -368,10 +374,10 @@ constexpr OptionDefinition kTable[] = {
        o.storage.timeout = std::chrono::seconds(seconds);
        return {};
      }},
-    {"storage_cache_bytes", "size", "256MiB", "32MiB to 1024GiB",
-     "Memory for records that were read from the bucket.",
+    {"storage_cache_bytes", "size", "auto", "auto, or 32MiB to 1024GiB",
+     "Memory for records that were read from the bucket. auto: 256MiB, less in a small budget.",
      [](Options& o, std::string_view text) {
-       return SetSize(o.storage_cache_bytes, text, {32 * kMiB, 1024 * kGiB});
+       return SetSizeOrAuto(o.storage_cache_bytes, text, {32 * kMiB, 1024 * kGiB});
      }},
     {"log_file", "text", "", "a file",
      "Where log lines are added. SIGHUP opens it again, for who rotates it. Empty: standard error.",
@@ -403,7 +409,7 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 61);
+static_assert(std::size(kTable) == 62);
 
 struct ByteUnit {
   std::string_view name;

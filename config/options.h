@@ -63,6 +63,7 @@ struct Options {
   std::uint64_t journal_file_bytes = 0;
   JournalIo journal_io = JournalIo::kAuto;
   std::uint32_t slow_sync_ms = 0;
+  std::uint64_t memory_budget_bytes = 0;  // 0: auto, as for the two caches (memory_budget.h)
   std::uint64_t tail_cache_bytes = 0;
   std::uint64_t disk_reserve_bytes = 0;
   std::optional<std::uint32_t> workers;        // none: by the number of cores

@@ -47,6 +47,13 @@ inline Status SetSize(std::uint64_t& field, std::string_view text, Range range) 
   return {};
 }
 
+// "auto" is 0.
+inline Status SetSizeOrAuto(std::uint64_t& field, std::string_view text, Range range) {
+  if (text != "auto") return SetSize(field, text, range);
+  field = 0;
+  return {};
+}
+
 template <class Choice>
 struct Named {
   std::string_view name;

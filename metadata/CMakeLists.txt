@@ -13,7 +13,8 @@ kronika_library(kronika_metadata
     image/format_version.cc image/directory_claim.cc image/losses.cc store/codec.cc store/codec_parts.cc store/stored_codec.cc
     store/access_codec.cc store/store.cc store/state_machine.cc store/install.cc
     balance/commands.cc balance/even_bytes.cc balance/even_counts.cc balance/layout.cc balance/plan.cc balance/safety_goals.cc
-    balance/schedule.cc configs/group_configs.cc controller/alter_quotas.cc controller/group_config_planner.cc image/apply_tenants.cc
+    balance/schedule.cc balance/throttled_repairs.cc
+    configs/group_configs.cc controller/alter_quotas.cc controller/group_config_planner.cc image/apply_tenants.cc
     store/tenant_codec.cc configs/broker_config_table.cc configs/share_settings.cc
     controller/tiering_rules.cc image/apply_bucket.cc image/bucket.cc store/bucket_codec.cc
   DEPS kronika_base kronika_raft_core kronika_metadata_wire fmt::fmt)

@@ -12,8 +12,9 @@ namespace kronika::raft {
 namespace {
 
 constexpr int kDirtyRoundsMax = 8;  // then the loop gets a turn, so that liveness is never starved
-// Of all groups that are awake. What a follower lacks beyond its part is read from the journal.
-constexpr std::size_t kTailBytesMax = 256 << 20;
+// The groups that are awake share the memory of so many tails. What a follower lacks beyond its
+// part is read from the journal.
+constexpr std::size_t kWholeTailsMax = 256;
 constexpr int kDigestTicks = 100;          // a part of all leader states again, every 5 s
 constexpr std::size_t kDigestsOfAll = 12;  // and so all of them every minute
 constexpr int kJournalTicks = 5;           // how far the journal is, if that is news
@@ -406,7 +407,8 @@ void GroupManager::Diverged(const Divergence& divergence) {
 }
 
 std::size_t GroupManager::TailBytes() const {
-  return kTailBytesMax / std::max<std::size_t>(quiescence_.awake(), 1);
+  return kWholeTailsMax * options_.raft.tail_bytes_max /
+         std::max<std::size_t>(quiescence_.awake(), 1);
 }
 
 }  // namespace kronika::raft

@@ -58,7 +58,7 @@ void MessageRouter::Send(Group& group, Message message) {
   std::size_t bytes = PayloadBytes(message);
   if (message.type == MessageType::kAppend && !message.entries.empty() &&
       SnapshotRouter::IsMoving(group, message.to) &&
-      snapshots_.move_limit().Take(message.to.broker, bytes, scope_.Now()) > Duration::zero())
+      !snapshots_.AdmitAppend(group, message.to, bytes, scope_.Now()))
     return AnswerBusy(group.id(), message);
   GroupMessage out{group.id(), group.generation(), std::move(message)};
   if (lane == Lane::kData) return link->Add(std::move(out), bytes);

@@ -24,8 +24,8 @@ InstallSender::Hooks SnapshotRouter::SenderHooks(Loop& loop, const WriteAdmissio
           .mark_dirty = [this](Group& group) { scheduler_.MarkDirty(group); },
           .wait =
               [this, &loop](const Group& group, ReplicaId to) {
-                return IsMoving(group, to) ? move_limit_.WaitFor(to.broker, loop.Now())
-                                           : Duration::zero();
+                return IsThrottled(group, to) ? move_limit_.WaitFor(to.broker, loop.Now())
+                                              : Duration::zero();
               },
           .awaited = std::bind_front(&SnapshotRouter::IsAwaited, this),
           .written = [&admission] { return admission.admitted_total(); }};
@@ -58,6 +58,35 @@ bool SnapshotRouter::NeedsSnapshot(const Group& group, const Message& append) co
 
 bool SnapshotRouter::IsMoving(const Group& group, ReplicaId to) {
   return group.id() != kMetadataGroup && !group.status().membership.IsVoter(to);
+}
+
+void SnapshotRouter::SetUnderRepair(GroupId group, bool under_repair) {
+  if (under_repair) {
+    under_repair_.insert(group);
+  } else {
+    under_repair_.erase(group);
+  }
+}
+
+bool SnapshotRouter::IsThrottled(const Group& group, ReplicaId to) const {
+  return IsMoving(group, to) && !(exempts_repairs_ && under_repair_.contains(group.id()));
+}
+
+void SnapshotRouter::CountSent(const Group& group, ReplicaId to, std::size_t bytes) {
+  if (IsThrottled(group, to)) return move_limit_.Spend(to.broker, bytes);
+  if (IsMoving(group, to)) exempt_bytes_ += bytes;
+}
+
+bool SnapshotRouter::AdmitAppend(const Group& group, ReplicaId to, std::size_t bytes, Instant now) {
+  if (IsThrottled(group, to)) return move_limit_.Take(to.broker, bytes, now) == Duration::zero();
+  CountSent(group, to, bytes);
+  return true;
+}
+
+void SnapshotRouter::OnGroupGone(GroupId group) {
+  receiver_.OnGroupGone(group);
+  sender_.OnGroupGone(group);
+  under_repair_.erase(group);
 }
 
 // Producers gain nothing by a slow install if the group cannot commit without that replica.
@@ -95,7 +124,7 @@ bool SnapshotRouter::SendChunk(BrokerId to, InstallChunk chunk) {
   if (!link || !link->up(Lane::kCatchUp)) return false;
   const std::size_t bytes = chunk.payload.size() + chunk.header.size();
   const Group* group = FindById(groups_, chunk.group);
-  if (group && IsMoving(*group, {to, chunk.to})) move_limit_.Spend(to, bytes);
+  if (group) CountSent(*group, {to, chunk.to}, bytes);
   link->Open(Lane::kCatchUp).install_chunks.push_back(std::move(chunk));
   link->Filled(Lane::kCatchUp, bytes);
   scheduler_.ScheduleTurnEnd();

@@ -2,6 +2,7 @@
 // the chunks and answers of snapshot/installs.h over the links to the peers. On the manager's loop.
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "raft/move_limit.h"
@@ -23,26 +24,37 @@ class SnapshotRouter {
   void SetLowPriority(GroupId group, bool low) { sender_.SetLowPriority(group, low); }
   // Of what goes to learners of partitions.
   MoveLimit& move_limit() { return move_limit_; }
+  // An exempt repair neither waits for the move limit nor uses it up.
+  void SetUnderRepair(GroupId group, bool under_repair);
+  void ExemptRepairs(bool exempt) { exempts_repairs_ = exempt; }
+  std::uint64_t moved_bytes() const { return move_limit_.bytes() + exempt_bytes_; }
 
   // The rest is for the manager and its parts.
   bool NeedsSnapshot(const Group& group, const Message& append) const;
   // A replica that is being added: nobody waits for it, and the rates are for what it is sent.
   static bool IsMoving(const Group& group, ReplicaId to);
+  // False: the move limit has no room for these bytes now. Else they are counted.
+  bool AdmitAppend(const Group& group, ReplicaId to, std::size_t bytes, Instant now);
   void Begin(Group& group, ReplicaId to);
   void OnFrame(BrokerId from, SuperFrame& frame);
   void OnPeerLost(BrokerId peer) { sender_.OnPeerLost(peer), receiver_.OnPeerLost(peer); }
-  void OnGroupGone(GroupId group) { receiver_.OnGroupGone(group), sender_.OnGroupGone(group); }
+  void OnGroupGone(GroupId group);
 
  private:
   InstallSender::Hooks SenderHooks(Loop& loop, const WriteAdmission& admission);
   InstallReceiver::Hooks ReceiverHooks(const WriteAdmission& admission);
   bool IsAwaited(Group& group, ReplicaId to) const;
+  bool IsThrottled(const Group& group, ReplicaId to) const;
+  void CountSent(const Group& group, ReplicaId to, std::size_t bytes);
   bool SendChunk(BrokerId to, InstallChunk chunk);
 
   const GroupsById& groups_;
   PeerTable& peers_;
   TurnScheduler& scheduler_;
   MoveLimit move_limit_;
+  std::set<GroupId> under_repair_;
+  bool exempts_repairs_ = false;
+  std::uint64_t exempt_bytes_ = 0;
   InstallCounters counters_;
   InstallSender sender_;
   InstallReceiver receiver_;

@@ -6,6 +6,7 @@
 
 #include "base/contains.h"
 #include "broker/balance/plan_text.h"
+#include "metadata/configs/live_configs.h"
 
 namespace kronika::broker {
 namespace {
@@ -83,6 +84,7 @@ void Balancer::OnTimer() {
 void Balancer::Advance() {
   if (!service_.leads()) {
     presence_ = {};
+    pause_.reset();
     EndPlan();
     for (auto& done : std::exchange(askers_, {}))
       done(Fail(ErrorCode::kNotLeader, "this broker is not the controller"));
@@ -102,7 +104,12 @@ bool Balancer::IsFresh(const metadata::ControllerView& view) const {
 void Balancer::Observe(const metadata::ControllerView& view) {
   const bool other_mode = std::exchange(mode_, view.image.balance_mode) != view.image.balance_mode;
   const bool other_fitness = std::exchange(unfit_, view.unfit) != view.unfit;
-  if (presence_.Observe(view.image, view.live, scope_.Now()) || other_mode || other_fitness)
+  std::vector<BrokerId> cordoned = view.image.RegisteredBrokers();
+  std::erase_if(cordoned, [&](BrokerId id) { return !metadata::IsCordoned(view.image, id); });
+  const bool other_cordons = std::exchange(cordoned_, cordoned) != cordoned;
+  if (!pause_) pause_.emplace(view.image.applied);
+  if (presence_.Observe(view.image, view.live, scope_.Now()) || other_mode || other_fitness ||
+      other_cordons)
     EndPlan();
 }
 
@@ -120,6 +127,7 @@ void Balancer::BeginRound(const metadata::ControllerView& view) {
   const auto round = std::make_shared<Round>();
   round->facts = {.image = image_(), .settings = view.settings};
   presence_.Tell(round->facts, scope_.Now());
+  if (pause_) round->facts.settled_index = pause_->SettledIndex(view.settings, scope_.Now());
   if (view.live.empty() || (askers_.empty() && !MayMove(round->facts))) {
     warnings_.clear();
     counters_.plan = {.waits = mode_ != metadata::BalanceMode::kOff};
@@ -148,6 +156,7 @@ void Balancer::EndRound(Round& round) {
     service_.SetReplaced(round.plan->replaced);
     LogChanges(*round.plan);
     SetAsideFailedMoves(round);
+    if (pause_) pause_->Observe(round.plan->operator_moves, scope_.Now());
     warnings_ = std::move(round.warnings);
     counters_.plan = {.moves_left = round.moves_left,
                       .obstacles = round.plan->obstacles.size(),

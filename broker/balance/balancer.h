@@ -20,6 +20,7 @@
 #include "broker/balance/plan_text.h"
 #include "broker/balance/presence.h"
 #include "broker/controller/controller_service.h"
+#include "metadata/balance/evening_pause.h"
 #include "metadata/balance/schedule.h"
 
 namespace kronika::broker {
@@ -69,6 +70,7 @@ class Balancer {
   Scope scope_;
   LoadReports reports_;
   Presence presence_;
+  std::optional<metadata::EveningPause> pause_;  // while this broker is the controller
   metadata::BalanceMode mode_ = metadata::BalanceMode::kOff;
   std::uint64_t plans_ended_ = 0;
   bool in_round_ = false;
@@ -79,6 +81,7 @@ class Balancer {
   std::vector<Done<std::string>> askers_;
   std::map<GroupId, FailedMove> set_aside_;
   std::vector<BrokerId> unfit_;
+  std::vector<BrokerId> cordoned_;
   std::vector<BalanceWarning> warnings_;
   BalanceCounters counters_;
   std::vector<BrokerId> told_replaced_;

@@ -30,17 +30,17 @@ Result<Slice> AnswerOffer(const FirstReplicaFrom& first_from, Bytes payload) {
 }  // namespace
 
 BucketParts::BucketParts(BucketEnvironment given, StorageReports::Environment for_reports,
-                         std::size_t cache_bytes)
+                         Memory memory)
     : environment(std::move(given)), reports(for_reports, *this) {
   OnImage(*environment.image());
   if (environment.store == nullptr) return;
   owner.emplace(environment);
   sweeper.emplace(environment, *owner);
   claim.emplace(environment);
-  tiering.emplace(Tiering::Environment{environment.loop, environment.log, environment.rng,
-                                       *environment.store, *owner, environment.gate, cache_bytes,
-                                       environment.image,
-                                       std::bind_front(SendOffer, std::ref(for_reports.calls))});
+  tiering.emplace(Tiering::Environment{
+      environment.loop, environment.log, environment.rng, *environment.store, *owner,
+      environment.gate, memory.cache_bytes, environment.image,
+      std::bind_front(SendOffer, std::ref(for_reports.calls)), memory.upload_bytes});
   for_reports.calls.SetHandler(
       kOfferCall,
       [first_from = for_reports.replicas](BrokerId, const raft::Call& call, Done<Slice> answer) {

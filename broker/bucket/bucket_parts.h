@@ -15,8 +15,11 @@
 namespace kronika::broker {
 
 struct BucketParts {
-  BucketParts(BucketEnvironment given, StorageReports::Environment for_reports,
-              std::size_t cache_bytes);
+  struct Memory {
+    std::size_t cache_bytes = 0;
+    std::size_t upload_bytes = 0;
+  };
+  BucketParts(BucketEnvironment given, StorageReports::Environment for_reports, Memory memory);
 
   // Logs once that this broker lacks the cluster's bucket, unless no topic is tiered.
   void OnImage(const metadata::Image& image);

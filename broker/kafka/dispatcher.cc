@@ -116,6 +116,12 @@ void Dispatcher::Run(const net::Peer& peer, Accepted& request) {
   if (given_up && ExpectsAnswer(request.api, request.context.version, request.body))
     return request.path.done(net::Outcome::NoReply());
   const TimedWork work(request.context.throttle);
+  if (request.api == kafka::ApiKey::kFetch || request.api == kafka::ApiKey::kShareFetch) {
+    auto& reader = request.context.connection->fetch_reader;
+    if (!reader) reader = std::make_shared<net::FetchReader>(net::FetchReader{.close = peer.close});
+    request.context.lease = std::make_shared<net::FetchLease>(fetch_memory_, reader);
+    request.path.lease = request.context.lease;
+  }
   const Serve serve = FindServe(std::to_underlying(request.api));
   const auto served = serve(services_, request.context, std::move(request.body), request.path);
   if (!served) CloseMalformed(peer, served.error().Describe(), request.path);

@@ -65,6 +65,7 @@ class Dispatcher final : public net::RequestSink {
 
   const DispatcherStats& stats() const { return stats_; }
   const FetchSessionTotals& fetch_sessions() const { return *services_.fetch_sessions; }
+  net::FetchMemoryStats fetch_memory() const { return fetch_memory_->stats(); }
   const ErrorCounts& errors() const { return *errors_; }
   const ClientQuotas& quotas() const { return quotas_; }
   TopicTraffic& traffic() { return traffic_; }
@@ -88,6 +89,8 @@ class Dispatcher final : public net::RequestSink {
 
   const Services services_;
   ClientQuotas quotas_{*services_.loop, *services_.metadata};
+  const std::shared_ptr<net::FetchMemory> fetch_memory_ =
+      std::make_shared<net::FetchMemory>(*services_.loop, services_.fetch_memory_bytes);
   std::map<std::uint64_t, ConnectionState> connections_;
   std::set<std::tuple<std::string, std::int16_t, std::int16_t>> refusals_logged_;
   Rarely malformed_told_;

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/planted.h"
+#include "broker/net/fetch_memory.h"
 
 namespace kronika::broker::net {
 namespace {
@@ -123,10 +124,17 @@ void Connection::OnSent() {
   Pump();
 }
 
+// A fetch overlaps with no other request, so it is the oldest.
+void Connection::OnSentPart() {
+  if (closed_ || sending_ == 0) return;
+  if (const auto& lease = slots_.front().outcome->lease) lease->OnProgress();
+}
+
 void Connection::FinishOldest(Instant now) {
   const Slot& slot = slots_.front();
   bytes_in_flight_ -= slot.request_bytes + slot.reply_bytes;
   if (times_ != nullptr) times_->Add(slot.api_key, slot.moments, now);
+  if (slot.outcome->lease) slot.outcome->lease->OnSent();
   slots_.pop_front();
 }
 
@@ -144,7 +152,10 @@ void Connection::End() {
   closed_ = true;
   if (next_request_) unanswered_bytes_ -= std::exchange(next_request_, std::nullopt)->size();
   account_->Leave(unanswered_bytes_);
-  for (Slot& slot : slots_) LeaveWindow(slot);
+  for (Slot& slot : slots_) {
+    LeaveWindow(slot);
+    if (slot.outcome && slot.outcome->lease) slot.outcome->lease->Release();
+  }
   if (principal_ != nullptr) scheduler_->Leave(*principal_);
   sink_->OnClosed(peer_);
 }
@@ -282,6 +293,7 @@ void Connection::Complete(std::uint64_t number, Outcome outcome) {
   if (outcome.kind == Outcome::Kind::kClose || outcome.last) refused_ = true;
   if (outcome.bare) slot.api_key = kSaslAuthenticateKey;
   if (outcome.logged_in && std::exchange(before_login_, false) && on_login_) on_login_();
+  if (outcome.lease) outcome.lease->OnProgress();
   slot.outcome = std::move(outcome);
   slot.moments.answered = Now();
   if (slot.in_window)

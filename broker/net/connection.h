@@ -74,6 +74,7 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
   void Start();
   void OnReceived(std::size_t count);
   void OnSent();
+  void OnSentPart();
   // The stream ended by itself (end of file, reset, idle for too long): what is under way is
   // dropped.
   void OnLost();

@@ -68,7 +68,7 @@ class Session final : public ByteStream, public std::enable_shared_from_this<Ses
   void EndLogin();
   void Shut();
   void OnReceived(std::size_t count);
-  void OnSent(std::size_t count);
+  void OnSent(std::size_t count);  // 0: only a part has left
 
   TcpListener* listener_;  // null after the end
   Peer peer_;
@@ -180,7 +180,7 @@ void Session::Serve(Descriptor socket, TlsSession tls) {
                   SocketStream::Events{.received = [this](std::size_t count) { OnReceived(count); },
                                        .sent = [this](std::size_t count) { OnSent(count); },
                                        .lost = [this] { Abandon(); },
-                                       .sent_part = [this] { listener_->Moved(*this, 0, 0); }});
+                                       .sent_part = [this] { OnSent(0); }});
   ConnectionLimits limits = listener_->options().limits;
   // Reads have to be large to be worth their way to a worker.
   if (shared.workers != nullptr) limits.read_bytes_max = RequestMemory::kRoomBytesMax;
@@ -204,7 +204,7 @@ void Session::OnReceived(std::size_t count) {
 void Session::OnSent(std::size_t count) {
   const auto keep_alive = shared_from_this();
   listener_->Moved(*this, 0, count);
-  connection_->OnSent();
+  count > 0 ? connection_->OnSent() : connection_->OnSentPart();
 }
 
 void Session::Close(std::string reason) {

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 
 #include "base/buffer.h"
@@ -16,6 +17,8 @@
 #include "base/loop.h"
 
 namespace kronika::broker::net {
+
+class FetchLease;
 
 // Who asks. Lives as long as its connection; the sink keeps what it needs per connection by `id`.
 struct Peer {
@@ -53,6 +56,7 @@ struct Outcome {
   bool last = false;       // the connection ends behind this reply; no further frame is handed over
   bool logged_in = false;  // this request completed a login: the limits before login end
   bool bare = false;       // the frame was a SASL message without a header, and has no API key
+  std::shared_ptr<FetchLease> lease = {};  // of the records in `bytes`, if it answers a fetch
 
   static Outcome Reply(Slices bytes) { return {.kind = Kind::kReply, .bytes = std::move(bytes)}; }
   static Outcome LastReply(Slices bytes, std::string reason) {

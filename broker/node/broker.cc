@@ -408,10 +408,9 @@ raft::HelloVerdict Broker::CheckHello(const raft::PeerHello& peer) {
 Services Broker::MakeServices() {
   auto data_directory = [this] {
     DataDirectoryRoom out{.path = config_.data_directory};
-    if (const auto& space = disk_.space()) {
-      out.total_bytes = static_cast<std::int64_t>(space->total_bytes);
-      out.usable_bytes = static_cast<std::int64_t>(disk_.usable_bytes());
-    }
+    if (!disk_.space()) return out;
+    out.total_bytes = static_cast<std::int64_t>(disk_.space()->total_bytes);
+    out.usable_bytes = static_cast<std::int64_t>(disk_.usable_bytes());
     return out;
   };
   return {
@@ -447,7 +446,8 @@ Services Broker::MakeServices() {
           [this](GroupId group, Duration age) {
             return leadership_->new_groups().WasCreatedAfter(group, seams_.loop.Now() + -age);
           },
-      .health_warnings = [this] { return FindHealthWarnings(*this); }};
+      .health_warnings = [this] { return FindHealthWarnings(*this); },
+      .fetch_memory_bytes = config_.fetch_memory_bytes};
 }
 
 }  // namespace kronika::broker

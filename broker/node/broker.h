@@ -107,6 +107,10 @@ struct BrokerConfig {
   Duration clock_pause = std::chrono::hours(1);               // broker/replicas/clock_watch.h
   std::uint32_t founding_version = metadata::kFormatVersion;  // lower in simulated upgrades
   std::size_t storage_cache_bytes = 256 << 20;
+  std::size_t upload_bytes = 256 << 20;
+  std::size_t share_read_bytes = 256 << 20;
+  std::size_t fetch_memory_bytes = 1 << 30;
+  std::string memory_warning = {};  // why these sizes do not fit into the memory
 };
 
 class Broker final : private metadata::Observer {

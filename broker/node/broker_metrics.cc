@@ -262,7 +262,7 @@ void CollectInstalls(admin::MetricsText& out, Broker& broker) {
               "Installs from here that had only what the replica lacked.");
   out.Counter("kronika_install_sent_bytes_total", installs.sent_bytes,
               "Bytes of all installs from here.");
-  out.Counter("kronika_move_bytes_sent_total", broker.groups().snapshots().move_limit().bytes(),
+  out.Counter("kronika_move_bytes_sent_total", broker.groups().snapshots().moved_bytes(),
               "Bytes that went from here to replicas that were being added.");
   out.Counter("kronika_installs_received_total", installs.received,
               "Installs that a replica here took.");
@@ -382,6 +382,10 @@ admin::HttpAnswer BrokerSource::Metrics() const {
   out.Counter("kronika_checkpoints_given_up_total", status.checkpoints.given_up,
               "Checkpoints of which a step failed.");
   CollectReplicas(out, *broker_);
+  out.Gauge("kronika_tail_cache_bytes", broker_->replicas().tail_cache_bytes(),
+            "Memory of the newest records of all partitions.");
+  out.Gauge("kronika_share_read_bytes", broker_->share_parts().for_partitions.window_bytes,
+            "Memory of records that were read ahead for share groups.");
   CollectHealthWarnings(out, *broker_);
   CollectLeaderships(out, broker_->groups().leaderships_gained(), broker_->transfers().counters());
   CollectFitness(out, broker_->fitness().own());

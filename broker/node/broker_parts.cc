@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/balance/balancer.h"
+#include "broker/balance/copy_rates.h"
 #include "broker/bucket/bucket_parts.h"
 #include "broker/controller/change_trace.h"
 #include "broker/coordinator/share/share_parts.h"
@@ -254,12 +255,11 @@ void Broker::MakeCoordinators() {
   share_parts_ = std::make_unique<ShareParts>(ShareParts::Environment{
       running_, seams_.log, transaction_parts_->calls, *leadership_, *admin_, *group_coordinator_,
       image, partition, settings_, config_.topic_defaults, config_.self.broker, *deletion_guard_});
+  share_parts_->for_partitions.window_bytes_max = config_.share_read_bytes;
 }
 
 void Broker::MakeBucketParts() {
-  auto catch_up = [this](Done<void> done) {
-    CatchUpWithController(*admin_, seams_.loop, std::move(done));
-  };
+  auto catch_up = std::bind_front(CatchUpWithController, std::ref(*admin_), std::ref(seams_.loop));
   auto commit = [this](const BucketEnvironment::Decide& decide, Done<Index> done) {
     service_->Submit([decide](const auto& view) { return decide(view.image); }, std::move(done));
   };
@@ -278,7 +278,8 @@ void Broker::MakeBucketParts() {
       StorageReports::Environment{member_, groups_->calls(),
                                   [this](GroupId from) { return replicas_->WalkFrom(from); },
                                   config_.self.broker},
-      config_.storage_cache_bytes);
+      BucketParts::Memory{.cache_bytes = config_.storage_cache_bytes,
+                          .upload_bytes = config_.upload_bytes});
 }
 
 const BucketOwner* Broker::bucket_owner() const {
@@ -441,19 +442,8 @@ void Broker::MakeLeaderParts() {
   relief_->Start();
 }
 
-// What was set while the cluster ran, else the node file's.
 void Broker::SetMoveRates(const metadata::Image& image) {
-  const BrokerId self = config_.self.broker;
-  raft::MoveRates rates{.all = metadata::NumberInForce(image, self, metadata::kSendingRate,
-                                                       settings_.move_bytes_sent_per_second)};
-  for (const BrokerId peer : image.RegisteredBrokers()) {
-    const auto rate = metadata::NumberInForce(image, peer, metadata::kReceivingRate,
-                                              settings_.move_bytes_received_per_second);
-    if (peer != self && rate != raft::kNoRate) rates.to[peer] = rate;
-  }
-  groups_->snapshots().move_limit().Set(std::move(rates));
-  groups_->snapshots().SetCatchUpRate(
-      metadata::SettingsInForce(image, self, settings_).catch_up_bytes_per_second);
+  ApplyCopyRates(image, config_.self.broker, settings_, groups_->snapshots());
 }
 
 std::vector<Coordinated> Broker::CoordinatedHere() const {

@@ -76,6 +76,12 @@ WarningLines DeadLettersStuck(Broker& broker) {
                     "have dead letters that wait; its log names their groups");
 }
 
+WarningLines MemoryOvercommitted(Broker& broker) {
+  const std::string& why = broker.config().memory_warning;
+  if (why.empty()) return {};
+  return {NameOfBroker(broker) + " may run out of memory: " + why};
+}
+
 // Each speaks for itself, unless it hangs and so answers no client.
 WarningLines BrokersUnfit(Broker& broker) {
   WarningLines out;
@@ -105,10 +111,12 @@ constexpr std::pair<std::string_view, WarningLines (*)(Broker&)> kWarningKinds[]
     {"objects_lost", ObjectsLost},
     {"broker_unfit", BrokersUnfit},
     {"repair_blocked", BalancerObstacles<metadata::ObstacleKind::kBlockedRepair>},
+    {"repair_throttled", BalancerObstacles<metadata::ObstacleKind::kThrottledRepair>},
     {"move_set_aside", BalancerObstacles<metadata::ObstacleKind::kMoveSetAside>},
     {"bucket_reads_failing", BucketReadsFailing},
     {"uploads_failing", UploadsFailing},
     {"dead_letters_stuck", DeadLettersStuck},
+    {"memory_overcommitted", MemoryOvercommitted},
     {"deletions_paused", DeletionsPaused}};
 
 }  // namespace

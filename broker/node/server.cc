@@ -70,6 +70,14 @@ constexpr MetricFamily kCryptoRefused{
     "kronika_crypto_jobs_refused_total", MetricType::kCounter,
     "Handshakes and logins given up because too many waited for a thread."};
 
+void CollectFetchMemory(admin::MetricsText& out, const net::FetchMemoryStats& stats) {
+  out.Gauge("kronika_fetch_memory_bytes", stats.bytes,
+            "Memory of records that are being read or sent for fetches.");
+  out.Gauge("kronika_fetch_memory_waiting", stats.waiting, "Fetches that wait for memory.");
+  out.Counter("kronika_fetch_memory_closed_total", stats.closed,
+              "Connections closed because they left an answer unread while fetches waited.");
+}
+
 }  // namespace
 
 Server::Server(Place place, ServerOptions options)
@@ -196,6 +204,7 @@ void Server::Collect(admin::MetricsText& out) const {
   out.Single(kMemoryWaits, static_cast<double>(memory.waits));
   out.Single(kMemoryClosed, static_cast<double>(memory.closed));
   out.Single(kDeferred, static_cast<double>(scheduler_.waits()));
+  CollectFetchMemory(out, dispatcher_ ? dispatcher_->fetch_memory() : net::FetchMemoryStats{});
   const DispatcherStats stats = dispatcher_ != nullptr ? dispatcher_->stats() : DispatcherStats{};
   out.Family(kRequests);
   for (const auto& api : kafka::ApiTable()) {

@@ -5,6 +5,7 @@
 
 #include "base/planted.h"
 #include "metadata/configs/live_configs.h"
+#include "metadata/controller/moves.h"
 #include "metadata/image/directory_claim.h"
 #include "metadata/image/format_version.h"
 #include "metadata/image/wish.h"
@@ -174,6 +175,8 @@ void Replicas::PursueWish(const metadata::PartitionRef& place) {
   if (!group) return;
   environment_.groups.snapshots().SetLowPriority(
       group->id(), IsLowPriority(place.partition->members, environment_));
+  environment_.groups.snapshots().SetUnderRepair(group->id(),
+                                                 metadata::IsUnderRepair(place.partition->members));
   if (!wish || !group->status().serving) return;
   auto step = metadata::NextWishStep(place.partition->members, group->node().status(),
                                      environment_.groups.LevelTicks());

@@ -100,6 +100,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   const CompactionCounters& compaction() const { return compactor_->counters(); }
   const RetentionCounters& retention() const { return retention_->counters(); }
   // Producers are refused: the disk is nearly full.
+  std::size_t tail_cache_bytes() const { return tail_cache_.bytes(); }
   bool disk_low() const { return environment_.disk && environment_.disk->low(); }
   // Some replica's creation or removal is not in the journal yet: metadata must not be checkpointed
   // past its record (SAFETY A3), or the next life would find one that the image does not know.

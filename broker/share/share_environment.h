@@ -50,7 +50,8 @@ struct ShareEnvironment {
   DeletionGate& gate;
   ShareCounts counts = {};
   std::size_t window_bytes = 0;  // that all partitions hold, or are reading (read_window.h)
-  int dead_letter_batches = 0;   // that are being read, built or written
+  std::size_t window_bytes_max = 256 << 20;  // half of it for those that are kept
+  int dead_letter_batches = 0;               // that are being read, built or written
   // Why dead letters have not been written for some seconds, by partition and share group.
   std::map<std::pair<GroupId, std::string>, std::string> stuck_dead_letters = {};
 };

@@ -12,7 +12,6 @@ namespace {
 
 constexpr std::size_t kWindowReadBytesMax = 1 << 20;
 constexpr std::size_t kWindowReadBytesMin = 4 << 10;
-constexpr std::size_t kAllWindowsBytesMax = 256 << 20;  // half of it for those that are kept
 constexpr Duration kWindowKeptFor = std::chrono::seconds(5);
 constexpr Duration kReadAgainAfter = std::chrono::milliseconds(50);
 constexpr Duration kBucketPatience = std::chrono::seconds(1);
@@ -94,7 +93,8 @@ SharePartition::Acquisition SharePartition::Acquire(Holder holder, ShareBudget& 
     const bool at_end = records_.Acquire(*window_, {holder, time(), room()}, budget, out.records);
     window_is_new_ = false;
     Tell(Counted());
-    if (at_end || !window_until_ || context_.broker.window_bytes > kAllWindowsBytesMax / 2)
+    if (at_end || !window_until_ ||
+        context_.broker.window_bytes > context_.broker.window_bytes_max / 2)
       DropWindow();
     const auto& given = out.records.ranges;
     if (!at_end || (!given.empty() && records_.next_offset() < given.back().offsets.end)) break;
@@ -112,7 +112,7 @@ SharePartition::Acquisition SharePartition::Acquire(Holder holder, ShareBudget& 
 }
 
 void SharePartition::StartRead(const ShareBudget& budget) {
-  if (context_.broker.window_bytes >= kAllWindowsBytesMax) {
+  if (context_.broker.window_bytes >= context_.broker.window_bytes_max) {
     read_again_at_ = scope_.Now() + kReadAgainAfter;
     return;
   }

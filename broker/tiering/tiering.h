@@ -40,6 +40,7 @@ class Tiering {
     std::function<metadata::ImagePtr()> image;
     // Takes an encoded CatalogOffer to a leader; `done` never runs inside the call.
     std::function<void(BrokerId leader, const std::string& offer, Done<void> done)> offer_catalog;
+    std::uint64_t upload_bytes = 4 * kExtentBytesMax;
   };
   // Objects of one replica's catalog that the bucket lacks.
   struct Loss {
@@ -100,7 +101,7 @@ class Tiering {
   FailureStreak upload_streak_;
   FailureStreak read_streak_{std::chrono::seconds(30)};
   wal::RemoteCaches caches_;
-  Slots uploads_{environment_.loop, {.jobs = 16, .bytes = 4 * kExtentBytesMax}};
+  Slots uploads_{environment_.loop, {.jobs = 16, .bytes = environment_.upload_bytes}};
   Slots upkeep_{environment_.loop, {.jobs = 4}};
   Slots audit_requests_{environment_.loop, {.jobs = 8}};
   Slots rechecks_{environment_.loop, {.jobs = 4}};

@@ -10,6 +10,7 @@
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/share_groups.h"
+#include "metadata/configs/live_configs.h"
 #include "metadata/configs/topic_configs.h"
 
 namespace kronika::backup {
@@ -46,6 +47,7 @@ Status ReadSettings(Cluster& cluster, const client::ClusterInfo& info, bool acce
     if (!configs && owner != kAllBrokers && !client::IsDenied(configs)) continue;
     if (!configs) return std::unexpected(std::move(configs).error());
     if (!access) configs->erase(std::string(metadata::kRightsConfig));
+    configs->erase(std::string(metadata::kCordonConfig));  // it would hinder the restore
     if (!configs->empty()) out.configs[owner] = std::move(*configs);
   }
   return access ? ReadAccess(cluster, out, watcher) : Status();

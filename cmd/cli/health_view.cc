@@ -56,6 +56,8 @@ void ForgetAdded(client::Cluster& cluster, HealthView& view) {
         if (std::ranges::count(view.info.brokers, broker, &client::BrokerInfo::id) == 0)
           view.away.insert(broker);
       }
+      // During a move of the balancer, Metadata has only the old or only the new replicas.
+      if (partition.replicas.size() < move->second.replicas.size()) continue;
       std::erase_if(partition.replicas, [&](std::int32_t replica) {
         return std::ranges::find(move->second.adding, replica) != move->second.adding.end();
       });

@@ -16,6 +16,7 @@
 #include "cmd/cli/command.h"
 #include "cmd/daemon/admin_service.h"
 #include "cmd/daemon/cores.h"
+#include "cmd/daemon/memory.h"
 #include "cmd/daemon/node_file.h"
 #include "cmd/daemon/peer_addresses.h"
 #include "cmd/daemon/peer_security.h"
@@ -131,14 +132,41 @@ broker::BrokerConfig BrokerConfigOf(const config::Options& options,
           .journal = JournalOptionsOf(options, identity.directory),
           .groups = {},
           .topic_defaults = options.topic_defaults,
-          .broker_defaults = options.broker_defaults,
+          .broker_defaults = {},
           .node_configs = NodeConfigsOf(options),
-          .tail_cache_bytes = options.tail_cache_bytes,
           .disk_reserve_bytes = options.disk_reserve_bytes,
           .ballast_bytes = broker::Ballast::BytesFor(options.disk_reserve_bytes),
           .segment_descriptors = segment_descriptors,
-          .data_directory = DataDirectoryOf(options),
-          .storage_cache_bytes = options.storage_cache_bytes};
+          .data_directory = DataDirectoryOf(options)};
+}
+
+void CollectMemoryBudget(broker::admin::MetricsText& out, const config::MemoryBudget& budget) {
+  out.Family({"kronika_memory_budget_bytes", broker::admin::MetricType::kGauge,
+              "The memory budget, as it was divided among its parts at the start."});
+  const std::pair<std::string_view, std::uint64_t> parts[] = {
+      {"fetches", budget.fetches},
+      {"requests", budget.requests},
+      {"tail_cache", budget.tail_cache},
+      {"follower_cache", budget.follower_cache},
+      {"share_reads", budget.share_reads},
+      {"compaction", budget.compaction},
+      {"storage_cache", budget.storage_cache},
+      {"uploads", budget.uploads},
+      {"reserved", budget.reserved}};
+  for (const auto& [name, bytes] : parts) out.Sample({{"part", name}}, static_cast<double>(bytes));
+}
+
+broker::BrokerConfig WithinBudget(const config::MemoryBudget& budget,
+                                  const config::Options& options, broker::BrokerConfig out) {
+  out.broker_defaults = config::BrokerDefaultsWithin(budget, options);
+  out.fetch_memory_bytes = budget.fetches;
+  out.tail_cache_bytes = budget.tail_cache;
+  out.groups.raft.tail_bytes_max = budget.follower_cache / 256;  // see GroupManager::TailBytes()
+  out.share_read_bytes = budget.share_reads;
+  out.storage_cache_bytes = budget.storage_cache;
+  out.upload_bytes = budget.uploads;
+  out.memory_warning = budget.warning;
+  return out;
 }
 
 }  // namespace
@@ -147,12 +175,15 @@ Daemon::Daemon(const config::Options& options, const DescriptorShares& descripto
                std::unique_ptr<SpdlogLog> log, web::Console& console)
     : options_(options),
       descriptors_(descriptors),
-      settings_(metadata::ResolveBrokerSettings(options.broker_defaults)),
+      memory_(config::DivideMemory(options, UsableMemory())),
+      settings_(metadata::ResolveBrokerSettings(config::BrokerDefaultsWithin(memory_, options))),
       log_(std::move(log)),
       rng_(SystemEntropy()),
       process_nonce_(metadata::DrawNonce(rng_)),
       source_(options.node_id, std::string(ThisBuild().version), std::string(ThisBuild().commit)),
       console_(console) {
+  log_->Info("the memory budget is {} MiB", memory_.total >> 20);
+  if (!memory_.warning.empty()) log_->Warn("{}", memory_.warning);
   const std::uint32_t count = options.workers.value_or(WorkersFor(UsableCores()));
   if (count == 1) return;
   log_->Info("{} workers", count);
@@ -205,6 +236,7 @@ Status Daemon::Open() {
                                       ServerOptionsOf(options_, settings_, descriptors_.clients)));
   source_.Attach(server_.get());
   server_->AlsoCollect([this](auto& out) {
+    CollectMemoryBudget(out, memory_);
     out.Single(kLinesDropped, static_cast<double>(log_->dropped()));
     const Duration paused = directory_->pacer ? directory_->pacer->paused() : Duration::zero();
     out.Single(kReadsPaused, std::chrono::duration<double>(paused).count());
@@ -295,8 +327,9 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
                           .workers = workers_.get(),
                           .checkers = checkers_.get(),
                           .objects = objects_.get()},
-      BrokerConfigOf(options_, directory_->identity, peer_address, process_nonce_,
-                     descriptors_.segment_files),
+      WithinBudget(memory_, options_,
+                   BrokerConfigOf(options_, directory_->identity, peer_address, process_nonce_,
+                                  descriptors_.segment_files)),
       broker::Broker::Hooks{.on_fatal = [this](const Error&) { EndNow(kExitFatal); },
                             .peer_address =
                                 [this](BrokerId peer, const HostPort& address) {

@@ -25,6 +25,7 @@
 #include "cmd/daemon/descriptors.h"
 #include "cmd/daemon/signals.h"
 #include "cmd/surveyor/surveyor.h"
+#include "config/memory_budget.h"
 #include "raft/peers/peer_transport.h"
 
 namespace kronika::web {
@@ -64,6 +65,7 @@ class Daemon {
 
   const config::Options options_;
   const DescriptorShares descriptors_;
+  const config::MemoryBudget memory_;
   const metadata::BrokerSettings settings_;
   std::unique_ptr<SpdlogLog> log_;
   AsioLoop loop_;

@@ -43,4 +43,7 @@ Status SetThrottles(client::Cluster& cluster, const ReplicaPlan& current, const 
                     const MovesUnderWay& under_way, std::int64_t rate);
 Status ClearThrottles(client::Cluster& cluster, const ReplicaPlan& plan);
 
+// What Kafka's own tools are told: unlike client::ListMoves, without the balancer's moves.
+Result<MovesUnderWay> ListReassignments(client::Cluster& cluster);
+
 }  // namespace kronika::cmd

@@ -186,7 +186,7 @@ Result<int> ActOnReassignment(const Arguments& arguments) {
     KRONIKA_TRY(ProposePlan(cluster, arguments));
     return kExitOk;
   }
-  KRONIKA_ASSIGN(const auto under_way, client::ListMoves(cluster));
+  KRONIKA_ASSIGN(const auto under_way, ListReassignments(cluster));
   if (arguments.Has("--list")) return List(under_way);
   KRONIKA_ASSIGN(const auto plan, ReadPlanOption(arguments));
   if (arguments.Has("--execute")) return Execute(cluster, arguments, plan, under_way);

@@ -10,6 +10,7 @@
 #include "cmd/kafka_tools/tool.h"
 #include "metadata/controller/placement.h"
 #include "proto/kafka/json.h"
+#include "proto/kafka/list_partition_reassignments.h"
 
 namespace kronika::cmd {
 namespace {
@@ -190,6 +191,20 @@ Status ProposePlan(client::Cluster& cluster, const Arguments& arguments) {
   PrintLine(fmt::format("Current partition replica assignment\n{}\n", PlanAsJson(current)));
   PrintLine("Proposed partition reassignment configuration\n" + PlanAsJson(proposed));
   return {};
+}
+
+Result<MovesUnderWay> ListReassignments(client::Cluster& cluster) {
+  kafka::ListPartitionReassignmentsRequest request;
+  request.timeout_ms = client::PatienceOfBroker(cluster);
+  KRONIKA_ASSIGN(auto answer, cluster.CallAny(request));
+  KRONIKA_TRY(client::CheckPart(answer, "the moves"));
+  MovesUnderWay out;
+  for (const auto& topic : answer.topics) {
+    for (const auto& each : topic.partitions)
+      out[{topic.name, each.partition_index}] = {each.replicas, each.adding_replicas,
+                                                 each.removing_replicas};
+  }
+  return out;
 }
 
 }  // namespace kronika::cmd

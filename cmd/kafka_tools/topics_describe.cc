@@ -13,6 +13,7 @@
 #include "cmd/client/admin/moves.h"
 #include "cmd/kafka_tools/java_order.h"
 #include "cmd/kafka_tools/matching_topics.h"
+#include "cmd/kafka_tools/reassign.h"
 #include "cmd/kafka_tools/tool.h"
 #include "cmd/kafka_tools/topics.h"
 #include "proto/kafka/describe_topic_partitions.h"
@@ -183,7 +184,7 @@ TopicEnd DescribeTopics(client::Cluster& cluster, const Arguments& arguments) {
   const std::size_t count = topics.size();
   for (const std::size_t capacity : {count, count * 4 / 3 + 1, count})
     ArrangeAsJava(topics, capacity, [](const Topic& topic) { return JavaHashOf(*topic.name); });
-  const auto moves = client::ListMoves(cluster);
+  const auto moves = ListReassignments(cluster);
   std::set<std::int32_t> live;
   for (const auto& [id, broker] : cluster.brokers()) live.insert(id);
   const Moves none;

@@ -1,11 +1,14 @@
 // See layout.h.
 #include "metadata/balance/layout.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "base/contains.h"
 #include "base/planted.h"
+#include "metadata/configs/live_configs.h"
 #include "metadata/controller/moves.h"
 #include "metadata/controller/placement.h"
 
@@ -26,9 +29,27 @@ DiskUse WithoutUploaded(const DiskUse& disk) {
   return {disk.total_bytes, disk.used_bytes - uploaded, disk.usable_bytes + uploaded};
 }
 
+OperatorMoves FindOperatorMoves(const BalanceFacts& facts) {
+  OperatorMoves out;
+  facts.image->topics.ForEach([&](const Uuid&, const TopicPtr& topic) {
+    if (topic->hidden) return;
+    for (const PartitionPtr& partition : topic->partitions) {
+      if (!partition->pinned) continue;
+      const GroupMembers& members = partition->members;
+      if (members.metadata_index != partition->created_at.value)
+        out.last_index = std::max(out.last_index, members.metadata_index);
+      if (members.wish && members.wish->reason == MoveReason::kOperator &&
+          !facts.failing.contains(partition->group))
+        out.under_way = true;
+    }
+  });
+  return out;
+}
+
 }  // namespace
 
 Layout::Layout(const BalanceFacts& facts, BalancePlan& plan) : facts_(facts), plan_(plan) {
+  plan.operator_moves = FindOperatorMoves(facts);
   AddNodes();
   items_.reserve(facts.image->groups.size());  // the topics point into it
   facts.image->topics.ForEach([this](const Uuid&, const TopicPtr& topic) {
@@ -49,13 +70,43 @@ void Layout::AddNodes() {
     racks.push_back(broker.rack);
     node.unfit = facts_.unfit.contains(id);
     if (live) node.disk = WithoutUploaded(facts_.disks.at(id));
-    if (live && broker.registered && broker.state == BrokerState::kServing)
-      targets_.push_back(&node);
+    node.cordoned = IsCordoned(image, id);
+    if (node.cordoned) {
+      Obstacle(
+          fmt::format("broker {0} is cordoned, and gets no replicas; `kronika config set --broker "
+                      "{0} --reset {1}` ends that",
+                      id.value, kCordonConfig));
+    }
+    if (!live || !broker.registered || broker.state != BrokerState::kServing) return;
+    serving_.push_back(&node);
+    if (!node.cordoned) targets_.push_back(&node);
   });
   for (auto& [id, node] : nodes_) {
     for (const auto rack : racks)
       node.rack_overlaps.push_back(RackOverlap(racks[node.number], rack));
   }
+}
+
+void Layout::SpareEmptiedBrokers() {
+  std::erase_if(targets_, [this](const Node* node) {
+    const auto is_there = [&](raft::ReplicaId replica) { return replica.broker == node->id; };
+    const auto has_learner = [&](const Item& item) {
+      return std::ranges::any_of(item.partition->members.learners, is_there);
+    };
+    if (node->counts.replicas > 0 || std::ranges::any_of(items_, has_learner)) return false;
+    const std::string why = fmt::format(
+        "broker {} stays empty, because pinned partitions were moved off it; see --release",
+        node->id.value);
+    for (const Item& item : items_) {
+      if (item.partition->pinned && std::ranges::any_of(item.partition->members.founding, is_there))
+        Obstacle(why, &item);
+    }
+    return plan_.obstacles.contains(why);
+  });
+}
+
+bool Layout::GivesWay() const {
+  return plan_.operator_moves.under_way || plan_.operator_moves.last_index > facts_.settled_index;
 }
 
 Layout::Places Layout::NodesOf(const std::vector<raft::ReplicaId>& replicas) {
@@ -105,6 +156,16 @@ std::string Layout::WhySetAside(GroupId group) const {
   return "";
 }
 
+// Whether the move is in an operator's way, and the partition can stay where it is.
+bool Layout::IsUnwanted(const Item& item, const MembershipWish& wish) const {
+  if (facts_.image->balance_mode == BalanceMode::kOff) return false;
+  if (!std::ranges::all_of(item.places, [&](Node* node) { return Contains(serving_, node); }))
+    return false;
+  if (wish.reason >= MoveReason::kReplicas && GivesWay()) return true;
+  return std::ranges::any_of(PlacesOf(item.partition->members).adding,
+                             [&](BrokerId id) { return nodes_.at(id).cordoned; });
+}
+
 void Layout::AddMoveUnderWay(Item& item, const MembershipWish& wish) {
   const GroupId group = item.partition->group;
   const GroupMembers& members = item.partition->members;
@@ -112,7 +173,8 @@ void Layout::AddMoveUnderWay(Item& item, const MembershipWish& wish) {
   const bool copies = std::ranges::any_of(wish.voters, [&](raft::ReplicaId voter) {
     return !Contains(BrokersOf(members.voters), voter.broker);
   });
-  if (stuck && copies && wish.reason > MoveReason::kRepair && item.led && !item.partition->pinned) {
+  if (copies && wish.reason > MoveReason::kRepair && item.led && !item.partition->pinned &&
+      (stuck || IsUnwanted(item, wish))) {
     const auto confirmed = BrokersOf(members.voters), wished = BrokersOf(wish.voters);
     plan_.under_way.push_back(
         {.group = group, .reason = wish.reason, .from = confirmed, .to = wished, .stuck = true});

@@ -25,6 +25,7 @@ class Layout {
     std::size_t number = 0;
     bool live = false;
     bool unfit = false;
+    bool cordoned = false;
     DiskUse disk = {};  // as it would be without the uploaded bytes
     Counts counts = {};
     std::uint64_t bytes = 0;  // of its replicas
@@ -56,8 +57,13 @@ class Layout {
   const BalanceFacts& facts() const { return facts_; }
   std::span<Item> items() { return items_; }
   const std::vector<TopicItems>& topics() const { return topics_; }
-  // The brokers that may get replicas: live and serving.
+  // The brokers that are live and serving, and those of them that may get replicas.
+  const Places& serving() const { return serving_; }
   const Places& targets() const { return targets_; }
+  // Removes the targets that hold nothing although a pinned partition was created there.
+  void SpareEmptiedBrokers();
+  // Whether an operator is moving partitions, or did so lately.
+  bool GivesWay() const;
 
   bool HasMoves() const { return !plan_.moves.empty() || !plan_.under_way.empty(); }
   Counts CountsOf(std::size_t topic, const Node& node) const;
@@ -83,6 +89,7 @@ class Layout {
   void AddNodes();
   void AddItem(const Partition& partition);
   void AddMoveUnderWay(Item& item, const MembershipWish& wish);
+  bool IsUnwanted(const Item& item, const MembershipWish& wish) const;
   // Empty: nothing is known against moving the partition.
   std::string WhySetAside(GroupId group) const;
   Places NodesOf(const std::vector<raft::ReplicaId>& replicas);
@@ -92,6 +99,7 @@ class Layout {
   const BalanceFacts& facts_;
   BalancePlan& plan_;
   std::map<BrokerId, Node> nodes_;
+  Places serving_;
   Places targets_;
   std::vector<Item> items_;
   std::vector<TopicItems> topics_;

@@ -3,8 +3,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/planted.h"
 #include "metadata/balance/goals.h"
+#include "metadata/balance/throttled_repairs.h"
 
 namespace kronika::metadata {
 namespace {
@@ -63,6 +66,7 @@ void PursueLaterGoals(Layout& layout, BalanceMode mode) {
         id.value));
   }
   CompleteReplicas(layout);
+  layout.SpareEmptiedBrokers();
   SpreadOverRacks(layout);
   if (mode != BalanceMode::kRepair) {
     RelieveDisks(layout);
@@ -71,6 +75,18 @@ void PursueLaterGoals(Layout& layout, BalanceMode mode) {
     EvenLeaders(layout);
   }
   DropSurplus(layout);
+}
+
+// Surplus replicas wait, too: evening out may give them their votes back without a copy.
+void PauseEvening(BalancePlan& plan) {
+  const auto first = std::ranges::find_if(plan.moves, [](const PlannedMove& move) {
+    return move.reason >= MoveReason::kReplicas && !move.cancels;
+  });
+  if (first == plan.moves.end()) return;
+  plan.ready = static_cast<std::size_t>(first - plan.moves.begin());
+  plan.waits =
+      "evening out pauses while an operator moves partitions, and for 12 times balance.settle.ms "
+      "after a pinned one has moved; see --release";
 }
 
 }  // namespace
@@ -89,6 +105,7 @@ BalancePlan PlanBalance(const BalanceFacts& facts) {
   const std::vector<BrokerId> brokers = BalancedBrokers(*facts.image);
   BalancePlan plan;
   Layout layout(facts, plan);
+  WarnOfThrottledRepairs(layout);
   plan.waits = WhyNothingMoves(facts, brokers);
   if (!plan.waits.empty()) return plan;
   for (const BrokerId id : brokers) {
@@ -102,6 +119,7 @@ BalancePlan PlanBalance(const BalanceFacts& facts) {
     PursueLaterGoals(layout, facts.image->balance_mode);
     plan.waits = WhyUnsettled(facts);
     if (plan.waits.empty()) plan.ready = plan.moves.size();
+    if (plan.waits.empty() && layout.GivesWay()) PauseEvening(plan);
   }
   if (facts.image->balance_mode == BalanceMode::kOff) {
     plan.ready = 0;

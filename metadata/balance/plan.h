@@ -7,6 +7,7 @@
 // 3. A replica that is replaced in its broker's absence stays as a learner (safety rule A20).
 // 4. A move that keeps failing holds up no other. If it is the balancer's and no repair, it is
 //    cancelled.
+// 5. Evening out gives way to an operator's moves, and leaves a broker empty that they emptied.
 #pragma once
 
 #include <cstdint>
@@ -35,6 +36,8 @@ struct BalanceFacts {
   std::set<GroupId> resting = {};  // moved for their size lately; sizes swing with retention
   std::set<BrokerId> unfit = {};   // decision 0058
   std::map<GroupId, std::string> set_aside = {};  // their moves failed lately, for these reasons
+  // Moves of pinned partitions up to this metadata index no longer pause evening out.
+  std::uint64_t settled_index = UINT64_MAX;
   // From the brokers' reports:
   std::map<BrokerId, DiskUse> disks = {};
   std::map<GroupId, std::uint64_t> bytes = {};  // of the partitions that have a leader
@@ -53,10 +56,15 @@ struct PlannedMove {
   std::uint64_t bytes = 0;  // that are copied
   bool with_next = false;   // the first half of a swap
   bool stuck = false;       // it is under way, and keeps failing or must not end
-  bool cancels = false;     // it takes a stuck move back
+  bool cancels = false;     // it takes a move under way back
 };
 
-enum class ObstacleKind : std::uint8_t { kBlockedRepair, kMoveSetAside };
+enum class ObstacleKind : std::uint8_t { kBlockedRepair, kMoveSetAside, kThrottledRepair };
+
+struct OperatorMoves {
+  bool under_way = false;        // and not failing
+  std::uint64_t last_index = 0;  // of the newest finished move of a pinned partition
+};
 
 struct BalancePlan {
   std::vector<PlannedMove> under_way;  // whoever began them
@@ -69,6 +77,7 @@ struct BalancePlan {
   // Those of them that health shows.
   std::map<std::string, ObstacleKind> warnings;
   std::vector<GroupId> pinned;
+  OperatorMoves operator_moves;
 };
 
 // Those that have replicas or may get some: all but the ones that are gone, or were added and have

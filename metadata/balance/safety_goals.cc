@@ -47,6 +47,8 @@ Layout::Node* Substitute(Layout& layout, const Layout::Item& item, const Layout:
     why = "an operator is moving the partition there; cancel that move";
   } else if (auto* target = BestTarget(layout, item, places, &absent, MoveReason::kRepair)) {
     return target;
+  } else if (layout.targets().size() < layout.serving().size()) {
+    why = "no uncordoned broker is there with room for it; add one, or reset cordoned.log.dirs";
   }
   layout.Warn(ObstacleKind::kBlockedRepair,
               fmt::format("a replica on broker {} cannot be replaced: {}", absent.id.value, why),
@@ -135,7 +137,7 @@ void RelieveDisks(Layout& layout) {
   const auto is_full = [percent](const Layout::Node* node) {
     return node->disk.used_bytes > node->disk.total_bytes / 100 * percent + node->outgoing_bytes;
   };
-  if (std::ranges::none_of(layout.targets(), is_full)) return;
+  if (std::ranges::none_of(layout.serving(), is_full)) return;
   std::vector<Layout::Item*> largest_first;
   for (Layout::Item& item : layout.items()) {
     if (item.movable && item.bytes > 0) largest_first.push_back(&item);
@@ -151,7 +153,7 @@ void RelieveDisks(Layout& layout) {
         layout.MoveReplica(*item, *from, *to, MoveReason::kDisk);
     }
   }
-  for (const Layout::Node* node : layout.targets()) {
+  for (const Layout::Node* node : layout.serving()) {
     if (!is_full(node)) continue;
     layout.Obstacle(
         fmt::format("the disk of broker {} stays above {} %: no other broker can take "

@@ -6,6 +6,7 @@
 
 #include "base/contains.h"
 #include "base/planted.h"
+#include "metadata/configs/live_configs.h"
 #include "metadata/controller/moves.h"
 
 namespace kronika::metadata {
@@ -71,6 +72,10 @@ MoveSchedule::Fit MoveSchedule::FitOf(const Image& image, const PlannedMove& mov
   if (move.cancels)
     return wish && wish->reason == move.reason && !place.partition->pinned ? Fit::kNow
                                                                            : Fit::kNever;
+  const auto is_barred = [&](BrokerId id) {
+    return !Contains(move.from, id) && IsCordoned(image, id);
+  };
+  if (std::ranges::any_of(move.to, is_barred)) return Fit::kNever;
   if (move.reason == MoveReason::kRepair) return Fit::kNow;
   const bool pinned = place.partition->pinned && move.reason != MoveReason::kSurplus &&
                       !KRONIKA_PLANTED("pins-ignored");

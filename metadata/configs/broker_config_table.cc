@@ -28,6 +28,11 @@ constexpr ConfigDefinition kBrokerConfigs[] = {
      .max = 1LL << 40,
      .documentation = "Other brokers take the replicas and the vote of one that is away for so "
                       "long. Not in Kafka. Can be changed while the cluster runs."},
+    {.name = "balance.repair.throttled",
+     .type = ConfigType::kBoolean,
+     .default_value = "true",
+     .documentation = "Whether the replication throttles also limit copies that replace a lost "
+                      "replica. Not in Kafka. Can be changed while the cluster runs."},
     {.name = "balance.settle.ms",
      .type = ConfigType::kLong,
      .default_value = "300000",

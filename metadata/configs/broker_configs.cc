@@ -102,6 +102,7 @@ BrokerSettings ResolveBrokerSettings(const ConfigMap& configs) {
       .fair_produce_delay_ms = small("fair.produce.delay.ms"),
       .storage_grace_ms = number("kronika.storage.delete.grace.ms"),
       .storage_interval_ms = number("kronika.storage.interval.ms")};
+  out.balance_repair_throttled = ConfigAsBool(ValueInForce("balance.repair.throttled", configs));
   SetShareDefaults(configs, out);
   return out;
 }

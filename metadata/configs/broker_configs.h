@@ -59,6 +59,7 @@ struct BrokerSettings {
   std::int64_t catch_up_bytes_per_second = 0;  // 0 = a share that leaves room for producers
   std::int64_t balance_disk_percent = 80;
   std::int64_t balance_repair_after_ms = 900'000;
+  bool balance_repair_throttled = true;
   std::int64_t balance_settle_ms = 300'000;
   std::int32_t connections_max = 20'000;  // these three: of one listener
   std::int32_t connections_per_address_max = 20'000;

@@ -10,7 +10,9 @@ namespace {
 // Of the brokers' own table: everything else there is read when a broker starts, as in Kafka.
 constexpr std::array kDynamic = {std::string_view("balance.disk.percent"),
                                  std::string_view("balance.repair.after.ms"),
+                                 kRepairThrottledConfig,
                                  std::string_view("balance.settle.ms"),
+                                 kCordonConfig,
                                  std::string_view("delete.topic.grace.ms"),
                                  std::string_view("follower.replication.throttled.rate"),
                                  std::string_view("leader.replication.throttled.rate"),
@@ -30,6 +32,13 @@ constexpr ConfigDefinition kRights = {
     .one_of = "off,report,enforce",
     .documentation = "Whether the ACLs are ignored, only reported on in the log, or enforced."};
 
+// In no table either: the controller does not know the other brokers' node files.
+constexpr ConfigDefinition kCordon = {
+    .name = kCordonConfig,
+    .type = ConfigType::kList,
+    .default_value = "",
+    .documentation = "With * or its data directory, the broker gets no new replicas."};
+
 const ConfigDefinition* FindTopicDefault(std::string_view name) {
   const auto found = std::ranges::find(TopicConfigs(), name, &ConfigDefinition::synonym);
   return found == TopicConfigs().end() ? nullptr : &*found;
@@ -39,6 +48,7 @@ const ConfigDefinition* FindTopicDefault(std::string_view name) {
 
 std::optional<ConfigDefinition> FindBrokerConfig(std::string_view name) {
   if (name == kRightsConfig) return kRights;
+  if (name == kCordonConfig) return kCordon;
   if (const auto* own = FindConfig(BrokerConfigs(), name)) return *own;
   const ConfigDefinition* of_topics = FindTopicDefault(name);
   if (!of_topics) return std::nullopt;
@@ -83,7 +93,14 @@ BrokerSettings SettingsInForce(const Image& image, BrokerId broker, BrokerSettin
   take("replica.catch.up.bytes.per.second", node_file.catch_up_bytes_per_second);
   take("scrub.interval.ms", node_file.scrub_interval_ms);
   take("scrub.io.max.bytes.per.second", node_file.scrub_bytes_per_second);
+  if (const auto set = DynamicBrokerConfig(image, broker, kRepairThrottledConfig))
+    node_file.balance_repair_throttled = ConfigAsBool(set->value);
   return node_file;
+}
+
+bool IsCordoned(const Image& image, BrokerId broker) {
+  const auto set = DynamicBrokerConfig(image, broker, kCordonConfig);
+  return set && !set->value.empty();
 }
 
 TopicDefaults DynamicTopicDefaults(const Image& image, BrokerId broker) {

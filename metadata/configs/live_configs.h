@@ -19,6 +19,8 @@ namespace kronika::metadata {
 
 inline constexpr std::string_view kSendingRate = "leader.replication.throttled.rate";
 inline constexpr std::string_view kReceivingRate = "follower.replication.throttled.rate";
+inline constexpr std::string_view kRepairThrottledConfig = "balance.repair.throttled";
+inline constexpr std::string_view kCordonConfig = "cordoned.log.dirs";
 
 // Of a broker config of the tables: a broker's own, or under its broker's name the default of a
 // topic config. None: no table has it.
@@ -40,6 +42,9 @@ std::optional<DynamicValue> DynamicBrokerConfig(const Image& image, BrokerId bro
 std::int64_t NumberInForce(const Image& image, BrokerId broker, std::string_view name,
                            std::int64_t node_file);
 BrokerSettings SettingsInForce(const Image& image, BrokerId broker, BrokerSettings node_file);
+
+// Whether the broker gets no new replicas (KIP-1066). It has one directory: any entry counts.
+bool IsCordoned(const Image& image, BrokerId broker);
 
 // Defaults on this broker for configs that a topic does not set, under the names of topic configs.
 TopicDefaults DynamicTopicDefaults(const Image& image, BrokerId broker);

@@ -20,6 +20,7 @@
 #include "metadata/controller/refuse.h"
 #include "metadata/controller/tiering_rules.h"
 #include "metadata/controller/topic_rules.h"
+#include "metadata/image/format_version.h"
 #include "metadata/image/rights.h"
 
 namespace kronika::metadata {
@@ -40,6 +41,7 @@ std::vector<ConfigDefinition> AllOfBroker() {
   std::vector<ConfigDefinition> out(BrokerConfigs().begin(), BrokerConfigs().end());
   for (const auto& config : TopicConfigs()) out.push_back({.name = config.synonym});
   out.push_back({.name = kRightsConfig});
+  out.push_back({.name = kCordonConfig});
   return out;
 }
 
@@ -172,6 +174,11 @@ std::optional<Refusal> CheckBrokerValue(const ControllerView& view, const Config
   *value = NormalConfigValue(known, *value);
   if (auto checked = CheckConfig(known, *value); !checked)
     return Refuse(RefusalCode::kInvalidConfig, checked.error().text);
+  if (known.name == kCordonConfig || known.name == kRepairThrottledConfig) {
+    if (auto usable = NeedsFormatVersion(view.image, kVersionOfCordons); !usable)
+      return Refuse(RefusalCode::kInvalidConfig,
+                    fmt::format("{}: {}", known.name, usable.error().text));
+  }
   if (known.name != kMessageBytes) return std::nullopt;
   return CheckBatchBytes(view, static_cast<std::uint64_t>(ConfigAsInt(*value)),
                          view.image.RegisteredBrokers());
@@ -242,6 +249,10 @@ class BrokerPlanner {
     const std::string_view current = now ? std::string_view(*now) : known->default_value;
     if (auto wrong = Change(*known, change, current, value)) return wrong;
     if (auto wrong = CheckBrokerValue(view_, *known, value)) return wrong;
+    if (change.name == kCordonConfig && value && request_.subject.empty()) {
+      return Refuse(RefusalCode::kInvalidRequest,
+                    fmt::format("{} is set for one broker: name its id", kCordonConfig));
+    }
     if (change.name == kRightsConfig) {
       if (auto wrong = CheckRightsMode(view_, request_.subject, value)) return wrong;
     }

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/contains.h"
+#include "metadata/configs/live_configs.h"
 #include "metadata/controller/broker_states.h"
 
 namespace kronika::metadata {
@@ -16,6 +17,11 @@ Candidates CandidatesFor(const ControllerView& view) {
     const Broker& broker = *view.image.FindBroker(id);
     if (!WhyNoReplicas(broker).empty()) {
       out.left_out += fmt::format("; broker {} {}", id.value, WhyNoReplicas(broker));
+      continue;
+    }
+    if (IsCordoned(view.image, id)) {
+      out.left_out += fmt::format("; broker {} is cordoned ({})", id.value, kCordonConfig);
+      ++out.cordoned;
       continue;
     }
     out.brokers.push_back({.id = id,

@@ -11,7 +11,8 @@ namespace kronika::metadata {
 
 struct Candidates {
   std::vector<PlacementBroker> brokers;
-  std::string left_out;  // registered brokers that are not among them, for people
+  std::string left_out;       // registered brokers that are not among them, for people
+  std::int32_t cordoned = 0;  // of those left out
 };
 Candidates CandidatesFor(const ControllerView& view);
 

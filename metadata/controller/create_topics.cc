@@ -35,6 +35,7 @@ class TopicPlanner {
     Candidates candidates = CandidatesFor(view);
     brokers_ = std::move(candidates.brokers);
     left_out_ = std::move(candidates.left_out);
+    cordoned_ = candidates.cordoned;
   }
 
   TopicResult Plan(const TopicRequest& request, Records& records) {
@@ -77,7 +78,7 @@ class TopicPlanner {
     if (request.replication_factor == -1) {
       const auto configured = view_.settings.replication_factor;
       result.replication_factor =
-          configured != 0 ? configured : std::clamp(registered, 1, kDefaultReplicas);
+          configured != 0 ? configured : std::clamp(registered + cordoned_, 1, kDefaultReplicas);
     }
     if (result.partitions < 1) {
       return Refuse(RefusalCode::kInvalidPartitions, "Number of partitions must be larger than 0.");
@@ -218,6 +219,7 @@ class TopicPlanner {
   Adoptions adoptions_{view_};
   PlacementLoad load_;
   std::vector<PlacementBroker> brokers_;
+  std::int32_t cordoned_ = 0;
   std::string left_out_;  // registered brokers that are not among them, for people
   Image planned_names_;   // only its topic_names
   GroupId next_group_;

@@ -7,6 +7,7 @@
 
 #include "base/contains.h"
 #include "base/planted.h"
+#include "metadata/configs/live_configs.h"
 #include "metadata/controller/broker_states.h"
 #include "metadata/controller/moves.h"
 #include "metadata/controller/placement.h"
@@ -124,6 +125,7 @@ bool MayTakeOver(const Image& image, std::vector<BrokerId> places, BrokerId leav
                  BrokerId successor) {
   const Broker* broker = image.FindBroker(successor);
   if (!broker || !TakesReplicas(*broker) || Contains(places, successor)) return false;
+  if (IsCordoned(image, successor)) return false;
   std::ranges::replace(places, leaves, successor);
   return broker->state != BrokerState::kDrained || MostStayOn(image, places) ||
          KRONIKA_PLANTED("leaves-onto-drained-brokers");

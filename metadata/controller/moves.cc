@@ -7,6 +7,7 @@
 #include <set>
 
 #include "base/contains.h"
+#include "metadata/configs/live_configs.h"
 #include "metadata/controller/batch_limits.h"
 #include "metadata/controller/broker_states.h"
 #include "metadata/controller/refuse.h"
@@ -17,7 +18,8 @@
 namespace kronika::metadata {
 namespace {
 
-std::optional<Refusal> CheckTarget(const Image& image, const std::vector<BrokerId>& target) {
+std::optional<Refusal> CheckTarget(const Image& image, const GroupMembers& members,
+                                   const std::vector<BrokerId>& target) {
   const auto code = RefusalCode::kInvalidReplicaAssignment;
   if (target.empty())
     return Refuse(code, "The manual partition assignment includes an empty replica list.");
@@ -28,7 +30,7 @@ std::optional<Refusal> CheckTarget(const Image& image, const std::vector<BrokerI
                                     "than once.",
                                     id.value));
   }
-  return CheckPlaces(image, target);
+  return CheckPlaces(image, target, PlacesOf(members).replicas);
 }
 
 // Somebody leaves the places where the partition is confirmed to be.
@@ -99,7 +101,7 @@ class Mover {
           RefusalCode::kInvalidRequest,
           fmt::format("{}-{} cannot move: {}.", request.topic, request.partition, LostText()));
     } else {
-      if (auto wrong = CheckTarget(view_.image, *request.replicas)) return wrong;
+      if (auto wrong = CheckTarget(view_.image, partition.members, *request.replicas)) return wrong;
       if (auto small = CheckBatchBytes(view_, topic->configs, {*request.replicas})) return small;
       if (!factor_may_change_ && request.replicas->size() != target.size()) {
         return Refuse(RefusalCode::kInvalidReplicationFactor,
@@ -118,8 +120,9 @@ class Mover {
     MembershipWished wish = MoveTo(view_.image, partition, target);
     const bool pins = view_.image.format_version >= kVersionOfBalance;
     if (pins) wish.reason = MoveReason::kOperator;
-    // Asked for again: what is under way goes on.
-    const bool same = wish.voters == (members.wish ? members.wish->voters : members.voters);
+    // Asked for again: what is under way goes on. A move of the balancer becomes the operator's.
+    const bool same = !IsBalancerMove(members) &&
+                      wish.voters == (members.wish ? members.wish->voters : members.voters);
     if (same && (!pins || partition.pinned)) return std::nullopt;
     Record record = std::move(wish);
     if (same) record = PinSet{.topic = topic.id, .partition = partition.number, .pinned = true};
@@ -175,15 +178,35 @@ BrokerId PreferredLeader(const GroupMembers& members) {
   return members.voters.front().broker;
 }
 
+bool IsBalancerMove(const GroupMembers& members) {
+  return members.wish && members.wish->reason > MoveReason::kOperator && PlacesOf(members).moving();
+}
+
+bool IsUnderRepair(const GroupMembers& members) {
+  if (!members.wish) return false;
+  const auto is_renewed = [&](raft::ReplicaId voter) {
+    return !Contains(members.voters, voter) && Contains(BrokersOf(members.voters), voter.broker);
+  };
+  return members.wish->reason == MoveReason::kRepair ||
+         std::ranges::any_of(members.wish->voters, is_renewed);
+}
+
 std::vector<BrokerId> BrokersOf(const std::vector<raft::ReplicaId>& replicas) {
   std::vector<BrokerId> out;
   for (const auto& replica : replicas) out.push_back(replica.broker);
   return out;
 }
 
-std::optional<Refusal> CheckPlaces(const Image& image, const std::vector<BrokerId>& places) {
+std::optional<Refusal> CheckPlaces(const Image& image, const std::vector<BrokerId>& places,
+                                   const std::vector<BrokerId>& current) {
   const auto code = RefusalCode::kInvalidReplicaAssignment;
   for (const BrokerId id : places) {
+    if (!Contains(current, id) && IsCordoned(image, id)) {
+      return Refuse(
+          code,
+          fmt::format("The manual partition assignment includes broker {}, which is cordoned ({}).",
+                      id.value, kCordonConfig));
+    }
     const Broker* known = image.FindBroker(id);
     if ((known && TakesReplicas(*known)) || image.IsLateFounder(id)) continue;
     const std::string_view why = known ? WhyNoReplicas(*known) : "";

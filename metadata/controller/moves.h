@@ -45,10 +45,16 @@ ReplicaPlaces PlacesOf(const GroupMembers& members);
 // A new order of the same brokers counts at once, since no move is listed that one could wait for.
 BrokerId PreferredLeader(const GroupMembers& members);
 
+// Whether the balancer is moving replicas of the partition. Kafka's tools are not told of that.
+bool IsBalancerMove(const GroupMembers& members);
+// Whether a replica is being replaced because its broker is away, or its data lost or damaged.
+bool IsUnderRepair(const GroupMembers& members);
+
 std::vector<BrokerId> BrokersOf(const std::vector<raft::ReplicaId>& replicas);
 
-// Whether a partition may be placed there by hand.
-std::optional<Refusal> CheckPlaces(const Image& image, const std::vector<BrokerId>& places);
+// Whether a partition may be placed there by hand. It may stay on cordoned brokers in `current`.
+std::optional<Refusal> CheckPlaces(const Image& image, const std::vector<BrokerId>& places,
+                                   const std::vector<BrokerId>& current = {});
 
 // The wish for the partition to be on `target`, unchecked.
 MembershipWished MoveTo(const Image& image, const Partition& partition,

@@ -76,6 +76,8 @@ inline constexpr std::uint32_t kVersionOfTiering = 12;
 inline constexpr std::uint32_t kVersionOfCatalogRepairs = 13;
 // The store keeps the last reading of the wall clock, and how long that clock stays in doubt.
 inline constexpr std::uint32_t kVersionOfClockRecords = 13;
+// Brokers can be cordoned, and repairs exempted from the replication throttles.
+inline constexpr std::uint32_t kVersionOfCordons = 13;
 // Leaders can be asked for the parts of a share group's lag.
 inline constexpr std::uint32_t kVersionOfLagParts = 13;
 

@@ -105,7 +105,10 @@ void DescribeNode(const Services& services, const DescribeConfigsRequest& reques
 
 void DescribeThisBroker(const Services& services, const DescribeConfigsRequest& request,
                         const Asked& asked, Described& out) {
-  for (const auto& known : metadata::DescribeBrokerConfigs(services.broker_configs)) {
+  auto configs = metadata::DescribeBrokerConfigs(services.broker_configs);
+  const auto cordon = metadata::FindBrokerConfig(metadata::kCordonConfig);
+  if (cordon) configs.push_back({.definition = &*cordon, .value = ""});
+  for (const auto& known : configs) {
     if (!IsAskedFor(asked, known.definition->name)) continue;
     const auto source =
         known.set ? metadata::ConfigSource::kStaticBroker : metadata::ConfigSource::kDefault;

@@ -3,7 +3,7 @@
 //
 //   v3   an error of the whole request: none here
 //   v4   total and usable bytes
-//   v5   whether new replicas are kept away from the directory: they never are
+//   v5   whether new replicas are kept away from the directory (cordoned.log.dirs)
 //
 // A broker has one directory. What it does not have is left out, as in Kafka: unknown topics, and
 // partitions without a replica here. Usable is what may still be written until producers are
@@ -17,6 +17,7 @@
 
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/request/lookup.h"
+#include "metadata/configs/live_configs.h"
 
 namespace kronika::broker {
 namespace {
@@ -72,6 +73,7 @@ void Answer(const Services& services, const RequestContext&,
       response.warnings.push_back({.kind = std::string(each.kind), .text = std::move(each.text)});
   }
   const auto image = services.metadata->Image();
+  directory.is_cordoned = metadata::IsCordoned(*image, services.broker);
   if (!request->topics) {
     image->topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
       if (!topic->hidden) AddReplicas(services, *topic, nullptr, request->include_tiers, directory);

@@ -1,5 +1,7 @@
 // ListPartitionReassignments (key 46), version 0: the partitions that are on their way to other
 // brokers, as this broker's image has them. What is not moving, or not there, is left out.
+// So are the balancer's moves, unless Kronika's own field asks for them: Kafka's tools neither
+// execute a plan nor remove its throttle while any reassignment is listed.
 //
 // Source: Kafka protocol guide; KIP-455.
 #include "proto/kafka/list_partition_reassignments.h"
@@ -21,8 +23,9 @@ std::vector<std::int32_t> Numbers(const std::vector<BrokerId>& brokers) {
   return out;
 }
 
-void Add(const metadata::Topic& topic, const metadata::Partition& partition,
+void Add(const metadata::Topic& topic, const metadata::Partition& partition, bool include_balancer,
          ListPartitionReassignmentsResponse& response) {
+  if (!include_balancer && metadata::IsBalancerMove(partition.members)) return;
   const auto places = metadata::PlacesOf(partition.members);
   if (!places.moving()) return;
   if (response.topics.empty() || response.topics.back().name != topic.name)
@@ -43,7 +46,8 @@ void Answer(const Services& services, const RequestContext&,
   if (!request->topics) {
     image->topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
       if (topic->hidden) return;
-      for (const auto& partition : topic->partitions) Add(*topic, *partition, response);
+      for (const auto& partition : topic->partitions)
+        Add(*topic, *partition, request->include_balancer, response);
     });
     return reply(response);
   }
@@ -53,7 +57,7 @@ void Answer(const Services& services, const RequestContext&,
     for (const auto& partition : topic->partitions) {
       if (std::ranges::find(asked.partition_indexes, partition->number) !=
           asked.partition_indexes.end())
-        Add(*topic, *partition, response);
+        Add(*topic, *partition, request->include_balancer, response);
     }
   }
   reply(response);

@@ -10,6 +10,7 @@
 
 #include "broker/kafka/api/logger_config.h"
 #include "broker/kafka/api/serve.h"
+#include "metadata/configs/live_configs.h"
 #include "metadata/image/format_version.h"
 
 namespace kronika::broker {
@@ -26,6 +27,22 @@ inline Result<metadata::ConfigScope> ScopeOf(const metadata::Image& image,
   }
   KRONIKA_TRY(metadata::NeedsFormatVersion(image, metadata::kVersionOfGroupConfigs));
   return metadata::ConfigScope::kGroup;
+}
+
+// Only a broker itself knows its data directory; Kafka's clients send it its own configs.
+inline bool CordonsUnknownDirectory(const Services& services,
+                                    const metadata::AlterRequest& request) {
+  if (request.scope != metadata::ConfigScope::kBroker) return false;
+  return std::ranges::any_of(request.changes, [&](const metadata::ConfigChange& change) {
+    using enum metadata::ConfigOperation;
+    if (change.name != metadata::kCordonConfig || change.operation == kDelete ||
+        change.operation == kSubtract)
+      return false;
+    const std::string value = change.value.value_or("");
+    if (value.empty() || value == "*") return false;
+    return request.subject != std::to_string(services.broker.value) ||
+           value != services.data_directory().path;
+  });
 }
 
 // `read` makes the change of a resource, or says in one sentence why it cannot be understood.
@@ -68,6 +85,12 @@ void AnswerAltered(const Services& services, const RequestContext& context, cons
       continue;
     }
     change->scope = *scope;
+    if (CordonsUnknownDirectory(services, *change)) {
+      out.error_code = KafkaError::kInvalidRequest;
+      out.error_message =
+          "cordoned.log.dirs must be *, or the value of log.dirs in a request to that broker";
+      continue;
+    }
     positions.push_back(response.responses.size() - 1);
     call.changes.push_back(std::move(*change));
   }

@@ -20,6 +20,8 @@ constexpr std::int16_t kFetchAnswerTopicIdsFirstVersion = 13;
 constexpr std::int16_t kFetchHintsFirstVersion = 16;
 // Many partitions on a slow disk would else outlast the client's request.timeout.ms.
 constexpr Duration kFetchRoundMax = std::chrono::seconds(5);
+// A client that never waits would never have its turn at the memory.
+constexpr std::int32_t kMemoryWaitMsMin = 500;
 
 std::size_t NotNegative(std::int32_t value) {
   return static_cast<std::size_t>(std::max(value, 0));
@@ -28,6 +30,11 @@ std::size_t NotNegative(std::int32_t value) {
 std::size_t BytesWithinQuota(const RequestContext& context) {
   const auto throttle = context.throttle.lock();
   return throttle ? throttle->FetchBytesMax() : SIZE_MAX;
+}
+
+Duration FetchWaitOf(const kafka::FetchRequest& request, const net::FetchLease& lease) {
+  const std::int32_t min_ms = lease.AnswerBytesMax() == 0 ? kMemoryWaitMsMin : 0;
+  return std::chrono::milliseconds(std::max(request.max_wait_ms, min_ms));
 }
 
 std::shared_ptr<FetchTurns> TurnsOf(ConnectionState& connection) {
@@ -92,7 +99,7 @@ FetchCall::FetchCall(const Services& services, const RequestContext& context,
       rack_(request.rack_id),
       bytes_max_(NotNegative(std::min(request.max_bytes, services.settings.fetch_bytes_max))),
       bytes_min_(NotNegative(request.min_bytes)),
-      deadline_(services.loop->Now() + std::chrono::milliseconds(std::max(request.max_wait_ms, 0))),
+      deadline_(services.loop->Now() + FetchWaitOf(request, *context.lease)),
       right_(RightOf(request)) {}
 
 void FetchCall::AddTargets(const kafka::FetchRequest& request) {
@@ -133,6 +140,10 @@ void FetchCall::AddTargets(const kafka::FetchRequest& request) {
 }
 
 void FetchCall::ReadAll() {
+  for (const Target& target : targets_) target.out->records = Slices{};
+  context_.lease->Restart();
+  lacks_memory_ = false;
+  waits_for_memory_ = false;
   bytes_max_ = std::min(bytes_max_, BytesWithinQuota(context_));
   bytes_min_ = std::min(bytes_min_, bytes_max_);
   reading_ = 0;
@@ -183,20 +194,30 @@ void FetchCall::ReadOne(Target& target) {
     if (nearer != kNoBroker) return SendElsewhere(target, nearer, status);
   }
   if (!must_answer_) replica.partition->waiters().Join(places_.emplace_back(this));
-  const bool late = bytes_read_ > 0 && services_.loop->Now() - round_began_ > kFetchRoundMax;
-  const std::size_t left = late ? 0 : bytes_max_ - std::min(bytes_max_, bytes_read_);
-  replica.partition->Read({.offset = target.offset,
-                           .bytes_max = std::min(target.bytes_max, left),
-                           .first_batch_whole = bytes_read_ == 0,
-                           .isolation = isolation_,
-                           .waits_for_bucket = false},
+  replica.partition->Read(ReserveRead(target),
                           [self = shared_from_this(), &target](ReadResult result) {
                             self->OnRead(target, std::move(result));
                           });
 }
 
+ReadRequest FetchCall::ReserveRead(const Target& target) {
+  const std::size_t room = context_.lease->AnswerBytesMax();
+  lacks_memory_ = lacks_memory_ || room == 0;
+  const bool late = bytes_read_ > 0 && services_.loop->Now() - round_began_ > kFetchRoundMax;
+  const std::size_t limit = late || lacks_memory_ ? 0 : std::min(bytes_max_, room);
+  const ReadRequest out{
+      .offset = target.offset,
+      .bytes_max = std::min(target.bytes_max, limit - std::min(limit, bytes_read_)),
+      .first_batch_whole = bytes_read_ == 0 && !lacks_memory_,
+      .isolation = isolation_,
+      .waits_for_bucket = false};
+  if (out.bytes_max > 0 || out.first_batch_whole) context_.lease->Reserve(out.bytes_max);
+  return out;
+}
+
 void FetchCall::OnRead(Target& target, ReadResult result) {
   if (finished_) return;
+  context_.lease->Hold(result.records);
   const bool must_answer = must_answer_;
   if (result.error != KafkaError::kNone) {
     Refuse(target, result.error);
@@ -254,9 +275,17 @@ void FetchCall::SendElsewhere(Target& target, BrokerId nearer, const PartitionSt
 }
 
 void FetchCall::OnAllRead() {
-  if (must_answer_ || bytes_read_ >= bytes_min_) return Finish();
-  if (bytes_read_ > 0 && std::ranges::any_of(targets_, &Target::is_behind)) return Finish();
+  if (must_answer_) return Finish();
+  const bool is_behind = std::ranges::any_of(targets_, &Target::is_behind);
+  waits_for_memory_ = lacks_memory_ && is_behind && bytes_read_ == 0 && !changed_;
+  if (waits_for_memory_) return Park();
+  if (bytes_read_ >= bytes_min_) return Finish();
+  if (bytes_read_ > 0 && (is_behind || !context_.lease->may_linger())) return Finish();
   if (changed_ || bytes_read_ + bytes_grown_ >= bytes_min_) return ReadAgainSoon();
+  Park();
+}
+
+void FetchCall::Park() {
   if (!connection_place_.waiting()) return Drop();  // the connection ended during a read
   is_parked_ = true;
   has_waited_ = true;
@@ -264,11 +293,18 @@ void FetchCall::OnAllRead() {
   if (timer_.value == 0) {
     timer_ = services_.loop->RunAt(deadline_, [self = shared_from_this()] { self->OnTimeOver(); });
   }
+  if (!waits_for_memory_) return;
+  context_.lease->Wait([call = weak_from_this()] {
+    const auto self = call.lock();
+    if (!self || !self->is_parked_) return;
+    const TimedWork work(self->context_.throttle);
+    self->ReadAll();
+  });
 }
 
 void FetchCall::OnGrown(std::uint64_t bytes) {
   bytes_grown_ += bytes;
-  if (KRONIKA_PLANTED("fetch-sleeps-on")) return;
+  if (waits_for_memory_ || KRONIKA_PLANTED("fetch-sleeps-on")) return;
   if (is_parked_ && bytes_read_ + bytes_grown_ >= bytes_min_) ReadAgainSoon();
 }
 
@@ -339,6 +375,7 @@ void FetchCall::Finish() {
   RememberTurns();
   if (!KRONIKA_PLANTED("parked-fetch-keeps-its-right")) CheckRightsAgain();
   finished_ = true;
+  context_.lease->StopWaiting();
   services_.loop->Cancel(timer_);
   places_.clear();
   connection_place_.Leave();
@@ -358,6 +395,7 @@ void FetchCall::Drop() {
   // The timer may hold the last reference.
   const auto keep_alive = shared_from_this();
   finished_ = true;
+  context_.lease->StopWaiting();
   services_.loop->Cancel(timer_);
   timer_ = {};
   for (auto& place : places_) place.Leave();

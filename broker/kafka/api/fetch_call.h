@@ -18,6 +18,8 @@
 // 7. A round that has records and leaves others unread does not wait for `min_bytes`: reads end
 //    early at limits, whole batches and cached pieces, and no append would change that.
 // 8. Partitions are read in turns (fetch_turns.h), and answered in the order of the request.
+// 9. Records are charged to its lease before they are read (net/fetch_memory.h). Without room it
+//    reads only offsets and errors, and waits for memory instead of appends.
 //
 // Source: Kafka's fetch semantics (limits, minimum bytes); KIP-74.
 #pragma once
@@ -92,10 +94,12 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   void ReadAll();
   void ReadOn();
   void ReadOne(Target& target);
+  ReadRequest ReserveRead(const Target& target);
   void OnRead(Target& target, ReadResult result);
   void Refuse(Target& target, KafkaError error);
   void SendElsewhere(Target& target, BrokerId nearer, const PartitionStatus& status);
   void OnAllRead();
+  void Park();
   void OnGrown(std::uint64_t bytes);
   void OnUnstableGrown(std::uint64_t bytes);
   void OnStableMoved();
@@ -134,6 +138,8 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   bool unstable_grown_ = false;    // since then, behind what read_committed sees
   bool must_answer_ = false;       // this round is the last: an error, a change, or no time left
   bool changed_ = false;           // a partition said so; the next round is the last
+  bool lacks_memory_ = false;      // this round reads no more records
+  bool waits_for_memory_ = false;
   bool is_parked_ = false;
   bool has_waited_ = false;
   bool read_is_posted_ = false;

@@ -112,11 +112,15 @@ void ShareFetchCall::Look() {
   const rights::Access access(services_, context_, kafka::ShareFetchRequest::kApiKey);
   if (!fetches_ || !access.Shows(rights::ShareFetchNeeds::kGroup, group_)) return Answer(0);
   Round round{.access = access, .budget = asked_};
+  context_.lease->Restart();
+  const std::size_t room = context_.lease->AnswerBytesMax();
+  round.lacks_memory = room == 0;
+  round.budget.bytes_max = std::min(round.budget.bytes_max, room);
   if (const auto throttle = context_.throttle.lock())
     round.budget.bytes_max = std::min(round.budget.bytes_max, throttle->FetchBytesMax());
   for (Target& target : targets_) LookAt(target, round);
   const Instant now = services_.loop->Now();
-  const bool soon = round.expected > 0 || round.is_opening;
+  const bool soon = round.expected > 0 || round.is_opening || round.lacks_memory;
   const Instant end = soon ? deadline_ + kShareOvertimeMax : deadline_;
   if (round.budget.records > 0) return Answer(round.budget.bytes);
   if (round.must_answer || !round.has_usable || now >= end) {
@@ -135,6 +139,10 @@ void ShareFetchCall::Look() {
   if (now < deadline_) next = std::min(next, deadline_);
   services_.loop->Cancel(timer_);
   timer_ = services_.loop->RunAt(next, [self = keep_alive] { self->Look(); });
+  if (!round.lacks_memory) return;
+  context_.lease->Wait([call = weak_from_this()] {
+    if (const auto self = call.lock()) self->Look();
+  });
 }
 
 void ShareFetchCall::LookAt(Target& target, Round& round) {
@@ -155,6 +163,7 @@ void ShareFetchCall::LookAt(Target& target, Round& round) {
   round.is_opening = round.is_opening || target.opening;
   if (share == nullptr) return round.unopened.push_back(&target);
   if (asked_.bytes_max == 0) return;  // as in Kafka, not even a first batch
+  if (round.lacks_memory) return target.Leave();
   share->Join(target);
   const bool is_confirmed = IsConfirmed(target, **leader);
   const std::int64_t backlog = round.budget.full() ? 0 : share->Backlog();
@@ -171,6 +180,7 @@ void ShareFetchCall::LookAt(Target& target, Round& round) {
   SharePartition::Acquisition got = share->Acquire(session->holder, round.budget);
   if (got.more_soon) round.expected += backlog;
   if (!got.records.ranges.empty()) session->acquired_from.insert(target.id);
+  context_.lease->Hold(got.records.batches);
   target.records = std::move(got.records);
   target.error = {got.error};
   round.must_answer = round.must_answer || got.error != KafkaError::kNone;
@@ -237,6 +247,7 @@ void ShareFetchCall::OnChanged() {
 
 void ShareFetchCall::End() {
   ended_ = true;
+  context_.lease->StopWaiting();
   Leave();
   services_.loop->Cancel(timer_);
   for (Target& target : targets_) target.Leave();

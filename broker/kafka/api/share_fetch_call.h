@@ -11,6 +11,7 @@
 //    session (Q5).
 // 3. The partitions of a session take turns at being first. For a moment the call waits for one
 //    that will have records soon, or a partition that is quicker would always win.
+// 4. No record is locked without memory for the answer (net/fetch_memory.h).
 #pragma once
 
 #include <cstdint>
@@ -62,6 +63,7 @@ class ShareFetchCall final : public std::enable_shared_from_this<ShareFetchCall>
     bool has_usable = false;
     bool is_opening = false;
     bool must_answer = false;
+    bool lacks_memory = false;
   };
 
   // Of the connection: memory for requests is short; it has ended.

@@ -1,9 +1,29 @@
 // Topics, replicas and leaders; see lookup.h.
 #include "broker/kafka/request/lookup.h"
 
+#include "base/contains.h"
 #include "metadata/controller/moves.h"
 
 namespace kronika::broker {
+namespace {
+
+// A move of the balancer is not listed as a reassignment, so tools would take an added replica for
+// a higher replication factor. Clients see the old replicas, then the new ones.
+std::vector<BrokerId> ReplicasInBalancerMove(const metadata::GroupMembers& members,
+                                             const PartitionLeadership& led) {
+  const auto rank = [&](const std::vector<BrokerId>& brokers) {
+    return std::pair(
+        Contains(brokers, led.leader),
+        std::ranges::count_if(brokers, [&](BrokerId id) { return Contains(led.in_sync, id); }));
+  };
+  std::vector<BrokerId> out = metadata::BrokersOf(members.voters);
+  if (members.wish)
+    out = std::ranges::max(out, metadata::BrokersOf(members.wish->voters), {}, rank);
+  if (led.leader != kNoBroker && !Contains(out, led.leader)) out.push_back(led.leader);
+  return out;
+}
+
+}  // namespace
 
 const metadata::Listener* FindListener(const metadata::Image& image, BrokerId broker,
                                        std::string_view listener) {
@@ -27,11 +47,16 @@ DescribedPartition DescribePartition(const Services& services, const metadata::I
   } else {
     out.leader = led.leader;
   }
-  for (const BrokerId replica : metadata::PlacesOf(partition.members).replicas) {
+  const bool unlisted = metadata::IsBalancerMove(partition.members);
+  const std::vector<BrokerId> replicas = unlisted ? ReplicasInBalancerMove(partition.members, led)
+                                                  : metadata::PlacesOf(partition.members).replicas;
+  for (const BrokerId replica : replicas) {
     out.replicas.push_back(replica.value);
     if (!IsLive(services, replica)) out.offline.push_back(replica.value);
   }
-  for (const BrokerId broker : led.in_sync) out.in_sync.push_back(broker.value);
+  for (const BrokerId broker : led.in_sync) {
+    if (!unlisted || Contains(replicas, broker)) out.in_sync.push_back(broker.value);
+  }
   return out;
 }
 

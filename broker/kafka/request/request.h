@@ -17,6 +17,7 @@
 #include "base/loop.h"
 #include "broker/kafka/quota/throttle.h"
 #include "broker/model/error_counts.h"
+#include "broker/net/fetch_memory.h"
 #include "broker/net/request_sink.h"
 #include "broker/partition/waiting/wait_list.h"
 #include "proto/kafka/response_errors.h"
@@ -42,6 +43,7 @@ struct ConnectionState {
   WaitList waiting;
   std::shared_ptr<FetchSession> fetch_session;     // null: none was opened
   std::shared_ptr<FetchTurns> fetch_turns;         // null: it has not fetched yet
+  std::shared_ptr<net::FetchReader> fetch_reader;  // the same
   std::shared_ptr<const metadata::Caller> caller;  // null: not known yet
   bool principal_told = false;                     // to the connection
   std::shared_ptr<Throttle> throttle;              // null: the cluster has had no quota yet
@@ -61,6 +63,7 @@ struct RequestContext {
   std::shared_ptr<const metadata::Caller> caller = nullptr;  // never null for a handler
   bool encrypted = false;                                    // the connection has TLS
   std::weak_ptr<Throttle> throttle = {};
+  std::shared_ptr<net::FetchLease> lease = {};  // of Fetch and ShareFetch
 };
 
 // Where the answer to one request goes, with what its encoding needs.
@@ -70,6 +73,7 @@ struct ReplyPath {
   std::int32_t correlation_id = 0;
   std::shared_ptr<ErrorCounts> errors = nullptr;  // shared: a reply may outlive the dispatcher
   std::weak_ptr<Throttle> throttle = {};
+  std::shared_ptr<net::FetchLease> lease = {};  // of Fetch and ShareFetch
 };
 
 // The response header: the correlation id, and an empty tag section in version 1.
@@ -170,7 +174,9 @@ class Reply {
   void Deliver(Encoded encoded) {
     if (encoded.too_large) return Close("an answer of more than 128 MiB; ask for less at once");
     CountErrors(encoded.errors);
-    std::exchange(path_.done, {})(net::Outcome::Reply(std::move(encoded.bytes)));
+    net::Outcome outcome = net::Outcome::Reply(std::move(encoded.bytes));
+    outcome.lease = std::move(path_.lease);
+    std::exchange(path_.done, {})(std::move(outcome));
   }
   void CountErrors(const Errors& errors) {
     for (const kafka::KafkaError error : errors) ++(*path_.errors)[{Response::kApiKey, error}];

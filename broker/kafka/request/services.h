@@ -92,6 +92,7 @@ struct Services {
   std::function<HealthWarnings()> health_warnings = [] { return HealthWarnings(); };
   std::function<void(LogLevel)> set_log_level = [](LogLevel) {};  // of `log`
   std::function<Instant()> precise_now = &PreciseNow;  // read only under a request_percentage
+  std::size_t fetch_memory_bytes = SIZE_MAX;           // see net/fetch_memory.h
 };
 
 }  // namespace kronika::broker

@@ -40,6 +40,7 @@ Result<std::map<PartitionName, std::string>> MovePartitions(Cluster& cluster,
 
 Result<std::map<PartitionName, MoveUnderWay>> ListMoves(Cluster& cluster) {
   kafka::ListPartitionReassignmentsRequest request;
+  request.include_balancer = true;
   request.timeout_ms = PatienceOfBroker(cluster);
   KRONIKA_ASSIGN(auto answer, cluster.CallAny(request));
   KRONIKA_TRY(CheckPart(answer, "the moves"));

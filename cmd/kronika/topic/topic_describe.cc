@@ -184,7 +184,9 @@ class Description {
   std::int64_t ReplicasOf(const TopicInfo& topic, const PartitionInfo& partition) const {
     const auto move = moves_.find({topic.name, partition.index});
     return std::ranges::count_if(partition.replicas, [&](std::int32_t broker) {
-      return move == moves_.end() || std::ranges::count(move->second.adding, broker) == 0;
+      // During a move of the balancer, Metadata has only the old or only the new replicas.
+      return move == moves_.end() || partition.replicas.size() < move->second.replicas.size() ||
+             std::ranges::count(move->second.adding, broker) == 0;
     });
   }
 

@@ -111,6 +111,7 @@ broker::BrokerConfig SimBroker::ConfigOf(const metadata::Identity& identity) {
   for (const auto& contact : identity.contacts) config.first_contacts.push_back(contact.broker);
   config.founding_version = plan_.founding_version;
   config.storage_cache_bytes = plan_.storage_cache_bytes;
+  config.fetch_memory_bytes = plan_.fetch_memory_bytes;
   config.clock_pause = std::chrono::seconds(8);
   config.groups.raft.tail_bytes_max = 64 << 10;
   return config;

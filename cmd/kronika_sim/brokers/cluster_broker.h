@@ -38,6 +38,7 @@ struct ClusterPlan {
   std::size_t job_bytes_min = 0;  // of the brokers' workers; 0: they have none
   SimBucket* bucket = nullptr;    // null: the brokers have none
   std::size_t storage_cache_bytes = 0;
+  std::size_t fetch_memory_bytes = 1 << 30;
   Log* log = nullptr;
   std::function<void(const std::string&)> violate;
 

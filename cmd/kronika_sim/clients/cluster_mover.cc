@@ -62,6 +62,7 @@ void SimMover::LearnTopics() {
 
 void SimMover::Look() {
   kafka::ListPartitionReassignmentsRequest request;
+  request.include_balancer = true;
   client_.Ask(world_.AnyBroker(), request, 0,
               [this](Result<kafka::ListPartitionReassignmentsResponse> answer) {
                 Looked(std::move(answer));

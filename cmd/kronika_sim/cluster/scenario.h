@@ -26,7 +26,8 @@ struct Scenario {
   bool expires = false;  // there are topics with retention
   bool adds_partitions = false;
   bool undeletes = false;
-  bool jumps_clocks = false;  // beside every second fault
+  bool has_little_memory = false;  // a read or two from the disk make other fetches wait
+  bool jumps_clocks = false;       // beside every second fault
   // The faults begin when a catalog has nearly 256 extents, which takes a minute.
   bool has_long_catalogs = false;
   std::size_t founders = kBrokersThatStay;  // a fourth one leaves

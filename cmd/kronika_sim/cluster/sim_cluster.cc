@@ -54,6 +54,7 @@ SimCluster::SimCluster(const Scenario& scenario, SeedArguments::Log log)
         {{"balance.repair.after.ms", "1500"}, {"balance.settle.ms", "500"}});
   if (scenario.undeletes) plan_.broker_defaults["delete.topic.grace.ms"] = "800";
   if (workload != Workload::kPlain) PlanTransactions(seed);
+  if (scenario.has_little_memory) plan_.fetch_memory_bytes = 4 << 20;
   if (scenario.tiers) PlanTiering();
   if (seed % 7 < 2) plan_.broker_defaults["scrub.interval.ms"] = "2500";
   // Workers take every batch and group commit, or only the larger ones.

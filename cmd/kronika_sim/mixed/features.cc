@@ -73,6 +73,7 @@ void Features::MakeScenario(Rng& rng) {
   scenario_.tiers = Has(Feature::kBucket);
   scenario_.keyed = Has(Feature::kCompaction);
   scenario_.trims = Has(Feature::kTrims);
+  scenario_.has_little_memory = scenario_.seed % 5 == 3;
   scenario_.expires = Has(Feature::kRetention);
   scenario_.undeletes = Has(Feature::kUndelete);
   const bool grows = rng.Chance(0.5);

@@ -91,6 +91,43 @@ class OneOfFourDies(BalanceTest):
         self.assert_nothing_is_lost()
 
 
+@repeats("BalanceTest.AThrottleOnARepairIsNamedUnlessRepairsAreExempt")
+class ARepairIsThrottled(BalanceTest):
+    def kafka_tool(self, name, *words, check=True):
+        done = run([self.folder / "bin" / f"kafka-{name}.sh", "--bootstrap-server", self.at(0), *words], 60, check)
+        return done.stdout + done.stderr
+
+    def cordon(self, value):
+        return self.kafka_tool("configs", "--alter", "--broker", "4", "--add-config", f"cordoned.log.dirs={value}", check=False)
+
+    def wait_for_warning(self, text):
+        def warns():
+            health = self.cluster.command("cluster", "health", check=False)
+            return text in health.stdout + health.stderr
+        wait_for(warns, PATIENCE, f"health says {text}", 0.5)
+
+    def test_it_is_named_hidden_from_kafkas_tools_and_exempted(self):
+        run([BINARY, "links", self.folder / "bin"])
+        self.cluster.command("topic", "create", TOPIC, "-p", "1")
+        clients.kcat(self.at(0), "-P", "-t", TOPIC, stdin=f"{'x' * 99_999}\n" * 200)
+        self.cluster.grow()
+        self.assertIn("must be *", self.cordon("/elsewhere"))
+        self.assertIn("Completed", self.cordon("*"))
+        self.assertIn("cordoned.log.dirs=*", self.kafka_tool("configs", "--describe", "--broker", "4"))
+        self.cluster.kill(2)
+        self.configure("leader.replication.throttled.rate=1000", "balance.repair.after.ms=1000")
+        self.wait_for_warning("no uncordoned broker")
+        self.configure("--broker", "4", "--reset", "cordoned.log.dirs")
+        self.wait_for_warning("`kronika config set --reset leader.replication.throttled.rate`")
+        self.assertIn("throttled to 1000 bytes", str(self.plan()["obstacles"]))
+        self.assertIn(TOPIC, self.cluster.command("partition", "moves").stdout)
+        self.assertIn("No partition reassignments", self.kafka_tool("reassign-partitions", "--list"))
+        self.assertEqual([1, 2, 3], sorted(self.places()[0]))
+        self.configure("balance.repair.throttled=false")
+        wait_for(lambda: sorted(self.places()[0]) == [1, 2, 4], PATIENCE, "the repair ends", 0.5)
+        self.assertLess(19e6, sum(self.cluster.metric(broker, "kronika_move_bytes_sent_total") for broker in (0, 1)))
+
+
 class OneIsHeld(BalanceTest):
     def of_the_others(self, metric):
         return sum(self.cluster.metric(broker, metric) for broker in (0, 1, 3))

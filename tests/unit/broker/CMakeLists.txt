@@ -13,8 +13,8 @@ kronika_test(unit_broker_api LAYER unit
   DEPS kronika_broker_api kronika_record_batch kronika_fakes)
 kronika_test(unit_broker_offsets LAYER unit
   SOURCES ${planted} kafka/api/fake_cluster.cc kafka/api/transactional_offsets_test.cc kafka/api/consumer_protocol_test.cc
-    kafka/api/restore_test.cc kafka/quota_test.cc
-  DEPS kronika_broker_api kronika_record_batch kronika_fakes)
+    kafka/api/restore_test.cc kafka/quota_test.cc kafka/api/fetch_memory_test.cc kafka/api/fetch_property_test.cc
+  DEPS kronika_broker_api kronika_replica kronika_fake_log_store kronika_record_batch kronika_fakes)
 if(KRONIKA_TEST_BUILD)
   kronika_protobuf(kronika_example_wire tests/unit/broker/controller/example_operation.proto)
 endif()
@@ -30,7 +30,7 @@ kronika_test(unit_broker_cluster LAYER unit
   DEPS kronika_group kronika_membership kronika_replicas kronika_broker_admin kronika_broker_partition kronika_fake_log_store kronika_fakes
        kronika_raft_fakes kronika_example_wire)
 kronika_test(unit_broker_bucket LAYER unit
-  SOURCES bucket/owner_test.cc ${planted}
+  SOURCES bucket/owner_test.cc bucket/deletion_conditions_test.cc ${planted}
   DEPS kronika_bucket_owner kronika_fakes)
 kronika_test(unit_broker_generation LAYER unit
   SOURCES recovery/plan_test.cc ${planted}
@@ -39,7 +39,7 @@ kronika_test(unit_broker_group LAYER unit
   SOURCES coordinator/group/group_rig.cc coordinator/group/consumer_group_test.cc coordinator/group/consumer_migration_test.cc
     coordinator/group/consumer_random_test.cc coordinator/group/proposal_batch_test.cc coordinator/group/topic_changes_test.cc
     coordinator/group/offset_sweeps_test.cc coordinator/group/group_parts_test.cc coordinator/group/share_group_test.cc
-    ${planted}
+    coordinator/group/expiry_conditions_test.cc ${planted}
   DEPS kronika_group_state)
 kronika_test(unit_broker_login LAYER unit
   SOURCES ${planted} model/audit_log_test.cc kafka/login/logins_test.cc kafka/login/mechanisms_test.cc
@@ -57,9 +57,9 @@ kronika_test(unit_broker_partition LAYER unit
 kronika_test(unit_broker_replicas LAYER unit
   SOURCES partition/pending_appends_test.cc partition/isr_test.cc partition/disk_reserve_test.cc replicas/ballast_test.cc
     replicas/recovery_test.cc replicas/replicas_test.cc replicas/written_ahead_test.cc
-    partition/replica_test.cc coordinator/group/offsets_partition_test.cc
+    partition/overload_test.cc partition/replica_test.cc coordinator/group/offsets_partition_test.cc
     partition/staged_installs_test.cc partition/batch_checker_test.cc replicas/retention_test.cc replicas/deletion_guard_test.cc
-    ${planted}
+    replicas/clock_watch_test.cc replicas/deletion_conditions_test.cc ${planted}
   DEPS kronika_replicas kronika_group kronika_fake_log_store kronika_raft_fakes kronika_fakes)
 kronika_test(unit_replica_transactions LAYER unit
   SOURCES partition/replica_transactions_test.cc partition/replica_restore_test.cc partition/replica_log_test.cc
@@ -67,7 +67,7 @@ kronika_test(unit_replica_transactions LAYER unit
   DEPS kronika_replicas kronika_fake_log_store kronika_raft_fakes kronika_fakes)
 kronika_test(unit_broker_tiering LAYER unit
   SOURCES tiering/full_follower_test.cc tiering/lost_objects_test.cc tiering/parts_test.cc tiering/reads_test.cc tiering/upkeep_test.cc
-    ${planted}
+    tiering/deletion_conditions_test.cc ${planted}
   DEPS kronika_replica kronika_fake_log_store kronika_fakes)
 kronika_test(unit_broker_checkpointer LAYER unit
   SOURCES replicas/checkpointer_test.cc node/stored_state_test.cc ${planted}
@@ -79,7 +79,7 @@ kronika_test(unit_broker_scrub LAYER unit
   SOURCES scrub/fence_check_test.cc scrub/messages_test.cc scrub/replica_comparison_test.cc scrub/state_comparison_test.cc ${planted}
   DEPS kronika_scrub kronika_fakes)
 kronika_test(unit_broker_share LAYER unit
-  SOURCES share/share_leader_test.cc share/share_state_test.cc ${planted}
+  SOURCES share/share_leader_test.cc share/share_state_test.cc share/deletion_conditions_test.cc ${planted}
   DEPS kronika_share kronika_fakes)
 kronika_test(unit_broker_transaction LAYER unit
   SOURCES ${planted} coordinator/transaction/transitions_test.cc coordinator/transaction/coordinator_test.cc

@@ -10,6 +10,7 @@ kronika_test(input_lines_test LAYER unit
   DEPS kronika_base)
 kronika_test(daemon_test LAYER unit
   SOURCES peer_addresses_test.cc descriptors_test.cc cores_test.cc ${CMAKE_SOURCE_DIR}/cmd/daemon/peer_addresses.cc
+    ${CMAKE_SOURCE_DIR}/cmd/daemon/memory.cc
     ${CMAKE_SOURCE_DIR}/cmd/daemon/descriptors.cc ${CMAKE_SOURCE_DIR}/cmd/daemon/cores.cc
   DEPS kronika_config kronika_raft)
 kronika_test(backup_test LAYER unit

@@ -1,7 +1,11 @@
-// The default of `workers`.
+// The defaults of `workers` and `memory_budget_bytes`.
 #include "cmd/daemon/cores.h"
 
 #include <gtest/gtest.h>
+
+#include <map>
+
+#include "cmd/daemon/memory.h"
 
 namespace kronika::cmd {
 namespace {
@@ -18,6 +22,22 @@ TEST(Cores, HalfOfThemAreWorkers) {
   EXPECT_EQ(WorkersFor(3), 1U);
   EXPECT_EQ(WorkersFor(8), 4U);
   EXPECT_EQ(WorkersFor(128), 8U);
+}
+
+TEST(ControlGroups, TheLowestMemoryLimitCounts) {
+  std::map<std::string, std::string> files = {
+      {"/sys/fs/cgroup/a/b/memory.max", "max\n"},
+      {"/sys/fs/cgroup/a/memory.max", "500\n"},
+      {"/sys/fs/cgroup/memory.max", "700\n"},
+      {"/sys/fs/cgroup/memory/memory.limit_in_bytes", "900\n"}};
+  const auto limit = [&](const char* groups) {
+    files["/proc/self/cgroup"] = groups;
+    return ControlGroupMemory([&](const std::string& path) { return files[path]; });
+  };
+  EXPECT_EQ(limit("0::/a/b\n"), 500U);
+  EXPECT_EQ(limit("0::/\n"), 700U);
+  EXPECT_EQ(limit("5:cpu:/a\n4:memory:/docker/1\n"), 900U);
+  EXPECT_EQ(limit(""), UINT64_MAX);
 }
 
 }  // namespace

@@ -10,7 +10,6 @@ TEST(StorageKeys, WithoutABucketAmazonsVariablesDoNotCount) {
   const auto options =
       Load({.yaml = "{node_id: 1, data_dir: d}", .environment = {{"AWS_ENDPOINT_URL", "wrong"}}});
   EXPECT_FALSE(options.value().storage.configured());
-  EXPECT_EQ(options.value().storage_cache_bytes, 256U << 20);
   EXPECT_FALSE(LoadStorage({}));
 }
 

@@ -1,5 +1,8 @@
 // The balancer's goals one by one, when it waits, and what an operator's word does to it.
 #include "metadata/balance/commands.h"
+#include "metadata/balance/evening_pause.h"
+#include "metadata/configs/live_configs.h"
+#include "metadata/controller/alter_configs.h"
 #include "metadata/controller/candidates.h"
 #include "metadata/controller/departures.h"
 #include "metadata/controller/placement.h"
@@ -22,6 +25,15 @@ class BalanceTest : public testing::Test, public BalanceWorld {
   void MoveByHand(std::vector<BrokerId> to) {
     const MoveRequest request{"t", 0, std::move(to)};
     Must(MovePartitions(View(), {&request, 1}, true).records);
+  }
+  // Whether the controller accepts it.
+  bool Configure(std::string broker, std::string_view name, std::string value) {
+    const AlterRequest request{ConfigScope::kBroker,
+                               std::move(broker),
+                               {{std::string(name), ConfigOperation::kSet, std::move(value)}}};
+    const AlterPlan plan = AlterConfigs(View(), {&request, 1});
+    Must(plan.records);
+    return !plan.refusals.at(0);
   }
   static void ExpectWaits(const BalanceFacts& facts, std::string_view why) {
     const BalancePlan plan = PlanBalance(facts);
@@ -270,6 +282,94 @@ TEST_F(BalanceTest, AnOperatorsMoveWinsUntilItIsReleased) {
   Create({.name = "placed", .assignment = {places}});
   MoveByHand({{1}, {2}, {4}});
   EXPECT_EQ(PlanBalance(Facts()).pinned.size(), 2u);
+}
+
+TEST_F(BalanceTest, ACordonedBrokerKeepsItsReplicasAndIsAssignedNoNewOnes) {
+  EXPECT_FALSE(Configure("", kCordonConfig, "*"));
+  ASSERT_TRUE(Configure("4", kCordonConfig, "*"));
+  EXPECT_FALSE(Create({.name = "u", .partitions = 8}).refusal);
+  EXPECT_TRUE(Create({.name = "placed", .assignment = {{BrokerId{4}}}}).refusal);
+  MoveByHand({{1}, {2}, {4}});
+  EXPECT_EQ(VotersOn(4), 0);
+  EXPECT_FALSE(MayTakeOver(*image, {{1}, {2}, {3}}, {3}, {4}));
+  ASSERT_TRUE(Configure("3", kCordonConfig, "*"));
+  EXPECT_TRUE(Create({.name = "fewer"}).refusal) << "the default stays three replicas";
+  MoveByHand({{3}, {1}});
+  EXPECT_TRUE(First().members.wish);
+}
+
+TEST_F(BalanceTest, ACordonEndsTheBalancersMovesToThatBroker) {
+  MoveSchedule earlier = Schedule();
+  ASSERT_TRUE(Configure("4", kCordonConfig, "*"));
+  EXPECT_TRUE(earlier.Next(View()).empty());
+  EXPECT_TRUE(PlanBalance(Facts()).moves.empty());
+  ASSERT_TRUE(Configure("4", kCordonConfig, ""));
+  Must(Schedule().Next(View()));
+  ASSERT_EQ(VotersOn(4), 1);
+  ASSERT_TRUE(Configure("4", kCordonConfig, "*"));
+  Settle();
+  EXPECT_EQ(VotersOn(4), 0);
+}
+
+TEST_F(BalanceTest, CordonsAndExemptionsWaitForTheirMetadataVersion) {
+  image = BalanceWorld(3, kVersionOfCordons - 1).image;
+  EXPECT_FALSE(Configure("1", kCordonConfig, "*"));
+  EXPECT_FALSE(Configure("", kRepairThrottledConfig, "false"));
+}
+
+TEST_F(BalanceTest, EveningOutGivesWayToAnOperatorAndResumesAnHourLater) {
+  MoveByHand(BrokersOf(First().members.voters));
+  Must(Schedule().Next(View()));
+  ASSERT_EQ(VotersOn(4), 1);
+  EveningPause pause(image->applied);
+  MoveByHand({{1}, {2}});
+  Must(Schedule().Next(View()));
+  EXPECT_EQ(VotersOn(4), 0);
+  EndMoves();
+  BalanceFacts facts = Facts();
+  for (const int minutes : {0, 59, 60}) {
+    const Instant now = Instant() + std::chrono::minutes(100 + minutes);
+    facts.settled_index = pause.SettledIndex(facts.settings, now);
+    const BalancePlan plan = PlanBalance(facts);
+    pause.Observe(plan.operator_moves, now);
+    EXPECT_EQ(plan.ready > 0, minutes == 60) << plan.waits;
+  }
+}
+
+TEST_F(BalanceTest, AnEmptiedBrokerStaysEmptyUntilThePinsAreReleased) {
+  Create({.name = "u", .partitions = 1, .replication_factor = 1});
+  ASSERT_EQ(VotersOn(4), 1);
+  const MoveRequest request{"u", 0, std::vector{BrokerId{1}}};
+  Must(MovePartitions(View(), {&request, 1}, true).records);
+  Settle();
+  EXPECT_EQ(VotersOn(4), 0);
+  Must(*ReleasePins(*image, "u", kAllPartitions));
+  Settle();
+  EXPECT_GE(VotersOn(4), 15);
+}
+
+TEST_F(BalanceTest, AnOperatorTakesOverAMoveByAskingForIt) {
+  Must(Schedule().Next(View()));
+  ASSERT_TRUE(IsBalancerMove(First().members));
+  const auto wished = First().members.wish->voters;
+  MoveByHand(BrokersOf(wished));
+  EXPECT_FALSE(IsBalancerMove(First().members));
+  EXPECT_EQ(First().members.wish->voters, wished) << "the copy goes on";
+}
+
+TEST_F(BalanceTest, AThrottleOnARepairIsNamedUnlessRepairsAreExempt) {
+  ASSERT_TRUE(Configure("4", kReceivingRate, "50000"));
+  ASSERT_TRUE(Configure("1", kReceivingRate, "50000"));
+  Must(Schedule().Next(View()));
+  EXPECT_TRUE(PlanBalance(Facts()).warnings.empty());
+  silent.insert({3});
+  Must(Schedule().Next(View()));
+  const auto warnings = PlanBalance(Facts()).warnings;
+  ASSERT_EQ(warnings.size(), 1u);
+  EXPECT_TRUE(
+      warnings.begin()->first.contains("--broker 4 --reset follower.replication.throttled.rate"));
+  ASSERT_TRUE(Configure("", kRepairThrottledConfig, "false"));
+  EXPECT_TRUE(PlanBalance(Facts()).warnings.empty());
 }
 
 TEST_F(BalanceTest, ModePinsAndReasonsAreStored) {

@@ -73,6 +73,20 @@ TEST_F(MovingTest, OnlyWhatMovesIsListed) {
   EXPECT_TRUE(cluster_.Call(request, 0).topics.empty());
 }
 
+TEST_F(MovingTest, TheBalancersMovesAreListedOnlyOnRequest) {
+  const auto voters = cluster_.image->FindMembers({3})->wish->voters;
+  cluster_.ApplyRecord(metadata::MembershipWished{
+      .group = {3}, .voters = voters, .learners = {}, .reason = metadata::MoveReason::kBytes});
+  kafka::ListPartitionReassignmentsRequest request;
+  EXPECT_TRUE(cluster_.Call(request, 0).topics.empty());
+  request.include_balancer = true;
+  EXPECT_EQ(cluster_.Call(request, 0).topics.size(), 1u);
+  kafka::MetadataRequest describe;
+  describe.topics.emplace().emplace_back().name = "moving";
+  EXPECT_EQ(cluster_.Call(describe, 9).topics.at(0).partitions.at(1).replica_nodes,
+            (std::vector<std::int32_t>{1, 2, 3}));
+}
+
 TEST_F(MovingTest, MetadataNamesThoseThatLeaveBehindTheOthers) {
   kafka::MetadataRequest request;
   request.topics.emplace().emplace_back().name = "moving";

@@ -1,0 +1,106 @@
+// Fetches within their memory. An answer counts as unsent until the test says otherwise.
+#include <gtest/gtest.h>
+
+#include "proto/kafka/fetch.h"
+#include "tests/unit/broker/kafka/api/fake_cluster.h"
+
+namespace kronika::broker {
+namespace {
+
+class FetchMemoryTest : public testing::Test {
+ protected:
+  // The pool of new connections holds eight batches.
+  void SetUp() override {
+    partition = &cluster.At(cluster.AddTopic("t", 1), 0);
+    for (int i = 0; i < 9; ++i) partition->Commit(Slice::CopyOf(std::string(1000, 'x')));
+    cluster.services.fetch_memory_bytes = 32'000;
+    cluster.dispatcher = std::make_unique<Dispatcher>(cluster.services);
+    request.max_wait_ms = 500;
+    request.min_bytes = 1;
+    request.max_bytes = 1 << 20;
+    request.topics.emplace_back().topic = "t";
+    request.topics[0].partitions.emplace_back().partition_max_bytes = 1 << 20;
+  }
+  std::size_t Ask(std::uint64_t connection) {
+    cluster.peer.id = connection;
+    cluster.peer.close = [this, connection](const std::string&) { closed.push_back(connection); };
+    return cluster.Send(request, 11);
+  }
+  // -1: not answered.
+  int Batches(std::size_t position) {
+    if (!cluster.outcomes[position]) return -1;
+    const auto answer = cluster.Answer<kafka::FetchRequest>(position, 11);
+    const auto& part = answer.responses.at(0).partitions.at(0);
+    EXPECT_EQ(part.error_code, KafkaError::kNone);
+    return static_cast<int>(TotalSize(part.records.value()) / 1000);
+  }
+  void FillPool() {
+    for (std::uint64_t id = 0; id < 7; ++id) EXPECT_EQ(Batches(Ask(id)), id == 0 ? 2 : 1);
+  }
+  net::FetchLease& Lease(std::size_t position) { return *cluster.outcomes[position].value().lease; }
+  std::size_t Charged() { return cluster.dispatcher->fetch_memory().bytes; }
+  void Run(int milliseconds) { cluster.scheduler.RunFor(std::chrono::milliseconds(milliseconds)); }
+
+  FakeCluster cluster;
+  FakePartition* partition = nullptr;
+  kafka::FetchRequest request;
+  std::vector<std::uint64_t> closed;
+};
+
+TEST_F(FetchMemoryTest, AConnectionKeepsItsRankOverEmptyAnswers) {
+  FillPool();
+  request.max_wait_ms = request.min_bytes = 0;
+  const auto timed_out = Ask(10);
+  Run(600);
+  EXPECT_EQ(Batches(timed_out), 0);
+  const auto later = Ask(11), again = Ask(10);
+  Lease(1).OnSent();
+  Run(1);
+  EXPECT_EQ(Batches(again), 1);
+  EXPECT_EQ(Batches(later), -1);
+}
+
+TEST_F(FetchMemoryTest, StoppedReadersDoNotKeepOutAQuickOne) {
+  Lease(Ask(10)).OnSent();
+  FillPool();
+  EXPECT_EQ(Batches(Ask(10)), 4);
+}
+
+TEST_F(FetchMemoryTest, AStalledReaderIsClosedOnlyForOneThatWaits) {
+  FillPool();
+  for (std::size_t i = 0; i < 7; ++i) Lease(i).OnProgress();
+  Run(20'000);
+  EXPECT_TRUE(closed.empty());
+  Lease(0).OnProgress();
+  const auto newcomer = Ask(10);
+  Run(1);
+  EXPECT_EQ(closed, std::vector<std::uint64_t>{1});
+  EXPECT_EQ(Batches(newcomer), 1);
+}
+
+TEST_F(FetchMemoryTest, AReadInFlightCounts) {
+  partition->hold_reads = true;
+  Ask(1);
+  partition->hold_reads = false;
+  const auto second = Ask(2);
+  EXPECT_EQ(Batches(second), -1);
+  partition->held_reads.front().second({.error = KafkaError::kKafkaStorageError});
+  Run(1);
+  EXPECT_EQ(Batches(second), 2);
+}
+
+TEST_F(FetchMemoryTest, WholeBlocksCountUntilCopiesAreWorthIt) {
+  partition->batches = {partition->batches[0].Sub(0, 10)};
+  for (std::uint64_t id = 0; id < 3; ++id) Ask(id);
+  EXPECT_EQ(Charged(), 2010U);
+}
+
+TEST_F(FetchMemoryTest, ParkedFetchesHoldHalfOfAPool) {
+  partition->batches.resize(1);
+  request.min_bytes = 5000;
+  for (std::uint64_t id = 0; id < 5; ++id) EXPECT_EQ(Batches(Ask(id)), id < 4 ? -1 : 1);
+  EXPECT_EQ(Charged(), 5000U);
+}
+
+}  // namespace
+}  // namespace kronika::broker
