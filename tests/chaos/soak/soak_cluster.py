@@ -35,8 +35,8 @@ class SoakCluster(Kronika):
             self.proxies.append(FaultProxy(store.port))
             add_cleanup(self.proxies[-1].close)
         self.found()
-        for broker, proxy in enumerate(self.proxies):
-            self.configure(broker, storage_endpoint=f"http://127.0.0.1:{proxy.port}", log_file=self.folder / f"broker{broker + 1}.log")
+        for broker, port in enumerate(proxy.port for proxy in self.proxies):
+            self.configure(broker, storage_endpoint=f"http://127.0.0.1:{port}", log_file=self.folder / f"broker{broker + 1}.log")
 
     def report(self, text):
         print(f"{time.strftime('%H:%M:%S', time.gmtime())} {time.monotonic() - self._began:5.0f} s  {text}", flush=True)

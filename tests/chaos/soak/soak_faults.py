@@ -34,6 +34,9 @@ class Faults:
             self._cluster.until(lambda: self._cluster.metric(broker, "kronika_ready") == 0, "the hanging broker is not ready")
             self._await_replacement(broker)
             yield
+            # Its catalogs still name objects that retention has deleted since.
+            findings = self._cluster.attempt("cluster", "check", admin=True).stdout
+            assert "the bucket lacks" not in findings, findings
 
     @contextlib.contextmanager
     def refused_bucket(self, broker):

@@ -3,6 +3,7 @@ to call during a fault, and checks the result when the cluster is healthy again.
 """
 
 import contextlib
+import itertools
 
 from soak_cluster import LOCAL, TIERED
 
@@ -22,15 +23,21 @@ class Operations:
 
     @contextlib.contextmanager
     def move_partitions(self):
-        """The faulty broker may be the source or the target."""
-        cluster, targets = self._cluster, {}
+        """The faulty broker may be the source, or the target as long as it is listed."""
+        cluster, orders, targets = self._cluster, {}, {}
         for topic in (TIERED, LOCAL, "verify-output", "verify-compacted", "verify-queue-input", "dlq.verify-queue"):
-            targets[topic] = self._random.sample(range(1, cluster.brokers + 1), 3)
-        before = {topic: self._replicas(topic) for topic in targets}
+            orders[topic] = self._random.sample(range(1, cluster.brokers + 1), cluster.brokers)
+        before = {topic: self._replicas(topic) for topic in orders}
+
+        def accepted_target(topic):
+            for target in itertools.combinations(orders[topic], 3):
+                if cluster.attempt("partition", "move", f"{topic}:0", "--to", ",".join(map(str, target))).returncode == 0:
+                    return target
+            return None
 
         def move():
-            for topic, target in targets.items():
-                cluster.succeed("partition", "move", f"{topic}:0", "--to", ",".join(map(str, target)))
+            for topic in orders:
+                targets[topic] = cluster.until(lambda topic=topic: accepted_target(topic), f"a move of {topic}-0 is accepted")
         yield move
         cluster.succeed("partition", "moves", "--wait")
         for topic, target in targets.items():
