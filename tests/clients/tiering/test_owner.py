@@ -163,7 +163,8 @@ class Owner(unittest.TestCase):
         self.assertIn(f"deletes {count} records", cluster.command(*off, "--dry-run").stderr)
         tool = Path(self.enterContext(tempfile.TemporaryDirectory())) / "kafka-configs.sh"
         tool.symlink_to(Path(BINARY).resolve())
-        told = run([tool, "--bootstrap-server", cluster.bootstrap, "--alter", "--topic", "orders", "--add-config", f"{off[4]},{off[6]}"])
+        told = run([tool, "--bootstrap-server", f"127.0.0.1:{cluster.port(0)}", "--alter", "--topic", "orders",
+                    "--add-config", f"{off[4]},{off[6]}"])
         self.assertEqual("Completed updating config for topic orders.\n", told.stdout)
         self.assertIn(f"deletes {count} records", told.stderr)
         wait_for(lambda: describe(cluster)["partitions"][0]["log_start_offset"] == count, 60, "just so many are deleted")

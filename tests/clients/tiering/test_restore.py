@@ -216,7 +216,7 @@ class FromGarage(unittest.TestCase):
         def state(cluster):
             return (backups.records(cluster, "proof"), fold(cluster, "prices"), cluster.command("acl", "list").stdout,
                     [backups.own_configs(cluster, topic) for topic in ("proof", "prices", "local")],
-                    re.findall("proof .*", cluster.command("group", "describe", "workers").stdout))
+                    re.findall(r"proof(?: +\S+){6}", cluster.command("group", "describe", "workers").stdout))
         before = state(old)
         self.wipe(old)
         told = self.restore(new, *one).stderr
