@@ -9,6 +9,7 @@ namespace {
 
 constexpr Duration kQuickAnswerMax = std::chrono::seconds(1);
 constexpr Duration kStallCheckInterval = std::chrono::seconds(1);
+constexpr std::uint64_t kFirstReaderRank = 1;
 // A read brings whole chunks and a whole first batch, whose sizes are not known before.
 constexpr std::size_t kReadExcessBytes = 1 << 20;
 
@@ -101,7 +102,7 @@ void FetchLease::Hold(Slices& records) {
 
 void FetchLease::Wait(Thunk resume) {
   StopWaiting();
-  if (reader_->rank == 0) reader_->rank = ++memory_->last_rank_;
+  if (reader_->rank == 0) reader_->rank = kFirstReaderRank + ++memory_->last_rank_;
   resume_ = std::move(resume);
   waiting_ = pool_.waiting.emplace(reader_->rank, this);
   memory_->ScheduleServe(pool_);
@@ -117,14 +118,16 @@ void FetchLease::OnProgress() {
   if (held_ == 0) return;
   progressed_ = memory_->loop_.Now();
   if (sending_) return pool_.sending.splice(pool_.sending.end(), pool_.sending, *sending_);
+  began_ = progressed_;  // a slow disk does not make a slow reader
   sending_ = pool_.sending.insert(pool_.sending.end(), this);
 }
 
 void FetchLease::OnSent() {
   if (held_ > 0) {
     const bool is_quick = memory_->loop_.Now() - began_ <= kQuickAnswerMax;
+    // One late answer must not put a quick reader behind all slow ones.
+    reader_->rank = !is_quick && reader_->pace == ReaderPace::kQuick ? kFirstReaderRank : 0;
     reader_->pace = is_quick ? ReaderPace::kQuick : ReaderPace::kSlow;
-    reader_->rank = 0;
   }
   Release();
 }

@@ -61,7 +61,10 @@ TEST_F(FetchMemoryTest, AConnectionKeepsItsRankOverEmptyAnswers) {
 }
 
 TEST_F(FetchMemoryTest, StoppedReadersDoNotKeepOutAQuickOne) {
-  Lease(Ask(10)).OnSent();
+  const auto first = Ask(10);
+  Run(2000);  // the time until an answer is ready does not count
+  Lease(first).OnProgress();
+  Lease(first).OnSent();
   FillPool();
   EXPECT_EQ(Batches(Ask(10)), 4);
 }
