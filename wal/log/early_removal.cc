@@ -45,9 +45,11 @@ Step AbandonAndRemove(LogCore& core, const std::shared_ptr<Segment>& segment) {
   return [&core, segment](Done<void> next) {
     auto removed = [&core, segment, next = std::move(next)](const Status& status) mutable {
       IgnoreError(status, "it is tried again with the segment's other files");
+      // A reader may have opened it meanwhile.
       if (!core.closed) core.environment.open_files.Forget(segment->Path(SegmentFile::kLog));
       next({});
     };
+    core.environment.open_files.Forget(segment->Path(SegmentFile::kLog));
     core.environment.files.Remove(segment->Path(SegmentFile::kLog), std::move(removed));
   };
 }

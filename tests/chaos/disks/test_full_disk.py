@@ -130,7 +130,8 @@ class FullFollower(SmallDiskTest):
         self.take_the_last_byte()
         self.cluster.command("topic", "trim", topic, "--before", "end")
         self.produce(topic, 1)
-        wait_for(lambda: [int(log.stem) for log in self.logs(topic)] == [1400], 90, "the follower has the new records and no others")
+        # A snapshot that began before the trim fills the disk again, and times out after a minute.
+        wait_for(lambda: [int(log.stem) for log in self.logs(topic)] == [1400], 180, "the follower has the new records and no others")
         self.wait_in_sync(topic, 60)
         self.assertEqual(pid, self.cluster.pid(self.VICTIM))
         self.assertNotIn("damaged", self.cluster.log(self.VICTIM))

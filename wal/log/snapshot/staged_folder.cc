@@ -12,6 +12,8 @@ namespace kronika::wal {
 namespace {
 
 constexpr Duration kWaitForWrites = std::chrono::milliseconds(10);
+constexpr Duration kEarlierWriteOverdue = std::chrono::seconds(2);
+constexpr std::uint64_t kStagingFullBelowBytes = 64 << 20;
 
 // A crash may have cut the folder's removal short. `entries` are sorted by name.
 Status CheckFiles(const std::vector<DirEntry>& entries, const Manifest& manifest) {
@@ -28,6 +30,44 @@ Status CheckFiles(const std::vector<DirEntry>& entries, const Manifest& manifest
     }
   }
   return {};
+}
+
+// Frees its room although a write holds it open. The name goes first and durably: that write leaves
+// a file of the right size with a hole, which must never be resumed.
+void DiscardStagedFile(Files& files, const SmallFile& file, Done<void> done) {
+  auto opened = [&files, folder = file.folder, path = file.path(),
+                 done = std::move(done)](Result<std::unique_ptr<File>> found) mutable {
+    if (!found) return done(std::unexpected(std::move(found).error()));
+    const std::shared_ptr<File> held = std::move(*found);
+    std::vector<Step> steps;
+    steps.emplace_back([&files, path](Done<void> next) { files.Remove(path, std::move(next)); });
+    steps.emplace_back(
+        [&files, folder](Done<void> next) { files.SyncDir(folder, std::move(next)); });
+    steps.emplace_back([held](Done<void> next) { held->Truncate(0, std::move(next)); });
+    InOrder::Run(std::move(steps), std::move(done));
+  };
+  files.Open(file.path(), {}, std::move(opened));
+}
+
+// The last write of an abandoned install may wait for the room that its own files take. The next
+// install would wait for it for ever, even if the leader has deleted those records by now.
+void DiscardStagedIfFull(Files& files, const StagedFolder::Place& place) {
+  const auto folder = std::make_shared<const std::string>(place.path);
+  place.users->push_back(folder);  // no install begins meanwhile
+  auto discard = [&files, folder](const Result<std::vector<DirEntry>>& entries) {
+    if (!entries || entries->empty()) return;
+    std::vector<Step> steps;
+    for (const DirEntry& entry : *entries) {
+      steps.emplace_back([&files, folder, name = entry.name](Done<void> next) {
+        DiscardStagedFile(files, {*folder, name}, UnlessMissing(std::move(next)));
+      });
+    }
+    InOrder::Run(std::move(steps),
+                 [](const Status& status) { IgnoreError(status, "the next install tries again"); });
+  };
+  files.Space([&files, folder, discard](const Result<SpaceInfo>& space) {
+    if (space && space->free_bytes < kStagingFullBelowBytes) files.List(*folder, discard);
+  });
 }
 
 }  // namespace
@@ -74,9 +114,17 @@ void StagedFolder::Examine(Done<Found> done) {
                           done(Found{std::move(progress), *last});
                         });
   };
-  WhenAlone([self = shared_from_this(), read = std::move(read)](Status alone) mutable {
+  const auto waits = std::make_shared<bool>(true);
+  WhenAlone([self = shared_from_this(), waits, read = std::move(read)](Status alone) mutable {
+    *waits = false;
     if (!alone) return read(std::unexpected(std::move(alone).error()));
     ReadProgress(self->environment_.files, self->place_.path, std::move(read));
+  });
+  if (!*waits) return;
+  environment_.loop.RunAfter(kEarlierWriteOverdue, [weak = weak_from_this(), waits] {
+    const auto self = weak.lock();
+    if (self && *waits && !self->abandoned_)
+      DiscardStagedIfFull(self->environment_.files, self->place_);
   });
 }
 

@@ -2,6 +2,7 @@
 #include "wal/log/early_removal.h"
 
 #include "tests/unit/wal/log/log_world.h"
+#include "wal/log/snapshot/staged_folder.h"
 
 namespace kronika::wal::early_removal_test {
 namespace {
@@ -120,6 +121,29 @@ TEST(EarlyRemoval, APowerCutAtAnyStepLosesOnlyDeletedRecords) {
     world.Settle();
     ASSERT_EQ(world.Logs(), (Bases{4, 5, 6}));
     ASSERT_TRUE(world.Verify());
+  }
+}
+
+TEST(EarlyRemoval, AnAbandonedInstallLosesItsFilesOnlyIfItsWriteWaitsForRoom) {
+  for (const bool is_full : {false, true}) {
+    LogWorld world;
+    world.disk().WriteAll("staged/0.log", "records");
+    world.disk().SetCapacity(is_full ? 0 : 1 << 30);
+    auto opened = world.Wait<std::unique_ptr<File>>(
+        [&](auto done) { world.files().Open("staged/0.log", {}, std::move(done)); });
+    std::shared_ptr<File> writer = std::move(opened.value());
+    const auto users = std::make_shared<StagingUsers>(StagingUsers{writer});
+    const auto next = std::make_shared<StagedFolder>(
+        world.environment(), LogOptions{}, StagedFolder::Place{GroupId{7}, "staged", users});
+    bool examined = false;
+    next->Examine([&](const auto&) { examined = true; });
+    world.scheduler().RunFor(std::chrono::seconds(3));
+    EXPECT_EQ(world.disk().Names().empty(), is_full);
+    EXPECT_EQ(world.disk().used_bytes() == 0, is_full);
+    EXPECT_FALSE(examined);
+    writer.reset();
+    world.Settle();
+    EXPECT_TRUE(examined);
   }
 }
 
