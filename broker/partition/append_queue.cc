@@ -80,8 +80,14 @@ std::optional<AppendResult> AppendQueue::TakeRecompressed(CheckedBatch& checked)
 
 bool AppendQueue::TryAppend(CheckedBatch& checked) {
   // The brokers' own batches, such as offset commits and markers, do not queue behind producers.
-  if (checked.connection && environment_.journal_waiters->others_are_first()) return false;
-  return host_.TryAppend(checked);
+  if (!checked.connection) return host_.TryAppend(checked);
+  const raft::WriteAccount& account = log_.group()->account();
+  const bool needs_reserve = account.NeedsReserve(account.BytesOf(checked.batch));
+  if (!just_confirmed_ && (needs_reserve || environment_.journal_waiters->others_are_first()))
+    return false;
+  if (!host_.TryAppend(checked)) return false;
+  uses_reserve_ = needs_reserve;
+  return true;
 }
 
 // A partition whose majority has fallen behind must not hold the request memory of the others.
@@ -101,6 +107,7 @@ void AppendQueue::Wait(CheckedBatch checked) {
   environment_.loop.Cancel(expiry_timer_);
   expiry_timer_ = environment_.loop.RunAfter(kExpiryPeriod, [this] { ExpireWaiting(); });
   JoinJournalWaiters();
+  if (uses_reserve_) ConfirmForReserve();
 }
 
 bool AppendQueue::NeedsSharedRoom() const {
@@ -108,7 +115,8 @@ bool AppendQueue::NeedsSharedRoom() const {
   if (environment_.journal_waiters->others_are_first()) return true;
   const raft::WriteAccount& account = log_.group()->account();
   const std::size_t bytes = account.BytesOf(waiting_.front().batch);
-  return !account.HasToCommitFirst(bytes) && !account.Admit(bytes, raft::EntriesOf::kOwnProposal);
+  return !account.HasToCommitFirst(bytes) &&
+         (account.NeedsReserve(bytes) || !account.Admit(bytes, raft::EntriesOf::kOwnProposal));
 }
 
 void AppendQueue::JoinJournalWaiters() {
@@ -121,6 +129,24 @@ void AppendQueue::JoinJournalWaiters() {
     JoinJournalWaiters();
     return true;
   });
+}
+
+// It asks only for a batch that fits, which then also passes larger ones of other partitions.
+void AppendQueue::ConfirmForReserve() {
+  if (confirming_ || !NeedsSharedRoom()) return;
+  const raft::WriteAccount& account = log_.group()->account();
+  const std::size_t bytes = account.BytesOf(waiting_.front().batch);
+  if (account.HasToCommitFirst(bytes) || !account.Admit(bytes, raft::EntriesOf::kOwnProposal))
+    return;
+  confirming_ = true;
+  uses_reserve_ = false;
+  log_.group()->ReadIndex(lifetime_.Guard([this](const Result<Index>& confirmed) {
+    confirming_ = false;
+    if (!confirmed) return;
+    just_confirmed_ = true;
+    AppendWaiting();
+    just_confirmed_ = false;
+  }));
 }
 
 bool AppendQueue::AppendWaiting() {
@@ -169,6 +195,7 @@ void AppendQueue::ExpireWaiting() {
   if (!waiting_.empty()) expiry_timer_ = loop.RunAfter(kExpiryPeriod, [this] { ExpireWaiting(); });
   for (AppendDone& done : expired) done(NoRoomForBatch());
   AppendWaiting();
+  ConfirmForReserve();
 }
 
 void AppendQueue::Wake() {
@@ -176,6 +203,7 @@ void AppendQueue::Wake() {
   environment_.loop.Post(lifetime_.Guard([this] {
     woken_ = false;
     AppendWaiting();
+    if (uses_reserve_) ConfirmForReserve();
   }));
 }
 

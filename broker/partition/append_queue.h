@@ -6,6 +6,9 @@
 // 2. A producer's batch waits up to its request's timeout, which bounds its memory. Any other waits
 //    a second, and only while little else does.
 // 3. When a batch expires, those of its connection behind it fail too, so none overtakes its retry.
+// 4. A producer's batch takes of the journal's reserve (write_admission.h) only right after a
+//    quorum has confirmed the leader. Partitions that have lost their majority therefore leave it
+//    free.
 #pragma once
 
 #include <cstdint>
@@ -77,6 +80,7 @@ class AppendQueue {
   // Whether the first batch needs room that this partition's own commits may not free.
   bool NeedsSharedRoom() const;
   void JoinJournalWaiters();
+  void ConfirmForReserve();
   void ExpireWaiting();
 
   ReplicaLog& log_;
@@ -88,6 +92,9 @@ class AppendQueue {
   TimerId expiry_timer_;
   bool among_journal_waiters_ = false;
   bool woken_ = false;
+  bool confirming_ = false;
+  bool just_confirmed_ = false;
+  bool uses_reserve_ = false;  // the last producer's batch did
   Lifetime lifetime_;
 };
 

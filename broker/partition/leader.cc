@@ -20,6 +20,8 @@ namespace kronika::broker {
 namespace {
 
 constexpr std::string_view kNoQuorum = "no quorum of replicas answers";
+// Longer than producers' batches usually wait, or a marker behind them would never have its turn.
+constexpr Duration kMarkerWaitMax = std::chrono::minutes(2);
 constexpr std::int16_t kEpochPerTransactionFirstVersion = 12;  // of Produce
 
 ProducerAndEpoch ProducerOf(const wal::BatchHeader& header) {
@@ -182,7 +184,8 @@ void Leader::AppendMarker(const TransactionMarker& marker, AppendDone done) {
               .header = header,
               .done = std::move(done),
               .despite_low_disk = despite_low_disk,
-              .marker = marker});
+              .marker = marker,
+              .timeout = kMarkerWaitMax});
 }
 
 // Batches and markers are judged in the turn in which they are proposed. However long a batch

@@ -69,6 +69,10 @@ bool WriteAccount::HasToCommitFirst(std::size_t bytes) const {
   return !metadata_ && admission_.IsReservedForOthers(bytes, uncommitted_bytes_ + admitted_);
 }
 
+bool WriteAccount::NeedsReserve(std::size_t bytes) const {
+  return admission_.IsReservedForOthers(bytes, SIZE_MAX);
+}
+
 void WriteAccount::CountAdmitted(std::size_t bytes) {
   if (metadata_ || KRONIKA_PLANTED("turn-admitted-entry-by-entry")) return;
   admitted_ += bytes;

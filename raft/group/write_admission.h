@@ -68,6 +68,8 @@ class WriteAccount {
   Status Admit(std::size_t bytes, EntriesOf whose) const;
   // Whether a proposal of data has to wait because of what this group has not committed.
   bool HasToCommitFirst(std::size_t bytes) const;
+  // Whether a proposal would reach into the last quarter.
+  bool NeedsReserve(std::size_t bytes) const;
   void CountAdmitted(std::size_t bytes);
   // Whether a follower takes the append, which is then counted. It may lose its last entries.
   bool AdmitAppend(Message& append);

@@ -105,7 +105,9 @@ void DeadLetterCalls::Append(const Slice& payload, Done<Slice> answer) const {
       environment_.image()->FindTopic(topic) ? environment_.partition(topic, number) : nullptr;
   if (partition == nullptr) return done({.error = KafkaError::kNotLeaderOrFollower});
   // The leader stamps it in place.
-  partition->Append({.batch = Slice::CopyOf(batch)}, std::move(done));
+  partition->Append({.batch = Slice::CopyOf(batch),
+                     .timeout_ms = kDeadLetterCallTimeout / std::chrono::milliseconds(1)},
+                    std::move(done));
 }
 
 }  // namespace kronika::broker

@@ -79,6 +79,34 @@ TEST_F(Overload, WithoutAMajorityInSyncABatchWaitsOnlyASecond) {
   EXPECT_EQ(batch->value().error, KafkaError::kNotEnoughReplicas);
 }
 
+TEST_F(Overload, AMarkerKeepsItsPlaceBehindWaitingBatches) {
+  Lead(1);
+  store_.SetRoom(0);
+  SendBatch({});
+  std::optional<KafkaError> marked;
+  partition_->AppendMarker({.producer_id = 7, .producer_epoch = 0},
+                           [&marked](const AppendResult& result) { marked = result.error; });
+  scheduler_.RunFor(std::chrono::seconds(20));
+  store_.SetRoom(SIZE_MAX);
+  Run();
+  CommitAll();
+  EXPECT_EQ(marked, KafkaError::kNone);
+}
+
+TEST_F(Overload, TheReserveIsOnlyForALeaderWithAQuorum) {
+  Lead(1);
+  admission_.AddUncommitted(SIZE_MAX / 5 * 4);  // by other partitions
+  SendBatch({});
+  scheduler_.RunFor(std::chrono::seconds(2));
+  EXPECT_EQ(group_->status().last.value, 1U);
+  Answer({.type = raft::MessageType::kHeartbeatResponse,
+          .from = kSecond,
+          .log_index = Index{1},
+          .hint_index = Index{1},
+          .read_context = asked_});
+  EXPECT_EQ(group_->status().last.value, 2U);
+}
+
 TEST_F(Overload, FreedRoomGoesToTheLongestWaitingAndCostsOneFailedTry) {
   JournalWaiters waiters(loop_);
   std::vector<int> tried;
