@@ -57,6 +57,8 @@ std::vector<UnfitBroker> FitnessMonitor::Unfit() const {
   std::vector<UnfitBroker> out;
   for (const BrokerId id : brokers) {
     for (const UnfitReason reason : kUnfitReasons) {
+      // It cannot judge the owner marks while its metadata stands still; the disk is the cause.
+      if (reason == UnfitReason::kNoBucket && Of(id).Hangs()) continue;
       if (Of(id).Has(reason)) out.push_back({id, reason, DescribeUnfit(id, reason, ReportOf(id))});
     }
   }

@@ -339,4 +339,10 @@ void ReplicaTiers::Adopt(const RestoreRequest& request, AppendDone done) {
       .ReadTrailer(catalog->spans.back(), std::move(restore));
 }
 
+bool ReplicaTiers::IsOutOfSync() const {
+  const raft::LeaderState* told = log_.environment().leader_states.Find(group_id());
+  return told != nullptr && told->leader != kNoBroker &&
+         !Contains(told->isr, log_.group()->self().broker);
+}
+
 }  // namespace kronika::broker

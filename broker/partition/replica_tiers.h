@@ -70,6 +70,7 @@ class ReplicaTiers final : private TierHost {
   wal::CatalogPtr CurrentCatalog() const override;
   const metadata::TopicSettings& settings() const override { return log_.settings(); }
   std::uint32_t catalog_replacements() const override { return log_.catalog_replacements(); }
+  bool IsOutOfSync() const override;
   std::int64_t local_start_offset() const override { return log_.local_start_offset(); }
   GroupId group_id() const override { return log_.group_id(); }
   const std::string& name() const override { return log_.directory(); }

@@ -208,10 +208,10 @@ std::string ObjectWatch::Describe(const LostRange& range) const {
                          : "if that lasts, see `kronika storage status`");
 }
 
-// A replica that is behind may miss, for a moment, what retention has deleted.
+// A replica that is behind may miss what retention has deleted.
 void ObjectWatch::PublishLoss() {
   if (lost_.empty()) return tiering_.SetLoss(group_, {});
-  if (!loss_is_confirmed_) return;
+  if (!loss_is_confirmed_ || host_.IsOutOfSync()) return;
   Tiering::Loss loss{.text = Describe(lost_.front())};
   for (const LostRange& range : lost_) loss.objects += range.objects;
   tiering_.SetLoss(group_, std::move(loss));

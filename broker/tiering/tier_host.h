@@ -29,6 +29,8 @@ class TierHost {
   virtual Result<Index> ProposeExtent(const wal::Extent& extent) = 0;
   // Its own segments could not be read.
   virtual void OnReadFailed(const Error& error) = 0;
+  // It follows a leader and is not in sync, so its catalog may be outdated.
+  virtual bool IsOutOfSync() const { return false; }
 };
 
 }  // namespace kronika::broker

@@ -23,7 +23,8 @@ bool ShowsTrouble(broker::Broker& broker, std::string_view topic_name) {
   }
   return std::ranges::any_of(
       broker::FindHealthWarnings(broker), [](const broker::HealthWarning& warning) {
-        return warning.kind != "deletions_paused" && warning.kind != "dead_letters_stuck";
+        return warning.kind == "objects_lost" || warning.kind == "broker_unfit" ||
+               warning.kind == "bucket_reads_failing";
       });
 }
 

@@ -37,6 +37,8 @@ class Faults:
             # Its catalogs still name objects that retention has deleted since.
             findings = self._cluster.attempt("cluster", "check", admin=True).stdout
             assert "the bucket lacks" not in findings, findings
+            warnings = self._cluster.attempt("cluster", "health").stderr
+            assert f"broker {broker + 1} {CAUSES['no_bucket']}" not in warnings, warnings
 
     @contextlib.contextmanager
     def refused_bucket(self, broker):

@@ -89,6 +89,15 @@ TEST_F(LostObjects, ARestoreFindsTheRepairedCatalogAndRetentionTheReplacedObject
   EXPECT_TRUE(bucket_.objects.empty());
 }
 
+TEST_F(LostObjects, AReplicaOutOfSyncKeepsTheRecordsButReportsNoLoss) {
+  leader_states_.Yield(kGroup);
+  leader_states_.Learn(
+      {.group = kGroup, .term = Term{9}, .leader = kSecond.broker, .isr = {kSecond.broker}});
+  Lose(20);
+  EXPECT_EQ(DropFor(30s), 20);
+  EXPECT_EQ(Warning(), "");
+}
+
 TEST_F(LostObjects, AnObjectWithAnotherFooterCountsAsLost) {
   ObjectAt(3)->second.bytes.end()[-5] ^= 1;
   EXPECT_EQ(DropFor(10s), 3);
