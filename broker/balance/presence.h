@@ -28,6 +28,12 @@ class Presence {
     std::optional<Instant> away_since;
     bool operator==(const Seen&) const = default;
   };
+  struct Absence {
+    BrokerId broker;
+    Duration length;
+    Instant end;
+  };
+  std::vector<Absence> absences_;  // that have ended in the last hours
   std::map<BrokerId, Seen> brokers_;
   Instant steady_since_;
 };

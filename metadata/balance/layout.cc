@@ -93,6 +93,7 @@ void Layout::SpareEmptiedBrokers() {
     const auto has_learner = [&](const Item& item) {
       return std::ranges::any_of(item.partition->members.learners, is_there);
     };
+    if (facts_.returned.contains(node->id)) return false;
     if (node->counts.replicas > 0 || std::ranges::any_of(items_, has_learner)) return false;
     const std::string why = fmt::format(
         "broker {} stays empty, because pinned partitions were moved off it; see --release",

@@ -38,6 +38,7 @@ struct BalanceFacts {
   std::map<GroupId, std::string> set_aside = {};  // their moves failed lately, for these reasons
   // Moves of pinned partitions up to this metadata index no longer pause evening out.
   std::uint64_t settled_index = UINT64_MAX;
+  std::set<BrokerId> returned = {};  // lately, after so long that repairs may have emptied them
   // From the brokers' reports:
   std::map<BrokerId, DiskUse> disks = {};
   std::map<GroupId, std::uint64_t> bytes = {};  // of the partitions that have a leader

@@ -10,6 +10,7 @@
 
 #include "broker/kafka/api/serve.h"
 #include "metadata/controller/moves.h"
+#include "metadata/image/format_version.h"
 
 namespace kronika::broker {
 namespace {
@@ -43,11 +44,14 @@ void Answer(const Services& services, const RequestContext&,
   ListPartitionReassignmentsResponse response;
   response.error_message.reset();
   const auto image = services.metadata->Image();
+  // During an upgrade all brokers give the same answer, also to the earlier release's commands.
+  const bool include_balancer =
+      request->include_balancer || image->format_version < metadata::kVersionOfCordons;
   if (!request->topics) {
     image->topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
       if (topic->hidden) return;
       for (const auto& partition : topic->partitions)
-        Add(*topic, *partition, request->include_balancer, response);
+        Add(*topic, *partition, include_balancer, response);
     });
     return reply(response);
   }
@@ -57,7 +61,7 @@ void Answer(const Services& services, const RequestContext&,
     for (const auto& partition : topic->partitions) {
       if (std::ranges::find(asked.partition_indexes, partition->number) !=
           asked.partition_indexes.end())
-        Add(*topic, *partition, request->include_balancer, response);
+        Add(*topic, *partition, include_balancer, response);
     }
   }
   reply(response);

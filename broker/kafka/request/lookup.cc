@@ -3,6 +3,7 @@
 
 #include "base/contains.h"
 #include "metadata/controller/moves.h"
+#include "metadata/image/format_version.h"
 
 namespace kronika::broker {
 namespace {
@@ -47,7 +48,8 @@ DescribedPartition DescribePartition(const Services& services, const metadata::I
   } else {
     out.leader = led.leader;
   }
-  const bool unlisted = metadata::IsBalancerMove(partition.members);
+  const bool unlisted = image.format_version >= metadata::kVersionOfCordons &&
+                        metadata::IsBalancerMove(partition.members);
   const std::vector<BrokerId> replicas = unlisted ? ReplicasInBalancerMove(partition.members, led)
                                                   : metadata::PlacesOf(partition.members).replicas;
   for (const BrokerId replica : replicas) {

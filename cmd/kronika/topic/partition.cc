@@ -107,6 +107,8 @@ std::vector<client::TopicInfo> DescribeMoving(Cluster& cluster, const MovesUnder
   for (auto& topic : info->topics) {
     std::erase_if(topic.partitions,
                   [&](const auto& each) { return !moves.contains({topic.name, each.index}); });
+    // Metadata leaves out the replica that the balancer adds.
+    for (auto& each : topic.partitions) each.replicas = moves.at({topic.name, each.index}).replicas;
   }
   return std::move(info->topics);
 }

@@ -343,6 +343,9 @@ TEST_F(BalanceTest, AnEmptiedBrokerStaysEmptyUntilThePinsAreReleased) {
   Must(MovePartitions(View(), {&request, 1}, true).records);
   Settle();
   EXPECT_EQ(VotersOn(4), 0);
+  BalanceFacts after_repairs = Facts();
+  after_repairs.returned = {BrokerId{4}};
+  EXPECT_GE(PlanBalance(after_repairs).moves.size(), 10U) << "no operator has emptied that one";
   Must(*ReleasePins(*image, "u", kAllPartitions));
   Settle();
   EXPECT_GE(VotersOn(4), 15);
