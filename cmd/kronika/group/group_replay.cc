@@ -12,6 +12,7 @@
 #include "cmd/cli/interrupt.h"
 #include "cmd/cli/terminal/progress.h"
 #include "cmd/cli/terminal/time_text.h"
+#include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/share/dead_letter_replay.h"
 #include "cmd/client/share_groups.h"
@@ -101,6 +102,16 @@ Result<std::set<std::string>> FindReplayTargets(const std::string& group,
   return out;
 }
 
+void WarnOfCompactedTargets(const std::set<std::string>& topics, client::Cluster& cluster) {
+  const auto policies =
+      client::DescribeOneConfig(cluster, {topics.begin(), topics.end()}, "cleanup.policy");
+  if (!policies) return;
+  for (const auto& [topic, policy] : *policies) {
+    if (policy.contains("compact"))
+      PrintMessage(topic + " is compacted: a replayed record replaces any newer value of its key");
+  }
+}
+
 Status ReplayToTheEnd(client::DeadLetterReplay& replay) {
   Interrupt interrupt;
   const StopDeadline deadline(interrupt, "interrupted; run the command again to continue");
@@ -152,6 +163,7 @@ int RunGroupReplay(const Arguments& arguments, client::Cluster& cluster, Format 
   const std::string& group = arguments.Text("GROUP");
   const auto targets = FindReplayTargets(group, *choice, cluster);
   if (!targets) return OperationError(targets.error());
+  WarnOfCompactedTargets(*targets, cluster);
 
   std::set<std::string> skipped_topics;
   const auto is_chosen = [&](const client::DeadLetter& letter) {
@@ -179,7 +191,10 @@ int RunGroupReplay(const Arguments& arguments, client::Cluster& cluster, Format 
   Status ended = ReplayToTheEnd(replay);
   const bool complete = PrintReplay(replay, dry_run, format);
   if (ended) return complete ? kExitOk : kExitError;
-  ended.error().text += "; to continue, repeat the command without --again";
+  if (client::KafkaErrorOf(ended.error()) == kafka::KafkaError::kMessageTooLarge)
+    PrintMessage(
+        "a record is too large: use --compression, or raise the topic's max.message.bytes");
+  PrintMessage("the replay is incomplete; repeating the command without --again continues it");
   return OperationError(ended.error());
 }
 
