@@ -1,8 +1,8 @@
 // FetchMemory: the memory for the records of all Fetch and ShareFetch requests of a broker, from
 // before they are read until the socket has taken them (docs/decisions/0060).
 //
-// It has three pools. A connection uses the one that fits its last answer with records: quick (read
-// and sent within a second), slow, or new (it had none). A lease is what one request holds.
+// It has three pools. A connection uses the one that fits its last answer with records: quick (sent
+// within a second), slow, or new (it had none). A lease is what one request holds.
 //
 // One loop. Invariants:
 // 1. No pool uses another's bytes, so slow and new readers cannot keep out the quick ones.
