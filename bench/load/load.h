@@ -21,8 +21,9 @@ struct LoadOptions {
   double seconds_max = 10;     // produce: no longer than this, and then until all is answered
   double mb_per_second = 0;    // 0: as fast as it goes
   bool one_in_flight = false;  // produce: the next record after the answer to the one before
-  std::int64_t records = 0;    // consume: in each pass
-  int passes = 1;              // consume: from the beginning again, so often
+  bool text = false;  // produce: random letters, which compress to about half, in place of zeros
+  std::int64_t records = 0;  // consume: in each pass
+  int passes = 1;            // consume: from the beginning again, so often
   std::vector<std::pair<std::string, std::string>> settings;  // of librdkafka
 };
 
@@ -35,7 +36,7 @@ struct LoadResult {
   std::vector<std::uint32_t> latencies_us;  // from when a record was due to its answer
 };
 
-// Records of zeros, round robin over the partitions.
+// Round robin over the partitions.
 LoadResult Produce(const LoadOptions& options);
 
 // Reads each partition from its beginning, `records` in all, `passes` times.

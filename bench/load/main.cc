@@ -2,7 +2,7 @@
 //
 //   bench_load produce --bootstrap HOST:PORT,... --topic T --partitions N [--record-bytes N]
 //                      [--bytes N] [--seconds S] [--one-in-flight 1] [--mb-per-s R]
-//                      [--set KEY=VALUE ...]
+//                      [--text 1] [--set KEY=VALUE ...]
 //   bench_load consume --bootstrap HOST:PORT,... --topic T --partitions N --records N [--passes N]
 //                      [--mb-per-s R] [--set KEY=VALUE ...]
 //
@@ -41,6 +41,7 @@ bool Parse(int count, char** words, LoadOptions& options) {
          options.mb_per_second = std::strtod(value.c_str(), nullptr);
        }},
       {"--one-in-flight", [&](const std::string& value) { options.one_in_flight = value == "1"; }},
+      {"--text", [&](const std::string& value) { options.text = value == "1"; }},
       {"--records", [&](const std::string& value) { options.records = std::atoll(value.c_str()); }},
       {"--passes", [&](const std::string& value) { options.passes = std::atoi(value.c_str()); }},
       {"--set", [&](const std::string& value) {

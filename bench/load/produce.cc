@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <csignal>
+#include <random>
 
 #include "bench/load/load.h"
 #include "bench/load/pace.h"
@@ -49,10 +50,19 @@ void OnAnswer(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
   result.latencies_us.push_back(static_cast<std::uint32_t>(Microseconds(Clock::now()) - sent));
 }
 
+// The values are cut from it.
+std::string MakeValues(const LoadOptions& options) {
+  std::string out(options.record_bytes, '\0');
+  if (!options.text) return out;
+  out.resize(out.size() + (8 << 20));
+  std::mt19937 random(1);
+  for (char& letter : out) letter = static_cast<char>('a' + random() % 16);
+  return out;
+}
+
 class Producer {
  public:
-  explicit Producer(const LoadOptions& options)
-      : options_(options), value_(options.record_bytes, '\0') {}
+  explicit Producer(const LoadOptions& options) : options_(options), values_(MakeValues(options)) {}
 
   LoadResult Run() {
     if (!Open()) return std::move(client_.result);
@@ -107,7 +117,7 @@ class Producer {
         rd_kafka_poll(rk_, 1);
         continue;
       }
-      bytes += static_cast<std::int64_t>(value_.size());
+      bytes += static_cast<std::int64_t>(options_.record_bytes);
       if (options_.one_in_flight) {
         const std::int64_t before = client_.answered;
         while (client_.answered == before) rd_kafka_poll(rk_, 100);
@@ -124,18 +134,20 @@ class Producer {
 
   // False when librdkafka's queue is full.
   bool ProduceOne(Clock::time_point due) {
+    const std::size_t size = options_.record_bytes;
+    const std::size_t position =
+        static_cast<std::size_t>(turn_) * size % (values_.size() - size + 1);
     const rd_kafka_resp_err_t error = rd_kafka_producev(
         rk_, RD_KAFKA_V_TOPIC(options_.topic.c_str()),
         RD_KAFKA_V_PARTITION(static_cast<std::int32_t>(turn_ % options_.partitions)),
-        RD_KAFKA_V_VALUE(value_.data(), value_.size()), RD_KAFKA_V_OPAQUE(Stamp(due)),
-        RD_KAFKA_V_END);
+        RD_KAFKA_V_VALUE(&values_[position], size), RD_KAFKA_V_OPAQUE(Stamp(due)), RD_KAFKA_V_END);
     if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return false;
     ++turn_;
     return true;
   }
 
   const LoadOptions& options_;
-  std::string value_;  // librdkafka only reads it: nothing is copied for it
+  std::string values_;  // librdkafka only reads it: nothing is copied for it
   Client client_;
   rd_kafka_t* rk_ = nullptr;
   std::int64_t turn_ = 0;
