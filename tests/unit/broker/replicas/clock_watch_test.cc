@@ -83,7 +83,7 @@ TEST_F(ClockWatchTest, TheLongestDoubtOfThePeersIsTakenOver) {
 TEST_F(ClockWatchTest, AJumpIsToldToPeersAtOnceAndOutlastsAPowerLoss) {
   peers_.clear();
   Start(kv_);
-  loop_.SetWallClockOffsetMs(60'000);
+  loop_.SetWallClockOffsetMs(600'000);
   EXPECT_EQ(watch_->AnswerPeer().value(), 1h);
   Run();
   kv_store_.CrashLosing(SIZE_MAX);
@@ -107,13 +107,13 @@ TEST_F(ClockWatchTest, APeerCountsWhileItIsHeardAndVouchesOnlyIfItCanTell) {
   peer.AddPeer({1});
   EXPECT_EQ(ClocksAheadMs(peer).size(), 0U);
   for (raft::GroupManager* each : {&*manager_, &peer}) each->Start([](const Error&) {});
-  scheduler_.RunFor(1s);
+  Run();
   Start(kv_);
   ServeClockDoubt(manager_->calls(), *watch_);
   const auto vouches = [&] {
     bool out = false;
     AskForClockDoubt(peer.calls(), {1}, [&](const Result<Duration>& left) { out = left == 0s; });
-    scheduler_.RunFor(2s);
+    Run();
     return out;
   };
   EXPECT_FALSE(vouches());

@@ -132,6 +132,11 @@ TEST_F(LocalConditions, OnlyAnOpenReplicaShowsThatATopicIsNotTiered) {
   EXPECT_TRUE(ShedUploaded(*replicas_, *topic));
 }
 
+TEST_F(LocalConditions, AnImageThatIsOlderThanAReplicaDoesNotRemoveIt) {
+  EXPECT_TRUE(WasUnplaced({1}, replicas_test::Replica(1, 5), *image_));
+  EXPECT_FALSE(WasUnplaced({1}, replicas_test::Replica(1, 7), *image_));
+}
+
 class HiddenTopicConditions : public replicas_test::ReplicasTest {
  protected:
   Uuid Create(const std::string& name) {

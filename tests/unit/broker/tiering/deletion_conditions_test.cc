@@ -16,7 +16,7 @@ void Extend(wal::Catalog& catalog, std::int64_t end, FakeBucket& bucket) {
 }
 
 // The parts by themselves, with the test as their replica. Its catalog has 20 objects of one offset
-// each; the trailer of number 15 leads to those before it.
+// each; only the trailers of numbers 15 and 16 lead to those before them.
 class PartConditions : public TieredReplica, public TierHost {
  public:
   wal::PartitionLog* LeaderLog() const override {
@@ -126,7 +126,7 @@ TEST_F(PartConditions, AnAuditEndsWhereTheStoreFails) {
 }
 
 TEST_F(PartConditions, RecordsStayIfNoTrailerLeadsToTheirObjects) {
-  bucket_.objects.erase(ObjectAt(15));
+  bucket_.objects.erase(ObjectAt(15), ObjectAt(17));
   EXPECT_EQ(DroppableWithin(2s), 0);
 }
 
@@ -171,6 +171,7 @@ TEST_F(PartConditions, NoComparisonCountsWhileTheBucketOrTheMetadataIsInDoubt) {
 
 TEST_F(PartConditions, AStoreThatRefusesOrAnswersOthersIsNotSilent) {
   Compare();
+  bucket_.objects.clear();  // so that no request counts as a download
   remote_.denied_prefix = "";
   EXPECT_EQ(DroppableWithin(10s), 0);
   remote_.denied_prefix.reset();
@@ -184,7 +185,9 @@ TEST_F(PartConditions, AStoreThatRefusesOrAnswersOthersIsNotSilent) {
 
 TEST_F(PartConditions, SilenceCountsOnlyWhileTheStoreIsAsked) {
   Compare();
-  EXPECT_EQ(DroppableWithin(2s, 10), 10);
+  EXPECT_EQ(DroppableWithin(1s, 10), 10);
+  parts_.LastAnswerOfStore();  // dates the downloads
+  scheduler_.RunFor(1s);
   bucket_.faults.lost_request = 1;
   EXPECT_EQ(DroppableWithin(ObjectWatch::kSilentAfter), 10);
   scheduler_.RunFor(1min);
