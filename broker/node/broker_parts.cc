@@ -342,7 +342,8 @@ void Broker::MakeRepairs() {
       seams_.loop, seams_.kv, seams_.log, *groups_, *replicas_, config_.self.broker,
       [this] { return machine_->image(); }, [this] { return survivor_->held(); },
       [this](BrokerId peer) { return leadership_->IsLive(peer); },
-      bucket_parts_->tiering ? &*bucket_parts_->tiering : nullptr});
+      bucket_parts_->tiering ? &*bucket_parts_->tiering : nullptr,
+      [this] { return fitness_->own().Hangs(); }});
   balancer_ = std::make_unique<Balancer>(
       LoadReports::Environment{
           balancing_, *groups_, [this](GroupId from) { return replicas_->WalkFrom(from); }, disk_,

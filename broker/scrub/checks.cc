@@ -69,6 +69,8 @@ void Checks::AskAll(const CheckQuestion& question, std::move_only_function<void(
 }
 
 Result<CheckReport> Checks::Answer(const CheckQuestion& question) {
+  if (environment_.disk_hangs())
+    return Fail(ErrorCode::kUnavailable, "its disk hangs; see `kronika cluster health`");
   if (question.begins && !checks_.contains(question.id)) KRONIKA_TRY(Begin(question));
   const auto found = checks_.find(question.id);
   if (found == checks_.end())

@@ -63,6 +63,7 @@ Digests::Digests(const ScrubEnvironment& environment, SegmentRepairs& repairs)
       next_number_(static_cast<std::uint64_t>(environment.loop.WallNowMs()) << 16) {
   auto handler = [this, owner = scope_.watch()](BrokerId from, const raft::Call& call,
                                                 Done<Slice> answer) {
+    if (environment_.disk_hangs()) return answer(Fail(ErrorCode::kUnavailable, "its disk hangs"));
     const auto question = DecodeDigestQuestion(call.payload.bytes());
     if (!question) return answer(std::unexpected(question.error()));
     if (owner.ended()) return answer(Fail(ErrorCode::kUnavailable, "it is stopping"));

@@ -32,6 +32,8 @@ struct ScrubEnvironment {
   std::function<bool()> held;  // recovery/survivor.h: nothing on this disk may change
   std::function<bool(BrokerId)> controller_hears;
   const Tiering* tiering = nullptr;  // none: this broker has no bucket
+  // Reads may then never end, and nobody is kept waiting for them.
+  std::function<bool()> disk_hangs = [] { return false; };
 
   // Null: it is not here, or its log is not open.
   ReplicaLog* FindOpen(const PartitionId& partition) const;

@@ -36,7 +36,7 @@ class Faults:
             yield
             # Its catalogs still name objects that retention has deleted since.
             findings = self._cluster.attempt("cluster", "check", admin=True).stdout
-            assert "the bucket lacks" not in findings, findings
+            assert "its disk hangs" in findings and "the bucket lacks" not in findings, findings
             warnings = self._cluster.attempt("cluster", "health").stderr
             assert f"broker {broker + 1} {CAUSES['no_bucket']}" not in warnings, warnings
 
