@@ -122,6 +122,15 @@ class Planner {
     return {};
   }
 
+  void WarnOfLeftOut(const UploadQuery& query, const UploadedLog& found) {
+    plan_.has_unrequested_loss = true;
+    watcher_.Warn(
+        fmt::format("{}: {} later offsets are left out, although the bucket has some of them; {}",
+                    query.name, found.offsets_left_out,
+                    query.copies ? "without --copy, a topic that is not compacted keeps them"
+                                 : "put the lost object back first"));
+  }
+
   void WarnOfAbandoned(const std::string& partition, const UploadedLog& found) {
     plan_.has_unrequested_loss = true;
     std::string advice = "--topic restores other topics alone";
@@ -289,6 +298,7 @@ class Planner {
                                   .lost = surveyed.end - surveyed.start - kept,
                                   .adopted = IsAdopted(log),
                                   .lacks_objects = found.lacks_objects});
+      if (found.offsets_left_out > 0) WarnOfLeftOut(search.queries[at], found);
       const bool forked =
           search.surveyed.uploads && log.start < log.end && found.history != history_;
       if (abandoned) {

@@ -105,6 +105,12 @@ class LogSearch final : private Watcher {
       if (damage)
         Warn(fmt::format("it ends earlier, at offset {}, because of {}", last.end(),
                          damage->Describe()));
+      const auto later = std::ranges::count_if(listed_, [&](const ListedExtent& each) {
+        return IsChosen(each) && each.end() > last.end();
+      });
+      // A damaged object is among those, and a missing one is not.
+      if (damage && later > (damage->code == ErrorCode::kNotFound ? 0 : 1))
+        (*found)->offsets_left_out = newest->end() - last.end();
       (*found)->history = last.history();
       (*found)->superseded = !query_.last && last.history() < newest->history();
       (*found)->last = PinOf(last.name);

@@ -30,9 +30,10 @@ struct UploadedLog {
   ExtentPin last = kNoExtent;
   std::int64_t youngest_ms = -1;  // of its last extents; -1: it is empty
   std::vector<wal::RemoteFolder> adopted = {};
-  SurveyName::History history = {};  // of its last extent
-  bool lacks_objects = false;        // in its middle
-  bool superseded = false;           // a later history has extents, but none that can be used
+  SurveyName::History history = {};   // of its last extent
+  bool lacks_objects = false;         // in its middle
+  bool superseded = false;            // a later history has extents, but none that can be used
+  std::int64_t offsets_left_out = 0;  // behind its end, where objects follow a lost or damaged one
 
   static UploadedLog EmptyAt(std::int64_t offset);
 };

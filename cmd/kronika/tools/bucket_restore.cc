@@ -92,8 +92,7 @@ void TellPartitions(const RestorePlan& plan) {
       std::ranges::count_if(plan.partitions, &backup::PartitionPlan::lacks_objects);
   std::fputs(table.ToText().c_str(), stderr);
   PrintMessage(fmt::format(
-      "cluster {} was surveyed {} ago; {} of the offsets that it had then are not "
-      "in the bucket{}",
+      "cluster {} was surveyed {} ago; {} of the offsets that it had then are not restored{}",
       plan.contents.cluster_id, AgeOf(plan.contents.taken_ms), lost,
       with_holes == 0 ? ""
                       : fmt::format(", besides the objects that are missing inside {} partitions",

@@ -244,6 +244,13 @@ TEST_F(BackupBucket, ACopyFindsARepairBehindAnUploadThatLeadsToTheLostObject) {
   EXPECT_FALSE(warnings_.contains("Consumers will wait"));
 }
 
+TEST_F(BackupBucket, ACopyCountsWhatItLeavesOutBehindALostObject) {
+  UploadMany(5);
+  EXPECT_EQ(Find({.copies = true}).value().offsets_left_out, 0);
+  objects_.erase(keys_[3]);
+  EXPECT_EQ(Find({.copies = true}).value().offsets_left_out, 2);
+}
+
 TEST_F(BackupBucket, ObjectsThatARepairReplacedDoNotMoveTheStart) {
   UploadMany(3);
   objects_.erase(keys_[0]);
