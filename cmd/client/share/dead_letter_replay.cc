@@ -23,7 +23,8 @@ std::optional<std::string> OwnedText(const std::optional<Bytes>& bytes) {
 
 // Any other record gives one without a group.
 DeadLetter ParseDeadLetter(const wal::RecordView& record) {
-  DeadLetter out{.source = {.partition = -1},
+  DeadLetter out{.offset = record.offset,
+                 .source = {.partition = -1},
                  .content = {OwnedText(record.key), OwnedText(record.value), {}, record.timestamp}};
   for (const auto& [key, value] : wal::ParseHeaders(record)) {
     const std::string_view text = value ? AsText(*value) : "";
@@ -89,27 +90,39 @@ Status DeadLetterReplay::Step() {
   };
   KRONIKA_ASSIGN(const std::int64_t fetched_end, Fetch(from, range.next, choose));
   std::ranges::stable_sort(letters, {}, &DeadLetter::source);
-  for (auto letter = letters.begin(); letter != letters.end();) {
-    const TopicPartition source = letter->source;
-    ReplayCounts& counts = counts_[source];
-    std::vector<RecordContent> records;
-    for (std::size_t bytes = 0;
-         letter != letters.end() && letter->source == source && bytes < kReplayHeldBytesMax;
-         ++letter) {
-      KRONIKA_ASSIGN(auto content, FindContent(*letter));
-      counts.first_offset = std::min(counts.first_offset, letter->source_offset);
-      counts.last_offset = std::max(counts.last_offset, letter->source_offset);
-      counts.missing += content ? 0 : 1;
-      if (content) bytes += ContentBytes(records.emplace_back(std::move(*content)));
-    }
-    KRONIKA_TRY(Produce(source, records));
-    counts.records += std::ssize(records);
-  }
-  const std::int64_t next = std::min(fetched_end, range.end);
-  KRONIKA_TRY(Commit(from, next));
+  std::span<DeadLetter> left(letters);
+  Status replayed;
+  while (replayed && !left.empty()) replayed = ReplayFront(left);
+  std::int64_t next = std::min(fetched_end, range.end);
+  for (const DeadLetter& letter : left) next = std::min(next, letter.offset);
+  const Status committed = Commit(from, next);
   letters_left_ -= next - std::exchange(range.next, next);
   if (next == range.end) unread_.erase(from.partition);
-  return {};
+  return replayed ? committed : replayed;
+}
+
+Status DeadLetterReplay::ReplayFront(std::span<DeadLetter>& letters) {
+  const TopicPartition source = letters.front().source;
+  std::vector<RecordContent> records;
+  for (std::size_t bytes = 0; DeadLetter & letter : letters) {
+    if (letter.source != source || bytes >= kReplayHeldBytesMax) break;
+    KRONIKA_ASSIGN(auto content, FindContent(letter));
+    if (!content) break;
+    bytes += ContentBytes(records.emplace_back(std::move(*content)));
+  }
+  Status produced = Produce(source, records);
+  const std::size_t done = records.empty() ? 1 : acknowledged_;
+  for (const DeadLetter& letter : letters.first(done)) {
+    ReplayCounts& counts = counts_[source];
+    counts.first_offset = std::min(counts.first_offset, letter.source_offset);
+    counts.last_offset = std::max(counts.last_offset, letter.source_offset);
+    ++(records.empty() ? counts.missing : counts.records);
+  }
+  letters = letters.subspan(done);
+  if (!produced && done < records.size())
+    produced.error().where =
+        source.Describe() + ", offset " + std::to_string(letters.front().source_offset);
+  return produced;
 }
 
 Result<std::int64_t> DeadLetterReplay::Fetch(const TopicPartition& where, std::int64_t offset,
@@ -150,12 +163,14 @@ Result<std::optional<RecordContent>> DeadLetterReplay::FindContent(DeadLetter& l
 
 Status DeadLetterReplay::Produce(const TopicPartition& where,
                                  const std::vector<RecordContent>& records) {
+  acknowledged_ = options_.dry_run ? records.size() : 0;
   if (options_.dry_run || records.empty()) return {};
   const auto [place, is_new] = producers_.try_emplace(
       where.topic, cluster_, where.topic,
       ProducerOptions{.codec = options_.codec, .delivery_timeout = options_.patience},
       [this](const Delivery& delivery) {
         if (!refusal_) refusal_ = delivery.error;
+        if (!refusal_) acknowledged_ += delivery.records;
       });
   Producer& producer = place->second;
   if (is_new) KRONIKA_TRY(producer.Start(cluster_.RequestDeadline()));

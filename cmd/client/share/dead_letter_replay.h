@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,6 +30,7 @@ struct RecordContent {
 };
 
 struct DeadLetter {
+  std::int64_t offset = 0;  // in the dead-letter topic
   std::string group;
   TopicPartition source;
   std::int64_t source_offset = -1;
@@ -75,6 +77,9 @@ class DeadLetterReplay {
   Result<std::int64_t> Fetch(const TopicPartition& where, std::int64_t offset,
                              const TopicReader::OnPartitionRecord& on_record);
   Result<std::optional<RecordContent>> FindContent(DeadLetter& letter);
+  // Replays a front part of `letters`, all of one source, and removes those that are done.
+  Status ReplayFront(std::span<DeadLetter>& letters);
+  // Sets acknowledged_, also when it fails.
   Status Produce(const TopicPartition& where, const std::vector<RecordContent>& records);
   Status Commit(const TopicPartition& where, std::int64_t offset);
 
@@ -86,6 +91,7 @@ class DeadLetterReplay {
   bool resumed_ = false;
   std::map<std::string, Producer> producers_;
   std::optional<Error> refusal_;
+  std::size_t acknowledged_ = 0;
   // The records of the last fetch from a source, by offset.
   TopicPartition fetched_source_;
   std::map<std::int64_t, RecordContent> fetched_;

@@ -1,6 +1,6 @@
 // `kronika group replay`: sends a share group's dead letters back to their topics.
 //
-// Main thread. Exit code 1: it did not finish, or some records no longer exist.
+// Main thread. Exit code 1: it did not finish, or some letters could not be replayed.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -59,6 +59,8 @@ Result<LetterChoice> ReadLetterChoice(const Arguments& arguments) {
   if (arguments.Has("--until")) {
     KRONIKA_ASSIGN(out.times.last, ParseDateTime(arguments.Text("--until")));
   }
+  if (out.times.last < out.times.first)
+    return Fail(ErrorCode::kInvalidArgument, "it is earlier than --since", "--until");
   return out;
 }
 
@@ -91,7 +93,12 @@ Result<std::set<std::string>> FindReplayTargets(const std::string& group,
                                                 client::Cluster& cluster) {
   std::set<std::string> out;
   for (const TopicChoice& each : choice.topics) {
-    KRONIKA_TRY(cluster.DescribeTopic(each.topic));
+    KRONIKA_ASSIGN(const auto topic, cluster.DescribeTopic(each.topic));
+    for (const std::int32_t partition : each.partitions) {
+      if (topic.Find(partition) != nullptr) continue;
+      return Fail(ErrorCode::kNotFound, "the partition does not exist",
+                  fmt::format("{}:{}", each.topic, partition));
+    }
     out.insert(each.topic);
   }
   if (!out.empty()) return out;
@@ -188,9 +195,13 @@ int RunGroupReplay(const Arguments& arguments, client::Cluster& cluster, Format 
   if (const Status started = replay.Start(); !started) return OperationError(started.error());
   if (replay.resumed())
     PrintMessage("continuing after the last replay with these options; --again starts over");
+  const std::int64_t unread = replay.letters_left();
   Status ended = ReplayToTheEnd(replay);
   const bool complete = PrintReplay(replay, dry_run, format);
-  if (ended) return complete ? kExitOk : kExitError;
+  if (ended && unread > 0 && replay.counts().empty())
+    PrintMessage(
+        fmt::format("no new record of {} is a chosen dead letter of group {:?}", *from, group));
+  if (ended) return complete && skipped_topics.empty() ? kExitOk : kExitError;
   if (client::KafkaErrorOf(ended.error()) == kafka::KafkaError::kMessageTooLarge)
     PrintMessage(
         "a record is too large: use --compression, or raise the topic's max.message.bytes");

@@ -76,19 +76,19 @@ class DeadLetters(QueueTest):
 
     def test_a_replay_that_fails_skips_nothing_and_reads_content_from_the_topic(self):
         queue, target = self.with_target()
-        large = Record(bytes(2000), key=b"key")
-        queue.write([Record(b"gone"), large])
-        reject(queue, 2)
-        queue.reaches(2, 0)
+        large = Record(bytes(20_000), key=b"key")
+        queue.write([Record(b"gone"), Record(b"small"), large])
+        reject(queue, 3)
+        queue.reaches(3, 0)
         queue.delete_before(1)
         forged = {"group": queue.name, "topic": target.name, "partition": "0", "offset": "0"}
         target.write([Record(b"forged", tuple((f"__dlq.errors.{key}", text.encode()) for key, text in forged.items()))])
         queue.set_configs(TOPIC, {"max.message.bytes": 1000})
-        self.assertEqual((1, 0, 1), self.replay(queue))
-        queue.set_configs(TOPIC, {"max.message.bytes": 3000})
         self.assertEqual((1, 1, 1), self.replay(queue))
-        self.assertEqual(3, len(target.read()), "the group does not read the forged letter's topic")
-        self.assertEqual({2: 1}, queue.rest())
+        queue.set_configs(TOPIC, {"max.message.bytes": 30_000})
+        self.assertEqual((1, 1, 0), self.replay(queue))
+        self.assertEqual(4, len(target.read()), "the group does not read the forged letter's topic")
+        self.assertEqual({3: 1, 4: 1}, queue.rest())
 
     def test_a_rejected_and_an_exhausted_record_get_six_headers_and_no_content(self):
         queue, target = self.with_target({LIMIT: 2})
