@@ -59,7 +59,8 @@ std::string StorageProblems(const BucketParts& parts) {
   if (const std::string error = parts.tiering->upload_problem(); !error.empty())
     out.push_back("uploads fail, see `kronika storage check`: " + error);
   if (const auto lost = parts.tiering->counters().lost_objects; lost > 0)
-    out.push_back(fmt::format("the bucket lacks {} objects, see `kronika cluster check`", lost));
+    out.push_back(fmt::format("the bucket lacks {} object{}, see `kronika cluster check`", lost,
+                              lost == 1 ? "" : "s"));
   std::string line = fmt::to_string(fmt::join(out, "; "));
   std::ranges::replace(line, '\n', ' ');
   return line;
@@ -76,7 +77,8 @@ std::string StateOfStore(const BucketParts& parts, const TierTotals& totals) {
   if (!NeedsBucket(*parts.environment.image(), totals)) return "no 0 -";
   return fmt::format(
       "no {0} - {1}, but topics still use the bucket, and {0} records of the partitions that it "
-      "leads are only there: set storage_url again",
+      "leads are only there: set storage_url again. A deleted topic counts until `kronika topic "
+      "delete NAME --now`",
       totals.bucket_only_offsets, kNoStore);
 }
 

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <ranges>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/node/broker.h"
 #include "broker/replicas/deletion_guard.h"
+#include "metadata/configs/live_configs.h"
 
 namespace kronika::broker {
 namespace {
@@ -82,6 +84,20 @@ WarningLines MemoryOvercommitted(Broker& broker) {
   return {NameOfBroker(broker) + " may run out of memory: " + why};
 }
 
+// The topics of groups and transactions are created on first use, and are blocked as well.
+WarningLines CordonBlocksTopics(Broker& broker) {
+  constexpr std::ptrdiff_t kUsualReplicas = 3;
+  const metadata::ImagePtr image = broker.Image();
+  const auto is_open = [&](BrokerId id) { return !metadata::IsCordoned(*image, id); };
+  const BrokerId self = broker.config().self.broker;
+  if (is_open(self) || std::ranges::count_if(image->RegisteredBrokers(), is_open) >= kUsualReplicas)
+    return {};
+  return {
+      fmt::format("broker {0} is cordoned, which leaves too few brokers for new topics, internal "
+                  "ones included; run `kronika config set --broker {0} --reset {1}`",
+                  self.value, metadata::kCordonConfig)};
+}
+
 // Each speaks for itself, unless it hangs and so answers no client.
 WarningLines BrokersUnfit(Broker& broker) {
   WarningLines out;
@@ -116,6 +132,7 @@ constexpr std::pair<std::string_view, WarningLines (*)(Broker&)> kWarningKinds[]
     {"bucket_reads_failing", BucketReadsFailing},
     {"uploads_failing", UploadsFailing},
     {"dead_letters_stuck", DeadLettersStuck},
+    {"cordon_blocks_topics", CordonBlocksTopics},
     {"memory_overcommitted", MemoryOvercommitted},
     {"deletions_paused", DeletionsPaused}};
 

@@ -3,7 +3,10 @@
 
 #include "base/crypto/tls_context.h"
 #include "cmd/cli/command.h"
+#include "cmd/cli/terminal/output.h"
+#include "cmd/daemon/memory.h"
 #include "cmd/daemon/node_file.h"
+#include "config/memory_budget.h"
 
 namespace kronika::cmd {
 namespace {
@@ -23,6 +26,8 @@ Status CheckTlsFiles(const TlsFiles& files) {
 
 Status CheckNodeFile(const Arguments& arguments, std::string_view given) {
   KRONIKA_ASSIGN(const auto options, LoadNodeFile(arguments, given));
+  if (const auto budget = config::DivideMemory(options, UsableMemory()); !budget.warning.empty())
+    PrintMessage("warning: " + budget.warning);
   KRONIKA_TRY(CheckTlsFiles({.certificate = options.tls_certificate,
                              .key = options.tls_key,
                              .authority = options.tls_client_authority}));

@@ -108,7 +108,7 @@ bool WarnOfHiddenRecords(const std::string& preview, const std::string& cluster)
   for (const auto& [kind, hidden] : by_kind) {
     PrintMessage(fmt::format(
         "warning: the claim hides about {} records {}: {}. `kronika restore URL --from-cluster={} "
-        "--survey={} --copy` brings them back",
+        "--survey={} --copy` brings them back; in this cluster, add --topic=NAME=NEW_NAME for each",
         hidden.offsets,
         kind == "orphaned" ? "of topics that the bucket has and this cluster does not know"
                            : "that are newer than this cluster's uploads",
