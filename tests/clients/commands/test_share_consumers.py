@@ -114,7 +114,7 @@ class Commands(QueueTest):
                 self.assertEqual(1, own.returncode)
                 self.assertRegex(own.stderr, "did not take the last [12] records")
         done = run([*self.commands(queue)[1], "--max-messages", "2", "--timeout-ms", "10000", *COUNTED])
-        self.assertEqual("Delivery:5\ta\nDelivery:5\tb\n", done.stdout)
+        self.assertEqual("Delivery:5\ta\nDelivery:4\tb\n", done.stdout, "the fourth delivery had half of the records")
 
     def test_an_acceptance_that_comes_too_late_is_told(self):
         queue = self.queue(["x" * 200_000], 1, "share.record.lock.duration.ms=200")
