@@ -353,8 +353,7 @@ void Broker::MakeRepairs() {
           [this] { return scrub_.get(); },
           [this] { return bucket_owner() && bucket_owner()->MayUpload(); }},
       *service_, seams_.log);
-  controller_calls_->SetBalancer(
-      [this](Done<std::string> done) { balancer_->Describe(std::move(done)); });
+  controller_calls_->SetBalancer(std::bind_front(&Balancer::Describe, balancer_.get()));
 }
 
 void Broker::SetScrubOptions(const metadata::Image& image) {
