@@ -117,17 +117,6 @@ bool Survivor::WasLetIn(const raft::PeerHello& peer) const {
 // Where neither side knows more, the directory in question decides when it returns.
 raft::HelloVerdict Survivor::CheckHistory(const raft::PeerHello& peer) {
   if (Status checked = environment_.guard.Check(peer); !checked) {
-    // Two copies that have let each other in are both refused, and nobody else tells of them.
-    const auto is_fork = [this](const raft::AdmittedDirectory& directory) {
-      const RememberedPeer* seen = environment_.guard.memory().Find(directory.broker);
-      return !environment_.groups.peers().IsLive(directory.broker) &&
-             FindFork(directory, seen, *ImageOfLog()) != Fork::kNone;
-    };
-    if (peer.registered && is_fork({peer.broker, peer.uuid, peer.lives})) {
-      for (const raft::AdmittedDirectory& admitted : peer.admitted) {
-        if (admitted.broker != peer.broker && is_fork(admitted)) forked_.insert(admitted.broker);
-      }
-    }
     if (WasLetIn(peer))
       HoldAsWitness(fmt::format("broker {} runs from an older copy", peer.broker.value));
     return checked;

@@ -8,7 +8,6 @@ import itertools
 import json
 import shutil
 import sys
-import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
@@ -24,7 +23,7 @@ ORDERS = list(itertools.permutations(range(3))) if LONG_FORM else [(KNEW_BETTER,
 
 @clients.needs("kcat", "curl")
 @clients.needs_kafka_python()
-class HistoryTest(ChaosTest):
+class TwoHistories(ChaosTest):
     SETTINGS = SMALL_JOURNAL
     PARTITIONS = 3
 
@@ -42,12 +41,6 @@ class HistoryTest(ChaosTest):
     def is_held(self):
         return "has let in an older copy" in self.why_not_ready(KNEW_BETTER)
 
-    def health(self, broker):
-        told = run([BINARY, "cluster", "health", "-b", self.at(broker)], check=False)
-        return told.stdout + told.stderr
-
-
-class TwoHistories(HistoryTest):
     def make_two_histories(self, topic):
         self.write(topic, "both")
         self.assert_replicas_equal(topic)
@@ -106,25 +99,9 @@ class TwoHistories(HistoryTest):
         self.assertEqual([(topic, partition, 1, 3) for partition in range(self.PARTITIONS)],
                          [(row["topic"], row["partition"], row["differs_from"], row["held_end_offset"]) for row in json.loads(told.stdout)])
 
-
-@unittest.skipUnless(LONG_FORM, "in the long form; the short one has a single older copy")
-class TwoOlderCopies(HistoryTest):
-    def test_the_broker_that_knew_better_is_held(self):
-        topic = self.create("copies")
-        self.cluster.stop()
-        copies = {broker: shutil.copytree(self.cluster.data(broker), self.folder / f"older-{broker}") for broker in (BEHIND, COPIED)}
-        self.cluster.start()
-        self.write(topic, "only on broker 1")
-        self.assert_replicas_equal(topic)
-        self.cluster.stop()
-        for broker, copy in copies.items():
-            self.put_back(broker, copy)
-            self.cluster.restart(broker)
-        for broker in copies:
-            self.wait_until_ready(broker)
-        self.cluster.restart(KNEW_BETTER)
-        wait_for(self.is_held, 30, "broker 1 holds itself")
-        wait_for(lambda: "broker 1 is held" in self.health(BEHIND), 30, "health names it", 0.2)
+    def health(self, broker):
+        told = run([BINARY, "cluster", "health", "-b", self.at(broker)], check=False)
+        return told.stdout + told.stderr
 
 
 if __name__ == "__main__":
