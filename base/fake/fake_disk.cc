@@ -166,6 +166,17 @@ std::vector<std::string> FakeDisk::Names() const {
   return out;
 }
 
+std::size_t FakeDisk::CountFolders(std::string_view suffix) const {
+  std::size_t out = 0;
+  for (const auto& [name, child] : At(kRoot).entries) {
+    if (!name.ends_with(suffix)) continue;
+    std::vector<std::string> files;
+    ListFiles(child, "", files);
+    out += files.empty() ? 0 : 1;
+  }
+  return out;
+}
+
 std::size_t FakeDisk::UnsyncedBlocks() const {
   std::size_t out = 0;
   for (const auto& [id, inode] : inodes_) out += inode.content.unsynced_blocks();

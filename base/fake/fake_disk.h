@@ -69,6 +69,8 @@ class FakeDisk {
   Status Corrupt(std::string_view path, std::uint64_t position, std::byte mask = std::byte{1});
   // Every file's path, sorted.
   std::vector<std::string> Names() const;
+  // How many top-level folders with that suffix hold a file. Much cheaper than Names().
+  std::size_t CountFolders(std::string_view suffix) const;
   std::size_t UnsyncedBlocks() const;
   std::uint64_t used_bytes() const { return used_bytes_; }
   const DiskCounters& counters() const { return counters_; }

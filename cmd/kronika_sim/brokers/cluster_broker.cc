@@ -237,13 +237,7 @@ bool SimBroker::checkpoint_marked() {
 }
 
 std::size_t SimBroker::staged_folders() const {
-  std::set<std::string> folders;
-  for (const auto& name : disk_.Names()) {
-    const auto slash = name.find('/');
-    if (slash != std::string::npos && name.substr(0, slash).ends_with("-install"))
-      folders.insert(name.substr(0, slash));
-  }
-  return folders.size();
+  return disk_.CountFolders("-install");
 }
 
 void SimBroker::Kill() {
