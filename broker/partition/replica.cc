@@ -336,7 +336,7 @@ void Replica::OnStatus(const raft::NodeStatus& status) {
   TellState();
   // Behind TellState: a coordinator answers for its own records.
   if (former) former->RefuseWaiting();
-  if (leader_ && !serves && !KRONIKA_PLANTED("held-over-a-doubt")) leader_->RefuseWaiting();
+  if (leader_ && !serves) leader_->RefuseWaiting();
   waiters_.NotifyChanged();
 }
 
