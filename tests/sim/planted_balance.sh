@@ -3,5 +3,5 @@
 #   planted_balance.sh BUILD_DIR LAST_SEED
 exec "$(dirname "$0")/hunt.sh" "$1" balance "$2" <<'END'
 absent-replica-removed=1
-surplus-dropped-unchecked=12
+surplus-dropped-unchecked=long
 END

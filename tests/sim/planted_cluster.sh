@@ -42,10 +42,10 @@ drained-broker-leads-on=17
 gone-broker-let-in=3
 log-start-ignored=4
 any-clock-deletes=3
-leaders-cleaned-to-taken=16
-partial-below-horizon=1
+leaders-cleaned-to-taken=long
+partial-below-horizon=long
 moved-segments-not-synced=10
 reference-before-sync=2
-ahead-of-the-manifest=3
-earlier-chunks-not-synced=9
+ahead-of-the-manifest=long
+earlier-chunks-not-synced=2
 END

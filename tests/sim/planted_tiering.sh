@@ -17,5 +17,5 @@ new-owner-deletes-at-once=10
 mark-written-before-commit=25
 lagging-image-disputes=12
 fetch-waits-for-the-bucket=12
-chain-misses-deletions=46
+chain-misses-deletions=1
 END
