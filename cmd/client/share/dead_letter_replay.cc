@@ -2,6 +2,7 @@
 #include "cmd/client/share/dead_letter_replay.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "base/text/parse_number.h"
 #include "cmd/client/admin/admin.h"
@@ -89,7 +90,8 @@ Status DeadLetterReplay::Step() {
     if (!letter.group.empty() && options_.is_chosen(letter)) letters.push_back(std::move(letter));
   };
   KRONIKA_ASSIGN(const std::int64_t fetched_end, Fetch(from, range.next, choose));
-  std::ranges::stable_sort(letters, {}, &DeadLetter::source);
+  std::ranges::sort(letters, {},
+                    [](const DeadLetter& it) { return std::tie(it.source, it.offset); });
   std::span<DeadLetter> left(letters);
   Status replayed;
   while (replayed && !left.empty()) replayed = ReplayFront(left);
