@@ -6,7 +6,7 @@ Both take seconds a file. When the layer `tidy` or `lint` nears its budget, move
 import re
 import subprocess
 
-SINCE = "07f6af91"
+SINCE = "27568b41"
 HUNK = re.compile(r"@@ \S+ \+(\d+)(?:,(\d+))? @@")
 
 
