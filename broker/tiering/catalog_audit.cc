@@ -2,6 +2,7 @@
 #include "broker/tiering/catalog_audit.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 namespace kronika::broker {
@@ -36,17 +37,23 @@ void CatalogAudit::FindNext() {
   const bool has_probed_enough = query_.method == Method::kProbe && passed_ == kProbesPerAudit;
   if (outcome_.to >= std::min(query_.to, query_.catalog->end_offset()) || has_probed_enough)
     return Finish(std::nullopt);
-  const auto narrow = [note = scope_.Guard([this](const wal::Span& span) { span_ = span; })](
-                          const wal::Span& span) mutable {
+  // Each level that the search descends after the call has returned cost a trailer's download.
+  const auto downloads = std::make_shared<int>(0);
+  const auto descend = [this, downloads](const wal::Span& span) {
+    span_ = span;
+    if (!in_search_) ++*downloads;
+  };
+  const auto narrow = [note = scope_.Guard(descend)](const wal::Span& span) mutable {
     note(span);
     return true;
   };
-  // A search that does not end inside the call has downloaded a trailer, which counts as a request.
-  auto found = [this](Result<wal::FoundExtent> result) {
+  auto found = [this, downloads](Result<wal::FoundExtent> result) {
     const bool is_paced = !in_search_ && query_.method == Method::kList;
     Thunk go_on = [this, result = std::move(result)] { OnFound(result); };
     if (!is_paced) return scope_.Post(std::move(go_on));
-    scope_.RunAfter(tiering_.PaceAudit(), std::move(go_on));
+    Duration pause = tiering_.PaceAudit();
+    for (int paid = 1; paid < *downloads; ++paid) pause = tiering_.PaceAudit();
+    scope_.RunAfter(pause, std::move(go_on));
   };
   in_search_ = true;
   tiering_.Open(query_.catalog).FindExtent(outcome_.to, narrow, scope_.Guard(std::move(found)));
