@@ -1,1 +1,2 @@
+add_subdirectory(kmsgc)
 add_subdirectory(kafka)

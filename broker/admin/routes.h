@@ -39,7 +39,7 @@
 //   /v1/recovery/hold/G     it takes part in nothing until generation G begins
 //   /v1/recovery/plan/P     the body is the part of that generation's first image from byte P on
 //   /v1/recovery/begin      it goes on with that image
-// The console, at / and /console/, is answered by cmd/web.
+// The console, at / and /console/, is answered by cmd/services/console.
 #pragma once
 
 #include <functional>

@@ -3,7 +3,7 @@
 
 #include "broker/kafka/login/freshness.h"
 #include "broker/node/broker.h"
-#include "cmd/web/console.h"
+#include "cmd/services/console/console.h"
 
 namespace kronika::cmd {
 namespace {

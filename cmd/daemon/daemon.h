@@ -24,7 +24,7 @@
 #include "cmd/daemon/data_directory.h"
 #include "cmd/daemon/descriptors.h"
 #include "cmd/daemon/signals.h"
-#include "cmd/surveyor/surveyor.h"
+#include "cmd/services/surveyor/surveyor.h"
 #include "config/memory_budget.h"
 #include "raft/peers/peer_transport.h"
 

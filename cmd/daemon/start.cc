@@ -12,7 +12,7 @@
 #include "cmd/daemon/descriptors.h"
 #include "cmd/daemon/node_file.h"
 #include "cmd/daemon/signals.h"
-#include "cmd/web/console.h"
+#include "cmd/services/console/console.h"
 
 namespace kronika::cmd {
 namespace {

@@ -1,3 +1,41 @@
+# What simulated clusters of cores are made of; the text scripts of the core use it, too.
+kronika_library(kronika_sim_core
+  SOURCES core/core_replica.cc
+  DEPS kronika_raft_core)
+
+add_executable(kronika-sim main.cc)
+kronika_sources(kronika-sim
+  brokers/cluster_broker.cc brokers/cluster_wire.cc brokers/replica_levels.cc clients/cluster_caller.cc clients/cluster_client.cc
+  clients/cluster_groups.cc clients/cluster_grower.cc clients/cluster_keyed.cc clients/cluster_load.cc clients/cluster_member.cc
+  clients/cluster_mover.cc clients/cluster_producer.cc clients/cluster_reader.cc clients/cluster_recycler.cc clients/cluster_trimmer.cc
+  clients/consumer.cc clients/consumer_classic.cc clients/transaction_load.cc clients/transaction_producer.cc clients/transaction_readers.cc
+  clients/transaction_writer.cc cluster/cluster_balance.cc cluster/cluster_check.cc cluster/cluster_copies.cc cluster/cluster_damage.cc
+  cluster/cluster_disks.cc cluster/cluster_faults.cc cluster/cluster_growth.cc cluster/cluster_leaving.cc cluster/cluster_replace.cc
+  cluster/cluster_schedules.cc cluster/cluster_stops.cc cluster/cluster_world.cc cluster/fault_schedule.cc cluster/queue_check.cc
+  cluster/queue_schedules.cc cluster/sim_cluster.cc cluster/transaction_check.cc cluster/transaction_schedules.cc core/core_faults.cc
+  core/core_group.cc core/core_world.cc operator/operator_advice.cc operator/operator_cluster.cc operator/operator_commands.cc
+  operator/operator_directories.cc operator/operator_end.cc operator/operator_load.cc operator/operator_model.cc
+  operator/operator_namesake.cc operator/operator_world.cc oracles/cluster_group_oracle.cc oracles/cluster_oracle.cc
+  oracles/cluster_promises.cc oracles/cluster_records.cc oracles/recovery_oracle.cc oracles/transaction_oracle.cc queues/queue_load.cc
+  queues/queue_operator.cc queues/queue_oracle.cc queues/share_consumer.cc queues/share_session.cc recovery/recovery_check.cc
+  recovery/recovery_cluster.cc recovery/recovery_disasters.cc recovery/recovery_histories.cc recovery/recovery_steps.cc
+  recovery/recovery_world.cc seeds/run_seeds.cc seeds/seed_arguments.cc
+  brokers/sim_bucket.cc clients/cluster_seeker.cc cluster/tier_check.cc cluster/tier_faults.cc cluster/tier_outage.cc oracles/bucket_oracle.cc
+  cluster/scenario.cc mixed/audited_load.cc mixed/audited_queue.cc mixed/bucket_faults.cc mixed/config_changes.cc mixed/deletion_check.cc
+  mixed/features.cc mixed/full_restarts.cc mixed/health_check.cc mixed/host_faults.cc mixed/ledger.cc mixed/mixed_cluster.cc
+  mixed/mixed_world.cc)
+target_link_libraries(kronika-sim PRIVATE kronika_sim_core kronika_broker_core kronika_raft_fakes kronika_fakes kronika_kafka_layouts)
+kronika_precompile(kronika-sim library)
+# A fifth of a seed's time is malloc's.
+if(NOT KRONIKA_SANITIZE)
+  pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
+  target_link_libraries(kronika-sim PRIVATE PkgConfig::JEMALLOC)
+endif()
+if(NOT KRONIKA_TEST_BUILD)  # it is a test, and takes long to compile
+  set_target_properties(kronika-sim PROPERTIES EXCLUDE_FROM_ALL ON)
+endif()
+set_target_properties(kronika-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+
 # The short form of the simulated seeds, and the proof that they and the scripts can fail; docs/internals/testing.md has the long
 # forms.
 if(KRONIKA_TEST_BUILD)

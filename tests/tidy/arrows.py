@@ -25,7 +25,7 @@ MAY_INCLUDE = {
 ORDER = {
     "broker": ("node", "admin", "recovery", "kafka", "bucket", "balance", "scrub", "replicas", "membership", "coordinator", "controller",
                "leadership", "partition", "tiering", "share", "rpc", "net", "model"),
-    "cmd": ("kronika_sim", "kmsgc", "kronika", "kafka_tools", "daemon", "web", "surveyor", "backup", "verify", "cli", "client"),
+    "cmd": ("kronika", "kafka_tools", "daemon", "services", "verify", "cli", "client"),
     "metadata": ("identity", "balance", "controller", "store", "configs", "image", "acl"),
 }
 ROOMS = ("base", "proto", "wal", "raft", "metadata", "broker", "config", "cmd", "bench", "tests")
@@ -57,7 +57,7 @@ HEAVY = {
     "Asio and Beast": (r"boost/(asio|beast)", ("base/runtime/asio_loop.cc", "base/net/socket_stream.cc", "base/net/tls_handshake.cc",
                                                "broker/net/acceptor.h", "broker/net/listener.cc",
                                                "broker/admin/http.cc")),
-    "CLI11": (r"CLI/", ("cmd/kronika/main.cc", "cmd/kronika_sim/main.cc", "cmd/kmsgc/main.cc")),
+    "CLI11": (r"CLI/", ("cmd/kronika/main.cc", "tests/sim/main.cc", "proto/kmsgc/main.cc")),
     "nlohmann-json": (r"nlohmann/", ("broker/model/status.cc", "cmd/cli/terminal/output.cc", "cmd/kafka_tools/partition_list.cc")),
     "libcurl": (r"curl/|base/objects/curl_library", ("base/objects/curl_library.h", "base/objects/curl_library.cc",
                                                      "base/objects/http_client.cc")),

@@ -23,9 +23,9 @@ from compilations import INCLUDED, compilations_of, flags_by_file
 
 PROGRAM = "clang++-19"
 FOLDERS = ("base/", "wal/", "raft/", "metadata/", "config/", "broker/", "cmd/")
-SIMULATOR = "cmd/kronika_sim/"
+SIMULATOR = "tests/sim/"
 # What the generated headers are made from.
-GENERATORS = re.compile(r"\.(proto|kmsg|list)$|^cmd/kmsgc/")
+GENERATORS = re.compile(r"\.(proto|kmsg|list)$|^proto/kmsgc/")
 TOLD = re.compile(r"^(?P<place>[^\s:]+:\d+):\d+: (?:fatal )?error: (?P<what>.*)$")
 
 STANDARD = re.compile(r"^#include (<[a-z_]+>|<fmt/format.h>)$", re.MULTILINE)

@@ -1,4 +1,4 @@
-# The gate. cmd/kmsgc writes each API's check from the `needs` lines of its schema.
+# The gate. proto/kmsgc writes each API's check from the `needs` lines of its schema.
 set(generated ${CMAKE_BINARY_DIR}/generated/broker/kafka/rights)
 file(MAKE_DIRECTORY ${generated})
 file(GLOB schemas CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/proto/kafka/*.kmsg)

@@ -1,19 +1,19 @@
-// `kronika backup`, `restore`, `import` and `export`: their options and results. cmd/backup does
+// `kronika backup`, `restore`, `import` and `export`: their options and results. cmd/services/backup does
 // the work.
 //
 // Main thread.
-#include "cmd/backup/backup.h"
+#include "cmd/services/backup/backup.h"
 
 #include <algorithm>
 #include <functional>
 
-#include "cmd/backup/export.h"
-#include "cmd/backup/formats/manifest.h"
-#include "cmd/backup/import.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/wait_notice.h"
 #include "cmd/kronika/storage/bucket_arguments.h"
 #include "cmd/kronika/tools/bucket_restore.h"
+#include "cmd/services/backup/export.h"
+#include "cmd/services/backup/formats/manifest.h"
+#include "cmd/services/backup/import.h"
 
 namespace kronika::cmd {
 namespace {

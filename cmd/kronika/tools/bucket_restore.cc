@@ -3,13 +3,13 @@
 
 #include "base/objects/s3_client.h"
 #include "base/text/name_list.h"
-#include "cmd/backup/bucket/bucket_backup.h"
-#include "cmd/backup/bucket/restore_plan.h"
-#include "cmd/backup/bucket/survey_names.h"
-#include "cmd/backup/restore.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/kronika/storage/bucket_arguments.h"
+#include "cmd/services/backup/bucket/bucket_backup.h"
+#include "cmd/services/backup/bucket/restore_plan.h"
+#include "cmd/services/backup/bucket/survey_names.h"
+#include "cmd/services/backup/restore.h"
 
 namespace kronika::cmd {
 namespace {

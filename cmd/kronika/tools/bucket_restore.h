@@ -3,10 +3,10 @@
 // Main thread. The plan and what is left to do go to the standard error stream.
 #pragma once
 
-#include "cmd/backup/backup.h"
-#include "cmd/backup/choose.h"
 #include "cmd/cli/command.h"
 #include "cmd/kronika/tools/copy_report.h"
+#include "cmd/services/backup/backup.h"
+#include "cmd/services/backup/choose.h"
 
 namespace kronika::cmd {
 

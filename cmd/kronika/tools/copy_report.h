@@ -8,9 +8,9 @@
 #include <set>
 #include <string>
 
-#include "cmd/backup/formats/watcher.h"
 #include "cmd/cli/interrupt.h"
 #include "cmd/cli/terminal/progress.h"
+#include "cmd/services/backup/formats/watcher.h"
 
 namespace kronika::cmd {
 

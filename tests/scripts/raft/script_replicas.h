@@ -6,8 +6,8 @@
 #include <map>
 #include <memory>
 
-#include "cmd/kronika_sim/core/core_replica.h"
 #include "tests/scripts/raft/script_text.h"
+#include "tests/sim/core/core_replica.h"
 
 namespace kronika::raft {
 

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <functional>
 
-#include "cmd/backup/copy.h"
+#include "cmd/services/backup/copy.h"
 #include "proto/kafka/fetch.h"
 #include "proto/kafka/list_offsets.h"
 #include "proto/kafka/metadata.h"

@@ -1,7 +1,7 @@
 // The files of a backup: its manifest, its segments, and what a restore makes of them.
 #include "base/crc32c.h"
-#include "cmd/backup/formats/manifest.h"
-#include "cmd/backup/restore.h"
+#include "cmd/services/backup/formats/manifest.h"
+#include "cmd/services/backup/restore.h"
 #include "metadata/configs/group_configs.h"
 #include "tests/unit/cmd/backup_world.h"
 

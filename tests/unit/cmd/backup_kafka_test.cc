@@ -2,10 +2,10 @@
 // tests/clients/commands/test_import_export.py has the real one.
 #include <fcntl.h>
 
-#include "cmd/backup/export.h"
-#include "cmd/backup/formats/kafka_metadata.h"
-#include "cmd/backup/formats/kafka_offsets.h"
-#include "cmd/backup/import.h"
+#include "cmd/services/backup/export.h"
+#include "cmd/services/backup/formats/kafka_metadata.h"
+#include "cmd/services/backup/formats/kafka_offsets.h"
+#include "cmd/services/backup/import.h"
 #include "proto/kafka/offset_commit_key.h"
 #include "proto/kafka/offset_commit_value.h"
 #include "proto/kafka/share_group_metadata_key.h"

@@ -1,9 +1,9 @@
 // The schema language: what it says of a field, and that each mistake is named with its line.
-#include "cmd/kmsgc/parser.h"
+#include "proto/kmsgc/parser.h"
 
 #include <gtest/gtest.h>
 
-#include "cmd/kmsgc/emit.h"
+#include "proto/kmsgc/emit.h"
 
 namespace kronika::kmsgc {
 namespace {

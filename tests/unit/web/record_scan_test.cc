@@ -1,5 +1,5 @@
 // RecordScan over drawn logs with gaps, short fetches and scans that stop early.
-#include "cmd/web/record_scan.h"
+#include "cmd/services/console/record_scan.h"
 
 #include <gtest/gtest.h>
 

@@ -1,0 +1,83 @@
+// See choose.h.
+#include "cmd/services/backup/choose.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "metadata/configs/share_settings.h"
+#include "metadata/configs/topic_configs.h"
+
+namespace kronika::backup {
+namespace {
+
+// A topic of Apache Kafka may have configs that a cluster of ours would refuse.
+void DropForeignConfigs(StoredTopic& topic, Watcher& watcher) {
+  std::erase_if(topic.configs, [&](const auto& config) {
+    const auto& [name, value] = config;
+    const auto* known = metadata::FindTopicConfig(name);
+    if (known != nullptr && (known->effect == metadata::ConfigEffect::kHonoured ||
+                             metadata::CheckConfig(*known, NormalConfigValue(*known, value))))
+      return false;
+    watcher.Warn(fmt::format("topic {}: {}={} has no effect here, and is left out", topic.name,
+                             name, value));
+    return true;
+  });
+}
+
+// Of the topics in `names`, under their new names.
+GroupOffsets Renamed(const GroupOffsets& groups, const std::map<std::string, std::string>& names) {
+  GroupOffsets out;
+  for (const auto& [group, offsets] : groups) {
+    for (const auto& [where, offset] : offsets) {
+      if (const auto name = names.find(where.topic); name != names.end())
+        out[group][{name->second, where.partition}] = offset;
+    }
+  }
+  return out;
+}
+
+void RenameDeadLetterTopics(Settings& settings, const std::map<std::string, std::string>& names) {
+  for (auto& [group, configs] : settings.group_configs) {
+    const auto target = configs.find(metadata::kDeadLetterTopicConfig);
+    if (target != configs.end() && names.contains(target->second))
+      target->second = names.at(target->second);
+  }
+}
+
+}  // namespace
+
+Result<Contents> Choose(Contents all, const RestoreChoices& choices, Watcher& watcher) {
+  std::map<std::string, std::string> names = choices.topics;
+  for (const StoredTopic& topic : all.topics) {
+    if (choices.topics.empty()) names[topic.name] = topic.name;
+  }
+  Contents out{.settings = std::move(all.settings)};
+  for (const auto& [stored, name] : names) {
+    const auto found = std::ranges::find(all.topics, stored, &StoredTopic::name);
+    if (found == all.topics.end())
+      return Fail(ErrorCode::kNotFound, "the files have no such topic", "topic " + stored);
+    if (std::ranges::count(out.topics, name, &StoredTopic::name) > 0)
+      return Fail(ErrorCode::kInvalidArgument, "two topics would get this name", "topic " + name);
+    StoredTopic& topic = out.topics.emplace_back(*found);
+    topic.name = name;
+    DropForeignConfigs(topic, watcher);
+    topic.replication_factor = choices.replication_factor.value_or(topic.replication_factor);
+    topic.Reconfigure(choices.configs);
+  }
+  if (choices.groups) {
+    for (const client::GroupKind kind : kGroupKinds)
+      out.GroupsOf(kind) = Renamed(all.GroupsOf(kind), names);
+    RenameDeadLetterTopics(out.settings, names);
+  } else {
+    out.settings.group_configs.clear();
+  }
+  if (choices.access) return out;
+  out.settings.users.clear();
+  out.settings.acls.clear();
+  out.settings.configs[kAllBrokers].erase(std::string(metadata::kRightsConfig));
+  std::erase_if(out.settings.configs, [](const auto& each) { return each.second.empty(); });
+  return out;
+}
+
+}  // namespace kronika::backup

@@ -1,0 +1,178 @@
+// See export.h.
+#include "cmd/services/backup/export.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+
+#include "base/planted.h"
+#include "cmd/services/backup/copy.h"
+#include "cmd/services/backup/formats/kafka_metadata.h"
+#include "cmd/services/backup/formats/sieve.h"
+#include "cmd/services/backup/survey.h"
+#include "metadata/configs/topic_configs.h"
+#include "wal/log/segment/epochs.h"
+#include "wal/log/segment/names.h"
+
+namespace kronika::backup {
+namespace {
+
+constexpr std::int64_t kForeignProducer = std::int64_t{1} << 62;
+constexpr std::string_view kTopicIdFile = "/partition.metadata";
+
+// An empty partition of Kafka's, and where its replacement is made.
+struct Target {
+  std::size_t topic = 0;  // in the survey
+  std::int32_t partition = 0;
+  std::string directory;
+  std::string folder;
+  std::string draft = {};
+};
+
+std::unexpected<Error> NotCreated(StoredTopic topic, std::string_view why) {
+  topic.Reconfigure({});
+  ConfigMap configs = topic.configs;
+  configs.insert(topic.inherited.begin(), topic.inherited.end());
+  std::string options;
+  for (const auto& [name, value] : configs) {
+    // Those without an effect here include some that Kafka 4 no longer knows.
+    const auto* known = metadata::FindTopicConfig(name);
+    if (known && known->effect == metadata::ConfigEffect::kNoOp) continue;
+    // Kafka refuses ours, and those of tiered storage unless it has a plug-in for that.
+    if (name.starts_with("kronika.") || name.starts_with("remote.") || name.starts_with("local."))
+      continue;
+    options += fmt::format(" --config {}={}", name, value);
+  }
+  return Fail(ErrorCode::kInvalidArgument,
+              fmt::format("{}; create it there with `kafka-topics.sh --bootstrap-server HOST:PORT "
+                          "--create --topic {} "
+                          "--partitions {} --replication-factor 1{}`, then stop Kafka",
+                          why, topic.name, topic.partitions.size(), options),
+              "topic " + topic.name);
+}
+
+Status CheckCreated(const KafkaMetadata& kafka, const StoredTopic& topic) {
+  const auto found = kafka.topics.find(topic.name);
+  if (found == kafka.topics.end()) return NotCreated(topic, "Kafka has no such topic");
+  const auto& replicas = found->second.replicas;
+  if (replicas.size() != topic.partitions.size())
+    return NotCreated(topic, "Kafka's topic has another number of partitions, so delete it");
+  // An empty replica that leads would cut the full one.
+  if (std::ranges::any_of(replicas, [](const auto& each) { return each.second != 1; }))
+    return NotCreated(topic, "Kafka's topic has more than one replica, so delete it");
+  return {};
+}
+
+Status CheckReplaceable(const KafkaDirectory& directory, const client::TopicPartition& partition) {
+  KRONIKA_ASSIGN(const auto replica, directory.ReadReplica(partition));
+  const std::string& folder = replica.log.folder;
+  if (replica.log.end > 0)
+    return Fail(ErrorCode::kAlreadyExists, "it is not empty, and an export overwrites nothing",
+                folder);
+  struct stat facts{};
+  if (::stat(folder.c_str(), &facts) != 0) return SystemFailure(folder);
+  if (facts.st_uid == ::geteuid()) return {};
+  return Fail(ErrorCode::kDenied, "run this as the folder's owner, or Kafka cannot open the files",
+              folder);
+}
+
+Result<std::vector<Target>> FindTargets(const ExportTask& task, const Contents& contents,
+                                        Watcher& watcher) {
+  KRONIKA_ASSIGN(const auto kafka, ReadKafkaMetadata(task.directories));
+  if (!kafka) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "no directory has __cluster_metadata-0: name Kafka's metadata.log.dir too");
+  }
+  std::vector<Target> out;
+  for (std::size_t at = 0; at < contents.topics.size(); ++at) {
+    const StoredTopic& topic = contents.topics[at];
+    KRONIKA_TRY(CheckCreated(*kafka, topic));
+    std::int64_t elsewhere = 0;
+    for (std::int32_t number = 0; number < std::ssize(topic.partitions); ++number) {
+      const client::TopicPartition partition{topic.name, number};
+      const auto home = std::ranges::find_if(task.directories, [&](const auto& each) {
+        return each.partitions().contains(partition);
+      });
+      elsewhere += home == task.directories.end() ? 1 : 0;
+      if (home == task.directories.end()) continue;
+      KRONIKA_TRY(CheckReplaceable(*home, partition));
+      // Kafka removes a folder with such a name when it starts.
+      out.push_back({at, number, home->path(), home->FolderOf(partition),
+                     fmt::format("{}/kronika_export-{}.0-delete", home->path(), out.size())});
+    }
+    if (elsewhere == 0) continue;
+    watcher.Warn(fmt::format("topic {}: {} partitions are on other brokers; export them there",
+                             topic.name, elsewhere));
+  }
+  return out;
+}
+
+Result<StoredLog> WriteDraft(Leaders& leaders, const CopyTask& copy, const Target& target) {
+  KRONIKA_ASSIGN(const auto id, ReadText(target.folder + std::string(kTopicIdFile), 1 << 20));
+  RemoveFolder(target.draft);
+  KRONIKA_TRY(MakeFolder(target.draft, Readers::kAll));
+  LogWriter writer(target.draft, Readers::kAll);
+  auto log = CopyPartition(leaders, copy, writer);
+  if (!log) return log;
+  KRONIKA_TRY(WriteText(target.draft + std::string(kTopicIdFile), id, Readers::kAll));
+  KRONIKA_TRY(WriteText(fmt::format("{}/{}", target.draft, wal::kEpochCheckpointName),
+                        wal::LeaderEpochs({{0, log->start}}).ToCheckpointText(), Readers::kAll));
+  KRONIKA_TRY(SyncFolder(target.draft));
+  return log;
+}
+
+Status Replace(client::Cluster& cluster, const Survey& survey, std::span<const Target> targets,
+               Outcomes& outcomes, Watcher& watcher) {
+  const client::Moment transactions_until = cluster.RequestDeadline();
+  for (const Target& target : targets) {
+    Leaders leaders(cluster, survey.infos[target.topic], watcher);
+    const CopyTask copy{survey.contents.topics[target.topic], target.partition, transactions_until,
+                        &ForKafka};
+    KRONIKA_ASSIGN(const auto log, WriteDraft(leaders, copy, target));
+    outcomes[target.topic].Add(log);
+  }
+  for (const Target& target : targets) {
+    if (::renameat2(AT_FDCWD, target.draft.c_str(), AT_FDCWD, target.folder.c_str(),
+                    RENAME_EXCHANGE) != 0)
+      return SystemFailure(target.folder);
+    KRONIKA_TRY(SyncFolder(target.directory));
+  }
+  return {};
+}
+
+}  // namespace
+
+Batch ForKafka(const Batch& batch) {
+  wal::BatchHeader header = batch.header;
+  header.leader_epoch = 0;
+  if (header.producer_id >= 0 && !KRONIKA_PLANTED("exported-producers-collide"))
+    header.producer_id |= kForeignProducer;
+  return BatchOf(header, batch.bytes.bytes().subspan(wal::kBatchHeaderBytes));
+}
+
+Result<Outcomes> Export(client::Cluster& cluster, const ExportTask& task, Watcher& watcher) {
+  KRONIKA_ASSIGN(
+      const auto survey,
+      SurveyCluster(cluster, {.topics = task.topics, .settings = false, .groups = false}, watcher));
+  KRONIKA_ASSIGN(const auto targets, FindTargets(task, survey.contents, watcher));
+  Outcomes planned;
+  for (const StoredTopic& topic : survey.contents.topics) planned.push_back({topic.name});
+  Outcomes done = planned;
+  std::int64_t offsets = 0;
+  for (const Target& target : targets) {
+    const auto& logs = survey.contents.topics[target.topic].partitions;
+    const StoredLog& log = logs[static_cast<std::size_t>(target.partition)];
+    planned[target.topic].Add(log);
+    offsets += log.end - log.start;
+  }
+  if (task.dry_run) return planned;
+  watcher.Begin(Stage::kCopying, offsets);
+  const Status written = Replace(cluster, survey, targets, done, watcher);
+  for (const Target& target : targets) RemoveFolder(target.draft);
+  KRONIKA_TRY(written);
+  return done;
+}
+
+}  // namespace kronika::backup

@@ -1,0 +1,144 @@
+// See import.h.
+#include "cmd/services/backup/import.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text/name_list.h"
+#include "cmd/services/backup/formats/kafka_metadata.h"
+#include "cmd/services/backup/formats/kafka_offsets.h"
+#include "metadata/configs/topic_configs.h"
+
+namespace kronika::backup {
+namespace {
+
+using Directories = std::span<const KafkaDirectory>;
+
+constexpr std::string_view kOffsetsTopic = "__consumer_offsets";
+constexpr std::string_view kInternalTopics[] = {kOffsetsTopic, "__cluster_metadata",
+                                                "__remote_log_metadata", "__share_group_state",
+                                                "__transaction_state"};
+
+bool IsWanted(const std::string& topic, const RestoreChoices& choices) {
+  return std::ranges::count(kInternalTopics, topic) == 0 &&
+         (choices.topics.empty() || choices.topics.contains(topic));
+}
+
+Result<KafkaMetadata> MetadataByFolders(Directories directories, const RestoreChoices& choices,
+                                        Watcher& watcher) {
+  if (!choices.configs.contains("cleanup.policy")) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "no directory has __cluster_metadata-0, so the topics' configs are not known: name "
+                "Kafka's metadata.log.dir too, or give at least --config cleanup.policy=...");
+  }
+  watcher.Warn(
+      "without Kafka's metadata log, a topic ends with the highest partition that is found");
+  KafkaMetadata out;
+  for (const KafkaDirectory& directory : directories) {
+    for (const auto& partition : directory.partitions()) {
+      KRONIKA_ASSIGN(const auto id, directory.ReadTopicId(partition));
+      KafkaTopic& topic = out.topics[partition.topic];
+      if (topic.id.IsZero()) topic.id = id;
+      if (!id.IsZero() && id != topic.id && IsWanted(partition.topic, choices)) {
+        return Fail(ErrorCode::kInvalidArgument,
+                    "another folder is of another topic with this name: move the older one away",
+                    directory.FolderOf(partition));
+      }
+      topic.replicas[partition.partition] = 1;
+    }
+  }
+  return out;
+}
+
+void TakeConfigs(const KafkaTopic& from, const ConfigMap& defaults, StoredTopic& topic) {
+  topic.configs = from.configs;
+  for (const std::string_view name : kKeepingConfigs) {
+    const auto set = defaults.find(metadata::FindTopicConfig(name)->synonym);
+    if (set != defaults.end() && !topic.configs.contains(name))
+      topic.inherited.emplace(name, set->second);
+  }
+}
+
+Result<StoredLog> FindLog(Directories directories, const client::TopicPartition& partition, Uuid id,
+                          Watcher& watcher) {
+  KRONIKA_ASSIGN(auto found, FindBestReplica(directories, partition, id));
+  if (!found) {
+    return Fail(ErrorCode::kNotFound,
+                "no directory has this partition: name the log directories of more brokers",
+                partition.Describe());
+  }
+  KafkaReplica& replica = *found;
+  const auto warn = [&](const std::string& text) {
+    watcher.Warn(replica.log.folder + ": " + text);
+  };
+  if (replica.torn_bytes > 0)
+    warn(fmt::format("its last {} bytes are torn by a crash, and left out", replica.torn_bytes));
+  if (replica.high_watermark > replica.log.end) {
+    warn(
+        fmt::format("it ends at offset {}, but Kafka had acknowledged up to {}: another broker may "
+                    "have the rest",
+                    replica.log.end, replica.high_watermark));
+  } else if (replica.high_watermark >= 0 && replica.high_watermark < replica.log.end) {
+    warn(
+        fmt::format("the records from offset {} on are taken, but may never have been acknowledged",
+                    replica.high_watermark));
+  }
+  return std::move(replica.log);
+}
+
+Status ReadGroups(Directories directories, const KafkaTopic& offsets, Contents& out,
+                  Watcher& watcher) {
+  KafkaGroups all;
+  std::size_t missing = 0;
+  for (const auto& [number, replicas] : offsets.replicas) {
+    KRONIKA_ASSIGN(const auto found,
+                   FindBestReplica(directories, {std::string(kOffsetsTopic), number}, offsets.id));
+    if (found) KRONIKA_TRY(ReadKafkaOffsets(found->log, all, watcher));
+    missing += found ? 0 : 1;
+  }
+  if (missing > 0) {
+    watcher.Warn(fmt::format("no directory has {} partitions of {}; their groups get no offsets",
+                             missing, kOffsetsTopic));
+  }
+  if (!all.share_groups.empty()) {
+    watcher.Warn(fmt::format(
+        "share groups are not imported, and would begin at the ends of the logs: {}. `kronika "
+        "backup` of a running Kafka takes them along; or set each with `kronika group "
+        "reset-offsets GROUP --share`",
+        FirstNames(std::vector(all.share_groups.begin(), all.share_groups.end()))));
+  }
+  for (const auto& [group, committed] : all.committed) {
+    for (const auto& [where, offset] : committed) {
+      if (out.Has(where)) out.groups[group][where] = offset;
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<Contents> ReadKafka(Directories directories, const RestoreChoices& choices,
+                           Watcher& watcher) {
+  KRONIKA_ASSIGN(auto logged, ReadKafkaMetadata(directories));
+  KRONIKA_ASSIGN(const auto kafka,
+                 logged ? std::move(*logged) : MetadataByFolders(directories, choices, watcher));
+  Contents out;
+  for (const auto& [name, from] : kafka.topics) {
+    if (!IsWanted(name, choices) || from.replicas.empty()) continue;
+    StoredTopic& topic = out.topics.emplace_back(name);
+    TakeConfigs(from, kafka.broker_defaults, topic);
+    for (std::int32_t number = 0; number <= from.replicas.rbegin()->first; ++number) {
+      KRONIKA_TRY(watcher.Passed(0, 0));
+      KRONIKA_ASSIGN(auto log, FindLog(directories, {name, number}, from.id, watcher));
+      topic.partitions.push_back(std::move(log));
+    }
+  }
+  const auto offsets = kafka.topics.find(std::string(kOffsetsTopic));
+  if (choices.groups && offsets != kafka.topics.end())
+    KRONIKA_TRY(ReadGroups(directories, offsets->second, out, watcher));
+  return out;
+}
+
+}  // namespace kronika::backup

@@ -1,0 +1,18 @@
+// The log directories of a stopped Apache Kafka as Contents, which restore.h brings into a cluster.
+//
+// One thread at a time; blocks. Partitions and configs are those of Kafka's metadata log, if a
+// directory has it. Otherwise the folders tell the partitions, and the user the configs.
+#pragma once
+
+#include <span>
+
+#include "cmd/services/backup/formats/kafka_directory.h"
+#include "cmd/services/backup/restore.h"
+
+namespace kronika::backup {
+
+// Only the topics of `choices`; the groups, if it wants them.
+Result<Contents> ReadKafka(std::span<const KafkaDirectory> directories,
+                           const RestoreChoices& choices, Watcher& watcher);
+
+}  // namespace kronika::backup

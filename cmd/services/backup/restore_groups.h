@@ -1,0 +1,19 @@
+// The part of a restore that concerns consumer groups and share groups.
+//
+// Blocking, through a Cluster that the caller owns.
+#pragma once
+
+#include "cmd/services/backup/formats/contents.h"
+#include "cmd/services/backup/formats/watcher.h"
+
+namespace kronika::backup {
+
+Status RestoreGroups(client::Cluster& cluster, client::GroupKind kind, const GroupOffsets& groups,
+                     Watcher& watcher);
+
+// In a cluster that is in use, settings would bring back rights and filters that were taken away
+// since. But a share group that begins anew would drop what it rejects without its configs.
+Status KeepOnlyConfigsOfNewShareGroups(client::Cluster& cluster, Contents& contents,
+                                       Watcher& watcher);
+
+}  // namespace kronika::backup

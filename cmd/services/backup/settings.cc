@@ -1,0 +1,94 @@
+// See settings.h.
+#include "cmd/services/backup/settings.h"
+
+#include <fmt/format.h>
+
+#include "cmd/client/admin/configs.h"
+#include "cmd/client/admin/lockout.h"
+#include "cmd/services/backup/survey.h"
+#include "cmd/services/backup/tenants.h"
+
+namespace kronika::backup {
+namespace {
+
+using client::Cluster;
+
+constexpr std::size_t kAclsPerRequest = 1000;
+
+Status RestoreConfigs(Cluster& cluster, std::int32_t broker, const ConfigMap& configs,
+                      Watcher& watcher) {
+  KRONIKA_ASSIGN(const auto present, DynamicConfigs(cluster, broker));
+  const auto owner =
+      broker == kAllBrokers ? client::ConfigOwner{} : client::ConfigOwner::Broker(broker);
+  for (const auto& [name, value] : configs) {
+    if (name == metadata::kRightsConfig || present.contains(name)) continue;
+    Status set = client::AlterConfigs(cluster, owner, {{name, value}}, false);
+    if (set) continue;
+    // A value that this cluster will never take must not keep the topics from being whole.
+    if (set.error().code != ErrorCode::kInvalidArgument) return set;
+    watcher.Warn(fmt::format("{}={} is left out: {}", name, value, set.error().text));
+  }
+  return {};
+}
+
+Status RestoreUsers(Cluster& cluster, const std::vector<client::StoredUser>& users,
+                    Watcher& watcher) {
+  if (users.empty()) return {};
+  KRONIKA_ASSIGN(const auto present, client::CopyVerifiers(cluster));
+  std::map<std::pair<std::string, ScramMechanism>, ScramVerifier> stored;
+  for (const auto& [name, verifier] : users) stored[{name, verifier.mechanism}] = verifier;
+  // No mechanism of such a user may get the old password back.
+  std::set<std::string> with_new_password;
+  for (const auto& [name, verifier] : present) {
+    const auto same = stored.find({name, verifier.mechanism});
+    if (same == stored.end() || same->second != verifier) with_new_password.insert(name);
+  }
+  for (const client::StoredUser& user : users) {
+    if (with_new_password.contains(user.name)) {
+      watcher.Warn(fmt::format("user {} exists, and keeps its present password", user.name));
+    } else {
+      KRONIKA_TRY(client::SetVerifier(cluster, user));
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Status RestoreSettings(Cluster& cluster, const Settings& settings, Watcher& watcher) {
+  for (const auto& [broker, configs] : settings.configs) {
+    if (broker == kAllBrokers || cluster.brokers().contains(broker)) {
+      KRONIKA_TRY(RestoreConfigs(cluster, broker, configs, watcher));
+    } else {
+      watcher.Warn(fmt::format("there is no broker {}; its configs are left out", broker));
+    }
+  }
+  KRONIKA_TRY(RestoreQuotas(cluster, settings.quotas, watcher));
+  KRONIKA_TRY(RestoreUsers(cluster, settings.users, watcher));
+  if (const auto warning = client::LockoutWarning(cluster, {.added = settings.acls}))
+    watcher.Warn("the backup's ACLs: " + *warning);
+  for (client::Acls left = settings.acls; !left.empty();) {
+    client::Acls some;
+    while (!left.empty() && some.size() < kAclsPerRequest) some.insert(left.extract(left.begin()));
+    KRONIKA_TRY(client::CreateAcls(cluster, some));
+  }
+  return {};
+}
+
+Status RestoreRightsMode(Cluster& cluster, const Settings& settings) {
+  const auto all = settings.configs.find(kAllBrokers);
+  if (all == settings.configs.end()) return {};
+  const auto wanted = all->second.find(metadata::kRightsConfig);
+  if (wanted == all->second.end()) return {};
+  const auto present = client::DescribeRightsMode(cluster);
+  if (present && metadata::ParseRightsMode(*present) >= metadata::ParseRightsMode(wanted->second))
+    return {};
+  const Status set = client::AlterConfigs(cluster, {}, {{wanted->first, wanted->second}}, false);
+  if (set) return set;
+  return Fail(set.error().code,
+              fmt::format("everything is restored but the rights mode, which `kronika rights {}` "
+                          "sets: {}",
+                          wanted->second, set.error().text));
+}
+
+}  // namespace kronika::backup

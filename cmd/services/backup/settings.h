@@ -1,0 +1,17 @@
+// Gives a cluster the configs, quotas, users, ACLs and rights mode of a backup.
+//
+// Blocking, through a Cluster that the caller owns. Only what the cluster lacks is set: its own
+// first administrator keeps the password. So each step may be repeated.
+#pragma once
+
+#include "cmd/services/backup/formats/contents.h"
+#include "cmd/services/backup/formats/watcher.h"
+
+namespace kronika::backup {
+
+// All but the configs of groups (tenants.h) and the rights mode.
+Status RestoreSettings(client::Cluster& cluster, const Settings& settings, Watcher& watcher);
+// Last, because it may take rights from whoever restores. It never lowers the mode.
+Status RestoreRightsMode(client::Cluster& cluster, const Settings& settings);
+
+}  // namespace kronika::backup

@@ -1,0 +1,231 @@
+// See survey.h.
+#include "cmd/services/backup/survey.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cmd/client/admin/admin.h"
+#include "cmd/client/admin/configs.h"
+#include "cmd/client/share_groups.h"
+#include "cmd/services/backup/formats/files.h"
+#include "cmd/services/backup/leaders.h"
+#include "cmd/services/backup/tenants.h"
+#include "metadata/configs/live_configs.h"
+#include "metadata/configs/topic_configs.h"
+
+namespace kronika::backup {
+namespace {
+
+using client::Cluster;
+using client::ConfigOwner;
+
+constexpr int kReadingsMax = 10;
+
+Status ReadAccess(Cluster& cluster, Settings& out, Watcher& watcher) {
+  auto acls = client::DescribeAcls(cluster, {});
+  // So says an Apache Kafka without an authorizer.
+  if (!acls && client::KafkaErrorOf(acls.error()) != kafka::KafkaError::kSecurityDisabled)
+    return std::unexpected(std::move(acls).error());
+  out.acls = std::move(acls).value_or(client::Acls());
+  KRONIKA_ASSIGN(const auto names, client::DescribeUsers(cluster, {}));
+  if (names.empty()) return {};
+  if (!cluster.options().security.tls) {
+    watcher.Warn("users are left out, since their verifiers are sent only over TLS");
+    return {};
+  }
+  KRONIKA_ASSIGN(out.users, client::CopyVerifiers(cluster));
+  return {};
+}
+
+Status ReadSettings(Cluster& cluster, const client::ClusterInfo& info, bool access, Settings& out,
+                    Watcher& watcher) {
+  std::vector<std::int32_t> owners = {kAllBrokers};
+  for (const auto& broker : info.brokers) owners.push_back(broker.id);
+  for (const std::int32_t owner : owners) {
+    auto configs = DynamicConfigs(cluster, owner);
+    // A broker that has just gone is named for a moment longer.
+    if (!configs && owner != kAllBrokers && !client::IsDenied(configs)) continue;
+    if (!configs) return std::unexpected(std::move(configs).error());
+    if (!access) configs->erase(std::string(metadata::kRightsConfig));
+    configs->erase(std::string(metadata::kCordonConfig));  // it would hinder the restore
+    if (!configs->empty()) out.configs[owner] = std::move(*configs);
+  }
+  return access ? ReadAccess(cluster, out, watcher) : Status();
+}
+
+Result<StoredTopic> ReadTopic(Cluster& cluster, const client::TopicInfo& info) {
+  const std::string where = "topic " + info.name;
+  if (info.partitions.empty()) return std::unexpected(client::FromKafka(info.error, where));
+  if (!IsTopicName(info.name))
+    return Fail(ErrorCode::kCorruption, "no topic has such a name", where);
+  KRONIKA_ASSIGN(const auto configs,
+                 client::DescribeConfigs(cluster, ConfigOwner::Topic(info.name)));
+  StoredTopic out{.name = info.name, .replication_factor = INT16_MAX};
+  // A partition that is being moved names its old and its new replicas.
+  for (const auto& partition : info.partitions) {
+    out.replication_factor =
+        std::min(out.replication_factor, static_cast<std::int16_t>(partition.replicas.size()));
+  }
+  for (const auto& config : configs) {
+    if (config.source == "DYNAMIC_TOPIC_CONFIG") {
+      out.configs[config.name] = config.value;
+    } else if (std::ranges::count(kKeepingConfigs, config.name) > 0) {
+      out.inherited[config.name] = config.value;
+    }
+  }
+  if (out.configs.contains(metadata::kRestoreConfig))
+    return Fail(ErrorCode::kBusy, "it is being restored, and is not whole yet", where);
+  out.partitions.resize(info.partitions.size());
+  return out;
+}
+
+Result<Survey> ReadMetadata(Cluster& cluster, const SurveyScope& scope, Watcher& watcher) {
+  const bool all = scope.topics.empty();
+  KRONIKA_ASSIGN(auto info, cluster.Describe(all ? std::nullopt : std::optional(scope.topics)));
+  Survey out{.contents = {.cluster_id = info.cluster_id}};
+  for (client::TopicInfo& each : info.topics) {
+    KRONIKA_TRY(watcher.Passed(0, 0));
+    if (each.internal && all) continue;
+    if (each.internal)
+      return Fail(ErrorCode::kInvalidArgument, "an internal topic is not copied", each.name);
+    auto topic = ReadTopic(cluster, each);
+    const bool is_none_yet_or_gone = !topic && (topic.error().code == ErrorCode::kNotFound ||
+                                                topic.error().code == ErrorCode::kBusy);
+    if (is_none_yet_or_gone && all) {
+      watcher.Warn(topic.error().Describe() + "; it is left out");
+      continue;
+    }
+    if (!topic) return std::unexpected(std::move(topic).error());
+    out.contents.topics.push_back(std::move(*topic));
+    out.infos.push_back(std::move(each));
+  }
+  if (!scope.settings) return out;
+  KRONIKA_TRY(ReadTenants(cluster, scope.groups, out.contents.settings, watcher));
+  KRONIKA_TRY(ReadSettings(cluster, info, scope.access, out.contents.settings, watcher));
+  return out;
+}
+
+Result<Survey> ReadSteadyMetadata(Cluster& cluster, const SurveyScope& scope, Watcher& watcher) {
+  auto last = ReadMetadata(cluster, scope, watcher);
+  for (int readings = 1; last && readings < kReadingsMax; ++readings) {
+    const Survey before = std::move(*last);
+    last = ReadMetadata(cluster, scope, watcher);
+    const auto id = &client::TopicInfo::id;
+    if (last && last->contents.topics == before.contents.topics &&
+        last->contents.settings == before.contents.settings &&
+        std::ranges::equal(last->infos, before.infos, {}, id, id))
+      return last;
+  }
+  if (last) watcher.Warn("the metadata changes all the time: its parts are of different moments");
+  return last;
+}
+
+// Each broker lists the groups that it coordinates. Those of a partition that is between two
+// leaders would be missing without a word.
+Result<std::vector<client::ListedGroup>> ListAllGroups(Cluster& cluster) {
+  const std::string topic = "__consumer_offsets";
+  const client::Moment deadline = client::Now() + PatienceOf(cluster);
+  const auto first = cluster.DescribeTopic(topic);
+  if (client::IsDenied(first) || (!first && first.error().code == ErrorCode::kNotFound))
+    return client::ListGroups(cluster, {});
+  const auto leader = [](const auto& each) { return std::pair(each.leader, each.leader_epoch); };
+  do {
+    KRONIKA_ASSIGN(const auto before, cluster.AwaitLeaders(topic, deadline));
+    auto groups = client::ListGroups(cluster, {});
+    const auto after = cluster.DescribeTopic(topic);
+    if (!groups ||
+        (after && std::ranges::equal(before.partitions, after->partitions, {}, leader, leader)))
+      return groups;
+  } while (client::Now() < deadline);
+  return Fail(ErrorCode::kTimedOut, "its leaders change all the time", "topic " + topic);
+}
+
+Status ReadGroups(Cluster& cluster, Contents& contents, Watcher& watcher) {
+  KRONIKA_ASSIGN(const auto groups, ListAllGroups(cluster));
+  const auto is_saved = [&](const client::TopicPartition& where) { return contents.Has(where); };
+  for (const auto& listed : groups) {
+    KRONIKA_TRY(watcher.Passed(0, 0));
+    client::Coordinator coordinator(cluster, listed.group);
+    KRONIKA_ASSIGN(auto offsets,
+                   client::FetchGroupOffsets(coordinator, listed.kind(),
+                                             client::Now() + PatienceOf(cluster), is_saved));
+    for (auto& [where, committed] : offsets) {
+      if (committed.offset < 0 || !contents.Has(where)) continue;
+      contents.GroupsOf(listed.kind())[listed.group][where] = {
+          .offset = committed.offset, .metadata = std::move(committed.metadata)};
+    }
+  }
+  contents.AddUnreadPartitions();
+  return {};
+}
+
+Status ReadEnds(Cluster& cluster, StoredTopic& topic) {
+  const auto deadline = client::Now() + PatienceOf(cluster);
+  KRONIKA_ASSIGN(auto starts,
+                 client::ListOffsets(cluster, topic.name, client::kStartOfLog, deadline));
+  KRONIKA_ASSIGN(auto ends, client::ListOffsets(cluster, topic.name, client::kEndOfLog, deadline));
+  for (std::int32_t number = 0; StoredLog & log : topic.partitions) {
+    if (!starts.contains(number) || !ends.contains(number))
+      return Fail(ErrorCode::kNotFound, "it was deleted meanwhile", "topic " + topic.name);
+    log.start = starts.at(number);
+    log.end = std::max(log.start, ends.at(number++));
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<ConfigMap> DynamicConfigs(Cluster& cluster, std::int32_t broker) {
+  const bool all = broker == kAllBrokers;
+  KRONIKA_ASSIGN(
+      const auto configs,
+      client::DescribeConfigs(cluster, all ? ConfigOwner{} : ConfigOwner::Broker(broker)));
+  const std::string_view source = all ? "DYNAMIC_DEFAULT_BROKER_CONFIG" : "DYNAMIC_BROKER_CONFIG";
+  ConfigMap out;
+  for (const auto& config : configs) {
+    if (config.source == source && !config.is_null) out[config.name] = config.value;
+  }
+  return out;
+}
+
+Result<Survey> SurveyCluster(Cluster& cluster, const SurveyScope& scope, Watcher& watcher) {
+  auto out = ReadSteadyMetadata(cluster, scope, watcher);
+  if (!out) return out;
+  out->contents.taken_ms = client::WallMilliseconds();
+  if (scope.groups) KRONIKA_TRY(ReadGroups(cluster, out->contents, watcher));
+  for (std::size_t at = 0; at < out->infos.size();) {
+    KRONIKA_TRY(watcher.Passed(0, 0));
+    const Status read = ReadEnds(cluster, out->contents.topics[at]);
+    if (read) {
+      ++at;
+      continue;
+    }
+    if (read.error().code != ErrorCode::kNotFound || !scope.topics.empty())
+      return std::unexpected(read.error());
+    out->LeaveOut(at, watcher);
+  }
+  return out;
+}
+
+void Survey::LeaveOut(std::size_t at, Watcher& watcher) {
+  const std::string name = infos[at].name;
+  watcher.Warn("topic " + name + " was deleted meanwhile; it is left out");
+  infos.erase(infos.begin() + static_cast<std::ptrdiff_t>(at));
+  contents.topics.erase(contents.topics.begin() + static_cast<std::ptrdiff_t>(at));
+  for (const client::GroupKind kind : kGroupKinds) {
+    GroupOffsets& groups = contents.GroupsOf(kind);
+    for (auto& [group, offsets] : groups)
+      std::erase_if(offsets, [&](const auto& each) { return each.first.topic == name; });
+    std::erase_if(groups, [](const auto& each) { return each.second.empty(); });
+  }
+}
+
+std::int64_t Survey::CountOffsets() const {
+  std::int64_t out = 0;
+  for (const StoredTopic& topic : contents.topics) {
+    for (const StoredLog& log : topic.partitions) out += log.end - log.start;
+  }
+  return out;
+}
+
+}  // namespace kronika::backup

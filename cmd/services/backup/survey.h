@@ -1,0 +1,39 @@
+// Survey: everything of a running cluster that a copy needs, but the batches.
+//
+// Blocking, through a Cluster that the caller owns. It reads in this order:
+// 1. The metadata, again and again until two readings agree, so that it is of one moment.
+// 2. The committed offsets of consumer groups, and the start offsets of share groups.
+// 3. Where the logs start and end. So the ends hold every record that a group had read, or had
+//    written before it committed.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cmd/services/backup/formats/contents.h"
+#include "cmd/services/backup/formats/watcher.h"
+
+namespace kronika::backup {
+
+struct SurveyScope {
+  std::vector<std::string> topics = {};  // none: all but the internal ones
+  bool settings = true;                  // quotas, and the configs of brokers and groups
+  bool access = true;                    // with them users, ACLs and the rights mode
+  bool groups = true;
+};
+
+struct Survey {
+  Contents contents;                     // its logs have neither folders nor segments
+  std::vector<client::TopicInfo> infos;  // one for each topic of the contents
+
+  // Takes out the topic at this place, which was deleted, with its groups' offsets.
+  void LeaveOut(std::size_t at, Watcher& watcher);
+  std::int64_t CountOffsets() const;
+};
+
+Result<Survey> SurveyCluster(client::Cluster& cluster, const SurveyScope& scope, Watcher& watcher);
+
+// What was set for this broker, or for kAllBrokers, while the cluster ran.
+Result<ConfigMap> DynamicConfigs(client::Cluster& cluster, std::int32_t broker);
+
+}  // namespace kronika::backup

@@ -1,0 +1,145 @@
+// See tenants.h.
+#include "cmd/services/backup/tenants.h"
+
+#include <fmt/format.h>
+
+#include "cmd/client/admin/configs.h"
+#include "cmd/client/share_groups.h"
+#include "cmd/services/backup/leaders.h"
+#include "metadata/configs/group_configs.h"
+#include "metadata/configs/share_settings.h"
+#include "metadata/controller/alter_quotas.h"
+
+namespace kronika::backup {
+namespace {
+
+using client::Cluster;
+using client::ConfigOwner;
+
+constexpr std::size_t kQuotasPerRequest = 500;
+
+template <class List>
+Result<List> EmptyIfUnsupported(Result<List> list) {
+  if (!list && list.error().code == ErrorCode::kUnsupported) return List();
+  return list;
+}
+
+Result<ConfigMap> ConfigsOfGroup(Cluster& cluster, const std::string& group) {
+  KRONIKA_ASSIGN(const auto configs, client::DescribeConfigs(cluster, ConfigOwner::Group(group)));
+  ConfigMap out;
+  for (const client::ConfigInfo& config : configs) {
+    if (config.source == client::kGroupConfigSource) out[config.name] = config.value;
+  }
+  return out;
+}
+
+// What the cluster will never take is left out, with a warning that ends in `consequence`.
+Status SetOrWarn(Cluster& cluster, const std::string& group,
+                 const std::vector<client::ConfigEdit>& edits, std::string_view consequence,
+                 Watcher& watcher) {
+  if (edits.empty()) return {};
+  Status set = client::AlterConfigs(cluster, ConfigOwner::Group(group), edits, /*dry_run=*/false);
+  if (set || set.error().code != ErrorCode::kInvalidArgument) return set;
+  watcher.Warn(fmt::format("{}; {}", set.error().Describe(), consequence));
+  return {};
+}
+
+Result<bool> HasShareGroup(Cluster& cluster, const std::string& group) {
+  client::Coordinator coordinator(cluster, group);
+  const auto found = client::DescribeShareGroup(coordinator, client::Now() + PatienceOf(cluster));
+  if (!found) return std::unexpected(found.error());
+  return found->has_value();
+}
+
+void WarnOfEndedRecords(const std::string& group, const std::pair<std::string, std::string>& config,
+                        bool left_out, Watcher& watcher) {
+  const auto& [name, value] = config;
+  watcher.Warn(left_out ? fmt::format("group {}: {}={} is left out, as the cluster has the group "
+                                      "or configs for it; `kronika group config` sets it",
+                                      group, name, value)
+                        : fmt::format("group {0} gets {1}={2}, which ends records unseen, restored "
+                                      "ones too; `kronika group config {0} --reset {1}` keeps them",
+                                      group, name, value));
+}
+
+// In one request, since the configs of a group are checked against each other. The dead-letter
+// topic goes alone: these brokers may want another prefix, which must not cost the other configs.
+Status RestoreConfigsOfGroup(Cluster& cluster, const std::string& group, const ConfigMap& configs,
+                             Watcher& watcher) {
+  KRONIKA_ASSIGN(const auto present, ConfigsOfGroup(cluster, group));
+  std::vector<client::ConfigEdit> edits, dead_letters;
+  for (const auto& [name, value] : configs) {
+    if (metadata::FindConfig(metadata::GroupConfigs(), name) == nullptr) {
+      watcher.Warn(
+          fmt::format("group {}: {} is left out, as Kronika has no such config", group, name));
+      continue;
+    }
+    if (const auto kept = present.find(name); kept != present.end()) {
+      if (kept->second != value) {
+        watcher.Warn(fmt::format("group {} keeps {}={}; the restore would have set {}", group, name,
+                                 kept->second, value));
+      }
+      continue;
+    }
+    if (name == "kronika.share.filter" || name == "kronika.share.ttl.ms") {
+      KRONIKA_ASSIGN(const bool known, present.empty() ? HasShareGroup(cluster, group) : true);
+      WarnOfEndedRecords(group, {name, value}, known, watcher);
+      if (known) continue;  // the operator may have taken it away since
+    }
+    (name == metadata::kDeadLetterTopicConfig ? dead_letters : edits).push_back({name, value});
+  }
+  KRONIKA_TRY(SetOrWarn(cluster, group, edits, "its configs are left out", watcher));
+  return SetOrWarn(cluster, group, dead_letters,
+                   "until one is set, its rejected records are dropped", watcher);
+}
+
+}  // namespace
+
+Status ReadTenants(Cluster& cluster, bool with_groups, Settings& out, Watcher& watcher) {
+  KRONIKA_ASSIGN(out.quotas, EmptyIfUnsupported(client::DescribeQuotas(cluster, {})));
+  if (!with_groups) return {};
+  KRONIKA_ASSIGN(const auto groups, EmptyIfUnsupported(client::ListGroupsWithConfigs(cluster)));
+  for (const std::string& group : groups) {
+    KRONIKA_TRY(watcher.Passed(0, 0));
+    auto configs = ConfigsOfGroup(cluster, group);
+    if (client::IsDenied(configs)) {
+      watcher.Warn("the configs of group " + group +
+                   " are left out: they need DESCRIBE_CONFIGS on it");
+    } else if (!configs) {
+      return std::unexpected(std::move(configs).error());
+    } else if (!configs->empty()) {
+      out.group_configs[group] = std::move(*configs);
+    }
+  }
+  return {};
+}
+
+Status RestoreGroupConfigs(Cluster& cluster, const Settings& settings, Watcher& watcher) {
+  for (const auto& [group, configs] : settings.group_configs) {
+    KRONIKA_TRY(watcher.Passed(0, 0));
+    KRONIKA_TRY(RestoreConfigsOfGroup(cluster, group, configs, watcher));
+  }
+  return {};
+}
+
+Status RestoreQuotas(Cluster& cluster, const client::Quotas& quotas, Watcher& watcher) {
+  if (quotas.empty()) return {};
+  KRONIKA_ASSIGN(const auto present, client::DescribeQuotas(cluster, {}));
+  std::vector<metadata::QuotaSet> missing;
+  for (const auto& [key, value] : quotas) {
+    if (const Status taken = metadata::CheckQuota({key, value}); !taken) {
+      watcher.Warn(
+          fmt::format("a quota of {} is left out: {}", Describe(key.entity), taken.error().text));
+    } else if (!present.contains(key)) {
+      missing.push_back({key, value});
+    }
+  }
+  for (std::span left(missing); !left.empty();) {
+    const std::size_t count = std::min(left.size(), kQuotasPerRequest);
+    KRONIKA_TRY(client::AlterQuotas(cluster, left.first(count), /*dry_run=*/false));
+    left = left.subspan(count);
+  }
+  return {};
+}
+
+}  // namespace kronika::backup

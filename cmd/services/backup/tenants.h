@@ -1,0 +1,20 @@
+// The quotas and the configs of groups on their way into a backup, and out of it.
+//
+// Blocking, through a Cluster that the caller owns.
+#pragma once
+
+#include "cmd/services/backup/formats/contents.h"
+#include "cmd/services/backup/formats/watcher.h"
+
+namespace kronika::backup {
+
+// A cluster that is too old to list them has none. A group whose configs the caller may not read
+// is left out with a warning.
+Status ReadTenants(client::Cluster& cluster, bool with_groups, Settings& out, Watcher& watcher);
+
+// These two set what the cluster lacks. What it will never take is left out with a warning, and
+// so are the filter and the lifetime of a group that it knows.
+Status RestoreGroupConfigs(client::Cluster& cluster, const Settings& settings, Watcher& watcher);
+Status RestoreQuotas(client::Cluster& cluster, const client::Quotas& quotas, Watcher& watcher);
+
+}  // namespace kronika::backup

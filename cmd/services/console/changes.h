@@ -1,0 +1,30 @@
+// The changes that the console makes: each answers one route below /console/api/, as a view does.
+//
+// A thread of the console; blocking. The caller has asked WhyNoChanges() of access.h. The brokers
+// check the visitor's rights. What destroys needs `confirm`, the name of its topic or group.
+// An id is that of the topic which the page showed: its name may be another topic's by now.
+// After kInvalidArgument, kNotFound, kAlreadyExists and kDenied nothing was changed.
+#pragma once
+
+#include "cmd/services/console/views.h"
+
+namespace kronika::web {
+
+// topic, partitions, replicas; the pairs are configs.
+Status CreateTopic(const Question& question, Inquiry& inquiry, Json& out);
+// topic, id, confirm; the pairs are configs, and one without a value returns to its default.
+Status AlterTopic(const Question& question, Inquiry& inquiry, Json& out);
+// topic, id, confirm, partitions: their new number.
+Status AddPartitions(const Question& question, Inquiry& inquiry, Json& out);
+// topic, id, confirm.
+Status DeleteTopic(const Question& question, Inquiry& inquiry, Json& out);
+// id; topic: the name that it gets.
+Status UndeleteTopic(const Question& question, Inquiry& inquiry, Json& out);
+// topic, partition or partitioner, key, text, tombstone; the pairs are headers.
+Status WriteRecord(const Question& question, Inquiry& inquiry, Json& out);
+// Changes nothing. group, topic, partition; from and at as for records.
+Status PreviewReset(const Question& question, Inquiry& inquiry, Json& out);
+// group, confirm; a pair for each topic of the preview, with "ID:PARTITION.OFFSET_...".
+Status ResetOffsets(const Question& question, Inquiry& inquiry, Json& out);
+
+}  // namespace kronika::web

@@ -1,0 +1,111 @@
+// The views of brokers and health, and of configs; see views.h.
+#include <fmt/format.h>
+
+#include <tuple>
+
+#include "cmd/client/admin/configs.h"
+#include "cmd/services/console/views.h"
+#include "proto/kafka/describe_log_dirs.h"
+
+namespace kronika::web {
+namespace {
+
+void AddDisk(std::int32_t broker, Inquiry& inquiry, Json& out) {
+  kafka::DescribeLogDirsRequest request;
+  request.topics.emplace();  // of no topic
+  const auto answer = inquiry.Ask(broker, request);
+  if (!answer || answer->results.empty() || answer->results.front().total_bytes <= 0) return;
+  out.Set("disk_bytes", answer->results.front().total_bytes);
+  out.Set("usable_bytes", answer->results.front().usable_bytes);
+}
+
+void AddBrokers(const LocalFacts& local, const cmd::Health& health, Inquiry& inquiry, Json& out) {
+  out.Objects("brokers", local.brokers, [&](const broker::admin::BrokerEntry& broker) {
+    const std::int32_t id = broker.id.value;
+    out.Set("id", id);
+    out.Set("address", broker.address);
+    out.Set("rack", broker.rack);
+    out.Set("state", broker.id == local.self && !local.ready ? "not ready" : broker.state);
+    const bool alive =
+        broker.id == local.self || (broker.alive && std::ranges::count(health.missing, id) == 0);
+    out.Set("alive", alive);
+    out.Set("votes", broker.votes);
+    // A broker that is not ready may know only old metadata.
+    if (local.ready) out.Set("replicas", broker.replicas);
+    if (local.ready && alive) out.Set("leads", broker.leads);
+    if (inquiry.cluster().brokers().contains(id)) AddDisk(id, inquiry, out);
+  });
+}
+
+void AddTotals(const client::ClusterInfo& info, Json& out) {
+  std::size_t partitions = 0;
+  for (const auto& topic : info.topics) partitions += topic.partitions.size();
+  out.Set("cluster", info.cluster_id);
+  out.Set("controller", info.controller);
+  out.Set("topics", info.topics.size());
+  out.Set("partitions", partitions);
+}
+
+}  // namespace
+
+Status ShowCluster(const Question& question, Inquiry& inquiry, Json& out) {
+  const LocalFacts& local = question.local;
+  cmd::Health health;
+  if (const Status described = inquiry.Describe(std::nullopt); described) {
+    health = inquiry.Health();
+    AddTotals(inquiry.info(), out);
+  } else {
+    health.reasons.push_back(Sentence(described.error()));
+  }
+  if (!local.ready) {
+    health.reasons.push_back(
+        fmt::format("broker {} is not ready: {}", local.self.value, local.reason));
+  } else if (!local.reason.empty()) {
+    inquiry.Note(local.reason);
+  }
+  if (!inquiry.visitor().sees_all_topics)
+    inquiry.Note("Health and totals cover only the topics that you may describe.");
+  out.Set("self", local.self.value);
+  out.Set("version", local.version);
+  out.Set("reasons", health.reasons);
+  out.Set("warnings", health.warnings);
+  std::vector<std::string> catching_up;
+  for (const auto& each : health.catching_up) catching_up.push_back(cmd::DescribeCatchUp(each));
+  out.Set("catching_up", catching_up);
+  AddBrokers(local, health, inquiry, out);
+  std::ranges::sort(health.partitions, {}, [](const cmd::PartitionProblem& each) {
+    return std::tie(each.writable, each.topic, each.partition);
+  });
+  out.Objects("problems", out.Page(health.partitions, question.form.page), [&](const auto& each) {
+    out.Set("topic", each.topic);
+    out.Set("partition", each.partition);
+    out.Set("writable", each.writable);
+    out.Set("problem", each.text);
+  });
+  return {};
+}
+
+Status ShowConfigs(const Question& question, Inquiry& inquiry, Json& out) {
+  const Form& form = question.form;
+  KRONIKA_TRY(inquiry.DescribeBrokers());
+  // The right to describe a topic's configs does not include the topic itself.
+  if (!form.broker && inquiry.DescribeTopic(form.topic)) {
+    out.Set("id", inquiry.IdOf(form.topic));
+    out.Set("internal", inquiry.info().topics.front().internal);
+  }
+  const auto owner = form.broker
+                         ? client::ConfigOwner::Broker(static_cast<std::int32_t>(*form.broker))
+                         : client::ConfigOwner::Topic(form.topic);
+  KRONIKA_ASSIGN(const auto configs, client::DescribeConfigs(inquiry.cluster(), owner));
+  out.Objects("configs", configs, [&](const client::ConfigInfo& each) {
+    out.Set("name", each.name);
+    out.Set("value", each.value);
+    out.Set("source", each.source);
+    if (each.synonyms.size() > 1) out.Set("inherited", each.synonyms[1].value);
+    out.Set("read_only", each.read_only);
+    out.Set("documentation", each.documentation);
+  });
+  return {};
+}
+
+}  // namespace kronika::web

@@ -1,0 +1,196 @@
+// See console.h.
+#include "cmd/services/console/console.h"
+
+#include <future>
+
+#include "broker/model/audit_log.h"
+#include "cmd/services/console/access.h"
+#include "cmd/services/console/api.h"
+#include "cmd/services/console/page_files.h"
+#include "metadata/image/rights.h"
+
+namespace kronika::web {
+namespace {
+
+using broker::admin::HttpAnswer;
+
+constexpr std::size_t kThreads = 4;
+constexpr std::size_t kRequestsMax = 16;
+constexpr std::string_view kRoot = "/console/";
+constexpr std::string_view kApi = "api/";
+
+constexpr std::pair<std::string_view, std::string_view> kContentTypes[] = {
+    {".html", "text/html; charset=utf-8"},
+    {".js", "text/javascript; charset=utf-8"},
+    {".css", "text/css; charset=utf-8"},
+    {".svg", "image/svg+xml"}};
+
+HttpAnswer AnswerFile(std::string_view name) {
+  const auto content = PageFile(name);
+  if (!content) return Refusal(404, "There is no such file. The console is at /console/.");
+  HttpAnswer out{.body = std::string(*content)};
+  for (const auto& [suffix, type] : kContentTypes) {
+    if (name.ends_with(suffix)) out.content_type = type;
+  }
+  return Guarded(std::move(out));
+}
+
+// This broker first; the others are for when it does not serve clients.
+std::vector<HostPort> WhomToAsk(const config::Options& options, const LocalFacts& local,
+                                bool relayed) {
+  HostPort own = (relayed ? options.advertised_listeners : options.listeners).front().address;
+  if (own.wildcard()) own.host = own.host == "::" ? "::1" : "127.0.0.1";
+  std::vector<HostPort> out{own};
+  for (const auto& broker : local.brokers) {
+    const auto address = HostPort::Parse(broker.address);
+    if (address && broker.alive && broker.id != local.self) out.push_back(*address);
+  }
+  return out;
+}
+
+}  // namespace
+
+void Console::Attach(Loop& loop, const broker::admin::Source& source, broker::ConsoleRelay& relay,
+                     broker::AuditLog& audit) {
+  audit_ = &audit;
+  relay_ = &relay;
+  source_ = &source;
+  const std::lock_guard lock(mutex_);
+  loop_ = &loop;
+}
+
+void Console::Detach() {
+  for (const auto& [id, each] : waiting_) Audit(each, {.outcome = "unknown"});
+  audit_ = nullptr;
+  source_ = nullptr;
+  relay_ = nullptr;
+  waiting_.clear();
+  const std::lock_guard lock(mutex_);
+  loop_ = nullptr;
+}
+
+HttpAnswer Console::Answer(const HttpRequest& request, const metadata::Image* image) {
+  std::string_view path = request.path();
+  const bool reads = request.method == "GET" || request.method == "HEAD";
+  if (!path.starts_with(kRoot)) {
+    // Relative, like every address of the page, so that a proxy can put a path in front.
+    return HttpAnswer{.status = 302,
+                      .body = "try /console/, /livez, /readyz, /v1/status or /metrics\n",
+                      .headers = {{"Location", "console/"}}};
+  }
+  path.remove_prefix(kRoot.size());
+  if (const auto why = WhyRefused(request, options_)) return Refusal(403, *why);
+  if (!WhyNoPage().empty()) return Refusal(501, WhyNoPage());
+  if (path.starts_with(kApi)) return AnswerRoute(path.substr(kApi.size()), request, image);
+  if (!reads) return Refusal(405, "Only GET is answered here.");
+  return AnswerFile(path.empty() ? "index.html" : path);
+}
+
+HttpAnswer Console::AnswerRoute(std::string_view name, const HttpRequest& request,
+                                const metadata::Image* image) {
+  const Route* route = FindRoute(name);
+  if (route == nullptr) return Refusal(404, "There is no such view. Load the page again.");
+  // Browsers let no other site add a header. Otherwise it could time a filter to guess records.
+  if (request.method != "POST" || !request.Header("X-Kronika-Console"))
+    return Refusal(403, "A POST with the header X-Kronika-Console is expected.");
+  Visitor visitor = VisitorOf(request, image);
+  if (route->kind != Route::Kind::kView) {
+    if (visitor.why_no_changes) return Refusal(403, *visitor.why_no_changes);
+    visitor.relays_all = true;  // so that the controller's audit line names the visitor
+  }
+  if (waiting_.size() >= kRequestsMax) return TooBusy();
+  const auto readiness = source_->Ready();
+  LocalFacts local{.self = options_.node_id,
+                   .version = version_,
+                   .ready = readiness.ready,
+                   .reason = readiness.reason,
+                   .rights = image != nullptr ? NameOf(image->rights) : ""};
+  Job job{.route = route,
+          .form = std::string(request.body),
+          .local = std::move(local),
+          .visitor = std::move(visitor)};
+  return {.later = [this, job = std::move(job)](Tell tell) mutable {
+    // The list takes the loop a walk through all partitions, so it is made only where it is used.
+    const bool lists = job.route->view == &ShowCluster || !job.local.ready;
+    auto start = [this, job = std::move(job), tell = std::move(tell)](
+                     Result<std::vector<broker::admin::BrokerEntry>> brokers) mutable {
+      if (waiting_.size() >= kRequestsMax) return tell(TooBusy());  // others came meanwhile
+      if (brokers) job.local.brokers = std::move(*brokers);
+      job.brokers = WhomToAsk(options_, job.local, job.visitor.relays_all);
+      Start(std::move(job), std::move(tell));
+    };
+    lists ? source_->Brokers(std::move(start)) : start({});
+  }};
+}
+
+Visitor Console::VisitorOf(const HttpRequest& request, const metadata::Image* image) {
+  const metadata::Caller& caller = request.caller;
+  const std::string& listener = options_.listeners.front().name;
+  // Brokers of earlier releases have no relay, and may be in a cluster that is not secured.
+  const bool secured = options_.ProtocolOf(listener) != SecurityProtocol::kPlaintext ||
+                       (image != nullptr && image->rights != metadata::RightsMode::kOff);
+  const auto sees = [&](metadata::Resource resource) {
+    return image == nullptr || IsAllowed(*image, caller, metadata::Operation::kDescribe, resource);
+  };
+  const auto relay = [this, caller, listener](const HostPort& to, const Slices& frame,
+                                              client::Moment deadline) {
+    return Relay(to, {.caller = caller, .listener = listener, .frame = Flatten(frame)}, deadline);
+  };
+  return {.caller = caller,
+          .why_no_changes = WhyNoChanges(request, options_, dev_),
+          .relay = relay,
+          .relays_all = secured,
+          .sees_cluster = sees(metadata::kClusterResource),
+          .sees_all_topics = sees({metadata::ResourceType::kTopic, metadata::kWildcard}),
+          .sees_offsets_topic = sees({metadata::ResourceType::kTopic, kOffsetsTopic})};
+}
+
+Result<Slice> Console::Relay(const HostPort& to, broker::RelayedRequest request,
+                             client::Moment deadline) {
+  // Held here, too: a promise that the loop drops would make the future throw.
+  const auto promise = std::make_shared<std::promise<Result<Slice>>>();
+  auto answer = promise->get_future();
+  {
+    const std::lock_guard lock(mutex_);
+    if (loop_ == nullptr) return Fail(ErrorCode::kShutdown, "the broker is stopping");
+    loop_->Post([this, to, request = std::move(request), deadline, promise]() mutable {
+      if (relay_ == nullptr) return;
+      relay_->Ask(to, std::move(request), client::Left(deadline),
+                  [promise](Result<Slice> frame) { promise->set_value(std::move(frame)); });
+    });
+  }
+  if (answer.wait_until(deadline) == std::future_status::ready) return answer.get();
+  return Fail(ErrorCode::kTimedOut, "no answer in time");
+}
+
+void Console::Start(Job job, Tell tell) {
+  const std::uint64_t id = ++last_request_;
+  waiting_[id] = {.route = job.route, .caller = job.visitor.caller, .tell = std::move(tell)};
+  ++unfinished_;
+  if (!threads_) threads_.emplace("console", kThreads);
+  threads_->Submit([this, id, job = std::move(job)] {
+    JobResult result = RunJob(job);
+    const std::lock_guard lock(mutex_);
+    --unfinished_;
+    if (loop_ == nullptr) return;
+    loop_->Post([this, id, result = std::move(result)]() mutable {
+      const auto found = waiting_.extract(id);
+      if (!found) return;
+      Audit(found.mapped(), result);
+      found.mapped().tell(std::move(result.answer));
+    });
+  });
+}
+
+void Console::Audit(const Waiting& request, const JobResult& result) const {
+  if (request.route->kind != Route::Kind::kChange || result.outcome.empty()) return;
+  audit_->Write(broker::AuditEvent::kChange, {{"principal", request.caller.principal},
+                                              {"address", request.caller.address},
+                                              {"api", "console"},
+                                              {"change", request.route->name},
+                                              {"topic", result.topic},
+                                              {"group", result.group},
+                                              {"outcome", result.outcome}});
+}
+
+}  // namespace kronika::web

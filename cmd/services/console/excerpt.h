@@ -1,0 +1,44 @@
+// RecordExcerpt: a copy of as much of a record as the page shows.
+//
+// Pure; any thread.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cmd/services/console/json.h"
+#include "wal/record_reader.h"
+
+namespace kronika::web {
+
+// The beginning of a key, a value or a part of a header.
+struct Excerpt {
+  std::string bytes;
+  std::optional<std::size_t> size;  // of the whole; none: it is null
+};
+
+struct ExcerptLimits {
+  std::size_t bytes_max = 256;   // of the key, and of the value
+  std::int32_t headers_max = 0;  // of each, 1 KiB of the name and of the value
+};
+
+struct RecordExcerpt {
+  std::int32_t partition = 0;
+  std::int64_t offset = 0;
+  std::int64_t timestamp = 0;
+  Excerpt key;
+  Excerpt value;
+  std::int32_t header_count = 0;
+  std::vector<std::pair<Excerpt, Excerpt>> headers;
+};
+
+RecordExcerpt ExcerptOf(std::int32_t partition, const wal::RecordView& record,
+                        const ExcerptLimits& limits);
+// A record can have millions of headers, and the list of all would be many times its size.
+std::vector<wal::RecordHeader> FirstHeaders(wal::RecordView record, std::int32_t count);
+// Bytes become {size, shown, text} if they are readable UTF-8, otherwise {size, shown, hex}.
+void AddRecord(const RecordExcerpt& record, Json& out);
+
+}  // namespace kronika::web

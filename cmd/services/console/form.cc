@@ -1,0 +1,131 @@
+// See form.h.
+#include "cmd/services/console/form.h"
+
+#include <absl/strings/ascii.h>
+#include <fmt/format.h>
+
+#include <ranges>
+
+#include "base/text/parse_number.h"
+
+namespace kronika::web {
+namespace {
+
+struct TextField {
+  std::string_view name;
+  std::string Form::* field;
+  std::size_t bytes_max;
+};
+constexpr TextField kTexts[] = {{"topic", &Form::topic, kTopicBytesMax},
+                                {"group", &Form::group, INT16_MAX},
+                                {"filter", &Form::filter, 1024},
+                                {"from", &Form::from, 16},
+                                {"ranges", &Form::ranges, 1 << 20},
+                                {"confirm", &Form::confirm, INT16_MAX},
+                                {"id", &Form::id, 22},
+                                {"key", &Form::key, 1 << 20},
+                                {"text", &Form::text, 1 << 20},
+                                {"partitioner", &Form::partitioner, 16}};
+
+struct NumberField {
+  std::string_view name;
+  std::optional<std::int64_t> Form::* field;
+  std::int64_t max;
+};
+constexpr NumberField kNumbers[] = {{"broker", &Form::broker, INT32_MAX},
+                                    {"partition", &Form::partition, INT32_MAX},
+                                    {"at", &Form::at, INT64_MAX - 1},
+                                    {"page", &Form::page, INT32_MAX},
+                                    {"partitions", &Form::partitions, INT32_MAX},
+                                    {"replicas", &Form::replicas, INT16_MAX}};
+
+constexpr std::pair<std::string_view, bool Form::*> kFlags[] = {
+    {"problems", &Form::only_problems},
+    {"committed", &Form::only_committed},
+    {"tombstone", &Form::tombstone}};
+
+std::string Unescape(std::string_view text) {
+  std::string out;
+  while (!text.empty()) {
+    if (text.size() >= 3 && text[0] == '%' && absl::ascii_isxdigit(text[1]) &&
+        absl::ascii_isxdigit(text[2])) {
+      out += static_cast<char>(std::stoi(std::string(text.substr(1, 2)), nullptr, 16));
+      text.remove_prefix(3);
+    } else {
+      out += text[0] == '+' ? ' ' : text[0];
+      text.remove_prefix(1);
+    }
+  }
+  return out;
+}
+
+Status Set(Form& form, std::string_view name, const std::string& value) {
+  const auto refuse = [&](const std::string& why) {
+    return Fail(ErrorCode::kInvalidArgument, why,
+                fmt::format("parameter '{}'", name.substr(0, 40)));
+  };
+  for (const auto& each : kTexts) {
+    if (each.name != name) continue;
+    if (value.size() > each.bytes_max)
+      return refuse(fmt::format("at most {} bytes are allowed", each.bytes_max));
+    form.*each.field = value;
+    return {};
+  }
+  for (const auto& each : kNumbers) {
+    if (each.name != name) continue;
+    const auto number = ParseNatural(value);
+    if (!number || *number > each.max)
+      return refuse(fmt::format("a whole number from 0 to {} is expected", each.max));
+    form.*each.field = number;
+    return {};
+  }
+  for (const auto& [flag, field] : kFlags) {
+    if (flag != name) continue;
+    form.*field = true;
+    return {};
+  }
+  if (name == "name") {
+    form.pairs.push_back({.name = value});
+  } else if (name == "value" && !form.pairs.empty()) {
+    form.pairs.back().value = value;
+  } else {
+    return refuse("it is not known; load the page again");
+  }
+  return {};
+}
+
+}  // namespace
+
+std::optional<std::int64_t> ParseNatural(std::string_view text) {
+  const auto number = ParseWhole<std::int64_t>(text);
+  return number && *number >= 0 ? number : std::nullopt;
+}
+
+Filter::Filter(std::string text) : lower_(std::move(text)) {
+  absl::AsciiStrToLower(&lower_);
+}
+
+bool Filter::Matches(std::string_view text) const {
+  if (lower_.empty()) return true;
+  const std::string lower = absl::AsciiStrToLower({text.data(), text.size()});
+  // Unlike find(), memmem takes linear time on any input.
+  return ::memmem(lower.data(), lower.size(), lower_.data(), lower_.size()) != nullptr;
+}
+
+Result<Form> ParseForm(std::string_view text) {
+  Form out;
+  for (const auto part : std::views::split(text, '&')) {
+    const std::string_view pair(part.begin(), part.end());
+    const std::size_t equals = pair.find('=');
+    const std::string value = equals == pair.npos ? "" : Unescape(pair.substr(equals + 1));
+    KRONIKA_TRY(Set(out, pair.substr(0, equals), value));
+  }
+  return out;
+}
+
+Status RequireConfirmed(const Form& form, std::string_view name) {
+  if (form.confirm == name) return {};
+  return Fail(ErrorCode::kInvalidArgument, fmt::format("to confirm, repeat the name '{}'", name));
+}
+
+}  // namespace kronika::web

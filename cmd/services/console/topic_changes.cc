@@ -1,0 +1,119 @@
+// The changes of topics, and the writing of a record; see changes.h.
+#include "cmd/client/admin/topic_changes.h"
+
+#include <fmt/format.h>
+
+#include "cmd/client/admin/configs.h"
+#include "cmd/client/partitioner.h"
+#include "cmd/client/producer.h"
+#include "cmd/services/console/changes.h"
+
+namespace kronika::web {
+namespace {
+
+Status RequireNotInternal(const std::string& topic) {
+  if (topic != kOffsetsTopic && topic != kTransactionTopic) return {};
+  return Fail(ErrorCode::kInvalidArgument,
+              "the console changes no internal topic; use `kronika topic`", "topic " + topic);
+}
+
+Status RequireConfirmedTopic(const Form& form, Inquiry& inquiry) {
+  KRONIKA_TRY(RequireConfirmed(form, form.topic));
+  KRONIKA_TRY(RequireNotInternal(form.topic));
+  KRONIKA_TRY(inquiry.DescribeTopic(form.topic));
+  return inquiry.RequireId(form.topic, form.id);
+}
+
+Result<std::int32_t> PartitionFor(const Form& form, const wal::NewRecord& record,
+                                  std::int64_t partitions) {
+  if (form.partition >= partitions)
+    return Fail(ErrorCode::kNotFound,
+                fmt::format("the topic has partitions 0 to {}", partitions - 1));
+  std::int64_t choice = form.partition.value_or(record.timestamp);
+  if (!form.partition && record.key) {
+    const auto partitioner = client::ParsePartitioner(form.partitioner);
+    if (!partitioner)
+      return Fail(ErrorCode::kInvalidArgument, "java, librdkafka or crc32c is expected",
+                  "parameter 'partitioner'");
+    choice = client::HashOfKey(*partitioner, *record.key).value_or(0);
+  }
+  return static_cast<std::int32_t>(choice % partitions);
+}
+
+}  // namespace
+
+Status CreateTopic(const Question& question, Inquiry& inquiry, Json&) {
+  const Form& form = question.form;
+  KRONIKA_TRY(RequireNotInternal(form.topic));
+  client::NewTopic topic{
+      .name = form.topic,
+      .partitions = static_cast<std::int32_t>(form.partitions.value_or(-1)),
+      .replication_factor = static_cast<std::int16_t>(form.replicas.value_or(-1))};
+  for (const auto& [name, value] : form.pairs) topic.configs.emplace_back(name, value.value_or(""));
+  return client::CreateTopic(inquiry.cluster(), topic);
+}
+
+Status AlterTopic(const Question& question, Inquiry& inquiry, Json&) {
+  const Form& form = question.form;
+  KRONIKA_TRY(RequireConfirmedTopic(form, inquiry));
+  if (form.pairs.empty()) return Fail(ErrorCode::kInvalidArgument, "name a config");
+  std::vector<client::ConfigEdit> edits;
+  edits.reserve(form.pairs.size());
+  for (const auto& [name, value] : form.pairs) edits.push_back({name, value});
+  return client::AlterConfigs(inquiry.cluster(), client::ConfigOwner::Topic(form.topic), edits,
+                              false);
+}
+
+Status AddPartitions(const Question& question, Inquiry& inquiry, Json&) {
+  const Form& form = question.form;
+  KRONIKA_TRY(RequireConfirmedTopic(form, inquiry));
+  return client::AddPartitions(inquiry.cluster(), form.topic,
+                               static_cast<std::int32_t>(form.partitions.value_or(0)), false);
+}
+
+Status DeleteTopic(const Question& question, Inquiry& inquiry, Json& out) {
+  KRONIKA_TRY(RequireConfirmedTopic(question.form, inquiry));
+  KRONIKA_ASSIGN(const auto kept,
+                 client::RemoveTopic(inquiry.cluster(), inquiry.info().topics.front()));
+  if (kept) out.Set("until_ms", kept->until_ms);
+  return {};
+}
+
+Status UndeleteTopic(const Question& question, Inquiry& inquiry, Json&) {
+  KRONIKA_ASSIGN(const auto deleted, client::ListHiddenTopics(inquiry.cluster()));
+  for (const auto& each : deleted) {
+    if (each.id.ToString() == question.form.id)
+      return client::UndeleteTopic(inquiry.cluster(), each, question.form.topic);
+  }
+  return Fail(ErrorCode::kNotFound,
+              "this topic is not among the deleted ones: it is back already, or gone for good");
+}
+
+Status WriteRecord(const Question& question, Inquiry& inquiry, Json& out) {
+  const Form& form = question.form;
+  if (form.tombstone) KRONIKA_TRY(RequireConfirmed(form, form.topic));
+  KRONIKA_TRY(RequireNotInternal(form.topic));
+  KRONIKA_TRY(inquiry.DescribeTopic(form.topic));
+  wal::NewRecord record{.timestamp = client::WallMilliseconds()};
+  if (!form.key.empty()) record.key = form.key;
+  if (!form.tombstone) record.value = form.text;
+  for (const auto& [name, value] : form.pairs) record.headers.emplace_back(name, value);
+  KRONIKA_ASSIGN(const auto partition,
+                 PartitionFor(form, record, std::ssize(inquiry.info().topics.front().partitions)));
+  client::Delivery delivery;
+  // It is sent once, so it cannot be stored twice.
+  client::Producer producer(inquiry.cluster(), form.topic,
+                            {.idempotent = false,
+                             .repeat = false,
+                             .delivery_timeout = inquiry.cluster().options().request_timeout},
+                            [&](const client::Delivery& told) { delivery = told; });
+  KRONIKA_TRY(producer.Start(inquiry.CallDeadline()));
+  producer.Send(partition, {&record, 1}, 0);
+  KRONIKA_TRY(producer.Flush());
+  if (delivery.error) return std::unexpected(*delivery.error);
+  out.Set("partition", partition);
+  out.Set("offset", delivery.base_offset);
+  return {};
+}
+
+}  // namespace kronika::web

@@ -1,0 +1,51 @@
+// The views of the console: each answers one route below /console/api/ with JSON.
+//
+// A thread of the console; blocking. No view changes the cluster. kInvalidArgument and kNotFound
+// are about the form; other errors say why the cluster cannot tell.
+#pragma once
+
+#include <vector>
+
+#include "broker/model/broker_entry.h"
+#include "cmd/services/console/form.h"
+#include "cmd/services/console/inquiry.h"
+#include "cmd/services/console/json.h"
+
+namespace kronika::web {
+
+// What this broker knows by itself, also while no broker serves clients.
+struct LocalFacts {
+  BrokerId self = kNoBroker;
+  std::string_view version;
+  bool ready = false;
+  std::string reason;       // as /readyz tells it
+  std::string_view rights;  // the mode; empty while the broker starts
+  std::vector<broker::admin::BrokerEntry> brokers;
+};
+
+struct Question {
+  Form form;
+  LocalFacts local;
+};
+
+using View = Status (*)(const Question& question, Inquiry& inquiry, Json& out);
+
+Status ShowCluster(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowConfigs(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowTopics(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowPartitions(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowRecords(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowRecord(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowGroups(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowGroup(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowMembers(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowTraffic(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowLag(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowMoves(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowDeletedTopics(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowTransactions(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowUsers(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowAcls(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowVisitor(const Question& question, Inquiry& inquiry, Json& out);
+
+}  // namespace kronika::web

@@ -1,0 +1,19 @@
+// What a claim would hide from a restore: the bucket's newest survey, less what this cluster has.
+//
+// On the surveyor's thread; blocks. Only for a cluster that may not upload: the newest survey of
+// any other is its own. Such a cluster's uploads end where the two histories parted, or earlier.
+#pragma once
+
+#include <string>
+
+#include "cmd/client/net/cluster.h"
+#include "cmd/services/backup/bucket/bucket.h"
+#include "metadata/image/image.h"
+
+namespace kronika::surveyor {
+
+// The `orphaned` and `newer` lines of docs/bucket-owner.md.
+Result<std::string> DescribeClaimLosses(const backup::Bucket& bucket, const metadata::Image& image,
+                                        client::Cluster& cluster);
+
+}  // namespace kronika::surveyor

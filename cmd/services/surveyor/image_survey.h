@@ -1,0 +1,18 @@
+// The part of a survey that the metadata holds: all but offsets. Pure; any thread.
+#pragma once
+
+#include "cmd/services/backup/bucket/stored_survey.h"
+#include "cmd/services/backup/bucket/survey_names.h"
+#include "metadata/image/image.h"
+
+namespace kronika::surveyor {
+
+// With the defaults for topics that are in force on `broker`. Topics that are internal, deleted or
+// being restored are left out.
+backup::StoredSurvey SurveyOf(const metadata::Image& image, BrokerId broker,
+                              const metadata::ConfigMap& node_defaults);
+
+// The claim and generation under which the cluster uploads its surveys.
+backup::SurveyName::History HistoryOf(const metadata::Image& image);
+
+}  // namespace kronika::surveyor

@@ -1,0 +1,290 @@
+// See surveyor.h.
+#include "cmd/services/surveyor/surveyor.h"
+
+#include <bit>
+#include <ranges>
+#include <utility>
+
+#include "base/text/name_list.h"
+#include "broker/bucket/bucket_parts.h"
+#include "broker/node/broker.h"
+#include "broker/node/console_relay.h"
+#include "broker/tiering/bucket_owner.h"
+#include "cmd/services/backup/bucket/known_surveys.h"
+#include "cmd/services/surveyor/claim_preview.h"
+#include "cmd/services/surveyor/gathering.h"
+#include "cmd/services/surveyor/image_survey.h"
+#include "cmd/services/surveyor/loop_gate.h"
+#include "metadata/configs/live_configs.h"
+
+namespace kronika::surveyor {
+namespace {
+
+using backup::StoredSurvey;
+
+constexpr Duration kLookInterval = std::chrono::seconds(1);
+constexpr client::Milliseconds kAnswerTime{5000};
+// After a round that failed. It doubles with each further one.
+constexpr Duration kSurveyRetry = std::chrono::seconds(5);
+constexpr std::uint64_t kSurveyRetriesMax = 4;
+constexpr int kPausePerGathering = 4;
+// An unchanged survey is uploaded this often, so that a restore can tell how long its cluster
+// lived.
+constexpr std::int64_t kUnchangedMsMax = 600'000;
+// After a longer pause, another broker has probably been the controller.
+constexpr std::chrono::hours kKnownSurveysAgeMax{6};
+
+bool IsController(const broker::Broker& broker) {
+  return broker.ControllerId() == broker.config().self.broker &&
+         broker.Image()->format_version >= metadata::kVersionOfTiering;
+}
+
+bool MaySurvey(broker::Broker& broker) {
+  return IsController(broker) && broker.MetadataIsFresh() && broker.bucket_owner() != nullptr &&
+         broker.bucket_owner()->MayUpload();
+}
+
+// The broker's store, for the surveyor's thread. kFenced: its owner forbids the change.
+class OwnedBucket final : public backup::Bucket {
+ public:
+  OwnedBucket(const Surveyor::Parts& parts, const LoopGate& gate)
+      : broker_(parts.broker),
+        objects_(parts.objects),
+        gate_(gate),
+        location_(objects_.location()) {}
+
+  Status Put(const std::string& key, Slices body) override {
+    return gate_.Call<void>([this, key, body](Done<void> done) {
+      if (!MaySurvey(broker_)) return done(Fail(ErrorCode::kFenced, "this broker may not upload"));
+      objects_.Put(key, body, std::move(done));
+    });
+  }
+  Status Delete(const std::string& key) override {
+    return gate_.Call<void>([this, key](Done<void> done) {
+      if (!MaySurvey(broker_) || !broker_.bucket_owner()->MayDelete(broker_.config().cluster))
+        return done(Fail(ErrorCode::kFenced, "this broker may not delete"));
+      objects_.Delete(key, std::move(done));
+    });
+  }
+  Result<Slice> Get(const std::string& key, ByteRange range) const override {
+    return gate_.Call<Slice>(
+        [this, key, range](Done<Slice> done) { objects_.Get(key, range, std::move(done)); });
+  }
+  Result<ObjectPage> List(const ListRequest& request) const override {
+    return gate_.Call<ObjectPage>(
+        [this, request](Done<ObjectPage> done) { objects_.List(request, std::move(done)); });
+  }
+  std::string location() const override { return location_; }
+
+ private:
+  broker::Broker& broker_;
+  ObjectStore& objects_;
+  const LoopGate& gate_;
+  const std::string location_;
+};
+
+Status CheckNothingStale(const StoredSurvey& survey) {
+  std::vector<std::string> stale;
+  if (survey.has_stale_groups) stale.emplace_back("some groups");
+  for (const auto& [name, topic] : survey.topics) {
+    for (const auto partition : topic.stale) stale.push_back(fmt::format("{}-{}", name, partition));
+  }
+  if (stale.empty()) return {};
+  return Fail(ErrorCode::kUnavailable, "no leader told the offsets of " + FirstNames(stale));
+}
+
+}  // namespace
+
+// On the surveyor's thread.
+class Surveyor::Rounds {
+ public:
+  explicit Rounds(const Parts& parts)
+      : parts_(parts),
+        config_(parts.broker.config()),
+        gate_(parts.broker.loop()),
+        bucket_(parts, gate_) {}
+
+  LoopGate& gate() { return gate_; }
+  Duration gathering() const { return gathering_; }
+
+  Status Run() {
+    KRONIKA_ASSIGN(const auto listed, List());
+    KRONIKA_TRY(CatchUp(listed));
+    KRONIKA_ASSIGN(const auto image, Image());
+    const backup::SurveyName::History history = HistoryOf(*image);
+    if (history != last_name_.history) last_ = {};
+    const client::Moment began = client::Now();
+    const std::int64_t now_ms = client::WallMilliseconds();
+    KRONIKA_ASSIGN(auto survey, Gather(*image));
+    survey.contents.taken_ms = last_.contents.taken_ms;
+    const bool is_there = !listed.empty() && listed.back().name == last_name_ &&
+                          std::abs(now_ms - last_name_.taken_ms) < kUnchangedMsMax &&
+                          SurveyText(survey) == SurveyText(last_);
+    gathering_ = client::Now() - began;
+    if (!is_there) {
+      const std::uint64_t highest =
+          std::max(last_name_.number, listed.empty() ? 0 : listed.back().name.number);
+      const backup::SurveyName name{history, highest + 1, now_ms, SystemEntropy()};
+      survey.contents.taken_ms = now_ms;
+      KRONIKA_TRY(bucket_.Put(name.Key(config_.cluster), {Slice::CopyOf(EncodeSurvey(survey))}));
+      last_ = std::move(survey);
+      last_name_ = name;
+    }
+    // The next round tries again. A long backlog must not hold it up.
+    const client::Moment until = client::Now() + kAnswerTime;
+    for (const backup::ListedSurvey& surplus : SurplusSurveys(listed)) {
+      if (client::Now() >= until || !bucket_.Delete(surplus.object.key)) break;
+      known_.NoteDeleted(surplus.name);
+    }
+    return CheckNothingStale(last_);
+  }
+
+  Result<std::string> PreviewClaim() const {
+    KRONIKA_ASSIGN(const auto image, Image());
+    client::Cluster cluster(RelayOptions());
+    return DescribeClaimLosses(bucket_, *image, cluster);
+  }
+
+ private:
+  Result<backup::ListedSurveys> List() {
+    KRONIKA_ASSIGN(const auto image, Image());
+    if (client::Now() - listed_at_ > kKnownSurveysAgeMax) known_.Clear();
+    listed_at_ = client::Now();
+    return known_.Refresh(HistoryOf(*image));
+  }
+
+  // With what another controller has uploaded.
+  Status CatchUp(const backup::ListedSurveys& listed) {
+    for (const backup::ListedSurvey& each : std::views::reverse(listed)) {
+      if (each.name <= last_name_) break;
+      auto survey = ReadSurvey(bucket_, each);
+      if (!survey &&
+          (backup::IsOfOneObject(survey.error()) || survey.error().code == ErrorCode::kUnsupported))
+        continue;
+      KRONIKA_ASSIGN(last_, std::move(survey));
+      last_name_ = each.name;
+    }
+    return {};
+  }
+
+  Result<metadata::ImagePtr> Image() const {
+    return gate_.Call<metadata::ImagePtr>([this](auto done) { done(parts_.broker.Image()); });
+  }
+
+  Result<Slice> Relay(const HostPort& to, const Slices& frame, client::Moment deadline) const {
+    const broker::RelayedRequest request{metadata::TheCluster(),
+                                         config_.self.listeners.front().name, Flatten(frame)};
+    const auto ask = [this, to, request, deadline](Done<Slice> done) {
+      parts_.relay.Ask(to, request, client::Left(deadline), std::move(done));
+    };
+    return gate_.Call<Slice>(ask, deadline);
+  }
+
+  client::ClientOptions RelayOptions() const {
+    return {.brokers = {config_.self.listeners.front().address},
+            .request_timeout = kAnswerTime,
+            .relay = std::bind_front(&Rounds::Relay, this)};
+  }
+
+  // The metadata is read again behind the groups, which may have written to a topic that is new.
+  Result<StoredSurvey> Gather(const metadata::Image& first) const {
+    client::Cluster cluster(RelayOptions());
+    KRONIKA_TRY(cluster.DescribeBrokers());
+    StoredSurvey groups = SurveyOf(first, config_.self.broker, config_.topic_defaults);
+    ReadGroups(cluster, first, last_, groups);
+    KRONIKA_ASSIGN(const auto image, Image());
+    StoredSurvey out = SurveyOf(*image, config_.self.broker, config_.topic_defaults);
+    out.has_stale_groups = groups.has_stale_groups;
+    CarryOffsets(groups, out);
+    out.contents.AddUnreadPartitions();
+    ReadBounds(cluster, *image, last_, out);
+    return out;
+  }
+
+  const Parts parts_;
+  const broker::BrokerConfig config_;
+  LoopGate gate_;
+  OwnedBucket bucket_;
+  backup::KnownSurveys known_{bucket_, config_.cluster};
+  client::Moment listed_at_;
+  StoredSurvey last_;  // the newest that the bucket is known to have
+  backup::SurveyName last_name_;
+  Duration gathering_{};
+};
+
+Surveyor::Surveyor(Parts parts)
+    : parts_(parts), rounds_(std::make_unique<Rounds>(parts)), scope_(parts.broker.loop()) {
+  scope_.Post([this] { Look(); });
+  parts.broker.bucket_parts().claim->SetPreviewer(
+      scope_.Guard([this](Done<std::string> done) { PreviewClaim(std::move(done)); }));
+}
+
+Surveyor::~Surveyor() {
+  Stop();
+}
+
+void Surveyor::Stop() {
+  scope_.End();
+  rounds_->gate().Close();
+}
+
+Duration Surveyor::Age() const {
+  return good_at_ ? scope_.Now() - *good_at_ : Duration::zero();
+}
+
+void Surveyor::PreviewClaim(Done<std::string> done) {
+  const metadata::ImagePtr image = parts_.broker.Image();
+  if (parts_.broker.bucket_owner()->MayUpload() && image->ownership.generation == image->generation)
+    return done(std::string());
+  if (previewed_) return done(Fail(ErrorCode::kBusy, "another claim is being prepared"));
+  previewed_ = std::move(done);
+  auto ended = scope_.Guard(
+      [this](const Result<std::string>& lines) { std::exchange(previewed_, nullptr)(lines); });
+  thread_.Submit([this, &loop = parts_.broker.loop(), ended] {
+    loop.Post(std::bind_front(ended, rounds_->PreviewClaim()));
+  });
+}
+
+void Surveyor::Look() {
+  broker::Broker& broker = parts_.broker;
+  const auto settings =
+      SettingsInForce(*broker.Image(), broker.config().self.broker,
+                      metadata::ResolveBrokerSettings(broker.config().broker_defaults));
+  const Duration interval = std::chrono::milliseconds(settings.storage_interval_ms);
+  pause_ = std::max(interval, pause_min_);
+  const Instant now = scope_.Now();
+  good_at_ = IsController(broker) ? std::optional(good_at_.value_or(now)) : std::nullopt;
+  Duration pause = pause_;
+  if (failures_ > 0 && failures_ <= kSurveyRetriesMax)
+    pause = std::clamp(kSurveyRetry * (1 << (failures_ - 1)), pause_min_, pause_);
+  // A restore takes no group's offsets from before a claim or a recovery.
+  const bool is_due =
+      !ended_at_ || now - *ended_at_ >= pause || history_ != HistoryOf(*broker.Image());
+  if (!MaySurvey(broker) || !is_due) {
+    scope_.RunAfter(std::min(interval, kLookInterval), [this] { Look(); });
+    return;
+  }
+  history_ = HistoryOf(*broker.Image());
+  thread_.Submit([this, &loop = broker.loop(),
+                  ended = scope_.Guard(std::bind_front(&Surveyor::OnRound, this))] {
+    const Status done = rounds_->Run();
+    loop.Post(std::bind_front(ended, done, rounds_->gathering()));
+  });
+}
+
+void Surveyor::OnRound(const Status& done, Duration gathering) {
+  ended_at_ = scope_.Now();
+  pause_min_ = kPausePerGathering * gathering;
+  if (done) good_at_ = ended_at_;
+  if (done && failures_ > 1) parts_.log.Info("the bucket's survey is up to date again");
+  failures_ = done ? 0 : failures_ + 1;
+  // Any election can spoil one round.
+  if (failures_ > 1 && std::has_single_bit(failures_)) {
+    parts_.log.Warn(
+        "the bucket's survey, which a restore needs, is not up to date after {} tries: {}",
+        failures_, done.error().Describe());
+  }
+  Look();
+}
+
+}  // namespace kronika::surveyor

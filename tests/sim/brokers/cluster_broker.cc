@@ -1,0 +1,286 @@
+#include "tests/sim/brokers/cluster_broker.h"
+
+#include <algorithm>
+#include <cstring>
+#include <set>
+
+#include "base/check.h"
+#include "broker/model/store_keys.h"
+#include "metadata/identity/identity_file.h"
+#include "tests/sim/brokers/metadata_filter.h"
+#include "tests/sim/oracles/cluster_promises.h"
+
+namespace kronika::sim {
+
+std::size_t RunBytesMin(std::uint64_t seed) {
+  // A modulus by which no other choice goes.
+  if (seed % 17 >= 10) return wal::JournalOptions().run_bytes_min;
+  return seed % 17 % 2 == 0 ? 1 : 2048;
+}
+
+ClusterPlan SmallPlan(std::size_t brokers) {
+  ClusterPlan plan;
+  plan.cluster.bytes[0] = 7;
+  plan.journal = {.files = 4, .file_bytes = 1 << 20, .first_file_bytes = 1 << 20};
+  for (std::size_t i = 1; i <= brokers; ++i) {
+    Uuid directory;
+    directory.bytes[0] = static_cast<std::uint8_t>(i);
+    plan.founders.push_back({BrokerId{static_cast<std::int32_t>(i)},
+                             {"sim", static_cast<std::uint16_t>(9191 + i)},
+                             directory});
+  }
+  return plan;
+}
+
+SimBroker::SimBroker(SimScheduler& scheduler, raft::SimNetwork& network, Rng& rng,
+                     const ClusterPlan& plan, std::size_t number)
+    : SimBroker(scheduler, network, rng, plan,
+                {.cluster = plan.cluster,
+                 .broker = plan.founders[number].broker,
+                 .directory = plan.founders[number].directory,
+                 .voters = plan.founders,
+                 .contacts = {}}) {}
+
+SimBroker::SimBroker(SimScheduler& scheduler, raft::SimNetwork& network, Rng& rng,
+                     const ClusterPlan& plan, metadata::Identity identity)
+    : scheduler_(scheduler),
+      network_(network),
+      plan_(plan),
+      id_(identity.broker),
+      disk_rng_(rng.Next()),
+      disk_(disk_rng_),
+      store_(disk_rng_),
+      seeds_(rng) {
+  Format(std::move(identity));
+}
+
+SimBroker::~SimBroker() {
+  EndLife();
+}
+
+// As `kronika format` does.
+void SimBroker::Format(metadata::Identity identity) {
+  directory_ = identity.directory;
+  identity.format_nonce = metadata::DrawNonce(disk_rng_);
+  disk_.WriteAll(metadata::kIdentityFile, metadata::EncodeIdentity(identity));
+}
+
+void SimBroker::Start() {
+  EndLife();
+  ended_ = false;
+  stopping_ = false;
+  stopped_ = false;
+  rng_ = std::make_unique<SeededRng>(seeds_.Next());
+  loop_ = std::make_unique<SimLoop>(scheduler_);
+  if (plan_.job_bytes_min > 0)
+    workers_ = std::make_unique<BackgroundWorkers>(*loop_, plan_.job_bytes_min);
+  journal_files_ = std::make_unique<FakeFiles>(disk_, *loop_);
+  segment_files_ = std::make_unique<FakeFiles>(disk_, *loop_);
+  kv_ = std::make_unique<FakeKv>(store_, *loop_);
+  if (plan_.bucket) objects_ = plan_.bucket->Connect(*loop_, faults_.lacks_bucket);
+  metadata::OpenIdentity(
+      *journal_files_, {.node_id = id_, .process_nonce = metadata::DrawNonce(*rng_)},
+      [this](Result<metadata::Identity> opened) { opened ? Run(*opened) : End(opened.error()); });
+}
+
+void SimBroker::End(const Error& error) {
+  ended_ = true;
+  end_reason_ = error.Describe();
+}
+
+broker::BrokerConfig SimBroker::ConfigOf(const metadata::Identity& identity) {
+  broker::BrokerConfig config{
+      .identity = identity,
+      .self = {.broker = id_,
+               .directory = identity.directory,
+               .boot_epoch = identity.boot_epoch,
+               .listeners = {{"PLAINTEXT", {"sim", static_cast<std::uint16_t>(9091 + id_.value)}}},
+               .peer = {"sim", static_cast<std::uint16_t>(9191 + id_.value + 10 * moves_)},
+               .format_nonce = identity.format_nonce,
+               .process_nonce = identity.lives.back().process_nonce},
+      .cluster = identity.cluster,
+      .founders = identity.voters,
+      .journal = plan_.journal,
+      .groups = plan_.groups,
+      .topic_defaults = plan_.topic_defaults,
+      .broker_defaults = plan_.broker_defaults,
+      .tail_cache_bytes = 1 << 20,
+      .disk_reserve_bytes = kSimDiskReserve};
+  std::memcpy(&config.journal.directory_id, identity.directory.bytes.data(),
+              sizeof config.journal.directory_id);
+  for (const auto& contact : identity.contacts) config.first_contacts.push_back(contact.broker);
+  config.founding_version = plan_.founding_version;
+  config.storage_cache_bytes = plan_.storage_cache_bytes;
+  config.fetch_memory_bytes = plan_.fetch_memory_bytes;
+  config.clock_pause = std::chrono::seconds(8);
+  config.groups.raft.tail_bytes_max = 64 << 10;
+  return config;
+}
+
+void SimBroker::Run(const metadata::Identity& identity) {
+  broker::BrokerConfig config = ConfigOf(identity);
+  auto promises = std::make_shared<DurablePromises>(plan_.violate);
+  raft::Greeting greeting{
+      .hello = [this] { return broker_->Hello(); },
+      .check = [this](const raft::PeerHello& peer) { return broker_->CheckHello(peer); },
+      .refused =
+          [this](BrokerId by, const raft::Refusal& why) {
+            if (refusals_.insert(why.error.text).second)
+              plan_.log->Info("broker {} refuses broker {}: {}", by.value, id_.value,
+                              why.error.text);
+            broker_->OnRefused(by, why);
+          }};
+  network_.Listen(id_, config.self.peer.Describe());
+  auto filter = std::make_unique<MetadataFilter>(
+      id_, network_.Attach(id_, *loop_, std::move(greeting)), faults_.metadata_lags);
+  transport_ = std::make_unique<PromiseTransport>(id_, std::move(filter), promises);
+  broker_ = std::make_unique<broker::Broker>(
+      broker::BrokerSeams{*loop_, *journal_files_, *segment_files_, *kv_, *transport_, *rng_,
+                          *plan_.log, workers_.get(), workers_.get(), objects_.get()},
+      std::move(config),
+      broker::Broker::Hooks{.on_fatal = [this](const Error& error) { End(error); },
+                            .peer_address =
+                                [this](BrokerId peer, const HostPort& address) {
+                                  network_.Learn(id_, peer, address.Describe(),
+                                                 raft::AddressFrom::kCluster);
+                                },
+                            .watch_log =
+                                [promises](std::unique_ptr<raft::LogStore> store) {
+                                  return std::make_unique<PromiseStore>(std::move(store), promises);
+                                },
+                            .on_decommissioned = [this] { StopListening(); }});
+  const auto learn = [this](const auto& other) {
+    network_.Learn(id_, other.broker, other.peer.Describe(), raft::AddressFrom::kFounding);
+  };
+  std::ranges::for_each(identity.voters, learn);
+  std::ranges::for_each(identity.contacts, learn);
+  broker_->Start([this](Status started) {
+    if (!started) return End(started.error());
+    ServeWhenReady();
+  });
+}
+
+// As the daemon does.
+void SimBroker::ServeWhenReady() {
+  if (ended_ || stopping_) return;
+  if (broker_->NotReadyReason().empty()) {
+    port_ = std::make_unique<SimPort>(*loop_, broker_->MakeServices());
+    listens_ = true;
+    return;
+  }
+  loop_->RunAfter(std::chrono::milliseconds(20), [this] { ServeWhenReady(); });
+}
+
+void SimBroker::StopListening() {
+  listens_ = false;
+  if (port_) port_->Die();
+}
+
+void SimBroker::FollowFitness() {
+  if (!running() || !port_) return;
+  if (broker_->fitness().own().Hangs()) StopListening();
+  if (ready()) listens_ = true;
+}
+
+void SimBroker::BeginStop() {
+  stopping_ = true;
+  broker_->HandOverLeaderships(std::chrono::seconds(5), [this] {
+    StopListening();
+    broker_->Stop([this](Status) {
+      // As for a peer that dials at the last moment; a sanitizer sees a read of freed memory.
+      KRONIKA_CHECK(broker_->Hello().generation == broker_->Image()->generation);
+      stopped_ = true;
+    });
+  });
+}
+
+broker::Partition* SimBroker::FindReplica(std::string_view topic, std::int32_t partition) {
+  const auto known = running() ? broker_->Image()->FindTopic(topic) : nullptr;
+  return known ? broker_->replicas().Find(known->id, partition) : nullptr;
+}
+
+std::uint64_t SimBroker::returned() const {
+  const bool counts = broker_ && broker_->started();
+  const auto why = std::to_underlying(broker::TransferReason::kReturn);
+  return returned_before_ + (counts ? broker_->transfers().counters().completed[why] : 0);
+}
+
+std::uint64_t SimBroker::repairs() const {
+  const bool counts = broker_ && broker_->started();
+  return repairs_before_ + (counts ? broker_->repairs().begun() : 0);
+}
+
+void SimBroker::EndLife() {
+  if (!loop_) return;
+  listens_ = false;
+  returned_before_ = returned();
+  repairs_before_ = repairs();
+  loop_->Kill();
+  if (port_) port_->Die();
+  transport_.reset();
+  broker_.reset();
+  port_.reset();
+  objects_.reset();
+  kv_.reset();
+  segment_files_.reset();
+  journal_files_.reset();
+  workers_.reset();
+  loop_.reset();
+  rng_.reset();
+}
+
+bool SimBroker::checkpoint_marked() {
+  const auto found = store_.pairs().find(broker::kCheckpointKey);
+  if (found == store_.pairs().end()) return false;
+  const auto mark = broker::DecodeMark(found->second);
+  return mark && mark->id > broker_->journal().status().checkpoint_id;
+}
+
+std::size_t SimBroker::staged_folders() const {
+  return disk_.CountFolders("-install");
+}
+
+void SimBroker::Kill() {
+  disk_.Kill();
+  store_.Kill();
+  EndLife();
+}
+
+void SimBroker::EmptyDisk() {
+  EndLife();
+  std::destroy_at(&disk_);
+  std::construct_at(&disk_, disk_rng_);
+  std::destroy_at(&store_);
+  std::construct_at(&store_, disk_rng_);
+}
+
+SimBroker::Directory SimBroker::CopyDirectory() const {
+  Directory out{.files = {}, .pairs = store_.pairs()};
+  for (const auto& name : disk_.Names()) out.files[name] = *disk_.ReadAll(name);
+  return out;
+}
+
+void SimBroker::PutDirectory(const Directory& directory) {
+  EmptyDisk();
+  for (const auto& [name, bytes] : directory.files) disk_.WriteAll(name, bytes);
+  store_.WriteAll(directory.pairs);
+}
+
+void SimBroker::Reformat(metadata::Identity identity) {
+  EmptyDisk();
+  Format(std::move(identity));
+}
+
+void SimBroker::LoseDisk(const Uuid& directory) {
+  const metadata::FoundingText founding{
+      .cluster = plan_.cluster, .voters = plan_.founders, .others = {}};
+  Reformat(metadata::JoinerIdentity(founding, id_, directory));
+}
+
+void SimBroker::Crash(const CrashOptions& options) {
+  disk_.Crash(options);
+  store_.Crash();
+  EndLife();
+}
+
+}  // namespace kronika::sim

@@ -1,0 +1,177 @@
+// One simulated broker: its disk and store, which survive its deaths, and one life at a time of the
+// process on them.
+//
+// One thread, one scheduler. Kill() is kill -9: what was handed to the operating system stays.
+// Crash() is power loss.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "base/fake/fake_disk.h"
+#include "base/fake/fake_files.h"
+#include "base/fake/fake_kv.h"
+#include "base/fake/sim_loop.h"
+#include "broker/node/broker.h"
+#include "metadata/identity/identity.h"
+#include "raft/fake/fake_transport.h"
+#include "tests/sim/brokers/cluster_wire.h"
+#include "tests/sim/brokers/sim_bucket.h"
+
+namespace kronika::sim {
+
+// disk_reserve_bytes of every broker; far more than one ever writes.
+inline constexpr std::uint64_t kSimDiskReserve = std::uint64_t{1} << 30;
+
+struct ClusterPlan {
+  Uuid cluster;
+  std::vector<metadata::FoundingVoter> founders;
+  wal::JournalOptions journal;
+  raft::ManagerOptions groups;
+  metadata::ConfigMap broker_defaults;
+  metadata::ConfigMap topic_defaults;
+  std::uint32_t founding_version = metadata::kFormatVersion;
+  std::size_t job_bytes_min = 0;  // of the brokers' workers; 0: they have none
+  SimBucket* bucket = nullptr;    // null: the brokers have none
+  std::size_t storage_cache_bytes = 0;
+  std::size_t fetch_memory_bytes = 1 << 30;
+  Log* log = nullptr;
+  std::function<void(const std::string&)> violate;
+
+  metadata::FoundingText FoundingText() const {
+    return {.cluster = cluster, .voters = founders, .others = {}};
+  }
+};
+
+// So many founders with small journals; without a log.
+ClusterPlan SmallPlan(std::size_t brokers);
+// For JournalOptions: with some seeds all batches are written ahead, with others the larger runs.
+std::size_t RunBytesMin(std::uint64_t seed);
+
+// They outlast a restart of the broker.
+struct HostFaults {
+  bool metadata_lags = false;
+  bool lacks_bucket = false;
+};
+
+class SimBroker {
+ public:
+  // A founder, by its place in the plan.
+  SimBroker(SimScheduler& scheduler, raft::SimNetwork& network, Rng& rng, const ClusterPlan& plan,
+            std::size_t number);
+  // On a disk that was formatted so.
+  SimBroker(SimScheduler& scheduler, raft::SimNetwork& network, Rng& rng, const ClusterPlan& plan,
+            metadata::Identity identity);
+  ~SimBroker();
+
+  void Start();
+  void Kill();
+  void Crash(const CrashOptions& options);
+  // As the daemon does when it is asked to end: others lead first, then a last checkpoint. While it
+  // runs; stopped() tells when only the end of the process is left.
+  void BeginStop();
+  bool stopped() const { return stopped_; }
+  // The data directory is gone; what is started next has another, formatted to join.
+  void LoseDisk(const Uuid& directory);
+  // The same, formatted as one likes.
+  void Reformat(metadata::Identity identity);
+  // All that is on disk and in the store at this moment, as one snapshot of both has it. To put one
+  // in their place it has to be dead.
+  struct Directory {
+    std::map<std::string, std::string> files;
+    FakeKvStore::Pairs pairs;
+  };
+  Directory CopyDirectory() const;
+  void PutDirectory(const Directory& directory);
+  // What is started next listens elsewhere, which nobody is told but by itself.
+  void Move() { ++moves_; }
+  void Pause() { loop_->Pause(); }
+  void Resume() { loop_->Resume(); }
+  HostFaults& faults() { return faults_; }
+  // As the daemon, it takes no clients while its writes hang. Whoever makes them hang calls this.
+  void FollowFitness();
+
+  bool alive() const { return loop_ != nullptr; }
+  bool paused() const { return loop_ && loop_->paused(); }
+  // Alive and through its start-up.
+  bool running() const { return alive() && broker_ && broker_->started() && !ended_; }
+  bool ready() const { return running() && broker_->NotReadyReason().empty(); }
+  // The process ended by itself (a failed journal); what it said.
+  bool ended() const { return ended_; }
+  const std::string& end_reason() const { return end_reason_; }
+  // Where clients reach it; null: it does not listen (yet, or any more).
+  SimPort* port() { return listens_ ? port_.get() : nullptr; }
+  BrokerId id() const { return id_; }
+  // As it was formatted last.
+  const Uuid& directory() const { return directory_; }
+  broker::Broker& broker() { return *broker_; }
+  // Null: it does not run, or has no such replica.
+  broker::Partition* FindReplica(std::string_view topic, std::int32_t partition);
+  SimLoop& loop() { return *loop_; }
+  FakeDisk& disk() { return disk_; }
+  FakeKvStore& store() { return store_; }
+  std::size_t unsynced_batches() const { return store_.unsynced_batches(); }
+  // The store names a checkpoint that the journal has no record of yet. While it runs.
+  bool checkpoint_marked();
+  // How many full installs lie staged on its disk.
+  std::size_t staged_folders() const;
+  // Leaderships that went back to preferred replicas from here, over all lives.
+  std::uint64_t returned() const;
+  // Replicas here that were found damaged and copied anew, over all lives.
+  std::uint64_t repairs() const;
+
+ private:
+  void EndLife();
+  void EmptyDisk();
+  void Format(metadata::Identity identity);
+  // One life with its directory's identity, whose boot epoch is raised durably (D-8).
+  void Run(const metadata::Identity& identity);
+  broker::BrokerConfig ConfigOf(const metadata::Identity& identity);
+  void End(const Error& error);
+  void ServeWhenReady();
+  void StopListening();
+
+  SimScheduler& scheduler_;
+  raft::SimNetwork& network_;
+  const ClusterPlan& plan_;
+  const BrokerId id_;
+  Uuid directory_;
+  SeededRng disk_rng_;
+  FakeDisk disk_;
+  FakeKvStore store_;
+  HostFaults faults_;
+
+  // One life, in the order of their making.
+  std::unique_ptr<SeededRng> rng_;
+  std::unique_ptr<SimLoop> loop_;
+  std::unique_ptr<Workers> workers_;
+  std::unique_ptr<FakeFiles> journal_files_;
+  std::unique_ptr<FakeFiles> segment_files_;
+  std::unique_ptr<FakeKv> kv_;
+  std::unique_ptr<ObjectStore> objects_;
+  std::unique_ptr<raft::Transport> transport_;
+  std::unique_ptr<broker::Broker> broker_;
+  std::unique_ptr<SimPort> port_;
+  Rng& seeds_;
+  bool ended_ = false;
+  bool stopping_ = false;
+  bool listens_ = false;  // a port that is closed keeps its dispatcher, and takes no client
+  bool stopped_ = false;
+  std::uint64_t returned_before_ = 0;  // in earlier lives
+  int moves_ = 0;
+  std::uint64_t repairs_before_ = 0;
+  std::string end_reason_;
+  std::set<std::string> refusals_;  // of its hellos, told once each
+};
+
+inline bool HoldsPartitions(SimBroker& broker) {
+  return std::ranges::any_of(broker.disk().Names(), [](const std::string& name) {
+    return name.find(".log") != std::string::npos;
+  });
+}
+
+}  // namespace kronika::sim

@@ -1,0 +1,142 @@
+#include "tests/sim/cluster/cluster_damage.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "broker/scrub/scrub_parts.h"
+#include "tests/sim/brokers/replica_levels.h"
+#include "wal/log/segment/names.h"
+
+namespace kronika::sim {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+namespace {
+
+struct SegmentFileOnDisk {
+  std::string path;
+  std::size_t bytes = 0;
+  bool was_compacted = false;
+};
+
+// Of the partitions that have three voters or more.
+std::vector<SegmentFileOnDisk> SegmentFilesOf(SimBroker& broker) {
+  std::map<std::string, bool> folders;
+  const metadata::ImagePtr image = broker.broker().Image();
+  for (const GroupId group : AllGroups(*image)) {
+    const broker::Replica* replica = broker.broker().replicas().FindGroup(group);
+    if (replica == nullptr || image->FindMembers(group)->voters.size() < 3) continue;
+    const metadata::Topic& topic = *image->FindGroup(group).topic;
+    folders[replica->directory()] = topic.internal() || topic.Config("cleanup.policy") != nullptr;
+  }
+  std::vector<SegmentFileOnDisk> out;
+  for (const std::string& path : broker.disk().Names()) {
+    const std::size_t slash = path.find('/');
+    const auto folder = folders.find(path.substr(0, slash));
+    if (folder == folders.end() || !wal::ParseSegmentFileName(path.substr(slash + 1))) continue;
+    const std::size_t bytes = broker.disk().ReadAll(path).value_or("").size();
+    if (bytes > 0) out.push_back({path, bytes, folder->second});
+  }
+  return out;
+}
+
+}  // namespace
+
+bool Corruption::FlipBit(SimBroker& victim) {
+  cluster_.HealFaults();
+  cluster_.load().mover().Rest();
+  const auto sound = [this] { return cluster_.SoundAndAtRest(); };
+  const auto files = !decommission_.begun() && cluster_.RunUntilTrue(sound, seconds(8))
+                         ? SegmentFilesOf(victim)
+                         : std::vector<SegmentFileOnDisk>();
+  if (!files.empty()) {
+    const SegmentFileOnDisk& file = files[cluster_.rng().Below(files.size())];
+    const auto bit = static_cast<std::byte>(1U << cluster_.rng().Below(8));
+    IgnoreError(victim.disk().Corrupt(file.path, cluster_.rng().Below(file.bytes), bit),
+                "it is there");
+    const std::uint64_t copies = victim.repairs();
+    const bool interrupted = cluster_.rng().Chance(0.4);
+    if (interrupted) {
+      RunCheck(cluster_, std::chrono::microseconds(cluster_.rng().Below(40'000)));
+      cluster_.LosePower(victim);
+      victim.Start();
+    }
+    AwaitRepair(victim);
+    // The peers of a tiered log may have dropped the chunk that would repair its last segment.
+    const bool may_need_copy = file.was_compacted || file.path.ends_with(".sums") ||
+                               (cluster_.scenario().tiers && file.path.ends_with(".log"));
+    if (victim.repairs() > copies && !may_need_copy)
+      cluster_.Violation(fmt::format("a bit in {} cost a new copy of the partition", file.path));
+    cluster_.Count(victim.repairs() > copies ? "replicas copied anew for a bit"
+                                             : "bits without a new copy");
+  }
+  cluster_.load().mover().Resume();
+  return !files.empty();
+}
+
+void Corruption::AwaitRepair(SimBroker& victim) {
+  std::string found;
+  for (int round = 0; round < 30; ++round) {
+    cluster_.RunUntilTrue([this] { return cluster_.Sound() && cluster_.NothingMoves(); },
+                          seconds(20));
+    found = RunCheck(cluster_);
+    if (found.empty()) break;
+    if (cluster_.scenario().tiers) cluster_.bucket().Heal();  // the check asks it, too
+    cluster_.RunFor(seconds(1));
+  }
+  if (!found.empty()) cluster_.Violation("a flipped bit is not repaired:" + found);
+  flipped_[victim.id()] = victim.repairs();
+}
+
+// A repair would hide who did the damage.
+void Corruption::CheckScrubber(SimBroker& broker) {
+  const auto flipped = flipped_.find(broker.id());
+  if (broker.repairs() > (flipped == flipped_.end() ? 0 : flipped->second))
+    cluster_.Violation(fmt::format("broker {} had a replica fenced", broker.id().value));
+  const broker::ScrubParts* scrub = broker.running() ? broker.broker().scrub() : nullptr;
+  if (scrub == nullptr) return;
+  if (flipped == flipped_.end() &&
+      scrub->repairs.repaired() + scrub->repairs.damaged_replicas() > 0)
+    cluster_.Violation(fmt::format("broker {} has found damage", broker.id().value));
+  for (const broker::Finding& finding : scrub->scrubber.Differences()) {
+    cluster_.Violation(fmt::format("{}-{} differs between brokers {} and {} from {} on",
+                                   finding.topic, finding.partition, broker.id().value,
+                                   finding.peer.value, finding.offset));
+  }
+}
+
+std::string RunCheck(SimCluster& cluster, Duration patience) {
+  SimBroker& asked = *cluster.brokers().front();
+  if (!asked.running()) return " broker 1 does not run";
+  broker::Checks& checks = asked.broker().scrub()->checks;
+  broker::CheckQuestion question{.id = checks.NextId(), .begins = true};
+  const auto ended = [](const auto& each) { return !each.second || each.second->done; };
+  const auto reports = std::make_shared<std::optional<broker::Checks::Reports>>();
+  for (const Instant end = cluster.scheduler().Now() + patience;; question.begins = false) {
+    reports->reset();
+    checks.AskAll(question, [reports](broker::Checks::Reports all) { *reports = std::move(all); });
+    cluster.RunFor(std::min<Duration>(patience, milliseconds(100)));
+    if (cluster.scheduler().Now() >= end) return " the check does not end";
+    cluster.RunUntilTrue([&] { return reports->has_value(); }, seconds(10));
+    if (std::ranges::all_of(reports->value_or(broker::Checks::Reports()), ended)) break;
+  }
+  std::string out;
+  for (const auto& [id, report] : reports->value_or(broker::Checks::Reports())) {
+    if (!report) out += fmt::format("\n  broker {}: {}", id.value, report.error().text);
+    for (const broker::Finding& finding : report.value_or(broker::CheckReport{}).findings) {
+      if (finding.kind == broker::Finding::Kind::kRepaired) {
+        cluster.Count("damage repaired in a check");
+        continue;
+      }
+      out += fmt::format("\n  broker {}: {}-{} {} at {}, with {}: {}", id.value, finding.topic,
+                         finding.partition, Name(finding.kind), finding.offset, finding.peer.value,
+                         finding.text);
+    }
+  }
+  return out;
+}
+
+}  // namespace kronika::sim

@@ -1,0 +1,128 @@
+// `kronika-sim mixed`: the world of cluster_world.h with freely drawn features, more faults, and
+// the audited clients beside the others. One thread.
+//
+//   start ─▶ rounds of faults ─▶ disks are copied ─▶ rest, and all checks ─▶ full restarts
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "tests/sim/cluster/cluster_world.h"
+#include "tests/sim/mixed/features.h"
+#include "tests/sim/mixed/full_restarts.h"
+#include "tests/sim/mixed/mixed_faults.h"
+
+namespace kronika::sim {
+
+namespace {
+
+struct MixedFault {
+  const char* name;
+  bool (*inject)(MixedCluster&);
+  Feature feature;
+  Feature second_feature = feature;  // a seed has the fault if it has both
+  double chance = 1;
+};
+
+constexpr MixedFault kMixedFaults[] = {
+    {"metadata lags", LagMetadata, Feature::kMetadataLag},
+    {"disk stays slow", KeepDiskSlow, Feature::kSlowDisk},
+    {"disk hangs", HangDisk, Feature::kHangingDisk},
+    {"start with a wrong clock", StartWithWrongClock, Feature::kClockAcrossRestart},
+    {"broker without the bucket", CutBrokerFromBucket, Feature::kBrokerWithoutBucket},
+    {"object of local records lost", LoseObjectOfLocalRecords, Feature::kLostObject,
+     Feature::kBucket, 0.8},
+    {"only copy of records lost", LoseOnlyCopy, Feature::kLostObject, Feature::kBucket, 0.5},
+    {"store away under a queue", StopStoreUnderQueue, Feature::kQueues, Feature::kBucket, 0.6}};
+
+class MixedWorld {
+ public:
+  MixedWorld(std::uint64_t seed, SeedArguments::Log log)
+      : features_(seed), world_(features_.scenario(), log) {}
+
+  SeedReport Run() {
+    cluster_.log().Info("features: {}", features_.Describe());
+    if (world_.Start()) {
+      RunFaults();
+      Finish();
+    }
+    SeedReport report = cluster_.TakeReport();
+    report.features = Features::InEffect(report.counts);
+    report.required = {"deletions audited", "dead letters audited", "long stalls of clients"};
+    for (const MixedFault& fault : kMixedFaults) report.required.insert(fault.name);
+    return report;
+  }
+
+ private:
+  // One for each drawn fault of this world, and a few for those of every cluster, in any order.
+  std::vector<std::function<void()>> DrawRounds() {
+    Rng& rng = cluster_.rng();
+    std::vector<std::function<void()>> rounds(2 + rng.Below(2),
+                                              [this] { world_.faults().InjectNext(); });
+    for (const MixedFault& fault : kMixedFaults) {
+      if (features_.Has(fault.feature) && features_.Has(fault.second_feature) &&
+          rng.Chance(fault.chance))
+        rounds.emplace_back([this, &fault] { Inject(fault); });
+    }
+    if (features_.Has(Feature::kFlippedBit)) {
+      rounds.emplace_back([this, &fault = world_.faults().Find("flipped bit")] {
+        if (fault.inject(cluster_, cluster_.AnyBroker())) cluster_.Count(fault.name);
+      });
+    }
+    for (std::size_t i = rounds.size() - 1; i > 0; --i)
+      std::swap(rounds[i], rounds[rng.Below(i + 1)]);
+    return rounds;
+  }
+
+  // What it leaves behind may meet another fault.
+  void Inject(const MixedFault& fault) {
+    cluster_.log().Info("next fault: {}", fault.name);
+    if (fault.inject(mixed_)) cluster_.Count(fault.name);
+    if (!cluster_.Failed() && cluster_.rng().Chance(0.4)) world_.faults().InjectNext();
+  }
+
+  void RunFaults() {
+    mixed_.Start();
+    if (features_.Has(Feature::kConfigChanges))
+      mixed_.configs.set_mode(ConfigChanges::Mode::kRandom);
+    if (features_.Has(Feature::kUpgrade))
+      mixed_.load.world().After(500, 6000, [this] { mixed_.load.RaiseMetadataVersion(); });
+    for (const auto& round : DrawRounds()) {
+      if (!cluster_.Failed()) world_.RunRound(round);
+    }
+    mixed_.configs.set_mode(ConfigChanges::Mode::kUnchanged);
+    world_.EndFaults();
+  }
+
+  void Finish() {
+    if (cluster_.Failed()) return;
+    mixed_.Expect("the metadata version is raised", std::chrono::seconds(30), [this] {
+      const metadata::ImagePtr image = FindNewestImage(cluster_);
+      return image && image->format_version == metadata::kFormatVersion;
+    });
+    FullRestarts restarts(mixed_);
+    if (features_.Has(Feature::kOlderDisks)) restarts.CopyDisks();
+    mixed_.StopWriters();
+    world_.SettleAndCheck();
+    if (mixed_.queue) mixed_.queue->Finish();
+    mixed_.deletions.CheckEverything();
+
+    world_.StopClientsAndOracles();
+    restarts.Restart(features_.Has(Feature::kRecovery));
+    if (features_.Has(Feature::kClockAcrossRestart)) restarts.JumpAllClocks();
+  }
+
+  const Features features_;
+  ClusterWorld world_;
+  SimCluster& cluster_ = world_.cluster();
+  MixedCluster mixed_{cluster_};
+};
+
+}  // namespace
+
+int RunMixed(const std::vector<std::string>& arguments) {
+  return RunSeeds(arguments, [](std::uint64_t seed, SeedArguments::Log log) {
+    return MixedWorld(seed, log).Run();
+  });
+}
+
+}  // namespace kronika::sim
