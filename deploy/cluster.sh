@@ -147,7 +147,7 @@ launch() {
   local i=$1 folder
   folder=$(node "$i")
   [[ -s $folder/kronika.yaml ]] || die "$folder/kronika.yaml is gone: copy that of another node, change its id, ports and paths, and
-  bring the broker back as docs/operate.md says under 'A lost disk'"
+  bring the broker back as docs/operate/operate.md says under 'A lost disk'"
   ! pid_of "$i" >/dev/null || { found_alive[i]=yes; return; }
   wait_exit_code "$i"
   rm -f "$folder/pid" "$folder/started" "$folder/exit_code"

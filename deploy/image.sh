@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes a container image from the tarball of deploy/package.sh, and prints its name; see docs/containers.md.
+# Makes a container image from the tarball of deploy/package.sh, and prints its name; see docs/start/containers.md.
 #
 #   image.sh [--tag NAME] [--from BUILD] [--base IMAGE] [--builder docker|podman|buildah] [--chart DIR]
 #

@@ -1,4 +1,4 @@
-# The chart's values; docs/kubernetes.md has examples.
+# The chart's values; docs/operate/kubernetes.md has examples.
 image: kronika:local
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
@@ -59,7 +59,7 @@ serviceMonitor:
 # For so long a pod that is to stop waits for brokers without which a partition would halt.
 stopWaitSeconds: 300
 
-# A broker's memory budget is three quarters of limits.memory, or without a limit of the node's memory (docs/operate.md).
+# A broker's memory budget is three quarters of limits.memory, or without a limit of the node's memory (docs/operate/operate.md).
 resources:
   requests:
     cpu: 500m

@@ -1,4 +1,4 @@
-# Prometheus' alert rules for Kronika; docs/alerts.md says what to do at each. The label `job` names the cluster.
+# Prometheus' alert rules for Kronika; docs/operate/alerts.md says what to do at each. The label `job` names the cluster.
 # After a change: promtool test rules alerts_test.yml
 groups:
   - name: kronika
@@ -9,7 +9,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Broker {{ $labels.instance }} does not answer"
-          runbook: docs/alerts.md#kronikabrokerdown
+          runbook: docs/operate/alerts.md#kronikabrokerdown
 
       - alert: KronikaBrokerNotReady
         expr: kronika_ready == 0
@@ -17,14 +17,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.instance }} runs but is not ready"
-          runbook: docs/alerts.md#kronikabrokernotready
+          runbook: docs/operate/alerts.md#kronikabrokernotready
 
       - alert: KronikaBrokerRestarting
         expr: changes(process_start_time_seconds{job=~"kronika.*"}[30m]) >= 3
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.instance }} restarted {{ $value }} times in 30 minutes"
-          runbook: docs/alerts.md#kronikabrokerrestarting
+          runbook: docs/operate/alerts.md#kronikabrokerrestarting
 
       - alert: KronikaPeerDisconnected
         expr: kronika_peer_connected == 0
@@ -32,7 +32,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.instance }} has no connection to broker {{ $labels.peer }}"
-          runbook: docs/alerts.md#kronikapeerdisconnected
+          runbook: docs/operate/alerts.md#kronikapeerdisconnected
 
       - alert: KronikaNoController
         expr: max by (job) (kronika_controller_id) < 0
@@ -40,7 +40,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No broker of {{ $labels.job }} knows a controller"
-          runbook: docs/alerts.md#kronikanocontroller
+          runbook: docs/operate/alerts.md#kronikanocontroller
 
       # Every broker counts the partitions of the whole cluster. A broker that is cut off sees them all fail,
       # so brokers that are not ready are believed only when no broker is ready.
@@ -52,7 +52,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.job }} have no leader"
-          runbook: docs/alerts.md#kronikapartitionsleaderless
+          runbook: docs/operate/alerts.md#kronikapartitionsleaderless
 
       - alert: KronikaPartitionsUnwritable
         expr: |
@@ -62,7 +62,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.job }} take no records with acks=all"
-          runbook: docs/alerts.md#kronikapartitionsunwritable
+          runbook: docs/operate/alerts.md#kronikapartitionsunwritable
 
       - alert: KronikaPartitionsUnderMinIsr
         expr: |
@@ -72,7 +72,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.job }} have fewer in-sync replicas than min.insync.replicas"
-          runbook: docs/alerts.md#kronikapartitionsunderminisr
+          runbook: docs/operate/alerts.md#kronikapartitionsunderminisr
 
       - alert: KronikaPartitionsUnderReplicated
         expr: |
@@ -82,7 +82,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.job }} have a replica that is not in sync"
-          runbook: docs/alerts.md#kronikapartitionsunderreplicated
+          runbook: docs/operate/alerts.md#kronikapartitionsunderreplicated
 
       - alert: KronikaDiskFilling
         expr: kronika_disk_free_bytes / kronika_disk_total_bytes < 0.15
@@ -90,7 +90,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Less than 15% of the disk of broker {{ $labels.instance }} is free"
-          runbook: docs/alerts.md#kronikadiskfilling
+          runbook: docs/operate/alerts.md#kronikadiskfilling
 
       - alert: KronikaDiskLow
         expr: kronika_disk_low == 1
@@ -98,7 +98,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Broker {{ $labels.instance }} refuses records because its disk is nearly full"
-          runbook: docs/alerts.md#kronikadisklow
+          runbook: docs/operate/alerts.md#kronikadisklow
 
       - alert: KronikaReplicaDamaged
         expr: (kronika_replicas_fenced + kronika_replicas_damaged or kronika_replicas_fenced) > 0
@@ -106,7 +106,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} replicas on broker {{ $labels.instance }} are damaged and not repaired"
-          runbook: docs/alerts.md#kronikareplicadamaged
+          runbook: docs/operate/alerts.md#kronikareplicadamaged
 
       - alert: KronikaReplicasDiffer
         expr: kronika_replicas_differing > 0
@@ -114,7 +114,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} replicas on broker {{ $labels.instance }} have other records than their peers"
-          runbook: docs/alerts.md#kronikareplicasdiffer
+          runbook: docs/operate/alerts.md#kronikareplicasdiffer
 
       - alert: KronikaScrubberBehind
         expr: kronika_scrub_age_seconds > 3 * (kronika_scrub_interval_seconds > 0)
@@ -122,7 +122,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.instance }} has not read all of its replicas for three intervals"
-          runbook: docs/alerts.md#kronikascrubberbehind
+          runbook: docs/operate/alerts.md#kronikascrubberbehind
 
       - alert: KronikaProduceErrors
         expr: sum by (job, error) (rate(kronika_request_errors_total{api="Produce", error!="NOT_LEADER_OR_FOLLOWER"}[5m])) > 0
@@ -130,7 +130,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Producers of {{ $labels.job }} keep getting {{ $labels.error }}"
-          runbook: docs/alerts.md#kronikaproduceerrors
+          runbook: docs/operate/alerts.md#kronikaproduceerrors
 
       - alert: KronikaProduceSlow
         expr: histogram_quantile(0.99, rate(kronika_request_duration_seconds_bucket{api="Produce"}[5m])) > 1
@@ -138,7 +138,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Over 1% of the Produce requests at broker {{ $labels.instance }} take more than a second"
-          runbook: docs/alerts.md#kronikaproduceslow
+          runbook: docs/operate/alerts.md#kronikaproduceslow
 
       - alert: KronikaConnectionsRefused
         expr: rate(kronika_connections_refused_total[2m]) > 0
@@ -146,7 +146,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.instance }} refuses client connections"
-          runbook: docs/alerts.md#kronikaconnectionsrefused
+          runbook: docs/operate/alerts.md#kronikaconnectionsrefused
 
       - alert: KronikaRequestMemoryFull
         expr: kronika_request_memory_waiting > 0
@@ -154,7 +154,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} connections of broker {{ $labels.instance }} wait for request memory"
-          runbook: docs/alerts.md#kronikarequestmemoryfull
+          runbook: docs/operate/alerts.md#kronikarequestmemoryfull
 
       - alert: KronikaConsumerGroupFallsBehind
         expr: |
@@ -166,7 +166,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The lag of consumer group {{ $labels.group }} keeps growing"
-          runbook: docs/alerts.md#kronikaconsumergroupfallsbehind
+          runbook: docs/operate/alerts.md#kronikaconsumergroupfallsbehind
 
       - alert: KronikaDeadLettersStuck
         expr: |
@@ -176,7 +176,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.instance }} cannot write dead letters"
-          runbook: docs/alerts.md#kronikadeadlettersstuck
+          runbook: docs/operate/alerts.md#kronikadeadlettersstuck
 
       - alert: KronikaShareGroupStopped
         expr: kronika_share_partitions_stopped > 0
@@ -184,7 +184,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A share group gets no new records from broker {{ $labels.instance }}"
-          runbook: docs/alerts.md#kronikasharegroupstopped
+          runbook: docs/operate/alerts.md#kronikasharegroupstopped
 
       # Timeouts are looked for every 10 s.
       - alert: KronikaTransactionStuck
@@ -193,7 +193,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Broker {{ $labels.instance }} cannot end a transaction"
-          runbook: docs/alerts.md#kronikatransactionstuck
+          runbook: docs/operate/alerts.md#kronikatransactionstuck
 
       - alert: KronikaCertificateExpiring
         expr: kronika_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
@@ -201,7 +201,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The {{ $labels.set }} certificate of broker {{ $labels.instance }} has less than 14 days left"
-          runbook: docs/alerts.md#kronikacertificateexpiring
+          runbook: docs/operate/alerts.md#kronikacertificateexpiring
 
       - alert: KronikaAuthorityExpiring
         expr: kronika_tls_authority_expiry_timestamp_seconds - time() < 30 * 86400
@@ -209,7 +209,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A {{ $labels.set }} authority of broker {{ $labels.instance }} has less than 30 days left"
-          runbook: docs/alerts.md#kronikaauthorityexpiring
+          runbook: docs/operate/alerts.md#kronikaauthorityexpiring
 
       - alert: KronikaTlsFilesRefused
         expr: kronika_tls_files_refused == 1
@@ -217,7 +217,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.instance }} cannot use its new {{ $labels.set }} TLS files"
-          runbook: docs/alerts.md#kronikatlsfilesrefused
+          runbook: docs/operate/alerts.md#kronikatlsfilesrefused
 
       - alert: KronikaOauthKeysRefused
         expr: kronika_oauth_keys_refused == 1
@@ -225,7 +225,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.instance }} cannot use its new OAuth keys"
-          runbook: docs/alerts.md#kronikaoauthkeysrefused
+          runbook: docs/operate/alerts.md#kronikaoauthkeysrefused
 
       - alert: KronikaLoginsFailing
         expr: sum by (job, instance) (rate(kronika_audit_events_total{event="login_failed"}[2m])) > 0.05
@@ -233,7 +233,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Logins keep failing at broker {{ $labels.instance }}"
-          runbook: docs/alerts.md#kronikaloginsfailing
+          runbook: docs/operate/alerts.md#kronikaloginsfailing
 
       - alert: KronikaUploadsStalled
         expr: kronika_storage_upload_lag_seconds > 30
@@ -241,7 +241,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Uploads of broker {{ $labels.instance }} are not keeping up"
-          runbook: docs/alerts.md#kronikauploadsstalled
+          runbook: docs/operate/alerts.md#kronikauploadsstalled
 
       - alert: KronikaBucketReadsFailing
         expr: increase(kronika_storage_read_errors_total[2m]) > 0
@@ -249,7 +249,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Broker {{ $labels.instance }} cannot read records from the bucket"
-          runbook: docs/alerts.md#kronikabucketreadsfailing
+          runbook: docs/operate/alerts.md#kronikabucketreadsfailing
 
       - alert: KronikaObjectsLost
         expr: kronika_storage_lost_objects > 0
@@ -257,7 +257,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Broker {{ $labels.instance }} finds objects missing from the bucket"
-          runbook: docs/alerts.md#kronikaobjectslost
+          runbook: docs/operate/alerts.md#kronikaobjectslost
 
       - alert: KronikaHealthWarning
         expr: kronika_health_warning{kind=~"broker_unfit|repair_blocked|move_set_aside"} == 1
@@ -265,7 +265,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.instance }} reports {{ $labels.kind }}"
-          runbook: docs/alerts.md#kronikahealthwarning
+          runbook: docs/operate/alerts.md#kronikahealthwarning
 
       - alert: KronikaDeletionsPaused
         expr: kronika_deletions_paused == 1
@@ -273,7 +273,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.instance }} has paused retention and compaction"
-          runbook: docs/alerts.md#kronikadeletionspaused
+          runbook: docs/operate/alerts.md#kronikadeletionspaused
 
       - alert: KronikaBucketUnreached
         expr: kronika_storage_unreached == 1
@@ -281,7 +281,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.instance }} does not reach the cluster's bucket"
-          runbook: docs/alerts.md#kronikabucketunreached
+          runbook: docs/operate/alerts.md#kronikabucketunreached
 
       - alert: KronikaBucketDisputed
         expr: kronika_storage_disputed == 1
@@ -289,7 +289,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.instance }} deletes nothing from the bucket until it is claimed"
-          runbook: docs/alerts.md#kronikabucketdisputed
+          runbook: docs/operate/alerts.md#kronikabucketdisputed
 
       - alert: KronikaSurveyOld
         expr: kronika_storage_survey_overdue == 1
@@ -297,4 +297,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.instance }} uploads no complete survey for a restore"
-          runbook: docs/alerts.md#kronikasurveyold
+          runbook: docs/operate/alerts.md#kronikasurveyold

@@ -19,7 +19,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a does not answer
-              runbook: docs/alerts.md#kronikabrokerdown
+              runbook: docs/operate/alerts.md#kronikabrokerdown
 
   - interval: 1m
     input_series:
@@ -33,7 +33,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a runs but is not ready
-              runbook: docs/alerts.md#kronikabrokernotready
+              runbook: docs/operate/alerts.md#kronikabrokernotready
 
   - interval: 1m
     input_series:
@@ -47,7 +47,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a restarted 3 times in 30 minutes
-              runbook: docs/alerts.md#kronikabrokerrestarting
+              runbook: docs/operate/alerts.md#kronikabrokerrestarting
 
   - interval: 1m
     input_series:
@@ -61,7 +61,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, peer: "3"}
             exp_annotations:
               summary: Broker a has no connection to broker 3
-              runbook: docs/alerts.md#kronikapeerdisconnected
+              runbook: docs/operate/alerts.md#kronikapeerdisconnected
 
   # One broker that knows a controller is enough, also one with the id 0.
   - interval: 1m
@@ -76,7 +76,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika}
             exp_annotations:
               summary: No broker of kronika knows a controller
-              runbook: docs/alerts.md#kronikanocontroller
+              runbook: docs/operate/alerts.md#kronikanocontroller
 
   # A cluster without a ready broker is believed; a broker that is cut off from ready ones is not.
   - interval: 1m
@@ -95,7 +95,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika}
             exp_annotations:
               summary: 4 partitions of kronika have no leader
-              runbook: docs/alerts.md#kronikapartitionsleaderless
+              runbook: docs/operate/alerts.md#kronikapartitionsleaderless
 
   - interval: 1m
     input_series:
@@ -113,7 +113,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika}
             exp_annotations:
               summary: 4 partitions of kronika take no records with acks=all
-              runbook: docs/alerts.md#kronikapartitionsunwritable
+              runbook: docs/operate/alerts.md#kronikapartitionsunwritable
 
   - interval: 1m
     input_series:
@@ -131,7 +131,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika}
             exp_annotations:
               summary: 4 partitions of kronika have fewer in-sync replicas than min.insync.replicas
-              runbook: docs/alerts.md#kronikapartitionsunderminisr
+              runbook: docs/operate/alerts.md#kronikapartitionsunderminisr
 
   - interval: 1m
     input_series:
@@ -149,7 +149,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika}
             exp_annotations:
               summary: 4 partitions of kronika have a replica that is not in sync
-              runbook: docs/alerts.md#kronikapartitionsunderreplicated
+              runbook: docs/operate/alerts.md#kronikapartitionsunderreplicated
 
   - interval: 1m
     input_series:
@@ -165,7 +165,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Less than 15% of the disk of broker a is free
-              runbook: docs/alerts.md#kronikadiskfilling
+              runbook: docs/operate/alerts.md#kronikadiskfilling
 
   - interval: 1m
     input_series:
@@ -179,7 +179,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a refuses records because its disk is nearly full
-              runbook: docs/alerts.md#kronikadisklow
+              runbook: docs/operate/alerts.md#kronikadisklow
 
   - interval: 1m
     input_series:
@@ -193,7 +193,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
               summary: 2 replicas on broker a are damaged and not repaired
-              runbook: docs/alerts.md#kronikareplicadamaged
+              runbook: docs/operate/alerts.md#kronikareplicadamaged
 
   - interval: 1m
     input_series:
@@ -212,14 +212,14 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
               summary: 3 replicas on broker a are damaged and not repaired
-              runbook: docs/alerts.md#kronikareplicadamaged
+              runbook: docs/operate/alerts.md#kronikareplicadamaged
       - alertname: KronikaReplicasDiffer
         eval_time: 1m
         exp_alerts:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
               summary: 2 replicas on broker a have other records than their peers
-              runbook: docs/alerts.md#kronikareplicasdiffer
+              runbook: docs/operate/alerts.md#kronikareplicasdiffer
       - {alertname: KronikaScrubberBehind, eval_time: 59m, exp_alerts: []}
       - alertname: KronikaScrubberBehind
         eval_time: 60m
@@ -227,7 +227,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a has not read all of its replicas for three intervals
-              runbook: docs/alerts.md#kronikascrubberbehind
+              runbook: docs/operate/alerts.md#kronikascrubberbehind
 
   # Leaders that move, a single burst and other APIs raise nothing.
   - interval: 1m
@@ -244,7 +244,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, error: MESSAGE_TOO_LARGE}
             exp_annotations:
               summary: Producers of kronika keep getting MESSAGE_TOO_LARGE
-              runbook: docs/alerts.md#kronikaproduceerrors
+              runbook: docs/operate/alerts.md#kronikaproduceerrors
 
   # 2% are slow at a, and 0.5% at b.
   - interval: 1m
@@ -263,7 +263,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, api: Produce}
             exp_annotations:
               summary: Over 1% of the Produce requests at broker a take more than a second
-              runbook: docs/alerts.md#kronikaproduceslow
+              runbook: docs/operate/alerts.md#kronikaproduceslow
 
   - interval: 1m
     input_series:
@@ -277,7 +277,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a refuses client connections
-              runbook: docs/alerts.md#kronikaconnectionsrefused
+              runbook: docs/operate/alerts.md#kronikaconnectionsrefused
 
   - interval: 1m
     input_series:
@@ -291,7 +291,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: 7 connections of broker a wait for request memory
-              runbook: docs/alerts.md#kronikarequestmemoryfull
+              runbook: docs/operate/alerts.md#kronikarequestmemoryfull
 
   - interval: 1m
     input_series:
@@ -311,7 +311,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, group: slow}
             exp_annotations:
               summary: The lag of consumer group slow keeps growing
-              runbook: docs/alerts.md#kronikaconsumergroupfallsbehind
+              runbook: docs/operate/alerts.md#kronikaconsumergroupfallsbehind
 
   - interval: 1m
     input_series:
@@ -325,7 +325,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, set: peer}
             exp_annotations:
               summary: The peer certificate of broker a has less than 14 days left
-              runbook: docs/alerts.md#kronikacertificateexpiring
+              runbook: docs/operate/alerts.md#kronikacertificateexpiring
 
   - interval: 1m
     input_series:
@@ -339,7 +339,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, set: peer}
             exp_annotations:
               summary: A peer authority of broker a has less than 30 days left
-              runbook: docs/alerts.md#kronikaauthorityexpiring
+              runbook: docs/operate/alerts.md#kronikaauthorityexpiring
 
   - interval: 1m
     input_series:
@@ -353,7 +353,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, set: peer}
             exp_annotations:
               summary: Broker a cannot use its new peer TLS files
-              runbook: docs/alerts.md#kronikatlsfilesrefused
+              runbook: docs/operate/alerts.md#kronikatlsfilesrefused
 
   - interval: 1m
     input_series:
@@ -367,7 +367,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a cannot use its new OAuth keys
-              runbook: docs/alerts.md#kronikaoauthkeysrefused
+              runbook: docs/operate/alerts.md#kronikaoauthkeysrefused
 
   - interval: 1m
     input_series:
@@ -381,7 +381,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Logins keep failing at broker a
-              runbook: docs/alerts.md#kronikaloginsfailing
+              runbook: docs/operate/alerts.md#kronikaloginsfailing
 
   - interval: 1m
     input_series:
@@ -399,7 +399,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, state: dead_letter_due}
             exp_annotations:
               summary: Broker a cannot write dead letters
-              runbook: docs/alerts.md#kronikadeadlettersstuck
+              runbook: docs/operate/alerts.md#kronikadeadlettersstuck
       - {alertname: KronikaShareGroupStopped, eval_time: 14m, exp_alerts: []}
       - alertname: KronikaShareGroupStopped
         eval_time: 16m
@@ -407,7 +407,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: A share group gets no new records from broker a
-              runbook: docs/alerts.md#kronikasharegroupstopped
+              runbook: docs/operate/alerts.md#kronikasharegroupstopped
 
   - interval: 1m
     input_series:
@@ -421,7 +421,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a cannot end a transaction
-              runbook: docs/alerts.md#kronikatransactionstuck
+              runbook: docs/operate/alerts.md#kronikatransactionstuck
 
   - interval: 1m
     input_series:
@@ -435,7 +435,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Uploads of broker a are not keeping up
-              runbook: docs/alerts.md#kronikauploadsstalled
+              runbook: docs/operate/alerts.md#kronikauploadsstalled
 
   - interval: 1m
     input_series:
@@ -449,7 +449,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a cannot read records from the bucket
-              runbook: docs/alerts.md#kronikabucketreadsfailing
+              runbook: docs/operate/alerts.md#kronikabucketreadsfailing
 
   - interval: 1m
     input_series:
@@ -463,7 +463,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a finds objects missing from the bucket
-              runbook: docs/alerts.md#kronikaobjectslost
+              runbook: docs/operate/alerts.md#kronikaobjectslost
 
   - interval: 1m
     input_series:
@@ -477,7 +477,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, reason: clock}
             exp_annotations:
               summary: Broker a has paused retention and compaction
-              runbook: docs/alerts.md#kronikadeletionspaused
+              runbook: docs/operate/alerts.md#kronikadeletionspaused
 
   - interval: 1m
     input_series:
@@ -491,7 +491,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a does not reach the cluster's bucket
-              runbook: docs/alerts.md#kronikabucketunreached
+              runbook: docs/operate/alerts.md#kronikabucketunreached
 
   - interval: 1m
     input_series:
@@ -505,7 +505,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a deletes nothing from the bucket until it is claimed
-              runbook: docs/alerts.md#kronikabucketdisputed
+              runbook: docs/operate/alerts.md#kronikabucketdisputed
 
   - interval: 1m
     input_series:
@@ -519,7 +519,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a uploads no complete survey for a restore
-              runbook: docs/alerts.md#kronikasurveyold
+              runbook: docs/operate/alerts.md#kronikasurveyold
 
   - interval: 1m
     input_series:
@@ -533,4 +533,4 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, kind: repair_blocked}
             exp_annotations:
               summary: Broker a reports repair_blocked
-              runbook: docs/alerts.md#kronikahealthwarning
+              runbook: docs/operate/alerts.md#kronikahealthwarning

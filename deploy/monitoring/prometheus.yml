@@ -1,4 +1,4 @@
-# Prometheus' configuration for three brokers on this machine; see docs/monitor.md.
+# Prometheus' configuration for three brokers on this machine; see docs/operate/monitor.md.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -247,7 +247,7 @@ class SmallDisk(AlertTest):
 
 
 class WithLogin(AlertTest, SecuredTest):
-    """Prometheus logs in as docs/monitor.md says."""
+    """Prometheus logs in as docs/operate/monitor.md says."""
 
     SETTINGS = SMALL_JOURNAL | {"admin_tls": "true"}
     RIGHTS = "enforce"

@@ -1,4 +1,4 @@
-"""Brokers on hosts of their own, set up by docs/operate.md alone, with 100 ms of delay each way between them.
+"""Brokers on hosts of their own, set up by docs/operate/operate.md alone, with 100 ms of delay each way between them.
 
 Three and four of them, and five in the long form, are ready within 10 s of their start. After a cut that nobody is told of (60 s in the
 long form) all is well 5 s after its end. A broker that comes back on another host and another port finds the others, and is found.

@@ -1,4 +1,4 @@
-"""The cluster that commit 046486f left (tests/released) gets TLS, logins and rights by the steps of docs/security.md, under load.
+"""The cluster that commit 046486f left (tests/released) gets TLS, logins and rights by the steps of docs/secure/security.md, under load.
 
 An idempotent producer and a consumer group run at every step: on the plain listener until rights are reported, then with a login. None
 is given an error, the group reads every acknowledged record, and the old records and offsets are the same afterwards. The long form has

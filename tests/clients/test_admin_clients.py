@@ -1,4 +1,4 @@
-"""The admin calls of five clients, from each broker; docs/compatibility.md says what came of them.
+"""The admin calls of five clients, from each broker; docs/reference/compatibility.md says what came of them.
 
     /usr/bin/python3 tests/clients/test_admin_clients.py                          compares with the page; REWRITE=1 writes its grid
     /usr/bin/python3 tests/clients/test_admin_clients.py Admins.test_franz_go     one client

@@ -1,5 +1,5 @@
 """Each key that the brokers advertise does something: one side changes state through it or another key, the other side,
-another API or client, sees the change. What they advertise is what proto/kafka says and docs/compatibility.md
+another API or client, sees the change. What they advertise is what proto/kafka says and docs/reference/compatibility.md
 lists (REWRITE=1 writes that table).
 
 A key's case has the name of its API. The cases run through a relay, as they do in test_empty_successes.py, which shows that they can fail.

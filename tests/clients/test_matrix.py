@@ -1,4 +1,4 @@
-"""The matrix of clients: each is driven through the features that it has, and docs/compatibility.md says what came of it.
+"""The matrix of clients: each is driven through the features that it has, and docs/reference/compatibility.md says what came of it.
 
     /usr/bin/python3 tests/clients/test_matrix.py              compares with the page
     REWRITE=1 /usr/bin/python3 tests/clients/test_matrix.py    writes the page's grid

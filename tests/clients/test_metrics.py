@@ -1,4 +1,4 @@
-"""What real brokers serve at /metrics: its form, its values, the table in docs/monitor.md, and the dashboards' queries."""
+"""What real brokers serve at /metrics: its form, its values, the table in docs/operate/monitor.md, and the dashboards' queries."""
 
 import json
 import os

@@ -1,7 +1,7 @@
 """Kafka's MirrorMaker 2 copies a topic from one cluster to another: its records, its configs and what groups have read of it.
 
 The short form copies between two clusters of Kronika, with short intervals. The long form also copies from Apache Kafka and to it,
-with MirrorMaker's defaults, and cuts over as docs/from-kafka.md says.
+with MirrorMaker's defaults, and cuts over as docs/start/from-kafka.md says.
 """
 
 import json

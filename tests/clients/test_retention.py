@@ -59,7 +59,7 @@ class Retention(ClusterTest):
         for first in range(0, 9000, 3000):
             self.produce(topic, first, 3000)
         wait_for(lambda: self.offsets(topic)[0] > 5000, 20, "the log's start moves")
-        # What docs/retention.md says: the limit, and a segment that is not whole yet.
+        # What docs/operate/retention.md says: the limit, and a segment that is not whole yet.
         self.all_below(topic, 3 * MIB)
         for broker in range(self.BROKERS):
             self.assertGreaterEqual(self.log_bytes(topic, broker), 2 * MIB, "no less than the limit stays")

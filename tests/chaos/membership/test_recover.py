@@ -1,4 +1,4 @@
-"""Real brokers whose majority is gone, brought back as docs/recover.md says: two disks lost under load, copies of one moment and of
+"""Real brokers whose majority is gone, brought back as docs/operate/recover.md says: two disks lost under load, copies of one moment and of
 different ones, an interrupted recovery, a hanging transaction, and a cluster with logins. Stock clients read the outcome.
 
 Seen to fail: with old-members-go-on (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) the old brokers are not held.

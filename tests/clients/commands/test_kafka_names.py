@@ -3,7 +3,7 @@
     KRONIKA_TEST_PEER=kafka REWRITE=1 test_kafka_names.py    records with Kafka's tools
     KRONIKA_TEST_FORM=long test_kafka_names.py               Kafka's tools print it against Kronika, too
 
-Each mask below has its reason; docs/kafka-tools.md lists the differences for users.
+Each mask below has its reason; docs/reference/kafka-tools.md lists the differences for users.
 """
 
 import json
@@ -37,7 +37,7 @@ PROPOSAL = ((r'"replicas":\[[23],[23]\](,"log_dirs":\["any")', r'"replicas":[<2 
 # Kafka's controllers have listeners of their own, and no directory ids in a static quorum. Its leader tells a time of its last fetch.
 QUORUM = ((r'"directoryId": "[^"]*", ', ""), (r"\w+://", "<listener>://"), (r"(?<=\s)[\w-]{22}(?=\s)", "<id>"),
           (r"\t(-1|\d+ ms ago) ?(?=\t.*Leader)", "\t0"), (r" \t", "\t"), *MEASURES)
-# Kronika serves fewer APIs and versions (docs/compatibility.md).
+# Kronika serves fewer APIs and versions (docs/reference/compatibility.md).
 VERSIONS = ((r"(\(\d+\): )[^,\n]*", r"\1<versions>"), (r"id: \d", "id: <id>"))
 
 

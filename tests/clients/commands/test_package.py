@@ -1,6 +1,6 @@
 """The .deb and the tarball of deploy/package.sh.
 
-Short form: both are unpacked here, and run on their own libraries. Long form, as root: docs/install.md is followed on booted base
+Short form: both are unpacked here, and run on their own libraries. Long form, as root: docs/start/install.md is followed on booted base
 systems of Debian 12 and 13 that have no compiler, under the real service unit.
 """
 

@@ -1,4 +1,4 @@
-"""The Helm chart under Kubernetes' own API server and controllers, its pods under runc; the values are those of docs/kubernetes.md.
+"""The Helm chart under Kubernetes' own API server and controllers, its pods under runc; the values are those of docs/operate/kubernetes.md.
 
 Long form only. conda-forge has the programs: kubernetes-helm, kubernetes-server and etcd.
 Seen to fail: if prepare.sh does not note `started`, in the case of two lost volumes.

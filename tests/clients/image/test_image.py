@@ -1,4 +1,4 @@
-"""The image and the compose files under runc, by the commands of docs/containers.md. Clients are in other network namespaces."""
+"""The image and the compose files under runc, by the commands of docs/start/containers.md. Clients are in other network namespaces."""
 
 import json
 import re

@@ -1,4 +1,4 @@
-"""The tables of docs/compatibility.md that tests compare, and write with REWRITE=1. The text around them is written by hand."""
+"""The tables of docs/reference/compatibility.md that tests compare, and write with REWRITE=1. The text around them is written by hand."""
 
 import os
 import re

@@ -1,4 +1,4 @@
-"""The workers of docs/queues.md do what the page says: each alone, on a broker of its own. The short form has the one in Python."""
+"""The workers of docs/develop/queues.md do what the page says: each alone, on a broker of its own. The short form has the one in Python."""
 
 import re
 import shutil

@@ -1,4 +1,4 @@
-"""`kronika cert`: what its files hold, as another library reads them; and docs/security.md, but for the move (test_secure_move.py)."""
+"""`kronika cert`: what its files hold, as another library reads them; and docs/secure/security.md, but for the move (test_secure_move.py)."""
 
 import datetime
 import json

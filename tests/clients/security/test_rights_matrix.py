@@ -1,7 +1,7 @@
 """Every advertised API with every right on every type of resource: the answer, and what changes, equal Apache Kafka's.
 
     KRONIKA_TEST_PEER=kafka REWRITE=1 test_rights_matrix.py    records rights/kafka.txt anew
-    REWRITE=1 test_rights_matrix.py Tables                     writes the table of docs/rights.md
+    REWRITE=1 test_rights_matrix.py Tables                     writes the table of docs/secure/rights.md
 
 All callers are one user. Each comes from a loopback address of its own, for which its ACLs are made. The short form leaves out the
 changes by callers with a DENY that does not matter to the request.

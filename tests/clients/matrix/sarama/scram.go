@@ -1,4 +1,4 @@
 package main
 
-// The example in docs/clients.md needs this module. The import pins it, and has tests/fetch.sh download it.
+// The example in docs/develop/clients.md needs this module. The import pins it, and has tests/fetch.sh download it.
 import _ "github.com/xdg-go/scram"
