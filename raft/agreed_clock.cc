@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "base/planted.h"
-
 namespace kronika::raft {
 
 std::int64_t AgreedClock::OffsetOf(std::int64_t wall_ms) const {
@@ -26,7 +24,7 @@ void AgreedClock::Look(std::vector<std::int64_t> offsets_ms) {
 
 std::int64_t AgreedClock::NowMs() const {
   const std::int64_t own = loop_.WallNowMs();
-  if (!agreed_offset_ms_ || KRONIKA_PLANTED("appends-dated-by-any-clock")) return own;
+  if (!agreed_offset_ms_) return own;
   const std::int64_t ahead = OffsetOf(own) - *agreed_offset_ms_;
   return std::abs(ahead) <= kAgreeMs ? own : own - ahead;
 }

@@ -3,15 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::raft {
 namespace {
-
-// A planted bug: of many groups that have nothing new some are in no beat.
-bool LeftOut(const Beat& beat) {
-  return beat.unchanged.size() >= 50 && KRONIKA_PLANTED("beats-leave-groups-out");
-}
 
 bool SameState(const BeatGroup& a, const BeatGroup& b) {
   return a.from == b.from && a.to == b.to && a.term == b.term && a.commit == b.commit &&
@@ -37,7 +30,6 @@ std::optional<Beat> BeatSender::Seal() {
     const bool unchanged = group.read_context == 0 && known != confirmed_.end() &&
                            SameState(known->second, group) && ResponseTo(group) != nullptr;
     if (unchanged) {
-      if (LeftOut(beat)) continue;
       beat.unchanged.push_back(id);
     } else {
       beat.full.push_back(group);
@@ -47,9 +39,7 @@ std::optional<Beat> BeatSender::Seal() {
   pending_.clear();
   unanswered_groups_ += sent.groups.size();
   unanswered_.push_back(std::move(sent));
-  const std::size_t groups_max =
-      KRONIKA_PLANTED("slow-answers-forgotten") ? 0 : kUnansweredGroupsMax;
-  while (unanswered_.size() > kUnansweredBeatsKept && unanswered_groups_ > groups_max) {
+  while (unanswered_.size() > kUnansweredBeatsKept && unanswered_groups_ > kUnansweredGroupsMax) {
     unanswered_groups_ -= unanswered_.front().groups.size();
     unanswered_.pop_front();
   }

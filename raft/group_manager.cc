@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/planted.h"
 #include "base/steps.h"
 #include "raft/group_walk.h"
 
@@ -187,8 +186,7 @@ Duration GroupManager::Standstill() const {
 }
 
 Duration GroupManager::StoodStill() const {
-  return KRONIKA_PLANTED("standstill-told-by-the-tick") ? stood_still_
-                                                        : stood_still_ + Standstill();
+  return stood_still_ + Standstill();
 }
 
 void GroupManager::OnTick() {
@@ -227,7 +225,7 @@ void GroupManager::TellAll(std::uint64_t ticks) {
 bool GroupManager::StepDownWhileDiskHangs() {
   const auto since = store_.WriteSince();
   const bool hangs = since && loop_.Now() - *since > options_.write_patience;
-  if (hangs == disk_hangs_ || KRONIKA_PLANTED("beats-over-a-hanging-disk")) return disk_hangs_;
+  if (hangs == disk_hangs_) return disk_hangs_;
   disk_hangs_ = hangs;
   if (!hangs) {
     log_.Info("the journal's write is done: this broker may lead again");
@@ -350,7 +348,7 @@ void GroupManager::TellLiveness(Group& group, BrokerId peer) {
 // Another broker's walk may be ahead of the one here. A group that has not heard of its leader's
 // loss would refuse the pre-vote, and stay without a leader until a timer runs out.
 void GroupManager::TellLossesBeforePreVotes(const SuperFrame& frame) {
-  if (liveness_walks_.empty() || KRONIKA_PLANTED("pre-vote-overtakes-the-loss")) return;
+  if (liveness_walks_.empty()) return;
   for (const GroupMessage& each : frame.messages) {
     Group* group = each.message.type == MessageType::kPreVote ? Find(each.group) : nullptr;
     if (group == nullptr) continue;

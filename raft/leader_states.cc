@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::raft {
 namespace {
 
@@ -29,7 +27,7 @@ void LeaderStates::Publish(LeaderState state, bool leading) {
   if (known != states_.end() && !leading) {
     const LeaderState& before = known->second;
     const bool has_leader = before.term == state.term && before.leader != kNoBroker;
-    if (has_leader && !KRONIKA_PLANTED("candidate-outranks-leader")) {
+    if (has_leader) {
       led_.erase(state.group);
       return;
     }
@@ -88,8 +86,6 @@ std::vector<LeaderState> LeaderStates::LedPart(std::size_t parts) {
 std::vector<LeaderState> LeaderStates::Led() const {
   std::vector<LeaderState> out;
   for (const auto& [group, state] : led_) out.push_back(state);
-  // The planted bug: a bound on a frame, and nobody asks for what is beyond it.
-  if (KRONIKA_PLANTED("leader-states-cut-short") && out.size() > 256) out.resize(256);
   return out;
 }
 

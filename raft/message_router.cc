@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::raft {
 namespace {
 
@@ -100,8 +98,7 @@ void MessageRouter::TakeMessage(PeerLink& link, const SuperFrame& frame, GroupMe
         .not_yet.push_back(
             {message.group, inner.from.incarnation, inner.to.incarnation, inner.type, inner.term});
   } else if ((group && group->self().incarnation > inner.to.incarnation) || !hooks_.placed_here ||
-             (!hooks_.placed_here(message.group, inner.to.incarnation) &&
-              !KRONIKA_PLANTED("every-absent-replica-expected"))) {
+             !hooks_.placed_here(message.group, inner.to.incarnation)) {
     ++link.counters.stale;
   } else {
     ++link.counters.misdirected;

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <chrono>
 
-#include "base/planted.h"
-
 namespace kronika::raft {
 
 using Seconds = std::chrono::duration<double>;
@@ -26,7 +24,6 @@ void MoveLimit::Set(MoveRates rates) {
 }
 
 Duration MoveLimit::WaitFor(BrokerId to, Instant now) {
-  if (KRONIKA_PLANTED("moves-without-limit")) return Duration::zero();
   const auto own = to_.find(to);
   return std::max(all_.Wait(now), own == to_.end() ? Duration::zero() : own->second.Wait(now));
 }

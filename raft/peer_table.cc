@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::raft {
 namespace {
 
@@ -87,8 +85,7 @@ void PeerTable::ResetStreams() {
 
 // A broker without metadata is of no generation yet.
 bool PeerTable::IsOfAnotherGeneration(const SuperFrame& frame) const {
-  return frame.generation != generation_ && frame.metadata_index != 0 && metadata_index_ != 0 &&
-         !KRONIKA_PLANTED("frames-of-any-generation");
+  return frame.generation != generation_ && frame.metadata_index != 0 && metadata_index_ != 0;
 }
 
 Result<SuperFrame> PeerTable::Receive(PeerLink& link, Lane lane, const Frame& frame) {

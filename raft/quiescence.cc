@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
-
 namespace kronika::raft {
 namespace {
 
@@ -27,7 +25,7 @@ bool HasReplicaOn(const Group& group, BrokerId broker) {
 }
 
 std::size_t Quiescence::shifts() const {
-  if (awake_.empty() || KRONIKA_PLANTED("one-tick-for-all")) return 1;
+  if (awake_.empty()) return 1;
   return (awake_.size() - 1) / options_.ticked_groups_max + 1;
 }
 
@@ -62,8 +60,7 @@ void Quiescence::TickShift(int missed) {
   const Duration patience = options_.tick * options_.raft.election_timeout_ticks * kGoneAfter;
   std::vector<BrokerId> gone;
   for (const auto& [id, link] : peers_.links()) {
-    if (!peers_.HeardWithin(id, patience) && !KRONIKA_PLANTED("shifts-miss-nobody"))
-      gone.push_back(id);
+    if (!peers_.HeardWithin(id, patience)) gone.push_back(id);
   }
   const auto beat = static_cast<std::uint64_t>(options_.raft.heartbeat_ticks);
   const bool last = VisitShift(next_shift_, [&](Group& group) {
@@ -167,7 +164,6 @@ void Quiescence::WakeWith(BrokerId peer) {
 // `ticks` more are about to pass. No timer of an election, and no leader's patience with its
 // quorum, is shorter than an election timeout.
 void Quiescence::WakeForSilence(std::uint64_t ticks) {
-  if (KRONIKA_PLANTED("silence-wakes-nobody")) return;
   const auto patience = static_cast<std::uint64_t>(options_.raft.election_timeout_ticks -
                                                    2 * options_.raft.heartbeat_ticks);
   for (auto& [id, link] : peers_.links()) {
@@ -186,7 +182,6 @@ void Quiescence::Age(Group& group) {
 
 std::int64_t Quiescence::SilenceOf(BrokerId peer, bool led_here) const {
   const PeerLink* link = peers_.Link(peer);
-  if (KRONIKA_PLANTED("sleepers-never-age")) return 0;
   const std::uint64_t heard = !link      ? 0
                               : led_here ? link->sleep_out.heard()
                                          : link->sleep_in.heard();

@@ -2,13 +2,11 @@
 
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::raft {
 
 void SleepSender::OnFallen(const BeatGroup& group, std::uint64_t tick) {
   if (asleep_++ == 0) since_ = tick;
-  if (!KRONIKA_PLANTED("sleeper-left-out")) fallen_[group.group] = group;
+  fallen_[group.group] = group;
 }
 
 void SleepSender::OnWoken(GroupId group) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "raft/core/membership.h"
 
 namespace kronika::raft {
@@ -49,7 +48,7 @@ InstallReceiver::Hooks SnapshotRouter::ReceiverHooks(const WriteAdmission& admis
 // An entry may be older than the replica, or than the size of its journal. An install passes no
 // journal, and holds all that is applied.
 bool SnapshotRouter::NeedsSnapshot(const Group& group, const Message& append) const {
-  if (append.entries.empty() || KRONIKA_PLANTED("large-entry-strands-follower")) return false;
+  if (append.entries.empty()) return false;
   const std::size_t most = peers_.EntryBytesMaxOf(append.to.broker).value_or(SIZE_MAX);
   return std::ranges::any_of(append.entries, [&](const Entry& entry) {
     return entry.payload.size() > most && entry.index <= group.status().applied;

@@ -6,7 +6,6 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/crc32c.h"
-#include "base/planted.h"
 
 namespace kronika::wal {
 namespace {
@@ -160,9 +159,7 @@ BatchVerdict CheckBatch(Bytes bytes, const BatchLimits& limits) {
   if (header->magic != 2) return BatchVerdict::kMagic;
   if (header->base_offset != 0) return BatchVerdict::kBaseOffset;
   if (header->total_bytes > limits.message_bytes_max) return BatchVerdict::kTooLarge;
-  if (ComputeBatchCrc(bytes) != header->crc && !KRONIKA_PLANTED("batch-crc-unchecked")) {
-    return BatchVerdict::kCrc;
-  }
+  if (ComputeBatchCrc(bytes) != header->crc) return BatchVerdict::kCrc;
   if (header->record_count <= 0) return BatchVerdict::kCount;
   if (header->last_offset_delta != header->record_count - 1) return BatchVerdict::kCount;
   if (header->control()) return BatchVerdict::kControl;

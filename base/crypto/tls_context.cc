@@ -12,7 +12,6 @@
 #include "base/check.h"
 #include "base/crypto/openssl.h"
 #include "base/disk/read_file.h"
-#include "base/planted.h"
 
 namespace kronika {
 namespace {
@@ -206,11 +205,9 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::Make(const TlsPem& pem,
                              std::max(SSL_CTX_get_security_level(context), kSecurityLevel));
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION |
                                    SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
-  if (!KRONIKA_PLANTED("tls-resumes")) {
-    SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
-    SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
-    SSL_CTX_set_num_tickets(context, 0);
-  }
+  SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
+  SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_num_tickets(context, 0);
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_max_cert_list(context, kChainBytesMax);
   SSL_CTX_set_alpn_select_cb(context, kChooseProtocol, nullptr);

@@ -13,7 +13,6 @@
 #include <utility>
 
 #include "base/descriptor.h"
-#include "base/planted.h"
 
 namespace kronika {
 namespace {
@@ -52,7 +51,7 @@ bool WasRemoved(int descriptor) {
 // The kernel syncs a removed file without an error, but no later start finds its bytes.
 Status SyncData(int descriptor, const std::string& path) {
   if (::fdatasync(descriptor) != 0) return std::unexpected(ErrnoError(errno, "sync", path));
-  if (!WasRemoved(descriptor) || KRONIKA_PLANTED("removed-file-counts-as-synced")) return {};
+  if (!WasRemoved(descriptor)) return {};
   return Fail(ErrorCode::kIo, "the file was removed or replaced while it was being written", path);
 }
 

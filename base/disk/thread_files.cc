@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika {
 namespace {
 
@@ -85,8 +83,7 @@ void ThreadFiles::Run(Done<T> done, Call call) {
 
 bool ThreadFiles::MayWait(const Error& error) const {
   if (waits_for_room_ && IsFull(error)) return true;
-  const bool no_descriptor = error.code == ErrorCode::kBusy;
-  return no_descriptor && !KRONIKA_PLANTED("no-descriptor-is-a-failure");
+  return error.code == ErrorCode::kBusy;  // no file descriptor is free
 }
 
 // Nothing was done yet: whoever is refused a descriptor, or a name for want of room, made nothing.

@@ -4,7 +4,6 @@
 #include <cstring>
 
 #include "base/check.h"
-#include "base/planted.h"
 
 namespace kronika {
 namespace {
@@ -87,7 +86,6 @@ void FakeContent::MakeBlockDurable(BlockState& block, std::uint64_t sequence) {
 }
 
 void FakeContent::MakeDurable(std::uint64_t sequence) {
-  if (KRONIKA_PLANTED("fake-sync-does-nothing")) return;
   for (auto& [number, block] : blocks_) MakeBlockDurable(block, sequence);
   MakeSizeDurable();
 }
@@ -102,7 +100,6 @@ void FakeContent::MakeSizeDurable() {
 
 void FakeContent::MakeRangeDurable(std::uint64_t position, std::uint64_t size,
                                    std::uint64_t sequence) {
-  if (KRONIKA_PLANTED("fake-sync-does-nothing")) return;
   auto end = blocks_.upper_bound((position + size) / kBlockBytes);
   for (auto at = blocks_.lower_bound(position / kBlockBytes); at != end; ++at) {
     MakeBlockDurable(at->second, sequence);

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/fake/fake_disk.h"
-#include "base/planted.h"
 
 namespace kronika {
 namespace {
@@ -188,7 +187,6 @@ Status FakeDisk::SyncFolder(std::string_view path) {
   if (auto fault = TakeFault(DiskFault::Call::kSyncDir, std::string(path))) {
     return std::unexpected(*fault);
   }
-  if (KRONIKA_PLANTED("fake-syncdir-does-nothing")) return {};
   SyncFolder(*inode);
   return {};
 }

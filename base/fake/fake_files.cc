@@ -5,8 +5,6 @@
 #include <ranges>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika {
 
 // What a File and its calls under way share. The inode stays counted as long as one of them needs
@@ -41,7 +39,7 @@ struct FakeHandle {
   // Remembers the size, and condemns the file after a failed write or sync (files.h rule 5).
   Status Concluded(Status status) {
     size = content().size();
-    if (!status && !KRONIKA_PLANTED("fake-not-condemned")) condemned = status.error();
+    if (!status) condemned = status.error();
     return status;
   }
 

@@ -4,8 +4,6 @@
 #include <iterator>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika {
 
 void FakeKvStore::ApplyTo(Pairs& pairs, const KvBatch& batch) {
@@ -58,8 +56,7 @@ void FakeKv::Apply(KvBatch batch, Durability durability, Done<void> done) {
   const auto span = static_cast<std::uint64_t>(store_.delay_max_.count());
   const Instant when = loop_.Now() + Duration(store_.rng_.Below(span + 1));
   store_.last_completion_ = std::max(store_.last_completion_, when);
-  const bool pin =
-      durability == Durability::kSynced && status && !KRONIKA_PLANTED("kv-never-synced");
+  const bool pin = durability == Durability::kSynced && status;
   loop_.RunAt(store_.last_completion_, [store = &store_, life = life_, open = open_, number, pin,
                                         status, done = std::move(done)]() mutable {
     if (!*life) return;

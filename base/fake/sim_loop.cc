@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "base/check.h"
-#include "base/planted.h"
 
 namespace kronika {
 namespace {
@@ -107,7 +106,6 @@ TimerId SimLoop::RunAt(Instant when, Thunk thunk, Origin) {
 }
 
 void SimLoop::Cancel(TimerId id) {
-  if (KRONIKA_PLANTED("loop-cancel-ignored")) return;
   auto found = times_.find(id.value);
   if (found == times_.end()) return;
   const SimScheduler::Key key{found->second, found->first};

@@ -6,7 +6,6 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "base/planted.h"
 #include "base/poison.h"
 
 namespace kronika {
@@ -38,7 +37,6 @@ std::size_t FrameReader::NextBlockBytes(std::size_t arrived) const {
   const auto declared = DeclaredSize();
   if (!declared || *declared < 0) return idle_block_bytes();
   const std::size_t whole = static_cast<std::size_t>(*declared) + kSizeFieldBytes;
-  if (KRONIKA_PLANTED("frame-trusts-length")) return std::max(whole, kBlockBytesMin);
   const std::size_t earned = std::max({kBlockBytesMin, 2 * buffered_bytes(), largest_frame_bytes_});
   // Exactly the frame where that is enough, so that it has a block of its own and the next frame
   // starts in a fresh one: nothing is copied in the steady state of equal frames.
@@ -60,9 +58,6 @@ MutableBytes FrameReader::Prepare(std::size_t arrived) {
     end_ = part;
   } else if (end_ == block_.size()) {
     Slice fresh = Slice::Allocate(NextBlockBytes(arrived));
-    // As resize() of a container would.
-    if (KRONIKA_PLANTED("frame-trusts-length"))
-      std::ranges::fill(fresh.mutable_bytes(), std::byte{});
     KRONIKA_CHECK(fresh.size() > part);
     if (part > 0) std::memcpy(fresh.mutable_bytes().data(), block_.data() + begin_, part);
     block_ = std::move(fresh);

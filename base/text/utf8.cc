@@ -3,8 +3,6 @@
 
 #include <cstddef>
 
-#include "base/planted.h"
-
 namespace kronika {
 namespace {
 
@@ -30,7 +28,6 @@ std::size_t CharacterBytes(std::string_view text) {
 }  // namespace
 
 bool IsUtf8(std::string_view text) {
-  if (KRONIKA_PLANTED("text-unchecked")) return true;
   while (!text.empty()) {
     const std::size_t size = CharacterBytes(text);
     if (size == 0) return false;

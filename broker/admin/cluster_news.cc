@@ -7,7 +7,6 @@
 #include <iterator>
 
 #include "base/contains.h"
-#include "base/planted.h"
 
 namespace kronika::broker {
 namespace {
@@ -35,7 +34,6 @@ std::string_view PartitionsInWords(std::size_t count) {
 
 bool ClusterNews::Allowance::Take(Instant now) {
   spent_ = std::max(Duration{}, spent_ - (now - std::exchange(at_, now)));
-  if (KRONIKA_PLANTED("news-without-bound")) return true;
   if (spent_ > (kLinesAtOnce - 1) * kRefill) return false;
   spent_ += kRefill;
   return true;

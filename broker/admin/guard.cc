@@ -204,8 +204,8 @@ HttpAnswer Guard::Pass(HttpRequest request, std::string_view principal) const {
 
 bool Guard::KnowsEnoughFor(const HttpRequest& request) const {
   const KnownRights known = environment_.known();
-  const bool here = request.from_this_machine || KRONIKA_PLANTED("old-passwords-recover-from-afar");
-  return known.fresh || (known.image && here && NeedOf(request) == Need::kRecover);
+  return known.fresh ||
+         (known.image && request.from_this_machine && NeedOf(request) == Need::kRecover);
 }
 
 bool Guard::DemandsLogin() const {
@@ -220,7 +220,6 @@ RightsMode Guard::Mode() const {
 }
 
 bool Guard::HasVerifier(const Login& login) const {
-  if (KRONIKA_PLANTED("admin-login-outlives-password")) return true;
   const auto image = environment_.known().image;
   const auto* stored = image ? image->FindVerifier(login.user, login.verifier.mechanism) : nullptr;
   return stored != nullptr && *stored == login.verifier;

@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "base/planted.h"
 #include "broker/bucket/claim.h"
 #include "wal/remote/object_names.h"
 
@@ -32,8 +31,7 @@ void FolderSweeper::Tick() {
   scope_.RunAfter(environment_.interval, [this] { Tick(); });
   const metadata::ImagePtr image = environment_.image();
   if (!image->released.empty()) applied_.emplace_back(scope_.Now(), image->applied);
-  const Duration grace =
-      KRONIKA_PLANTED("folder-emptied-without-grace") ? Duration() : owner_.grace();
+  const Duration grace = owner_.grace();
   for (; !applied_.empty() && applied_.front().first + grace <= scope_.Now(); applied_.pop_front())
     ripe_ = applied_.front().second;
   if (!jobs_.empty() || !environment_.is_controller() || !owner_.MayDelete(image->cluster)) return;

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/contains.h"
-#include "base/planted.h"
 
 namespace kronika::broker {
 namespace {
@@ -24,8 +23,7 @@ void MarkWriter::OnListing(const Marks& listed, const MarkVerdict& verdict) {
   const bool missing = !image->ownership.marks.empty() && !Contains(listed, newest);
   if (verdict.standing == Standing::kBehind) {
     // The holder of a later claim would take no notice.
-    const bool tells = verdict.foreign && verdict.foreign->claim == newest.claim &&
-                       !KRONIKA_PLANTED("copy-yields-unseen");
+    const bool tells = verdict.foreign && verdict.foreign->claim == newest.claim;
     if (!HasYielded(image->ownership))
       return Commit({newest.claim, 0, environment_.rng.Next()}, tells);
     if (tells && missing) Write(newest);
@@ -76,7 +74,6 @@ void MarkWriter::CheckOlderMarks() {
 }
 
 void MarkWriter::Commit(const metadata::OwnerMark& mark, bool writes) {
-  if (KRONIKA_PLANTED("mark-written-before-commit")) Write(mark);
   busy_ = true;
   auto decide = [mark, judged = NewestMark(environment_.image()->ownership)](
                     const metadata::Image& image) -> Result<metadata::Records> {

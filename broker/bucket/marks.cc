@@ -74,8 +74,7 @@ Standing StandingOf(const MarkVerdict& found, const metadata::OwnerMark& newest,
       return Standing::kBehind;
   }
   if (newest.sequence < kSettledSequence) return Standing::kUnmarked;
-  if (!found.own || own < written)
-    return KRONIKA_PLANTED("any-bucket-will-do") ? Standing::kOwner : Standing::kOtherPlace;
+  if (!found.own || own < written) return Standing::kOtherPlace;
   if (own < kSettledSequence) return Standing::kUnmarked;
   return found.foreign && !KRONIKA_PLANTED("side-ahead-deletes") ? Standing::kAhead
                                                                  : Standing::kOwner;
@@ -136,7 +135,6 @@ metadata::OwnerMark NewestMark(const metadata::Ownership& ownership) {
 }
 
 bool IsOwnMark(const metadata::Ownership& ownership, const metadata::OwnerMark& mark) {
-  if (KRONIKA_PLANTED("cluster-id-proves-ownership")) return true;
   return std::ranges::any_of(ownership.marks, [&](const metadata::OwnerMark& own) {
     return own.claim == mark.claim && own.nonce == mark.nonce && own.sequence >= mark.sequence;
   });

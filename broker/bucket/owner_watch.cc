@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "metadata/image/format_version.h"
 
 namespace kronika::broker {
@@ -38,8 +37,7 @@ std::string_view OwnerWatch::WhyNoUploads() const {
     return "the bucket has owner marks that this cluster's metadata lacks: it is a copy or an "
            "older state, or another cluster has claimed its objects; see `kronika storage claim`";
   }
-  if (standing_ == Standing::kUnknown ||
-      (!IsRecent(listed_at_) && !KRONIKA_PLANTED("old-listing-counts")))
+  if (standing_ == Standing::kUnknown || !IsRecent(listed_at_))
     return "it has no recent listing of the owner marks";
   if (standing_ == Standing::kUnmarked)
     return "the controller has not written the first owner marks yet";
@@ -56,7 +54,7 @@ std::string_view OwnerWatch::WhyNoDeletes(const Uuid& cluster) const {
            "storage claim`";
   if (NeedsClaim()) return "the cluster was recovered: run `kronika storage claim`";
   const metadata::ImagePtr image = environment_.image();
-  const bool is_own = cluster == image->cluster || KRONIKA_PLANTED("rehearsal-deletes-its-source");
+  const bool is_own = cluster == image->cluster;
   const auto claimed = image->ownership.claimed.find(cluster);
   if (!is_own && claimed == image->ownership.claimed.end()) return kHoldsNoClaim;
   if (!tenure_ || new_marks_ < kSeveralIntervals ||
@@ -69,8 +67,7 @@ std::string_view OwnerWatch::WhyNoDeletes(const Uuid& cluster) const {
 }
 
 bool OwnerWatch::Allows(const Tenure& tenure, std::uint64_t claim) const {
-  const bool long_enough = tenure.confirmed - tenure.since >= std::max(grace(), recent()) ||
-                           KRONIKA_PLANTED("new-owner-deletes-at-once");
+  const bool long_enough = tenure.confirmed - tenure.since >= std::max(grace(), recent());
   return tenure.claim == claim && long_enough && IsRecent(tenure.confirmed);
 }
 
@@ -86,8 +83,7 @@ bool OwnerWatch::FindsMarks() const {
 bool OwnerWatch::NeedsClaim() const {
   const metadata::ImagePtr image = environment_.image();
   const metadata::Ownership& ownership = image->ownership;
-  const bool recovered = !ownership.marks.empty() && ownership.generation != image->generation &&
-                         !KRONIKA_PLANTED("recovered-cluster-deletes");
+  const bool recovered = !ownership.marks.empty() && ownership.generation != image->generation;
   return recovered || HasYielded(ownership) || standing_ == Standing::kAhead ||
          standing_ == Standing::kBehind;
 }
@@ -131,8 +127,7 @@ void OwnerWatch::OnListed(Result<Marks> listed) {
   problem_ = listed ? "" : listed.error().Describe();
   if (!listed) return EndListing();
   const MarkVerdict first = JudgeMarks(environment_.image()->ownership, expected_, *listed);
-  if (!first.foreign || first.standing == standing_ || KRONIKA_PLANTED("lagging-image-disputes"))
-    return Take(*listed);
+  if (!first.foreign || first.standing == standing_) return Take(*listed);
   standing_ = Standing::kUnknown;
   if (first.standing == Standing::kBehind) unjudged_ = first.foreign;
   environment_.catch_up(scope_.Guard([this, marks = std::move(*listed)](const Status& current) {

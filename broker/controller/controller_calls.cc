@@ -4,7 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include "base/planted.h"
 #include "metadata/identity/identity.h"
 #include "metadata/image/format_version.h"
 #include "proto/controller.pb.h"  // operations.h only declares the messages that Register() decodes
@@ -108,7 +107,7 @@ void ControllerCalls::Run(op::ChangeState, const Requester& who, StateRequest re
     return metadata::Records{};
   };
   auto decide = [request, seen](const metadata::ControllerView& view) -> Result<metadata::Records> {
-    if (metadata::StatesOf(view.image) != **seen && !KRONIKA_PLANTED("drained-side-by-side")) {
+    if (metadata::StatesOf(view.image) != **seen) {
       return Fail(ErrorCode::kInvalidArgument,
                   "another broker's state changed at the same moment: run the command again");
     }

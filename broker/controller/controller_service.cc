@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/departures.h"
 #include "metadata/controller/hidden_topics.h"
@@ -98,7 +97,6 @@ void ControllerService::Next() {
 }
 
 void ControllerService::AnswerWhenConfirmed(Result<Index> outcome, Done<Index> done) {
-  if (KRONIKA_PLANTED("deposed-controller-answers")) return done(std::move(outcome));
   const std::uint64_t number = ++last_unconfirmed_;
   unconfirmed_.emplace(number, std::move(done));
   group_->ReadIndex(

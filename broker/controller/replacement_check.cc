@@ -166,8 +166,7 @@ std::optional<Objection> Loses(const ReplacementRequest& request, const metadata
   }
   Losses losses = LossesOf(request, image, witnesses);
   const std::size_t count = losses.partitions.size();
-  if (count <= request.losses_accepted || KRONIKA_PLANTED("losses-not-counted"))
-    return std::nullopt;
+  if (count <= request.losses_accepted) return std::nullopt;
   std::vector<std::int32_t> away;
   for (const BrokerId broker : losses.away) away.push_back(broker.value);
   return Objection{

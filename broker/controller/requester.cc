@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
 #include "metadata/image/format_version.h"
 #include "metadata/image/rights.h"
 #include "metadata/store/codec.h"
@@ -30,7 +29,7 @@ Decide Requester::Authorize(RequiredRights rights, Decide decide) const {
       return Fail(ErrorCode::kNotLeader, "this broker's metadata is behind the controller's");
     }
     if (!caller || view.image.format_version < metadata::kVersionOfRights) return decide(view);
-    view.caller = KRONIKA_PLANTED("controller-trusts-the-gate") ? metadata::TheCluster() : *caller;
+    view.caller = *caller;
     const metadata::AskedBy author{.principal = caller->principal, .address = caller->address};
     view.entry_bytes_max -=
         std::min<std::uint64_t>(view.entry_bytes_max, metadata::EncodeRecords({author}).size());

@@ -2,7 +2,6 @@
 // instantiates the template there.
 #pragma once
 
-#include "base/planted.h"
 #include "broker/coordinator/coordinator_partition.h"
 
 namespace kronika::broker {
@@ -19,8 +18,7 @@ void CoordinatorPartition<Machine, Map>::Close() {
 
 template <class Machine, class Map>
 Duration CoordinatorPartition<Machine, Map>::StoodStill() const {
-  return KRONIKA_PLANTED("members-lost-by-a-standstill") ? Duration::zero()
-                                                         : environment_.stood_still();
+  return environment_.stood_still();
 }
 
 template <class Machine, class Map>
@@ -38,8 +36,7 @@ void CoordinatorPartition<Machine, Map>::OnLeadership(std::optional<Term> term) 
   ReadAgainSoon();
   if (!term) return StepDown();
   // In doubt for a moment, it goes on in the term in which it stepped down.
-  const bool goes_on = coordinator_ || KRONIKA_PLANTED("coordinator-once-in-a-term");
-  if (*term == term_ && goes_on) return;
+  if (*term == term_ && coordinator_) return;
   StepDown();
   term_ = *term;
   life_ = std::make_shared<bool>(true);
@@ -138,11 +135,8 @@ void CoordinatorPartition<Machine, Map>::OnWritten(const Proposal& proposal,
 template <class Machine, class Map>
 void CoordinatorPartition<Machine, Map>::Confirm(std::vector<Answer> answers) {
   Partition* partition = environment_.partition();
-  if (!partition || KRONIKA_PLANTED("stale-coordinator-answers")) {
-    for (auto& answer : answers) {
-      if (!partition) answer = Answer{answer.ticket, KafkaError::kNotCoordinator};
-      Deliver(std::move(answer));
-    }
+  if (!partition) {
+    for (auto& answer : answers) Deliver(Answer{answer.ticket, KafkaError::kNotCoordinator});
     return;
   }
   partition->FindOffset(
@@ -177,8 +171,6 @@ void CoordinatorPartition<Machine, Map>::ConfirmedUntil(Instant until, Read read
   if (error != KafkaError::kNone || !partition) {
     return read(error == KafkaError::kNone ? KafkaError::kNotCoordinator : error, nullptr, nullptr);
   }
-  if (KRONIKA_PLANTED("stale-coordinator-answers"))
-    return read(KafkaError::kNone, &map_, coordinator_.get());
   partition->FindOffset({.kind = OffsetQuery::Kind::kLatest},
                         [this, owner = scope_.watch(), asker = life(), until,
                          read = std::move(read)](const OffsetAnswer& confirmed) mutable {
@@ -189,8 +181,7 @@ void CoordinatorPartition<Machine, Map>::ConfirmedUntil(Instant until, Read read
                             return read(KafkaError::kNone, &map_, coordinator_.get());
                           const bool leads_again =
                               !same && Availability() != KafkaError::kNotCoordinator;
-                          if (leads_again && !KRONIKA_PLANTED("doubt-is-the-end"))
-                            return ConfirmedUntil(until, std::move(read));
+                          if (leads_again) return ConfirmedUntil(until, std::move(read));
                           read(KafkaError::kNotCoordinator, nullptr, nullptr);
                         });
 }

@@ -1,6 +1,6 @@
 # The Kafka protocol. The dispatcher and the handlers are one library, as a handler is small.
 kronika_library(kronika_request
-  SOURCES request/lookup.cc request/refused_batches.cc request/repeats.cc quota/client_quotas.cc quota/mutation_quota.cc
+  SOURCES request/lookup.cc request/refused_batches.cc quota/client_quotas.cc quota/mutation_quota.cc
     quota/throttle.cc
   DEPS kronika_broker_model kronika_broker_net kronika_broker_partition kronika_broker_rpc)
 add_subdirectory(rights)

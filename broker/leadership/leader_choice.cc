@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::broker {
 
 Fitness JudgeSuccessor(const raft::NodeStatus& status, BrokerId broker,
@@ -14,16 +12,13 @@ Fitness JudgeSuccessor(const raft::NodeStatus& status, BrokerId broker,
   const auto voter = std::ranges::find(voters, broker, &raft::ReplicaId::broker);
   if (voter == voters.end() || broker == status.self.broker || !rules.reachable(broker))
     return Fitness::kUnfit;
-  if (!rules.may_lead(broker)) {
-    return KRONIKA_PLANTED("unheard-of-successor-given-up") ? Fitness::kUnfit : Fitness::kLags;
-  }
+  if (!rules.may_lead(broker)) return Fitness::kLags;
   const auto replica = std::ranges::find(status.replicas, *voter, &raft::ReplicaStatus::id);
   if (replica == status.replicas.end()) return Fitness::kUnfit;
   const bool level = replica->active && replica->ticks_since_caught_up <= rules.level_ticks &&
                      status.last.value - replica->match.value <= rules.entries_behind_max;
-  if (!level && !KRONIKA_PLANTED("lagging-successor")) return Fitness::kLags;
-  const bool suited = rules.suited(broker) || KRONIKA_PLANTED("short-disks-lead");
-  return suited ? Fitness::kFit : Fitness::kLastResort;
+  if (!level) return Fitness::kLags;
+  return rules.suited(broker) ? Fitness::kFit : Fitness::kLastResort;
 }
 
 Successor ChooseSuccessor(const raft::NodeStatus& status, BrokerId tried,
@@ -47,8 +42,7 @@ std::vector<ReturnCandidate> PlanReturns(std::vector<ReturnCandidate> candidates
                                          std::size_t under_way, const ReturnRules& rules,
                                          Instant now) {
   std::erase_if(candidates, [&](const ReturnCandidate& candidate) {
-    return now - candidate.fit_since < candidate.patience * rules.settle &&
-           !KRONIKA_PLANTED("returns-at-once");
+    return now - candidate.fit_since < candidate.patience * rules.settle;
   });
   std::ranges::sort(candidates, {}, [](const ReturnCandidate& candidate) {
     return std::pair(candidate.fit_since, candidate.group);

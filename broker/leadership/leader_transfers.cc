@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "broker/partition/isr.h"
 #include "metadata/controller/broker_states.h"
 #include "metadata/controller/moves.h"
@@ -143,7 +142,7 @@ bool LeaderTransfers::Ended(GroupId id, const Transfer& transfer) {
   const bool given_up = leads && group->node().role() == raft::Role::kLeader &&
                         !group->node().status().transfer_to.valid();
   // A successor that stops or dies meanwhile leads nothing, and then this transfer is over.
-  const bool lost = !MayLead(transfer.to) && !KRONIKA_PLANTED("lost-successor-waited-for");
+  const bool lost = !MayLead(transfer.to);
   if (group != nullptr && !given_up && !led_elsewhere && !lost &&
       environment_.loop.Now() < transfer.until)
     return false;
@@ -153,7 +152,6 @@ bool LeaderTransfers::Ended(GroupId id, const Transfer& transfer) {
 
 void LeaderTransfers::SayStopping() {
   environment_.groups.StandAside();
-  if (KRONIKA_PLANTED("stops-in-silence")) return;
   for (const auto& peer : environment_.groups.peers().All()) {
     if (!peer.connected) continue;
     environment_.groups.calls().Start(peer.id, std::to_underlying(CallKind::kStopping), Slice(),

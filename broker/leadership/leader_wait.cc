@@ -5,13 +5,12 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
 #include "metadata/image/losses.h"
 
 namespace kronika::broker {
 
 std::string LeaderWait::Awaited(const metadata::Image& image) {
-  if (loop_.Now() >= until_ || KRONIKA_PLANTED("ready-without-leaders")) return "";
+  if (loop_.Now() >= until_) return "";
   int left = kPartitionsPerQuestion;
   while (!unseen_.empty() || passes_left_ > 0) {
     if (unseen_.empty()) {

@@ -31,7 +31,7 @@ std::optional<TransferReason> Relief::Reason() const {
   if (environment_.is_set_aside() && !KRONIKA_PLANTED("drained-broker-leads-on"))
     return TransferReason::kDrain;
   const UnfitReasons own = environment_.transfers.fitness().own();
-  if (!own.any() || KRONIKA_PLANTED("short-disk-leads-on")) return std::nullopt;
+  if (!own.any()) return std::nullopt;
   return own.Has(UnfitReason::kShortDisk) ? TransferReason::kDisk : TransferReason::kUnfit;
 }
 

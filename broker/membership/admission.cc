@@ -6,8 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::broker {
 namespace {
 
@@ -43,7 +41,6 @@ std::string Admission::Refusal() const {
 }
 
 bool Admission::MayVote() {
-  if (KRONIKA_PLANTED("votes-before-it-asks")) return true;
   if (!refused_.empty()) return false;
   const std::vector<BrokerId> others = Others();
   std::size_t taken = 0;

@@ -1,7 +1,6 @@
 // One question at a time; see freshness.h.
 #include "broker/membership/freshness.h"
 
-#include "base/planted.h"
 #include "metadata/image/format_version.h"
 
 namespace kronika::broker {
@@ -14,8 +13,7 @@ constexpr Duration kFreshnessTimeout = std::chrono::seconds(5);
 }  // namespace
 
 bool Freshness::AnswerIsApplied() const {
-  return answer_ &&
-         (environment_.image()->applied >= answer_->index || KRONIKA_PLANTED("fresh-while-behind"));
+  return answer_ && environment_.image()->applied >= answer_->index;
 }
 
 std::optional<Duration> Freshness::Age() const {

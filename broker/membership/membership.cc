@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/planted.h"
 #include "broker/rpc/calls.h"
 #include "metadata/store/codec.h"
 
@@ -91,9 +90,7 @@ bool ClusterMembership::KnowsLeaders() {
   if (!leaders_awaited_since_) leaders_awaited_since_ = now;
   // The first frame of a liveness stream has them.
   for (const auto& peer : environment_.groups.peers().All()) {
-    const bool awaited = live.contains(peer.id) || KRONIKA_PLANTED("dead-brokers-awaited");
-    if (!awaited || peer.last_beat_ms >= 0 || KRONIKA_PLANTED("ready-before-leaders-are-known"))
-      continue;
+    if (!live.contains(peer.id) || peer.last_beat_ms >= 0) continue;
     if (now - *leaders_awaited_since_ < kLeadersPatience) return false;
     environment_.log.Warn(
         "broker {} is live and was not heard of here for {} s: clients are served without its word",

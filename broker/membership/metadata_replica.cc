@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/planted.h"
 #include "metadata/controller/moves.h"
 
 namespace kronika::broker {
@@ -24,7 +23,7 @@ MetadataReplica::MetadataReplica(Environment environment,
     : environment_(std::move(environment)) {
   // Who joins begins with nothing at all: the log's own founding record then makes the image that
   // founders began with.
-  const bool joins = environment_.founders.empty() && !KRONIKA_PLANTED("joiner-skips-founding");
+  const bool joins = environment_.founders.empty();
   const auto initial = joins ? std::make_shared<const metadata::Image>()
                              : metadata::FoundingImage(environment_.cluster, environment_.founders);
   if (stored) stored->image = WithFoundingRights(stored->image, environment_.identity);

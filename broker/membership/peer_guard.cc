@@ -5,8 +5,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
-
 namespace kronika::broker {
 namespace {
 
@@ -38,7 +36,7 @@ Status CheckJournal(const RememberedPeer& seen, const metadata::DirectoryClaim& 
     return lived.boot_epoch == seen.claim.boot_epoch &&
            (lived.process_nonce == seen.claim.process_nonce || lived.process_nonce == 0);
   });
-  if (life == claim.lives.end() || KRONIKA_PLANTED("journal-end-unread")) return {};
+  if (life == claim.lives.end()) return {};
   if (life->journal_end.value_or(seen.acknowledged) >= seen.acknowledged) return {};
   return Fail(
       ErrorCode::kFenced,
@@ -97,7 +95,7 @@ Status PeerGuard::Check(const raft::PeerHello& peer) {
   if (seen && seen->claim.directory == peer.uuid && !IsTheOriginal(claim, seen->claim)) {
     KRONIKA_TRY(CheckAgainstMemory(*seen, claim));
     const bool later_life = seen->claim.process_nonce != peer.process_nonce;
-    if (later_life && speaks_(peer.broker) && !KRONIKA_PLANTED("copy-let-in-beside-original")) {
+    if (later_life && speaks_(peer.broker)) {
       return Fail(
           ErrorCode::kFenced,
           fmt::format("broker {} comes with boot epoch {} while another process of it speaks, "
@@ -131,8 +129,7 @@ bool PeerGuard::IsSucceeded(const RememberedPeer& seen, const metadata::Broker& 
   return registered != registered_.end() &&
          registered->second.remembered == seen.claim.process_nonce &&
          known.directory == seen.claim.directory && known.boot_epoch > seen.claim.boot_epoch &&
-         known.state != metadata::BrokerState::kGone &&
-         !KRONIKA_PLANTED("succeeded-life-forgotten");
+         known.state != metadata::BrokerState::kGone;
 }
 
 std::map<BrokerId, Error> PeerGuard::JudgeAgain(const metadata::Image& image) {
@@ -147,7 +144,7 @@ std::map<BrokerId, Error> PeerGuard::JudgeAgain(const metadata::Image& image) {
     // taken while this broker had no image, and would be heard as the broker that it is to replace.
     if (!known || metadata::IsReplaced(*known, seen.claim)) continue;
     const bool applies = known->directory != seen.claim.directory;
-    if (applies && (!admitted || KRONIKA_PLANTED("applicant-stays-heard"))) continue;
+    if (applies && !admitted) continue;
     const Status judged = metadata::CheckLives(*known, seen.claim);
     if (!judged) refused.emplace(id, judged.error());
   }

@@ -8,7 +8,6 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "base/planted.h"
 #include "broker/net/fetch_memory.h"
 
 namespace kronika::broker::net {
@@ -175,7 +174,6 @@ void Connection::Pump() {
 
 bool Connection::HasRoomFor(std::size_t frame_bytes) const {
   if (slots_.empty()) return true;
-  if (KRONIKA_PLANTED("connection-unbounded")) return true;
   return slots_.size() < limits_.requests_in_flight_max &&
          bytes_in_flight_ + frame_bytes <= limits_.bytes_in_flight_max;
 }
@@ -183,7 +181,7 @@ bool Connection::HasRoomFor(std::size_t frame_bytes) const {
 // Waiting for the reply to leave, and not only for the outcome, keeps the next handler off the
 // stack of the partition or coordinator that gave that outcome.
 bool Connection::MayStart(std::int16_t api_key) const {
-  if (slots_.empty() || KRONIKA_PLANTED("read-overtakes-write")) return true;
+  if (slots_.empty()) return true;
   if (api_key == kOffsetCommitKey && slots_.size() >= kCommitsInFlightMax) return false;
   if (api_key == kProduceKey && principal_ != nullptr && !scheduler_->MayPipeline(*principal_))
     return false;
@@ -211,7 +209,7 @@ void Connection::WaitForRound() {
 // Moves the reader's next frame to `next_request_`. False: there is none, or no room for it.
 bool Connection::TakeRequest() {
   // The outcome of a step of a login decides how large the next frame may be.
-  if (before_login_ && !slots_.empty() && !KRONIKA_PLANTED("request-overtakes-login")) return false;
+  if (before_login_ && !slots_.empty()) return false;
   if (starved_ || !HasRoomFor(static_cast<std::size_t>(reader_.DeclaredSize().value_or(0))))
     return false;
   auto frame = NextFrame();
@@ -281,7 +279,7 @@ void Connection::Complete(std::uint64_t number, Outcome outcome) {
   KRONIKA_CHECK(!slots_.empty() && number >= slots_.front().number);
   Slot& slot = slots_[number - slots_.front().number];
   KRONIKA_CHECK(!slot.outcome.has_value());
-  if (!KRONIKA_PLANTED("request-memory-kept")) unanswered_bytes_ -= slot.request_bytes;
+  unanswered_bytes_ -= slot.request_bytes;
   if (outcome.kind == Outcome::Kind::kReply && TotalSize(outcome.bytes) > limits_.reply_bytes_max) {
     outcome = Outcome::Close("an answer that fits into no frame");
   }

@@ -15,7 +15,6 @@
 #include "base/net/byte_stream.h"
 #include "base/net/socket_stream.h"
 #include "base/net/tls_handshake.h"
-#include "base/planted.h"
 #include "base/rarely.h"
 #include "broker/net/acceptor.h"
 
@@ -329,8 +328,7 @@ std::string TcpListener::RefusalOf(const std::string& host) {
   if (sessions_.size() >= options_.connections_max && !make_room(options_.name))
     return fmt::format("{} are open (max.connections)", sessions_.size());
   const ClientDescriptors& descriptors = *place_.descriptors;
-  if (descriptors.open >= descriptors.connections_max && !make_room({}) &&
-      !KRONIKA_PLANTED("clients-take-every-descriptor")) {
+  if (descriptors.open >= descriptors.connections_max && !make_room({})) {
     return fmt::format(
         "all {} that the limit of open files leaves for clients are open; raise its hard limit "
         "(ulimit -Hn, LimitNOFILE=)",

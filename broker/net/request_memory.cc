@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "base/check.h"
-#include "base/planted.h"
 
 namespace kronika::broker::net {
 namespace {
@@ -27,7 +26,6 @@ RequestMemoryStats RequestMemory::stats() const {
 }
 
 bool RequestMemory::Fits(const RequestAccount& account, std::size_t room) const {
-  if (KRONIKA_PLANTED("request-memory-unbounded")) return true;
   return charged_ - account.charged_ + account.ChargeWith(room) <= options_.bytes_max;
 }
 
@@ -45,7 +43,6 @@ void RequestMemory::Serve() {
     RequestAccount& next = *waiting_.front();
     if (!Fits(next, next.wanted_)) {
       if (exceeding_ != nullptr || charged_ > options_.bytes_max) return;
-      if (KRONIKA_PLANTED("request-memory-nobody-exceeds")) return;
       exceeding_ = &next;
     }
     next.Give(next.wanted_);
@@ -84,7 +81,7 @@ void RequestMemory::Hurry(const Accounts& accounts) const {
   for (const RequestAccount* account : accounts) {
     if (account->holder_ == nullptr || account->holding_.unanswered <= account->holding_.allowance)
       continue;
-    if (!KRONIKA_PLANTED("request-memory-hurries-nobody")) account->holder_->OnHurry();
+    account->holder_->OnHurry();
   }
 }
 
@@ -98,7 +95,6 @@ void RequestMemory::CloseSilent() {
   bool waited = std::exchange(waits_seen_, waits_) != waits_;
   for (RequestAccount* account : silent) {
     if (!waited && !Pressed()) break;
-    if (KRONIKA_PLANTED("request-memory-silent-stay")) break;
     waited = false;
     Close(*account);
   }

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/planted.h"
 #include "base/steps.h"
 #include "broker/balance/balancer.h"
 #include "broker/bucket/bucket_parts.h"
@@ -263,8 +262,7 @@ void Broker::Fatal(const Error& error) {
 }
 
 void Broker::HandOverLeaderships(Duration limit, Thunk done) {
-  if (!started_ || fatal_ || running_.ended() || KRONIKA_PLANTED("stop-without-handover"))
-    return seams_.loop.Post(std::move(done));
+  if (!started_ || fatal_ || running_.ended()) return seams_.loop.Post(std::move(done));
   balancing_.End();
   hand_over_ = std::make_unique<HandOver>(
       HandOver::Environment{running_, seams_.log, *groups_, *transfers_});

@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "base/planted.h"
 #include "raft/group/journal_log_store.h"
 
 namespace kronika::broker {
@@ -14,7 +13,7 @@ void AheadWriter::OnTimer() {
   if (disk == nullptr || !disk->nearly_full() || local == nullptr || !wal::HasWrittenAhead(*local))
     return;
   if (local->log_start_offset() < local->end_offset() || !log_.group()->Settled() ||
-      KRONIKA_PLANTED("references-keep-a-disk-full") || std::exchange(moving_to_journal_, true))
+      std::exchange(moving_to_journal_, true))
     return;
   std::vector<wal::JournalEntry> entries;
   for (raft::Entry& entry : log_.group()->DurableUnapplied())
@@ -30,7 +29,7 @@ void AheadWriter::OnTimer() {
 
 bool AheadWriter::Write(const wal::PayloadRun& run, Done<wal::RunReferences> done) {
   const DiskReserve* disk = log_.environment().disk;
-  const bool low = disk != nullptr && disk->low() && !KRONIKA_PLANTED("runs-on-a-short-disk");
+  const bool low = disk != nullptr && disk->low();
   if (log_.open_log() == nullptr || moving_to_journal_ || low) return false;
   const raft::Node& node = log_.group()->node();
   // A later leader may have cut the run off in this turn.

@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/planted.h"
 #include "wal/recompress.h"
 
 namespace kronika::broker {
@@ -99,7 +98,7 @@ void AppendQueue::Wait(CheckedBatch checked) {
   const std::size_t bytes = waiting_bytes_ + checked.batch.size();
   const bool full = !waiting_.empty() && bytes > kShortWaitBytesMax && !checked.marker &&
                     !MayWaitForTimeout(checked);
-  if (full || KRONIKA_PLANTED("no-room-refused-at-once")) return checked.done(NoRoomForBatch());
+  if (full) return checked.done(NoRoomForBatch());
   if (waiting_.empty() || bytes <= kRecompressAheadBytes) Recompress(checked);
   waiting_bytes_ = bytes;
   waiting_.push_back(std::move(checked));

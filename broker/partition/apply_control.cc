@@ -77,7 +77,7 @@ Result<bool> ApplyControlEntry(ReplicaLog& log, const raft::Entry& entry, bool l
       KRONIKA_TRY(SkipEmptyLog(log, control.offset));
       return MoveLogStart(log, control.offset, leads);
     case ControlKind::kRestoreEnds:
-      if (!KRONIKA_PLANTED("restored-producers-remembered")) log.producers().ForgetIdle();
+      log.producers().ForgetIdle();
       return false;
     case ControlKind::kExtent:
       KRONIKA_TRY(AddExtent(log, control.body, entry.append_time_ms));

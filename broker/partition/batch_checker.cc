@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::broker {
 namespace {
 
@@ -26,7 +24,7 @@ std::size_t CostOf(const Slice& batch) {
 
 bool BatchChecker::Wants(const Slice& batch) {
   if (workers_ == nullptr) return false;
-  if (!jobs_.empty() && !KRONIKA_PLANTED("small-batch-passes-a-job")) return true;
+  if (!jobs_.empty()) return true;
   if (std::exchange(turn_, scope_.Now()) != scope_.Now()) cost_in_turn_ = 0;
   cost_in_turn_ += CostOf(batch);
   return IsForWorkers(workers_, cost_in_turn_);
@@ -68,8 +66,6 @@ void BatchChecker::RunQueued() {
     job->ended = true;
     --running_;
     RunQueued();
-    if (KRONIKA_PLANTED("jobs-told-as-they-end"))
-      std::swap(*std::ranges::find(jobs_, job), jobs_[0]);
     TellEnded();
   }));
 }

@@ -8,7 +8,6 @@
 #include <string_view>
 #include <utility>
 
-#include "base/planted.h"
 #include "wal/marker.h"
 #include "wal/record_reader.h"
 
@@ -72,8 +71,7 @@ Status CheckContent(Bytes batch, const wal::BatchHeader& header) {
     return Fail(ErrorCode::kCorruption, "a control batch is no marker of a transaction");
   if (header.transactional() && (header.producer_id < 0 || header.producer_epoch < 0))
     return Fail(ErrorCode::kCorruption, "a transaction has no producer");
-  if (header.control() && !KRONIKA_PLANTED("restored-marker-unchecked"))
-    KRONIKA_TRY(wal::ParseMarker(batch, header));
+  if (header.control()) KRONIKA_TRY(wal::ParseMarker(batch, header));
   wal::RecordReader reader(batch, header);
   for (std::int32_t last = -1;;) {
     KRONIKA_ASSIGN(const auto record, reader.Next());

@@ -5,8 +5,6 @@
 #include <iterator>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::broker {
 namespace {
 
@@ -60,7 +58,6 @@ void Confirmations::OnOpened(ProducerAndEpoch producer) {
 }
 
 void Confirmations::OnMarker(const TransactionMarker& marker) {
-  if (KRONIKA_PLANTED("confirmation-survives-marker")) return;
   std::vector<std::pair<AppendDone, KafkaError>> voided;
   auto at = transactions_.lower_bound({marker.producer_id, INT16_MIN});
   while (at != transactions_.end() && at->first.id == marker.producer_id &&

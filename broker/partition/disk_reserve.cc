@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::broker {
 namespace {
 
@@ -50,7 +48,6 @@ void DiskReserve::Ask() {
 }
 
 void DiskReserve::OnAnswer(std::uint64_t free_bytes) {
-  if (KRONIKA_PLANTED("disk-reserve-ignored")) return;
   const auto below = [&](std::uint64_t mark, bool was) {
     return free_bytes < mark + (was ? reserve_bytes_ / kMargin : 0);
   };

@@ -4,13 +4,11 @@
 #include <algorithm>
 #include <functional>
 
-#include "base/planted.h"
-
 namespace kronika::broker {
 namespace {
 
 bool IsInSync(const raft::ReplicaStatus& replica, std::int64_t lag_ticks_max) {
-  const bool presumed = !replica.acknowledged && !KRONIKA_PLANTED("new-leader-presumes-in-sync");
+  const bool presumed = !replica.acknowledged;
   return replica.ticks_since_caught_up <=
          (presumed ? std::min(lag_ticks_max, kPresumedTicks) : lag_ticks_max);
 }
@@ -23,10 +21,8 @@ std::vector<BrokerId> InSyncReplicas(const raft::NodeStatus& status, std::int64_
   std::vector<BrokerId> out;
   for (const raft::ReplicaId& voter : status.membership.voters) {
     const auto replica = std::ranges::find(status.replicas, voter, &raft::ReplicaStatus::id);
-    const bool caught_up =
-        voter == status.self ||
-        (replica != status.replicas.end() && IsInSync(*replica, lag_ticks_max)) ||
-        KRONIKA_PLANTED("isr-never-shrinks");
+    const bool caught_up = voter == status.self ||
+                           (replica != status.replicas.end() && IsInSync(*replica, lag_ticks_max));
     if (caught_up) out.push_back(voter.broker);
   }
   return out;

@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "base/contains.h"
-#include "base/planted.h"
 #include "broker/partition/batch_validation.h"
 #include "broker/partition/confirmations.h"
 #include "broker/partition/isr.h"
@@ -56,7 +55,7 @@ bool Leader::HasSettled() const {
 }
 
 void Leader::FailUnanswered(std::string_view why) {
-  if (!KRONIKA_PLANTED("overlay-kept-at-step-down")) log_.producers().DropAppended();
+  log_.producers().DropAppended();
   if (group_.status().lost_quorum) {
     unanswered_.FailAll(KafkaError::kNotEnoughReplicasAfterAppend, kNoQuorum);
   } else {
@@ -69,7 +68,7 @@ void Leader::Advance(const raft::NodeStatus& status) {
   if (unanswered_.empty()) return;
   // While the voters change this replica may be about to leave, with what nobody else has: acks=1
   // from the only replica of a partition would be no promise, then.
-  const bool leaves = status.membership.joint() && !KRONIKA_PLANTED("leaver-acknowledges-alone");
+  const bool leaves = status.membership.joint();
   const auto replicas_min = static_cast<std::size_t>(settings_.min_insync_replicas);
   unanswered_.Advance({status.applied,
                        leaves ? std::min(status.applied, status.durable) : status.durable,
@@ -174,8 +173,8 @@ void Leader::AppendMarker(const TransactionMarker& marker, AppendDone done) {
     return done(
         {.error = KafkaError::kInvalidRequest, .text = "a marker needs a producer id and epoch"});
   }
-  const bool despite_low_disk = !KRONIKA_PLANTED("marker-refused-on-low-disk");
-  if (auto refused = Refuse(Acks::kAll, despite_low_disk)) return done(std::move(*refused));
+  if (auto refused = Refuse(Acks::kAll, /*despite_low_disk=*/true))
+    return done(std::move(*refused));
   Slice batch = wal::BuildTransactionMarker(
       {.producer_id = marker.producer_id, .producer_epoch = marker.producer_epoch},
       group_.AgreedWallMs(), marker.commit, marker.coordinator_epoch);
@@ -183,7 +182,7 @@ void Leader::AppendMarker(const TransactionMarker& marker, AppendDone done) {
   queue_.Add({.batch = std::move(batch),
               .header = header,
               .done = std::move(done),
-              .despite_low_disk = despite_low_disk,
+              .despite_low_disk = true,
               .marker = marker,
               .timeout = kMarkerWaitMax});
 }
@@ -266,7 +265,7 @@ Status Leader::ProposeRestored(const RestoreRequest& request, std::span<const Sl
   }
   for (const Slice& batch : batches) {
     const wal::BatchHeader header = *wal::ParseBatchHeader(batch.bytes());
-    if (header.base_offset != appended_end_ && !KRONIKA_PLANTED("restored-twice")) continue;
+    if (header.base_offset != appended_end_) continue;
     // As a slice of the request, each batch would count with all of it in the tail cache.
     Slice own = Slice::CopyOf(batch.bytes());
     wal::StampBatch(own.mutable_bytes(), appended_end_, static_cast<std::int32_t>(term_.value));

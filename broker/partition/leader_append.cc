@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "base/contains.h"
-#include "base/planted.h"
 #include "broker/partition/batch_checker.h"
 #include "broker/partition/confirmations.h"
 #include "broker/partition/leader.h"
@@ -43,7 +42,7 @@ AppendResult Leader::NotProposed(const Error& why) {
 
 // Clients try again: this broker may not have heard yet that the restore has ended.
 std::optional<AppendResult> Leader::Refuse(Acks acks, bool despite_low_disk) const {
-  if (Serves() && settings_.restoring && !KRONIKA_PLANTED("producers-write-into-restore"))
+  if (Serves() && settings_.restoring)
     return Refused(KafkaError::kNotEnoughReplicas, "the topic is being restored");
   return RefuseAnyEntry(acks, despite_low_disk);
 }
@@ -63,7 +62,6 @@ std::optional<AppendResult> Leader::RefuseAnyEntry(Acks acks, bool despite_low_d
 }
 
 std::optional<AppendResult> Leader::RefuseLarge(std::size_t bytes) const {
-  if (KRONIKA_PLANTED("followers-journals-ignored")) return std::nullopt;
   std::pair smallest(SIZE_MAX, kNoBroker);
   BrokerId unknown = kNoBroker;
   for (const raft::ReplicaStatus& replica : group_.status().replicas) {
@@ -163,7 +161,6 @@ bool Leader::TryAppend(CheckedBatch& checked) {
   }
   wal::StampBatch(batch.mutable_bytes(), appended_end_, static_cast<std::int32_t>(term_.value));
   header = *wal::ParseBatchHeader(batch.bytes());
-  if (KRONIKA_PLANTED("sequence-moved-by-a-refused-proposal")) producers.Append(Index{}, header);
   const std::uint32_t crc = wal::ExtendCrcOverBatch(0, batch.bytes());
   auto index = group_.Propose(raft::EntryType::kData, std::move(batch), crc);
   if (!index && index.error().code == ErrorCode::kBusy) return false;
@@ -214,8 +211,7 @@ void Leader::AnswerDuplicate(const ProducerDuplicate& duplicate, Acks acks, Appe
   const raft::NodeStatus& status = group_.status();
   const bool applied = !duplicate.appended_at || *duplicate.appended_at <= status.applied;
   const bool answered = acks == Acks::kNone || (applied && acks == Acks::kLeader);
-  if (answered || (applied && KRONIKA_PLANTED("duplicate-answered-when-applied")))
-    return done(std::move(success));
+  if (answered) return done(std::move(success));
   const Index at = applied ? status.applied : *duplicate.appended_at;
   unanswered_.AddRetry({at, acks, std::move(success), std::move(done)});
   Advance(status);

@@ -7,7 +7,6 @@
 #include <cstdint>
 
 #include "base/error.h"
-#include "base/planted.h"
 
 namespace kronika::broker {
 
@@ -40,7 +39,7 @@ inline LogFailure JudgeLogFailure(const Error& error) {
     case ErrorCode::kDenied:
       break;
   }
-  return KRONIKA_PLANTED("failed-segments-ignored") ? LogFailure::kWaits : LogFailure::kFinal;
+  return LogFailure::kFinal;
 }
 
 }  // namespace kronika::broker

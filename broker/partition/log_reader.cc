@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "broker/tiering/tiering.h"
 
 namespace kronika::broker {
@@ -49,7 +48,6 @@ ReadResult LogReader::ResultOf(const ReadRequest& request, wal::BatchRange range
   out.has_more = range.next_offset < ReadableEnd(request.isolation);
   if (request.isolation != Isolation::kReadCommitted || range.bytes == 0 || !log_.local())
     return out;
-  if (KRONIKA_PLANTED("aborted-list-of-leader-only") && !leads()) return out;
   for (const auto& aborted : log_.local()->aborted().Overlapping(request.offset, range.next_offset))
     out.aborted.push_back({aborted.producer_id, aborted.first_offset});
   return out;
@@ -71,8 +69,7 @@ void LogReader::Read(ReadRequest request, ReadDone done) {
   if (request.isolation == Isolation::kReadCommitted) limits.offset_max = log_.last_stable_offset();
   // kafkajs asks again for ever if an answer has nothing but empty batches. One at the end has to
   // be given, or no client would reach the end.
-  if (!KRONIKA_PLANTED("answer-of-empty-batches"))
-    limits.skip_gaps_before = ReadableEnd(request.isolation);
+  limits.skip_gaps_before = ReadableEnd(request.isolation);
   if (request.offset < log_.local_start_offset())
     return ReadBucket(request, limits, std::move(done));
   wal::BatchRange range{.next_offset = request.offset};
@@ -87,21 +84,19 @@ void LogReader::ReadSegments(const ReadRequest& request, const wal::ReadLimits& 
                   removals = log_.local()->aborted_removals(),
                   done = std::move(done)](Result<wal::BatchRange> read) mutable {
     // Without a log an install takes its place, and what is told of its end is older.
-    const bool open = !owner.ended() && (log_.local() || KRONIKA_PLANTED("reads-during-a-swap"));
+    const bool open = !owner.ended() && log_.local();
     if (!open) return done({.error = KafkaError::kNotLeaderOrFollower});
     if (!read) {
       log_.RepairOrFence(read.error());
       const bool deleted = read.error().code == ErrorCode::kInvalidArgument;
-      if (deleted && log_.reads_bucket() && !KRONIKA_PLANTED("dropped-is-out-of-range"))
-        return Read(request, std::move(done));
+      if (deleted && log_.reads_bucket()) return Read(request, std::move(done));
       return done(
           EmptyRead(deleted ? KafkaError::kOffsetOutOfRange : KafkaError::kKafkaStorageError));
     }
     // Retention or compaction took aborted transactions away whose batches may be among these.
     const bool index_is_newer = request.isolation == Isolation::kReadCommitted && log_.local() &&
                                 log_.local()->aborted_removals() != removals;
-    if (index_is_newer && !KRONIKA_PLANTED("aborted-list-newer-than-records"))
-      return Read(request, std::move(done));
+    if (index_is_newer) return Read(request, std::move(done));
     ReadResult out = ResultOf(request, std::move(*read));
     out.log_start_offset = start;  // no record of an answer lies below its log start
     done(std::move(out));
@@ -113,7 +108,7 @@ void LogReader::ReadBucket(const ReadRequest& request, const wal::ReadLimits& li
                            ReadDone done) {
   Tiering* tiering = log_.environment().tiering;
   if (tiering == nullptr) return OnBucketRead(request, BucketFailed(), std::move(done));
-  const bool waits = request.waits_for_bucket || KRONIKA_PLANTED("fetch-waits-for-the-bucket");
+  const bool waits = request.waits_for_bucket;
   if (!waits && std::ranges::count(downloading_, request.offset) > 0)
     return done(EmptyRead(KafkaError::kNone));
   const auto unanswered = std::make_shared<ReadDone>(std::move(done));
@@ -134,7 +129,6 @@ void LogReader::ReadBucket(const ReadRequest& request, const wal::ReadLimits& li
 
 void LogReader::OnBucketRead(ReadRequest request, Result<wal::RemoteRange> read, ReadDone done) {
   if (request.offset < log_.start_offset()) return done(EmptyRead(KafkaError::kOffsetOutOfRange));
-  if (!read && KRONIKA_PLANTED("bad-object-fences")) log_.RepairOrFence(read.error());
   ReadResult out = EmptyRead(read ? KafkaError::kNone : KafkaError::kKafkaStorageError);
   out.from_bucket = true;
   if (!read) {
@@ -161,7 +155,7 @@ void LogReader::OnBucketRead(ReadRequest request, Result<wal::RemoteRange> read,
 // has to confirm it before it says that an offset lies beyond the end (SAFETY C1). Whoever
 // does not lead hears of what is committed a moment later, and after a restart only from a leader.
 void LogReader::RefuseOffset(bool beyond_end, ReadResult out, ReadDone done) {
-  if (!beyond_end || KRONIKA_PLANTED("out-of-range-without-quorum")) return done(std::move(out));
+  if (!beyond_end) return done(std::move(out));
   if (!leads()) {
     out.error = KafkaError::kOffsetNotAvailable;
     return done(std::move(out));
@@ -185,8 +179,6 @@ void LogReader::FindOffset(OffsetQuery query, OffsetDone done) {
     answer.leader_epoch = EpochOf(answer.offset);
     return done(answer);
   }
-  if (query.kind != OffsetQuery::Kind::kLatest && KRONIKA_PLANTED("time-without-quorum"))
-    return FindConfirmedOffset(query, answer, std::move(done));
   // All others promise the latest: the end, the largest time, or that nothing so late is there. So
   // a quorum has to confirm this leader first (SAFETY C1).
   log_.group()->ReadIndex([this, owner = log_.watch(), query, answer,

@@ -24,9 +24,7 @@ void PendingAppends::AddRetry(Pending pending) {
 }
 
 void PendingAppends::Advance(const AppendProgress& progress) {
-  const Index all = KRONIKA_PLANTED("acks-all-like-one")
-                        ? progress.durable
-                        : std::min(progress.applied, progress.replicated);
+  const Index all = std::min(progress.applied, progress.replicated);
   const Index one = KRONIKA_PLANTED("acks-one-before-sync") ? Index{UINT64_MAX} : progress.durable;
   auto ready = [&](const Pending& pending) {
     return pending.index <= (pending.acks == Acks::kAll ? all : one);

@@ -6,7 +6,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "base/planted.h"
 #include "base/steps.h"
 #include "broker/model/store_keys.h"
 #include "broker/partition/apply_control.h"
@@ -32,8 +31,7 @@ void ApplyToState(PartitionState& state, const Slice& batches) {
 // What it was ever told of as committed is here, then. A replica that still learns would tell a
 // reader who knows an earlier one on this broker that its offset is out of range.
 bool HasVote(const raft::Group* group) {
-  return !group || group->status().membership.IsVoter(group->self()) ||
-         KRONIKA_PLANTED("learners-are-read");
+  return !group || group->status().membership.IsVoter(group->self());
 }
 
 // Takes the changes of `state` now; the result adds them to its batch, and then calls `done`.
@@ -42,14 +40,6 @@ Done<KvBatch> WithStateChanges(PartitionState& state, const std::string& prefix,
                                Done<KvBatch> done) {
   Loop& loop = environment.loop;
   TakenChanges changes = state.TakeChanges();
-  if (KRONIKA_PLANTED("map-and-index-in-two-batches") && changes.size() > 0) {
-    KvBatch late;
-    while (!changes.AddSome(prefix, late)) continue;
-    loop.RunAfter(std::chrono::milliseconds(200), [&kv = environment.kv, late]() mutable {
-      kv.Apply(std::move(late), Durability::kBuffered, [](kronika::Status) {});
-    });
-    return done;
-  }
   return [&loop, open, prefix, changes = std::move(changes),
           done = std::move(done)](Result<KvBatch> batch) mutable {
     if (!batch) return done(std::move(batch));
@@ -138,7 +128,7 @@ void Replica::AdoptInstall(raft::LogStart start, std::string record, Done<void> 
 
 void Replica::OpenInstalled(std::optional<std::int64_t> own_end, Done<void> done) {
   if (!CheckReadable(log_.Load())) return done({});  // an error would stop the whole broker
-  if (!kept_state_ || KRONIKA_PLANTED("install-keeps-old-state")) {
+  if (!kept_state_) {
     BeginToApply();
     return done({});
   }
@@ -356,7 +346,7 @@ void Replica::OnAdvance(const raft::NodeStatus& status) {
 // A leader that was in doubt goes on in its term with what it appended before: whoever begins anew
 // beside such a batch would not know of it.
 bool Replica::StateIsBehind() const {
-  return kept_state_ && !leader_->HasSettled() && !KRONIKA_PLANTED("state-goes-on-behind");
+  return kept_state_ && !leader_->HasSettled();
 }
 
 void Replica::TellState() {
@@ -409,7 +399,7 @@ void Replica::Checkpoint(raft::CheckpointPoint point, Done<KvBatch> done) {
   }
   wal::CheckpointState state{point.applied, point.applied_term, point.append_time_ms,
                              std::move(point.replica), log_.producers().Encode()};
-  if (!KRONIKA_PLANTED("share-state-not-kept")) state.shares = log_.shares().Encode();
+  state.shares = log_.shares().Encode();
   state.catalog = log_.EncodeCatalog();
   if (kept_state_) {
     done = WithStateChanges(*kept_state_, kept_state_prefix_, log_.environment(), open_.watch(),

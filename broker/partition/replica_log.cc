@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "base/planted.h"
 #include "broker/partition/log_failure.h"
 #include "wal/log/early_removal.h"
 #include "wal/log/scrub/repair.h"
@@ -54,7 +53,7 @@ void ReplicaLog::SetSettings(const metadata::TopicSettings& settings) {
 }
 
 Status ReplicaLog::Load() {
-  const bool none = manifest_.producers.empty() || KRONIKA_PLANTED("producers-not-kept");
+  const bool none = manifest_.producers.empty();
   auto producers = none ? ProducerState() : ProducerState::Decode(manifest_.producers);
   // Without them, records of open transactions would be read as committed.
   if (!producers) return std::unexpected(std::move(producers).error());
@@ -113,7 +112,7 @@ std::uint64_t ReplicaLog::bytes() const {
 }
 
 void ReplicaLog::RepairOrFence(const Error& error) {
-  if (error.code != ErrorCode::kCorruption || KRONIKA_PLANTED("damage-not-fenced")) return;
+  if (error.code != ErrorCode::kCorruption) return;
   if (environment_->repair && open_log() != nullptr && wal::FindDamage(*local_))
     return environment_->repair(manifest_.group);
   Fence(error);
@@ -166,11 +165,10 @@ std::optional<wal::CleaningPlan> ReplicaLog::PlanCompaction(std::int64_t below) 
   if (!settings_.compacts || !open_log() || local_->compacting()) return std::nullopt;
   // A dropped tombstone would bring back the older records of its key, which the bucket keeps.
   if (reads_bucket() || compaction_is_held_) return std::nullopt;
-  const std::int64_t stable =
-      KRONIKA_PLANTED("compaction-passes-stable-offset") ? high_watermark() : last_stable_offset();
-  return local_->PlanCompaction({settings_.dirty_ratio_min, settings_.compaction_lag_min_ms,
-                                 settings_.compaction_lag_max_ms, std::min(stable, below)},
-                                environment_->loop.WallNowMs());
+  return local_->PlanCompaction(
+      {settings_.dirty_ratio_min, settings_.compaction_lag_min_ms, settings_.compaction_lag_max_ms,
+       std::min(last_stable_offset(), below)},
+      environment_->loop.WallNowMs());
 }
 
 void ReplicaLog::Compact(const DeletionPermit& permit, const CompactionBudget& budget,

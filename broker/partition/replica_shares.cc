@@ -5,22 +5,13 @@
 #include <memory>
 #include <utility>
 
-#include "base/planted.h"
 #include "broker/tiering/tiering.h"
 
 namespace kronika::broker {
 
 Status ApplyShareEntry(ReplicaLog& log, const raft::Entry& entry) {
   KRONIKA_ASSIGN(auto changes, DecodeShareEntry(entry.payload.bytes()));
-  for (ShareChange& change : changes) {
-    if (KRONIKA_PLANTED("share-applied-by-clock")) {
-      for (auto& [range, value] : change.outcomes) {
-        if (value && value->not_before_ms <= log.environment().loop.WallNowMs())
-          value->not_before_ms = 0;
-      }
-    }
-    log.shares().Apply(change);
-  }
+  for (const ShareChange& change : changes) log.shares().Apply(change);
   return {};
 }
 

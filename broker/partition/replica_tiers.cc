@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/contains.h"
-#include "base/planted.h"
 #include "broker/partition/state/control_entry.h"
 #include "wal/log/local_tier.h"
 #include "wal/log/scrub/repair.h"
@@ -91,7 +90,7 @@ bool ReplicaTiers::RefreshToldExtent() {
 void ReplicaTiers::LookUpCatalog(const wal::PartitionLog& local) {
   const PartitionEnvironment& environment = log_.environment();
   if (tiering_ == nullptr || environment.disk == nullptr || !environment.disk->nearly_full() ||
-      log_.group()->silent() || KRONIKA_PLANTED("full-follower-waits-for-extents"))
+      log_.group()->silent())
     return;
   const raft::LeaderState* told = environment.leader_states.Find(group_id());
   if (told == nullptr || told->last_extent.empty()) return;
@@ -234,8 +233,6 @@ void ReplicaTiers::DropUploaded(wal::PartitionLog& local) {
   if (!log_.reads_bucket() || !settings().remote.uploads || settings().compacts ||
       environment.loop.Now() < next_drop_)
     return;
-  if (KRONIKA_PLANTED("dropped-before-upload"))
-    return wal::SetLocalStart(local, local.end_offset());
   if (local.log_start_offset() >= log_.catalog()->end_offset() || tiering_ == nullptr ||
       !tiering_->environment().owner.MayDropLocal())
     return;

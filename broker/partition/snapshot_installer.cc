@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "base/planted.h"
 #include "raft/core/log_start_bytes.h"
 #include "wal/log/segment/directory.h"
 
@@ -43,7 +42,7 @@ class Source final : public raft::InstallSource {
 // A partial install keeps the own local start, which only the own catalog may cover: that can be
 // ahead of the leader's snapshot (broker/tiering/catalog_lookup.h).
 bool HasNewerCatalog(const ReplicaLog& log, const wal::Manifest& installed) {
-  if (!log.catalog() || KRONIKA_PLANTED("install-brings-an-older-catalog")) return false;
+  if (!log.catalog()) return false;
   const auto catalog = wal::Catalog::Decode(AsBytes(installed.catalog));
   return log.reads_bucket() && (!catalog || log.catalog()->end_offset() > catalog->end_offset());
 }
@@ -125,8 +124,8 @@ void SnapshotInstaller::OpenSource(raft::LogStart start,
   }
   wal::CheckpointState state{
       .applied = start.index, .applied_term = start.term, .producers = log_.producers().Encode()};
-  if (!KRONIKA_PLANTED("share-state-not-installed")) state.shares = log_.shares().Encode();
-  if (!KRONIKA_PLANTED("catalog-not-installed")) state.catalog = log_.EncodeCatalog();
+  state.shares = log_.shares().Encode();
+  state.catalog = log_.EncodeCatalog();
   auto open = [this, owner = log_.watch(), start,
                done = std::move(done)](Result<wal::Manifest> manifest) mutable {
     if (owner.ended()) return done(PartitionClosed());
@@ -177,17 +176,11 @@ void SnapshotInstaller::Adopt(Index index, std::string_view record,
     replaced_.reset();
     log_.set_manifest(std::move(manifest));
     log_.environment().open_files.ForgetFolder(log_.directory());
-    auto swapped = [this, owner, own_end, done = std::move(done)](Status adopted) mutable {
+    auto swapped = [owner, own_end, done = std::move(done)](Status adopted) mutable {
       if (owner.ended()) return done(PartitionClosed());
       if (!adopted) return done(std::unexpected(std::move(adopted).error()));
-      if (KRONIKA_PLANTED("staged-manifest-forgotten-early")) {
-        KvBatch batch;
-        staged_->ForgetAll(batch);
-        log_.environment().kv.Apply(std::move(batch), Durability::kSynced, [](Status) {});
-      }
       done(own_end);
     };
-    if (KRONIKA_PLANTED("install-not-swapped-in")) return swapped({});
     SwapFolders(std::move(swapped));
   };
   if (!replaced_)

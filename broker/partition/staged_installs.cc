@@ -8,14 +8,12 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
-#include "base/planted.h"
 #include "broker/model/store_keys.h"
 
 namespace kronika::broker {
 namespace {
 
 constexpr std::uint32_t kStagedMagic = 0x3149504B;  // "KPI1"
-constexpr std::size_t kPlantedBytesMax = 120'000;   // an entry's of a journal with files of 1 MiB
 
 std::unexpected<Error> Corrupt(std::string text) {
   return Fail(ErrorCode::kCorruption, std::move(text), "install");
@@ -41,16 +39,12 @@ Result<StagedInstall> DecodeStagedInstall(Index index, Bytes record) {
 }
 
 std::string StagedKey(GroupId group, const StagedInstall& staged) {
-  if (KRONIKA_PLANTED("staged-manifest-by-group"))
-    return fmt::format("{}{:08x}/", kStagedPrefix, group.value);
   return fmt::format("{}{:08x}/{:016x}-{:08x}-{:08x}", kStagedPrefix, group.value,
                      staged.index.value, staged.bytes, staged.crc);
 }
 
 void StagedInstalls::Stage(Index index, const wal::Manifest& manifest, Done<std::string> done) {
   std::string text = wal::EncodeManifest(manifest);
-  if (text.size() > kPlantedBytesMax && KRONIKA_PLANTED("large-manifest-refused"))
-    return done(Fail(ErrorCode::kInvalidArgument, "larger than a record of the journal"));
   const StagedInstall staged{index, static_cast<std::uint32_t>(text.size()),
                              crc32c::Value(AsBytes(text))};
   KvBatch batch;
@@ -63,9 +57,7 @@ void StagedInstalls::Stage(Index index, const wal::Manifest& manifest, Done<std:
     self->last_manifest_ = std::make_unique<wal::Manifest>(std::move(manifest));
     done(EncodeStagedInstall(staged));
   };
-  const auto durability =
-      KRONIKA_PLANTED("staged-manifest-not-synced") ? Durability::kBuffered : Durability::kSynced;
-  kv_.Apply(std::move(batch), durability, std::move(written));
+  kv_.Apply(std::move(batch), Durability::kSynced, std::move(written));
 }
 
 Result<wal::Manifest> StagedInstalls::Take(Index index, Bytes record) {

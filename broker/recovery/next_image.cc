@@ -5,7 +5,6 @@
 #include <map>
 #include <utility>
 
-#include "base/planted.h"
 #include "metadata/identity/identity.h"
 #include "metadata/image/wish.h"
 
@@ -36,7 +35,7 @@ void GoAboveAllSeen(Image& next, const Survivors& survivors) {
   next.applied = {index + kIndexMargin};
   next.epoch_floor = next.epoch_floor + kTermMargin;
   next.name_floors = {};  // all lie below that
-  if (!KRONIKA_PLANTED("producer-ids-given-again")) next.next_producer_id += kProducerIdMargin;
+  next.next_producer_id += kProducerIdMargin;
 }
 
 // As they are now, whatever later state of them the metadata knew.

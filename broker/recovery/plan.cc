@@ -8,7 +8,6 @@
 #include <set>
 #include <utility>
 
-#include "base/planted.h"
 #include "broker/membership/peer_guard.h"
 #include "broker/recovery/next_image.h"
 #include "metadata/image/wish.h"
@@ -79,9 +78,7 @@ Candidate BestOf(const Candidates& candidates) {
   const auto applied = [](const Candidate& each) { return each.replica->applied; };
   const LogPoint certain = applied(std::ranges::max(candidates, {}, applied));
   return std::ranges::max(candidates, {}, [&](const Candidate& each) {
-    return std::pair(
-        each.replica->Has(certain) || KRONIKA_PLANTED("newest-log-is-the-best"),
-        KRONIKA_PLANTED("first-survivor-is-the-best") ? LogPoint{} : each.replica->last());
+    return std::pair(each.replica->Has(certain), each.replica->last());
   });
 }
 
@@ -140,8 +137,7 @@ class Planner {
   RecoveryPlan Plan(Generation generation, Rng& rng) {
     SortBrokers();
     for (const Survey* survivor : survivors_) {
-      if (plan_.doubt.empty() && !KRONIKA_PLANTED("survivors-never-doubted"))
-        plan_.doubt = WhyDoubted(*survivor, survivors_, image_);
+      if (plan_.doubt.empty()) plan_.doubt = WhyDoubted(*survivor, survivors_, image_);
       plan_.needed = plan_.needed || survivor->hold || !plan_.doubt.empty();
       survivor->image->topics.ForEach([&](const Uuid& id, const metadata::TopicPtr& topic) {
         if (!image_.topics.Find(id)) forgotten_.insert(topic->name);

@@ -168,7 +168,7 @@ void Survivor::NoteHeld(const raft::PeerHello& peer) {
 // A held broker that is switched off says no hello, and still has the records.
 void Survivor::LoadHeldPeers() {
   const auto stored = environment_.kv.Scan(kHeldPeerPrefix);
-  if (!stored || KRONIKA_PLANTED("held-peer-forgotten")) return;
+  if (!stored) return;
   for (const auto& [key, value] : *stored) {
     BrokerId peer;
     const auto parsed =
@@ -180,8 +180,8 @@ void Survivor::LoadHeldPeers() {
 // A broker without a metadata log is of no generation yet.
 raft::HelloVerdict Survivor::CheckHello(const raft::PeerHello& peer) {
   const raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
-  const bool both_have_one = metadata && metadata->status().last != Index{} &&
-                             peer.metadata_end != 0 && !KRONIKA_PLANTED("generations-mix");
+  const bool both_have_one =
+      metadata && metadata->status().last != Index{} && peer.metadata_end != 0;
   // The ids of strangers would pile up.
   const metadata::Broker* known = environment_.machine.image()->FindBroker(peer.broker);
   if (known && peer.metadata_end != 0) greeted_[peer.broker] = environment_.loop.Now();

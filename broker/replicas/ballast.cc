@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "base/planted.h"
 #include "base/rng.h"
 
 namespace kronika::broker {
@@ -38,7 +37,7 @@ Slice RandomChunk(std::uint64_t position, std::uint64_t bytes) {
 }  // namespace
 
 void Ballast::OnFree(std::uint64_t free_bytes) {
-  if (bytes_ == 0 || KRONIKA_PLANTED("no-ballast")) return;
+  if (bytes_ == 0) return;
   if (state_ == State::kUnknown) return Find();
   if (state_ == State::kBusy) return;
   const bool may_cut = ++seconds_since_cut_ >= pause_seconds_ && held_bytes_ > kRestBytes;

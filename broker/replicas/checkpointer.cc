@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/planted.h"
 #include "base/steps.h"
 #include "broker/model/store_keys.h"
 #include "broker/partition/log_failure.h"
@@ -76,7 +75,7 @@ void Checkpointer::Start() {
 
 void Checkpointer::Stop() {
   environment_.loop.Cancel(timer_);
-  if (!KRONIKA_PLANTED("checkpoint-outlives-groups")) scope_.End();
+  scope_.End();
 }
 
 void Checkpointer::OnTimer() {
@@ -88,8 +87,7 @@ void Checkpointer::OnTimer() {
   }
   if (running_ || environment_.loop.Now() < not_before_) return;
   const bool wanted = environment_.journal.WantsCheckpoint();
-  const bool due =
-      environment_.loop.Now() >= due_ && !KRONIKA_PLANTED("checkpoints-by-volume-only");
+  const bool due = environment_.loop.Now() >= due_;
   if (!wanted && !due) return;
   auto pass = std::make_shared<Pass>();
   pass->periodic = !wanted;
@@ -167,7 +165,7 @@ void Checkpointer::NextGroupLater(const std::shared_ptr<Pass>& pass) {
 void Checkpointer::StartGroup(const std::shared_ptr<Pass>& pass, raft::Group& group, int tries) {
   const GroupId id = group.id();
   // While a broker catches up some group is always swapping an install in, and no pass would end.
-  if (!group.may_checkpoint() && tries > 0 && !KRONIKA_PLANTED("swap-fails-the-checkpoint")) {
+  if (!group.may_checkpoint() && tries > 0) {
     scope_.RunAfter(kBusyGroupPause, [this, pass, id, tries] {
       raft::Group* again = environment_.groups.Find(id);
       if (again == nullptr || added_.contains(id)) return GroupDone(pass, {});
@@ -222,8 +220,8 @@ bool Checkpointer::ReleaseSome(Pass& pass) {
     if (!pass.status) {
       // What it captured lies in the store; nobody has released it.
       raft::Group* group = environment_.groups.Find(id);
-      if (group && !KRONIKA_PLANTED("given-up-pass-forgets")) group->CheckpointAgain();
-    } else if (!added_.contains(id) || KRONIKA_PLANTED("checkpoint-releases-successor")) {
+      if (group) group->CheckpointAgain();
+    } else if (!added_.contains(id)) {
       environment_.journal.ReleaseTo(id, applied);  // 3
     }
   }
@@ -257,8 +255,6 @@ void Checkpointer::Mark(const std::shared_ptr<Pass>& pass) {
   }
   KvBatch batch;
   batch.Put(std::string(kCheckpointKey), EncodeMark(mark));
-  auto durability =
-      KRONIKA_PLANTED("checkpoint-not-synced") ? Durability::kBuffered : Durability::kSynced;
   auto on_stored = [this, pass, mark](Status stored) {  // 5
     if (!stored) return End(pass, std::move(stored));
     last_ = mark;
@@ -266,7 +262,7 @@ void Checkpointer::Mark(const std::shared_ptr<Pass>& pass) {
     auto recorded = [this, pass](Status status) { End(pass, std::move(status)); };  // 6
     environment_.journal.Checkpoint(mark, scope_.Guard(recorded));
   };
-  environment_.kv.Apply(std::move(batch), durability, scope_.Guard(on_stored));
+  environment_.kv.Apply(std::move(batch), Durability::kSynced, scope_.Guard(on_stored));
 }
 
 void Checkpointer::End(const std::shared_ptr<Pass>& pass, Status status) {

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "broker/partition/replica_tiers.h"
 #include "broker/replicas/replicas.h"
 #include "metadata/controller/hidden_topics.h"
@@ -20,8 +19,7 @@ constexpr Duration kDiscardTimeout = std::chrono::seconds(2);
 
 op::DeleteTopics::Request Discards::Choose(const metadata::Image& image, std::uint64_t free_bytes) {
   const std::uint64_t reserve = environment_.disk_reserve_bytes;
-  const std::uint64_t reserves = KRONIKA_PLANTED("hidden-topics-fill-the-disk") ? 1 : 2;
-  const std::uint64_t enough = std::max(reserves * reserve, kFreeBytesMin);
+  const std::uint64_t enough = std::max(2 * reserve, kFreeBytesMin);
   auto shed_before = std::exchange(shed_since_, {});
   if (free_bytes >= enough || !environment_.gate.Check()) return {};
   // It is a relief already if producers are taken again.

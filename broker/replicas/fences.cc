@@ -1,7 +1,6 @@
 // See fences.h.
 #include "broker/replicas/fences.h"
 
-#include "base/planted.h"
 #include "metadata/image/directory_claim.h"
 
 namespace kronika::broker {
@@ -39,8 +38,7 @@ void Fences::RemoveStored(GroupId group) {
 // (SAFETY A3). That the partition was deleted is final.
 bool Fences::StaysFenced(GroupId group, const metadata::PartitionRef& place,
                          const metadata::Image& image, Index metadata_last) const {
-  if (!place || !fenced_.contains(group) || KRONIKA_PLANTED("fenced-replica-founded-again"))
-    return false;
+  if (!place || !fenced_.contains(group)) return false;
   const raft::ReplicaId self = place.partition->members.ReplicaOf(self_);
   const bool same =
       metadata::PlacedIn(image, self, directory_) && self.incarnation.value <= metadata_last.value;

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
 #include "wal/log/segment/directory.h"
 
 namespace kronika::broker {
@@ -22,7 +21,7 @@ bool FolderTable::Acquire(const std::string& folder, GroupId group) {
 // A group's next replica may come and go while its folder retires. Retiring that again would take
 // it from whoever has it by then.
 bool FolderTable::Owns(GroupId group, const std::string& folder) const {
-  if (retiring_.contains(folder) && !KRONIKA_PLANTED("folder-retired-twice")) return false;
+  if (retiring_.contains(folder)) return false;
   const auto owner = owners_.find(folder);
   return owner != owners_.end() && owner->second == group;
 }
@@ -42,7 +41,7 @@ void FolderTable::Retire(const std::string& folder, GroupId group,
 // A file that is just being made would bring the folder back, so what is under way ends first.
 void FolderTable::RetireBy(Instant deadline, const std::string& folder, GroupId group,
                            const std::weak_ptr<const void>& in_use) {
-  if (!in_use.expired() && !KRONIKA_PLANTED("folder-removed-in-use") && scope_.Now() < deadline) {
+  if (!in_use.expired() && scope_.Now() < deadline) {
     scope_.RunAfter(kInUsePoll, [=, this] { RetireBy(deadline, folder, group, in_use); });
     return;
   }

@@ -3,8 +3,6 @@
 
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::broker {
 namespace {
 
@@ -16,8 +14,7 @@ StartsFrom ChooseLife(const raft::ReplicaRecord* stored, const raft::RecoveredGr
   const auto begun = std::pair(created.generation, created.self.incarnation);
   const auto kept = std::pair(stored->generation, stored->self.incarnation);
   if (begun < kept) return StartsFrom::kContradiction;
-  return begun > kept && !KRONIKA_PLANTED("manifest-decides-before-created") ? StartsFrom::kJournal
-                                                                             : StartsFrom::kStore;
+  return begun > kept ? StartsFrom::kJournal : StartsFrom::kStore;
 }
 
 }  // namespace

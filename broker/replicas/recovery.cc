@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <set>
 
-#include "base/planted.h"
 #include "broker/replicas/group_start.h"
 #include "metadata/image/directory_claim.h"
 #include "raft/group/replica_record.h"
@@ -39,9 +38,7 @@ bool Succeeds(Incarnation newest, const FencedReplica& fenced) {
 
 // False: they do not lie behind the manifest's end, so opening the log would remove them.
 bool FindWrittenAhead(const wal::LastReference& last, Recovery::Restart& restart) {
-  if (last.index <= restart.spec.recovered.start.index ||
-      KRONIKA_PLANTED("start-cuts-what-is-referred-to"))
-    return true;
+  if (last.index <= restart.spec.recovered.start.index) return true;
   if (restart.install || restart.manifest.segments.empty()) return false;
   const wal::SegmentManifest& segment = restart.manifest.segments.back();
   std::uint64_t end = segment.bytes;
@@ -159,15 +156,13 @@ bool WasUnplaced(GroupId group, raft::ReplicaId replica, const metadata::Image& 
   const auto place = image.FindGroup(group);
   const raft::ReplicaId placed =
       place ? place.partition->members.ReplicaOf(replica.broker) : raft::ReplicaId{};
-  return replica != placed && replica.incarnation.value <= image.applied.value &&
-         !KRONIKA_PLANTED("missed-removals-kept");
+  return replica != placed && replica.incarnation.value <= image.applied.value;
 }
 
 Recovery Recover(RecoveredReplicas& held, const metadata::Image& image, BrokerId self,
                  const Uuid& directory) {
   Recovery out;
   for (const GroupId id : GroupsWithTraces(held)) Judge(id, held, out);
-  if (KRONIKA_PLANTED("missing-replica-created-again")) return out;
   image.groups.ForEach([&](GroupId id, const metadata::GroupPlace&) {
     const auto place = image.FindGroup(id);
     const auto placed = place ? place.partition->members.ReplicaOf(self) : raft::ReplicaId{};

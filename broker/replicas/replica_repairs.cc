@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "base/planted.h"
 #include "broker/controller/testimony.h"
 #include "broker/rpc/operations.h"
 #include "metadata/image/directory_claim.h"
@@ -76,7 +75,7 @@ bool ReplicaRepairs::Exhausted(GroupId group) {
   while (!last_hour_.empty() && now - last_hour_.front() > std::chrono::hours(1))
     last_hour_.pop_front();
   const bool often = repairs_[group] >= kPerReplicaMax || last_hour_.size() >= kPerHourMax;
-  if (!often || KRONIKA_PLANTED("repaired-for-ever")) return false;
+  if (!often) return false;
   if (told_.emplace(group, "").second) {
     environment_.log.Error(
         "group {}: this replica stays fenced: replicas are damaged again after they were copied "
@@ -99,7 +98,7 @@ void ReplicaRepairs::AskLeader(const Repair& repair, BrokerId leader) {
                                  : Result<Testimony>(std::unexpected(answer.error()));
         const bool safe =
             said && std::ranges::find(said->led_without, repair.group) != said->led_without.end();
-        if (safe || KRONIKA_PLANTED("last-copy-given-up")) return AskController(repair);
+        if (safe) return AskController(repair);
         if (said) return Wait(repair.group, "the others are no majority");
         if (said.error().code == ErrorCode::kUnsupported)
           Wait(repair.group, "its leader's broker has to be upgraded");

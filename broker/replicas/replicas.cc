@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/moves.h"
 #include "metadata/image/directory_claim.h"
@@ -75,9 +74,7 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
     auto local = environment_.groups.Find(id);
     // A start replays records that are older than the replica: what they placed here was its
     // predecessor (SAFETY A14).
-    if (local && local->self().incarnation.value > image->applied.value &&
-        !KRONIKA_PLANTED("older-record-removes-replica"))
-      continue;
+    if (local && local->self().incarnation.value > image->applied.value) continue;
     if (local && local->self() != self) {
       Remove(id);  // gone, or replaced by a newer incarnation of this broker
       local = nullptr;
@@ -109,9 +106,7 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
       Replica* replica = FindGroup(partition->group);
       if (!replica) continue;
       replica->log().SetSettings(settings);
-      if ((change.after->hidden || change.before->hidden) &&
-          !KRONIKA_PLANTED("fetch-waits-on-hidden-topic"))
-        replica->waiters().NotifyChanged();
+      if (change.after->hidden || change.before->hidden) replica->waiters().NotifyChanged();
       if (RaiseEpoch(partition->group, *change.after)) due_.insert(partition->group);
     }
   }
@@ -126,10 +121,8 @@ void Replicas::Create(const metadata::PartitionRef& place, raft::ReplicaId self,
     created.membership = partition.members.FoundingMembership();
     created.floor = partition.epoch_floor;
   }
-  raft::GroupSpec spec{.id = partition.group,
-                       .self = self,
-                       .created = created,
-                       .succeeds = succeeds_fenced && !KRONIKA_PLANTED("fenced-records-kept")};
+  raft::GroupSpec spec{
+      .id = partition.group, .self = self, .created = created, .succeeds = succeeds_fenced};
   spec.recovered.hard_state.term = created.floor;
   spec.recovered.start.membership = created.membership;
   wal::Manifest manifest{
@@ -194,8 +187,7 @@ void Replicas::PursueWish(const metadata::PartitionRef& place) {
 bool Replicas::RaiseEpoch(GroupId id, const metadata::Topic& topic) {
   raft::Group* group = environment_.groups.Find(id);
   if (!group || topic.hidden || group->status().role != raft::Role::kLeader) return false;
-  if (group->status().term > topic.epoch_floor || KRONIKA_PLANTED("undeleted-keeps-its-epoch"))
-    return false;
+  if (group->status().term > topic.epoch_floor) return false;
   group->Campaign(/*above=*/topic.epoch_floor);
   return true;
 }

@@ -2,7 +2,6 @@
 // leave it; see replicas.h.
 #include <utility>
 
-#include "base/planted.h"
 #include "broker/replicas/replicas.h"
 #include "wal/log/segment/directory.h"
 
@@ -141,7 +140,7 @@ void Replicas::LookForFolders(const std::set<std::string>& there) {
     }
     auto listed = [this, id = group](const Result<std::vector<DirEntry>>& files) {
       Replica* replica = FindGroup(id);
-      if (files && !KRONIKA_PLANTED("new-folder-taken-for-gone")) return;
+      if (files) return;
       if (replica == nullptr || replica->LogBytes() == 0) return;
       replica->log().AllInSegments() ? SetAside(id) : ReadFirstBatch(*replica);
     };
@@ -205,8 +204,7 @@ void Replicas::RemoveUnplaced(const metadata::Image& image) {
   // Records that are applied again may make a deleted topic of its name, and delete it again.
   for (const GroupId id : awaited_.with_folder()) {
     const Replica* partition = FindGroup(id);
-    if (partition && !KRONIKA_PLANTED("replay-takes-successors-folder"))
-      folders_.Reserve(partition->directory(), id);
+    if (partition) folders_.Reserve(partition->directory(), id);
   }
   if (gone.empty()) return;
   std::map<std::string, int> users;
@@ -241,7 +239,6 @@ void Replicas::Remove(GroupId group) {
 // Its entries would stay in the journal for ever, and the next topic of its name would wait for its
 // folder.
 void Replicas::RemoveFenced(GroupId group) {
-  if (KRONIKA_PLANTED("fenced-replica-stays") && Unfence(group)) return;
   if (!fences_.Remove(group)) return;
   RemoveFromJournal({.group = group, .directory = folders_.FolderOf(group)});
 }

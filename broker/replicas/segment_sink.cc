@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "base/planted.h"
 #include "metadata/image/format_version.h"
 
 namespace kronika::broker {
@@ -11,9 +10,7 @@ namespace kronika::broker {
 SegmentSink::SegmentSink(Loop& loop, wal::Journal& journal, Replicas& replicas,
                          const Checkpointer& checkpointer, std::uint32_t stored_version)
     : watchdog_(loop), journal_(journal), checkpointer_(checkpointer) {
-  if (stored_version >= metadata::kVersionOfReferences ||
-      KRONIKA_PLANTED("references-before-the-raise"))
-    stored_after_ = 0;
+  if (stored_version >= metadata::kVersionOfReferences) stored_after_ = 0;
   journal_.SetPayloadSink(
       [this, &replicas](const wal::PayloadRun& run, Done<wal::RunReferences> done) {
         if (!stored_after_ || checkpointer_.counters().completed < *stored_after_) return false;

@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "base/loop.h"
-#include "base/planted.h"
 #include "base/result.h"
 
 namespace kronika::broker {
@@ -28,7 +27,7 @@ class WriteWatchdog {
   Done<T> Watch(Done<T> done) {
     std::erase_if(began_, [](const auto& each) { return each.expired(); });
     const auto began = std::make_shared<const Instant>(loop_.Now());
-    if (!KRONIKA_PLANTED("segment-write-unwatched")) began_.emplace_back(began);
+    began_.emplace_back(began);
     return [began, done = std::move(done)](Result<T> written) mutable { done(std::move(written)); };
   }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "broker/rpc/operations.h"
 
 namespace kronika::broker {
@@ -65,7 +64,7 @@ void ControllerLink::Watch(const std::shared_ptr<Question>& question, Attempt at
     if (question->attempts != attempt.number) return;
     const BrokerId now = environment_.controller();
     const bool moved = now != attempt.controller && now != kNoBroker;
-    if (moved && !KRONIKA_PLANTED("hanging-controller-waited-for")) return Try(question);
+    if (moved) return Try(question);
     Watch(question, attempt);
   });
 }

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/planted.h"
 #include "metadata/balance/commands.h"
 #include "metadata/controller/alter_quotas.h"
 #include "metadata/identity/additions.h"
@@ -49,8 +48,7 @@ const OperationSpec& SpecOf(CallKind kind) {
 // A request that comes twice must not bring back the id of a topic that was deleted in between
 // (SAFETY A4).
 void CreateTopics::DrawIds(Rng& rng, Request& request) {
-  for (auto& topic : request.topics)
-    topic.id = KRONIKA_PLANTED("topic-id-comes-back") ? Uuid{{1}} : metadata::DrawUuid(rng);
+  for (auto& topic : request.topics) topic.id = metadata::DrawUuid(rng);
 }
 
 Result<Plan<TopicResults>> CreateTopics::Decide(const View& view, const Request& request) {

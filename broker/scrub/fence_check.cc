@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "base/planted.h"
 #include "broker/rpc/calls.h"
 #include "broker/rpc/payload_parts.h"
 
@@ -33,7 +32,7 @@ FenceCheck::FenceCheck(Loop& loop, raft::Calls& calls, std::function<bool(GroupI
         const auto checking = weak.lock();
         if (!checking || !is_open_voter(*group))
           return answer(Fail(ErrorCode::kUnavailable, "its replica is no open voter"));
-        if (checking->contains(*group) && !KRONIKA_PLANTED("two-replicas-fenced-at-once"))
+        if (checking->contains(*group))
           return answer(Fail(ErrorCode::kBusy, "its replica is damaged, too"));
         answer(Slice());
       });

@@ -6,8 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::broker {
 namespace {
 
@@ -61,9 +59,7 @@ void ReplicaComparison::Take(BrokerId from, Result<DigestAnswer> answer) {
 
 ReplicaComparison::Verdict ReplicaComparison::Judge() const {
   if (!own_.digest || !peer_.digest) return Verdict::kUnknown;
-  return own_.digest == peer_.digest || KRONIKA_PLANTED("digests-not-compared")
-             ? Verdict::kEqual
-             : Verdict::kDifferent;
+  return own_.digest == peer_.digest ? Verdict::kEqual : Verdict::kDifferent;
 }
 
 void ReplicaComparison::AgainSoon(std::string_view why, Next next) {

@@ -250,7 +250,7 @@ void InFlightRecords::ApplyAck(AckType type, const RangeMap<Lock>::Part& held, T
       counts_.accepted += range.size();
       [[fallthrough]];
     case AckType::kGap:
-      if (!KRONIKA_PLANTED("share-accept-keeps-lock")) locked_.Erase(range);
+      locked_.Erase(range);
       return End(range);
     case AckType::kRelease:
       counts_.released += range.size();

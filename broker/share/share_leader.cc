@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "broker/share/lag_parts.h"
 
 namespace kronika::broker {
@@ -116,12 +115,6 @@ void ShareLeader::BeginAt(ShareChange opening, std::uint64_t number) {
   if (!HasRoomFor(group)) return EndOpening(group, KafkaError::kPolicyViolation);
   if (!host_.state().Admits(opening))
     return EndOpening(group, KafkaError::kCoordinatorNotAvailable);
-  if (KRONIKA_PLANTED("share-start-not-committed")) {
-    const ShareGroupState state{opening.epoch, opening.cursor};
-    partitions_.emplace(group, std::make_unique<SharePartition>(context_, group, state));
-    writer_.Add(std::move(opening));
-    return EndOpening(group, KafkaError::kNone);
-  }
   Propose(std::move(opening), scope_.Guard([this, group, number](KafkaError error) {
     if (IsOpening(group, number)) EndOpening(group, error);
   }));
@@ -134,8 +127,7 @@ void ShareLeader::EndOpening(const std::string& group, KafkaError error) {
 }
 
 bool ShareLeader::CommittedSince(Mark mark) const {
-  return (mark.term == host_.term() && host_.applied() > mark.last_sent) ||
-         KRONIKA_PLANTED("share-fetch-without-quorum");
+  return mark.term == host_.term() && host_.applied() > mark.last_sent;
 }
 
 void ShareLeader::Reset(const std::string& group, ShareEpoch epoch, std::int64_t start,

@@ -122,7 +122,7 @@ const ShareGroupState* ShareState::Find(std::string_view group) const {
 bool ShareState::Admits(const ShareChange& change) const {
   if (const ShareGroupState* state = Find(change.group)) {
     if (change.kind == ShareChange::Kind::kOpen) return false;
-    return change.epoch > state->epoch || KRONIKA_PLANTED("share-reset-repeated");
+    return change.epoch > state->epoch;
   }
   const auto deleted = std::ranges::find(deletions_, change.group, &Deletion::group);
   return deleted == deletions_.end() || change.epoch > deleted->epoch;
@@ -159,7 +159,6 @@ void ShareState::Apply(const ShareChange& change) {
 }
 
 void ShareState::Trim(std::int64_t log_start) {
-  if (KRONIKA_PLANTED("share-trimmed-too-far")) ++log_start;
   for (auto& [group, state] : groups_) {
     state.unfinished.Erase({0, log_start});
     state.cursor = std::max(state.cursor, log_start);

@@ -4,15 +4,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "wal/log/local_tier.h"
 
 namespace kronika::broker {
 
 std::int64_t RemoteRetention::Plan(const wal::RetentionRules& rules, std::int64_t now_ms) {
   const wal::CatalogPtr catalog = host_.CurrentCatalog();
-  const std::int64_t local_from =
-      KRONIKA_PLANTED("tiers-counted-twice") ? 0 : catalog->end_offset();
+  const std::int64_t local_from = catalog->end_offset();
   const std::uint64_t end =
       catalog->end_position() + wal::BytesFrom(*host_.LeaderLog(), local_from);
   const auto stays = [rules, now_ms, end](const wal::Span& span) {

@@ -76,8 +76,7 @@ std::optional<Uploader::Plan> Uploader::PlanUpload() const {
   if (log == nullptr || settings.restoring || settings.remote.deletes_uploaded) return std::nullopt;
   const wal::CatalogPtr catalog = host_.CurrentCatalog();
   const bool matters = settings.remote.uploads || !catalog->spans.empty();
-  if (matters && MayUpload() && IsOutranked(*catalog, *tiering_->environment().image()) &&
-      !KRONIKA_PLANTED("abandoned-history-stays-newest"))
+  if (matters && MayUpload() && IsOutranked(*catalog, *tiering_->environment().image()))
     return Plan{
         .kind = catalog->kind, .chain = catalog->chain, .end_offset = catalog->end_offset()};
   if (!settings.remote.uploads) return std::nullopt;

@@ -3,8 +3,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
-
 namespace kronika::metadata {
 namespace {
 
@@ -165,7 +163,6 @@ bool AclStore::Remove(const Acl& acl) {
   const Rules* before = RulesAt(acl);
   Rules rules = before ? *before : Rules();
   if (std::erase(rules, Rule{acl.host, acl.operation, acl.permission}) == 0) return false;
-  if (rules.size() > 1 && KRONIKA_PLANTED("acl-removal-takes-neighbours")) rules.pop_back();
   SetRulesAt(acl, std::move(rules));
   --size_;
   return true;

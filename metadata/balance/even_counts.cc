@@ -4,7 +4,6 @@
 #include <optional>
 #include <tuple>
 
-#include "base/planted.h"
 #include "metadata/balance/goals.h"
 
 namespace kronika::metadata {
@@ -68,8 +67,7 @@ class CountEvener {
   }
 
   bool KeepsTopicEven(const Item& item, const Node& from, const Node& to) const {
-    return Of(layout_.CountsOf(item.topic, from)) > Of(layout_.CountsOf(item.topic, to)) ||
-           KRONIKA_PLANTED("evening-undoes-itself");
+    return Of(layout_.CountsOf(item.topic, from)) > Of(layout_.CountsOf(item.topic, to));
   }
 
   bool MoveOne(Item& item) { return of_leaders() ? MoveLeader(item) : MoveReplica(item); }

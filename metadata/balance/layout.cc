@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/contains.h"
-#include "base/planted.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/moves.h"
 #include "metadata/controller/placement.h"
@@ -125,9 +124,8 @@ void Layout::AddItem(const Partition& partition) {
                                         .places = NodesOf(members.voters),
                                         .led = bytes != facts_.bytes.end()});
   if (item.led) item.bytes = bytes->second;
-  const bool pinned = partition.pinned && !KRONIKA_PLANTED("pins-ignored");
-  item.movable =
-      item.led && !pinned && !members.wish && std::ranges::all_of(item.places, &Node::live);
+  item.movable = item.led && !partition.pinned && !members.wish &&
+                 std::ranges::all_of(item.places, &Node::live);
   if (pinned) plan_.pinned.push_back(partition.group);
   Count(item, 1);
   const auto failing = facts_.failing.find(partition.group);
@@ -225,9 +223,7 @@ std::int64_t Layout::Overlap(const Places& places, const Node* except, const Nod
 
 bool Layout::HasRoom(const Node& node, const Item& item, MoveReason reason) const {
   if (node.unfit && reason > MoveReason::kFactor) return false;
-  const std::uint64_t on_the_way =
-      KRONIKA_PLANTED("incoming-bytes-uncounted") ? 0 : node.incoming_bytes;
-  const std::uint64_t added = on_the_way + (Stores(node, item) ? 0 : item.bytes);
+  const std::uint64_t added = node.incoming_bytes + (Stores(node, item) ? 0 : item.bytes);
   const auto percent =
       static_cast<std::uint64_t>(FullestPercent(facts_.settings.balance_disk_percent, reason));
   return added < node.disk.usable_bytes &&
@@ -235,8 +231,7 @@ bool Layout::HasRoom(const Node& node, const Item& item, MoveReason reason) cons
 }
 
 bool Layout::MayTake(const Item& item, const Node& from, const Node& to, MoveReason reason) const {
-  const bool keeps_racks = Overlap(item.places, &from, to) <= Overlap(item.places, &from, from) ||
-                           KRONIKA_PLANTED("evening-ignores-racks");
+  const bool keeps_racks = Overlap(item.places, &from, to) <= Overlap(item.places, &from, from);
   return keeps_racks && std::ranges::count(item.places, &to) == 0 && HasRoom(to, item, reason);
 }
 

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
 #include "metadata/balance/goals.h"
 #include "metadata/balance/throttled_repairs.h"
 
@@ -17,7 +16,7 @@ std::int64_t SecondsUp(std::int64_t ms) {
 }
 
 std::string WhyNothingMoves(const BalanceFacts& facts, const std::vector<BrokerId>& brokers) {
-  if (3 * facts.away_ms.size() > brokers.size() && !KRONIKA_PLANTED("repairs-in-an-outage")) {
+  if (3 * facts.away_ms.size() > brokers.size()) {
     return fmt::format(
         "{} of {} brokers are away, which is more than a third: bring them back, or "
         "decommission those that are dead",
@@ -37,7 +36,7 @@ std::string WhyAwaited(const BalanceFacts& facts, BrokerId id) {
     return fmt::format("broker {} is {}", id.value, NameOf(state));
   const auto away = facts.away_ms.find(id);
   if (away == facts.away_ms.end()) return "";
-  if (facts.held.contains(id) && !KRONIKA_PLANTED("held-broker-replaced"))
+  if (facts.held.contains(id))
     return fmt::format("broker {} is held, and a person has to decide: see recover.md", id.value);
   const std::int64_t left_ms = facts.settings.balance_repair_after_ms - away->second;
   if (left_ms <= 0) return "";
@@ -52,7 +51,7 @@ std::string WhyUnsettled(const BalanceFacts& facts) {
       return fmt::format("broker {} has replicas that are not in sync", id.value);
   }
   const std::int64_t left_ms = facts.settings.balance_settle_ms - facts.steady_ms;
-  if (left_ms <= 0 || KRONIKA_PLANTED("moves-in-a-rolling-restart")) return "";
+  if (left_ms <= 0) return "";
   return fmt::format(
       "a broker or the controller has changed lately; moves may begin in {} s "
       "(balance.settle.ms)",

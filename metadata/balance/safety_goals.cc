@@ -7,7 +7,6 @@
 #include <tuple>
 
 #include "base/contains.h"
-#include "base/planted.h"
 #include "metadata/balance/goals.h"
 
 namespace kronika::metadata {
@@ -165,8 +164,7 @@ void RelieveDisks(Layout& layout) {
 void DropSurplus(Layout& layout) {
   const BalanceFacts& facts = layout.facts();
   const auto is_checked = [&](raft::ReplicaId learner) {
-    return (!facts.away_ms.contains(learner.broker) && !facts.behind.contains(learner.broker)) ||
-           KRONIKA_PLANTED("surplus-dropped-unchecked");
+    return !facts.away_ms.contains(learner.broker) && !facts.behind.contains(learner.broker);
   };
   for (Layout::Item& item : layout.items()) {
     const GroupMembers& members = item.partition->members;

@@ -77,8 +77,7 @@ MoveSchedule::Fit MoveSchedule::FitOf(const Image& image, const PlannedMove& mov
   };
   if (std::ranges::any_of(move.to, is_barred)) return Fit::kNever;
   if (move.reason == MoveReason::kRepair) return Fit::kNow;
-  const bool pinned = place.partition->pinned && move.reason != MoveReason::kSurplus &&
-                      !KRONIKA_PLANTED("pins-ignored");
+  const bool pinned = place.partition->pinned && move.reason != MoveReason::kSurplus;
   return wish || pinned ? Fit::kNever : Fit::kNow;
 }
 

@@ -6,7 +6,6 @@
 #include <array>
 
 #include "base/check.h"
-#include "base/planted.h"
 
 namespace kronika::metadata {
 namespace {
@@ -91,7 +90,7 @@ TopicSettings ResolveSettings(const Topic& topic, const ConfigMap& defaults) {
   const bool compacts = policy.find("compact") != std::string_view::npos;
   const bool deletes = !topic.internal() && (!compacts || policy.contains("delete"));
   const bool restoring = !topic.internal() && topic.Config(kRestoreConfig) != nullptr;
-  const bool cleans = !restoring || KRONIKA_PLANTED("cleaned-while-restored");
+  const bool cleans = !restoring;
   const bool delivery_headers = IsSwitchedOn(topic, kDeliveryHeadersConfig);
   const bool takes_dead_letters = IsSwitchedOn(topic, kTakesDeadLettersConfig);
   const std::string_view compression = ValueInForce("compression.type", topic, defaults);

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
 #include "metadata/controller/controller.h"
 #include "metadata/image/directory_claim.h"
 #include "metadata/image/losses.h"
@@ -24,7 +23,6 @@ MembershipWished Target(const GroupMembers& members, GroupId group) {
 
 // Gives `broker` a new incarnation wherever it stands in `target`.
 void Renew(MembershipWished& target, BrokerId broker) {
-  if (KRONIKA_PLANTED("metadata-identity-reused")) return;
   auto renew = [&](std::vector<raft::ReplicaId>& replicas) {
     for (auto& replica : replicas) {
       if (replica.broker == broker) replica.incarnation = kPlacedHere;

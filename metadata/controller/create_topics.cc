@@ -8,7 +8,6 @@
 #include <set>
 #include <utility>
 
-#include "base/planted.h"
 #include "metadata/configs/topic_configs.h"
 #include "metadata/controller/batch_limits.h"
 #include "metadata/controller/candidates.h"
@@ -164,8 +163,7 @@ class TopicPlanner {
   // such a producer, a partition could take its batches for duplicates. The topic's id is random.
   void SkipProducerIds(const Uuid& topic, Records& records) {
     constexpr std::uint32_t kSkippedMin = 1 << 30;
-    if (std::exchange(skipped_producer_ids_, true) || KRONIKA_PLANTED("old-producer-ids-given-out"))
-      return;
+    if (std::exchange(skipped_producer_ids_, true)) return;
     const auto count = kSkippedMin + std::hash<Uuid>{}(topic) % kSkippedMin;
     records.emplace_back(ProducerIdsAllocated{.first = image_.next_producer_id,
                                               .count = static_cast<std::int32_t>(count)});

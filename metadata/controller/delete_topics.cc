@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <set>
 
-#include "base/planted.h"
 #include "metadata/controller/controller.h"
 #include "metadata/controller/hidden_topics.h"
 #include "metadata/controller/topic_rules.h"
@@ -37,14 +36,13 @@ TopicPtr TopicOf(const Image& image, const DeleteRequest& request) {
   if (request.intent == DeleteIntent::kUndo) return topic;
   if (request.intent == DeleteIntent::kUndoAs)
     return topic->name == request.new_name ? topic : nullptr;
-  return only_hidden && !KRONIKA_PLANTED("discard-takes-undeleted-topic") ? nullptr : topic;
+  return only_hidden ? nullptr : topic;
 }
 
 // Rights go by name, so a new name is as good as copying the records from one topic to another.
 bool MayRename(const ControllerView& view, const Topic& topic, std::string_view name) {
   const auto may = [&](Operation operation, std::string_view on) {
-    return IsAllowed(view.image, view.caller, operation, {ResourceType::kTopic, on}) ||
-           KRONIKA_PLANTED("undelete-as-passes-rights");
+    return IsAllowed(view.image, view.caller, operation, {ResourceType::kTopic, on});
   };
   return IsAllowedOnTopic(view.image, view.caller, Operation::kCreate, name) &&
          may(Operation::kWrite, name) && (!topic.hidden || may(Operation::kRead, topic.name));
@@ -59,8 +57,7 @@ bool IsPermitted(const ControllerView& view, const DeleteRequest& request, const
            (!topic->hidden || may(Operation::kDelete, topic->name));
   }
   if (topic) {
-    const bool creates =
-        request.intent == DeleteIntent::kUndo && !KRONIKA_PLANTED("undelete-without-create");
+    const bool creates = request.intent == DeleteIntent::kUndo;
     return may(Operation::kDelete, topic->name) &&
            (!creates || may(Operation::kCreate, topic->name));
   }
@@ -82,7 +79,7 @@ Record Deletion(const ControllerView& view, const DeleteRequest& request, const 
                     WhyNotKept(view, topic).empty();
   if (!kept) return TopicDeleted{.topic = topic.id, .epoch_floor = floor};
   return TopicHidden{.topic = topic.id,
-                     .epoch_floor = KRONIKA_PLANTED("hiding-leaves-epoch-floor") ? Term{} : floor,
+                     .epoch_floor = floor,
                      .grace = {.from_ms = view.wall_ms, .until_ms = view.wall_ms + grace_ms}};
 }
 

@@ -6,7 +6,6 @@
 #include <tuple>
 
 #include "base/contains.h"
-#include "base/planted.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/broker_states.h"
 #include "metadata/controller/moves.h"
@@ -33,7 +32,7 @@ class Departures {
     Sort();
     PlacementLoad load = waiting_.empty() ? PlacementLoad() : LoadOf(view_.image);
     for (const Partition* partition : waiting_) {
-      if (copying_ >= at_once_max && !KRONIKA_PLANTED("all-depart-at-once")) break;
+      if (copying_ >= at_once_max) break;
       const auto target = NewPlaces(partition->members, load);
       if (!target) continue;
       out.emplace_back(MoveTo(view_.image, *partition, *target));
@@ -127,8 +126,7 @@ bool MayTakeOver(const Image& image, std::vector<BrokerId> places, BrokerId leav
   if (!broker || !TakesReplicas(*broker) || Contains(places, successor)) return false;
   if (IsCordoned(image, successor)) return false;
   std::ranges::replace(places, leaves, successor);
-  return broker->state != BrokerState::kDrained || MostStayOn(image, places) ||
-         KRONIKA_PLANTED("leaves-onto-drained-brokers");
+  return broker->state != BrokerState::kDrained || MostStayOn(image, places);
 }
 
 Records PlanDepartures(const ControllerView& view, std::size_t at_once_max) {

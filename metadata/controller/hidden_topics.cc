@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/configs/topic_configs.h"
 #include "metadata/image/losses.h"
@@ -39,7 +38,6 @@ bool MayHaveObjects(const ControllerView& view, const Topic& topic, BrokerId bro
 }  // namespace
 
 std::string WhyNotKept(const ControllerView& view, const Topic& topic) {
-  if (KRONIKA_PLANTED("hidden-topic-in-the-way")) return "";
   for (const BrokerId broker : view.short_of_disk) {
     if (HasReplicaOn(topic, broker) && !MayHaveObjects(view, topic, broker))
       return fmt::format("broker {} is short of disk", broker.value);
@@ -61,7 +59,7 @@ std::vector<Removal> DueRemovals(const ControllerView& view, std::size_t topics_
   std::vector<Removal> out;
   for (const TopicPtr& topic : HiddenTopics(view.image)) {
     if (out.size() == topics_max) break;
-    const bool over = view.wall_ms >= topic->hidden->until_ms || KRONIKA_PLANTED("grace-cut-short");
+    const bool over = view.wall_ms >= topic->hidden->until_ms;
     std::string why = over ? "its delete.topic.grace.ms are over" : WhyNotKept(view, *topic);
     if (why.empty() && IsSurplus(view.image, *topic))
       why = fmt::format("more than {} deleted topics have its name", kHiddenPerNameMax);

@@ -1,7 +1,6 @@
 // The decision to raise the cluster's metadata version; see controller.h.
 #include <fmt/format.h>
 
-#include "base/planted.h"
 #include "metadata/controller/controller.h"
 
 namespace kronika::metadata {
@@ -25,7 +24,7 @@ Result<Records> RaiseFormatVersion(const ControllerView& view, std::uint32_t ver
             : fmt::format("broker {} knows up to version {}: upgrade its program", broker.value,
                           known->second);
   }
-  if (!missing.empty() && !KRONIKA_PLANTED("version-raised-over-old-brokers")) {
+  if (!missing.empty()) {
     return Fail(ErrorCode::kInvalidArgument,
                 fmt::format("metadata version {} is not known to all: {}", version, missing));
   }

@@ -5,7 +5,6 @@
 #include <tuple>
 
 #include "base/contains.h"
-#include "base/planted.h"
 #include "metadata/controller/placement.h"
 #include "metadata/image/format_version.h"
 #include "metadata/image/losses.h"
@@ -51,8 +50,7 @@ class Electorate {
   // The broker's replica as the next wish has it; not valid() if it is no member.
   raft::ReplicaId Present(const Broker& broker) const {
     raft::ReplicaId replica = members_.ReplicaOf(broker.id);
-    if (replica.valid() && Lost(replica) && !KRONIKA_PLANTED("metadata-identity-reused"))
-      replica.incarnation = kPlacedHere;
+    if (replica.valid() && Lost(replica)) replica.incarnation = kPlacedHere;
     return replica;
   }
 
@@ -71,7 +69,7 @@ class Electorate {
     if (!chooses_)
       return std::ranges::find(members_.founding, broker.id, &raft::ReplicaId::broker) !=
              members_.founding.end();
-    const bool live = Contains(view_.live, broker.id) || KRONIKA_PLANTED("the-silent-get-votes");
+    const bool live = Contains(view_.live, broker.id);
     return live && (broker.state == BrokerState::kServing || broker.state == BrokerState::kDrained);
   }
 

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
 #include "metadata/controller/refuse.h"
 #include "metadata/image/directory_claim.h"
 #include "metadata/image/format_version.h"
@@ -43,7 +42,7 @@ std::string CommandThatLetsIn(const Identity& identity) {
 
 Status CheckNewId(const Image& image, BrokerId broker) {
   const Broker* known = image.FindBroker(broker);
-  if (!known || KRONIKA_PLANTED("id-used-twice")) return {};
+  if (!known) return {};
   if (known->state == BrokerState::kGone) {
     return Refused(fmt::format("broker {} was decommissioned. {}", broker.value, WithNewId(image)));
   }

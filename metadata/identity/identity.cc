@@ -8,7 +8,6 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
-#include "base/planted.h"
 #include "metadata/image/directory_claim.h"
 
 namespace kronika::metadata {
@@ -269,7 +268,6 @@ std::string EncodeIdentity(const Identity& identity) {
   }
   for (const auto& voter : identity.voters) out += BrokerLine("voter", voter);
   for (const auto& contact : identity.contacts) {
-    if (KRONIKA_PLANTED("joiner-forgets-contacts")) break;
     out += fmt::format("contact {} {}\n", contact.broker.value, contact.peer.Describe());
   }
   out += access;

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "metadata/identity/identity_file.h"
 #include "metadata/image/directory_claim.h"
 
@@ -48,8 +47,7 @@ bool LifeBook::Confirm(std::uint64_t boot_epoch, std::uint64_t process_nonce) {
   if (named == identity_.lives.end() || named == identity_.lives.begin()) return false;
   if (std::exchange(confirmed_, process_nonce) == process_nonce) return false;
   const std::ptrdiff_t before = named - identity_.lives.begin();
-  const std::ptrdiff_t stay = KRONIKA_PLANTED("absent-peers-forgotten") ? 0 : kLivesForTheAbsent;
-  identity_.lives.erase(identity_.lives.begin(), named - std::min(before, stay));
+  identity_.lives.erase(identity_.lives.begin(), named - std::min(before, kLivesForTheAbsent));
   Write([](Status) {});  // what stays too long is only longer; the next start writes it, too
   return true;
 }

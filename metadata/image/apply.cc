@@ -11,7 +11,6 @@
 
 #include <fmt/format.h>
 
-#include "base/planted.h"
 #include "metadata/image/apply_bucket.h"
 #include "metadata/image/apply_tenants.h"
 #include "metadata/image/directory_claim.h"
@@ -100,7 +99,7 @@ Status Applier::operator()(const FormatVersionSet& record) {
   if (record.version <= next_->format_version) return Void("format version does not rise");
   const bool deletes_from_now_on =
       next_->format_version < kVersionOfLogStarts && record.version >= kVersionOfLogStarts;
-  if (deletes_from_now_on && !KRONIKA_PLANTED("old-topics-expire")) {
+  if (deletes_from_now_on) {
     next_->topics.ForEach([this](Uuid id, const TopicPtr&) { OpenTopic(id)->keeps_all = true; });
   }
   const bool founds = next_->format_version == 0;
@@ -233,7 +232,7 @@ Status Applier::operator()(const TopicCreated& record) {
   topic->origins = record.origins;
   KRONIKA_TRY(AdoptOrigins(*next_, *topic));
   // No topic's name has an '@', and a folder's name has 255 bytes at most.
-  if (folders_taken && !KRONIKA_PLANTED("successor-shares-folders"))
+  if (folders_taken)
     topic->folder = fmt::format("{:.200}@{}", record.name, record.topic.ToString());
   AddPartitions(*topic, record.partitions);
   next_->AddName(*topic);
@@ -342,7 +341,6 @@ Status Applier::Place(const GroupMembers& members, std::vector<raft::ReplicaId>&
 // The group's log may have carried out a part of the wish that `next` takes the place of, or all of
 // it: its replicas may be the ones that hold what was acknowledged (safety rule A13).
 void KeepSuperseded(GroupMembers& members, const MembershipWish& next) {
-  if (KRONIKA_PLANTED("superseded-wish-forgotten")) return;
   GroupMembers after{.voters = members.voters, .learners = members.learners, .wish = next};
   auto keep = [&](const std::vector<raft::ReplicaId>& placed) {
     for (const auto replica : placed) {

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <functional>
 
-#include "base/planted.h"
 #include "metadata/image/losses.h"
 
 namespace kronika::metadata {
@@ -93,8 +92,7 @@ bool IsReplaced(const Broker& known, const DirectoryClaim& claim) {
 Status CheckClaim(const Broker& known, const DirectoryClaim& claim, bool alive) {
   const auto id = claim.broker.value;
   const auto refused = std::bind_front(&RefusedDirectory, claim.broker, alive);
-  if (known.state == BrokerState::kGone && !KRONIKA_PLANTED("gone-broker-let-in"))
-    return refused(DecommissionedText(claim.broker), "");
+  if (known.state == BrokerState::kGone) return refused(DecommissionedText(claim.broker), "");
   if (IsReplaced(known, claim)) {
     return refused(
         fmt::format("broker {} has data directory {} now, and {} is one that it had before", id,
@@ -111,7 +109,7 @@ Status CheckClaim(const Broker& known, const DirectoryClaim& claim, bool alive) 
                     kOneIdTwice, ReplaceWith(claim.broker, claim.directory)));
   }
   const std::string advice = ReplaceAdvice(claim.broker);
-  if (Differ(known.format_nonce, claim.format_nonce) && !KRONIKA_PLANTED("formatted-again")) {
+  if (Differ(known.format_nonce, claim.format_nonce)) {
     return refused(
         fmt::format(
             "broker {} lost what it had promised: its directory was formatted again under UUID {}",
@@ -125,8 +123,7 @@ Status CheckClaim(const Broker& known, const DirectoryClaim& claim, bool alive) 
             id, claim.boot_epoch, known.boot_epoch),
         advice);
   }
-  if (claim.boot_epoch == known.boot_epoch && Differ(known.process_nonce, claim.process_nonce) &&
-      !KRONIKA_PLANTED("rolled-back-by-one")) {
+  if (claim.boot_epoch == known.boot_epoch && Differ(known.process_nonce, claim.process_nonce)) {
     return refused(fmt::format("another process was broker {} at boot epoch {}: its directory was "
                                "rolled back or copied",
                                id, claim.boot_epoch),
@@ -151,9 +148,7 @@ Status CheckLives(const Broker& known, const DirectoryClaim& claim, bool alive) 
         claim.broker.value, known.boot_epoch));
   }
   const auto life = std::ranges::find(claim.lives, known.boot_epoch, &raft::Life::boot_epoch);
-  if (life == claim.lives.end() || !Differ(life->process_nonce, known.process_nonce) ||
-      KRONIKA_PLANTED("copy-started-twice"))
-    return {};
+  if (life == claim.lives.end() || !Differ(life->process_nonce, known.process_nonce)) return {};
   return refused(fmt::format(
       "broker {} comes with boot epoch {} and was another process at boot epoch {}: its "
       "directory was rolled back or copied",
@@ -163,7 +158,6 @@ Status CheckLives(const Broker& known, const DirectoryClaim& claim, bool alive) 
 bool PlacedIn(const Image& image, raft::ReplicaId replica, Uuid directory) {
   const Broker* broker = image.FindBroker(replica.broker);
   if (!broker || !replica.valid()) return false;
-  if (KRONIKA_PLANTED("lost-replica-founded-again")) return true;
   return broker->directory == directory && replica.incarnation.value > broker->replaced_at.value;
 }
 
@@ -171,8 +165,7 @@ raft::ReplicaId MetadataReplicaFor(const Image& image, BrokerId broker, Uuid dir
   const Broker* known = image.FindBroker(broker);
   const raft::ReplicaId replica = image.metadata_group.ReplicaOf(broker);
   if (!known || known->directory != directory || !replica.valid()) return {};
-  if (replica.incarnation == Incarnation{} && !KRONIKA_PLANTED("founding-replica-given-away"))
-    return {};
+  if (replica.incarnation == Incarnation{}) return {};
   if (IsLost(*known, replica)) return {};
   return replica;
 }

@@ -8,7 +8,6 @@
 #include "base/check.h"
 #include "base/contains.h"
 #include "base/crc32c.h"
-#include "base/planted.h"
 #include "metadata/image/format_version.h"
 
 namespace kronika::metadata {
@@ -119,7 +118,7 @@ Term Image::EpochFloorOf(std::string_view name) const {
 
 void Image::RaiseEpochFloor(std::string_view name, Term floor) {
   if (floor <= EpochFloorOf(name)) return;
-  if (format_version >= kVersionOfNameFloors && !KRONIKA_PLANTED("one-floor-for-all-names")) {
+  if (format_version >= kVersionOfNameFloors) {
     name_floors.Set(NameSlot(name), floor);
   } else {
     epoch_floor = floor;
@@ -196,8 +195,7 @@ std::vector<BrokerId> Image::RegisteredBrokers() const {
 }
 
 bool Image::IsLateFounder(BrokerId broker) const {
-  if (format_version < kVersionOfLateFounders || KRONIKA_PLANTED("late-founder-left-out"))
-    return false;
+  if (format_version < kVersionOfLateFounders) return false;
   const Broker* known = FindBroker(broker);
   return known && !known->registered && known->replaced_at == Index{} &&
          known->state == BrokerState::kServing &&

@@ -4,13 +4,11 @@
 #include <algorithm>
 
 #include "base/contains.h"
-#include "base/planted.h"
 
 namespace kronika::metadata {
 namespace {
 
 bool Level(raft::ReplicaId id, const raft::NodeStatus& leader, int lag_ticks_max) {
-  if (KRONIKA_PLANTED("voter-before-caught-up")) return true;
   const auto found = std::ranges::find(leader.replicas, id, &raft::ReplicaStatus::id);
   return found != leader.replicas.end() && found->active && found->match != Index{} &&
          found->ticks_since_caught_up <= lag_ticks_max;

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/planted.h"
 #include "base/steps.h"
 #include "metadata/store/change_steps.h"
 #include "metadata/store/codec.h"
@@ -106,7 +105,6 @@ void StateMachine::Checkpoint(raft::CheckpointPoint point, Done<KvBatch> done) {
 }
 
 void StateMachine::CheckpointFailed() {
-  if (KRONIKA_PLANTED("lost-batch-not-made-up-for")) return;
   std::tie(checkpointed_, carried_out_) = before_checkpoint_;
 }
 

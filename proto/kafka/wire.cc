@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "base/planted.h"
 #include "base/text/utf8.h"
 #include "proto/kafka/message.h"
 
@@ -51,11 +50,8 @@ std::uint64_t Reader::UnsignedVarlong() {
 
 Bytes Reader::Take(std::size_t count) {
   if (count > left()) {
-    // The bug is to believe a length: the cursor runs past the end of the frame.
-    if (!KRONIKA_PLANTED("decoder-trusts-length")) {
-      Fail("a length is larger than the bytes that are left");
-      return {};
-    }
+    Fail("a length is larger than the bytes that are left");
+    return {};
   }
   const Bytes out(at_, count);
   at_ += count;
@@ -75,8 +71,7 @@ std::int64_t Reader::Length(Shape shape, bool short_form) {
     Fail("a length is negative");
   } else if (length == -1 && !shape.nullable) {
     Fail("null where the field may not be null");
-  } else if (length > static_cast<std::int64_t>(left()) &&
-             !KRONIKA_PLANTED("decoder-trusts-length")) {
+  } else if (length > static_cast<std::int64_t>(left())) {
     Fail("a length is larger than the bytes that are left");
   }
   return ok() ? length : -1;

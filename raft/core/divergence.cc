@@ -2,14 +2,13 @@
 // term without an identity, or one that is too old to be remembered, nothing is concluded.
 #include <algorithm>
 
-#include "base/planted.h"
 #include "raft/core/follower.h"
 
 namespace kronika::raft {
 namespace {
 
 std::optional<Index> OtherIdentity(const Log& log, Term term, TermIdentity identity) {
-  if (identity == kNoIdentity || KRONIKA_PLANTED("term-identity-unread")) return std::nullopt;
+  if (identity == kNoIdentity) return std::nullopt;
   const auto here = log.terms().Find(term);
   if (!here || !IdentitiesDiffer(here->identity, identity)) return std::nullopt;
   return here->first;
@@ -60,7 +59,6 @@ std::optional<Index> Follower::DivergenceFrom(const Message& message) const {
 
 std::optional<Index> Follower::DivergenceFrom(const LogStart& start) const {
   const Log& log = state_.log;
-  if (KRONIKA_PLANTED("install-of-any-history")) return std::nullopt;
   const Index committed = std::min(log.commit(), start.index);
   if (const auto at = FirstDifference(log.terms(), start.terms, committed)) return at;
   // Terms never fall within a log.

@@ -24,7 +24,7 @@ void Election::Tick() {
   if (++elapsed_ticks_ < timeout_ticks_) return;
   if (CanCampaign()) return MaybePreVote();
   // The timer starts anew, the leader's lease does not: whoever may campaign asks for this vote.
-  if (!KRONIKA_PLANTED("lease-of-a-bystander")) leader_silent_ = true;
+  leader_silent_ = true;
   ResetTimer();
 }
 
@@ -76,8 +76,7 @@ void Election::ResetLease() {
 // majority that no longer decides (SAFETY A13).
 bool Election::CanCampaign() const {
   if (!state_.membership.IsVoter(state_.self) || state_.term() + 1 >= kTermEnd) return false;
-  if (stands_aside_ && !KRONIKA_PLANTED("stands-aside-in-vain")) return false;
-  if (KRONIKA_PLANTED("campaign-with-unapplied-config")) return true;
+  if (stands_aside_) return false;
   return !state_.log.ConfigIn(state_.log.applied(), state_.log.commit()).has_value();
 }
 
@@ -207,8 +206,7 @@ void Election::HandlePreVote(const Message& message, bool leader_alive) {
 
 void Election::HandleVote(const Message& message) {
   ReplicaId& vote = state_.hard_state.vote;
-  const bool free = vote == message.from || (!vote.valid() && !state_.leader.valid()) ||
-                    KRONIKA_PLANTED("vote-twice");
+  const bool free = vote == message.from || (!vote.valid() && !state_.leader.valid());
   if (!free || !state_.log.IsUpToDate(message.log_index, message.log_term)) return Reject(message);
   vote = message.from;
   ResetTimer();

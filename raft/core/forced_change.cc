@@ -3,7 +3,6 @@
 // The change is made of ordinary configuration entries, joint step included, so whoever copies this
 // log later arrives at the same members. Only their commitment is not Raft's.
 #include "base/check.h"
-#include "base/planted.h"
 #include "raft/core/membership.h"
 #include "raft/core/node_impl.h"
 
@@ -22,8 +21,7 @@ void Node::GoOnAlone(Term term, std::uint64_t number, std::int64_t append_time_m
   Impl& node = *impl_;
   Membership last = node.membership;
   for (const Entry& entry : Unapplied()) {
-    if (entry.type != EntryType::kConfig || KRONIKA_PLANTED("alone-ignores-pending-change"))
-      continue;
+    if (entry.type != EntryType::kConfig) continue;
     const auto next = DecodeMembership(entry.payload.bytes());
     if (next && TakesEffect(last, *next)) last = *next;
   }

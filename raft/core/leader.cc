@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/contains.h"
-#include "base/planted.h"
 #include "raft/core/membership.h"
 #include "raft/core/quorum.h"
 
@@ -52,11 +51,11 @@ Result<Index> Leader::ProposeMembership(const Membership& target, std::int64_t a
   const Membership& membership = state_.membership;
   const Log& log = state_.log;
   KRONIKA_TRY(ValidateTarget(target));
-  if (target.metadata_index <= membership.metadata_index && !KRONIKA_PLANTED("void-rule-ignored")) {
+  if (target.metadata_index <= membership.metadata_index) {
     return Fail(ErrorCode::kInvalidArgument, "the wish is not newer than what is in force");
   }
   const bool waits = log.ConfigIn(log.applied(), log.last()).has_value() || membership.joint();
-  if (waits && !KRONIKA_PLANTED("second-change-overlaps")) {
+  if (waits) {
     return Fail(ErrorCode::kBusy, "another change of the configuration is not finished");
   }
   if (transfer_to_) return Fail(ErrorCode::kBusy, "the leadership is being transferred");
@@ -118,7 +117,7 @@ Status Leader::TransferLeadership(ReplicaId to) {
 void Leader::MaybeTransfer() {
   if (!transfer_to_) return;
   const bool caught_up = replication_.MatchOf(*transfer_to_) == state_.log.last();
-  if (!caught_up && !KRONIKA_PLANTED("transfer-to-lagging")) return;
+  if (!caught_up) return;
   const bool waits = state_.log.applied() < state_.log.last() &&
                      transfer_ticks_ < state_.options.election_timeout_ticks / 2;
   if (caught_up && waits) return;
@@ -131,7 +130,7 @@ void Leader::MaybeCommit() {
   const Index index =
       QuorumIndex(state_.membership, [&](ReplicaId id) { return replication_.MatchOf(id); });
   if (index <= log.commit()) return;
-  if (log.TermAt(index) != state_.term() && !KRONIKA_PLANTED("commit-older-term")) return;
+  if (log.TermAt(index) != state_.term()) return;
   uncommitted_bytes_ -= log.BytesOf(log.commit(), index);
   state_.SetCommit(index);
   replication_.WantSend();
@@ -182,8 +181,8 @@ void Leader::HandleHeartbeatAnswer(const Message& message) {
 }
 
 void Leader::ResumeReads() {
-  const bool ready = HasAppliedOwnTerm() || KRONIKA_PLANTED("read-before-own-term");
-  if (reads_.HasArrived() && ready) replication_.SendHeartbeats(reads_.Begin(state_.log.commit()));
+  if (reads_.HasArrived() && HasAppliedOwnTerm())
+    replication_.SendHeartbeats(reads_.Begin(state_.log.commit()));
   const std::vector<ReadGrant> grants = reads_.TakeConfirmed(state_.membership, state_.self);
   state_.out.reads.insert(state_.out.reads.end(), grants.begin(), grants.end());
 }
@@ -199,8 +198,7 @@ bool Leader::Tick(std::optional<std::uint64_t> shared) {
   if (!options.beats_by_driver || round != 0) replication_.SendHeartbeats(round);
   // A leader without answers of its quorum for an election timeout stops acting as one (thesis
   // §6.2; SAFETY C9 says what clients see).
-  return HasQuorumOf([this](const Progress& peer) { return replication_.IsActive(peer); }) ||
-         KRONIKA_PLANTED("no-check-quorum");
+  return HasQuorumOf([this](const Progress& peer) { return replication_.IsActive(peer); });
 }
 
 void Leader::Pass(std::int64_t ticks, const std::function<std::int64_t(BrokerId)>& silence) {

@@ -76,7 +76,6 @@ Log::Taken Log::TakeFromLeader(std::vector<Entry> entries) {
     if (entry.index <= start_) continue;
     if (entry.index <= last()) {
       if (At(entry.index).term == entry.term) continue;
-      if (KRONIKA_PLANTED("keep-conflicting-entries")) continue;
       taken.cut = taken.cut.value_or(entry.index);
       CutFrom(entry.index);
     }

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "base/planted.h"
 #include "raft/core/membership.h"
 
 namespace kronika::raft {
@@ -12,7 +11,7 @@ namespace kronika::raft {
 std::string EncodeLogStart(const LogStart& start) {
   LeWriter out;
   out.Int(start.index.value).Int(start.term.value).Blob(EncodeMembership(start.membership));
-  if (start.terms.HasIdentities() && !KRONIKA_PLANTED("terms-not-kept")) start.terms.Encode(out);
+  if (start.terms.HasIdentities()) start.terms.Encode(out);
   return out.Take();
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/bytes.h"
-#include "base/planted.h"
 
 namespace kronika::raft {
 namespace {
@@ -96,9 +95,7 @@ bool SameReplicas(const std::vector<ReplicaId>& left, const std::vector<ReplicaI
 
 Membership BeginChange(const Membership& current, const Membership& target) {
   Membership out = target;
-  if (!SameReplicas(current.voters, target.voters) && !KRONIKA_PLANTED("change-without-joint")) {
-    out.outgoing = current.voters;
-  }
+  if (!SameReplicas(current.voters, target.voters)) out.outgoing = current.voters;
   return out;
 }
 
@@ -112,9 +109,7 @@ bool TakesEffect(const Membership& current, const Membership& next) {
   if (next.voters.empty()) return false;
   if (current.voters.empty()) return true;
   if (current.joint()) return next == LeaveJoint(current);
-  if (KRONIKA_PLANTED("void-rule-ignored")) return true;
   if (next.metadata_index <= current.metadata_index) return false;
-  if (KRONIKA_PLANTED("change-without-joint")) return true;
   return SameReplicas(next.joint() ? next.outgoing : next.voters, current.voters);
 }
 

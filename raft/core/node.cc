@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/planted.h"
 #include "raft/core/membership.h"
 #include "raft/core/node_impl.h"
 
@@ -73,7 +72,6 @@ void Node::Impl::FollowLeader(ReplicaId from) {
 }
 
 bool Node::Impl::LeaderAlive() const {
-  if (KRONIKA_PLANTED("no-lease")) return false;
   return leading ? leading->confirmed() : election.HearsLeader();
 }
 

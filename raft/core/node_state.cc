@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
-
 namespace kronika::raft {
 
 NodeState::NodeState(ReplicaId self_id, Options node_options, Recovered recovered, Rng& node_rng)
@@ -30,7 +28,6 @@ void NodeState::Send(Message message) {
 void NodeState::SetCommit(Index index) {
   if (index <= log.commit()) return;
   log.CommitTo(index);
-  if (KRONIKA_PLANTED("forget-config-commit")) return;
   if (const auto config = log.LastConfigTo(index); config > hard_state.commit) {
     hard_state.commit = *config;
   }

@@ -27,23 +27,19 @@ bool HalfAgrees(const Half& half, const std::function<bool(ReplicaId)>& counts) 
   return static_cast<std::size_t>(agreeing) >= Majority(half);
 }
 
-bool CountsOutgoing(const Membership& membership) {
-  return membership.joint() && !KRONIKA_PLANTED("joint-counts-incoming-only");
-}
-
 }  // namespace
 
 Index QuorumIndex(const Membership& membership, const std::function<Index(ReplicaId)>& match) {
   if (membership.voters.empty()) return {};
   const Index incoming = HalfIndex(membership.voters, match);
-  if (!CountsOutgoing(membership)) return incoming;
+  if (!membership.joint()) return incoming;
   return std::min(incoming, HalfIndex(membership.outgoing, match));
 }
 
 bool HasQuorum(const Membership& membership, const std::function<bool(ReplicaId)>& counts) {
   if (membership.voters.empty()) return false;
   if (!HalfAgrees(membership.voters, counts)) return false;
-  return !CountsOutgoing(membership) || HalfAgrees(membership.outgoing, counts);
+  return !membership.joint() || HalfAgrees(membership.outgoing, counts);
 }
 
 VoteOutcome CountVotes(const Membership& membership, const std::function<Vote(ReplicaId)>& vote) {

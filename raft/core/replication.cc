@@ -4,7 +4,6 @@
 
 #include "base/check.h"
 #include "base/crc32c.h"
-#include "base/planted.h"
 #include "raft/core/membership.h"
 
 namespace kronika::raft {
@@ -44,10 +43,7 @@ Progress* Replication::Find(ReplicaId id) {
 }
 
 Index Replication::MatchOf(ReplicaId id) const {
-  if (id == state_.self) {
-    if (KRONIKA_PLANTED("leader-counts-unsynced")) return state_.log.last();
-    return state_.writes.durable_index();
-  }
+  if (id == state_.self) return state_.writes.durable_index();
   const auto at = peers_.find(id);
   return at == peers_.end() ? Index{} : at->second.match;
 }
@@ -136,7 +132,7 @@ void Replication::ProvideEntries(ReplicaId to, Index first, std::vector<Entry> e
     if (entries.empty()) return;
   }
   // The follower's answers may have moved on, or back, while the log store read.
-  if (entries.front().index != peer->next && !KRONIKA_PLANTED("entries-of-another-place")) return;
+  if (entries.front().index != peer->next) return;
   const auto term = PreviousTerm(*peer);
   if (term && peer->CanSend(state_.options)) SendAppend(to, *peer, *term, std::move(entries));
 }
@@ -269,9 +265,7 @@ void Replication::Tick() {
     }
     // Silence is no sign of having caught up, however idle the log is: a stopped follower has to
     // leave the ISR.
-    if (IsActive(peer) || KRONIKA_PLANTED("silence-is-in-sync")) {
-      peer.NoteCaughtUp(state_.log.last(), state_.now_ticks);
-    }
+    if (IsActive(peer)) peer.NoteCaughtUp(state_.log.last(), state_.now_ticks);
   }
 }
 

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <limits>
 
-#include "base/planted.h"
-
 namespace kronika::raft {
 
 Writes::Writes(HardState hard_state, Index last)
@@ -19,9 +17,7 @@ bool Writes::Pending(const Log& log, const HardState& hard_state) const {
 
 void Writes::OnCut(Index from) {
   ++cuts_;
-  if (!KRONIKA_PLANTED("cut-keeps-durable-index")) {
-    durable_index_ = std::min(durable_index_, from - 1);
-  }
+  durable_index_ = std::min(durable_index_, from - 1);
   if (from > issued_index_) return;
   cut_from_ = std::min(cut_from_.value_or(from), from);
   issued_index_ = from - 1;
@@ -64,9 +60,7 @@ bool Writes::OnWritten(std::uint64_t id, Term term) {
     news = true;
     durable_state_ = done.hard_state;
     const bool counts = done.cuts == cuts_ && done.hard_state.term == term;
-    if (counts || KRONIKA_PLANTED("aba-durable-mark")) {
-      durable_index_ = std::max(durable_index_, done.last);
-    }
+    if (counts) durable_index_ = std::max(durable_index_, done.last);
     in_flight_.pop_front();
   }
   return news;

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
-
 namespace kronika::raft {
 namespace {
 
@@ -75,10 +73,6 @@ void FakeLogStore::Append(GroupWrite write, Done<void> done) {
   if (write.installed) next = write.installed->start.index + 1;
   if (write.raft.truncate_from) next = *write.raft.truncate_from;
   if (!write.raft.entries.empty()) next = write.raft.entries.back().index + 1;
-  if (KRONIKA_PLANTED("fake-log-store-ack-before-sync")) {
-    loop_.Post([done = std::move(done)]() mutable { done({}); });
-    done = [](Status) {};
-  }
   waiting_.push_back({std::move(write), std::move(done)});
   if (!sync_under_way_) StartSync();
 }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "base/scope.h"
 #include "raft/wire/frame_bytes.h"
 
@@ -116,7 +115,6 @@ void SimNetwork::Learn(BrokerId self, BrokerId peer, std::string address, Addres
 
 // One attempt.
 bool SimNetwork::Finds(BrokerId dialler, BrokerId peer) {
-  if (dialler > peer && KRONIKA_PLANTED("only-lower-ids-dial")) return false;
   const auto listening = listening_.find(peer);
   if (listening == listening_.end()) return true;
   const auto known = known_.find({dialler, peer});
@@ -209,7 +207,7 @@ void SimNetwork::Arrive(LaneKey key, std::uint64_t epoch, Sent sent) {
   if (frame.size() > 0 && rng_.Chance(options.flips)) frame = Altered(frame);
   frame.payload_crc = 0;  // a receiver goes by the bytes
   const std::uint32_t crc = FrameChecksum(frame);
-  if (!Intact(sent.checksum, crc)) return Reset(key, to);
+  if (sent.checksum != crc) return Reset(key, to);
   for (std::uint64_t word :
        {static_cast<std::uint64_t>(loop_.Now().since_start.count()),
         static_cast<std::uint64_t>(from.value), static_cast<std::uint64_t>(to.value),

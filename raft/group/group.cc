@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/planted.h"
 
 namespace kronika::raft {
 namespace {
@@ -99,7 +98,7 @@ void Group::CampaignIfFirst() {
 void Group::RepeatPreVote(std::uint64_t shared) {
   if (pre_vote_repeats_left_ == 0 || shared % kPreVoteRepeatTicks != 0) return;
   // A candidate has pre-votes of a majority, and waits for its own record and votes.
-  if (node_.role() != Role::kPreCandidate || KRONIKA_PLANTED("founders-are-asked-once")) return;
+  if (node_.role() != Role::kPreCandidate) return;
   --pre_vote_repeats_left_;
   node_.Campaign();
 }
@@ -239,7 +238,6 @@ Status Group::TransferLeadership(BrokerId to) {
 }
 
 void Group::StandAside() {
-  if (KRONIKA_PLANTED("stopping-broker-campaigns")) return;
   node_.StandAside();  // which says nothing new to a replica at rest
   if (!asleep()) host_.MarkDirty(*this);
 }
@@ -285,7 +283,6 @@ void Group::Process() {
 void Group::ReadStatus() {
   node_.ReadStatus(status_);
   if (status_.leader.valid()) pre_vote_repeats_left_ = 0;
-  if (KRONIKA_PLANTED("served-before-applied")) status_.serving = status_.role == Role::kLeader;
 }
 
 void Group::Persist(Write write) {
@@ -306,7 +303,6 @@ void Group::Persist(Write write) {
 void Group::Hold(std::vector<Entry>& committed) {
   if (committed.empty()) return;
   account_.CountCommitted(committed.back().index);
-  if (adopting_ && KRONIKA_PLANTED("install-forgets-what-follows")) return;
   for (const Entry& entry : committed) entry.payload.Prefetch();
   held_back_.Append(std::move(committed));
 }
@@ -315,9 +311,7 @@ void Group::Hold(std::vector<Entry>& committed) {
 // at once (SAFETY A6), and no checkpoint waits for writes that wait for a checkpoint (B11).
 bool Group::ApplyDurable() {
   Index before = applied_;
-  while (!held_back_.empty() && !adopting_ &&
-         (held_back_.front().index <= status_.durable ||
-          KRONIKA_PLANTED("checkpoint-beyond-own-log"))) {
+  while (!held_back_.empty() && !adopting_ && held_back_.front().index <= status_.durable) {
     Entry entry = std::move(held_back_.front());
     held_back_.pop_front();
     KRONIKA_CHECK(entry.index == applied_ + 1, "entries are applied in order");
@@ -329,7 +323,7 @@ bool Group::ApplyDurable() {
   }
   if (applied_ == before) return false;
   // A checkpoint that captured less has not released these.
-  if (!KRONIKA_PLANTED("applied-after-a-capture")) wrote_since_checkpoint_ = true;
+  wrote_since_checkpoint_ = true;
   node_.OnApplied(applied_);
   node_.Compact(applied_, host_.TailBytes());
   return true;

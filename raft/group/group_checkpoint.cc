@@ -1,5 +1,4 @@
 // What of a group's state goes to the store: checkpoints of it, and installs that take its place.
-#include "base/planted.h"
 #include "raft/core/log_start_bytes.h"
 #include "raft/group/group.h"
 #include "raft/group/replica_record.h"
@@ -7,8 +6,7 @@
 namespace kronika::raft {
 
 void Group::Checkpoint(Done<Checkpointed> done) {
-  const bool refused =
-      swapping_ || capturing_ || (adopting_ && KRONIKA_PLANTED("checkpoint-waits-for-installs"));
+  const bool refused = swapping_ || capturing_;
   captured_ = !refused;
   if (refused) {
     return loop_.Post([done = std::move(done)]() mutable {
@@ -62,12 +60,10 @@ bool Group::MayInstall(BrokerId leader, const LogStart& start) {
 void Group::AdoptInstall(LogStart start, std::string manifest, Done<void> done) {
   // What was taken before is written before: behind the install it would be a log of its own.
   if (asleep()) host_.Wake(*this);
-  if (!KRONIKA_PLANTED("install-overtakes-writes")) Process();
+  Process();
   // A log that has the install's last entry needs no install, and would keep entries behind it
   // whose payloads the swap removes.
-  const bool keeps_own = state_machine_->HoldsPayloads() &&
-                         node_.TermAt(start.index) == start.term &&
-                         !KRONIKA_PLANTED("install-removes-what-is-referred-to");
+  const bool keeps_own = state_machine_->HoldsPayloads() && node_.TermAt(start.index) == start.term;
   if (start.index <= applied_ || keeps_own) {  // caught up by other means meanwhile
     return loop_.Post([done = std::move(done)]() mutable { done({}); });
   }
@@ -92,7 +88,7 @@ void Group::AdoptInstall(LogStart start, std::string manifest, Done<void> done) 
     auto swap = [self, start, manifest = std::move(manifest), done = std::move(done)]() mutable {
       if (auto held = self.lock()) held->Swap(start, std::move(manifest), std::move(done));
     };
-    if (!group->capturing_ || KRONIKA_PLANTED("install-overtakes-capture")) return swap();
+    if (!group->capturing_) return swap();
     group->swap_ = std::move(swap);
   });
 }

@@ -2,13 +2,11 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
-
 namespace kronika::raft {
 
 Status WriteAdmission::RoomOnDisk() const {
   const bool full = disk_room() == DiskRoom::kNearlyFull;
-  if (!full || KRONIKA_PLANTED("followers-fill-the-disk")) return {};
+  if (!full) return {};
   return Fail(ErrorCode::kBusy, "the data directory's disk is nearly full");
 }
 
@@ -55,13 +53,12 @@ std::size_t WriteAccount::BytesToAdmit(const std::vector<Entry>& entries) const 
 // which leaves this replica behind, where an append would end the process at every start.
 bool WriteAccount::Fit(const std::vector<Entry>& entries) const {
   const std::size_t bytes_max = admission_.store().EntryBytesMax();
-  return KRONIKA_PLANTED("too-large-entry-appended") ||
-         std::ranges::all_of(entries,
+  return std::ranges::all_of(entries,
                              [&](const Entry& entry) { return entry.payload.size() <= bytes_max; });
 }
 
 Status WriteAccount::Admit(std::size_t bytes, EntriesOf whose) const {
-  if (metadata_ || KRONIKA_PLANTED("journal-admits-everything")) return {};
+  if (metadata_) return {};
   return admission_.Admit(bytes, whose);
 }
 
@@ -74,7 +71,7 @@ bool WriteAccount::NeedsReserve(std::size_t bytes) const {
 }
 
 void WriteAccount::CountAdmitted(std::size_t bytes) {
-  if (metadata_ || KRONIKA_PLANTED("turn-admitted-entry-by-entry")) return;
+  if (metadata_) return;
   admitted_ += bytes;
   admission_.OnAdmitted(bytes);
 }
@@ -86,8 +83,7 @@ bool WriteAccount::AdmitAppend(Message& append) {
   std::size_t bytes = BytesToAdmit(append.entries);
   if (bytes > 0 && !Admit(bytes, EntriesOf::kLeader)) {
     const Index frees = append.hint_index;
-    if (append.entries.front().index > frees || KRONIKA_PLANTED("full-disk-stays-full"))
-      return false;
+    if (append.entries.front().index > frees) return false;
     std::erase_if(append.entries, [&](const Entry& entry) { return entry.index > frees; });
     bytes = BytesToAdmit(append.entries);
     if (!Admit(bytes, EntriesOf::kLeaderThatFrees)) return false;

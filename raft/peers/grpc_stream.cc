@@ -7,7 +7,6 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
-#include "base/planted.h"
 #include "raft/wire/frame_bytes.h"
 
 #ifdef KRONIKA_THREAD_SANITIZER
@@ -137,8 +136,7 @@ void GrpcStream::OnRead(bool ok) {
     told_.frame(shared_from_this(), std::move(frame));
     if (damaged) return Close();
   }
-  if (read_ahead_bytes_ < queue_bytes_max_ || KRONIKA_PLANTED("grpc-reads-without-bound"))
-    return BeginReading();
+  if (read_ahead_bytes_ < queue_bytes_max_) return BeginReading();
   read_ahead_bytes_ = 0;
   told_.post([weak = weak_from_this()] {
     const auto self = weak.lock();

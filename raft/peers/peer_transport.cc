@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
 #include "raft/peers/socket_peer_stream.h"
 #include "raft/peers/transport_impl.h"
 
@@ -164,7 +163,6 @@ void PeerTransportImpl::DialAfter(Key key, Duration pause) {
   if (!wanted || contact == contacts_.end() || !contact->second.known()) return;
   Instant due = loop_.Now() + pause;
   if (options_.self > key.first) {
-    if (KRONIKA_PLANTED("only-lower-ids-dial")) return;
     due = std::max(due, lane.alone_since + options_.higher_id_waits);
   }
   lane.redial = scope_.RunAt(due, [this, key] {
@@ -355,7 +353,6 @@ bool PeerTransportImpl::Crosses(const PeerStream& stream, const DecodedHello& he
   if (stream.dialled || lane == lanes_.end() || !lane->second.up) return false;
   const PeerStream& up = *lane->second.up;
   return up.dialled && options_.self < hello.peer.broker &&
-         !KRONIKA_PLANTED("crossing-streams-both-taken") &&
          up.process_nonce == hello.peer.process_nonce && loop_.Now() - up.up_since < kCrossingMax;
 }
 

@@ -19,7 +19,6 @@
 #include <thread>
 
 #include "base/net/host_port.h"
-#include "base/planted.h"
 
 namespace kronika::raft {
 namespace {
@@ -196,7 +195,6 @@ std::string CallerOf(const Descriptor& connected) {
 
 void Prepare(const Descriptor& connected) {
   Set(connected, IPPROTO_TCP, TCP_NODELAY, 1);
-  if (KRONIKA_PLANTED("silence-unnoticed")) return;
   Set(connected, SOL_SOCKET, SO_KEEPALIVE, 1);
   Set(connected, IPPROTO_TCP, TCP_KEEPIDLE, kAskIdleAfterSeconds);
   Set(connected, IPPROTO_TCP, TCP_KEEPINTVL, kAskIdleAfterSeconds);

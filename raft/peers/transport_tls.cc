@@ -1,5 +1,4 @@
 // What TLS adds to the transport; see peer_transport.h.
-#include "base/planted.h"
 #include "raft/peers/transport_impl.h"
 
 namespace kronika::raft {
@@ -34,7 +33,6 @@ void PeerTransportImpl::CloseDistrusted() {
 
 bool PeerTransportImpl::MatchesCertificate(const PeerStream& stream, const PeerHello& hello) const {
   if (!stream.encrypted()) return options_.tls.step != PeerTlsStep::kRequire;
-  if (KRONIKA_PLANTED("hello-not-held-to-certificate")) return true;
   return hello.broker == stream.certified && hello.cluster_id == options_.tls.cluster;
 }
 

@@ -5,8 +5,6 @@
 #include <chrono>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::raft {
 namespace {
 
@@ -66,7 +64,6 @@ std::optional<double> InstallPace::Rate(Demand demand, Instant now) const {
   if (now - last_write_->at >= kIdleAfter) return std::nullopt;
   const double of_time = demand.low_priority ? kLowPriorityShareOfTime : kShareOfTime;
   const double share = busy_seconds_ > 0 ? of_time * busy_bytes_ / busy_seconds_ : 0;
-  if (KRONIKA_PLANTED("share-starves-the-follower")) return std::max(share, kRateMin);
   const double fixed = demand.low_priority ? kLowPriorityRateMin : kRateMin;
   return std::max(share, fixed + (kTimesWrittenMin * written_per_second_));
 }

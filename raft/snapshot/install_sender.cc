@@ -5,8 +5,6 @@
 #include <optional>
 #include <vector>
 
-#include "base/planted.h"
-
 namespace kronika::raft {
 namespace {
 
@@ -163,7 +161,7 @@ void InstallSender::SendWaiting(BrokerId peer) {
     const RunPtr run = state.with_chunk.front();
     const bool fits = run->ended || state.bytes_in_flight == 0 ||
                       state.bytes_in_flight + BytesOf(*run->chunk) <= kInstallBytesInFlightMax;
-    if (!fits && !KRONIKA_PLANTED("chunks-overrun-the-stream")) return;
+    if (!fits) return;
     state.with_chunk.pop_front();
     if (!run->ended) Send(run);
   }

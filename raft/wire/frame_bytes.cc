@@ -6,7 +6,6 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
-#include "base/planted.h"
 
 namespace kronika::raft {
 
@@ -21,10 +20,6 @@ std::uint32_t FrameChecksum(const Frame& frame) {
   }
   for (const auto& slice : frame.payload) crc = crc32c::Extend(crc, slice.bytes());
   return crc;
-}
-
-bool Intact(std::uint32_t sent, std::uint32_t found) {
-  return sent == found || KRONIKA_PLANTED("frame-checksum-unchecked");
 }
 
 std::string FrameHead(const Frame& frame) {
@@ -61,7 +56,7 @@ std::uint32_t FrameSums::Take() {
 Result<Frame> OpenFrame(const Slice& message, std::uint32_t found) {
   LeReader in(message.bytes());
   const auto sent = in.Int<std::uint32_t>();
-  if (!in.ok() || !Intact(sent, found)) {
+  if (!in.ok() || sent != found) {
     return Fail(ErrorCode::kCorruption, "a frame does not match its checksum");
   }
   const Bytes header = in.Blob();

@@ -19,8 +19,6 @@ namespace kronika::raft {
 inline constexpr std::size_t kFrameChecksumBytes = 4;
 
 std::uint32_t FrameChecksum(const Frame& frame);
-// Whether what arrived, whose checksum is `found`, is what was sent.
-bool Intact(std::uint32_t sent, std::uint32_t found);
 
 // What goes before the payload: checksum, size of the header, header.
 std::string FrameHead(const Frame& frame);

@@ -33,7 +33,7 @@ import object_stores
 import results
 import stepped
 import wire
-from cluster import BINARY, ROOT, SMALL_JOURNAL, TEST_BUILD, Kronika
+from cluster import BINARY, ROOT, SMALL_JOURNAL, Kronika
 from process import run, wait_for
 from samples import SampleTest
 
@@ -213,12 +213,6 @@ class MetadataVersion7(MetadataVersion4):
         self.assertFalse(self.refers() or self.refers())
         self.kronika("cluster", "upgrade")
         wait_for(self.refers, 30, "batches are written once")
-
-    def test_the_planted_bug_refers_before_the_raise(self):
-        bug = "references-before-the-raise"
-        self.start(program=("env", f"KRONIKA_PLANTED={bug}", TEST_BUILD))
-        self.kronika("topic", "create", "large", "-p", "1")
-        self.assertTrue(self.refers() or self.refers())
 
 
 @clients.needs("kcat")

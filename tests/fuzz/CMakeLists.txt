@@ -20,10 +20,9 @@ function(kronika_add_coverage target)
   endforeach()
 endfunction()
 
-# kronika_fuzz(NAME SOURCES a.cc ... [DEPS lib ...] [PLANTED bug ...] [ARGS a ...]): the target, a test that it runs clean, and one
-# for each planted bug that it has to find. ARGS go to run.py.
+# kronika_fuzz(NAME SOURCES a.cc ... [DEPS lib ...] [ARGS a ...]): the target, and a test that it runs clean. ARGS go to run.py.
 function(kronika_fuzz name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS;PLANTED;ARGS" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS;ARGS" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE kronika_flags ${ARG_DEPS})
   target_link_options(${name} PRIVATE -fsanitize=fuzzer)
@@ -31,10 +30,6 @@ function(kronika_fuzz name)
   set(run ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run.py $<TARGET_FILE:${name}> ${ARG_ARGS})
   add_test(NAME ${name} COMMAND ${run})
   set_tests_properties(${name} PROPERTIES LABELS fuzz)
-  foreach(bug ${ARG_PLANTED})
-    add_test(NAME ${name}_finds_${bug} COMMAND ${run} --planted ${bug})
-    set_tests_properties(${name}_finds_${bug} PROPERTIES LABELS fuzz)
-  endforeach()
 endfunction()
 
 if(KRONIKA_FUZZ AND KRONIKA_TEST_BUILD)

@@ -1,8 +1,7 @@
 // Fuzz target: a byte of switches, then the content of a journal file of up to 64 KiB (or of two).
 //
 // With the first switch the checksums are made right again after the mutation, so that what stands
-// behind them is reached, too. What is recovered must keep replay's promises. KRONIKA_PLANTED=name
-// switches a planted bug on ("journal-trusts-length" is found in seconds); KRONIKA_CORPUS=DIR
+// behind them is reached, too. What is recovered must keep replay's promises. KRONIKA_CORPUS=DIR
 // writes some journals to DIR and ends.
 #include <algorithm>
 #include <cstdlib>
@@ -13,7 +12,6 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/crc32c.h"
-#include "base/planted.h"
 #include "wal/journal/group_commit.h"
 #include "wal/journal/recovery/chain.h"
 #include "wal/journal/recovery/replay.h"
@@ -159,7 +157,6 @@ void WriteCorpus(const std::string& folder) {
 }  // namespace kronika::wal
 
 extern "C" int LLVMFuzzerInitialize(int* /*argc*/, char*** /*argv*/) {
-  if (const char* planted = std::getenv("KRONIKA_PLANTED")) kronika::planted::Enable(planted);
   if (const char* folder = std::getenv("KRONIKA_CORPUS")) {
     kronika::wal::WriteCorpus(folder);
     std::exit(0);

@@ -2,13 +2,11 @@
 // and version, then the body of either.
 //
 // What decodes must encode to its counted size and be stable when it is read again.
-// KRONIKA_PLANTED=name switches a planted bug on ("decoder-trusts-length" is found in seconds);
 // KRONIKA_CORPUS=DIR writes one frame for each message and version to DIR and ends.
 #include <cstdlib>
 #include <fstream>
 
 #include "base/check.h"
-#include "base/planted.h"
 #include "proto/kafka/frame.h"
 #include "tests/unit/proto/message_maker.h"
 
@@ -63,7 +61,6 @@ void WriteCorpus(const std::string& folder) {
 }  // namespace kronika::kafka
 
 extern "C" int LLVMFuzzerInitialize(int* /*argc*/, char*** /*argv*/) {
-  if (const char* planted = std::getenv("KRONIKA_PLANTED")) kronika::planted::Enable(planted);
   if (const char* folder = std::getenv("KRONIKA_CORPUS")) {
     kronika::kafka::WriteCorpus(folder);
     std::exit(0);

@@ -4,10 +4,7 @@
 #include <cstdlib>
 #include <fstream>
 
-#include "base/planted.h"
-
 extern "C" int LLVMFuzzerInitialize(int* /*argc*/, char*** /*argv*/) {
-  if (const char* planted = std::getenv("KRONIKA_PLANTED")) kronika::planted::Enable(planted);
   if (const char* folder = std::getenv("KRONIKA_CORPUS")) {
     int number = 0;
     for (const std::string& seed : kronika::fuzz::Seeds())

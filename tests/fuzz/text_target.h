@@ -1,6 +1,6 @@
 // What a fuzz target defines when it links text_target.cc, which has libFuzzer's entry points.
 //
-// KRONIKA_PLANTED=name switches a planted bug on; KRONIKA_CORPUS=DIR writes the seeds and ends.
+// KRONIKA_CORPUS=DIR writes the seeds and ends.
 #pragma once
 
 #include <string>

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
 #include "wal/journal/journal_parts.h"
 
 namespace kronika::wal {
@@ -77,7 +76,7 @@ std::size_t JournalOptions::SmallEntryBytesMax() const {
 
 std::size_t JournalOptions::CountedBytes(std::size_t entry_bytes) const {
   const bool large = entry_bytes > SmallEntryBytesMax();
-  return large && !KRONIKA_PLANTED("large-entries-count-once") ? entry_bytes * 2 : entry_bytes;
+  return large ? entry_bytes * 2 : entry_bytes;
 }
 
 std::size_t JournalOptions::SmallCommitBytesMax() const {
@@ -123,8 +122,7 @@ void Journal::Append(JournalWrite write, Done<void> done) {
   const std::uint32_t ticket = ++last_ticket_;
   ApplyTo(parts_->index, write, ticket);
   const bool only_appends = OnlyAppends(write);
-  if (!only_appends && !KRONIKA_PLANTED("votes-wait-for-a-segment"))
-    writer.payloads().Release(write.group);
+  if (!only_appends) writer.payloads().Release(write.group);
   writer.queue().Push({.group = write.group,
                        .ticket = ticket,
                        .priority = PriorityOf(write),
@@ -150,9 +148,6 @@ Index Journal::FirstReadable(GroupId group) const {
 
 void Journal::ReleaseTo(GroupId group, Index index) {
   parts_->index.ReleaseTo(group, index);
-  if (KRONIKA_PLANTED("journal-recycle-before-checkpoint")) {
-    parts_->Recycle(CheckpointPosition(CheckpointStart()));
-  }
 }
 
 Status Journal::Admit(std::size_t bytes) const {

@@ -3,8 +3,6 @@
 
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::wal {
 
 // Whether a pass over the whole journal would free a quarter of a file: else it would only be
@@ -19,8 +17,7 @@ bool JournalRewriter::MovingFreesEnough() const {
 
 void JournalRewriter::RewriteOldest(Done<void> done) {
   if (writer_.failure()) return space_.Answer(std::move(done), std::unexpected(*writer_.failure()));
-  if (!space_.OldestIsPinned() || KRONIKA_PLANTED("journal-pinned-file-stays"))
-    return space_.Answer(std::move(done), {});
+  if (!space_.OldestIsPinned()) return space_.Answer(std::move(done), {});
   if (under_way_ > 0 || !MovingFreesEnough()) {
     return space_.Answer(std::move(done),
                          Fail(ErrorCode::kBusy, "too much of the journal is needed", "journal"));

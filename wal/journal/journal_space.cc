@@ -3,8 +3,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
-
 namespace kronika::wal {
 
 JournalSpace::JournalSpace(JournalSeams seams, JournalOptions options_in)
@@ -31,7 +29,7 @@ void JournalSpace::Recycle(JournalPosition position) {
 // What the file held could be read until now; what comes must not be taken for it.
 void JournalSpace::TakeNextFile(std::size_t bytes) {
   const std::uint32_t number = files.Advance(bytes);
-  if (!KRONIKA_PLANTED("journal-places-outlive-their-file")) index.DropFile(number);
+  index.DropFile(number);
 }
 
 bool JournalSpace::OldestIsPinned() const {
@@ -84,7 +82,7 @@ QueueRoom JournalSpace::Room(const WriteQueue& queue) const {
 std::uint64_t JournalSpace::MovingBytes() const {
   const RoomRules rules = Rules();
   const std::size_t count = files.live().size();
-  if (count < 2 || KRONIKA_PLANTED("journal-moving-room-not-kept")) return 0;
+  if (count < 2) return 0;
   const std::uint64_t bound =
       rules.MovingBytesMax({.bytes = files.total_bytes(), .needed = index.needed()}, count);
   if (bound + rules.reserves() + options.CommitBytesMax() <= files.free_bytes()) return bound;

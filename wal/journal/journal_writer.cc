@@ -107,8 +107,7 @@ void JournalWriter::WriteCommit(ChosenWrites writes, std::optional<CheckpointMar
   GatheredCommit gathered = LayOut(header, writes.records, gathered_bytes_);
   if (file.first_sequence == 0) file.first_sequence = header.sequence;
   file.last_sequence = header.sequence;
-  const bool refers = gathered.header.record_bytes < size.record_bytes() &&
-                      !KRONIKA_PLANTED("references-take-no-room");
+  const bool refers = gathered.header.record_bytes < size.record_bytes();
   const std::uint64_t saved = refers ? size.BytesMax() - gathered.bytes.size() : 0;
   file.used_bytes += gathered.bytes.size() + saved;
   file.saved_bytes += saved;

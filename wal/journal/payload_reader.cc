@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include "base/crc32c.h"
-#include "base/planted.h"
 #include "wal/journal/room.h"
 
 namespace kronika::wal {
@@ -60,8 +59,7 @@ class PayloadReading : public std::enable_shared_from_this<PayloadReading> {
     for (std::size_t at = 0; at < wanted; ++next_) {
       if (at + next().bytes > read.size()) return Damaged("is cut off");
       Slice payload = read.Sub(at, next().bytes);
-      if (crc32c::Value(payload.bytes()) != next().crc && !KRONIKA_PLANTED("reference-unchecked"))
-        return Damaged("has a wrong checksum");
+      if (crc32c::Value(payload.bytes()) != next().crc) return Damaged("has a wrong checksum");
       at += payload.size();
       entries_[next_].payload = std::move(payload);
     }

@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <unordered_map>
 
-#include "base/planted.h"
-
 namespace kronika::wal {
 namespace {
 
@@ -101,7 +99,7 @@ void PayloadWriter::Start(GroupId group) {
   });
   if (!sink_(run, std::move(written))) return Release(group);
   auto give_up = space_.Guard([this] {
-    if (!KRONIKA_PLANTED("entries-wait-for-a-hanging-segment")) ReleaseAll();
+    ReleaseAll();
     ++timeouts_;
     paused_until_ = space_.loop.Now() + kPauseAfterTimeout;
     wake_();

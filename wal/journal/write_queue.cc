@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "base/planted.h"
-
 namespace kronika::wal {
 
 void WriteQueue::Count(const QueuedWrite& write, const JournalRecord& record, bool add) {
@@ -46,7 +44,7 @@ void WriteQueue::Supersede(QueuedWrite& removal) {
 
 void WriteQueue::Push(QueuedWrite write) {
   const bool removes = !write.records.empty() && write.records.front().kind == RecordKind::kRemoved;
-  if (removes && !KRONIKA_PLANTED("removal-waits-behind-entries")) Supersede(write);
+  if (removes) Supersede(write);
   CountLeft(write, true);
   writes_.push_back(std::move(write));
 }

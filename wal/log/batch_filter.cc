@@ -121,7 +121,6 @@ class BatchRun {
         header_.has_delete_horizon() && rules_.now_ms >= header_.delete_horizon_ms();
     if (!time_is_up && !too_early) return true;
     if (header_.control()) out.markers_removed.push_back(record.offset);
-    if (header_.control() && KRONIKA_PLANTED("install-misses-dropped-marker")) return false;
     out.tombstone_removed = std::max(out.tombstone_removed, record.offset);
     return false;
   }
@@ -138,8 +137,7 @@ class BatchRun {
 // Whether it is a marker that follows batches of its transaction (invariant 4).
 bool EndsBatchesSeen(const BatchHeader& header, std::set<std::int64_t>& before_marker) {
   if (header.control()) return before_marker.erase(header.producer_id) > 0;
-  if (header.transactional() && !KRONIKA_PLANTED("marker-dropped-before-data"))
-    before_marker.insert(header.producer_id);
+  if (header.transactional()) before_marker.insert(header.producer_id);
   return false;
 }
 

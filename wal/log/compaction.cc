@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/planted.h"
 #include "wal/log/log_core.h"
 
 namespace kronika::wal {
@@ -259,7 +258,6 @@ void CompactionRun::FinishRun() {
 }
 
 void CompactionRun::SyncRun() {
-  if (KRONIKA_PLANTED("compacted-not-synced")) return SwapIn();
   fresh_->Sync(core_->environment.open_files, true,
                [self = shared_from_this()](Status status) mutable {
                  if (self->core_->closed) return self->End(Ended());
@@ -274,10 +272,8 @@ void CompactionRun::SwapIn() {
   if (!fresh_) ++core_->identity.compactions;
   Replaced run{std::move(runs_.front()), std::exchange(fresh_, nullptr)};
   runs_.pop_front();
-  if (KRONIKA_PLANTED("aborted-entry-outlives-marker")) filtered_.markers_removed.clear();
   if (core_->identity.aborted.RemoveMarkers(filtered_.markers_removed)) ++core_->aborted_removals;
-  if (!KRONIKA_PLANTED("compacted-to-not-raised"))
-    core_->compacted_to = std::max(core_->compacted_to, task_.plan.uncleanable_from);
+  core_->compacted_to = std::max(core_->compacted_to, task_.plan.uncleanable_from);
   core_->dense_from = std::max(core_->dense_from, core_->EndOfSegment(*run.old.back()));
   core_->Swap(std::move(run), filtered_.tombstone_removed);
   if (runs_.empty()) core_->identity.cleaned_to = map_end_;

@@ -2,7 +2,6 @@
 #include "wal/log/install_plan.h"
 
 #include "base/bytes.h"
-#include "base/planted.h"
 #include "wal/log/removal_horizon.h"
 
 namespace kronika::wal {
@@ -31,14 +30,14 @@ enum class History : std::uint8_t { kSame, kUnknown, kOther };
 History Compare(const OfferedEnd& end, const std::optional<LastBatch>& here,
                 const InstalledLog& log) {
   if (end.offset > log.end_offset) return History::kOther;
-  if (end.proven || KRONIKA_PLANTED("any-end-continued")) return History::kSame;
+  if (end.proven) return History::kSame;
   if (!end.last || !here) return History::kUnknown;
   if (*end.last == *here) return History::kSame;
   return end.compacted || log.compacted ? History::kUnknown : History::kOther;
 }
 
 bool MissesNoDeletion(const OfferedEnd& end, const InstalledLog& log) {
-  return MayContinueAt(log.removal_horizon, end.offset) || KRONIKA_PLANTED("partial-below-horizon");
+  return MayContinueAt(log.removal_horizon, end.offset);
 }
 
 InstallPlan PlanByOwnEnd(const std::optional<OfferedEnd>& own, const InstalledLog& log) {

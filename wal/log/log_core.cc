@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/planted.h"
 #include "wal/log/log_recovery.h"
 
 namespace kronika::wal {
@@ -181,7 +180,7 @@ void LogCore::ChunkWritten(const std::shared_ptr<Segment>& segment, const Slices
                            const std::shared_ptr<File>& file) {
   AddChunk(*segment, batches, file);
   WakeDrained();
-  if (!environment.open_files.Crowded() || KRONIKA_PLANTED("unsynced-files-pile-up")) return Idle();
+  if (!environment.open_files.Crowded()) return Idle();
   segment->Sync(environment.open_files, false, ThenIdle());
 }
 
@@ -219,7 +218,7 @@ void LogCore::Checkpoint(CheckpointState state, LastSegment last, Done<Manifest>
 }
 
 void LogCore::SyncCheckpoint() {
-  if (flusher.EndsLastSegment() && !prepared && !KRONIKA_PLANTED("joined-segment-not-cut")) {
+  if (flusher.EndsLastSegment() && !prepared) {
     return PrepareNow([self = Self()](const Status& status) {
       if (status) self->Idle();
     });
@@ -227,8 +226,6 @@ void LogCore::SyncCheckpoint() {
   flusher.Sync([self = Self()](Result<Manifest> manifest) {
     if (self->closed) return;
     if (!manifest) return self->Fail(std::move(manifest).error());
-    if (KRONIKA_PLANTED("manifest-names-what-is-ahead") && self->ahead)
-      manifest->segments.back().bytes += self->ahead->bytes();
     self->flusher.Finish(std::move(manifest));
     self->Idle();
   });
@@ -238,7 +235,6 @@ void LogCore::Shut() {
   closed = true;
   tail.Clear();
   if (ahead) ahead->Refuse(ShutDown().error());
-  if (KRONIKA_PLANTED("closed-log-keeps-who-waits")) return;
   auto end = [runs = flusher.TakeAll(), waiters = std::exchange(drain_waiters, {}),
               closing = std::exchange(close, nullptr)]() mutable {
     for (auto& run : runs) run.done(ShutDown());
@@ -274,11 +270,10 @@ void LogCore::Swap(Replaced run, std::int64_t tombstone_removed) {
   first = segments.erase(first, first + count);
   if (run.fresh) {
     segments.insert(first, run.fresh);
-  } else if (first != segments.begin() && !KRONIKA_PLANTED("gap-behind-a-dense-segment")) {
+  } else if (first != segments.begin()) {
     (*std::prev(first))->MarkSparse();  // it reaches to the next one now
   }
-  if (!KRONIKA_PLANTED("horizon-not-raised"))
-    identity.removal_horizon = std::max(identity.removal_horizon, tombstone_removed);
+  identity.removal_horizon = std::max(identity.removal_horizon, tombstone_removed);
   if (tombstone_removed != kNothingRemoved) ++removals;
   for (const auto& stream : OpenStreams())
     stream->removed = std::max(stream->removed, tombstone_removed);
@@ -288,7 +283,7 @@ void LogCore::Swap(Replaced run, std::int64_t tombstone_removed) {
 
 bool LogCore::AllIsDeleted() const {
   const bool goes_on = ahead && (!ahead->empty() || ahead->has_stale());
-  if (goes_on && !KRONIKA_PLANTED("retention-removes-what-is-referred-to")) return false;
+  if (goes_on) return false;
   return log_start_offset == end_offset && pending.empty() && !busy;
 }
 

@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "base/planted.h"
 #include "wal/log/segment/small_file.h"
 
 namespace kronika::wal {
@@ -23,8 +22,7 @@ std::vector<std::vector<Step>> LogFlusher::SegmentSteps(bool last_ends) {
   for (const auto& segment : log_.segments) {
     const bool last = segment == log_.segments.back() && !last_ends;
     const bool indexes = !last && (segment->indexes_unsynced() || segment->side_files_due());
-    const bool syncs =
-        (segment->dirty() || indexes) && !KRONIKA_PLANTED("manifest-before-segment-sync");
+    const bool syncs = segment->dirty() || indexes;
     if (!syncs && !segment->side_files_due()) continue;
     const std::size_t queue = count++ / kSegmentsPerQueueMin % kSyncQueuesMax;
     if (queue == queues.size()) queues.emplace_back();

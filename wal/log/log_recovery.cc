@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/crc32c.h"
-#include "base/planted.h"
 #include "wal/log/segment/small_file.h"
 
 namespace kronika::wal {
@@ -39,7 +38,6 @@ class LogRecovery : public std::enable_shared_from_this<LogRecovery> {
       std::vector<Step> steps;
       for (const auto& entry : *entries) {
         if (entry.is_directory || Names(entry.name)) continue;
-        if (KRONIKA_PLANTED("unknown-segments-kept")) continue;
         steps.emplace_back([this, name = entry.name](Done<void> next) {
           RemoveFileIfThere(log_->environment.files, log_->identity.directory + "/" + name,
                             std::move(next));
@@ -73,7 +71,7 @@ class LogRecovery : public std::enable_shared_from_this<LogRecovery> {
   }
 
   void CutLastSegment(Done<void> done) {
-    if (!KRONIKA_PLANTED("old-indexes-never-synced")) log_->segments.back()->MarkIndexesUnsynced();
+    log_->segments.back()->MarkIndexesUnsynced();
     std::vector<Step> steps;
     steps.emplace_back(
         [this](Done<void> next) { log_->WithChunks(log_->segments.back(), std::move(next)); });
@@ -112,7 +110,7 @@ class LogRecovery : public std::enable_shared_from_this<LogRecovery> {
         return done(
             Fail(ErrorCode::kCorruption, "the file is shorter than its manifest says", path));
       }
-      if (held->Size() == size || KRONIKA_PLANTED("bytes-past-manifest-kept")) return done({});
+      if (held->Size() == size) return done({});
       // Batches that were never committed must not come back in a segment that rolls now.
       if (file == SegmentFile::kLog) return TruncateAndSync(held, size, std::move(done));
       held->Truncate(
@@ -153,8 +151,7 @@ class LogRecovery : public std::enable_shared_from_this<LogRecovery> {
     if (chunk == segment->chunks().size()) return done({});
     auto read = [this, segment, chunk, done = std::move(done)](Result<Slice> bytes) mutable {
       // The read has noted the damage, which is repaired like any other.
-      const bool damaged = !bytes && bytes.error().code == ErrorCode::kCorruption &&
-                           !KRONIKA_PLANTED("damage-fails-the-reindexing");
+      const bool damaged = !bytes && bytes.error().code == ErrorCode::kCorruption;
       if (!bytes && !damaged) return done(std::unexpected(std::move(bytes).error()));
       if (damaged)
         segment->IndexDamaged(segment->chunks()[chunk]);

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "wal/log/log_core.h"
 
 namespace kronika::wal {
@@ -21,7 +20,7 @@ struct ReadRun : std::enable_shared_from_this<ReadRun> {
     if (core->closed) return done(ShutDown());
     // The start may have moved meanwhile: what is left of the segments begins later, and the reader
     // would skip records without a word.
-    if (range.next_offset < core->log_start_offset && !KRONIKA_PLANTED("start-not-checked-again")) {
+    if (range.next_offset < core->log_start_offset) {
       if (range.bytes > 0) return Finish();
       return done(kronika::Fail(ErrorCode::kInvalidArgument, "offset is outside of the log"));
     }

@@ -4,20 +4,18 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "wal/log/segment/small_file.h"
 
 namespace kronika::wal {
 
 void ReplacedSegments::Add(Replaced run) {
   run.number = ++last_;
-  run.durable = KRONIKA_PLANTED("replaced-segments-removed-early");
   runs_.push_back(std::move(run));
 }
 
 void ReplacedSegments::MarkDurable(std::uint64_t last) {
   for (auto& run : runs_) {
-    run.durable = run.durable || run.number <= last || KRONIKA_PLANTED("any-manifest-lets-go");
+    run.durable = run.durable || run.number <= last;
   }
 }
 

@@ -3,8 +3,6 @@
 
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::wal {
 namespace {
 
@@ -35,7 +33,7 @@ void WriteAhead::OnEpochApplied(std::int32_t epoch) {
 void WriteAhead::DropUnapplied() {
   if (batches_.size() == applied_) return;
   while (batches_.size() > applied_) batches_.pop_back();
-  has_stale_ = !KRONIKA_PLANTED("stale-batches-stay");
+  has_stale_ = true;
 }
 
 void WriteAhead::PopApplied(std::size_t count) {
@@ -51,7 +49,7 @@ std::uint32_t WriteAhead::bytes() const {
 
 AheadAnswer WriteAhead::Request(AheadRequest request, Done<RunReferences> done) {
   if (answer_ || log_.segments.empty()) return AheadAnswer::kRefused;
-  if (stored_.lock() != log_.segments.back() && !KRONIKA_PLANTED("ahead-of-the-manifest"))
+  if (stored_.lock() != log_.segments.back())
     return MakePlan(request) ? AheadAnswer::kNeedsManifest : AheadAnswer::kRefused;
   if (log_.segments.back()->unsynced_bytes() > kUnsyncedBytesMax) return AheadAnswer::kRefused;
   stored_ = log_.segments.back();
@@ -70,8 +68,7 @@ std::optional<WriteAhead::Plan> WriteAhead::MakePlan(const AheadRequest& request
   std::size_t count = 0;
   const auto add = [&](const PendingBatch& batch) {
     if (count < batches_.size()) {
-      if (!IsSameBatch(batches_[count], batch.header) && !KRONIKA_PLANTED("any-batch-is-the-same"))
-        return false;
+      if (!IsSameBatch(batches_[count], batch.header)) return false;
     } else {
       if (batch.header.base_offset != offset || pending_.MustRoll(batch, position)) return false;
       plan.batches.push_back(batch.bytes);
@@ -112,12 +109,10 @@ void WriteAhead::Write(Done<void> done) {
                                                                     Done<void> next) mutable {
     file.ExpectReads(log_.KeepsPageCache());
     // A synced write answers for its own bytes only.
-    const bool early = KRONIKA_PLANTED("reference-before-sync");
-    const bool behind = log_.segments.back()->unsynced_bytes() > 0 && !early &&
-                        !KRONIKA_PLANTED("earlier-chunks-not-synced");
+    const bool behind = log_.segments.back()->unsynced_bytes() > 0;
     if (behind) next = ThenSync(file, std::move(next));
-    file.Write(position, std::move(batches),
-               behind || early ? Durability::kBuffered : Durability::kSynced, std::move(next));
+    file.Write(position, std::move(batches), behind ? Durability::kBuffered : Durability::kSynced,
+               std::move(next));
   };
   WithFile(std::move(write), [this, references = std::move(plan->references),
                               done = std::move(done)](Status written) mutable {

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/planted.h"
 
 namespace kronika::wal {
 namespace {
@@ -28,7 +27,7 @@ std::size_t WriteBehindQueue::DurableBytes() const {
   if (!batches_.empty() && batches_.back().index <= durable_) return bytes_;
   std::size_t out = 0;
   for (const auto& batch : batches_) {
-    if (batch.index > durable_ && !KRONIKA_PLANTED("segment-before-journal")) break;
+    if (batch.index > durable_) break;
     out += batch.bytes.size();
     if (out >= log_.options.chunk_bytes_min) break;
   }
@@ -37,7 +36,7 @@ std::size_t WriteBehindQueue::DurableBytes() const {
 
 bool WriteBehindQueue::ChunkDue() const {
   if (batches_.empty()) return false;
-  if (batches_.front().index > durable_ && !KRONIKA_PLANTED("segment-before-journal")) return false;
+  if (batches_.front().index > durable_) return false;
   return flush_to_ > log_.written_offset || DurableBytes() >= log_.options.chunk_bytes_min;
 }
 
@@ -59,7 +58,6 @@ bool WriteBehindQueue::MustRoll(const PendingBatch& next, std::uint32_t position
 }
 
 bool WriteBehindQueue::RollIsPending() const {
-  if (KRONIKA_PLANTED("roll-waits-for-the-lazy-write")) return false;
   const PendingBatch &first = batches_.front(), &last = batches_.back();
   if (log_.segments.empty())
     return last.append_time_ms - first.append_time_ms > log_.options.segment_ms;
@@ -72,12 +70,11 @@ Slices WriteBehindQueue::NextChunk(const Segment& segment, std::int64_t end_offs
   Slices batches;
   std::size_t bytes = 0;
   for (const auto& batch : batches_) {
-    if (batch.index > durable_ && !KRONIKA_PLANTED("segment-before-journal")) break;
+    if (batch.index > durable_) break;
     const bool full = bytes + batch.bytes.size() > log_.options.chunk_bytes_max ||
                       segment.bytes() + bytes + batch.bytes.size() > log_.options.segment_bytes ||
                       batch.header.last_offset() - segment.base_offset() > INT32_MAX;
-    const bool late =
-        IsTooLateFor(segment, batch, log_.options) && !KRONIKA_PLANTED("chunk-outlasts-segment-ms");
+    const bool late = IsTooLateFor(segment, batch, log_.options);
     if (bytes > 0 && (full || late)) break;
     if (batch.header.base_offset >= end_offset) break;
     batches.push_back(batch.bytes);

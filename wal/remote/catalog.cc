@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/planted.h"
 #include "wal/remote/fields.h"
 
 namespace kronika::wal {
@@ -106,7 +105,7 @@ std::string Catalog::KeyOf(const Span& span) const {
 }
 
 bool Catalog::Add(const Extent& extent, std::int64_t now_ms) {
-  if (!FitsInto(*this, extent) && !KRONIKA_PLANTED("any-extent-fits")) return false;
+  if (!FitsInto(*this, extent)) return false;
   if (std::exchange(chain, extent.chain) != extent.chain) {
     spans.clear();
     compacted_to = 0;
@@ -132,7 +131,7 @@ void Catalog::Trim(std::int64_t offset) {
   std::erase_if(spans, [this](const Span& span) { return span.end_offset <= start_offset; });
   std::erase_if(aborted, [this](const auto& each) { return each.marker_offset < start_offset; });
   if (spans.empty()) unended.clear();
-  if (is_whole() || KRONIKA_PLANTED("chain-released-early")) oldest_chain = chain;
+  if (is_whole()) oldest_chain = chain;
 }
 
 void Catalog::Disable() {

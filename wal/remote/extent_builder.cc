@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::wal {
 namespace {
 
@@ -38,8 +36,6 @@ void ExtentBuilder::Add(const BatchRange& range, const AbortedIndex& aborted) {
   }
   for (const Slice& run : range.batches) AddRun(run);
   for (const AbortedTransaction& each : aborted.Overlapping(span.end_offset, range.next_offset)) {
-    if (each.marker_offset >= range.next_offset && KRONIKA_PLANTED("later-abort-left-out"))
-      continue;
     aborted_[each.marker_offset] = each;
   }
   span.end_offset = range.next_offset;

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "wal/log/find_timestamp.h"
 
 namespace kronika::wal {
@@ -171,8 +170,7 @@ void RemoteLog::Read(std::int64_t offset, const ReadLimits& limits, Done<RemoteR
     if (took_all && out.range.bytes == 0) return log.Read(end, limits, std::move(done));
     if (out.range.next_offset == end)
       out.ended_chunk = log.DownloadOf(chunk.trailer, chunk.number).id;
-    if (!KRONIKA_PLANTED("remote-aborted-not-told"))
-      out.aborted = AbortedIn(*log.catalog_, *chunk.trailer, offset, out.range.next_offset);
+    out.aborted = AbortedIn(*log.catalog_, *chunk.trailer, offset, out.range.next_offset);
     done(std::move(out));
   };
   FindChunk({.at_least = kAnyTime, .from = offset}, OnSuccess(std::move(done), std::move(take)));

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "proto/kafka/consumer_protocol_subscription.h"
 #include "proto/kafka/versioned.h"
 
@@ -367,9 +366,6 @@ void ClassicGroup::Remove(std::vector<std::string> members, std::vector<GroupAns
              std::ranges::find(flight.removed, *next.leader) != flight.removed.end()) {
     next.leader.reset();
   }
-  // The planted bug: who was lost by time is lost in this leader's memory alone.
-  if (KRONIKA_PLANTED("session-expired-without-record") && flight.answers.empty())
-    return Removed(flight, now);
   Propose(std::move(flight));
 }
 
@@ -396,9 +392,7 @@ void ClassicGroup::Removed(InFlight& done, GroupTime now) {
     return;
   }
   if (state_ == GroupState::kPreparing) return MaybeComplete(now);
-  // The planted bug: the others are not told, and what the leaver had is nobody's.
-  const bool told = done.answers.empty() || !KRONIKA_PLANTED("leave-without-rebalance");
-  if (state_ != GroupState::kEmpty && told) Prepare(now);
+  if (state_ != GroupState::kEmpty) Prepare(now);
 }
 
 }  // namespace kronika::broker

@@ -5,8 +5,6 @@
 #include <tuple>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::broker {
 namespace {
 
@@ -123,7 +121,7 @@ void ConsumerGroup::Begin(GroupTime now) {
     matched_for_ = std::move(job.match->subscribers);
     return;
   }
-  if (job.assign->epoch != stored().epoch() && !KRONIKA_PLANTED("stale-targets-taken")) return;
+  if (job.assign->epoch != stored().epoch()) return;
   for (auto& member : job.assign->members) draft_.SetTarget(member.id, std::move(member.target));
   draft_.SealTargets(now.wall_ms);
 }

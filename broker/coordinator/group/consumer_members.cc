@@ -188,7 +188,7 @@ std::optional<ConsumerHeartbeatAnswer> ConsumerGroup::CheckMember(
   const bool smaller = call.epoch < progress.epoch;
   const bool repeated = smaller && call.epoch == progress.previous_epoch &&
                         (!call.owned || IsPartOf(*call.owned, progress.assigned));
-  if (repeated && !KRONIKA_PLANTED("repeated-heartbeat-fenced")) return std::nullopt;
+  if (repeated) return std::nullopt;
   return Refusal(KafkaError::kFencedMemberEpoch,
                  "The consumer group member has a {} member epoch ({}) than the one known by the "
                  "group coordinator ({}). The member must abandon all its partitions and rejoin.",

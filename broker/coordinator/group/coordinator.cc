@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
-
 namespace kronika::broker {
 namespace {
 
@@ -28,8 +26,8 @@ Coordinator::Coordinator(const GroupMap& applied, const GroupOptions& options, G
   take_over(applied.groups());
   take_over(applied.consumers().groups());
   for (const auto& [name, stored] : applied.shares().groups()) {
-    const bool changing = stored.Changing() && !KRONIKA_PLANTED("share-reset-not-resumed");
-    if (changing || !stored.membership.members.empty()) Get(name, now.steady_ms).TakeOver(now);
+    if (stored.Changing() || !stored.membership.members.empty())
+      Get(name, now.steady_ms).TakeOver(now);
   }
 }
 
@@ -46,7 +44,7 @@ const ClassicGroup* Coordinator::FindClassic(std::string_view name) const {
 }
 
 void Coordinator::DropIfIdle(Group& group) {
-  if (!group.Idle() || KRONIKA_PLANTED("session-expired-without-record")) return;
+  if (!group.Idle()) return;
   group.queue().Disarm();
   groups_.erase(groups_.find(group.queue().name()));
 }

@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 
-#include "base/planted.h"
 #include "broker/coordinator/group/consumer_migration.h"
 
 namespace kronika::broker {
@@ -49,7 +48,7 @@ bool Group::Idle() {
 }
 
 void Group::Submit(GroupRequest request, GroupTime now) {
-  if ((queue_.busy() && !KRONIKA_PLANTED("group-proposals-overlap")) || consumer() || share()) {
+  if (queue_.busy() || consumer() || share()) {
     queue_.Push(std::move(request));
   } else {
     Handle(std::move(request), now);

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "base/planted.h"
 
 namespace kronika::broker {
 
@@ -70,10 +69,8 @@ void GroupQueue::RefuseAll(InFlight& refused, KafkaError error) {
 
 void GroupQueue::Propose(InFlight in_flight, std::vector<GroupRecord> records,
                          std::optional<ProducerAndEpoch> transaction) {
-  KRONIKA_CHECK(!in_flight_ ||
-                (in_flight_->kind == InFlight::Kind::kOffsets &&
-                 in_flight.kind == InFlight::Kind::kOffsets) ||
-                KRONIKA_PLANTED("group-proposals-overlap"));
+  KRONIKA_CHECK(!in_flight_ || (in_flight_->kind == InFlight::Kind::kOffsets &&
+                                in_flight.kind == InFlight::Kind::kOffsets));
   if (in_flight_) beside_.push_back(std::move(*in_flight_));
   in_flight.proposal = ++effects_.last_proposal;
   for (auto& answer : in_flight.answers) answer.committed = true;

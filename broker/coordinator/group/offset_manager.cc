@@ -17,7 +17,7 @@ constexpr std::size_t kGroupAsOffsets = 8;
 constexpr std::size_t kProposalAsOffsets = 128;
 
 std::int64_t ExpireTimestamp(const CommitCall& call, GroupTime now) {
-  if (!call.retention_ms || KRONIKA_PLANTED("commit-retention-ignored")) return -1;
+  if (!call.retention_ms) return -1;
   const std::int64_t kept = std::max<std::int64_t>(*call.retention_ms, 0);
   return kept > INT64_MAX - now.wall_ms ? INT64_MAX : now.wall_ms + kept;
 }
@@ -155,7 +155,6 @@ void OffsetManager::GoOnDeleting(GroupQueue& queue, std::vector<GroupAnswer> ans
 }
 
 void OffsetManager::ForgetTopics(const std::set<Uuid>& topics, GroupTime now) {
-  if (KRONIKA_PLANTED("offsets-kept-by-name")) return;
   // One that has not begun can take them along, which bounds the sweeps that wait.
   if (sweeps_.size() > 1 && !sweeps_.back().topics.empty()) {
     sweeps_.back().topics.insert(topics.begin(), topics.end());

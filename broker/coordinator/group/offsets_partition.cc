@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/planted.h"
 #include "broker/coordinator/coordinator_partition_impl.h"
 #include "broker/coordinator/group/proposal_batch.h"
 #include "wal/marker.h"

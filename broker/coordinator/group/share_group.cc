@@ -7,8 +7,6 @@
 #include <iterator>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::broker {
 namespace {
 
@@ -111,8 +109,7 @@ void ShareGroup::Serve(InFlight& step) {
 }
 
 ConsumerHeartbeatAnswer ShareGroup::Heartbeat(const ShareHeartbeatCall& call) {
-  if (call.epoch == kJoinEpoch && topics_.UnderWay() &&
-      !KRONIKA_PLANTED("share-join-during-reset")) {
+  if (call.epoch == kJoinEpoch && topics_.UnderWay()) {
     return {KafkaError::kCoordinatorLoadInProgress,
             "The group's offsets are being reset or deleted. Members can join when every "
             "partition has taken that."};

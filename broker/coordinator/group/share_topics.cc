@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::broker {
 
 const SharedTopics& ShareTopics::stored() const {
@@ -25,8 +23,7 @@ SharedTopic ShareTopics::Current(const metadata::Topic& topic) const {
   out.partition_count = std::max(out.partition_count, count);
   // A recovery may have lost later records, whose deletions the partitions remember. Only a new
   // record has an epoch above theirs.
-  if (!KRONIKA_PLANTED("share-epoch-from-before-recovery"))
-    out.generation = std::max(out.generation, context_.image->generation);
+  out.generation = std::max(out.generation, context_.image->generation);
   return out;
 }
 
@@ -93,7 +90,7 @@ ShareTopics::Records ShareTopics::Delete(Ticket ticket, const DeleteSharesCall& 
 }
 
 ShareTopics::Records ShareTopics::DeleteGroup(Ticket ticket, InFlight& step) {
-  if (stored().empty() || KRONIKA_PLANTED("share-name-free-at-once")) {
+  if (stored().empty()) {
     step.answers.push_back({ticket, KafkaError::kNone});
     return Tombstones(queue_.name(), *context_.applied.shares().Find(queue_.name()));
   }

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::broker {
 namespace {
 
@@ -39,16 +37,13 @@ void MarkerCalls::Route(Attempt attempt) {
   const auto job = attempt.job;
   if (job->coordinator.expired()) return;
   const metadata::ImagePtr image = environment_.image();
-  const bool proves_deletion = image->applied >= job->order.partitions.metadata_index ||
-                               KRONIKA_PLANTED("stale-image-skips-marker");
+  const bool proves_deletion = image->applied >= job->order.partitions.metadata_index;
   std::map<BrokerId, std::vector<MarkersPayload::Target>> by_leader;
   std::vector<PartitionId> deleted;
   std::vector<PartitionId> leaderless;
   for (const PartitionId& partition : std::exchange(attempt.partitions, {})) {
     const auto led = environment_.leadership.Find(partition.topic, partition.number);
-    const auto topic = KRONIKA_PLANTED("hidden-topic-gets-no-marker")
-                           ? image->FindTopic(partition.topic)
-                           : image->FindStoredTopic(partition.topic);
+    const auto topic = image->FindStoredTopic(partition.topic);
     if (proves_deletion && !topic) {
       deleted.push_back(partition);
     } else if (led.leader == kNoBroker) {
@@ -118,9 +113,8 @@ void MarkerCalls::Retry(Attempt attempt, KafkaError why) {
 }
 
 void MarkerCalls::Write(BrokerId from, const MarkersPayload& payload, Done<Slice> answer) {
-  const bool takes_late_calls = KRONIKA_PLANTED("late-marker-call-taken");
   std::uint64_t& last = last_taken_[{from, payload.process_nonce}];
-  if (payload.number <= last && !takes_late_calls)
+  if (payload.number <= last)
     return answer(Fail(ErrorCode::kUnavailable, "a later call for markers came first"));
   last = payload.number;
 
@@ -140,7 +134,7 @@ void MarkerCalls::Write(BrokerId from, const MarkersPayload& payload, Done<Slice
     };
     const auto& [place, leader_epoch] = payload.targets[i];
     Partition* partition = environment_.partition(place.topic, place.number);
-    if (partition && (partition->Status().leader_epoch == leader_epoch || takes_late_calls)) {
+    if (partition && partition->Status().leader_epoch == leader_epoch) {
       partition->AppendMarker(payload.marker, std::move(done));
     } else {
       done({.error = KafkaError::kNotLeaderOrFollower});

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/planted.h"
 #include "broker/coordinator/coordinator_partition_impl.h"
 #include "wal/record_builder.h"
 #include "wal/record_reader.h"

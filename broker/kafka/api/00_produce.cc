@@ -25,7 +25,6 @@
 #include <set>
 #include <tuple>
 
-#include "base/planted.h"
 #include "broker/controller/topic_creator.h"
 #include "broker/coordinator/transaction/confirmer.h"
 #include "broker/kafka/api/features.h"
@@ -75,7 +74,7 @@ std::set<PartitionName> RepeatedPartitions(const ProduceRequest& request) {
   std::set<PartitionName> seen, repeated;
   const bool single =
       request.topic_data.size() == 1 && request.topic_data[0].partition_data.size() == 1;
-  if (single || KRONIKA_PLANTED("repeats-answered")) return repeated;
+  if (single) return repeated;
   for (const auto& topic : request.topic_data) {
     for (const auto& part : topic.partition_data) {
       const PartitionName name(topic.name, topic.topic_id, part.index);

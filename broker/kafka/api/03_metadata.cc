@@ -129,8 +129,7 @@ class MetadataAnswer {
   }
 
   void AddAsked(const MetadataRequest::Topic& asked) {
-    if (!each_once_ && !AnswersRepeats() && !seen_.emplace(asked.name, asked.topic_id).second)
-      return;
+    if (!each_once_ && !seen_.emplace(asked.name, asked.topic_id).second) return;
     // Beside an id, Java's client sends an empty name and others send null.
     const bool by_id = !asked.name || (asked.name->empty() && asked.topic_id != Uuid{});
     if (by_id && context_.version < kAskedByIdFirst) {

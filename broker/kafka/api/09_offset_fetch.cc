@@ -17,7 +17,6 @@
 #include <memory>
 #include <tuple>
 
-#include "base/planted.h"
 #include "broker/kafka/api/group_answer.h"
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/request/lookup.h"
@@ -86,8 +85,7 @@ class Reader {
   template <class Topic>
   void AddPartition(Topic& topic, std::int32_t number, const StoredOffset* stored) const {
     auto& out = topic.partitions.emplace_back();
-    if (options_.require_stable && map_.pending().Has({group_, topic.name, number}) &&
-        !KRONIKA_PLANTED("pending-offset-is-stable")) {
+    if (options_.require_stable && map_.pending().Has({group_, topic.name, number})) {
       out.error_code = KafkaError::kUnstableOffsetCommit;
       stored = nullptr;
     }
@@ -100,8 +98,7 @@ class Reader {
   // Null: never committed, or for another topic of that name, or not to be told.
   const StoredOffset* Live(const metadata::Topic* topic, const StoredOffset* stored) {
     if (!stored) return nullptr;
-    if (topic && (stored->topic == topic->id || KRONIKA_PLANTED("offsets-kept-by-name")))
-      return stored;
+    if (topic && stored->topic == topic->id) return stored;
     behind_ = behind_ || stored->metadata_index > image_.applied;
     return nullptr;
   }
@@ -150,7 +147,7 @@ class FetchOffsets : public std::enable_shared_from_this<FetchOffsets> {
         .topics_by_id = reply_.version() >= kOffsetFetchTopicIdsFirstVersion,
         .require_stable = request_.require_stable};
     const bool known = Reader(map, *services_.metadata->Image(), group, options).Fill(asked, to);
-    if (known || KRONIKA_PLANTED("old-image-answers")) return KafkaError::kNone;
+    if (known) return KafkaError::kNone;
     to.clear();
     return KafkaError::kCoordinatorLoadInProgress;
   }
@@ -192,7 +189,7 @@ void DropRepeatedPartitions(std::optional<Topics>& asked) {
     Uuid id;
     if constexpr (requires { topic.topic_id; }) id = topic.topic_id;
     std::erase_if(topic.partition_indexes, [&](std::int32_t number) {
-      return !seen.emplace(topic.name, id, number).second && !KRONIKA_PLANTED("repeats-answered");
+      return !seen.emplace(topic.name, id, number).second;
     });
   }
 }

@@ -6,7 +6,6 @@
 // Fields of Kronika's own carry verifiers into a backup and back, only over TLS (decision 0035).
 #include <map>
 
-#include "base/planted.h"
 #include "broker/kafka/api/access_changes.h"
 #include "broker/kafka/api/serve.h"
 #include "metadata/image/format_version.h"
@@ -54,7 +53,7 @@ void DescribeUser(const metadata::Image& image, std::string_view user, bool with
 
 void AnswerDescribe(const Services& services, const RequestContext& context,
                     Allowed<DescribeRequest> request, Reply<DescribeResponse> reply) {
-  if (request->with_verifiers && !context.encrypted && !KRONIKA_PLANTED("verifiers-in-the-clear")) {
+  if (request->with_verifiers && !context.encrypted) {
     return reply(MakeErrorResponse(*request, KafkaError::kUnacceptableCredential,
                                    "verifiers are sent only over TLS"));
   }

@@ -44,8 +44,7 @@ std::span<const FeatureLevel> FeatureLevels() {
 
 bool HasFeature(const metadata::Image& image, Feature feature) {
   return image.format_version >= kLevels[std::to_underlying(feature)].metadata_version ||
-         KRONIKA_PLANTED("transactions-before-upgrade") ||
-         (feature == Feature::kShareGroups && KRONIKA_PLANTED("share-before-upgrade"));
+         KRONIKA_PLANTED("transactions-before-upgrade");
 }
 
 std::optional<FeatureRefusal> MissingFeature(const Services& services, Feature feature) {

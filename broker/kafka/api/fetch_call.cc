@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "broker/kafka/api/fetch_turns.h"
 #include "broker/kafka/request/lookup.h"
 #include "broker/kafka/rights/needs.h"
@@ -136,7 +135,7 @@ void FetchCall::AddTargets(const kafka::FetchRequest& request) {
       target.out = &response_.responses[t].partitions[p];
     }
   }
-  if (!KRONIKA_PLANTED("fetch-session-without-turns")) turns_->Sort(targets_);
+  turns_->Sort(targets_);
 }
 
 void FetchCall::ReadAll() {
@@ -304,7 +303,7 @@ void FetchCall::Park() {
 
 void FetchCall::OnGrown(std::uint64_t bytes) {
   bytes_grown_ += bytes;
-  if (waits_for_memory_ || KRONIKA_PLANTED("fetch-sleeps-on")) return;
+  if (waits_for_memory_) return;
   if (is_parked_ && bytes_read_ + bytes_grown_ >= bytes_min_) ReadAgainSoon();
 }
 
@@ -324,7 +323,7 @@ void FetchCall::OnChanged() {
 }
 
 void FetchCall::Hurry() {
-  if (!KRONIKA_PLANTED("fetch-waits-on-memory")) OnChanged();
+  OnChanged();
 }
 
 void FetchCall::ReadAgainSoon() {
@@ -373,7 +372,7 @@ void FetchCall::RememberTurns() {
 
 void FetchCall::Finish() {
   RememberTurns();
-  if (!KRONIKA_PLANTED("parked-fetch-keeps-its-right")) CheckRightsAgain();
+  CheckRightsAgain();
   finished_ = true;
   context_.lease->StopWaiting();
   services_.loop->Cancel(timer_);

@@ -1,6 +1,5 @@
 #include "broker/kafka/api/offsets_to_commit.h"
 
-#include "base/planted.h"
 #include "broker/kafka/request/lookup.h"
 
 namespace kronika::broker {
@@ -11,7 +10,7 @@ namespace {
 // above the floor (safety rule C10).
 bool IsOfAnother(const Services& services, const metadata::Topic& topic,
                  const OffsetToCommit& asked) {
-  if (asked.offset.leader_epoch < 1 || KRONIKA_PLANTED("committed-epoch-ignored")) return false;
+  if (asked.offset.leader_epoch < 1) return false;
   const auto epoch = static_cast<std::uint64_t>(asked.offset.leader_epoch);
   const auto& partition = topic.partitions[static_cast<std::size_t>(asked.partition)];
   const std::int32_t heard = services.leadership->Find(topic.id, asked.partition).leader_epoch;

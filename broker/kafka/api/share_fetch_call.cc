@@ -5,7 +5,6 @@
 #include <map>
 #include <utility>
 
-#include "base/planted.h"
 #include "broker/coordinator/share/share_calls.h"
 #include "broker/kafka/rights/needs.h"
 #include "broker/model/topic_traffic.h"
@@ -126,7 +125,7 @@ void ShareFetchCall::Look() {
   if (round.must_answer || !round.has_usable || now >= end) {
     // An empty answer would say that the group gets what is written from now on (safety rule Q10).
     for (Target* target : round.unopened) {
-      if (target->error || KRONIKA_PLANTED("share-empty-answer-before-start")) continue;
+      if (target->error) continue;
       target->error = {KafkaError::kOffsetNotAvailable, "the group's start is not committed yet"};
     }
     return Answer(0);

@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/planted.h"
 #include "broker/kafka/login/password_check.h"
 #include "broker/kafka/login/sasl_messages.h"
 #include "broker/kafka/login/scram_server.h"
@@ -23,7 +22,7 @@ ExchangeStep Refused(std::string reason, std::string user = {}, std::string repl
 }
 
 ExchangeStep Accepted(Credential credential, std::string_view act_as, std::string reply = {}) {
-  if (!act_as.empty() && act_as != credential.user && !KRONIKA_PLANTED("any-authorization-id")) {
+  if (!act_as.empty() && act_as != credential.user) {
     return Refused("the authorization id is not the user's name", credential.user,
                    "Authentication failed: Client requested an authorization id that is different "
                    "from username");

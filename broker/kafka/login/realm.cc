@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "broker/kafka/login/freshness.h"
 
 namespace kronika::broker {
@@ -28,7 +27,6 @@ CallerPtr Realm::CallerOf(std::string principal, const net::Peer& peer) const {
 }
 
 bool Realm::IsBehind() const {
-  if (KRONIKA_PLANTED("login-on-old-metadata")) return false;
   return !services.metadata_age || !IsFreshEnough(services.metadata_age());
 }
 

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "proto/kafka/frame.h"
 #include "proto/kafka/sasl_authenticate.h"
 #include "proto/kafka/sasl_handshake.h"
@@ -40,7 +39,7 @@ SaslSession::~SaslSession() {
 void SaslSession::Handle(Slice frame, net::Completion done) {
   switch (state_) {
     case State::kNew:
-      if (Is(frame, ApiKey::kApiVersions) || KRONIKA_PLANTED("requests-before-login")) {
+      if (Is(frame, ApiKey::kApiVersions)) {
         return dispatcher_.HandleBeforeLogin(peer_, std::move(frame), std::move(done));
       }
       path_.done = std::move(done);
@@ -232,7 +231,7 @@ void SaslSession::Answer(State next, net::Outcome outcome) {
 
 void SaslSession::Review(bool changed) {
   if (caller_ == nullptr) return;
-  if (changed && why_revoked_.empty() && !KRONIKA_PLANTED("sessions-outlive-users")) {
+  if (changed && why_revoked_.empty()) {
     why_revoked_ = realm_.WhyRevoked(credential_);
     revoked_ = Now();
   }

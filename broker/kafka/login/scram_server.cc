@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "base/planted.h"
 #include "base/text/base64.h"
 
 namespace kronika::broker {
@@ -26,8 +25,7 @@ Result<std::string> ScramServer::Finish(std::string_view message) const {
   KRONIKA_ASSIGN(const auto last, ParseScramFinal(message));
   if (last.header != first_.header)
     return Fail(ErrorCode::kInvalidArgument, "the final message has another GS2 header");
-  if (last.nonce != nonce_ && last.nonce != first_.nonce + nonce_ &&
-      !KRONIKA_PLANTED("scram-nonce-unchecked")) {
+  if (last.nonce != nonce_ && last.nonce != first_.nonce + nonce_) {
     return Fail(ErrorCode::kInvalidArgument, "the final message has another nonce");
   }
   const std::string auth_message = first_.bare + "," + Challenge() + "," + last.without_proof;

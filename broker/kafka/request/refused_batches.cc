@@ -1,8 +1,6 @@
 // See refused_batches.h.
 #include "broker/kafka/request/refused_batches.h"
 
-#include "base/planted.h"
-
 namespace kronika::broker {
 
 const RefusedBatches::Refused* RefusedBatches::Find(const Key& key) const {
@@ -13,7 +11,7 @@ const RefusedBatches::Refused* RefusedBatches::Find(const Key& key) const {
 }
 
 KafkaError RefusedBatches::Note(const SentBatch& batch, KafkaError error) {
-  if (batch.producer_id < 0 || KRONIKA_PLANTED("own-gap-blamed-on-producer")) return error;
+  if (batch.producer_id < 0) return error;
   const Key key(batch.topic, batch.partition, batch.producer_id, batch.producer_epoch);
   if (error == KafkaError::kOutOfOrderSequenceNumber) {
     const Refused* last = Find(key);

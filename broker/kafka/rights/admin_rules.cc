@@ -2,7 +2,6 @@
 // checks each change again.
 //
 // The broker's loop. Source: Kafka's ControllerApis and ConfigHelper.
-#include "base/planted.h"
 #include "broker/kafka/rights/needs.h"
 #include "metadata/controller/controller.h"
 #include "proto/kafka/alter_configs.h"
@@ -97,7 +96,7 @@ void ApplyRule(Check<kafka::CreateTopicsRequest>& check) {
 void ApplyRule(Check<DeleteTopicsRequest>& check) {
   const Access& access = check.access();
   const DeleteTopicsRequest& request = check.request();
-  if (request.list_hidden && !KRONIKA_PLANTED("hidden-topics-told-to-all")) {
+  if (request.list_hidden) {
     check.Amend([access](DeleteTopicsResponse& response) {
       std::erase_if(response.hidden_topics, [&](const auto& topic) {
         return !access.Shows(DeleteTopicsNeeds::kName, topic.name);

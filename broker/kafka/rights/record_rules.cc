@@ -3,7 +3,6 @@
 // The broker's loop. Source: Kafka's KafkaApis; KIP-98, KIP-679.
 #include <algorithm>
 
-#include "base/planted.h"
 #include "broker/kafka/request/replica_dirs_answer.h"
 #include "broker/kafka/rights/needs.h"
 #include "proto/kafka/init_producer_id.h"
@@ -30,12 +29,11 @@ void CheckBatches(Check<kafka::ProduceRequest>& check) {
     return std::ranges::any_of(topic.partition_data,
                                [](const auto& data) { return data.restore.has_value(); });
   });
-  if (restores && !KRONIKA_PLANTED("restore-unchecked"))
-    check.Demand(ProduceNeeds::kRestore, metadata::kClusterResource.name);
+  if (restores) check.Demand(ProduceNeeds::kRestore, metadata::kClusterResource.name);
   const bool transactional = std::ranges::any_of(request.topic_data, [](const auto& topic) {
     return std::ranges::any_of(topic.partition_data, IsTransactional);
   });
-  if (!transactional || KRONIKA_PLANTED("transactional-batch-unchecked")) return;
+  if (!transactional) return;
   if (request.transactional_id)
     return check.Demand(ProduceNeeds::kTransaction, *request.transactional_id);
   if (check.access().is_enforced() && !check.is_answered())

@@ -29,8 +29,7 @@ ProducerState::Batch ProducerState::ToBatch(const wal::BatchHeader& header) {
 }
 
 KafkaError ProducerStanding::Check(const TransactionMarker& marker) const {
-  const bool next_has_begun =
-      in_transaction && !marker.Ends(epoch) && !KRONIKA_PLANTED("marker-ends-its-own-epoch");
+  const bool next_has_begun = in_transaction && !marker.Ends(epoch);
   if (marker.producer_epoch < epoch || next_has_begun) return KafkaError::kInvalidProducerEpoch;
   if (marker.coordinator_epoch < coordinator_epoch)
     return KafkaError::kTransactionCoordinatorFenced;
@@ -129,7 +128,7 @@ void ProducerState::Record(Producer& producer, const wal::BatchHeader& header) {
   // The leader had forgotten the producer: what came before answers no retry any more.
   const bool follows = producer.batches.empty() ||
                        Follows(header.base_sequence, producer.batches.back().last_sequence);
-  if (!follows && !KRONIKA_PLANTED("expired-batches-come-back")) producer.batches.clear();
+  if (!follows) producer.batches.clear();
   producer.batches.push_back(ToBatch(header));
   if (producer.batches.size() > kBatchesKept) producer.batches.erase(producer.batches.begin());
 }
@@ -181,22 +180,16 @@ void ProducerState::ForgetIdle() {
 }
 
 void ProducerState::Shrink() {
-  // The bug also makes the table small enough for a simulation to fill it.
-  const bool forgets_open = KRONIKA_PLANTED("open-transaction-forgotten");
-  const std::size_t limit = std::min(options_.producers_max, forgets_open ? 64 : SIZE_MAX);
+  const std::size_t limit = options_.producers_max;
   if (applied_.size() <= limit) return;
   std::vector<std::pair<std::int64_t, std::int64_t>> by_age;
   for (const auto& [id, producer] : applied_) {
-    if (!producer.in_transaction() || forgets_open)
-      by_age.emplace_back(producer.last_append_time_ms, id);
+    if (!producer.in_transaction()) by_age.emplace_back(producer.last_append_time_ms, id);
   }
   std::ranges::sort(by_age);
   // An eighth at once, so that the sort is rare.
   const std::size_t drop = applied_.size() - limit + limit / 8;
-  for (std::size_t i = 0; i < drop && i + 1 < by_age.size(); ++i) {
-    if (forgets_open) EndTransaction(applied_.at(by_age[i].second));
-    applied_.erase(by_age[i].second);
-  }
+  for (std::size_t i = 0; i < drop && i + 1 < by_age.size(); ++i) applied_.erase(by_age[i].second);
 }
 
 std::string ProducerState::Encode() const {

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "cmd/services/backup/formats/sieve.h"
 #include "cmd/services/backup/formats/words.h"
 
@@ -49,8 +48,7 @@ class Copy {
  private:
   bool IsDone() const {
     if (position_ < end_) return false;
-    return !sieve_.HasOpenBelow(surveyed_.end) || position_ >= given_up_at_ ||
-           KRONIKA_PLANTED("copy-waits-for-no-marker");
+    return !sieve_.HasOpenBelow(surveyed_.end) || position_ >= given_up_at_;
   }
 
   Status BeginAt(std::int64_t start) {
@@ -131,7 +129,7 @@ class Copy {
   }
 
   void NoteThinned(std::int64_t high_watermark) {
-    if (!compacted_ || KRONIKA_PLANTED("copy-ends-before-newer-key")) return;
+    if (!compacted_) return;
     end_ = std::max(end_, high_watermark);
     const std::string kept = task_.topic.InForce("delete.retention.ms");
     const auto spent = std::chrono::duration_cast<client::Milliseconds>(client::Now() - began_);

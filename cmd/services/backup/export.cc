@@ -7,7 +7,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
 #include "cmd/services/backup/copy.h"
 #include "cmd/services/backup/formats/kafka_metadata.h"
 #include "cmd/services/backup/formats/sieve.h"
@@ -147,8 +146,7 @@ Status Replace(client::Cluster& cluster, const Survey& survey, std::span<const T
 Batch ForKafka(const Batch& batch) {
   wal::BatchHeader header = batch.header;
   header.leader_epoch = 0;
-  if (header.producer_id >= 0 && !KRONIKA_PLANTED("exported-producers-collide"))
-    header.producer_id |= kForeignProducer;
+  if (header.producer_id >= 0) header.producer_id |= kForeignProducer;
   return BatchOf(header, batch.bytes.bytes().subspan(wal::kBatchHeaderBytes));
 }
 

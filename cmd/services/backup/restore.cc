@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/crc32c.h"
-#include "base/planted.h"
 #include "base/text/name_list.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/configs.h"
@@ -380,7 +379,7 @@ ConfigMap OwnConfigs(const StoredTopic& topic, const ConfigMap& in_force) {
   for (const auto& [name, value] : topic.inherited) {
     const auto here = in_force.find(name);
     const bool same = here != in_force.end() && here->second == value;
-    if (!same && !KRONIKA_PLANTED("restored-by-other-defaults")) out.emplace(name, value);
+    if (!same) out.emplace(name, value);
   }
   return out;
 }

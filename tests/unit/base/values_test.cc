@@ -263,11 +263,11 @@ TEST(MakeFiles, SaysWhatItChoseAndWhy) {
 #if KRONIKA_TEST_BUILD
 // A name that nothing answers to would make any test pass.
 TEST(Planted, OnlyABugOfThisProgramIsSwitchedOn) {
-  planted::Enable("loop-cancel-ignored");
-  EXPECT_TRUE(planted::Enabled("planted:loop-cancel-ignored"));
+  planted::Enable("example-bug");
+  EXPECT_TRUE(KRONIKA_PLANTED("example-bug"));
   planted::Enable("");
-  EXPECT_FALSE(planted::Enabled("planted:loop-cancel-ignored"));
-  for (const char* name : {"no-such-bug", "loop-cancel", "cancel-ignored"}) {
+  EXPECT_FALSE(KRONIKA_PLANTED("example-bug"));
+  for (const char* name : {"no-such-bug", "example", "bug"}) {
     EXPECT_EXIT(planted::Enable(name), testing::ExitedWithCode(planted::kExitNoSuchBug),
                 "has no planted bug");
   }

@@ -6,8 +6,6 @@
 #include <map>
 #include <optional>
 
-#include "base/planted.h"
-
 namespace kronika::wal {
 namespace {
 
@@ -37,7 +35,6 @@ Traces Collect(const std::vector<FileScan>& files) {
 }
 
 bool Links(const CommitHeader& before, const CommitHeader& next) {
-  if (KRONIKA_PLANTED("journal-chain-not-checked")) return true;
   if (next.previous_crc != before.crc) return false;
   if (next.file_number != before.file_number) {
     return next.block == 0 && next.open_epoch >= before.open_epoch;
@@ -144,7 +141,6 @@ class ChainWalk {
         out_.verdict.tail = TraceOf(sequence_) ? JournalTail::kTorn : JournalTail::kClean;
         return;
       }
-      if (KRONIKA_PLANTED("journal-torn-middle-accepted")) return;
       if (!SkipDamage()) return;
     }
   }
@@ -230,8 +226,7 @@ class ChainWalk {
   void Finish() {
     JournalVerdict& verdict = out_.verdict;
     for (const auto& [sequence, trace] : traces_) {
-      const bool raise = !KRONIKA_PLANTED("journal-epoch-not-raised");
-      out_.next_epoch = std::max(out_.next_epoch, trace.epoch() + (raise ? 1 : 0));
+      out_.next_epoch = std::max(out_.next_epoch, trace.epoch() + 1);
     }
     out_.next_sequence = sequence_;
     if (last_ == nullptr) {

@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "base/check.h"
-#include "base/planted.h"
 #include "wal/journal/journal_parts.h"
 #include "wal/journal/payload_reader.h"
 #include "wal/journal/recovery/chain.h"
@@ -40,7 +39,7 @@ std::vector<std::uint64_t> SequencesIn(const FileScan& scan) {
   std::vector<std::uint64_t> out;
   std::uint64_t newest_whole = 0;
   for (const Piece& piece : pieces) {
-    if (piece.sequence < newest_whole && !KRONIKA_PLANTED("journal-leftovers-count")) continue;
+    if (piece.sequence < newest_whole) continue;
     if (piece.whole) newest_whole = piece.sequence;
     out.push_back(piece.sequence);
   }
@@ -231,7 +230,7 @@ void JournalOpening::HardenLast(const ChainDecision& decision) {
   auto go_on = [](JournalOpening& self, const Status&) {
     self.ReadPayloadsFrom(self.opened_.groups.begin());
   };
-  if (decision.last == nullptr || KRONIKA_PLANTED("journal-tail-trusted")) return go_on(*this, {});
+  if (decision.last == nullptr) return go_on(*this, {});
   const auto found = std::ranges::find(found_, decision.last_file->number,
                                        [](const FoundFile& file) { return file.identity.number; });
   KRONIKA_CHECK(found != found_.end(), "a scan is of a file that was found");
@@ -295,7 +294,6 @@ bool JournalOpening::ScanAgainAfterRemovals(const ChainDecision& decision) {
 
 // Retention or compaction may have removed the payloads that a successor's own manifest covers.
 void JournalOpening::DropAppliedOfSuccessors() {
-  if (KRONIKA_PLANTED("successors-manifest-ignored")) return;
   for (const auto& [group, applied] : removed_) {
     RecoveredLog& log = opened_.groups[group];
     if (!log.created ||
@@ -360,8 +358,6 @@ void JournalOpening::SortFiles() {
 void JournalOpening::FillFirst() {
   const JournalFiles& files = parts_->files;
   const RoomRules rules = parts_->Rules();
-  // The planted bug: it is believed that only a journal that is new lacks files.
-  if (KRONIKA_PLANTED("only-a-new-journal-fills") && !files.live().empty()) return Begin();
   const bool usable = files.free_count() >= 2 || (files.free_count() == 1 && files.count() > 2);
   const std::uint64_t kept =
       rules.reserves() + rules.MovingBytes(parts_->LiveFiles(), 0) + kBlockBytes;

@@ -4,8 +4,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
-
 namespace kronika::wal {
 
 void Replay::Apply(const ScannedCommit& commit) {
@@ -58,8 +56,7 @@ void Replay::ApplyEntry(Group& group, const ScannedRecord& scanned, std::uint32_
                                          .crc = scanned.crc,
                                          .saved = scanned.saved()}};
   const auto at = group.entries.lower_bound(entry.index.value);
-  const bool fills = scanned.record.kind == RecordKind::kRewritten &&
-                     !KRONIKA_PLANTED("journal-rewritten-truncates");
+  const bool fills = scanned.record.kind == RecordKind::kRewritten;
   if (!fills) {
     group.entries.erase(at, group.entries.end());
   } else if (at != group.entries.end() && at->first == entry.index.value) {

@@ -6,7 +6,6 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
-#include "base/planted.h"
 #include "wal/journal/group_commit.h"
 
 namespace kronika::wal {
@@ -35,11 +34,11 @@ std::optional<std::vector<DirectoryEntry>> ReadDirectory(const CommitHeader& hea
     const DirectoryEntry entry = DecodeDirectoryEntry(raw.data() + i * kDirectoryEntryBytes);
     if (entry.offset != expected) return std::nullopt;
     expected += entry.length;
-    if (expected > bytes.size() && !KRONIKA_PLANTED("journal-trusts-length")) return std::nullopt;
+    if (expected > bytes.size()) return std::nullopt;
     directory.push_back(entry);
   }
   const bool fits = expected == kCommitHeaderBytes + size + header.record_bytes;
-  if (!fits && !KRONIKA_PLANTED("journal-trusts-length")) return std::nullopt;
+  if (!fits) return std::nullopt;
   return directory;
 }
 

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/crc32c.h"
-#include "base/planted.h"
 
 namespace kronika::wal {
 namespace {
@@ -100,9 +99,7 @@ void LogScan::CheckSideFile(SegmentFile file, Done<void> done) {
   const FilePrefix wanted = segment_->side(file).written;
   const bool sums = file == SegmentFile::kSums;
   const bool grows = !core_->segments.empty() && segment_ == core_->segments.back();
-  if (wanted.bytes == 0 || (sums ? !segment_->chunks_loaded() : grows) ||
-      KRONIKA_PLANTED("side-files-not-scrubbed"))
-    return done({});
+  if (wanted.bytes == 0 || (sums ? !segment_->chunks_loaded() : grows)) return done({});
   auto compare = [self = shared_from_this(), file, sums, wanted, repairs = segment_->repairs(),
                   done = std::move(done)](Result<Slice> read) mutable {
     if (self->core_->closed) return done(ShutDown());

@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "wal/log/removal_horizon.h"
 
 namespace kronika::wal {
@@ -66,9 +65,7 @@ class SegmentCopy : public std::enable_shared_from_this<SegmentCopy> {
   }
 
   Status CheckFits(const LogBounds& peer) const {
-    if (std::max(peer.dense_from, core_->dense_from) <= range_.from ||
-        KRONIKA_PLANTED("repair-ignores-horizons"))
-      return {};
+    if (std::max(peer.dense_from, core_->dense_from) <= range_.from) return {};
     if (!MayContinueAt(std::max(peer.removal_horizon, core_->identity.removal_horizon),
                        range_.from))
       return NeedsNewCopy("compaction has removed tombstones or markers behind its start");
@@ -148,8 +145,7 @@ class SegmentCopy : public std::enable_shared_from_this<SegmentCopy> {
     if (peer_compacted_to_ > core_->segments.back()->base_offset())
       core_->segments.back()->MarkSparse();
     if (!fresh_) ++core_->identity.compactions;
-    if (!KRONIKA_PLANTED("repair-keeps-cleaned-to"))
-      core_->identity.cleaned_to = std::min(core_->identity.cleaned_to, range_.from);
+    core_->identity.cleaned_to = std::min(core_->identity.cleaned_to, range_.from);
     core_->compacted_to = std::max(core_->compacted_to, peer_compacted_to_);
     if (peer_compacted_to_ > 0) core_->dense_from = std::max(core_->dense_from, range_.to);
     core_->Swap({{std::exchange(damaged_, nullptr)}, std::exchange(fresh_, nullptr)},

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "wal/log/segment/in_order.h"
 #include "wal/log/segment/names.h"
 #include "wal/log/segment/small_file.h"
@@ -34,7 +33,7 @@ Done<void> RemovingAfter(Files& files, std::string aside, Done<void> done) {
   return [&files, aside = std::move(aside), done = std::move(done)](Status status) mutable {
     const bool well = status.has_value();
     done(std::move(status));
-    if (!well || KRONIKA_PLANTED("folders-put-aside-stay")) return;
+    if (!well) return;
     files.RemoveAll(
         aside, [](Status removed) { IgnoreError(removed, "the next start removes what is left"); });
   };
@@ -74,7 +73,7 @@ void CutOwnSegments(Files& files, const Manifest& installed, Done<void> done) {
       const std::string name = SegmentFileName(segment.base_offset, SegmentFile::kLog);
       const auto found = std::ranges::lower_bound(*entries, name, {}, &DirEntry::name);
       if (segment.compaction != 0 || found == entries->end() || found->name != name) continue;
-      if (found->size > segment.bytes && !KRONIKA_PLANTED("install-keeps-what-was-written-ahead"))
+      if (found->size > segment.bytes)
         steps.push_back(
             CutAndSync(files, SmallFile{installed.directory, name}.path(), segment.bytes));
     }
@@ -100,7 +99,6 @@ void MoveSegments(Files& files, const std::string& staged, const Manifest& insta
                                     SmallFile{directory, entry.name}.path()));
     }
     for (const std::string& folder : {directory, staged}) {
-      if (KRONIKA_PLANTED("moved-segments-not-synced")) continue;
       steps.emplace_back(
           [&files, folder](Done<void> next) { files.SyncDir(folder, std::move(next)); });
     }
@@ -123,7 +121,7 @@ void SwapIfStaged(Files& files, const Manifest& installed, Done<void> done) {
                    Result<bool> is_staged) mutable {
     if (!is_staged) return done(std::unexpected(std::move(is_staged).error()));
     // Not there: the swap was made before a crash, and the name holds the installed one.
-    if (!*is_staged && !KRONIKA_PLANTED("any-staged-folder-adopted")) return done({});
+    if (!*is_staged) return done({});
     InOrder::Run(std::move(steps), std::move(done));
   };
   IsStaged(files, {staged, kStagedManifestName}, installed, std::move(known));

@@ -7,7 +7,6 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/crc32c.h"
-#include "base/planted.h"
 #include "wal/log/segment/in_order.h"
 
 namespace kronika::wal {
@@ -133,8 +132,7 @@ Status VerifyChunk(const Chunk& chunk, std::int64_t next_offset, Density density
   if (bytes.size() != chunk.length)
     return Fail(ErrorCode::kCorruption, "the file is shorter than its manifest says");
   const auto crc = VerifyBatches(chunk, next_offset, density, bytes);
-  if ((crc ? *crc : crc32c::Value(bytes)) != chunk.data_crc &&
-      !KRONIKA_PLANTED("chunk-sum-unchecked"))
+  if ((crc ? *crc : crc32c::Value(bytes)) != chunk.data_crc)
     return Fail(ErrorCode::kCorruption, "a chunk's sum does not match");
   return crc ? Status() : std::unexpected(crc.error());
 }

@@ -4,16 +4,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
-
 namespace kronika::wal {
 
 Manifest StateBehind(const Manifest& front, Manifest rest) {
-  if (!KRONIKA_PLANTED("leaders-cleaned-to-taken"))
-    rest.cleaned_to = std::min(front.cleaned_to, front.end_offset);
+  rest.cleaned_to = std::min(front.cleaned_to, front.end_offset);
   rest.removal_horizon = std::max(rest.removal_horizon, front.removal_horizon);
   rest.compactions = std::max(rest.compactions, front.compactions);
-  if (KRONIKA_PLANTED("leaders-aborted-taken")) return rest;
   AbortedIndex aborted = front.aborted;
   aborted.KeepMarkersIn(0, front.end_offset);
   for (const auto& later : rest.aborted.Overlapping(front.end_offset, rest.end_offset))

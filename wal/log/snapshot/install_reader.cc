@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "base/planted.h"
 #include "wal/log/log_core.h"
 #include "wal/log/removal_horizon.h"
 #include "wal/log/snapshot/install.h"
@@ -88,7 +87,7 @@ struct InstallReader::Run : LogCore::Stream {
     }
     if (!MayContinueAt(copied, next_offset))
       return kronika::Fail(ErrorCode::kUnavailable, "a damaged segment was replaced by a peer's");
-    if (MayContinueAt(removed, next_offset) || KRONIKA_PLANTED("horizon-ignored")) return {};
+    if (MayContinueAt(removed, next_offset)) return {};
     return kronika::Fail(
         ErrorCode::kUnavailable,
         "compaction dropped a deletion or a marker that the receiver is not told of");

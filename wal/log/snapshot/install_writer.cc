@@ -4,7 +4,6 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
-#include "base/planted.h"
 #include "wal/log/log_core.h"
 #include "wal/log/snapshot/install.h"
 #include "wal/log/snapshot/install_merge.h"
@@ -274,7 +273,7 @@ void InstallWriter::Run::JoinOwn(Manifest staged, Done<Manifest> done) {
     const auto log = self->base_->own.lock();
     if (!log || log->end_offset != self->staged_from_)
       return done(Fail(ErrorCode::kUnavailable, "the log has grown meanwhile"));
-    if (!KRONIKA_PLANTED("joined-segments-unpinned")) self->pinned_ = log->segments;
+    self->pinned_ = log->segments;
     const bool brings_files = !staged.segments.empty();
     Manifest joined = JoinSegments(*front, StateBehind(*front, std::move(staged)));
     if (!brings_files) return done(std::move(joined));

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "wal/log/log_core.h"
 #include "wal/log/segment/small_file.h"
 
@@ -17,7 +16,6 @@ constexpr std::uint64_t kStagingFullBelowBytes = 64 << 20;
 
 // A crash may have cut the folder's removal short. `entries` are sorted by name.
 Status CheckFiles(const std::vector<DirEntry>& entries, const Manifest& manifest) {
-  if (KRONIKA_PLANTED("half-removed-folder-resumed")) return {};
   for (const SegmentManifest& segment : manifest.segments) {
     for (const auto& [file, bytes] : {std::pair(SegmentFile::kLog, segment.bytes),
                                       {SegmentFile::kSums, segment.sums.bytes},

@@ -21,7 +21,7 @@ void GroupMap::Apply(Bytes key, std::optional<Bytes> value, ShareEpoch place) {
 
 Status GroupMap::Load(std::string_view key, std::string_view value) {
   const bool read = PendingOffsets::IsStoreKey(key)
-                        ? KRONIKA_PLANTED("pending-offsets-not-loaded") || pending_.Load(key, value)
+                        ? pending_.Load(key, value)
                         : ApplyRecord(AsBytes(key), AsBytes(value), kBeforeAll);
   changes_.clear();
   if (!read) return Fail(ErrorCode::kCorruption, "a stored group or offset cannot be read");

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "proto/kafka/share_group_current_member_assignment_key.h"
 #include "proto/kafka/share_group_current_member_assignment_value.h"
 #include "proto/kafka/share_group_member_metadata_key.h"
@@ -246,7 +245,7 @@ GroupRecord ShareRecordOf(std::string_view name, const StoredConsumerGroup& grou
 
 GroupRecord SharedTopicRecord(std::string_view group, const Uuid& id, const SharedTopic* topic) {
   const ShareTopicKey key{group, id};
-  if (!topic || KRONIKA_PLANTED("share-reset-keeps-epoch")) return ToRecord(key, topic);
+  if (!topic) return ToRecord(key, topic);
   SharedTopic unplaced = *topic;
   unplaced.epoch = {};
   return ToRecord(key, &unplaced);
@@ -287,11 +286,8 @@ ShareOpening ShareMap::OpeningOf(std::string_view name, const PartitionId& parti
   const SharedTopic& topic = found->second;
   // With the epoch of the change, the opening would make the partition ignore that change.
   const bool changing = topic.deleting() || topic.resets.contains(partition.number);
-  if (changing && !KRONIKA_PLANTED("share-opened-during-reset"))
-    return {.error = KafkaError::kCoordinatorLoadInProgress};
-  return {.epoch = topic.epoch,
-          .from_beginning = partition.number >= topic.first_partition_count &&
-                            !KRONIKA_PLANTED("share-new-partition-at-latest")};
+  if (changing) return {.error = KafkaError::kCoordinatorLoadInProgress};
+  return {.epoch = topic.epoch, .from_beginning = partition.number >= topic.first_partition_count};
 }
 
 std::vector<std::string> ShareMap::Keys() const {

@@ -3,8 +3,6 @@
 
 #include <algorithm>
 
-#include "base/planted.h"
-
 namespace kronika::backup {
 namespace {
 
@@ -20,7 +18,6 @@ client::CommittedOffset OffsetIn(const GroupOffsets& groups, const std::string& 
 std::vector<std::string> PartitionsBehind(const StoredSurvey& survey, const StoredSurvey& newest,
                                           const RestoredRanges& ranges) {
   std::vector<std::string> out;
-  if (KRONIKA_PLANTED("offsets-ahead-of-uploads")) return out;
   for (const auto& [name, restored] : ranges) {
     const SurveyedTopic& now = newest.topics.at(name);
     const StoredTopic* then = survey.Find(name, now.id);

@@ -7,7 +7,6 @@
 #include <cerrno>
 #include <utility>
 
-#include "base/planted.h"
 #include "cmd/services/backup/formats/segment_reader.h"
 #include "cmd/services/backup/formats/words.h"
 #include "wal/log/segment/names.h"
@@ -27,7 +26,7 @@ bool IsMissing(const auto& result) {
 Result<Descriptor> Lock(const std::string& directory) {
   const std::string path = directory + "/.lock";
   auto file = OpenToRead(path);
-  if (IsMissing(file) || KRONIKA_PLANTED("running-kafka-read")) return Descriptor();
+  if (IsMissing(file)) return Descriptor();
   if (!file) return std::unexpected(std::move(file).error());
   struct flock whole{};
   whole.l_type = F_RDLCK;
@@ -132,8 +131,7 @@ Result<KafkaReplica> KafkaDirectory::ReadReplica(const TopicPartition& partition
     log.start = log.segments.front().base_offset;
     log.end = log.segments.back().base_offset;
   }
-  if (!KRONIKA_PLANTED("kafka-log-start-ignored"))
-    log.start = std::max(log.start, OffsetIn(log_starts_, partition));
+  log.start = std::max(log.start, OffsetIn(log_starts_, partition));
   KRONIKA_TRY(FindEnd(partition, out));
   log.end = std::max(log.start, log.end);
   return out;
@@ -156,7 +154,7 @@ Status KafkaDirectory::FindEnd(const TopicPartition& partition, KafkaReplica& re
   const bool torn = batch.error().code == ErrorCode::kCorruption && !stopped_cleanly_ &&
                     last == log.segments.rbegin() &&
                     log.end >= OffsetIn(recovery_points_, partition);
-  if (!torn && !KRONIKA_PLANTED("damage-taken-for-torn")) return std::unexpected(batch.error());
+  if (!torn) return std::unexpected(batch.error());
   replica.torn_bytes = last->bytes - reader.position();
   last->bytes = reader.position();
   return {};

@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "base/planted.h"
 #include "cmd/services/backup/formats/segment_reader.h"
 #include "proto/kafka/offset_commit_key.h"
 #include "proto/kafka/offset_commit_value.h"
@@ -83,7 +82,7 @@ class OffsetsReplay {
   Status TakeMarker(const Batch& batch) {
     KRONIKA_ASSIGN(const auto marker, wal::ParseMarker(batch.bytes.bytes(), batch.header));
     const auto ended = pending_.extract(batch.header.producer_id);
-    if (!ended || (!marker.commit && !KRONIKA_PLANTED("aborted-offsets-imported"))) return {};
+    if (!ended || !marker.commit) return {};
     for (const auto& [key, commit] : ended.mapped()) {
       if (Commit& present = commits_[key]; present.at < commit.at) present = commit;
     }

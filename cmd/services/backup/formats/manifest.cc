@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "base/crc32c.h"
-#include "base/planted.h"
 #include "base/text/base64.h"
 #include "base/text/parse_number.h"
 #include "cmd/services/backup/formats/files.h"
@@ -161,8 +160,7 @@ class Parser {
   void TakeTopic(Words& words) {
     std::string name(words.Word());
     const bool in_order = out_.topics.empty() || out_.topics.back().name < name;
-    if (!in_order || (!IsTopicName(name) && !KRONIKA_PLANTED("manifest-names-any-path")))
-      return words.Refuse();
+    if (!in_order || !IsTopicName(name)) return words.Refuse();
     out_.topics.push_back({std::move(name), words.Number<std::int16_t>()});
   }
 
@@ -269,7 +267,7 @@ Result<Contents> DecodeManifest(std::string_view text, const std::string& folder
                     version, kVersion),
         PathOfManifest(folder));
   }
-  if (text.substr(body.size()) != LastLine(body) && !KRONIKA_PLANTED("manifest-sum-unchecked"))
+  if (text.substr(body.size()) != LastLine(body))
     return damaged("its checksum does not match: it is damaged, cut off or edited");
   Parser parser(folder);
   for (int number = 2; !lines.left().empty(); ++number) {

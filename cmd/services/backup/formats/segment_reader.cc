@@ -6,7 +6,6 @@
 #include <algorithm>
 
 #include "base/crc32c.h"
-#include "base/planted.h"
 #include "cmd/services/backup/formats/remote_log.h"
 #include "wal/log/segment/names.h"
 
@@ -107,7 +106,7 @@ Result<std::optional<Batch>> LogReader::Next() {
       return batch;
     }
     // A batch's own CRC does not cover its offset.
-    if (segment.crc && segment.crc != reader_->crc() && !KRONIKA_PLANTED("segment-sum-unchecked"))
+    if (segment.crc && segment.crc != reader_->crc())
       return reader_->Damaged("the file's checksum does not match the manifest");
   }
   return std::nullopt;

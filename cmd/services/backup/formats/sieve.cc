@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/planted.h"
 #include "wal/compression.h"
 #include "wal/marker.h"
 #include "wal/recompress.h"
@@ -77,7 +76,6 @@ std::int64_t Sieve::FirstOpen() const {
 
 std::vector<Batch> Sieve::AbortOpen(std::int64_t end) {
   std::vector<Batch> out;
-  if (KRONIKA_PLANTED("copied-transactions-stay-open")) return out;
   for (const auto& [producer, open] : std::exchange(open_, {})) {
     out.push_back(Parsed(wal::BuildTransactionMarker({.base_offset = end + std::ssize(out),
                                                       .producer_id = producer,
