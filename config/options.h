@@ -140,7 +140,7 @@ Result<S3Options> LoadStorage(const Sources& sources);
 // The annotated example file, made from the table. config/kronika.yaml is a copy, held to it by a
 // test.
 std::string ExampleYaml();
-// docs/configs.md: every config with one of Kafka's names.
+// docs/reference/configs.md: every config with one of Kafka's names.
 std::string ConfigPage();
 // The table for `kronika start --help`.
 std::string HelpText();

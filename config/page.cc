@@ -1,4 +1,4 @@
-// The config tables as a page of the manual, docs/configs.md.
+// The config tables as a page of the manual, docs/reference/configs.md.
 #include <fmt/format.h>
 
 #include "config/options.h"

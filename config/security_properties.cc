@@ -70,7 +70,7 @@ class SecurityTranslation {
     if (Take(store + ".type") == "PEM" || path.empty()) return path;
     out_.ignored.push_back(
         {store + ".location",
-         "only the type PEM is read; docs/encryption.md shows how to convert a store"});
+         "only the type PEM is read; docs/secure/encryption.md shows how to convert a store"});
     return "";
   }
 

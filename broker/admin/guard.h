@@ -1,4 +1,4 @@
-// Guard: the login and the rights of the admin port (docs/status.md, decision 0028).
+// Guard: the login and the rights of the admin port (docs/reference/status.md, decision 0028).
 //
 // Called on the broker's loop. Invariants:
 // 1. A login is demanded if the node file says so, if rights are enforced, or while a broker with

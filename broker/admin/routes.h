@@ -22,15 +22,15 @@
 //   POST /v1/brokers/N/drain[?accept_offline=P]   P partitions may be offline meanwhile
 //   POST /v1/brokers/N/undrain
 //   POST /v1/brokers/N/decommission
-// For `kronika cluster check`; docs/check.md has their answers:
+// For `kronika cluster check`; docs/operate/check.md has their answers:
 //   POST /v1/check?rate=N    begins a check on all brokers; the body names a topic, or is empty
 //   GET  /v1/check/ID        how far it is, and its findings
 //   POST /v1/check/digest    one digest; the bytes are those of scrub/messages.h
-// For `kronika cluster balance`; docs/balance.md has their answers:
+// For `kronika cluster balance`; docs/operate/balance.md has their answers:
 //   GET  /v1/balance                          the plan
 //   POST /v1/balance/mode/M
 //   POST /v1/balance/release[?partition=N]    the body names the topic
-// For `kronika storage`; docs/bucket-owner.md has their answers:
+// For `kronika storage`; docs/operate/bucket-owner.md has their answers:
 //   GET  /v1/storage          what each broker may do to the bucket
 //   GET  /v1/storage/losses   the records that a claim would hide from a restore
 //   POST /v1/storage/claim[/own][?without-marks]

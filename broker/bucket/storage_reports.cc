@@ -66,7 +66,7 @@ std::string StorageProblems(const BucketParts& parts) {
   return line;
 }
 
-// The `state` line of docs/bucket-owner.md, behind the broker's id.
+// The `state` line of docs/operate/bucket-owner.md, behind the broker's id.
 std::string StateOfStore(const BucketParts& parts, const TierTotals& totals) {
   if (parts.owner) {
     const bool uploads = parts.owner->MayUpload() && parts.owner->problem().empty() &&

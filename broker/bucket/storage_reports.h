@@ -1,5 +1,5 @@
 // StorageReports: what each broker tells `kronika storage status` of its store, and their
-// collection by the broker that was asked. docs/bucket-owner.md has the lines.
+// collection by the broker that was asked. docs/operate/bucket-owner.md has the lines.
 //
 // On the broker's loop. A report walks the replicas in steps.
 #pragma once

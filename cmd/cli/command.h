@@ -11,7 +11,7 @@
 
 namespace kronika::cmd {
 
-// Exit codes; documented in docs/cli.md.
+// Exit codes; documented in docs/reference/cli.md.
 inline constexpr int kExitOk = 0;
 inline constexpr int kExitError = 1;
 inline constexpr int kExitUsage = 2;

@@ -164,7 +164,8 @@ RocksKvOptions StoreOptions(const std::string& root, const metadata::Identity& i
 std::string AdviceOnDamage(BrokerId broker) {
   return fmt::format(
       ". Put back any files that were moved or replaced. Otherwise, if the other brokers serve, "
-      "move the whole data directory aside and bring this broker back with `{}`; docs/check.md has "
+      "move the whole data directory aside and bring this broker back with `{}`; "
+      "docs/operate/check.md has "
       "the other cases",
       metadata::ReplaceCommand(broker));
 }

@@ -36,9 +36,10 @@ constexpr RefusedConfig kRefusedConfigs[] = {
     {"num.replica.fetchers", kThreads},
     {"principal.builder.class", "set tls_principal_rules in the node file"},
     {"remote.*",
-     "tiered storage needs no plug-in: set storage_url in the node file (docs/tiered-storage.md)"},
-    {"sasl.*", "logins are set up in the node file (docs/login.md)"},
-    {"ssl.*", "TLS is set up in the node file (docs/encryption.md)"},
+     "tiered storage needs no plug-in: set storage_url in the node file "
+     "(docs/operate/tiered-storage.md)"},
+    {"sasl.*", "logins are set up in the node file (docs/secure/login.md)"},
+    {"ssl.*", "TLS is set up in the node file (docs/secure/encryption.md)"},
     {"transaction.partition.verification.enable",
      "leaders always ask the coordinator before they open a transaction"},
 };

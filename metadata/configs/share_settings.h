@@ -1,6 +1,6 @@
 // What the configs of a share group come to. The table is in group_configs.h.
 //
-// Pure functions; any thread. Source: KIP-932, KIP-1191; docs/queues.md has our own.
+// Pure functions; any thread. Source: KIP-932, KIP-1191; docs/develop/queues.md has our own.
 #pragma once
 
 #include <cstdint>

@@ -47,7 +47,7 @@ std::optional<Refusal> CheckHasBucket(const ControllerView& view) {
   return RefuseTiering(
       "remote.storage.enable needs a bucket: set storage_url in every broker's node file, and "
       "restart the "
-      "brokers (docs/tiered-storage.md)");
+      "brokers (docs/operate/tiered-storage.md)");
 }
 
 // Empty: the local limits fit those of both tiers.

@@ -290,7 +290,7 @@ using Records = std::vector<Record>;
 
 // "serving", "drained", "leaving", "gone".
 std::string_view NameOf(BrokerState state);
-// The words of docs/balance.md.
+// The words of docs/operate/balance.md.
 std::string_view NameOf(MoveReason reason);
 std::string_view NameOf(BalanceMode mode);
 

@@ -1,6 +1,6 @@
 // `kronika cluster balance`: shows the controller's plan, sets the mode, and releases pins.
 //
-// Main thread. The lines of the admin port are in docs/balance.md.
+// Main thread. The lines of the admin port are in docs/operate/balance.md.
 #include <fmt/format.h>
 
 #include <map>

@@ -1,7 +1,7 @@
 // `kronika cluster check`: every broker reads its replicas against their sums and compares them
 // with its peers', now. With --held, a broker that speaks to no other is compared with the cluster.
 //
-// Main thread. The lines of the admin port are in docs/check.md.
+// Main thread. The lines of the admin port are in docs/operate/check.md.
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -98,9 +98,10 @@ class BucketCheck {
       return {};
     }
     if (!shown->has_marks) return {};
-    return Fail(ErrorCode::kNotFound,
-                "the cluster's owner marks are not below this prefix: compare storage_url with "
-                "`kronika storage status`, or copy the objects as docs/bucket-move.md describes");
+    return Fail(
+        ErrorCode::kNotFound,
+        "the cluster's owner marks are not below this prefix: compare storage_url with "
+        "`kronika storage status`, or copy the objects as docs/operate/bucket-move.md describes");
   }
 
   Status Read() {

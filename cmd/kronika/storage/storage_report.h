@@ -1,6 +1,6 @@
 // The admin port's report of tiered storage, as the `kronika storage` commands read it.
 //
-// Main thread; blocks. The lines are in docs/bucket-owner.md.
+// Main thread; blocks. The lines are in docs/operate/bucket-owner.md.
 #pragma once
 
 #include <cstdint>

@@ -12,7 +12,7 @@
 
 namespace kronika::surveyor {
 
-// The `orphaned` and `newer` lines of docs/bucket-owner.md.
+// The `orphaned` and `newer` lines of docs/operate/bucket-owner.md.
 Result<std::string> DescribeClaimLosses(const backup::Bucket& bucket, const metadata::Image& image,
                                         client::Cluster& cluster);
 

@@ -1,4 +1,4 @@
-// config/kronika.yaml and docs/configs.md are what the tables print, and the example loads.
+// config/kronika.yaml and docs/reference/configs.md are what the tables print, and the example loads.
 // REWRITE=1 writes the files anew.
 #include <gtest/gtest.h>
 
@@ -20,7 +20,7 @@ void ExpectFile(const char* path, const std::string& content) {
 
 TEST(Example, TheFilesAreWhatTheTablesSay) {
   ExpectFile("config/kronika.yaml", ExampleYaml());
-  ExpectFile("docs/configs.md", ConfigPage());
+  ExpectFile("docs/reference/configs.md", ConfigPage());
 }
 
 TEST(Example, LoadsAsItIs) {
