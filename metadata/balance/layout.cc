@@ -126,7 +126,7 @@ void Layout::AddItem(const Partition& partition) {
   if (item.led) item.bytes = bytes->second;
   item.movable = item.led && !partition.pinned && !members.wish &&
                  std::ranges::all_of(item.places, &Node::live);
-  if (pinned) plan_.pinned.push_back(partition.group);
+  if (partition.pinned) plan_.pinned.push_back(partition.group);
   Count(item, 1);
   const auto failing = facts_.failing.find(partition.group);
   const bool is_repair = members.wish && members.wish->reason == MoveReason::kRepair;
