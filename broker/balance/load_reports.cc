@@ -12,7 +12,7 @@
 #include "broker/rpc/calls.h"
 #include "broker/scrub/scrub_parts.h"
 #include "proto/controller.pb.h"
-#include "wal/log/local_tier.h"
+#include "wal/log/partition_log.h"
 
 namespace kronika::broker {
 namespace {
@@ -66,7 +66,7 @@ std::uint64_t DroppableBytes(const ReplicaLog& log) {
   const wal::PartitionLog* local = log.open_log();
   if (!local || !log.reads_bucket() || !log.settings().remote.uploads || log.settings().compacts)
     return 0;
-  return log.bytes() - std::min(log.bytes(), wal::BytesFrom(*local, log.catalog()->end_offset()));
+  return log.bytes() - std::min(log.bytes(), local->BytesFrom(log.catalog()->end_offset()));
 }
 
 }  // namespace

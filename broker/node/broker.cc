@@ -9,11 +9,11 @@
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transaction_parts.h"
 #include "broker/kafka/rights/recent_rights.h"
-#include "broker/leadership/leader_wait.h"
 #include "broker/membership/freshness.h"
-#include "broker/membership/refusal_texts.h"
 #include "broker/model/audit_log.h"
+#include "broker/node/controller_parts.h"
 #include "broker/node/health_warnings.h"
+#include "broker/node/leader_parts.h"
 #include "broker/node/stored_state.h"
 #include "broker/recovery/survivor.h"
 #include "broker/replicas/deletion_guard.h"
@@ -21,7 +21,6 @@
 #include "broker/scrub/scrub_parts.h"
 #include "metadata/identity/additions.h"
 #include "metadata/image/directory_claim.h"
-#include "wal/log/early_removal.h"
 
 namespace kronika::broker {
 namespace {
@@ -37,7 +36,7 @@ std::function<Thunk(GroupId)> TellLogs(Replicas& replicas) {
   return [&replicas](GroupId group) {
     Replica* replica = replicas.FindGroup(group);
     wal::PartitionLog* log = replica != nullptr ? replica->log().open_log() : nullptr;
-    return log != nullptr ? wal::OnManifestStored(*log) : Thunk();
+    return log != nullptr ? log->OnManifestStored() : Thunk();
   };
 }
 
@@ -140,8 +139,8 @@ void Broker::TakeJournal(std::shared_ptr<StoredState> stored, wal::OpenedJournal
   auto adopted = [self = config_.self.broker, go_on = std::move(go_on)](Status status) mutable {
     if (status || status.error().code != ErrorCode::kNotFound) return go_on(std::move(status));
     go_on(Fail(ErrorCode::kFenced,
-               "the journal names an install of the metadata that the store does not have, so this "
-               "data directory was rolled back or lost a part" +
+               "the journal refers to a metadata snapshot that the store does not have, so this "
+               "data directory was rolled back or is incomplete" +
                    metadata::ReplaceAdvice(self)));
   };
   machine_->AdoptInstall(install->start, install->manifest, std::move(adopted));
@@ -158,13 +157,7 @@ void Broker::Assemble(StoredState& stored) {
   if (Status own = lifecycle_.CheckNotReplaced(*image); !own) Fatal(own.error());
   OnBrokersChanged(*image);
   TellGroups(*groups_, *image);
-  survivor_ = std::make_unique<Survivor>(
-      Survivor::Environment{seams_.loop, seams_.kv, seams_.log, *groups_, *replicas_, *machine_,
-                            peer_admission_->guard(), config_.self, config_.cluster},
-      stored.hold());
-  groups_->hooks().diverged = [this](const raft::Divergence& found) {
-    survivor_->OnDiverged(found);
-  };
+  MakeSurvivor(stored);
   const raft::Group* metadata = groups_->Find(kMetadataGroup);
   stored.replicas().carried_out = machine_->carried_out();
   stored.replicas().metadata_last = metadata ? metadata->status().last : image->applied;
@@ -213,7 +206,24 @@ void Broker::Assemble(StoredState& stored) {
   disk_.Start();
   fitness_->Start(SymptomsOf(*this, *segment_sink_));
   news_->Start();
+  readiness_.OnStarted({seams_.loop, *groups_, lifecycle_, *survivor_, *fitness_,
+                        *metadata_replica_, *membership_, *leadership_,
+                        [this] { return ControllerId(); }, config_.identity, config_.self.broker});
   started_ = true;
+}
+
+void Broker::MakeSurvivor(StoredState& stored) {
+  survivor_ = std::make_unique<Survivor>(
+      Survivor::Environment{seams_.loop, seams_.kv, seams_.log, *groups_, *replicas_, *machine_,
+                            peer_admission_->guard(), config_.self, config_.cluster},
+      stored.hold());
+  groups_->hooks().diverged = [this](const raft::Divergence& found) {
+    survivor_->OnDiverged(found);
+  };
+  handshake_.OnStarted({seams_.loop, *groups_, lifecycle_, *survivor_, *metadata_replica_,
+                        *membership_, *peer_admission_, [this] { return started_ && !fatal_; },
+                        [this](const Error& error) { Fatal(error); },
+                        [this] { OnDecommissioned(); }});
 }
 
 // Hands each image to those who act on it, replicas first: what the rest tells clients is then true
@@ -253,6 +263,10 @@ const Transactions& Broker::transactions() const {
   return transaction_parts_->transactions;
 }
 
+const LeaderTransfers& Broker::transfers() const {
+  return leader_parts_->transfers;
+}
+
 void Broker::Fatal(const Error& error) {
   if (std::exchange(fatal_, true)) return;
   seams_.log.Error("this broker stops: {}", error.Describe());
@@ -264,52 +278,38 @@ void Broker::Fatal(const Error& error) {
 void Broker::HandOverLeaderships(Duration limit, Thunk done) {
   if (!started_ || fatal_ || running_.ended()) return seams_.loop.Post(std::move(done));
   balancing_.End();
-  hand_over_ = std::make_unique<HandOver>(
-      HandOver::Environment{running_, seams_.log, *groups_, *transfers_});
-  hand_over_->Begin(limit, std::move(done));
+  leader_parts_->hand_over.emplace(
+      HandOver::Environment{running_, seams_.log, *groups_, leader_parts_->transfers});
+  leader_parts_->hand_over->Begin(limit, std::move(done));
 }
 
 void Broker::Stop(Done<void> done) {
   if (!started_ || fatal_)
     return seams_.loop.Post([done = std::move(done)]() mutable { done({}); });
-  checkpointer_->Run(Checkpointer::Purpose::kClosing,
-                     scope_.Guard([this, done = std::move(done)](Status checkpointed) mutable {
-                       if (!checkpointed)
-                         seams_.log.Info("stopping without a last checkpoint: {}",
-                                         checkpointed.error().Describe());
-                       checkpointer_->Stop();
-                       running_.End();
-                       disk_.SetTold(nullptr);
-                       scrub_.reset();
-                       freshness_.reset();
-                       // First: an image would make the replicas again that are closed already.
-                       metadata_replica_->Stop();
-                       RunInSteps(scope_, "closing the replicas",
-                                  [this, done = std::move(done)]() mutable {
-                                    if (!replicas_->StopSome()) return false;
-                                    groups_->Stop();
-                                    journal_->Close(std::move(done));
-                                    return true;
-                                  });
-                     }));
+  checkpointer_->Run(
+      Checkpointer::Purpose::kClosing,
+      scope_.Guard([this, done = std::move(done)](Status checkpointed) mutable {
+        if (!checkpointed)
+          seams_.log.Info(
+              "stopping without a final checkpoint; the next start replays the journal: {}",
+              checkpointed.error().Describe());
+        checkpointer_->Stop();
+        running_.End();
+        disk_.SetTold(nullptr);
+        scrub_.reset();
+        freshness_.reset();
+        // First: an image would make the replicas again that are closed already.
+        metadata_replica_->Stop();
+        RunInSteps(scope_, "closing the replicas", [this, done = std::move(done)]() mutable {
+          if (!replicas_->StopSome()) return false;
+          groups_->Stop();
+          journal_->Close(std::move(done));
+          return true;
+        });
+      }));
 }
 
-void Broker::OnRefused(BrokerId by, const raft::Refusal& told) {
-  const raft::Refusal refusal = WithCode(told, config_.self.broker);
-  const std::string& why = refusal.error.text;
-  if (survivor_ && survivor_->TakeRefusal(by, refusal)) return;
-  if (refusal.code == raft::RefusalCode::kDecommissioned) return OnDecommissioned(why);
-  if (Admission* admission = metadata_replica_ ? metadata_replica_->admission() : nullptr)
-    return admission->OnRefused(by, why);
-  if (!started_ || fatal_) return;
-  if (Status own = lifecycle_.OnRefused(by, why, *Image(), seams_.loop.Now()); !own)
-    Fatal(own.error());
-}
-
-void Broker::OnDecommissioned(const std::string& why) {
-  if (decommissioned() || !started_ || fatal_) return;
-  if (Status left = lifecycle_.OnDecommissioned(why, *Image(), membership_->registered()); !left)
-    return Fatal(left.error());
+void Broker::OnDecommissioned() {
   groups_->StandAside();
   member_.End();
   replicas_->RemoveAll();
@@ -328,79 +328,6 @@ bool Broker::MetadataIsFresh() const {
 BrokerId Broker::ControllerId() const {
   auto* group = groups_ ? groups_->Find(kMetadataGroup) : nullptr;
   return group ? group->status().leader.broker : kNoBroker;
-}
-
-std::string Broker::UnreachedPeers() const {
-  std::string out;
-  if (!started_ || decommissioned()) return out;
-  constexpr auto kSilenceMax = std::chrono::seconds(10);
-  const bool hears_controller = groups_->peers().HeardWithin(ControllerId(), kSilenceMax);
-  for (auto& peer : groups_->peers().All()) {
-    // The kernel of a frozen broker keeps its connections up. But two followers of a quiet cluster
-    // say nothing to each other, either.
-    const bool silent =
-        peer.connected && std::chrono::milliseconds(peer.last_beat_ms) > kSilenceMax;
-    if (silent && !(hears_controller && leadership_->IsLive(peer.id)))
-      peer.reach.problem = "it is connected, but says nothing: its process or its disk hangs";
-    if (peer.reach.problem.empty()) continue;
-    out += fmt::format("{}broker {} cannot be reached: {}", out.empty() ? "" : "; ", peer.id.value,
-                       peer.reach.problem);
-  }
-  return out;
-}
-
-std::string Broker::NotReadyReason() const {
-  if (!started_) return "recovering from disk";
-  if (decommissioned()) return metadata::DecommissionedText(config_.self.broker);
-  if (std::string held = survivor_->WhyHeld(); !held.empty()) return held;
-  if (fitness_->own().Hangs()) return fitness_->WhyHanging(config_.self.broker);
-  const auto with_peers = [this](std::string reason) {
-    const std::string peers = UnreachedPeers();
-    return peers.empty() ? reason : std::move(reason) + "; " + peers;
-  };
-  const Admission* admission = metadata_replica_->admission();
-  if (admission && !admission->Refusal().empty()) return admission->Refusal();
-  if (metadata_replica_->founding())
-    return with_peers("new, or formatted again: waiting for a majority of the founders");
-  if (metadata_replica_->joining())
-    return with_peers("waiting to join: " + metadata::CommandThatLetsIn(config_.identity));
-  if (ControllerId() == kNoBroker)
-    return with_peers("waiting for quorum: the metadata group has no leader");
-  if (!membership_->registered()) return with_peers("not registered yet");
-  if (!membership_->KnowsLeaders()) return "waiting to hear from live brokers what they lead";
-  if (leader_wait_) return "";
-  leader_wait_ = std::make_unique<LeaderWait>(seams_.loop, *leadership_, [this](BrokerId id) {
-    return id == config_.self.broker || leadership_->IsLive(id) || groups_->peers().IsLive(id);
-  });
-  return "";
-}
-
-std::string Broker::AwaitedLeader() const {
-  const std::string partition = leader_wait_ ? leader_wait_->Awaited(*Image()) : "";
-  return partition.empty() ? "" : "waiting for the partitions to elect leaders, as " + partition;
-}
-
-raft::PeerHello Broker::Hello() const {
-  raft::PeerHello hello = HelloOf(config_.self, config_.cluster);
-  const raft::Group* metadata = groups_ ? groups_->Find(kMetadataGroup) : nullptr;
-  if (metadata) hello.metadata_end = metadata->status().last.value;
-  if (machine_) hello.generation = machine_->image()->generation;
-  hello.registered = membership_ && membership_->registered();
-  if (survivor_) hello.admitted = survivor_->Admitted();
-  hello.held = survivor_ && survivor_->HasOtherHistory();
-  hello.held_as_copy = survivor_ && survivor_->IsCopy();
-  return hello;
-}
-
-raft::HelloVerdict Broker::CheckHello(const raft::PeerHello& peer) {
-  if (!started_) return Fail(ErrorCode::kUnavailable, "starting");
-  if (peer.cluster_id != config_.cluster.ToString()) return peer_admission_->guard().Check(peer);
-  raft::HelloVerdict verdict = survivor_->CheckHello(peer);
-  const metadata::Broker* known = machine_->image()->FindBroker(peer.broker);
-  const bool gone = known && known->state == metadata::BrokerState::kGone;
-  if (!verdict && gone && verdict.error().code == raft::RefusalCode::kOther)
-    verdict.error().code = raft::RefusalCode::kDecommissioned;
-  return verdict;
 }
 
 Services Broker::MakeServices() {

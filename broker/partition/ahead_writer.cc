@@ -10,7 +10,7 @@ namespace kronika::broker {
 void AheadWriter::OnTimer() {
   const DiskReserve* disk = log_.environment().disk;
   const wal::PartitionLog* local = log_.open_log();
-  if (disk == nullptr || !disk->nearly_full() || local == nullptr || !wal::HasWrittenAhead(*local))
+  if (disk == nullptr || !disk->nearly_full() || local == nullptr || !local->HasWrittenAhead())
     return;
   if (local->log_start_offset() < local->end_offset() || !log_.group()->Settled() ||
       std::exchange(moving_to_journal_, true))
@@ -23,7 +23,7 @@ void AheadWriter::OnTimer() {
                                      if (owner.ended()) return;
                                      moving_to_journal_ = false;
                                      if (taken && log_.open_log() != nullptr)
-                                       wal::DropWrittenAhead(*log_.local());
+                                       log_.local()->ahead().DropUnapplied();
                                    });
 }
 
@@ -39,7 +39,7 @@ bool AheadWriter::Write(const wal::PayloadRun& run, Done<wal::RunReferences> don
     if (entry.type == raft::EntryType::kData && entry.index <= run.last)
       request.batches.push_back({std::move(entry.payload), entry.index, entry.append_time_ms});
   }
-  const auto answer = wal::WriteBatchesAhead(*log_.local(), std::move(request), std::move(done));
+  const auto answer = log_.local()->ahead().Write(std::move(request), std::move(done));
   if (answer == wal::AheadAnswer::kNeedsManifest) StoreManifest();
   return answer == wal::AheadAnswer::kTaken;
 }
@@ -49,7 +49,7 @@ void AheadWriter::StoreManifest() {
   if (std::exchange(storing_manifest_, true)) return;
   log_.MakeManifestDurable(
       [this, owner = log_.watch(),
-       stored = wal::OnLastSegmentStored(*log_.local())](const Status& durable) mutable {
+       stored = log_.local()->ahead().OnLastSegmentStored()](const Status& durable) mutable {
         if (owner.ended()) return;
         storing_manifest_ = false;
         if (durable) stored();

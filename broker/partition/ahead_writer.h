@@ -17,7 +17,7 @@ class AheadWriter {
 
   // What an earlier life wrote; the log is told as soon as it is loaded.
   void Recover(std::vector<wal::BatchHeader> batches) { recovered_ = std::move(batches); }
-  void OnLoaded() { wal::RestoreWrittenAhead(*log_.local(), std::exchange(recovered_, {})); }
+  void OnLoaded() { log_.local()->ahead().Restore(std::exchange(recovered_, {})); }
   // A follower on a nearly full disk may never learn what became of its last batches. Where they
   // alone keep a deleted segment, the journal takes them.
   void OnTimer();

@@ -6,7 +6,7 @@
 #include "base/planted.h"
 #include "broker/partition/replica_shares.h"
 #include "broker/partition/state/control_entry.h"
-#include "wal/log/local_tier.h"
+#include "wal/log/partition_log.h"
 
 namespace kronika::broker {
 namespace {
@@ -40,7 +40,7 @@ Status AddExtent(ReplicaLog& log, Bytes body, std::int64_t now_ms) {
 Status AdoptCatalog(ReplicaLog& log, const ControlEntry& control, Term term) {
   KRONIKA_ASSIGN(wal::Catalog catalog, DecodeAdopted(control.body, control.offset));
   KRONIKA_TRY(SkipEmptyLog(log, control.offset));
-  wal::SetLocalStart(*log.local(), control.offset);
+  log.local()->SetLocalStart(control.offset);
   catalog.Adopt(static_cast<std::int32_t>(term.value));
   log.ReplaceCatalog(std::move(catalog));
   return {};

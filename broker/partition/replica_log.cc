@@ -5,7 +5,6 @@
 
 #include "base/check.h"
 #include "broker/partition/log_failure.h"
-#include "wal/log/early_removal.h"
 #include "wal/log/scrub/repair.h"
 
 namespace kronika::broker {
@@ -113,7 +112,7 @@ std::uint64_t ReplicaLog::bytes() const {
 
 void ReplicaLog::RepairOrFence(const Error& error) {
   if (error.code != ErrorCode::kCorruption) return;
-  if (environment_->repair && open_log() != nullptr && wal::FindDamage(*local_))
+  if (environment_->repair && open_log() != nullptr && wal::LogRepair::FindDamage(*local_))
     return environment_->repair(manifest_.group);
   Fence(error);
 }
@@ -200,7 +199,7 @@ void ReplicaLog::MakeManifestDurable(Done<void> done, int tries) {
   static constexpr Duration kTryAgain = std::chrono::milliseconds(20);
   if (!group_ || !local_) return done(Fail(ErrorCode::kUnavailable, "the log is being replaced"));
   group_->CheckpointBetween(
-      [this, owner = lifetime_.watch(), tries, tell_log = wal::OnManifestStored(*local_),
+      [this, owner = lifetime_.watch(), tries, tell_log = local_->OnManifestStored(),
        done = std::move(done)](Result<raft::Group::Checkpointed> made) mutable {
         if (owner.ended()) return done(PartitionClosed());
         const bool soon = !made && (made.error().code == ErrorCode::kBusy ||
@@ -246,7 +245,7 @@ void ReplicaLog::RemoveOverdueSegments() {
   if (now < overdue_at_) return;
   overdue_at_ = now + kManifestPatience;
   const std::int64_t below = std::exchange(overdue_below_, local_->log_start_offset());
-  if (const std::uint64_t bytes = wal::RemoveDeletedEarly(*local_, below); bytes > 0) {
+  if (const std::uint64_t bytes = local_->RemoveDeletedEarly(below); bytes > 0) {
     environment_->log.Warn(
         "{}: the disk is too full to record a deletion; removing {} bytes below offset {} first",
         directory(), bytes, below);

@@ -100,7 +100,7 @@ class ReplicaLog {
   std::int64_t last_stable_offset() const;
   std::uint64_t bytes() const;
   std::size_t segment_count() const { return local_ ? local_->segment_count() : 0; }
-  bool HasWrittenAhead() const { return local() != nullptr && wal::HasWrittenAhead(*local()); }
+  bool HasWrittenAhead() const { return local() != nullptr && local()->HasWrittenAhead(); }
   // Nothing that was applied waits to be written.
   bool AllInSegments() const { return local_ && local_->pending_bytes() == 0; }
 

@@ -6,7 +6,7 @@
 
 #include "base/contains.h"
 #include "broker/partition/state/control_entry.h"
-#include "wal/log/local_tier.h"
+#include "wal/log/partition_log.h"
 #include "wal/log/scrub/repair.h"
 
 namespace kronika::broker {
@@ -206,7 +206,7 @@ std::uint64_t ReplicaTiers::ShedUploaded() {
     return log_.bytes();
   sheds_until_ = log_.environment().loop.Now() + kShedsFor;
   if (local_start_offset() < log_.catalog()->end_offset()) OnTimer();
-  return wal::BytesFrom(*local, log_.catalog()->end_offset());
+  return local->BytesFrom(log_.catalog()->end_offset());
 }
 
 std::int64_t ReplicaTiers::PlanDrop(wal::PartitionLog& local, const DeletionPermit& permit) const {
@@ -220,11 +220,11 @@ std::int64_t ReplicaTiers::PlanDrop(wal::PartitionLog& local, const DeletionPerm
   // The oldest quarter, and at least a segment, until there is room again.
   if (environment.disk != nullptr && environment.disk->ShouldDropUploaded()) {
     const std::int64_t quarter = (uploaded - local.log_start_offset()) / 4;
-    start = std::max(start, wal::EndOfSegmentAt(local, local.log_start_offset() + quarter));
+    start = std::max(start, local.EndOfSegmentAt(local.log_start_offset() + quarter));
   }
   // The peers may have dropped what would repair it.
-  if (const auto damage = wal::FindDamage(local); damage && damage->offset < uploaded)
-    start = std::max(start, wal::EndOfSegmentAt(local, damage->offset));
+  if (const auto damage = wal::LogRepair::FindDamage(local); damage && damage->offset < uploaded)
+    start = std::max(start, local.EndOfSegmentAt(damage->offset));
   return std::min(start, uploaded);
 }
 
@@ -242,7 +242,7 @@ void ReplicaTiers::DropUploaded(wal::PartitionLog& local) {
   const std::int64_t wanted =
       std::min(PlanDrop(local, *permit), repair_ ? repair_->lost_from() : INT64_MAX);
   const bool is_at_reserve = environment.disk != nullptr && environment.disk->low();
-  wal::SetLocalStart(local, objects_->Droppable(wanted, is_at_reserve));
+  local.SetLocalStart(objects_->Droppable(wanted, is_at_reserve));
 }
 
 std::optional<wal::Expiry> ReplicaTiers::PlanRetention(const DeletionPermit& permit) {
@@ -301,8 +301,7 @@ TierStatus ReplicaTiers::Describe() const {
   if (!catalog->spans.empty()) out.uploaded_end_offset = catalog->end_offset();
   if (LeaderLog() == nullptr) return out;
   out.remote_bytes = leading_->retention.BytesFrom(catalog->start_offset);
-  if (settings().remote.uploads)
-    out.pending_bytes = wal::BytesFrom(*log_.local(), catalog->end_offset());
+  if (settings().remote.uploads) out.pending_bytes = log_.local()->BytesFrom(catalog->end_offset());
   out.upload_lag_ms = leading_->uploader.lag() / std::chrono::milliseconds(1);
   return out;
 }

@@ -99,7 +99,7 @@ class Refusal final : public raft::InstallSink {
 
 wal::InstallBase BaseOf(const wal::PartitionLog& log, const raft::LogStart& own,
                         const raft::LogStart& leader) {
-  return {.own = log.core(),
+  return {.own = log.Weak(),
           .own_proven = raft::IsProvenPrefix(own, leader),
           .index = leader.index,
           .origin = raft::EncodeLogStart(leader),

@@ -149,9 +149,9 @@ void Digests::ReadLog(const ReadingPtr& reading) {
     return End(reading, Fail(ErrorCode::kUnavailable, "its replica is not open"));
   wal::PartitionLog& log = *replica->open_log();
   DigestAnswer& answer = reading->answer;
-  answer = {.bounds = wal::BoundsOf(log),
+  answer = {.bounds = log.bounds(),
             .stable_offset = replica->last_stable_offset(),
-            .segment_end = wal::EndOfSegmentAt(log, question.range.to)};
+            .segment_end = log.EndOfSegmentAt(question.range.to)};
   std::uint64_t behind = 0;
   raft::Group* group = environment_.groups.Find(replica->group_id());
   if (group != nullptr && environment_.held() && question.fold_end < 0) {
@@ -171,8 +171,9 @@ void Digests::ReadLog(const ReadingPtr& reading) {
         OnRead(reading, id, digest);
       });
   if (question.fold_end < 0)
-    return wal::DigestBatches(log, question.range, PaceOf(reading), std::move(done));
-  wal::DigestFold(log, {question.range, question.fold_end}, PaceOf(reading), std::move(done));
+    return wal::LogDigests(log).OfBatches(question.range, PaceOf(reading), std::move(done));
+  wal::LogDigests(log).OfFold({question.range, question.fold_end}, PaceOf(reading),
+                              std::move(done));
 }
 
 void Digests::OnRead(const ReadingPtr& reading, GroupId group,

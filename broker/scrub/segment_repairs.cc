@@ -32,7 +32,8 @@ void SegmentRepairs::Serve() {
     if (!question) return answer(std::unexpected(question.error()));
     ReplicaLog* replica = !owner.ended() ? environment_.FindOpen(question->partition) : nullptr;
     if (replica == nullptr) return answer(Fail(ErrorCode::kUnavailable, "its replica is not open"));
-    wal::ReadForPeer(*replica->open_log(), question->range,
+    wal::LogRepair(*replica->open_log())
+        .ReadForPeer(question->range,
                      [this, owner, group = replica->group_id(),
                       answer = std::move(answer)](Result<wal::FetchedRange> read) mutable {
                        if (read) return answer(Slice::CopyOf(Encode(*read)));
@@ -69,8 +70,9 @@ void SegmentRepairs::StartQueued() {
 void SegmentRepairs::NextDamage(GroupId group) {
   Damaged& damaged = damaged_.at(group);
   ReplicaLog* replica = environment_.FindOpen(group);
-  const auto damage =
-      replica != nullptr ? wal::FindDamage(*replica->open_log(), damaged.from) : std::nullopt;
+  const auto damage = replica != nullptr
+                          ? wal::LogRepair::FindDamage(*replica->open_log(), damaged.from)
+                          : std::nullopt;
   if (!damage && replica != nullptr && damaged.unrepaired)
     return TryLater(group, *damaged.unrepaired);
   if (!damage) return EndAttempt(group, {}, false);
@@ -98,9 +100,10 @@ void SegmentRepairs::TryNextPeer(GroupId group) {
   std::vector<BrokerId>& untried = damaged_.at(group).untried;
   const BrokerId peer = untried.front();
   untried.erase(untried.begin());
-  wal::Repair(
-      *replica->open_log(), damaged_.at(group).from, SourcesOf(group, peer),
-      scope_.Guard([this, group, peer](const Status& outcome) { OnTried(group, peer, outcome); }));
+  wal::LogRepair(*replica->open_log())
+      .Repair(damaged_.at(group).from, SourcesOf(group, peer),
+              scope_.Guard(
+                  [this, group, peer](const Status& outcome) { OnTried(group, peer, outcome); }));
 }
 
 wal::RepairSources SegmentRepairs::SourcesOf(GroupId group, BrokerId peer) {

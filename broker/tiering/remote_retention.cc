@@ -4,15 +4,14 @@
 #include <algorithm>
 #include <utility>
 
-#include "wal/log/local_tier.h"
+#include "wal/log/partition_log.h"
 
 namespace kronika::broker {
 
 std::int64_t RemoteRetention::Plan(const wal::RetentionRules& rules, std::int64_t now_ms) {
   const wal::CatalogPtr catalog = host_.CurrentCatalog();
   const std::int64_t local_from = catalog->end_offset();
-  const std::uint64_t end =
-      catalog->end_position() + wal::BytesFrom(*host_.LeaderLog(), local_from);
+  const std::uint64_t end = catalog->end_position() + host_.LeaderLog()->BytesFrom(local_from);
   const auto stays = [rules, now_ms, end](const wal::Span& span) {
     const bool old = rules.ms >= 0 && span.youngest_ms < now_ms - rules.ms;
     const bool too_much =

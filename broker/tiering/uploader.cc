@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/planted.h"
-#include "wal/log/local_tier.h"
+#include "wal/log/partition_log.h"
 #include "wal/log/removal_horizon.h"
 #include "wal/log/scrub/digest.h"
 
@@ -64,8 +64,8 @@ bool Uploader::HoldsCompaction() const {
 bool Uploader::NeedsNewChain(const wal::Catalog& catalog, const wal::PartitionLog& log) const {
   if (catalog.kind == wal::ChainKind::kTier || catalog.spans.empty()) return false;
   const bool misses_nothing =
-      wal::MayContinueAt(wal::BoundsOf(log).removal_horizon, catalog.end_offset()) ||
-      checked_ == Checked{catalog.sequence, wal::CountRemovals(log)} ||
+      wal::MayContinueAt(log.bounds().removal_horizon, catalog.end_offset()) ||
+      checked_ == Checked{catalog.sequence, log.removals()} ||
       KRONIKA_PLANTED("chain-misses-deletions");
   return !misses_nothing || broken_chain_ == catalog.chain || IsOversized(catalog, log);
 }
@@ -89,7 +89,7 @@ std::optional<Uploader::Plan> Uploader::PlanUpload() const {
   out.chain = catalog->chain + (begins ? 1 : 0);
   const std::int64_t from = begins ? catalog->start_offset : catalog->end_offset();
   if (from >= out.end_offset) return std::nullopt;
-  const std::uint64_t waiting = wal::BytesFrom(*log, from) - wal::BytesFrom(*log, out.end_offset);
+  const std::uint64_t waiting = log->BytesFrom(from) - log->BytesFrom(out.end_offset);
   const std::uint64_t full = std::min<std::uint64_t>(kExtentBytesMax, host_.segment_bytes());
   out.bytes = std::min(full, waiting + 2 * kUploadReadBytes);
   out.is_behind = waiting >= 2 * full || begins || !catalog->is_whole();
@@ -115,7 +115,7 @@ void Uploader::Begin(Slot slot, std::uint64_t granted_bytes) {
   if (!KRONIKA_PLANTED("key-written-twice"))
     extent.span.last.nonce = host_.NonceOf(tiering_->environment().rng.Next());
   upload_ =
-      std::make_unique<Upload>(std::move(slot), *plan, wal::CountRemovals(*host_.LeaderLog()),
+      std::make_unique<Upload>(std::move(slot), *plan, host_.LeaderLog()->removals(),
                                wal::ExtentBuilder(*host_.CurrentCatalog(), std::move(extent)));
   ReadOn();
 }
@@ -143,7 +143,7 @@ void Uploader::ReadOn() {
 
 bool Uploader::IsInAHurry(const wal::PartitionLog& log) const {
   if (upload_->plan.is_behind || tiering_->uploads().has_waiting()) return true;
-  return wal::BytesFrom(log, upload_->builder.extent().span.base_offset) >= 2 * upload_->plan.bytes;
+  return log.BytesFrom(upload_->builder.extent().span.base_offset) >= 2 * upload_->plan.bytes;
 }
 
 void Uploader::OnRead(Result<wal::BatchRange> range, std::uint32_t aborted_removals) {
@@ -175,14 +175,14 @@ Duration Uploader::SpreadOfPut(const wal::PartitionLog& log) const {
 
 void Uploader::Put(const wal::PartitionLog& log) {
   const wal::Extent& extent = upload_->builder.extent();
-  const wal::LogBounds bounds = wal::BoundsOf(log);
-  const std::uint32_t removals = wal::CountRemovals(log);
+  const wal::LogBounds bounds = log.bounds();
+  const std::uint32_t removals = log.removals();
   if (std::exchange(upload_->removals, removals) != removals &&
       !wal::MayContinueAt(bounds.removal_horizon, extent.span.base_offset))
     return End();
   if (!MayUpload()) return End();
   Slices object = upload_->builder.Finish(
-      {.last_append_time_ms = wal::LastAppendTime(log), .compacted_to = bounds.compacted_to});
+      {.last_append_time_ms = log.last_append_time_ms(), .compacted_to = bounds.compacted_to});
   // The store keeps the bytes, and with them the slot, even if this leader's term ends.
   tiering_->environment().store.PutPaced(
       extent.Key(), std::move(object), SpreadOfPut(log),

@@ -2,7 +2,7 @@
 kronika_library(kronika_partition_log
   SOURCES partition_log.cc log_core.cc local_log.cc write_behind.cc log_flusher.cc log_recovery.cc replaced_segments.cc read.cc
     find_timestamp.cc install_plan.cc offset_map.cc cleaning_plan.cc expiry.cc batch_filter.cc compaction.cc
-    write_ahead.cc local_tier.cc early_removal.cc scrub/log_scan.cc scrub/digest.cc scrub/repair.cc
+    write_ahead.cc early_removal.cc scrub/log_scan.cc scrub/digest.cc scrub/repair.cc
     scrub/segment_copy.cc segment/names.cc segment/chunk_sums.cc segment/manifest.cc segment/epochs.cc segment/index_builder.cc
     segment/open_files.cc segment/segment.cc segment/directory.cc segment/aborted_index.cc segment/small_file.cc
     snapshot/install_merge.cc snapshot/install_progress.cc snapshot/install_reader.cc snapshot/install_writer.cc

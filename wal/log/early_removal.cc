@@ -56,18 +56,7 @@ Step AbandonAndRemove(LogCore& core, const std::shared_ptr<Segment>& segment) {
 
 }  // namespace
 
-Thunk OnManifestStored(PartitionLog& log) {
-  const auto& segments = log.core()->segments;
-  if (segments.empty() || segments.back()->base_offset() <= log.core()->stored_last_base)
-    return nullptr;
-  return [weak = std::weak_ptr(log.core()), base = segments.back()->base_offset()] {
-    if (const auto core = weak.lock())
-      core->stored_last_base = std::max(core->stored_last_base, base);
-  };
-}
-
-std::uint64_t RemoveDeletedEarly(PartitionLog& log, std::int64_t offset) {
-  const std::shared_ptr<LogCore>& core = log.core();
+std::uint64_t RemoveSegmentsEarly(const std::shared_ptr<LogCore>& core, std::int64_t offset) {
   if (core->closing || core->compacting || core->removing_early) return 0;
   std::uint64_t bytes = 0;
   std::vector<Step> steps;

@@ -16,12 +16,8 @@
 
 namespace kronika::wal {
 
-// The result is to be called once a manifest is durable that was asked for after this call. Null
-// where that would tell the log nothing new.
-Thunk OnManifestStored(PartitionLog& log);
-
 // Begins to remove the segments that lie below both `offset` and the log's start, and returns their
 // bytes.
-std::uint64_t RemoveDeletedEarly(PartitionLog& log, std::int64_t offset);
+std::uint64_t RemoveSegmentsEarly(const std::shared_ptr<LogCore>& core, std::int64_t offset);
 
 }  // namespace kronika::wal

@@ -2,11 +2,12 @@
 #include "wal/log/partition_log.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "base/check.h"
+#include "wal/log/early_removal.h"
 #include "wal/log/find_timestamp.h"
-#include "wal/log/local_tier.h"
 #include "wal/log/log_core.h"
 
 namespace kronika::wal {
@@ -75,7 +76,7 @@ void PartitionLog::SetDurable(Index index) {
 
 void PartitionLog::SetLogStart(std::int64_t offset) {
   core_->epochs.CutFront(offset);
-  SetLocalStart(*this, offset);
+  SetLocalStart(offset);
 }
 
 void PartitionLog::SetOptions(LogOptions options) {
@@ -217,31 +218,105 @@ void PartitionLog::Close(Done<void> done) {
   });
 }
 
-AheadAnswer WriteBatchesAhead(PartitionLog& log, AheadRequest request, Done<RunReferences> done) {
-  LogCore& core = *log.core();
+WeakLog PartitionLog::Weak() const {
+  WeakLog out;
+  out.core_ = core_;
+  return out;
+}
+
+LogBounds PartitionLog::bounds() const {
+  const LogCore& core = *core_;
+  return {
+      .first = core.segments.empty() ? core.written_offset : core.segments.front()->base_offset(),
+      .start = core.log_start_offset,
+      .end = core.end_offset,
+      .dense_from = core.dense_from,
+      .compacted_to = core.compacted_to,
+      .removal_horizon = core.identity.removal_horizon};
+}
+
+std::int64_t PartitionLog::EndOfSegmentAt(std::int64_t offset) const {
+  const LogCore& core = *core_;
+  if (core.segments.empty()) return core.end_offset;
+  const std::size_t next = core.SegmentOf(offset) + 1;
+  return next < core.segments.size() ? core.segments[next]->base_offset() : core.end_offset;
+}
+
+void PartitionLog::SetLocalStart(std::int64_t offset) {
+  LogCore& core = *core_;
+  if (offset <= core.log_start_offset) return;
+  KRONIKA_CHECK(offset <= core.end_offset);
+  core.log_start_offset = offset;
+  core.TrimFront();
+}
+
+std::uint64_t PartitionLog::BytesFrom(std::int64_t offset) const {
+  const LogCore& core = *core_;
+  if (offset >= core.end_offset) return 0;
+  std::uint64_t out = core.pending.bytes();
+  for (const PendingBatch& batch : core.pending.batches()) {
+    if (batch.header.base_offset >= offset) break;
+    out -= batch.bytes.size();
+  }
+  for (const auto& segment : std::views::reverse(core.segments)) {
+    if (segment->base_offset() >= offset) {
+      out += segment->bytes();
+      continue;
+    }
+    if (!segment->chunks_loaded()) break;
+    const auto next = std::ranges::lower_bound(segment->chunks(), offset, {}, &Chunk::base_offset);
+    if (next != segment->chunks().end()) out += segment->bytes() - next->position;
+    break;
+  }
+  return out;
+}
+
+std::int64_t PartitionLog::last_append_time_ms() const {
+  return core_->last_append_time_ms;
+}
+
+std::uint32_t PartitionLog::removals() const {
+  return core_->removals;
+}
+
+Thunk PartitionLog::OnManifestStored() {
+  const auto& segments = core_->segments;
+  if (segments.empty() || segments.back()->base_offset() <= core_->stored_last_base) return nullptr;
+  return [weak = std::weak_ptr(core_), base = segments.back()->base_offset()] {
+    if (const auto core = weak.lock())
+      core->stored_last_base = std::max(core->stored_last_base, base);
+  };
+}
+
+std::uint64_t PartitionLog::RemoveDeletedEarly(std::int64_t offset) {
+  return RemoveSegmentsEarly(core_, offset);
+}
+
+bool PartitionLog::HasWrittenAhead() const {
+  return core_->ahead && !core_->ahead->empty();
+}
+
+AheadAnswer AheadWrites::Write(AheadRequest request, Done<RunReferences> done) {
+  LogCore& core = *core_;
   if (core.closed || core.close || core.failure) return AheadAnswer::kRefused;
   const AheadAnswer answer = core.MakeAhead().Request(std::move(request), std::move(done));
   core.Pump();
   return answer;
 }
 
-Thunk OnLastSegmentStored(PartitionLog& log) {
-  return [weak = std::weak_ptr(log.core()), last = std::weak_ptr(log.core()->segments.back())] {
+Thunk AheadWrites::OnLastSegmentStored() {
+  return [weak = std::weak_ptr(core_), last = std::weak_ptr(core_->segments.back())] {
     if (const auto core = weak.lock()) core->MakeAhead().SetStored(last);
   };
 }
 
-void RestoreWrittenAhead(PartitionLog& log, const std::vector<BatchHeader>& batches) {
-  if (!batches.empty()) log.core()->MakeAhead().Restore(batches);
+void AheadWrites::Restore(const std::vector<BatchHeader>& batches) {
+  if (!batches.empty()) core_->MakeAhead().Restore(batches);
 }
 
-void DropWrittenAhead(PartitionLog& log) {
-  log.core()->MakeAhead().DropUnapplied();
-  log.core()->Pump();
-}
-
-bool HasWrittenAhead(const PartitionLog& log) {
-  return log.core()->ahead && !log.core()->ahead->empty();
+void AheadWrites::DropUnapplied() {
+  core_->MakeAhead().DropUnapplied();
+  core_->Pump();
 }
 
 }  // namespace kronika::wal

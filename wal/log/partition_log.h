@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "base/disk/files.h"
 #include "base/log.h"
@@ -62,8 +63,57 @@ struct CheckpointState {
   std::string catalog = {};
 };
 
+struct LogBounds {
+  std::int64_t first = 0;  // of its segments, which may be before or behind the start
+  std::int64_t start = 0;
+  std::int64_t end = 0;
+  std::int64_t dense_from = 0;  // these two: log_core.h
+  std::int64_t compacted_to = 0;
+  std::int64_t removal_horizon = -1;
+  bool operator==(const LogBounds&) const = default;
+};
+
+// Writing ahead of the commit, so that the journal need not hold the batches (write_ahead.h).
+struct AheadRequest {
+  struct Batch {
+    Slice bytes;
+    Index index;
+    std::int64_t append_time_ms = 0;
+  };
+  std::vector<Batch> batches = {};  // all that are not applied, up to the run's last one
+  Index run_from;                   // references are wanted from here on
+};
+enum class AheadAnswer : std::uint8_t { kTaken, kRefused, kNeedsManifest };
+
 struct LogCore;
 class InstallReader;
+
+// The part of a PartitionLog that writes batches to segments before they are committed.
+class AheadWrites {
+ public:
+  explicit AheadWrites(std::shared_ptr<LogCore> core) : core_(std::move(core)) {}
+
+  // `done` runs only if the request is taken.
+  AheadAnswer Write(AheadRequest request, Done<RunReferences> done);
+  // After kNeedsManifest. The result is to be called once a later manifest is durable.
+  Thunk OnLastSegmentStored();
+  // The batches behind the manifest's end, up to the last one that the journal refers to; before
+  // anything else is done to the log.
+  void Restore(const std::vector<BatchHeader>& batches);
+  // The journal holds the payloads of all entries that are not applied.
+  void DropUnapplied();
+
+ private:
+  std::shared_ptr<LogCore> core_;
+};
+
+// Names the log that a snapshot continues, without keeping it alive.
+class WeakLog {
+ private:
+  friend class InstallWriter;
+  friend class PartitionLog;
+  std::weak_ptr<LogCore> core_;
+};
 
 class PartitionLog {
  public:
@@ -90,6 +140,8 @@ class PartitionLog {
   // it leave the log as soon as no checkpoint and no compaction is under way, and their files when
   // a manifest without them is durable and nobody reads them.
   void SetLogStart(std::int64_t offset);
+  // As SetLogStart, but the batches below are in the bucket, so their leader epochs stay.
+  void SetLocalStart(std::int64_t offset);
   void SetOptions(LogOptions options);
   // Whether consumers are likely to read what is appended from now on. Followers' segments are
   // rarely read. Without them the page cache has room for three times as many of the leaders'.
@@ -109,6 +161,18 @@ class PartitionLog {
   std::size_t segment_count() const;
   // Of all batches, those that are not in segments yet included.
   std::uint64_t bytes() const;
+  // Of the batches from `offset` on, and never more: the chunk that holds the offset may be left
+  // out, and so may its segment if that was not read since the start.
+  std::uint64_t BytesFrom(std::int64_t offset) const;
+  LogBounds bounds() const;
+  // Where the segment ends that has `offset`; the log's end for the last one.
+  std::int64_t EndOfSegmentAt(std::int64_t offset) const;
+  std::int64_t last_append_time_ms() const;
+  // Grows whenever compaction drops tombstones or markers, also below the removal horizon.
+  std::uint32_t removals() const;
+
+  AheadWrites ahead() { return AheadWrites(core_); }
+  bool HasWrittenAhead() const;
 
   // Batches in memory from range.next_offset on, without waiting. As Tail::Read.
   bool ReadFromMemory(const ReadLimits& limits, BatchRange& range);
@@ -151,6 +215,11 @@ class PartitionLog {
   // To be called once a manifest is durable that was made after this call: the files of what is
   // replaced by now may go then. What is replaced meanwhile may still be named by it, and stays.
   Thunk ReplacedSoFar();
+  // The result is to be called once a manifest is durable that was asked for after this call. Null
+  // where that would tell the log nothing new.
+  Thunk OnManifestStored();
+  // For a disk that is too full for a manifest; see early_removal.h.
+  std::uint64_t RemoveDeletedEarly(std::int64_t offset);
   // Writes index entries to the end of each segment (after a checkpoint) and lets go of the files.
   // A new log of the same folder is made only after this completed: a late write must not reach a
   // file that was cut.
@@ -158,33 +227,16 @@ class PartitionLog {
   // All that `manifest`, which a checkpoint of this log gave, describes, as a stream for an
   // InstallWriter.
   std::unique_ptr<InstallReader> OpenInstall(Manifest manifest);
-  // For an InstallWriter that goes on from this log, and the functions of digest.h and repair.h.
-  const std::shared_ptr<LogCore>& core() const { return core_; }
+  WeakLog Weak() const;
 
  private:
+  // The parts of the log that live in the subfolders of wal/log.
+  friend class LogDigests;
+  friend class LogRepair;
+  friend class StagedFolder;
+  friend struct PartitionLogTestPeer;
+
   std::shared_ptr<LogCore> core_;
 };
-
-// Writing ahead of the commit, so that the journal need not hold the batches (write_ahead.h).
-struct AheadRequest {
-  struct Batch {
-    Slice bytes;
-    Index index;
-    std::int64_t append_time_ms = 0;
-  };
-  std::vector<Batch> batches = {};  // all that are not applied, up to the run's last one
-  Index run_from;                   // references are wanted from here on
-};
-enum class AheadAnswer : std::uint8_t { kTaken, kRefused, kNeedsManifest };
-// `done` runs only if it is taken, and never inside the call.
-AheadAnswer WriteBatchesAhead(PartitionLog& log, AheadRequest request, Done<RunReferences> done);
-// After kNeedsManifest. The result is to be called once a later manifest is durable.
-Thunk OnLastSegmentStored(PartitionLog& log);
-// The batches behind the manifest's end, up to the last one that the journal refers to; before
-// anything else is done to the log.
-void RestoreWrittenAhead(PartitionLog& log, const std::vector<BatchHeader>& batches);
-bool HasWrittenAhead(const PartitionLog& log);
-// The journal holds the payloads of all entries that are not applied.
-void DropWrittenAhead(PartitionLog& log);
 
 }  // namespace kronika::wal

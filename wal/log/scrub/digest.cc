@@ -116,24 +116,6 @@ class FoldRun : public std::enable_shared_from_this<FoldRun> {
 
 }  // namespace
 
-LogBounds BoundsOf(const PartitionLog& log) {
-  const LogCore& core = *log.core();
-  return {
-      .first = core.segments.empty() ? core.written_offset : core.segments.front()->base_offset(),
-      .start = core.log_start_offset,
-      .end = core.end_offset,
-      .dense_from = core.dense_from,
-      .compacted_to = core.compacted_to,
-      .removal_horizon = core.identity.removal_horizon};
-}
-
-std::int64_t EndOfSegmentAt(const PartitionLog& log, std::int64_t offset) {
-  const LogCore& core = *log.core();
-  if (core.segments.empty()) return core.end_offset;
-  const std::size_t next = core.SegmentOf(offset) + 1;
-  return next < core.segments.size() ? core.segments[next]->base_offset() : core.end_offset;
-}
-
 std::uint64_t DigestOfBatches(const Slice& run, OffsetRange range) {
   std::uint64_t sum = 0;
   for (std::size_t at = 0; at < run.size();) {
@@ -144,24 +126,24 @@ std::uint64_t DigestOfBatches(const Slice& run, OffsetRange range) {
   return sum;
 }
 
-void DigestBatches(PartitionLog& log, OffsetRange range, ReadPace pace, Done<std::uint64_t> done) {
+void LogDigests::OfBatches(OffsetRange range, ReadPace pace, Done<std::uint64_t> done) {
   auto sum = std::make_shared<std::uint64_t>(0);
   auto add = [sum, range](const Slice& run) {
     *sum += DigestOfBatches(run, range);
     return true;
   };
-  std::make_shared<LogScan>(log.core(), range, std::move(pace))
+  std::make_shared<LogScan>(core_, range, std::move(pace))
       ->Walk(range, std::move(add), [sum, done = std::move(done)](Status status) mutable {
         if (!status) return done(std::unexpected(std::move(status).error()));
         done(*sum);
       });
 }
 
-void DigestFold(PartitionLog& log, const FoldRange& fold, ReadPace pace, Done<std::uint64_t> done) {
-  const auto scan = std::make_shared<LogScan>(log.core(), OffsetRange{fold.range.from, fold.end},
-                                              std::move(pace));
+void LogDigests::OfFold(const FoldRange& fold, ReadPace pace, Done<std::uint64_t> done) {
+  const auto scan =
+      std::make_shared<LogScan>(core_, OffsetRange{fold.range.from, fold.end}, std::move(pace));
   scan->SkipSideFiles();
-  std::make_shared<FoldRun>(log.core()->identity, fold, scan, std::move(done))->MapShard();
+  std::make_shared<FoldRun>(core_->identity, fold, scan, std::move(done))->MapShard();
 }
 
 }  // namespace kronika::wal

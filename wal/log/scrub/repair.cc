@@ -230,22 +230,22 @@ class RepairRun : public std::enable_shared_from_this<RepairRun> {
 
 }  // namespace
 
-std::optional<Damage> FindDamage(const PartitionLog& log, std::int64_t from) {
-  const DamagedPart part = FirstDamaged(*log.core(), from);
+std::optional<Damage> LogRepair::FindDamage(const PartitionLog& log, std::int64_t from) {
+  const DamagedPart part = FirstDamaged(*log.core_, from);
   if (!part.segment) return std::nullopt;
   return Damage{part.segment->damage()->first, part.offset};
 }
 
-void ReadForPeer(PartitionLog& log, OffsetRange range, Done<FetchedRange> done) {
+void LogRepair::ReadForPeer(OffsetRange range, Done<FetchedRange> done) {
   struct Reading {
     FetchedRange out;
     std::string batches;
   };
   auto reading = std::make_shared<Reading>();
-  reading->out = {.batches = {}, .next_offset = range.to, .bounds = BoundsOf(log)};
+  reading->out = {.batches = {}, .next_offset = range.to, .bounds = log_.bounds()};
   const LogBounds& bounds = reading->out.bounds;
   if (range.from < std::min(bounds.first, bounds.start) || range.to > bounds.end) {
-    return log.core()->environment.loop.Post([done = std::move(done)]() mutable {
+    return log_.core_->environment.loop.Post([done = std::move(done)]() mutable {
       done(Fail(ErrorCode::kNotFound, "the peer does not have these offsets"));
     });
   }
@@ -260,7 +260,7 @@ void ReadForPeer(PartitionLog& log, OffsetRange range, Done<FetchedRange> done) 
     }
     return true;
   };
-  const auto scan = std::make_shared<LogScan>(log.core(), range, nullptr);
+  const auto scan = std::make_shared<LogScan>(log_.core_, range, nullptr);
   scan->SkipSideFiles();
   scan->Walk(range, std::move(take), [reading, done = std::move(done)](Status status) mutable {
     if (!status) return done(std::unexpected(std::move(status).error()));
@@ -269,9 +269,9 @@ void ReadForPeer(PartitionLog& log, OffsetRange range, Done<FetchedRange> done) 
   });
 }
 
-void Repair(PartitionLog& log, std::int64_t from, RepairSources sources, Done<void> done) {
-  auto run = std::make_shared<RepairRun>(log.core(), std::move(sources), std::move(done));
-  log.core()->environment.loop.Post([run, from] { run->Start(from); });
+void LogRepair::Repair(std::int64_t from, RepairSources sources, Done<void> done) {
+  auto run = std::make_shared<RepairRun>(log_.core_, std::move(sources), std::move(done));
+  log_.core_->environment.loop.Post([run, from] { run->Start(from); });
 }
 
 }  // namespace kronika::wal

@@ -23,17 +23,12 @@ struct Damage {
   Error error;
   std::int64_t offset = 0;  // from which on; its segment's base, if that is no chunk
 };
-// The first from that offset on that a read has met, and that is not repaired.
-std::optional<Damage> FindDamage(const PartitionLog& log, std::int64_t from = 0);
 
 struct FetchedRange {
   Slice batches;                 // whole ones, from the first that meets the range
   std::int64_t next_offset = 0;  // the log has nothing else below here
   LogBounds bounds;              // when they were read
 };
-// The peer's side: about a MiB from the range's beginning. kNotFound: the log does not reach over
-// it; kCorruption: it is damaged here, too.
-void ReadForPeer(PartitionLog& log, OffsetRange range, Done<FetchedRange> done);
 
 struct RepairSources {
   // ReadForPeer at one peer.
@@ -41,8 +36,23 @@ struct RepairSources {
   // As CompactionTask::make_durable.
   std::function<void(Done<void>)> make_durable;
 };
-// Repairs what FindDamage names. kUnsupported: the peer has the range, but only a new copy of the
-// whole log can take it; kBusy: try again soon; else the error of the peer or the disk.
-void Repair(PartitionLog& log, std::int64_t from, RepairSources sources, Done<void> done);
+
+class LogRepair {
+ public:
+  // The first from that offset on that a read has met, and that is not repaired.
+  static std::optional<Damage> FindDamage(const PartitionLog& log, std::int64_t from = 0);
+
+  explicit LogRepair(PartitionLog& log) : log_(log) {}
+
+  // The peer's side: about a MiB from the range's beginning. kNotFound: the log does not reach over
+  // it; kCorruption: it is damaged here, too.
+  void ReadForPeer(OffsetRange range, Done<FetchedRange> done);
+  // Repairs what FindDamage names. kUnsupported: the peer has the range, but only a new copy of the
+  // whole log can take it; kBusy: try again soon; else the error of the peer or the disk.
+  void Repair(std::int64_t from, RepairSources sources, Done<void> done);
+
+ private:
+  PartitionLog& log_;
+};
 
 }  // namespace kronika::wal

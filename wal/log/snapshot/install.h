@@ -60,10 +60,10 @@ using StagingUsers = std::vector<std::weak_ptr<const void>>;
 
 // What a follower needs to make an offer, and to keep its progress.
 struct InstallBase {
-  std::weak_ptr<LogCore> own;  // PartitionLog::core()
-  bool own_proven = false;     // to be the front of the leader's log
-  Index index;                 // of the leader's state
-  std::string origin;          // names that state to later installs
+  WeakLog own;
+  bool own_proven = false;  // to be the front of the leader's log
+  Index index;              // of the leader's state
+  std::string origin;       // names that state to later installs
   // Whether the state of that origin is proven to be an earlier one of the leader's log.
   std::function<bool(std::string_view origin)> proves;
   std::shared_ptr<StagingUsers> users;  // one for all installs of the log

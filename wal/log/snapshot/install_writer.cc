@@ -114,14 +114,14 @@ Status InstallWriter::Run::TakeManifest(std::string_view header) {
 // A last batch that cannot be read proves nothing, and the install is a full one.
 void InstallWriter::Run::MakeOffer(Done<void> done) {
   offer_.emplace();
-  const auto own = base_->own.lock();
+  const auto own = base_->own.core_.lock();
   if (!own || own->end_offset == 0) return OfferStaged(std::move(done));
   offer_->own = {own->end_offset, base_->own_proven, own->identity.compactions > 0};
   if (base_->own_proven) return OfferStaged(std::move(done));
   own->ReadLastBatch(own->end_offset, [self = shared_from_this(), done = std::move(done)](
                                           Result<std::optional<LastBatch>> last) mutable {
     self->offer_->own->last = last.value_or(std::nullopt);
-    const auto log = self->base_->own.lock();
+    const auto log = self->base_->own.core_.lock();
     self->offer_->own->compacted = !log || log->identity.compactions > 0;  // perhaps under the read
     self->OfferStaged(std::move(done));
   });
@@ -265,12 +265,12 @@ void InstallWriter::Run::Finish(Done<Manifest> done) {
 
 // The own log's last segment is not the last one any more: it is cut, completed and synced.
 void InstallWriter::Run::JoinOwn(Manifest staged, Done<Manifest> done) {
-  const auto own = base_->own.lock();
+  const auto own = base_->own.core_.lock();
   if (!own || own->closed) return done(ShutDown());
   auto sealed = [self = shared_from_this(), staged = std::move(staged),
                  done = std::move(done)](Result<Manifest> front) mutable {
     if (!front) return done(std::move(front));
-    const auto log = self->base_->own.lock();
+    const auto log = self->base_->own.core_.lock();
     if (!log || log->end_offset != self->staged_from_)
       return done(Fail(ErrorCode::kUnavailable, "the log has grown meanwhile"));
     self->pinned_ = log->segments;

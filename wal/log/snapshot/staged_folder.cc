@@ -103,7 +103,7 @@ void StagedFolder::Examine(Done<Found> done) {
     if (self->abandoned_) return done(ShutDown());
     if (!progress) return done(std::unexpected(std::move(progress).error()));
     self->Open(progress->manifest);
-    const auto core = self->log_->core();
+    const auto core = self->log_->core_;
     core->ReadLastBatch(core->end_offset,
                         [self, progress = std::move(*progress),
                          done = std::move(done)](Result<std::optional<LastBatch>> last) mutable {
@@ -159,7 +159,7 @@ void StagedFolder::Resume(Manifest manifest, Done<void> done) {
       [self = shared_from_this(), manifest = std::move(manifest)](Done<void> next) mutable {
         if (self->abandoned_) return next(ShutDown());
         self->Open(std::move(manifest));
-        self->log_->core()->Checkpoint(
+        self->log_->core_->Checkpoint(
             {}, LastSegment::kEnds, [next = std::move(next)](const Result<Manifest>& cut) mutable {
               next(cut ? Status() : std::unexpected(cut.error()));
             });
@@ -174,7 +174,7 @@ void StagedFolder::Resume(Manifest manifest, Done<void> done) {
 }
 
 void StagedFolder::KeepProgress(InstallProgress progress, Done<void> done) {
-  const auto core = log_->core();
+  const auto core = log_->core_;
   auto synced = [self = shared_from_this(), progress = std::move(progress),
                  done = std::move(done)](Result<Manifest> staged) mutable {
     if (!staged) return done(std::unexpected(std::move(staged).error()));
@@ -191,7 +191,7 @@ void StagedFolder::KeepProgress(InstallProgress progress, Done<void> done) {
 }
 
 void StagedFolder::Close(Done<std::vector<SegmentManifest>> done) {
-  const auto core = log_->core();
+  const auto core = log_->core_;
   auto synced = [self = shared_from_this(),
                  done = std::move(done)](Result<Manifest> staged) mutable {
     if (!staged) return done(std::unexpected(std::move(staged).error()));

@@ -2,7 +2,7 @@
 #include "broker/partition/state/control_entry.h"
 #include "tests/unit/broker/bucket/misbehaving_store.h"
 #include "tests/unit/broker/tiering/tiered_replica.h"
-#include "wal/log/local_tier.h"
+#include "wal/log/partition_log.h"
 
 namespace kronika::broker::deletion_conditions_test {
 
@@ -269,7 +269,7 @@ TEST_F(TierConditions, AFullDiskKeepsWhatASilentStoreNeverGot) {
 }
 
 TEST_F(TierConditions, RemoteRetentionNeedsItsPolicyAndNoDueDeadLetter) {
-  wal::SetLocalStart(*log().local(), 4);
+  log().local()->SetLocalStart(4);
   EXPECT_FALSE(HasExpired());
   settings_.retention_ms = 1;
   settings_.deletes = false;
@@ -355,7 +355,7 @@ TEST_F(FollowerConditions, AShorterCatalogIsTakenOnlyForALoss) {
 
 TEST_F(FollowerConditions, NoneIsTakenThatLacksDroppedRecords) {
   FindLoss();
-  EXPECT_FALSE(TakesCatalog([this] { wal::SetLocalStart(*follower_->log().local(), 2); }));
+  EXPECT_FALSE(TakesCatalog([this] { follower_->log().local()->SetLocalStart(2); }));
 }
 
 TEST_F(FollowerConditions, NoneIsTakenForTheLossOfAnEarlierCatalog) {

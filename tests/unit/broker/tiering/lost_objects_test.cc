@@ -3,7 +3,7 @@
 #include "broker/partition/state/control_entry.h"
 #include "broker/tiering/oldest_object.h"
 #include "tests/unit/broker/tiering/tiered_replica.h"
-#include "wal/log/local_tier.h"
+#include "wal/log/partition_log.h"
 
 namespace kronika::broker::lost_objects_test {
 
@@ -108,7 +108,7 @@ TEST_F(LostObjects, AClaimComparesTheCatalogAndRefillsAnEmptiedBucket) {
   bucket_.objects.clear();
   Claim();
   Pass(20s);
-  wal::SetLocalStart(*log().local(), 40);
+  log().local()->SetLocalStart(40);
   EXPECT_EQ(Unreadable(), Offsets());
 }
 
@@ -124,7 +124,7 @@ TEST_F(LostObjects, AFollowerUploadsWhatItsLeaderHasDropped) {
   const auto follower = Open(std::move(manifest));
   follower->Bind(*group_);
   follower->log().SetSettings(settings_);
-  wal::SetLocalStart(*log().local(), 30);
+  log().local()->SetLocalStart(30);
   Lose(20);
   for (int i = 0; i < 300; ++i) {
     follower->OnTimer();
@@ -135,7 +135,7 @@ TEST_F(LostObjects, AFollowerUploadsWhatItsLeaderHasDropped) {
 
 TEST_F(LostObjects, AfterATrimTheRestOfAPartlyLocalRangeIsUploadedAgain) {
   AllowRepairs();
-  wal::SetLocalStart(*log().local(), 10);
+  log().local()->SetLocalStart(10);
   bucket_.objects.erase(ObjectAt(0), ObjectAt(20));
   EXPECT_EQ(DropFor(10s), 10);
   EXPECT_TRUE(Warning().contains("those from 10 on")) << Warning();
@@ -147,7 +147,7 @@ TEST_F(LostObjects, AfterATrimTheRestOfAPartlyLocalRangeIsUploadedAgain) {
 
 TEST_F(LostObjects, TheRestOfAPartlyLocalRangeStaysEvenOnAFullDisk) {
   AllowRepairs();
-  wal::SetLocalStart(*log().local(), 10);
+  log().local()->SetLocalStart(10);
   bucket_.objects.erase(ObjectAt(0), ObjectAt(20));
   FillDisk();
   EXPECT_EQ(DropFor(10s), 10);
@@ -178,7 +178,7 @@ TEST_F(LostObjects, TheUploadLagOutlastsAFailedRepair) {
 }
 
 TEST_F(LostObjects, AFailedCheckBeforeADropIsAProblemButNoReadError) {
-  wal::SetLocalStart(*log().local(), 35);
+  log().local()->SetLocalStart(35);
   bucket_.faults.lost_request = 1;
   EXPECT_EQ(DropFor(20s), 35);
   EXPECT_NE(shared_.read_problem(), "");

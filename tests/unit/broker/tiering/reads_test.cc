@@ -1,6 +1,6 @@
 // Uploads of one replica, and reads below its local start.
 #include "tests/unit/broker/tiering/tiered_replica.h"
-#include "wal/log/local_tier.h"
+#include "wal/log/partition_log.h"
 
 namespace kronika::broker::reads_test {
 
@@ -104,7 +104,7 @@ TEST_F(TieredReplica, AReadGoesOnInTheBucketIfItsSegmentIsDropped) {
   settings_.remote.local_retention_bytes = -1;
   WriteExtents(3);
   const auto restarted = Open(Checkpoint());
-  loop_.Post([&] { wal::SetLocalStart(*restarted->log().local(), 3); });
+  loop_.Post([&] { restarted->log().local()->SetLocalStart(3); });
   const ReadResult read = Read(0, restarted.get());
   EXPECT_EQ(read.error, KafkaError::kNone);
   EXPECT_TRUE(read.from_bucket);

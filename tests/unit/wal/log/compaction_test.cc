@@ -66,15 +66,15 @@ TEST(Compaction, ASecondPassTakesTombstonesWhoseTimeIsUp) {
                                [](const auto& record) { return record.key == "gone"; });
   };
   EXPECT_TRUE(has_tombstone());
-  EXPECT_EQ(world.log().core()->identity.removal_horizon, -1);
+  EXPECT_EQ(CoreOf(world.log())->identity.removal_horizon, -1);
   world.now_ms += world.delete_retention_ms;
   Fill(world, 60, 5);
   ASSERT_TRUE(world.Compact());
   EXPECT_FALSE(has_tombstone());
-  EXPECT_GE(world.log().core()->identity.removal_horizon, 2);
+  EXPECT_GE(CoreOf(world.log())->identity.removal_horizon, 2);
   world.CheckAgainstModel();
   world.Restart();
-  EXPECT_GE(world.log().core()->identity.removal_horizon, 2) << "it stands in the manifest";
+  EXPECT_GE(CoreOf(world.log())->identity.removal_horizon, 2) << "it stands in the manifest";
 }
 
 TEST(Compaction, ASegmentThatStaysWholeIsReadWhenItsSuccessorIsGone) {
@@ -213,7 +213,7 @@ TEST(Compaction, WhatLiesBehindTheHorizonCompletesAnOlderCopy) {
       std::ranges::copy_if(newer, std::back_inserter(both),
                            [&](const auto& record) { return record.offset >= from; });
       const bool right = Fold(both) == Fold(world.written);
-      if (MayContinueAt(world.log().core()->identity.removal_horizon, from)) {
+      if (MayContinueAt(CoreOf(world.log())->identity.removal_horizon, from)) {
         ++completed;
         EXPECT_TRUE(right) << "a deleted key is back, continued at " << from;
       } else {

@@ -221,7 +221,7 @@ class CompactionWorld : public LogWorld {
       }
     }
   }
-  void CheckAgainstModel() { CheckAgainstModel(log(), log().core()->identity.cleaned_to); }
+  void CheckAgainstModel() { CheckAgainstModel(log(), CoreOf(log())->identity.cleaned_to); }
 
   std::int64_t now_ms = 1'000'000;
   std::int64_t delete_retention_ms = 60'000;

@@ -31,7 +31,7 @@ struct EarlyWorld : LogWorld {
   }
   void BeginRemoval(std::int64_t start) {
     log().SetLogStart(start);
-    RemoveDeletedEarly(log(), INT64_MAX);
+    log().RemoveDeletedEarly(INT64_MAX);
   }
   Bases LeftAfter(std::int64_t start) {
     BeginRemoval(start);
@@ -46,13 +46,13 @@ TEST(EarlyRemoval, FreesRoomWithoutAWriteAndSparesTheStoredManifestsLastSegment)
   world.disk().SetCapacity(0);
   EXPECT_EQ(world.LeftAfter(4), (Bases{2, 4, 5}));
   EXPECT_LE(world.disk().used_bytes(), used - 12'000) << "also of the one that was not synced";
-  EXPECT_EQ(RemoveDeletedEarly(world.log(), INT64_MAX), 0U);
+  EXPECT_EQ(world.log().RemoveDeletedEarly(INT64_MAX), 0U);
   world.ExpectSame(4);
 }
 
 TEST(EarlyRemoval, EitherManifestMayBeTheStoredOneUntilTheOwnerTells) {
   EarlyWorld world;
-  Thunk stored = OnManifestStored(world.log());
+  Thunk stored = world.log().OnManifestStored();
   ASSERT_TRUE(world.Checkpoint());
   world.Grow(2);
   EXPECT_EQ(world.LeftAfter(7), (Bases{2, 5, 7}));
@@ -63,7 +63,7 @@ TEST(EarlyRemoval, EitherManifestMayBeTheStoredOneUntilTheOwnerTells) {
 TEST(EarlyRemoval, LeavesWhatASnapshotSends) {
   EarlyWorld world;
   auto stream = std::make_shared<LogCore::Stream>(LogCore::Stream{.next_offset = 1});
-  world.log().core()->streams.push_back(stream);
+  CoreOf(world.log())->streams.push_back(stream);
   EXPECT_EQ(world.LeftAfter(4), (Bases{1, 2, 3, 4, 5}));
 }
 
@@ -71,7 +71,7 @@ TEST(EarlyRemoval, LeavesWhatASnapshotContinues) {
   EarlyWorld world;
   world.log().SetLogStart(1);
   ASSERT_TRUE(world.Wait<Manifest>([&](Done<Manifest> done) {
-    world.log().core()->Checkpoint({.applied = Index{6}}, LastSegment::kEnds, std::move(done));
+    CoreOf(world.log())->Checkpoint({.applied = Index{6}}, LastSegment::kEnds, std::move(done));
   }));
   EXPECT_EQ(world.LeftAfter(4), (Bases{1, 2, 3, 4, 5}));
   world.Grow(1);

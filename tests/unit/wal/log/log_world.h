@@ -20,6 +20,15 @@
 
 namespace kronika::wal {
 
+struct PartitionLogTestPeer {
+  static std::shared_ptr<LogCore> Core(const PartitionLog& log) { return log.core_; }
+};
+inline constexpr auto CoreOf = &PartitionLogTestPeer::Core;
+
+}  // namespace kronika::wal
+
+namespace kronika::wal {
+
 inline const std::string kDirectory = "topic-0";
 
 struct LoggedBatch {
@@ -45,7 +54,7 @@ inline void VerifyChunksFrom(const std::shared_ptr<LogCore>& core,
 // Compares sizes, chunk sums and batches of all segments with the manifest and what was written
 // since, through the page cache.
 inline void VerifyLog(const PartitionLog& log, Done<void> done) {
-  const std::shared_ptr<LogCore> core = log.core();
+  const std::shared_ptr<LogCore> core = CoreOf(log);
   std::vector<Step> steps;
   for (const auto& segment : core->segments) {
     steps.emplace_back(
@@ -83,7 +92,7 @@ class LogWorld {
     open_files_ = std::make_unique<OpenFiles>(*loop_, *files_, 8);
     cache_ = std::make_unique<TailCache>(cache_bytes);
     log_ = std::make_unique<PartitionLog>(environment(), options_, manifest_);
-    RestoreWrittenAhead(*log_, std::exchange(written_ahead, {}));
+    log_->ahead().Restore(std::exchange(written_ahead, {}));
     for (const LoggedBatch& entry : journal_) {
       if (entry.index > manifest_.applied) Apply(entry);
     }

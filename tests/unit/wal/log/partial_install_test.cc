@@ -29,7 +29,7 @@ class Pair {
     writer.reset();
     writer = std::make_unique<InstallWriter>(
         follower.environment(), follower.options(), GroupId{7}, kDirectory,
-        InstallBase{follower.log().core(), proven, leader.manifest().applied, "origin",
+        InstallBase{follower.log().Weak(), proven, leader.manifest().applied, "origin",
                     [this](std::string_view) { return proven; }, users_});
     for (std::size_t pieces = 0; pieces < pieces_max; ++pieces) {
       auto piece = leader.Wait<InstallPiece>([&](auto done) { reader->Next(std::move(done)); });
@@ -182,11 +182,11 @@ TEST(PartialInstall, WhatWasWrittenAheadStaysUntilTheAdoption) {
   pair.Fill(5);
   pair.Replicate();
   ASSERT_TRUE(pair.follower.Checkpoint());
-  OnLastSegmentStored(pair.follower.log())();
+  pair.follower.log().ahead().OnLastSegmentStored()();
   pair.Fill(50);
   const auto references = pair.follower.Wait<RunReferences>([&](auto done) {
-    WriteBatchesAhead(pair.follower.log(), {{{pair.leader.journal()[5].batch, Index{6}}}, {}},
-                      std::move(done));
+    pair.follower.log().ahead().Write({{{pair.leader.journal()[5].batch, Index{6}}}, {}},
+                                      std::move(done));
   });
   const PayloadReference ahead = references.value().at(Index{6});
   const Manifest installed = pair.Install().value();

@@ -37,7 +37,7 @@ class Replicas : public testing::Test {
 
   static Result<std::uint64_t> Digest(CompactionWorld& world, OffsetRange range) {
     return world.Wait<std::uint64_t>(
-        [&](auto done) { DigestBatches(world.log(), range, nullptr, std::move(done)); });
+        [&](auto done) { LogDigests(world.log()).OfBatches(range, nullptr, std::move(done)); });
   }
   static Result<std::uint64_t> Scrub(CompactionWorld& world) {
     return Digest(world, {0, world.log().end_offset()});
@@ -45,7 +45,7 @@ class Replicas : public testing::Test {
   static std::uint64_t FoldDigest(CompactionWorld& world, const FoldRange& fold) {
     return world
         .Wait<std::uint64_t>(
-            [&](auto done) { DigestFold(world.log(), fold, nullptr, std::move(done)); })
+            [&](auto done) { LogDigests(world.log()).OfFold(fold, nullptr, std::move(done)); })
         .value();
   }
   std::string PathOf(std::size_t segment, SegmentFile file) {
@@ -55,7 +55,7 @@ class Replicas : public testing::Test {
   Status RepairOnce() {
     const auto fetch = [this](OffsetRange range, Done<FetchedRange> done) {
       auto fetched = peer.Wait<FetchedRange>(
-          [&](auto read) { ReadForPeer(peer.log(), range, std::move(read)); });
+          [&](auto read) { LogRepair(peer.log()).ReadForPeer(range, std::move(read)); });
       if (fetched) fetched_bytes += fetched->batches.size();
       own.loop().Post([done = std::move(done), fetched]() mutable { done(fetched); });
     };
@@ -63,13 +63,13 @@ class Replicas : public testing::Test {
       own.Take(CompactionWorld::Store::kSynced, std::move(done));
     };
     return own.Wait<void>(
-        [&](auto done) { Repair(own.log(), 0, {fetch, make_durable}, std::move(done)); });
+        [&](auto done) { LogRepair(own.log()).Repair(0, {fetch, make_durable}, std::move(done)); });
   }
   void ExpectFoundAndRepaired() {
     const auto found = Scrub(own);
     ASSERT_FALSE(found);
     ASSERT_EQ(found.error().code, ErrorCode::kCorruption);
-    while (FindDamage(own.log())) {
+    while (LogRepair::FindDamage(own.log())) {
       const Status repaired = RepairOnce();
       ASSERT_TRUE(repaired) << repaired.error().Describe();
     }
@@ -106,7 +106,7 @@ TEST_F(Replicas, FoldsAreEqualHoweverFarEachHasCompacted) {
     if (round == 1) peer.CompactAll();
     own.Restart();
     const std::int64_t end =
-        std::max(BoundsOf(own.log()).compacted_to, BoundsOf(peer.log()).compacted_to);
+        std::max(own.log().bounds().compacted_to, peer.log().bounds().compacted_to);
     ASSERT_GT(end, 0);
     const std::uint64_t digest = FoldDigest(own, {{0, end}, end});
     EXPECT_EQ(digest, FoldDigest(peer, {{0, end}, end}));
@@ -121,10 +121,10 @@ TEST_F(Replicas, FoldsAreEqualHoweverFarEachHasCompacted) {
 
 TEST_F(Replicas, APassOfCompactionTellsHowFarItReached) {
   Fill(100);
-  EXPECT_EQ(BoundsOf(own.log()).compacted_to, 0);
+  EXPECT_EQ(own.log().bounds().compacted_to, 0);
   ASSERT_TRUE(own.Compact(300));
-  const OffsetRange rest{BoundsOf(own.log()).dense_from, own.log().end_offset()};
-  EXPECT_GE(BoundsOf(own.log()).compacted_to, rest.from);
+  const OffsetRange rest{own.log().bounds().dense_from, own.log().end_offset()};
+  EXPECT_GE(own.log().bounds().compacted_to, rest.from);
   EXPECT_EQ(Digest(own, rest).value(), Digest(peer, rest).value());
 }
 
@@ -157,7 +157,7 @@ TEST_F(Replicas, ALogWhoseLastIndexesAreLostIsWrittenToInSpiteOfADamagedChunk) {
   own.disk().WriteAll(PathOf(number, SegmentFile::kTimeIndex), "");
   own.Start();
   Fill(1);
-  EXPECT_TRUE(FindDamage(own.log())) << "the indexes were made again";
+  EXPECT_TRUE(LogRepair::FindDamage(own.log())) << "the indexes were made again";
   EXPECT_GE(own.manifest().segments[number].max_timestamp, last.max_timestamp);
   ExpectFoundAndRepaired();
 }
@@ -185,7 +185,7 @@ TEST(IndexRepair, FailsNoCheckpointWheneverThatBegins) {
     ASSERT_TRUE(
         world.disk().Corrupt(kDirectory + "/" + SegmentFileName(0, SegmentFile::kIndex), 5));
     ASSERT_FALSE(world.Wait<std::uint64_t>(
-        [&](auto done) { DigestBatches(world.log(), {0, 10}, nullptr, std::move(done)); }));
+        [&](auto done) { LogDigests(world.log()).OfBatches({0, 10}, nullptr, std::move(done)); }));
     const auto make_durable = [&](Done<void> done) {
       world.Take(CompactionWorld::Store::kSynced, std::move(done));
     };
@@ -193,8 +193,9 @@ TEST(IndexRepair, FailsNoCheckpointWheneverThatBegins) {
     world.loop().RunAfter(std::chrono::microseconds(50 * step), [&] {
       make_durable([&](Status status) { checkpointed = std::move(status); });
     });
-    const Status repaired = world.Wait<void>(
-        [&](auto done) { Repair(world.log(), 0, {nullptr, make_durable}, std::move(done)); });
+    const Status repaired = world.Wait<void>([&](auto done) {
+      LogRepair(world.log()).Repair(0, {nullptr, make_durable}, std::move(done));
+    });
     world.Settle();
     ASSERT_TRUE(checkpointed) << step << ": " << checkpointed.error().Describe();
     ASSERT_TRUE(repaired) << step << ": " << repaired.error().Describe();
@@ -212,8 +213,9 @@ TEST(IndexRepair, TouchesNoFileAfterTheLogIsClosed) {
     const std::string index = kDirectory + "/" + SegmentFileName(0, SegmentFile::kIndex);
     ASSERT_TRUE(world.disk().Corrupt(index, 5));
     ASSERT_FALSE(world.Wait<std::uint64_t>(
-        [&](auto done) { DigestBatches(world.log(), {0, 10}, nullptr, std::move(done)); }));
-    Repair(world.log(), 0, {nullptr, [](Done<void> done) { done({}); }}, [](const Status&) {});
+        [&](auto done) { LogDigests(world.log()).OfBatches({0, 10}, nullptr, std::move(done)); }));
+    LogRepair(world.log())
+        .Repair(0, {nullptr, [](Done<void> done) { done({}); }}, [](const Status&) {});
     world.scheduler().RunFor(std::chrono::microseconds(50 * step));
     ASSERT_TRUE(world.Wait<void>([&](auto done) { world.log().Close(std::move(done)); }));
     const std::string closed = world.disk().ReadAll(index).value();
@@ -225,7 +227,7 @@ TEST(IndexRepair, TouchesNoFileAfterTheLogIsClosed) {
 TEST_F(Replicas, ADeletedIndexOfTheLastSegmentFailsNoCheckpoint) {
   for (const bool is_open : {true, false}) {
     Fill(20);
-    const LogEnvironment& environment = own.log().core()->environment;
+    const LogEnvironment& environment = CoreOf(own.log())->environment;
     for (const SegmentFile file : {SegmentFile::kIndex, SegmentFile::kTimeIndex}) {
       const std::string path = PathOf(own.manifest().segments.size() - 1, file);
       ASSERT_TRUE(
@@ -233,7 +235,7 @@ TEST_F(Replicas, ADeletedIndexOfTheLastSegmentFailsNoCheckpoint) {
       if (!is_open) environment.open_files.Forget(path);
     }
     ASSERT_NO_FATAL_FAILURE(Fill(100));
-    EXPECT_TRUE(FindDamage(own.log()));
+    EXPECT_TRUE(LogRepair::FindDamage(own.log()));
     ExpectFoundAndRepaired();
   }
 }
@@ -242,7 +244,7 @@ TEST_F(Replicas, AReaderFindsDamageToo) {
   Fill(100);
   ASSERT_TRUE(own.disk().Corrupt(PathOf(0, SegmentFile::kLog), 100));
   ASSERT_FALSE(own.Read(0));
-  ASSERT_TRUE(FindDamage(own.log()));
+  ASSERT_TRUE(LogRepair::FindDamage(own.log()));
   ASSERT_TRUE(RepairOnce());
   own.ExpectSame();
 }
@@ -256,12 +258,12 @@ TEST_F(Replicas, AScanThatARepairOvertakesFindsNoDamage) {
   ASSERT_TRUE(own.disk().Corrupt(PathOf(0, SegmentFile::kLog), 2000));
   ASSERT_FALSE(Scrub(own));
   const auto overtaken = own.Wait<std::uint64_t>([&](auto done) {
-    DigestBatches(own.log(), all, nullptr, std::move(done));
+    LogDigests(own.log()).OfBatches(all, nullptr, std::move(done));
     own.scheduler().RunFor(std::chrono::milliseconds(50));  // it has read the damaged bytes
     EXPECT_TRUE(RepairOnce());
   });
   EXPECT_EQ(overtaken.value_or(0), sound);
-  EXPECT_FALSE(FindDamage(own.log()));
+  EXPECT_FALSE(LogRepair::FindDamage(own.log()));
 }
 
 TEST_F(Replicas, IndexesAndLoadedSumsAreMadeAgainWithoutAPeer) {
@@ -281,7 +283,7 @@ TEST_F(Replicas, ASegmentWithoutItsSumsIsCopiedAndCountsAsNotCompacted) {
   own.Restart();
   ExpectFoundAndRepaired();
   EXPECT_LE(fetched_bytes, own.options().segment_bytes);
-  EXPECT_EQ(BoundsOf(own.log()).compacted_to, 0);
+  EXPECT_EQ(own.log().bounds().compacted_to, 0);
   own.ExpectSame();
 }
 
@@ -293,7 +295,7 @@ TEST_F(Replicas, ASegmentThatTheLogStartsInIsCopiedFromThere) {
     world->log().SettleCompacted();
     ASSERT_TRUE(world->TakeCheckpoint());
   }
-  ASSERT_GT(BoundsOf(peer.log()).first, 0);
+  ASSERT_GT(peer.log().bounds().first, 0);
   ASSERT_TRUE(own.disk().Corrupt(PathOf(0, SegmentFile::kLog), 100));
   ASSERT_FALSE(Scrub(own));
   ASSERT_TRUE(RepairOnce());
@@ -330,7 +332,7 @@ TEST_F(Replicas, ARangeWhoseTombstoneThePeerHasDroppedNeedsANewCopy) {
     Fill(60);
     peer.CompactAll();
   }
-  ASSERT_GE(peer.log().core()->identity.removal_horizon, tombstone);
+  ASSERT_GE(CoreOf(peer.log())->identity.removal_horizon, tombstone);
   Fill(60);
   std::size_t segment = 0;
   while (own.manifest().segments[segment + 1].base_offset <= tombstone) ++segment;
@@ -365,7 +367,7 @@ TEST_F(Replicas, RetentionTakesWhatAnInstallHasSent) {
   const Staged staged = Stream(own, follower, [&] {
     own.log().SetLogStart(start);
     own.log().SettleCompacted();
-    firsts.insert(BoundsOf(own.log()).first);
+    firsts.insert(own.log().bounds().first);
   });
   ASSERT_TRUE(staged.manifest) << staged.manifest.error().Describe();
   EXPECT_EQ(FirstOffset(*staged.manifest), 0);
@@ -381,7 +383,7 @@ TEST_F(Replicas, APeerThatIsDamagedTooGivesNothing) {
   const Status repaired = RepairOnce();
   ASSERT_FALSE(repaired);
   EXPECT_EQ(repaired.error().code, ErrorCode::kCorruption);
-  EXPECT_TRUE(FindDamage(own.log()));
+  EXPECT_TRUE(LogRepair::FindDamage(own.log()));
 }
 
 }  // namespace

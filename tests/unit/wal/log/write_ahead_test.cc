@@ -23,15 +23,15 @@ class WriteAheadTest : public testing::Test {
   void Commit(Slice batch) { world_.AppendBuilt(std::move(batch), 0); }
   void Store() {
     ASSERT_TRUE(world_.Checkpoint());
-    OnLastSegmentStored(world_.log())();
+    world_.log().ahead().OnLastSegmentStored()();
   }
   AheadAnswer Ask(const Slices& batches) {
     AheadRequest request{.run_from = {}};
     Index index{world_.journal().size()};
     for (const Slice& batch : batches) request.batches.push_back({batch, ++index});
     answer_ = Fail(ErrorCode::kTimedOut, "no answer");
-    return WriteBatchesAhead(world_.log(), std::move(request),
-                             [this](Result<RunReferences> answer) { answer_ = std::move(answer); });
+    return world_.log().ahead().Write(
+        std::move(request), [this](Result<RunReferences> answer) { answer_ = std::move(answer); });
   }
   Result<RunReferences> Write(const Slices& batches) {
     EXPECT_EQ(Ask(batches), AheadAnswer::kTaken);
