@@ -3,6 +3,7 @@
 //
 //   Loop Files Kv Transport Rng ──▶ journal ─▶ groups ─▶ metadata image ─▶ replicas ─▶ services
 //
+// It creates the parts, connects them, and starts and stops them in order; the parts decide.
 // On one loop.
 // 1. Start() waits for this broker's own disk, never for another broker.
 // 2. Recovery follows SAFETY §E: store, journal, metadata group, replicas.
@@ -22,27 +23,23 @@
 #include "base/rng.h"
 #include "base/scope.h"
 #include "broker/admin/cluster_news.h"
-#include "broker/controller/absence_inquiry.h"
-#include "broker/controller/additions.h"
 #include "broker/controller/admin.h"
-#include "broker/controller/controller_calls.h"
 #include "broker/controller/controller_service.h"
-#include "broker/controller/replacement_inquiry.h"
 #include "broker/controller/topic_creator.h"
 #include "broker/coordinator/group/group_coordinator.h"
 #include "broker/coordinator/group/report.h"
 #include "broker/kafka/request/services.h"
 #include "broker/leadership/fitness_monitor.h"
-#include "broker/leadership/hand_over.h"
+#include "broker/leadership/leader_transfers.h"
 #include "broker/leadership/leadership.h"
-#include "broker/leadership/preferred_returns.h"
-#include "broker/leadership/relief.h"
 #include "broker/leadership/watermarks.h"
 #include "broker/membership/broker_lifecycle.h"
 #include "broker/membership/joiner.h"
 #include "broker/membership/membership.h"
 #include "broker/membership/metadata_replica.h"
 #include "broker/membership/peer_admission.h"
+#include "broker/node/peer_handshake.h"
+#include "broker/node/readiness_check.h"
 #include "broker/replicas/ballast.h"
 #include "broker/replicas/checkpointer.h"
 #include "broker/replicas/replica_repairs.h"
@@ -66,7 +63,8 @@ class DeletionGuard;
 class Discards;
 class RecentRights;
 class Freshness;
-class LeaderWait;
+struct ControllerParts;
+struct LeaderParts;
 struct ScrubParts;
 class StoredState;
 class Survivor;
@@ -137,18 +135,8 @@ class Broker final : private metadata::Observer {
   void Stop(Done<void> done);
 
   bool started() const { return started_; }
-  // Why clients are not served yet; empty: they are.
-  std::string NotReadyReason() const;
-  // Why /readyz waits although clients are served (leadership/leader_wait.h); empty: it does not.
-  std::string AwaitedLeader() const;
-  // The brokers that this one cannot reach, with the reasons; empty: none.
-  std::string UnreachedPeers() const;
-  // What this life says to other brokers, once it has started, and whether one that says hello may
-  // be spoken to (D-8). kUnavailable while this one starts: ask again.
-  raft::PeerHello Hello() const;
-  raft::HelloVerdict CheckHello(const raft::PeerHello& peer);
-  // Another broker of this cluster does not take this one's hello.
-  void OnRefused(BrokerId by, const raft::Refusal& told);
+  ReadinessCheck& readiness() { return readiness_; }
+  PeerHandshake& handshake() { return handshake_; }
   // It has nothing any more, and can be switched off.
   bool decommissioned() const { return lifecycle_.decommissioned(); }
 
@@ -174,7 +162,7 @@ class Broker final : private metadata::Observer {
   wal::Journal& journal() { return *journal_; }
   Checkpointer& checkpointer() { return *checkpointer_; }
   metadata::ImagePtr Image() const { return machine_ ? machine_->image() : nullptr; }
-  const LeaderTransfers& transfers() const { return *transfers_; }
+  const LeaderTransfers& transfers() const;
   const FitnessMonitor& fitness() const { return *fitness_; }
   DeletionGuard& deletion_guard() const { return *deletion_guard_; }
   const DiskReserve& disk() const { return disk_; }
@@ -195,14 +183,14 @@ class Broker final : private metadata::Observer {
   void Assemble(StoredState& stored);
   void OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) override;
   void OnBrokersChanged(const metadata::Image& image);
-  void OnDecommissioned(const std::string& why);
+  void OnDecommissioned();
   void MakeGroups(const StoredState& stored);
   void MakeDeletionGuard();
   void MakeController();
   void MakeClusterParts();
   void MakeCoordinators();
   void MakeBucketParts();
-  void MakeControllerCalls();
+  void MakeSurvivor(StoredState& stored);
   void MakeLeaderParts();
   void SetMoveRates(const metadata::Image& image);
   void MakeRepairs();
@@ -227,6 +215,8 @@ class Broker final : private metadata::Observer {
   metadata::LifeBook lives_;
   PeerMemory peer_memory_;
   BrokerLifecycle lifecycle_;
+  ReadinessCheck readiness_;
+  PeerHandshake handshake_{{config_.self, config_.cluster, [this] { return Image(); }}};
   bool started_ = false;
   bool fatal_ = false;
 
@@ -240,21 +230,13 @@ class Broker final : private metadata::Observer {
   std::unique_ptr<FitnessMonitor> fitness_;
   std::unique_ptr<Leadership> leadership_;
   std::unique_ptr<ControllerService> service_;
-  std::unique_ptr<ReplacementInquiry> inquiry_;
-  std::unique_ptr<Additions> additions_;
-  std::unique_ptr<AbsenceInquiry> absence_inquiry_;
-  std::unique_ptr<ControllerCalls> controller_calls_;
+  std::unique_ptr<ControllerParts> controller_parts_;
   std::unique_ptr<ControllerLink> controller_link_;
-  std::unique_ptr<LeaderTransfers> transfers_;
-  std::unique_ptr<Elections> elections_;
-  std::unique_ptr<PreferredReturns> returns_;
-  std::unique_ptr<HandOver> hand_over_;
-  std::unique_ptr<Relief> relief_;
+  std::unique_ptr<LeaderParts> leader_parts_;
   std::unique_ptr<ClusterNews> news_;
   std::unique_ptr<Admin> admin_;
   std::unique_ptr<TopicCreator> creator_;
   std::unique_ptr<ClusterMembership> membership_;
-  mutable std::unique_ptr<LeaderWait> leader_wait_;  // from the moment it is ready otherwise
   std::unique_ptr<Freshness> freshness_;
   std::unique_ptr<Joiner> joiner_;
   Ballast ballast_;

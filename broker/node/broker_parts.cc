@@ -11,6 +11,8 @@
 #include "broker/membership/freshness.h"
 #include "broker/membership/peer_batch_limits.h"
 #include "broker/node/broker.h"
+#include "broker/node/controller_parts.h"
+#include "broker/node/leader_parts.h"
 #include "broker/node/stored_state.h"
 #include "broker/recovery/survivor.h"
 #include "broker/replicas/deletion_guard.h"
@@ -54,8 +56,9 @@ void CatchUpWithController(Admin& admin, const Loop& loop, Done<void> done) {
       [&loop, deadline, done = std::move(done)](const Result<Nothing>& confirmed) mutable {
         if (!confirmed) return done(std::unexpected(confirmed.error()));
         // At its deadline the call succeeds although the index is not applied.
-        done(loop.Now() < deadline ? Status()
-                                   : Fail(ErrorCode::kTimedOut, "this broker is behind"));
+        done(loop.Now() < deadline
+                 ? Status()
+                 : Fail(ErrorCode::kTimedOut, "this broker's metadata is not up to date"));
       });
 }
 
@@ -118,7 +121,8 @@ void Broker::MakeDeletionGuard() {
     // Such a controller may not know the question.
     const raft::Group* group = groups_->Find(kMetadataGroup);
     const bool is_level = group != nullptr && group->status().applied >= group->status().commit;
-    done(is_level ? Status() : Fail(ErrorCode::kUnavailable, "this broker is behind"));
+    done(is_level ? Status()
+                  : Fail(ErrorCode::kUnavailable, "this broker's metadata is not up to date"));
   };
   deletion_guard_ = std::make_unique<DeletionGuard>(DeletionGuard::Environment{
       .log = seams_.log,
@@ -166,11 +170,13 @@ void Broker::MakeClusterParts() {
   leadership_ = std::make_unique<Leadership>(
       groups_->leader_states(), [this] { return machine_->image(); },
       [this] { return ControllerId(); });
-  MakeControllerCalls();
+  controller_parts_ = std::make_unique<ControllerParts>(ControllerParts::Environment{
+      seams_.loop, seams_.rng, *groups_, *service_, peer_admission_->join_requests(), peer_memory_,
+      [this] { return Image(); }, config_.self});
   controller_link_ = std::make_unique<ControllerLink>(ControllerLink::Environment{
       seams_.loop, groups_->calls(),
       [this](CallKind kind, const Slice& payload, Done<Slice> done) {
-        controller_calls_->Handle(kind, payload, std::move(done));
+        controller_parts_->calls.Handle(kind, payload, std::move(done));
       },
       config_.self.broker, [this] { return ControllerId(); },
       [this](BrokerId peer) { return groups_->peers().TakesCalls(peer); },
@@ -178,7 +184,7 @@ void Broker::MakeClusterParts() {
   MakeLeaderParts();
   admin_ = std::make_unique<Admin>(Admin::Environment{seams_.loop, *controller_link_, *leadership_,
                                                       groups_->leader_states(), config_.self.broker,
-                                                      elections_.get()});
+                                                      &leader_parts_->elections});
   groups_->leader_states().SetObserver([this](const raft::LeaderState& state) {
     news_->OnLeaderState(state);
     admin_->OnNews();
@@ -353,7 +359,7 @@ void Broker::MakeRepairs() {
           [this] { return scrub_.get(); },
           [this] { return bucket_owner() && bucket_owner()->MayUpload(); }},
       *service_, seams_.log);
-  controller_calls_->SetBalancer(std::bind_front(&Balancer::Describe, balancer_.get()));
+  controller_parts_->calls.SetBalancer(std::bind_front(&Balancer::Describe, balancer_.get()));
 }
 
 void Broker::SetScrubOptions(const metadata::Image& image) {
@@ -363,52 +369,15 @@ void Broker::SetScrubOptions(const metadata::Image& image) {
       {settings.scrub_interval_ms, static_cast<std::uint64_t>(settings.scrub_bytes_per_second)});
 }
 
-void Broker::MakeControllerCalls() {
-  inquiry_ = std::make_unique<ReplacementInquiry>(
-      ReplacementInquiry::Environment{seams_.loop, *groups_, peer_admission_->join_requests(),
-                                      [this] { return machine_->image(); }, config_.self.broker});
-  inquiry_->Serve();
-  additions_ = std::make_unique<Additions>(
-      Additions::Environment{*service_, *inquiry_, [this] { return machine_->image(); }});
-  controller_calls_ = std::make_unique<ControllerCalls>(
-      *service_, seams_.rng, [this](const ReplacementRequest& request, Done<void> done) {
-        inquiry_->Ask(request, std::move(done));
-      });
-  absence_inquiry_ = std::make_unique<AbsenceInquiry>(AbsenceInquiry::Environment{
-      seams_.loop, *groups_, [this] { return machine_->image(); }, config_.self.broker});
-  absence_inquiry_->Serve();
-  controller_calls_->SetStateCheck([this](const StateRequest& request, Done<void> done) {
-    absence_inquiry_->Ask(request, std::move(done));
-  });
-  controller_calls_->SetAdditions(
-      [this](const Requester& who, const AdditionRequest& request, Done<Slice> done) {
-        additions_->Handle(who, request, std::move(done));
-      });
-  controller_calls_->SetLives([this](const metadata::BrokerRegistered& hello) {
-    return hello.broker == config_.self.broker
-               ? config_.self.lives
-               : peer_memory_.LivesOf(hello.broker, hello.process_nonce);
-  });
-  controller_calls_->Serve(groups_->calls());
-}
-
 void Broker::MakeLeaderParts() {
   auto image = [this] { return machine_->image(); };
   auto is_tiered = [this](GroupId group) {
     Replica* replica = replicas_->FindGroup(group);
     return replica != nullptr && replica->log().is_tiered();
   };
-  transfers_ = std::make_unique<LeaderTransfers>(LeaderTransfers::Environment{
-      running_, *groups_, *leadership_, image, config_.self.broker,
-      std::chrono::milliseconds(settings_.replica_lag_max_ms) / groups_->options().tick, *fitness_,
-      is_tiered});
-  transfers_->Serve();
-  elections_ = std::make_unique<Elections>(Elections::Environment{
-      seams_.loop, groups_->calls(), *leadership_, image, config_.self.broker, *transfers_});
-  returns_ = std::make_unique<PreferredReturns>(PreferredReturns::Environment{
-      balancing_, seams_.log, *groups_, *transfers_, image, config_.self.broker,
-      std::chrono::seconds(settings_.leader_check_interval_s)});
-  if (settings_.leader_rebalance) returns_->Start();
+  leader_parts_ = std::make_unique<LeaderParts>(LeaderParts::Environment{
+      seams_.loop, running_, balancing_, seams_.log, *groups_, *leadership_, *fitness_, image,
+      is_tiered, settings_, config_.self.broker});
   news_ = std::make_unique<ClusterNews>(ClusterNews::Environment{
       .loop = member_,
       .log = seams_.log,
@@ -428,18 +397,6 @@ void Broker::MakeLeaderParts() {
             const auto* members = now->FindMembers(group);
             return members && (!broker || members->ReplicaOf(*broker).valid());
           }});
-  groups_->hooks().peer_lost = [this](BrokerId peer) {
-    fitness_->OnPeerLost(peer);
-    transfers_->OnPeerLost(peer);
-    returns_->OnPeerLost(peer);
-  };
-  groups_->hooks().peer_disk = [this](BrokerId peer, raft::DiskRoom) {
-    returns_->NoteFitness(peer);
-  };
-  relief_ = std::make_unique<Relief>(Relief::Environment{
-      balancing_, seams_.log, *groups_, *transfers_,
-      [this] { return !metadata::ShouldLead(*machine_->image(), config_.self.broker); }});
-  relief_->Start();
 }
 
 void Broker::SetMoveRates(const metadata::Image& image) {

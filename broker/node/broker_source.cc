@@ -108,13 +108,13 @@ void RunClaim(Broker& broker, const admin::StorageRequest& asked, const metadata
 admin::Readiness BrokerSource::Ready() const {
   if (stopping_) return {.ready = false, .reason = "stopping"};
   if (!running()) return {.ready = false, .reason = "recovering from disk"};
-  if (std::string reason = broker_->NotReadyReason(); !reason.empty())
+  if (std::string reason = broker_->readiness().NotReadyReason(); !reason.empty())
     return {.ready = false, .reason = std::move(reason)};
   if (server_ == nullptr || !server_->serving())
     return {.ready = false, .reason = "the listeners are not open yet"};
-  if (std::string reason = broker_->AwaitedLeader(); !reason.empty())
+  if (std::string reason = broker_->readiness().AwaitedLeader(); !reason.empty())
     return {.ready = false, .reason = std::move(reason)};
-  return {.ready = true, .reason = broker_->UnreachedPeers()};
+  return {.ready = true, .reason = broker_->readiness().UnreachedPeers()};
 }
 
 admin::Readiness BrokerSource::CaughtUp() const {

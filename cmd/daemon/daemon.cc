@@ -302,9 +302,11 @@ Status Daemon::OpenPeers() {
              const metadata::ImagePtr image = broker_->Image();
              return !image || image->format_version <= 1;
            }},
-      {.hello = [this] { return broker_->Hello(); },
-       .check = [this](const raft::PeerHello& peer) { return broker_->CheckHello(peer); },
-       .refused = [this](BrokerId by, const raft::Refusal& why) { broker_->OnRefused(by, why); }});
+      {.hello = [this] { return broker_->handshake().Hello(); },
+       .check =
+           [this](const raft::PeerHello& peer) { return broker_->handshake().CheckHello(peer); },
+       .refused = [this](BrokerId by,
+                         const raft::Refusal& why) { broker_->handshake().OnRefused(by, why); }});
   if (!transport) return std::unexpected(std::move(transport).error());
   transport_ = std::move(*transport);
   if (const TlsReloader* files = transport_->tls_files()) server_->ReportOn(*files);
@@ -364,7 +366,7 @@ void Daemon::ServeWhenReady() {
   if (stopping_) return;
   // Rights may have been switched on while this broker was away (safety rule C12).
   const bool behind = options_.HasSecurity() && !broker_->MetadataIsFresh();
-  if (behind || !broker_->NotReadyReason().empty()) {
+  if (behind || !broker_->readiness().NotReadyReason().empty()) {
     loop_.RunAfter(kReadyInterval, [this] { ServeWhenReady(); });
     return;
   }

@@ -121,14 +121,15 @@ void SimBroker::Run(const metadata::Identity& identity) {
   broker::BrokerConfig config = ConfigOf(identity);
   auto promises = std::make_shared<DurablePromises>(plan_.violate);
   raft::Greeting greeting{
-      .hello = [this] { return broker_->Hello(); },
-      .check = [this](const raft::PeerHello& peer) { return broker_->CheckHello(peer); },
+      .hello = [this] { return broker_->handshake().Hello(); },
+      .check =
+          [this](const raft::PeerHello& peer) { return broker_->handshake().CheckHello(peer); },
       .refused =
           [this](BrokerId by, const raft::Refusal& why) {
             if (refusals_.insert(why.error.text).second)
               plan_.log->Info("broker {} refuses broker {}: {}", by.value, id_.value,
                               why.error.text);
-            broker_->OnRefused(by, why);
+            broker_->handshake().OnRefused(by, why);
           }};
   network_.Listen(id_, config.self.peer.Describe());
   auto filter = std::make_unique<MetadataFilter>(
@@ -163,7 +164,7 @@ void SimBroker::Run(const metadata::Identity& identity) {
 // As the daemon does.
 void SimBroker::ServeWhenReady() {
   if (ended_ || stopping_) return;
-  if (broker_->NotReadyReason().empty()) {
+  if (broker_->readiness().NotReadyReason().empty()) {
     port_ = std::make_unique<SimPort>(*loop_, broker_->MakeServices());
     listens_ = true;
     return;
@@ -188,7 +189,7 @@ void SimBroker::BeginStop() {
     StopListening();
     broker_->Stop([this](Status) {
       // As for a peer that dials at the last moment; a sanitizer sees a read of freed memory.
-      KRONIKA_CHECK(broker_->Hello().generation == broker_->Image()->generation);
+      KRONIKA_CHECK(broker_->handshake().Hello().generation == broker_->Image()->generation);
       stopped_ = true;
     });
   });

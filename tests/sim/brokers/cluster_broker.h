@@ -99,7 +99,7 @@ class SimBroker {
   bool paused() const { return loop_ && loop_->paused(); }
   // Alive and through its start-up.
   bool running() const { return alive() && broker_ && broker_->started() && !ended_; }
-  bool ready() const { return running() && broker_->NotReadyReason().empty(); }
+  bool ready() const { return running() && broker_->readiness().NotReadyReason().empty(); }
   // The process ended by itself (a failed journal); what it said.
   bool ended() const { return ended_; }
   const std::string& end_reason() const { return end_reason_; }

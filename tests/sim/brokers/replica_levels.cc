@@ -63,7 +63,7 @@ std::string DescribeGroups(const SimBrokers& brokers) {
       state += fmt::format("\n  broker {} group {}: {}", broker->id().value, group.id().value,
                            group.status().Describe());
     });
-    if (auto why = broker->broker().NotReadyReason(); !why.empty()) {
+    if (auto why = broker->broker().readiness().NotReadyReason(); !why.empty()) {
       state += fmt::format("\n  broker {} is not ready: {}", broker->id().value, why);
     }
     for (const auto& [id, fenced] : broker->broker().replicas().fenced()) {

@@ -122,7 +122,7 @@ void OperatorCluster::OnKnock(const raft::PeerHello& hello) {
     broker::Broker& judge = MachineOf(id)->broker();
     if (id == hello.broker) continue;
     const bool knows = judge.Image()->FindBroker(hello.broker) != nullptr;
-    const auto judged = judge.CheckHello(hello);
+    const auto judged = judge.handshake().CheckHello(hello);
     if (judged && knows) {
       return Violation(fmt::format("broker {} takes another process for broker {}", id.value,
                                    hello.broker.value));

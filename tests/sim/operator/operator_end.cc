@@ -36,7 +36,7 @@ void OperatorWorld::Recover() {
              if (member.second.state == BrokerState::kGone) return true;
              const SimBroker* machine = cluster_.MachineOf(member.first);
              return member.second.state == BrokerState::kServing && machine &&
-                    const_cast<SimBroker*>(machine)->broker().NotReadyReason().empty();
+                    const_cast<SimBroker*>(machine)->broker().readiness().NotReadyReason().empty();
            });
   };
   if (!cluster_.Failed() && !cluster_.Await(well, seconds(90)))

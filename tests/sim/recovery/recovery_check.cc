@@ -44,7 +44,7 @@ bool Well(const SimBrokers& members) {
   if (!EveryReplicaLevel(members)) return false;
   const auto image = members.front()->broker().Image();
   return Whole(*image) && std::ranges::all_of(members, [&](const auto& each) {
-           return each->broker().NotReadyReason().empty() &&
+           return each->broker().readiness().NotReadyReason().empty() &&
                   each->broker().Image()->applied == image->applied &&
                   HasAllReplicas(*image, *each);
          });
