@@ -1,4 +1,4 @@
-"""Every shell block and example of the operators' pages (docs/*.md) runs, with the test's ports in place of the usual ones.
+"""Every shell block and example of the manual runs, with the test's ports in place of the usual ones.
 
 A page's blocks run in order against three new brokers. The pages in SECURED, and elsewhere the blocks that name admin.properties, get
 one secured broker (SecuredTerminal). The pages in STAGED have classes here or tests of their own, as install.md has test_package.py.
@@ -23,7 +23,7 @@ from cluster import BINARY, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest, Kronika
 from process import ROOT, Process, run, wait_for
 from secured import ROOT_USER, Secured
 
-PAGES = sorted(page.name for page in manual.DOCS.glob(os.environ.get("KRONIKA_PAGE", "*.md")))
+PAGES = sorted(page.name for page in manual.pages(os.environ.get("KRONIKA_PAGE", "*.md")))
 STAGED = ("start.md", "operate.md", "install.md", "security.md", "clients.md", "recover.md", "containers.md")
 SECURED = ("encryption.md", "login.md", "rights.md")
 _, PEER_OFFSET, ADMIN_OFFSET = ports.OFFSETS
@@ -145,7 +145,7 @@ class Start(unittest.TestCase):
         if not list(jars.glob("kafka-clients-*.jar")):
             self.skipTest("not installed: Kafka's jars (tests/fetch.sh says why)")
         (self.terminal.folder / "libs").symlink_to(jars)
-        self.example("Java", "Hello.java")
+        self.example("Java", "Hello.java", JDK_JAVA_OPTIONS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC")
 
     @clients.needs("go")
     def test_go(self):

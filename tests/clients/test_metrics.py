@@ -74,7 +74,7 @@ class Metrics(MonitoredTest):
             elif not line.startswith("#"):
                 labels = ",".join(label for label in re.findall(r'[{,](\w+)="', line) if label != "le")
                 served.add((f"{name}{{{labels}}}" if labels else name, kind))
-        page = (ROOT / "docs" / "monitor.md").read_text()
+        page = (ROOT / "docs/operate/monitor.md").read_text()
         self.assertCountEqual(served, re.findall(r"^\| `(\S+)` \| (counter|gauge|histogram) \|", page, re.MULTILINE))
 
     def test_every_dashboard_query_returns_data(self):

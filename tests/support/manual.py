@@ -6,6 +6,7 @@ from typing import NamedTuple
 from process import ROOT
 
 DOCS = ROOT / "docs"
+SECTIONS = ("start", "develop", "operate", "secure", "reference")
 HEADING_OR_BLOCK = re.compile(r"^#+ (?P<heading>[^\n]+)$|^ *```(?P<language>\w*)\n(?P<text>.*?)^ *```$", re.MULTILINE | re.DOTALL)
 
 
@@ -15,9 +16,21 @@ class Block(NamedTuple):
     text: str
 
 
+def pages(pattern):
+    found = sorted(page for section in SECTIONS for page in (DOCS / section).glob(pattern))
+    assert found, f"the manual has no page {pattern}"
+    return found
+
+
+def path(page):
+    """Finds a page by its file name, which is unique among the sections."""
+    (found,) = pages(page)
+    return found
+
+
 def blocks(page):
     found, heading = [], ""
-    for part in HEADING_OR_BLOCK.finditer((DOCS / page).read_text()):
+    for part in HEADING_OR_BLOCK.finditer(path(page).read_text()):
         if part["heading"]:
             heading = part["heading"]
         else:
@@ -28,7 +41,7 @@ def blocks(page):
 def under(page, heading):
     """The texts of the blocks under a heading."""
     found = [block.text for block in blocks(page) if block.heading == heading]
-    assert found, f"docs/{page} has no block under '{heading}'"
+    assert found, f"{page} has no block under '{heading}'"
     return found
 
 

@@ -81,7 +81,7 @@ class Operator(Kronika):
     def follow(self, heading):
         """What the section's commands print."""
         found = [block for block in manual.blocks(PAGE) if block.heading == heading]
-        assert found, f"docs/{PAGE} has no block under '{heading}'"
+        assert found, f"{PAGE} has no block under '{heading}'"
         told = ""
         for block in found:
             if block.language == "yaml":

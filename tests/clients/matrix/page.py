@@ -5,7 +5,7 @@ import re
 
 from drivers import ROOT
 
-PAGE = ROOT / "docs" / "compatibility.md"
+PAGE = ROOT / "docs/reference/compatibility.md"
 REWRITE = os.environ.get("REWRITE") == "1"
 
 

@@ -35,7 +35,7 @@ class Worker:
         terminal = Terminal(self.folder, self.cluster.port(0))
         self.prepare(terminal)
         make_queue, read_letters = manual.under(PAGE, "A worker")
-        command, file = re.search(rf"### {self.HEADING}\n\n`(.* (\S+))` runs it", (manual.DOCS / PAGE).read_text()).groups()
+        command, file = re.search(rf"### {self.HEADING}\n\n`(.* (\S+))` runs it", manual.path(PAGE).read_text()).groups()
         (terminal.folder / file).write_text(terminal.here(*manual.under(PAGE, self.HEADING)))
         terminal.type(make_queue)
         worker = self.enterContext(Process(terminal.command(command), self.folder / "worker.log", terminal.environment))

@@ -212,7 +212,7 @@ class Tables(unittest.TestCase):
         self.assertEqual(set(), needed - matter - undelete - restore)
 
     def test_the_page_has_the_rights_of_the_schemas(self):
-        file = ROOT / "docs" / "rights.md"
+        file = ROOT / "docs/secure/rights.md"
         wanted = "| API | operation | on | or on the cluster | note |\n|---|---|---|---|---|\n"
         wanted += "".join(f"| {api} | {' | '.join(need)} |\n" for api in APIS for need in needs_of(api) or [("none", "", "", "")])
         told = page.find_table("What each API needs", file.read_text())[1]
