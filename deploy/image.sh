@@ -3,9 +3,9 @@
 #
 #   image.sh [--tag NAME] [--from BUILD] [--base IMAGE] [--builder docker|podman|buildah] [--chart DIR]
 #
-# --tag: the image's name (kronika:local). --from: a build tree that is taken as it is, as by package.sh.
-# --base: an image with bash and a glibc as new as this machine's (that of this machine's distribution).
-# --builder: by default the first of the three that works. --chart: also packs the Helm chart, for that image, into this folder.
+# --tag: the image's name (kronika:local). --from: a build tree to use without rebuilding, as in package.sh.
+# --base: an image with bash and a glibc as new as this machine's (default: the image of this machine's distribution).
+# --builder: by default the first of the three that works. --chart: also packs the Helm chart, for that image, into this directory.
 # Exit codes: 0 done, 1 failed, 2 usage.
 set -euo pipefail
 umask 022
@@ -21,11 +21,11 @@ while (($#)); do
   case $1 in
     -h | --help) help; exit 0 ;;
     --tag) [[ -n ${2:-} ]] || usage "--tag needs a name"; tag=$2 ;;
-    --from) [[ -n ${2:-} ]] || usage "--from needs a folder"; from=(--from "$2") ;;
-    --chart) [[ -n ${2:-} ]] || usage "--chart needs a folder"; chart=$2 ;;
+    --from) [[ -n ${2:-} ]] || usage "--from needs a directory"; from=(--from "$2") ;;
+    --chart) [[ -n ${2:-} ]] || usage "--chart needs a directory"; chart=$2 ;;
     --base) [[ -n ${2:-} ]] || usage "--base needs an image"; base=$2 ;;
     --builder) [[ ${2:-} =~ ^(docker|podman|buildah)$ ]] || usage "--builder needs docker, podman or buildah"; builders=("$2") ;;
-    *) usage "unknown word '$1'" ;;
+    *) usage "unknown argument '$1'" ;;
   esac
   shift 2
 done
@@ -49,8 +49,6 @@ base_of_this_machine() {
 }
 
 pack_chart() {
-  local version
-  version="$("$context/local/bin/kronika" version | awk 'NR == 1 {print $2}')"
   cp -r "$root/deploy/chart" "$stage/chart"
   sed -i "s|^image: .*|image: $tag|" "$stage/chart/values.yaml"
   helm package "$stage/chart" --version "$version" --app-version "$version" --destination "$chart" >&2
@@ -73,8 +71,9 @@ install -D -m 755 -t "$context/local/share/kronika/pod" "$parts"/pod/*.sh
 awk 1 /usr/share/ca-certificates/mozilla/*.crt >"$context/local/share/kronika/image/ca-certificates.crt"
 install -m 644 /usr/share/doc/ca-certificates/copyright "$context/local/share/doc/kronika/licences/ca-certificates"
 install -m 644 "$parts/Dockerfile" "$context/"
+version="$("$context/local/bin/kronika" version | awk 'NR == 1 {print $2}')"
 say "building $tag on $base with $builder"
-"$builder" build --build-arg "BASE=$base" --tag "$tag" "$context" >&2 ||
+"$builder" build --build-arg "BASE=$base" --label "org.opencontainers.image.version=$version" --tag "$tag" "$context" >&2 ||
   die "$builder failed, see above; ${from[*]:---from build/package} tries again without compiling"
 [[ -z $chart ]] || pack_chart
 echo "$tag"

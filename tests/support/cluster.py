@@ -11,6 +11,7 @@ tests run against Apache Kafka: a test that fails there asks for something that 
 
 import json
 import os
+import re
 import shutil
 import signal
 import sys
@@ -36,6 +37,11 @@ SMALL_JOURNAL = {"journal_files": "4", "journal_file_bytes": "16MiB", "disk_rese
 # A broker fills its usual journal with 0.5 GB of zeros, which takes longer than most tests do. So in the short form only those have it
 # that ask for it by these settings.
 USUAL_JOURNAL = dict.fromkeys(SMALL_JOURNAL)
+
+
+def declared_version():
+    """The version that the program, the packages, the image and the chart must all carry."""
+    return re.search(r"project\(kronika VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
 
 
 def repeats(what):

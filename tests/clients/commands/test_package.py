@@ -20,7 +20,7 @@ import manual
 import ports
 import results
 import system
-from cluster import BINARY, LONG_FORM, Kronika
+from cluster import BINARY, LONG_FORM, Kronika, declared_version
 from process import ROOT, Process, run, wait_for
 
 GLIBC = {"libc", "libm", "libdl", "librt", "libpthread", "libresolv"}
@@ -74,6 +74,16 @@ class Package(unittest.TestCase):
         self.assertIn("another place/lib/kronika/librocksdb", Path(f"/proc/{dev.pid}/maps").read_text())
         clients.kcat(f"127.0.0.1:{port}", "-P", "-t", "first", stdin="hello\n")
         self.assertEqual("hello\n", clients.kcat(f"127.0.0.1:{port}", "-C", "-t", "first", "-c", "1"))
+
+    def test_program_packages_and_release_notes_have_the_declared_version(self):
+        version = declared_version()
+        self.assertEqual(version, run([BINARY, "version"]).stdout.split()[1])
+        packaged = run(["dpkg-deb", "--field", self.deb, "Version"]).stdout.strip()
+        self.assertEqual(version, packaged.partition("+git")[0])
+        self.assertEqual(f"kronika-{packaged}", Path(self.tarball).name.partition("-linux-")[0])
+        page = manual.path("upgrade.md").read_text()
+        self.assertIn(f"\n| {version} | `kronika {version}` |", page)
+        self.assertIn(f"\n### {version}\n", page)
 
     def test_the_deb_has_its_libraries_and_a_valid_node_file(self):
         run(["dpkg-deb", "--extract", self.deb, self.folder])

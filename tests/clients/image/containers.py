@@ -45,6 +45,7 @@ class Image:
         call("buildah", "add", base, BASE, "/")
         base = call("buildah", "commit", "--quiet", "--rm", base)
         self.name = call(ROOT / "deploy" / "image.sh", "--from", BINARY.parent, "--builder", "buildah", "--base", base, *more)
+        self.labels = json.loads(call("buildah", "inspect", "--type", "image", self.name))["OCIv1"]["config"]["Labels"]
         call("buildah", "push", "--disable-compression", self.name, f"oci:{folder}/oci:test")
         call("umoci", "unpack", "--image", f"{folder}/oci:test", folder / "bundle")
         self.root = folder / "bundle" / "rootfs"

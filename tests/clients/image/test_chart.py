@@ -22,7 +22,7 @@ import containers
 import hosts
 import manual
 import results
-from cluster import BINARY, LONG_FORM, SMALL_JOURNAL, Kronika
+from cluster import BINARY, LONG_FORM, SMALL_JOURNAL, Kronika, declared_version
 from control_plane import CONTROL, PROGRAMS, ControlPlane
 from kubelet import NODE, Kubelet
 from process import run, wait_for
@@ -66,6 +66,10 @@ class Chart(unittest.TestCase):
     def helm(self, verb, *words, check=True, stdin=None):
         chart = {"install": [self.chart], "upgrade": [self.chart, "--reuse-values"]}.get(verb, [])
         return self.control.call("helm", "-n", "trial", verb, "kronika", *chart, *words, check=check, stdin=stdin)
+
+    def test_it_has_the_declared_version(self):
+        lines = run(["helm", "show", "chart", self.chart]).stdout.splitlines()
+        self.assertLessEqual({f"version: {declared_version()}", f"appVersion: {declared_version()}"}, set(lines))
 
     def print_logs(self):
         for pod in self.kubelet.pods:
@@ -225,7 +229,7 @@ class Chart(unittest.TestCase):
         self.lose_volumes(0, 1)
         self.helm("upgrade")
         for ordinal in (0, 1):
-            self.await_log(ordinal, "founds no second one")
+            self.await_log(ordinal, "will not bootstrap a second cluster")
             self.assertEqual([], list((self.folder / f"data-kronika-{ordinal}").iterdir()))
         self.delete_pods(2)
         for ordinal in (0, 1):
@@ -276,7 +280,7 @@ class Chart(unittest.TestCase):
         backup = self.ask("GET", f"{API}/secrets/kronika-cluster")["data"]
         self.ask("DELETE", f"{API}/secrets/kronika-cluster")
         self.assertNotEqual(0, self.helm("install", check=False).returncode)
-        self.assertIn("none is founded", self.kubelet.newest("kronika-members").output())
+        self.assertIn("no new cluster is created", self.kubelet.newest("kronika-members").output())
         self.helm("uninstall")
         self.ask("POST", f"{API}/secrets", {"metadata": {"name": "kronika-cluster"}, "data": backup})
         self.helm("install", *SMALL)

@@ -19,7 +19,7 @@ import clients
 import containers
 import manual
 import results
-from cluster import BINARY, SMALL_JOURNAL, Kronika
+from cluster import BINARY, SMALL_JOURNAL, Kronika, declared_version
 from compose import HOST, Compose
 from process import ROOT, run, wait_for
 
@@ -82,6 +82,9 @@ class Image(unittest.TestCase):
                                       f"http://127.0.0.1:{port}/console/api/topics"))
         self.assertIn("first", [topic["name"] for topic in shown["topics"]])
 
+    def test_the_image_has_the_declared_version(self):
+        self.assertEqual(declared_version(), self.image.labels["org.opencontainers.image.version"])
+
     def test_without_arguments_it_serves_the_host_and_keeps_its_records(self):
         stage = self.compose(without_arguments())
         stage.create("kronika")
@@ -129,7 +132,7 @@ class Image(unittest.TestCase):
         self.assert_refused(stage, "did you mean 'listeners'", environment={"KRONIKA_LISTENER": "PLAINTEXT://:9092"})
         self.assert_refused(stage, "mount a volume there", environment={"KRONIKA_DATA_DIR": "/data"})
         stage.volume("own").write_text("data_dir: /var/lib/kronika\npeer_tls: require\n")
-        self.assert_refused(stage, "would ignore your node file", volumes=["kronika:/var/lib/kronika", "own:/etc/kronika/kronika.yaml"])
+        self.assert_refused(stage, "would ignore your node config", volumes=["kronika:/var/lib/kronika", "own:/etc/kronika/kronika.yaml"])
         for mode, way_out in ((0o500, "chown -R 10001"), (0o300, "cannot be listed")):
             stage.volume("kronika").chmod(mode)
             self.assert_refused(stage, way_out)
