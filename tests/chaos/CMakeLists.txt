@@ -34,7 +34,10 @@ if(KRONIKA_TEST_BUILD)
       endif()
     endforeach()
     # The long ones begin first.
-    set_tests_properties(chaos_recover chaos_short_disk chaos_identity chaos_power_cut chaos_damage chaos_scrub PROPERTIES COST 200)
+    set_tests_properties(chaos_recover chaos_short_disk chaos_identity chaos_power_cut chaos_scrub chaos_released chaos_catch_up
+      chaos_bad_start PROPERTIES COST 200)
+    set_tests_properties(chaos_damage chaos_absence chaos_compaction chaos_balance chaos_alerts chaos_grpc chaos_descriptors
+      chaos_secure_move chaos_peer_tls chaos_tiered_reads PROPERTIES COST 100)
     set_tests_properties(chaos_soak PROPERTIES COST 1500 TIMEOUT 3600)
   endif()
 endif()

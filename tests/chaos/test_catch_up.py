@@ -84,7 +84,7 @@ class RollingRestart(CatchUpTest):
             lines = "".join(self.cluster.log(other)[logged[other]:] for other in others)
             return [why for count, why in re.findall(r"; (\d+) in full: ([^;\n]+)", lines) for _ in range(int(count))]
         wait_for(lambda: len(reasons()) >= sent["all"] - sent["partial"], 20, "the logs say why installs were full ones")
-        self.assertEqual([], [why for why in reasons() if not why.startswith(("compaction", "the metadata"))])
+        self.assertEqual([], [why for why in reasons() if not why.startswith(("compaction", "metadata snapshots"))])
 
     def total(self, metric):
         return sum(self.cluster.metric(broker, metric) for broker in range(self.BROKERS))
@@ -98,7 +98,7 @@ class RollingRestart(CatchUpTest):
         load = self.background("load", "bench", "produce", "--topic", "expiring", "--seconds", 10 * PATIENCE,
                                "--value-bytes", RECORD_BYTES, "--rate", self.MB_PER_SECOND * 10**6 // RECORD_BYTES)
         wait_for(lambda: self.total("kronika_journal_bytes_written_total") > 30 * MIB, PATIENCE, "the load has begun")
-        for broker in range(self.BROKERS):
+        for broker in range(self.BROKERS if LONG_FORM else 2):
             commits = history.read_text().count("\ncommitted")
             self.be_away(broker)
             self.assertTrue(load.running() and client.running(), load.output() + client.output())

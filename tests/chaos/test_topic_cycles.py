@@ -2,7 +2,7 @@
 checkpoints run. Afterwards every broker has the disk, the folders, the groups, the open files and the memory that it had before,
 and the topic that stayed has every acknowledged record on each of them.
 
-As many cycles as fit into 25 s, and at least 500; the long form makes 10,000. Seen to fail: with folder-removed-in-use
+As many cycles as fit into 8 s, and at least 500; the long form makes 10,000. Seen to fail: with folder-removed-in-use
 (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) folders and open files stay.
 """
 
@@ -22,7 +22,7 @@ from cluster import LONG_FORM, SANITIZED, SMALL_JOURNAL
 from process import wait_for
 
 MIB = 1 << 20
-SECONDS, CYCLES = (3600, 10_000) if LONG_FORM else (25, 1_000_000)  # whichever is over first; the time only after FEWEST
+SECONDS, CYCLES = (3600, 10_000) if LONG_FORM else (8, 1_000_000)  # whichever is over first; the time only after FEWEST
 AT_ONCE = 50  # topics in a request
 FEWEST = 500  # with less nothing is shown
 # What may be more than before: the store writes its log on until it is compacted, and allocators keep what was in use.

@@ -1,4 +1,4 @@
-"""The admin calls of five clients, from each broker; docs/reference/compatibility.md says what came of them.
+"""The admin calls of five clients, from each broker (two in the short form); docs/reference/compatibility.md says what came of them.
 
     /usr/bin/python3 tests/clients/test_admin_clients.py                          compares with the page; REWRITE=1 writes its grid
     /usr/bin/python3 tests/clients/test_admin_clients.py Admins.test_franz_go     one client
@@ -56,7 +56,7 @@ class Admins(ClusterTest):
         """(the client's column of the grid, what failed)"""
         column, failed = {"version": caller.driver.version()} | dict.fromkeys(ROWS.values(), ABSENT), []
         with Conversation(caller, cls.folder / f"{caller.driver.case}.log") as client:
-            for broker in LIVE:
+            for broker in LIVE if LONG_FORM else LIVE[:2]:  # at least one of two is not the controller
                 for call in sorted(set(client.call("connect", bootstrap=f"127.0.0.1:{cls.cluster.port(broker - 1)}")) - OTHER_CALLS):
                     name = call.partition(":")[0]
                     if (caller, name) in SLOW and broker != LIVE[0] and not LONG_FORM:

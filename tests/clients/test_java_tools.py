@@ -16,6 +16,7 @@ class JavaTools(ClusterTest):
     def tool(self, name, *words, **options):
         return clients.java(name, "--bootstrap-server", self.cluster.bootstrap, *words, **options)
 
+    @repeats("the Java client in test_admin_clients.py")
     def test_life_of_a_topic(self):
         topic = self.topic("java")
         self.assertIn(f"Created topic {topic}",

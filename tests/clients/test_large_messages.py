@@ -39,7 +39,7 @@ PRODUCE_GZIP = """
     producer.flush(120)
     sys.exit(None if told == [None] * 10 else str(told))
 """
-# Prints the first letter and the length of each value.
+# Prints the first letter and the length of each value, and whether all its letters are the same.
 CONSUME = """
     import sys
     from confluent_kafka import Consumer, TopicPartition
@@ -50,7 +50,7 @@ CONSUME = """
     for _ in range(int(count)):
         message = consumer.poll(60)
         value = message.value()
-        print(value[:1].decode(), len(value), len(set(value)))
+        print(value[:1].decode(), len(value), value == value[:1] * len(value))
 """
 
 
@@ -72,12 +72,12 @@ class LargeMessages(ClusterTest):
         for letter in "abcdefgh":  # more than a journal of the default size has files
             done = self.send(topic, letter, size)
             self.assertEqual(0, done.returncode, done.stderr)
-            sent.append(f"{letter} {size} 1")
+            sent.append(f"{letter} {size} True")
         self.assertIn("MSG_SIZE_TOO_LARGE", self.send(topic, "x", LARGEST).stderr)
         self.cluster.kill(0)
         done = self.send(topic, "i", size)
         self.assertEqual(0, done.returncode, done.stderr)
-        sent.append(f"i {size} 1")
+        sent.append(f"i {size} True")
         self.cluster.start()
         wait_for(lambda: "1,2,3" in self.kronika("topic", "describe", topic).stdout, 60, "the broker that was away has everything")
         found = clients.python(CONSUME, self.cluster.bootstrap, topic, len(sent)).splitlines()

@@ -25,6 +25,8 @@ except ImportError:
 # The last two keep the browser's own services off the network.
 FLAGS = ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
          "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--window-size=1360,900",
+         # Pages of the browser's own interface and spare renderers cost CPU time although nothing shows them.
+         "--disable-features=SpareRendererForSitePerProcess,WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI,PreloadTopChromeWebUI",
          "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1")
 SECONDS = 60
 MARKUP = """<img src=x onerror="window.ran=1"><script>window.ran=1</script> &amp; ?a=b#%41+é"""

@@ -2,6 +2,7 @@
 
 import importlib.util
 import json
+import os
 import shutil
 import textwrap
 import unittest
@@ -11,6 +12,9 @@ from process import ROOT, run
 
 NEW_PYTHON = Path.home() / ".cache" / "kronika-clients" / "python" / "bin" / "python"
 KAFKAJS = ROOT / "tests" / "clients" / "kafkajs"
+# Configuring log4j-core takes a large part of a short-lived JVM's time. This logger writes the same warnings to standard error.
+JAVA_SIMPLE_LOG = ("-Dlog4j2.loggerContextFactory=org.apache.logging.log4j.simple.SimpleLoggerContextFactory",
+                   "-Dorg.apache.logging.log4j.simplelog.level=WARN")
 
 
 def needs(*programs):
@@ -34,7 +38,8 @@ def kcat_metadata(bootstrap, *words):
 
 def java(name, *words, stdin=None, seconds=120, check=True):
     """One of Kafka's own tools; skips the test when Java, Maven or the jars are not to be had."""
-    done = run([ROOT / "bench" / "peer" / "kafka.sh", "tool", name, *words], seconds, False, stdin=stdin)
+    options = " ".join((*JAVA_SIMPLE_LOG, os.environ.get("JDK_JAVA_OPTIONS", "")))
+    done = run([ROOT / "bench" / "peer" / "kafka.sh", "tool", name, *words], seconds, False, {"JDK_JAVA_OPTIONS": options}, stdin)
     if done.returncode == 77:
         raise unittest.SkipTest(done.stderr.strip().splitlines()[-1])
     if check and done.returncode != 0:

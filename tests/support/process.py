@@ -5,24 +5,36 @@ A Process is a group of its own, so that what it started ends with it; nothing i
 
 import json
 import os
+import resource
 import signal
 import subprocess
 import time
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+POLL_BACKOFF_MAX_S = 0.3
+
+
+def cpu_of_children():
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
 
 
 def wait_for(condition, seconds, what, interval=0.05):
-    """Waits until `condition()` is true and returns its value; an AssertionError names `what` was waited for."""
-    deadline = time.monotonic() + seconds
+    """Waits until `condition()` is true and returns its value; an AssertionError names `what` was waited for.
+
+    A condition that starts programs is polled less often as the wait grows, so that it leaves the CPU to the brokers."""
+    begin = time.monotonic()
+    deadline = begin + seconds
     while True:
+        cpu = cpu_of_children()
         value = condition()
         if value:
             return value
         if time.monotonic() > deadline:
             raise AssertionError(f"not within {seconds} s: {what}")
-        time.sleep(interval)
+        backoff = min(10 * (cpu_of_children() - cpu), (time.monotonic() - begin) / 5, POLL_BACKOFF_MAX_S)
+        time.sleep(max(interval, backoff))
 
 
 def run(command, seconds=60, check=True, environment=None, stdin=None):

@@ -19,7 +19,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import clients
 import results
 from chaos import ChaosTest
-from cluster import BINARY
+from cluster import BINARY, repeats
 from process import run, wait_for
 
 MIB = 2**20
@@ -139,7 +139,7 @@ class ShortDisk(ChaosTest):
         self.wait_led_by(topic, 1, 3)
         self.assertTrue(self.written(topic))
         reasons, problems = self.health()
-        self.assertRegex(reasons, r"^broker 2 is short of disk .*free some room there, or lower its disk_reserve_bytes$")
+        self.assertRegex(reasons, r"^broker 2 is low on disk space .*free disk space on it, or lower its disk_reserve_bytes$")
         self.assertEqual({"short of disk 2"}, set(problems))
         refused = self.kronika("cluster", "elect-leaders")
         self.assertIn("The preferred leader was not available", refused.stdout)
@@ -156,7 +156,7 @@ class ShortDisk(ChaosTest):
         self.wait_led_by(topic, 3)
         self.assertTrue(self.written(topic), "they follow")
         self.leave(NEARLY_FULL, 0, 1)
-        nothing = "cannot be written: 2 of 3 replicas are short of disk: nothing commits"
+        nothing = "cannot be written: 2 of 3 replicas are low on disk space, so no write can commit"
         problems = wait_for(lambda: [each for each in self.health()[1] if each.startswith(nothing)], 10,
                             "health says that nothing commits")
         self.assertGreaterEqual(len(problems), self.PARTITIONS)
@@ -210,6 +210,7 @@ class ShortDisk(ChaosTest):
     def log_bytes(self, topic, broker):
         return sum(log.stat().st_size for log in self.cluster.data(broker).glob(f"topics/{topic}-0/*.log"))
 
+    @repeats("the same on disks that are filled to the last byte")
     def test_a_full_disk_frees_itself(self):
         topic = self.filled("freed")
         self.leave(NEARLY_FULL // 4, 0, 1, 2)

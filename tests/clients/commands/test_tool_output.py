@@ -11,7 +11,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import clients
 import members
 import results
-from cluster import ClusterTest
+from cluster import ClusterTest, repeats
 from process import Process, wait_for
 from scenes import EPOCHS, MEASURES, TOOL, Scene, with_java, with_links
 
@@ -304,6 +304,7 @@ class GroupJava(GroupScenes, ClusterTest):
 
 @clients.needs("java")
 @clients.needs_kafka_python()
+@repeats("Kafka's verifiable producer and consumer in test_matrix.py")
 class ToolsWithoutLinks(ClusterTest):
     SETTINGS = GroupScenes.SETTINGS
 

@@ -12,6 +12,7 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
+import clients
 from process import ROOT, Process, run  # noqa: E402
 
 HERE = Path(__file__).resolve().parent
@@ -119,7 +120,7 @@ class Java(Driver):
                          pins=pins(ROOT / "bench" / "peer" / "pom.xml", r"<version>([\d.]+)</version>"))
 
     def _tool(self, name, bootstrap, *words, stdin=None):
-        return run([*self.command, name, "--bootstrap-server", bootstrap, *words], 60, stdin=stdin).stdout
+        return clients.java(name, "--bootstrap-server", bootstrap, *words, stdin=stdin, seconds=60)
 
     def version(self):
         jar, = (KAFKA / "libs").glob("kafka-clients-[0-9].*[0-9].jar")
