@@ -1,9 +1,6 @@
 """A broker that was away longer than the others' journals reach back is sent only what it missed, and then holds what the
 leaders hold. Meanwhile a record that cannot be committed, as its partition's only other replica is away, does not keep other
 topics from writing three times the journal's size.
-
-Seen to fail: with install-not-swapped-in (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) fewer installs come to an end
-than partitions are behind.
 """
 
 import sys

@@ -2,9 +2,8 @@
 
 Six kafka-python consumers share twelve partitions while records are written. Each round the broker that coordinates the group is
 killed: no commit goes back, every record is given to some member, and nobody has to rebalance. Questions that were written to
-a paused coordinator's socket after its successor stored something newer get an error or the newer value when it goes on: seen to
-fail with the planted bug `stale-coordinator-answers`. All brokers are paused for longer than a member's session: nobody could be
-heard, so nobody is removed; seen to fail with `members-lost-by-a-standstill`.
+a paused coordinator's socket after its successor stored something newer get an error or the newer value when it goes on.
+All brokers are paused for longer than a member's session: nobody could be heard, so nobody is removed.
 """
 
 import struct

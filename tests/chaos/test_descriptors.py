@@ -1,7 +1,5 @@
 """Brokers with few descriptors (soft limit 1,024, hard limit 4,096) and 5,000 idle client connections to each: who was connected
 before goes on, new connections are refused with a line in the log, no broker ends, and when they are gone everybody is served.
-
-Seen to fail (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...): with clients-take-every-descriptor nobody is refused.
 """
 
 import resource

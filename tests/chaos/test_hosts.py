@@ -4,8 +4,6 @@ Three and four of them, and five in the long form, are ready within 10 s of thei
 long form) all is well 5 s after its end. A broker that comes back on another host and another port finds the others, and is found.
 
 Root only: the hosts are network namespaces (tests/support/hosts.py).
-
-Seen to fail (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...): with silence-unnoticed the cut, with only-lower-ids-dial the move.
 """
 
 import re

@@ -1,7 +1,5 @@
 """The in-sync replicas are true: a stopped follower leaves, a continued one returns; kafka-python hears it from every broker,
 and each broker's own status says the same.
-
-Seen to fail: with isr-never-shrinks (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) the stopped follower never leaves.
 """
 
 import sys

@@ -3,8 +3,7 @@
 docs/internals/testing.md names the tests of the findings that are about disks and elections alone.
 
 Seen to fail (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...): the late EndTxn with end-keeps-epoch, 3039 with
-duplicate-appended-twice, 3036 with aborted-list-of-leader-only, the decision with markers-not-resent, the deposed coordinator with
-stale-coordinator-answers.
+duplicate-appended-twice, the decision with markers-not-resent.
 """
 
 import copy

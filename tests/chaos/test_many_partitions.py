@@ -1,9 +1,6 @@
 """1,000 partitions: a record to and from each, with all brokers and again after one was killed; leaders that nobody disturbs stay.
 
 KRONIKA_TEST_PARTITIONS=10000 makes it another number; how long each step took is printed.
-
-Seen to fail (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...): with leader-states-cut-short the broker that comes back does not
-learn who leads all of them; with beats-leave-groups-out there are elections while nothing happens.
 """
 
 import os

@@ -1,8 +1,5 @@
 """Every partition of a topic leaves a broker while producers run and brokers are killed in the middle: all of them arrive,
 `kronika verify` finds nothing wrong in any replica, and nothing of them is left on the old disk.
-
-Seen to fail: with superseded-wish-forgotten (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) records are lost when the
-target changes on the way.
 """
 
 import re

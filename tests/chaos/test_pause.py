@@ -1,9 +1,7 @@
 """SIGSTOP: a leader that hangs is replaced and says nothing stale when it goes on; without a quorum nothing is acknowledged.
 
 Seen to fail: with read-without-quorum (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) the leader that goes on tells an
-end below what its successor had acknowledged; with out-of-range-without-quorum it says that acknowledged offsets do not
-exist; with acks-all-like-one records are acknowledged without a quorum; with hanging-controller-waited-for a producer that is
-opened while the metadata leader hangs gets no producer id for 10 s.
+end below what its successor had acknowledged.
 """
 
 import sys

@@ -1,8 +1,5 @@
 """A cluster that is stopped and started is the same one: topic ids, offsets, records, producer state, and epochs that never
 go back. A producer that runs all the while goes on.
-
-Seen to fail: with producers-not-kept (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) a batch that is sent again after
-the restart is stored twice.
 """
 
 import json

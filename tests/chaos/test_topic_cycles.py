@@ -2,8 +2,7 @@
 checkpoints run. Afterwards every broker has the disk, the folders, the groups, the open files and the memory that it had before,
 and the topic that stayed has every acknowledged record on each of them.
 
-As many cycles as fit into 8 s, and at least 500; the long form makes 10,000. Seen to fail: with folder-removed-in-use
-(KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) folders and open files stay.
+As many cycles as fit into 8 s, and at least 500; the long form makes 10,000.
 """
 
 import json

@@ -5,8 +5,6 @@ A classic group reads an idempotent producer's records all the while. After the 
 and copies the rest in transactions. No offset goes back, and no record is lost or copied twice.
 
     KRONIKA_EARLIER=/path/to/kronika /usr/bin/python3 tests/chaos/test_upgrade.py
-
-Seen to fail: with version-raised-over-old-brokers (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) the earlier brokers end.
 """
 
 import os

@@ -1,9 +1,6 @@
 """Preferred leaders are elected on request: Kafka's own tool, line by line beside what it prints against Apache Kafka, and
 `kronika cluster elect-leaders`.
 
-Seen to fail: with returns-at-once (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) leaders are back before the tool asks, and
-it prints that nothing was elected.
-
     KRONIKA_TEST_PEER=kafka REWRITE=1 test_elections.py    records tool_output/elections.txt anew, from Apache Kafka
 """
 

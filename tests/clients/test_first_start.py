@@ -1,7 +1,4 @@
-"""A cluster's first minutes: a founder that starts late, /readyz after a start of all, and what health and `topic delete` warn of.
-
-Seen to fail with the planted bugs late-founder-left-out and ready-without-leaders.
-"""
+"""A cluster's first minutes: a founder that starts late, /readyz after a start of all, and what health and `topic delete` warn of."""
 
 import json
 import os

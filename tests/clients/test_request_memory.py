@@ -1,7 +1,4 @@
-"""The memory of requests is bounded over all connections, and stock clients go on at the bound.
-
-Fails with the planted bugs request-memory-unbounded (nobody ever waits) and fetch-waits-on-memory.
-"""
+"""The memory of requests is bounded over all connections, and stock clients go on at the bound."""
 
 import socket
 import struct

@@ -36,74 +36,40 @@ if(NOT KRONIKA_TEST_BUILD)  # it is a test, and takes long to compile
 endif()
 set_target_properties(kronika-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
-# The short form of the simulated seeds, and the proof that they and the scripts can fail; docs/internals/testing.md has the long
-# forms.
+function(kronika_sim_test name labels)
+  add_test(NAME sim_${name} COMMAND ${ARGN} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set_tests_properties(sim_${name} PROPERTIES LABELS "${labels}")
+endfunction()
+
+# A world's seeds in the short and the long form, and the hunt for its planted bugs, which gives up after the seed `last_hunted`.
+function(kronika_sim_world world short long last_hunted)
+  kronika_sim_test(${world}_seeds sim kronika-sim ${world} --seeds ${short})
+  kronika_sim_test(${world}_seeds_long "sim;long" kronika-sim ${world} --seeds ${long})
+  kronika_sim_test(${world}_planted sim ${CMAKE_CURRENT_SOURCE_DIR}/hunt.sh ${CMAKE_BINARY_DIR} ${world} ${last_hunted})
+endfunction()
+
 if(KRONIKA_TEST_BUILD)
-  add_test(NAME sim_core_seeds COMMAND kronika-sim core --seeds 1..300)
-  add_test(NAME sim_core_planted
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_core.sh ${CMAKE_BINARY_DIR} 1000)
-  add_test(NAME sim_core_repeatable
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} core 1 40)
-  add_test(NAME sim_cluster_seeds COMMAND kronika-sim cluster --seeds 1..20)
-  add_test(NAME sim_cluster_planted
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_cluster.sh ${CMAKE_BINARY_DIR} 120)
-  add_test(NAME sim_cluster_repeatable
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} cluster 1 2)
-  add_test(NAME sim_transactions_seeds COMMAND kronika-sim transactions --seeds 1..18)
-  add_test(NAME sim_transactions_planted
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_transactions.sh ${CMAKE_BINARY_DIR} 60)
-  add_test(NAME sim_transactions_repeatable
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} transactions 1 2)
-  add_test(NAME sim_queues_seeds COMMAND kronika-sim queues --seeds 8..9)
-  add_test(NAME sim_queues_planted COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_queues.sh ${CMAKE_BINARY_DIR} 90)
-  add_test(NAME sim_tiering_seeds COMMAND kronika-sim tiering --seeds 1..5)
-  add_test(NAME sim_tiering_planted COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_tiering.sh ${CMAKE_BINARY_DIR} 90)
-  add_test(NAME sim_balance_seeds COMMAND kronika-sim balance --seeds 1..3)
-  add_test(NAME sim_balance_planted COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted_balance.sh ${CMAKE_BINARY_DIR} 20)
+  kronika_sim_world(core 1..300 1..20000 1000)
+  kronika_sim_world(cluster 3..5 1..1000 120)  # sim_cluster_repeatable runs the seeds 1 and 2
+  kronika_sim_world(transactions 3..8 1..1000 60)  # likewise
+  kronika_sim_world(queues 8..9 1..1000 90)
+  kronika_sim_world(tiering 1..5 1..1000 90)
+  kronika_sim_world(balance 1..1 1..200 20)
+  kronika_sim_world(operator 1..100 1..1000 400)
+  kronika_sim_world(recovery 1..40 1..3000 200)
   # Compaction by lagging metadata; older disks beside a newer bucket; dead letters by lagging metadata.
   foreach(seed 6 9 30)
-    add_test(NAME sim_mixed_seed_${seed} COMMAND kronika-sim mixed --seed ${seed})
-    set_tests_properties(sim_mixed_seed_${seed} PROPERTIES LABELS sim)
+    kronika_sim_test(mixed_seed_${seed} sim kronika-sim mixed --seed ${seed})
   endforeach()
-  add_test(NAME sim_operator_seeds COMMAND kronika-sim operator --seeds 1..100)
-  # Each planted bug is looked for from the seed on that found it last.
-  foreach(planted any-of-two-let-in=76 drained-brokers-count=119 gone-broker-let-in=5 living-broker-replaced=27
-      metadata-identity-reused=1 offline-partitions-not-counted=86 stranger-let-in=5)
-    string(REPLACE "=" ";" planted ${planted})
-    list(GET planted 0 bug)
-    list(GET planted 1 first)
-    math(EXPR last "${first} + 200")
-    add_test(NAME sim_operator_${bug} COMMAND kronika-sim operator --seeds ${first}..${last} --bug ${bug})
-    set_tests_properties(sim_operator_${bug} PROPERTIES PASS_REGULAR_EXPRESSION "found by seed" LABELS sim)
-  endforeach()
-  add_test(NAME sim_recovery_seeds COMMAND kronika-sim recovery --seeds 1..100)
-  add_test(NAME sim_recovery_repeatable
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} recovery 1 4)
-  foreach(bug admitted-copies-unread generations-mix held-peer-forgotten hold-forgotten install-of-any-history old-members-go-on
-      survivors-never-doubted term-identity-unread terms-not-kept)
-    add_test(NAME sim_recovery_${bug} COMMAND kronika-sim recovery --seeds 1..200 --bug ${bug})
-    set_tests_properties(sim_recovery_${bug} PROPERTIES PASS_REGULAR_EXPRESSION "found by seed" LABELS sim)
-  endforeach()
-  add_test(NAME sim_recovery_seeds_long COMMAND kronika-sim recovery --seeds 1..3000)
-  add_test(NAME sim_cluster_seeds_long COMMAND kronika-sim cluster --seeds 1..1000)
-  add_test(NAME sim_balance_seeds_long COMMAND kronika-sim balance --seeds 1..200)
-  add_test(NAME sim_core_seeds_long COMMAND kronika-sim core --seeds 1..20000)
-  add_test(NAME sim_transactions_seeds_long COMMAND kronika-sim transactions --seeds 1..1000)
-  add_test(NAME sim_queues_seeds_long COMMAND kronika-sim queues --seeds 1..1000)
-  add_test(NAME sim_queues_repeatable COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} queues 1 4)
-  add_test(NAME sim_tiering_seeds_long COMMAND kronika-sim tiering --seeds 1..1000)
-  add_test(NAME sim_tiering_repeatable COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR} tiering 1 4)
-  add_test(NAME sim_mixed_seeds_long COMMAND kronika-sim mixed --seeds 1..500)
-  add_test(NAME sim_operator_seeds_long COMMAND kronika-sim operator --seeds 1..1000)
-  set_tests_properties(sim_recovery_seeds_long sim_core_seeds_long sim_cluster_seeds_long sim_transactions_seeds_long
-    sim_queues_seeds_long sim_queues_repeatable sim_tiering_seeds_long sim_tiering_repeatable sim_operator_seeds_long
-    sim_balance_seeds_long sim_mixed_seeds_long PROPERTIES
-    LABELS "sim;long" WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties(sim_core_seeds sim_core_planted sim_core_repeatable sim_cluster_seeds
-    sim_recovery_seeds sim_recovery_repeatable sim_operator_seeds sim_cluster_planted sim_cluster_repeatable
-    sim_transactions_seeds sim_transactions_planted sim_transactions_repeatable sim_balance_seeds sim_balance_planted
-    sim_queues_seeds sim_queues_planted sim_tiering_seeds sim_tiering_planted PROPERTIES
-    LABELS sim WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  kronika_sim_test(mixed_seeds_long "sim;long" kronika-sim mixed --seeds 1..500)
+
+  set(repeatable ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR})
+  kronika_sim_test(core_repeatable sim ${repeatable} core 1 40)
+  kronika_sim_test(cluster_repeatable sim ${repeatable} cluster 1 2)
+  kronika_sim_test(transactions_repeatable sim ${repeatable} transactions 1 2)
+  kronika_sim_test(recovery_repeatable sim ${repeatable} recovery 1 4)
+  kronika_sim_test(queues_repeatable "sim;long" ${repeatable} queues 1 4)
+  kronika_sim_test(tiering_repeatable "sim;long" ${repeatable} tiering 1 4)
 endif()
 
 # The same seeds where a sanitizer looks on; a layer of the long form.

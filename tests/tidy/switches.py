@@ -1,47 +1,29 @@
-"""Each planted bug of the product is switched on by a test: a test that was only once seen to fail with it may not do so now."""
-
-import re
+"""The product has few planted bugs, none in a header, and the simulator has to find each of them (decision 0003)."""
 
 from planted import NAME
 from tree import CODE, blank
 
-TABLE = "tests/planted/bugs.txt"
-WAY_OUT = f"name it in {TABLE} with a test that fails, or delete the switch"
-# tests/sim/planted_core.sh looks for all that are planted there.
-ALL_TRIED = "raft/core/"
-WORD = re.compile(r"[a-z][a-z0-9-]*[a-z0-9]")
-QUOTED = re.compile(rf'"({WORD.pattern})"')
+TABLE = "tests/sim/planted_bugs.txt"
+SWITCHES_MAX = 80
+# tests/runner/with_peer_tls/kronika needs this one to run tests that have no credentials over peer TLS.
+NOT_HUNTED = {"admin-open-until-caught-up"}
 
 
-def names_in(tree, name):
-    """What the test file `name` could switch on, comments left out."""
-    text = tree.text(name)
-    if name.endswith(".py"):
-        return QUOTED.findall(text)
-    if name.endswith(CODE):
-        return [bug for line in blank(text, keep_strings=True).splitlines() if "Enable(" in line for bug in QUOTED.findall(line)]
-    if name == TABLE:
-        return table(text)
-    if name.endswith((".sh", ".cmake", "CMakeLists.txt")):
-        return WORD.findall(re.sub(r"#.*", "", text))
-    return []
-
-
-def table(text):
-    return [line.split()[0] for line in text.splitlines() if line.strip() and not line.startswith("#")]
+def hunted_bugs(tree):
+    lines = tree.text(TABLE).splitlines() if TABLE in tree.names else []
+    return {line.split()[1] for line in lines if line.strip() and not line.startswith("#")}
 
 
 def check(tree):
-    planted = {}
-    for name in tree.files(CODE):
-        if not name.startswith("tests/"):
-            for bug in NAME.findall(blank(tree.text(name), keep_strings=True)):
-                planted.setdefault(bug, name)
-    tried = {bug for name in tree.files() if name.startswith("tests/") and not name.startswith("tests/tidy/")
-             for bug in names_in(tree, name)}
-    for bug, name in sorted(planted.items()):
-        if bug not in tried and not name.startswith(ALL_TRIED):
-            yield f"{name}: no test switches the planted bug '{bug}' on: {WAY_OUT}"
-    for bug in table(tree.text(TABLE)) if TABLE in tree.names else ():
-        if bug not in planted:
-            yield f"{TABLE}: the product has no planted bug '{bug}'"
+    switches = [(name, bug) for name in tree.files(CODE) if not name.startswith("tests/") and "KRONIKA_PLANTED" in tree.text(name)
+                for bug in NAME.findall(blank(tree.text(name), keep_strings=True))]
+    hunted = hunted_bugs(tree)
+    if len(switches) > SWITCHES_MAX:
+        yield f"the product has {len(switches)} KRONIKA_PLANTED switches, and the limit is {SWITCHES_MAX}: keep one or two for each check"
+    for name, bug in sorted(set(switches)):
+        if name.endswith(".h"):
+            yield f"{name}: the planted bug '{bug}' is in a header, so every file that includes it compiles twice: move it to a .cc file"
+        if bug not in hunted | NOT_HUNTED:
+            yield f"{name}: no test switches the planted bug '{bug}' on: add it to {TABLE}, or delete the switch"
+    for bug in sorted(hunted - {bug for _, bug in switches}):
+        yield f"{TABLE}: the product has no planted bug '{bug}'"

@@ -1,10 +1,6 @@
 """Disks that run short of room, one, two or all of three: whoever cannot write hands its partitions over to brokers that can,
 `kronika cluster health` names the cause, and leaders come back later, not at each change. What retention.bytes lets go makes room
 again, also where not a byte is left. As root, with a small tmpfs as each broker's data directory; else skipped.
-
-Seen to fail: with short-disk-leads-on (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) partitions cannot be written while two
-brokers have room; with full-disk-stays-full retention frees nothing on followers that are behind; with no-ballast nothing does on a
-disk that is full to the last byte.
 """
 
 import json

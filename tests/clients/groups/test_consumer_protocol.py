@@ -1,6 +1,6 @@
 """Groups of the consumer protocol (KIP-848) on real brokers, request by request, for the moments that no client holds still in.
 
-Seen to fail (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) with assigned-before-released, repeated-heartbeat-fenced and
+Seen to fail (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) with assigned-before-released and
 older-epoch-commit-refused.
 """
 

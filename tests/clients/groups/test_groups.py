@@ -1,8 +1,4 @@
-"""kafka-python's consumer groups: members come and go, commits are where reading goes on, the admin client's calls.
-
-Seen to fail (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...): with leave-without-rebalance what a member had that left is
-nobody's; with offsets-kept-by-name a topic that comes again is read from where the one before it was committed.
-"""
+"""kafka-python's consumer groups: members come and go, commits are where reading goes on, the admin client's calls."""
 
 import sys
 from pathlib import Path

@@ -1,7 +1,4 @@
-"""Resets and deletions of a share group on real brokers, while a partition cannot take them (safety rule Q10).
-
-Seen to fail (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) with share-join-during-reset and share-name-free-at-once.
-"""
+"""Resets and deletions of a share group on real brokers, while a partition cannot take them (safety rule Q10)."""
 
 import sys
 import time

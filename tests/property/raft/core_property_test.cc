@@ -1,7 +1,6 @@
 // Properties of the core's pure parts against reference models that are slow and obvious.
 //
-// Seen to catch the planted bugs half-is-a-majority, joint-counts-incoming-only,
-// change-without-joint and void-rule-ignored (PLANTED=name runs with one).
+// Seen to catch the planted bug half-is-a-majority (PLANTED=name runs with it).
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 

@@ -2,8 +2,7 @@
 // follows a command is what it said. REWRITE=1 writes what it says now; the difference is for the
 // reviewer.
 //
-// PLANTED=name runs with that planted bug: tests/sim/planted_core.sh shows that a script finds each
-// of them.
+// PLANTED=name runs with that planted bug.
 #include <gtest/gtest.h>
 
 #include <cstdlib>

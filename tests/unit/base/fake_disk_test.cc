@@ -1,4 +1,4 @@
-// How the fake disk forgets. A test that no planted bug tries names the change that makes it fail.
+// How the fake disk forgets.
 #include <gtest/gtest.h>
 
 #include <set>

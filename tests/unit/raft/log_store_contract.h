@@ -78,7 +78,7 @@ class LogStoreContract : public testing::TestWithParam<MakeLogStoreWorld> {
 };
 
 TEST_P(LogStoreContract, WhatWasReportedDurableIsRecovered) {
-  // Caught journal-ack-before-sync and fake-log-store-ack-before-sync.
+  // Caught journal-ack-before-sync.
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     world_ = GetParam()(seed);
     std::uint64_t durable = 0;

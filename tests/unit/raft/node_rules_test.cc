@@ -308,7 +308,7 @@ TEST_F(NodeRules, InSyncIsWhoLatelyHadWhatTheLeaderHad) {
   for (int tick = 0; tick < 10; ++tick) node_->Tick();
   EXPECT_EQ(lag(2), 0);
   EXPECT_EQ(lag(3), 10);
-  // The log stays idle. 3 goes on answering, 2 is stopped (planted: silence-is-in-sync).
+  // The log stays idle. 3 goes on answering, 2 is stopped.
   for (int tick = 0; tick < 100; ++tick) {
     node_->Tick();
     Step({.type = MessageType::kHeartbeatResponse,
@@ -326,8 +326,8 @@ TEST_F(NodeRules, InSyncIsWhoLatelyHadWhatTheLeaderHad) {
   EXPECT_TRUE(std::ranges::find(status.replicas, Replica(2), &ReplicaStatus::id)->acknowledged);
 }
 
-// While the log store reads, the follower's answers move what it is sent next (planted:
-// entries-of-another-place; scripts/raft/cases/store_answers_late.txt has the whole story).
+// While the log store reads, the follower's answers move what it is sent next
+// (scripts/raft/cases/store_answers_late.txt has the whole story).
 TEST_F(NodeRules, WhatTheLogStoreReadIsSentOnlyWhereItStillBelongs) {
   Start({.hard_state = {.term = Term{1}}, .start = {.index = Index{5}, .term = Term{1}}});
   Elect(2);

@@ -122,7 +122,6 @@ TEST_F(RequestMemoryTest, BegunRequestsHoldTheBudgetAndOneRequestMore) {
   EXPECT_EQ(memory->stats().charged, charged_max);
 }
 
-// Fails with the planted bug request-memory-nobody-exceeds: all wait for each other.
 TEST_F(RequestMemoryTest, ClientsThatGoOnAreAllServed) {
   for (int i = 0; i < 30; ++i) Add().Begin(6 * kMiB, 6 * kMiB + 4);
   SendAll();

@@ -80,7 +80,7 @@ TEST(JournalBounds, SmallFirstFilesAreReplacedWhenTheyAreRecycled) {
 }
 
 TEST(JournalBounds, FilesAreKeptUntilTheStoreIsDurable) {
-  // Caught journal-recycle-before-checkpoint: everything is released, the store is not durable yet.
+  // Everything is released, the store is not durable yet.
   JournalWorld world;
   OpenWhole(world);
   std::uint64_t last = FillUp(world, 1);

@@ -305,7 +305,6 @@ TEST_F(FetchTest, DoesNotWaitOnAConnectionThatEndedDuringTheRead) {
   EXPECT_EQ(cluster.scheduler.pending(), pending);
 }
 
-// Fails with the planted bug fetch-waits-on-memory: its bytes are held until its time is over.
 TEST_F(FetchTest, AnswersWhatThereIsWhenMemoryIsShort) {
   Fill(0, 1);
   const auto position =
