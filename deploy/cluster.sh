@@ -1,22 +1,22 @@
 #!/usr/bin/env bash
 # A Kronika cluster on this machine: brokers 0..N-1 (node ids 1..N) on 127.0.0.1.
 #
-#   cluster.sh start                 found the cluster if it is new, start what does not run, wait until all is ready
-#   cluster.sh found                 only found it: the node files can be edited before the first start
-#   cluster.sh stop                  end the brokers: TERM (leaders are handed over), wait, KILL; the data stays
-#   cluster.sh grow                  one broker more joins the cluster, which runs; wait until it is ready
-#   cluster.sh status                one line a broker; exit code 10 unless every broker is ready
+#   cluster.sh start                 bootstrap the cluster if it is new, start stopped brokers, and wait until all are ready
+#   cluster.sh found                 only bootstrap it, so that the configuration files can be edited before the first start
+#   cluster.sh stop                  stop the brokers with SIGTERM (transfers leadership), then SIGKILL if needed; keeps the data
+#   cluster.sh grow                  add a broker to the running cluster, and wait until it is ready
+#   cluster.sh status                print one line per broker; exit code 10 unless every broker is ready
 #   cluster.sh kill I                kill -9 broker I
 #   cluster.sh pause I | resume I    SIGSTOP | SIGCONT
-#   cluster.sh restart I             end broker I if it runs, start it, wait until it lives (not until it is ready)
-#   cluster.sh logs [I]              the end of the logs
+#   cluster.sh restart I             stop broker I if it is running, start it, and wait until it is alive (not until it is ready)
+#   cluster.sh logs [I]              print the last lines of the logs
 #
 # Options: -n BROKERS (3)  --dir DIR (kronika-cluster in the repository)  --base-port P (9092)
-#   --set KEY=VALUE (a key of the node file, repeatable; only when the cluster is new)  --timeout SECONDS (60; an end is
-#   waited for at most 15)
+#   --set KEY=VALUE (a node configuration key, repeatable; only when the cluster is new)  --timeout SECONDS (60; at most
+#   15 for a shutdown)
 # Ports of broker I: Kafka P+I, broker to broker P+100+I, admin HTTP P+552+I.
-# Everything of broker I is in DIR/node<I>/: kronika.yaml, data/, kronika.log, pid. No data is ever deleted here.
-# Safe to repeat, independent of the current folder. KRONIKA_BIN names another program than build/release/kronika.
+# All files of broker I are in DIR/node<I>/: kronika.yaml, data/, kronika.log, pid. No data is ever deleted here.
+# Safe to repeat, from any directory. KRONIKA_BIN overrides the path of the binary (build/release/kronika).
 # Exit codes: 0 done, 1 failed, 2 usage, 10 not every broker is ready (status).
 set -euo pipefail
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
@@ -28,6 +28,7 @@ say() { echo "cluster: $*"; }
 die() { echo "cluster: $*" >&2; exit 1; }
 help() { sed -n '2,21s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
 usage() { echo "cluster: $*" >&2; help >&2; exit 2; }
+count_brokers() { if (($1 == 1)); then echo "1 broker"; else echo "$1 brokers"; fi; }
 # Whether $1 is a number from $2 to $3; 08 is 8.
 is_number() { [[ $1 =~ ^[0-9]{1,5}$ ]] && ((10#$1 >= $2 && 10#$1 <= $3)); }
 
@@ -39,7 +40,7 @@ while (($#)); do
     -n | --dir | --base-port | --set | --timeout) (($# > 1)) || usage "$1 needs a value" ;;&
     -n) is_number "$2" 1 99 || usage "-n: '$2' is not a number from 1 to 99"; brokers=$((10#$2)); shift ;;
     --dir) [[ -n $2 ]] || usage "--dir is empty"; dir=$2; shift ;;
-    --base-port) is_number "$2" 1 64000 || usage "--base-port: '$2' is no port"; base_port=$((10#$2)); shift ;;
+    --base-port) is_number "$2" 1 64000 || usage "--base-port: '$2' is not a port from 1 to 64000"; base_port=$((10#$2)); shift ;;
     --set) [[ $2 == [a-z]*=* ]] || usage "--set: '$2' is not KEY=VALUE"; settings+=("${2%%=*}: ${2#*=}"); shift ;;
     --timeout) is_number "$2" 0 99999 || usage "--timeout: '$2' is not a number"; timeout_seconds=$((10#$2)); shift ;;
     -h | --help) help; exit 0 ;;
@@ -56,10 +57,10 @@ state="$dir/cluster"
 # What the cluster was founded with counts; an option may only repeat it.
 if [[ -e $state ]]; then
   read -r recorded_brokers recorded_port <"$state"
-  [[ -z $brokers || $brokers == "$recorded_brokers" ]] || die "$dir holds a cluster of $recorded_brokers brokers, not $brokers"
+  [[ -z $brokers || $brokers == "$recorded_brokers" ]] || die "$dir holds a cluster of $(count_brokers "$recorded_brokers"), not $brokers"
   [[ -z $base_port || $base_port == "$recorded_port" ]] || die "$dir holds a cluster at port $recorded_port, not $base_port"
   brokers=$recorded_brokers base_port=$recorded_port
-  ((${#settings[@]} == 0)) || die "$dir holds a cluster already; edit its node files instead of --set"
+  ((${#settings[@]} == 0)) || die "$dir holds a cluster already; edit its node*/kronika.yaml files instead of using --set"
 fi
 brokers=${brokers:-3} base_port=${base_port:-9092}
 found_alive=()
@@ -146,7 +147,7 @@ left() { [[ -n ${has_left[$1]:-} ]]; }
 launch() {
   local i=$1 folder
   folder=$(node "$i")
-  [[ -s $folder/kronika.yaml ]] || die "$folder/kronika.yaml is gone: copy that of another node, change its id, ports and paths, and
+  [[ -s $folder/kronika.yaml ]] || die "$folder/kronika.yaml is missing: copy that of another node, change its id, ports and paths, and
   bring the broker back as docs/operate/operate.md says under 'A lost disk'"
   ! pid_of "$i" >/dev/null || { found_alive[i]=yes; return; }
   wait_exit_code "$i"
@@ -171,9 +172,9 @@ end() {
 end_and_wait() {
   end "$1"
   wait_end "$1" "$stop_seconds" && return
-  say "broker $1 did not end within $stop_seconds s: KILL"
+  say "broker $1 did not stop within $stop_seconds s; sending SIGKILL"
   kill -KILL "$(pid_of "$1")" 2>/dev/null || true
-  wait_end "$1" 5 || die "broker $1 cannot be ended"
+  wait_end "$1" 5 || die "broker $1 is still running after SIGKILL"
 }
 
 # --- what a broker says ---------------------------------------------------------------------------------------
@@ -240,7 +241,7 @@ last_words() {
   [[ -s $(node "$1")/exit_code ]] && code=" with exit code $(<"$(node "$1")/exit_code")"
   echo "cluster: broker $1 ended$code: $(reason_of "$1")" >&2
   ! has_port_taken "$1" ||
-    echo "cluster: end what has the port, or use others: --dir with a new folder, and --base-port" >&2
+    echo "cluster: a port is in use; stop the process that uses it, or choose other ports with --base-port and a new --dir" >&2
   echo "cluster: the end of $(node "$1")/kronika.log:" >&2
   tail -n 15 "$(node "$1")/kronika.log" >&2
 }
@@ -252,7 +253,7 @@ must_run() {
   ! left "$1" || return 0
   [[ -n ${found_alive[$1]:-} ]] || { last_words "$1"; exit 1; }
   found_alive[$1]=""
-  say "broker $1 was running and has ended: starting it"
+  say "broker $1 was running but has exited; restarting it"
   launch "$1"
 }
 # One that ended is the reason why another one waits.
@@ -276,7 +277,7 @@ peer() { echo "$(($1 + 1))@127.0.0.1:$(peer_port "$1")"; }
 write_config() {
   local i=$1
   cat >"$(node "$i")/kronika.yaml" <<YAML
-# Written by cluster.sh when the cluster was founded.
+# Written by cluster.sh when the cluster was bootstrapped.
 node_id: $((i + 1))
 data_dir: $(node "$i")/data
 listeners: PLAINTEXT://127.0.0.1:$(kafka_port "$i")
@@ -296,23 +297,23 @@ found() {
   [[ ! -e $state ]] || return 0
   # One that was cut short may have been for other ports or another size, and directories be formatted from it.
   [[ ! -s $dir/founding || $(<"$dir/founded_for") == "$(peers)" ]] ||
-    die "$dir holds a founding for $(<"$dir/founded_for") that was not completed: remove the folder, or name the same ports and size"
+    die "$dir holds an incomplete bootstrap for $(<"$dir/founded_for"): remove the directory, or use the same ports and size"
   peers >"$dir/founded_for"
   each prepare
   [[ -s $dir/founding ]] || { "$binary" format --brokers "$(peers)" >"$dir/founding.new" && mv "$dir/founding.new" "$dir/founding"; } ||
-    die "founding failed"
+    die "cannot bootstrap the cluster"
   each format_one
   echo "$brokers $base_port" >"$state.new" && mv "$state.new" "$state"
-  say "founded a cluster of $brokers in $dir"
+  say "bootstrapped a $brokers-broker cluster in $dir"
 }
 
 # --- commands -------------------------------------------------------------------------------------------------
 
 exists() { [[ -e $state ]] || die "there is no cluster in $dir"; }
-locked() { mkdir -p "$dir"; exec 9>"$dir/lock"; flock -w 120 9 || die "another cluster.sh works on $dir"; }
-one() { local pid; pid=$(pid_of "$index") || die "broker $index does not run"; echo "$pid"; }
+locked() { mkdir -p "$dir"; exec 9>"$dir/lock"; flock -w 120 9 || die "another cluster.sh is using $dir"; }
+one() { local pid; pid=$(pid_of "$index") || die "broker $index is not running"; echo "$pid"; }
 
-has_program() { [[ -x $binary ]] || die "no program $binary: build it first (cmake --workflow --preset release)"; }
+has_program() { [[ -x $binary ]] || die "cannot find $binary: build it first (cmake --workflow --preset release)"; }
 
 start() {
   has_program
@@ -322,7 +323,7 @@ start() {
   each look_whether_left
   for ((i = 0; i < brokers; i++)); do left "$i" || launch "$i"; done
   for ((i = 0; i < brokers; i++)); do wait_until "$i" ready_beside_all "ready"; done
-  say "$(each bootstrap_of | wc -l) brokers ready; bootstrap: $(each bootstrap_of | paste -sd,)"
+  say "$(count_brokers "$(each bootstrap_of | wc -l)") ready; bootstrap: $(each bootstrap_of | paste -sd,)"
 }
 bootstrap_of() { left "$1" || address_of "$1"; }
 address_of() { echo "127.0.0.1:$(client_port "$1")"; }
@@ -333,7 +334,7 @@ grow() {
   locked
   each look_whether_left
   local i=$brokers asked=0 folder admin
-  until ! left "$asked" && answers "$asked" /livez; do ((++asked < brokers)) || die "no broker runs: start the cluster first"; done
+  until ! left "$asked" && answers "$asked" /livez; do ((++asked < brokers)) || die "no broker is running: start the cluster first"; done
   admin="127.0.0.1:$(admin_port "$asked")" folder=$(node "$i")
   brokers=$((brokers + 1))
   mkdir -p "$folder"
@@ -344,7 +345,7 @@ grow() {
   "$binary" format --config "$folder/kronika.yaml" --from "http://$admin" --add "$((i + 1))" >/dev/null || die "format of broker $i failed"
   launch "$i"
   wait_until "$i" answers "alive" /livez
-  "$binary" broker add "$((i + 1))" --admin "$admin" || die "broker $i was not let in; $folder/kronika.log may say why"
+  "$binary" broker add "$((i + 1))" --admin "$admin" || die "broker $i could not join the cluster; see $folder/kronika.log"
   echo "$brokers $base_port" >"$state.new" && mv "$state.new" "$state"
   wait_until "$i" ready "ready"
 }
@@ -371,14 +372,14 @@ ending_of() {
 not_ready() {
   local reason=""
   answers "$1" /readyz || reason=$( (get "$1" /readyz || true) | tail -n 1)
-  echo "not ready: ${reason:-no answer, or not every broker is listed}; lists brokers '$(listed "$1")'"
+  echo "not ready: ${reason:-no response, or not every broker is listed}; lists brokers '$(listed "$1")'"
 }
 
 status_of() {
   local i=$1 pid what
   if left "$i"; then
     what="has left the cluster: it was decommissioned"
-    pid=$(pid_of "$i") && what+=", and can be ended" || pid=-
+    pid=$(pid_of "$i") && what+=", and can be stopped" || pid=-
   elif ! pid=$(pid_of "$i"); then
     what="down"
     wait_exit_code "$i"
@@ -386,7 +387,7 @@ status_of() {
     pid=-
   elif is_paused "$pid"; then what="paused"
   elif ready "$i"; then what="ready"
-  elif answers "$i" /readyz && accepts "$i"; then what="ready; of the brokers it hears $(listed "$i")"
+  elif answers "$i" /readyz && accepts "$i"; then what="ready; it can reach only brokers $(listed "$i")"
   else what=$(not_ready "$i")
   fi
   [[ $what == ready || $what == "has left"* ]] || healthy=false
@@ -412,7 +413,7 @@ case $command in
   stop) stop ;;
   grow) exists; grow ;;
   status) exists; healthy=true; each look_whether_left; each status_of; $healthy || exit 10 ;;
-  kill) pid=$(one); kill -KILL "$pid"; wait_end "$index" 10 || die "broker $index did not end" ;;
+  kill) pid=$(one); kill -KILL "$pid"; wait_end "$index" 10 || die "broker $index did not exit" ;;
   pause) pid=$(one); kill -STOP "$pid" ;;
   resume) pid=$(one); kill -CONT "$pid" ;;
   restart) has_program; locked; end_and_wait "$index"; launch "$index"; wait_until "$index" answers "alive" /livez ;;

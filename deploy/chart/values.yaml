@@ -3,63 +3,63 @@ image: kronika:local
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Brokers. Change it with Helm, which decommissions first, and not with `kubectl scale`.
+# Number of brokers. Change it with Helm, which decommissions brokers before it removes their pods, not with `kubectl scale`.
 replicas: 3
 
-# Of each broker. Kubernetes lets no upgrade change these.
+# Each broker's persistent volume. Kubernetes does not allow an upgrade to change these values.
 storage:
   size: 20Gi
   className: ""
 
 tieredStorage:
-  # s3://BUCKET/PREFIX. Empty: none.
+  # s3://BUCKET/PREFIX. Empty: no tiered storage.
   url: ""
-  # Empty: Amazon's.
+  # S3 endpoint of the object store. Empty: Amazon S3.
   endpoint: ""
   region: ""
   # A Secret whose key `credentials` is an AWS credentials file. A change needs no restart.
   secretName: ""
-  # Instead of it: the IAM role that the brokers assume with a token of their service account.
+  # Alternative to secretName: the IAM role that the brokers assume with a token of their service account.
   roleArn: ""
-  # Where they assume it. Empty: at Amazon.
+  # STS endpoint for roleArn. Empty: AWS STS.
   stsEndpoint: ""
-  # A Secret with ca.crt, for a store with a private authority.
+  # A Secret with ca.crt, for an object store with a private CA.
   caSecretName: ""
 
-# More keys of the node file, such as log_format or topic_defaults.
+# Additional keys for the node configuration file, such as log_format or topic_defaults.
 config: {}
 
 tls:
-  # A Secret with tls.crt, tls.key and ca.crt for the listeners and the admin port. Empty: the cluster's own authority issues them.
+  # A Secret with tls.crt, tls.key and ca.crt for the listeners and the admin port. Empty: the cluster's own CA issues them.
   secretName: ""
 
-# Each has secretName, a Secret with username and password; and acls, each the words of one `kronika acl add`.
+# Users to create. Each has secretName (a Secret with username and password) and acls (each item: arguments of `kronika acl add`).
 users: []
 
 zones:
-  # Spreads the pods over the values of this node label, and makes that each broker's rack. Adds a ClusterRole that gets nodes.
+  # Spreads the pods over the values of this node label, and uses the value as the broker's rack. Adds a ClusterRole to read nodes.
   enabled: false
   label: topology.kubernetes.io/zone
 
 external:
-  # LoadBalancer or NodePort: a Service for each broker. Empty: none.
+  # LoadBalancer or NodePort: a Service for each broker. Empty: no external access.
   type: ""
-  # What clients outside dial. {ordinal} stands for the pod's number, also in the annotations.
+  # Host name that external clients connect to. {ordinal} stands for the pod's number, also in the annotations.
   host: ""
-  # Of each load balancer; with NodePort that of pod 0, and the others take the next ones.
+  # Port of each load balancer. With NodePort, the port of pod 0; the other pods use the following ports.
   port: 9095
   annotations: {}
 
 serviceMonitor:
   enabled: false
-  # A Secret with username and password. The user is made, and may describe the cluster.
+  # A Secret with username and password. The chart creates this user, with permission to describe the cluster.
   secretName: ""
   labels: {}
 
-# For so long a pod that is to stop waits for brokers without which a partition would halt.
+# Maximum time that a terminating pod waits for other brokers, if stopping it would make a partition unavailable.
 stopWaitSeconds: 300
 
-# A broker's memory budget is three quarters of limits.memory, or without a limit of the node's memory (docs/operate/operate.md).
+# A broker's memory budget is three quarters of limits.memory, or of the node's memory if there is no limit (docs/operate/operate.md).
 resources:
   requests:
     cpu: 500m

@@ -1,4 +1,4 @@
-# One broker for trials, without encryption or login; see docs/start/containers.md.
+# One broker for trials, without encryption or authentication; see docs/start/containers.md.
 # Clients on the host use 127.0.0.1:9092, and other containers kronika:19092.
 name: kronika-one
 

@@ -1,4 +1,4 @@
-# Three brokers for trials, without encryption or login; see docs/start/containers.md.
+# Three brokers for trials, without encryption or authentication; see docs/start/containers.md.
 # Clients on the host use 127.0.0.1:9092 to 9094, and other containers kronika-1:19092 to kronika-3:19092.
 name: kronika-three
 

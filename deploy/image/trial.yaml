@@ -1,9 +1,9 @@
-# The node file of the image without arguments: one broker, without encryption or login, for clients on the container's host.
+# Node configuration of the image without arguments: one broker, without encryption or authentication, for clients on the container's host.
 node_id: 1
 data_dir: /var/lib/kronika
 listeners: PLAINTEXT://0.0.0.0:9092
 advertised_listeners: PLAINTEXT://127.0.0.1:9092
 admin_listener: 0.0.0.0:9644
 allow_insecure: true
-# A published port makes the host's browser come from another machine.
+# Through a published port, the host's browser appears to connect from another machine.
 console: open

@@ -8,7 +8,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Broker {{ $labels.instance }} does not answer"
+          summary: "Broker {{ $labels.instance }} is unreachable"
           runbook: docs/operate/alerts.md#kronikabrokerdown
 
       - alert: KronikaBrokerNotReady
@@ -16,7 +16,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Broker {{ $labels.instance }} runs but is not ready"
+          summary: "Broker {{ $labels.instance }} is running but not ready"
           runbook: docs/operate/alerts.md#kronikabrokernotready
 
       - alert: KronikaBrokerRestarting
@@ -39,7 +39,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "No broker of {{ $labels.job }} knows a controller"
+          summary: "No broker of {{ $labels.job }} reports an active controller"
           runbook: docs/operate/alerts.md#kronikanocontroller
 
       # Every broker counts the partitions of the whole cluster. A broker that is cut off sees them all fail,
@@ -61,7 +61,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} partitions of {{ $labels.job }} take no records with acks=all"
+          summary: "{{ $value }} partitions of {{ $labels.job }} reject writes with acks=all"
           runbook: docs/operate/alerts.md#kronikapartitionsunwritable
 
       - alert: KronikaPartitionsUnderMinIsr
@@ -97,7 +97,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Broker {{ $labels.instance }} refuses records because its disk is nearly full"
+          summary: "Broker {{ $labels.instance }} rejects writes because its disk is nearly full"
           runbook: docs/operate/alerts.md#kronikadisklow
 
       - alert: KronikaReplicaDamaged
@@ -105,7 +105,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} replicas on broker {{ $labels.instance }} are damaged and not repaired"
+          summary: "{{ $value }} replicas on broker {{ $labels.instance }} are corrupt and have not been repaired"
           runbook: docs/operate/alerts.md#kronikareplicadamaged
 
       - alert: KronikaReplicasDiffer
@@ -113,7 +113,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} replicas on broker {{ $labels.instance }} have other records than their peers"
+          summary: "{{ $value }} replicas on broker {{ $labels.instance }} have diverged from their peers"
           runbook: docs/operate/alerts.md#kronikareplicasdiffer
 
       - alert: KronikaScrubberBehind
@@ -121,7 +121,7 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "Broker {{ $labels.instance }} has not read all of its replicas for three intervals"
+          summary: "Broker {{ $labels.instance }} has not finished checking its replicas for corruption in three scrub intervals"
           runbook: docs/operate/alerts.md#kronikascrubberbehind
 
       - alert: KronikaProduceErrors
@@ -145,7 +145,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Broker {{ $labels.instance }} refuses client connections"
+          summary: "Broker {{ $labels.instance }} is rejecting client connections"
           runbook: docs/operate/alerts.md#kronikaconnectionsrefused
 
       - alert: KronikaRequestMemoryFull
@@ -153,7 +153,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} connections of broker {{ $labels.instance }} wait for request memory"
+          summary: "{{ $value }} connections of broker {{ $labels.instance }} are waiting for request memory"
           runbook: docs/operate/alerts.md#kronikarequestmemoryfull
 
       - alert: KronikaConsumerGroupFallsBehind
@@ -175,7 +175,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Broker {{ $labels.instance }} cannot write dead letters"
+          summary: "Broker {{ $labels.instance }} cannot write to a dead-letter topic"
           runbook: docs/operate/alerts.md#kronikadeadlettersstuck
 
       - alert: KronikaShareGroupStopped
@@ -192,7 +192,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "Broker {{ $labels.instance }} cannot end a transaction"
+          summary: "Broker {{ $labels.instance }} cannot commit or abort a transaction"
           runbook: docs/operate/alerts.md#kronikatransactionstuck
 
       - alert: KronikaCertificateExpiring
@@ -200,7 +200,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The {{ $labels.set }} certificate of broker {{ $labels.instance }} has less than 14 days left"
+          summary: "The {{ $labels.set }} certificate of broker {{ $labels.instance }} expires in less than 14 days"
           runbook: docs/operate/alerts.md#kronikacertificateexpiring
 
       - alert: KronikaAuthorityExpiring
@@ -208,7 +208,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A {{ $labels.set }} authority of broker {{ $labels.instance }} has less than 30 days left"
+          summary: "A {{ $labels.set }} CA certificate of broker {{ $labels.instance }} expires in less than 30 days"
           runbook: docs/operate/alerts.md#kronikaauthorityexpiring
 
       - alert: KronikaTlsFilesRefused
@@ -232,7 +232,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Logins keep failing at broker {{ $labels.instance }}"
+          summary: "Authentication keeps failing at broker {{ $labels.instance }}"
           runbook: docs/operate/alerts.md#kronikaloginsfailing
 
       - alert: KronikaUploadsStalled
@@ -240,7 +240,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Uploads of broker {{ $labels.instance }} are not keeping up"
+          summary: "Tiered storage uploads of broker {{ $labels.instance }} are not keeping up"
           runbook: docs/operate/alerts.md#kronikauploadsstalled
 
       - alert: KronikaBucketReadsFailing
@@ -280,7 +280,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Broker {{ $labels.instance }} does not reach the cluster's bucket"
+          summary: "Broker {{ $labels.instance }} cannot reach the cluster's bucket"
           runbook: docs/operate/alerts.md#kronikabucketunreached
 
       - alert: KronikaBucketDisputed
@@ -288,7 +288,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Broker {{ $labels.instance }} deletes nothing from the bucket until it is claimed"
+          summary: "Broker {{ $labels.instance }} has stopped deleting objects because ownership of the bucket is disputed"
           runbook: docs/operate/alerts.md#kronikabucketdisputed
 
       - alert: KronikaSurveyOld
@@ -296,5 +296,5 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Broker {{ $labels.instance }} uploads no complete survey for a restore"
+          summary: "Broker {{ $labels.instance }} has not uploaded a complete metadata backup (survey) recently"
           runbook: docs/operate/alerts.md#kronikasurveyold

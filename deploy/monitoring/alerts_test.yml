@@ -18,7 +18,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
-              summary: Broker a does not answer
+              summary: Broker a is unreachable
               runbook: docs/operate/alerts.md#kronikabrokerdown
 
   - interval: 1m
@@ -32,7 +32,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
-              summary: Broker a runs but is not ready
+              summary: Broker a is running but not ready
               runbook: docs/operate/alerts.md#kronikabrokernotready
 
   - interval: 1m
@@ -63,7 +63,7 @@ tests:
               summary: Broker a has no connection to broker 3
               runbook: docs/operate/alerts.md#kronikapeerdisconnected
 
-  # One broker that knows a controller is enough, also one with the id 0.
+  # One broker that reports an active controller is enough, also one with the id 0.
   - interval: 1m
     input_series:
       - {series: 'kronika_controller_id{job="kronika", instance="a"}', values: '-1x30'}
@@ -75,7 +75,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: kronika}
             exp_annotations:
-              summary: No broker of kronika knows a controller
+              summary: No broker of kronika reports an active controller
               runbook: docs/operate/alerts.md#kronikanocontroller
 
   # A cluster without a ready broker is believed; a broker that is cut off from ready ones is not.
@@ -112,7 +112,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: kronika}
             exp_annotations:
-              summary: 4 partitions of kronika take no records with acks=all
+              summary: 4 partitions of kronika reject writes with acks=all
               runbook: docs/operate/alerts.md#kronikapartitionsunwritable
 
   - interval: 1m
@@ -178,7 +178,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
-              summary: Broker a refuses records because its disk is nearly full
+              summary: Broker a rejects writes because its disk is nearly full
               runbook: docs/operate/alerts.md#kronikadisklow
 
   - interval: 1m
@@ -192,7 +192,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
-              summary: 2 replicas on broker a are damaged and not repaired
+              summary: 2 replicas on broker a are corrupt and have not been repaired
               runbook: docs/operate/alerts.md#kronikareplicadamaged
 
   - interval: 1m
@@ -211,14 +211,14 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
-              summary: 3 replicas on broker a are damaged and not repaired
+              summary: 3 replicas on broker a are corrupt and have not been repaired
               runbook: docs/operate/alerts.md#kronikareplicadamaged
       - alertname: KronikaReplicasDiffer
         eval_time: 1m
         exp_alerts:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
-              summary: 2 replicas on broker a have other records than their peers
+              summary: 2 replicas on broker a have diverged from their peers
               runbook: docs/operate/alerts.md#kronikareplicasdiffer
       - {alertname: KronikaScrubberBehind, eval_time: 59m, exp_alerts: []}
       - alertname: KronikaScrubberBehind
@@ -226,7 +226,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
-              summary: Broker a has not read all of its replicas for three intervals
+              summary: Broker a has not finished checking its replicas for corruption in three scrub intervals
               runbook: docs/operate/alerts.md#kronikascrubberbehind
 
   # Leaders that move, a single burst and other APIs raise nothing.
@@ -276,7 +276,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
-              summary: Broker a refuses client connections
+              summary: Broker a is rejecting client connections
               runbook: docs/operate/alerts.md#kronikaconnectionsrefused
 
   - interval: 1m
@@ -290,7 +290,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
-              summary: 7 connections of broker a wait for request memory
+              summary: 7 connections of broker a are waiting for request memory
               runbook: docs/operate/alerts.md#kronikarequestmemoryfull
 
   - interval: 1m
@@ -324,7 +324,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: kronika, instance: a, set: peer}
             exp_annotations:
-              summary: The peer certificate of broker a has less than 14 days left
+              summary: The peer certificate of broker a expires in less than 14 days
               runbook: docs/operate/alerts.md#kronikacertificateexpiring
 
   - interval: 1m
@@ -338,7 +338,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: kronika, instance: a, set: peer}
             exp_annotations:
-              summary: A peer authority of broker a has less than 30 days left
+              summary: A peer CA certificate of broker a expires in less than 30 days
               runbook: docs/operate/alerts.md#kronikaauthorityexpiring
 
   - interval: 1m
@@ -380,7 +380,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
-              summary: Logins keep failing at broker a
+              summary: Authentication keeps failing at broker a
               runbook: docs/operate/alerts.md#kronikaloginsfailing
 
   - interval: 1m
@@ -398,7 +398,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: kronika, instance: a, state: dead_letter_due}
             exp_annotations:
-              summary: Broker a cannot write dead letters
+              summary: Broker a cannot write to a dead-letter topic
               runbook: docs/operate/alerts.md#kronikadeadlettersstuck
       - {alertname: KronikaShareGroupStopped, eval_time: 14m, exp_alerts: []}
       - alertname: KronikaShareGroupStopped
@@ -420,7 +420,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
-              summary: Broker a cannot end a transaction
+              summary: Broker a cannot commit or abort a transaction
               runbook: docs/operate/alerts.md#kronikatransactionstuck
 
   - interval: 1m
@@ -434,7 +434,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
-              summary: Uploads of broker a are not keeping up
+              summary: Tiered storage uploads of broker a are not keeping up
               runbook: docs/operate/alerts.md#kronikauploadsstalled
 
   - interval: 1m
@@ -490,7 +490,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
-              summary: Broker a does not reach the cluster's bucket
+              summary: Broker a cannot reach the cluster's bucket
               runbook: docs/operate/alerts.md#kronikabucketunreached
 
   - interval: 1m
@@ -504,7 +504,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
-              summary: Broker a deletes nothing from the bucket until it is claimed
+              summary: Broker a has stopped deleting objects because ownership of the bucket is disputed
               runbook: docs/operate/alerts.md#kronikabucketdisputed
 
   - interval: 1m
@@ -518,7 +518,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
-              summary: Broker a uploads no complete survey for a restore
+              summary: Broker a has not uploaded a complete metadata backup (survey) recently
               runbook: docs/operate/alerts.md#kronikasurveyold
 
   - interval: 1m

@@ -3,7 +3,7 @@
 {{- define "kronika.name" -}}
 {{- $name := ternary .Release.Name (printf "%s-kronika" .Release.Name) (contains "kronika" .Release.Name) -}}
 {{- if not (regexMatch "^[a-z][-a-z0-9]{0,47}$" $name) -}}
-{{- fail (printf "%s cannot name Services: choose a release name of up to 40 characters without dots, a letter first" $name) -}}
+{{- fail (printf "%s is not a valid Service name: use a release name of up to 40 characters, a letter first, no dots" $name) -}}
 {{- end -}}
 {{- $name -}}
 {{- end -}}

@@ -71,7 +71,7 @@ spec:
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             {{- end }}
             {{- if .Values.external.type }}
-            - {name: EXTERNAL_HOST, value: {{ required "external.host: name what clients outside dial" .Values.external.host | quote }}}
+            - {name: EXTERNAL_HOST, value: {{ required "external.host: set the host name that external clients connect to" .Values.external.host | quote }}}
             - {name: EXTERNAL_PORT, value: {{ quote .Values.external.port }}}
             - {name: EXTERNAL_PORT_STEP, value: {{ eq .Values.external.type "NodePort" | ternary 1 0 | quote }}}
             {{- end }}

@@ -6,7 +6,7 @@ source "${0%/*}/record.sh"
 refuse_beside_volumes() {
   fetch "$api/persistentvolumeclaims"
   [[ ! $object =~ \"name\":\"(data-$CLUSTER-[0-9]+)\" ]] ||
-    die "the claim ${BASH_REMATCH[1]} may hold a cluster whose Secret $record_name is gone, so none is founded." \
+    die "the volume claim ${BASH_REMATCH[1]} may hold a cluster whose Secret $record_name is missing, so no new cluster is created." \
       "Restore that Secret; or delete the claims, and with them all records"
 }
 
@@ -24,7 +24,7 @@ found() {
   done
   # Of two that get here, the API server refuses the second.
   send POST "$api/secrets" "{\"metadata\":{\"name\":\"$record_name\"},\"data\":{${files#,}},\"stringData\":{${states#,}}}"
-  say "founded cluster $(<"$draft/cluster-id")"
+  say "bootstrapped cluster $(<"$draft/cluster-id")"
 }
 
 # Applications need the authority's certificate, and must not read the record.

@@ -37,14 +37,14 @@ write_node_file() {
   ln -sfn "broker-$id" "$run/tls"
   printf '%s\n' "$NODE_FILE" "node_id: $id" "data_dir: $data" "rack: '$rack'" "advertised_listeners: '$advertised'" \
     "cluster_peers: $id@$host:9192" >"$run/kronika.yaml"
-  kronika config check "$run/kronika.yaml" >/dev/null || die "the node file is wrong: see the chart's values config and tls"
+  kronika config check "$run/kronika.yaml" >/dev/null || die "invalid node configuration: check the chart values config and tls"
 }
 
 format_from() { kronika format --config "$run/kronika.yaml" --from - "${@:2}" <<<"$1" >/dev/null; }
 
 format_to_join() {
   until reach "${others[@]}"; do
-    waiting "broker $id has no data, and no broker of its cluster answers. It founds no second one: bring the others back." \
+    waiting "broker $id has no data, and no other broker is reachable. It will not bootstrap a second cluster: start the other brokers." \
       "If all volumes are lost, uninstall, delete the claims and the Secret $record_name, and install again"
   done
   touch "$data.joining"  # until start.sh has had it let in
@@ -55,8 +55,8 @@ format_to_join() {
 need_record
 for identity in /var/lib/kronika/broker-*/identity; do
   [[ ! -e $identity ]] || grep -qxF "cluster ${record[cluster-id]}" "$identity" ||
-    die "this volume is of another cluster than the Secret $record_name. Keep it: uninstall, restore that cluster's Secret," \
-      "delete the claims that were new, and install again"
+    die "this volume belongs to a different cluster than the Secret $record_name. Keep it: uninstall, restore that cluster's Secret," \
+      "delete the newly created volume claims, and install again"
 done
 others=()
 for each in $(brokers_that_are 'founder|started|leaving'); do
@@ -65,7 +65,7 @@ done
 issue_certificates
 find_id
 [[ $state != new ]] || ((ordinal < ${record[replicas]})) ||
-  die "Helm was last asked for ${record[replicas]} brokers, so this pod adds none: scale with 'helm upgrade --set replicas=N'"
+  die "the Helm release has replicas=${record[replicas]}, so this pod will not join: scale with 'helm upgrade --set replicas=N'"
 data=/var/lib/kronika/broker-$id
 write_node_file
 if [[ ! -e $data/identity ]]; then

@@ -13,14 +13,14 @@ declare -A record
 # fetch PATH: sets $object; false if there is none. Any other failure ends the script.
 fetch() {
   if object=$(kronika kubernetes "$1" 2>&1); then return; fi
-  [[ $object == *'"reason":"NotFound"'* ]] || die "the API server does not give $1: ${object%%\"data\":*}"
+  [[ $object == *'"reason":"NotFound"'* ]] || die "cannot read $1 from the Kubernetes API server: ${object%%\"data\":*}"
   return 1
 }
 
 # send METHOD PATH JSON
 send() {
   local answer
-  answer=$(kronika kubernetes --method "$1" "$2" <<<"$3") || die "the API server does not take the change: ${answer%%\"data\":*}"
+  answer=$(kronika kubernetes --method "$1" "$2" <<<"$3") || die "the update failed at the Kubernetes API server: ${answer%%\"data\":*}"
 }
 
 # False if there is none.
@@ -33,7 +33,7 @@ read_record() {
   done
 }
 
-need_record() { read_record || die "the Secret $record_name is gone: restore it from a backup"; }
+need_record() { read_record || die "the Secret $record_name is missing: restore it from a backup"; }
 
 # note KEY VALUE
 note() {

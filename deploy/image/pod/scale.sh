@@ -24,10 +24,10 @@ if ((${#leaving[@]} + ${#returning[@]} == 0 && pods <= REPLICAS)); then
 fi
 issue_certificates
 if ! reach "${staying[@]}"; then
-  ((${#leaving[@]} == 0 && pods <= REPLICAS)) || die "no broker answers, so none can leave: see their pods' logs." \
+  ((${#leaving[@]} == 0 && pods <= REPLICAS)) || die "no broker is reachable, so none can be decommissioned: see their pods' logs." \
     "After an uninstall, install with the former number first (replicas=$((${#staying[@]} + ${#leaving[@]})))"
   note replicas "$REPLICAS"
-  say "no broker answers: upgrade once more when they run, to take back the decommission of ${returning[*]}"
+  say "no broker is reachable: upgrade again when they are running, to cancel the decommissioning of ${returning[*]}"
   exit 0
 fi
 note replicas "$REPLICAS"
@@ -40,7 +40,7 @@ for id in "${returning[@]}"; do
   case $(member "$id" state) in
     gone)
       note "broker-$id" gone
-      say "broker $id has left already: delete the pod $CLUSTER-$(ordinal_of "$id"), which then joins as a new broker"
+      say "broker $id is already decommissioned: delete the pod $CLUSTER-$(ordinal_of "$id"), which then joins as a new broker"
       continue
       ;;
     leaving) kronika broker undrain "$id" ;;
@@ -48,7 +48,7 @@ for id in "${returning[@]}"; do
   note "broker-$id" started
 done
 
-stays() { die "broker $1 has not left, so no pod is removed. Mend that and upgrade again, or upgrade with the former replicas"; }
+stays() { die "broker $1 is not decommissioned, so no pod is removed. Fix the cause and upgrade again, or revert the replicas value"; }
 # False: it was never let in. Only the controller can tell that; $members may be old.
 begin_decommission() {
   local told

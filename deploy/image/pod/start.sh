@@ -4,7 +4,7 @@ source "${0%/*}/cluster.sh"
 source "$run/prepared"
 
 ask_to_join() {
-  reach "${others[@]}" || { echo "no other broker answers"; return 1; }
+  reach "${others[@]}" || { echo "no other broker is reachable"; return 1; }
   case $(member "$id" directory) in
     "$1") ;;
     "") kronika broker add "$id" --uuid "$1" --no-wait ;;
@@ -16,12 +16,12 @@ join() {
   local directory refusal
   directory=$(sed -n 's/^directory //p' "$data/identity")
   until refusal=$(ask_to_join "$directory" 2>&1); do
-    waiting "broker $id is not let in yet (${refusal#kronika: }). If that lasts, bring the other brokers back, or decide what to" \
-      "give up, in a pod that has its data: 'kronika cluster recover --dry-run' if most volumes are lost, else" \
+    waiting "broker $id has not joined yet (${refusal#kronika: }). If this persists, start the other brokers, or review the possible" \
+      "data loss from a pod that still has its data: 'kronika cluster recover --dry-run' if most volumes are lost, else" \
       "'kronika broker replace $id --uuid $directory'"
   done
   rm "$data.joining"
-  say "broker $id is let in"
+  say "broker $id has joined the cluster"
 }
 
 if [[ -e $data.joining ]]; then join & fi

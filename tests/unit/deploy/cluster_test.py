@@ -124,9 +124,9 @@ class ClusterTest(unittest.TestCase):
     def test_a_port_that_is_taken_is_found_without_the_brokers_words(self):
         (self.dir / "node1").mkdir(parents=True)
         (self.dir / "node1" / "die").touch()
-        self.assertNotIn("end what has the port", self.start(check=False).stderr)
+        self.assertNotIn("stop the process that uses it", self.start(check=False).stderr)
         with socket.create_server(("127.0.0.1", self.port + 1)):
-            self.assertIn("end what has the port", self.start(check=False).stderr)
+            self.assertIn("stop the process that uses it", self.start(check=False).stderr)
 
     def test_the_one_that_died_is_told_and_not_who_waits_for_it(self):
         for broker, file in ((0, "lists"), (1, "die")):
@@ -146,7 +146,7 @@ class ClusterTest(unittest.TestCase):
         os.kill(ending, signal.SIGKILL)
         said = starting.communicate(timeout=30)[0]
         self.assertEqual(0, starting.returncode, said)
-        self.assertIn("broker 1 was running and has ended: starting it", said)
+        self.assertIn("broker 1 was running but has exited; restarting it", said)
         self.assertNotEqual(ending, self.pid(1))
 
     def test_an_exit_code_appears_whole_on_a_slow_disk(self):
@@ -207,7 +207,7 @@ class ClusterTest(unittest.TestCase):
         (self.dir / "cluster").unlink()
         refused = self.cluster("start", check=False, founding=("-n", "2", "--base-port", str(self.port + 2)))
         self.assertEqual(1, refused.returncode)
-        self.assertIn("that was not completed: remove the folder, or name the same ports", refused.stderr)
+        self.assertRegex(refused.stderr, "incomplete bootstrap for .*: remove the directory, or use the same ports")
         self.start()
 
     def test_settings_reach_the_node_files(self):
