@@ -63,9 +63,8 @@ std::string KeyLines(const OptionDefinition& definition) {
 
 std::string ExampleYaml() {
   std::string out =
-      "# A node file with every key that there is. A line that is commented out shows the "
-      "default.\n"
-      "# KRONIKA_<KEY> in the environment and --set KEY=VALUE win over this file.\n";
+      "# A node configuration file with all keys. Commented-out settings show the defaults.\n"
+      "# KRONIKA_<KEY> environment variables and --set KEY=VALUE override this file.\n";
   for (const auto& definition : OptionTable()) out += KeyLines(definition);
   return out;
 }

@@ -132,7 +132,8 @@ Result<Options> FromAllSources(const Sources& sources) {
 }
 
 Status CheckAdvertised(Options& options) {
-  if (options.listeners.empty()) return Refuse("listeners", "at least one is needed", "");
+  if (options.listeners.empty())
+    return Refuse("listeners", "at least one listener is required", "");
   if (options.advertised_listeners.empty()) options.advertised_listeners = options.listeners;
   for (const auto& advertised : options.advertised_listeners) {
     if (std::ranges::find(options.listeners, advertised.name, &metadata::Listener::name) ==
@@ -144,7 +145,7 @@ Status CheckAdvertised(Options& options) {
       return Refuse(
           "advertised_listeners",
           fmt::format(
-              "clients cannot connect to {}; name the address under which they reach this broker",
+              "clients cannot connect to {}; set the address that they use to reach this broker",
               advertised.address.Describe()),
           "");
     }
@@ -172,7 +173,7 @@ Status CheckPorts(const Options& options) {
     for (auto earlier = all.begin(); earlier != later; ++earlier) {
       if (!Collide(earlier->second, later->second)) continue;
       return Refuse(later->first,
-                    fmt::format("port {} is also that of {}; each needs a port of its own",
+                    fmt::format("port {} is also used by {}; each listener needs its own port",
                                 later->second.port, earlier->first),
                     "");
     }
@@ -185,8 +186,8 @@ Status CheckHeartbeats(const Options& options) {
   if (settings.consumer_session_timeout_ms > settings.consumer_heartbeat_interval_ms) return {};
   return Refuse(
       "broker_defaults.group.consumer.session.timeout.ms",
-      fmt::format("{} ms would end sessions between two heartbeats; give more than "
-                  "group.consumer.heartbeat.interval.ms, {}",
+      fmt::format("{} ms would expire sessions between two heartbeats; it must be greater than "
+                  "group.consumer.heartbeat.interval.ms ({})",
                   settings.consumer_session_timeout_ms, settings.consumer_heartbeat_interval_ms),
       "");
 }
@@ -216,7 +217,7 @@ Result<Options> Load(const Sources& sources) {
 Result<S3Options> LoadStorage(const Sources& sources) {
   KRONIKA_ASSIGN(auto options, FromAllSources(sources));
   if (options.storage.configured()) return std::move(options.storage);
-  return Refuse("storage_url", "is not set; name a bucket as s3://BUCKET/PREFIX", "");
+  return Refuse("storage_url", "is not set; specify a bucket as s3://BUCKET/PREFIX", "");
 }
 
 }  // namespace kronika::config

@@ -81,7 +81,8 @@ MemoryBudget DivideMemory(const Options& options, std::uint64_t usable_bytes) {
   } else if (out.reserved < kReservedBytesMin) {
     out.warning = fmt::format(
         "caches and buffers may take {} MiB, but the memory budget is {} MiB; raise "
-        "memory_budget_bytes or the memory limit, or lower the sizes that the node file sets",
+        "memory_budget_bytes or the memory limit, or lower the sizes in the node configuration "
+        "file",
         (sum + kReservedBytesMin) >> 20, out.total >> 20);
   }
   return out;

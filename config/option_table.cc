@@ -70,7 +70,7 @@ Status SetListeners(std::vector<metadata::Listener>& field, std::string_view tex
     KRONIKA_TRY(CheckListenerName(name));
     KRONIKA_ASSIGN(auto address, ParseAddress(part.substr(cut + 3)));
     if (std::ranges::find(field, name, &metadata::Listener::name) != field.end()) {
-      return RefuseValue(fmt::format("listener {} is there twice", name));
+      return RefuseValue(fmt::format("listener {} is specified twice", name));
     }
     field.push_back({.name = std::string(name), .address = std::move(address)});
     return {};
@@ -87,7 +87,7 @@ Status SetPeers(std::vector<Peer>& field, std::string_view text) {
     KRONIKA_ASSIGN(auto address, ParseAddress(part.substr(at + 1)));
     const BrokerId broker{static_cast<std::int32_t>(id)};
     if (std::ranges::find(field, broker, &Peer::broker) != field.end()) {
-      return RefuseValue(fmt::format("broker {} is there twice", broker.value));
+      return RefuseValue(fmt::format("broker {} is specified twice", broker.value));
     }
     field.push_back({.broker = broker, .address = std::move(address)});
     return {};
@@ -133,12 +133,13 @@ Status SetConfigs(metadata::ConfigMap& field, std::string_view text,
 
 constexpr OptionDefinition kTable[] = {
     {"node_id", "integer", "(required)", "1 to 2147483647",
-     "This broker's number; no other broker of the cluster has it.",
+     "ID of this broker. Must be unique in the cluster.",
      [](Options& o, std::string_view text) {
        return SetCount(o.node_id.value, text, {1, 0x7fffffff});
      }},
     {"rack", "text", "", "any text",
-     "Where the broker stands, also as zone/host. Replicas are spread over racks. Empty: none.",
+     "Rack of this broker, optionally as zone/host. Replicas are spread across racks. Empty: no "
+     "rack.",
      [](Options& o, std::string_view text) -> Status {
        // It becomes a string of protobuf, which would never be understood.
        if (!IsUtf8(text))
@@ -147,23 +148,25 @@ constexpr OptionDefinition kTable[] = {
        o.rack = text;
        return {};
      }},
-    {"data_dir", "text", "(required)", "a folder",
-     "Journal, segments and state. Made ready by `kronika format`.",
+    {"data_dir", "text", "(required)", "a directory",
+     "Directory for the journal (the write-ahead log), log segments and metadata. Initialize it "
+     "with `kronika format`.",
      [](Options& o, std::string_view text) { return SetPath(o.data_dir, text); }},
     {"listeners", "list", "PLAINTEXT://127.0.0.1:9092", "NAME://HOST:PORT",
-     "Where Kafka clients are listened for.",
+     "Addresses on which the broker listens for Kafka clients.",
      [](Options& o, std::string_view text) { return SetListeners(o.listeners, text); }},
     {"advertised_listeners", "list", "", "NAME://HOST:PORT",
-     "What clients are told to connect to, by listener name. Empty: the same as listeners. An "
-     "address that can only be "
-     "listened on (0.0.0.0) is refused.",
+     "Addresses that clients use to connect, by listener name. Empty: the same as listeners. "
+     "Wildcard addresses such as 0.0.0.0 are rejected.",
      [](Options& o, std::string_view text) { return SetListeners(o.advertised_listeners, text); }},
     {"peer_listener", "address", "127.0.0.1:9192", "HOST:PORT",
-     "Where other brokers are listened for; 0.0.0.0:9192 if they are on other hosts.",
+     "Address on which the broker listens for other brokers. Use 0.0.0.0:9192 if they run on other "
+     "hosts.",
      [](Options& o, std::string_view text) { return SetAddress(o.peer_listener, text); }},
     {"peer_transport", "choice", "sockets", "sockets, accept_grpc, grpc",
-     "How other brokers are dialled. grpc passes proxies that route HTTP/2, and costs more. A "
-     "running cluster goes through accept_grpc, with a rolling restart for each step.",
+     "Transport for inter-broker connections. grpc works through HTTP/2 proxies, but has more "
+     "overhead. To switch a running cluster, set accept_grpc first, with a rolling restart for "
+     "each step.",
      [](Options& o, std::string_view text) {
        return SetChoice(o.peer_transport, text,
                         {{"sockets", PeerTransport::kSockets},
@@ -171,11 +174,11 @@ constexpr OptionDefinition kTable[] = {
                          {"grpc", PeerTransport::kGrpc}});
      }},
     {"admin_listener", "address", "127.0.0.1:9644", "HOST:PORT",
-     "Where /livez, /readyz, /metrics, /v1/status and /console/ are.",
+     "Address of the admin HTTP server: /livez, /readyz, /metrics, /v1/status and /console/.",
      [](Options& o, std::string_view text) { return SetAddress(o.admin_listener, text); }},
     {"console", "choice", "local", "local, open, off",
-     "Who may see the web console, which shows records: this machine (local), "
-     "everybody who reaches admin_listener (open), or nobody (off).",
+     "Who can access the web console, which displays records: this machine only (local), anyone "
+     "who can reach admin_listener (open), or nobody (off).",
      [](Options& o, std::string_view text) {
        return SetChoice(o.console, text,
                         {{"local", ConsoleMode::kLocal},
@@ -183,32 +186,31 @@ constexpr OptionDefinition kTable[] = {
                          {"off", ConsoleMode::kOff}});
      }},
     {"console_hosts", "list", "", "HOST",
-     "More host names under which browsers may open the console, such as that of a proxy.",
+     "Additional host names under which browsers may open the console, such as that of a proxy.",
      [](Options& o, std::string_view text) { return SetHosts(o.console_hosts, text); }},
     {"cluster_peers", "list", "", "ID@HOST:PORT",
-     "Where other brokers are, if they are not found under the addresses of the founding text and "
-     "of "
-     "the cluster, which are tried, too. This broker's own entry is what the others are told.",
+     "Addresses of other brokers, tried in addition to those in the founding text and the cluster "
+     "metadata. This broker's own entry is the address that it advertises to the others.",
      [](Options& o, std::string_view text) { return SetPeers(o.cluster_peers, text); }},
     {"durability", "choice", "fsync", "fsync",
-     "A record is acknowledged when it is on the disks of a majority.",
+     "With fsync, a record is acknowledged once a quorum of its replicas has synced it to disk.",
      [](Options& o, std::string_view text) {
        return SetChoice(o.durability, text, (const Named<std::string>[]){{"fsync", "fsync"}});
      }},
-    {"journal_files", "integer", "8", "4 to 1024", "Files of the journal; its size is fixed.",
+    {"journal_files", "integer", "8", "4 to 1024",
+     "Number of files in the journal (the write-ahead log), whose total size is fixed.",
      [](Options& o, std::string_view text) { return SetCount(o.journal_files, text, {4, 1024}); }},
     {"journal_file_bytes", "size", "64MiB", "16MiB to 1GiB",
-     "Size of one journal file. A record batch can be 5/8 of it at most, and about a twelfth of "
-     "the "
-     "journal.",
+     "Size of one journal file. A record batch is limited to 5/8 of this size, and to about a "
+     "twelfth of the whole journal.",
      [](Options& o, std::string_view text) -> Status {
        KRONIKA_TRY(SetSize(o.journal_file_bytes, text, {16 * kMiB, kGiB}));
        if (o.journal_file_bytes % kMiB == 0) return {};
        return RefuseValue(fmt::format("{} is not a whole number of MiB", text));
      }},
     {"journal_io", "choice", "auto", "auto, uring, thread",
-     "How the journal is written: io_uring, or a thread with pwritev and fdatasync. auto takes the "
-     "first that works.",
+     "I/O method for journal writes: io_uring, or a thread that calls pwritev and fdatasync. auto "
+     "uses io_uring if it is available.",
      [](Options& o, std::string_view text) {
        return SetChoice(o.journal_io, text,
                         {{"auto", JournalIo::kAuto},
@@ -216,58 +218,61 @@ constexpr OptionDefinition kTable[] = {
                          {"thread", JournalIo::kThread}});
      }},
     {"slow_sync_ms", "integer", "10", "0 to 60000",
-     "While syncs of the journal take longer than this, consumers' reads from the disk are slowed. "
-     "0: never.",
+     "Consumers' disk reads are throttled while journal syncs take longer than this. 0 disables "
+     "the throttling.",
      [](Options& o, std::string_view text) { return SetCount(o.slow_sync_ms, text, {0, 60000}); }},
     {"memory_budget_bytes", "size", "auto", "auto, or 256MiB to 1024GiB",
-     "Memory for requests, fetches, caches and replication together. auto: three quarters of the "
-     "container's limit, or of the machine's memory.",
+     "Total memory for requests, fetches, caches and replication. auto is three quarters of the "
+     "container's memory limit, or of the machine's memory.",
      [](Options& o, std::string_view text) {
        return SetSizeOrAuto(o.memory_budget_bytes, text, {256 * kMiB, 1024 * kGiB});
      }},
     {"tail_cache_bytes", "size", "auto", "auto, or 16MiB to 1024GiB",
-     "Memory for the newest records of all partitions. auto: 256MiB, less in a small budget.",
+     "Size of the cache for the newest records of all partitions. auto is 256MiB, or less if the "
+     "memory budget is small.",
      [](Options& o, std::string_view text) {
        return SetSizeOrAuto(o.tail_cache_bytes, text, {16 * kMiB, 1024 * kGiB});
      }},
     {"disk_reserve_bytes", "size", "1GiB", "0 to 1024GiB",
-     "Records are refused by the partitions that this broker leads (KAFKA_STORAGE_ERROR) while "
-     "less "
-     "than this is free on the disk of data_dir; reads go on.",
+     "Minimum free disk space for data_dir. Below it, partitions led by this broker reject produce "
+     "requests with KAFKA_STORAGE_ERROR; reads continue.",
      [](Options& o, std::string_view text) {
        return SetSize(o.disk_reserve_bytes, text, {0, 1024 * kGiB});
      }},
     {"workers", "integer", "auto", "auto, or 1 to 64",
-     "Threads that serve clients and other brokers. One decides; the others read, encrypt and send "
-     "what is large, and as many again check producers' batches. auto: half of the usable cores, 8 "
-     "at most.",
+     "Number of threads that serve clients and other brokers. One runs the broker's logic; the "
+     "others read, encrypt and send large messages, and as many again validate produced batches. "
+     "auto is half of the available cores, at most 8.",
      &SetWorkers},
     {"allow_insecure", "list", "false", "true, false, or names of listeners, peer, admin",
-     "The ports that may listen beyond this machine although they lack encryption or login.",
+     "Listeners that may accept connections from other machines without encryption or "
+     "authentication.",
      &SetAllowInsecure},
     {"listener_protocols", "list", "", "NAME:PROTOCOL",
-     "What each listener speaks: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. A listener with one "
-     "of these names needs no entry; any other without an entry speaks PLAINTEXT.",
+     "Security protocol of each listener: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. A listener "
+     "named after a protocol needs no entry; any other defaults to PLAINTEXT.",
      &SetListenerProtocols},
     {"tls_certificate", "text", "", "a PEM file",
-     "The certificate that clients see, followed by its intermediates. All files of certificates "
-     "and keys are read again when they change.",
+     "Server certificate presented to clients, followed by its intermediate certificates. All "
+     "certificate and key files are reloaded when they change.",
      &SetKeyFile<&Options::tls_certificate>},
-    {"tls_key", "text", "", "a PEM file", "The private key of tls_certificate, without a password.",
+    {"tls_key", "text", "", "a PEM file", "Unencrypted private key for tls_certificate.",
      &SetKeyFile<&Options::tls_key>},
     {"tls_client_authority", "text", "", "a PEM file",
-     "The authorities that issue clients' certificates.",
+     "CA certificates used to verify client certificates (mTLS).",
      &SetKeyFile<&Options::tls_client_authority>},
     {"tls_client_auth", "list", "none", "none, requested, required, also as NAME:VALUE",
-     "Whether clients show a certificate. A value without a listener's name holds for all SSL "
-     "listeners, not for SASL_SSL.",
+     "Whether clients must present a certificate (mTLS). A value without a listener name applies "
+     "to all SSL listeners, but not to SASL_SSL listeners.",
      &SetClientAuth},
     {"tls_principal_rules", "list", "DEFAULT", "DEFAULT, RULE:PATTERN/REPLACEMENT/[L|U]",
-     "How a certificate's subject becomes a user's name, as Kafka's ssl.principal.mapping.rules.",
+     "Rules that map a certificate's subject to a user name, as in Kafka's "
+     "ssl.principal.mapping.rules.",
      &SetPrincipalRules},
     {"peer_tls", "choice", "off", "off, accept, dial, require",
-     "TLS between brokers. A running cluster takes the values in this order, with a rolling "
-     "restart for each; only require keeps strangers out.",
+     "Mutual TLS (mTLS) between brokers. To enable it in a running cluster, set accept, dial and "
+     "require in turn, with a rolling restart for each. Only require rejects unauthenticated "
+     "connections.",
      [](Options& o, std::string_view text) {
        return SetChoice(o.peer_tls, text,
                         {{"off", PeerTls::kOff},
@@ -276,114 +281,126 @@ constexpr OptionDefinition kTable[] = {
                          {"require", PeerTls::kRequire}});
      }},
     {"peer_tls_certificate", "text", "", "a PEM file",
-     "The certificate that other brokers see. It names the cluster and this broker.",
+     "Certificate presented to other brokers. It identifies the cluster and this broker.",
      &SetKeyFile<&Options::peer_tls_certificate>},
-    {"peer_tls_key", "text", "", "a PEM file",
-     "The private key of peer_tls_certificate, without a password.",
+    {"peer_tls_key", "text", "", "a PEM file", "Unencrypted private key for peer_tls_certificate.",
      &SetKeyFile<&Options::peer_tls_key>},
     {"peer_tls_authority", "text", "", "a PEM file",
-     "The authorities that issue brokers' certificates, and no others.",
+     "CA certificates used to verify other brokers. These CAs must issue broker certificates only.",
      &SetKeyFile<&Options::peer_tls_authority>},
     {"admin_tls", "boolean", "false", "true, false",
-     "Whether admin_listener speaks HTTPS, with tls_certificate.",
+     "Whether admin_listener serves HTTPS, using tls_certificate.",
      [](Options& o, std::string_view text) {
        return SetChoice(o.admin_tls, text, {{"true", true}, {"false", false}});
      }},
     {"admin_login", "choice", "auto", "auto, required",
-     "When admin_listener demands a login: while rights are enforced (auto), or always.",
+     "When admin_listener requires authentication: while ACLs are enforced (auto), or always "
+     "(required).",
      [](Options& o, std::string_view text) {
        return SetChoice(o.admin_login, text,
                         {{"auto", AdminLogin::kAuto}, {"required", AdminLogin::kRequired}});
      }},
     {"sasl_mechanisms", "list", "", "SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER",
-     "How clients may log in; PLAIN and OAUTHBEARER over TLS only. Empty: the first three, and "
-     "OAUTHBEARER if oauth_keys is set.",
+     "Enabled SASL mechanisms. PLAIN and OAUTHBEARER are offered over TLS only. Empty: both SCRAM "
+     "mechanisms and PLAIN, plus OAUTHBEARER if oauth_keys is set.",
      &SetSaslMechanisms},
-    {"oauth_keys", "text", "", "a JWKS file", "The public keys with which tokens are checked.",
+    {"oauth_keys", "text", "", "a JWKS file", "Public keys used to verify OAuth tokens.",
      &SetKeyFile<&Options::oauth_keys>},
-    {"oauth_issuer", "text", "", "any text", "What a token's iss claim must be.",
+    {"oauth_issuer", "text", "", "any text", "Required value of an OAuth token's iss claim.",
      &SetText<&Options::oauth_issuer>},
-    {"oauth_audience", "text", "", "any text", "What a token's aud claim must name.",
-     &SetText<&Options::oauth_audience>},
+    {"oauth_audience", "text", "", "any text",
+     "Audience that an OAuth token's aud claim must contain.", &SetText<&Options::oauth_audience>},
     {"oauth_algorithms", "list", "", "RS, PS or ES with 256, 384 or 512",
-     "The signatures that a token may have, such as RS256.", &SetOauthAlgorithms},
+     "Accepted signature algorithms for OAuth tokens, such as RS256.", &SetOauthAlgorithms},
     {"oauth_principal_claim", "text", "sub", "any text",
-     "The claim of a token that holds the user's name.", &SetText<&Options::oauth_principal_claim>},
+     "OAuth token claim that contains the user name.", &SetText<&Options::oauth_principal_claim>},
     {"super_users", "list", "", "User:NAME",
-     "The principals that have every right on this broker, whatever the ACLs say.", &SetSuperUsers},
+     "Principals that are authorized for all operations on this broker, regardless of ACLs.",
+     &SetSuperUsers},
     {"login_timeout_seconds", "integer", "30", "1 to 3600",
-     "A connection that has not finished its TLS handshake and login in this time is closed.",
+     "Time allowed for the TLS handshake and authentication before a connection is closed.",
      [](Options& o, std::string_view text) {
        return SetCount(o.login_timeout_seconds, text, {1, 3600});
      }},
     {"logins_per_address", "integer", "1000", "1 to 10000",
-     "Most connections from one address that have not finished handshake and login.",
+     "Maximum number of connections from one IP address that have not yet completed the TLS "
+     "handshake and authentication.",
      [](Options& o, std::string_view text) {
        return SetCount(o.logins_per_address, text, {1, 10'000});
      }},
     {"login_rate_per_address", "integer", "1000", "1 to 1000000",
-     "Most new connections a second from one address to listeners with TLS or login.",
+     "Maximum number of new connections per second from one IP address to listeners with TLS or "
+     "SASL.",
      [](Options& o, std::string_view text) {
        return SetCount(o.login_rate_per_address, text, {1, 1'000'000});
      }},
     {"storage_url", "text", "", "s3://BUCKET/PREFIX",
-     "The bucket for tiered storage, the same on all brokers. Empty: none.", &SetStorageUrl},
+     "Bucket and prefix for tiered storage. Must be the same on all brokers. Empty: no tiered "
+     "storage.",
+     &SetStorageUrl},
     {"storage_endpoint", "text", "", "http(s)://HOST:PORT",
-     "The store's S3 API. Empty: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, or Amazon's in the region.",
+     "S3 endpoint of the object store. Empty: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, or the "
+     "region's Amazon S3 endpoint.",
      &SetStorageEndpoint<&S3Options::endpoint>},
     {"storage_region", "text", "", "a region",
      "The bucket's region. Empty: AWS_REGION, AWS_DEFAULT_REGION, or us-east-1.",
      &SetStorageText<&S3Options::region>},
     {"storage_path_style", "choice", "auto", "auto, true, false",
-     "Whether the bucket's name goes into the path, and not before the host. auto: if an endpoint "
-     "is given, or the name has a dot.",
+     "Whether to use path-style instead of virtual-hosted-style URLs. auto uses path style if an "
+     "endpoint is set or the bucket name contains a dot.",
      [](Options& o, std::string_view text) {
        return SetChoice(o.storage.path_style, text,
                         {{"auto", std::nullopt}, {"true", true}, {"false", false}});
      }},
     {"storage_ca_file", "text", "", "a PEM file",
-     "The authorities of the store's certificate. Empty: AWS_CA_BUNDLE, or the system's.",
+     "CA certificates used to verify the object store. Empty: AWS_CA_BUNDLE, or the system's trust "
+     "store.",
      &SetStorageFile<&S3Options::ca_file>},
     {"storage_encryption", "text", "", "AES256, aws:kms or aws:kms:dsse",
-     "The server-side encryption that uploads ask for. Empty: the bucket's default.",
+     "Server-side encryption requested for uploads. Empty: the bucket's default.",
      &SetStorageText<&S3Options::encryption>},
     {"storage_encryption_kms_key", "text", "", "a key's id, alias or ARN",
-     "The KMS key for storage_encryption. Empty: the store chooses one.",
+     "KMS key for storage_encryption. Empty: the object store's default key.",
      &SetStorageText<&S3Options::kms_key>},
     {"storage_credentials_file", "text", "", "a file",
-     "The bucket's keys, as AWS's credentials file or an env file; it may change at any time. If "
-     "no source of keys is set, the AWS_* variables count.",
+     "Credentials for the bucket, as an AWS credentials file or an env file. Changes need no "
+     "restart. If no source of credentials is configured, the AWS_* environment variables are "
+     "used.",
      &SetStorageFile<&S3Options::credentials_file>},
     {"storage_web_identity_file", "text", "", "a file",
-     "A web identity token, which is exchanged for the keys of storage_role_arn.",
+     "File with a web identity token, which is exchanged for temporary credentials of "
+     "storage_role_arn.",
      &SetStorageFile<&S3Options::web_identity_file>},
     {"storage_role_arn", "text", "", "an ARN",
-     "The role for the web identity token. Empty: AWS_ROLE_ARN.",
+     "IAM role to assume with the web identity token. Empty: AWS_ROLE_ARN.",
      &SetStorageText<&S3Options::role_arn>},
     {"storage_sts_endpoint", "text", "", "http(s)://HOST:PORT",
-     "Where that token is exchanged. Empty: AWS_ENDPOINT_URL_STS, AWS_ENDPOINT_URL, or Amazon's.",
+     "STS endpoint at which the web identity token is exchanged. Empty: AWS_ENDPOINT_URL_STS, "
+     "AWS_ENDPOINT_URL, or AWS STS.",
      &SetStorageEndpoint<&S3Options::sts_endpoint>},
     {"storage_instance_metadata", "text", "", "http(s)://HOST:PORT",
-     "The service that has the keys of this instance's role; on EC2 http://169.254.169.254. "
-     "Empty: none is asked.",
+     "Instance metadata service that provides credentials for this instance's IAM role; on EC2, "
+     "http://169.254.169.254. Empty: not used.",
      &SetStorageEndpoint<&S3Options::instance_metadata>},
     {"storage_timeout_seconds", "integer", "60", "1 to 3600",
-     "The time for one upload or other request to the store, with its retries.",
+     "Timeout for one upload or other request to the object store, including retries.",
      [](Options& o, std::string_view text) -> Status {
        KRONIKA_ASSIGN(const auto seconds, ParseCount(text, {1, 3600}));
        o.storage.timeout = std::chrono::seconds(seconds);
        return {};
      }},
     {"storage_cache_bytes", "size", "auto", "auto, or 32MiB to 1024GiB",
-     "Memory for records that were read from the bucket. auto: 256MiB, less in a small budget.",
+     "Size of the cache for records read from the bucket. auto is 256MiB, or less if the memory "
+     "budget is small.",
      [](Options& o, std::string_view text) {
        return SetSizeOrAuto(o.storage_cache_bytes, text, {32 * kMiB, 1024 * kGiB});
      }},
     {"log_file", "text", "", "a file",
-     "Where log lines are added. SIGHUP opens it again, for who rotates it. Empty: standard error.",
+     "File to which the broker appends log messages. SIGHUP reopens it, for log rotation. Empty: "
+     "standard error.",
      [](Options& o, std::string_view text) { return SetPath(o.log_file, text); }},
     {"log_level", "choice", "info", "trace, debug, info, warn, error, off",
-     "The least important line that is written.",
+     "Minimum severity of the messages that are logged.",
      [](Options& o, std::string_view text) {
        return SetChoice(o.log_level, text,
                         {{"trace", LogLevel::kTrace},
@@ -393,18 +410,19 @@ constexpr OptionDefinition kTable[] = {
                          {"error", LogLevel::kError},
                          {"off", LogLevel::kOff}});
      }},
-    {"log_format", "choice", "text", "text, json", "Lines for people, or one JSON object a line.",
+    {"log_format", "choice", "text", "text, json",
+     "Format of log messages: plain text, or one JSON object per line.",
      [](Options& o, std::string_view text) {
        return SetChoice(o.log_format, text,
                         {{"text", LogFormat::kText}, {"json", LogFormat::kJson}});
      }},
     {"topic_defaults", "map", "", "Kafka's topic config names",
-     "What topics have that do not set it themselves.",
+     "Default configs for topics that do not override them.",
      [](Options& o, std::string_view text) {
        return SetConfigs(o.topic_defaults, text, metadata::TopicConfigs());
      }},
     {"broker_defaults", "map", "", "Kafka's broker config names",
-     "Behaviour of the broker, under Kafka's names.",
+     "Broker configs, under the names that Kafka uses.",
      [](Options& o, std::string_view text) {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},

@@ -14,71 +14,73 @@ using metadata::ConfigEffect;
 
 constexpr std::string_view kNodeFile = R"(# Configure
 
-## The node file
+## The node configuration file
 
-A broker reads its node file, in YAML, when it starts. `KRONIKA_<KEY>` in the environment and
-`--set KEY=VALUE` win over the file. With them, `kronika format` and `kronika start` need no file.
+A broker reads its node configuration file, in YAML, at startup. `KRONIKA_<KEY>` environment
+variables and `--set KEY=VALUE` override the file. If they supply the required keys,
+`kronika format` and `kronika start` need no file.
 
 ```sh
 kronika config example >kronika.yaml
 kronika config check kronika.yaml
 ```
 
-A `server.properties` of Apache Kafka serves as a node file, too: the start lists what it ignores,
-with the reason. Keys that Kafka does not have are written there as `kronika.KEY=VALUE`.
+You can also use an Apache Kafka `server.properties` file. At startup, the broker lists the
+properties that it ignores, and why. Write Kronika's own keys there as `kronika.KEY=VALUE`.
 
-| key | default | values | what it does |
+| key | default | values | description |
 |---|---|---|---|
 )";
 
 constexpr std::string_view kTopics = R"(
-## Configs with Kafka's names
+## Kafka configs
 
-Every config that can be set, what it does here, and what is refused. The tables behind this page
-also give the help, the example node file and the answers of DescribeConfigs. A value of the wrong
-kind, an unknown name, and a value that asks for something that is not done are refused with the
-reason.
+The following tables list the topic, group and broker configs. Unknown names and invalid or
+unsupported values are rejected with an explanation.
 
-* `kronika topic create -c KEY=VALUE`, `kronika topic alter` and Kafka's `kafka-configs.sh` set a
-  topic's.
-* `kronika config set KEY=VALUE` sets a broker's while the cluster runs, for all brokers or with
-  `--broker ID` for one. It wins over the node file (`broker_defaults`, and `topic_defaults` by the
-  topics' names), and `--reset KEY` takes it back.
-* `kronika config list` shows what was set for every broker, with `--all` the defaults, too, and
-  `kronika config get KEY` single ones.
+* Set topic configs with `kronika topic create -c KEY=VALUE`, `kronika topic alter` or
+  `kafka-configs.sh`.
+* Set dynamic broker configs with `kronika config set KEY=VALUE`, for all brokers or, with
+  `--broker ID`, for one. They override `broker_defaults` and `topic_defaults` (which uses topic
+  config names) in the node configuration file. `--reset KEY` removes an override.
+* `kronika config list` shows the configs set for each broker, and `--all` adds the defaults.
+  `kronika config get KEY` shows a single config.
 
 ## Topics
 
-"No effect" is taken because tools send it, and reads back as it was set. The default of all topics
-is the broker config that is named, and counts at once.
+Configs marked "no effect" are accepted and stored for compatibility with Kafka tools. The last
+column names the broker config that sets the default for all topics; a change applies immediately.
 
-| config | default | effect | what it does | set for all topics by |
+| config | default | effect | description | broker default |
 |---|---|---|---|---|
 )";
 
 constexpr std::string_view kGroups = R"(
 ## Groups
 
-`kronika group config GROUP KEY=VALUE` and `kafka-configs.sh --group GROUP` set
-[a group's configs](groups.md#configs-of-a-group). [Queues](queues.md) explains those of share
-groups, and the two that their topics can have: `errors.deadletterqueue.group.enable` and
-`kronika.delivery.headers`.
+Set [group configs](../develop/groups.md#configs-of-a-group) with
+`kronika group config GROUP KEY=VALUE` or `kafka-configs.sh --group GROUP`.
+[Queues](../develop/queues.md) explains the share group configs and two related topic configs,
+`errors.deadletterqueue.group.enable` and `kronika.delivery.headers`.
 
-| config | default | effect | what it does |
+| config | default | effect | description |
 |---|---|---|---|
 )";
 
 constexpr std::string_view kBrokers = R"(
 ## Brokers
 
-| config | default | changes | what it does |
+Configs marked "dynamic" can be changed while the cluster runs. Set those marked "restart" under
+`broker_defaults` in the node configuration file, and restart the broker.
+
+| config | default | update mode | description |
 |---|---|---|---|
 )";
 
 constexpr std::string_view kRefused = R"(
-## Refused while the cluster runs
+## Kafka configs that cannot be set dynamically
 
-| config | the answer |
+| config | reason or alternative |
 |---|---|
 )";
 
@@ -107,7 +109,7 @@ std::string Default(const auto& definition) {
 std::string What(const ConfigDefinition& config) {
   const bool only = !config.one_of.empty() && config.one_of.find(',') == std::string_view::npos;
   return Cell(config.documentation) +
-         (only ? fmt::format(" Any value but `{}` is refused.", config.one_of) : "");
+         (only ? fmt::format(" Any value but `{}` is rejected.", config.one_of) : "");
 }
 
 }  // namespace
@@ -130,7 +132,7 @@ std::string ConfigPage() {
   out += kBrokers;
   for (const auto& config : metadata::BrokerConfigs()) {
     out += fmt::format("| `{}` | {} | {} | {} |\n", config.name, Default(config),
-                       metadata::IsDynamicBrokerConfig(config.name) ? "at once" : "node file",
+                       metadata::IsDynamicBrokerConfig(config.name) ? "dynamic" : "restart",
                        What(config));
   }
   out += kRefused;

@@ -47,7 +47,7 @@ Status CheckNames(const Options& options) {
         !options.listener_protocols.contains(name))
       return RefuseKey(
           "listener_protocols",
-          fmt::format("name the protocol of listener {0}, such as {0}:SASL_SSL", name));
+          fmt::format("specify the protocol of listener {0}, such as {0}:SASL_SSL", name));
   }
   for (const auto& [name, auth] : options.tls_client_auth) {
     if (!name.empty()) {
@@ -55,10 +55,9 @@ Status CheckNames(const Options& options) {
       if (!UsesTls(options.ProtocolOf(name)))
         return RefuseKey("tls_client_auth", fmt::format("listener {} has no TLS", name));
     } else if (auth == ClientAuth::kRequired && !Speaks(options, SecurityProtocol::kSsl)) {
-      return RefuseKey(
-          "tls_client_auth",
-          "'required' alone holds for SSL listeners, and there is none; for a SASL_SSL "
-          "listener write NAME:required");
+      return RefuseKey("tls_client_auth",
+                       "'required' without a listener name applies to SSL listeners, and there is "
+                       "none; for a SASL_SSL listener write NAME:required");
     }
   }
   return {};
@@ -66,7 +65,7 @@ Status CheckNames(const Options& options) {
 
 Status NeedPair(const Options& options, std::string_view by) {
   KRONIKA_TRY(Need("tls_certificate", options.tls_certificate,
-                   fmt::format("{}; `kronika cert create` makes one", by)));
+                   fmt::format("{}; `kronika cert create` generates one", by)));
   return Need("tls_key", options.tls_key, by);
 }
 
@@ -80,7 +79,7 @@ Status CheckTls(const Options& options) {
   if (options.admin_tls) KRONIKA_TRY(NeedPair(options, "admin_tls"));
   if (options.peer_tls == PeerTls::kOff) return {};
   KRONIKA_TRY(Need("peer_tls_certificate", options.peer_tls_certificate,
-                   "peer_tls; `kronika cert create` makes one"));
+                   "peer_tls; `kronika cert create` generates one"));
   KRONIKA_TRY(Need("peer_tls_key", options.peer_tls_key, "peer_tls"));
   return Need("peer_tls_authority", options.peer_tls_authority, "peer_tls");
 }
@@ -116,12 +115,12 @@ struct Port {
 Status CheckExposure(const Options& options, const Port& port) {
   if (port.address.loopback() || (port.encrypted && port.login)) return {};
   if (options.allow_insecure || Has(options.allow_insecure_on, port.name)) return {};
-  std::string_view missing = port.encrypted ? "login" : "encryption";
-  if (!port.encrypted && !port.login) missing = "encryption or login";
+  std::string_view missing = port.encrypted ? "authentication" : "encryption";
+  if (!port.encrypted && !port.login) missing = "encryption or authentication";
   return RefuseKey(
       port.key,
-      fmt::format("{} is reachable from other machines, without {}; {}. If that is meant, add {} "
-                  "to allow_insecure, or say 'allow_insecure: true' for all ports",
+      fmt::format("{} is reachable from other machines, without {}; {}. If this is intended, add "
+                  "{} to allow_insecure, or set 'allow_insecure: true' for all ports",
                   port.address.Describe(), missing, port.advice, port.name));
 }
 
@@ -129,13 +128,13 @@ Status CheckExposure(const Options& options) {
   for (const auto& listener : options.listeners) {
     const SecurityProtocol protocol = options.ProtocolOf(listener.name);
     const bool certified = options.ClientAuthOf(listener.name) == ClientAuth::kRequired;
-    KRONIKA_TRY(CheckExposure(
-        options, {.key = "listeners",
-                  .name = listener.name,
-                  .address = listener.address,
-                  .encrypted = UsesTls(protocol),
-                  .login = UsesSasl(protocol) || certified,
-                  .advice = "SASL_SSL has both, as has SSL with 'tls_client_auth: required'"}));
+    KRONIKA_TRY(CheckExposure(options,
+                              {.key = "listeners",
+                               .name = listener.name,
+                               .address = listener.address,
+                               .encrypted = UsesTls(protocol),
+                               .login = UsesSasl(protocol) || certified,
+                               .advice = "use SASL_SSL, or SSL with 'tls_client_auth: required'"}));
   }
   const bool peers = options.peer_tls == PeerTls::kRequire;
   KRONIKA_TRY(CheckExposure(options, {.key = "peer_listener",
@@ -143,14 +142,13 @@ Status CheckExposure(const Options& options) {
                                       .address = options.peer_listener,
                                       .encrypted = peers,
                                       .login = peers,
-                                      .advice = "'peer_tls: require' gives both"}));
-  return CheckExposure(options,
-                       {.key = "admin_listener",
-                        .name = "admin",
-                        .address = options.admin_listener,
-                        .encrypted = options.admin_tls,
-                        .login = options.admin_login == AdminLogin::kRequired,
-                        .advice = "'admin_tls: true' with 'admin_login: required' gives both"});
+                                      .advice = "set 'peer_tls: require'"}));
+  return CheckExposure(options, {.key = "admin_listener",
+                                 .name = "admin",
+                                 .address = options.admin_listener,
+                                 .encrypted = options.admin_tls,
+                                 .login = options.admin_login == AdminLogin::kRequired,
+                                 .advice = "set 'admin_tls: true' and 'admin_login: required'"});
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ Result<std::size_t> IndexIn(std::span<const std::string_view> names, std::string
     if (InCapitals(names[i]) == InCapitals(text)) return i;
     all.append(i == 0 ? "" : ", ").append(names[i]);
   }
-  return RefuseSecurityValue(fmt::format("'{}' is none of {}", text, all));
+  return RefuseSecurityValue(fmt::format("'{}' is not one of {}", text, all));
 }
 
 Status SetNames(std::vector<std::string>& field, std::string_view text,
@@ -58,7 +58,7 @@ Status SetByListener(std::map<std::string, Choice, std::less<>>& field, std::str
     KRONIKA_ASSIGN(const auto index, IndexIn(choices, part));
     if (!field.emplace(name, static_cast<Choice>(index)).second)
       return RefuseSecurityValue(
-          fmt::format("{} is there twice", name.empty() ? "a value without NAME:" : name));
+          fmt::format("{} is specified twice", name.empty() ? "a value without NAME:" : name));
   }
   return {};
 }
@@ -71,7 +71,7 @@ Status CheckListenerName(std::string_view name) {
   });
   if (shape) return {};
   return RefuseSecurityValue(
-      fmt::format("a listener's name has capital letters, digits and _: '{}'", name));
+      fmt::format("a listener name may contain only capital letters, digits and _: '{}'", name));
 }
 
 Status SetAllowInsecure(Options& options, std::string_view text) {
@@ -82,7 +82,7 @@ Status SetAllowInsecure(Options& options, std::string_view text) {
   for (const std::string_view part : PartsOf(text)) {
     if (part != "peer" && part != "admin" && !CheckListenerName(part))
       return RefuseSecurityValue(
-          fmt::format("'{}' is none of true, false, a listener's name, peer, admin", part));
+          fmt::format("'{}' is not true, false, a listener name, peer or admin", part));
     options.allow_insecure_on.emplace_back(part);
   }
   return {};
@@ -95,8 +95,8 @@ Status SetListenerProtocols(Options& options, std::string_view text) {
       return RefuseSecurityValue(fmt::format("'{}' is not NAME:PROTOCOL", Name(protocol)));
     if (ParseSecurityProtocol(name).value_or(protocol) != protocol)
       return RefuseSecurityValue(
-          fmt::format("a listener named {0} speaks {0}; add one of another name for {1}", name,
-                      Name(protocol)));
+          fmt::format("a listener named {0} must use {0}; add a listener with another name for {1}",
+                      name, Name(protocol)));
   }
   return {};
 }
@@ -134,7 +134,7 @@ Status SetSuperUsers(Options& options, std::string_view text) {
     if (!user.starts_with(kUser) || user == kUser || user == "User:*" ||
         (user.contains(',') && !user.contains('=')))
       return RefuseSecurityValue(fmt::format(
-          "'{}' is not one principal, such as User:alice or User:CN=alice,O=Example", user));
+          "'{}' is not a single principal, such as User:alice or User:CN=alice,O=Example", user));
     options.super_users.emplace_back(user);
   }
   return {};

@@ -68,9 +68,9 @@ class SecurityTranslation {
   std::string TakeStore(const std::string& store) {
     std::string path = Take(store + ".location");
     if (Take(store + ".type") == "PEM" || path.empty()) return path;
-    out_.ignored.push_back(
-        {store + ".location",
-         "only the type PEM is read; docs/secure/encryption.md shows how to convert a store"});
+    out_.ignored.push_back({store + ".location",
+                            "only the store type PEM is supported; docs/secure/encryption.md shows "
+                            "how to convert a store"});
     return "";
   }
 
@@ -91,8 +91,9 @@ class SecurityTranslation {
     if (url.starts_with("file:")) {
       Add("oauth_keys", url.substr(url.starts_with("file://") ? 7 : 5));
     } else if (!url.empty()) {
-      out_.ignored.push_back(
-          {name, "the broker fetches nothing; save the keys and name them as file:PATH"});
+      out_.ignored.push_back({name,
+                              "the broker does not download keys; save the JWKS to a file and "
+                              "specify it as file:PATH"});
     }
   }
 

@@ -38,16 +38,19 @@ constexpr Unit kUnits[] = {{"log.retention.hours", "retention.ms", 3'600'000},
                            {"log.roll.hours", "segment.ms", 3'600'000}};
 
 constexpr std::string_view kUnused = "no listener uses it, or Kronika has no such setting";
-constexpr std::string_view kOneKind = "every broker can vote on the metadata";
-constexpr std::string_view kPeers = "brokers speak with each other at peer_listener";
-constexpr std::string_view kOtherGroups = "there are no streams groups";
+constexpr std::string_view kOneKind =
+    "there are no dedicated controllers; any broker can be in the metadata quorum";
+constexpr std::string_view kPeers = "inter-broker traffic uses peer_listener";
+constexpr std::string_view kOtherGroups = "streams groups are not supported";
 constexpr std::string_view kCoordinator = "the coordinator has no such setting";
-constexpr std::string_view kSockets = "the system sizes the buffers of sockets";
+constexpr std::string_view kSockets = "the operating system sizes the socket buffers";
 // A name, or the beginning of many.
 constexpr std::pair<std::string_view, std::string_view> kReasons[] = {
-    {"allow.everyone.if.no.acl.found", "while rights are enforced, what no ACL allows is denied"},
+    {"allow.everyone.if.no.acl.found",
+     "while ACLs are enforced, anything that no ACL allows is denied"},
     {"authorizer.class.name",
-     "rights are a setting of the cluster, and are NOT checked before `kronika rights enforce`"},
+     "authorization is a cluster-wide setting; ACLs are NOT enforced until you run `kronika rights "
+     "enforce`"},
     {"controller.", kOneKind},
     {"group.consumer.", kCoordinator},
     {"group.coordinator.", kCoordinator},
@@ -55,19 +58,19 @@ constexpr std::pair<std::string_view, std::string_view> kReasons[] = {
     {"group.streams.", kOtherGroups},
     {"inter.broker.listener.name", kPeers},
     {"listener.name.",
-     "only ssl.client.auth is set by listener; users are made with `kronika user`"},
-    {"metadata.log.", "the metadata lies in the data directory, in a log of its own"},
+     "only ssl.client.auth can be set per listener; create users with `kronika user`"},
+    {"metadata.log.", "the metadata log is stored in the data directory"},
     {"process.roles", kOneKind},
     {"quota.", "a quota always allows a burst of 10 s"},
-    {"replica.fetch.", "leaders send to their replicas unasked"},
+    {"replica.fetch.", "leaders push records to their followers, which do not fetch"},
     {"security.inter.broker.protocol", kPeers},
-    {"share.coordinator.", "the state of share groups lies in their partitions' own logs"},
+    {"share.coordinator.", "share group state is stored in the logs of the consumed partitions"},
     {"socket.receive.buffer.bytes", kSockets},
     {"socket.send.buffer.bytes", kSockets},
-    {"super.users", "no listener has TLS or a login"},
-    {"transaction.state.log.min.isr", "a transaction's state always waits for a majority"},
+    {"super.users", "no listener uses TLS or SASL"},
+    {"transaction.state.log.min.isr", "writes of transaction state always wait for a quorum"},
     {"transaction", kCoordinator},
-    {"zookeeper.", "there is no ZooKeeper"}};
+    {"zookeeper.", "Kronika does not use ZooKeeper"}};
 
 std::vector<std::string> Split(std::string_view text) {
   const auto parts = PartsOf(text);

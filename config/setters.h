@@ -73,16 +73,15 @@ Status SetChoice(Choice& field, std::string_view text, const Named<Choice> (&cho
     }
     names += fmt::format("{}{}", names.empty() ? "" : ", ", choice.name);
   }
-  return RefuseValue(fmt::format("'{}' is none of {}", text, names));
+  return RefuseValue(fmt::format("'{}' is not one of {}", text, names));
 }
 
 // Only a shell knows what ~ is; a folder of that name is not meant.
 inline Status SetPath(std::string& field, std::string_view text) {
   if (text.starts_with('~')) {
-    return RefuseValue(
-        fmt::format("'{}' begins with ~, which is not replaced here; write the whole path, or ./~ "
-                    "for that name",
-                    text));
+    return RefuseValue(fmt::format(
+        "'{}' begins with ~, which is not expanded here; use the full path, or ./~ for a literal ~",
+        text));
   }
   field = text;
   return {};

@@ -25,13 +25,14 @@ struct Lookalike {
   std::string_view advice;
 };
 // Characters that word processors, web pages and chats put in the place of typed ones.
-constexpr Lookalike kLookalikes[] = {{"\u00a0", "a no-break space stands here; type a plain one"},
-                                     {"\u201c", "\u201c is no quote of YAML; type \" or '"},
-                                     {"\u201d", "\u201d is no quote of YAML; type \" or '"},
-                                     {"\u201e", "\u201e is no quote of YAML; type \" or '"},
-                                     {"\u2018", "\u2018 is no quote of YAML; type \" or '"},
-                                     {"\u2019", "\u2019 is no quote of YAML; type \" or '"},
-                                     {"```", "``` is of Markdown, not of YAML; remove this line"}};
+constexpr Lookalike kLookalikes[] = {
+    {"\u00a0", "this line contains a no-break space; replace it with an ordinary space"},
+    {"\u201c", "\u201c is not a YAML quote; use \" or '"},
+    {"\u201d", "\u201d is not a YAML quote; use \" or '"},
+    {"\u201e", "\u201e is not a YAML quote; use \" or '"},
+    {"\u2018", "\u2018 is not a YAML quote; use \" or '"},
+    {"\u2019", "\u2019 is not a YAML quote; use \" or '"},
+    {"```", "``` is Markdown, not YAML; remove this line"}};
 
 // Advice on a text that YAML refuses or misreads; empty if no known mistake is in it.
 std::string_view AdviceOn(std::string_view text) {
@@ -46,7 +47,8 @@ std::string_view AdviceOnLine(std::string_view text, int number) {
     text.remove_prefix(std::min(text.size(), text.find('\n') + 1));
   const std::string_view line = text.substr(0, text.find('\n'));
   const auto indent = line.substr(0, line.find_first_not_of(" \t"));
-  if (indent.find('\t') != std::string_view::npos) return "a tab indents this line; type spaces";
+  if (indent.find('\t') != std::string_view::npos)
+    return "this line is indented with a tab; use spaces";
   return AdviceOn(line);
 }
 
@@ -75,7 +77,7 @@ class GrowthCheck : public YAML::EventHandler {
   // At a stray comma the library makes empty documents for ever, without reading on.
   void OnDocumentStart(const YAML::Mark& mark) override {
     if (std::exchange(document_position_, mark.pos) == mark.pos)
-      Note(mark, "a comma or a bracket stands outside of a list");
+      Note(mark, "unexpected comma or bracket outside of a list");
   }
   void OnDocumentEnd() override {}
   void OnNull(const YAML::Mark& /*mark*/, YAML::anchor_t /*anchor*/) override {}
@@ -107,7 +109,7 @@ class GrowthCheck : public YAML::EventHandler {
   void Grow(const YAML::Mark& mark, std::size_t bytes) {
     bytes_ += bytes;
     if (bytes_ > kExpandedBytesMax)
-      Note(mark, "with its aliases written out, the file is larger than 2 MiB, which is the limit");
+      Note(mark, "with its aliases expanded, the file is larger than 2 MiB, which is the limit");
   }
   void Enter(YAML::anchor_t anchor) { open_.emplace_back(anchor, bytes_); }
   void Leave() {
@@ -158,8 +160,9 @@ Result<YAML::Node> LoadOne(const std::string& text, std::string_view name) {
   for (const auto& document : documents) {
     if (document.IsNull()) continue;
     if (!out.IsNull()) {
-      return Refuse(name, document.Mark(),
-                    "a second document begins here, behind a line of ---; a node file has one");
+      return Refuse(
+          name, document.Mark(),
+          "a second document begins here, after a line of ---; the file must contain only one");
     }
     out.reset(document);
   }
@@ -171,7 +174,10 @@ Result<std::string> JoinSequence(const YAML::Node& node, std::string_view key,
   std::string out;
   for (const auto& element : node) {
     if (!element.IsScalar())
-      return Refuse(name, element.Mark(), fmt::format("{}: a list of plain values", key));
+      return Refuse(
+          name, element.Mark(),
+          fmt::format("{}: each list item must be a single value, not empty, a list or a map",
+                      key));
     KRONIKA_TRY(CheckPlain(element, name));
     if (!out.empty()) out += ',';
     out += element.Scalar();
@@ -185,13 +191,15 @@ Result<metadata::ConfigMap> ReadMap(const YAML::Node& node, std::string_view key
   for (const auto& pair : node) {
     if (!pair.second.IsScalar()) {
       return Refuse(name, pair.second.Mark(),
-                    fmt::format("{}.{}: a plain value", key, pair.first.Scalar()));
+                    fmt::format("{}.{}: expected a single value, not a list, a map or nothing; "
+                                "write a list as a,b and an empty value as ''",
+                                key, pair.first.Scalar()));
     }
     KRONIKA_TRY(CheckPlain(pair.first, name));
     KRONIKA_TRY(CheckPlain(pair.second, name));
     if (!out.emplace(pair.first.Scalar(), pair.second.Scalar()).second) {
       return Refuse(name, pair.first.Mark(),
-                    fmt::format("{}.{} is there twice", key, pair.first.Scalar()));
+                    fmt::format("{}.{} is specified twice", key, pair.first.Scalar()));
     }
   }
   return out;
@@ -202,7 +210,7 @@ Status ReadPair(const std::pair<YAML::Node, YAML::Node>& pair, std::string_view 
   const std::string key = pair.first.Scalar();
   KRONIKA_TRY(CheckPlain(pair.first, name));
   if (out.values.contains(key) || out.maps.contains(key)) {
-    return Refuse(name, pair.first.Mark(), fmt::format("{} is there twice", key));
+    return Refuse(name, pair.first.Mark(), fmt::format("{} is specified twice", key));
   }
   if (pair.second.IsMap()) {
     KRONIKA_ASSIGN(out.maps[key], ReadMap(pair.second, key, name));

@@ -15,7 +15,7 @@ constexpr std::int16_t kAbort = 0;
 constexpr std::int16_t kCommit = 1;
 
 std::unexpected<Error> NoMarker() {
-  return Fail(ErrorCode::kCorruption, "it is no marker of a transaction", "record batch");
+  return Fail(ErrorCode::kCorruption, "it is not a transaction marker", "record batch");
 }
 
 }  // namespace

@@ -105,7 +105,7 @@ Result<BatchHeader> ParseBatchHeader(Bytes bytes) {
   const std::byte* from = bytes.data();
   const auto length = LoadBe<std::int32_t>(from + kLengthAt);
   if (length < static_cast<std::int32_t>(kBatchHeaderBytes - kBatchLengthOverhead)) {
-    return Corrupt("impossible length field");
+    return Corrupt("invalid length field");
   }
   BatchHeader out;
   out.base_offset = LoadBe<std::int64_t>(from + kBaseOffsetAt);
@@ -140,7 +140,7 @@ Result<BatchHeader> ParseCheckedBatch(Bytes bytes) {
   auto header = ParseBatchHeader(bytes);
   if (!header) return header;
   if (header->magic != 2) return Corrupt("not message format 2");
-  if (header->total_bytes > bytes.size()) return Corrupt("cut off");
+  if (header->total_bytes > bytes.size()) return Corrupt("truncated");
   if (header->last_offset_delta < 0 || header->record_count < 0) return Corrupt("negative count");
   if (header->base_offset < 0) return Corrupt("negative base offset");
   if (header->base_offset >

@@ -113,11 +113,11 @@ Result<Bytes> RecordReader::TakeRecord() {
   KRONIKA_TRY(Fill(kLengthBytesMax));
   Cursor cursor(unread_);
   const std::int32_t size = cursor.Varint32();
-  if (!cursor.ok() || size < 0) return Malformed("impossible record length");
+  if (!cursor.ok() || size < 0) return Malformed("invalid record length");
   const std::size_t prefix = unread_.size() - cursor.left();
   const std::size_t whole = prefix + static_cast<std::size_t>(size);
   KRONIKA_TRY(Fill(whole));
-  if (unread_.size() < whole) return Malformed("record is cut off");
+  if (unread_.size() < whole) return Malformed("record is truncated");
   const Bytes body = unread_.subspan(prefix, static_cast<std::size_t>(size));
   unread_ = unread_.subspan(whole);
   return body;
@@ -152,7 +152,7 @@ Result<const RecordView*> RecordReader::Next() {
   if (!header_.has_known_codec()) return Malformed("unknown compression codec");
   if (taken_ == header_.record_count) {
     KRONIKA_TRY(Fill(1));
-    if (!unread_.empty()) return Malformed("bytes behind the last record");
+    if (!unread_.empty()) return Malformed("unexpected bytes after the last record");
     return nullptr;
   }
   KRONIKA_ASSIGN(auto body, TakeRecord());

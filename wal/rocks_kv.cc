@@ -62,7 +62,7 @@ Error ToError(const rocksdb::Status& status, const RocksKvOptions& options) {
 }
 
 std::unexpected<Error> Closed(const std::string& where) {
-  return Fail(ErrorCode::kUnavailable, "the store cannot be opened again yet", where);
+  return Fail(ErrorCode::kUnavailable, "the key-value store cannot be reopened yet", where);
 }
 
 rocksdb::Slice ToRocks(std::string_view text) {
@@ -196,7 +196,7 @@ struct RocksKv::Store {
 Result<std::unique_ptr<RocksKv>> RocksKv::Open(const RocksKvOptions& options, Loop& loop) {
   std::error_code error;
   if (!options.read_only) std::filesystem::create_directories(options.path, error);
-  if (error) return Fail(ErrorCode::kIo, "make folder: " + error.message(), options.path);
+  if (error) return Fail(ErrorCode::kIo, "create directory: " + error.message(), options.path);
   auto store = std::make_shared<Store>(options);
   if (const auto status = store->Open(!options.read_only && !options.must_exist); !status.ok()) {
     auto failed = ToError(status, options);

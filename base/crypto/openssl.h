@@ -20,7 +20,7 @@ using Owned = std::unique_ptr<T, FreeWith<kFree>>;
 inline std::string TakeError() {
   const char* const reason = ERR_reason_error_string(ERR_peek_error());
   ERR_clear_error();
-  return reason != nullptr ? reason : "OpenSSL names no reason";
+  return reason != nullptr ? reason : "unknown OpenSSL error";
 }
 
 }  // namespace kronika::openssl

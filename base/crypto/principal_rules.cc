@@ -106,9 +106,9 @@ struct PrincipalRules::Rule {
     if (!replacement) return refuse("is neither DEFAULT nor RULE:PATTERN/REPLACEMENT/[L|U]");
     const auto rule = std::make_shared<Rule>(*pattern);
     if (!rule->pattern.ok())
-      return refuse("has a pattern that RE2 does not take: " + rule->pattern.error());
+      return refuse("has a pattern that is not valid RE2 syntax: " + rule->pattern.error());
     auto pieces = ParseReplacement(*replacement, rule->pattern.NumberOfCapturingGroups());
-    if (!pieces) return refuse("has a $ without a group's number; write \\$ for the character");
+    if (!pieces) return refuse("has a $ without a group number; write \\$ for a literal $");
     rule->replacement = std::move(*pieces);
     rule->lower = Take(text, "L");
     rule->upper = !rule->lower && Take(text, "U");
@@ -157,10 +157,11 @@ Result<PrincipalRules> PrincipalRules::Parse(std::string_view text) {
     Skip(text, " \t\r\n");
     if (!text.empty() && !text.starts_with(','))
       return Fail(ErrorCode::kInvalidArgument,
-                  fmt::format("'{}' stands behind a rule, where a comma belongs", text));
+                  fmt::format("expected a comma after the rule, but found '{}'", text));
   }
   if (out.rules_.empty() && !out.has_default_)
-    return Fail(ErrorCode::kInvalidArgument, "no rule is given; DEFAULT takes the whole subject");
+    return Fail(ErrorCode::kInvalidArgument,
+                "no rule is given; DEFAULT uses the whole certificate subject");
   return out;
 }
 
@@ -170,8 +171,10 @@ Result<std::string> PrincipalRules::PrincipalOf(const std::string& subject) cons
   std::string name = has_default_ ? subject : "";
   if (rule != rules_.end()) name = (*rule)->Apply(subject);
   if (!name.empty()) return "User:" + name;
-  return Fail(ErrorCode::kNotFound,
-              fmt::format("tls_principal_rules give no name for the subject {:?}", subject));
+  return Fail(
+      ErrorCode::kNotFound,
+      fmt::format("no rule in tls_principal_rules maps the certificate subject {:?} to a user name",
+                  subject));
 }
 
 }  // namespace kronika

@@ -69,12 +69,12 @@ Result<Certificates> ParseCertificates(const std::string& pem, const std::string
              PEM_read_bio_X509_AUX(reader.get(), nullptr, nullptr, PasswordArgument("")))
     out.emplace_back(next);
   if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE)
-    return Refuse(name, fmt::format("certificate {} is damaged or cut off ({})", out.size() + 1,
+    return Refuse(name, fmt::format("certificate {} is corrupt or truncated ({})", out.size() + 1,
                                     TakeError()));
   if (out.empty())
     return Refuse(name,
-                  "no certificate in PEM form (BEGIN CERTIFICATE) is in it; convert JKS, PKCS#12 "
-                  "or DER first");
+                  "the file contains no certificate in PEM format (BEGIN CERTIFICATE); convert "
+                  "JKS, PKCS#12 or DER first");
   ERR_clear_error();
   return out;
 }
@@ -83,10 +83,13 @@ Result<Key> ParseKey(const TlsPem& pem, const std::string& name) {
   Key key(PEM_read_bio_PrivateKey(Reader(pem.key).get(), nullptr, nullptr,
                                   PasswordArgument(pem.key_password.c_str())));
   if (key != nullptr) return key;
-  if (!pem.key.contains("ENCRYPTED")) return Refuse(name, "no private key in PEM form is in it");
-  return Refuse(name, pem.key_password.empty()
-                          ? "the key has a password; `openssl pkey -in OLD -out NEW` removes it"
-                          : "the key's password is wrong");
+  if (!pem.key.contains("ENCRYPTED"))
+    return Refuse(name, "the file contains no private key in PEM format");
+  return Refuse(
+      name,
+      pem.key_password.empty()
+          ? "the private key is encrypted; remove its password with `openssl pkey -in OLD -out NEW`"
+          : "the key's password is wrong");
 }
 
 Status CheckValidNow(const X509& certificate, const std::string& name) {
@@ -115,7 +118,8 @@ Status ExpectHost(SSL* ssl, const TlsRole& role) {
                           : X509_VERIFY_PARAM_set1_host(checks, host, role.host.size());
   // An empty name would switch the check off.
   if (set == 1 && *host != '\0') return {};
-  return Refuse("TLS", fmt::format("'{}' is no host that a certificate could name", role.host));
+  return Refuse(
+      "TLS", fmt::format("'{}' is not a valid host name for certificate verification", role.host));
 }
 
 // A session that takes HTTP/2 has app data. Any other offer is passed over, not refused.
@@ -162,24 +166,24 @@ std::string TlsSession::Failure() const {
   const unsigned long error = ERR_peek_error();
   std::string text = TakeError();
   if (const long verdict = SSL_get_verify_result(get()); verdict != X509_V_OK)
-    return fmt::format("the other end's certificate is refused: {}",
+    return fmt::format("cannot verify the peer's certificate: {}",
                        X509_verify_cert_error_string(verdict));
-  if (error == 0 || ERR_SYSTEM_ERROR(error)) return "the other end closed the connection";
+  if (error == 0 || ERR_SYSTEM_ERROR(error)) return "the peer closed the connection";
   switch (ERR_GET_REASON(error)) {
     case SSL_R_UNEXPECTED_EOF_WHILE_READING:
-      return "the other end closed the connection";
+      return "the peer closed the connection";
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
-      return "the other end showed no certificate, and one is required";
+      return "the peer sent no certificate, but one is required (mTLS)";
     case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
-      return "the other end requires a certificate";
+      return "the peer requires a client certificate (mTLS)";
     case SSL_R_UNSUPPORTED_PROTOCOL:
-      return "the other end speaks neither TLS 1.2 nor 1.3";
+      return "the peer supports neither TLS 1.2 nor 1.3";
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
-      return fmt::format("the other end does not trust our certificate ({})", text);
+      return fmt::format("the peer does not trust our certificate ({})", text);
     default:
       return text;
   }
@@ -214,7 +218,7 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::Make(const TlsPem& pem,
   if (!pem.certificate.empty() || !pem.key.empty()) KRONIKA_TRY(out->UsePair(pem, names));
   if (!pem.authority.empty()) KRONIKA_TRY(out->Trust(pem.authority, names.authority));
   if (pem.system_authorities && SSL_CTX_set_default_verify_paths(context) != 1)
-    return Refuse("the system's authorities", TakeError());
+    return Refuse("the system's CA certificates", TakeError());
   ERR_clear_error();
   return out;
 }
@@ -237,10 +241,10 @@ Status TlsContext::UsePair(const TlsPem& pem, const TlsFiles& names) {
   for (std::size_t i = 1; used && i < chain.size(); ++i)
     used = SSL_CTX_add1_chain_cert(context_, chain[i].get()) == 1;
   if (used) return {};
-  return Refuse(
-      names.certificate,
-      fmt::format("the certificate cannot be used ({}); RSA needs 2048 bits, a signature SHA-256",
-                  TakeError()));
+  return Refuse(names.certificate,
+                fmt::format("the certificate cannot be used ({}); RSA keys need at least 2048 "
+                            "bits, and signatures SHA-256 or stronger",
+                            TakeError()));
 }
 
 Status TlsContext::Trust(const std::string& pem, const std::string& name) {
@@ -288,9 +292,11 @@ Status TlsContext::CheckChainValidNow(const std::string& name) const {
   SSL_CTX_get0_chain_certs(context_, &others);
   for (int i = 0; i < sk_X509_num(others); ++i) {
     if (const Status valid = CheckValidNow(*sk_X509_value(others, i), name); !valid) {
-      return Refuse(name, fmt::format("certificate {} of the chain: {}, or take it out of the file "
-                                      "if no client needs it",
-                                      i + 2, valid.error().text));
+      return Refuse(
+          name,
+          fmt::format(
+              "certificate {} of the chain: {}, or remove it from the file if no client needs it",
+              i + 2, valid.error().text));
     }
   }
   return {};
@@ -307,9 +313,9 @@ Status TlsContext::CheckTrustsItself() const {
         X509_STORE_CTX_set_purpose(check.get(), purpose) != 1 ||
         X509_verify_cert(check.get()) != 1) {
       return Refuse(
-          "",
-          fmt::format("the authority does not take the certificate of {}: {}", certificate_.subject,
-                      X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()))));
+          "", fmt::format("cannot verify the certificate of {} against the CA: {}",
+                          certificate_.subject,
+                          X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()))));
     }
   }
   return {};

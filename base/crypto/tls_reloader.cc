@@ -77,8 +77,8 @@ void TlsReloader::OnRead() {
   const std::string before =
       std::exchange(stats_.refusal, verdict ? "" : verdict.error().Describe());
   if (!verdict && stats_.refusal != before) {
-    log_.Error("{} TLS: the new files are refused, and serial {} stays in use: {}", name(),
-               current_->certificate().serial, stats_.refusal);
+    log_.Error("{} TLS: rejected the new certificate or key files, still using serial {}: {}",
+               name(), current_->certificate().serial, stats_.refusal);
   }
   if (verdict && *verdict != nullptr) {
     ++stats_.reloads;
@@ -91,10 +91,11 @@ void TlsReloader::OnRead() {
 void TlsReloader::Use(std::shared_ptr<const TlsContext> context) {
   current_ = std::move(context);
   const Certificate& own = current_->certificate();
-  log_.Info("{} TLS: the certificate of {} is in use, serial {}, valid until {}", name(),
-            own.subject, own.serial, CertificateTime(current_->chain_not_after_ms()));
+  log_.Info("{} TLS: using the certificate of {}, serial {}, valid until {}", name(), own.subject,
+            own.serial, CertificateTime(current_->chain_not_after_ms()));
   if (const Status valid = current_->CheckChainValidNow(options_.files.certificate); !valid)
-    log_.Error("{} TLS: clients may refuse the chain in use: {}", name(), valid.error().Describe());
+    log_.Error("{} TLS: clients may reject the current certificate chain: {}", name(),
+               valid.error().Describe());
 }
 
 void TlsReloader::WarnOfExpiry() {
@@ -106,12 +107,11 @@ void TlsReloader::WarnOfExpiry() {
   });
   if (ending == chain.end() || !expiry_told_.Next(loop_.Now())) return;
   if (ending == chain.begin()) {
-    return log_.Warn("{} TLS: the certificate is valid only until {}; replace {} and its key",
-                     name(), CertificateTime(ending->not_after_ms), options_.files.certificate);
+    return log_.Warn("{} TLS: the certificate expires at {}; replace {} and its key", name(),
+                     CertificateTime(ending->not_after_ms), options_.files.certificate);
   }
-  log_.Warn("{} TLS: the certificate of {} in the chain is valid only until {}; replace it in {}",
-            name(), ending->subject, CertificateTime(ending->not_after_ms),
-            options_.files.certificate);
+  log_.Warn("{} TLS: the certificate of {} in the chain expires at {}; replace it in {}", name(),
+            ending->subject, CertificateTime(ending->not_after_ms), options_.files.certificate);
 }
 
 }  // namespace kronika

@@ -74,7 +74,7 @@ Result<bool> RewriteWithoutCopyOnWrite(const std::filesystem::path& file,
   }
   const Descriptor folder(::open(file.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (folder.valid() && ::fsync(folder.get()) == 0) return true;
-  return Fail(ErrorCode::kIo, ErrnoError(errno, "sync folder", "").text, file);
+  return Fail(ErrorCode::kIo, ErrnoError(errno, "sync directory", "").text, file);
 }
 
 }  // namespace kronika

@@ -187,7 +187,9 @@ Status PosixFile::WriteAll(std::uint64_t position, const Slices& slices) {
                                     static_cast<off_t>(position + written));
     if (count < 0 && errno == EINTR) continue;
     if (count < 0) return std::unexpected(ErrnoError(errno, "write", path_));
-    if (count == 0) return Fail(ErrorCode::kIo, "the disk takes no bytes", path_);
+    if (count == 0)
+      return Fail(ErrorCode::kIo, "the write made no progress (0 bytes written); check the disk",
+                  path_);
     written += static_cast<std::uint64_t>(count);
   }
   GrowTo(position + total);

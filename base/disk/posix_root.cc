@@ -46,9 +46,9 @@ Result<std::unique_ptr<PosixRoot>> PosixRoot::Make(const std::string& path,
                                                    std::shared_ptr<SpaceReclaimer> reclaimer) {
   std::error_code error;
   std::filesystem::create_directories(path, error);
-  if (error) return std::unexpected(ErrnoError(error.value(), "make folder", path));
+  if (error) return std::unexpected(ErrnoError(error.value(), "create directory", path));
   const int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (descriptor < 0) return Failed("open folder", path);
+  if (descriptor < 0) return Failed("open directory", path);
   return std::unique_ptr<PosixRoot>(new PosixRoot(descriptor, std::move(reclaimer)));
 }
 
@@ -87,7 +87,7 @@ Result<std::shared_ptr<PosixFile>> PosixRoot::Open(const std::string& path,
 
 Result<std::shared_ptr<PosixFile>> PosixRoot::Create(const std::string& path,
                                                      OpenOptions options) const {
-  if (path.empty()) return Fail(ErrorCode::kAlreadyExists, "the root is a folder");
+  if (path.empty()) return Fail(ErrorCode::kAlreadyExists, "the root is a directory");
   KRONIKA_TRY(CreateDir(ParentOf(path)));
   return OpenWith(path, options, O_CREAT | O_EXCL);
 }
@@ -97,11 +97,11 @@ Status PosixRoot::CreateDir(const std::string& path) const {
     at = std::min(path.find('/', at + 1), path.size());
     const std::string part = path.substr(0, at);
     if (::mkdirat(descriptor_, part.c_str(), kFolderMode) == 0) continue;
-    if (errno != EEXIST) return Failed("make folder", part);
+    if (errno != EEXIST) return Failed("create directory", part);
     struct stat info = {};
     if (::fstatat(descriptor_, part.c_str(), &info, 0) != 0) return Failed("stat", part);
     if (!S_ISDIR(info.st_mode)) {
-      return Fail(ErrorCode::kAlreadyExists, "a file is in the way", part);
+      return Fail(ErrorCode::kAlreadyExists, "the path exists and is not a directory", part);
     }
   }
   return {};
@@ -115,14 +115,14 @@ Status PosixRoot::Rename(const std::string& from, const std::string& to) const {
   if (from == to) return {};
   const bool folder = S_ISDIR(info.st_mode);
   if (folder && to.starts_with(from + "/")) {
-    return Fail(ErrorCode::kInvalidArgument, "a folder cannot move into itself", to);
+    return Fail(ErrorCode::kInvalidArgument, "cannot move a directory into itself", to);
   }
   if (folder) {
     // Not atomic against a creation of the same name by somebody else; the names below a root have
     // one owner.
     struct stat taken = {};
     if (::fstatat(descriptor_, to.c_str(), &taken, AT_SYMLINK_NOFOLLOW) == 0) {
-      return Fail(ErrorCode::kAlreadyExists, "the name is taken", to);
+      return Fail(ErrorCode::kAlreadyExists, "the destination already exists", to);
     }
   }
   if (::renameat(descriptor_, from.c_str(), descriptor_, to.c_str()) != 0) {
@@ -142,14 +142,14 @@ Status PosixRoot::Remove(const std::string& path) const {
 }
 
 Status PosixRoot::RemoveAll(const std::string& path) const {
-  if (path.empty()) return Fail(ErrorCode::kInvalidArgument, "the root stays");
+  if (path.empty()) return Fail(ErrorCode::kInvalidArgument, "cannot remove the root directory");
   const int error = Unlink(path);
   if (error == 0 || error == ENOENT || error == ENOTDIR) return {};
   if (error != EISDIR) return std::unexpected(ErrnoError(error, "remove", path));
   KRONIKA_ASSIGN(auto entries, List(path));
   for (const auto& entry : entries) KRONIKA_TRY(RemoveAll(path + "/" + entry.name));
   if (::unlinkat(descriptor_, path.c_str(), AT_REMOVEDIR) != 0 && errno != ENOENT) {
-    return Failed("remove folder", path);
+    return Failed("remove directory", path);
   }
   return {};
 }
@@ -181,8 +181,8 @@ Result<std::vector<DirEntry>> PosixRoot::List(const std::string& path) const {
 
 Status PosixRoot::SyncDir(const std::string& path) const {
   OwnedDescriptor folder{::openat(descriptor_, OrDot(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-  if (folder.value < 0) return Failed("sync folder", path);
-  if (::fsync(folder.value) != 0) return Failed("sync folder", path);
+  if (folder.value < 0) return Failed("sync directory", path);
+  if (::fsync(folder.value) != 0) return Failed("sync directory", path);
   return {};
 }
 

@@ -51,10 +51,10 @@ bool LinesFit(std::string_view part, std::size_t& line_bytes, std::size_t line_b
 Result<std::string> ReadToEnd(int descriptor, const std::string& name, ReadLimits limits) {
   struct stat facts{};
   if (::fstat(descriptor, &facts) != 0) return CannotRead(name);
-  if (S_ISDIR(facts.st_mode)) return Fail(ErrorCode::kIo, "it is a folder, not a file", name);
+  if (S_ISDIR(facts.st_mode)) return Fail(ErrorCode::kIo, "it is a directory, not a file", name);
   const bool regular = S_ISREG(facts.st_mode);
   if (limits.regular_file_only && !regular)
-    return Fail(ErrorCode::kIo, "it is no regular file", name);
+    return Fail(ErrorCode::kIo, "it is not a regular file", name);
   const std::size_t expected = regular ? static_cast<std::size_t>(facts.st_size) : 0;
   if (expected > limits.bytes_max) return PastLimit(name, "the file", limits.bytes_max);
   try {

@@ -28,8 +28,8 @@ Duration ReadPacer::PauseAfter(std::uint64_t disk_bytes) {
   if (bytes == 0 || loop_.Now() >= until_) return {};
   if (const auto reads = logged_.Next(loop_.Now())) {
     log_.Info(
-        "consumers' reads from the disk are slowed, because syncs of the journal take more than {} "
-        "ms (slow_sync_ms); such reads since this was last said: {}",
+        "throttling consumers' disk reads because journal (write-ahead log) syncs take more than "
+        "{} ms (slow_sync_ms); reads throttled since the last report: {}",
         slow_sync_ / std::chrono::milliseconds(1), *reads);
   }
   const Duration pause =

@@ -93,8 +93,8 @@ void ThreadFiles::TryAgain(const Error& why, Done<T> done, Call call) {
   const auto waits = full ? std::nullopt : descriptor_waits_.Next(loop_.Now());
   if (waits && log_ != nullptr) {
     log_->Warn(
-        "files wait for a descriptor, {} since this was last said ({}: {}); raise the hard limit "
-        "of open files (ulimit -Hn, LimitNOFILE=)",
+        "out of file descriptors; file operations delayed since the last report: {} ({}: {}); "
+        "raise the hard limit of open files (ulimit -Hn, LimitNOFILE=)",
         *waits, why.where, why.text);
   }
   scope_.RunAfter(full ? kRoomPause : kDescriptorPause,
@@ -111,7 +111,7 @@ void ThreadFiles::Open(std::string path, OpenOptions options, Done<std::unique_p
       [path = std::move(path),
        options](const PosixRoot& root) -> Result<std::shared_ptr<PosixFile>> {
         KRONIKA_TRY(CheckPath(path));
-        if (path.empty()) return Fail(ErrorCode::kInvalidArgument, "the root is a folder");
+        if (path.empty()) return Fail(ErrorCode::kInvalidArgument, "the root is a directory");
         return root.Open(path, options);
       });
 }

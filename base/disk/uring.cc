@@ -49,7 +49,7 @@ Result<std::shared_ptr<Uring>> Uring::Make(AsioLoop& loop) {
   if (!SupportsOurCalls(&out->ring_)) {
     io_uring_queue_exit(&out->ring_);
     out->ring_.ring_fd = -1;
-    return Fail(ErrorCode::kUnsupported, "this kernel's io_uring lacks a call that we need");
+    return Fail(ErrorCode::kUnsupported, "this kernel's io_uring lacks a required operation");
   }
   out->watch_ = loop.WatchReadable(out->ring_.ring_fd, [ring = out.get()] { ring->Reap(); });
   return out;

@@ -91,7 +91,7 @@ struct SocketStream::Impl : std::enable_shared_from_this<Impl> {
   // False, and the user is told, if the stream has failed or ended.
   bool Goes(error_code error) {
     if (!open) return false;
-    place.loop.NameTurn("a socket");
+    place.loop.NameTurn("socket I/O");
     if (!error) return true;
     Close();
     events.lost();

@@ -127,7 +127,7 @@ struct TlsHandshake::Impl : std::enable_shared_from_this<Impl> {
       self->stepped = self->Step();
     };
     if (!pool.Run(options.source, step, [self] { self->OnStepped(); }))
-      Finish(Fail(ErrorCode::kBusy, "too many handshakes and logins wait"));
+      Finish(Fail(ErrorCode::kBusy, "too many TLS handshakes and authentications are pending"));
   }
 
   Status Peek() {
@@ -136,10 +136,10 @@ struct TlsHandshake::Impl : std::enable_shared_from_this<Impl> {
     const ssize_t count = ::recv(socket.native_handle(), &first, 1, MSG_PEEK);
     if (count < 0 && (errno == EAGAIN || errno == EINTR)) return {};
     if (count <= 0)
-      return Fail(ErrorCode::kIo, "the other end closed the connection without a word of TLS");
+      return Fail(ErrorCode::kIo, "the peer closed the connection before the TLS handshake");
     heard = true;
     if (first == kTlsFirstByte || first == kAlertFirstByte) return {};
-    return Fail(ErrorCode::kUnsupported, "the other end does not speak TLS");
+    return Fail(ErrorCode::kUnsupported, "the peer does not use TLS");
   }
 
   // On a thread of the pool.
@@ -165,7 +165,7 @@ struct TlsHandshake::Impl : std::enable_shared_from_this<Impl> {
 
   Status Failure(int outcome) {
     if (hello.exceeded())
-      return Fail(ErrorCode::kInvalidArgument, "the other end's hello has more than 16 KiB");
+      return Fail(ErrorCode::kInvalidArgument, "the peer's TLS hello is larger than 16 KiB");
     const int reason = ERR_GET_REASON(ERR_peek_error());
     ErrorCode code = ErrorCode::kInvalidArgument;
     if (outcome != SSL_ERROR_SSL || reason == SSL_R_UNEXPECTED_EOF_WHILE_READING)

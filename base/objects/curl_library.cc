@@ -10,8 +10,9 @@ namespace {
 constexpr unsigned kCurlVersionMin = 0x075800;  // 7.88
 
 std::unexpected<Error> NoCurl(std::string_view why) {
-  return Fail(ErrorCode::kInvalidArgument,
-              fmt::format("a bucket needs libcurl 7.88 or later ({}); install libcurl4", why));
+  return Fail(
+      ErrorCode::kInvalidArgument,
+      fmt::format("object storage requires libcurl 7.88 or later ({}); install libcurl4", why));
 }
 
 Result<CurlLibrary> OpenCurl() {
@@ -44,11 +45,11 @@ Result<CurlLibrary> OpenCurl() {
   find(out.multi_info_read, "curl_multi_info_read");
   find(out.slist_append, "curl_slist_append");
   find(out.slist_free_all, "curl_slist_free_all");
-  if (missing != nullptr) return NoCurl(fmt::format("this one lacks {}", missing));
-  if (global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) return NoCurl("this one does not start");
+  if (missing != nullptr) return NoCurl(fmt::format("the installed version lacks {}", missing));
+  if (global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) return NoCurl("it failed to initialize");
   const auto* const version = version_info(CURLVERSION_NOW);
   if (version->version_num < kCurlVersionMin)
-    return NoCurl(fmt::format("this one is {}", version->version));
+    return NoCurl(fmt::format("the installed version is {}", version->version));
   return out;
 }
 

@@ -189,7 +189,7 @@ class Transfer {
     switch (code) {
       case CURLE_PEER_FAILED_VERIFICATION:
         return fail(ErrorCode::kInvalidArgument,
-                    "the certificate must name this host, and a private authority must be in "
+                    "the certificate must match this host name, and a private CA must be in "
                     "storage_ca_file");
       case CURLE_SSL_CACERT_BADFILE:
         return fail(ErrorCode::kInvalidArgument, "storage_ca_file must be a readable PEM file");
@@ -199,10 +199,10 @@ class Transfer {
         return fail(ErrorCode::kUnavailable,
                     "check storage_endpoint, storage_region and storage_path_style");
       case CURLE_COULDNT_CONNECT:
-        return fail(ErrorCode::kUnavailable, "check the address, and that the service runs");
+        return fail(ErrorCode::kUnavailable, "check the address, and that the service is running");
       default:
         return fail(ErrorCode::kUnavailable,
-                    "check the network, and whether this port speaks http:// or https://");
+                    "check the network, and whether this port uses http:// or https://");
     }
   }
 
@@ -259,7 +259,7 @@ class HttpClient::Session {
       if (left.count() <= 0) {
         return Fail(ErrorCode::kTimedOut,
                     fmt::format("{} {}; check it and the network, or raise storage_timeout_seconds",
-                                origin, moved == 0 ? "does not answer" : "is too slow"));
+                                origin, moved == 0 ? "does not respond" : "is too slow"));
       }
       if (curl_.multi_poll(multi_, nullptr, 0, static_cast<int>(left.count()), nullptr) != CURLM_OK)
         return CURLE_OUT_OF_MEMORY;
@@ -300,7 +300,7 @@ Result<HttpClient::Session*> HttpClient::TakeSession() {
   }
   auto session = std::make_unique<Session>(*curl, *this);
   if (!session->Wake())
-    return Fail(ErrorCode::kUnavailable, "no descriptor is left; raise the limit of open files");
+    return Fail(ErrorCode::kUnavailable, "out of file descriptors; raise the limit of open files");
   return sessions_.emplace_back(std::move(session)).get();
 }
 
@@ -313,8 +313,8 @@ Status HttpClient::MayGoOn(HttpDeadline deadline) const {
   if (aborted_) return Fail(ErrorCode::kShutdown, "the request was aborted");
   if (HttpClock::now() < deadline) return {};
   return Fail(ErrorCode::kTimedOut,
-              "earlier requests used up the time; check the store and the network, or raise "
-              "storage_timeout_seconds");
+              "timed out waiting behind earlier requests; check the object store and the network, "
+              "or raise storage_timeout_seconds");
 }
 
 void HttpClient::Abort() {

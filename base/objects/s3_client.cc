@@ -68,8 +68,8 @@ Status CheckRange(const HttpAnswer& answer, ByteRange range) {
           : answer.content_range.starts_with(fmt::format("bytes {}-", range.position));
   if (!begins_right || answer.too_long) {
     return Fail(ErrorCode::kCorruption,
-                "the store sent other bytes than were asked for; it and its proxies must honour "
-                "the Range header");
+                "the object store returned a different byte range than requested; it and its "
+                "proxies must honour the Range header");
   }
   if (answer.filled_bytes == range.bytes) return {};
   return Fail(ErrorCode::kCorruption,
@@ -129,7 +129,7 @@ class S3Client::Call {
     // Many a web server says 200 to anything, and the caller would then drop its own copy.
     if (answer.etag.empty()) {
       return Fail(ErrorCode::kCorruption,
-                  "the answer has no ETag; check that storage_endpoint is the store's S3 API");
+                  "the response has no ETag; check that storage_endpoint is the store's S3 API");
     }
     counters_.bytes += TotalSize(body);
     return {};
@@ -144,7 +144,8 @@ class S3Client::Call {
     KRONIKA_ASSIGN(const auto answer, Send(request));
     if (!answer.ok()) return {};
     return Fail(ErrorCode::kCorruption,
-                "the store took an object with wrong checksums; use one that checks Content-MD5");
+                "the object store accepted an upload with wrong checksums; use one that checks "
+                "Content-MD5");
   }
 
   Result<Slice> Get(ByteRange range) {
@@ -200,7 +201,8 @@ class S3Client::Call {
     if (IsS3Key(key_) && root.size() + key_.size() <= kKeyBytesMax)
       return fmt::format("{}/{}{}", options_.BucketUrl(), root, key_);
     return Fail(ErrorCode::kInvalidArgument,
-                "a key has at most 1,024 letters, digits and _.- between single slashes");
+                "an object key must have at most 1,024 characters: letters, digits and _.- between "
+                "single slashes");
   }
 
   // The signature covers Content-MD5, which every store checks. Not all check a SHA-256 of the

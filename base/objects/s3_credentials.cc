@@ -30,7 +30,7 @@ Result<S3Keys> ReadKeyFile(const S3Options& options) {
 }
 
 Result<S3Keys> NamingOption(std::string_view option, Result<S3Keys> keys) {
-  if (!keys) keys.error().text.insert(0, fmt::format("no keys from {}: ", option));
+  if (!keys) keys.error().text.insert(0, fmt::format("cannot get credentials from {}: ", option));
   return keys;
 }
 
@@ -45,8 +45,9 @@ Result<S3Keys> S3Credentials::Current(HttpDeadline deadline) {
     return NamingOption("storage_instance_metadata", FromService(deadline));
   if (AreUsable(options_.keys)) return options_.keys;
   return Fail(ErrorCode::kDenied,
-              "no keys; set storage_credentials_file, storage_web_identity_file or "
-              "storage_instance_metadata, or both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+              "no credentials for the object store; set storage_credentials_file, "
+              "storage_web_identity_file or storage_instance_metadata, or both AWS_ACCESS_KEY_ID "
+              "and AWS_SECRET_ACCESS_KEY");
 }
 
 void S3Credentials::Forget(const S3Keys& refused) {
@@ -68,7 +69,8 @@ Result<S3Keys> S3Credentials::FromService(HttpDeadline deadline) {
   std::unique_lock lock(mutex_);
   if (!renewed_.wait_until(lock, deadline,
                            [this] { return !renewing_ || HttpClock::now() < valid_until_; }))
-    return Fail(ErrorCode::kTimedOut, "the service does not answer; check its endpoint");
+    return Fail(ErrorCode::kTimedOut,
+                "the credentials service does not respond; check its endpoint");
   if (renewing_ || HttpClock::now() < renew_at_) return keys_;
 
   renewing_ = true;
@@ -116,14 +118,16 @@ Result<TemporaryKeys> S3Credentials::AskInstance(HttpDeadline deadline) {
   KRONIKA_ASSIGN(const auto text, Ask(request, {}, deadline));
   const Secret token(WithoutBlanksAround(text));
   if (token.empty() || !FitsHeader(token.Reveal()))
-    return Fail(ErrorCode::kCorruption, "the answer has no token; is it the right endpoint?");
+    return Fail(ErrorCode::kCorruption,
+                "the response contains no token; check storage_instance_metadata");
   request.method = "GET";
   request.url = options_.instance_metadata + "/latest/meta-data/iam/security-credentials/";
   request.headers = {fmt::format("X-aws-ec2-metadata-token: {}", token.Reveal())};
   KRONIKA_ASSIGN(const auto line, Ask(request, token, deadline));
   const std::string_view role = WithoutBlanksAround(line);
   if (role.empty() || !FitsHeader(role))
-    return Fail(ErrorCode::kDenied, "the answer names no role; give this instance one");
+    return Fail(ErrorCode::kDenied,
+                "the response contains no IAM role; attach one to this instance");
   request.url += role;
   KRONIKA_ASSIGN(const auto answer, Ask(request, token, deadline));
   return ParseInstanceKeys(answer);
@@ -135,11 +139,11 @@ Result<std::string> S3Credentials::Ask(const HttpRequest& request, const Secret&
   if (answer.ok() && !FailedAfterStatus(answer, /*expects_document=*/false))
     return std::move(answer.text);
   const std::string told =
-      fmt::format("{} answered {}", request.url, DescribeAnswer(answer, {token}));
+      fmt::format("{} returned {}", request.url, DescribeAnswer(answer, {token}));
   if (IsPassing(answer)) return Fail(ErrorCode::kUnavailable, told);
   return Fail(ErrorCode::kDenied,
               told + (options_.web_identity_file.empty()
-                          ? "; check that this instance has a role"
+                          ? "; check that this instance has an IAM role"
                           : "; check the token, and that storage_role_arn trusts its issuer"));
 }
 

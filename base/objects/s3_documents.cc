@@ -86,7 +86,7 @@ Result<TemporaryKeys> TemporaryKeysOf(const auto& field, const char* token_name)
               .session_token = Secret(WithoutBlanksAround(field(token_name)))};
   std::tm expiry{};
   if (!AreUsable(keys) || ::strptime(field("Expiration"), " %Y-%m-%dT%H:%M:%S", &expiry) == nullptr)
-    return Fail(ErrorCode::kCorruption, "the answer has no keys; is it the right endpoint?");
+    return Fail(ErrorCode::kCorruption, "the response contains no credentials; check the endpoint");
   return TemporaryKeys{.keys = std::move(keys),
                        .expiry = std::chrono::sys_seconds(std::chrono::seconds(::timegm(&expiry)))};
 }
@@ -98,7 +98,7 @@ Result<S3Listing> ParseS3Listing(std::string_view xml, std::string_view root,
   const pugi::xml_document document = ParseXml(xml);
   const pugi::xml_node result = document.child("ListBucketResult");
   const std::string_view truncated = result.child_value("IsTruncated");
-  if (truncated != "true" && truncated != "false") return BadListing("cannot be read");
+  if (truncated != "true" && truncated != "false") return BadListing("cannot be parsed");
   S3Listing out{.page = {.truncated = truncated == "true"},
                 .continuation_token = result.child_value("NextContinuationToken")};
   auto& objects = out.page.objects;
@@ -117,7 +117,7 @@ Result<S3Listing> ParseS3Listing(std::string_view xml, std::string_view root,
     out.page.truncated = true;
   }
   if (out.page.truncated && objects.empty() && out.continuation_token.empty())
-    return BadListing("does not say where it goes on");
+    return BadListing("is truncated, but has no continuation token");
   return out;
 }
 
@@ -146,12 +146,14 @@ Result<S3Keys> ParseKeyFile(std::string_view text, const std::string& profile) {
   if (found == profiles.end()) found = profiles.find("");
   if (profile.empty() && profiles.size() == 1) found = profiles.begin();
   if (found == profiles.end() && !profiles.empty()) {
-    return Fail(ErrorCode::kDenied,
-                fmt::format("it has no profile [{}]; AWS_PROFILE chooses another", wanted));
+    return Fail(
+        ErrorCode::kDenied,
+        fmt::format("the file has no profile [{}]; set AWS_PROFILE to select another", wanted));
   }
   if (found == profiles.end() || !AreUsable(found->second)) {
-    return Fail(ErrorCode::kDenied,
-                "it needs the lines aws_access_key_id=ID and aws_secret_access_key=SECRET");
+    return Fail(
+        ErrorCode::kDenied,
+        "the file must contain the lines aws_access_key_id=ID and aws_secret_access_key=SECRET");
   }
   return found->second;
 }

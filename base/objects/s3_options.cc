@@ -133,13 +133,14 @@ Result<S3Location> S3Location::Parse(std::string_view url) {
   url.remove_prefix(kScheme.size());
   const std::string_view bucket = TakePart(url, '/');
   if (bucket.size() < 3 || bucket.size() > 255 || !IsS3Key(bucket))
-    return RefuseOption("a bucket's name has 3 to 255 letters, digits and _.-");
+    return RefuseOption("a bucket name must have 3 to 255 characters: letters, digits and _.-");
   if (url.ends_with('/')) url.remove_suffix(1);
   if (url.empty()) return S3Location{.bucket = std::string(bucket)};
   if (url.size() > kPrefixBytesMax || !IsS3Key(url)) {
-    return RefuseOption(fmt::format(
-        "a prefix has at most {} letters, digits and _.- between single slashes, and no . or ..",
-        kPrefixBytesMax));
+    return RefuseOption(
+        fmt::format("a prefix must have at most {} characters: letters, digits and _.- between "
+                    "single slashes, and no . or ..",
+                    kPrefixBytesMax));
   }
   return S3Location{.bucket = std::string(bucket), .prefix = fmt::format("{}/", url)};
 }

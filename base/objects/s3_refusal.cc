@@ -37,9 +37,9 @@ constexpr Meaning kMeanings[] = {
     {" ExpiredToken InvalidToken TokenRefreshRequired ", ErrorCode::kDenied, S3Retry::kWithNewKeys,
      "renew the session token from {keys}"},
     {" RequestTimeTooSkewed ", ErrorCode::kDenied, S3Retry::kNever,
-     "set the clock of this machine or of the store"},
+     "synchronize the clocks of this machine and the object store"},
     {" AccessDenied 401 403 ", ErrorCode::kDenied, S3Retry::kNever,
-     "check the keys from {keys}, and that they have {rights}"},
+     "check the credentials from {keys}, and that they allow {rights}"},
     {" AuthorizationHeaderMalformed IllegalLocationConstraintException 301 302 307 308 ",
      ErrorCode::kInvalidArgument, S3Retry::kNever,
      "set storage_region to {region}, and check storage_endpoint"},
@@ -49,26 +49,25 @@ constexpr Meaning kMeanings[] = {
      ErrorCode::kUnavailable, S3Retry::kSoon,
      "the request did not arrive intact; check the network"},
     {" QuotaExceeded XMinioAdminBucketQuotaExceeded 507 ", ErrorCode::kUnavailable, S3Retry::kNever,
-     "make room in the store, or raise the bucket's quota"},
+     "free up space in the object store, or raise the bucket's quota"},
     {" KMS.ThrottlingException ThrottlingException ", ErrorCode::kUnavailable, S3Retry::kSlowly,
-     "the key service limits the rate of requests; raise its quota, or use an S3 Bucket Key"},
+     "KMS is throttling requests; raise its quota, or use an S3 Bucket Key"},
     {" EntityTooLarge 413 ", ErrorCode::kInvalidArgument, S3Retry::kNever,
-     "let the store and its proxies take larger requests"},
+     "raise the request size limit of the object store and its proxies"},
     {" InternalError OperationAborted IDPCommunicationError 5xx ", ErrorCode::kUnavailable,
-     S3Retry::kSoon, "if this lasts, see the store's log or status"},
+     S3Retry::kSoon, "if this persists, see the store's log or status"},
 };
 // Also a 404 without a code, which is a proxy's and says nothing of the object.
 constexpr Meaning kUnknownMeaning{
     "", ErrorCode::kInvalidArgument, S3Retry::kNever,
     "check that storage_endpoint is the store's S3 API, and storage_path_style"};
 
-constexpr Meaning kKmsMeaning{
-    "", ErrorCode::kDenied, S3Retry::kNever,
-    "check that the KMS key exists and is enabled, and that the keys from {keys} have "
-    "kms:GenerateDataKey and kms:Decrypt"};
+constexpr Meaning kKmsMeaning{"", ErrorCode::kDenied, S3Retry::kNever,
+                              "check that the KMS key exists and is enabled, and that the "
+                              "credentials from {keys} allow kms:GenerateDataKey and kms:Decrypt"};
 constexpr Meaning kLateFailureMeaning{"", ErrorCode::kUnavailable, S3Retry::kSoon,
-                                      "its body was an error or incomplete; if this lasts, see the "
-                                      "store's log, and check storage_endpoint"};
+                                      "the response body was an error or incomplete; if this "
+                                      "persists, see the store's log, and check storage_endpoint"};
 
 const Meaning& FindMeaning(int status, const S3ErrorDocument& document) {
   for (const std::string& code : {fmt::format(" {} ", document.code), fmt::format(" {} ", status),
@@ -122,7 +121,7 @@ S3Refusal ExplainRefusal(const HttpAnswer& answer, ObjectCall call, const S3Opti
       fmt::format(fmt::runtime(meaning->advice), fmt::arg("keys", options.DescribeKeySource()),
                   fmt::arg("rights", kRights[std::to_underlying(call)]),
                   fmt::arg("region", region.empty() ? "the bucket's region" : region));
-  return {.error = {meaning->error, fmt::format("the store answered {}; {}",
+  return {.error = {meaning->error, fmt::format("the object store returned {}; {}",
                                                 DescribeAnswer(answer, secrets), advice)},
           .retry = meaning->retry};
 }

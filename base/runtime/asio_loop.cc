@@ -101,7 +101,7 @@ struct AsioLoop::Impl {
          ++ran) {
       Task task = std::move(draining.front());
       draining.pop_front();
-      clock = RunTurn(clock, "work that was posted", std::move(task));
+      clock = RunTurn(clock, "a task posted", std::move(task));
     }
     const std::lock_guard lock(mutex);
     drain_queued = !draining.empty() || !posted.empty();
@@ -130,7 +130,7 @@ struct AsioLoop::Impl {
       const TimerHeap::Key key = timers.first();
       // Timers set by these thunks wait for the next round, so that sockets have their chance.
       if (key.when > due || key.sequence > last) break;
-      clock = RunTurn(clock, "a timer that was set", timers.RemoveFirst());
+      clock = RunTurn(clock, "a timer set", timers.RemoveFirst());
     }
     armed.reset();
     Arm();
@@ -173,7 +173,7 @@ AsioLoop::~AsioLoop() {
 }
 
 Instant AsioLoop::Now() const {
-  if (!impl_->now) impl_->BeginTurn(impl_->ReadClock(), {"the network"});
+  if (!impl_->now) impl_->BeginTurn(impl_->ReadClock(), {"network I/O"});
   return *impl_->now;
 }
 
@@ -247,7 +247,7 @@ bool AsioLoop::RunUntil(const std::function<bool()>& condition, Duration limit) 
 
 std::shared_ptr<void> AsioLoop::WatchReadable(int descriptor, Thunk ready, Origin origin) {
   auto timed = [this, origin, ready = std::move(ready)]() mutable {
-    impl_->BeginTurn(impl_->ReadClock(), {"a descriptor that is watched", origin});
+    impl_->BeginTurn(impl_->ReadClock(), {"a file descriptor event", origin});
     ready();
   };
   auto watch = std::make_shared<ReadableWatch>(impl_->context, descriptor, std::move(timed));

@@ -24,7 +24,7 @@ constexpr std::size_t kLineBytesMax = 16 << 10;
 // The middle goes: a line begins with its subject, and ends with the way out.
 std::string Shortened(std::string_view text) {
   constexpr std::size_t kKept = kLineBytesMax / 2;
-  return fmt::format("{}[{} bytes are left out]{}", text.substr(0, kKept), text.size() - 2 * kKept,
+  return fmt::format("{}[{} bytes omitted]{}", text.substr(0, kKept), text.size() - 2 * kKept,
                      text.substr(text.size() - kKept));
 }
 
@@ -123,15 +123,13 @@ struct SpdlogLog::Impl {
   void Reopen() {
     auto sink = MakeSink(options.path);
     if (!sink) {
-      return Tell(LogLevel::kError,
-                  "the log file cannot be opened again, lines go on into the "
-                  "old one: " +
-                      sink.error().Describe());
+      return Tell(LogLevel::kError, "cannot reopen the log file; still writing to the old one: " +
+                                        sink.error().Describe());
     }
     logger.flush();
     logger.sinks() = {std::move(*sink)};
     SetFormat();
-    Tell(LogLevel::kInfo, "the log file was opened again");
+    Tell(LogLevel::kInfo, "reopened the log file");
   }
 
   void Tell(LogLevel at, std::string_view text) {
@@ -153,7 +151,7 @@ struct SpdlogLog::Impl {
     const std::uint64_t lost = dropped.load();
     if (lost > dropped_told) {
       logger.log(when, spdlog::source_loc{}, spdlog::level::info,
-                 Line(LogLevel::kWarn, fmt::format("{} log lines were dropped: the queue was full",
+                 Line(LogLevel::kWarn, fmt::format("the log queue was full; log lines dropped: {}",
                                                    lost - dropped_told)));
       dropped_told = lost;
     }

@@ -63,14 +63,15 @@ void TurnMeter::Remember(Instant now, LongestTurn turn) {
 
 void TurnMeter::Tell(Instant now, LongestTurn turn) {
   EndPart(now);
-  const std::string text =
-      fmt::format("a turn of the loop took {} ms, {} ms of processor time; {} ms went to {}",
-                  WholeMilliseconds(turn.elapsed), WholeMilliseconds(turn.cpu),
-                  WholeMilliseconds(longest_part_took_), DescribeCause(longest_part_));
+  const std::string text = fmt::format(
+      "an event loop iteration took {} ms ({} ms of CPU time) and delayed other work; {} ms went "
+      "to {}",
+      WholeMilliseconds(turn.elapsed), WholeMilliseconds(turn.cpu),
+      WholeMilliseconds(longest_part_took_), DescribeCause(longest_part_));
   if (turn.elapsed > kLong) {
     ++long_turns_;
     if (const auto times = warned_.Next(now))
-      return log_->Warn("{}; long turns since this was last said: {}", text, *times);
+      return log_->Warn("{}; slow iterations since the last report: {}", text, *times);
   }
   log_->Debug("{}", text);
 }

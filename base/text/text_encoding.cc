@@ -36,8 +36,10 @@ Result<std::string> ConvertToUtf8(const char* encoding, std::string bytes) {
   const bool converted = iconv(converter, &from, &from_left, &to, &to_left) != SIZE_MAX;
   iconv_close(converter);
   if (!converted) {
-    return Fail(ErrorCode::kInvalidArgument,
-                fmt::format("the text begins as {}, but is none; save it as UTF-8", encoding));
+    return Fail(
+        ErrorCode::kInvalidArgument,
+        fmt::format("the text begins as {}, but is not valid in that encoding; save it as UTF-8",
+                    encoding));
   }
   out.resize(out.size() - to_left);
   return out;
@@ -53,7 +55,7 @@ Result<std::string> DecodeText(std::string bytes) {
   const auto zero = std::ranges::find(bytes, '\0');
   if (zero == bytes.end()) return bytes;
   return Fail(ErrorCode::kInvalidArgument,
-              fmt::format("line {} has a zero byte, so this is no text; save it as UTF-8",
+              fmt::format("line {} has a zero byte, so this is not a text file; save it as UTF-8",
                           std::count(bytes.begin(), zero, '\n') + 1));
 }
 

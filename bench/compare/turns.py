@@ -36,8 +36,8 @@ LOAD_MB_PER_SECOND, JOURNAL_QUARTER_MB = 50, 200  # rounded up
 # Retention and compaction look at every log several times within a run.
 DEFAULTS = {"log.retention.check.interval.ms": 10_000, "log.cleaner.backoff.ms": 10_000}
 SETTINGS = cluster.USUAL_JOURNAL | {"log_level": "debug", "broker_defaults": json.dumps(DEFAULTS)}
-TURN = re.compile(r"a turn of the loop took (\d+) ms, (\d+) ms of processor time; \d+ ms went to ([^;\n]+)")
-CHECKPOINT = re.compile(r"a checkpoint of \d+ groups took (\d+) ms")
+TURN = re.compile(r"(?:an event loop iteration|a turn of the loop) took (\d+) ms,? \(?(\d+) ms of [^;]+; \d+ ms went to ([^;\n]+)")
+CHECKPOINT = re.compile(r"a checkpoint of \d+ (?:groups|replicas?) took (\d+) ms")
 
 
 class Logs:

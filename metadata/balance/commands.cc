@@ -16,7 +16,7 @@ Result<Records> SetBalanceMode(const Image& image, std::string_view name) {
     KRONIKA_TRY(NeedsFormatVersion(image, kVersionOfBalance));
     return Records{BalanceModeSet{mode}};
   }
-  return Fail(ErrorCode::kInvalidArgument, "the modes are off, repair and full");
+  return Fail(ErrorCode::kInvalidArgument, "the balancer mode must be off, repair or full");
 }
 
 Result<Records> ReleasePins(const Image& image, std::string_view topic, std::int32_t partition) {
@@ -24,8 +24,8 @@ Result<Records> ReleasePins(const Image& image, std::string_view topic, std::int
   const TopicPtr found = image.FindTopic(topic);
   if (!found) return Fail(ErrorCode::kNotFound, "there is no such topic");
   if (partition < kAllPartitions || partition >= std::ssize(found->partitions)) {
-    return Fail(ErrorCode::kNotFound, fmt::format("{} has the partitions 0 to {}", found->name,
-                                                  found->partitions.size() - 1));
+    return Fail(ErrorCode::kNotFound, fmt::format("topic {} has only partitions 0 to {}",
+                                                  found->name, found->partitions.size() - 1));
   }
   const bool any = std::ranges::any_of(found->partitions, [&](const PartitionPtr& each) {
     return each->pinned && (partition == kAllPartitions || each->number == partition);

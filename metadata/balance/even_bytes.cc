@@ -110,7 +110,7 @@ void EvenBytes(Layout& layout) {
   const auto unled = std::ranges::find(layout.items(), false, &Layout::Item::led);
   if (unled != layout.items().end())
     return layout.Obstacle(
-        "bytes are not evened out while a partition has no leader to tell its size", &*unled);
+        "disk usage is not balanced while a partition has no leader to report its size", &*unled);
   auto movable = MovableBySize(layout);
   for (auto heavy = nodes.rbegin(); heavy != nodes.rend(); ++heavy) {
     for (Layout::Node* light : nodes) {
@@ -120,7 +120,8 @@ void EvenBytes(Layout& layout) {
   }
   if (layout.HasMoves()) return;
   layout.Obstacle(
-      "the brokers' bytes stay uneven: no partition that may move now has a size that would help");
+      "disk usage remains uneven across brokers: no partition that can be reassigned now has a "
+      "suitable size");
 }
 
 }  // namespace kronika::metadata

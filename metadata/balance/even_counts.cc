@@ -119,8 +119,8 @@ bool EvenCounts(Layout& layout, MoveReason reason) {
 void EvenReplicas(Layout& layout) {
   if (EvenCounts(layout, MoveReason::kReplicas) || layout.HasMoves()) return;
   layout.Obstacle(
-      "the brokers' numbers of replicas stay uneven: racks, pins or full disks allow no further "
-      "move");
+      "replica counts remain uneven across brokers: racks, pinned partitions or full disks prevent "
+      "further reassignments");
 }
 
 void EvenLeaders(Layout& layout) {

@@ -72,8 +72,8 @@ void Layout::AddNodes() {
     node.cordoned = IsCordoned(image, id);
     if (node.cordoned) {
       Obstacle(
-          fmt::format("broker {0} is cordoned, and gets no replicas; `kronika config set --broker "
-                      "{0} --reset {1}` ends that",
+          fmt::format("broker {0} is cordoned, and gets no new replicas; `kronika config set "
+                      "--broker {0} --reset {1}` uncordons it",
                       id.value, kCordonConfig));
     }
     if (!live || !broker.registered || broker.state != BrokerState::kServing) return;
@@ -95,7 +95,8 @@ void Layout::SpareEmptiedBrokers() {
     if (facts_.returned.contains(node->id)) return false;
     if (node->counts.replicas > 0 || std::ranges::any_of(items_, has_learner)) return false;
     const std::string why = fmt::format(
-        "broker {} stays empty, because pinned partitions were moved off it; see --release",
+        "broker {} stays empty, because pinned partitions were moved off it; unpin them with "
+        "`kronika cluster balance --release`",
         node->id.value);
     for (const Item& item : items_) {
       if (item.partition->pinned && std::ranges::any_of(item.partition->members.founding, is_there))
@@ -145,13 +146,14 @@ void Layout::AddItem(const Partition& partition) {
 
 std::string Layout::WhySetAside(GroupId group) const {
   if (facts_.differing.contains(group))
-    return "a partition is not moved because its replicas differ; run `kronika cluster check`";
+    return "a partition is not reassigned because its replicas differ; run `kronika cluster check`";
   for (const auto* failed : {&facts_.failing, &facts_.set_aside}) {
     if (const auto why = failed->find(group); why != failed->end())
-      return "a move is set aside: " + why->second + "; run `kronika cluster check`";
+      return "a reassignment is postponed: " + why->second + "; run `kronika cluster check`";
   }
   if (facts_.damaged.contains(group))
-    return "a partition is not moved because a replica is damaged; run `kronika cluster check`";
+    return "a partition is not reassigned because a replica is corrupt; run `kronika cluster "
+           "check`";
   return "";
 }
 

@@ -18,8 +18,8 @@ std::int64_t SecondsUp(std::int64_t ms) {
 std::string WhyNothingMoves(const BalanceFacts& facts, const std::vector<BrokerId>& brokers) {
   if (3 * facts.away_ms.size() > brokers.size()) {
     return fmt::format(
-        "{} of {} brokers are away, which is more than a third: bring them back, or "
-        "decommission those that are dead",
+        "more than a third of the brokers are offline ({} of {}): restart them, or decommission "
+        "those that are permanently lost",
         facts.away_ms.size(), brokers.size());
   }
   for (const BrokerId id : brokers) {
@@ -37,10 +37,12 @@ std::string WhyAwaited(const BalanceFacts& facts, BrokerId id) {
   const auto away = facts.away_ms.find(id);
   if (away == facts.away_ms.end()) return "";
   if (facts.held.contains(id))
-    return fmt::format("broker {} is held, and a person has to decide: see recover.md", id.value);
+    return fmt::format(
+        "broker {} is quarantined and needs an operator's decision: see docs/operate/recover.md",
+        id.value);
   const std::int64_t left_ms = facts.settings.balance_repair_after_ms - away->second;
   if (left_ms <= 0) return "";
-  return fmt::format("broker {} is away, and is due for repair in {} s", id.value,
+  return fmt::format("broker {} is offline; its replicas are due for replacement in {} s", id.value,
                      SecondsUp(left_ms));
 }
 
@@ -53,16 +55,17 @@ std::string WhyUnsettled(const BalanceFacts& facts) {
   const std::int64_t left_ms = facts.settings.balance_settle_ms - facts.steady_ms;
   if (left_ms <= 0) return "";
   return fmt::format(
-      "a broker or the controller has changed lately; moves may begin in {} s "
+      "a broker or the controller has changed recently; reassignments may begin in {} s "
       "(balance.settle.ms)",
       SecondsUp(left_ms));
 }
 
 void PursueLaterGoals(Layout& layout, BalanceMode mode) {
   for (const BrokerId id : layout.facts().unfit) {
-    layout.Obstacle(fmt::format(
-        "broker {} is unfit, and gets only replicas that are missing; run `kronika cluster health`",
-        id.value));
+    layout.Obstacle(
+        fmt::format("broker {} is unhealthy (unfit), and gets new replicas only to replace missing "
+                    "ones; run `kronika cluster health`",
+                    id.value));
   }
   CompleteReplicas(layout);
   layout.SpareEmptiedBrokers();
@@ -84,8 +87,8 @@ void PauseEvening(BalancePlan& plan) {
   if (first == plan.moves.end()) return;
   plan.ready = static_cast<std::size_t>(first - plan.moves.begin());
   plan.waits =
-      "evening out pauses while an operator moves partitions, and for 12 times balance.settle.ms "
-      "after a pinned one has moved; see --release";
+      "balancing pauses during manual reassignments, and for 12 times balance.settle.ms after a "
+      "pinned partition was reassigned; see `kronika cluster balance --release`";
 }
 
 }  // namespace
@@ -123,7 +126,7 @@ BalancePlan PlanBalance(const BalanceFacts& facts) {
   if (facts.image->balance_mode == BalanceMode::kOff) {
     plan.ready = 0;
     plan.replaced.clear();
-    plan.waits = "the mode is off; `kronika cluster balance --mode full` switches it on";
+    plan.waits = "the balancer mode is off; enable it with `kronika cluster balance --mode full`";
   }
   return plan;
 }

@@ -36,18 +36,20 @@ Layout::Node* Substitute(Layout& layout, const Layout::Item& item, const Layout:
   const GroupMembers& members = item.partition->members;
   // A move that needs nothing of the absent broker ends first.
   if (members.wish && Contains(members.voters, members.ReplicaOf(absent.id))) return nullptr;
-  std::string_view why = "no other broker is there with room for it; add one";
+  std::string_view why = "no other available broker has enough disk space; add a broker";
   if (!item.led) {
-    why = "the partition has no leader; bring that broker back, or see recover.md";
+    why = "the partition has no leader; bring that broker back, or see docs/operate/recover.md";
   } else if (layout.facts().differing.contains(item.partition->group)) {
     why = "the replicas differ; run `kronika cluster check`";
   } else if (members.wish && members.wish->reason == MoveReason::kOperator &&
              item.partition->pinned) {
-    why = "an operator is moving the partition there; cancel that move";
+    why = "a manual reassignment is moving the partition to that broker; cancel it";
   } else if (auto* target = BestTarget(layout, item, places, &absent, MoveReason::kRepair)) {
     return target;
   } else if (layout.targets().size() < layout.serving().size()) {
-    why = "no uncordoned broker is there with room for it; add one, or reset cordoned.log.dirs";
+    why =
+        "no uncordoned broker with enough disk space is available; add one, or reset "
+        "cordoned.log.dirs";
   }
   layout.Warn(ObstacleKind::kBlockedRepair,
               fmt::format("a replica on broker {} cannot be replaced: {}", absent.id.value, why),
@@ -85,7 +87,9 @@ void SpreadOne(Layout& layout, Layout::Item& item) {
     if (!blocked) std::ranges::replace(places, from, to);
   }
   if (places != item.places) layout.Move(item, std::move(places), MoveReason::kRacks);
-  if (blocked) layout.Obstacle("replicas share a rack: no broker of another one has room", &item);
+  if (blocked)
+    layout.Obstacle("replicas share a rack: no broker in another rack has enough disk space",
+                    &item);
 }
 
 }  // namespace
@@ -110,7 +114,10 @@ void CompleteReplicas(Layout& layout) {
     for (Layout::Item& item : topic.items) {
       if (item.places.size() >= full) continue;
       if (item.partition->pinned)
-        layout.Obstacle("replicas are missing: the partition is pinned; see --release", &item);
+        layout.Obstacle(
+            "replicas are missing: the partition is pinned; unpin it with `kronika cluster balance "
+            "--release`",
+            &item);
       if (!item.movable) continue;
       Layout::Places places = item.places;
       while (places.size() < full && places.back())
@@ -118,7 +125,7 @@ void CompleteReplicas(Layout& layout) {
       if (places.back()) {
         layout.Move(item, std::move(places), MoveReason::kFactor);
       } else {
-        layout.Obstacle("replicas are missing: too few brokers have room for them", &item);
+        layout.Obstacle("replicas are missing: too few brokers have disk space for them", &item);
       }
     }
   }

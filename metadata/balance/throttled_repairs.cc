@@ -21,7 +21,8 @@ std::string DescribeThrottle(const Image& image, BrokerId broker, std::string_vi
   if (set && set->source == ConfigSource::kDynamicBroker)
     lift = fmt::format("--broker {} {}", broker.value, lift);
   std::string out = fmt::format(
-      "a repair is throttled to {} bytes a second; `kronika config set {}` lifts that", rate, lift);
+      "a repair is throttled to {} bytes per second; `kronika config set {}` removes the throttle",
+      rate, lift);
   if (image.format_version >= kVersionOfCordons)
     out += fmt::format(", and `kronika config set {}=false` exempts all repairs",
                        kRepairThrottledConfig);

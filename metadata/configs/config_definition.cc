@@ -45,7 +45,7 @@ std::unexpected<Error> Refuse(const ConfigDefinition& definition, std::string_vi
 std::unexpected<Error> RefuseAllBut(const ConfigDefinition& definition, std::string_view value) {
   return Refuse(
       definition, value,
-      fmt::format("only {} is taken. {}", definition.default_value, definition.documentation));
+      fmt::format("only {} is supported. {}", definition.default_value, definition.documentation));
 }
 
 Status CheckOneOf(const ConfigDefinition& definition, std::string_view value,
@@ -63,7 +63,7 @@ Status CheckRange(const ConfigDefinition& definition, std::string_view value) {
   if (*number >= definition.min && *number <= definition.max) return {};
   if (definition.min == definition.max) return RefuseAllBut(definition, value);
   return Refuse(definition, value,
-                fmt::format("it must lie between {} and {}", definition.min, definition.max));
+                fmt::format("it must be between {} and {}", definition.min, definition.max));
 }
 
 Status CheckRatio(const ConfigDefinition& definition, std::string_view value) {

@@ -30,14 +30,17 @@ constexpr ConfigDefinition kRights = {
     .type = ConfigType::kString,
     .default_value = "off",
     .one_of = "off,report,enforce",
-    .documentation = "Whether the ACLs are ignored, only reported on in the log, or enforced."};
+    .documentation =
+        "Authorization mode: ACLs are ignored (off), violations are only logged (report), or ACLs "
+        "are enforced (enforce)."};
 
 // In no table either: the controller does not know the other brokers' node files.
 constexpr ConfigDefinition kCordon = {
     .name = kCordonConfig,
     .type = ConfigType::kList,
     .default_value = "",
-    .documentation = "With * or its data directory, the broker gets no new replicas."};
+    .documentation =
+        "If set to * or the broker's data directory, no new replicas are placed on the broker."};
 
 const ConfigDefinition* FindTopicDefault(std::string_view name) {
   const auto found = std::ranges::find(TopicConfigs(), name, &ConfigDefinition::synonym);

@@ -7,10 +7,9 @@ namespace kronika::metadata {
 namespace {
 
 constexpr std::string_view kListeners =
-    "listeners are in the node file (listeners, advertised_listeners): change it and restart the "
-    "broker";
-constexpr std::string_view kThreads = "the broker has no such threads to count";
-constexpr std::string_view kWorkers = "set workers in the node file";
+    "set listeners and advertised_listeners in the node configuration file, and restart the broker";
+constexpr std::string_view kThreads = "Kronika has no such thread pool";
+constexpr std::string_view kWorkers = "set workers in the node configuration file";
 constexpr std::string_view kBuffer =
     "compaction has no such buffer: log.cleaner.dedupe.buffer.size "
     "bounds its memory";
@@ -18,7 +17,7 @@ constexpr std::string_view kBuffer =
 constexpr RefusedConfig kRefusedConfigs[] = {
     {"advertised.listeners", kListeners},
     {"background.threads", kThreads},
-    {"listener.security.protocol.map", "set listener_protocols in the node file"},
+    {"listener.security.protocol.map", "set listener_protocols in the node configuration file"},
     {"listeners", kListeners},
     {"log.cleaner.io.buffer.load.factor", kBuffer},
     {"log.cleaner.io.buffer.size", kBuffer},
@@ -26,7 +25,8 @@ constexpr RefusedConfig kRefusedConfigs[] = {
     {"log.retention.hours", "set log.retention.ms"},
     {"log.retention.minutes", "set log.retention.ms"},
     {"log.roll.hours", "set log.roll.ms"},
-    {"max.connections.per.ip.overrides", "max.connections.per.ip holds for all addresses alike"},
+    {"max.connections.per.ip.overrides",
+     "max.connections.per.ip applies to all addresses, without overrides"},
     {"max.incremental.fetch.session.cache.slots",
      "every client connection may have a fetch session; none is evicted"},
     {"metric.reporters", "metrics are read from /metrics at the admin port"},
@@ -34,14 +34,14 @@ constexpr RefusedConfig kRefusedConfigs[] = {
     {"num.network.threads", kWorkers},
     {"num.recovery.threads.per.data.dir", kThreads},
     {"num.replica.fetchers", kThreads},
-    {"principal.builder.class", "set tls_principal_rules in the node file"},
+    {"principal.builder.class", "set tls_principal_rules in the node configuration file"},
     {"remote.*",
-     "tiered storage needs no plug-in: set storage_url in the node file "
+     "tiered storage needs no plug-in: set storage_url in the node configuration file "
      "(docs/operate/tiered-storage.md)"},
-    {"sasl.*", "logins are set up in the node file (docs/secure/login.md)"},
-    {"ssl.*", "TLS is set up in the node file (docs/secure/encryption.md)"},
+    {"sasl.*", "configure authentication in the node configuration file (docs/secure/login.md)"},
+    {"ssl.*", "configure TLS in the node configuration file (docs/secure/encryption.md)"},
     {"transaction.partition.verification.enable",
-     "leaders always ask the coordinator before they open a transaction"},
+     "leaders always verify a new transaction with the coordinator"},
 };
 
 bool Means(std::string_view pattern, std::string_view name) {

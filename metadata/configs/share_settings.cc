@@ -103,11 +103,12 @@ Status CheckShareConfigs(std::span<const ConfigValue> own, const BrokerSettings&
   };
   const ShareSettings settings = ResolveShareSettings(own, defaults);
   if (!ParseStart(OwnOrDefault(own, kStartConfig))) {
-    return refuse(fmt::format("{} is latest, earliest, or by_duration: and a duration like P1DT2H",
-                              kStartConfig));
+    return refuse(fmt::format(
+        "{} must be latest, earliest, or by_duration: followed by a duration such as P1DT2H",
+        kStartConfig));
   }
   if (!settings.filter && !OwnOrDefault(own, kFilterConfig).empty()) {
-    return refuse(fmt::format("{} is a header's name, '=' and its value, in at most {} bytes",
+    return refuse(fmt::format("{} must be a header as name=value, of at most {} bytes",
                               kFilterConfig, kFilterBytesMax));
   }
   const auto [session_ms, heartbeat_ms] = settings.times;

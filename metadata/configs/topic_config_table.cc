@@ -12,18 +12,17 @@ constexpr ConfigDefinition kTopicConfigs[] = {
      .default_value = "delete",
      .one_of = "delete,compact",
      .synonym = "log.cleanup.policy",
-     .documentation = "What happens to old records: with delete they go by retention.ms and "
-                      "retention.bytes, with compact the last record of each key is kept; both may "
-                      "be given."},
+     .documentation = "Retention policy: delete discards old segments according to retention.ms "
+                      "and retention.bytes, and compact keeps the latest record for each key. The "
+                      "two can be combined."},
     {.name = "compression.gzip.level",
      .type = ConfigType::kInt,
      .default_value = "-1",
      .min = -1,
      .max = 9,
      .synonym = "compression.gzip.level",
-     .documentation =
-         "How hard gzip tries, where compression.type asks for it: 1 is fast, 9 is small, -1 is "
-         "between them."},
+     .documentation = "Compression level if compression.type is gzip: 1 is fastest, 9 compresses "
+                      "best, and -1 is gzip's default."},
     {.name = "compression.lz4.level",
      .type = ConfigType::kInt,
      .default_value = "9",
@@ -31,15 +30,15 @@ constexpr ConfigDefinition kTopicConfigs[] = {
      .max = 17,
      .synonym = "compression.lz4.level",
      .documentation =
-         "How hard lz4 tries, where compression.type asks for it: 9 is its fast mode, any other "
-         "level its thorough one, smaller the higher it is."},
+         "Compression level if compression.type is lz4. 9 selects the fast mode; any other level "
+         "selects the high-compression mode, in which higher levels compress better."},
     {.name = "compression.type",
      .default_value = "producer",
      .one_of = "producer,uncompressed,gzip,snappy,lz4,zstd",
      .synonym = "compression.type",
-     .documentation =
-         "How the leader compresses records. With producer they stay as they came; with anything "
-         "else it compresses those anew that came otherwise, which costs it processor time."},
+     .documentation = "Compression codec of the topic. With producer, batches keep the producer's "
+                      "codec. With any other value, the leader recompresses batches that use a "
+                      "different codec, which costs CPU time."},
     {.name = "compression.zstd.level",
      .type = ConfigType::kInt,
      .default_value = "3",
@@ -47,15 +46,15 @@ constexpr ConfigDefinition kTopicConfigs[] = {
      .max = 22,
      .synonym = "compression.zstd.level",
      .documentation =
-         "How hard zstd tries, where compression.type asks for it: smaller the higher it is."},
+         "Compression level if compression.type is zstd. Higher levels compress better."},
     {.name = "delete.retention.ms",
      .type = ConfigType::kLong,
      .default_value = "86400000",
      .min = 0,
      .max = kLongMax,
      .synonym = "log.cleaner.delete.retention.ms",
-     .documentation = "How long a tombstone of a compacted topic is kept after the compaction that "
-                      "first met it."},
+     .documentation =
+         "How long a compacted topic retains a tombstone after compaction first processes it."},
     {.name = "file.delete.delay.ms",
      .type = ConfigType::kLong,
      .default_value = "60000",
@@ -63,7 +62,7 @@ constexpr ConfigDefinition kTopicConfigs[] = {
      .min = 0,
      .max = kLongMax,
      .synonym = "log.segment.delete.delay.ms",
-     .documentation = "No effect: what is deleted frees its room at once."},
+     .documentation = "No effect: deletion frees disk space immediately."},
     {.name = "flush.messages",
      .type = ConfigType::kLong,
      .default_value = "9223372036854775807",
@@ -72,7 +71,7 @@ constexpr ConfigDefinition kTopicConfigs[] = {
      .max = kLongMax,
      .synonym = "log.flush.interval.messages",
      .documentation =
-         "No effect: every record is on the disks of a majority before it is acknowledged."},
+         "No effect: a quorum of replicas syncs every record to disk before it is acknowledged."},
     {.name = "flush.ms",
      .type = ConfigType::kLong,
      .default_value = "9223372036854775807",
@@ -81,13 +80,13 @@ constexpr ConfigDefinition kTopicConfigs[] = {
      .max = kLongMax,
      .synonym = "log.flush.interval.ms",
      .documentation =
-         "No effect: every record is on the disks of a majority before it is acknowledged."},
+         "No effect: a quorum of replicas syncs every record to disk before it is acknowledged."},
     {.name = "follower.replication.throttled.replicas",
      .type = ConfigType::kList,
      .effect = ConfigEffect::kNoOp,
      .synonym = "follower.replication.throttled.replicas",
-     .documentation = "No effect: the rates of the brokers are for every replica that is being "
-                      "added. Accepted because tools set it."},
+     .documentation = "No effect: the brokers' throttle rates apply to every replica being added. "
+                      "Accepted because tools set it."},
     {.name = "index.interval.bytes",
      .type = ConfigType::kInt,
      .default_value = "4096",
@@ -101,77 +100,76 @@ constexpr ConfigDefinition kTopicConfigs[] = {
      .min = 100,
      .max = kIntMax,
      .synonym = "kronika.remote.upload.interval.ms",
-     .documentation = "Longest time that records of a tiered topic wait for their upload. Each "
-                      "upload of a partition is one request to the store."},
+     .documentation = "Maximum time that records of a tiered topic wait to be uploaded. Each "
+                      "upload of a partition is one request to the object store."},
     {.name = "leader.replication.throttled.replicas",
      .type = ConfigType::kList,
      .effect = ConfigEffect::kNoOp,
      .synonym = "leader.replication.throttled.replicas",
-     .documentation = "No effect: the rates of the brokers are for every replica that is being "
-                      "added. Accepted because tools set it."},
+     .documentation = "No effect: the brokers' throttle rates apply to every replica being added. "
+                      "Accepted because tools set it."},
     {.name = "local.retention.bytes",
      .type = ConfigType::kLong,
      .default_value = "-2",
      .min = -2,
      .max = kLongMax,
      .synonym = "log.local.retention.bytes",
-     .documentation = "Bytes that each replica of a tiered partition keeps on its disk, -2 for as "
-                      "many as retention.bytes. Only uploaded segments go."},
+     .documentation = "Bytes that each replica of a tiered partition retains on local disk; -2 "
+                      "uses retention.bytes. Only uploaded segments are deleted."},
     {.name = "local.retention.ms",
      .type = ConfigType::kLong,
      .default_value = "-2",
      .min = -2,
      .max = kLongMax,
      .synonym = "log.local.retention.ms",
-     .documentation = "How long a tiered topic's records stay on the brokers' disks, -2 for as "
-                      "long as retention.ms. Only uploaded segments go."},
+     .documentation = "How long a tiered topic retains records on local disk; -2 uses "
+                      "retention.ms. Only uploaded segments are deleted."},
     {.name = "max.compaction.lag.ms",
      .type = ConfigType::kLong,
      .default_value = "9223372036854775807",
      .min = 1,
      .max = kLongMax,
      .synonym = "log.cleaner.max.compaction.lag.ms",
-     .documentation =
-         "A segment that began this long ago is compacted whatever the dirty ratio, and "
-         "a new one is begun by then."},
+     .documentation = "Maximum age of a segment before it is rolled and compacted, regardless of "
+                      "the dirty ratio."},
     {.name = "max.message.bytes",
      .type = ConfigType::kInt,
      .default_value = "1048588",
      .min = 0,
      .max = kIntMax,
      .synonym = "message.max.bytes",
-     .documentation = "Largest record batch that is taken, as compressed by the producer. Whatever "
-                      "is set, none is larger than the smallest journal among the replicas takes: "
-                      "41,938,944 with the default size."},
+     .documentation = "Maximum size of a record batch, as compressed by the producer. The smallest "
+                      "journal (write-ahead log) among the replicas also limits it, to 41,938,944 "
+                      "bytes with the default journal size."},
     {.name = "message.downconversion.enable",
      .type = ConfigType::kBoolean,
      .default_value = "true",
      .effect = ConfigEffect::kNoOp,
      .synonym = "log.message.downconversion.enable",
      .documentation =
-         "No effect: old message formats are not served. Accepted because tools copy it."},
+         "No effect: old message formats are not supported. Accepted because tools copy it."},
     {.name = "message.format.version",
      .default_value = "3.0-IV1",
      .effect = ConfigEffect::kNoOp,
      .synonym = "log.message.format.version",
-     .documentation =
-         "No effect: records are always kept in format 2. Accepted because tools copy it."},
+     .documentation = "No effect: records are always stored in message format 2. Accepted because "
+                      "tools copy it."},
     {.name = "message.timestamp.after.max.ms",
      .type = ConfigType::kLong,
      .default_value = "3600000",
      .min = 0,
      .max = kLongMax,
      .synonym = "log.message.timestamp.after.max.ms",
-     .documentation = "A record whose time is further ahead of the leader's clock than this is "
-                      "refused; of no use with LogAppendTime."},
+     .documentation = "Records whose timestamp is further ahead of the leader's clock than this "
+                      "are rejected. Ignored with LogAppendTime."},
     {.name = "message.timestamp.before.max.ms",
      .type = ConfigType::kLong,
      .default_value = "9223372036854775807",
      .min = 0,
      .max = kLongMax,
      .synonym = "log.message.timestamp.before.max.ms",
-     .documentation = "A record whose time is further behind the leader's clock than this is "
-                      "refused; of no use with LogAppendTime."},
+     .documentation = "Records whose timestamp is further behind the leader's clock than this are "
+                      "rejected. Ignored with LogAppendTime."},
     {.name = "message.timestamp.difference.max.ms",
      .type = ConfigType::kLong,
      .default_value = "9223372036854775807",
@@ -185,76 +183,77 @@ constexpr ConfigDefinition kTopicConfigs[] = {
      .default_value = "CreateTime",
      .one_of = "CreateTime,LogAppendTime",
      .synonym = "log.message.timestamp.type",
-     .documentation = "Whether a record's time is the producer's or the moment of its append."},
+     .documentation = "Whether a record's timestamp is set by the producer (CreateTime) or by the "
+                      "leader (LogAppendTime)."},
     {.name = "min.cleanable.dirty.ratio",
      .type = ConfigType::kDouble,
      .default_value = "0.5",
      .synonym = "log.cleaner.min.cleanable.ratio",
-     .documentation = "Share of uncompacted bytes above which compaction starts."},
+     .documentation = "Fraction of uncompacted bytes above which compaction starts."},
     {.name = "min.compaction.lag.ms",
      .type = ConfigType::kLong,
      .default_value = "0",
      .min = 0,
      .max = kLongMax,
      .synonym = "log.cleaner.min.compaction.lag.ms",
-     .documentation = "Shortest time that a record stays uncompacted after its append."},
+     .documentation = "Minimum time that a record remains uncompacted after it is appended."},
     {.name = "min.insync.replicas",
      .type = ConfigType::kInt,
      .default_value = "1",
      .min = 1,
      .max = kIntMax,
      .synonym = "min.insync.replicas",
-     .documentation =
-         "Replicas that must have a record before acks=all is answered; a majority always must."},
+     .documentation = "Minimum number of replicas that must have a record before a write with "
+                      "acks=all is acknowledged. A quorum is always required."},
     {.name = "preallocate",
      .type = ConfigType::kBoolean,
      .default_value = "false",
      .effect = ConfigEffect::kNoOp,
      .synonym = "log.preallocate",
-     .documentation = "No effect: the journal, which is written first, always has its room."},
+     .documentation = "No effect: the journal (the write-ahead log) is always preallocated."},
     {.name = "remote.log.copy.disable",
      .type = ConfigType::kBoolean,
      .default_value = "false",
      .synonym = "remote.log.copy.disable",
      .documentation =
-         "Whether a tiered topic stops uploading. What the bucket has can still be read."},
+         "Whether a tiered topic stops uploading. Records already in the bucket remain readable."},
     {.name = "remote.log.delete.on.disable",
      .type = ConfigType::kBoolean,
      .default_value = "false",
      .synonym = "remote.log.delete.on.disable",
-     .documentation = "Must be set on the topic itself to switch remote.storage.enable off. The "
-                      "records that only the bucket has are then deleted."},
+     .documentation = "Must be set on the topic itself to disable remote.storage.enable. Records "
+                      "that exist only in the bucket are then deleted."},
     {.name = "remote.storage.enable",
      .type = ConfigType::kBoolean,
      .default_value = "false",
      .synonym = "remote.storage.enable",
-     .documentation = "Whether records are uploaded to the cluster's bucket. A compacted topic "
-                      "also stays whole on the brokers."},
+     .documentation = "Enables tiered storage: records are uploaded to the cluster's bucket. A "
+                      "compacted topic also keeps all its records on the brokers."},
     {.name = "retention.bytes",
      .type = ConfigType::kLong,
      .default_value = "-1",
      .min = std::numeric_limits<std::int64_t>::min(),
      .max = kLongMax,
      .synonym = "log.retention.bytes",
-     .documentation = "Bytes that a partition keeps, below 0 for all: the oldest segment goes when "
-                      "no less than that stays. Topics from before metadata version 2 go by their "
-                      "own value only."},
+     .documentation = "Bytes that a partition retains; a negative value means no limit. The oldest "
+                      "segment is deleted if at least this much remains. Topics created before "
+                      "metadata version 2 ignore the broker default."},
     {.name = "retention.ms",
      .type = ConfigType::kLong,
      .default_value = "604800000",
      .min = -1,
      .max = kLongMax,
      .synonym = "log.retention.ms",
-     .documentation = "How long records are kept, -1 for ever; a segment goes when its youngest "
-                      "record is older. Topics from before metadata version 2 go by their own "
-                      "value only."},
+     .documentation = "How long records are retained; -1 means no limit. A segment is deleted when "
+                      "its newest record is older than this. Topics created before metadata "
+                      "version 2 ignore the broker default."},
     {.name = "segment.bytes",
      .type = ConfigType::kInt,
      .default_value = "1073741824",
      .min = 1 << 20,
      .max = kIntMax,
      .synonym = "log.segment.bytes",
-     .documentation = "Size at which a new segment file is begun."},
+     .documentation = "Size at which the log rolls to a new segment."},
     {.name = "segment.index.bytes",
      .type = ConfigType::kInt,
      .default_value = "10485760",
@@ -271,21 +270,22 @@ constexpr ConfigDefinition kTopicConfigs[] = {
      .max = kLongMax,
      .synonym = "log.roll.jitter.ms",
      .documentation =
-         "No effect: segments of many partitions that end at one time cost nothing more."},
+         "No effect: rolling the segments of many partitions at the same time has no extra cost."},
     {.name = "segment.ms",
      .type = ConfigType::kLong,
      .default_value = "604800000",
      .min = 1,
      .max = kLongMax,
      .synonym = "log.roll.ms",
-     .documentation = "Age at which a new segment file is begun."},
+     .documentation = "Age at which the log rolls to a new segment."},
     {.name = "unclean.leader.election.enable",
      .type = ConfigType::kBoolean,
      .default_value = "false",
      .effect = ConfigEffect::kNoOp,
      .one_of = "false",
      .synonym = "unclean.leader.election.enable",
-     .documentation = "No effect: a replica that lacks acknowledged records never leads."},
+     .documentation =
+         "No effect: a replica that lacks acknowledged records is never elected leader."},
 };
 
 }  // namespace

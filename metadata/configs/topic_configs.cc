@@ -21,20 +21,20 @@ constexpr ConfigDefinition kOfTopicsAlone[] = {
     {.name = kTakesDeadLettersConfig,
      .type = ConfigType::kBoolean,
      .default_value = "false",
-     .documentation = "Whether share groups may write their dead letters to this topic."},
+     .documentation = "Whether share groups may use this topic as a dead-letter topic."},
     {.name = kDeliveryHeadersConfig,
      .type = ConfigType::kBoolean,
      .default_value = "false",
-     .documentation = "Whether share groups mind the headers kronika-deliver-at and "
-                      "kronika-expires-at of its records."},
+     .documentation = "Whether share groups honour the kronika-deliver-at and kronika-expires-at "
+                      "headers of this topic's records."},
     {.name = kRestoreConfig,
      .documentation =
-         "Set by `kronika restore` and `kronika import` until the topic is whole. Meanwhile it "
-         "takes no producer, and is neither compacted nor expired."},
+         "Set by `kronika restore` and `kronika import` until the topic is complete. Meanwhile, "
+         "producers are rejected, and compaction and retention are suspended."},
     {.name = kRestoreOriginsConfig,
      .type = ConfigType::kList,
      .documentation =
-         "Given by `kronika restore`: the folders of the bucket that the topic adopts."}};
+         "Set by `kronika restore`: the bucket prefixes whose objects the topic takes over."}};
 
 bool IsSwitchedOn(const Topic& topic, std::string_view name) {
   const std::string* own = topic.Config(name);

@@ -47,14 +47,15 @@ std::optional<Refusal> Check(const AclAdded& change) {
   const Acl& acl = change.acl;
   if (!IsWellFormed(acl)) return Malformed("ACL", acl);
   if (acl.type == ResourceType::kCluster && acl.name != kClusterResource.name)
-    return Invalid(fmt::format("The cluster's name in an ACL is {}", kClusterResource.name));
-  if (!IsName(acl.name)) return Invalid(NameRule("A resource's name"));
+    return Invalid(fmt::format("The name of the cluster resource in an ACL must be {}",
+                               kClusterResource.name));
+  if (!IsName(acl.name)) return Invalid(NameRule("A resource name"));
   if (!IsName(acl.principal)) return Invalid(NameRule("A principal"));
   if (!acl.principal.contains(':'))
     return Invalid(fmt::format("The principal lacks its type: write User:{}", acl.principal));
   // Kafka takes any text, and a DENY with it denies nobody.
   if (acl.host != kWildcard && (acl.host.empty() || NormalAddress(acl.host) != acl.host))
-    return Invalid("The host of an ACL is * or one IP address, not a name or a range");
+    return Invalid("The host of an ACL must be * or one IP address, not a name or a range");
   return std::nullopt;
 }
 
@@ -148,14 +149,13 @@ class Planner {
 }  // namespace
 
 std::optional<Refusal> CheckUser(const std::string& user, ScramMechanism mechanism) {
-  if (!IsName(user)) return Unacceptable(NameRule("A user's name"));
+  if (!IsName(user)) return Unacceptable(NameRule("A user name"));
   if (std::ranges::count(kScramMechanisms, mechanism) == 0)
     return Refusal{.code = RefusalCode::kUnknownMechanism, .text = "Unknown SCRAM mechanism"};
   // Rights that are meant for such a user would go to everybody.
   if (const std::string principal = "User:" + user;
       principal == kEveryUser || principal == kAnonymous)
-    return Unacceptable(
-        fmt::format("{} has a meaning of its own in ACLs: choose another name", principal));
+    return Unacceptable(fmt::format("{} is reserved in ACLs: choose another name", principal));
   return std::nullopt;
 }
 
@@ -176,7 +176,7 @@ Result<AccessPlan> ChangeAccess(const ControllerView& view, std::span<const Acce
   if (planner.TooMuch() || EncodeRecords(plan.records).size() > view.entry_bytes_max) {
     return Fail(
         ErrorCode::kInvalidArgument,
-        "too much for one request, so nothing was changed: send fewer changes or narrower filters");
+        "the request is too large, so nothing was changed: send fewer changes or narrower filters");
   }
   return plan;
 }
@@ -187,7 +187,7 @@ std::optional<Refusal> CheckRightsMode(const ControllerView& view, std::string_v
     return Denial(RefusalCode::kClusterDenied);
   if (!subject.empty())
     return Invalid(fmt::format(
-        "{} holds for the whole cluster: set it as the default of all brokers", kRightsConfig));
+        "{} applies to the whole cluster: set it as the default of all brokers", kRightsConfig));
   if (const Status known = NeedsFormatVersion(view.image, kVersionOfRights); !known)
     return Refusal{.code = RefusalCode::kUnsupportedVersion, .text = known.error().text};
   const auto has = [&](Operation operation) {
@@ -197,8 +197,8 @@ std::optional<Refusal> CheckRightsMode(const ControllerView& view, std::string_v
   if (value != NameOf(RightsMode::kEnforce) || could_undo) return std::nullopt;
   return Refusal{
       .code = RefusalCode::kInvalidConfig,
-      .text = fmt::format("enforced rights would lock you out: {} lacks ALTER or ALTER_CONFIGS on "
-                          "the cluster. Log in as a super user, or as a user who has both "
+      .text = fmt::format("enforcing ACLs would lock you out: {} lacks ALTER or ALTER_CONFIGS on "
+                          "the cluster. Authenticate as a super user, or as a user who has both "
                           "(`kronika acl add --user NAME --cluster --operation all`)",
                           view.caller.principal)};
 }

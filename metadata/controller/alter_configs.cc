@@ -77,7 +77,7 @@ std::optional<Refusal> Change(const ConfigDefinition& known, const ConfigChange&
   }
   if (edits && known.type != ConfigType::kList) {
     return Refuse(RefusalCode::kInvalidConfig,
-                  fmt::format("{} is no list: it can be set or deleted", change.name));
+                  fmt::format("{} is not a list: it can only be set or deleted", change.name));
   }
   value = edits ? ChangedList(now, change) : *change.value;
   return std::nullopt;
@@ -89,8 +89,8 @@ std::optional<Refusal> CheckInternal(const Topic& topic, const TopicValues& valu
   if (!topic.internal() || (policy != values.end() && policy->second == "compact"))
     return std::nullopt;
   return Refuse(RefusalCode::kInvalidConfig,
-                fmt::format("{} is an internal topic: its cleanup.policy stays compact, as the "
-                            "coordinators' state would be deleted",
+                fmt::format("{} is an internal topic: its cleanup.policy must remain compact, or "
+                            "the coordinators' state would be deleted",
                             topic.name));
 }
 
@@ -228,8 +228,9 @@ class BrokerPlanner {
   std::optional<Refusal> Take(const ConfigChange& change) {
     if (change.name == kBetweenDirectories) {
       if (change.operation == ConfigOperation::kDelete) return std::nullopt;
-      return Refuse(RefusalCode::kInvalidConfig,
-                    "a broker has one data directory: nothing moves between directories");
+      return Refuse(
+          RefusalCode::kInvalidConfig,
+          "a broker has one data directory: replicas cannot be moved between directories");
     }
     const auto known = FindBrokerConfig(change.name);
     const auto* refused = FindRefusedConfig(change.name);
@@ -240,8 +241,8 @@ class BrokerPlanner {
     if (!known) return RefuseUnknown(AllOfBroker(), change.name);
     if (!IsDynamicBrokerConfig(change.name)) {
       return Refuse(RefusalCode::kInvalidRequest,
-                    fmt::format("{} is read when a broker starts: set it in the node files under "
-                                "broker_defaults and restart the brokers",
+                    fmt::format("{} is read when a broker starts: set it in the node configuration "
+                                "files under broker_defaults and restart the brokers",
                                 change.name));
     }
     const std::string* now = Now(change.name);
@@ -251,7 +252,7 @@ class BrokerPlanner {
     if (auto wrong = CheckBrokerValue(view_, *known, value)) return wrong;
     if (change.name == kCordonConfig && value && request_.subject.empty()) {
       return Refuse(RefusalCode::kInvalidRequest,
-                    fmt::format("{} is set for one broker: name its id", kCordonConfig));
+                    fmt::format("{} is a per-broker config: specify a broker id", kCordonConfig));
     }
     if (change.name == kRightsConfig) {
       if (auto wrong = CheckRightsMode(view_, request_.subject, value)) return wrong;

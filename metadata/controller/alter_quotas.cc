@@ -28,7 +28,7 @@ Status CheckQuotaValue(QuotaType type, double value) {
 }  // namespace
 
 Status CheckQuotaEntity(const QuotaEntity& entity) {
-  if (entity == QuotaEntity{}) return Refused("a quota needs a user, a client id or an address");
+  if (entity == QuotaEntity{}) return Refused("a quota needs a user, a client id or an IP address");
   for (const auto& [type, member] : kEntityTypes) {
     const std::string name = (entity.*member).value_or("");
     if (name.size() > kQuotaNameBytesMax || !IsUtf8(name))
@@ -37,10 +37,9 @@ Status CheckQuotaEntity(const QuotaEntity& entity) {
   }
   if (!entity.ip) return {};
   if (entity.user || entity.client_id)
-    return Refused("the quota of an address cannot name a user or a client id");
+    return Refused("an IP address quota cannot also specify a user or a client id");
   if (NormalAddress(*entity.ip) == *entity.ip) return {};
-  return Refused(
-      fmt::format("{} is not an IP address; names of hosts are not resolved", *entity.ip));
+  return Refused(fmt::format("{} is not an IP address; host names are not resolved", *entity.ip));
 }
 
 Status CheckQuota(const QuotaSet& change) {
@@ -48,8 +47,8 @@ Status CheckQuota(const QuotaSet& change) {
   KRONIKA_TRY(CheckQuotaEntity(entity));
   if (!change.value) return {};
   if (entity.ip.has_value() != (type == QuotaType::kConnection)) {
-    return Refused(fmt::format("{} is a quota of {}", NameOf(type),
-                               entity.ip ? "users and client ids" : "addresses"));
+    return Refused(fmt::format("{} applies only to {}", NameOf(type),
+                               entity.ip ? "users and client ids" : "IP addresses"));
   }
   return CheckQuotaValue(type, *change.value);
 }
@@ -66,10 +65,10 @@ Result<Records> AlterQuotas(const ControllerView& view, std::span<const QuotaSet
     out.emplace_back(change);
   }
   if (out.size() > kQuotaChangesMax || EncodeRecords(out).size() > view.entry_bytes_max)
-    return Refused("too much for one request, so nothing was changed: send fewer changes");
+    return Refused("the request is too large, so nothing was changed: send fewer changes");
   if (view.image.quotas.size() + added > kQuotasMax) {
-    return Refused(
-        fmt::format("a cluster has {} quotas at most: delete some, or set a default", kQuotasMax));
+    return Refused(fmt::format(
+        "a cluster can have at most {} quotas: delete some, or set a default", kQuotasMax));
   }
   return out;
 }

@@ -26,12 +26,12 @@ std::optional<Refusal> CheckBatchBytes(const ControllerView& view, std::uint64_t
       const auto most = view.batch_bytes_max.find(follower);
       if (most == view.batch_bytes_max.end() || most->second >= std::min(bytes, own->second))
         continue;
-      return Refusal{
-          .code = RefusalCode::kInvalidConfig,
-          .text = fmt::format("Invalid value {} for configuration max.message.bytes: the journal "
-                              "of broker {} takes {} at most, and broker {} runs an earlier "
-                              "program that would send it more: upgrade broker {} first",
-                              bytes, follower.value, most->second, leader.value, leader.value)};
+      return Refusal{.code = RefusalCode::kInvalidConfig,
+                     .text = fmt::format(
+                         "Invalid value {} for configuration max.message.bytes: the journal of "
+                         "broker {} accepts at most {} bytes, and broker {} runs an earlier "
+                         "release that would send it larger batches: upgrade broker {} first",
+                         bytes, follower.value, most->second, leader.value, leader.value)};
     }
   }
   return std::nullopt;

@@ -114,7 +114,7 @@ Result<Records> ReplaceBroker(const Image& image, BrokerId broker, Uuid director
     return Fail(ErrorCode::kInvalidArgument, DecommissionedText(broker));
   if (known->directory == directory) {
     return Fail(ErrorCode::kAlreadyExists,
-                fmt::format("broker {} already is the one with directory {}", broker.value,
+                fmt::format("broker {} is already registered with data directory {}", broker.value,
                             directory.ToString()));
   }
   std::optional<BrokerId> owner;
@@ -144,11 +144,12 @@ Records PlanReplacements(const Image& image, std::size_t groups_max) {
 
 Result<Records> ReplaceReplica(const Image& image, GroupId group, raft::ReplicaId damaged) {
   const GroupMembers* members = image.FindMembers(group);
-  if (!members) return Fail(ErrorCode::kNotFound, fmt::format("there is no group {}", group.value));
+  if (!members)
+    return Fail(ErrorCode::kNotFound, fmt::format("there is no Raft group {}", group.value));
   if (members->ReplicaOf(damaged.broker) != damaged) {
     return Fail(ErrorCode::kInvalidArgument,
-                fmt::format("replica {} is not a current one of group {}", damaged.Describe(),
-                            group.value));
+                fmt::format("replica {} is not a current member of Raft group {}",
+                            damaged.Describe(), group.value));
   }
   MembershipWished target = Target(*members, group);
   const GroupMembers wished{.voters = target.voters, .learners = target.learners};

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "base/plural.h"
 #include "base/text/name_list.h"
 #include "metadata/controller/refuse.h"
 #include "metadata/image/directory_claim.h"
@@ -16,7 +17,8 @@ namespace {
 
 std::unexpected<Error> IsLeaving(BrokerId broker) {
   return Refused(
-      fmt::format("broker {0} is being decommissioned: `kronika broker undrain {0}` takes it back",
+      fmt::format("broker {0} is being decommissioned: `kronika broker undrain {0}` cancels the "
+                  "decommissioning",
                   broker.value));
 }
 
@@ -51,14 +53,15 @@ Status CheckRoom(const Image& image, BrokerId leaves) {
     if (id != leaves && TakesReplicas(broker)) others.push_back(id.value);
   });
   if (others.empty())
-    return Refused(fmt::format("broker {} is the last one: nobody could take over", leaves.value));
+    return Refused(fmt::format(
+        "broker {} is the last one: no other broker could take over its partitions", leaves.value));
   TooWide wide = WithoutRoom(image, leaves, others.size());
   if (wide.names.empty()) return {};
-  return Refused(fmt::format(
-      "without broker {} there are {} brokers, too few for the replicas of {}. Add a broker, or "
-      "let the partitions have fewer replicas: `kronika partition move {} --to {}`",
-      leaves.value, others.size(), FirstNames(std::move(wide.names)), wide.topic,
-      fmt::join(others, ",")));
+  return Refused(
+      fmt::format("without broker {} the cluster has {}, too few for the replicas of {}. Add a "
+                  "broker, or lower the replication factor: `kronika partition move {} --to {}`",
+                  leaves.value, Plural(others.size(), "broker"), FirstNames(std::move(wide.names)),
+                  wide.topic, fmt::join(others, ",")));
 }
 
 // The metadata group goes on without it, and nobody is a member twice (voters.h).
@@ -73,10 +76,10 @@ bool HasLeftMetadata(const Image& image, BrokerId broker) {
 
 Status CheckTakenBack(const Image& image, const Broker& broker) {
   if (broker.state != BrokerState::kLeaving || !HasLeftMetadata(image, broker.id)) return {};
-  return Refused(
-      fmt::format("broker {} has handed over everything, and its decommissioning ends in a "
-                  "moment. To have it back, add it with an empty data directory and a new id",
-                  broker.id.value));
+  return Refused(fmt::format(
+      "broker {} has no replicas left, and its decommissioning can no longer be cancelled. To use "
+      "the machine again, add it with an empty data directory and a new id",
+      broker.id.value));
 }
 
 }  // namespace
@@ -123,7 +126,7 @@ std::string WhyItLeadsNothing(const Image& image, BrokerId broker) {
   if (!known || known->state == BrokerState::kServing) return "";
   if (known->state != BrokerState::kDrained)
     return fmt::format("broker {} {}", broker.value, WhyNoReplicas(*known));
-  return fmt::format("broker {0} is drained; `kronika broker undrain {0}` takes it back",
+  return fmt::format("broker {0} is drained; `kronika broker undrain {0}` returns it to service",
                      broker.value);
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/plural.h"
 #include "metadata/controller/batch_limits.h"
 #include "metadata/controller/candidates.h"
 #include "metadata/controller/controller.h"
@@ -62,8 +63,8 @@ class PartitionPlanner {
       return Refuse(RefusalCode::kUnsupportedVersion, known.error().text);
     if (topic.internal()) {
       return Refuse(RefusalCode::kInvalidRequest,
-                    "The number of an internal topic's partitions is fixed: what is kept there is "
-                    "found by it.");
+                    "The partition count of an internal topic cannot change, because it determines "
+                    "where each key is stored.");
     }
     const auto now = static_cast<std::int32_t>(topic.partitions.size());
     if (request.partitions <= now) {
@@ -88,26 +89,29 @@ class PartitionPlanner {
         [](const PlacementBroker& broker) { return broker.live && !broker.drained; }));
     if (candidates_.brokers.size() >= factor && live >= factor / 2 + 1) return std::nullopt;
     return Refuse(RefusalCode::kInvalidReplicationFactor,
-                  fmt::format("The topic's partitions have {} replica(s) each: {} broker(s) can "
-                              "take new ones, and {} of them are alive and not drained{}.",
-                              factor, candidates_.brokers.size(), live, candidates_.left_out));
+                  fmt::format("The topic's replication factor is {}, but {} can take new replicas "
+                              "({} alive and not drained){}.",
+                              factor, Plural(candidates_.brokers.size(), "broker"), live,
+                              candidates_.left_out));
   }
 
   std::optional<Refusal> CheckAssignment(const Topic& topic, const TopicRequest& request,
                                          std::int32_t added) const {
     const auto code = RefusalCode::kInvalidReplicaAssignment;
     if (std::cmp_not_equal(request.assignment.size(), added)) {
-      return Refuse(code, fmt::format("{} partition(s) are added, and {} assignment(s) are given.",
-                                      added, request.assignment.size()));
+      return Refuse(
+          code, fmt::format("The request adds {}, but specifies {}.", Plural(added, "partition"),
+                            Plural(request.assignment.size(), "assignment")));
     }
     for (const auto& replicas : request.assignment) {
       const std::set<BrokerId> distinct(replicas.begin(), replicas.end());
       if (replicas.empty() || distinct.size() != replicas.size())
         return Refuse(code, "A partition has no replica, or two on one broker.");
       if (replicas.size() != FactorOf(topic)) {
-        return Refuse(code, fmt::format("The topic's partitions have {} replica(s) each, and one "
-                                        "of the assignments has {}.",
-                                        FactorOf(topic), replicas.size()));
+        return Refuse(
+            code,
+            fmt::format("The topic's replication factor is {}, but one of the assignments has {}.",
+                        FactorOf(topic), Plural(replicas.size(), "replica")));
       }
       if (auto wrong = CheckPlaces(view_.image, replicas)) return wrong;
     }

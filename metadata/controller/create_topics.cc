@@ -152,8 +152,8 @@ class TopicPlanner {
       if (most == view_.batch_bytes_max.end() || most->second >= bytes) continue;
       return Refuse(
           RefusalCode::kInvalidConfig,
-          fmt::format("A batch to restore has {} bytes, and the journal of broker {} takes "
-                      "{} at most: raise journal_file_bytes and journal_files there",
+          fmt::format("A batch to restore has {} bytes, and the journal of broker {} accepts at "
+                      "most {}: raise journal_file_bytes and journal_files there",
                       bytes, broker.value, most->second));
     }
     return std::nullopt;
@@ -201,7 +201,8 @@ class TopicPlanner {
     const std::size_t bytes = EncodeRecords(added).size();
     if (bytes_ + bytes > view_.entry_bytes_max) {
       return Refused(result, Refuse(RefusalCode::kPolicyViolation,
-                                    "The request needs too large a metadata entry."));
+                                    "The request is too large for one metadata log entry: create "
+                                    "fewer topics or partitions at once."));
     }
     bytes_ += bytes;
     partitions_ += result.partitions;

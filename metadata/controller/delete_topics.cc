@@ -112,7 +112,8 @@ class DeletionPlanner {
           .text = "This server does not host this topic."};
     }
     if (planned_.contains(topic->id))
-      return Refusal{.code = RefusalCode::kInvalidRequest, .text = "The topic is named twice."};
+      return Refusal{.code = RefusalCode::kInvalidRequest,
+                     .text = "The topic appears twice in the request."};
     if (request.intent == DeleteIntent::kUndoAs)
       return topic->hidden ? CheckNewName(request.new_name) : std::nullopt;
     // Its name may have been taken while it was hidden, or "a_b" made beside "a.b".
@@ -121,8 +122,8 @@ class DeletionPlanner {
     if (!HoldsTransactions(view_.image, *topic)) return std::nullopt;
     return Refusal{.code = RefusalCode::kInvalidRequest,
                    .text =
-                       "The topic is not deleted, since open transactions would never end without "
-                       "it. `kronika txn abort` ends one."};
+                       "The topic cannot be deleted, because open transactions could never "
+                       "complete without it. Abort them with `kronika txn abort`."};
   }
 
   std::optional<Refusal> CheckNewName(const std::string& name) const {

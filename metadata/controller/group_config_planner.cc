@@ -25,7 +25,7 @@ Status ApplyGroupChange(const Image& image, const ConfigChange& change, ConfigVa
   const ConfigDefinition* known = FindConfig(GroupConfigs(), change.name);
   if (known == nullptr) {
     if (FindTopicConfig(change.name) != nullptr)
-      return Refused(change.name + " is a config of topics, not of groups");
+      return Refused(change.name + " is a topic config, not a group config");
     if (!change.name.starts_with("streams."))
       return CheckConfigs(GroupConfigs(), {{change.name, ""}});
     return Refused(change.name + " cannot be set: Kronika has no streams groups");
@@ -33,7 +33,7 @@ Status ApplyGroupChange(const Image& image, const ConfigChange& change, ConfigVa
   if (!change.name.starts_with("consumer."))
     KRONIKA_TRY(NeedsFormatVersion(image, kVersionOfShareGroups));
   if (change.operation != ConfigOperation::kSet)
-    return Refused(change.name + " is no list: it can be set or deleted");
+    return Refused(change.name + " is not a list: it can only be set or deleted");
   if (!change.value) return Refused("Null value not supported for configs: " + change.name);
   const std::string value = NormalConfigValue(*known, *change.value);
   KRONIKA_TRY(CheckConfig(*known, value));
@@ -56,14 +56,14 @@ std::optional<Refusal> CheckDeadLetterTopic(const ControllerView& view,
   };
   if (topic.starts_with("__")) return refuse("DLQ topic name must not start with '__'");
   if (!topic.starts_with(view.settings.dead_letter_topic_prefix)) {
-    return refuse(fmt::format("it has to begin with '{}', the brokers' {}.prefix",
+    return refuse(fmt::format("it must begin with '{}', as set by the broker config {}.prefix",
                               view.settings.dead_letter_topic_prefix, kDeadLetterTopicConfig));
   }
   if (const auto wrong = CheckTopicName(Image(), topic)) return refuse(wrong->text);
   if (IsAllowed(view.image, view.caller, Operation::kWrite, {ResourceType::kTopic, topic}))
     return std::nullopt;
   return Refuse(RefusalCode::kTopicDenied,
-                fmt::format("{} needs the right to write to that topic", kDeadLetterTopicConfig));
+                fmt::format("{} requires WRITE permission on that topic", kDeadLetterTopicConfig));
 }
 
 Records RecordsOfGroup(const std::string& group, std::span<const ConfigValue> own,
@@ -126,7 +126,8 @@ std::optional<Refusal> GroupConfigPlanner::Plan(const AlterRequest& request, Rec
   if (own.empty() && !wanted.empty() &&
       view_.image.group_configs.size() + ++groups_added_ > kGroupsMax) {
     return Refuse(RefusalCode::kPolicyViolation,
-                  fmt::format("{} groups have configs already: reset those of groups that are gone",
+                  fmt::format("the limit of {} groups with configs is reached: reset the configs "
+                              "of groups that no longer exist",
                               kGroupsMax));
   }
   records.insert(records.end(), planned.begin(), planned.end());

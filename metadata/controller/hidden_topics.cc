@@ -40,7 +40,7 @@ bool MayHaveObjects(const ControllerView& view, const Topic& topic, BrokerId bro
 std::string WhyNotKept(const ControllerView& view, const Topic& topic) {
   for (const BrokerId broker : view.short_of_disk) {
     if (HasReplicaOn(topic, broker) && !MayHaveObjects(view, topic, broker))
-      return fmt::format("broker {} is short of disk", broker.value);
+      return fmt::format("broker {} is low on disk space", broker.value);
   }
   std::string why;
   view.image.brokers.ForEach([&](BrokerId id, const Broker& broker) {
@@ -50,7 +50,7 @@ std::string WhyNotKept(const ControllerView& view, const Topic& topic) {
   if (!why.empty()) return why;
   for (const auto& partition : topic.partitions) {
     if (LacksMajority(view, partition->members))
-      return fmt::format("partition {} has no majority of its replicas", partition->number);
+      return fmt::format("partition {} has no quorum", partition->number);
   }
   return "";
 }
@@ -60,7 +60,7 @@ std::vector<Removal> DueRemovals(const ControllerView& view, std::size_t topics_
   for (const TopicPtr& topic : HiddenTopics(view.image)) {
     if (out.size() == topics_max) break;
     const bool over = view.wall_ms >= topic->hidden->until_ms;
-    std::string why = over ? "its delete.topic.grace.ms are over" : WhyNotKept(view, *topic);
+    std::string why = over ? "its delete.topic.grace.ms has elapsed" : WhyNotKept(view, *topic);
     if (why.empty() && IsSurplus(view.image, *topic))
       why = fmt::format("more than {} deleted topics have its name", kHiddenPerNameMax);
     if (!why.empty()) out.push_back({.topic = topic, .why = std::move(why)});

@@ -37,10 +37,11 @@ std::optional<Refusal> CheckTarget(const Image& image, const GroupMembers& membe
 std::optional<Refusal> CheckWayBack(const Image& image, const std::vector<BrokerId>& places) {
   for (const BrokerId id : places) {
     if (WhyNoReplicas(*image.FindBroker(id)).empty()) continue;
-    return Refuse(RefusalCode::kInvalidReplicaAssignment,
-                  fmt::format("The partition cannot go back to broker {0}, which is being "
-                              "decommissioned: `kronika broker undrain {0}` takes that back.",
-                              id.value));
+    return Refuse(
+        RefusalCode::kInvalidReplicaAssignment,
+        fmt::format("The partition cannot go back to broker {0}, which is being decommissioned: "
+                    "`kronika broker undrain {0}` cancels the decommissioning.",
+                    id.value));
   }
   return std::nullopt;
 }
@@ -90,16 +91,16 @@ class Mover {
     }
     const Partition& partition = *topic->partitions[number];
     if (!planned_.insert(partition.group).second)
-      return Refuse(RefusalCode::kInvalidRequest, "The partition is named twice.");
+      return Refuse(RefusalCode::kInvalidRequest, "The partition appears twice in the request.");
     std::vector<BrokerId> target = BrokersOf(partition.members.voters);
     if (!request.replicas) {
       if (!PlacesOf(partition.members).moving())
         return Refuse(RefusalCode::kNoReassignment, "No partition reassignment is in progress.");
       if (auto wrong = CheckWayBack(view_.image, target)) return wrong;
     } else if (IsLost(view_.image, partition.members)) {
-      return Refuse(
-          RefusalCode::kInvalidRequest,
-          fmt::format("{}-{} cannot move: {}.", request.topic, request.partition, LostText()));
+      return Refuse(RefusalCode::kInvalidRequest,
+                    fmt::format("{}-{} cannot be reassigned: {}.", request.topic, request.partition,
+                                LostText()));
     } else {
       if (auto wrong = CheckTarget(view_.image, partition.members, *request.replicas)) return wrong;
       if (auto small = CheckBatchBytes(view_, topic->configs, {*request.replicas})) return small;
@@ -129,7 +130,8 @@ class Mover {
     bytes_ += EncodeRecords({record}).size();
     if (bytes_ > view_.entry_bytes_max) {
       return Refuse(RefusalCode::kPolicyViolation,
-                    "The request needs too large a metadata entry: move fewer partitions at once.");
+                    "The request is too large for one metadata log entry: reassign fewer "
+                    "partitions at once.");
     }
     records.push_back(std::move(record));
     return std::nullopt;
@@ -217,8 +219,8 @@ std::optional<Refusal> CheckPlaces(const Image& image, const std::vector<BrokerI
   }
   if (MostStayOn(image, places)) return std::nullopt;
   return Refuse(code,
-                "Most replicas would be on brokers that are drained and may be stopped: `kronika "
-                "broker undrain` first.");
+                "A quorum of the replicas would be on brokers that are drained and may be stopped: "
+                "run `kronika broker undrain` first.");
 }
 
 MembershipWished MoveTo(const Image& image, const Partition& partition,

@@ -11,22 +11,23 @@ Result<Records> RaiseFormatVersion(const ControllerView& view, std::uint32_t ver
   if (version < current) {
     return Fail(
         ErrorCode::kInvalidArgument,
-        fmt::format("the cluster runs metadata version {}, which is never lowered", current));
+        fmt::format("the cluster runs metadata version {}, which cannot be downgraded", current));
   }
   std::string missing;
   for (const BrokerId broker : view.image.RegisteredBrokers()) {
     const auto known = view.known_versions.find(broker);
     if (known != view.known_versions.end() && known->second >= version) continue;
     if (!missing.empty()) missing += "; ";
-    missing +=
-        known == view.known_versions.end()
-            ? fmt::format("broker {} is not there to say what it knows: start it", broker.value)
-            : fmt::format("broker {} knows up to version {}: upgrade its program", broker.value,
-                          known->second);
+    missing += known == view.known_versions.end()
+                   ? fmt::format("broker {} has not reported which versions it supports: start it",
+                                 broker.value)
+                   : fmt::format("broker {} supports up to version {}: upgrade it", broker.value,
+                                 known->second);
   }
   if (!missing.empty()) {
-    return Fail(ErrorCode::kInvalidArgument,
-                fmt::format("metadata version {} is not known to all: {}", version, missing));
+    return Fail(
+        ErrorCode::kInvalidArgument,
+        fmt::format("metadata version {} is not supported by all brokers: {}", version, missing));
   }
   return Records{FormatVersionSet{.version = version}};
 }

@@ -45,9 +45,8 @@ std::optional<Refusal> CheckHasBucket(const ControllerView& view) {
     return RefuseTiering("Tiered storage: " + known.error().text);
   if (view.names_bucket) return std::nullopt;
   return RefuseTiering(
-      "remote.storage.enable needs a bucket: set storage_url in every broker's node file, and "
-      "restart the "
-      "brokers (docs/operate/tiered-storage.md)");
+      "remote.storage.enable needs a bucket: set storage_url in every broker's node configuration "
+      "file, and restart the brokers (docs/operate/tiered-storage.md)");
 }
 
 // Empty: the local limits fit those of both tiers.
@@ -58,8 +57,8 @@ std::string WhyLimitsConflict(const ConfigsInForce& configs) {
     const std::int64_t local = ConfigAsInt(configs.Value("local." + name));
     if (local == -2 || local == whole) continue;
     if (whole >= 0 && (local == -1 || local > whole))
-      return fmt::format("local.{0}={1} keeps more than {0}={2}: lower it, or set it to -2", name,
-                         local, whole);
+      return fmt::format("local.{0}={1} exceeds {0}={2}: lower it, or set it to -2", name, local,
+                         whole);
     if (ConfigAsBool(configs.Value("remote.log.copy.disable")))
       return fmt::format(
           "With remote.log.copy.disable=true, local.{0} must be -2 or equal to {0}: new records "
@@ -114,7 +113,7 @@ std::optional<Refusal> CheckTieringDefault(const ControllerView& view, const Con
   if (!HasEverHadBucket(view)) return std::nullopt;
   if (switches && change.value && !change.subject.empty())
     return RefuseTiering(
-        "remote.storage.enable is set for all brokers or for a topic, not for one broker");
+        "remote.storage.enable can be set for all brokers or for a topic, not for one broker");
   const BrokerId broker = change.subject.empty()
                               ? kNoBroker
                               : BrokerId{static_cast<std::int32_t>(ConfigAsInt(change.subject))};
@@ -140,7 +139,7 @@ std::optional<Refusal> Adoptions::Take(TopicCreated& record) {
   if (auto missing = CheckHasBucket(view_)) return missing;
   for (const auto part : std::views::split(given->value, ',')) {
     const auto origin = TopicFolder::Parse({part.begin(), part.end()});
-    if (!origin) return RefuseTiering(given->name + " is a list of <cluster id>/<topic id>");
+    if (!origin) return RefuseTiering(given->name + " must be a list of <cluster id>/<topic id>");
     if (auto refusal = Reserve(*origin)) return refusal;
     record.origins.push_back(*origin);
   }
@@ -167,8 +166,8 @@ std::optional<Refusal> Adoptions::Reserve(const TopicFolder& origin) {
   }
   if (taken_.insert(origin).second) return std::nullopt;
   return refuse(
-      "another topic has them, perhaps a deleted one that can still be brought back; --copy copies "
-      "their records");
+      "another topic uses them, possibly a deleted one that can still be undeleted; use --copy to "
+      "copy their records");
 }
 
 }  // namespace kronika::metadata

@@ -91,7 +91,7 @@ CheckedConfigs CheckTopicConfigs(
 
 std::string WhyNoTopicConfig(const std::string& name) {
   if (FindConfig(GroupConfigs(), name) != nullptr)
-    return name + " is a config of groups, not of topics";
+    return name + " is a group config, not a topic config";
   return CheckConfigs(TopicConfigs(), {{name, ""}}).error().text;
 }
 
@@ -109,7 +109,7 @@ std::optional<Refusal> CheckShareConfigsOfTopic(const Image& image,
     if (own(name) != "true" || !own("cleanup.policy").contains("compact")) continue;
     return Refuse(RefusalCode::kInvalidConfig,
                   fmt::format("{} needs cleanup.policy=delete: compaction would drop records that "
-                              "still wait",
+                              "are still waiting for delivery",
                               name));
   }
   return std::nullopt;

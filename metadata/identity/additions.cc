@@ -14,7 +14,7 @@ namespace {
 
 // `last`: the highest that was ever used.
 std::string WithNewId(BrokerId last) {
-  return fmt::format("An id is used once; a new broker takes one that is free: `{}`",
+  return fmt::format("Broker ids cannot be reused; give a new broker an unused id: `{}`",
                      FormatToAdd({last.value + 1}));
 }
 
@@ -26,7 +26,8 @@ std::string WithNewId(const Image& image) {
 
 std::string IsThere(BrokerId broker, const Uuid& directory, const std::string& new_id) {
   return fmt::format(
-      "there is a broker {} already, with directory {}. {}. If that one lost its disk: `{}`",
+      "broker {} already exists, with data directory {}. {}. If the existing broker lost its disk, "
+      "run `{}`",
       broker.value, directory.ToString(), new_id, ReplaceCommand(broker));
 }
 
@@ -57,13 +58,13 @@ Status CheckNewcomer(const FoundingText& text, BrokerId broker, const HostPort& 
   const auto taken = std::ranges::find(others, broker, &FoundingVoter::broker);
   if (taken != others.end()) return Refused(IsThere(broker, taken->directory, WithNewId(last)));
   if (std::ranges::find(text.used, broker) != text.used.end()) {
-    return Refused(fmt::format("broker {} was of this cluster, or was let in before. {}",
+    return Refused(fmt::format("broker {} was already added to this cluster in the past. {}",
                                broker.value, WithNewId(last)));
   }
   const auto there = std::ranges::find(others, told, &FoundingVoter::peer);
   if (there != others.end()) {
     return Refused(
-        fmt::format("others reach broker {} at {}: change peer_listener, or the entry of "
+        fmt::format("broker {} already uses the address {}: change peer_listener, or the entry of "
                     "broker {} in cluster_peers",
                     there->broker.value, told.Describe(), broker.value));
   }
@@ -71,9 +72,8 @@ Status CheckNewcomer(const FoundingText& text, BrokerId broker, const HostPort& 
       std::ranges::all_of(others, [](const FoundingVoter& other) { return other.peer.loopback(); });
   if (all_here || !told.loopback()) return {};
   return Refused(
-      fmt::format("brokers on other machines cannot reach broker {0} at {1}: say "
-                  "'peer_listener: 0.0.0.0:{2}' and either 'peer_tls: require' or 'allow_insecure: "
-                  "true', or add "
+      fmt::format("brokers on other machines cannot reach broker {0} at {1}: set 'peer_listener: "
+                  "0.0.0.0:{2}' and either 'peer_tls: require' or 'allow_insecure: true', or add "
                   "{0}@HOST:PORT to cluster_peers",
                   broker.value, told.Describe(), told.port));
 }

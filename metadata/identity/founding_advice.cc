@@ -20,7 +20,8 @@ std::string OtherMachines(const FoundingText& text) {
   for (const auto& broker : brokers) {
     if (!mixed || !broker.peer.loopback()) continue;
     return fmt::format(
-        "brokers on other machines cannot reach broker {} at {}: name its machine instead",
+        "brokers on other machines cannot reach broker {} at {}: use its host name or network "
+        "address instead",
         broker.broker.value, broker.peer.Describe());
   }
   return {};
@@ -29,13 +30,13 @@ std::string OtherMachines(const FoundingText& text) {
 }  // namespace
 
 std::string AdviceOnTwo() {
-  return "with two brokers one lost disk ends the majority: nothing can be written any more "
-         "until `kronika cluster recover`, which may lose records. Three survive the loss of one";
+  return "with two brokers, losing one disk loses the quorum: writes stop until you run `kronika "
+         "cluster recover`, which may lose records. Three brokers tolerate the loss of one";
 }
 
 std::string AdviceOnOne() {
-  return "with one broker every record is on one disk, and gone with it. Three survive the loss of "
-         "one";
+  return "with one broker, every record is on a single disk and is lost if that disk fails. Three "
+         "brokers tolerate the loss of one";
 }
 
 std::vector<std::string> AdviceOn(const FoundingText& text) {
@@ -45,14 +46,14 @@ std::vector<std::string> AdviceOn(const FoundingText& text) {
     out.push_back(AdviceOnTwo());
   } else if (voters % 2 == 0) {
     out.push_back(
-        fmt::format("the metadata of {} brokers survives the loss of {}, as that of {} "
-                    "does: an odd number makes more of its brokers",
+        fmt::format("a metadata quorum of {} brokers tolerates the loss of {}, the same as one of "
+                    "{}: an odd number of brokers is recommended",
                     voters, voters / 2 - 1, voters - 1));
   }
   for (const auto& other : text.others) {
     out.push_back(
-        fmt::format("broker {} is beyond the first {}: it copies the metadata and does not "
-                    "vote on it; partitions are placed there as on any other",
+        fmt::format("broker {} is not among the first {}, so it replicates the metadata without "
+                    "voting in its quorum; it hosts partitions like any other broker",
                     other.broker.value, kMetadataVotersMax));
   }
   if (auto unreachable = OtherMachines(text); !unreachable.empty())
@@ -68,20 +69,19 @@ Status CheckReachable(const FoundingText& text, const PeerAddresses& node, bool 
   if (node.listens.loopback() && !self->peer.loopback()) {
     return Fail(
         ErrorCode::kInvalidArgument,
-        fmt::format("other brokers dial broker {} at {}, and it listens at {}, which only "
-                    "this machine reaches: say 'peer_listener: {}' and either 'peer_tls: require' "
-                    "or 'allow_insecure: true'",
+        fmt::format("other brokers connect to broker {} at {}, but it listens on {}, which only "
+                    "this machine can reach: set 'peer_listener: {}' and either 'peer_tls: "
+                    "require' or 'allow_insecure: true'",
                     id, self->peer.Describe(), node.listens.Describe(), self->peer.Describe()),
-        "node file");
+        "node configuration file");
   }
   if (moves || node.advertised.port == self->peer.port) return {};
-  return Fail(
-      ErrorCode::kInvalidArgument,
-      fmt::format("other brokers dial broker {} at {}, and the node file says that it is at "
-                  "{}: change peer_listener or its own entry in cluster_peers, or found the "
-                  "cluster with the right address",
-                  id, self->peer.Describe(), node.advertised.Describe()),
-      "node file");
+  return Fail(ErrorCode::kInvalidArgument,
+              fmt::format("other brokers connect to broker {} at {}, but its configured address is "
+                          "{}: change peer_listener or its own entry in cluster_peers, or "
+                          "bootstrap the cluster with the right address",
+                          id, self->peer.Describe(), node.advertised.Describe()),
+              "node configuration file");
 }
 
 Result<FoundingText> FoundingTextOf(const Image& image) {
@@ -96,7 +96,9 @@ Result<FoundingText> FoundingTextOf(const Image& image) {
         .push_back({.broker = id, .peer = broker.peer, .directory = broker.directory});
   });
   if (image.cluster.IsZero() || out.voters.empty())
-    return Fail(ErrorCode::kUnavailable, "this broker has not heard from its cluster yet");
+    return Fail(
+        ErrorCode::kUnavailable,
+        "this broker has not received the cluster metadata yet; retry, or use another broker");
   return out;
 }
 

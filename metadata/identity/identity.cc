@@ -109,7 +109,8 @@ Status CheckVoters(const FoundingText& text) {
                        directories.insert(voter.directory).second;
     if (fresh && voter.broker.value >= 1) continue;
     return Fail(ErrorCode::kInvalidArgument,
-                fmt::format("broker {} at {}: ids from 1, each id, address and directory once",
+                fmt::format("broker {} at {}: ids must be 1 or greater, and each id, address and "
+                            "directory must be unique",
                             voter.broker.value, voter.peer.Describe()),
                 "founding text");
   }
@@ -133,7 +134,7 @@ Result<std::string_view> CheckedBody(std::string_view text) {
   if (last.ends_with('\n')) last.remove_suffix(1);
   std::uint32_t checksum = 0;
   if (!ParseNumber(last, checksum, 16) || checksum != crc32c::Value(AsBytes(text.substr(0, at)))) {
-    return CorruptIdentity("its checksum is wrong: the file was damaged or edited");
+    return CorruptIdentity("its checksum is wrong: the file is corrupt or was edited");
   }
   return text.substr(0, at);
 }
@@ -206,9 +207,9 @@ Result<FoundingText> ParseFoundingText(std::string_view text) {
   });
   if (bad_line != 0) {
     return Fail(ErrorCode::kInvalidArgument,
-                fmt::format("line {} is none of 'cluster UUID', 'voter ID HOST:PORT UUID', 'joiner "
-                            "ID HOST:PORT UUID', 'used ID', 'rights MODE', 'administrator NAME "
-                            "MECHANISM ITERATIONS SALT KEY KEY'",
+                fmt::format("line {} is not one of 'cluster UUID', 'voter ID HOST:PORT UUID', "
+                            "'joiner ID HOST:PORT UUID', 'used ID', 'rights MODE', 'administrator "
+                            "NAME MECHANISM ITERATIONS SALT KEY KEY'",
                             bad_line),
                 "founding text");
   }
@@ -235,7 +236,7 @@ Result<Identity> IdentityFrom(const FoundingText& text, BrokerId broker) {
     if (other.broker == broker) return JoinerIdentity(text, broker, other.directory);
   }
   return Fail(ErrorCode::kNotFound,
-              fmt::format("broker {} is not in it. If it is new in a cluster that runs: `{}`",
+              fmt::format("broker {} is not listed. To add it to a running cluster, run `{}`",
                           broker.value, FormatToAdd(broker)),
               "founding text");
 }
@@ -280,10 +281,12 @@ Result<Identity> DecodeIdentity(std::string_view text) {
   std::string_view rest = body.substr(kHeading.size());
   std::uint32_t version = 0;
   if (!ParseNumber(rest.substr(0, rest.find('\n')), version))
-    return CorruptIdentity("its version does not decode");
+    return CorruptIdentity("its version cannot be parsed");
   if (version > kIdentityVersionOfAccess) {
     return Fail(ErrorCode::kUnsupported,
-                fmt::format("format version {} is of a later release", version), "identity file");
+                fmt::format("format version {} was written by a later release; upgrade this broker",
+                            version),
+                "identity file");
   }
   rest.remove_prefix(std::min(rest.size(), rest.find('\n')));
   Identity out;
@@ -304,18 +307,17 @@ Result<Identity> DecodeIdentity(std::string_view text) {
     return word == "boot_epoch" && ParseNumber(value, out.boot_epoch);
   });
   if (bad_line != 0 || out.broker == kNoBroker || out.directory.IsZero())
-    return CorruptIdentity("it does not decode");
+    return CorruptIdentity("it cannot be parsed");
   return out;
 }
 
 Status CheckOwner(const Identity& identity, BrokerId node_id) {
   if (identity.broker == node_id) return {};
-  return Fail(
-      ErrorCode::kFenced,
-      fmt::format(
-          "the data directory belongs to broker {} (directory {}), the node file says node_id {}",
-          identity.broker.value, identity.directory.ToString(), node_id.value),
-      "data directory");
+  return Fail(ErrorCode::kFenced,
+              fmt::format("the data directory belongs to broker {} (directory {}), but the "
+                          "configuration has node_id {}",
+                          identity.broker.value, identity.directory.ToString(), node_id.value),
+              "data directory");
 }
 
 }  // namespace kronika::metadata

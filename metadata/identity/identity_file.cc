@@ -66,12 +66,12 @@ void FormatIfEmpty(Files& files, Identity identity, Done<void> done) {
     if (!entries) return done(std::unexpected(std::move(entries).error()));
     for (const auto& entry : *entries) {
       if (Harmless(entry.name)) continue;
-      return done(
-          Fail(ErrorCode::kAlreadyExists,
-               fmt::format(
-                   "it is not empty ('{}' is there) and was never formatted; nothing was changed",
-                   entry.name),
-               "data directory"));
+      return done(Fail(
+          ErrorCode::kAlreadyExists,
+          fmt::format(
+              "it is not empty (it contains '{}') and was never formatted; nothing was changed",
+              entry.name),
+          "data directory"));
     }
     WriteIdentity(files, identity, std::move(done));
   });
@@ -83,8 +83,8 @@ Status SameIdentity(const Identity& found, const Identity& wanted) {
   // Success would let the operator believe in rights that the founding does not bring.
   if (same && found.boot_epoch == 0 && found.access.rights != wanted.access.rights) {
     return Fail(ErrorCode::kAlreadyExists,
-                fmt::format("it was formatted with rights {}: start it and use `kronika rights`; "
-                            "nothing was changed",
+                fmt::format("it was formatted with --rights {}: to change the authorization mode, "
+                            "start the broker and use `kronika rights`; nothing was changed",
                             NameOf(found.access.rights)),
                 "data directory");
   }

@@ -20,13 +20,13 @@ void LifeBook::NoteJournalEnd(std::uint64_t sequence, Done<void> done) {
   bool changed = false;
   for (raft::Life& life : identity_.lives) {
     if (life.journal_end.value_or(0) > sequence) {
-      return done(
-          Fail(ErrorCode::kFenced,
-               fmt::format(
-                   "the journal ends at group commit {}, and boot epoch {} of this broker had "
-                   "written {}: it is an older copy, or its disk lost what it had made durable{}",
-                   sequence, life.boot_epoch, *life.journal_end, ReplaceAdvice(identity_.broker)),
-               "journal"));
+      return done(Fail(ErrorCode::kFenced,
+                       fmt::format("the journal ends at write {}, but an earlier run of this "
+                                   "broker (boot epoch {}) reached write {}: the data directory is "
+                                   "a stale copy, or the disk lost synced writes{}",
+                                   sequence, life.boot_epoch, *life.journal_end,
+                                   ReplaceAdvice(identity_.broker)),
+                       "journal"));
     }
     if (life.journal_end || life.boot_epoch == identity_.boot_epoch) continue;
     life.journal_end = sequence;

@@ -81,7 +81,7 @@ class Applier {
 Status Applier::operator()(const ClusterFounded& record) {
   if (!next_->cluster.IsZero()) {
     if (next_->cluster == record.cluster) return {};  // a founder knew it from its identity file
-    return Void("founds another cluster");
+    return Void("bootstraps a different cluster");
   }
   next_->cluster = record.cluster;
   for (const auto& voter : record.voters) {
@@ -96,7 +96,8 @@ Status Applier::operator()(const ClusterFounded& record) {
 
 Status Applier::operator()(const FormatVersionSet& record) {
   KRONIKA_TRY(CheckFormatVersion(record.version));
-  if (record.version <= next_->format_version) return Void("format version does not rise");
+  if (record.version <= next_->format_version)
+    return Void("the metadata version does not increase");
   const bool deletes_from_now_on =
       next_->format_version < kVersionOfLogStarts && record.version >= kVersionOfLogStarts;
   if (deletes_from_now_on) {
@@ -139,7 +140,7 @@ Status Applier::operator()(const BrokerRegistered& record) {
 Status Applier::operator()(const BrokerReplaced& record) {
   const Broker* known = next_->brokers.Find(record.broker);
   if (!known) return Void("replaces an unknown broker");
-  if (known->state == BrokerState::kGone) return Void("replaces a broker that is gone for good");
+  if (known->state == BrokerState::kGone) return Void("replaces a decommissioned broker");
   if (known->directory == record.directory) return Void("replaces a broker by itself");
   if (DirectoryTaken(record.broker, record.directory))
     return Void("directory belongs to another broker");
@@ -164,12 +165,13 @@ Status Applier::operator()(const BrokerAdded& record) {
 
 Status Applier::operator()(const BrokerStateSet& record) {
   const Broker* known = next_->brokers.Find(record.broker);
-  if (!known) return Void("state of an unknown broker");
-  if (known->state == BrokerState::kGone) return Void("state of a broker that is gone for good");
+  if (!known) return Void("sets the state of an unknown broker");
+  if (known->state == BrokerState::kGone) return Void("sets the state of a decommissioned broker");
   Broker broker = *known;
   broker.state = record.state;
   if (record.state == BrokerState::kGone) {
-    if (next_->HasReplicaOn(record.broker)) return Void("a broker that has replicas is not gone");
+    if (next_->HasReplicaOn(record.broker))
+      return Void("decommissions a broker that still has replicas");
     broker.registered = false;
   }
   next_->brokers.Set(record.broker, std::move(broker));
@@ -179,7 +181,7 @@ Status Applier::operator()(const BrokerStateSet& record) {
 Status Applier::CheckPlaced(const std::vector<PartitionPlaced>& partitions) const {
   GroupId expected = next_->next_group;
   for (const auto& placed : partitions) {
-    if (placed.group != expected) return Void("group id is not the next one");
+    if (placed.group != expected) return Void("the Raft group id is out of sequence");
     ++expected.value;
     std::set<BrokerId> brokers;
     for (const auto& replica : placed.replicas) {
@@ -267,7 +269,7 @@ Status Applier::operator()(const TopicHidden& record) {
   if (next_->format_version < kVersionOfUndelete)
     return Void("a record of a later metadata version");
   Topic* topic = OpenTopic(record.topic);
-  if (!topic || topic->hidden) return Void("hides an unknown topic");
+  if (!topic || topic->hidden) return Void("soft-deletes an unknown topic");
   next_->RemoveName(*topic);
   topic->hidden = record.grace;
   if (next_->format_version >= kVersionOfNameFloors) topic->floor_when_hidden = record.epoch_floor;
@@ -278,7 +280,7 @@ Status Applier::operator()(const TopicHidden& record) {
 
 Status Applier::operator()(const TopicUndeleted& record) {
   Topic* topic = OpenTopic(record.topic);
-  if (!topic || !topic->hidden) return Void("undeletes a topic that is not hidden");
+  if (!topic || !topic->hidden) return Void("undeletes a topic that is not soft-deleted");
   if (!record.name.empty() && next_->format_version < kVersionOfUndeleteAs)
     return Void("a record of a later metadata version");
   const std::string name = record.name.empty() ? topic->name : record.name;
@@ -318,7 +320,7 @@ Status Applier::ChangeMembers(GroupId group, Change&& change) {
   if (group == kMetadataGroup) return change(next_->metadata_group);
   const GroupPlace* place = next_->groups.Find(group);
   Topic* topic = place ? OpenTopic(place->topic) : nullptr;
-  if (!topic) return Void("membership of an unknown group");
+  if (!topic) return Void("reassigns an unknown Raft group");
   PartitionPtr& slot = topic->partitions[static_cast<std::size_t>(place->partition)];
   auto partition = std::make_shared<Partition>(*slot);
   KRONIKA_TRY(change(partition->members));
@@ -332,7 +334,7 @@ Status Applier::Place(const GroupMembers& members, std::vector<raft::ReplicaId>&
     if (replica.incarnation == kPlacedHere) {
       replica.incarnation = {index_.value};
     } else if (!members.Contains(replica)) {
-      return Void("a member that was never placed in the group");
+      return Void("a replica that was never assigned to the Raft group");
     }
   }
   return {};
@@ -370,7 +372,7 @@ Status Applier::operator()(const MembershipWished& record) {
     std::set<BrokerId> brokers;
     for (const auto& replica : wish.voters) brokers.insert(replica.broker);
     for (const auto& replica : wish.learners) brokers.insert(replica.broker);
-    if (wish.voters.empty()) return Void("a group without voters");
+    if (wish.voters.empty()) return Void("a Raft group without voters");
     if (brokers.size() != wish.voters.size() + wish.learners.size())
       return Void("a broker is a member twice");
     if (next_->format_version >= kVersionOfMoves) KeepSuperseded(members, wish);
@@ -382,7 +384,7 @@ Status Applier::operator()(const MembershipWished& record) {
 Status Applier::operator()(const MembershipDone& record) {
   return ChangeMembers(record.group, [&](GroupMembers& members) -> Status {
     if (!members.wish || members.wish->metadata_index != record.metadata_index) {
-      return Void("confirms a wish that is not the newest");
+      return Void("completes a reassignment that has been superseded");
     }
     members.voters = std::move(members.wish->voters);
     members.learners = std::move(members.wish->learners);
@@ -404,7 +406,7 @@ Status Applier::operator()(const PinSet& record) {
   Topic* topic = OpenTopic(record.topic);
   if (!topic || record.partition < kAllPartitions ||
       record.partition >= std::ssize(topic->partitions))
-    return Void("pin of an unknown partition");
+    return Void("pins an unknown partition");
   std::span slots(topic->partitions);
   if (record.partition != kAllPartitions)
     slots = slots.subspan(static_cast<std::size_t>(record.partition), 1);
@@ -419,7 +421,7 @@ Status Applier::operator()(const PinSet& record) {
 
 Status Applier::operator()(const ProducerIdsAllocated& record) {
   if (record.first != next_->next_producer_id || record.count <= 0)
-    return Void("producer ids are not the next ones");
+    return Void("the producer ids are out of sequence");
   next_->next_producer_id += record.count;
   return {};
 }

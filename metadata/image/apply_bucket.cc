@@ -23,7 +23,7 @@ Status ApplyRecord(Image& next, const BucketMarked& record) {
   if (marks.empty()) {
     next.ownership.generation = next.generation;
   } else if (record.mark.claim != marks.back().claim) {
-    return Void("a mark of another claim");
+    return Void("an ownership marker of a different bucket claim");
   }
   std::erase_if(marks, [&](const OwnerMark& mark) { return mark.nonce == record.mark.nonce; });
   if (marks.size() == kNoncesMax) marks.erase(marks.begin());
@@ -35,7 +35,7 @@ Status ApplyRecord(Image& next, const BucketClaimed& record) {
   KRONIKA_TRY(CheckKnowsTiering(next));
   Ownership& ownership = next.ownership;
   if (!ownership.marks.empty() && record.mark.claim <= ownership.marks.back().claim)
-    return Void("the claim's number does not rise");
+    return Void("the bucket claim's number does not increase");
   ownership.marks = {record.mark};
   ownership.generation = next.generation;
   for (const Uuid& cluster : record.origins) ownership.claimed[cluster] = record.mark;
@@ -43,12 +43,14 @@ Status ApplyRecord(Image& next, const BucketClaimed& record) {
 }
 
 Status ApplyRecord(Image& next, const FolderEmptied& record) {
-  if (!next.released.Erase(record.folder)) return Void("empties a folder that is not released");
+  if (!next.released.Erase(record.folder))
+    return Void("empties a bucket prefix that is not scheduled for deletion");
   return {};
 }
 
 Status ApplyRecord(Image& next, const ClaimEnded& record) {
-  if (next.ownership.claimed.erase(record.cluster) == 0) return Void("ends an unknown claim");
+  if (next.ownership.claimed.erase(record.cluster) == 0)
+    return Void("ends an unknown bucket claim");
   return {};
 }
 

@@ -32,7 +32,7 @@ Status ApplyRecord(Image& next, const VerifierRemoved& record) {
 
 Status ApplyRecord(Image& next, const AclAdded& record) {
   KRONIKA_TRY(VoidBefore(next, kVersionOfRights));
-  if (!next.acls.Add(record.acl)) return Void("adds an ACL that is there");
+  if (!next.acls.Add(record.acl)) return Void("adds an ACL that already exists");
   return {};
 }
 

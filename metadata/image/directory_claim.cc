@@ -11,14 +11,14 @@
 namespace kronika::metadata {
 namespace {
 
-constexpr std::string_view kOneIdTwice = ". Two brokers with one id?";
+constexpr std::string_view kOneIdTwice = ". Check whether two brokers have the same node_id.";
 
 std::unexpected<Error> RefusedDirectory(BrokerId broker, bool alive, const std::string& finding,
                                         std::string advice) {
   if (alive) {
     advice = fmt::format(
-        ". Broker {0} itself is alive, so nothing is to be replaced: is 'node_id: {0}' right in "
-        "the node file of this one?",
+        ". Broker {0} is already running, so it does not need to be replaced: check 'node_id: {0}' "
+        "in this broker's configuration file",
         broker.value);
   }
   return Fail(ErrorCode::kFenced, finding + advice, "data directory");
@@ -58,18 +58,18 @@ std::string ReplaceWith(BrokerId broker, const Uuid& directory) {
 
 std::string ReplaceAdvice(BrokerId broker) {
   return fmt::format(
-      ". If another process runs from a copy of it, end that; if there is a newer state of it, put "
-      "that back. If not, and the other brokers serve, move it aside and bring the broker back "
-      "with `{}`",
+      ". If another process runs from a copy of this data directory, stop it; if a newer copy "
+      "exists, restore that. Otherwise, if the other brokers are serving, move the directory aside "
+      "and replace the broker with `{}`",
       ReplaceCommand(broker));
 }
 
 std::string MissingPart(std::string_view what, BrokerId broker) {
   return fmt::format(
-      "{}, and broker {} had data there: a disk that is not mounted (look at /etc/fstab), or a "
-      "folder that was removed? Mount it or put it back, and start again; nothing was made in its "
-      "place. If it is gone for good, empty the whole directory and bring the broker back with "
-      "`{}`",
+      "{}, but broker {} had data there. Check for a disk that is not mounted (see /etc/fstab) or "
+      "a deleted directory, mount or restore it, and start again; nothing was created in its "
+      "place. If it is permanently lost, empty the whole data directory and replace the broker "
+      "with `{}`",
       what, broker.value, ReplaceCommand(broker));
 }
 
@@ -80,8 +80,8 @@ std::string DecommissionedText(BrokerId broker) {
 
 std::string OthersDirectoryText(const Uuid& directory, BrokerId owner, std::string_view format) {
   return fmt::format(
-      "directory {} is broker {}'s, and is not used for another one. Name the one that `{}` makes "
-      "of an empty directory",
+      "directory {} belongs to broker {}, and cannot be used for another broker. Run `{}` on an "
+      "empty directory, and specify the new directory's UUID",
       directory.ToString(), owner.value, format);
 }
 
@@ -95,37 +95,36 @@ Status CheckClaim(const Broker& known, const DirectoryClaim& claim, bool alive) 
   if (known.state == BrokerState::kGone) return refused(DecommissionedText(claim.broker), "");
   if (IsReplaced(known, claim)) {
     return refused(
-        fmt::format("broker {} has data directory {} now, and {} is one that it had before", id,
-                    known.directory.ToString(), claim.directory.ToString()),
+        fmt::format("broker {} now uses data directory {}, and {} is one of its former directories",
+                    id, known.directory.ToString(), claim.directory.ToString()),
         fmt::format("{} Start it from the newer one. If that is lost, move this one aside and "
                     "bring the broker back with `{}`",
                     kOneIdTwice, ReplaceCommand(claim.broker)));
   }
   if (known.directory != claim.directory) {
     return refused(
-        fmt::format("broker {} is known with data directory {}, not {}", id,
+        fmt::format("broker {} is registered with data directory {}, not {}", id,
                     known.directory.ToString(), claim.directory.ToString()),
-        fmt::format("{} If its disk is gone, and this one was formatted with --replace: {}",
-                    kOneIdTwice, ReplaceWith(claim.broker, claim.directory)));
+        fmt::format(
+            "{} If its disk is lost, and this directory was formatted with --replace, run: {}",
+            kOneIdTwice, ReplaceWith(claim.broker, claim.directory)));
   }
   const std::string advice = ReplaceAdvice(claim.broker);
   if (Differ(known.format_nonce, claim.format_nonce)) {
-    return refused(
-        fmt::format(
-            "broker {} lost what it had promised: its directory was formatted again under UUID {}",
-            id, claim.directory.ToString()),
-        advice);
+    return refused(fmt::format("broker {} lost data that it had acknowledged: its directory was "
+                               "formatted again under UUID {}",
+                               id, claim.directory.ToString()),
+                   advice);
   }
   if (claim.boot_epoch < known.boot_epoch) {
-    return refused(
-        fmt::format(
-            "broker {} comes with boot epoch {} after {}: its directory was rolled back or copied",
-            id, claim.boot_epoch, known.boot_epoch),
-        advice);
+    return refused(fmt::format("broker {} reports boot epoch (start count) {}, but had already "
+                               "reached {}: its directory was rolled back or copied",
+                               id, claim.boot_epoch, known.boot_epoch),
+                   advice);
   }
   if (claim.boot_epoch == known.boot_epoch && Differ(known.process_nonce, claim.process_nonce)) {
-    return refused(fmt::format("another process was broker {} at boot epoch {}: its directory was "
-                               "rolled back or copied",
+    return refused(fmt::format("another process already ran as broker {} at boot epoch (start "
+                               "count) {}: its directory was rolled back or copied",
                                id, claim.boot_epoch),
                    advice);
   }
@@ -142,17 +141,17 @@ Status CheckLives(const Broker& known, const DirectoryClaim& claim, bool alive) 
     return later.boot_epoch >= known.boot_epoch && later.journal_end == 0;
   });
   if (known.registered && emptied) {
-    return refused(fmt::format(
-        "broker {} comes without the journal that it had at boot epoch {}: removed, or on a disk "
-        "that is not mounted",
-        claim.broker.value, known.boot_epoch));
+    return refused(
+        fmt::format("broker {} started without the journal (write-ahead log) that it had at boot "
+                    "epoch {}: it was deleted, or is on a disk that is not mounted",
+                    claim.broker.value, known.boot_epoch));
   }
   const auto life = std::ranges::find(claim.lives, known.boot_epoch, &raft::Life::boot_epoch);
   if (life == claim.lives.end() || !Differ(life->process_nonce, known.process_nonce)) return {};
-  return refused(fmt::format(
-      "broker {} comes with boot epoch {} and was another process at boot epoch {}: its "
-      "directory was rolled back or copied",
-      claim.broker.value, claim.boot_epoch, known.boot_epoch));
+  return refused(
+      fmt::format("broker {} reports boot epoch (start count) {}, but another process ran as this "
+                  "broker at boot epoch {}: its directory was rolled back or copied",
+                  claim.broker.value, claim.boot_epoch, known.boot_epoch));
 }
 
 bool PlacedIn(const Image& image, raft::ReplicaId replica, Uuid directory) {

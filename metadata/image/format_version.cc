@@ -8,8 +8,8 @@ namespace kronika::metadata {
 Status CheckFormatVersion(std::uint32_t version) {
   if (version <= kFormatVersion) return {};
   return Fail(ErrorCode::kUnsupported,
-              fmt::format("the cluster runs metadata version {}, this program knows up to {}: "
-                          "upgrade this broker",
+              fmt::format("the cluster runs metadata version {}, but this release supports up to "
+                          "{}: upgrade this broker",
                           version, kFormatVersion),
               "metadata version");
 }
@@ -17,8 +17,8 @@ Status CheckFormatVersion(std::uint32_t version) {
 Status CheckKnownVersion(const Image& image, BrokerId broker, std::uint32_t known) {
   if (known >= image.format_version) return {};
   return Fail(ErrorCode::kUnsupported,
-              fmt::format("broker {} knows up to metadata version {}, this cluster runs {}: "
-                          "upgrade the broker's program",
+              fmt::format("broker {} supports up to metadata version {}, but this cluster runs {}: "
+                          "upgrade the broker",
                           broker.value, known, image.format_version),
               "metadata version");
 }
@@ -26,8 +26,8 @@ Status CheckKnownVersion(const Image& image, BrokerId broker, std::uint32_t know
 Status NeedsFormatVersion(const Image& image, std::uint32_t needed) {
   if (image.format_version >= needed) return {};
   return Fail(ErrorCode::kUnsupported,
-              fmt::format("this needs metadata version {}, the cluster runs {}: upgrade every "
-                          "broker's program, then `kronika cluster upgrade`",
+              fmt::format("this needs metadata version {}, but the cluster runs {}: upgrade every "
+                          "broker, then run `kronika cluster upgrade`",
                           needed, image.format_version));
 }
 

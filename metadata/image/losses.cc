@@ -17,8 +17,9 @@ bool IsLost(const Image& image, const GroupMembers& members) {
 }
 
 std::string LostText() {
-  return "it was given up with the directories of most of its replicas: `kronika cluster recover` "
-         "goes on with what is left, or it ends with its topic: `kronika topic delete`";
+  return "the partition lost its quorum when its replicas' data directories were replaced: run "
+         "`kronika cluster recover` to continue with the remaining data, or remove the topic with "
+         "`kronika topic delete`";
 }
 
 }  // namespace kronika::metadata

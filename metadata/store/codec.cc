@@ -339,8 +339,8 @@ Status TakeRecord(const wire::Record& in, Records& out) {
     case wire::Record::KIND_NOT_SET:
       break;
   }
-  return Fail(ErrorCode::kUnsupported,
-              "a metadata record of a kind that this version does not know", "metadata codec");
+  return Fail(ErrorCode::kUnsupported, "unknown type of metadata record; upgrade this broker",
+              "metadata codec");
 }
 
 }  // namespace

@@ -9,7 +9,7 @@
 namespace kronika::metadata {
 
 std::unexpected<Error> Corrupt(std::string_view what) {
-  return Fail(ErrorCode::kCorruption, fmt::format("{} does not decode", what), "metadata codec");
+  return Fail(ErrorCode::kCorruption, fmt::format("cannot decode {}", what), "metadata codec");
 }
 
 void Put(std::string& out, const Uuid& uuid) {

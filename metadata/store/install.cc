@@ -15,7 +15,7 @@ namespace kronika::metadata {
 namespace {
 
 std::unexpected<Error> CorruptInstall(std::string text) {
-  return Fail(ErrorCode::kCorruption, std::move(text), "metadata install");
+  return Fail(ErrorCode::kCorruption, std::move(text), "metadata snapshot");
 }
 
 struct ChunkHeader {
@@ -61,7 +61,8 @@ Result<StagedHead> DecodeStagedHead(Bytes bytes) {
   StagedHead head;
   head.chunks = in.Int<std::uint32_t>();
   head.index = {in.Int<std::uint64_t>()};
-  if (!in.ok() || in.left() != 0) return CorruptInstall("the staged head does not decode");
+  if (!in.ok() || in.left() != 0)
+    return CorruptInstall("cannot decode the header of the received snapshot");
   return head;
 }
 
@@ -117,7 +118,7 @@ class StateMachine::Sink final : public raft::InstallSink {
   void Finish(Done<std::string> done) override {
     auto image = LoadImage(pairs_);
     if (image && (*image)->applied != start_.index)
-      image = CorruptInstall("the image is of another index");
+      image = CorruptInstall("the snapshot has an unexpected log index");
     if (!image) {
       // This program is too old for the cluster: another try would not help.
       const bool too_old = image.error().code == ErrorCode::kUnsupported;
@@ -170,8 +171,10 @@ void StateMachine::OpenInstallSource(raft::LogStart start,
   if (start.index == image_->applied) {
     source = std::make_unique<Source>(loop_, std::move(start), *image_);
   } else {
-    source = Fail(ErrorCode::kUnavailable, fmt::format("no image at index {}", start.index.value),
-                  "metadata install");
+    source =
+        Fail(ErrorCode::kUnavailable,
+             fmt::format("no metadata snapshot is available at log index {}", start.index.value),
+             "metadata snapshot");
   }
   loop_.Post(
       [source = std::move(source), done = std::move(done)]() mutable { done(std::move(source)); });
@@ -196,17 +199,19 @@ void StateMachine::Stage(const Image& image, Done<void> done) {
 
 Result<StateMachine::Staged> StateMachine::LoadStaged() const {
   KRONIKA_ASSIGN(auto stored, kv_.Get(StagedHeadKey()));
-  if (!stored) return Fail(ErrorCode::kNotFound, "nothing is staged", "metadata install");
+  if (!stored)
+    return Fail(ErrorCode::kNotFound, "no snapshot has been received", "metadata snapshot");
   KRONIKA_ASSIGN(auto head, DecodeStagedHead(AsBytes(*stored)));
   Pairs pairs;
   for (std::uint32_t i = 0; i < head.chunks; ++i) {
     KRONIKA_ASSIGN(auto chunk, kv_.Get(StagedChunkKey(i)));
-    if (!chunk) return CorruptInstall("a staged chunk is missing");
+    if (!chunk) return CorruptInstall("a chunk of the received snapshot is missing");
     KRONIKA_ASSIGN(auto part, DecodePairs(AsBytes(*chunk)));
     for (auto& pair : part) pairs.push_back(std::move(pair));
   }
   KRONIKA_ASSIGN(auto image, LoadImage(pairs));
-  if (image->applied != head.index) return CorruptInstall("the image is of another index");
+  if (image->applied != head.index)
+    return CorruptInstall("the snapshot has an unexpected log index");
   return Staged{.image = std::move(image), .chunks = head.chunks};
 }
 
@@ -219,7 +224,7 @@ void StateMachine::AdoptInstall(raft::LogStart start, std::string /*manifest*/, 
   Result<Staged> staged = staged_ ? Result<Staged>(std::move(*staged_)) : LoadStaged();
   staged_.reset();
   if (staged && staged->image->applied != start.index)
-    staged = CorruptInstall("another install is staged");
+    staged = CorruptInstall("a different snapshot has been received");
   if (!staged) {
     loop_.Post([error = std::move(staged).error(), done = std::move(done)]() mutable {
       done(std::unexpected(std::move(error)));

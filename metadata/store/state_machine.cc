@@ -51,7 +51,8 @@ void StateMachine::ApplyRecords(const raft::Entry& entry) {
                                   : Result<ImagePtr>(std::unexpected(records.error()));
   if (!next && next.error().code == ErrorCode::kUnsupported) {
     failed_ = true;
-    log_.Error("metadata: entry {}: {}", entry.index.value, next.error().Describe());
+    log_.Error("metadata: cannot apply log entry {}: {}", entry.index.value,
+               next.error().Describe());
     if (on_failure_) on_failure_(next.error());
     return;
   }
@@ -60,7 +61,8 @@ void StateMachine::ApplyRecords(const raft::Entry& entry) {
     if (on_records_) on_records_(*image_, *records);
     Publish(*next);
   } else {
-    log_.Warn("metadata: entry {} is void: {}", entry.index.value, next.error().Describe());
+    log_.Warn("metadata: ignoring invalid log entry {}: {}", entry.index.value,
+              next.error().Describe());
     outcome = std::unexpected(std::move(next).error());
   }
   if (on_outcome_) on_outcome_(entry, outcome);
@@ -82,7 +84,8 @@ void StateMachine::Checkpoint(raft::CheckpointPoint point, Done<KvBatch> done) {
   before_checkpoint_ = {checkpointed_, carried_out_};
   if (failed_ || point.applied != image_->applied) {
     return loop_.Post([done = std::move(done)]() mutable {
-      done(Fail(ErrorCode::kUnavailable, "the image is not at the point of the checkpoint",
+      done(Fail(ErrorCode::kUnavailable,
+                "the metadata in memory is not at the checkpoint's log index",
                 "metadata checkpoint"));
     });
   }

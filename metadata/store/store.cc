@@ -124,7 +124,7 @@ void AddReleasedChanges(const Image& before, const Image& after, KvBatch& batch)
 class Loader {
  public:
   Status Take(std::string_view key, std::string_view value) {
-    if (!key.starts_with(kStorePrefix)) return CorruptStore("a foreign key");
+    if (!key.starts_with(kStorePrefix)) return CorruptStore("a key has an unexpected prefix");
     key.remove_prefix(kStorePrefix.size());
     const Bytes bytes = AsBytes(value);
     if (key == kState) {
@@ -155,7 +155,7 @@ class Loader {
       }
       const bool name_taken = !topic->hidden && image_->topic_names.Find(topic->name) != nullptr;
       if (name_taken || image_->folders.Find(topic->FolderPrefix()))
-        return CorruptStore(fmt::format("topic {} is there twice", topic->name));
+        return CorruptStore(fmt::format("topic {} is stored twice", topic->name));
       image_->AddName(*topic);
       image_->folders.Set(topic->FolderPrefix(), id);
       image_->topics.Set(id, std::move(topic));
@@ -181,13 +181,13 @@ class Loader {
 
   Status TakeTopic(std::string_view key, Bytes bytes) {
     Uuid id;
-    if (key.size() != id.bytes.size()) return CorruptStore("a topic's key");
+    if (key.size() != id.bytes.size()) return CorruptStore("invalid topic key");
     std::memcpy(id.bytes.data(), key.data(), key.size());
     KRONIKA_ASSIGN(auto decoded, DecodeTopic(bytes));
     auto& topic = TopicOf(id);
     std::vector<PartitionPtr> partitions = std::move(topic->partitions);
     if (partitions.size() > decoded.partitions || decoded.partitions > kPartitionsMax) {
-      return CorruptStore("a topic has other partitions than it says");
+      return CorruptStore("a topic's partition count does not match its stored partitions");
     }
     partitions.resize(decoded.partitions);
     *topic = std::move(decoded.topic);
@@ -197,16 +197,16 @@ class Loader {
   }
 
   Status TakePartition(std::string_view key, Bytes bytes) {
-    if (key.size() != sizeof(std::uint32_t)) return CorruptStore("a partition's key");
+    if (key.size() != sizeof(std::uint32_t)) return CorruptStore("invalid partition key");
     KRONIKA_ASSIGN(auto decoded, DecodePartition(bytes));
     decoded.partition.group = {LoadBe<std::uint32_t>(AsBytes(key).data())};
     const auto number = static_cast<std::size_t>(decoded.partition.number);
     auto& topic = TopicOf(decoded.topic);
-    if (number >= kPartitionsMax) return CorruptStore("a partition's number");
+    if (number >= kPartitionsMax) return CorruptStore("invalid partition number");
     if (topic->name.empty() && topic->partitions.size() <= number)
       topic->partitions.resize(number + 1);
     if (topic->partitions.size() <= number || topic->partitions[number]) {
-      return CorruptStore("a topic has other partitions than it says");
+      return CorruptStore("a topic's partition count does not match its stored partitions");
     }
     topic->partitions[number] = std::make_shared<const Partition>(std::move(decoded.partition));
     return {};
@@ -214,7 +214,7 @@ class Loader {
 
   Status TakeConfig(std::string_view key, std::string_view value) {
     const auto slash = key.find('/');
-    if (slash == std::string_view::npos) return CorruptStore("a config's key");
+    if (slash == std::string_view::npos) return CorruptStore("invalid config key");
     image_->broker_configs.Set(
         {std::string(key.substr(0, slash)), std::string(key.substr(slash + 1))},
         std::string(value));
@@ -230,7 +230,7 @@ class Loader {
 
   Status TakeAcl(Bytes bytes) {
     KRONIKA_ASSIGN(const auto acl, DecodeAcl(bytes));
-    if (!image_->acls.Add(acl)) return CorruptStore("an ACL is there twice");
+    if (!image_->acls.Add(acl)) return CorruptStore("an ACL is stored twice");
     return {};
   }
 
@@ -250,7 +250,7 @@ class Loader {
 
   Status TakeNameFloor(std::string_view key, Bytes bytes) {
     if (key.size() != sizeof(std::uint32_t) || bytes.size() != sizeof(std::uint64_t))
-      return CorruptStore("the epoch floor of a name");
+      return CorruptStore("invalid minimum leader epoch for a topic name");
     image_->name_floors.Set(LoadBe<std::uint32_t>(AsBytes(key).data()),
                             Term{LeReader(bytes).Int<std::uint64_t>()});
     return {};
@@ -258,7 +258,8 @@ class Loader {
 
   Status TakeReleased(std::string_view key, Bytes bytes) {
     const auto folder = TopicFolder::Parse(key);
-    if (!folder || bytes.size() != sizeof(std::uint64_t)) return CorruptStore("a released folder");
+    if (!folder || bytes.size() != sizeof(std::uint64_t))
+      return CorruptStore("invalid entry for a bucket prefix that is scheduled for deletion");
     image_->released.Set(*folder, DecodeIndex(bytes));
     return {};
   }
@@ -341,7 +342,7 @@ Result<Pairs> DecodePairs(Bytes bytes) {
     const Bytes value = in.Blob();
     pairs.emplace_back(AsText(key), AsText(value));
   }
-  if (!in.ok() || in.left() != 0) return CorruptStore("a chunk of pairs does not decode");
+  if (!in.ok() || in.left() != 0) return CorruptStore("cannot decode a chunk of key-value pairs");
   return pairs;
 }
 

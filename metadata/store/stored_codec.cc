@@ -78,7 +78,8 @@ Status DecodeState(Bytes bytes, Image& image) {
   if (state.layout() < kStateLayout || state.layout() > kStateLayoutOfGenerations) {
     return Fail(
         ErrorCode::kUnsupported,
-        fmt::format("metadata layout {} is not known here: upgrade this broker", state.layout()),
+        fmt::format("metadata layout {} is not supported by this release: upgrade this broker",
+                    state.layout()),
         "metadata codec");
   }
   KRONIKA_TRY(CheckFormatVersion(state.format_version()));

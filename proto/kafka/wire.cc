@@ -81,7 +81,7 @@ std::optional<std::string_view> Reader::NullableText(Shape shape) {
   const std::int64_t length = Length(shape, true);
   if (length < 0) return std::nullopt;
   if (length > static_cast<std::int64_t>(kTextBytesMax)) {
-    Fail("a text is longer than 32767 bytes");
+    Fail("a string is longer than 32767 bytes");
     return std::nullopt;
   }
   return AsText(Take(static_cast<std::size_t>(length)));
@@ -143,7 +143,7 @@ void Reader::LeaveTag(const std::byte* outer, bool known) {
 }
 
 void Reader::ExpectEnd() {
-  if (ok() && at_ != end_) Fail("bytes are left behind the last field");
+  if (ok() && at_ != end_) Fail("unexpected bytes after the last field");
 }
 
 std::byte* Writer::Room(std::size_t size) {
@@ -185,7 +185,7 @@ Error DecodeError(const Reader& in, std::string_view message, std::int16_t versi
 
 Error UnservedVersion(std::string_view message, std::int16_t version) {
   return Error{.code = kronika::ErrorCode::kUnsupported,
-               .text = "the version is not served",
+               .text = "the version is not supported",
                .where = std::string(message) + " version " + std::to_string(version)};
 }
 

@@ -108,7 +108,7 @@ class Reader {
   template <std::integral T>
   T Int() {
     if (left() < sizeof(T)) [[unlikely]] {
-      Fail("the bytes end inside an integer");
+      Fail("the message ends inside an integer");
       return T{};
     }
     const T value = LoadBe<T>(at_);

@@ -88,7 +88,7 @@ class BadStart(ChaosTest):
     def test_a_wrong_node_file(self):
         self.refused(self.config(journal_fils="4"), "unknown key 'journal_fils'; did you mean 'journal_files'", USAGE)
         self.refused(self.config(journal_file_bytes="16MB5"), "journal_file_bytes: .*16MB5", USAGE)
-        self.refused(self.config(journal_io="urin"), "journal_io: 'urin' is none of auto, uring, thread", USAGE)
+        self.refused(self.config(journal_io="urin"), "journal_io: 'urin' is not one of auto, uring, thread", USAGE)
         self.refused(self.config(topic_defaults="min.insync.replica=2"), "min.insync.replica.*min.insync.replicas", USAGE)
         self.refused(self.config(listeners="PLAINTEXT://0.0.0.0:9092"), "(advertised_)?listeners: .*0.0.0.0", USAGE)
         self.refused(self.scratch / "none.yaml", "none.yaml", USAGE)
@@ -159,7 +159,7 @@ class BadStart(ChaosTest):
         self.addCleanup(self.check_cluster)
         config = self.config(data_dir=self.scratch / "data")
         run([BINARY, "format", "--config", config, "--from", self.cluster.dir / "founding"])
-        self.joins_nothing(config, f"refused.*formatted again.*is 'node_id: {self.VICTIM + 1}' right")
+        self.joins_nothing(config, f"rejected.*formatted again.*check 'node_id: {self.VICTIM + 1}'")
 
     def test_a_copied_directory(self):
         self.addCleanup(self.check_cluster)
@@ -169,9 +169,9 @@ class BadStart(ChaosTest):
         self.cluster.restart(self.VICTIM)
         wait_for(lambda: self.cluster.ready(self.VICTIM), 20, "the original is ready")
         config = self.config(data_dir=self.scratch / "data")
-        self.joins_nothing(config, "refused.*another process.*copied")
+        self.joins_nothing(config, "rejected.*another process.*copied")
         # Its boot epoch is the newer one now: the original's life is what it lacks.
-        self.joins_nothing(config, "refused.*another process.*copied")
+        self.joins_nothing(config, "rejected.*another process.*copied")
         self.assertTrue(self.cluster.ready(self.VICTIM), "the original goes on")
 
     def test_a_rolled_back_directory(self):
@@ -182,7 +182,7 @@ class BadStart(ChaosTest):
         self.cluster.restart(self.VICTIM)
         wait_for(lambda: self.cluster.ready(self.VICTIM), 20, "the broker is ready")
         self.cluster.kill(self.VICTIM)
-        self.joins_nothing(self.config(data_dir=backup), "(refused|stops).*rolled back or copied")
+        self.joins_nothing(self.config(data_dir=backup), "(rejected|stops).*rolled back or copied")
 
     def test_a_folder_that_is_gone(self):
         """As an empty mount point, or a folder that was removed: said, and nothing is made in its place."""

@@ -41,7 +41,7 @@ class Signals(ClusterTest):
             aside = self.log.with_suffix(f".{round_number}")
             self.log.rename(aside)
             os.kill(pid, signal.SIGHUP)
-            wait_for(lambda: self.log.exists() and "opened again" in self.log.read_text(), 10, "there is a new log file")
+            wait_for(lambda: self.log.exists() and "reopened the log file" in self.log.read_text(), 10, "there is a new log file")
         self.assertIn("127.0.0.1", clients.kcat(self.cluster.bootstrap, "-L"))
         self.assertEqual(pid, self.cluster.pid(0))
         self.cluster.stop()

@@ -404,7 +404,7 @@ class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, coordinated.Trans
 
     def test_update_features(self):
         """A new cluster runs the newest version; no broker knows a later one. tests/chaos/test_upgrade.py raises an older one."""
-        self.assertIn("the newest that its brokers know", self.kronika("cluster", "upgrade").stdout)
+        self.assertIn("the newest that its brokers support", self.kronika("cluster", "upgrade").stdout)
         feature = wire.compact_string("kronika.metadata.version") + struct.pack(">h", 99) + b"\x01\0"
         body = struct.pack(">i", 10_000) + wire.compact_array([feature]) + b"\0\0"
         answer = self.connect(1).request(UPDATE_FEATURES, 1, body, flexible=True)
@@ -413,7 +413,7 @@ class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, coordinated.Trans
         self.assertEqual(1, answer.uvarint() - 1)
         answer.compact_string()
         self.assertEqual(INVALID_UPDATE_VERSION, answer.take("h"))
-        self.assertIn("broker 1 knows up to version", answer.compact_string())
+        self.assertIn("broker 1 supports up to version", answer.compact_string())
 
     def placed(self, topic, broker):
         answer = clients.kcat_metadata(f"127.0.0.1:{self.cluster.port(broker)}", "-t", topic)

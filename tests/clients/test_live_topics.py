@@ -52,7 +52,7 @@ class LiveTopics(ClusterTest):
         self.assertEqual("604800000", self.config(topic, "retention.ms"))
         self.kronika("topic", "consume", topic, "--group", "readers")  # so that there is a topic of offsets
         refused = self.kronika("topic", "alter", "__consumer_offsets", "-c", "cleanup.policy=delete", code=1)
-        self.assertIn("stays compact", refused)
+        self.assertIn("must remain compact", refused)
 
     def test_more_partitions(self):
         topic = self.create("enlarged", 2)

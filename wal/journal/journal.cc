@@ -117,7 +117,8 @@ void Journal::Append(JournalWrite write, Done<void> done) {
           options.SmallEntryBytesMax();
   if (std::ranges::any_of(write.entries, too_large) || installed_too_large) {
     return parts_->Answer(std::move(done), Fail(ErrorCode::kInvalidArgument,
-                                                "an entry is larger than the journal takes"));
+                                                "an entry exceeds the journal's size limit (see "
+                                                "journal_file_bytes and journal_files)"));
   }
   const std::uint32_t ticket = ++last_ticket_;
   ApplyTo(parts_->index, write, ticket);
@@ -153,7 +154,7 @@ void Journal::ReleaseTo(GroupId group, Index index) {
 Status Journal::Admit(std::size_t bytes) const {
   if (parts_->writer.failure()) return std::unexpected(*parts_->writer.failure());
   if (parts_->HasRoomFor(bytes, parts_->writer.queue()) && parts_->HasFilesFor(bytes)) return {};
-  return Fail(ErrorCode::kBusy, "the journal waits for a checkpoint", "journal");
+  return Fail(ErrorCode::kBusy, "the journal is full until the next checkpoint", "journal");
 }
 
 JournalPosition Journal::CheckpointStart() const {

@@ -29,7 +29,7 @@ Result<JournalEntry> ExtractEntry(const PlacedEntry& placed, const PlaceRun& run
   const EntryPlace& place = placed.place;
   const std::uint64_t at = place.position - run.from;
   const auto bad = [&] {
-    return Fail(ErrorCode::kCorruption, "an entry's bytes changed on the disk",
+    return Fail(ErrorCode::kCorruption, "an entry is corrupt on disk",
                 "journal file " + std::to_string(place.file));
   };
   if (at + place.length > bytes.size() || place.length < kEntryHeaderBytes) return bad();
@@ -101,7 +101,8 @@ void JournalReader::Continue(const std::shared_ptr<ReadUnderWay>& read) {
   }
   if (read->places.empty()) return read->done(std::move(read->entries));
   const JournalFile* file = space_.files.Find(read->places.front().place.file);
-  if (file == nullptr) return read->done(Fail(ErrorCode::kNotFound, "its file was removed"));
+  if (file == nullptr)
+    return read->done(Fail(ErrorCode::kNotFound, "the entry's journal file was removed"));
   read->file = file->file;
   read->run = PlanRun(read->places);
   read->places.resize(read->run.count);

@@ -19,8 +19,10 @@ void JournalRewriter::RewriteOldest(Done<void> done) {
   if (writer_.failure()) return space_.Answer(std::move(done), std::unexpected(*writer_.failure()));
   if (!space_.OldestIsPinned()) return space_.Answer(std::move(done), {});
   if (under_way_ > 0 || !MovingFreesEnough()) {
-    return space_.Answer(std::move(done),
-                         Fail(ErrorCode::kBusy, "too much of the journal is needed", "journal"));
+    return space_.Answer(
+        std::move(done),
+        Fail(ErrorCode::kBusy, "too much of the journal is still in use to reclaim space",
+             "journal"));
   }
   const JournalFile& oldest = space_.files.live().front();
   needed_ = space_.index.NeededIn(oldest.number);
@@ -47,8 +49,9 @@ void JournalRewriter::RewriteReferences(GroupId group, std::vector<JournalEntry>
     write.moved_from.push_back(place);
   }
   if (!may || !space_.HasRoomFor(bytes, writer_.queue()) || !space_.HasFilesFor(bytes)) {
-    return space_.Answer(std::move(done),
-                         Fail(ErrorCode::kBusy, "the payloads cannot be taken now", "journal"));
+    return space_.Answer(
+        std::move(done),
+        Fail(ErrorCode::kBusy, "the journal cannot accept the record data now", "journal"));
   }
   done_ = std::move(done);
   under_way_ = 1;

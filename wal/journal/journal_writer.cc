@@ -62,9 +62,9 @@ void JournalWriter::BeginCommit() {
   if (under_way_ || failure_) return;
   if (checkpoint_) {
     if (space_.files.free_count() == 0 && space_.CurrentRoom() < kBlockBytes) {
-      space_.Answer(
-          std::move(checkpoint_->done),
-          Fail(ErrorCode::kNoSpace, "no room is left for a checkpoint's record", "journal"));
+      space_.Answer(std::move(checkpoint_->done),
+                    Fail(ErrorCode::kNoSpace,
+                         "the journal has no space left for a checkpoint record", "journal"));
       checkpoint_.reset();
       return Wake();
     }
@@ -144,7 +144,9 @@ void JournalWriter::OnWritten(Status status) {
     error.where =
         "journal " + JournalFileName(space_.files.current()->number, space_.files.current()->bytes);
     failure_ = error;
-    log_.Error("journal: a write failed, nothing more is acknowledged: {}", error.Describe());
+    log_.Error(
+        "journal: a write failed, so this broker acknowledges no more records; check the disk: {}",
+        error.Describe());
     for (Done<void>& done : commit.writes.dones) done(std::unexpected(error));
     return FailAll(error);
   }

@@ -57,7 +57,7 @@ class PayloadReading : public std::enable_shared_from_this<PayloadReading> {
 
   void Take(const Slice& read, std::size_t wanted) {
     for (std::size_t at = 0; at < wanted; ++next_) {
-      if (at + next().bytes > read.size()) return Damaged("is cut off");
+      if (at + next().bytes > read.size()) return Damaged("is truncated");
       Slice payload = read.Sub(at, next().bytes);
       if (crc32c::Value(payload.bytes()) != next().crc) return Damaged("has a wrong checksum");
       at += payload.size();

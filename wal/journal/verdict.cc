@@ -7,14 +7,14 @@
 namespace kronika::wal {
 
 std::string JournalDamage::Describe() const {
-  std::string concerned = "all groups";
+  std::string concerned = "all partitions and the metadata";
   if (!all_groups) {
-    concerned = groups.empty() ? "no group" : "groups";
+    concerned = groups.empty() ? "no partition" : "the partitions with Raft group ids";
     for (GroupId group : groups) concerned += fmt::format(" {}", group.value);
   }
-  if (in_segment) return fmt::format("segment {}: {}; concerns {}", file, what, concerned);
-  return fmt::format("{} block {} (group commit {}): {}; concerns {}", file, block, sequence, what,
-                     concerned);
+  if (in_segment) return fmt::format("segment {}: {}; affects {}", file, what, concerned);
+  return fmt::format("journal file {} block {} (write {}): {}; affects {}", file, block, sequence,
+                     what, concerned);
 }
 
 bool JournalVerdict::Concerns(GroupId group) const {
@@ -31,18 +31,18 @@ std::string JournalVerdict::Describe() const {
     case JournalMatch::kReplay:
       break;
     case JournalMatch::kBelowOldest:
-      how = "rolled back: its checkpoint lies below the oldest group commit kept; replay";
+      how = "rolled back: the checkpoint is older than the journal's oldest write; replay";
       break;
     case JournalMatch::kAboveEnd:
-      how = "rolled back: its checkpoint lies above the journal's end; replay";
+      how = "rolled back: the checkpoint is beyond the journal's end; replay";
       break;
     case JournalMatch::kIdTooHigh:
-      how = "rolled back: the journal does not know its checkpoint; replay";
+      how = "rolled back: the journal has no record of the checkpoint; replay";
       break;
   }
   std::string out = fmt::format("{} from {} to {}, {} end", how, replay_from.sequence,
                                 last_sequence, tail == JournalTail::kTorn ? "torn" : "clean");
-  for (const JournalDamage& damage : damages) out += "; damaged: " + damage.Describe();
+  for (const JournalDamage& damage : damages) out += "; corrupt: " + damage.Describe();
   return out;
 }
 

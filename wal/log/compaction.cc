@@ -320,8 +320,9 @@ void StartCompaction(const std::shared_ptr<LogCore>& core, CompactionTask task,
   const bool busy = core->compacting || !core->replaced.empty() || core->StreamsOpen();
   if (busy || task.plan.dirty_bytes == 0) {
     return core->environment.loop.Post([done = std::move(done)]() mutable {
-      done(kronika::Fail(ErrorCode::kBusy,
-                         "the log is being compacted or installed, or there is nothing to do"));
+      done(kronika::Fail(
+          ErrorCode::kBusy,
+          "the log is being compacted or is receiving a snapshot, or there is nothing to compact"));
     });
   }
   core->compacting = true;

@@ -49,8 +49,9 @@ InstallPlan PlanByOwnEnd(const std::optional<OfferedEnd>& own, const InstalledLo
   if (history == History::kOther) return {InstallFrom::kNowhere, own->offset};
   if (own->offset < log.log_start_offset) return full("");  // it lacks all that is left
   if (history == History::kUnknown)
-    return full("nothing proves that its log is a part of this one");
-  if (!MissesNoDeletion(*own, log)) return full("compaction has dropped a deletion that it missed");
+    return full("the replica's log cannot be verified to match the leader's");
+  if (!MissesNoDeletion(*own, log))
+    return full("compaction has removed a tombstone or transaction marker that the replica missed");
   return {InstallFrom::kOwnEnd, own->offset};
 }
 
@@ -68,7 +69,8 @@ Result<InstallOffer> DecodeOffer(std::string_view bytes) {
   LeReader in(AsBytes(bytes));
   const InstallOffer out{GetEnd(in), GetEnd(in)};
   if (in.ok()) return out;
-  return Fail(ErrorCode::kCorruption, "a replica's offer is cut off", "install");
+  return Fail(ErrorCode::kCorruption, "the replica's description of its log is truncated",
+              "snapshot");
 }
 
 InstallPlan PlanInstall(const InstallOffer& offer, const InstalledLog& log) {

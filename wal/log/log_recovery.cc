@@ -102,13 +102,14 @@ class LogRecovery : public std::enable_shared_from_this<LogRecovery> {
     const std::string path = log_->segments.back()->Path(file);
     auto cut = [file, path, size, done = std::move(done)](auto opened) mutable {
       if (!opened && opened.error().code == ErrorCode::kNotFound) {
-        return done(Fail(ErrorCode::kCorruption, "the manifest names it, and it is missing", path));
+        return done(Fail(ErrorCode::kCorruption,
+                         "the file is listed in the partition's manifest, but is missing", path));
       }
       if (!opened) return done(std::unexpected(std::move(opened).error()));
       auto held = *opened;
       if (held->Size() < size) {
-        return done(
-            Fail(ErrorCode::kCorruption, "the file is shorter than its manifest says", path));
+        return done(Fail(ErrorCode::kCorruption,
+                         "the file is shorter than recorded in the partition's manifest", path));
       }
       if (held->Size() == size) return done({});
       // Batches that were never committed must not come back in a segment that rolls now.

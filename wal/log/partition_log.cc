@@ -29,7 +29,7 @@ Status PartitionLog::Append(Slice batch, Index index, std::int64_t append_time_m
   }
   if (header.base_offset != core.end_offset) {
     return Fail(ErrorCode::kCorruption,
-                "a batch has offset " + std::to_string(header.base_offset) + " and not " +
+                "a batch has offset " + std::to_string(header.base_offset) + " instead of " +
                     std::to_string(core.end_offset),
                 core.identity.directory);
   }

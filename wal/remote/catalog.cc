@@ -86,7 +86,7 @@ Result<Extent> Extent::Decode(LeReader& in) {
   FieldReader{in}(out);
   if (in.ok() && out.kind <= ChainKind::kBackup && IsSound(out.span) && out.span.extents == 1)
     return out;
-  return Fail(ErrorCode::kCorruption, "its fields do not fit", "extent");
+  return Fail(ErrorCode::kCorruption, "the list of uploaded objects is inconsistent", "extent");
 }
 
 // A restore aborts what is unended, and the records that it replaced are gone.
@@ -168,7 +168,7 @@ Result<Catalog> Catalog::Decode(Bytes bytes) {
   if (in.ok() && in.left() == 0 && out.kind <= ChainKind::kBackup && out.start_offset >= 0 &&
       out.start_offset < INT64_MAX / 2 && out.oldest_chain <= out.chain && HasSoundSpans(out))
     return out;
-  return Fail(ErrorCode::kCorruption, "its fields do not fit", "catalog");
+  return Fail(ErrorCode::kCorruption, "the list of uploaded objects is inconsistent", "catalog");
 }
 
 }  // namespace kronika::wal

@@ -81,9 +81,9 @@ void DownloadCache::StartQueued() {
       continue;
     }
     if (scope_.Now() - next.used < kQueuedMax) break;
-    const Error why{
-        ErrorCode::kBusy,
-        "too many downloads wait: the store is slow, or storage_cache_bytes is too small"};
+    const Error why{ErrorCode::kBusy,
+                    "too many downloads are queued: the object store is slow, or "
+                    "storage_cache_bytes is too small"};
     on_failure_(why);
     scope_.Post([why, waiting = std::move(next.waiting)]() mutable {
       for (auto& done : waiting) done(std::unexpected(why));

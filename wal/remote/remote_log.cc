@@ -37,7 +37,8 @@ struct ExtentSearch {
   void Choose(std::span<const Span> spans, Done<FoundExtent> done) {
     auto at = std::ranges::upper_bound(spans, from, {}, &Span::end_offset);
     if (at == spans.end() || at->base_offset > from)
-      return done(Fail(ErrorCode::kCorruption, "a trailer lacks a part of its span", "catalog"));
+      return done(Fail(ErrorCode::kCorruption,
+                       "an object's index does not cover all of its offsets", "catalog"));
     for (; at != spans.end() && filter && !filter(*at); ++at) from = at->end_offset;
     if (at == spans.end()) return Begin(std::move(done));
     for (const Span& later : std::span(at + 1, spans.end()))
@@ -110,7 +111,7 @@ void RemoteLog::ReadTrailer(const Span& span, Done<TrailerPtr> done) const {
   auto check = [span](const Slice& bytes) -> Result<ObjectPart> {
     KRONIKA_ASSIGN(Trailer trailer, DecodeTrailer(bytes.bytes(), span.last));
     if (trailer.extent.span.end_offset == span.end_offset) return trailer;
-    return Fail(ErrorCode::kCorruption, "the object has other offsets than the catalog says");
+    return Fail(ErrorCode::kCorruption, "the object's offsets differ from those recorded for it");
   };
   caches_->trailers.Get(
       {{catalog_->KeyOf(span), span.last.trailer_position}, span.last.trailer_bytes, check},

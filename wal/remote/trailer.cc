@@ -14,7 +14,7 @@ constexpr std::uint32_t kExtentMagic = 0x3158524b;  // "KRX1"
 constexpr std::uint32_t kMagicWithoutVersion = 0x00ffffff;
 
 std::unexpected<Error> DamagedObject(std::string_view why) {
-  return Fail(ErrorCode::kCorruption, "the object is damaged: " + std::string(why));
+  return Fail(ErrorCode::kCorruption, "the object is corrupt: " + std::string(why));
 }
 
 bool HasSoundChunks(const Trailer& trailer) {
@@ -58,12 +58,12 @@ Result<Trailer> DecodeTrailer(Bytes bytes, const ExtentObject& object) {
   ExtentObject& stored = out.extent.span.last;
   stored.trailer_bytes = object.trailer_bytes;
   stored.trailer_crc = object.trailer_crc;
-  if (stored != object) return DamagedObject("it has the trailer of another one");
+  if (stored != object) return DamagedObject("its trailer belongs to another object");
   // Searches go from trailer to trailer, and end because each leads further back.
   const bool leads_back = out.before.chain != out.extent.chain || out.before.spans.empty() ||
                           out.before.end_offset() == out.extent.span.base_offset;
   if (!in.ok() || in.left() != 0 || !leads_back || !HasSoundChunks(out))
-    return DamagedObject("the fields of its trailer do not fit");
+    return DamagedObject("the fields of its trailer are inconsistent");
   return out;
 }
 
@@ -80,7 +80,7 @@ Result<ExtentObject> DecodeFooter(Bytes footer, const ExtentName& name,
     return Fail(ErrorCode::kUnsupported, "a later release of Kronika wrote the object");
   if (out.trailer_bytes == 0 || out.trailer_bytes > kTrailerBytesMax || object_bytes > UINT32_MAX ||
       out.trailer_bytes + kFooterBytes > object_bytes)
-    return DamagedObject("its footer does not fit its size");
+    return DamagedObject("its footer does not match its size");
   out.trailer_position =
       static_cast<std::uint32_t>(object_bytes - kFooterBytes - out.trailer_bytes);
   return out;
@@ -95,7 +95,7 @@ Status CheckRemoteChunk(const Trailer& trailer, std::size_t chunk, Bytes bytes) 
     const auto header = ParseBatchHeader(bytes);
     if (!header || header->total_bytes > bytes.size() || header->base_offset < next ||
         header->last_offset_delta < 0 || header->base_offset >= end - header->last_offset_delta)
-      return DamagedObject("a chunk does not hold its batches");
+      return DamagedObject("a chunk does not contain the expected batches");
     next = header->next_offset();
     bytes = bytes.subspan(header->total_bytes);
   }

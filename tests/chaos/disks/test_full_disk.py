@@ -134,7 +134,7 @@ class FullFollower(SmallDiskTest):
         wait_for(lambda: [int(log.stem) for log in self.logs(topic)] == [1400], 180, "the follower has the new records and no others")
         self.wait_in_sync(topic, 60)
         self.assertEqual(pid, self.cluster.pid(self.VICTIM))
-        self.assertNotIn("damaged", self.cluster.log(self.VICTIM))
+        self.assertNotRegex(self.cluster.log(self.VICTIM), "damaged|corrupt")
 
 
 @unittest.skipUnless(LONG_FORM, "only in the long form")

@@ -1,8 +1,7 @@
 """A cluster of three grows to five under a load: nobody joins without the operator's word, wrong ids, directories and orders are
 refused with the right command, five vote on the metadata, and with two of them killed it goes on; nothing acknowledged is lost.
 
-Seen to fail: with stranger-let-in (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) the fifth broker joins unasked; with
-the-silent-get-votes a broker that does not run gets a vote.
+Seen to fail: with stranger-let-in (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) the fifth broker joins unasked.
 """
 
 import json
@@ -92,16 +91,16 @@ class Grow(ChaosTest):
 
     def nobody_joins_unasked(self):
         self.write_node_file(self.FIFTH, 2)
-        right = self.refused(self.format(self.FIFTH, 2, check=False), "there is a broker 2 already")
+        right = self.refused(self.format(self.FIFTH, 2, check=False), "broker 2 already exists")
         self.assertIn("--add 4", right)
         self.write_node_file(self.FIFTH)
-        self.assertIn("--add 5", self.refused(self.add(5, check=False), "nobody asks to join as broker 5"))
+        self.assertIn("--add 5", self.refused(self.add(5, check=False), "there is no request to join as broker 5"))
         text = self.format(self.FIFTH, 5).stdout
         self.assertEqual(text, self.format(self.FIFTH, 5).stdout, "the same directory again")
         self.fifth = self.start_fifth()
         wait_for(lambda: "kronika broker add 5 " in self.cluster.log(0), 20, "the log names the command")
         wait_for(lambda: "waiting to join: kronika broker add 5" in self.unready(), 10, "the new broker names it, too")
-        self.assertEqual("broker add 5 --admin HOST:PORT", self.refused(self.add(4, check=False), "nobody asks to join as broker 4"))
+        self.assertEqual("broker add 5 --admin HOST:PORT", self.refused(self.add(4, check=False), "no request to join as broker 4"))
         self.assertEqual({1, 2, 3}, set(self.members()))
 
     def unready(self):
@@ -116,10 +115,10 @@ class Grow(ChaosTest):
         self.assertIn("cluster balance", said)
         self.assertTrue(self.members()[5]["alive"])
         wait_for(lambda: self.cluster.ready(self.FIFTH), 30, "the fifth broker serves")
-        self.assertIn("was of the cluster before", self.add(5).stdout)
+        self.assertIn("was already a member of the cluster", self.add(5).stdout)
 
     def what_was_used_is_refused(self):
-        self.assertIn("--add 6", self.refused(self.add(5, "--uuid", "q1w2e3r4t5y6u7i8o9p0aA", check=False), "there is a broker 5 already"))
+        self.assertIn("--add 6", self.refused(self.add(5, "--uuid", "q1w2e3r4t5y6u7i8o9p0aA", check=False), "broker 5 already exists"))
         config = self.cluster.config(self.FIFTH)
         right = config.read_text()
         config.write_text(right.replace("node_id: 5", "node_id: 6"))

@@ -2,9 +2,6 @@
 formatted again under its UUID. All after all peers restarted, so that only what the cluster wrote down can tell, and started
 more than once. The true directory comes back afterwards, or the broker by the advice that the refusal gives. Where most of them
 are older the rest can only tell, and does.
-
-Seen to fail (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...): with formatted-again nobody refuses the one that was formatted
-again, with copy-started-twice nobody the second start of an older state, with journal-end-unread nobody the copy.
 """
 
 import os
@@ -132,7 +129,7 @@ class Copy(DirectoryTest):
         for start in range(3):
             for broker in range(self.BROKERS):
                 self.cluster.restart(broker)
-            wait_for(lambda: "acknowledged up to" in self.log_of(self.VICTIM), self.SECONDS, f"start {start} is refused")
+            wait_for(lambda: "acknowledged writes up to" in self.log_of(self.VICTIM), self.SECONDS, f"start {start} is refused")
             wait_for(lambda: self.ready(0) and self.ready(1), self.SECONDS, "the others serve")
             self.assertFalse(self.ready(self.VICTIM), "a copy serves")
             if start < 2:
@@ -143,7 +140,7 @@ class Copy(DirectoryTest):
         self.assertEqual(list(range(2000)), sorted(map(int, records)))
 
     def follow_the_advice(self):
-        advice = re.search(r"bring the broker back with `kronika (.*?)`", self.log_of(self.VICTIM)).group(1)
+        advice = re.search(r"replace the broker with `kronika (.*?)`", self.log_of(self.VICTIM)).group(1)
         self.cluster.kill(self.VICTIM)
         shutil.rmtree(self.cluster.data(self.VICTIM))
         words = advice.replace("FILE", str(self.cluster.config(self.VICTIM)))
@@ -230,7 +227,7 @@ class Majority(DirectoryTest):
         self.start_all(1, 2)
         wait_for(lambda: self.ready(1) and self.ready(2), self.SECONDS, "nobody there knows better")
         self.start_all(0)
-        wait_for(lambda: "has let in an older copy" in self.log_of(0), self.SECONDS, "the broker that was away says so")
+        wait_for(lambda: "a stale copy of another broker" in self.log_of(0), self.SECONDS, "the broker that was away says so")
         self.assertFalse(self.ready(0), "it goes on with those who lost its records")
 
     def wait_until_told(self):

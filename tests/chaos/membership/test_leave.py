@@ -81,11 +81,11 @@ class Leave(ChaosTest):
     def drain_and_take_back(self, topic):
         node = DRAINED + 1
         drained = self.kronika("broker", "drain", str(node), *self.admin(0))
-        self.assertIn("leads nothing and can be stopped", drained.stdout)
+        self.assertIn("leads no partitions and can be stopped", drained.stdout)
         self.assertEqual([], self.led_by(topic, node, DRAINED))
         self.assertNotEqual(node, self.controller(DRAINED))
         elected = self.client("cluster", "elect-leaders", "--topic", topic, check=False)
-        self.assertIn("broker 2 is drained; `kronika broker undrain 2` takes it back", elected.stdout)
+        self.assertIn("broker 2 is drained; `kronika broker undrain 2` returns it to service", elected.stdout)
         self.cluster.restart(DRAINED)
         self.wait_until_ready(DRAINED)
         wait_for(lambda: self.replicas_in_sync(topic), 30, "it replicates again")
@@ -122,7 +122,7 @@ class Leave(ChaosTest):
         self.client("config", "set", f"{MOVE_RATE}=1000")
         self.kronika("broker", "decommission", "4", "--no-wait", *self.admin(0))
         self.assertEqual("leaving", self.set_aside(0)[4])
-        self.assertIn("comes back with `kronika partition move`", self.kronika("broker", "undrain", "4", *self.admin(0)).stdout)
+        self.assertIn("has left the broker, use `kronika partition move`", self.kronika("broker", "undrain", "4", *self.admin(0)).stdout)
         self.assertEqual({}, self.set_aside(0), "taken back")
         began = time.monotonic()
         leave = Process([BINARY, "broker", "decommission", "4", *self.admin(0)], self.folder / "decommission")

@@ -103,19 +103,19 @@ class CommandLine(ClusterTest):
             self.cluster.kill(broker)
         for words, cause in ((["topic", "produce", topic], "NOT_ENOUGH_REPLICAS"),
                              (["topic", "consume", topic], "broker 3|-0"),
-                             (["topic", "consume", topic, "--group", "alone"], "consumer group alone|no connection")):
+                             (["topic", "consume", topic, "--group", "alone"], "consumer group alone|cannot connect")):
             begin = time.monotonic()
             done = self.kronika(*words, "--timeout-ms", "2000", stdin="record\n")
             print(f"{words[:2]}: {time.monotonic() - begin:.1f} s: {done.stderr}", flush=True)
             self.assertEqual(ERROR, done.returncode, words)
             self.assertRegex(done.stderr, cause, words)
-            self.assertIn(f"{topic}-0: cannot be written: no majority of its replicas is there", done.stderr, words)
-            self.assertIn("brokers 1,2 do not answer: start them again", done.stderr, words)
+            self.assertIn(f"{topic}-0: cannot be written: no quorum of its replicas is online", done.stderr, words)
+            self.assertIn("brokers 1,2 do not respond: start them again", done.stderr, words)
             self.assertLess(time.monotonic() - begin, 20, words)
         waited = self.kronika("topic", "produce", topic, "--timeout-ms", "2000", stdin="record\n").stderr
         self.assertRegex(waited, r"waiting for \d s: .*NOT_ENOUGH_REPLICAS", "it told what it waits for")
         self.cluster.kill(2)
-        self.assertIn(f"no broker answers at 127.0.0.1:{self.cluster.port(0)}", self.kronika("topic", "consume", topic, "--timeout-ms",
+        self.assertIn(f"no broker is reachable at 127.0.0.1:{self.cluster.port(0)}", self.kronika("topic", "consume", topic, "--timeout-ms",
                                                                                               "500").stderr)
         wait_for(lambda: "refused" in followed.read_text() or follower.poll() is not None, 20, "the follower has nobody to ask")
         self.assertIsNone(follower.poll(), followed.read_text())
@@ -133,10 +133,10 @@ class CommandLine(ClusterTest):
             done = self.kronika(*words, stdin="record\n")
             print(f"{words[:2]}: {time.monotonic() - begin:.1f} s: {done.stderr}", flush=True)
             self.assertEqual(ERROR, done.returncode, words)
-            self.assertRegex(done.stderr, "metadata group has no leader|not every partition has a leader|no majority of its replicas",
+            self.assertRegex(done.stderr, "metadata quorum has no leader|not every partition has a leader|no quorum of its replicas",
                              words)
             if "create" not in words:
-                self.assertIn("brokers 1,2 do not answer: start them again", done.stderr, words)
+                self.assertIn("brokers 1,2 do not respond: start them again", done.stderr, words)
             self.assertLess(time.monotonic() - begin, 25, words)
         self.cluster.start()
         wait_for(lambda: self.health()[0] == OK, 30, "all is well again")
@@ -162,7 +162,7 @@ class CommandLine(ClusterTest):
         for words, told in ((["topic", "create"], "kronika: 'kronika topic create': TOPIC is required"),
                             (["bench", "consume"], "kronika: 'kronika bench consume': --topic is required"),
                             (["topic", "list", "--frob"], "kronika: 'kronika topic list': "),
-                            (["topic", "create", "t", "--rf", "3"], "kronika: 'kronika topic create': there is no option '--rf'"),
+                            (["topic", "create", "t", "--rf", "3"], "kronika: 'kronika topic create': unknown option '--rf'"),
                             (["topic", "create", "t", "-p", "0"], "kronika: invalid argument (--partitions): "),
                             (["topic", "create", "t", "-r", "0"], "kronika: invalid argument (--replication-factor): "),
                             (["topic", "create", "t", "-p", "abc"], "kronika: invalid argument (--partitions): "),
@@ -187,8 +187,8 @@ class CommandLine(ClusterTest):
     def test_a_history_that_is_there_is_told(self):
         topic, _ = self.create("history")
         words = ["verify", "write", "--topic", topic, "--seconds", "1", "--history", str(self.folder / "history")]
-        self.assertNotIn("is written anew", self.kronika(*words).stderr)
-        self.assertIn("is written anew", self.kronika(*words).stderr)
+        self.assertNotIn("overwriting the history file", self.kronika(*words).stderr)
+        self.assertIn("overwriting the history file", self.kronika(*words).stderr)
 
     def test_verify_without_an_acknowledged_record_fails(self):
         topic, _ = self.create("small", "-c", "max.message.bytes=1000")
@@ -210,9 +210,9 @@ class CommandLine(ClusterTest):
         done = self.kronika("verify", "check", history, "--settle-seconds", "4", "--format", "json")
         self.assertLess(time.monotonic() - begin, 24, "it waits once, not for each of 12 partitions")
         self.assertEqual({("unreadable", 3)}, {(each["finding"], each["broker"]) for each in json.loads(done.stdout)})
-        self.assertRegex(done.stderr, "waiting for .*broker 3 does not answer")
+        self.assertRegex(done.stderr, "waiting for .*broker 3 does not respond")
         wait_for(lambda: "(drained, not alive)" in self.broker("undrain", "3", "--dry-run"), 30, "the cluster misses it")
-        self.assertIn("it is not alive: start it", self.broker("undrain", "3"))
+        self.assertIn("is offline: start it", self.broker("undrain", "3"))
 
     def test_dry_runs_leave_brokers_as_they_are(self):
         for words in (["drain", "2"], ["decommission", "2"], ["add", "4"], ["replace", "2", "--uuid", "qZ3s8mTqQ1uV3bJ0wX2y5A"]):
@@ -247,7 +247,7 @@ class CommandLine(ClusterTest):
         self.assertEqual([line for line in founding if not line.startswith(("#", "administrator "))], lines)
 
     def test_what_a_founding_brings_is_told_before_it_is_done(self):
-        for brokers, told in ((2, "one lost disk ends the majority"), (3, ""), (6, "does not vote")):
+        for brokers, told in ((2, "losing one disk loses the quorum"), (3, ""), (6, "without voting")):
             done = run([BINARY, "format", "--brokers", ",".join(f"{i}@h{i}:9192" for i in range(1, brokers + 1))])
             self.assertIn(told, done.stderr)
             self.assertEqual(told == "", "note:" not in done.stderr, done.stderr)
@@ -256,7 +256,7 @@ class CommandLine(ClusterTest):
         node.write_text(f"node_id: 2\ndata_dir: {self.folder}/unreachable\n")
         done = run([BINARY, "format", "--config", node, "--from", founding], check=False)
         self.assertEqual(1, done.returncode)
-        self.assertIn("which only this machine reaches", done.stderr)
+        self.assertIn("which only this machine can reach", done.stderr)
         self.assertFalse((self.folder / "unreachable").exists())
 
     def test_a_node_file_is_checked(self):
@@ -271,7 +271,7 @@ class CommandLine(ClusterTest):
         for host, code in (("127.0.0.1", USAGE), ("0.0.0.0", USAGE), ("127.0.0.2", OK)):
             done = run([BINARY, "config", "check", config, "--set", "allow_insecure=true",
                         "--set", f"peer_listener={host}:{self.cluster.port(0)}"], check=False)
-            self.assertEqual((code, code == USAGE), (done.returncode, "is also that of listeners" in done.stderr), done.stderr)
+            self.assertEqual((code, code == USAGE), (done.returncode, "is also used by listeners" in done.stderr), done.stderr)
         self.assertEqual(USAGE, run([BINARY, "config", "check"], check=False).returncode)
 
 

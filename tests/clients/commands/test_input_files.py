@@ -60,7 +60,7 @@ class InputFiles(unittest.TestCase):
                 if line.startswith("dump") and not self.limited:
                     continue
                 # These read files of any size.
-                unlimited = "|does not fit into the memory|no regular file" if line.startswith(("dump", "verify", "restore")) else ""
+                unlimited = "|does not fit into the memory|no(t a)? regular file" if line.startswith(("dump", "verify", "restore")) else ""
                 with self.subTest(line):
                     self.assertRegex(self.refusal(line, stdin=path), "which is the limit" + unlimited)
 

@@ -71,7 +71,7 @@ class ShareGroupCommands(ClusterTest):
         self.assertEqual([("worker", f"{name}-0,{name}-1")], [(each["client"], each["assigned"]) for each in told["members"]])
         self.assertRegex(self.cluster.command("group", "describe", name).stdout, rf"(?s)^share group {name} is Stable.*START-OFFSET")
         for words in (f"reset-offsets {name} --all-topics --to-latest", f"delete-offsets {name} --topic {name}"):
-            self.assertIn("members have to stop first", self.refused(f"group {words}"))
+            self.assertIn("must stop first", self.refused(f"group {words}"))
         for words in (f"delete {name} --dry-run", f"delete {name}"):
             self.assertIn("NON_EMPTY_GROUP", self.refused(f"group {words}"))
         worker.leave()
@@ -90,7 +90,7 @@ class ShareGroupCommands(ClusterTest):
 
         self.rows(f"group reset-offsets {name} --topic {name} --to-earliest")
         self.assertEqual("classic", self.rows(f"group describe {name}")["type"])
-        self.assertIn("no share group", self.refused(f"group reset-offsets {name} --share --topic {name} --to-earliest"))
+        self.assertIn("not a share group", self.refused(f"group reset-offsets {name} --share --topic {name} --to-earliest"))
 
     def test_a_partition_that_was_not_begun_is_not_skipped(self):
         name, folder = self.queue("unread", "--replication-factor", "1"), self.folder / "unread"
@@ -124,8 +124,8 @@ class ShareGroupCommands(ClusterTest):
         target = self.target()
         self.rows("topic create other", target)
         told = target.command("restore", folder).stderr
-        self.assertIn("the configs of 1 groups are left out (unborn)", told)
-        self.assertIn("gets kronika.share.ttl.ms=60000, which ends records unseen", told)
+        self.assertIn("the configs of 1 group are skipped (unborn)", told)
+        self.assertIn("gets kronika.share.ttl.ms=60000, which expires records without delivering them", told)
         self.assertEqual(["kronika.share.filter", "kronika.share.ttl.ms"], [each["key"] for each in self.rows("group config", target)])
 
     def test_a_default_of_compaction_spares_a_queue_and_its_restore(self):
@@ -140,9 +140,9 @@ class ShareGroupCommands(ClusterTest):
 
     def test_configs_in_the_wrong_place_and_an_unfit_dead_letter_topic_are_named(self):
         name = self.queue("mistyped")
-        self.assertIn("a config of topics", self.refused(f"group config {name} kronika.delivery.headers=true"))
+        self.assertIn("is a topic config", self.refused(f"group config {name} kronika.delivery.headers=true"))
         for words in (f"alter {name}", "create new"):
-            self.assertIn("a config of groups", self.refused(f"topic {words} -c kronika.share.delay.ms=5"))
+            self.assertIn("is a group config", self.refused(f"topic {words} -c kronika.share.delay.ms=5"))
         self.assertIn("--share", self.refused(f"topic consume {name} --group {name}"))
 
         def warning():
@@ -184,7 +184,7 @@ class ShareGroupCommands(ClusterTest):
         restored = ShareWorker(target, name, "jobs", 2)
         restored.accept(0, 1, 2, 3, 4)
         self.assertEqual([(5, 0), (0, 5)], self.positions(name, target))
-        self.assertIn("it has members: stop them", self.refused(f"restore {folder} --topic {name}=again", target))
+        self.assertIn("the group has active members: stop them", self.refused(f"restore {folder} --topic {name}=again", target))
 
         old = self.target(ROOT / "tests" / "released" / "one-broker-version-3.tar.xz")
         with wire.Connection(old.port(0)) as connection:

@@ -114,7 +114,7 @@ class Configs(CommandTest):
     def test_a_wrong_file_names_the_cause(self):
         text = self.cluster.properties().read_text()
         for config, cause in (
-                (self.folder / "none", "No such file"), (self.file(text + "\0"), "no text"),
+                (self.folder / "none", "No such file"), (self.file(text + "\0"), "not a text file"),
                 (self.file(text.replace(" password", "\npassword")), "backslash"),
                 (self.file(text.replace('"', "\u201d")), "straight quotes"),
                 (self.file(text.replace("\n", " ")), "security.protocol must be"),
@@ -131,14 +131,15 @@ class Configs(CommandTest):
     def test_a_refused_connection_ends_at_once_with_its_cause(self):
         other = Authority(self.folder, "other")
         for listener, config, cause in (
-                ("SSL", self.config("PLAINTEXT"), "this listener speaks TLS"), ("PLAINTEXT", self.config("SSL"), "does not speak TLS"),
-                ("SASL_SSL", self.config("SSL"), "demands a login"), ("SASL_PLAINTEXT", self.config("PLAINTEXT"), "demands a login"),
-                ("SSL", self.config(), "takes no login"),
+                ("SSL", self.config("PLAINTEXT"), "this listener requires TLS"), ("PLAINTEXT", self.config("SSL"), "does not use TLS"),
+                ("SASL_SSL", self.config("SSL"), "requires authentication"),
+                ("SASL_PLAINTEXT", self.config("PLAINTEXT"), "requires authentication"),
+                ("SSL", self.config(), "does not use SASL authentication"),
                 ("SASL_PLAINTEXT", self.config("SASL_PLAINTEXT", sasl_mechanism="PLAIN"), "does not offer PLAIN"),
-                ("SASL_SSL", self.config(ssl_ca_location=other.certificate), "not from a trusted authority"),
-                ("SASL_SSL", self.config(ssl_ca_location=None), "not from a trusted authority"),
-                ("SSL", self.config("SSL", None, ssl_keystore_location=other.issue("CN=root").both), "refuses the client certificate"),
-                ("SASL_SSL", self.config(sasl_username="alice"), "login of user alice is refused"),
+                ("SASL_SSL", self.config(ssl_ca_location=other.certificate), "not signed by a trusted CA"),
+                ("SASL_SSL", self.config(ssl_ca_location=None), "not signed by a trusted CA"),
+                ("SSL", self.config("SSL", None, ssl_keystore_location=other.issue("CN=root").both), "rejected the client certificate"),
+                ("SASL_SSL", self.config(sasl_username="alice"), "authentication failed for user alice"),
                 ("SASL_SSL", self.token_config(self.file(self.issuer.token("root", -60))), "check its expiry")):
             for line in ("topic produce t", "group describe g"):
                 with self.subTest(cause, line=line):
@@ -162,7 +163,7 @@ class Configs(CommandTest):
             relay.watch(schemas.APIS["SaslAuthenticate"], change)
             done = run([BINARY, "topic", "list", "-b", relay.bootstrap, "--command-config", self.config("SASL_PLAINTEXT")], check=False)
             self.assertEqual(1, done.returncode)
-            self.assertIn(f"SCRAM {cause} is wrong", done.stderr)
+            self.assertIn(f"SCRAM {cause} is invalid", done.stderr)
 
     def test_a_missing_right_is_never_a_success(self):
         history = self.folder / "history"
@@ -201,7 +202,7 @@ class Configs(CommandTest):
     def test_health_needs_the_cluster_and_all_topics(self):
         for user, first, second in (("one", "--cluster", "--topic '*'"), ("two", "--topic '*'", "--cluster")):
             self.call(f"acl add --user CN={user} {first} --operation describe")
-            self.assertIn("needs describe", self.call("cluster health", code=1, listener="SSL", user=user))
+            self.assertIn("needs the describe permission", self.call("cluster health", code=1, listener="SSL", user=user))
             self.call(f"acl add --user CN={user} {second} --operation describe")
             self.assertEqual("healthy\n", self.call("cluster health", listener="SSL", user=user))
 
@@ -254,7 +255,7 @@ class StrictListener(CommandTest):
         cls.cluster.settings["tls_client_auth"] = "required"
 
     def test_the_host_name_is_verified_and_a_missing_certificate_named(self):
-        self.assertIn("does not name 127.0.0.1", self.call("topic list", code=1, listener="SSL"))
+        self.assertIn("is not valid for 127.0.0.1", self.call("topic list", code=1, listener="SSL"))
         run([BINARY, "topic", "list", "-b", f"localhost:{self.cluster.port(0, 'SSL')}", "--command-config", self.cluster.properties("SSL")])
         for version in ("TLSv1.2", "TLSv1.3"):
             keys = {"ssl.endpoint.identification.algorithm": "", "ssl.enabled.protocols": version}

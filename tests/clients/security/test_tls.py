@@ -63,7 +63,7 @@ class Listeners(TlsTest):
             with wire.Connection(self.cluster.port(0, "SSL"), 30, tls=self.context(pair)) as connection:
                 self.assertEqual(error, connection.request(wire.INIT_PRODUCER_ID, 0, wire.string(None) + bytes(4)).take("ih")[1])
         self.assert_refused(self.context(issue(r"CN=Shop\,OU=Apps")))
-        self.told("tls_principal_rules give no name")
+        self.told("no rule in tls_principal_rules maps")
 
     def test_only_valid_certificates_get_in(self):
         bad = (Authority(self.folder / "foreign").issue("CN=root"), self.cluster.authority.issue("CN=root", days=-1))
@@ -101,7 +101,7 @@ class Listeners(TlsTest):
         for protocol, context in (("SSL", None), ("PLAINTEXT", self.context()), ("SASL_PLAINTEXT", self.context())):
             for _ in range(5):
                 self.assert_refused(context, protocol)
-            self.assertEqual(1, self.told(f"it needs security.protocol={protocol}\n"))
+            self.assertEqual(1, self.told(f"clients of this listener need security.protocol={protocol}\n"))
 
     def test_a_broker_does_not_start_with_a_bad_pair(self):
         key = self.cluster.client("root").key
@@ -155,14 +155,14 @@ class Replacing(TlsTest):
             seen.append(self.follow(old, serial, reloads))
             self.assertAlmostEqual(expiry, self.metric("certificate_expiry_timestamp_seconds"), delta=3600)
             lasting.api_versions()
-        self.told("the new files are refused")
+        self.told("rejected the new certificate or key files")
 
         leaf = self.cluster.server.certificate.read_bytes()
         replace(self.cluster.server.certificate, leaf + second.issue("CN=link", days=-1).certificate.read_bytes())
         self.told("certificate 2 of the chain: the certificate of CN=link expired")
         self.assertEqual(2, run([BINARY, "config", "check", self.cluster.config(0)], check=False).returncode)
         replace(self.cluster.server.certificate, leaf + second.issue("CN=link", days=0.1).certificate.read_bytes())
-        self.told("CN=link in the chain is valid only until")
+        self.told("CN=link in the chain expires at")
         self.assertAlmostEqual(time.time() + 8640, self.metric("certificate_expiry_timestamp_seconds"), delta=3600)
         reloads += 1
 

@@ -85,7 +85,7 @@ class OnGarage(unittest.TestCase):
                 "AWS_SESSION_TOKEN": ""}
         self.check(environment=keys)
         for wrong in ({"AWS_SECRET_ACCESS_KEY": self.store.secret + "0"}, {"AWS_ACCESS_KEY_ID": "GK0"}):
-            self.assertRegex(self.check(code=1, environment=keys | wrong).stderr, r"answered 403 .*; check the .*AWS_\* variables")
+            self.assertRegex(self.check(code=1, environment=keys | wrong).stderr, r"returned 403 .*; check the .*AWS_\* variables")
 
     @needs_program
     def test_a_check_names_what_is_wrong(self):

@@ -93,7 +93,7 @@ constexpr Rule kCommands[] = {
 };
 
 constexpr Rule kCauses[] = {
-    {"Start what is down first: broker ",
+    {"Start the offline brokers first: broker ",
      [](const Refusal& said) {
        return std::ranges::none_of(said.ids(), [&](BrokerId id) { return said.Runs(id); });
      }},
@@ -112,7 +112,7 @@ constexpr Rule kCauses[] = {
      }},
     {" is being decommissioned",
      [](const Refusal& said) { return said.model.Is(said.command.broker, BrokerState::kLeaving); }},
-    {" has handed over everything",
+    {" has no replicas left, and its decommissioning",
      [](const Refusal& said) { return said.model.Is(said.command.broker, BrokerState::kLeaving); }},
     {"start it, and repeat this command",
      [](const Refusal& said) {
@@ -121,7 +121,7 @@ constexpr Rule kCauses[] = {
                 (said.command.directory.IsZero() || applicant.directory == said.command.directory);
        });
      }},
-    {"two directories ask to be broker ",
+    {"two data directories are requesting to join as broker ",
      [](const Refusal& said) {
        return std::ranges::count(said.around.asked, said.id(), &Applicant::broker) > 1;
      }},
@@ -129,7 +129,7 @@ constexpr Rule kCauses[] = {
      [](const Refusal& said) {
        return said.around.asked.contains({said.command.broker, said.command.directory, true});
      }},
-    {", and is not used for another one",
+    {", and cannot be used for another broker",
      [](const Refusal& said) {
        const BrokerId owner = said.model.OwnerOf(said.command.directory);
        return owner != kNoBroker && owner != said.command.broker;
@@ -139,11 +139,12 @@ constexpr Rule kCauses[] = {
        return said.model.Others(said.command.broker, *said.around.after).size() < 3;
      }},
     {"Add a broker first", [](const Refusal& said) { return said.IsUnwell(); }},
-    {"votes of the metadata group are on their way",
+    {"voters of the metadata quorum are being reassigned",
      [](const Refusal& said) { return said.IsUnwell(); }},
     {" no majority", [](const Refusal& said) { return said.IsUnwell(); }},
     {"another broker's state changed", [](const Refusal& said) { return said.IsUnwell(); }},
-    {"does not say whom it hears", [](const Refusal& said) { return said.IsUnwell(); }},
+    {"did not report which brokers it can reach",
+     [](const Refusal& said) { return said.IsUnwell(); }},
 };
 
 }  // namespace

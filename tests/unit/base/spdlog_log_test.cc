@@ -84,7 +84,7 @@ TEST(SpdlogLog, ALongLineLosesItsMiddle) {
   const std::string line = Logged("what " + std::string(1 << 20, 'x') + " why", LogFormat::kText);
   EXPECT_LT(line.size(), 17'000U);
   EXPECT_TRUE(line.starts_with("info what x") && line.ends_with("x why"));
-  EXPECT_TRUE(line.contains("[1032201 bytes are left out]"));
+  EXPECT_TRUE(line.contains("[1032201 bytes omitted]"));
 }
 
 // Catches a queue without a bound, and a count that is not told.
@@ -156,7 +156,7 @@ TEST(SpdlogLog, AFileThatCannotBeOpenedAgainIsKept) {
   (*log)->Flush();
   const auto lines = Lines(path + ".1");
   ASSERT_EQ(lines.size(), 2U);
-  EXPECT_NE(lines[0].find("cannot be opened again"), std::string::npos) << lines[0];
+  EXPECT_NE(lines[0].find("cannot reopen"), std::string::npos) << lines[0];
   EXPECT_TRUE(lines[1].ends_with("after"));
 }
 

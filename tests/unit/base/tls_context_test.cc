@@ -31,7 +31,7 @@ TEST(TlsContext, ABadSetIsRefusedWithItsFileAndCause) {
   ExpectRefused({.certificate = own, .key = own}, "(K): no private key");
   ExpectRefused({.certificate = good.key, .key = good.key}, "(C): no certificate");
   ExpectRefused({.certificate = own + own.substr(0, 200), .key = good.key},
-                "(C): certificate 2 is damaged");
+                "(C): certificate 2 is corrupt");
   ExpectRefused({.authority = "\xfe\xed\xfe\xed"}, "(A): no certificate");
   ExpectRefused(SelfSigned{.until_seconds = -1}.Make(), "expired at");
   ExpectRefused(SelfSigned{.from_seconds = 1800}.Make(), "not valid before");
@@ -39,7 +39,7 @@ TEST(TlsContext, ABadSetIsRefusedWithItsFileAndCause) {
   ExpectRefused(weak, "2048 bits");
   ExpectRefused({.certificate = own, .key = weak.key}, "does not belong");
   TlsPem locked = SelfSigned{.password = "open up"}.Make();
-  ExpectRefused(locked, "has a password");
+  ExpectRefused(locked, "is encrypted");
   locked.key_password = "open up";
   EXPECT_TRUE(TlsContext::Make(locked));
 }

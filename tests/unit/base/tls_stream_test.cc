@@ -129,7 +129,7 @@ TEST_F(TlsTest, TheAcceptingEndChecksWhatItAsksFor) {
   EXPECT_FALSE(server);
   End refused(Place(), std::move(client.value()), 100);
   ASSERT_TRUE(Until([&] { return refused.lost == 1; }));
-  EXPECT_EQ(refused.stream.TlsFailure(), "the other end requires a certificate");
+  EXPECT_EQ(refused.stream.TlsFailure(), "the peer requires a client certificate (mTLS)");
 }
 
 TEST_F(TlsTest, NoTicketForResumingIsSent) {

@@ -55,8 +55,8 @@ TEST_F(Turns, ALongOneIsBlamedOnItsLongestPart) {
   meter_.End(now_);
   EXPECT_EQ(log_.warnings,
             std::vector<std::string>{
-                "a turn of the loop took 320 ms, 120 ms of processor time; 300 ms went to "
-                "Metadata; long turns since this was last said: 1"});
+                "an event loop iteration took 320 ms (120 ms of CPU time) and delayed other work; "
+                "300 ms went to Metadata; slow iterations since the last report: 1"});
   EXPECT_EQ(meter_.longest().elapsed, milliseconds(320));
   EXPECT_EQ(meter_.longest().cpu, milliseconds(120));
 }
@@ -71,7 +71,7 @@ TEST_F(Turns, AllLongOnesAreCountedAndFewAreWarnedOf) {
   Turn(milliseconds(251));
   EXPECT_EQ(meter_.long_turns(), 4U);
   ASSERT_EQ(log_.warnings.size(), 2U);
-  EXPECT_TRUE(log_.warnings[1].ends_with("said: 3")) << log_.warnings[1];
+  EXPECT_TRUE(log_.warnings[1].ends_with("report: 3")) << log_.warnings[1];
 }
 
 TEST_F(Turns, TheLongestIsKeptForOneWindowAtLeastAndTwoAtMost) {
@@ -105,7 +105,7 @@ TEST(TurnsOfTheRealLoop, ATimerIsNamedByTheLineThatSetIt) {
   world.loop().RunAfter(milliseconds(1), work);
   ASSERT_TRUE(world.RunUntil([&] { return ran; }));
   ASSERT_EQ(log.warnings.size(), 1U);
-  const auto cause = fmt::format("a timer that was set at turn_meter_test.cc:{};", line);
+  const auto cause = fmt::format("a timer set at turn_meter_test.cc:{};", line);
   EXPECT_TRUE(log.warnings[0].contains(cause)) << log.warnings[0];
 }
 

@@ -30,7 +30,7 @@ TEST(ReadFileBytes, TakesWhatIsAtALimitAndNoByteMore) {
 
 TEST(ReadFileBytes, NamesThePathAndTheCause) {
   EXPECT_EQ(ReadFileBytes("/nothing").error().code, ErrorCode::kNotFound);
-  EXPECT_EQ(ReadFileBytes("/").error().Describe(), "I/O error (/): it is a folder, not a file");
+  EXPECT_EQ(ReadFileBytes("/").error().Describe(), "I/O error (/): it is a directory, not a file");
   EXPECT_TRUE(ReadFileBytes("/dev/zero").error().text.contains("larger than 1 MiB"));
 }
 

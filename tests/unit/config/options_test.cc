@@ -48,7 +48,7 @@ TEST(Options, TheConsoleIsLocalUntilItIsOpened) {
   EXPECT_EQ(Load(Yaml("console: off\n"))->console, ConsoleMode::kOff);
   EXPECT_EQ(Load(Yaml("console_hosts: [a.test, b]\n"))->console_hosts,
             (std::vector<std::string>{"a.test", "b"}));
-  ExpectRefused("console: true\n", "none of local, open, off");
+  ExpectRefused("console: true\n", "not one of local, open, off");
   ExpectRefused("console_hosts: a.test:443\n", "leave out scheme, port");
 }
 
@@ -83,7 +83,7 @@ TEST(Options, ListsMayBeSequencesOrText) {
 
 TEST(Options, ASessionOutlastsItsHeartbeatInterval) {
   ExpectRefused("broker_defaults:\n  group.consumer.session.timeout.ms: 45\n",
-                "45 ms would end sessions");
+                "45 ms would expire sessions");
 }
 
 TEST(Options, UnknownKeyNamesTheNearest) {
@@ -100,15 +100,15 @@ TEST(Options, UnknownKeyNamesTheNearest) {
 
 TEST(Options, EveryRefusalNamesTheKey) {
   ExpectRefused("workers: 0\n", "workers: '0' is not a whole number from 1 to 64");
-  ExpectRefused("durability: relaxed\n", "durability: 'relaxed' is none of fsync");
+  ExpectRefused("durability: relaxed\n", "durability: 'relaxed' is not one of fsync");
   ExpectRefused("journal_file_bytes: 8MiB\n",
                 "journal_file_bytes: 8MiB is not between 16MiB and 1GiB");
   ExpectRefused("journal_file_bytes: 16777217\n", "not a whole number of MiB");
   ExpectRefused("journal_files: 3\n", "journal_files: ");
   ExpectRefused("listeners: SASL_SSL://127.0.0.1:9092\n", "tls_certificate: is required");
   ExpectRefused("listeners: 127.0.0.1:9092\n", "NAME://HOST:PORT");
-  ExpectRefused("cluster_peers: 1@a:1,1@b:1\n", "broker 1 is there twice");
-  ExpectRefused("rack: a\nrack: b\n", "rack is there twice");
+  ExpectRefused("cluster_peers: 1@a:1,1@b:1\n", "broker 1 is specified twice");
+  ExpectRefused("rack: a\nrack: b\n", "rack is specified twice");
   ExpectRefused("rack:\n  a: b\n", "must not be a map");
   ExpectRefused("rack: [\n", "node.yaml line");
 }
@@ -138,10 +138,11 @@ TEST(Options, WhatPeoplesProgramsMakeOfAFile) {
 
 TEST(Options, WhatWouldBeMisreadIsRefused) {
   ExpectRefused("rack: \u201cnorth\u201d\n",
-                "node.yaml line 3): '\u201cnorth\u201d': \u201c is no quote");
-  ExpectRefused("listeners: [\u2018PLAINTEXT://a:1\u2019]\n", "is no quote of YAML");
-  ExpectRefused("rack:\u00a0a\nlog_level: info\n", "line 3): a no-break space");
-  ExpectRefused("topic_defaults:\n\tretention.ms: 5\n", "line 4): a tab indents this line");
+                "node.yaml line 3): '\u201cnorth\u201d': \u201c is not a YAML quote");
+  ExpectRefused("listeners: [\u2018PLAINTEXT://a:1\u2019]\n", "is not a YAML quote");
+  ExpectRefused("rack:\u00a0a\nlog_level: info\n", "line 3): this line contains a no-break space");
+  ExpectRefused("topic_defaults:\n\tretention.ms: 5\n",
+                "line 4): this line is indented with a tab");
   ExpectRefused("---\nrack: a\n", "line 4): a second document begins here");
   ExpectRefused("rack: K\xF6ln\n", "rack: 'K?ln' is not UTF-8");
   ExpectRefused("advertised_listeners: PLAINTEXT://k\xF6ln:9092\n", "is not UTF-8");

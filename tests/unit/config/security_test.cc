@@ -28,25 +28,26 @@ void Expect(const Result<Options>& loaded, std::string_view part) {
 TEST(Security, APortBeyondThisMachineNeedsEncryptionAndLogin) {
   Expect(WithFiles("listeners: SASL_SSL://h:1"), "taken");
   Expect(WithFiles("listeners: SSL://h:1\ntls_client_auth: required"), "taken");
-  Expect(WithFiles("listeners: SSL://h:1\ntls_client_auth: requested"), "without login");
-  Expect(WithFiles("listeners: SSL://h:1\ntls_client_auth: required,SSL:none"), "without login");
+  Expect(WithFiles("listeners: SSL://h:1\ntls_client_auth: requested"), "without authentication");
+  Expect(WithFiles("listeners: SSL://h:1\ntls_client_auth: required,SSL:none"),
+         "without authentication");
   Expect(WithFiles("listeners: SASL_PLAINTEXT://h:1"), "without encryption;");
   Expect(WithFiles("listeners: A://h:1,B://h:2\nallow_insecure: [A, peer]"), "add B to");
   Expect(WithFiles("listeners: A://h:1\npeer_listener: h:2\nallow_insecure: [A, peer]"), "taken");
   Expect(WithFiles("peer_listener: h:1\npeer_tls: dial"), "add peer to");
   Expect(WithFiles("peer_listener: h:1\npeer_tls: require"), "taken");
-  Expect(WithFiles("admin_listener: h:1\nadmin_tls: true"), "without login");
+  Expect(WithFiles("admin_listener: h:1\nadmin_tls: true"), "without authentication");
   Expect(WithFiles("admin_listener: h:1\nadmin_login: required"), "without encryption;");
   Expect(WithFiles("admin_listener: h:1\nadmin_tls: true\nadmin_login: required"), "taken");
 }
 
 TEST(Security, MistakesAreRefusedByName) {
-  Expect(Bare("allow_insecure: yes"), "'yes' is none of");
+  Expect(Bare("allow_insecure: yes"), "'yes' is not true, false");
   Expect(Bare("allow_insecure: OUT"), "no listener OUT");
   Expect(Bare("listener_protocols: OUT:SSL"), "no listener OUT");
   Expect(Bare("listener_protocols: SSL"), "NAME:PROTOCOL");
-  Expect(Bare("listener_protocols: SSL:PLAINTEXT"), "speaks SSL");
-  Expect(Bare("listeners: SASL_TLS://localhost:1"), "name the protocol");
+  Expect(Bare("listener_protocols: SSL:PLAINTEXT"), "must use SSL");
+  Expect(Bare("listeners: SASL_TLS://localhost:1"), "specify the protocol");
   Expect(Bare("tls_client_auth: PLAINTEXT:required"), "has no TLS");
   Expect(WithFiles("listeners: SASL_SSL://h:1\ntls_client_auth: required"), "NAME:required");
   Expect(Bare("listeners: SSL://h:1\ntls_certificate: c\ntls_key: k\ntls_client_auth: required"),
@@ -55,15 +56,15 @@ TEST(Security, MistakesAreRefusedByName) {
   Expect(Bare("peer_tls: accept"), "peer_tls_certificate: is required");
   Expect(Bare("tls_key: '-----BEGIN'"), "the path of a file");
   Expect(Bare("tls_principal_rules: RULE:a"), "tls_principal_rules");
-  Expect(Bare("sasl_mechanisms: GSSAPI"), "none of SCRAM");
+  Expect(Bare("sasl_mechanisms: GSSAPI"), "not one of SCRAM");
   Expect(Bare("listeners: SASL_PLAINTEXT://localhost:1\nsasl_mechanisms: PLAIN"), "over TLS only");
   Expect(Bare("oauth_keys: k"), "oauth_issuer: is required");
   Expect(Bare("oauth_keys: k\noauth_issuer: i"), "oauth_audience: is required");
   Expect(Bare("oauth_keys: k\noauth_issuer: i\noauth_audience: a"),
          "oauth_algorithms: is required");
-  Expect(Bare("oauth_algorithms: none"), "none of RS256");
+  Expect(Bare("oauth_algorithms: none"), "not one of RS256");
   for (const std::string users : {"alice", "['User:a', b]", "'User:*'", "'User:'"})
-    Expect(Bare("super_users: " + users), "not one principal");
+    Expect(Bare("super_users: " + users), "not a single principal");
 }
 
 TEST(Security, OtherProgramsVariablesAreNoMistypedKeys) {

@@ -49,7 +49,7 @@ TEST_F(AdditionsTest, AnotherDirectoryDoesNotRegisterInItsPlace) {
 }
 
 TEST_F(AdditionsTest, IdsAreUsedOnce) {
-  ExpectIn("there is a broker 3 already", Refusal({3}, 33));
+  ExpectIn("broker 3 already exists", Refusal({3}, 33));
   ExpectIn("--add 4`", Refusal({3}, 33));
   ExpectIn("--replace 3`", Refusal({3}, 33));
   world_.Must(*AddBroker(world_.View(), kFour, TestUuid(4)));
@@ -65,7 +65,7 @@ TEST_F(AdditionsTest, IdsAreUsedOnce) {
 }
 
 TEST_F(AdditionsTest, DirectoriesAreUsedOnce) {
-  ExpectIn("is broker 2's, and is not used for another one", Refusal(kFour, 2));
+  ExpectIn("belongs to broker 2, and cannot be used for another broker", Refusal(kFour, 2));
 }
 
 // Earlier programs would end at the record.
@@ -77,7 +77,7 @@ TEST_F(AdditionsTest, AnOldMetadataVersionIsRaisedFirst) {
 
 TEST_F(AdditionsTest, TheFoundingTextKnowsWhichIdsWereUsed) {
   EXPECT_EQ(Advice(kFour), "");
-  ExpectIn("there is a broker 2 already", Advice({2}));
+  ExpectIn("broker 2 already exists", Advice({2}));
   world_.Must(*AddBroker(world_.View(), kFour, TestUuid(4)));
   const auto text = ParseFoundingText(PrintFoundingText(*FoundingTextOf(*world_.image)));
   ASSERT_TRUE(text) << text.error().Describe();
@@ -88,7 +88,7 @@ TEST_F(AdditionsTest, TheFoundingTextKnowsWhichIdsWereUsed) {
 
 TEST_F(AdditionsTest, AnAddressThatOthersDoNotReachIsNamed) {
   ExpectIn("peer_listener: 0.0.0.0:9192", Advice(kFour, {"127.0.0.1", 9192}));
-  ExpectIn("others reach broker 3 at p:3", Advice(kFour, {"p", 3}));
+  ExpectIn("broker 3 already uses the address p:3", Advice(kFour, {"p", 3}));
 }
 
 TEST(CommandThatLetsIn, IsAnotherOneForALostDisk) {

@@ -37,7 +37,7 @@ TEST(Apply, FoundersAndJoinersGetTheSameImage) {
   EXPECT_EQ(founder.image->FindBroker({2})->directory, TestUuid(2));
   EXPECT_FALSE(founder.image->FindBroker({2})->registered);
   EXPECT_TRUE(FoundCluster(*founder.image, TestUuid(200), founder.voters).empty());
-  ExpectVoid(founder, {ClusterFounded{.cluster = TestUuid(9)}}, "another cluster");
+  ExpectVoid(founder, {ClusterFounded{.cluster = TestUuid(9)}}, "a different cluster");
 }
 
 TEST(Apply, ALaterFormatVersionIsRefusedAndNotVoid) {
@@ -45,7 +45,7 @@ TEST(Apply, ALaterFormatVersionIsRefusedAndNotVoid) {
   const auto applied = world.Apply({FormatVersionSet{.version = kFormatVersion + 1}});
   ASSERT_FALSE(applied);
   EXPECT_EQ(applied.error().code, ErrorCode::kUnsupported);
-  ExpectVoid(world, {FormatVersionSet{.version = kFormatVersion}}, "does not rise");
+  ExpectVoid(world, {FormatVersionSet{.version = kFormatVersion}}, "does not increase");
 }
 
 TEST(Apply, ATopicIsKnownByNameIdAndGroup) {
@@ -76,7 +76,7 @@ TEST(Apply, WhatContradictsTheImageIsVoid) {
   ExpectVoid(world, {other}, "id is taken");
   other.topic = TestUuid(51);
   other.partitions[0].group = {2};
-  ExpectVoid(world, {other}, "not the next one");
+  ExpectVoid(world, {other}, "out of sequence");
   other.partitions[0].group = {3};
   other.partitions[1].replicas[0].broker = {7};
   ExpectVoid(world, {other}, "unknown broker");
@@ -90,7 +90,8 @@ TEST(Apply, WhatContradictsTheImageIsVoid) {
       {ConfigSet{.subject = "t", .name = "a", .value = "b"}, TopicDeleted{.topic = TestUuid(99)}},
       "unknown topic");
   EXPECT_EQ(world.image->FindTopic("t")->Config("a"), nullptr);
-  ExpectVoid(world, {ProducerIdsAllocated{.broker = {1}, .first = 5, .count = 10}}, "not the next");
+  ExpectVoid(world, {ProducerIdsAllocated{.broker = {1}, .first = 5, .count = 10}},
+             "out of sequence");
 }
 
 TEST(Apply, DeletionRaisesTheEpochFloorAndFreesTheName) {
@@ -125,11 +126,11 @@ TEST(Apply, MembershipIsWishedThenConfirmed) {
   const Index created = world.Must({TwoPartitions({1})});
   const raft::ReplicaId old_one{{1}, {created.value}};
   const raft::ReplicaId old_two{{2}, {created.value}};
-  ExpectVoid(world, {MembershipWished{.group = {1}, .voters = {{{3}, {1}}}}}, "never placed");
+  ExpectVoid(world, {MembershipWished{.group = {1}, .voters = {{{3}, {1}}}}}, "never assigned");
   ExpectVoid(world, {MembershipWished{.group = {1}, .voters = {}}}, "without voters");
   ExpectVoid(world, {MembershipWished{.group = {1}, .voters = {old_one}, .learners = {old_one}}},
              "member twice");
-  ExpectVoid(world, {MembershipWished{.group = {77}, .voters = {old_one}}}, "unknown group");
+  ExpectVoid(world, {MembershipWished{.group = {77}, .voters = {old_one}}}, "unknown Raft group");
   const Index first =
       world.Must({MembershipWished{.group = {1}, .voters = {old_two, {{3}, kPlacedHere}}}});
   const GroupMembers wished = *world.image->FindMembers({1});
@@ -138,8 +139,7 @@ TEST(Apply, MembershipIsWishedThenConfirmed) {
   EXPECT_EQ(wished.ReplicaOf({3}), (raft::ReplicaId{{3}, {first.value}}));
   const Index second =
       world.Must({MembershipWished{.group = {1}, .voters = {old_two, wished.ReplicaOf({3})}}});
-  ExpectVoid(world, {MembershipDone{.group = {1}, .metadata_index = first.value}},
-             "not the newest");
+  ExpectVoid(world, {MembershipDone{.group = {1}, .metadata_index = first.value}}, "superseded");
   world.Must({MembershipDone{.group = {1}, .metadata_index = second.value}});
   const GroupMembers done = *world.image->FindMembers({1});
   EXPECT_FALSE(done.wish);

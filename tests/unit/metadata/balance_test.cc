@@ -196,17 +196,17 @@ TEST_F(BalanceTest, NothingMovesInARollingRestartOrWithoutReports) {
   facts.disks.erase({2});
   ExpectWaits(facts, "broker 2 has not reported");
   facts.away_ms[{2}] = 899'000;
-  ExpectWaits(facts, "due for repair in 1 s");
+  ExpectWaits(facts, "due for replacement in 1 s");
 }
 
 TEST_F(BalanceTest, NoRepairOfAHeldOrDrainedBrokerOrInAnOutage) {
   silent = {{3}};
   BalanceFacts facts = Facts();
   facts.held = {{3}};
-  ExpectWaits(facts, "broker 3 is held");
+  ExpectWaits(facts, "broker 3 is quarantined");
   Join(5);
   silent = {{3}, {5}};
-  ExpectWaits(Facts(), "2 of 5 brokers are away");
+  ExpectWaits(Facts(), "brokers are offline (2 of 5)");
   silent = {{3}};
   Must({BrokerStateSet{{3}, BrokerState::kDrained}});
   ExpectWaits(Facts(), "broker 3 is drained");
@@ -393,7 +393,8 @@ TEST(BalanceOfAGrownCluster, APinThatKeepsReplicasAwayIsAnObstacle) {
   const BalancePlan plan = PlanBalance(world.Facts());
   EXPECT_TRUE(plan.moves.empty());
   EXPECT_TRUE(
-      plan.obstacles.contains("replicas are missing: the partition is pinned; see --release"));
+      plan.obstacles.contains("replicas are missing: the partition is pinned; unpin it with "
+                              "`kronika cluster balance --release`"));
 }
 
 TEST(BalanceOfAGrownCluster, OnlyTopicsWithTheDefaultGetMoreReplicas) {

@@ -67,9 +67,9 @@ TEST_F(BrokerStatesTest, WhoIsGoneStaysGone) {
   }
   Do(4, StateChange::kDecommission);
   const Index wish = world_.Must({without});
-  ExpectRefusal(4, StateChange::kUndrain, "broker 4 has handed over everything");
+  ExpectRefusal(4, StateChange::kUndrain, "broker 4 has no replicas left");
   world_.Must(ConfirmMembership(*world_.image, kMetadataGroup, wish.value));
-  ExpectRefusal(4, StateChange::kUndrain, "broker 4 has handed over everything");
+  ExpectRefusal(4, StateChange::kUndrain, "broker 4 has no replicas left");
   world_.Must({BrokerStateSet{.broker = {4}, .state = BrokerState::kGone}});
   EXPECT_TRUE(Decide(4, StateChange::kDecommission)->empty());
   for (const auto change : {StateChange::kDrain, StateChange::kUndrain})
@@ -88,18 +88,19 @@ TEST_F(BrokerStatesTest, ReplicasThatWouldHaveNoPlaceAreNamed) {
   world_.Create({.name = "fits", .partitions = 3, .replication_factor = 3});
   const auto refused = Decide(4, StateChange::kDecommission);
   ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().text,
-            "without broker 4 there are 3 brokers, too few for the replicas of wide-0 (4), wide-1 "
-            "(4), wide-2 (4), wide-3 (4), wide-4 (4), wide-5 (4), wide-6 (4), wide-7 (4), wide-8 "
-            "(4), wide-9 (4) and 2 more. Add a broker, or let the partitions have fewer replicas: "
-            "`kronika partition move wide --to 1,2,3`");
+  EXPECT_EQ(
+      refused.error().text,
+      "without broker 4 the cluster has 3 brokers, too few for the replicas of wide-0 (4), wide-1 "
+      "(4), wide-2 (4), wide-3 (4), wide-4 (4), wide-5 (4), wide-6 (4), wide-7 (4), wide-8 "
+      "(4), wide-9 (4) and 2 more. Add a broker, or lower the replication factor: "
+      "`kronika partition move wide --to 1,2,3`");
   // The way out that it names.
   std::vector<MoveRequest> moves;
   for (int i = 0; i < 12; ++i)
     moves.push_back({.topic = "wide", .partition = i, .replicas = Brokers{{1}, {2}, {3}}});
   world_.Must(MovePartitions(world_.View(), moves, true).records);
   Do(4, StateChange::kDecommission);
-  ExpectRefusal(3, StateChange::kDecommission, "without broker 3 there are 2 brokers");
+  ExpectRefusal(3, StateChange::kDecommission, "without broker 3 the cluster has 2 brokers");
 }
 
 TEST_F(BrokerStatesTest, TheLastOneStays) {

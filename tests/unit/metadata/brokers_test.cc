@@ -62,7 +62,7 @@ TEST(ReplaceBroker, NeedsAKnownBrokerAndAFreshDirectory) {
   EXPECT_EQ(ReplaceBroker(*world.image, {2}, TestUuid(2)).error().code, ErrorCode::kAlreadyExists);
   const Error taken = ReplaceBroker(*world.image, {2}, TestUuid(3)).error();
   EXPECT_EQ(taken.code, ErrorCode::kInvalidArgument);
-  EXPECT_NE(taken.text.find("is broker 3's"), std::string::npos) << taken.text;
+  EXPECT_NE(taken.text.find("belongs to broker 3,"), std::string::npos) << taken.text;
   EXPECT_NE(taken.text.find("`" + ReplaceCommand({2}) + "`"), std::string::npos) << taken.text;
   EXPECT_EQ(ReplaceBroker(*world.image, {2}, Uuid{}).error().code, ErrorCode::kInvalidArgument);
 }

@@ -1,6 +1,5 @@
 // Which directories may stand for a broker, and which replicas an image means in one: safety rules
-// A3, A4, A12 and D-8. Each test names the planted bug that it was seen to catch
-// (KRONIKA_PLANTED=name).
+// A3, A4, A12 and D-8.
 #include "metadata/image/directory_claim.h"
 
 #include "tests/unit/metadata/world.h"
@@ -58,8 +57,8 @@ TEST(DirectoryClaim, ADirectoryThatWasFormattedAgainUnderItsUuidIsRefused) {
 TEST(DirectoryClaim, AnOlderStateOfTheDirectoryIsRefused) {
   World world(3);
   world.Must(*RegisterBroker(*world.image, Life(6, 77, 16)));
-  EXPECT_TRUE(Says(Refusal(world, Life(5, 77, 15)), "boot epoch 5 after 6"));
-  EXPECT_TRUE(Says(Refusal(world, Life(6, 77, 26)), "another process was broker 2"));
+  EXPECT_TRUE(Says(Refusal(world, Life(5, 77, 15)), "5, but had already reached 6"));
+  EXPECT_TRUE(Says(Refusal(world, Life(6, 77, 26)), "another process already ran as broker 2"));
 }
 
 // Each start of a copy raises its own boot epoch, past the original's.
@@ -146,7 +145,7 @@ TEST(RefusedBesideTheLiving, NothingIsToBeReplaced) {
         CheckLives(*world.image->FindBroker(kTwo), ClaimOf(copied), /*alive=*/true).error().text;
     EXPECT_EQ(text.find("--replace"), std::string::npos) << text;
     EXPECT_EQ(text.find("broker replace"), std::string::npos) << text;
-    EXPECT_NE(text.find("is 'node_id: 2' right"), std::string::npos) << text;
+    EXPECT_NE(text.find("check 'node_id: 2'"), std::string::npos) << text;
   }
 }
 

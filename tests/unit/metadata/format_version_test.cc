@@ -23,8 +23,8 @@ TEST(FormatVersion, RisesWhenEveryRegisteredBrokerKnowsIt) {
   const auto refused = RaiseFormatVersion(ViewOf(world, {{{1}, 2}, {{2}, 1}}), 2);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().text,
-            "metadata version 2 is not known to all: broker 2 knows up to version 1: upgrade its "
-            "program; broker 3 is not there to say what it knows: start it");
+            "metadata version 2 is not supported by all brokers: broker 2 supports up to version "
+            "1: upgrade it; broker 3 has not reported which versions it supports: start it");
   const auto records = RaiseFormatVersion(ViewOf(world, {{{1}, 2}, {{2}, 3}, {{3}, 2}}), 2);
   ASSERT_TRUE(records);
   world.Must(*records);

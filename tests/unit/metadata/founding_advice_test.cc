@@ -26,10 +26,11 @@ std::string Advice(const FoundingText& text) {
 
 TEST(FoundingAdvice, NumbersOfBrokersThatPeopleRegretAreExplained) {
   for (const int good : {1, 3, 5}) EXPECT_EQ(Advice(Text(good)), "") << good;
-  EXPECT_NE(Advice(Text(2)).find("one lost disk ends the majority"), std::string::npos);
-  EXPECT_NE(Advice(Text(4)).find("survives the loss of 1, as that of 3 does"), std::string::npos);
+  EXPECT_NE(Advice(Text(2)).find("losing one disk loses the quorum"), std::string::npos);
+  EXPECT_NE(Advice(Text(4)).find("tolerates the loss of 1, the same as one of 3"),
+            std::string::npos);
   EXPECT_EQ(Advice(Text(6)).find("an odd number"), std::string::npos) << "five vote";
-  EXPECT_NE(Advice(Text(7)).find("broker 7 is beyond the first 5"), std::string::npos);
+  EXPECT_NE(Advice(Text(7)).find("broker 7 is not among the first 5"), std::string::npos);
 }
 
 TEST(FoundingAdvice, AnAddressThatOnlyItsOwnMachineReachesIsTold) {
@@ -49,10 +50,10 @@ TEST(FoundingAdvice, ANodeFileThatOthersWouldNotReachIsRefused) {
   EXPECT_EQ(check(told, told, false), "");
   EXPECT_EQ(check({"0.0.0.0", 9193}, told, false), "");
   EXPECT_EQ(check({"0.0.0.0", 1}, told, false), "") << "a port that is forwarded";
-  EXPECT_NE(check({"127.0.0.1", 9193}, told, false).find("only this machine reaches"),
+  EXPECT_NE(check({"127.0.0.1", 9193}, told, false).find("only this machine can reach"),
             std::string::npos);
   const HostPort elsewhere{.host = "h", .port = 9999};
-  EXPECT_NE(check(elsewhere, elsewhere, false).find("says that it is at h:9999"),
+  EXPECT_NE(check(elsewhere, elsewhere, false).find("its configured address is h:9999"),
             std::string::npos);
   EXPECT_EQ(check(elsewhere, elsewhere, true), "") << "a new disk on a new machine";
   EXPECT_TRUE(CheckReachable(text, {{9}, told, told}, false)) << "another error's business";

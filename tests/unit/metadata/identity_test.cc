@@ -165,7 +165,7 @@ TEST_F(IdentityFileTest, DataWithoutAnIdentityIsNotFormattedOver) {
   Create("0.wal");
   const auto formatted = Format(identity_);
   ASSERT_FALSE(formatted);
-  EXPECT_NE(formatted.error().text.find("'0.wal' is there"), std::string::npos);
+  EXPECT_NE(formatted.error().text.find("it contains '0.wal'"), std::string::npos);
   EXPECT_EQ(Open(2).error().code, ErrorCode::kNotFound);
 }
 
@@ -223,8 +223,7 @@ TEST_F(IdentityFileTest, WhereTheJournalEndedIsNotedOnceAndHeldAgainstIt) {
   const Status older = note(46);
   ASSERT_FALSE(older);
   EXPECT_EQ(older.error().code, ErrorCode::kFenced);
-  EXPECT_NE(older.error().text.find("boot epoch 2 of this broker had written 47"),
-            std::string::npos)
+  EXPECT_NE(older.error().text.find("(boot epoch 2) reached write 47"), std::string::npos)
       << older.error().text;
   EXPECT_EQ(note(46).error().code, ErrorCode::kFenced) << "nor at the next start";
   EXPECT_TRUE(note(47));

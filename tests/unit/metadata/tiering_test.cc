@@ -75,8 +75,8 @@ TEST_F(TieringRulesTest, EnablingNeedsTheVersionAndABucket) {
 TEST_F(TieringRulesTest, LocalLimitsCountOnlyWhereTieringIsOn) {
   EXPECT_EQ(Create("t", {{"retention.ms", "10"}, {"local.retention.ms", "11"}}), "");
   EXPECT_EQ(Remote("t"), RemoteSettings{.local_retention_ms = 10});
-  EXPECT_TRUE(Alter("t", {on}).contains("keeps more"));
-  EXPECT_TRUE(Alter("t", {on, {"local.retention.ms", "-1"}}).contains("keeps more"));
+  EXPECT_TRUE(Alter("t", {on}).contains("exceeds"));
+  EXPECT_TRUE(Alter("t", {on, {"local.retention.ms", "-1"}}).contains("exceeds"));
   EXPECT_EQ(Alter("t", {on, {"local.retention.ms", "5"}, {"retention.bytes", "9"}}), "");
   EXPECT_EQ(Remote("t"),
             (RemoteSettings{.uploads = true, .local_retention_ms = 5, .local_retention_bytes = 9}));
@@ -116,7 +116,7 @@ TEST_F(TieringRulesTest, InternalTopicsAreNeverTiered) {
 TEST_F(TieringRulesTest, AFolderIsAdoptedByOneTopicAtItsCreation) {
   const Given::value_type origins{"kronika.restore.origins", origin.ToString()};
   EXPECT_TRUE(Create("t", {origins}).contains("only when a restore"));
-  EXPECT_TRUE(Adopt("t", "../x").contains("is a list"));
+  EXPECT_TRUE(Adopt("t", "../x").contains("must be a list"));
   EXPECT_TRUE(
       Adopt("t", TopicFolder{world.image->cluster, TestUuid(9)}.ToString()).contains("own"));
   EXPECT_EQ(Adopt("t", origin.ToString()), "");

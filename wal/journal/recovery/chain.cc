@@ -54,7 +54,7 @@ class ChainWalk {
       if (file.size_is_right) continue;
       verdict.damages.push_back({.file = file.name,
                                  .all_groups = true,
-                                 .what = "the file is not as long as its name says"});
+                                 .what = "the file's size differs from the size in its name"});
     }
     if (FindStart()) Walk();
     Finish();
@@ -132,7 +132,7 @@ class ChainWalk {
       }
       const Trace* unlinked = Best(sequence_, false);
       if (unlinked != nullptr) {
-        AddDamage(sequence_, unlinked, "it does not follow the group commit before it");
+        AddDamage(sequence_, unlinked, "the write is not linked to the previous one");
         out_.verdict.damages.back().all_groups = true;
         Take(*unlinked, true);
         continue;
@@ -177,14 +177,14 @@ class ChainWalk {
     const std::uint64_t end = std::min(to, sequence_ + kNamedMax);
     for (std::uint64_t sequence = sequence_; sequence <= end; ++sequence) {
       const Trace* trace = TraceOf(sequence);
-      std::string what = "nothing of it can be read";
+      std::string what = "the write is unreadable";
       if (trace != nullptr) {
-        what = trace->commit != nullptr ? trace->commit->broken : "its header is damaged";
+        what = trace->commit != nullptr ? trace->commit->broken : "its header is corrupt";
       }
       AddDamage(sequence, trace, std::move(what));
     }
     if (to > end) {
-      AddDamage(to, nullptr, fmt::format("{} more are missing before it", to - end - 1));
+      AddDamage(to, nullptr, fmt::format("further writes missing before it: {}", to - end - 1));
     }
   }
 

@@ -137,7 +137,7 @@ void JournalOpening::TakeList(std::vector<DirEntry> entries) {
     } else if (const auto identity = ParseJournalFileName(entry.name)) {
       found_.push_back({.identity = *identity, .name = entry.name, .file = nullptr});
     } else {
-      log_.Warn("journal: {} is not a journal file and is left alone", Path(entry.name));
+      log_.Warn("journal: ignoring {}, which is not a journal file", Path(entry.name));
     }
   }
   RemoveLeftovers();
@@ -195,11 +195,11 @@ void JournalOpening::Decide() {
   const ChainDecision decision = DecideChain(scans_, base_.mark);
   if (ScanAgainAfterRemovals(decision)) return;
   opened_.verdict = decision.verdict;
-  log_.Info("journal: {}", opened_.verdict.Describe());
+  log_.Info("journal: opened the write-ahead log: {}", opened_.verdict.Describe());
   if (decision.verdict.match != JournalMatch::kReplay) {
     return Finish(Fail(ErrorCode::kFenced,
-                       "journal and checkpoints do not belong together, this data directory was "
-                       "rolled back or lost a part (" +
+                       "the journal does not match the checkpoints: this data directory was rolled "
+                       "back or is incomplete (" +
                            opened_.verdict.Describe() + ")",
                        "journal"));
   }

@@ -51,7 +51,7 @@ bool ReadRecord(const ScanRequest& request, const DirectoryEntry& entry, Bytes b
   }
   auto record = DecodeRecord(raw);
   if (!record || record->group != entry.group) {
-    Break(commit, entry.offset, "a record does not decode");
+    Break(commit, entry.offset, "a record cannot be decoded");
     return false;
   }
   if (commit.header.sequence < request.replay_from.sequence) return true;
@@ -74,7 +74,7 @@ void CheckEnd(const CommitHeader& header, std::size_t records_end, Bytes bytes,
   if (!footer || footer->directory_id != header.directory_id ||
       footer->sequence != header.sequence || footer->open_epoch != header.open_epoch ||
       footer->blocks != header.blocks || footer->groups != commit.groups) {
-    Break(commit, bytes.size() - 1, "the footer is damaged");
+    Break(commit, bytes.size() - 1, "the footer is corrupt");
     return;
   }
   const std::size_t footer_at = bytes.size() - kFooterBytes - footer->groups.size() * 4;
@@ -86,7 +86,7 @@ void CheckEnd(const CommitHeader& header, std::size_t records_end, Bytes bytes,
   const auto odd = std::ranges::find_if(padding, [](std::byte b) { return b != std::byte{0}; });
   if (odd != padding.end()) {
     Break(commit, records_end + static_cast<std::size_t>(odd - padding.begin()),
-          "bytes that belong to nothing are not zero");
+          "the padding is not zero");
   }
 }
 
@@ -100,7 +100,7 @@ ScannedCommit ReadCommit(const ScanRequest& request, const CommitHeader& header,
   const Bytes bytes = from_block.first(size);
   const auto directory = ReadDirectory(header, bytes);
   if (!directory) {
-    Break(commit, kCommitHeaderBytes, "the directory is damaged");
+    Break(commit, kCommitHeaderBytes, "the table of records is corrupt");
     return commit;
   }
   commit.groups = GroupsOf(*directory);

@@ -37,7 +37,8 @@ void ReadUnderEitherName(const std::shared_ptr<LogCore>& core, const std::string
     if (file.error().code != ErrorCode::kNotFound) return done(std::unexpected(file.error()));
     if (path != final_path)
       return ReadUnderEitherName(core, final_path, final_path, part, std::move(done));
-    done(Fail(ErrorCode::kCorruption, "the manifest names it, and it is missing", path));
+    done(Fail(ErrorCode::kCorruption,
+              "the file is listed in the partition's manifest, but is missing", path));
   };
   core->environment.files.Open(path, {.direct = true}, std::move(opened));
 }
@@ -231,7 +232,7 @@ SegmentDamage& LogScan::NoteDamage(const Error& error) {
 
 void LogScan::Pause(std::size_t bytes, Thunk next) {
   const std::optional<Duration> pause = pace_ ? pace_(bytes) : Duration{};
-  if (!pause) return End(Fail(ErrorCode::kShutdown, "nobody waits for this reading any more"));
+  if (!pause) return End(Fail(ErrorCode::kShutdown, "the scan was cancelled"));
   if (*pause <= Duration{}) return next();
   core_->environment.loop.RunAfter(*pause,
                                    [self = shared_from_this(), next = std::move(next)]() mutable {

@@ -68,7 +68,8 @@ class SegmentCopy : public std::enable_shared_from_this<SegmentCopy> {
     if (std::max(peer.dense_from, core_->dense_from) <= range_.from) return {};
     if (!MayContinueAt(std::max(peer.removal_horizon, core_->identity.removal_horizon),
                        range_.from))
-      return NeedsNewCopy("compaction has removed tombstones or markers behind its start");
+      return NeedsNewCopy(
+          "compaction has removed tombstones or transaction markers after the segment's start");
     if (peer.compacted_to > core_->written_offset)
       return Fail(ErrorCode::kBusy, "the peer has compacted further than this replica has written");
     return {};
@@ -86,7 +87,7 @@ class SegmentCopy : public std::enable_shared_from_this<SegmentCopy> {
       const bool follows = header.base_offset == end || (header.base_offset > end && !dense) ||
                            (first && header.base_offset < end && header.next_offset() > end);
       if (!follows || header.next_offset() > range_.to)
-        return NeedsNewCopy("the peer has other batches");
+        return NeedsNewCopy("the peer's batches do not match the segment's offsets");
       if (first) base_offset_ = dense ? header.base_offset : damaged_->base_offset();
       end = header.next_offset();
       rest = rest.subspan(header.total_bytes);
@@ -95,7 +96,7 @@ class SegmentCopy : public std::enable_shared_from_this<SegmentCopy> {
     if (bytes_ > INT32_MAX || end - damaged_->base_offset() > INT32_MAX)
       return NeedsNewCopy("the peer's batches do not fit into one segment");
     if (fetched.next_offset < std::max(end, next_ + 1) || (dense && fetched.next_offset != end))
-      return NeedsNewCopy("the peer has other batches");
+      return NeedsNewCopy("the peer's batches do not match the segment's offsets");
     next_ = fetched.next_offset;
     return {};
   }
@@ -181,12 +182,12 @@ class SegmentCopy : public std::enable_shared_from_this<SegmentCopy> {
 Status CheckMayCopy(const LogCore& core, const std::shared_ptr<Segment>& damaged) {
   if (core.closed || core.close || core.failure) return ShutDown();
   if (damaged->replaced_end()) return Fail(ErrorCode::kBusy, "the segment was replaced meanwhile");
-  if (damaged == core.segments.back()) return NeedsNewCopy("it is the segment that is written to");
+  if (damaged == core.segments.back()) return NeedsNewCopy("it is the active segment");
   const bool is_trimmed =
       core.EndOfSegment(*damaged) <= core.log_start_offset ||
       (damaged->base_offset() < core.log_start_offset && damaged != core.segments.front());
   if (is_trimmed || core.compacting || !core.replaced.empty() || (!core.prepared && core.busy))
-    return Fail(ErrorCode::kBusy, "compaction or retention is at work on the log");
+    return Fail(ErrorCode::kBusy, "compaction or retention is running on the log");
   return {};
 }
 

@@ -78,7 +78,8 @@ void AbortedIndex::Encode(LeWriter& out) const {
 
 Result<AbortedIndex> AbortedIndex::Decode(LeReader& in, std::int64_t end_offset) {
   const auto count = in.Int<std::uint32_t>();
-  if (!in.ok() || count > in.left() / kEntryBytes) return CorruptIndex("more entries than bytes");
+  if (!in.ok() || count > in.left() / kEntryBytes)
+    return CorruptIndex("the entry count exceeds the size of the data");
   std::vector<Entry> entries(count);
   std::int64_t last_marker = -1;
   for (Entry& entry : entries) {
@@ -89,7 +90,8 @@ Result<AbortedIndex> AbortedIndex::Decode(LeReader& in, std::int64_t end_offset)
       return CorruptIndex("offsets are not ascending");
     last_marker = entry.marker_offset;
   }
-  if (last_marker >= end_offset) return CorruptIndex("a marker beyond the end");
+  if (last_marker >= end_offset)
+    return CorruptIndex("a transaction marker is beyond the log end offset");
   AbortedIndex out;
   out.Assign(std::move(entries));
   return out;

@@ -30,7 +30,7 @@ std::string EncodeChunk(const ChunkOwner& owner, const Chunk& chunk) {
 Result<std::vector<Chunk>> DecodeChunks(const ChunkOwner& owner, Bytes bytes,
                                         std::uint64_t segment_bytes) {
   auto corrupt = [](std::string text) {
-    return Fail(ErrorCode::kCorruption, std::move(text), "chunk sums");
+    return Fail(ErrorCode::kCorruption, std::move(text), "segment checksums");
   };
   if (bytes.size() % kChunkEntryBytes != 0) return corrupt("not a whole number of entries");
   std::vector<Chunk> out;

@@ -59,7 +59,8 @@ SegmentManifest GetSegment(LeReader& in) {
 
 Status GetLists(LeReader& in, Manifest& out) {
   const auto epochs = in.Int<std::uint32_t>();
-  if (epochs > in.left() / kEpochBytes) return Corrupt("more epochs than bytes");
+  if (epochs > in.left() / kEpochBytes)
+    return Corrupt("the epoch count exceeds the size of the data");
   for (std::uint32_t i = 0; i < epochs; ++i) {
     const auto epoch = in.Int<std::int32_t>();
     out.epochs.push_back({epoch, in.Int<std::int64_t>()});
@@ -69,7 +70,8 @@ Status GetLists(LeReader& in, Manifest& out) {
     }
   }
   const auto segments = in.Int<std::uint32_t>();
-  if (segments > in.left() / kSegmentBytes) return Corrupt("more segments than bytes");
+  if (segments > in.left() / kSegmentBytes)
+    return Corrupt("the segment count exceeds the size of the data");
   for (std::uint32_t i = 0; i < segments; ++i) {
     out.segments.push_back(GetSegment(in));
     if (i > 0 && out.segments[i].base_offset <= out.segments[i - 1].base_offset) {
@@ -83,12 +85,13 @@ Status GetLists(LeReader& in, Manifest& out) {
 Status CheckOffsets(const Manifest& manifest) {
   const auto start = manifest.log_start_offset;
   const auto end = manifest.end_offset;
-  if (start < 0 || end < start) return Corrupt("impossible offsets");
+  if (start < 0 || end < start) return Corrupt("invalid start or end offset");
   if (manifest.segments.empty())
     return end == start ? Status{} : Corrupt("offsets without a segment");
   if (manifest.segments.front().base_offset > start && manifest.compactions == 0)
     return Corrupt("the first segment is missing");
-  if (manifest.segments.back().base_offset >= end) return Corrupt("a segment beyond the end");
+  if (manifest.segments.back().base_offset >= end)
+    return Corrupt("a segment begins beyond the log end offset");
   return {};
 }
 
@@ -123,7 +126,7 @@ Result<Manifest> DecodeManifest(Bytes bytes) {
   LeReader in(bytes);
   const auto magic = in.Int<std::uint32_t>();
   const auto crc = in.Int<std::uint32_t>();
-  if (!in.ok()) return Corrupt("cut off");
+  if (!in.ok()) return Corrupt("truncated");
   if (magic != kMagic && magic != kMagicWithAborted && magic != kMagicWithShares &&
       magic != kMagicWithCatalog)
     return Fail(ErrorCode::kUnsupported, "unknown version", "manifest");
@@ -149,7 +152,7 @@ Result<Manifest> DecodeManifest(Bytes bytes) {
   }
   if (magic >= kMagicWithShares) out.shares = AsText(in.Blob());
   if (magic == kMagicWithCatalog) out.catalog = AsText(in.Blob());
-  if (!in.ok() || in.left() != 0) return Corrupt("fields do not fit");
+  if (!in.ok() || in.left() != 0) return Corrupt("the fields do not match the size of the data");
   KRONIKA_TRY(CheckOffsets(out));
   return out;
 }

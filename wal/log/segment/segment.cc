@@ -28,13 +28,13 @@ Result<std::uint32_t> VerifyBatches(const Chunk& chunk, std::int64_t next_offset
     KRONIKA_ASSIGN(const auto header, ParseCheckedBatch(bytes));
     const bool sparse = density == Density::kSparse && header.base_offset > offset;
     if (header.base_offset != offset && !sparse)
-      return Fail(ErrorCode::kCorruption, "a batch has another offset than expected");
+      return Fail(ErrorCode::kCorruption, "a batch has an unexpected offset");
     offset = header.next_offset();
     crc = ExtendCrcOverBatch(crc, bytes.first(header.total_bytes));
     bytes = bytes.subspan(header.total_bytes);
   }
   if (density == Density::kSparse ? offset > next_offset : offset != next_offset)
-    return Fail(ErrorCode::kCorruption, "a chunk ends at another offset than expected");
+    return Fail(ErrorCode::kCorruption, "a chunk ends at an unexpected offset");
   return crc;
 }
 
@@ -130,10 +130,11 @@ SegmentManifest Segment::Describe() const {
 
 Status VerifyChunk(const Chunk& chunk, std::int64_t next_offset, Density density, Bytes bytes) {
   if (bytes.size() != chunk.length)
-    return Fail(ErrorCode::kCorruption, "the file is shorter than its manifest says");
+    return Fail(ErrorCode::kCorruption,
+                "the file is shorter than recorded in the partition's manifest");
   const auto crc = VerifyBatches(chunk, next_offset, density, bytes);
   if ((crc ? *crc : crc32c::Value(bytes)) != chunk.data_crc)
-    return Fail(ErrorCode::kCorruption, "a chunk's sum does not match");
+    return Fail(ErrorCode::kCorruption, "a chunk's checksum does not match");
   return crc ? Status() : std::unexpected(crc.error());
 }
 
@@ -154,7 +155,7 @@ void Segment::ForgetRepaired() {
 
 Result<std::vector<Chunk>> Segment::DecodeSums(Bytes bytes) const {
   if (bytes.size() != sums_.written.bytes || crc32c::Value(bytes) != sums_.written.crc)
-    return Damaged("chunk sums differ from the manifest", Path(SegmentFile::kSums));
+    return Damaged("the segment's checksums differ from the manifest", Path(SegmentFile::kSums));
   auto chunks = DecodeChunks({place_.group, base_offset_}, bytes, bytes_);
   if (!chunks) return Damaged(chunks.error().text, Path(SegmentFile::kSums));
   return chunks;
@@ -176,9 +177,11 @@ void Segment::LoadChunks(OpenFiles& files, Done<void> done) {
   };
   auto read = [self = shared_from_this(), path, decode = std::move(decode)](auto file) mutable {
     if (!file) {
-      return decode(file.error().code == ErrorCode::kNotFound
-                        ? Result<Slice>(Damaged("the manifest names it, and it is missing", path))
-                        : Result<Slice>(std::unexpected(file.error())));
+      return decode(
+          file.error().code == ErrorCode::kNotFound
+              ? Result<Slice>(
+                    Damaged("the file is listed in the partition's manifest, but is missing", path))
+              : Result<Slice>(std::unexpected(file.error())));
     }
     auto held = *file;
     held->Read(0, self->sums_.written.bytes,
@@ -196,7 +199,8 @@ void Segment::ReadChunk(OpenFiles& files, std::size_t number, std::int64_t next_
                done = std::move(done)](Result<std::shared_ptr<File>> file) mutable {
     if (file) return self->ReadChunkFrom(*file, number, next_offset, std::move(done), speed);
     if (file.error().code == ErrorCode::kNotFound)
-      file = Damaged("the manifest names it, and it is missing", self->Path(SegmentFile::kLog));
+      file = Damaged("the file is listed in the partition's manifest, but is missing",
+                     self->Path(SegmentFile::kLog));
     done(std::unexpected(self->ChunkFailed(number, std::move(file).error())));
   };
   OpenFile(files, SegmentFile::kLog, std::move(read));

@@ -29,7 +29,7 @@ Result<InstallProgress> DecodeProgress(Bytes bytes) {
   const auto magic = in.Int<std::uint32_t>();
   const auto crc = in.Int<std::uint32_t>();
   if (!in.ok() || magic != kProgressMagic || crc32c::Value(bytes.subspan(8)) != crc)
-    return Fail(ErrorCode::kCorruption, "the progress of an install is damaged");
+    return Fail(ErrorCode::kCorruption, "the progress file of a snapshot transfer is corrupt");
   const bool continues = in.Int<std::uint8_t>() != 0;
   const std::string_view origin = AsText(in.Blob());
   KRONIKA_ASSIGN(auto manifest, DecodeManifest(in.Blob()));

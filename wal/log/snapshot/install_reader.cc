@@ -23,7 +23,8 @@ struct InstallReader::Run : LogCore::Stream {
   std::string text;  // of the manifest
   std::size_t text_sent = 0;
   std::optional<InstallOffer> offer;  // until it is answered
-  std::string_view why_full = "the replica made no offer: see `kronika cluster upgrade`";
+  std::string_view why_full =
+      "the replica did not report which records it has: see `kronika cluster upgrade`";
   std::int64_t dense_from = 0;  // of the log, when the stream began
   std::int64_t last_given = 0;  // behind the last batch given
   struct Size {
@@ -83,14 +84,17 @@ struct InstallReader::Run : LogCore::Stream {
   // Whether the rest of the log still completes the part that the receiver has.
   Status MayGoOn() const {
     if (!WasCompacted(manifest) && core->dense_from != dense_from) {
-      return kronika::Fail(ErrorCode::kUnavailable, "the log is compacted for the first time");
+      return kronika::Fail(ErrorCode::kUnavailable,
+                           "the log was compacted for the first time during the snapshot transfer");
     }
     if (!MayContinueAt(copied, next_offset))
-      return kronika::Fail(ErrorCode::kUnavailable, "a damaged segment was replaced by a peer's");
+      return kronika::Fail(
+          ErrorCode::kUnavailable,
+          "a corrupt segment was replaced with a peer's copy during the snapshot transfer");
     if (MayContinueAt(removed, next_offset)) return {};
     return kronika::Fail(
         ErrorCode::kUnavailable,
-        "compaction dropped a deletion or a marker that the receiver is not told of");
+        "compaction removed a tombstone or transaction marker before the follower received it");
   }
 
   InstallPiece NextOfManifest() {

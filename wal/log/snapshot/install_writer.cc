@@ -19,7 +19,7 @@ constexpr std::size_t kStagedPendingMax = 4 << 20;
 constexpr std::size_t kProgressBytesMax = 8 << 20;
 
 std::unexpected<Error> Refuse(std::string text) {
-  return Fail(ErrorCode::kCorruption, std::move(text), "install");
+  return Fail(ErrorCode::kCorruption, std::move(text), "snapshot");
 }
 
 }  // namespace
@@ -88,10 +88,10 @@ void InstallWriter::Run::Write(InstallPiece piece, Done<void> done) {
     if (taken && base_ && !offer_) return MakeOffer(std::move(done));
     return Post(std::move(done), std::move(taken));
   }
-  if (!state_) return Post(std::move(done), Refuse("no manifest came"));
+  if (!state_) return Post(std::move(done), Refuse("the snapshot has no manifest"));
   if (kind == kPlanPiece) return TakePlan(AsBytes(piece.header).subspan(1), std::move(done));
   if (kind != kChunkPiece && kind != kSkipPiece)
-    return Post(std::move(done), Refuse("an unknown piece"));
+    return Post(std::move(done), Refuse("unknown type of snapshot chunk"));
   if (begun_) return TakeBatches(piece, std::move(done));
   Begin(InstallFrom::kFirstSegment, [self = shared_from_this(), piece = std::move(piece),
                                      done = std::move(done)](Status begun) mutable {
@@ -106,7 +106,8 @@ Status InstallWriter::Run::TakeManifest(std::string_view header) {
   manifest_text_ += header.substr(1);
   if (header.front() == kManifestPart) return {};
   KRONIKA_ASSIGN(auto manifest, DecodeManifest(AsBytes(std::exchange(manifest_text_, {}))));
-  if (state_ || manifest.group != group_) return Refuse("another group's manifest");
+  if (state_ || manifest.group != group_)
+    return Refuse("the manifest belongs to another partition");
   state_ = std::move(manifest);
   return {};
 }
@@ -149,15 +150,17 @@ void InstallWriter::Run::TakePlan(Bytes header, Done<void> done) {
   const auto from = static_cast<InstallFrom>(in.Int<std::uint8_t>());
   const auto offset = in.Int<std::int64_t>();
   if (!in.ok() || !offer_ || begun_)
-    return Post(std::move(done), Refuse("a plan was not asked for"));
+    return Post(std::move(done), Refuse("unexpected plan for an incremental snapshot"));
   if (from == InstallFrom::kNowhere)
-    return Post(std::move(done),
-                Fail(ErrorCode::kFenced, "the leader has other records", directory_));
+    return Post(
+        std::move(done),
+        Fail(ErrorCode::kFenced, "the leader's records differ from this replica's", directory_));
   const auto& end = from == InstallFrom::kOwnEnd ? offer_->own : offer_->staged;
   const bool offered = from <= InstallFrom::kStagedEnd && end && end->offset == offset &&
                        offset <= state_->end_offset;
   if (from != InstallFrom::kFirstSegment && !offered)
-    return Post(std::move(done), Refuse("it begins where nothing was offered"));
+    return Post(std::move(done),
+                Refuse("the snapshot begins at an offset that this replica did not report"));
   Begin(from, std::move(done));
 }
 
@@ -180,13 +183,15 @@ void InstallWriter::Run::Begin(InstallFrom from, Done<void> done) {
 }
 
 void InstallWriter::Run::TakeBatches(const InstallPiece& piece, Done<void> done) {
-  if (!folder_->is_open()) return Post(std::move(done), Refuse("nothing is staged"));
+  if (!folder_->is_open())
+    return Post(std::move(done), Refuse("there is no partial snapshot to resume"));
   const Bytes header = AsBytes(piece.header).subspan(1);
   if (piece.header.front() == kSkipPiece) {
     LeReader in(header);
     const auto offset = in.Int<std::int64_t>();
     const bool follows = in.ok() && offset >= folder_->log().end_offset();
-    return Post(std::move(done), follows ? Skip(offset) : Refuse("a piece does not follow"));
+    return Post(std::move(done),
+                follows ? Skip(offset) : Refuse("a snapshot chunk is out of order"));
   }
   const Slice payload = Flatten(piece.payload);
   if (Status status = AppendChunk(header, payload); !status)
@@ -201,7 +206,7 @@ void InstallWriter::Run::TakeBatches(const InstallPiece& piece, Done<void> done)
 // Compaction may have taken what was up to there.
 Status InstallWriter::Run::Skip(std::int64_t offset) {
   if (state_->compactions == 0 || offset <= folder_->log().end_offset()) return {};
-  if (offset > state_->end_offset) return Refuse("a batch beyond the end");
+  if (offset > state_->end_offset) return Refuse("a batch is beyond the snapshot's end offset");
   folder_->log().SkipTo(offset);
   return {};
 }
@@ -210,7 +215,7 @@ Status InstallWriter::Run::AppendChunk(Bytes header, const Slice& payload) {
   LeReader in(header);
   const auto data_crc = in.Int<std::uint32_t>();
   if (!in.ok() || crc32c::Value(payload.bytes()) != data_crc)
-    return Refuse("a chunk's sum does not match");
+    return Refuse("a chunk's checksum does not match");
   for (std::size_t at = 0; at < payload.size();) {
     KRONIKA_ASSIGN(const auto batch, ParseCheckedBatch(payload.bytes().subspan(at)));
     if (batches_ >= state_->applied) return Refuse("more batches than entries");
@@ -240,7 +245,7 @@ void InstallWriter::Run::Finish(Done<Manifest> done) {
       done(std::unexpected(std::move(error)));
     });
   };
-  if (!state_) return fail(Refuse("no manifest came").error());
+  if (!state_) return fail(Refuse("the snapshot has no manifest").error());
   if (!begun_) {  // the stream of an empty log
     return Begin(InstallFrom::kFirstSegment,
                  [self = shared_from_this(), done = std::move(done)](Status begun) mutable {
@@ -249,12 +254,13 @@ void InstallWriter::Run::Finish(Done<Manifest> done) {
                  });
   }
   if (!folder_->is_open() || folder_->log().end_offset() != state_->end_offset)
-    return fail(Refuse("the stream ended early").error());
+    return fail(Refuse("the snapshot transfer ended early").error());
   folder_->Close([self = shared_from_this(),
                   done = std::move(done)](Result<std::vector<SegmentManifest>> segments) mutable {
     if (!segments) return done(std::unexpected(std::move(segments).error()));
     if (segments->empty() && self->state_->end_offset > self->staged_from_)
-      return done(Fail(ErrorCode::kUnavailable, "compaction took the end of the log meanwhile"));
+      return done(Fail(ErrorCode::kUnavailable,
+                       "compaction changed the end of the log during the snapshot transfer"));
     Manifest staged = std::move(*self->state_);
     staged.directory = self->directory_;
     staged.segments = std::move(*segments);
@@ -272,7 +278,7 @@ void InstallWriter::Run::JoinOwn(Manifest staged, Done<Manifest> done) {
     if (!front) return done(std::move(front));
     const auto log = self->base_->own.core_.lock();
     if (!log || log->end_offset != self->staged_from_)
-      return done(Fail(ErrorCode::kUnavailable, "the log has grown meanwhile"));
+      return done(Fail(ErrorCode::kUnavailable, "the log grew during the snapshot transfer"));
     self->pinned_ = log->segments;
     const bool brings_files = !staged.segments.empty();
     Manifest joined = JoinSegments(*front, StateBehind(*front, std::move(staged)));

@@ -24,7 +24,8 @@ Status CheckFiles(const std::vector<DirEntry>& entries, const Manifest& manifest
       const std::string name = SegmentFileName(segment.base_offset, file);
       const auto found = std::ranges::lower_bound(entries, name, {}, &DirEntry::name);
       if (found == entries.end() || found->name != name || found->size < bytes)
-        return Fail(ErrorCode::kCorruption, "a staged file is missing or too short", name);
+        return Fail(ErrorCode::kCorruption,
+                    "a file of the received snapshot is missing or truncated", name);
     }
   }
   return {};

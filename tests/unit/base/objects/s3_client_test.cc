@@ -109,9 +109,9 @@ TEST(S3Client, NamesTheWayOutOfALastingRefusalAndNoSecret) {
       {Refusing(400, "KMS.DisabledException"), ErrorCode::kDenied, "is enabled"},
       {Refusing(403, "AccessDenied", "may not perform: kms:Decrypt"), ErrorCode::kDenied,
        "KMS key"},
-      {Refusing(400, "XMinioAdminBucketQuotaExceeded"), ErrorCode::kUnavailable, "make room"},
+      {Refusing(400, "XMinioAdminBucketQuotaExceeded"), ErrorCode::kUnavailable, "free up space"},
       {Refusing(403, "AccessDenied", "size quota is reached"), ErrorCode::kUnavailable,
-       "make room"},
+       "free up space"},
       {Refusing(403, "RequestTimeTooSkewed"), ErrorCode::kDenied, "clock"},
       {{301, "", "x-amz-bucket-region: far-2"}, ErrorCode::kInvalidArgument, "region to far-2"},
       {{307, "", "Location: /elsewhere"}, ErrorCode::kInvalidArgument, "storage_region"}};
@@ -126,7 +126,9 @@ TEST(S3Client, SendsNoKeyThatCouldLeaveThePrefix) {
   ScriptedServer server{{200}};
   S3Client client(server.Options());
   for (const char* key : {"", "../k", "/k", "k/", "k?acl", "a+b"})
-    EXPECT_TRUE(FailsWith(client.Delete(key), ErrorCode::kInvalidArgument, "a key has")) << key;
+    EXPECT_TRUE(
+        FailsWith(client.Delete(key), ErrorCode::kInvalidArgument, "an object key must have"))
+        << key;
   EXPECT_EQ(server.Connections(), 0U);
 }
 

@@ -152,7 +152,7 @@ TEST_F(ControllerCallsTest, ABrokerThatIsTooOldIsToldSo) {
   const auto refused =
       Ask(CallKind::kRegister, metadata::EncodeRecords({metadata::Registration(1, 2)}));
   ASSERT_FALSE(refused);
-  EXPECT_NE(refused.error().text.find("upgrade the broker's program"), std::string::npos);
+  EXPECT_NE(refused.error().text.find("upgrade the broker"), std::string::npos);
   EXPECT_EQ(machine_->image()->FindBroker(BrokerId{1})->boot_epoch, 1u);
 }
 
@@ -190,7 +190,7 @@ TEST_F(ControllerCallsTest, TheVersionThatIsThereNeedsNoDecision) {
       Ask(CallKind::kRaiseVersion,
           EncodePayload(op::RaiseVersion::Request{.version = metadata::kFormatVersion + 1}));
   ASSERT_FALSE(beyond);
-  EXPECT_NE(beyond.error().text.find("broker 1 knows up to"), std::string::npos);
+  EXPECT_NE(beyond.error().text.find("broker 1 supports up to"), std::string::npos);
 }
 
 // Broker 2 agrees to everything, until it is cut off.
@@ -410,9 +410,11 @@ TEST_F(DeclaredOperationTest, AControllerThatDoesNotKnowItSaysSo) {
   calls_->Serve(peers_);
   const Error inside = SetAs(alice_, "t").error();
   EXPECT_EQ(inside.code, ErrorCode::kUnsupported);
-  EXPECT_EQ(inside.text, "not a question for the controller");
+  EXPECT_EQ(
+      inside.text,
+      "the controller does not support this request; check that all brokers run the same release");
   names_callers_ = false;
-  EXPECT_EQ(SetAs(alice_, "t").error().text, "unknown kind of call 999");
+  EXPECT_EQ(SetAs(alice_, "t").error().text, "unsupported inter-broker request type 999");
 }
 
 }  // namespace

@@ -285,7 +285,8 @@ TEST(PartialInstall, AMissedDeletionMakesItAFullOne) {
     pair.leader.now_ms += 2 * pair.leader.delete_retention_ms;
   }
   pair.Adopt(pair.Install().value());
-  EXPECT_EQ(pair.why_full, "compaction has dropped a deletion that it missed");
+  EXPECT_EQ(pair.why_full,
+            "compaction has removed a tombstone or transaction marker that the replica missed");
   EXPECT_EQ(Fold(pair.follower.ReadAll(pair.follower.log())), Fold(pair.leader.written));
 }
 
