@@ -17,7 +17,7 @@ void Calls::Start(BrokerId to, std::uint32_t kind, Slice payload, Duration timeo
   std::uint64_t correlation = next_++;
   auto timeout_ms = std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count();
   TimerId timer = loop_.RunAfter(timeout, [this, correlation] {
-    End(correlation, Fail(ErrorCode::kTimedOut, "the other broker did not answer in time"));
+    End(correlation, Fail(ErrorCode::kTimedOut, "the request to the other broker timed out"));
   });
   waiting_.emplace(correlation, Waiting{to, timer, std::move(done)});
   Call call{correlation, kind, static_cast<std::uint32_t>(timeout_ms), std::move(payload)};
@@ -45,8 +45,8 @@ void Calls::OnCall(BrokerId from, const Call& call) {
   };
   auto handler = handlers_.find(call.kind);
   if (handler == handlers_.end()) {
-    return answer(
-        Fail(ErrorCode::kUnsupported, "unknown kind of call " + std::to_string(call.kind)));
+    return answer(Fail(ErrorCode::kUnsupported,
+                       "unsupported inter-broker request type " + std::to_string(call.kind)));
   }
   handler->second(from, call, std::move(answer));
 }
@@ -63,7 +63,8 @@ void Calls::OnPeerLost(BrokerId peer) {
     if (waiting.to == peer) lost.push_back(correlation);
   }
   for (auto correlation : lost) {
-    End(correlation, Fail(ErrorCode::kUnavailable, "the connection was lost before the answer"));
+    End(correlation, Fail(ErrorCode::kUnavailable,
+                          "the connection to the other broker was lost before it responded"));
   }
 }
 

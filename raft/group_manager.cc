@@ -154,7 +154,7 @@ Silence GroupManager::SilenceFor(GroupId group) const {
 
 void GroupManager::ReleasePartitions() {
   if (std::exchange(partition_silence_, Silence::kNone) == Silence::kNone || frozen_) return;
-  ForEachInSteps("the release of the partitions", [this](Group& group) {
+  ForEachInSteps("reactivating partitions", [this](Group& group) {
     if (group.id() != kMetadataGroup && group.silent() && !frozen_) group.Release();
   });
 }
@@ -228,11 +228,13 @@ bool GroupManager::StepDownWhileDiskHangs() {
   if (hangs == disk_hangs_) return disk_hangs_;
   disk_hangs_ = hangs;
   if (!hangs) {
-    log_.Info("the journal's write is done: this broker may lead again");
+    log_.Info("the stalled journal write has completed; this broker can lead partitions again");
     return false;
   }
-  log_.Warn("a write of the journal hangs for {} ms: this broker leads nothing until it is done",
-            std::chrono::duration_cast<std::chrono::milliseconds>(loop_.Now() - *since).count());
+  log_.Warn(
+      "the journal hangs: a disk write has been pending for {} ms; this broker leads no partitions "
+      "until it completes; check the disk",
+      std::chrono::duration_cast<std::chrono::milliseconds>(loop_.Now() - *since).count());
   for (auto& [id, group] : groups_) {
     if (!group->active() || group->node().role() != Role::kLeader) continue;
     group->AwakeNode().StepDown();
@@ -310,7 +312,7 @@ void GroupManager::OnPeer(PeerState state) {
 }
 
 void GroupManager::ResetProgress(BrokerId peer) {
-  ForEachInSteps("a peer's stream that came or went", [this, peer](Group& group) {
+  ForEachInSteps("handling a change of an inter-broker connection", [this, peer](Group& group) {
     if (!group.active() || group.node().role() != Role::kLeader || !HasReplicaOn(group, peer))
       return;
     group.AwakeNode().ResetProgress(peer);
@@ -323,12 +325,13 @@ void GroupManager::OnLivenessChanged(PeerLink& link) {
   if (!link.up(Lane::kLiveness) && hooks_.peer_lost) hooks_.peer_lost(link.peer());
   const BrokerId peer = link.peer();
   const auto entry = liveness_walks_.insert(peer);
-  RunInSteps(scope_, "a peer that came or went", [this, peer, entry, walk = GroupWalk()]() mutable {
-    const bool done =
-        stopped_ || walk.Step(*this, [&](Group& group) { TellLiveness(group, peer); });
-    if (done) liveness_walks_.erase(entry);
-    return done;
-  });
+  RunInSteps(scope_, "handling a broker going online or offline",
+             [this, peer, entry, walk = GroupWalk()]() mutable {
+               const bool done =
+                   stopped_ || walk.Step(*this, [&](Group& group) { TellLiveness(group, peer); });
+               if (done) liveness_walks_.erase(entry);
+               return done;
+             });
 }
 
 void GroupManager::TellLiveness(Group& group, BrokerId peer) {
@@ -399,9 +402,9 @@ void GroupManager::Diverged(const Divergence& divergence) {
   if (divergence.peer_leads && hooks_.diverged) return hooks_.diverged(divergence);
   if (!divergence_told_.Next(loop_.Now())) return;
   log_.Error(
-      "group {}: broker {} has other entries than this one from index {} on, so the two do not "
-      "elect each other. See \"An older copy was let in\" in recover.md",
-      divergence.group.value, divergence.peer.value, divergence.from.value);
+      "{}: the log of broker {} diverges from this broker's at Raft index {}, so neither will vote "
+      "for the other. See \"An older copy was let in\" in recover.md",
+      hooks_.NameOf(divergence.group), divergence.peer.value, divergence.from.value);
 }
 
 std::size_t GroupManager::TailBytes() const {

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "base/log.h"
 #include "raft/group/group.h"
@@ -52,6 +53,12 @@ struct ManagerHooks {
   // Whether this broker's metadata, as far as it is applied, places that replica here, and nothing
   // explains that it is not. Without this hook no message counts as misdirected.
   std::function<bool(GroupId, Incarnation)> placed_here;
+  // The group's topic and partition, for log lines.
+  std::function<std::string(GroupId)> display_name;
+
+  std::string NameOf(GroupId group) const {
+    return display_name ? display_name(group) : "Raft group " + std::to_string(group.value);
+  }
 };
 
 // How the parts have the manager process a group, or send the open frames, before the turn ends.

@@ -102,8 +102,10 @@ void MessageRouter::TakeMessage(PeerLink& link, const SuperFrame& frame, GroupMe
     ++link.counters.stale;
   } else {
     ++link.counters.misdirected;
-    log_.Error("broker {} sent {} for group {}, which has no such replica here", link.peer().value,
-               inner.Describe(), message.group.value);
+    log_.Error(
+        "{}: dropped a Raft message from broker {} because the replica assigned to this broker is "
+        "missing: {}",
+        hooks_.NameOf(message.group), link.peer().value, inner.Describe());
   }
 }
 
@@ -116,10 +118,10 @@ void MessageRouter::LogTooLarge(const PeerLink& link, const GroupMessage& messag
       entries, [&](const Entry& entry) { return entry.payload.size() > most; });
   if (large == entries.end() || !too_large_logged_.Next(scope_.Now())) return;
   log_.Error(
-      "group {}: broker {} sent a batch of {} bytes, and the journal here takes {} at most: this "
-      "replica falls behind until its leader installs it anew, or journal_file_bytes or "
-      "journal_files are raised",
-      message.group.value, link.peer().value, large->payload.size(), most);
+      "{}: broker {} sent a batch of {} bytes, but this broker's journal accepts at most {}; this "
+      "replica falls behind until the leader sends a snapshot, or you raise journal_file_bytes or "
+      "journal_files",
+      hooks_.NameOf(message.group), link.peer().value, large->payload.size(), most);
 }
 
 void MessageRouter::TakeNotYet(PeerLink& link, const NotYet& refusal) {

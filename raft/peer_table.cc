@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/plural.h"
+
 namespace kronika::raft {
 namespace {
 
@@ -95,13 +97,14 @@ Result<SuperFrame> PeerTable::Receive(PeerLink& link, Lane lane, const Frame& fr
   auto decoded = Decode(frame, from, self_);
   if (!decoded) {
     ++link.counters.undecodable;
-    environment_.log.Error("a frame of broker {} was refused: {}", from.value,
+    environment_.log.Error("rejected a network frame from broker {}: {}", from.value,
                            decoded.error().Describe());
   } else if (IsOfAnotherGeneration(*decoded)) {
     environment_.log.Error(
-        "a frame of broker {} was refused: it is of generation {}, this broker of {}", from.value,
-        decoded->generation.value, generation_.value);
-    decoded = Fail(ErrorCode::kFenced, "the frame is of another generation");
+        "rejected a network frame from broker {}: it belongs to recovery generation {}, but this "
+        "broker is at generation {}",
+        from.value, decoded->generation.value, generation_.value);
+    decoded = Fail(ErrorCode::kFenced, "the frame belongs to a different recovery generation");
   } else if (lane == Lane::kLiveness) {  // on another lane an older reading may come later
     link.clock_offset_ms = clock_.OffsetOf(decoded->wall_clock_ms);
   }
@@ -114,9 +117,10 @@ void PeerTable::CountDamage(PeerLink& link) {
   ++link.counters.damaged;
   if (!link.damage_logged.Next(environment_.loop.Now())) return;
   environment_.log.Error(
-      "{} of {} frames of broker {} did not match their checksum: the network or a machine's "
-      "memory alters bytes; nothing of them was used, they are sent again",
-      link.counters.damaged, link.counters.damaged + link.counters.frames_in, link.peer().value);
+      "{} of {} from broker {} failed the checksum; the data was discarded and will be resent; "
+      "check the network and both machines' memory",
+      link.counters.damaged, Plural(link.counters.damaged + link.counters.frames_in, "frame"),
+      link.peer().value);
 }
 
 void PeerTable::UpdateClock() {

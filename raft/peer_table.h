@@ -54,6 +54,7 @@ class PeerTable {
   void Flush(DiskRoom room);
   // Frames that wait are not sent by a timer any more.
   void Halt() { scope_.End(); }
+  const ManagerHooks& hooks() const { return hooks_; }
 
  private:
   bool IsOfAnotherGeneration(const SuperFrame& frame) const;

@@ -27,7 +27,8 @@ InstallSender::Hooks SnapshotRouter::SenderHooks(Loop& loop, const WriteAdmissio
                                               : Duration::zero();
               },
           .awaited = std::bind_front(&SnapshotRouter::IsAwaited, this),
-          .written = [&admission] { return admission.admitted_total(); }};
+          .written = [&admission] { return admission.admitted_total(); },
+          .name = [this](GroupId id) { return peers_.hooks().NameOf(id); }};
 }
 
 InstallReceiver::Hooks SnapshotRouter::ReceiverHooks(const WriteAdmission& admission) {

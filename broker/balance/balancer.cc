@@ -177,7 +177,7 @@ void Balancer::SetAsideFailedMoves(const Round& round) {
     if (!move.cancels || why == round.facts.failing.end()) continue;
     set_aside_[move.group] = {scope_.Now() + kSettlingTimes * settle, why->second};
     const metadata::PartitionRef place = round.facts.image->FindGroup(move.group);
-    log_.Warn("the move of {}-{} is cancelled, and will be tried again later: {}",
+    log_.Warn("cancelled the reassignment of {}-{}; it will be retried later: {}",
               place.topic->name, place.partition->number, why->second);
   }
 }
@@ -186,19 +186,20 @@ void Balancer::LogChanges(const metadata::BalancePlan& plan) {
   for (const BrokerId id : plan.replaced) {
     if (Contains(told_replaced_, id)) continue;
     log_.Warn(
-        "broker {} has been away for balance.repair.after.ms: other brokers take its replicas "
-        "and its vote, as far as they can; see `kronika cluster balance`",
+        "broker {} has been offline for longer than balance.repair.after.ms; reassigning its "
+        "replicas and its metadata vote to other brokers where possible; see `kronika cluster "
+        "balance`",
         id.value);
   }
   told_replaced_ = plan.replaced;
   if (plan.ready > 0 && !std::exchange(told_moving_, true)) {
     log_.Info(
-        "the balancer begins to move partitions, the first for the reason \"{}\"; see "
-        "`kronika cluster balance`",
+        "the balancer started reassigning partitions (reason for the first: \"{}\"); see `kronika "
+        "cluster balance`",
         NameOf(plan.moves.front().reason));
   }
   if (plan.ready == 0 && plan.under_way.empty() && std::exchange(told_moving_, false))
-    log_.Info("the balancer's moves have ended");
+    log_.Info("the balancer has no more reassignments in progress");
 }
 
 void Balancer::ProposeMoves() {

@@ -80,7 +80,8 @@ LoadReports::LoadReports(Environment environment) : environment_(std::move(envir
 
 void LoadReports::Make(Done<Slice> done) {
   const auto& space = environment_.disk.space();
-  if (!space) return done(Fail(ErrorCode::kUnavailable, "the disk has not told its size"));
+  if (!space)
+    return done(Fail(ErrorCode::kUnavailable, "the size of the broker's disk is not known yet"));
   wire::LoadReport report;
   report.set_total_bytes(space->total_bytes - std::min(space->total_bytes, space->reserved_bytes));
   report.set_used_bytes(report.total_bytes() - std::min(report.total_bytes(), space->free_bytes));
@@ -151,8 +152,8 @@ CopyProgress LoadReports::Decode(const Encoded& reports, metadata::BalanceFacts&
     for (const std::uint32_t group : report->damaged()) facts.damaged.insert(GroupId{group});
     for (const auto& move : report->failing()) {
       facts.failing[GroupId{move.group()}] =
-          fmt::format("the copy from broker {} to broker {} keeps failing: {}", id.value, move.to(),
-                      move.error());
+          fmt::format("replication from broker {} to broker {} keeps failing: {}", id.value,
+                      move.to(), move.error());
     }
     progress.bytes_left += report->copy_bytes_left();
     progress.bytes_per_second += report->copy_bytes_per_second();

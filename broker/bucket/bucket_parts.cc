@@ -22,7 +22,8 @@ Result<Slice> AnswerOffer(const FirstReplicaFrom& first_from, Bytes payload) {
   KRONIKA_ASSIGN(auto offer, CatalogOffer::Decode(payload));
   Replica* replica = FindWalked(first_from, offer.group);
   if (replica == nullptr || replica->tiers() == nullptr)
-    return Fail(ErrorCode::kNotLeader, "it has no such tiered replica");
+    return Fail(ErrorCode::kNotLeader,
+                "the broker has no replica of this partition with tiered storage");
   KRONIKA_TRY(replica->tiers()->TakeOffer(std::move(offer)));
   return Slice();
 }
@@ -60,8 +61,8 @@ void BucketParts::WarnIfBucketIsNeeded() {
   if (!NeedsBucket(*environment.image(), {})) return;
   lack_logged_ = true;
   environment.log.Warn(
-      "the cluster has a bucket, and this broker's node file has no storage_url: it uploads "
-      "nothing, and cannot read records that only the bucket has");
+      "the cluster uses tiered storage, but storage_url is not set in this broker's node "
+      "configuration file, so it cannot upload to or read from the bucket");
 }
 
 }  // namespace kronika::broker

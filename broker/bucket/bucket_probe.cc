@@ -17,7 +17,7 @@ void BucketProbe::Observe(bool wanted, Symptoms& symptoms) {
   // The cluster has no bucket, or has not begun to use it.
   if (parts_.environment.image()->ownership.marks.empty()) return;
   if (!parts_.owner || !parts_.tiering) {
-    symptoms.bucket_problem = "its node file has no storage_url";
+    symptoms.bucket_problem = "storage_url is not set in its node configuration file";
     return;
   }
   if (scope_.Now() >= next_request_) {
@@ -25,7 +25,7 @@ void BucketProbe::Observe(bool wanted, Symptoms& symptoms) {
     const std::uint64_t errors = counters.upload_errors + counters.read_errors;
     const bool new_errors = std::exchange(errors_seen_, errors) != errors;
     if (waiting_) {
-      if (failure_.empty()) failure_ = "the store does not answer";
+      if (failure_.empty()) failure_ = "the object store is not responding";
     } else if (wanted || new_errors || !parts_.owner->problem().empty() || !Problem().empty()) {
       SendRequest();
     }

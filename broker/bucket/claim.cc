@@ -34,7 +34,9 @@ std::map<Uuid, std::size_t> OriginsOf(const metadata::Image& image) {
 }
 
 void BucketClaim::Run(Options options, Commit commit, Done<void> done) {
-  if (done_) return done(Fail(ErrorCode::kBusy, "another claim is under way"));
+  if (done_)
+    return done(Fail(ErrorCode::kBusy,
+                     "another `kronika storage claim` is in progress; wait for it to finish"));
   options_ = options;
   commit_ = std::move(commit);
   done_ = std::move(done);
@@ -74,14 +76,16 @@ void BucketClaim::List(std::size_t place) {
 
 void BucketClaim::OnListed(std::size_t place, const Result<Marks>& listed) {
   if (!listed)
-    return End(Fail(ErrorCode::kUnavailable, "nothing was claimed: " + listed.error().Describe()));
+    return End(
+        Fail(ErrorCode::kUnavailable, "the bucket was not claimed: " + listed.error().Describe()));
   if (place == 0 && !options_.without_marks &&
       LacksOwnMarks(environment_.image()->ownership, expected_, *listed)) {
-    return End(Fail(ErrorCode::kInvalidArgument,
-                    environment_.store->location() +
-                        " lacks the cluster's newest owner marks: compare storage_url with the "
-                        "place of the objects. A claim elsewhere would split the logs between the "
-                        "two. If the place is right, give --without-marks"));
+    return End(
+        Fail(ErrorCode::kInvalidArgument,
+             environment_.store->location() +
+                 " does not contain the cluster's latest ownership markers. Check that storage_url "
+                 "points to the cluster's objects: claiming another location would split the logs "
+                 "between the two. If the location is correct, use --without-marks"));
   }
   if (!listed->empty()) mark_.claim = std::max(mark_.claim, listed->back().claim + 1);
   List(place + 1);
@@ -93,8 +97,8 @@ void BucketClaim::Write(std::size_t place) {
           lifetime_.Guard([this, place](const Status& put) {
             if (put) return Write(place + 1);
             End(Fail(ErrorCode::kUnavailable,
-                     "the claim's mark was not written, and uploads may wait until the command is "
-                     "run again: " +
+                     "cannot write the ownership marker; uploads may be paused until you run "
+                     "`kronika storage claim` again: " +
                          put.error().Describe()));
           }));
 }

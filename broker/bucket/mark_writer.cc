@@ -78,7 +78,7 @@ void MarkWriter::Commit(const metadata::OwnerMark& mark, bool writes) {
   auto decide = [mark, judged = NewestMark(environment_.image()->ownership)](
                     const metadata::Image& image) -> Result<metadata::Records> {
     if (NewestMark(image.ownership) != judged)
-      return Fail(ErrorCode::kBusy, "another mark came first");
+      return Fail(ErrorCode::kBusy, "another ownership marker was committed concurrently");
     return metadata::Records{metadata::BucketMarked{mark}};
   };
   environment_.commit(decide, lifetime_.Guard([this, mark, writes](const Result<Index>& committed) {

@@ -57,7 +57,9 @@ void ListMarksAfter(ObjectStore& store, std::string key, MarkListing listing) {
         }
         if (!page->truncated) return listing.done(std::move(listing.found));
         if (++listing.pages == kMarkPagesMax)
-          return listing.done(Fail(ErrorCode::kCorruption, "too many objects", listing.prefix));
+          return listing.done(Fail(ErrorCode::kCorruption,
+                                   "too many objects under the prefix of the ownership markers",
+                                   listing.prefix));
         ListMarksAfter(store, page->objects.back().key, std::move(listing));
       });
 }

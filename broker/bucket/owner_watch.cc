@@ -14,9 +14,10 @@ constexpr Duration kWatchTick = std::chrono::milliseconds(100);
 constexpr Duration kListingRetryMax = std::chrono::seconds(10);
 constexpr Duration kSlowListing = std::chrono::seconds(5);
 constexpr std::string_view kWaitsForGrace =
-    "deleting begins by itself, after kronika.storage.delete.grace.ms of new owner marks";
+    "deletion starts automatically once new ownership markers have been written for "
+    "kronika.storage.delete.grace.ms";
 constexpr std::string_view kHoldsNoClaim =
-    "this cluster holds no claim on it: see `kronika storage claim`";
+    "this cluster has not claimed these objects; see `kronika storage claim`";
 
 }  // namespace
 
@@ -34,16 +35,18 @@ std::string_view OwnerWatch::WhyNoUploads() const {
   if (image->format_version < metadata::kVersionOfTiering)
     return "the cluster's metadata version is too low: run `kronika cluster upgrade`";
   if (standing_ == Standing::kBehind || HasYielded(image->ownership)) {
-    return "the bucket has owner marks that this cluster's metadata lacks: it is a copy or an "
-           "older state, or another cluster has claimed its objects; see `kronika storage claim`";
+    return "the bucket has ownership markers that are not in this cluster's metadata: this cluster "
+           "is a clone or a stale copy, or another cluster has claimed its objects; see `kronika "
+           "storage claim`";
   }
   if (standing_ == Standing::kUnknown || !IsRecent(listed_at_))
-    return "it has no recent listing of the owner marks";
+    return "the broker has not been able to list the bucket's ownership markers recently";
   if (standing_ == Standing::kUnmarked)
-    return "the controller has not written the first owner marks yet";
+    return "the controller has not written the first ownership markers to the bucket yet";
   if (standing_ == Standing::kOtherPlace)
-    return "the cluster's owner marks are not in this place. If that lasts, storage_url has "
-           "changed or differs between brokers, or the bucket has lost objects";
+    return "the cluster's ownership markers were not found at this location. If this persists, "
+           "check whether storage_url has changed or differs between brokers, or the bucket has "
+           "lost objects";
   return {};
 }
 
@@ -132,7 +135,8 @@ void OwnerWatch::OnListed(Result<Marks> listed) {
   if (first.standing == Standing::kBehind) unjudged_ = first.foreign;
   environment_.catch_up(scope_.Guard([this, marks = std::move(*listed)](const Status& current) {
     if (current) return Take(marks);
-    problem_ = "no controller confirms the metadata: " + current.error().text;
+    problem_ =
+        "cannot confirm with the controller that the metadata is current: " + current.error().text;
     EndListing();
   }));
 }
@@ -207,9 +211,10 @@ void OwnerWatch::LogChange() {
       NeedsClaim() || (retry_ > kSlowListing && scope_.Now() - well_at_ > kSlowListing);
   if (why == logged_ || (!why.empty() && !lasts)) return;
   logged_ = why;
-  if (why.empty()) return environment_.log.Info("{}: the owner marks are in order again", location);
-  environment_.log.Warn("{}: this broker {} nothing: {}{}{}", location,
-                        MayUpload() ? "deletes" : "uploads and deletes", why,
+  if (why.empty())
+    return environment_.log.Info("{}: the ownership markers are valid again", location);
+  environment_.log.Warn("{}: this broker has paused {}: {}{}{}", location,
+                        MayUpload() ? "deletions" : "uploads and deletions", why,
                         problem().empty() ? "" : "; ", problem());
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/contains.h"
+#include "base/plural.h"
 #include "base/steps.h"
 #include "broker/bucket/bucket_parts.h"
 #include "broker/rpc/calls.h"
@@ -24,7 +25,7 @@ namespace {
 constexpr std::uint32_t kStorageReportKind = std::to_underlying(CallKind::kStorageReport);
 constexpr Duration kStorageReportTimeout = std::chrono::seconds(3);
 constexpr std::size_t kPrefixesListedMax = 100;
-constexpr std::string_view kNoStore = "its node file has no storage_url";
+constexpr std::string_view kNoStore = "storage_url is not set in its node configuration file";
 
 std::string_view YesOrNo(bool value) {
   return value ? "yes" : "no";
@@ -57,10 +58,10 @@ std::string StorageProblems(const BucketParts& parts) {
     out.emplace_back(owner.WhyNoDeletes(parts.environment.image()->cluster));
   if (!owner.problem().empty()) out.push_back(owner.problem());
   if (const std::string error = parts.tiering->upload_problem(); !error.empty())
-    out.push_back("uploads fail, see `kronika storage check`: " + error);
+    out.push_back("uploads are failing, see `kronika storage check`: " + error);
   if (const auto lost = parts.tiering->counters().lost_objects; lost > 0)
-    out.push_back(fmt::format("the bucket lacks {} object{}, see `kronika cluster check`", lost,
-                              lost == 1 ? "" : "s"));
+    out.push_back(fmt::format("the bucket is missing {} object{}, see `kronika cluster check`",
+                              lost, lost == 1 ? "" : "s"));
   std::string line = fmt::to_string(fmt::join(out, "; "));
   std::ranges::replace(line, '\n', ' ');
   return line;
@@ -76,10 +77,10 @@ std::string StateOfStore(const BucketParts& parts, const TierTotals& totals) {
   }
   if (!NeedsBucket(*parts.environment.image(), totals)) return "no 0 -";
   return fmt::format(
-      "no {0} - {1}, but topics still use the bucket, and {0} records of the partitions that it "
-      "leads are only there: set storage_url again. A deleted topic counts until `kronika topic "
-      "delete NAME --now`",
-      totals.bucket_only_offsets, kNoStore);
+      "no {0} - {1}, but topics still use the bucket, which has the only copy of {2} of the "
+      "partitions that this broker leads: set storage_url again. A deleted topic uses the bucket "
+      "until `kronika topic delete NAME --now`",
+      totals.bucket_only_offsets, kNoStore, Plural(totals.bucket_only_offsets, "record"));
 }
 
 }  // namespace
@@ -171,17 +172,19 @@ void StorageReports::Collect(std::function<void(Collected)> done) {
 StorageReports::Collected StorageReports::Join(
     const std::map<BrokerId, Result<Slice>>& answers) const {
   Collected out{.lines = LinesOfMetadata(parts_)};
-  if (!parts_.owner) out.obstacle = "this broker's node file has no storage_url";
+  if (!parts_.owner)
+    out.obstacle = "storage_url is not set in this broker's node configuration file";
   for (const auto& [id, answer] : answers) {
     const auto report = answer ? DecodePayload<wire::StorageReport>(answer->bytes())
                                : std::unexpected(answer.error());
-    out.lines += fmt::format(
-        "broker {} {}\n", id.value,
-        report ? report->lines() : "- - - - - - - it does not answer: " + report.error().text);
+    out.lines +=
+        fmt::format("broker {} {}\n", id.value,
+                    report ? report->lines()
+                           : "- - - - - - - the broker is not responding: " + report.error().text);
     if (report && report->finds_marks() && parts_.owner && !parts_.owner->FindsMarks()) {
       out.obstacle = fmt::format(
-          "broker {} finds the owner marks in {}, and this one finds none in {}: compare their "
-          "node files",
+          "broker {} finds the ownership markers in {}, but this broker finds none in {}: compare "
+          "storage_url in their node configuration files",
           id.value, report->location(), parts_.environment.store->location());
     }
   }

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "base/planted.h"
+#include "base/plural.h"
 #include "base/text/name_list.h"
 
 namespace kronika::broker {
@@ -61,11 +62,12 @@ std::string WayOut(const StateRequest& request, const metadata::Image& image,
     if (!absence.live.contains(id)) {
       down.push_back(id.value);
     } else if (drained) {
-      out += fmt::format("Take broker {0} back first: `kronika broker undrain {0}`. ", id.value);
+      out += fmt::format("Return broker {0} to service first: `kronika broker undrain {0}`. ",
+                         id.value);
     }
   }
   if (!down.empty())
-    out += fmt::format("Start what is down first: broker {}. ", fmt::join(down, ", "));
+    out += fmt::format("Start the offline brokers first: broker {}. ", fmt::join(down, ", "));
   return out;
 }
 
@@ -119,15 +121,15 @@ std::optional<Objection> EndsMetadata(const StateRequest& request, const metadat
   if (now && MetadataGoesOn(request, image, absence)) {
     if (hands_over || HoldsAfterMoving(image.metadata_group, OffWith(request.broker, image)))
       return std::nullopt;
-    return Objection{fmt::format("votes of the metadata group are on their way to other brokers, "
-                                 "and until then it needs broker {}. Try again in a few seconds",
+    return Objection{fmt::format("the voters of the metadata quorum are being reassigned, and it "
+                                 "needs broker {} until that completes. Try again in a few seconds",
                                  request.broker.value),
                      true};
   }
   const std::string way_out = WayOut(request, image, absence, MetadataVoters(image));
   return Objection{
-      fmt::format("without broker {} the metadata group has no majority, and nothing could be "
-                  "decided any more. {}",
+      fmt::format("without broker {} the metadata quorum would have no majority, and the cluster "
+                  "would have no controller. {}",
                   request.broker.value, way_out.empty() ? "Add a broker first" : way_out),
       true};
 }
@@ -138,13 +140,12 @@ std::optional<Objection> Drains(const StateRequest& request, const metadata::Ima
   const std::size_t count = offline.partitions.size();
   if (count <= request.offline_accepted || KRONIKA_PLANTED("offline-partitions-not-counted"))
     return std::nullopt;
-  return Objection{
-      fmt::format("without broker {} {} partition{} no majority and {} offline: {}. {}What may be "
-                  "offline is accepted with --accept-offline {}",
-                  request.broker.value, count, count == 1 ? " has" : "s have",
-                  count == 1 ? "is" : "are", FirstNames(std::move(offline.partitions)),
-                  WayOut(request, image, absence, offline.others), count),
-      !offline.only_copies};
+  return Objection{fmt::format("without broker {}, {} would have no majority of replicas and be "
+                               "offline: {}. {}To proceed anyway, use --accept-offline {}",
+                               request.broker.value, Plural(count, "partition"),
+                               FirstNames(std::move(offline.partitions)),
+                               WayOut(request, image, absence, offline.others), count),
+                   !offline.only_copies};
 }
 
 std::optional<Objection> Leaves(const StateRequest& request, const metadata::Image& image,
@@ -153,11 +154,12 @@ std::optional<Objection> Leaves(const StateRequest& request, const metadata::Ima
   Offline offline = OfflineWithout(request, image, absence);
   if (offline.partitions.empty()) return std::nullopt;
   return Objection{
-      fmt::format("broker {0} does not answer, and what has no majority without it cannot move to "
-                  "others: {1}. Start broker {0}. {2}If its disk is lost for good, `kronika topic "
-                  "delete`, or `kronika broker replace {0}`, which gives it a new one",
-                  request.broker.value, FirstNames(std::move(offline.partitions)),
-                  WayOut(request, image, absence, offline.others)),
+      fmt::format(
+          "broker {0} is not responding, and partitions that have no majority without it cannot be "
+          "reassigned: {1}. Start broker {0}. {2}If its disk is permanently lost, use `kronika "
+          "topic delete`, or give it a new disk with `kronika broker replace {0}`",
+          request.broker.value, FirstNames(std::move(offline.partitions)),
+          WayOut(request, image, absence, offline.others)),
       true};
 }
 

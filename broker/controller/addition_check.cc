@@ -45,16 +45,17 @@ std::optional<Objection> ToDirectory(const AdditionRequest& request,
   if (newcomers.contains(wanted)) return std::nullopt;
   const auto same_directory = std::ranges::find(newcomers, wanted.directory, &Newcomer::directory);
   if (same_directory != newcomers.end()) {
-    return Objection{fmt::format("directory {} asks to be broker {}, not {}: {}",
+    return Objection{fmt::format("data directory {} is requesting to join as broker {}, not {}: {}",
                                  wanted.directory.ToString(), same_directory->broker.value,
                                  wanted.broker.value, CommandFor(*same_directory))};
   }
   const auto same_id = std::ranges::find(newcomers, wanted.broker, &Newcomer::broker);
   if (same_id == newcomers.end()) return std::nullopt;
-  return Objection{fmt::format("directory {} does not ask to be broker {}; {} does: {}",
-                               wanted.directory.ToString(), wanted.broker.value,
-                               same_id->directory.ToString(), CommandFor(*same_id)),
-                   true};
+  return Objection{
+      fmt::format("data directory {} is not requesting to join as broker {}, but {} is: {}",
+                  wanted.directory.ToString(), wanted.broker.value, same_id->directory.ToString(),
+                  CommandFor(*same_id)),
+      true};
 }
 
 // The broker is of the cluster already, and some other directory comes with its id.
@@ -66,11 +67,13 @@ std::optional<Objection> AsksAsAnother(AdditionRequest& request, const metadata:
     if (!witness.testimony) continue;
     for (const auto& join : witness.testimony->joins) {
       if (join.broker != known.id || join.directory == known.directory) continue;
-      return Objection{fmt::format("directory {} asks to be broker {}, and {}, with `{}` then",
-                                   join.directory.ToString(), known.id.value,
-                                   metadata::CheckNewId(image, known.id).error().text,
-                                   metadata::ReplaceWith(known.id, join.directory)),
-                       true};
+      return Objection{
+          fmt::format(
+              "data directory {} is requesting to join as broker {}, but {}; in that case use `{}`",
+              join.directory.ToString(), known.id.value,
+              metadata::CheckNewId(image, known.id).error().text,
+              metadata::ReplaceWith(known.id, join.directory)),
+          true};
     }
   }
   return std::nullopt;
@@ -84,9 +87,9 @@ std::optional<Objection> AsksToReplace(const AdditionRequest& request, const met
     if (!witness.testimony) continue;
     for (const auto& join : witness.testimony->joins) {
       if (join.directory != request.directory || !image.FindBroker(join.broker)) continue;
-      return Objection{fmt::format("directory {} asks to be broker {}, not {}: {}",
-                                   join.directory.ToString(), join.broker.value,
-                                   request.broker.value, WayIn(join, image))};
+      return Objection{fmt::format(
+          "data directory {} is requesting to join as broker {}, not {}: {}",
+          join.directory.ToString(), join.broker.value, request.broker.value, WayIn(join, image))};
     }
   }
   return std::nullopt;
@@ -95,15 +98,15 @@ std::optional<Objection> AsksToReplace(const AdditionRequest& request, const met
 std::optional<Objection> NobodyAsks(BrokerId broker, const std::set<Newcomer>& newcomers) {
   if (!newcomers.empty()) {
     return Objection{
-        fmt::format("nobody asks to join as broker {}, but broker {} does: `{}`", broker.value,
-                    newcomers.begin()->broker.value, AddCommand(newcomers.begin()->broker)),
+        fmt::format(
+            "there is no request to join as broker {}, but there is one from broker {}: `{}`",
+            broker.value, newcomers.begin()->broker.value, AddCommand(newcomers.begin()->broker)),
         true};
   }
-  return Objection{
-      fmt::format("nobody asks to join as broker {}: on its machine run `{}`, start it, and repeat "
-                  "this command while it runs",
-                  broker.value, metadata::FormatToAdd(broker)),
-      true};
+  return Objection{fmt::format("there is no request to join as broker {}: on the new broker's "
+                               "machine run `{}`, start it, and repeat this command while it runs",
+                               broker.value, metadata::FormatToAdd(broker)),
+                   true};
 }
 
 }  // namespace
@@ -122,12 +125,11 @@ std::optional<Objection> ObjectionTo(AdditionRequest& request, const metadata::I
                        [&](const Newcomer& newcomer) { return newcomer.broker == request.broker; });
   if (asking.empty()) return NobodyAsks(request.broker, newcomers);
   if (asking.size() > 1 && !KRONIKA_PLANTED("any-of-two-let-in")) {
-    return Objection{
-        fmt::format("two directories ask to be broker {}, {} and {}: switch the wrong one off, or "
-                    "name the right one: {}",
-                    request.broker.value, asking[0].directory.ToString(),
-                    asking[1].directory.ToString(), CommandFor(asking[0])),
-        true};
+    return Objection{fmt::format("two data directories are requesting to join as broker {}, {} and "
+                                 "{}: stop the wrong one, or specify the right one: {}",
+                                 request.broker.value, asking[0].directory.ToString(),
+                                 asking[1].directory.ToString(), CommandFor(asking[0])),
+                     true};
   }
   request.directory = asking.front().directory;
   return std::nullopt;

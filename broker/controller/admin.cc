@@ -15,8 +15,9 @@ constexpr std::size_t kIdWaitersMax = 10'000;
 void Admin::Forward(ControllerCall call, Done<std::pair<Index, Slice>> done) {
   if (call.payload.size() > call.spec.request_bytes_max) {
     return scope_.Post([done = std::move(done)]() mutable {
-      done(Fail(ErrorCode::kInvalidArgument,
-                "too much for one request, so nothing was changed: send fewer changes"));
+      done(
+          Fail(ErrorCode::kInvalidArgument,
+               "the request is too large, so nothing was changed: send fewer changes per request"));
     });
   }
   auto answered = [has_index = call.spec.waits_until_applied,

@@ -36,7 +36,9 @@ void ControllerCalls::Route(const Requester& who, CallKind kind, const Slice& pa
                             Done<Slice> done) {
   const auto found = operations_.find(kind);
   if (found == operations_.end())
-    return done(Fail(ErrorCode::kUnsupported, "not a question for the controller"));
+    return done(Fail(ErrorCode::kUnsupported,
+                     "the controller does not support this request; check that all brokers run the "
+                     "same release"));
   found->second.run(who, payload.bytes(), std::move(done));
 }
 
@@ -44,7 +46,8 @@ template <CallKind Kind>
 void ControllerCalls::Run(op::Statement<Kind>, const Requester&, metadata::Statement statement,
                           Done<Slice> done) {
   if (statement.records.size() != 1)
-    return done(Fail(ErrorCode::kCorruption, "one statement is expected"));
+    return done(Fail(ErrorCode::kCorruption,
+                     "malformed request to the controller: expected exactly one metadata record"));
   if (auto* hello = std::get_if<metadata::BrokerRegistered>(&statement.records.front())) {
     if (lives_) hello->lives = lives_(*hello);
     service_.Heard(hello->broker);
@@ -63,7 +66,8 @@ void ControllerCalls::Run(op::Statement<Kind>, const Requester&, metadata::State
       return metadata::ConfirmMembership(view.image, carried_out->group,
                                          carried_out->metadata_index);
     }
-    return Fail(ErrorCode::kInvalidArgument, "not a statement that a broker may make");
+    return Fail(ErrorCode::kInvalidArgument,
+                "the controller does not accept this type of metadata record from a broker");
   };
   service_.Submit(std::move(decide), RespondWhenApplied<op::Statement<Kind>>(std::move(done)));
 }

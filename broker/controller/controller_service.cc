@@ -112,7 +112,8 @@ void ControllerService::OnOutcome(const raft::Entry& entry, const Status& outcom
   if (!in_flight_ || entry.index != in_flight_index_) return;
   Done<Index> done = std::exchange(in_flight_, nullptr);
   if (entry.term != led_term_) {
-    done(Fail(ErrorCode::kUnavailable, "another controller took over"));
+    done(Fail(ErrorCode::kUnavailable,
+              "the controller changed while the request was in progress; retry"));
   } else if (!outcome) {
     done(std::unexpected(outcome.error()));
   } else {
@@ -197,7 +198,7 @@ metadata::Records ControllerService::RemoveHiddenTopics(
   permitted.wall_ms = permit->now_ms().value_or(INT64_MIN);
   metadata::Records out;
   for (const auto& [topic, why] : metadata::DueRemovals(permitted, kRemovalsPerDecision)) {
-    environment_.log.Info("the deleted topic {} is removed for good: {}; its id was {}",
+    environment_.log.Info("permanently removed the deleted topic {}: {}; its id was {}",
                           topic->name, why, topic->id.ToString());
     out.emplace_back(metadata::RemovalOf(*topic));
   }
@@ -212,7 +213,8 @@ void ControllerService::ProposeNextStep() {
       [records](const metadata::ControllerView&) -> Result<metadata::Records> { return records; },
       [this](Result<Index> done) {
         if (!done)
-          environment_.log.Warn("controller: a step was not taken: {}", done.error().Describe());
+          environment_.log.Warn("controller: a background metadata update failed: {}",
+                                done.error().Describe());
       });
 }
 

@@ -26,13 +26,14 @@ std::optional<Objection> Unheard(const std::vector<Witness>& witnesses) {
     const bool old = witness.testimony.error().code == ErrorCode::kUnsupported;
     if (old) {
       return Objection{
-          fmt::format("broker {} runs a version that cannot say whom it hears: "
+          fmt::format("broker {} runs a release that cannot report which brokers it can reach: "
                       "upgrade it first",
                       witness.broker.value)};
     }
-    return Objection{fmt::format("broker {} is connected and does not say whom it hears: {}",
-                                 witness.broker.value, witness.testimony.error().text),
-                     true};
+    return Objection{
+        fmt::format("broker {} is connected but did not report which brokers it can reach: {}",
+                    witness.broker.value, witness.testimony.error().text),
+        true};
   }
   return std::nullopt;
 }
@@ -52,7 +53,7 @@ std::optional<Objection> AsksToBeAnother(const ReplacementRequest& request,
   for (const auto& join : joins) {
     if (join.directory != request.directory || join.broker == request.broker || !join.may_join())
       continue;
-    return Objection{fmt::format("directory {} asks to be broker {}, not {}: {}",
+    return Objection{fmt::format("data directory {} is requesting to join as broker {}, not {}: {}",
                                  join.directory.ToString(), join.broker.value, request.broker.value,
                                  WayIn(join, image))};
   }
@@ -64,8 +65,8 @@ std::optional<Objection> Alive(const ReplacementRequest& request,
   for (const auto& witness : witnesses) {
     const std::int64_t heard = witness.testimony->heard_ms;
     if (heard < 0 || heard >= kSilentMs || KRONIKA_PLANTED("living-broker-replaced")) continue;
-    return Objection{fmt::format("broker {} is alive: broker {} heard it {} ms ago. Is another one "
-                                 "meant? A broker that shall give up its place is stopped first",
+    return Objection{fmt::format("broker {} is alive: broker {} heard from it {} ms ago. Check the "
+                                 "broker id, or stop the broker before you replace it",
                                  request.broker.value, witness.broker.value, heard),
                      true};
   }
@@ -79,13 +80,14 @@ std::optional<Objection> DoesNotAsk(const ReplacementRequest& request, const Uui
   if (std::ranges::find(joins, wanted) != joins.end()) return std::nullopt;
   for (const auto& join : joins) {
     if (join.broker != request.broker || join.directory == given_up || !join.may_join()) continue;
-    return Objection{fmt::format("directory {} does not ask to be broker {}; {} does: {}",
-                                 request.directory.ToString(), join.broker.value,
-                                 join.directory.ToString(), Command(join.broker, join.directory)),
-                     true};
+    return Objection{
+        fmt::format("data directory {} is not requesting to join as broker {}, but {} is: {}",
+                    request.directory.ToString(), join.broker.value, join.directory.ToString(),
+                    Command(join.broker, join.directory)),
+        true};
   }
-  return Objection{fmt::format("directory {} does not ask to be broker {}: format it with `{}`, "
-                               "start it, and repeat this command while it runs",
+  return Objection{fmt::format("data directory {} is not requesting to join as broker {}: format "
+                               "it with `{}`, start it, and repeat this command while it runs",
                                request.directory.ToString(), request.broker.value,
                                metadata::ReplaceCommand(request.broker)),
                    true};
@@ -96,12 +98,12 @@ std::optional<Objection> CannotJoin(const ReplacementRequest& request,
                                     const std::vector<JoinRequest>& joins) {
   const JoinRequest stale{request.broker, request.directory, true};
   if (std::ranges::find(joins, stale) == joins.end()) return std::nullopt;
-  return Objection{fmt::format(
-      "directory {} was broker {}'s before, and what asks to join from it was formatted again "
-      "without --replace, or is an older copy: empty it, format it with `{}`, start it, and repeat "
-      "this command with the new UUID",
-      request.directory.ToString(), request.broker.value,
-      metadata::ReplaceCommand(request.broker))};
+  return Objection{
+      fmt::format("data directory {} previously belonged to broker {}, and was formatted again "
+                  "without --replace or is a stale copy: empty it, format it with `{}`, start it, "
+                  "and repeat this command with the new UUID",
+                  request.directory.ToString(), request.broker.value,
+                  metadata::ReplaceCommand(request.broker))};
 }
 
 // The old disk was found again. `current`: the directory that took its place.
@@ -111,12 +113,12 @@ std::optional<Objection> IsTheOldOne(const ReplacementRequest& request, const Uu
       .broker = request.broker, .directory = request.directory, .replaced = true};
   if (request.directory == current || std::ranges::find(joins, replaced) == joins.end())
     return std::nullopt;
-  return Objection{fmt::format(
-      "directory {} is one that broker {} had before {} took its place: start it from the newer "
-      "one. If that is lost, move the old one aside, format an empty one with `{}`, start it, and "
-      "repeat this command with the new UUID",
-      request.directory.ToString(), request.broker.value, current.ToString(),
-      metadata::ReplaceCommand(request.broker))};
+  return Objection{
+      fmt::format("data directory {} of broker {} has been replaced by {}: start the broker from "
+                  "the newer one. If that is lost, move the old one aside, format an empty one "
+                  "with `{}`, start it, and repeat this command with the new UUID",
+                  request.directory.ToString(), request.broker.value, current.ToString(),
+                  metadata::ReplaceCommand(request.broker))};
 }
 
 struct Losses {
@@ -159,8 +161,8 @@ std::optional<Objection> Loses(const ReplacementRequest& request, const metadata
            witness.testimony->led_without.end();
   });
   if (!metadata_safe) {
-    return Objection{fmt::format("the metadata group has no majority without broker {}: start the "
-                                 "other brokers that are down first",
+    return Objection{fmt::format("the metadata quorum has no majority without broker {}: start the "
+                                 "other offline brokers first",
                                  request.broker.value),
                      true};
   }
@@ -170,13 +172,13 @@ std::optional<Objection> Loses(const ReplacementRequest& request, const metadata
   std::vector<std::int32_t> away;
   for (const BrokerId broker : losses.away) away.push_back(broker.value);
   return Objection{
-      fmt::format("without broker {}'s old directory {} of its partitions ha{} no majority: {}. "
-                  "{}What is lost for good is given up with --accept-loss {}",
+      fmt::format("without broker {}'s old data directory, {} of its partitions ha{} no majority: "
+                  "{}. {}To accept the permanent loss of their data, use --accept-loss {}",
                   request.broker.value, count, count == 1 ? "s" : "ve",
                   FirstNames(std::move(losses.partitions)),
-                  away.empty()
-                      ? ""
-                      : fmt::format("Start what is down first: broker {}. ", fmt::join(away, ", ")),
+                  away.empty() ? ""
+                               : fmt::format("Start the offline brokers first: broker {}. ",
+                                             fmt::join(away, ", ")),
                   count),
       !losses.only_copies};
 }

@@ -78,7 +78,7 @@ Result<Testimony> DecodeTestimony(Bytes bytes) {
   for (auto groups = in.Int<std::uint32_t>(); groups > 0 && in.ok(); --groups)
     out.led_without.push_back(GroupId{in.Int<std::uint32_t>()});
   if (!in.ok() || in.left() != 0)
-    return Fail(ErrorCode::kCorruption, "a malformed testimony of another broker");
+    return Fail(ErrorCode::kCorruption, "another broker sent a malformed liveness report");
   return out;
 }
 

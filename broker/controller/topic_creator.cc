@@ -48,7 +48,7 @@ void TopicCreator::Want(std::string_view name, std::size_t registered,
     const ChangeOutcome outcome = OutcomeAt(results, 0);
     if (outcome.error == KafkaError::kNone || outcome.error == KafkaError::kTopicAlreadyExists)
       return;
-    log_.Warn("topic {} was asked for and could not be created: {} {}", name, Name(outcome.error),
+    log_.Warn("automatic creation of topic {} failed: {} {}", name, Name(outcome.error),
               outcome.text);
   };
   admin_.Call<op::CreateTopics>(IsInternal(name) ? metadata::TheCluster() : caller,

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "base/plural.h"
 #include "broker/kafka/api/handlers.h"
 #include "broker/kafka/quota/mutation_quota.h"
 #include "metadata/acl/caller.h"
@@ -58,7 +59,8 @@ std::string SoftwareOf(const ConnectionState& state) {
 }  // namespace
 
 void Dispatcher::Handle(const net::Peer& peer, Slice frame, net::Completion done) {
-  if (UsesSasl(peer.protocol)) return done(net::Outcome::Close("a request without a login"));
+  if (UsesSasl(peer.protocol))
+    return done(net::Outcome::Close("the client sent a request without authenticating"));
   auto& caller = connections_[peer.id].caller;
   if (caller == nullptr) {
     caller = std::make_shared<const metadata::Caller>(
@@ -99,14 +101,15 @@ void Dispatcher::RunWithinQuotas(const net::Peer& peer, Accepted& request) {
   if (!throttle->MustWait(type)) return Run(peer, request);
   if (const auto times = quota_waits_told_.Next(services_.loop->Now())) {
     services_.log->Info(
-        "a new connection of {} from {} waits for a quota that is used up, {} times since this was "
-        "last said; `kronika quota list` shows the quotas",
-        context.caller->principal, peer.address, *times);
+        "throttling a new connection of {} from {} because its quota is exceeded ({} since last "
+        "logged); see `kronika quota list`",
+        context.caller->principal, peer.address, Plural(*times, "time"));
   }
   throttle->Hold([this, &peer, type, held = std::move(request)]() mutable {
     if (!held.context.connection->throttle->MustClose(type)) return Run(peer, held);
-    held.path.done(net::Outcome::Close("its client is more than ten minutes ahead of its " +
-                                       std::string(NameOf(type))));
+    held.path.done(net::Outcome::Close(
+        "the client would have to be throttled for more than ten minutes for exceeding its " +
+        std::string(NameOf(type))));
   });
 }
 
@@ -140,7 +143,7 @@ std::optional<Dispatcher::Accepted> Dispatcher::ReadHeader(
                  .correlation_id = front.Int<std::int32_t>(),
                  .errors = errors_};
   if (!front.ok()) {
-    CloseMalformed(peer, "a request without a whole header", path);
+    CloseMalformed(peer, "the request header is truncated", path);
     return std::nullopt;
   }
   const kafka::ApiInfo* api = kafka::FindApi(key);
@@ -183,9 +186,8 @@ void Dispatcher::CloseMalformed(const net::Peer& peer, const std::string& why, R
   ++stats_.malformed;
   if (const auto times = malformed_told_.Next(services_.loop->Now())) {
     services_.log->Info(
-        "the connection from {} ({}) is closed for a malformed request, {} since this was last "
-        "said: {}",
-        peer.address, SoftwareOf(connections_[peer.id]), *times, why);
+        "closed the connection from {} ({}) after a malformed request ({} since last logged): {}",
+        peer.address, SoftwareOf(connections_[peer.id]), Plural(*times, "time"), why);
   }
   path.done(net::Outcome::Close(why));
 }
@@ -196,14 +198,14 @@ void Dispatcher::Refuse(const net::Peer& peer, std::int16_t key, ReplyPath path)
   const std::string client = SoftwareOf(connections_[peer.id]);
   if (refusals_logged_.size() < kRefusalsLoggedMax &&
       refusals_logged_.emplace(client, key, version).second) {
-    services_.log->Info("API key {} in version {} is not served; asked for by {} ({})", key,
+    services_.log->Info("API key {} version {} is not supported; requested by {} ({})", key,
                         version, peer.address, client);
   }
   if (key == static_cast<std::int16_t>(kafka::ApiKey::kApiVersions)) {
     return AnswerUnknownApiVersions(std::move(path));
   }
   path.done(net::Outcome::Close("API key " + std::to_string(key) + " version " +
-                                std::to_string(version) + " is not served"));
+                                std::to_string(version) + " is not supported"));
 }
 
 }  // namespace kronika::broker

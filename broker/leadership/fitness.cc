@@ -71,14 +71,14 @@ std::string DescribeUnfit(BrokerId broker, UnfitReason reason, const FitnessRepo
           broker.value, report.bucket_problem);
     case UnfitReason::kShortDisk:
       return fmt::format(
-          "broker {} is short of disk space; free some, or run `kronika topic alter TOPIC -c "
+          "broker {} is low on disk space; free some, or run `kronika topic alter TOPIC -c "
           "retention.bytes=N`",
           broker.value);
     case UnfitReason::kSegmentsHang:
     case UnfitReason::kJournalHangs:
       return fmt::format(
-          "broker {0} serves no clients because the write of {1} hangs; check its disk, and run "
-          "`kronika broker can-stop {0}` at another broker before you restart it",
+          "broker {0} is not serving clients because a write to {1} hangs; check its disk, and run "
+          "`kronika broker can-stop {0}` against another broker before you restart it",
           broker.value, reason == UnfitReason::kJournalHangs ? "its journal" : "a segment");
   }
   std::unreachable();

@@ -88,7 +88,9 @@ void FitnessMonitor::LogChanges(UnfitReasons before) {
   for (const UnfitReason reason : kUnfitReasons) {
     if (before.Has(reason) == report.reasons.Has(reason)) continue;
     if (before.Has(reason)) {
-      environment_.log.Info("this broker is no longer unfit for the reason {}", Name(reason));
+      environment_.log.Info(
+          "this broker has recovered from a condition that made it unfit to lead partitions: {}",
+          Name(reason));
     } else {
       environment_.log.Warn("{}", DescribeUnfit(environment_.self, reason, report));
     }

@@ -4,13 +4,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/plural.h"
 #include "base/steps.h"
 
 namespace kronika::broker {
 namespace {
 
 constexpr Duration kRound = std::chrono::milliseconds(20);
-constexpr std::string_view kTurnName = "the hand-over";
+constexpr std::string_view kTurnName = "transferring leadership before shutdown";
 
 }  // namespace
 
@@ -94,10 +95,10 @@ void HandOver::End() {
   const auto took =
       std::chrono::duration_cast<std::chrono::milliseconds>(environment_.loop.Now() - began_);
   environment_.log.Info(
-      "handed over {} of {} leaderships in {} ms; {} stay, for {} of which no other replica can "
-      "lead",
-      led_at_first_ - std::min(led_at_first_, left), led_at_first_, took.count(), left,
-      round_.stay);
+      "transferred {} of {} in {} ms before shutdown; {} not transferred, including {} with no "
+      "other eligible replica",
+      led_at_first_ - std::min(led_at_first_, left), Plural(led_at_first_, "leadership"),
+      took.count(), left, round_.stay);
   std::exchange(done_, nullptr)();
 }
 

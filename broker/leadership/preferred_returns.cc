@@ -6,6 +6,7 @@
 
 #include "base/steps.h"
 #include "broker/leadership/replica_walk.h"
+#include "broker/model/display_name.h"
 
 namespace kronika::broker {
 namespace {
@@ -52,7 +53,7 @@ void PreferredReturns::FindStrays() {
   found_in_ = std::move(image);
   found_after_ = leaderships;
   search_ = std::make_shared<Search>();
-  RunInSteps(scope_, Lifetime::Watch(search_), "the search for leaders that should return",
+  RunInSteps(scope_, Lifetime::Watch(search_), "the preferred leader check",
              [this] { return StepSearch(); });
 }
 
@@ -108,8 +109,8 @@ void PreferredReturns::Look() {
     if (answer != TransferAnswer::kStarted) continue;
     // Should it end badly, it settles anew.
     candidates_[next.group].fit_since = now;
-    environment_.log.Debug("group {}: its leadership returns to broker {}", next.group.value,
-                           next.preferred.value);
+    environment_.log.Debug("{}: transferring leadership back to the preferred leader, broker {}",
+                           DisplayName(*environment_.image(), next.group), next.preferred.value);
   }
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "base/plural.h"
 #include "base/steps.h"
 
 namespace kronika::broker {
@@ -15,10 +16,10 @@ constexpr Duration kReliefPoll = std::chrono::milliseconds(100);  // while there
 constexpr Duration kLookForReason = std::chrono::milliseconds(500);
 
 std::string_view CauseOfRelief(TransferReason reason) {
-  if (reason == TransferReason::kDisk)
-    return "the disk is short of room, or the write of a segment hangs";
-  return reason == TransferReason::kUnfit ? "this broker is unfit to lead"
-                                          : "this broker is to lead nothing, as its operator says";
+  if (reason == TransferReason::kDisk) return "disk space is low, or a segment write hangs";
+  return reason == TransferReason::kUnfit
+             ? "this broker is unfit to lead (see `kronika cluster health`)"
+             : "this broker is being drained or decommissioned";
 }
 
 }  // namespace
@@ -46,7 +47,7 @@ void Relief::Look() {
   }
   told_reason_ = *reason;
   round_ = std::make_shared<Round>();
-  RunInSteps(scope_, Lifetime::Watch(round_), "offering leaderships to others",
+  RunInSteps(scope_, Lifetime::Watch(round_), "transferring leadership to other brokers",
              [this, reason] { return OfferSome(*reason); });
 }
 
@@ -108,8 +109,8 @@ void Relief::Tell(std::size_t begun) {
   if (begun > 0) {
     begun_ += begun;
   } else if (const std::size_t all = std::exchange(begun_, 0); all > 0) {
-    environment_.log.Info("{}: {} leaderships were offered to others", CauseOfRelief(told_reason_),
-                          all);
+    environment_.log.Info("{}: started {} to other brokers", CauseOfRelief(told_reason_),
+                          Plural(all, "leadership transfer"));
   }
 }
 

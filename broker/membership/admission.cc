@@ -37,7 +37,7 @@ void Admission::OnRefused(BrokerId by, std::string why) {
 std::string Admission::Refusal() const {
   if (refused_.empty()) return "";
   const auto& [by, refused] = *refused_.begin();
-  return fmt::format("broker {} refuses this one: {}", by.value, refused.why);
+  return fmt::format("broker {} rejects this broker: {}", by.value, refused.why);
 }
 
 bool Admission::MayVote() {

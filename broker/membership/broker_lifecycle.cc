@@ -18,16 +18,18 @@ Status BrokerLifecycle::CheckNotReplaced(const metadata::Image& image) {
   if (!self) return {};
   if (self->directory == self_.directory) known_ = true;
   if (!known_ || self->directory == self_.directory) return {};
-  return Fail(ErrorCode::kFenced,
-              fmt::format("broker {} was replaced: directory {} took the place of {}",
-                          self->id.value, self->directory.ToString(), self_.directory.ToString()));
+  return Fail(
+      ErrorCode::kFenced,
+      fmt::format("broker {} was replaced: the cluster now uses data directory {} instead of {}",
+                  self->id.value, self->directory.ToString(), self_.directory.ToString()));
 }
 
 void BrokerLifecycle::LogState(const metadata::Image& image) {
   const auto* self = image.FindBroker(self_.broker);
   if (!self || std::exchange(logged_state_, self->state) == self->state) return;
   const std::string why = metadata::WhyItLeadsNothing(image, self->id);
-  log_.Info("{}", why.empty() ? "this broker serves again" : why);
+  log_.Info("{}",
+            why.empty() ? "this broker is back in service and can lead partitions again" : why);
 }
 
 Status BrokerLifecycle::OnRefused(BrokerId by, const std::string& why, const metadata::Image& image,
@@ -35,7 +37,7 @@ Status BrokerLifecycle::OnRefused(BrokerId by, const std::string& why, const met
   // Whoever waits to join is refused until it is let in.
   if (decommissioned_ || !known_) return {};
   if (!exclusion_.OnRefused(by, metadata::BrokersOf(image.metadata_group.voters), now)) return {};
-  return Fail(ErrorCode::kFenced, "the cluster goes on without this broker: " + why,
+  return Fail(ErrorCode::kFenced, "this broker is excluded from the cluster: " + why,
               "data directory");
 }
 

@@ -17,21 +17,23 @@ constexpr Duration kJoinTimeout = std::chrono::seconds(2);
 }  // namespace
 
 void Joiner::Serve(raft::Calls& calls, std::function<metadata::ImagePtr()> image) {
-  calls.SetHandler(
-      std::to_underlying(CallKind::kWhoAmI),
-      [image = std::move(image)](BrokerId, const raft::Call& call, Done<Slice> answer) {
-        LeReader in(call.payload.bytes());
-        const BrokerId broker{in.Int<std::int32_t>()};
-        Uuid directory;
-        const Bytes bytes = in.Take(directory.bytes.size());
-        if (!in.ok() || in.left() != 0)
-          return answer(Fail(ErrorCode::kCorruption, "a broker and its directory are expected"));
-        std::memcpy(directory.bytes.data(), bytes.data(), directory.bytes.size());
-        const raft::ReplicaId replica = metadata::MetadataReplicaFor(*image(), broker, directory);
-        if (!replica.valid())
-          return answer(Fail(ErrorCode::kUnavailable, "no replica is placed there yet"));
-        answer(Slice::CopyOf(LeWriter().Int(replica.incarnation.value).Take()));
-      });
+  calls.SetHandler(std::to_underlying(CallKind::kWhoAmI), [image = std::move(image)](
+                                                              BrokerId, const raft::Call& call,
+                                                              Done<Slice> answer) {
+    LeReader in(call.payload.bytes());
+    const BrokerId broker{in.Int<std::int32_t>()};
+    Uuid directory;
+    const Bytes bytes = in.Take(directory.bytes.size());
+    if (!in.ok() || in.left() != 0)
+      return answer(Fail(ErrorCode::kCorruption,
+                         "malformed join request: expected a broker id and a data directory id"));
+    std::memcpy(directory.bytes.data(), bytes.data(), directory.bytes.size());
+    const raft::ReplicaId replica = metadata::MetadataReplicaFor(*image(), broker, directory);
+    if (!replica.valid())
+      return answer(Fail(ErrorCode::kUnavailable,
+                         "no metadata replica is assigned to the joining broker yet"));
+    answer(Slice::CopyOf(LeWriter().Int(replica.incarnation.value).Take()));
+  });
 }
 
 void Joiner::ServeStrangers(raft::Calls& calls, Introduction introduction) {
@@ -50,8 +52,8 @@ void Joiner::ServeStrangers(raft::Calls& calls, Introduction introduction) {
 
 void Joiner::Start() {
   environment_.log.Info(
-      "this directory joins as broker {}; unless the cluster knows of it, it waits for `{}` on the "
-      "machine of a broker that is alive",
+      "requesting to join the cluster as broker {}; if it has not been admitted yet, run `{}` on "
+      "the machine of a running broker",
       environment_.self.value, environment_.command);
   Ask();
 }
@@ -79,7 +81,7 @@ void Joiner::OnAnswer(const Result<Slice>& answer) {
   if (!in.ok() || in.left() != 0 || replica.incarnation == Incarnation{}) return;
   done_ = true;
   scope_.Cancel(timer_);
-  environment_.log.Info("joining the metadata group as {}", replica.Describe());
+  environment_.log.Info("joining the metadata quorum as replica {}", replica.Describe());
   environment_.placed(replica);
 }
 

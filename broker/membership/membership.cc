@@ -66,7 +66,8 @@ void ClusterMembership::Register() {
         const ErrorCode code = answer.error().code;
         // Nobody to ask yet: the timer asks again.
         if (code == ErrorCode::kTimedOut || code == ErrorCode::kUnavailable) return;
-        environment_.log.Warn("registration was refused: {}", answer.error().Describe());
+        environment_.log.Warn("the controller rejected this broker's registration: {}",
+                              answer.error().Describe());
       }));
 }
 
@@ -93,7 +94,8 @@ bool ClusterMembership::KnowsLeaders() {
     if (!live.contains(peer.id) || peer.last_beat_ms >= 0) continue;
     if (now - *leaders_awaited_since_ < kLeadersPatience) return false;
     environment_.log.Warn(
-        "broker {} is live and was not heard of here for {} s: clients are served without its word",
+        "broker {} is live but has not reported to this broker for {} s; serving clients without "
+        "knowing which partitions it leads; check the network between the two",
         peer.id.value, kLeadersPatience.count());
   }
   knows_leaders_ = true;

@@ -31,7 +31,7 @@ void PeerAdmission::OnBrokersChanged(const metadata::Image& image) {
     if (environment_.groups.peers().IsLive(peer)) {
       environment_.log.Write(
           gone ? LogLevel::kInfo : LogLevel::kError,
-          fmt::format("the streams with broker {} are closed: {}", peer.value, why.Describe()));
+          fmt::format("closed the connections to broker {}: {}", peer.value, why.Describe()));
     }
     for (const raft::Lane lane : {raft::Lane::kLiveness, raft::Lane::kData, raft::Lane::kCatchUp})
       environment_.transport.Reset(peer, lane);
@@ -56,12 +56,11 @@ Status PeerAdmission::CheckStranger(const metadata::DirectoryClaim& claim,
   }
   join_requests_.Heard({.broker = claim.broker, .directory = claim.directory},
                        environment_.loop.Now());
-  return Fail(
-      ErrorCode::kFenced,
-      fmt::format("broker {} is not of this cluster, and asks to join with directory {}. If "
-                  "it is to: `{}`",
-                  claim.broker.value, claim.directory.ToString(),
-                  metadata::AddCommand(claim.broker)));
+  return Fail(ErrorCode::kFenced,
+              fmt::format("broker {} is not a member of this cluster and is requesting to join "
+                          "with data directory {}. To admit it, run `{}`",
+                          claim.broker.value, claim.directory.ToString(),
+                          metadata::AddCommand(claim.broker)));
 }
 
 // Whether a broker that says hello is who the image knows. One that is not is remembered: it may

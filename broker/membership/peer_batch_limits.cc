@@ -31,8 +31,9 @@ std::optional<std::size_t> PeerBatchLimits::Of(BrokerId peer) const {
 void PeerBatchLimits::Load() {
   const auto pairs = environment_.kv.Scan(kBatchLimitPrefix);
   if (!pairs) {
-    return environment_.log.Warn("the batch limits of other brokers cannot be read: {}",
-                                 pairs.error().Describe());
+    return environment_.log.Warn(
+        "cannot read the other brokers' batch size limits from the local store: {}",
+        pairs.error().Describe());
   }
   for (const auto& [key, value] : *pairs) {
     LeReader in(AsBytes(value));
@@ -70,7 +71,7 @@ void PeerBatchLimits::Take(BrokerId peer, std::size_t bytes) {
             LeWriter().Int(kLimitFormat).Int(peer.value).Int(std::uint64_t{bytes}).Take());
   auto written = scope_.Guard([this, peer](const Status& status) {
     if (status) return;
-    environment_.log.Warn("the batch limit of broker {} is not on disk: {}", peer.value,
+    environment_.log.Warn("cannot save the batch size limit of broker {} to disk: {}", peer.value,
                           status.error().Describe());
   });
   environment_.kv.Apply(std::move(batch), Durability::kSynced, std::move(written));

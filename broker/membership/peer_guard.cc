@@ -38,14 +38,13 @@ Status CheckJournal(const RememberedPeer& seen, const metadata::DirectoryClaim& 
   });
   if (life == claim.lives.end()) return {};
   if (life->journal_end.value_or(seen.acknowledged) >= seen.acknowledged) return {};
-  return Fail(
-      ErrorCode::kFenced,
-      fmt::format("the journal of broker {} ends at group commit {} of boot epoch {}, and it "
-                  "had acknowledged up to {}: its directory is an older copy, or its disk "
-                  "lost what it had made durable{}",
-                  claim.broker.value, *life->journal_end, life->boot_epoch, seen.acknowledged,
-                  metadata::ReplaceAdvice(claim.broker)),
-      "data directory");
+  return Fail(ErrorCode::kFenced,
+              fmt::format("the journal of broker {} ends at write {} of boot epoch {}, but the "
+                          "broker had acknowledged writes up to {}: its data directory is a stale "
+                          "copy, or its disk lost synced data{}",
+                          claim.broker.value, *life->journal_end, life->boot_epoch,
+                          seen.acknowledged, metadata::ReplaceAdvice(claim.broker)),
+              "data directory");
 }
 
 // Two directories that part behind a common life: the one that has more of it is the original, and
@@ -80,13 +79,16 @@ Status CheckAgainstMemory(const RememberedPeer& seen, const metadata::DirectoryC
 Status PeerGuard::Check(const raft::PeerHello& peer) {
   if (peer.cluster_id != self_.cluster_id) {
     return Fail(ErrorCode::kFenced,
-                fmt::format("broker {} is of cluster {}, this broker of {}", peer.broker.value,
-                            peer.cluster_id, self_.cluster_id));
+                fmt::format("broker {} belongs to cluster {}, but this broker belongs to cluster "
+                            "{}; check the peer addresses and data directories",
+                            peer.broker.value, peer.cluster_id, self_.cluster_id));
   }
   if (peer.broker == self_.broker) {
-    return Fail(ErrorCode::kFenced,
-                fmt::format("another process says that it is broker {}, which this one is",
-                            peer.broker.value));
+    return Fail(
+        ErrorCode::kFenced,
+        fmt::format(
+            "another process is using this broker's id {}; give each broker a unique node_id",
+            peer.broker.value));
   }
   const metadata::DirectoryClaim claim = ClaimOf(peer);
   KRONIKA_TRY(known_(claim));
@@ -98,8 +100,8 @@ Status PeerGuard::Check(const raft::PeerHello& peer) {
     if (later_life && speaks_(peer.broker)) {
       return Fail(
           ErrorCode::kFenced,
-          fmt::format("broker {} comes with boot epoch {} while another process of it speaks, "
-                      "with boot epoch {}: its directory was copied",
+          fmt::format("broker {} connected with boot epoch {} while another process with that id "
+                      "is running with boot epoch {}: its data directory was copied; stop the copy",
                       peer.broker.value, peer.boot_epoch, seen->claim.boot_epoch));
     }
   }

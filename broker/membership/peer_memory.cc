@@ -45,7 +45,7 @@ Result<RememberedPeer> DecodePeer(std::string_view value) {
     claim.lives = std::move(*lives);
     return out;
   }
-  return Fail(ErrorCode::kCorruption, "what is remembered of a peer is malformed", "store");
+  return Fail(ErrorCode::kCorruption, "the saved state of another broker is malformed", "store");
 }
 
 Status PeerMemory::Load() {
@@ -103,7 +103,7 @@ void PeerMemory::Write() {
   if (batch.empty()) return;
   kv_.Apply(std::move(batch), Durability::kSynced, scope_.Guard([this](Status written) {
     if (written) return;
-    log_.Warn("what this broker remembers of others is not on disk: {}",
+    log_.Warn("cannot save the last known state of the other brokers to disk: {}",
               written.error().Describe());
   }));
   if (std::exchange(timer_runs_, true)) return;

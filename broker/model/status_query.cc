@@ -71,9 +71,9 @@ Status CheckAfter(const StatusQuery& query) {
   const bool groups = query.only == std::vector<std::string>{"groups"};
   const bool consumer_groups = query.only == std::vector<std::string>{"consumer_groups"};
   if (!groups && !consumer_groups)
-    return Refuse("after: of which list? add only=groups or only=consumer_groups");
+    return Refuse("after: requires only=groups or only=consumer_groups");
   if (groups && !ParseNumber<std::uint64_t>(*query.after))
-    return Refuse("after: the id of a group is a number, not '" + *query.after + "'");
+    return Refuse("after: a numeric Raft group id is expected, not '" + *query.after + "'");
   return {};
 }
 
@@ -106,8 +106,8 @@ Result<StatusQuery> ParseStatusQuery(std::string_view target) {
   const std::string only = text("only").value_or("");
   for (const auto name : Split(only, ',')) {
     if (std::ranges::find(kMembers, name) == std::end(kMembers)) {
-      return Refuse(
-          fmt::format("only: there is no '{}'; there are {}", name, fmt::join(kMembers, ", ")));
+      return Refuse(fmt::format("only: unknown section '{}'; the valid sections are {}", name,
+                                fmt::join(kMembers, ", ")));
     }
     out.only.emplace_back(name);
   }

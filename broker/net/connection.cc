@@ -237,7 +237,7 @@ Result<std::optional<Slice>> Connection::NextFrame() {
     return Fail(ErrorCode::kUnsupported, std::string(kUnexpectedTls));
   if (before_login_ && std::cmp_greater(declared, limits_.login_bytes_max)) {
     return Fail(ErrorCode::kInvalidArgument,
-                fmt::format("a request before login has {} bytes, and {} are allowed "
+                fmt::format("a request before authentication has {} bytes, but the limit is {} "
                             "(sasl.server.max.receive.size)",
                             declared, limits_.login_bytes_max));
   }
@@ -281,7 +281,7 @@ void Connection::Complete(std::uint64_t number, Outcome outcome) {
   KRONIKA_CHECK(!slot.outcome.has_value());
   unanswered_bytes_ -= slot.request_bytes;
   if (outcome.kind == Outcome::Kind::kReply && TotalSize(outcome.bytes) > limits_.reply_bytes_max) {
-    outcome = Outcome::Close("an answer that fits into no frame");
+    outcome = Outcome::Close("the response exceeds the maximum response size");
   }
   if (outcome.kind == Outcome::Kind::kReply) {
     slot.reply_bytes = TotalSize(outcome.bytes);

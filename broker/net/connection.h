@@ -55,7 +55,7 @@ struct ConnectionLimits {
 
 // The reason that the stream is closed with, so that the listener can tell its operator.
 inline constexpr std::string_view kUnexpectedTls =
-    "the client speaks TLS, and this listener does not";
+    "the client uses TLS, but this listener does not";
 
 class Connection final : public RequestHolder, public std::enable_shared_from_this<Connection> {
  public:

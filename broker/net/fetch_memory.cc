@@ -68,7 +68,8 @@ bool FetchMemory::CloseStalled(Pool& pool) {
   const auto reader = lease.reader_;  // the lease may end with its connection
   lease.Release();
   ++closed_;
-  reader->close("it does not read the answer to its fetch, and other consumers wait for memory");
+  reader->close(
+      "the client is not reading its fetch response while other consumers are waiting for memory");
   return true;
 }
 

@@ -15,6 +15,7 @@
 #include "base/net/byte_stream.h"
 #include "base/net/socket_stream.h"
 #include "base/net/tls_handshake.h"
+#include "base/plural.h"
 #include "base/rarely.h"
 #include "broker/net/acceptor.h"
 
@@ -256,8 +257,8 @@ void TcpListener::OnAccepted(error_code error, tcp::socket socket) {
   if (!acceptor_.is_open()) return;
   if (error) {
     if (const auto times = failures_told_.Next(place_.loop->Now())) {
-      place_.log->Warn("listener {}: cannot accept ({}), {} times since this was last said",
-                       options_.name, error.message(), *times);
+      place_.log->Warn("listener {}: cannot accept a connection: {} ({} since last logged)",
+                       options_.name, error.message(), Plural(*times, "time"));
     }
     accept_timer_ = place_.loop->RunAfter(kAcceptPause, [this] { Accept(); });
     return;
@@ -277,7 +278,7 @@ void TcpListener::Admit(tcp::socket socket) {
   if (error) return;  // gone before it was looked at
   const std::string host = HostOf(remote.address());
   if (const Duration delay = sink_->ThrottleNewConnection(host); delay > Duration::zero()) {
-    NoteRefused(host, "its address connects faster than its quota connection_creation_rate allows");
+    NoteRefused(host, "this address exceeded its connection_creation_rate quota");
     return CloseAfter(delay, std::move(socket));
   }
   if (const std::string why = RefusalOf(host); !why.empty()) return NoteRefused(host, why);
@@ -318,7 +319,8 @@ void TcpListener::CloseAfter(Duration delay, tcp::socket socket) {
 std::string TcpListener::RefusalOf(const std::string& host) {
   const auto open_here = open_by_host_.find(host);
   if (open_here != open_by_host_.end() && open_here->second >= options_.connections_per_host_max)
-    return fmt::format("{} from there are open (max.connections.per.ip)", open_here->second);
+    return fmt::format("this address already has {} (max.connections.per.ip)",
+                       Plural(open_here->second, "open connection"));
   if (options_.protocol != SecurityProtocol::kPlaintext) {
     if (std::string why = place_.newcomers->Admit(host); !why.empty()) return why;
   }
@@ -326,13 +328,13 @@ std::string TcpListener::RefusalOf(const std::string& host) {
     return place_.newcomers != nullptr && place_.newcomers->MakeRoom(host, listener);
   };
   if (sessions_.size() >= options_.connections_max && !make_room(options_.name))
-    return fmt::format("{} are open (max.connections)", sessions_.size());
+    return fmt::format("the listener already has {} (max.connections)",
+                       Plural(sessions_.size(), "open connection"));
   const ClientDescriptors& descriptors = *place_.descriptors;
   if (descriptors.open >= descriptors.connections_max && !make_room({})) {
     return fmt::format(
-        "all {} that the limit of open files leaves for clients are open; raise its hard limit "
-        "(ulimit -Hn, LimitNOFILE=)",
-        descriptors.connections_max);
+        "the open file limit allows only {}; raise the hard limit (ulimit -Hn, LimitNOFILE=)",
+        Plural(descriptors.connections_max, "client connection"));
   }
   return "";
 }
@@ -341,9 +343,8 @@ void TcpListener::NoteRefused(std::string_view host, std::string_view why) {
   ++stats_.refused;
   const auto times = refusals_told_.Next(place_.loop->Now());
   if (!times) return;
-  place_.log->Warn(
-      "listener {}: a client connection from {} is refused, {} since this was last said: {}",
-      options_.name, host, *times, why);
+  place_.log->Warn("listener {}: rejected a client connection from {} ({} since last logged): {}",
+                   options_.name, host, Plural(*times, "time"), why);
 }
 
 void TcpListener::Moved(Session& session, std::uint64_t bytes_in, std::uint64_t bytes_out) {
@@ -372,19 +373,19 @@ void TcpListener::NoteTrouble(const Session& session, Trouble trouble, std::stri
   const std::string advice =
       trouble != Trouble::kWrongProtocol
           ? ""
-          : fmt::format("; at this port it needs security.protocol={}", Name(options_.protocol));
-  place_.log->Warn(
-      "listener {}: the connection from {} is closed, {} since this was last said: {}{}",
-      options_.name, session.peer().address, *times, why, advice);
+          : fmt::format("; clients of this listener need security.protocol={}",
+                        Name(options_.protocol));
+  place_.log->Warn("listener {}: closed the connection from {} ({} since last logged): {}{}",
+                   options_.name, session.peer().address, Plural(*times, "time"), why, advice);
 }
 
 void TcpListener::NoteMalformed(const Session& session, std::string_view why) {
   const auto times = malformed_told_.Next(place_.loop->Now());
   if (!times) return;
   place_.log->Info(
-      "listener {}: the connection from {} is closed for a malformed request, {} since this was "
-      "last said: {}",
-      options_.name, session.peer().address, *times, why);
+      "listener {}: closed the connection from {} after a malformed request ({} since last "
+      "logged): {}",
+      options_.name, session.peer().address, Plural(*times, "time"), why);
 }
 
 void TcpListener::NoteHandshake(const Session& session, const Status& outcome) {
@@ -397,7 +398,7 @@ void TcpListener::NoteHandshake(const Session& session, const Status& outcome) {
   ++stats_.handshakes_failed;
   NoteClosed(session, error.text);
   if (error.code == ErrorCode::kUnsupported)
-    return NoteTrouble(session, Trouble::kWrongProtocol, "the client does not speak TLS");
+    return NoteTrouble(session, Trouble::kWrongProtocol, "the client does not use TLS");
   if (options_.client_auth != ClientAuth::kNone && place_.login_failed)
     place_.login_failed(session.peer(), error.text);
   if (error.code == ErrorCode::kNotFound)

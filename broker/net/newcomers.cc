@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "base/plural.h"
+
 namespace kronika::broker::net {
 
 std::size_t Newcomers::CountOf(const std::string& host) const {
@@ -12,24 +14,28 @@ std::size_t Newcomers::CountOf(const std::string& host) const {
 
 std::string Newcomers::Admit(const std::string& host) {
   if (CountOf(host) >= limits_.per_host_max)
-    return fmt::format("{} from there have not logged in yet (logins_per_address)", CountOf(host));
+    return fmt::format("this address already has {} (logins_per_address)",
+                       Plural(CountOf(host), "unauthenticated connection"));
   if (loop_->Now() >= second_ends_) {
     second_ends_ = loop_->Now() + std::chrono::seconds(1);
     begun_this_second_.clear();
   }
   if (++begun_this_second_[host] > limits_.rate_per_host_max)
-    return fmt::format("{} came from there in this second (login_rate_per_address)",
-                       limits_.rate_per_host_max);
+    return fmt::format("this address opened more than {} in one second (login_rate_per_address)",
+                       Plural(limits_.rate_per_host_max, "connection"));
   if (stats_.open >= limits_.total_max && !MakeRoom(host))
-    return fmt::format("{} connections have not logged in yet", stats_.open);
+    return fmt::format("the broker has reached its limit of {}",
+                       Plural(stats_.open, "unauthenticated connection"));
   return "";
 }
 
 void Newcomers::Add(const Peer& peer, Close close) {
   const TimerId timer = loop_->RunAfter(limits_.time_max, [this, close] {
     ++stats_.timed_out;
-    close(fmt::format("it did not finish handshake and login in {} s (login_timeout_seconds)",
-                      limits_.time_max / std::chrono::seconds(1)));
+    close(
+        fmt::format("the client did not complete the handshake and authentication within {} s "
+                    "(login_timeout_seconds)",
+                    limits_.time_max / std::chrono::seconds(1)));
   });
   OfHost& own = by_host_[peer.host];
   if (!own.empty()) ranking_.erase(RankOf(own));
@@ -59,7 +65,9 @@ bool Newcomers::MakeRoom(const std::string& host, std::string_view listener) {
   if (most.size() <= CountOf(host) || (!listener.empty() && oldest.listener != listener))
     return false;
   ++stats_.displaced;
-  oldest.close("it has not logged in, and a client from another address needs its place");
+  oldest.close(
+      "a connection limit was reached, so this unauthenticated connection was dropped for a client "
+      "from another address");
   return true;
 }
 

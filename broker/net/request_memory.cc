@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/plural.h"
 
 namespace kronika::broker::net {
 namespace {
@@ -104,12 +105,12 @@ void RequestMemory::Close(RequestAccount& account) {
   ++closed_;
   const Peer& peer = account.holder_->peer();
   const std::string why = fmt::format(
-      "it sent {} bytes in {} s of a request of which {} bytes are here, while others wait for "
-      "memory (queued.max.request.bytes: {})",
-      account.arrived_,
+      "the client sent only {} in {} s of an incomplete request ({} buffered) while other clients "
+      "were waiting for memory (queued.max.request.bytes: {})",
+      Plural(account.arrived_, "byte"),
       account.silent_looks_ * options_.silence_max / kLooks / std::chrono::seconds(1),
-      account.holding_.begun, options_.bytes_max + options_.reserve_bytes);
-  log_->Warn("connection {} from {} is closed: {}", peer.id, peer.address, why);
+      Plural(account.holding_.begun, "byte"), options_.bytes_max + options_.reserve_bytes);
+  log_->Warn("closed connection {} from {}: {}", peer.id, peer.address, why);
   account.holder_->OnSilent(why);
 }
 

@@ -24,69 +24,73 @@ using admin::MetricFamily;
 using admin::MetricType;
 
 constexpr MetricFamily kBuild{"kronika_build_info", MetricType::kGauge,
-                              "Always 1; the labels say which program runs."};
+                              "Always 1; the labels give the broker's version and commit."};
 constexpr MetricFamily kGroups{"kronika_groups", MetricType::kGauge,
-                               "Raft groups with a replica here, by its role."};
+                               "Partition and metadata replicas on this broker, by Raft role."};
 constexpr MetricFamily kUnfit{"kronika_broker_unfit", MetricType::kGauge,
-                              "1 while this broker is unfit for the reason."};
+                              "1 while this broker is unfit to lead partitions, by reason."};
 constexpr MetricFamily kGained{"kronika_leaderships_gained_total", MetricType::kCounter,
-                               "Leaderships that replicas here gained, by how."};
+                               "Times that a replica on this broker became leader, by cause."};
 constexpr MetricFamily kHandedOver{"kronika_leaderships_handed_over_total", MetricType::kCounter,
-                                   "Leaderships that others took over from here, by why."};
-constexpr MetricFamily kPartitionsLeft{"kronika_catch_up_partitions_left", MetricType::kGauge,
-                                       "Partitions led here that the peer awaits an install of."};
+                                   "Leadership transfers to other brokers, by reason."};
+constexpr MetricFamily kPartitionsLeft{
+    "kronika_catch_up_partitions_left", MetricType::kGauge,
+    "Partitions led by this broker for which the peer needs a snapshot."};
 constexpr MetricFamily kBytesLeft{"kronika_catch_up_bytes_left", MetricType::kGauge,
-                                  "Bytes of them that are still to be sent."};
+                                  "Snapshot bytes that remain to be sent to the peer."};
 constexpr MetricFamily kSecondsLeft{"kronika_catch_up_seconds_left", MetricType::kGauge,
-                                    "How long that takes; -1: unknown, or producers are faster."};
+                                    "Estimated time until the peer catches up; -1 if unknown or if "
+                                    "it is not gaining on producers."};
 constexpr MetricFamily kConnected{"kronika_peer_connected", MetricType::kGauge,
-                                  "1 while the peer's liveness stream is up."};
+                                  "1 while the heartbeat connection to the peer broker is up."};
 constexpr MetricFamily kFramesIn{"kronika_peer_frames_received_total", MetricType::kCounter,
-                                 "Frames from the peer."};
+                                 "Network frames received from the peer broker."};
 constexpr MetricFamily kFramesOut{"kronika_peer_frames_sent_total", MetricType::kCounter,
-                                  "Frames to the peer."};
+                                  "Network frames sent to the peer broker."};
 constexpr MetricFamily kUndecodable{"kronika_peer_frames_undecodable_total", MetricType::kCounter,
-                                    "Frames from the peer that contradict their format."};
+                                    "Frames from the peer broker that could not be decoded."};
 constexpr MetricFamily kDamaged{"kronika_peer_frames_damaged_total", MetricType::kCounter,
                                 "Frames from the peer that did not match their checksum."};
-constexpr MetricFamily kMisdirected{"kronika_peer_messages_misdirected_total", MetricType::kCounter,
-                                    "Messages for a replica that should be known here and is not."};
-constexpr MetricFamily kNotYet{"kronika_peer_messages_not_yet_total", MetricType::kCounter,
-                               "Messages that were ahead of the metadata applied here."};
+constexpr MetricFamily kMisdirected{
+    "kronika_peer_messages_misdirected_total", MetricType::kCounter,
+    "Raft messages for a replica that is assigned to this broker but missing."};
+constexpr MetricFamily kNotYet{
+    "kronika_peer_messages_not_yet_total", MetricType::kCounter,
+    "Raft messages that arrived before this broker had the metadata for their replica."};
 
 constexpr MetricFamily kConsumerGroups{"kronika_consumer_groups", MetricType::kGauge,
                                        "Consumer groups that this broker coordinates."};
 constexpr MetricFamily kMembers{"kronika_consumer_group_members", MetricType::kGauge,
                                 "Members of a consumer group that this broker coordinates."};
 constexpr MetricFamily kLag{"kronika_consumer_group_lag", MetricType::kGauge,
-                            "Records behind a consumer group's committed offsets."};
+                            "Lag of a consumer group in records, summed over partitions."};
 constexpr MetricFamily kLagMax{"kronika_consumer_group_lag_max", MetricType::kGauge,
-                               "The same, of the partition that has the most."};
+                               "Largest lag of a consumer group on one partition, in records."};
 constexpr MetricFamily kLagAge{"kronika_consumer_group_lag_age_seconds", MetricType::kGauge,
-                               "Since the oldest high watermark in it was told."};
+                               "Age of the oldest high watermark used for the group's lag."};
 
 constexpr MetricFamily kDecisions{"kronika_transactions_total", MetricType::kCounter,
-                                  "Transactions that were decided here, by outcome."};
+                                  "Transactions ended by this coordinator, by outcome."};
 
 void CollectTransactions(admin::MetricsText& out, const Transactions& transactions) {
   const TransactionGauges gauges = transactions.Gauges();
   out.Gauge("kronika_transactional_ids", gauges.ids,
             "Transactional ids that this broker coordinates.");
   out.Gauge("kronika_transactions_open", gauges.open,
-            "Their transactions that are ongoing or lack markers.");
+            "Transactions of this coordinator that are ongoing or still writing markers.");
   out.Gauge("kronika_transaction_oldest_seconds", static_cast<double>(gauges.oldest_ms) / 1000,
             "Age of the oldest open transaction.");
   out.Gauge("kronika_transaction_overdue_seconds", static_cast<double>(gauges.overdue_ms) / 1000,
-            "Longest time that one is open after its decision or timeout.");
+            "Longest time that a transaction has stayed open after its commit, abort or timeout.");
   out.Gauge("kronika_transaction_markers_pending", gauges.markers_pending,
-            "Markers that their partitions have not acknowledged.");
+            "Transaction markers that partition leaders have not acknowledged yet.");
   const TransactionCounters& counters = transactions.counters();
   out.Family(kDecisions);
   out.Sample({{"outcome", "commit"}}, static_cast<double>(counters.commits));
   out.Sample({{"outcome", "abort"}}, static_cast<double>(counters.aborts - counters.timeouts));
   out.Sample({{"outcome", "timeout"}}, static_cast<double>(counters.timeouts));
   out.Counter("kronika_transaction_decisions_resumed_total", counters.resumed,
-              "Decisions of earlier coordinators whose markers were sent again.");
+              "Commits and aborts that were resumed after a change of transaction coordinator.");
 }
 
 using ConsumerGroups = std::vector<admin::ConsumerGroupSummary>;
@@ -126,13 +130,13 @@ void CollectConsumerGroups(admin::MetricsText& out, const ConsumerGroups& groups
 
 void CollectCoordinators(admin::MetricsText& out, const CoordinatorCounters& counters) {
   out.Counter("kronika_consumer_group_commits_total", counters.commits,
-              "Commits of consumer groups.");
+              "Offset commits by consumer groups.");
   out.Counter("kronika_consumer_group_generations_total", counters.generations,
-              "Rebalances that were completed.");
+              "Completed consumer group rebalances.");
   out.Counter("kronika_consumer_group_members_expired_total", counters.expired_members,
-              "Members that were silent for their session timeout.");
+              "Group members removed because their session timed out.");
   out.Counter("kronika_consumer_group_offsets_expired_total", counters.expired_offsets,
-              "Committed offsets that nobody needed any more.");
+              "Committed offsets removed because they expired.");
 }
 
 template <class Value>
@@ -169,22 +173,21 @@ void CollectCatchUps(admin::MetricsText& out, const std::vector<raft::PeerSnapsh
 
 void CollectJournal(admin::MetricsText& out, const wal::JournalStatus& journal) {
   out.Counter("kronika_journal_commits_total", journal.commits,
-              "Group commits of the journal; as many syncs.");
+              "Batched writes to the journal (write-ahead log), with one disk sync each.");
   out.Counter("kronika_journal_bytes_written_total", journal.bytes_written,
-              "Bytes written to the journal.");
+              "Bytes written to the journal (write-ahead log).");
   out.Counter("kronika_journal_bytes_referenced_total", journal.bytes_referenced,
-              "Bytes of batches that were written once: the journal refers to their segment.");
+              "Bytes written directly to segments, with only a reference in the journal.");
   out.Counter("kronika_journal_segment_timeouts_total", journal.run_timeouts,
-              "Times that a segment took over 1 s, so that the journal took the batches.");
+              "Direct segment writes that took over 1 s and fell back to the journal.");
   out.Counter("kronika_journal_files_recycled_total", journal.files_recycled,
-              "Journal files that were freed to be written again.");
-  out.Gauge("kronika_journal_files", journal.files, "Journal files.");
-  out.Gauge("kronika_journal_files_free", journal.files_free,
-            "Journal files that hold nothing that is needed.");
+              "Journal files freed for reuse.");
+  out.Gauge("kronika_journal_files", journal.files, "Number of journal (write-ahead log) files.");
+  out.Gauge("kronika_journal_files_free", journal.files_free, "Journal files available for reuse.");
   out.Gauge("kronika_journal_bytes_unreleased", journal.bytes_unreleased,
-            "Bytes of entries that only the journal holds yet.");
+            "Bytes in the journal that a checkpoint has not released yet.");
   out.Gauge("kronika_journal_writes_waiting", journal.writes_waiting,
-            "Writes that wait for the next group commit.");
+            "Writes waiting for the next journal sync.");
 }
 
 void CollectLeaderships(admin::MetricsText& out, const raft::LeadershipCounters& gained,
@@ -200,7 +203,7 @@ void CollectLeaderships(admin::MetricsText& out, const raft::LeadershipCounters&
                static_cast<double>(transfers.completed[std::to_underlying(reason)]));
   }
   out.Counter("kronika_leadership_transfers_failed_total", transfers.failed,
-              "Transfers of leadership from here that were given up.");
+              "Failed leadership transfers from this broker.");
 }
 
 void CollectFitness(admin::MetricsText& out, UnfitReasons own) {
@@ -210,64 +213,68 @@ void CollectFitness(admin::MetricsText& out, UnfitReasons own) {
 }
 
 void CollectCompaction(admin::MetricsText& out, const CompactionCounters& counters) {
-  out.Gauge("kronika_compaction_running", counters.running ? 1 : 0, "1 while a log is compacted.");
+  out.Gauge("kronika_compaction_running", counters.running ? 1 : 0,
+            "1 while log compaction is running.");
   out.Counter("kronika_compaction_passes_total", counters.passes,
-              "Passes of compaction over a log that were completed.");
-  out.Counter("kronika_compaction_failed_total", counters.failed,
-              "Passes of compaction that were given up.");
+              "Completed log compaction passes.");
+  out.Counter("kronika_compaction_failed_total", counters.failed, "Failed log compaction passes.");
   out.Counter("kronika_compaction_bytes_read_total", counters.bytes_read,
-              "Bytes of the segments that compaction went through.");
+              "Segment bytes read by log compaction.");
   out.Counter("kronika_compaction_bytes_kept_total", counters.bytes_kept,
-              "Bytes that it left of them.");
+              "Segment bytes retained by log compaction.");
   out.Counter("kronika_compaction_records_removed_total", counters.records_removed,
-              "Records that it took out.");
+              "Records removed by log compaction.");
 }
 
 void CollectReplicas(admin::MetricsText& out, Broker& broker) {
   out.Gauge("kronika_replicas_fenced", broker.replicas().fenced().size(),
-            "Replicas that are out of use because their data is damaged.");
+            "Replicas taken offline because their data is corrupt or missing.");
   out.Counter("kronika_replicas_repaired_total", broker.repairs().completed(),
-              "Damaged replicas that were copied anew and vote again.");
+              "Corrupt replicas that were rebuilt from other replicas.");
   if (const ScrubParts* scrub = broker.scrub()) CollectScrubber(out, *scrub);
   out.Counter("kronika_produce_duplicates_total", broker.replicas().counters().duplicates,
-              "Retried batches that were answered from producer state.");
+              "Duplicate batches from idempotent producers that were not appended again.");
   out.Gauge("kronika_disk_low", broker.replicas().disk_low() ? 1 : 0,
-            "1 while producers are refused because the disk is nearly full.");
+            "1 while produce requests are rejected because disk space is low.");
   if (const auto& space = broker.disk().space()) {
     out.Gauge("kronika_disk_total_bytes", space->total_bytes, "Size of the data directory's disk.");
-    out.Gauge("kronika_disk_free_bytes", space->free_bytes, "What is free on it for the broker.");
+    out.Gauge("kronika_disk_free_bytes", space->free_bytes,
+              "Disk space available in the data directory.");
   }
   CollectCompaction(out, broker.replicas().compaction());
   const RetentionCounters& retention = broker.replicas().retention();
-  out.Counter("kronika_retention_segments_total", retention.segments,
-              "Segments that leaders here let go by retention.ms and retention.bytes.");
-  out.Counter("kronika_retention_bytes_total", retention.bytes, "Their bytes, in one replica.");
+  out.Counter(
+      "kronika_retention_segments_total", retention.segments,
+      "Segments deleted by retention.ms and retention.bytes in partitions led by this broker.");
+  out.Counter("kronika_retention_bytes_total", retention.bytes,
+              "Bytes deleted by retention, counted on the leader only.");
 }
 
 void CollectBalancer(admin::MetricsText& out, const BalanceCounters& counters) {
-  out.Counter("kronika_balance_moves_total", counters.moves, "Moves that the balancer began here.");
+  out.Counter("kronika_balance_moves_total", counters.moves,
+              "Partition reassignments started by the balancer on this broker.");
   out.Gauge("kronika_balance_moves_left", counters.plan.moves_left,
-            "Moves of the current plan that are under way or may begin.");
+            "Reassignments in the balancer's plan that are in progress or ready to start.");
   out.Gauge("kronika_balance_obstacles", counters.plan.obstacles,
-            "Reasons why the current plan cannot reach its goals.");
+            "Problems that block the balancer's plan; see `kronika cluster balance`.");
   out.Gauge("kronika_balance_waiting", counters.plan.waits ? 1 : 0,
-            "1 while the balancer is on, and has to wait.");
+            "1 while the balancer is enabled but waiting; see `kronika cluster balance`.");
 }
 
 void CollectInstalls(admin::MetricsText& out, Broker& broker) {
   const raft::InstallCounters& installs = broker.groups().snapshots().installs();
   out.Counter("kronika_installs_sent_total", installs.sent,
-              "Installs that a replica elsewhere took from here.");
+              "Snapshots sent successfully to replicas on other brokers.");
   out.Counter("kronika_installs_sent_partial_total", installs.sent_partial,
-              "Installs from here that had only what the replica lacked.");
+              "Snapshots sent that contained only the data that the replica was missing.");
   out.Counter("kronika_install_sent_bytes_total", installs.sent_bytes,
-              "Bytes of all installs from here.");
+              "Snapshot bytes sent to other brokers.");
   out.Counter("kronika_move_bytes_sent_total", broker.groups().snapshots().moved_bytes(),
-              "Bytes that went from here to replicas that were being added.");
+              "Bytes sent to new replicas during partition reassignments.");
   out.Counter("kronika_installs_received_total", installs.received,
-              "Installs that a replica here took.");
+              "Snapshots received and applied by replicas on this broker.");
   out.Counter("kronika_installs_failed_total", installs.failed,
-              "Installs from here that ended before their end.");
+              "Failed snapshot transfers from this broker.");
 }
 
 // The controller says who is alive. Without one its last word grows old, and this broker goes by
@@ -367,25 +374,26 @@ admin::HttpAnswer BrokerSource::Metrics() const {
   out.Sample({{"version", version_}, {"commit", commit_}}, 1);
   out.Gauge("kronika_broker_id", id_.value, "This broker's node_id.");
   if (server_ != nullptr) server_->Collect(out);
-  out.Gauge("kronika_ready", Ready().ready ? 1 : 0, "1 while clients are served.");
+  out.Gauge("kronika_ready", Ready().ready ? 1 : 0,
+            "1 while the broker is ready to serve clients.");
   if (!running()) return admin::MetricsAnswer(std::move(out));
   const admin::BrokerStatus status = Overview();
   out.Gauge("kronika_controller_id", status.controller.value,
-            "The broker that leads the metadata group; -1: unknown here.");
+            "Id of the active controller, or -1 if this broker knows none.");
   out.Gauge("kronika_is_controller", status.controller == id_ ? 1 : 0,
-            "1 while this broker leads the metadata group.");
+            "1 while this broker is the active controller.");
   out.Gauge("kronika_brokers_listed", status.brokers.size(),
-            "Brokers that this one lists to clients.");
+            "Brokers listed in this broker's Metadata responses.");
   CollectJournal(out, broker_->journal().status());
   out.Counter("kronika_checkpoints_total", status.checkpoints.completed,
-              "Checkpoints that were completed.");
+              "Completed checkpoints, which flush replica state and free journal space.");
   out.Counter("kronika_checkpoints_given_up_total", status.checkpoints.given_up,
-              "Checkpoints of which a step failed.");
+              "Checkpoints that were aborted because a step failed.");
   CollectReplicas(out, *broker_);
   out.Gauge("kronika_tail_cache_bytes", broker_->replicas().tail_cache_bytes(),
-            "Memory of the newest records of all partitions.");
+            "Memory used to cache the newest records of all partitions.");
   out.Gauge("kronika_share_read_bytes", broker_->share_parts().for_partitions.window_bytes,
-            "Memory of records that were read ahead for share groups.");
+            "Memory used by records that were read ahead for share groups.");
   CollectHealthWarnings(out, *broker_);
   CollectLeaderships(out, broker_->groups().leaderships_gained(), broker_->transfers().counters());
   CollectFitness(out, broker_->fitness().own());

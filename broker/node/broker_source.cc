@@ -69,10 +69,13 @@ admin::HttpAnswer AnswerOf(const Status& outcome) {
 }
 
 Status TakePart(std::string& plan, const admin::RecoveryRequest& request, bool held) {
-  if (!held) return Fail(ErrorCode::kInvalidArgument, "this broker is not held");
+  if (!held)
+    return Fail(ErrorCode::kInvalidArgument,
+                "this broker is not quarantined for recovery: run `kronika cluster recover` again");
   if (request.position == 0) plan.clear();
   if (request.position != plan.size() || plan.size() + request.bytes.size() > kPlanBytesMax)
-    return Fail(ErrorCode::kInvalidArgument, "the plan's parts are out of order, or too many");
+    return Fail(ErrorCode::kInvalidArgument,
+                "the recovery plan is too large, or its parts arrived out of order");
   plan += request.bytes;
   return {};
 }
@@ -136,9 +139,9 @@ admin::HttpAnswer BrokerSource::CanStop(BrokerId broker, const metadata::Caller&
   if (const admin::Readiness now = Ready(); !now.ready)
     return {.status = 503, .body = "this broker is not ready: " + now.reason + "\n"};
   if (!broker_->Image()->FindBroker(broker)) {
-    return {.status = 404,
-            .body = fmt::format("there is no broker {}; `kronika broker list` names them\n",
-                                broker.value)};
+    return {
+        .status = 404,
+        .body = fmt::format("there is no broker {}; see `kronika broker list`\n", broker.value)};
   }
   return {.later = [this, broker, caller](admin::Tell tell) {
     broker_->admin().Call<op::DescribeQuorum>(
@@ -203,18 +206,19 @@ admin::HttpAnswer BrokerSource::Describe(const admin::StatusQuery& query) const 
 }
 
 admin::HttpAnswer BrokerSource::FoundingText() const {
-  if (!running()) return {.status = 503, .body = "not while starting\n"};
+  if (!running()) return {.status = 503, .body = "this broker is still starting; retry shortly\n"};
   const auto text = metadata::FoundingTextOf(*broker_->Image());
   if (!text) return {.status = 503, .body = text.error().text + "\n"};
   return {.body = metadata::PrintFoundingText(*text)};
 }
 
 void BrokerSource::Brokers(Done<std::vector<admin::BrokerEntry>> done) const {
-  if (!running()) return done(Fail(ErrorCode::kUnavailable, "not while starting"));
+  if (!running())
+    return done(Fail(ErrorCode::kUnavailable, "this broker is still starting; retry shortly"));
   if (broker_->decommissioned()) {
     return done(
         Fail(ErrorCode::kUnavailable,
-             "this broker was decommissioned, and hears of the cluster no more: ask another one"));
+             "this broker was decommissioned and no longer receives metadata: use another broker"));
   }
   RunInSteps(broker_->loop(), answering_.watch(), "/v1/brokers",
              [&broker = *broker_, walk = PartitionWalk(*broker_->Image()), list = BrokerList(),
@@ -230,7 +234,7 @@ void BrokerSource::Brokers(Done<std::vector<admin::BrokerEntry>> done) const {
 
 admin::HttpAnswer BrokerSource::AddBroker(const AdditionRequest& request,
                                           const metadata::Caller& caller) const {
-  if (!running()) return {.status = 503, .body = "not while starting\n"};
+  if (!running()) return {.status = 503, .body = "this broker is still starting; retry shortly\n"};
   return {.later = [this, request, caller](admin::Tell tell) {
     broker_->admin().Call<op::AddBroker>(
         caller, request, broker_->loop().Now() + kPatience,
@@ -270,7 +274,7 @@ std::optional<admin::StateSummary> BrokerSource::StateOf(BrokerId broker) const 
 
 admin::HttpAnswer BrokerSource::ChangeState(const StateRequest& request,
                                             const metadata::Caller& caller) const {
-  if (!running()) return {.status = 503, .body = "not while starting\n"};
+  if (!running()) return {.status = 503, .body = "this broker is still starting; retry shortly\n"};
   return {.later = [this, request, caller](admin::Tell tell) {
     broker_->admin().Call<op::ChangeState>(
         caller, request, broker_->loop().Now() + kPatience,
@@ -283,7 +287,7 @@ admin::HttpAnswer BrokerSource::ChangeState(const StateRequest& request,
 
 admin::HttpAnswer BrokerSource::ReplaceBroker(const ReplacementRequest& request,
                                               const metadata::Caller& caller) const {
-  if (!running()) return {.status = 503, .body = "not while starting\n"};
+  if (!running()) return {.status = 503, .body = "this broker is still starting; retry shortly\n"};
   return {.later = [this, request, caller](admin::Tell tell) {
     broker_->admin().Call<op::ReplaceLostBroker>(
         caller, request, broker_->loop().Now() + kPatience,
@@ -293,8 +297,8 @@ admin::HttpAnswer BrokerSource::ReplaceBroker(const ReplacementRequest& request,
           if (answer) return tell({.body = "ok\n"});
           if (answer.error().code == ErrorCode::kUnsupported) {
             return tell({.status = 409,
-                         .body = "the controller runs a version that replaces a broker without "
-                                 "looking whether it is alive: upgrade every broker first\n"});
+                         .body = "the controller runs a release that does not check whether the "
+                                 "broker to replace is alive: upgrade every broker first\n"});
           }
           tell(Refusal(answer.error()));
         });
@@ -303,13 +307,13 @@ admin::HttpAnswer BrokerSource::ReplaceBroker(const ReplacementRequest& request,
 
 admin::HttpAnswer BrokerSource::Check(const admin::CheckRequest& request) const {
   if (!running() || stopping_)
-    return {.status = 503, .body = "this broker is starting or stopping: ask again\n"};
+    return {.status = 503, .body = "this broker is starting or stopping; retry later\n"};
   return AnswerCheck(request, *broker_->scrub(), broker_->leadership(), answering_.watch());
 }
 
 admin::HttpAnswer BrokerSource::Balance(const admin::BalanceRequest& request,
                                         const metadata::Caller& caller) const {
-  if (!running()) return {.status = 503, .body = "not while starting\n"};
+  if (!running()) return {.status = 503, .body = "this broker is still starting; retry shortly\n"};
   return {.later = [this, request, caller](const admin::Tell& tell) {
     const Instant deadline = broker_->loop().Now() + kPatience;
     const auto changed = [tell](const Result<Nothing>& done) {
@@ -353,7 +357,7 @@ admin::HttpAnswer BrokerSource::Storage(const admin::StorageRequest& request,
 admin::HttpAnswer BrokerSource::Recover(const admin::RecoveryRequest& request,
                                         const metadata::Caller& caller) const {
   if (!running() || stopping_)
-    return {.status = 503, .body = "this broker is starting or stopping: ask again\n"};
+    return {.status = 503, .body = "this broker is starting or stopping; retry later\n"};
   Survivor& survivor = broker_->survivor();
   const auto later = [&](std::string_view what, auto start) -> admin::HttpAnswer {
     broker_->audit().Write(
@@ -375,7 +379,8 @@ admin::HttpAnswer BrokerSource::Recover(const admin::RecoveryRequest& request,
     case admin::RecoveryRequest::Step::kPlan:
       return AnswerOf(TakePart(plan_, request, !survivor.WhyHeld().empty()));
     case admin::RecoveryRequest::Step::kBegin: {
-      if (plan_.empty()) return {.status = 409, .body = "no plan was given\n"};
+      if (plan_.empty())
+        return {.status = 409, .body = "no recovery plan was uploaded to this broker\n"};
       const auto first = DecodeImage(AsBytes(std::exchange(plan_, {})));
       if (!first) return AnswerOf(std::unexpected(first.error()));
       return later("asked to begin a generation", [&survivor, first = *first](Done<void> done) {

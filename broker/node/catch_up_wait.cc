@@ -105,7 +105,7 @@ void CatchUpWait::Judge() {
   } else if (!walked_) {
     return scope_.Post([this] { AskLeaders(); });
   } else if (VoteOf(environment_.self, image->metadata_group, *image) == Vote::kOfLostDisk) {
-    awaited_ = "waiting to vote on the metadata again";
+    awaited_ = "waiting to rejoin the metadata quorum as a voter";
   } else {
     return awaited_.clear();
   }

@@ -58,7 +58,8 @@ class CatchUpWait {
   std::map<PartitionId, Pending> batch_;
   std::size_t calls_open_ = 0;
   Duration unled_{};
-  std::string awaited_ = "comparing its replicas with their leaders";
+  std::string awaited_ =
+      "checking whether this broker's replicas have caught up with their leaders";
   Scope scope_{environment_.loop};
 };
 

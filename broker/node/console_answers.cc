@@ -51,7 +51,7 @@ void ConsoleAnswers::Answer(const ConsoleQuery& query, const Caller& caller,
     case kTopicSummaries:
       return InSteps(TopicSummaries(query.names, caller), std::move(done));
   }
-  done(Fail(ErrorCode::kUnsupported, "the query is of a later release"));
+  done(Fail(ErrorCode::kUnsupported, "this broker does not support the console query: upgrade it"));
 }
 
 bool ConsoleAnswers::MayDescribe(const Caller& caller, metadata::Resource resource) const {
@@ -67,8 +67,8 @@ Status ConsoleAnswers::RequireDescribe(const Caller& caller, metadata::Resource 
                                               {"resource_type", NameOf(resource.type)},
                                               {"resource", resource.name}});
   return Fail(ErrorCode::kDenied,
-              fmt::format("{} lacks the right DESCRIBE on a {} that this view covers; the broker's "
-                          "log names it, and `kronika acl add` gives the right",
+              fmt::format("{} has no DESCRIBE permission on a {} in this view; the broker's log "
+                          "names the resource, and `kronika acl add` grants access",
                           caller.principal, NameOf(resource.type)));
 }
 
@@ -83,9 +83,11 @@ Result<ConsoleRows> ConsoleAnswers::OfTopic(const std::string& name, const Calle
   const auto topic = broker_.Image()->FindTopic(name);
   if (!topic) return ConsoleRows{};
   if (const auto* series = sampler_.traffic().OfTopic(topic->id)) return RowsOf(*series);
-  return Fail(ErrorCode::kNotFound,
-              fmt::format("it has charts only of the first {} topics with traffic since its start",
-                          TopicTraffic::kTopicsMax));
+  return Fail(
+      ErrorCode::kNotFound,
+      fmt::format(
+          "the broker keeps charts only for the first {} topics that had traffic since it started",
+          TopicTraffic::kTopicsMax));
 }
 
 Result<ConsoleRows> ConsoleAnswers::OfGroup(const std::string& name, const Caller& caller) const {
@@ -135,7 +137,8 @@ ConsoleAnswers::Gather ConsoleAnswers::GroupsOfTopic(const std::string& topic,
       return true;
     };
     if (bytes <= kGroupListBytesMax) return walk.Step(broker_.CoordinatedHere(), visit);
-    return Fail(ErrorCode::kNotFound, "it has too many groups of this topic; see Consumer groups");
+    return Fail(ErrorCode::kNotFound,
+                "too many groups consume this topic to list them here; see Consumer groups");
   };
 }
 
@@ -192,12 +195,13 @@ void ConsoleAnswers::InSteps(Gather gather, Done<ConsoleRows> done) {
   auto step = [this, gather = std::move(gather), done = std::move(done),
                rows = ConsoleRows()]() mutable {
     const Result<bool> complete =
-        server_.serving() ? gather(rows) : Fail(ErrorCode::kUnavailable, "it serves no clients");
+        server_.serving() ? gather(rows)
+                          : Fail(ErrorCode::kUnavailable, "the broker is not serving clients");
     if (!complete) done(std::unexpected(complete.error()));
     if (complete && *complete) done(std::move(rows));
     return complete.value_or(true);
   };
-  RunInSteps(scope_, "a query of the console", std::move(step));
+  RunInSteps(scope_, "a console query", std::move(step));
 }
 
 }  // namespace kronika::broker

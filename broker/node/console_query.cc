@@ -40,7 +40,7 @@ Result<ConsoleQuery> DecodeConsoleQuery(const Slice& frame) {
   in.Take(sizeof kQueryKey);
   ConsoleQuery out{.kind = ConsoleQuery::Kind{in.Int<std::uint8_t>()}};
   payload_parts::GetList(in, out.names, [&] { return payload_parts::GetText(in); });
-  return payload_parts::Whole(in, std::move(out), "a query of the console");
+  return payload_parts::Whole(in, std::move(out), "a console query");
 }
 
 Result<ConsoleRows> DecodeConsoleRows(const Slice& frame) {
@@ -52,7 +52,7 @@ Result<ConsoleRows> DecodeConsoleRows(const Slice& frame) {
                            [&] { return std::bit_cast<double>(in.Int<std::uint64_t>()); });
     return row;
   });
-  return payload_parts::Whole(in, std::move(out), "an answer to the console");
+  return payload_parts::Whole(in, std::move(out), "a response to a console query");
 }
 
 }  // namespace kronika::broker

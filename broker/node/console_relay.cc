@@ -53,7 +53,8 @@ Result<RelayedRequest> Decode(Bytes bytes) {
   out.caller.super_user = in.Int<std::uint8_t>() == 1;
   out.listener = AsText(in.Blob());
   out.frame = Slice::CopyOf(in.Blob());
-  if (!in.ok()) return Fail(ErrorCode::kCorruption, "a malformed call: a request of the console");
+  if (!in.ok())
+    return Fail(ErrorCode::kCorruption, "another broker forwarded a malformed console request");
   return out;
 }
 
@@ -92,12 +93,14 @@ void ConsoleRelay::Ask(const HostPort& address, RelayedRequest request, Duration
 
 void ConsoleRelay::AnswerHere(RelayedRequest request, Done<Slice> done) {
   if (dispatcher_ == nullptr)
-    return done(Fail(ErrorCode::kUnavailable, "the broker serves no clients"));
+    return done(Fail(ErrorCode::kUnavailable, "the broker is not serving clients"));
   if (!IsRelayed(request.frame) && !IsConsoleQuery(request.frame))
     return done(Fail(ErrorCode::kUnsupported, "the console may not send this request"));
   if (broker_.Image()->rights == metadata::RightsMode::kEnforce && !request.caller.super_user &&
       !IsFreshEnough(broker_.MetadataAge()))
-    return done(Fail(ErrorCode::kUnavailable, "the broker's rights may be out of date"));
+    return done(Fail(ErrorCode::kUnavailable,
+                     "the broker cannot authorize the request because its ACLs may be out of date; "
+                     "check its connection to the controller"));
   if (IsConsoleQuery(request.frame)) return AnswerQuery(request, std::move(done));
   const auto peer = std::make_shared<const net::Peer>(net::Peer{.id = ++last_connection_,
                                                                 .address = request.caller.address,

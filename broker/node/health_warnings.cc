@@ -32,7 +32,7 @@ WarningLines FirstLines(const Broker& broker, const auto& by_partition, const au
   for (const auto& [key, value] : by_partition | std::views::take(kLinesPerKind))
     out.push_back(NameOfBroker(broker) + ": " + std::invoke(text, value));
   if (by_partition.size() > kLinesPerKind)
-    out.push_back(fmt::format("{}: {} partitions in all {}", NameOfBroker(broker),
+    out.push_back(fmt::format("{}: a total of {} partitions {}", NameOfBroker(broker),
                               by_partition.size(), rest));
   return out;
 }
@@ -47,7 +47,7 @@ WarningLines ObjectsLost(Broker& broker) {
   const auto& tiering = broker.bucket_parts().tiering;
   if (!tiering) return {};
   return FirstLines(broker, tiering->losses(), &Tiering::Loss::text,
-                    "have lost objects; `kronika cluster check` lists them");
+                    "have objects missing from the bucket; `kronika cluster check` lists them");
 }
 
 WarningLines UploadsFailing(Broker& broker) {
@@ -56,26 +56,27 @@ WarningLines UploadsFailing(Broker& broker) {
   const auto by_default = defaults.find(std::string(metadata::kRemoteStorageConfig));
   const bool has_tiered = by_default != defaults.end() && by_default->second == "true";
   if (!parts.owner && !NeedsBucket(*broker.Image(), {.has_tiered = has_tiered})) return {};
-  std::string why =
-      parts.owner ? parts.owner->LastingProblem() : "its node file has no storage_url";
+  std::string why = parts.owner ? parts.owner->LastingProblem()
+                                : "storage_url is not set in its node configuration file";
   if (why.empty()) why = parts.tiering->upload_problem();
   if (why.empty()) return {};
-  return {fmt::format(
-      "{} uploads nothing, so tiered records stay on the disks: {}; see `kronika storage status`",
-      NameOfBroker(broker), why)};
+  return {
+      fmt::format("{} cannot upload to the bucket, so tiered records stay on local disks: {}; see "
+                  "`kronika storage status`",
+                  NameOfBroker(broker), why)};
 }
 
 WarningLines BucketReadsFailing(Broker& broker) {
   const auto& tiering = broker.bucket_parts().tiering;
   const std::string why = tiering ? tiering->read_problem() : "";
   if (why.empty()) return {};
-  return {fmt::format("{} fails to read from the bucket: {}; see `kronika cluster check`",
+  return {fmt::format("{} cannot read from the bucket: {}; see `kronika cluster check`",
                       NameOfBroker(broker), why)};
 }
 
 WarningLines DeadLettersStuck(Broker& broker) {
   return FirstLines(broker, broker.share_parts().for_partitions.stuck_dead_letters, std::identity(),
-                    "have dead letters that wait; its log names their groups");
+                    "have undelivered dead letters; the broker's log names their share groups");
 }
 
 WarningLines MemoryOvercommitted(Broker& broker) {
@@ -148,11 +149,11 @@ HealthWarnings FindHealthWarnings(Broker& broker) {
 
 void CollectHealthWarnings(admin::MetricsText& out, Broker& broker) {
   out.Family({"kronika_health_warning", admin::MetricType::kGauge,
-              "1 while this broker reports a warning of that kind to cluster health."});
+              "1 while this broker reports a health warning, by kind."});
   for (const auto& [kind, find] : kWarningKinds)
     out.Sample({{"kind", kind}}, find(broker).empty() ? 0 : 1);
   out.Family({"kronika_deletions_paused", admin::MetricType::kGauge,
-              "1 while automatic deletions have been paused for some seconds, by the reason."});
+              "1 while retention and other automatic deletions stay paused, by reason."});
   const std::size_t doubt = std::to_underlying(broker.deletion_guard().lasting_doubt());
   for (std::size_t i = 0; i < kDoubtNames.size(); ++i)
     out.Sample({{"reason", kDoubtNames.at(i)}}, i == doubt ? 1 : 0);

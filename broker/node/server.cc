@@ -23,59 +23,59 @@ constexpr MetricFamily kOpen{"kronika_connections", MetricType::kGauge, "Open cl
 constexpr MetricFamily kAccepted{"kronika_connections_accepted_total", MetricType::kCounter,
                                  "Client connections accepted."};
 constexpr MetricFamily kRefused{"kronika_connections_refused_total", MetricType::kCounter,
-                                "Client connections refused because too many were open or new."};
+                                "Client connections rejected by a connection count or rate limit."};
 constexpr MetricFamily kClosed{
     "kronika_connections_closed_total", MetricType::kCounter,
-    "Client connections closed by the broker: malformed, unsupported, idle."};
+    "Client connections closed by the broker, such as for idleness or an invalid request."};
 constexpr MetricFamily kBytesIn{"kronika_client_bytes_received_total", MetricType::kCounter,
                                 "Bytes received from clients."};
 constexpr MetricFamily kBytesOut{"kronika_client_bytes_sent_total", MetricType::kCounter,
                                  "Bytes sent to clients."};
-constexpr MetricFamily kMemory{"kronika_request_memory_bytes", MetricType::kGauge,
-                               "Bytes of clients' requests that queued.max.request.bytes bounds."};
+constexpr MetricFamily kMemory{
+    "kronika_request_memory_bytes", MetricType::kGauge,
+    "Memory used by client requests; limited by queued.max.request.bytes."};
 constexpr MetricFamily kMemoryWaiting{"kronika_request_memory_waiting", MetricType::kGauge,
-                                      "Client connections that wait for memory to read into."};
+                                      "Client connections waiting for request memory."};
 constexpr MetricFamily kMemoryWaits{"kronika_request_memory_waits_total", MetricType::kCounter,
                                     "Times that a client connection had to wait for memory."};
-constexpr MetricFamily kMemoryClosed{
-    "kronika_request_memory_closed_total", MetricType::kCounter,
-    "Client connections closed because they began a request and sent no more, while others waited "
-    "for memory."};
+constexpr MetricFamily kMemoryClosed{"kronika_request_memory_closed_total", MetricType::kCounter,
+                                     "Client connections closed because they stalled in "
+                                     "mid-request while others were waiting for memory."};
 constexpr MetricFamily kDeferred{
     "kronika_requests_deferred_total", MetricType::kCounter,
-    "Requests that waited because their principal had used its share of the loop."};
+    "Requests delayed because their principal had used its fair share of processing time."};
 constexpr MetricFamily kRequests{"kronika_requests_total", MetricType::kCounter,
-                                 "Requests that a handler took, by API."};
+                                 "Client requests handled, by API."};
 constexpr MetricFamily kFetchSessions{"kronika_fetch_sessions", MetricType::kGauge,
-                                      "Sessions of consumers' incremental fetches."};
+                                      "Open incremental fetch sessions."};
 constexpr MetricFamily kFetchSessionPartitions{
     "kronika_fetch_session_partitions", MetricType::kGauge,
-    "Partitions that all fetch sessions name; 1,000,000 at most."};
+    "Partitions cached in all fetch sessions; the limit is 1,000,000."};
 constexpr MetricFamily kUnsupported{"kronika_requests_unsupported_total", MetricType::kCounter,
-                                    "Requests of an API or version that is not served."};
+                                    "Requests with an unsupported API key or version."};
 constexpr MetricFamily kMalformed{"kronika_requests_malformed_total", MetricType::kCounter,
-                                  "Requests that did not decode."};
+                                  "Requests that could not be decoded."};
 constexpr MetricFamily kHandshakes{"kronika_tls_handshakes_total", MetricType::kCounter,
                                    "TLS handshakes of clients, by listener and result."};
 constexpr MetricFamily kNewcomers{
     "kronika_connections_before_login", MetricType::kGauge,
-    "Client connections that have not finished TLS handshake and login."};
+    "Client connections that have not completed the TLS handshake and authentication."};
 constexpr MetricFamily kNewcomersClosed{
     "kronika_connections_closed_before_login_total", MetricType::kCounter,
-    "Client connections closed because their login took too long, or to make room."};
+    "Unauthenticated connections closed by a timeout or a connection limit."};
 constexpr MetricFamily kCryptoWaiting{
     "kronika_crypto_jobs_waiting", MetricType::kGauge,
-    "Steps of clients' handshakes and logins that wait for a thread."};
+    "TLS handshake and authentication steps waiting for a worker thread."};
 constexpr MetricFamily kCryptoRefused{
     "kronika_crypto_jobs_refused_total", MetricType::kCounter,
-    "Handshakes and logins given up because too many waited for a thread."};
+    "TLS handshakes and authentications rejected because the worker queue was full."};
 
 void CollectFetchMemory(admin::MetricsText& out, const net::FetchMemoryStats& stats) {
   out.Gauge("kronika_fetch_memory_bytes", stats.bytes,
-            "Memory of records that are being read or sent for fetches.");
-  out.Gauge("kronika_fetch_memory_waiting", stats.waiting, "Fetches that wait for memory.");
+            "Memory used by records that are being read or sent for fetch requests.");
+  out.Gauge("kronika_fetch_memory_waiting", stats.waiting, "Fetch requests waiting for memory.");
   out.Counter("kronika_fetch_memory_closed_total", stats.closed,
-              "Connections closed because they left an answer unread while fetches waited.");
+              "Connections closed for not reading a response while other fetches needed memory.");
 }
 
 }  // namespace

@@ -80,8 +80,8 @@ admin::HttpAnswer StopCheck::Write() {
                        fmt::join(missed_, ", "));
   if (lacks_replicas_) {
     out +=
-        "too few replicas to spare one: it takes three, and more than min.insync.replicas; see "
-        "`kronika broker add` and `kronika partition move`\n";
+        "too few replicas to take one offline: a partition needs at least three, and more than "
+        "min.insync.replicas; see `kronika broker add` and `kronika partition move`\n";
   }
   return {.status = 409, .body = std::move(out)};
 }

@@ -58,14 +58,16 @@ Status StoredState::Replay(wal::OpenedJournal& opened) {
   metadata_group_ = StartOf(kMetadataGroup, metadata_replica_ ? &*metadata_replica_ : nullptr,
                             found == replicas_.journal.end() ? nullptr : &found->second);
   const auto lost = [this](const std::string& why) {
-    return Fail(ErrorCode::kFenced, why + "; this directory cannot be used again" +
+    return Fail(ErrorCode::kFenced, why + "; this data directory cannot be used again" +
                                         metadata::ReplaceAdvice(self_.broker));
   };
   if (!damaged.empty()) return lost(damaged.begin()->second.Describe());
   if (replicas_.verdict.Concerns(kMetadataGroup))
-    return lost("the journal lost acknowledged records of the metadata group");
+    return lost("the journal lost acknowledged records of the cluster metadata");
   if (metadata_group_.from == StartsFrom::kContradiction)
-    return lost("the journal names an earlier replica of the metadata group");
+    return lost(
+        "the journal and the local store disagree: the journal belongs to an earlier metadata "
+        "replica");
   return {};
 }
 
@@ -83,21 +85,21 @@ void StoredState::CheckSegments(Files& segment_files, Done<void> done) {
   }
   const auto has_segments = [](const auto& item) { return !item.second.segments.empty(); };
   if (std::ranges::none_of(replicas_.manifests, has_segments)) return done({});
-  segment_files.List(
-      "", [this, expected = std::move(expected), done = std::move(done)](auto entries) mutable {
-        if (!entries) return done(std::unexpected(std::move(entries).error()));
-        auto& folders = replicas_.folders.emplace();
-        for (DirEntry& entry : *entries) folders.insert(std::move(entry.name));
-        const bool any = std::ranges::any_of(
-            expected, [&](const std::string& name) { return folders.contains(name); });
-        if (any || expected.empty()) return done({});
-        done(Fail(ErrorCode::kFenced,
-                  metadata::MissingPart(
-                      fmt::format("{} is not in the folder of the topics, nor any other partition",
-                                  *expected.begin()),
-                      self_.broker),
-                  "data directory"));
-      });
+  segment_files.List("", [this, expected = std::move(expected),
+                          done = std::move(done)](auto entries) mutable {
+    if (!entries) return done(std::unexpected(std::move(entries).error()));
+    auto& folders = replicas_.folders.emplace();
+    for (DirEntry& entry : *entries) folders.insert(std::move(entry.name));
+    const bool any = std::ranges::any_of(
+        expected, [&](const std::string& name) { return folders.contains(name); });
+    if (any || expected.empty()) return done({});
+    done(Fail(ErrorCode::kFenced,
+              metadata::MissingPart(
+                  fmt::format("the topics directory contains neither {} nor any other partition",
+                              *expected.begin()),
+                  self_.broker),
+              "data directory"));
+  });
 }
 
 }  // namespace kronika::broker

@@ -19,7 +19,7 @@ constexpr std::size_t kRecompressAheadBytes = std::size_t{16} << 20;
 
 AppendResult NoRoomForBatch() {
   return {.error = KafkaError::kNotEnoughReplicas,
-          .text = "the leader's journal has no room for the batch"};
+          .text = "the leader's journal (write-ahead log) has no space for the batch; retry"};
 }
 
 }  // namespace
@@ -73,8 +73,8 @@ std::optional<AppendResult> AppendQueue::TakeRecompressed(CheckedBatch& checked)
   return AppendResult{
       .error = KafkaError::kMessageTooLarge,
       .text =
-          "rewritten for compression.type or for its offset deltas, the batch is larger than "
-          "max.message.bytes or segment.bytes"};
+          "the batch is larger than max.message.bytes or segment.bytes after the broker rewrote it "
+          "to apply compression.type or correct its offset deltas"};
 }
 
 bool AppendQueue::TryAppend(CheckedBatch& checked) {

@@ -13,7 +13,8 @@ namespace {
 
 Result<bool> MoveLogStart(ReplicaLog& log, std::int64_t start, bool leads) {
   if (start > log.local()->end_offset())
-    return Fail(ErrorCode::kCorruption, "it moves the log's start beyond its end");
+    return Fail(ErrorCode::kCorruption,
+                "the entry moves the log start offset beyond the log end offset");
   if (KRONIKA_PLANTED("log-start-ignored")) return false;
   TrimShares(log, start, leads);
   log.SetStart(start);
@@ -22,7 +23,8 @@ Result<bool> MoveLogStart(ReplicaLog& log, std::int64_t start, bool leads) {
 
 Status SkipEmptyLog(ReplicaLog& log, std::int64_t offset) {
   if (log.local()->end_offset() != 0)
-    return Fail(ErrorCode::kCorruption, "it begins a log that has begun");
+    return Fail(ErrorCode::kCorruption,
+                "the entry sets the initial offset of a log that is not empty");
   log.local()->SkipEmptyTo(offset);
   return {};
 }
@@ -31,7 +33,8 @@ Status AddExtent(ReplicaLog& log, Bytes body, std::int64_t now_ms) {
   LeReader in(body);
   KRONIKA_ASSIGN(const auto extent, wal::Extent::Decode(in));
   if (extent.span.end_offset > log.local()->end_offset())
-    return Fail(ErrorCode::kCorruption, "its extent ends beyond the log");
+    return Fail(ErrorCode::kCorruption,
+                "the entry's uploaded offset range ends beyond the log end offset");
   wal::Catalog catalog = log.CopyCatalog();
   if (catalog.Add(extent, now_ms)) log.SetCatalog(std::move(catalog));
   return {};
@@ -50,7 +53,8 @@ Status AdoptCatalog(ReplicaLog& log, const ControlEntry& control, Term term) {
 Status RepairCatalog(ReplicaLog& log, const ControlEntry& control) {
   KRONIKA_ASSIGN(wal::Catalog repaired, DecodeAdopted(control.body, control.offset));
   if (control.offset > log.local()->end_offset())
-    return Fail(ErrorCode::kCorruption, "its catalog ends beyond the log");
+    return Fail(ErrorCode::kCorruption,
+                "the entry's tiered storage catalog ends beyond the log end offset");
   if (!log.reads_bucket()) return {};
   const wal::Catalog& present = *log.catalog();
   if (repaired.chain != present.chain || control.offset < present.end_offset()) return {};

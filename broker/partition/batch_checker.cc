@@ -32,9 +32,9 @@ bool BatchChecker::Wants(const Slice& batch) {
 
 void BatchChecker::Check(Slice batch, const BatchRules& rules, Done done) {
   if (waiting_bytes_ >= kWaitingBytesMax) {
-    return done(
-        std::unexpected(AppendResult{.error = KafkaError::kNotEnoughReplicas,
-                                     .text = "too many batches wait for the leader's workers"}));
+    return done(std::unexpected(AppendResult{
+        .error = KafkaError::kNotEnoughReplicas,
+        .text = "the leader is overloaded: too many batches are waiting for validation; retry"}));
   }
   if (!open_) {
     open_ = jobs_.emplace_back(std::make_shared<Job>());

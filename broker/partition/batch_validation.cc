@@ -68,9 +68,9 @@ wal::RecordRules RecordRulesOf(const metadata::TopicSettings& settings, std::int
 
 Status CheckContent(Bytes batch, const wal::BatchHeader& header) {
   if (header.control() && !header.transactional())
-    return Fail(ErrorCode::kCorruption, "a control batch is no marker of a transaction");
+    return Fail(ErrorCode::kCorruption, "a control batch is not a transaction marker");
   if (header.transactional() && (header.producer_id < 0 || header.producer_epoch < 0))
-    return Fail(ErrorCode::kCorruption, "a transaction has no producer");
+    return Fail(ErrorCode::kCorruption, "a transactional batch has no producer id or epoch");
   if (header.control()) KRONIKA_TRY(wal::ParseMarker(batch, header));
   wal::RecordReader reader(batch, header);
   for (std::int32_t last = -1;;) {
@@ -78,7 +78,7 @@ Status CheckContent(Bytes batch, const wal::BatchHeader& header) {
     if (record == nullptr) return {};
     const std::int32_t delta = record->offset_delta;
     if (delta <= last || delta > header.last_offset_delta)
-      return Fail(ErrorCode::kCorruption, "the offsets of its records are out of order");
+      return Fail(ErrorCode::kCorruption, "the record offsets in the batch are out of order");
     last = delta;
   }
 }
@@ -126,7 +126,8 @@ BatchOrRefusal CheckProducedBatch(Slice bytes, const BatchRules& rules) {
 std::expected<Slices, AppendResult> CheckRestoredBatches(const RestoreRequest& request,
                                                          std::size_t bytes_max) {
   if (request.log_start < 0 || request.log_end < request.log_start)
-    return InvalidBatch(KafkaError::kInvalidRequest, "the log's start and end are impossible");
+    return InvalidBatch(KafkaError::kInvalidRequest,
+                        "the restore request has an invalid log start or end offset");
   Slices out;
   std::optional<std::int64_t> next;
   for (std::size_t at = 0; at < request.batches.size(); at += out.back().size()) {
@@ -138,7 +139,8 @@ std::expected<Slices, AppendResult> CheckRestoredBatches(const RestoreRequest& r
     };
     if (header->base_offset != next.value_or(header->base_offset) ||
         header->base_offset < request.log_start || header->next_offset() > request.log_end)
-      return refuse(KafkaError::kInvalidRecord, "it is out of its place");
+      return refuse(KafkaError::kInvalidRecord,
+                    "its offsets are out of order or outside the range being restored");
     if (header->total_bytes > bytes_max)
       return refuse(KafkaError::kMessageTooLarge, "it is larger than max.message.bytes");
     out.push_back(request.batches.Sub(at, header->total_bytes));

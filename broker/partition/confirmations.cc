@@ -11,8 +11,9 @@ namespace {
 constexpr Duration kIdleMax = std::chrono::minutes(2);  // Java's delivery.timeout.ms
 
 AppendResult TooManyWait() {
-  return {.error = KafkaError::kNotEnoughReplicas,
-          .text = "too many batches wait for transaction coordinators: try again"};
+  return {
+      .error = KafkaError::kNotEnoughReplicas,
+      .text = "too many batches are waiting for verification by transaction coordinators; retry"};
 }
 
 }  // namespace

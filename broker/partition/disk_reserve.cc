@@ -56,21 +56,25 @@ void DiskReserve::OnAnswer(std::uint64_t free_bytes) {
   if (std::exchange(nearly_full_, nearly_full) != nearly_full) {
     if (nearly_full) {
       log_.Error(
-          "the data directory's disk has {} bytes left, less than half of disk_reserve_bytes {}: "
-          "replicas here follow no more until there is room again",
+          "disk space is critically low: {} bytes free, less than half of disk_reserve_bytes ({}); "
+          "followers on this broker stop replicating until you free space in the data directory",
           free_bytes, reserve_bytes_);
     } else {
-      log_.Info("the data directory's disk has {} bytes left: replicas follow again", free_bytes);
+      log_.Info(
+          "disk space has recovered to {} bytes free; followers on this broker are replicating "
+          "again",
+          free_bytes);
     }
   }
   if (std::exchange(low_, low) == low) return;
   if (low) {
     log_.Error(
-        "the data directory's disk has {} bytes left, less than disk_reserve_bytes {}: records are "
-        "refused until there is room again",
+        "disk space is low: {} bytes free, less than disk_reserve_bytes ({}); produce requests are "
+        "rejected until you free space in the data directory",
         free_bytes, reserve_bytes_);
   } else {
-    log_.Info("the data directory's disk has {} bytes left: records are taken again", free_bytes);
+    log_.Info("disk space has recovered to {} bytes free; accepting produce requests again",
+              free_bytes);
   }
 }
 

@@ -18,7 +18,8 @@
 namespace kronika::broker {
 namespace {
 
-constexpr std::string_view kNoQuorum = "no quorum of replicas answers";
+constexpr std::string_view kNoQuorum =
+    "the leader cannot reach a quorum of the partition's replicas";
 // Longer than producers' batches usually wait, or a marker behind them would never have its turn.
 constexpr Duration kMarkerWaitMax = std::chrono::minutes(2);
 constexpr std::int16_t kEpochPerTransactionFirstVersion = 12;  // of Produce
@@ -144,9 +145,10 @@ void Leader::ConfirmTransaction(ProducerAndEpoch producer, std::int32_t sequence
   }
   if (log_.local()->aborted().size() >= kAbortedMax) {
     return done({.error = KafkaError::kPolicyViolation,
-                 .text = fmt::format("the partition holds {} aborted transactions and opens no "
-                                     "more: delete old records, or lower the topic's retention",
-                                     kAbortedMax)});
+                 .text = fmt::format(
+                     "the partition has reached its limit of {} aborted transactions and rejects "
+                     "new transactions: delete old records, or lower the topic's retention",
+                     kAbortedMax)});
   }
   if (!confirmations_) confirmations_ = std::make_shared<Confirmations>();
   confirmations_->Await({producer, sequence}, environment_.loop.Now(), ask, std::move(done));
@@ -170,8 +172,8 @@ void Leader::AppendWhenConfirmed(CheckedBatch checked, std::int16_t produce_vers
 
 void Leader::AppendMarker(const TransactionMarker& marker, AppendDone done) {
   if (marker.producer_id < 0 || marker.producer_epoch < 0) {
-    return done(
-        {.error = KafkaError::kInvalidRequest, .text = "a marker needs a producer id and epoch"});
+    return done({.error = KafkaError::kInvalidRequest,
+                 .text = "a transaction marker needs a producer id and epoch"});
   }
   if (auto refused = Refuse(Acks::kAll, /*despite_low_disk=*/true))
     return done(std::move(*refused));
@@ -250,9 +252,12 @@ std::optional<AppendResult> Leader::RefuseRestore(const RestoreRequest& request)
   if (auto refused = RefuseAnyEntry(Acks::kAll, false)) return refused;
   if (!settings_.restoring) return refusal("the topic is not being restored");
   if (appended_end_ > request.log_end || (appended_end_ > 0 && appended_end_ < request.log_start))
-    return refusal(fmt::format("the partition holds another log, which ends at {}", appended_end_));
+    return refusal(fmt::format(
+        "cannot restore: the partition already contains a different log, which ends at offset {}",
+        appended_end_));
   if (log_.local()->aborted().size() >= kAbortedMax || !log_.producers().HasRoomForTransaction())
-    return refusal("the log has more aborted or open transactions than a partition takes");
+    return refusal(
+        "cannot restore: the log exceeds a partition's limit of aborted or open transactions");
   return std::nullopt;
 }
 

@@ -51,12 +51,12 @@ std::optional<AppendResult> Leader::RefuseAnyEntry(Acks acks, bool despite_low_d
   if (!Serves()) return NotLeading(&group_, acks);
   if (environment_.disk && environment_.disk->low() && !despite_low_disk) {
     return Refused(KafkaError::kKafkaStorageError,
-                   "less is free on the leader's disk than disk_reserve_bytes");
+                   "free disk space on the leader is below disk_reserve_bytes");
   }
   const auto in_sync_min = static_cast<std::size_t>(settings_.min_insync_replicas);
   if (acks == Acks::kAll && in_sync_.size() < in_sync_min) {
     return Refused(KafkaError::kNotEnoughReplicas,
-                   "fewer replicas are in sync than min.insync.replicas asks for");
+                   "fewer replicas are in sync than min.insync.replicas requires");
   }
   return std::nullopt;
 }
@@ -73,15 +73,15 @@ std::optional<AppendResult> Leader::RefuseLarge(std::size_t bytes) const {
   if (bytes > smallest.first) {
     return Refused(
         KafkaError::kMessageTooLarge,
-        fmt::format("the batch has {} bytes, and the journal of broker {} takes {} at most: send "
+        fmt::format("the batch has {} bytes, but the journal of broker {} accepts at most {}: send "
                     "smaller batches, or raise journal_file_bytes and journal_files in that "
-                    "broker's node file (no journal takes 64 MiB or more)",
+                    "broker's node configuration file (batches must always be below 64 MiB)",
                     bytes, smallest.second.value, smallest.first));
   }
   if (unknown == kNoBroker || bytes <= BatchBytesOfAnyJournal()) return std::nullopt;
   return Refused(KafkaError::kNotEnoughReplicas,
-                 fmt::format("broker {} has not said yet whether its journal takes a batch of {} "
-                             "bytes: start it, or move the partition off it",
+                 fmt::format("broker {} has not yet reported whether its journal accepts a batch "
+                             "of {} bytes: start it, or reassign the partition to other brokers",
                              unknown.value, bytes));
 }
 
@@ -187,14 +187,16 @@ void Leader::ConfirmRefusal(CheckedBatch checked) {
                     checked = std::move(checked)](Result<Index> confirmed) mutable {
     if (owner.ended() || !confirmed || !Serves()) {
       return checked.done(
-          Refused(KafkaError::kNotLeaderOrFollower, "leadership was not confirmed"));
+          Refused(KafkaError::kNotLeaderOrFollower,
+                  "this broker could not confirm with a quorum that it is still the leader"));
     }
     const auto verdict = CheckProducer(checked.header);
     if (const auto* error = std::get_if<KafkaError>(&verdict)) {
-      return checked.done(Refused(
-          *error, *error == KafkaError::kInvalidTxnState
-                      ? "the producer has an open transaction here, and the batch is not part of it"
-                      : "the producer's epoch or sequence does not follow its last batch here"));
+      return checked.done(Refused(*error, *error == KafkaError::kInvalidTxnState
+                                              ? "the producer has an open transaction on this "
+                                                "partition, but the batch is not part of it"
+                                              : "the producer's epoch or sequence number does not "
+                                                "follow its last batch on this partition"));
     }
     queue_.Add(std::move(checked));
   });

@@ -44,7 +44,7 @@ Done<KvBatch> WithStateChanges(PartitionState& state, const std::string& prefix,
           done = std::move(done)](Result<KvBatch> batch) mutable {
     if (!batch) return done(std::move(batch));
     batch->ops.reserve(batch->ops.size() + changes.size());
-    RunInSteps(loop, "a checkpoint's changes of a coordinator",
+    RunInSteps(loop, "checkpointing coordinator state",
                [open, prefix, changes = std::move(changes), batch = std::move(batch),
                 done = std::move(done)]() mutable {
                  // The store may have forgotten a replica that was removed meanwhile.
@@ -59,9 +59,8 @@ Done<KvBatch> WithStateChanges(PartitionState& state, const std::string& prefix,
 // The leader checked the batch and a majority committed it; these are other bytes. Going on would
 // make another log of this replica, and ending the process would end it at every start.
 Error DamageOf(const raft::Entry& damaged, const Error& why) {
-  return {ErrorCode::kCorruption,
-          fmt::format("committed entry {} is not what its leader checked: {}", damaged.index.value,
-                      why.Describe())};
+  return {ErrorCode::kCorruption, fmt::format("committed Raft entry {} is corrupt: {}",
+                                              damaged.index.value, why.Describe())};
 }
 
 }  // namespace
@@ -111,8 +110,9 @@ void Replica::OpenLog() {
     if (open.ended()) return;
     if (adopted) return OpenInstalled(std::nullopt, [](const kronika::Status&) {});
     log_.set_state(ReplicaState::kWaitsToSwap);
-    log_.environment().log.Error("group {}: the installed segments could not be put in place: {}",
-                                 log_.group_id().value, adopted.error().Describe());
+    log_.environment().log.Error(
+        "{}: cannot move the segments of a received snapshot into the partition directory: {}",
+        log_.directory(), adopted.error().Describe());
     log_.OnLogFailure(adopted.error());
   });
 }
@@ -148,7 +148,7 @@ void Replica::ReadStateAgain(std::int64_t offset, Done<void> done) {
                 done = std::move(done)](Result<wal::BatchRange> range) mutable {
     if (open.ended()) return done(PartitionClosed());
     if (range && range->next_offset <= offset) {
-      range = Fail(ErrorCode::kCorruption, "the installed log ends before its end");
+      range = Fail(ErrorCode::kCorruption, "the log received in a snapshot is truncated");
     }
     if (!range) {
       log_.OnLogFailure(range.error());
@@ -218,7 +218,7 @@ void Replica::ApplyBatch(const raft::Entry& entry) {
   if (!header) return FenceUnreadable(DamageOf(entry, header.error()));
   if (header->leader_epoch != static_cast<std::int32_t>(entry.term.value))
     return FenceUnreadable(
-        DamageOf(entry, {ErrorCode::kCorruption, "its batch has another leader epoch"}));
+        DamageOf(entry, {ErrorCode::kCorruption, "the leader epoch of its batch does not match"}));
   const kronika::Status appended =
       log_.local()->Append(entry.payload, entry.index, entry.append_time_ms);
   if (!appended) return FenceUnreadable(DamageOf(entry, appended.error()));
@@ -251,7 +251,7 @@ void Replica::TellApplied(const Slice& batch, const wal::BatchHeader& header) {
 void Replica::FenceUnreadable(const Error& why) {
   log_.set_state(ReplicaState::kDamaged);
   shares_.reset();
-  if (leader_) leader_->FailUnanswered("this replica is damaged");
+  if (leader_) leader_->FailUnanswered("this replica is corrupt");
   TellState();
   Error damage = why;
   damage.code = ErrorCode::kCorruption;  // also where it is of an unknown version
@@ -312,7 +312,7 @@ void Replica::OnStatus(const raft::NodeStatus& status) {
   if (leader_ && (status.role != raft::Role::kLeader || status.term != leader_->term())) {
     former = std::move(leader_);
     shares_.reset();
-    former->FailUnanswered("this broker no longer leads");
+    former->FailUnanswered("this broker is no longer the partition leader");
   }
   if (serves && !leader_) leader_ = std::make_unique<Leader>(log_, status.term);
   if (leader_) {
@@ -394,7 +394,8 @@ void Replica::PublishLeadership() {
 void Replica::Checkpoint(raft::CheckpointPoint point, Done<KvBatch> done) {
   if (!log_.is_open()) {
     return log_.environment().loop.Post([done = std::move(done)]() mutable {
-      done(Fail(ErrorCode::kUnavailable, "the log is not open yet, or about to be fenced"));
+      done(Fail(ErrorCode::kUnavailable,
+                "the partition log is not open yet, or is being taken offline"));
     });
   }
   wal::CheckpointState state{point.applied, point.applied_term, point.append_time_ms,

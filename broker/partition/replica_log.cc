@@ -197,7 +197,8 @@ void ReplicaLog::Compact(const DeletionPermit& permit, const CompactionBudget& b
 void ReplicaLog::MakeManifestDurable(Done<void> done, int tries) {
   // While another checkpoint of this group is under way, or entries are not durable here yet.
   static constexpr Duration kTryAgain = std::chrono::milliseconds(20);
-  if (!group_ || !local_) return done(Fail(ErrorCode::kUnavailable, "the log is being replaced"));
+  if (!group_ || !local_)
+    return done(Fail(ErrorCode::kUnavailable, "the partition log is being replaced by a snapshot"));
   group_->CheckpointBetween(
       [this, owner = lifetime_.watch(), tries, tell_log = local_->OnManifestStored(),
        done = std::move(done)](Result<raft::Group::Checkpointed> made) mutable {

@@ -53,7 +53,7 @@ Index ReplicaShares::applied() const {
 }
 
 Result<Index> ReplicaShares::Propose(Slice entry) {
-  if (!IsInTerm()) return Fail(ErrorCode::kNotLeader, "the term has ended");
+  if (!IsInTerm()) return Fail(ErrorCode::kNotLeader, "the partition's leader epoch has changed");
   return group_.Propose(raft::EntryType::kShare, std::move(entry));
 }
 

@@ -19,8 +19,9 @@ constexpr Duration kRepairPauseMin = std::chrono::seconds(5);
 constexpr Duration kRepairPauseMax = std::chrono::hours(1);
 
 AppendResult NotAdopted(std::string_view why) {
-  return {.error = KafkaError::kPolicyViolation,
-          .text = "the partition's leader cannot take the objects over: " + std::string(why)};
+  return {
+      .error = KafkaError::kPolicyViolation,
+      .text = "the partition leader cannot adopt the objects in the bucket: " + std::string(why)};
 }
 
 }  // namespace
@@ -166,7 +167,8 @@ void ReplicaTiers::BeginRepair(std::int64_t lost_from, std::optional<wal::Catalo
   RestartLeading();  // ends an upload that is under way
   auto propose = [this, lost_from](const wal::Catalog& repaired) -> Result<Index> {
     if (LeaderLog() == nullptr || repaired_version_ != objects_->CurrentVersion())
-      return Fail(ErrorCode::kNotLeader, "the leader or the catalog has changed");
+      return Fail(ErrorCode::kNotLeader,
+                  "the partition's leader or tiered storage catalog changed during the repair");
     log_.environment().log.Info(
         "{}: offsets {} to {} were uploaded again, because the bucket had lost objects", name(),
         lost_from, repaired.end_offset() - 1);
@@ -186,16 +188,20 @@ Status ReplicaTiers::TakeOffer(CatalogOffer offer) {
   if (objects_ && !repair_) objects_->Suspect(offer.lost_from);
   OnTimer();
   if (!objects_ || LeaderLog() == nullptr || repair_ || !MayRepair())
-    return Fail(ErrorCode::kBusy, "it cannot begin a repair now");
+    return Fail(ErrorCode::kBusy,
+                "the broker cannot start a tiered storage repair for this partition now");
   const std::int64_t from = std::max(offer.lost_from, log_.start_offset());
   const auto has_offset = [from](const LostRange& range) {
     return range.first <= from && from < range.end;
   };
   if (!objects_->loss_is_confirmed() || std::ranges::none_of(objects_->lost(), has_offset) ||
       offer.last_nonce != log_.catalog()->spans.back().last.nonce)
-    return Fail(ErrorCode::kBusy, "it has another catalog, or has not found the loss");
+    return Fail(ErrorCode::kBusy,
+                "the leader has a different tiered storage catalog, or has not detected the "
+                "missing objects");
   if (offer.draft.end_offset() < local_start_offset())
-    return Fail(ErrorCode::kNotFound, "it lacks the records behind the draft");
+    return Fail(ErrorCode::kNotFound,
+                "the leader no longer has the records that follow the re-uploaded range");
   BeginRepair(from, std::move(offer.draft));
   return {};
 }
@@ -277,7 +283,7 @@ std::optional<wal::Expiry> ReplicaTiers::PlanRetention(const DeletionPermit& per
 
 void ReplicaTiers::ProposeDisable() {
   const std::int64_t start = log_.local()->log_start_offset();
-  log_.environment().log.Info("{}: tiering is switched off, and the log starts at offset {}",
+  log_.environment().log.Info("{}: disabling tiered storage; the log will start at offset {}",
                               name(), start);
   IgnoreError(log_.group()->Propose(raft::EntryType::kControl,
                                     Encode({ControlKind::kTieringDisabled, start})),
@@ -285,7 +291,7 @@ void ReplicaTiers::ProposeDisable() {
 }
 
 Result<Index> ReplicaTiers::ProposeExtent(const wal::Extent& extent) {
-  if (LeaderLog() == nullptr) return Fail(ErrorCode::kNotLeader, "the replica does not lead");
+  if (LeaderLog() == nullptr) return Fail(ErrorCode::kNotLeader, "this replica is not the leader");
   LeWriter body;
   extent.Encode(body);
   const bool frees_disks = extent.kind == wal::ChainKind::kTier;
@@ -308,14 +314,17 @@ TierStatus ReplicaTiers::Describe() const {
 
 // The restore may have read another bucket than the brokers' node files name.
 void ReplicaTiers::Adopt(const RestoreRequest& request, AppendDone done) {
-  if (tiering_ == nullptr) return done(NotAdopted("its node file has no storage_url"));
+  if (tiering_ == nullptr)
+    return done(NotAdopted("storage_url is not set in its node configuration file"));
   const auto catalog = DecodeAdopted(AsBytes(request.catalog), request.log_start);
   if (!catalog) return done(NotAdopted(catalog.error().Describe()));
   const metadata::PartitionRef place = tiering_->environment().image()->FindGroup(group_id());
   for (const auto& [folder, from] : catalog->folders) {
     if (!place ||
         !Contains(place.topic->origins, metadata::TopicFolder{folder.cluster, folder.topic}))
-      return done(NotAdopted(folder.Prefix() + " is not among the topic's origins"));
+      return done(
+          NotAdopted(folder.Prefix() +
+                     " is not one of the bucket prefixes that the topic is being restored from"));
   }
   if (!tiering_->environment().owner.MayUpload()) {
     return done({.error = KafkaError::kNotEnoughReplicas,
@@ -324,9 +333,9 @@ void ReplicaTiers::Adopt(const RestoreRequest& request, AppendDone done) {
   auto restore = [this, owner = lifetime_.watch(), request, done = std::move(done)](
                      const Result<wal::RemoteLog::TrailerPtr>& newest) mutable {
     if (!newest)
-      return done(NotAdopted(
-          newest.error().Describe() +
-          "; the brokers' storage_url must be the restore's, from the cluster's founding on"));
+      return done(NotAdopted(newest.error().Describe() +
+                             "; the cluster must have been bootstrapped with "
+                             "the storage_url that you are restoring from"));
     if (owner.ended() || !leader_) return done(NotLeading(nullptr, Acks::kAll));
     leader_->Restore(request, std::move(done));
   };

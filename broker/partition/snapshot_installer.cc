@@ -62,7 +62,9 @@ class Sink final : public raft::InstallSink {
                      done = std::move(done)](Result<wal::Manifest> manifest) mutable {
       if (!manifest) return done(std::unexpected(manifest.error()));
       if (continues && !owner.ended() && HasNewerCatalog(log, *manifest))
-        return done(Fail(ErrorCode::kUnavailable, "the replica has a newer catalog meanwhile"));
+        return done(
+            Fail(ErrorCode::kUnavailable,
+                 "the replica already has a newer tiered storage catalog than the snapshot"));
       staged->SetContinues(continues);
       staged->Stage(index, *manifest, std::move(done));
     });
@@ -119,7 +121,8 @@ void SnapshotInstaller::SwapBeforeOpening(std::shared_ptr<StagedInstalls> staged
 void SnapshotInstaller::OpenSource(raft::LogStart start,
                                    Done<std::unique_ptr<raft::InstallSource>> done) {
   if (!log_.is_open()) {
-    return FailSoon(log_.environment().loop, {ErrorCode::kUnavailable, "the log is not open yet"},
+    return FailSoon(log_.environment().loop,
+                    {ErrorCode::kUnavailable, "the partition log is not open yet"},
                     std::move(done));
   }
   wal::CheckpointState state{
@@ -141,10 +144,12 @@ void SnapshotInstaller::OpenSource(raft::LogStart start,
 
 std::unique_ptr<raft::InstallSink> SnapshotInstaller::OpenSink(const raft::LogStart& start) {
   const PartitionEnvironment& environment = log_.environment();
-  if (!log_.local()) return std::make_unique<Refusal>(environment.loop, "the log is not open yet");
+  if (!log_.local())
+    return std::make_unique<Refusal>(environment.loop, "the partition log is not open yet");
   const raft::LogStart own = log_.group() ? log_.group()->applied_start() : raft::LogStart{};
   if (own.index > start.index)
-    return std::make_unique<Refusal>(environment.loop, "the replica has caught up meanwhile");
+    return std::make_unique<Refusal>(environment.loop,
+                                     "the replica has caught up and no longer needs the snapshot");
   std::optional<wal::InstallBase> base;
   if (environment.partial_installs()) {
     base = BaseOf(*log_.local(), own, start);

@@ -34,7 +34,7 @@ Result<StagedInstall> DecodeStagedInstall(Index index, Bytes record) {
   out.bytes = in.Int<std::uint32_t>();
   out.crc = in.Int<std::uint32_t>();
   if (!in.ok() || in.left() != 0 || magic != kStagedMagic)
-    return Corrupt("the journal's record of an install is malformed");
+    return Corrupt("a snapshot record in the journal is malformed");
   return out;
 }
 
@@ -68,10 +68,12 @@ Result<wal::Manifest> StagedInstalls::Take(Index index, Bytes record) {
     return std::move(*std::exchange(last_manifest_, nullptr));
   }
   KRONIKA_ASSIGN(auto text, kv_.Get(StagedKey(group_, staged)));
-  if (!text) return Corrupt("the store does not hold the manifest that the journal names");
+  if (!text)
+    return Corrupt(
+        "the snapshot manifest that the journal refers to is missing from the local store");
   const Bytes bytes = AsBytes(*text);
   if (bytes.size() != staged.bytes || crc32c::Value(bytes) != staged.crc)
-    return Corrupt("the staged manifest is not the one that the journal names");
+    return Corrupt("the stored snapshot manifest does not match its checksum in the journal");
   return wal::DecodeManifest(bytes);
 }
 

@@ -21,8 +21,8 @@ std::string EncodeHold(const Hold& hold) {
 Result<Hold> DecodeHold(std::string_view value) {
   LeReader in(AsBytes(value));
   if (in.Int<std::uint8_t>() != kFormat && in.ok()) {
-    return Fail(ErrorCode::kUnsupported, "a later program held this broker: upgrade this one",
-                "store");
+    return Fail(ErrorCode::kUnsupported,
+                "this broker was quarantined by a newer release: upgrade it", "store");
   }
   const Hold out{.generation = {in.Int<std::uint32_t>()},
                  .copy = in.Int<std::uint8_t>() != 0,
@@ -30,7 +30,7 @@ Result<Hold> DecodeHold(std::string_view value) {
                  .left_behind = in.Int<std::uint8_t>() != 0,
                  .witness = in.Int<std::uint8_t>() != 0};
   if (in.ok() && in.left() == 0) return out;
-  return Fail(ErrorCode::kCorruption, "the record of a hold is malformed", "store");
+  return Fail(ErrorCode::kCorruption, "the broker's quarantine record is malformed", "store");
 }
 
 Result<std::optional<Hold>> LoadHold(const Kv& kv) {

@@ -29,19 +29,17 @@ Status CheckBelongTogether(const std::vector<Survey>& surveys) {
   for (const Survey& survey : surveys) {
     const Survey& first = surveys.front();
     if (survey.cluster != first.cluster) {
-      return Fail(
-          ErrorCode::kInvalidArgument,
-          fmt::format("broker {} is of cluster {}, broker {} of {}: name the admin ports of "
-                      "one cluster",
-                      first.broker().value, first.cluster.ToString(), survey.broker().value,
-                      survey.cluster.ToString()));
+      return Fail(ErrorCode::kInvalidArgument,
+                  fmt::format("broker {} belongs to cluster {}, but broker {} to cluster {}: "
+                              "specify the admin addresses of one cluster only",
+                              first.broker().value, first.cluster.ToString(), survey.broker().value,
+                              survey.cluster.ToString()));
     }
     if (!seen.insert(survey.broker()).second) {
-      return Fail(
-          ErrorCode::kInvalidArgument,
-          fmt::format("two of the addresses lead to a broker {}: name each broker once, and "
-                      "of two processes with that id stop one",
-                      survey.broker().value));
+      return Fail(ErrorCode::kInvalidArgument,
+                  fmt::format("two of the addresses lead to broker {}: specify each broker once, "
+                              "and if two processes have that id, stop one",
+                              survey.broker().value));
     }
   }
   return {};
@@ -54,9 +52,9 @@ Status CheckNoneIsLeftBehind(const std::vector<Survey>& surveys) {
     const Hold hold = survey.hold.value_or(Hold{});
     if (!hold.left_behind || hold.generation <= newest) continue;
     return Fail(ErrorCode::kInvalidArgument,
-                fmt::format("the cluster has gone on as generation {} without broker {}: ask the "
-                            "brokers of that generation. Only if all of them are lost, too: stop "
-                            "this one and mark it with `kronika cluster hold`",
+                fmt::format("the cluster was already recovered as generation {} without broker {}: "
+                            "use the brokers of that generation. Only if all of them are lost too, "
+                            "stop this broker and quarantine it with `kronika cluster hold`",
                             hold.generation.value, survey.broker().value));
   }
   return {};
@@ -108,19 +106,23 @@ bool KnowsOf(const metadata::GroupMembers& members, const Candidates& candidates
 
 std::string WhyDoubted(const Survey& survivor, const Survivors& all, const metadata::Image& image) {
   const auto id = survivor.broker().value;
-  if (survivor.hold && survivor.hold->copy) return fmt::format("broker {} is a copy", id);
+  if (survivor.hold && survivor.hold->copy)
+    return fmt::format("broker {} runs from a copied data directory", id);
   if (survivor.hold && survivor.hold->witness)
-    return fmt::format("broker {} has seen an older copy being let in", id);
+    return fmt::format(
+        "broker {} detected that a stale copy of a data directory joined the cluster", id);
   if (survivor.hold && survivor.hold->begun)
-    return fmt::format("an earlier recovery did not end on broker {}", id);
-  if (survivor.generation != all.front()->generation) return "they are of different generations";
+    return fmt::format("an earlier recovery did not finish on broker {}", id);
+  if (survivor.generation != all.front()->generation)
+    return "the brokers belong to different recovery generations";
   const metadata::DirectoryClaim claim = metadata::ClaimOf(survivor.self);
   if (!metadata::CheckLives(*image.FindBroker(survivor.broker()), claim))
-    return fmt::format("the metadata knows another data directory of broker {}", id);
+    return fmt::format("the metadata lists a different data directory for broker {}", id);
   for (const Survey* other : all) {
     for (const RememberedPeer& seen : other->remembered) {
       if (seen.claim.directory != claim.directory || CheckAgainstMemory(seen, claim)) continue;
-      return fmt::format("broker {} knows a newer state of broker {}", other->broker().value, id);
+      return fmt::format("broker {} has seen a newer state of broker {}", other->broker().value,
+                         id);
     }
   }
   return "";
@@ -248,9 +250,10 @@ Result<RecoveryPlan> PlanRecovery(const std::vector<Survey>& surveys, Generation
     Planner planner(surveys, std::move(members));
     if (planner.founded()) return planner.Plan(generation, rng);
   }
-  return Fail(ErrorCode::kInvalidArgument,
-              "none of these brokers has the cluster's metadata: name one that still has its data "
-              "directory. If there is none, found a new cluster and use `kronika restore`");
+  return Fail(
+      ErrorCode::kInvalidArgument,
+      "none of these brokers has the cluster's metadata: specify one that still has its data "
+      "directory. If there is none, bootstrap a new cluster and use `kronika restore`");
 }
 
 Generation NextGeneration(const std::vector<Survey>& surveys) {
@@ -262,21 +265,22 @@ Generation NextGeneration(const std::vector<Survey>& surveys) {
 
 std::string WhatGotWorse(const RecoveryPlan& confirmed, const RecoveryPlan& now) {
   if (now.survivors != confirmed.survivors || now.given_up != confirmed.given_up)
-    return "other brokers are given up";
+    return "the set of surviving or abandoned brokers has changed";
   std::map<std::pair<GroupId, Uuid>, const GroupFate*> promised;
   for (const GroupFate& fate : confirmed.groups) promised[{fate.group, fate.topic_id}] = &fate;
   for (const GroupFate& fate : now.groups) {
     const auto before = promised.extract({fate.group, fate.topic_id});
     if (fate.kind == Kind::kWhole) continue;
-    if (!before || before.mapped()->kind == Kind::kWhole) return fate.Name() + " is in doubt, too";
+    if (!before || before.mapped()->kind == Kind::kWhole)
+      return fate.Name() + " may now lose records too";
     const GroupFate& was = *before.mapped();
     const bool less = fate.group == kMetadataGroup ? fate.last.index < was.last.index
                                                    : fate.end_offset < was.end_offset;
     // Of one term a log only grows. Under a later one other entries may stand in those places.
     if (less || fate.last.term != was.last.term || fate.dropped != was.dropped)
-      return fmt::format("the best replica of {} is not what it was", fate.Name());
+      return fmt::format("the best surviving replica of {} has changed", fate.Name());
   }
-  return promised.empty() ? "" : promised.begin()->second->Name() + " is gone";
+  return promised.empty() ? "" : promised.begin()->second->Name() + " no longer exists";
 }
 
 }  // namespace kronika::broker

@@ -19,7 +19,7 @@ constexpr std::uint32_t kSurveyMagic = 0x3156534b;  // "KSV1"
 constexpr std::uint32_t kImageMagic = 0x314e474b;   // "KGN1"
 
 std::unexpected<Error> Malformed() {
-  return Fail(ErrorCode::kCorruption, "a message of the recovery is malformed or cut short");
+  return Fail(ErrorCode::kCorruption, "a cluster recovery message is malformed or truncated");
 }
 
 std::string Sealed(std::uint32_t magic, std::string_view body) {
@@ -29,8 +29,9 @@ std::string Sealed(std::uint32_t magic, std::string_view body) {
 Result<Bytes> Unsealed(std::uint32_t magic, Bytes bytes) {
   LeReader in(bytes);
   if (in.Int<std::uint32_t>() != magic) {
-    return Fail(ErrorCode::kUnsupported,
-                "the command and the broker are different programs: use the broker's");
+    return Fail(
+        ErrorCode::kUnsupported,
+        "the command and the broker are from different releases: use the broker's kronika binary");
   }
   const auto checksum = in.Int<std::uint32_t>();
   const Bytes body = in.Take(in.left());

@@ -9,6 +9,7 @@
 
 #include "base/planted.h"
 #include "broker/membership/refusal_texts.h"
+#include "broker/model/display_name.h"
 #include "broker/model/store_keys.h"
 #include "broker/recovery/next_image.h"
 #include "broker/replicas/replicas.h"
@@ -50,25 +51,24 @@ Generation Survivor::generation() const {
 std::string Survivor::WhyHeld() const {
   if (!hold_) return "";
   if (HasOtherHistory()) {
-    return "held: the cluster has let in an older copy of another broker, and this data directory "
-           "may be the only one with records that were acknowledged. Keep it, and see \"An older "
-           "copy was let in\" in recover.md";
+    return "quarantined (held): a stale copy of another broker joined the cluster, and this data "
+           "directory may have the only copy of some acknowledged records. Keep it, and see \"An "
+           "older copy was let in\" in recover.md";
   }
   if (hold_->generation <= generation()) {
-    return "held as a copy: this broker takes part in nothing until `kronika cluster recover` is "
-           "given the admin ports of all brokers that are left. If it is none, stop it: `kronika "
-           "cluster hold --undo`";
+    return "quarantined (held) as a copy: this broker stays inactive until you run `kronika "
+           "cluster recover` with the admin addresses of all surviving brokers. If its data "
+           "directory is not a copy, stop it and run `kronika cluster hold --undo`";
   }
   if (hold_->left_behind) {
     return fmt::format(
-        "held: the cluster has gone on as generation {} without this broker. Move its data "
-        "directory "
-        "aside and bring it back with `{}`",
+        "quarantined (held): the cluster was recovered as generation {} without this broker. Move "
+        "its data directory aside and bring it back with `{}`",
         hold_->generation.value, metadata::ReplaceCommand(environment_.self.broker));
   }
   return fmt::format(
-      "held for generation {}: this broker takes part in nothing until `kronika cluster recover` "
-      "has ended. If it was interrupted, run it again",
+      "quarantined (held) for generation {}: this broker stays inactive until `kronika cluster "
+      "recover` finishes. If that was interrupted, run it again",
       hold_->generation.value);
 }
 
@@ -91,11 +91,9 @@ void Survivor::HoldAsWitness(const std::string& finding) {
 }
 
 void Survivor::OnDiverged(const raft::Divergence& found) {
-  const auto place = environment_.machine.image()->FindGroup(found.group);
-  const std::string what =
-      place ? fmt::format("{}-{}", place.topic->name, place.partition->number) : "the metadata";
-  HoldAsWitness(fmt::format("broker {} leads {} (group {}) with other entries from index {} on",
-                            found.peer.value, what, found.group.value, found.from.value));
+  HoldAsWitness(fmt::format(
+      "broker {} leads {} with a log that diverges from this broker's at Raft index {}",
+      found.peer.value, DisplayName(*environment_.machine.image(), found.group), found.from.value));
 }
 
 std::vector<raft::AdmittedDirectory> Survivor::Admitted() const {
@@ -118,26 +116,27 @@ bool Survivor::WasLetIn(const raft::PeerHello& peer) const {
 raft::HelloVerdict Survivor::CheckHistory(const raft::PeerHello& peer) {
   if (Status checked = environment_.guard.Check(peer); !checked) {
     if (WasLetIn(peer))
-      HoldAsWitness(fmt::format("broker {} runs from an older copy", peer.broker.value));
+      HoldAsWitness(
+          fmt::format("broker {} runs from a stale copy of its data directory", peer.broker.value));
     return checked;
   }
   NoteHeld(peer);
-  if (peer.held) return Fail(ErrorCode::kUnavailable, "the peer is held");
+  if (peer.held) return Fail(ErrorCode::kUnavailable, "the other broker is quarantined");
   const metadata::ImagePtr image = ImageOfLog();
   for (const raft::AdmittedDirectory& admitted : peer.admitted) {
     const Fork fork = FindFork(admitted, environment_.guard.memory().Find(admitted.broker), *image);
     if (fork == Fork::kNone || KRONIKA_PLANTED("admitted-copies-unread")) continue;
-    const std::string finding =
-        fmt::format("broker {} has let in another copy of broker {}'s data directory than this one",
-                    peer.broker.value, admitted.broker.value);
+    const std::string finding = fmt::format(
+        "broker {} and this broker have admitted different copies of broker {}'s data directory",
+        peer.broker.value, admitted.broker.value);
     forked_.insert(admitted.broker);
     // If the original speaks here, it was put back, and the peer is the one that was left behind.
     if (fork == Fork::kLacksWrites && !environment_.groups.peers().IsLive(admitted.broker)) {
       HoldAsWitness(finding);
     } else if (fork_told_.Next(environment_.loop.Now())) {
       environment_.log.Error(
-          "{}. The two do not speak until one of them is held; see \"An older copy was let in\" in "
-          "recover.md",
+          "{}. Replication between them stops until one is quarantined; see \"An older copy was "
+          "let in\" in recover.md",
           finding);
     }
     return Fail(ErrorCode::kUnavailable, finding);
@@ -154,8 +153,8 @@ void Survivor::NoteHeld(const raft::PeerHello& peer) {
     if (environment_.machine.image()->format_version >= metadata::kVersionOfScrubRecords)
       batch.Put(key, "");
     environment_.log.Error(
-        "broker {} is held: it has another history than the cluster, and may be the only one with "
-        "records that were acknowledged. See \"An older copy was let in\" in recover.md",
+        "broker {} is quarantined: its log diverges from the cluster's, and it may have the only "
+        "copy of some acknowledged records. See \"An older copy was let in\" in recover.md",
         peer.broker.value);
   } else {
     held_peers_.erase(peer.broker);
@@ -194,19 +193,21 @@ raft::HelloVerdict Survivor::CheckHello(const raft::PeerHello& peer) {
   if (hold_) return Fail(ErrorCode::kUnavailable, "held");
   if (!both_have_one || peer.generation == generation()) return CheckHistory(peer);
   if (later) {  // a trial on a copy must not stop the cluster that it was copied from
-    return std::unexpected(RecoveredFromACopy(fmt::format(
-        "broker {} comes with generation {}, and is not the one that is known in generation {}",
-        peer.broker.value, peer.generation.value, generation().value)));
+    return std::unexpected(RecoveredFromACopy(
+        fmt::format("broker {} connected with generation {}, but its data directory is not the one "
+                    "registered in generation {}",
+                    peer.broker.value, peer.generation.value, generation().value)));
   }
   const std::string advice =
       known && known->directory == peer.uuid
-          ? "`kronika cluster recover` has not reached it yet, or it is an older copy"
+          ? "`kronika cluster recover` has not reached it yet, or it is a stale copy"
           : fmt::format(
-                "it was given up. Move its data directory aside and bring it back with `{}`",
+                "it was excluded by the recovery. Move its data directory aside and bring it back "
+                "with `{}`",
                 metadata::ReplaceCommand(peer.broker));
   return std::unexpected(
       RecoveredAs(generation(), environment_.self.directory,
-                  fmt::format("and broker {} is of generation {}: {}", peer.broker.value,
+                  fmt::format("but broker {} is still at generation {}: {}", peer.broker.value,
                               peer.generation.value, advice)));
 }
 
@@ -240,10 +241,11 @@ void Survivor::Store(const Hold& hold, Done<void> done) {
 
 void Survivor::HoldFor(Generation generation, Done<void> done) {
   Hold hold = hold_.value_or(Hold{});
-  if (begins_) return done(Fail(ErrorCode::kBusy, "a generation is beginning on this broker"));
+  if (begins_)
+    return done(Fail(ErrorCode::kBusy, "this broker is already applying a recovery plan"));
   if (!environment_.groups.Find(kMetadataGroup)) return done(Unfit("this broker has no metadata"));
   if (generation <= std::max(this->generation(), hold.generation))
-    return done(Unfit("another recovery has reached this broker meanwhile"));
+    return done(Unfit("another recovery has started on this broker in the meantime"));
   hold.generation = generation;
   hold.left_behind = false;
   Store(hold, std::move(done));
@@ -252,24 +254,26 @@ void Survivor::HoldFor(Generation generation, Done<void> done) {
 
 Status Survivor::CheckFits(const metadata::Image& first) const {
   if (!hold_ || hold_->generation != first.generation || first.generation <= generation())
-    return Unfit(fmt::format("this broker is not held for generation {}", first.generation.value));
+    return Unfit(
+        fmt::format("this broker is not quarantined for generation {}", first.generation.value));
   const metadata::BrokerRegistered& self = environment_.self;
   const metadata::Broker* named = first.FindBroker(self.broker);
   const raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
   if (first.cluster != environment_.cluster || !named || !metadata ||
       !metadata::CheckLives(*named, metadata::ClaimOf(self)) ||
       !first.metadata_group.Contains(metadata->self()) || first.applied <= metadata->status().last)
-    return Unfit("the plan is not made for this data directory");
+    return Unfit("the recovery plan does not match this data directory");
   for (const auto& [id, replica] : GoOnAloneAt(first, self.broker)) {
     const raft::Group* group = environment_.groups.Find(id);
     if (!group || group->self() != replica || environment_.replicas.fenced().contains(id))
-      return Unfit(fmt::format("the replica of group {} is damaged or gone", id.value));
+      return Unfit(fmt::format("the replica of {} is corrupt or missing", DisplayName(first, id)));
   }
   return {};
 }
 
 void Survivor::Begin(metadata::ImagePtr first, Done<void> done) {
-  if (begins_) return done(Fail(ErrorCode::kBusy, "a generation is beginning on this broker"));
+  if (begins_)
+    return done(Fail(ErrorCode::kBusy, "this broker is already applying a recovery plan"));
   if (Status fits = CheckFits(*first); !fits) return done(std::move(fits));
   begins_ = true;
   auto beginning = std::make_shared<Beginning>(Beginning{std::move(first), std::move(done)});
@@ -298,7 +302,7 @@ void Survivor::ForcePartitions(const std::shared_ptr<Beginning>& beginning) {
     raft::Group& group = *environment_.groups.Find(id);
     // The same plan again, after a crash.
     if (group.status().term >= first.epoch_floor)
-      return End(beginning, Unfit("this generation was begun here before"));
+      return End(beginning, Unfit("this broker has already started recovering to this generation"));
     group.GoOnAlone(first.epoch_floor, NumberOfGoingOnAlone(first));
   }
   WhenSettled(beginning, &Survivor::InstallMetadata);
@@ -328,8 +332,8 @@ void Survivor::ReleaseIfBegun() {
   KvBatch batch;
   batch.Delete(std::string(kHoldKey));
   environment_.kv.Apply(std::move(batch), Durability::kSynced, [](const Status&) {});
-  environment_.log.Warn("generation {} begins at metadata index {}", generation().value,
-                        environment_.machine.image()->applied.value);
+  environment_.log.Warn("cluster recovery applied: generation {} begins at metadata index {}",
+                        generation().value, environment_.machine.image()->applied.value);
   environment_.groups.Thaw();
 }
 

@@ -98,7 +98,8 @@ void Ballast::Made(Status status) {
     has_zeros_ = false;
     return;
   }
-  log_.Warn("no room can be held on the data directory's disk: {}", status.error().Describe());
+  log_.Warn("cannot allocate the emergency reserve of disk space in the data directory: {}",
+            status.error().Describe());
   files_.Remove(TemporaryPath(),
                 lifetime_.Guard([this](const Status&) { state_ = State::kUnknown; }));
 }
@@ -106,8 +107,10 @@ void Ballast::Made(Status status) {
 void Ballast::GiveBack() {
   state_ = State::kBusy;
   const std::uint64_t kept = std::max(kRestBytes, held_bytes_ / 2 / kChunkBytes * kChunkBytes);
-  log_.Warn("the data directory's disk is full: {} bytes that were held for this are free now",
-            held_bytes_ - kept);
+  log_.Warn(
+      "the data directory's disk is full: released {} bytes of the emergency reserve; free disk "
+      "space now",
+      held_bytes_ - kept);
   held_bytes_ = kept;
   seconds_since_cut_ = 0;
   pause_seconds_ = std::max(kFirstCutPauseSeconds, 4 * pause_seconds_);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/plural.h"
 #include "base/steps.h"
 #include "broker/model/store_keys.h"
 #include "broker/partition/log_failure.h"
@@ -52,7 +53,7 @@ Result<wal::CheckpointMark> DecodeMark(const std::optional<std::string>& value) 
   out.id = in.Int<std::uint64_t>();
   out.position.sequence = in.Int<std::uint64_t>();
   if (!in.ok() || in.left() != 0)
-    return Fail(ErrorCode::kCorruption, "the checkpoint's mark is malformed", "store");
+    return Fail(ErrorCode::kCorruption, "the checkpoint record is malformed", "store");
   return out;
 }
 
@@ -98,7 +99,7 @@ void Checkpointer::OnTimer() {
 // Damage is the business of its partition, which fences itself.
 void Checkpointer::OnOutcome(const Status& status) {
   if (status) return;
-  environment_.log.Debug("checkpoint given up: {}", status.error().Describe());
+  environment_.log.Debug("checkpoint aborted: {}", status.error().Describe());
   if (JudgeLogFailure(status.error()) == LogFailure::kFinal)
     environment_.groups.StoreFailed(status.error());
 }
@@ -116,7 +117,7 @@ void Checkpointer::Begin(const std::shared_ptr<Pass>& pass) {
   if (busy || environment_.creations_pending()) {
     scope_.Post([this, pass, busy] {
       if (!busy) return End(pass, Fail(ErrorCode::kUnavailable, "a replica is being created"));
-      pass->done(Fail(ErrorCode::kBusy, "a checkpoint is under way"));
+      pass->done(Fail(ErrorCode::kBusy, "a checkpoint is already in progress"));
     });
     return;
   }
@@ -133,7 +134,8 @@ void Checkpointer::Begin(const std::shared_ptr<Pass>& pass) {
 void Checkpointer::RecordAgain(const std::shared_ptr<Pass>& pass) {
   environment_.journal.Checkpoint(last_, scope_.Guard([this, pass](Status recorded) {
     if (!recorded) return End(pass, std::move(recorded));
-    End(pass, Fail(ErrorCode::kUnavailable, "the last life's checkpoint had to be recorded first"));
+    End(pass, Fail(ErrorCode::kUnavailable,
+                   "the checkpoint from before the restart had to be recorded first"));
   }));
 }
 
@@ -157,7 +159,7 @@ void Checkpointer::NextGroupLater(const std::shared_ptr<Pass>& pass) {
   if (std::exchange(pass->next_posted, true)) return;
   scope_.Post([this, pass] {
     pass->next_posted = false;
-    environment_.loop.NameTurn("a checkpoint's capture");
+    environment_.loop.NameTurn("capturing a checkpoint");
     NextGroup(pass);
   });
 }
@@ -206,7 +208,7 @@ void Checkpointer::Release(const std::shared_ptr<Pass>& pass) {
     due_ = environment_.loop.Now() + kPeriodMax;
     return;
   }
-  RunInSteps(scope_, "a checkpoint's release", [this, pass] {
+  RunInSteps(scope_, "releasing journal space after a checkpoint", [this, pass] {
     if (!ReleaseSome(*pass)) return false;
     pass->status ? Rewrite(pass) : End(pass, pass->status);
     return true;
@@ -250,8 +252,8 @@ void Checkpointer::Mark(const std::shared_ptr<Pass>& pass) {
   // A record that frees nothing would only eat the room that is kept for the next one.
   const bool moves = mark.position != last_.position;
   if (!moves && !environment_.journal.Frees(mark.position) && !pass->closing) {
-    return End(pass,
-               Fail(ErrorCode::kUnavailable, "entries that are not applied pin the oldest file"));
+    return End(pass, Fail(ErrorCode::kUnavailable,
+                          "the oldest journal file still has entries that are not applied"));
   }
   KvBatch batch;
   batch.Put(std::string(kCheckpointKey), EncodeMark(mark));
@@ -272,7 +274,7 @@ void Checkpointer::End(const std::shared_ptr<Pass>& pass, Status status) {
   ++(status ? counters_.completed : counters_.given_up);
   if (status) {
     const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(now - pass->began);
-    environment_.log.Debug("a checkpoint of {} groups took {} ms", pass->applied.size(),
+    environment_.log.Debug("a checkpoint of {} took {} ms", Plural(pass->applied.size(), "replica"),
                            took.count());
   }
   pass->done(std::move(status));

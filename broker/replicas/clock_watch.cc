@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/planted.h"
+#include "base/plural.h"
 #include "raft/agreed_clock.h"
 
 namespace kronika::broker {
@@ -26,9 +27,9 @@ std::string DescribeDisagreement(const std::vector<std::int64_t>& ahead_ms) {
       ahead_ms, [](std::int64_t ahead) { return std::abs(ahead) > kClockToleranceMs; });
   if (2 * differ < std::ssize(ahead_ms) + 1) return {};
   return fmt::format(
-      "its clock differs by more than {} s from those of {} of the {} other brokers that it hears; "
-      "check the time service on the hosts",
-      kClockToleranceMs / 1000, differ, ahead_ms.size());
+      "its clock differs by more than {} s from {} of {}; check time synchronization (NTP) on the "
+      "hosts",
+      kClockToleranceMs / 1000, differ, Plural(ahead_ms.size(), "other reachable broker"));
 }
 
 }  // namespace
@@ -49,8 +50,8 @@ void ClockWatch::Load() {
   const std::chrono::milliseconds left(
       std::clamp<std::int64_t>(in.Int<std::int64_t>(), 0, INT32_MAX));
   if (!in.ok() || format != kClockFormat || last_ms < 0)
-    return Pause(environment_.pause, "the stored reading of its clock cannot be read");
-  if (left > Duration()) Pause(left, "its clock was in doubt before the restart");
+    return Pause(environment_.pause, "the last clock time that it saved is unreadable");
+  if (left > Duration()) Pause(left, "its clock was unreliable before the restart");
   const std::int64_t gap_ms = reading_ms_ - last_ms;
   if (gap_ms >= -kClockToleranceMs && gap_ms <= kPlausibleDowntimeMs) return;
   Pause(environment_.pause,
@@ -124,7 +125,8 @@ void ClockWatch::OnPeerAnswer(const Result<Duration>& answer) {
 Result<Duration> ClockWatch::AnswerPeer() {
   Tick();
   if (disagreement_.empty() && (has_asked_ || PauseLeft() > Duration())) return PauseLeft();
-  return Fail(ErrorCode::kUnavailable, "its own clock is not confirmed");
+  return Fail(ErrorCode::kUnavailable,
+              "the broker's clock has not been verified against other brokers");
 }
 
 bool ClockWatch::InDoubt() {

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "base/plural.h"
 #include "base/steps.h"
 
 namespace kronika::broker {
@@ -89,17 +90,18 @@ void Compactor::Ended(GroupId group, const std::string& directory, Instant began
     counters_.bytes_kept += done.bytes_after;
     counters_.records_removed += done.records_seen - done.records_kept;
     environment_.log.Info(
-        "{}: compacted to offset {}: {} of {} records and {} of {} bytes are left, in {} ms{}",
-        directory, done.cleaned_to, done.records_kept, done.records_seen, done.bytes_after,
+        "{}: compacted to offset {}: kept {} of {} and {} of {} bytes, in {} ms{}", directory,
+        done.cleaned_to, done.records_kept, Plural(done.records_seen, "record"), done.bytes_after,
         done.bytes_before,
         std::chrono::duration_cast<std::chrono::milliseconds>(now - began).count(),
-        done.map_was_full ? "; the memory for keys was full, the next pass goes on" : "");
+        done.map_was_full ? "; the key map was full, so the next pass will continue from there"
+                          : "");
     return LookAfter(kBetweenPasses);
   }
   const ErrorCode code = outcome.error().code;
   if (code != ErrorCode::kShutdown && code != ErrorCode::kBusy) {
     ++counters_.failed;
-    environment_.log.Warn("{}: compaction was given up: {}", directory, outcome.error().Describe());
+    environment_.log.Warn("{}: compaction failed: {}", directory, outcome.error().Describe());
     not_before_[group] = now + (code == ErrorCode::kUnsupported ? kAfterUnreadable : kAfterFailure);
   }
   LookAfter(code == ErrorCode::kBusy

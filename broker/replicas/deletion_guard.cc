@@ -67,20 +67,21 @@ std::string DeletionGuard::DescribeLastingDoubt() const {
   const std::string paused = "has paused retention, compaction and all other automatic deletions: ";
   switch (reported_) {
     case Doubt::kHeld:
-      return paused + "it is held; see `kronika cluster recover`";
+      return paused + "it is quarantined; see `kronika cluster recover`";
     case Doubt::kOlderCopy:
       return paused +
-             "the bucket shows that this cluster is a copy or an older state; see `kronika storage "
+             "the bucket shows that this cluster is a clone or a stale copy; see `kronika storage "
              "status`, then `kronika storage claim`";
     case Doubt::kMetadata:
       return paused +
-             "no controller confirms that its metadata is current; `kronika broker list` shows "
-             "which voters are down";
+             "it cannot confirm with a controller that its metadata is current; `kronika broker "
+             "list` shows which voters are down";
     case Doubt::kStarting:
       return paused +
-             "it has just started, and waits for first answers of its peers and the bucket";
+             "it has just started and is waiting for responses from the other brokers and the "
+             "bucket";
     case Doubt::kClock:
-      return "has paused compaction and all deletions by age: " + clock_.Describe();
+      return "has paused compaction and all time-based deletions: " + clock_.Describe();
     case Doubt::kNone:
       return {};
   }

@@ -66,8 +66,9 @@ void AskToDiscard(op::DeleteTopics::Request topics, std::uint64_t free_bytes, Ad
     if (!results) return;
     for (const metadata::TopicResult& outcome : *results) {
       if (outcome.refusal) continue;
-      log.Info("the deleted topic {} is removed for good: the disk has only {} bytes left",
-               outcome.name, free_bytes);
+      log.Info(
+          "permanently removed the deleted topic {} early: only {} bytes of disk space are free",
+          outcome.name, free_bytes);
     }
   };
   admin.Call<op::DeleteTopics>(metadata::TheCluster(), std::move(topics),

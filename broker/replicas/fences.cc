@@ -5,11 +5,11 @@
 
 namespace kronika::broker {
 
-void Fences::AddAndStore(GroupId group, const FencedReplica& replica) {
+void Fences::AddAndStore(GroupId group, const FencedReplica& replica, std::string_view name) {
   log_.Error(
-      "group {}: this replica is fenced and answers nothing: {}; it is copied anew once the others "
-      "are a majority without it",
-      group.value, replica.why);
+      "{}: this replica is fenced (offline): {}; it will be rebuilt automatically once the other "
+      "replicas have a quorum without it",
+      name, replica.why);
   fenced_[group] = replica;
   KvBatch batch;
   batch.Put(FencedKey(group), EncodeFenced(replica));
@@ -17,11 +17,11 @@ void Fences::AddAndStore(GroupId group, const FencedReplica& replica) {
 }
 
 // The next checkpoint syncs the store before it frees the journal's record of term and vote.
-void Fences::AwaitFiles(const wal::Manifest& manifest) {
+void Fences::AwaitFiles(const wal::Manifest& manifest, std::string_view name) {
   log_.Error(
-      "group {}: this replica is fenced and answers nothing: {}; put the sound files back while "
-      "this broker is stopped, or it is copied anew once other replicas are a majority without it",
-      manifest.group.value, fenced_.at(manifest.group).why);
+      "{}: this replica is fenced (offline): {}; stop this broker and restore the intact files, or "
+      "the replica will be rebuilt once the other replicas have a quorum without it",
+      name, fenced_.at(manifest.group).why);
   KvBatch batch;
   batch.Put(PartitionKey(manifest.group), wal::EncodeManifest(manifest));
   kv_.Apply(std::move(batch), Durability::kBuffered, [](const Status&) {});

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <map>
+#include <string_view>
 #include <utility>
 
 #include "base/disk/kv.h"
@@ -25,7 +26,8 @@ class FencedPartition final : public Partition {
   std::vector<ActiveProducer> Producers() const override { return {}; }
   std::vector<BrokerId> LevelReplicas() const override { return {}; }
   void Append(AppendRequest, AppendDone done) override {
-    done({.error = KafkaError::kNotLeaderOrFollower, .text = "this replica is fenced"});
+    done({.error = KafkaError::kNotLeaderOrFollower,
+          .text = "this replica is fenced because its data is corrupt or missing"});
   }
   void ConfirmTransaction(ProducerAndEpoch, const AskCoordinator&, AppendDone done) override {
     done({.error = KafkaError::kNotLeaderOrFollower});
@@ -61,10 +63,10 @@ class Fences {
   bool contains(GroupId group) const { return fenced_.contains(group); }
   // In memory only: the next start decides anew.
   void Add(GroupId group, FencedReplica replica) { fenced_[group] = std::move(replica); }
-  // Also logs the fence, and keeps it in the store.
-  void AddAndStore(GroupId group, const FencedReplica& replica);
+  // Also logs the fence under the partition's `name`, and keeps it in the store.
+  void AddAndStore(GroupId group, const FencedReplica& replica, std::string_view name);
   // Logs a fence that was added in memory, and stores what the replica needs for its next start.
-  void AwaitFiles(const wal::Manifest& manifest);
+  void AwaitFiles(const wal::Manifest& manifest, std::string_view name);
   // In memory only. Returns whether the replica was fenced.
   bool Remove(GroupId group) { return fenced_.erase(group) > 0; }
   void RemoveStored(GroupId group);

@@ -36,7 +36,7 @@ void AskForClockDoubt(raft::Calls& calls, BrokerId peer, Done<Duration> done) {
                 const auto left_ms = in.Int<std::int64_t>();
                 if (in.ok() && left_ms >= 0 && left_ms <= INT32_MAX)
                   return done(std::chrono::milliseconds(left_ms));
-                done(Fail(ErrorCode::kUnavailable, "it cannot tell"));
+                done(Fail(ErrorCode::kUnavailable, "the other broker cannot verify its clock"));
               });
 }
 

@@ -64,7 +64,7 @@ std::string UnreadableFiles(const Recovery::Restart& restart, const RecoveredRep
   const bool appends = !restart.install && !restart.spec.recovered.entries.empty();
   const bool gone =
       !manifest.segments.empty() && held.folders && !held.folders->contains(manifest.directory);
-  return appends && gone ? "the folder " + manifest.directory + " is gone" : "";
+  return appends && gone ? "the partition directory " + manifest.directory + " is missing" : "";
 }
 
 wal::Manifest WithHardState(wal::Manifest manifest, const raft::GroupSpec& spec) {
@@ -93,7 +93,8 @@ void RestartOrFence(GroupId id, RecoveredReplicas& held, Recovery& out) {
     case StartsFrom::kNothing:
       return;  // leftovers of a replica that never existed
     case StartsFrom::kContradiction:
-      out.fence[id] = {stored->self.incarnation, "the journal names an earlier replica"};
+      out.fence[id] = {stored->self.incarnation,
+                       "the journal belongs to an earlier replica of this partition"};
       return;
     case StartsFrom::kStore:
       restart.manifest = std::move(*manifest);
@@ -113,7 +114,7 @@ void RestartOrFence(GroupId id, RecoveredReplicas& held, Recovery& out) {
   }
   if (journal != nullptr && !FindWrittenAhead(journal->last_reference, restart)) {
     out.fence[id] = {restart.spec.self.incarnation,
-                     "the store is older than the journal's references into " +
+                     "the local store is older than the journal, which refers to " +
                          journal->last_reference.payload.path};
     return;
   }
@@ -174,7 +175,7 @@ Recovery Recover(RecoveredReplicas& held, const metadata::Image& image, BrokerId
     if (placed.incarnation.value > held.carried_out.value) {
       out.create[id] = placed;
     } else {
-      out.fence[id] = {placed.incarnation, "its data is gone from this directory"};
+      out.fence[id] = {placed.incarnation, "its data is missing from the data directory"};
     }
   });
   return out;

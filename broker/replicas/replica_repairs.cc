@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "broker/controller/testimony.h"
+#include "broker/model/display_name.h"
 #include "broker/rpc/operations.h"
 #include "metadata/image/directory_claim.h"
 
@@ -34,10 +35,10 @@ void ReplicaRepairs::Look() {
     if (!damaged.valid() || Exhausted(group)) continue;
     if (!state || state->leader == kNoBroker || state->leader == environment_.self) {
       Wait(group,
-           "its partition has no leader. If that lasts, most of its replicas are damaged or gone: "
-           "while the broker is stopped, put back what was moved away, or a peer's copy of a "
-           "damaged segment (\"Damage\" in check.md). Only if there is neither: `kronika cluster "
-           "recover --dry-run`");
+           "the partition has no leader. If this persists, a majority of its replicas are corrupt "
+           "or missing: stop the broker, then restore any files that were moved, or copy the "
+           "corrupt segment from another broker (\"Damage\" in check.md). As a last resort, see "
+           "`kronika cluster recover --dry-run`");
       continue;
     }
     return AskLeader({group, damaged, environment_.loop.Now()}, state->leader);
@@ -56,8 +57,8 @@ bool ReplicaRepairs::StillUnderWay(const std::vector<GroupId>& fenced) {
   if (now.valid() && !again && !late && (now == repair.damaged || members->wish)) return true;
   if (now.valid() && !again && !late) {
     ++completed_;
-    environment_.log.Info("group {}: the damaged replica was copied anew and votes again",
-                          repair.group.value);
+    environment_.log.Info("{}: the fenced replica was rebuilt and has rejoined the quorum",
+                          DisplayName(*image, repair.group));
   }
   under_way_.reset();
   return false;
@@ -78,9 +79,9 @@ bool ReplicaRepairs::Exhausted(GroupId group) {
   if (!often) return false;
   if (told_.emplace(group, "").second) {
     environment_.log.Error(
-        "group {}: this replica stays fenced: replicas are damaged again after they were copied "
-        "anew, so the disk seems to fail. Replace it, then: {}",
-        group.value, metadata::ReplaceCommand(environment_.self));
+        "{}: this replica stays fenced: replicas on this broker needed rebuilding too often, so "
+        "the disk is probably failing. Replace the disk, then run: {}",
+        DisplayName(*environment_.image(), group), metadata::ReplaceCommand(environment_.self));
   }
   return true;
 }
@@ -99,9 +100,11 @@ void ReplicaRepairs::AskLeader(const Repair& repair, BrokerId leader) {
         const bool safe =
             said && std::ranges::find(said->led_without, repair.group) != said->led_without.end();
         if (safe) return AskController(repair);
-        if (said) return Wait(repair.group, "the others are no majority");
+        if (said)
+          return Wait(repair.group,
+                      "the other replicas do not have a quorum; start any offline brokers");
         if (said.error().code == ErrorCode::kUnsupported)
-          Wait(repair.group, "its leader's broker has to be upgraded");
+          Wait(repair.group, "the partition leader runs an older release; upgrade it");
       }));
 }
 
@@ -114,22 +117,23 @@ void ReplicaRepairs::AskController(const Repair& repair) {
       environment_.loop.Now() + kDecisionMax, scope_.Guard([this, repair](Result<Slice> answer) {
         asking_ = false;
         if (!answer) {
-          return environment_.log.Debug("group {}: no new replica was placed: {}",
-                                        repair.group.value, answer.error().Describe());
+          return environment_.log.Debug(
+              "{}: the controller did not assign a replacement replica: {}",
+              DisplayName(*environment_.image(), repair.group), answer.error().Describe());
         }
         ++begun_;
         ++repairs_[repair.group];
         last_hour_.push_back(environment_.loop.Now());
         under_way_ = repair;
-        environment_.log.Info("group {}: the damaged replica is copied anew from the others",
-                              repair.group.value);
+        environment_.log.Info("{}: rebuilding the fenced replica from the other replicas",
+                              DisplayName(*environment_.image(), repair.group));
       }));
 }
 
 void ReplicaRepairs::Wait(GroupId group, const std::string& why) {
   if (!told_.emplace(group, why).second) return;
-  environment_.log.Warn("group {}: the damaged replica waits to be copied anew: {}", group.value,
-                        why);
+  environment_.log.Warn("{}: cannot rebuild the fenced replica yet: {}",
+                        DisplayName(*environment_.image(), group), why);
 }
 
 }  // namespace kronika::broker

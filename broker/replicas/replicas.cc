@@ -40,6 +40,7 @@ Replicas::Replicas(ReplicasEnvironment environment)
 
 Replicas::~Replicas() {
   Stop();
+  environment_.groups.hooks().display_name = nullptr;
 }
 
 void Replicas::Stop() {
@@ -177,8 +178,8 @@ void Replicas::PursueWish(const metadata::PartitionRef& place) {
   if (!step.propose) return;
   auto proposed = group->ProposeMembership(std::move(*step.propose));
   if (!proposed && proposed.error().code != ErrorCode::kBusy) {
-    environment_.log.Debug("group {}: the membership change waits: {}", group->id().value,
-                           proposed.error().Describe());
+    environment_.log.Debug("{}-{}: the reassignment is delayed: {}", place.topic->name,
+                           place.partition->number, proposed.error().Describe());
   }
 }
 

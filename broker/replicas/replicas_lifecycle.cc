@@ -2,6 +2,7 @@
 // leave it; see replicas.h.
 #include <utility>
 
+#include "broker/model/display_name.h"
 #include "broker/replicas/replicas.h"
 #include "wal/log/segment/directory.h"
 
@@ -29,6 +30,9 @@ void ReadFirstBatch(Replica& replica) {
 
 void Replicas::Recover(RecoveredReplicas recovered, const metadata::ImagePtr& image) {
   image_ = image;
+  environment_.groups.hooks().display_name = [this](GroupId group) {
+    return DisplayName(*image_, group);
+  };
   TakeConfigs(*image);
   metadata_last_ = recovered.metadata_last;
   states_ = ByPrefix(std::move(recovered.states));
@@ -51,7 +55,8 @@ void Replicas::Recover(RecoveredReplicas recovered, const metadata::ImagePtr& im
   }
   for (const auto& [id, fenced] : std::map(fences_.all())) {
     if (recovery.awaits_files.contains(id)) {
-      fences_.AwaitFiles(recovery.awaits_files.at(id));
+      const wal::Manifest& manifest = recovery.awaits_files.at(id);
+      fences_.AwaitFiles(manifest, DisplayName(*image, id, manifest.directory));
     } else {
       Fence(id, fenced);  // stored: what showed the damage may be gone at the next start
     }
@@ -62,7 +67,7 @@ void Replicas::Recover(RecoveredReplicas recovered, const metadata::ImagePtr& im
   wal::RemoveLeftovers(environment_.files, std::move(here),
                        scope_.Guard([this](const Result<std::set<std::string>>& folders) {
                          if (folders) return LookForFolders(*folders);
-                         environment_.log.Warn("folders put aside stay: {}",
+                         environment_.log.Warn("cannot delete leftover partition directories: {}",
                                                folders.error().Describe());
                        }));
 }
@@ -95,7 +100,8 @@ void Replicas::ForgetStaged() {
   std::set<GroupId> fenced;
   for (const auto& [id, replica] : fences_.all()) fenced.insert(id);
   if (auto status = ForgetUnnamed(environment_.kv, named, fenced); !status)
-    environment_.log.Warn("staged manifests stay: {}", status.error().Describe());
+    environment_.log.Warn("cannot delete leftover snapshot manifests: {}",
+                          status.error().Describe());
 }
 
 // Of replicas that are no more, or came back as new ones.
@@ -154,16 +160,19 @@ void Replicas::SetAside(GroupId group) {
   raft::Group* replica = environment_.groups.Find(group);
   const std::string& folder = FindGroup(group)->directory();
   environment_.log.Error(
-      "group {0}: the folder {1} is gone, and this replica answers nothing: put it back while this "
-      "broker is stopped; else it is copied anew once the others are a majority without it",
-      group.value, folder);
-  fences_.Add(group, {replica->self().incarnation, folder + " is gone"});
+      "{}: the partition directory {} is missing, so this replica is offline; stop this broker and "
+      "restore the directory, or the replica will be rebuilt once the other replicas have a quorum "
+      "without it",
+      DisplayName(*image_, group, folder), folder);
+  fences_.Add(group, {replica->self().incarnation, folder + " is missing"});
   replica->SetAside();
 }
 
 void Replicas::Fence(GroupId group, const FencedReplica& replica) {
-  fences_.AddAndStore(group, replica);
-  if (Replica* partition = FindGroup(group)) {
+  Replica* partition = FindGroup(group);
+  const std::string directory = partition != nullptr ? partition->directory() : "";
+  fences_.AddAndStore(group, replica, DisplayName(*image_, group, directory));
+  if (partition != nullptr) {
     partition->Close();
     partitions_.erase(group);
   }
@@ -210,7 +219,9 @@ void Replicas::RemoveUnplaced(const metadata::Image& image) {
   std::map<std::string, int> users;
   for (const auto& [id, partition] : partitions_) ++users[partition->directory()];
   for (GroupId id : gone) {
-    environment_.log.Info("group {}: its replica here was removed meanwhile", id.value);
+    environment_.log.Info(
+        "{}: removing the local replica, which is no longer assigned to this broker",
+        DisplayName(image, id, FindGroup(id)->directory()));
     // Its folder goes, too, unless a successor has the name already.
     const std::string directory = FindGroup(id)->directory();
     if (!directory.empty() && users[directory] == 1) folders_.Reserve(directory, id);

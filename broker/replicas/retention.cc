@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/plural.h"
 #include "base/steps.h"
 
 namespace kronika::broker {
@@ -39,7 +40,7 @@ void Retention::Look() {
   LookLater();
   if (check_ || !environment_.allowed()) return;
   check_ = std::make_shared<Check>();
-  RunInSteps(environment_.loop, Lifetime::Watch(check_), "the check of retention",
+  RunInSteps(environment_.loop, Lifetime::Watch(check_), "the retention check",
              [this] { return FindSomeExpired(); });
 }
 
@@ -58,7 +59,7 @@ bool Retention::FindSomeExpired() {
                              check = Lifetime::Watch(check_)](DeletionGate::Answer confirmed) {
     if (check.ended()) return;
     if (!confirmed) return EndCheck(true);
-    RunInSteps(environment_.loop, check, "the check of retention", [this] { return DeleteSome(); });
+    RunInSteps(environment_.loop, check, "the retention check", [this] { return DeleteSome(); });
   });
   return true;
 }
@@ -80,8 +81,9 @@ bool Retention::DeleteSome() {
 
 void Retention::EndCheck(bool was_refused) {
   if (check_->partitions > kToldMax) {
-    environment_.log.Info("retention deletes records of {} partitions more: {} bytes",
-                          check_->partitions - kToldMax, check_->untold_bytes);
+    environment_.log.Info("retention is deleting records from {}: {} bytes",
+                          Plural(check_->partitions - kToldMax, "more partition"),
+                          check_->untold_bytes);
   }
   was_refused_ = was_refused;
   check_.reset();
@@ -90,9 +92,9 @@ void Retention::EndCheck(bool was_refused) {
 void Retention::Delete(Replica& partition, const wal::Expiry& expiry) {
   if (++check_->partitions <= kToldMax) {
     environment_.log.Info(
-        "{}: retention deletes the records below offset {}: {} segments of {} bytes, {} of them "
-        "for their age{}",
-        partition.directory(), expiry.before, expiry.segments, expiry.bytes, expiry.by_age,
+        "{}: retention is deleting the records below offset {}: {} ({} bytes), {} of them by age{}",
+        partition.directory(), expiry.before, Plural(expiry.segments, "segment"), expiry.bytes,
+        expiry.by_age,
         expiry.remote_bytes > 0 ? fmt::format("; {} bytes in the bucket", expiry.remote_bytes)
                                 : "");
   } else {

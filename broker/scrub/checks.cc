@@ -24,7 +24,7 @@ Checks::Checks(const ScrubEnvironment& environment, Digests& digests, SegmentRep
     : environment_(environment), digests_(digests), repairs_(repairs), scrubber_(scrubber) {
   auto handler = [this, owner = scope_.watch()](BrokerId, const raft::Call& call,
                                                 Done<Slice> answer) {
-    if (owner.ended()) return answer(Fail(ErrorCode::kUnavailable, "it is stopping"));
+    if (owner.ended()) return answer(Fail(ErrorCode::kUnavailable, "the broker is stopping"));
     const auto question = DecodeCheckQuestion(call.payload.bytes());
     const auto report = question ? Answer(*question) : std::unexpected(question.error());
     if (!report) return answer(std::unexpected(report.error()));
@@ -45,7 +45,7 @@ void Checks::AskAll(const CheckQuestion& question, std::move_only_function<void(
     std::move_only_function<void(Reports)> done;
     void Take(BrokerId broker, Result<CheckReport> report) {
       if (!report && report.error().code == ErrorCode::kUnsupported)
-        report.error().text = "it runs an earlier release";
+        report.error().text = "the broker runs an earlier release; upgrade it";
       reports.emplace(broker, std::move(report));
       if (--awaited == 0) done(std::move(reports));
     }
@@ -70,11 +70,13 @@ void Checks::AskAll(const CheckQuestion& question, std::move_only_function<void(
 
 Result<CheckReport> Checks::Answer(const CheckQuestion& question) {
   if (environment_.disk_hangs())
-    return Fail(ErrorCode::kUnavailable, "its disk hangs; see `kronika cluster health`");
+    return Fail(ErrorCode::kUnavailable, "the broker's disk hangs; see `kronika cluster health`");
   if (question.begins && !checks_.contains(question.id)) KRONIKA_TRY(Begin(question));
   const auto found = checks_.find(question.id);
   if (found == checks_.end())
-    return Fail(ErrorCode::kNotFound, "it was away when the check began, or has restarted since");
+    return Fail(
+        ErrorCode::kNotFound,
+        "the broker was offline when the check began, or has restarted since; run the check again");
   Check& check = found->second;
   check.asked = environment_.loop.Now();
   scope_.Cancel(check.forget);
@@ -85,7 +87,7 @@ Result<CheckReport> Checks::Answer(const CheckQuestion& question) {
 Status Checks::Begin(const CheckQuestion& question) {
   const metadata::TopicPtr topic = environment_.image()->FindTopic(question.topic);
   if (!question.topic.empty() && !topic)
-    return Fail(ErrorCode::kNotFound, "it knows no such topic");
+    return Fail(ErrorCode::kNotFound, "the broker does not know this topic");
   std::size_t running = 0;
   for (auto at = checks_.begin(); at != checks_.end();) {
     const bool abandoned = environment_.loop.Now() - at->second.asked > kAbandoned;
@@ -93,7 +95,8 @@ Status Checks::Begin(const CheckQuestion& question) {
     running += abandoned || at->second.report.done ? 0 : 1;
     at = abandoned ? checks_.erase(at) : std::next(at);
   }
-  if (running >= kChecksMax) return Fail(ErrorCode::kBusy, "four other checks are running");
+  if (running >= kChecksMax)
+    return Fail(ErrorCode::kBusy, "four other checks are running; retry when one has finished");
   std::optional<std::vector<GroupId>> groups;
   if (topic) {
     groups.emplace();
@@ -133,9 +136,11 @@ void Checks::OnReplica(Check& check, GroupId group, BrokerId peer,
   finding.offset = outcome.differs_from.value_or(-1);
   finding.text = outcome.not_compared;
   if (outcome.differs_from)
-    finding.text = outcome.exact ? "the sums of both are right" : "at this offset or a later one";
+    finding.text =
+        outcome.exact ? "both replicas have valid checksums" : "at this offset or a later one";
   if (outcome.state_differs)
-    finding.text = "the records are equal, but not the share groups' state or the catalog";
+    finding.text =
+        "the records match, but the share group state or the tiered storage catalog differs";
   check.report.Add(std::move(finding));
 }
 
@@ -152,7 +157,7 @@ CheckReport Checks::ReportOf(const Check& check) const {
     if (out.findings_left_out >= CheckReport::kFindingsMax) break;
     Finding finding = environment_.FindingOf(group, Finding::Kind::kDamaged);
     finding.text =
-        "it is fenced, and the broker's log says whether it is copied anew: " + fenced.why;
+        "the replica is fenced; the broker's log shows whether it is being rebuilt: " + fenced.why;
     add(std::move(finding));
   }
   return out;

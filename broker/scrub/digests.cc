@@ -63,10 +63,11 @@ Digests::Digests(const ScrubEnvironment& environment, SegmentRepairs& repairs)
       next_number_(static_cast<std::uint64_t>(environment.loop.WallNowMs()) << 16) {
   auto handler = [this, owner = scope_.watch()](BrokerId from, const raft::Call& call,
                                                 Done<Slice> answer) {
-    if (environment_.disk_hangs()) return answer(Fail(ErrorCode::kUnavailable, "its disk hangs"));
+    if (environment_.disk_hangs())
+      return answer(Fail(ErrorCode::kUnavailable, "the broker's disk hangs"));
     const auto question = DecodeDigestQuestion(call.payload.bytes());
     if (!question) return answer(std::unexpected(question.error()));
-    if (owner.ended()) return answer(Fail(ErrorCode::kUnavailable, "it is stopping"));
+    if (owner.ended()) return answer(Fail(ErrorCode::kUnavailable, "the broker is stopping"));
     Answer({from, *question}, [answer = std::move(answer)](Result<DigestAnswer> made) mutable {
       if (!made) return answer(std::unexpected(std::move(made).error()));
       answer(Slice::CopyOf(Encode(*made)));
@@ -106,7 +107,8 @@ void Digests::Answer(const Key& key, Done<DigestAnswer> done) {
   Wait(reading, reading->result ? Duration{} : kHold);
   if (!is_new) return;
   if (readings_.size() > kReadingsMax)
-    return End(reading, Fail(ErrorCode::kUnavailable, "it makes too many digests at once"));
+    return End(reading, Fail(ErrorCode::kUnavailable,
+                             "the broker is computing too many replica checksums at once"));
   if (key.second.partition == kMetadataPartition) return ReadImage(reading);
   ReadLog(reading);
 }
@@ -118,7 +120,7 @@ void Digests::Wait(const ReadingPtr& reading, Duration time) {
     auto waiting = std::exchange(reading->waiting, nullptr);
     if (waiting && !reading->result) {
       Wait(reading, kForget);
-      return waiting(Fail(ErrorCode::kBusy, "the digest is being made"));
+      return waiting(Fail(ErrorCode::kBusy, "the replica checksum is still being computed"));
     }
     reading->forgotten = true;
     readings_.erase(reading->key);
@@ -146,7 +148,7 @@ void Digests::ReadLog(const ReadingPtr& reading) {
   const DigestQuestion& question = reading->key.second;
   ReplicaLog* replica = environment_.FindOpen(question.partition);
   if (replica == nullptr)
-    return End(reading, Fail(ErrorCode::kUnavailable, "its replica is not open"));
+    return End(reading, Fail(ErrorCode::kUnavailable, "the broker's replica is not open"));
   wal::PartitionLog& log = *replica->open_log();
   DigestAnswer& answer = reading->answer;
   answer = {.bounds = log.bounds(),

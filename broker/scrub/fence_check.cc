@@ -27,13 +27,14 @@ FenceCheck::FenceCheck(Loop& loop, raft::Calls& calls, std::function<bool(GroupI
                            BrokerId, const raft::Call& call, Done<Slice> answer) {
         LeReader in(call.payload.bytes());
         const GroupId read{in.Int<std::uint32_t>()};
-        const auto group = payload_parts::Whole(in, read, "a group's id");
+        const auto group = payload_parts::Whole(in, read, "a Raft group id");
         if (!group) return answer(std::unexpected(group.error()));
         const auto checking = weak.lock();
         if (!checking || !is_open_voter(*group))
-          return answer(Fail(ErrorCode::kUnavailable, "its replica is no open voter"));
+          return answer(
+              Fail(ErrorCode::kUnavailable, "the broker's replica is not open, or is not a voter"));
         if (checking->contains(*group))
-          return answer(Fail(ErrorCode::kBusy, "its replica is damaged, too"));
+          return answer(Fail(ErrorCode::kBusy, "the other broker's replica is also corrupt"));
         answer(Slice());
       });
 }

@@ -67,8 +67,8 @@ Result<DigestQuestion> DecodeDigestQuestion(Bytes bytes) {
   const DigestQuestion out{partition, range, in.Int<std::int64_t>(), in.Int<std::uint64_t>(),
                            in.Int<std::uint64_t>()};
   if (range.from < 0 || range.to < range.from || (out.fold_end != -1 && out.fold_end < range.to))
-    return payload_parts::Malformed("the offsets of a digest");
-  return Whole(in, out, "a question for a digest");
+    return payload_parts::Malformed("the offsets of a checksum request");
+  return Whole(in, out, "a checksum request");
 }
 
 std::string Encode(const DigestAnswer& answer) {
@@ -87,7 +87,7 @@ Result<DigestAnswer> DecodeDigestAnswer(Bytes bytes) {
   const bool has_digest = in.Int<std::uint8_t>() != 0;
   const auto digest = in.Int<std::uint64_t>();
   if (has_digest) out.digest = digest;
-  return Whole(in, out, "a digest");
+  return Whole(in, out, "a checksum response");
 }
 
 std::string Encode(const RangeQuestion& question) {
@@ -99,7 +99,7 @@ std::string Encode(const RangeQuestion& question) {
 Result<RangeQuestion> DecodeRangeQuestion(Bytes bytes) {
   LeReader in(bytes);
   const RangeQuestion out = GetRange(in);
-  return Whole(in, out, "a question for batches");
+  return Whole(in, out, "a segment repair request");
 }
 
 std::string Encode(const wal::FetchedRange& fetched) {
@@ -114,7 +114,7 @@ Result<wal::FetchedRange> DecodeFetchedRange(Bytes bytes) {
   out.bounds = GetBounds(in);
   out.next_offset = in.Int<std::int64_t>();
   out.batches = Slice::CopyOf(in.Blob());
-  return Whole(in, std::move(out), "batches for a repair");
+  return Whole(in, std::move(out), "a segment repair response");
 }
 
 std::string Encode(const CheckQuestion& question) {
@@ -127,7 +127,7 @@ Result<CheckQuestion> DecodeCheckQuestion(Bytes bytes) {
   LeReader in(bytes);
   CheckQuestion out{in.Int<std::uint64_t>(), in.Int<std::uint8_t>() != 0, GetText(in),
                     in.Int<std::uint64_t>()};
-  return Whole(in, std::move(out), "a question for a check");
+  return Whole(in, std::move(out), "a cluster check request");
 }
 
 std::string Encode(const CheckReport& report) {
@@ -158,7 +158,7 @@ Result<CheckReport> DecodeCheckReport(Bytes bytes) {
                    in.Int<std::int64_t>(),
                    GetText(in)};
   });
-  return Whole(in, std::move(out), "the report of a check");
+  return Whole(in, std::move(out), "a cluster check report");
 }
 
 }  // namespace kronika::broker

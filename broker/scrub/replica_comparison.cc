@@ -53,8 +53,9 @@ void ReplicaComparison::Take(BrokerId from, Result<DigestAnswer> answer) {
   own_is_gone_ = own_is_gone_ || (own && error.code != ErrorCode::kCorruption);
   if (own) own_.segment_end = -1;
   const bool earlier = error.code == ErrorCode::kUnsupported;
-  outcome_.not_compared = fmt::format("broker {}: {}", from.value,
-                                      earlier ? "it runs an earlier release" : error.Describe());
+  outcome_.not_compared =
+      fmt::format("broker {}: {}", from.value,
+                  earlier ? "the broker runs an earlier release; upgrade it" : error.Describe());
 }
 
 ReplicaComparison::Verdict ReplicaComparison::Judge() const {
@@ -91,7 +92,7 @@ void ReplicaComparison::NextSegment() {
     return Ask(Asked::kOwn, range, &ReplicaComparison::OnScrubbed);
   }
   if (range.from >= peer_.bounds.end)
-    return AgainSoon("the peer is catching up", &ReplicaComparison::AskBounds);
+    return AgainSoon("the other replica is still catching up", &ReplicaComparison::AskBounds);
   range.to = std::min(range.to, peer_.bounds.end);
   Ask(Asked::kBoth, range, &ReplicaComparison::OnCompared);
 }
@@ -132,7 +133,7 @@ void ReplicaComparison::AskFold() {
   const std::int64_t lowest = std::max({from, own_.bounds.compacted_to, peer_.bounds.compacted_to});
   const std::int64_t highest = std::min(own_.stable_offset, peer_.stable_offset);
   if (!compares() || lowest > highest)
-    return AgainSoon("one has compacted what is not stable on the other yet",
+    return AgainSoon("one replica has compacted past the other's last stable offset",
                      &ReplicaComparison::BeginFold);
   fold_end_ = attempts_ == 0 ? lowest : highest;
   Ask(Asked::kBoth, {from, fold_end_}, &ReplicaComparison::OnFold);
@@ -142,7 +143,8 @@ void ReplicaComparison::OnFold() {
   const Verdict verdict = Judge();
   if (verdict == Verdict::kEqual) return End();
   if (verdict == Verdict::kUnknown)
-    return AgainSoon("compaction or retention moves too fast", &ReplicaComparison::BeginFold);
+    return AgainSoon("compaction or retention kept changing the log during the comparison",
+                     &ReplicaComparison::BeginFold);
   differing_ = asked_;
   Bisect();
 }
@@ -173,7 +175,8 @@ void ReplicaComparison::AskImages() {
 
 void ReplicaComparison::OnImages() {
   if (Judge() == Verdict::kUnknown || own_.bounds.end != peer_.bounds.end)
-    return AgainSoon("the two are never at the same index", &ReplicaComparison::AskImages);
+    return AgainSoon("the two replicas could not be read at the same Raft index",
+                     &ReplicaComparison::AskImages);
   if (Judge() == Verdict::kDifferent) outcome_.differs_from = own_.bounds.end;
   End();
 }

@@ -49,7 +49,7 @@ void ScrubPass::Compare(GroupId group, const PartitionId& partition) {
     digests_.Ask(at, question, scope_.watch(), std::move(done));
   };
   auto ended = [this, group, peer, has_peers = !peers.empty()](ReplicaComparison::Outcome outcome) {
-    if (has_peers && peer == kNoBroker) outcome.not_compared = "no other replica's broker is live";
+    if (has_peers && peer == kNoBroker) outcome.not_compared = "all other replicas are offline";
     CompareState(group, peer, std::move(outcome));
   };
   ReplicaComparison::Run(environment_.loop,
@@ -84,7 +84,7 @@ void ScrubPass::EndReplica(GroupId group, BrokerId peer, ReplicaComparison::Outc
   CompareWithBucket(
       group, [this, group, peer, outcome = std::move(outcome)](const Status& audited) mutable {
         if (!audited)
-          outcome.not_compared = "the bucket cannot be asked: " + audited.error().Describe();
+          outcome.not_compared = "the bucket cannot be checked: " + audited.error().Describe();
         if (ObjectWatch* watch = audited ? nullptr : environment_.ObjectsOf(group))
           watch->CompareLater();
         --running_;

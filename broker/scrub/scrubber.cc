@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/plural.h"
 #include "broker/replicas/replicas.h"
 #include "broker/tiering/tiering.h"
 #include "metadata/image/format_version.h"
@@ -132,8 +133,9 @@ void Scrubber::EndPass() {
   record_.whole_ms = environment_.loop.WallNowMs();
   ++passes_;
   environment_.log.Info(
-      "the scrubber's pass has ended; this process read {} replicas of it, {} bytes",
-      pass_->replicas_done(), pass_->bytes_read());
+      "the background integrity check (scrubber) finished a pass; read {} and {} bytes of it since "
+      "this broker started",
+      Plural(pass_->replicas_done(), "replica"), pass_->bytes_read());
   pass_.reset();
   Store();
   Look();
@@ -158,8 +160,8 @@ void Scrubber::Note(GroupId group, BrokerId peer, const ReplicaComparison::Outco
   if (known != differences.end() && known->second == found) return;
   const Finding finding = environment_.FindingOf(group, Finding::Kind::kDiffers);
   environment_.log.Error(
-      "{}-{} differs from its replica on broker {}, from {} {} on, although the sums of both are "
-      "right. See \"Replicas that differ\" in check.md",
+      "{}-{} differs from its replica on broker {}, starting at {} {}, although both have valid "
+      "checksums. See \"Replicas that differ\" in check.md",
       finding.topic, finding.partition, peer.value, group == kMetadataGroup ? "index" : "offset",
       found.offset);
   std::erase_if(differences, [this](const auto& each) { return !Stands(each.first, each.second); });

@@ -31,7 +31,8 @@ void SegmentRepairs::Serve() {
     const auto question = DecodeRangeQuestion(call.payload.bytes());
     if (!question) return answer(std::unexpected(question.error()));
     ReplicaLog* replica = !owner.ended() ? environment_.FindOpen(question->partition) : nullptr;
-    if (replica == nullptr) return answer(Fail(ErrorCode::kUnavailable, "its replica is not open"));
+    if (replica == nullptr)
+      return answer(Fail(ErrorCode::kUnavailable, "the broker's replica is not open"));
     wal::LogRepair(*replica->open_log())
         .ReadForPeer(question->range,
                      [this, owner, group = replica->group_id(),
@@ -82,9 +83,10 @@ void SegmentRepairs::NextDamage(GroupId group) {
     damaged.finding = environment_.FindingOf(group, Finding::Kind::kDamaged);
     damaged.finding.offset = damage->offset;
     damaged.finding.text = damage->error.where + ": " + damage->error.text;
-    environment_.log.Warn("{}-{} is damaged from offset {} on, which is not served: {}",
-                          damaged.finding.topic, damaged.finding.partition, damage->offset,
-                          damaged.finding.text);
+    environment_.log.Warn(
+        "{}-{} is corrupt at offset {}; the corrupt data is not served until it is repaired (see "
+        "`kronika cluster check`): {}",
+        damaged.finding.topic, damaged.finding.partition, damage->offset, damaged.finding.text);
   }
   if (environment_.held()) return EndAttempt(group, std::unexpected(damage->error), true);
   damaged.untried = environment_.PeersOf(group);
@@ -111,7 +113,7 @@ wal::RepairSources SegmentRepairs::SourcesOf(GroupId group, BrokerId peer) {
                                                            Done<wal::FetchedRange> done) {
     const auto partition = !owner.ended() ? environment_.PartitionOf(group) : std::nullopt;
     if (!partition || peer == kNoBroker)
-      return done(Fail(ErrorCode::kUnavailable, "no other replica can be asked"));
+      return done(Fail(ErrorCode::kUnavailable, "no other replica is available to repair from"));
     damaged_.at(group).finding.peer = peer;
     // For a peer that cannot answer, a new copy is worth its price only once a reader is stuck.
     const bool waits = damaged_.at(group).found_by == FoundBy::kScrubber;
@@ -205,7 +207,7 @@ void SegmentRepairs::EndAttempt(GroupId group, const Status& outcome, bool again
     Finding& finding = damaged.finding;
     finding.kind = Finding::Kind::kRepaired;
     environment_.log.Warn(
-        "{}-{} is repaired{}", finding.topic, finding.partition,
+        "{}-{}: repaired the corrupt segment{}", finding.topic, finding.partition,
         finding.peer == kNoBroker ? "" : fmt::format(" from broker {}", finding.peer.value));
     last_repairs_.emplace_back(repaired_, finding);
     if (last_repairs_.size() > CheckReport::kFindingsMax) last_repairs_.pop_front();

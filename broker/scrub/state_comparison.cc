@@ -43,9 +43,10 @@ void DigestOwnState(const ScrubEnvironment& environment, Scope& scope, GroupId g
                  &scope](std::optional<Index> applied) {
     if (!*waiting) return;
     const ReplicaLog* log = environment.FindOpen(group);
-    Result<StateDigest> digest = Fail(ErrorCode::kUnavailable, "its replica is not open");
+    Result<StateDigest> digest = Fail(ErrorCode::kUnavailable, "the broker's replica is not open");
     if (log != nullptr && MayHaveCatalogAhead(environment, *log)) {
-      digest = Fail(ErrorCode::kUnavailable, "its replica is out of sync, or short of disk");
+      digest =
+          Fail(ErrorCode::kUnavailable, "the broker's replica is out of sync or low on disk space");
     } else if (log != nullptr) {
       digest = StateDigest{applied.value_or(log->group()->applied_start().index), CrcOfState(*log)};
     }
@@ -73,7 +74,8 @@ struct StateRounds : std::enable_shared_from_this<StateRounds> {
     if (!own || !peer) return done(std::unexpected((own ? peer : own).error()));
     if (own->applied == peer->applied) return done(own->crc == peer->crc);
     if (attempts == kIndexLeads.size())
-      return done(Fail(ErrorCode::kBusy, "the two are never at the same index"));
+      return done(
+          Fail(ErrorCode::kBusy, "the two replicas could not be read at the same Raft index"));
     Ask(std::max(own->applied, peer->applied) + kIndexLeads.at(attempts++));
   }
 
@@ -102,7 +104,9 @@ AskForState StateOn(const ScrubEnvironment& environment, Scope& scope, BrokerId 
       if (!answer) return done(std::unexpected(answer.error()));
       LeReader in(answer->bytes());
       const StateDigest digest{{in.Int<std::uint64_t>()}, in.Int<std::uint32_t>()};
-      in.ok() ? done(digest) : done(Fail(ErrorCode::kCorruption, "its answer is malformed"));
+      in.ok()
+          ? done(digest)
+          : done(Fail(ErrorCode::kCorruption, "the response to a state comparison is malformed"));
     };
     environment.groups.calls().Start(
         broker, kStateCall, Slice::CopyOf(LeWriter().Int(group.value).Int(at.value).Take()),
@@ -115,7 +119,9 @@ void ServeStates(const ScrubEnvironment& environment, Scope& scope) {
     LeReader in(call.payload.bytes());
     const GroupId group{in.Int<std::uint32_t>()};
     const Index at{in.Int<std::uint64_t>()};
-    if (!in.ok()) return answer(Fail(ErrorCode::kCorruption, "the question is malformed"));
+    if (!in.ok())
+      return answer(
+          Fail(ErrorCode::kCorruption, "the request for a state comparison is malformed"));
     DigestOwnState(
         environment, scope, group, at,
         [answer = std::move(answer)](const Result<StateDigest>& digest) mutable {

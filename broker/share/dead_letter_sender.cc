@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "base/plural.h"
 
 namespace kronika::broker {
 namespace {
@@ -84,7 +85,7 @@ void DeadLetterSender::Read(std::vector<RangeMap<Unfinished>::Part> records) {
     from_ = first;
     if (!may_be_downloading)
       from_ = read.error == KafkaError::kNone ? local_start : host.EndOfUnreadable(first);
-    if (!may_be_downloading) return TryAgain("its record could not be read");
+    if (!may_be_downloading) return TryAgain("the original record could not be read");
     SendAfter(downloads_awaited_ * kDeadLetterPauseMin);
   };
   host.Read(first, kOriginalsBytes, false, scope_.Guard(std::move(on_read)));
@@ -135,8 +136,8 @@ void DeadLetterSender::TryAgain(std::string_view why) {
   pause_ = std::clamp(2 * pause_, kDeadLetterPauseMin, kDeadLetterPauseMax);
   if (pause_ == kDeadLetterPauseMax) {
     std::string& line = environment_.broker.stuck_dead_letters[{partition_, environment_.group}];
-    line = fmt::format("share group {}: {} dead letters wait for topic {}: {}", environment_.group,
-                       environment_.records.dead_letters().offset_count(),
+    line = fmt::format("share group {}: cannot deliver {} to topic {} yet: {}", environment_.group,
+                       Plural(environment_.records.dead_letters().offset_count(), "dead letter"),
                        environment_.settings().dead_letter_topic, why);
     is_stuck_ = true;
     if (failure_line_.Next(scope_.Now())) environment_.broker.log.Warn("{}", line);

@@ -40,14 +40,14 @@ Result<std::vector<ShareChange::Outcome>> GetOutcomes(LeReader& in, std::int64_t
     range.first = in.Int<std::int64_t>();
     range.end = in.Int<std::int64_t>();
     if (range.first < floor || range.end <= range.first || range.end > cursor)
-      return CorruptShares("a range is out of its place");
+      return CorruptShares("an offset range is out of order or out of bounds");
     floor = range.end;
     const auto cause = in.Int<std::uint8_t>();
     if (cause == kDoneMark) continue;
     const auto deliveries = in.Int<std::int16_t>();
     const auto not_before_ms = in.Int<std::int64_t>();
     if (cause > std::to_underlying(DeadLetterCause::kExpired) || deliveries < 0)
-      return CorruptShares("an impossible state of a record");
+      return CorruptShares("invalid record state");
     value = {deliveries, DeadLetterCause{cause}, not_before_ms};
   }
   return out;
@@ -55,7 +55,7 @@ Result<std::vector<ShareChange::Outcome>> GetOutcomes(LeReader& in, std::int64_t
 
 Status CheckWhole(const LeReader& in) {
   if (in.ok() && in.left() == 0) return {};
-  return CorruptShares("fields do not fit");
+  return CorruptShares("the data is truncated or has trailing bytes");
 }
 
 void ApplyProgress(ShareGroupState& state, const ShareChange& change) {
@@ -97,7 +97,7 @@ std::string EncodeShareEntry(std::span<const ShareChange> changes) {
 
 Result<std::vector<ShareChange>> DecodeShareEntry(Bytes bytes) {
   LeReader in(bytes);
-  if (in.Int<std::uint8_t>() != kShareFormat) return CorruptShares("an unknown format");
+  if (in.Int<std::uint8_t>() != kShareFormat) return CorruptShares("unknown format version");
   std::vector<ShareChange> out;
   for (auto left = in.Int<std::uint32_t>(); left > 0; --left) {
     ShareChange& change = out.emplace_back();
@@ -107,7 +107,7 @@ Result<std::vector<ShareChange>> DecodeShareEntry(Bytes bytes) {
     change.cursor = in.Int<std::int64_t>();
     if (change.kind < ShareChange::Kind::kOpen || change.kind > ShareChange::Kind::kProgress ||
         change.cursor < 0)
-      return CorruptShares("an impossible change");
+      return CorruptShares("invalid state change");
     KRONIKA_ASSIGN(change.outcomes, GetOutcomes(in, change.cursor));
   }
   KRONIKA_TRY(CheckWhole(in));
@@ -183,16 +183,16 @@ Result<ShareState> ShareState::Decode(Bytes bytes) {
   ShareState out;
   if (bytes.empty()) return out;
   LeReader in(bytes);
-  if (in.Int<std::uint8_t>() != kShareFormat) return CorruptShares("an unknown format");
+  if (in.Int<std::uint8_t>() != kShareFormat) return CorruptShares("unknown format version");
   for (auto left = in.Int<std::uint32_t>(); left > 0 && in.ok(); --left) {
     const auto [place, is_new] = out.groups_.try_emplace(std::string(AsText(in.Blob())));
     ShareGroupState& state = place->second;
     state.epoch = GetShareEpoch(in);
     state.cursor = in.Int<std::int64_t>();
-    if (!is_new || state.cursor < 0) return CorruptShares("an impossible group");
+    if (!is_new || state.cursor < 0) return CorruptShares("duplicate group or negative offset");
     KRONIKA_ASSIGN(const auto outcomes, GetOutcomes(in, state.cursor));
     for (const auto& [range, value] : outcomes) {
-      if (!value) return CorruptShares("an unfinished range is done");
+      if (!value) return CorruptShares("a range of unfinished records is marked as finished");
       state.unfinished.Set(range, *value);
     }
   }

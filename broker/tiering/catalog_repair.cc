@@ -22,7 +22,7 @@ Result<CatalogOffer> CatalogOffer::Decode(Bytes bytes) {
   CatalogOffer out{{in.Int<std::uint32_t>()}, in.Int<std::int64_t>(), in.Int<std::uint64_t>()};
   KRONIKA_ASSIGN(out.draft, wal::Catalog::Decode(in.Blob()));
   if (in.ok() && out.lost_from >= 0 && out.lost_from <= out.draft.end_offset()) return out;
-  return Fail(ErrorCode::kCorruption, "the offer of a catalog is malformed");
+  return Fail(ErrorCode::kCorruption, "a tiered storage repair request is malformed");
 }
 
 std::uint64_t NonceAfter(const wal::Catalog& catalog, std::uint64_t random) {
@@ -47,13 +47,13 @@ void CatalogRepair::ReadSoundPart() {
     if (!trailer) return GiveUp(trailer.error().Describe());
     wal::Catalog sound = (*trailer)->before;
     if (!sound.Add((*trailer)->extent, 0) || sound.end_offset() != lost_from_)
-      return GiveUp("no extent ends where the loss begins");
+      return GiveUp("no uploaded object ends where the missing range begins");
     BeginWith(sound);
   };
   log.FindExtent(lost_from_ - 1, nullptr,
                  scope_.Guard([this, log, read](const Result<wal::FoundExtent>& found) {
                    if (!found || !found->extent)
-                     return GiveUp("the extent before them is not found");
+                     return GiveUp("the object before the missing range was not found");
                    log.ReadTrailer(*found->extent, scope_.Guard(read));
                  }));
 }
@@ -84,7 +84,8 @@ void CatalogRepair::Advance() {
     trimmed->Trim(committed->start_offset);
     draft_ = std::move(trimmed);
   }
-  if (draft_->end_offset() < local_start_offset()) return GiveUp("they have left the disk");
+  if (draft_->end_offset() < local_start_offset())
+    return GiveUp("the records are no longer on the local disk");
   if (replica_.LeaderLog() == nullptr) return Offer();
   draft_->end_offset() < committed->end_offset() ? uploader_.Advance() : AuditAndPropose();
 }
@@ -107,7 +108,8 @@ void CatalogRepair::Offer() {
 void CatalogRepair::AuditAndPropose() {
   auto audited = [this](const CatalogAudit::Outcome& outcome) {
     audit_.reset();
-    if (!outcome.lost.empty()) return GiveUp("the new objects are missing, too");
+    if (!outcome.lost.empty())
+      return GiveUp("the re-uploaded objects are also missing from the bucket");
     if (!outcome.failure) proposed_ = environment_.propose(*draft_).value_or(Index());
   };
   audit_ = std::make_unique<CatalogAudit>(environment_.tiering,
@@ -116,8 +118,9 @@ void CatalogRepair::AuditAndPropose() {
 
 void CatalogRepair::GiveUp(std::string_view why) {
   environment_.tiering.environment().log.Warn(
-      "{}: the lost records from offset {} on are not uploaded again for now: {}", name(),
-      lost_from_, why);
+      "{}: cannot currently re-upload the records missing from the bucket, starting at offset {}: "
+      "{}",
+      name(), lost_from_, why);
   scope_.End();
 }
 

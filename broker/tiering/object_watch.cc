@@ -187,15 +187,15 @@ void ObjectWatch::WakeAfter(Duration pause) {
 std::string ObjectWatch::Describe(const LostRange& range) const {
   const std::int64_t local_start = host_.local_start_offset();
   const std::string lack = fmt::format(
-      "the bucket lacks offsets {} to {} (object {}{})", range.first, range.end - 1, range.key,
+      "the bucket is missing offsets {} to {} (object {}{})", range.first, range.end - 1, range.key,
       range.objects > 1 ? fmt::format(" and up to {} more", range.objects - 1) : "");
   if (range.first < local_start) {
     const metadata::ImagePtr image = tiering_.environment().image();
     const metadata::PartitionRef place = image->FindGroup(group_);
     return fmt::format(
-        "{}, and this broker has {}. Put the objects back. If you cannot, and `kronika cluster "
-        "check` shows no broker that has more of them, `kronika topic trim {} --before {}` "
-        "deletes all records before that offset",
+        "{}, and this broker has {}. Restore the objects. If you cannot, and `kronika cluster "
+        "check` shows no broker that has more of them, `kronika topic trim {} --before {}` deletes "
+        "all records before that offset",
         lack,
         local_start < range.end ? fmt::format("those from {} on", local_start) : "none of them",
         place ? fmt::format("{}:{}", place.topic->name, place.partition->number) : "PARTITION",
@@ -205,7 +205,7 @@ std::string ObjectWatch::Describe(const LostRange& range) const {
       host_.CurrentCatalog()->serves_reads() && !tiering_.MayRepairCatalogs();
   return lack + ". This broker keeps them until they are uploaded again; " +
          (awaits_upgrade ? "that needs `kronika cluster upgrade`"
-                         : "if that lasts, see `kronika storage status`");
+                         : "if this persists, see `kronika storage status`");
 }
 
 // A replica that is behind may miss what retention has deleted.

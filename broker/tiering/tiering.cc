@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/plural.h"
 #include "metadata/image/format_version.h"
 
 namespace kronika::broker {
@@ -37,16 +38,17 @@ void Tiering::OnReadFailed(const Error& error) {
   ++counters_.read_errors;
   read_streak_.OnFailure(environment_.loop.Now(), error.Describe());
   if (const auto count = read_failures_.Next(environment_.loop.Now())) {
-    environment_.log.Error("reads from the bucket fail ({} since the last such line): {}", *count,
-                           error.Describe());
+    environment_.log.Error("reads from the bucket are failing ({} since last logged): {}",
+                           Plural(*count, "time"), error.Describe());
   }
 }
 
 void Tiering::OnProbeFailed(const Error& error) {
   read_streak_.OnFailure(environment_.loop.Now(), error.Describe());
   if (probe_failures_.Next(environment_.loop.Now()))
-    environment_.log.Warn("cannot check objects before dropping their local segments: {}",
-                          error.Describe());
+    environment_.log.Warn(
+        "cannot verify objects in the bucket, so their local segments are kept: {}",
+        error.Describe());
 }
 
 Duration Tiering::PaceAudit() {
@@ -85,14 +87,16 @@ void Tiering::OnUploadFailed(std::string_view partition, const Error& error) {
   upload_streak_.OnFailure(environment_.loop.Now(), error.Describe());
   if (const auto count = upload_failures_.Next(environment_.loop.Now())) {
     environment_.log.Warn(
-        "uploads fail, and their records stay on the disks ({} since the last such line): {}: {}",
-        *count, partition, error.Describe());
+        "uploads to the bucket are failing, so records stay on local disks ({} since last logged): "
+        "{}: {}",
+        Plural(*count, "time"), partition, error.Describe());
   }
 }
 
 void Tiering::OnDeleteFailed(const Error& error) {
   if (delete_failures_.Next(environment_.loop.Now()))
-    environment_.log.Warn("expired objects stay in the bucket for now: {}", error.Describe());
+    environment_.log.Warn("cannot delete expired objects from the bucket; will retry: {}",
+                          error.Describe());
 }
 
 }  // namespace kronika::broker

@@ -36,13 +36,14 @@ Index Leader::Append(EntryType type, Slice payload, std::int64_t append_time_ms,
 Result<Index> Leader::Propose(EntryType type, Slice payload, std::int64_t append_time_ms,
                               std::uint32_t crc) {
   if (type == EntryType::kConfig || type == EntryType::kNoOp) {
-    return Fail(ErrorCode::kInvalidArgument, "the core makes such entries itself");
+    return Fail(ErrorCode::kInvalidArgument,
+                "configuration and no-op entries cannot be proposed directly");
   }
   if (transfer_to_ || WaitsToLeave())
     return Fail(ErrorCode::kBusy, "the leadership is being transferred");
   const std::size_t bytes = uncommitted_bytes_;
   if (bytes > 0 && bytes + payload.size() > state_.options.uncommitted_bytes_max) {
-    return Fail(ErrorCode::kBusy, "too many bytes are not yet committed");
+    return Fail(ErrorCode::kBusy, "too much data is waiting to be replicated");
   }
   return Append(type, std::move(payload), append_time_ms, crc);
 }
@@ -52,11 +53,12 @@ Result<Index> Leader::ProposeMembership(const Membership& target, std::int64_t a
   const Log& log = state_.log;
   KRONIKA_TRY(ValidateTarget(target));
   if (target.metadata_index <= membership.metadata_index) {
-    return Fail(ErrorCode::kInvalidArgument, "the wish is not newer than what is in force");
+    return Fail(ErrorCode::kInvalidArgument,
+                "the reassignment is not newer than the current replica set");
   }
   const bool waits = log.ConfigIn(log.applied(), log.last()).has_value() || membership.joint();
   if (waits) {
-    return Fail(ErrorCode::kBusy, "another change of the configuration is not finished");
+    return Fail(ErrorCode::kBusy, "another change of the replica set is in progress");
   }
   if (transfer_to_) return Fail(ErrorCode::kBusy, "the leadership is being transferred");
   const std::string payload = EncodeMembership(BeginChange(membership, target));
@@ -103,7 +105,8 @@ void Leader::HandOver() {
 Status Leader::TransferLeadership(ReplicaId to) {
   if (to == state_.self) return {};
   if (!state_.membership.IsVoter(to)) {
-    return Fail(ErrorCode::kInvalidArgument, "only a voter can lead");
+    return Fail(ErrorCode::kInvalidArgument,
+                "leadership can be transferred only to a voting replica");
   }
   if (transfer_to_) return Fail(ErrorCode::kBusy, "the leadership is being transferred");
   transfer_to_ = to;

@@ -18,9 +18,9 @@
 namespace kronika::raft {
 
 inline constexpr const char* kCommittedEntryDiffers =
-    "the leader's log differs from a committed entry here. An older copy of a data directory that "
-    "was put back on another broker does that. Keep this data directory: it may be the only one "
-    "with acknowledged records";
+    "the leader's log differs from a committed entry on this broker. This happens when another "
+    "broker is started from a stale copy of its data directory. Keep this data directory: it may "
+    "have the only copy of some acknowledged records";
 
 class Log {
  public:

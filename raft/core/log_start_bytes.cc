@@ -23,7 +23,7 @@ Result<LogStart> DecodeLogStart(std::string_view bytes) {
   auto membership = DecodeMembership(in.Blob());
   auto terms = in.left() > 0 ? TermHistory::Decode(in, out.index) : TermHistory();
   if (!in.ok() || in.left() != 0 || !membership || !terms)
-    return Fail(ErrorCode::kCorruption, "the start of a log is malformed");
+    return Fail(ErrorCode::kCorruption, "the start record of a Raft log is malformed");
   out.membership = std::move(*membership);
   out.terms = std::move(*terms);
   return out;

@@ -68,7 +68,7 @@ Result<Membership> DecodeMembership(Bytes bytes) {
   out.outgoing = DecodeReplicas(in);
   out.learners = DecodeReplicas(in);
   if (!in.ok() || in.left() != 0 || version != kVersion) {
-    return Fail(ErrorCode::kCorruption, "not an encoded membership");
+    return Fail(ErrorCode::kCorruption, "a Raft membership record is malformed");
   }
   return out;
 }
@@ -76,16 +76,18 @@ Result<Membership> DecodeMembership(Bytes bytes) {
 Status ValidateTarget(const Membership& target) {
   if (target.joint()) {
     return Fail(ErrorCode::kInvalidArgument,
-                "a membership change names its goal, not a joint step");
+                "the target of a membership change must not be a joint configuration");
   }
-  if (target.voters.empty()) return Fail(ErrorCode::kInvalidArgument, "a group needs a voter");
+  if (target.voters.empty())
+    return Fail(ErrorCode::kInvalidArgument, "a replica set needs at least one voter");
   std::vector<ReplicaId> all = target.voters;
   all.insert(all.end(), target.learners.begin(), target.learners.end());
   std::sort(all.begin(), all.end());
   if (std::adjacent_find(all.begin(), all.end()) != all.end()) {
-    return Fail(ErrorCode::kInvalidArgument, "a replica is named twice");
+    return Fail(ErrorCode::kInvalidArgument, "the replica set contains a duplicate replica");
   }
-  if (!all.front().valid()) return Fail(ErrorCode::kInvalidArgument, "a replica has no broker");
+  if (!all.front().valid())
+    return Fail(ErrorCode::kInvalidArgument, "a replica has no valid broker id");
   return {};
 }
 

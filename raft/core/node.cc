@@ -171,17 +171,17 @@ void Node::Step(Message message, Entries entries) {
 
 Result<Index> Node::Propose(EntryType type, Slice payload, std::int64_t append_time_ms,
                             std::uint32_t crc) {
-  if (!impl_->leading) return Fail(ErrorCode::kNotLeader, "this replica does not lead");
+  if (!impl_->leading) return Fail(ErrorCode::kNotLeader, "this replica is not the leader");
   return impl_->leading->Propose(type, std::move(payload), append_time_ms, crc);
 }
 
 Result<Index> Node::ProposeMembership(Membership target, std::int64_t append_time_ms) {
-  if (!impl_->leading) return Fail(ErrorCode::kNotLeader, "this replica does not lead");
+  if (!impl_->leading) return Fail(ErrorCode::kNotLeader, "this replica is not the leader");
   return impl_->leading->ProposeMembership(target, append_time_ms);
 }
 
 Status Node::TransferLeadership(ReplicaId to) {
-  if (!impl_->leading) return Fail(ErrorCode::kNotLeader, "this replica does not lead");
+  if (!impl_->leading) return Fail(ErrorCode::kNotLeader, "this replica is not the leader");
   return impl_->leading->TransferLeadership(to);
 }
 

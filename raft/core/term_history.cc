@@ -72,7 +72,7 @@ Result<TermHistory> TermHistory::Decode(LeReader& in, Index last) {
     out.starts_.push_back(start);
   }
   if (sound && in.ok()) return out;
-  return Fail(ErrorCode::kCorruption, "the terms of a log are malformed");
+  return Fail(ErrorCode::kCorruption, "the term history of a Raft log is malformed");
 }
 
 // Two logs part where a term begins in one of them.

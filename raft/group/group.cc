@@ -185,11 +185,12 @@ Result<Index> Group::Propose(EntryType type, Slice payload, std::uint32_t crc) {
   if (!active_ || adopting_) return Fail(ErrorCode::kNotLeader, "the replica is not ready");
   const bool metadata = id_ == kMetadataGroup;
   if (payload.size() > (metadata ? store_.SmallEntryBytesMax() : store_.EntryBytesMax())) {
-    return Fail(ErrorCode::kInvalidArgument, "an entry is larger than the journal takes");
+    return Fail(ErrorCode::kInvalidArgument,
+                "the entry exceeds the journal's maximum entry size (see journal_file_bytes)");
   }
   const std::size_t bytes = account_.BytesOf(payload);
   if (type == EntryType::kData && account_.HasToCommitFirst(bytes))
-    return Fail(ErrorCode::kBusy, "the rest of the journal is reserved for other partitions");
+    return Fail(ErrorCode::kBusy, "the remaining journal space is reserved for other partitions");
   KRONIKA_TRY(account_.Admit(bytes, EntriesOf::kOwnProposal));
   auto index = AwakeNode().Propose(type, std::move(payload), AppendTime(), crc);
   if (!index) return index;
@@ -202,7 +203,7 @@ Result<Index> Group::Propose(EntryType type, Slice payload, std::uint32_t crc) {
 Result<Index> Group::ProposeMembership(Membership target) {
   if (!active_ || adopting_) return Fail(ErrorCode::kNotLeader, "the replica is not ready");
   if (!target.IsVoter(self_) && !state_machine_->PrepareTransfer())
-    return Fail(ErrorCode::kBusy, "the leader waits for its clients");
+    return Fail(ErrorCode::kBusy, "the leadership transfer is waiting for the leader's clients");
   auto index = AwakeNode().ProposeMembership(std::move(target), AppendTime());
   if (index) host_.MarkDirty(*this);
   return index;
@@ -229,9 +230,11 @@ Status Group::TransferLeadership(BrokerId to) {
   if (!active_ || adopting_) return Fail(ErrorCode::kNotLeader, "the replica is not ready");
   const auto& voters = status_.membership.voters;
   const auto voter = std::ranges::find(voters, to, &ReplicaId::broker);
-  if (voter == voters.end()) return Fail(ErrorCode::kInvalidArgument, "only a voter can lead");
+  if (voter == voters.end())
+    return Fail(ErrorCode::kInvalidArgument,
+                "leadership can be transferred only to a voting replica");
   if (!state_machine_->PrepareTransfer())
-    return Fail(ErrorCode::kBusy, "the leader waits for its clients");
+    return Fail(ErrorCode::kBusy, "the leadership transfer is waiting for the leader's clients");
   KRONIKA_TRY(AwakeNode().TransferLeadership(*voter));
   host_.MarkDirty(*this);
   return {};

@@ -10,7 +10,8 @@ void Group::Checkpoint(Done<Checkpointed> done) {
   captured_ = !refused;
   if (refused) {
     return loop_.Post([done = std::move(done)]() mutable {
-      done(Fail(ErrorCode::kUnavailable, "an install is being adopted, or a checkpoint is taken"));
+      done(Fail(ErrorCode::kUnavailable,
+                "the replica is busy applying a snapshot or taking a checkpoint"));
     });
   }
   wrote_since_checkpoint_ = false;
@@ -70,8 +71,9 @@ void Group::AdoptInstall(LogStart start, std::string manifest, Done<void> done) 
   if (manifest.size() + EncodeLogStart(start).size() + kEntryOverhead >
       store_.SmallEntryBytesMax()) {
     return loop_.Post([done = std::move(done)]() mutable {
-      done(Fail(ErrorCode::kInvalidArgument,
-                "an install's record is larger than the journal takes (journal_file_bytes)"));
+      done(Fail(
+          ErrorCode::kInvalidArgument,
+          "the snapshot record exceeds the journal's maximum entry size (journal_file_bytes)"));
     });
   }
   adopting_ = true;

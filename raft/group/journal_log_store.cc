@@ -20,7 +20,7 @@ namespace {
 
 Result<Entry> FromJournal(wal::JournalEntry entry) {
   if (entry.type > static_cast<std::uint8_t>(kLastEntryType)) {
-    return Fail(ErrorCode::kCorruption, "an entry of an unknown type", "journal");
+    return Fail(ErrorCode::kCorruption, "a log entry has an unknown type", "journal");
   }
   return Entry{.index = entry.index,
                .term = entry.term,

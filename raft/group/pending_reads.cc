@@ -11,7 +11,9 @@ void PendingReads::OnGrant(const ReadGrant& grant) {
   auto read = unconfirmed_.extract(grant.context);
   if (!read) return;
   if (!grant.granted)
-    return read.mapped()(Fail(ErrorCode::kNotLeader, "leadership was not confirmed"));
+    return read.mapped()(
+        Fail(ErrorCode::kNotLeader,
+             "this broker could not confirm with a quorum that it is still the leader"));
   granted_.push_back({grant.index, std::move(read.mapped())});
 }
 
@@ -24,7 +26,7 @@ void PendingReads::OnApplied(Index applied) {
 }
 
 void PendingReads::Close() {
-  const auto closing = Fail(ErrorCode::kShutdown, "the group is closing");
+  const auto closing = Fail(ErrorCode::kShutdown, "the replica is shutting down");
   for (auto& [context, done] : unconfirmed_) done(closing);
   for (auto& [index, done] : granted_) done(closing);
 }

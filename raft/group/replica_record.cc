@@ -38,7 +38,7 @@ Result<ReplicaRecord> DecodeReplicaRecord(std::string_view bytes) {
   out.hard_state.commit = Index{in.Int<std::uint64_t>()};
   Bytes start = in.Blob();
   if (!in.ok() || in.left() != 0)
-    return Fail(ErrorCode::kCorruption, "a replica's record is malformed");
+    return Fail(ErrorCode::kCorruption, "a replica's stored Raft state is malformed");
   KRONIKA_ASSIGN(out.start, DecodeLogStart(AsText(start)));
   return out;
 }

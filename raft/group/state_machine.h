@@ -31,7 +31,7 @@ class InstallSource {
   // The sink's, before the second chunk is asked for; empty: it made none.
   virtual void TakeOffer(std::string_view) {}
   // At the end: why the whole state was sent, one of a few texts; empty: only a part was.
-  virtual std::string WhyFull() const { return "the metadata has no partial installs"; }
+  virtual std::string WhyFull() const { return "metadata snapshots are always sent in full"; }
   struct Rest {
     std::uint64_t bytes = 0;  // that Next has not given yet
     std::uint64_t grown = 0;  // by which the state has grown behind the stream's end

@@ -14,7 +14,7 @@ Status WriteAdmission::Admit(std::size_t bytes, EntriesOf whose) const {
   bytes += admitted_;
   const bool others = uncommitted_ + admitted_ > 0;
   if (whose == EntriesOf::kOwnProposal && others && uncommitted_ + bytes > uncommitted_bytes_max_) {
-    return Fail(ErrorCode::kBusy, "entries that are not committed take their share of the journal");
+    return Fail(ErrorCode::kBusy, "uncommitted entries have reached their limit of journal space");
   }
   if (whose == EntriesOf::kLeader) KRONIKA_TRY(RoomOnDisk());
   return store_.Admit(bytes);

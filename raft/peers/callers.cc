@@ -7,6 +7,7 @@
 #include <cerrno>
 
 #include "base/net/host_port.h"
+#include "base/plural.h"
 #include "raft/peers/socket_peer_stream.h"
 
 namespace kronika::raft {
@@ -35,8 +36,8 @@ Result<std::unique_ptr<Callers>> Callers::Listen(AsioLoop& loop, Log& log, std::
   const auto parsed = HostPort::Parse(own);
   if (parsed && !parsed->loopback() && callers->listener_->only_this_machine()) {
     log.Warn(
-        "peer_listener {} is an address that only this machine reaches: its name leads to 127.* "
-        "here. Listen on 0.0.0.0:{} for other machines",
+        "peer_listener {} resolves to a loopback address, so brokers on other machines cannot "
+        "connect; listen on 0.0.0.0:{} instead",
         own, parsed->port);
   }
   return callers;
@@ -58,7 +59,7 @@ void Callers::MakeRoom() {
   for (const auto& [number, caller] : callers_) ++counts[caller.host];
   const auto oldest = std::ranges::max_element(
       callers_, {}, [&](const auto& entry) { return counts[entry.second.host]; });
-  Refuse(crowds_told_, oldest->second.host, "too many connections wait for their handshake");
+  Refuse(crowds_told_, oldest->second.host, "too many connections are waiting for their handshake");
   callers_.erase(oldest);
 }
 
@@ -81,8 +82,8 @@ void Callers::HandOn(std::uint64_t number) {
   if (first == static_cast<char>(kTlsFirstByte)) {
     if (tls_ == nullptr) {
       return Refuse(steps_told_, caller.host,
-                    "it speaks TLS, and peer_tls is 'off' here; brokers at 'accept' try that until "
-                    "this one follows");
+                    "it uses TLS, but peer_tls is 'off' on this broker; this is expected from "
+                    "brokers set to 'accept' until this broker is set to it too");
     }
     caller.handshake = tls_->Accept(std::move(caller.connected),
                                     std::bind_front(&Callers::OnHandshake, this, number));
@@ -92,8 +93,8 @@ void Callers::HandOn(std::uint64_t number) {
   if (first != kPeerPreface.front() && first != kHttpBegins) return TellStranger(caller.host);
   if (tls_ != nullptr && tls_->step() == PeerTlsStep::kRequire) {
     return Refuse(steps_told_, caller.host,
-                  "it speaks no TLS, and peer_tls is 'require' here; a broker needs 'dial' or "
-                  "'require' to call this one");
+                  "it does not use TLS, but peer_tls is 'require' on this broker; set peer_tls to "
+                  "'dial' or 'require' on the connecting broker");
   }
   if (first == kHttpBegins) return HandToGrpc(caller.host, {.socket = std::move(caller.connected)});
   takers_.socket({.socket = std::move(caller.connected)});
@@ -114,8 +115,8 @@ void Callers::OnHandshake(std::uint64_t number, Result<PeerConnection> made) {
 void Callers::Refuse(Rarely& told, const std::string& host, std::string_view why) {
   ++refused_;
   if (const auto times = told.Next(loop_.Now())) {
-    log_.Warn("{} was refused at the peer port: {} ({} times since this was last said)", host, why,
-              *times);
+    log_.Warn("rejected {} on the inter-broker port: {} ({} since last logged)", host, why,
+              Plural(*times, "time"));
   }
 }
 
@@ -124,9 +125,9 @@ void Callers::TellStranger(const std::string& host) {
   const auto times = strangers_told_.Next(loop_.Now());
   if (!times) return;
   log_.Warn(
-      "{} called at {}, which is for other brokers alone, and is none ({} times since this was "
-      "last said); clients are served at `listeners`",
-      host, address_, *times);
+      "rejected {}, which is not a broker: {} is the inter-broker port ({} since last logged); "
+      "clients must connect to an address in `listeners`",
+      host, address_, Plural(*times, "time"));
 }
 
 }  // namespace kronika::raft

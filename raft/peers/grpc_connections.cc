@@ -30,7 +30,8 @@ Status GrpcConnections::Accept(PeerConnection connected) {
 
 Result<PeerStreamPtr> GrpcConnections::Dial(PeerConnection connected, const GrpcTarget& target) {
   if (connected.session && !connected.session.ChoseHttp2())
-    return Fail(ErrorCode::kUnsupported, "the broker there is of a release without peer_transport");
+    return Fail(ErrorCode::kUnsupported,
+                "the remote broker runs a release that does not support peer_transport");
   const BrokerId certified = connected.certified;
   KRONIKA_TRY(Serve(certified));
   const auto dialled = std::make_shared<std::weak_ptr<PeerStream>>();
@@ -45,7 +46,8 @@ Result<Descriptor> GrpcConnections::Decrypt(PeerConnection connected,
   if (!connected.session) return std::move(connected.socket);
   int pair[2] = {};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) != 0)
-    return Fail(ErrorCode::kIo, std::string("no socket pair for gRPC: ") + std::strerror(errno));
+    return Fail(ErrorCode::kIo,
+                std::string("cannot create a socket pair for gRPC: ") + std::strerror(errno));
   const std::uint64_t number = ++last_relay_;
   auto ended = [this, number, dialled = std::move(dialled)](std::string tls_failure) {
     if (const PeerStreamPtr stream = dialled->lock()) stream->tls_failure = std::move(tls_failure);

@@ -29,7 +29,7 @@ constexpr std::pair<const char*, int> kKeepAlive[] = {
 // why it ends the process.
 void KeepLastWords(gpr_log_func_args* line) {
   if (std::strncmp(line->message, "assertion failed", 16) != 0) return;
-  std::fprintf(stderr, "kronika: gRPC ends the broker: %s (%s:%d)\n", line->message, line->file,
+  std::fprintf(stderr, "kronika: fatal error in gRPC: %s (%s:%d)\n", line->message, line->file,
                line->line);
 }
 
@@ -113,7 +113,8 @@ Status GrpcStreamsImpl::Start() {
   for (const auto& [name, value] : kKeepAlive) builder.AddChannelArgument(name, value);
   builder.RegisterCallbackGenericService(this);
   server_ = builder.BuildAndStart();
-  if (!server_) return Fail(ErrorCode::kIo, "gRPC does not start");
+  if (!server_)
+    return Fail(ErrorCode::kIo, "cannot start the gRPC server for inter-broker connections");
   return {};
 }
 

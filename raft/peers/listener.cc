@@ -23,7 +23,8 @@ bool HungUp(const Descriptor& connected) {
 Result<std::unique_ptr<PeerListener>> PeerListener::Start(const std::string& address, Taker take) {
   KRONIKA_ASSIGN(auto sockets, ListenAt(address));
   Descriptor end(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
-  if (!end.valid()) return Fail(ErrorCode::kIo, "no descriptor is left to listen with");
+  if (!end.valid())
+    return Fail(ErrorCode::kIo, "out of file descriptors; raise the open file limit");
   return std::unique_ptr<PeerListener>(
       new PeerListener(std::move(sockets), std::move(end), std::move(take)));
 }

@@ -43,7 +43,9 @@ void NextStep::Tick() {
   told_ = obstacle;
   const std::string_view next = accepts ? "dial" : "require";
   if (obstacle.empty()) {
-    log_.Info("peer_tls: '{}' is safe here; take that step when every broker says so", next);
+    log_.Info(
+        "peer_tls: '{}' is safe for this broker; switch to it once every broker has logged this",
+        next);
   } else {
     log_.Info("peer_tls: '{}' is not safe yet: {}", next, obstacle);
   }
@@ -83,11 +85,11 @@ std::string NextStep::Obstacle() const {
 std::string NextStep::ObstacleAt(const PeerLanes& lanes) const {
   if (lanes.plain + lanes.encrypted < kLanes) return "is not connected";
   if (lanes.plain == 0) return {};
-  if (tls_.step() != PeerTlsStep::kAccept) return "still dials without TLS";
+  if (tls_.step() != PeerTlsStep::kAccept) return "still connects without TLS";
   const Trial trial = trials_.contains(lanes.peer) ? trials_.at(lanes.peer) : Trial{};
   if (trial.passed && loop_.Now() - *trial.passed < kTrialHolds) return {};
-  if (trial.failure.empty()) return "has not been tried with TLS yet";
-  return fmt::format("failed a trial at {}: {}", lanes.address, trial.failure);
+  if (trial.failure.empty()) return "has not been tested with TLS yet";
+  return fmt::format("failed a TLS test connection to {}: {}", lanes.address, trial.failure);
 }
 
 }  // namespace kronika::raft

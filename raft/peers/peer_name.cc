@@ -21,8 +21,8 @@ Result<BrokerId> BrokerNamedBy(const Certificate& certificate, std::string_view 
   const auto ours = [](const std::string& uri) { return uri.starts_with(kPrefix); };
   const auto wrong = [&](std::string_view what) {
     return Fail(ErrorCode::kInvalidArgument,
-                fmt::format("the certificate {:?} names {}; a peer certificate of this cluster has "
-                            "the one URI {}{}:broker:ID",
+                fmt::format("the certificate {:?} names {}; a peer certificate of this cluster "
+                            "must have exactly one URI of the form {}{}:broker:ID",
                             certificate.subject, what, kPrefix, cluster));
   };
   const auto count = std::ranges::count_if(certificate.uris, ours);

@@ -15,13 +15,16 @@ Status CheckOwn(const TlsContext& context, BrokerId self, const PeerTlsOptions& 
                 "peer_tls_certificate " + options.files.certificate);
   };
   const auto named = BrokerNamedBy(context.certificate(), options.cluster);
-  if (!named) return wrong(named.error().text + " (`kronika cert create` makes it as peer.pem)");
+  if (!named) return wrong(named.error().text + " (`kronika cert create` writes one as peer.pem)");
   if (*named != self) {
-    return wrong(fmt::format("the certificate is broker {}'s, and this is broker {}", named->value,
-                             self.value));
+    return wrong(fmt::format("the certificate belongs to broker {}, but this is broker {}",
+                             named->value, self.value));
   }
   if (const Status trusted = context.CheckTrustsItself(); !trusted)
-    return wrong("other brokers would refuse it by peer_tls_authority: " + trusted.error().text);
+    return wrong(
+        "the certificate fails verification against peer_tls_authority, so other brokers would "
+        "reject it: " +
+        trusted.error().text);
   return {};
 }
 
@@ -61,7 +64,7 @@ void PeerTls::Dial(Descriptor connected, Target target, Done<PeerConnection> don
   dialled.peer = target.peer;
   dialled.done = std::move(done);
   dialled.timer = loop_.RunAfter(target.timeout, [this, number] {
-    EndDial(number, Fail(ErrorCode::kUnavailable, "no answer to the handshake in time"));
+    EndDial(number, Fail(ErrorCode::kUnavailable, "the handshake timed out"));
   });
   dialled.handshake =
       Shake(std::move(connected), {.dials = true, .check_host = false, .http2 = target.http2},
@@ -75,15 +78,18 @@ void PeerTls::EndDial(std::uint64_t number, Result<PeerConnection> made) {
   Dialled dialled = std::move(dialled_.extract(number).mapped());
   if (made && made->certified != dialled.peer) {
     made = Fail(ErrorCode::kInvalidArgument,
-                fmt::format("the certificate there is broker {}'s", made->certified.value));
+                fmt::format("the remote certificate belongs to broker {}", made->certified.value));
   }
   if (made) return dialled.done(std::move(made));
   const Error& why = made.error();
   const bool without_tls = why.code == ErrorCode::kIo || why.code == ErrorCode::kUnsupported;
   dialled.done(Fail(
       why.code,
-      fmt::format("TLS: {}{}", why.text,
-                  without_tls ? " (is peer_tls still off there, or does a proxy answer?)" : "")));
+      fmt::format(
+          "TLS: {}{}", why.text,
+          without_tls
+              ? " (check whether peer_tls is still off on that broker, or a proxy is in between)"
+              : "")));
 }
 
 std::unique_ptr<TlsHandshake> PeerTls::Shake(Descriptor connected, TlsRole role,
@@ -102,7 +108,8 @@ std::unique_ptr<TlsHandshake> PeerTls::Shake(Descriptor connected, TlsRole role,
 
 Result<PeerConnection> PeerTls::Identify(TlsConnection made,
                                          std::shared_ptr<const TlsContext> context) const {
-  if (!made.certificate) return Fail(ErrorCode::kInvalidArgument, "no certificate was shown");
+  if (!made.certificate)
+    return Fail(ErrorCode::kInvalidArgument, "the peer presented no certificate");
   if (!StillTrusts(*context))
     return Fail(ErrorCode::kUnavailable, "peer_tls_authority changed during the handshake");
   KRONIKA_ASSIGN(const auto named, BrokerNamedBy(*made.certificate, options_.cluster));

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/plural.h"
 #include "raft/peers/socket_peer_stream.h"
 #include "raft/peers/transport_impl.h"
 
@@ -20,17 +21,19 @@ constexpr auto kVersionCheckEvery = std::chrono::seconds(1);
 std::string WhyUnanswered(const PeerStream& dialled) {
   if (!dialled.tls_failure.empty()) return "TLS: " + dialled.tls_failure;
   if (dialled.speaks_http)
-    return "HTTP/2 answers there, as a proxy does: only 'peer_transport: grpc' passes it";
+    return "the remote end responds with HTTP/2 and is probably a proxy, which requires "
+           "'peer_transport: grpc'";
   if (dialled.over_grpc) {
     return fmt::format(
-        "whoever answers there takes no stream of gRPC: a broker that starts, one with "
-        "'peer_transport: sockets' or another peer_tls, or a proxy without its broker (gRPC says "
-        "{:?})",
+        "the remote end did not accept a gRPC stream: it may be a broker that is starting, a "
+        "broker with 'peer_transport: sockets' or a different peer_tls, or a proxy whose broker is "
+        "down (gRPC error: {:?})",
         dialled.grpc_failure);
   }
-  if (dialled.encrypted()) return "the broker there takes no stream yet";
-  return "whoever answers there takes no stream: a broker that starts, one with 'peer_tls: "
-         "require', a proxy that needs 'peer_transport: grpc', or no broker";
+  if (dialled.encrypted()) return "the remote broker is not accepting inter-broker connections yet";
+  return "the remote end did not accept the inter-broker connection: it may be a broker that is "
+         "starting, a broker with 'peer_tls: require', a proxy that needs 'peer_transport: grpc', "
+         "or not a broker";
 }
 
 }  // namespace
@@ -96,9 +99,10 @@ Status PeerTransportImpl::AcceptGrpc(PeerConnection connected) {
   if (options_.choice == TransportChoice::kSockets) {
     if (!on_frame_) return {};  // nobody knows the cluster yet, and the caller tries again
     if (!options_.may_hold_older_brokers()) {
-      return Fail(ErrorCode::kUnsupported,
-                  "it speaks gRPC, and peer_transport is 'sockets' here; say 'accept_grpc', or "
-                  "upgrade the caller if its program knows only metadata version 1");
+      return Fail(
+          ErrorCode::kUnsupported,
+          "it uses gRPC, but peer_transport is 'sockets' on this broker; set 'accept_grpc', or "
+          "upgrade the connecting broker if it supports only metadata version 1");
     }
   }
   if (next_step_ && connected.session) next_step_->OnHandshake(connected.certified);
@@ -220,7 +224,7 @@ void PeerTransportImpl::OnConnected(Key key, const std::string& address,
   scope_.RunAfter(kDialPatience, [this, key, waiting = std::weak_ptr<PeerStream>(stream)] {
     const auto silent = waiting.lock();
     if (!silent || lanes_[key].dialling != silent) return;
-    GiveUp(silent, "connected, but no broker answers there");
+    GiveUp(silent, "connected, but the inter-broker handshake timed out");
   });
 }
 
@@ -276,14 +280,15 @@ void PeerTransportImpl::OnFrame(const StreamPtr& stream, Result<Frame> frame) {
 // Each different line once. Whoever reaches the port can make up new ones without end.
 void PeerTransportImpl::LogRefusal(BrokerId peer, const std::string& why) {
   constexpr std::size_t kRememberedMax = 100;
-  const std::string line = fmt::format("a stream with broker {} was refused: {}", peer.value, why);
+  const std::string line =
+      fmt::format("a connection with broker {} was rejected: {}", peer.value, why);
   const std::size_t hash = std::hash<std::string>()(line);
   if (refusals_logged_.contains(hash)) return;
   if (refusals_logged_.size() < kRememberedMax) {
     refusals_logged_.insert(hash);
     log_.Error("{}", line);
   } else if (const auto count = further_refusals_.Next(loop_.Now())) {
-    log_.Error("{} ({} refusals since the last such line)", line, *count);
+    log_.Error("{} ({} since last logged)", line, Plural(*count, "rejection"));
   }
 }
 
@@ -297,12 +302,12 @@ void PeerTransportImpl::Refuse(const StreamPtr& stream, const DecodedHello& hell
     return;
   }
   lanes_[{stream->peer, stream->lane}].untold_refusal = why;
-  GiveUp(stream, "refused by this broker: " + why.error.text);
+  GiveUp(stream, "rejected by this broker: " + why.error.text);
 }
 
 // An address led back to this process: it says who it is, and means nothing by it.
 void PeerTransportImpl::OnOwnHello(const StreamPtr& stream, Lane lane) {
-  if (stream->dialled) return GiveUp(stream, "this is where this broker itself listens");
+  if (stream->dialled) return GiveUp(stream, "this address is this broker's own peer_listener");
   stream->SendHello(EncodeHello(greeting_.hello(), lane));
   loop_.RunAfter(kRefusalReadWithin, [stream] { stream->Close(); });
 }
@@ -319,7 +324,8 @@ void PeerTransportImpl::OnHello(const StreamPtr& stream, Slice message) {
   if (!on_frame_ || !waits) return stream->Close();
   // Before anything of the hello is believed: a refusal in it can end this broker.
   if (!MatchesCertificate(*stream, hello->peer)) {
-    const std::string why = "its hello names another broker or cluster than its certificate";
+    const std::string why =
+        "the broker or cluster id in its handshake does not match its certificate";
     LogRefusal(stream->certified, why);
     return stream->dialled ? GiveUp(stream, why) : stream->Close();
   }
@@ -328,16 +334,18 @@ void PeerTransportImpl::OnHello(const StreamPtr& stream, Slice message) {
     return OnOwnHello(stream, hello->lane);
   if (hello->refusal) {
     const std::string& why = hello->refusal->error.text;
-    LogRefusal(peer, "the other side says: " + why);
+    LogRefusal(peer, "the remote broker reports: " + why);
     if (greeting_.refused && hello->peer.cluster_id == greeting_.hello().cluster_id)
       greeting_.refused(peer, *hello->refusal);
-    if (stream->dialled) return GiveUp(stream, "refused by the other side: " + why);
+    if (stream->dialled) return GiveUp(stream, "rejected by the remote broker: " + why);
     return stream->Close();
   }
   HelloVerdict valid = greeting_.check(hello->peer);
   if (valid && stream->dialled && (peer != stream->peer || hello->lane != stream->lane)) {
-    valid = Fail(ErrorCode::kFenced, fmt::format("broker {} answers at the address of broker {}",
-                                                 peer.value, stream->peer.value));
+    valid = Fail(
+        ErrorCode::kFenced,
+        fmt::format("broker {} responded at the address of broker {}; check the peer addresses",
+                    peer.value, stream->peer.value));
   }
   // Not able to say yet, or not wanted: the dialler tries again if it has to.
   const bool later = !valid && valid.error().error.code == ErrorCode::kUnavailable;
@@ -383,7 +391,7 @@ void PeerTransportImpl::TakeUp(const StreamPtr& stream, const DecodedHello& hell
   if (next_step_) next_step_->OnReconnected(key.first);
   PeerContact& contact = contacts_[key.first];
   contact.Reached(stream->address);
-  if (contact.Recovered()) log_.Info("broker {} is reached again", key.first.value);
+  if (contact.Recovered()) log_.Info("broker {} is reachable again", key.first.value);
   if (on_peer_)
     on_peer_({.peer = key.first, .lane = key.second, .up = true, .boot_epoch = boot_epoch});
 }

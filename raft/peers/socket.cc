@@ -41,7 +41,7 @@ Result<Addresses> Resolve(const std::string& address, int flags) {
   if (code == 0) return Addresses(found, &freeaddrinfo);
   const bool later = code == EAI_AGAIN;
   return Fail(ErrorCode::kNotFound,
-              fmt::format("{} '{}' ({})", later ? "nobody could say where to find" : "unknown name",
+              fmt::format("{} '{}' ({})", later ? "temporary DNS failure for" : "unknown host",
                           parsed.host, gai_strerror(code)));
 }
 
@@ -82,12 +82,12 @@ int ConnectError(const Descriptor& socket, const addrinfo& address, Clock::time_
 std::string Reason(int error) {
   switch (error) {
     case ECONNREFUSED:
-      return "connection refused: nothing listens there";
+      return "connection refused";
     case EHOSTUNREACH:
     case ENETUNREACH:
-      return "no route to it";
+      return "no route to host";
     case ETIMEDOUT:
-      return "no answer in time";
+      return "connection timed out";
     default:
       return std::strerror(error);
   }
@@ -178,7 +178,8 @@ void Dialler::Connect(std::string address, std::chrono::milliseconds patience,
       answer(ConnectTo(address, patience));
     }).detach();
   } catch (const std::system_error& error) {
-    answer(Fail(ErrorCode::kUnavailable, std::string("no thread to connect: ") + error.what()));
+    answer(Fail(ErrorCode::kUnavailable,
+                std::string("cannot start a thread to connect: ") + error.what()));
   }
 }
 

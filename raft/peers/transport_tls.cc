@@ -1,6 +1,8 @@
 // What TLS adds to the transport; see peer_transport.h.
 #include "raft/peers/transport_impl.h"
 
+#include "base/plural.h"
+
 namespace kronika::raft {
 
 Status PeerTransportImpl::OpenTls() {
@@ -10,11 +12,13 @@ Status PeerTransportImpl::OpenTls() {
   if (!tls) return std::unexpected(std::move(tls).error());
   tls_ = std::move(*tls);
   if (step == PeerTlsStep::kRequire) {
-    log_.Info("peer_tls is 'require': only brokers with a peer certificate are heard");
+    log_.Info("peer_tls is 'require': inter-broker connections must use mTLS");
     return {};
   }
-  log_.Warn("peer_tls is '{}': the peer port takes callers without a certificate until 'require'",
-            step == PeerTlsStep::kAccept ? "accept" : "dial");
+  log_.Warn(
+      "peer_tls is '{}': the inter-broker port accepts connections without a certificate until it "
+      "is set to 'require'",
+      step == PeerTlsStep::kAccept ? "accept" : "dial");
   next_step_ = std::make_unique<NextStep>(loop_, log_, *tls_, [this] { return LanesByPeer(); });
   return {};
 }
@@ -28,7 +32,8 @@ void PeerTransportImpl::CloseDistrusted() {
     ++closed;
   }
   if (closed > 0)
-    log_.Info("an authority has left peer_tls_authority: {} connections are made anew", closed);
+    log_.Info("a CA was removed from peer_tls_authority; reopening {}",
+              Plural(closed, "inter-broker connection"));
 }
 
 bool PeerTransportImpl::MatchesCertificate(const PeerStream& stream, const PeerHello& hello) const {

@@ -50,16 +50,19 @@ void InstallReceiver::OnChunk(BrokerId from, InstallChunk chunk) {
 Result<InstallReceiver::RunPtr> InstallReceiver::RunFor(BrokerId from, const InstallChunk& chunk) {
   Group* group = hooks_.find(chunk.group);
   if (!group || !group->active() || group->silent() || group->self().incarnation != chunk.to)
-    return RefuseChunk("no such replica here");
-  if (chunk.term < group->status().term) return RefuseChunk("an older term");
+    return RefuseChunk("the receiving broker has no such active replica");
+  if (chunk.term < group->status().term)
+    return RefuseChunk("the snapshot comes from an outdated leader epoch");
   KRONIKA_TRY(hooks_.room(chunk.group));
   if (const auto found = runs_.find(chunk.group); found != runs_.end()) {
     const RunPtr& run = found->second;
     if (run->answer.install == chunk.install && run->sender == from) return run;
-    if (run->finishing) return RefuseChunk("another install is being adopted");
+    if (run->finishing) return RefuseChunk("another snapshot is being applied");
   }
-  if (chunk.sequence != 0 || !chunk.start) return RefuseChunk("no such install here");
-  if (!group->MayInstall(from, *chunk.start)) return RefuseChunk("it is of another history");
+  if (chunk.sequence != 0 || !chunk.start)
+    return RefuseChunk("the receiving broker has no such snapshot transfer in progress");
+  if (!group->MayInstall(from, *chunk.start))
+    return RefuseChunk("the snapshot diverges from the receiving replica's log");
   runs_.erase(chunk.group);  // its sink ends before the next one begins
   auto sink = group->state_machine().OpenInstallSink(*chunk.start);
   return runs_[chunk.group] =
@@ -106,7 +109,7 @@ void InstallReceiver::Adopt(const RunPtr& run, Result<std::string> manifest) {
   if (!manifest) return End(run, std::unexpected(std::move(manifest).error()));
   // A broker that was held meanwhile keeps its logs as they are.
   if (!group || group->silent() || !group->MayInstall(run->sender, run->start))
-    return End(run, RefuseChunk("no such replica here"));
+    return End(run, RefuseChunk("the receiving broker has no such active replica"));
   group->AdoptInstall(run->start, std::move(*manifest),
                       lifetime_.Guard([this, run](const Status& adopted) { End(run, adopted); }));
 }

@@ -7,6 +7,8 @@
 #include <cmath>
 #include <utility>
 
+#include "base/plural.h"
+
 namespace kronika::raft {
 namespace {
 
@@ -26,7 +28,7 @@ void InstallReport::OnQueued(BrokerId peer) {
   ++account.open;
   if (!first) return;
   account.since = account.told = account.older.at = account.newer.at = loop_.Now();
-  log_.Info("broker {} lacks more than the journal here keeps, and is sent installs", peer.value);
+  log_.Info("broker {} is too far behind; sending snapshots", peer.value);
 }
 
 void InstallReport::OnSent(BrokerId peer, std::size_t bytes) {
@@ -36,32 +38,31 @@ void InstallReport::OnSent(BrokerId peer, std::size_t bytes) {
     account.older = std::exchange(account.newer, {loop_.Now(), account.bytes});
   if (loop_.Now() - account.told < std::chrono::minutes(1)) return;
   account.told = loop_.Now();
-  log_.Info("broker {} waits for {} installs; so far {}", peer.value, account.open,
-            Describe(account, loop_.Now()));
+  log_.Info("broker {} is catching up and still needs {}; sent so far: {}", peer.value,
+            Plural(account.open, "snapshot"), Describe(account, loop_.Now()));
 }
 
-void InstallReport::OnDone(GroupId group, BrokerId peer, const std::string& why_full,
+void InstallReport::OnDone(const std::string& name, BrokerId peer, const std::string& why_full,
                            std::uint64_t bytes) {
   Account& account = peers_.at(peer);
   ++(why_full.empty() ? account.partial : account.full[why_full]);
   ++account.done;
   account.done_bytes += bytes;
   account.fails_since.reset();
-  log_.Debug("group {}: broker {} took a {}", group.value, peer.value,
-             why_full.empty() ? "partial install" : "full install: " + why_full);
+  log_.Debug("{}: broker {} applied a {}", name, peer.value,
+             why_full.empty() ? "partial snapshot" : "full snapshot: " + why_full);
   OnEnded(peer, account);
 }
 
-void InstallReport::OnFailed(GroupId group, BrokerId peer, const Error& error) {
+void InstallReport::OnFailed(const std::string& name, BrokerId peer, const Error& error) {
   Account& account = peers_.at(peer);
   if (!account.fails_since) account.fails_since = loop_.Now();
   const bool lasts = loop_.Now() - *account.fails_since >= kWarnsAfter;
-  constexpr std::string_view kLine =
-      "group {}: the install to broker {} ended: {}; it is tried again";
+  constexpr std::string_view kLine = "{}: sending a snapshot to broker {} failed: {}; retrying";
   if (lasts && account.failures.Next(loop_.Now())) {
-    log_.Warn(kLine, group.value, peer.value, error.Describe());
+    log_.Warn(kLine, name, peer.value, error.Describe());
   } else {
-    log_.Debug(kLine, group.value, peer.value, error.Describe());
+    log_.Debug(kLine, name, peer.value, error.Describe());
   }
   OnEnded(peer, account);
 }
@@ -85,15 +86,16 @@ CatchUp InstallReport::Estimate(BrokerId peer, const Open& open) const {
 void InstallReport::OnEnded(BrokerId peer, Account& account) {
   if (--account.open > 0) return;
   account.over = loop_.RunAfter(kOverAfter, [this, peer, until = loop_.Now()] {
-    log_.Info("broker {} took {}", peer.value, Describe(peers_.at(peer), until));
+    log_.Info("snapshot transfers to broker {} ended; sent {}", peer.value,
+              Describe(peers_.at(peer), until));
     peers_.erase(peer);
   });
 }
 
 std::string InstallReport::Describe(const Account& account, Instant until) {
-  std::string out =
-      fmt::format("{} bytes in {:.1f} s, and {} partial installs", account.bytes,
-                  std::chrono::duration<double>(until - account.since).count(), account.partial);
+  std::string out = fmt::format("{} bytes in {:.1f} s, {}", account.bytes,
+                                std::chrono::duration<double>(until - account.since).count(),
+                                Plural(account.partial, "partial snapshot"));
   for (const auto& [why, count] : account.full) out += fmt::format("; {} in full: {}", count, why);
   return out;
 }

@@ -31,9 +31,10 @@ class InstallReport {
   // Each is followed by OnDone or OnFailed.
   void OnQueued(BrokerId peer);
   void OnSent(BrokerId peer, std::size_t bytes);
-  // `why_full` is empty for a partial one.
-  void OnDone(GroupId group, BrokerId peer, const std::string& why_full, std::uint64_t bytes);
-  void OnFailed(GroupId group, BrokerId peer, const Error& error);
+  // `name` is topic and partition. `why_full` is empty for a partial one.
+  void OnDone(const std::string& name, BrokerId peer, const std::string& why_full,
+              std::uint64_t bytes);
+  void OnFailed(const std::string& name, BrokerId peer, const Error& error);
 
   // From the first OnQueued until kOverAfter behind the last install.
   bool IsUnderWay(BrokerId peer) const { return peers_.contains(peer); }

@@ -128,7 +128,8 @@ void InstallSender::Start(Peer& peer, Key key) {
   peer.running.insert(key);
   run->started = loop_.Now();
   Group* group = hooks_.find(run->group);
-  if (!group) return End(run, Fail(ErrorCode::kUnavailable, "the group is gone"));
+  if (!group)
+    return End(run, Fail(ErrorCode::kUnavailable, "the replica was closed on this broker"));
   ++counters_.started;
   ExpectAnswer(run);
   auto opened = scope_.Guard([this, run](Result<std::unique_ptr<InstallSource>> source) {
@@ -204,7 +205,8 @@ bool InstallSender::ReleasePaced(BrokerId peer) {
 
 void InstallSender::Send(const RunPtr& run) {
   const Group* group = hooks_.find(run->group);
-  if (!group) return End(run, Fail(ErrorCode::kUnavailable, "the group is gone"));
+  if (!group)
+    return End(run, Fail(ErrorCode::kUnavailable, "the replica was closed on this broker"));
   if (const Duration wait = hooks_.wait(*group, run->to); wait > Duration::zero()) {
     run->pause = loop_.RunAfter(std::min(wait, kLookAtMoveRate), [this, run] {
       peers_[run->to.broker].with_chunk.push_back(run);
@@ -239,8 +241,9 @@ void InstallSender::Send(const RunPtr& run) {
 
 void InstallSender::ExpectAnswer(const RunPtr& run) {
   loop_.Cancel(run->patience);
-  run->patience = loop_.RunAfter(
-      kInstallPatience, [this, run] { End(run, Fail(ErrorCode::kTimedOut, "no answer in time")); });
+  run->patience = loop_.RunAfter(kInstallPatience, [this, run] {
+    End(run, Fail(ErrorCode::kTimedOut, "timed out waiting for the receiving broker"));
+  });
 }
 
 void InstallSender::OnAnswer(BrokerId from, const InstallAnswer& answer) {
@@ -285,12 +288,12 @@ void InstallSender::End(RunPtr run,
     failures_.erase(key);
     ++counters_.sent;
     counters_.sent_partial += why_full.empty() ? 1 : 0;
-    report_.OnDone(run->group, run->to.broker, why_full, run->sent_bytes);
+    report_.OnDone(hooks_.name(run->group), run->to.broker, why_full, run->sent_bytes);
   } else {
     ++counters_.failed;
     // A peer that is away says nothing about the install.
     if (outcome.error().text != kNotConnected) NoteFailure(*run, outcome.error());
-    report_.OnFailed(run->group, run->to.broker, outcome.error());
+    report_.OnFailed(hooks_.name(run->group), run->to.broker, outcome.error());
   }
   if (Group* group = hooks_.find(run->group)) {
     group->AwakeNode().OnInstallSent(run->to, outcome ? run->source->start().index : Index{});
@@ -344,7 +347,7 @@ void InstallSender::OnPeerLost(BrokerId peer) {
   for (const auto& [key, run] : runs_) {
     if (key.second.broker == peer) lost.push_back(run);
   }
-  for (const RunPtr& run : lost) End(run, Fail(ErrorCode::kUnavailable, "the stream was lost"));
+  for (const RunPtr& run : lost) End(run, Fail(ErrorCode::kUnavailable, "the connection was lost"));
   std::erase_if(failures_, [peer](const auto& each) { return each.first.second.broker == peer; });
   peers_[peer].running_max = kInstallsPerOlderPeerMax;  // it may return with another program
 }
@@ -352,7 +355,7 @@ void InstallSender::OnPeerLost(BrokerId peer) {
 void InstallSender::OnGroupGone(GroupId group) {
   low_priority_.erase(group);
   for (auto at = runs_.lower_bound({group, {}}); at != runs_.end() && at->first.first == group;)
-    End((at++)->second, Fail(ErrorCode::kUnavailable, "the group is gone"));
+    End((at++)->second, Fail(ErrorCode::kUnavailable, "the replica was closed on this broker"));
   for (auto at = failures_.lower_bound({group, {}});
        at != failures_.end() && at->first.first == group;)
     at = failures_.erase(at);

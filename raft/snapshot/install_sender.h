@@ -47,6 +47,8 @@ class InstallSender {
     std::function<bool(Group&, ReplicaId to)> awaited;
     // Bytes of all records that this broker took, as a leader or as a follower.
     std::function<std::uint64_t()> written;
+    // The group's topic and partition, for log lines.
+    std::function<std::string(GroupId)> name;
   };
 
   // Installs are numbered from `first` on, which a broker draws anew in each life: an answer to an

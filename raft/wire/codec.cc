@@ -217,7 +217,7 @@ class PayloadReader {
 };
 
 std::unexpected<Error> Bad(std::string_view what) {
-  return Fail(ErrorCode::kCorruption, "undecodable frame: " + std::string(what));
+  return Fail(ErrorCode::kCorruption, "cannot decode the frame: invalid " + std::string(what));
 }
 
 Status GetMessage(const wire::GroupMessage& from, BrokerId sender, BrokerId receiver,
@@ -431,7 +431,7 @@ Result<SuperFrame> Decode(const Frame& frame, BrokerId from, BrokerId to) {
   }
   KRONIKA_TRY(GetInstalls(*in, payload, out));
   KRONIKA_TRY(GetCalls(*in, payload, out));
-  if (!payload.AtEnd()) return Bad("bytes behind the last part");
+  if (!payload.AtEnd()) return Bad("trailing bytes");
   return out;
 }
 

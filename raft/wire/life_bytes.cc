@@ -28,7 +28,7 @@ Result<Lives> DecodeLives(std::string_view bytes) {
     if (end != kNoEnd) life.journal_end = end;
   }
   if (in.ok()) return out;
-  return Fail(ErrorCode::kCorruption, "the lives of a directory are cut short");
+  return Fail(ErrorCode::kCorruption, "the restart history of a data directory is truncated");
 }
 
 }  // namespace kronika::raft

@@ -88,19 +88,19 @@ std::string EncodeHello(const PeerHello& self, Lane lane, const std::optional<Re
 Result<DecodedHello> DecodeHello(const Slice& bytes) {
   wire::Hello hello;
   if (!hello.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return Fail(ErrorCode::kCorruption, "the first message is not a hello");
+    return Fail(ErrorCode::kCorruption, "the first message is not an inter-broker handshake");
   }
   if (hello.protocol() != kProtocol) {
-    return Fail(ErrorCode::kUnsupported, "the peer speaks version " +
-                                             std::to_string(hello.protocol()) + ", this broker " +
-                                             std::to_string(kProtocol));
+    return Fail(ErrorCode::kUnsupported,
+                "the peer uses inter-broker protocol version " + std::to_string(hello.protocol()) +
+                    ", but this broker uses version " + std::to_string(kProtocol));
   }
   const std::uint32_t checksum = hello.checksum();
   hello.clear_checksum();
   if (checksum != ChecksumOf(hello))
-    return Fail(ErrorCode::kCorruption, "a hello does not match its checksum");
+    return Fail(ErrorCode::kCorruption, "the inter-broker handshake does not match its checksum");
   if (hello.uuid().size() != 16 || hello.lane() >= kLanes)
-    return Fail(ErrorCode::kCorruption, "a malformed hello");
+    return Fail(ErrorCode::kCorruption, "the inter-broker handshake is malformed");
   DecodedHello out;
   out.peer = {.cluster_id = hello.cluster_id(),
               .broker = BrokerId{hello.broker()},

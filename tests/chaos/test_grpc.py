@@ -76,7 +76,7 @@ class ChangeOver(GrpcTest):
         self.assert_nothing_is_lost(load)
         with socket.create_connection(("127.0.0.1", self.cluster.port(0) + ports.OFFSETS[1])) as stranger:
             stranger.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
-            wait_for(lambda: "was refused at the peer port" in self.cluster.log(0), 30, "a caller with gRPC is refused")
+            wait_for(lambda: "on the inter-broker port" in self.cluster.log(0), 30, "a caller with gRPC is refused")
         self.assertFalse(self.runs_grpc())
 
 

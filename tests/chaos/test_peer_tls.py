@@ -1,7 +1,4 @@
-"""TLS between brokers: whom a broker hears and dials, what it says of the next step, and new files, brokers and disks while it runs.
-
-Seen to fail: with hello-not-held-to-certificate (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) broker 3 is heard as broker 2.
-"""
+"""TLS between brokers: whom a broker hears and dials, what it says of the next step, and new files, brokers and disks while it runs."""
 
 import base64
 import os
@@ -135,8 +132,8 @@ class PeerTls(unittest.TestCase):
         self.assertFalse(self.is_answered(self.call_with(self.pair(2)), GRPC))
         for message in (self.hello(2), GRPC):
             self.assertFalse(self.is_answered(self.call(), message))
-        self.logs(0, "it speaks no TLS, and peer_tls is 'require' here")
-        self.logs(0, "broker 3 was refused: its hello names another broker")
+        self.logs(0, "it does not use TLS, but peer_tls is 'require' on this broker")
+        self.logs(0, "broker 3 was rejected: the broker or cluster id in its handshake does not match")
         self.assertNotIn("not to be believed", self.cluster.log(0))
         self.assertEqual(9, self.cluster.metric(0, "kronika_peer_callers_refused_total"))
         self.assertEqual(0, self.cluster.metric(0, "kronika_peer_connected"))
@@ -157,7 +154,7 @@ class PeerTls(unittest.TestCase):
         first = self.call()
         for _ in range(120):
             self.call("127.0.0.2")
-        self.logs(0, "127.0.0.2 was refused at the peer port: too many")
+        self.logs(0, "rejected 127.0.0.2 on the inter-broker port: too many")
         self.assertTrue(self.is_answered(first, self.hello(2)))
         self.assertTrue(self.is_answered(self.call_with(self.pair(3)), self.hello(3)))
 
@@ -190,11 +187,11 @@ class PeerTls(unittest.TestCase):
             connection = dialled(self.pair(2))
             self.assertEqual(PREFACE, received(connection, len(PREFACE)))
             connection.sendall(answer)
-        self.logs(0, "broker 2 was refused: its hello names another broker")
+        self.logs(0, "broker 2 was rejected: the broker or cluster id in its handshake does not match")
         self.assertNotIn("not to be believed", self.cluster.log(0))
 
     def test_a_broker_does_not_start_with_the_wrong_files(self):
-        for pair, told in ((self.pair(2), "is broker 2's, and this is broker 1"), (self.authority.issue("CN=1"), "names no broker"),
+        for pair, told in ((self.pair(2), "to broker 2, but this is broker 1"), (self.authority.issue("CN=1"), "names no broker"),
                            (self.authority.issue("CN=1", [self.uri(1, OTHER_CLUSTER)]), OTHER_CLUSTER),
                            (self.pair(1, self.other), "peer_tls_authority"), (self.pair(1, days=-1), "expired")):
             self.show(0, pair)
@@ -209,7 +206,7 @@ class PeerTls(unittest.TestCase):
         self.start(0, "accept")
         self.logs(0, "'dial' is not safe yet: broker 3 failed a trial .* TLS: ")
         self.assertEqual(0, self.cluster.metric(0, SAFE))
-        self.logs(1, "'require' is not safe yet: broker [13] still dials without TLS")
+        self.logs(1, "'require' is not safe yet: broker [13] still connects without TLS")
         self.assertEqual(0, self.cluster.metric(1, SAFE))
         self.equip(2)
         wait_for(lambda: self.cluster.metric(0, SAFE), 40, "the step is safe")
@@ -227,7 +224,7 @@ class PeerTls(unittest.TestCase):
         self.assertEqual(1, self.cluster.metric(0, "kronika_peer_connected"))
         self.equip(0)
         wait_for(lambda: not received(revoked, 1), 30, "the connection is closed", 0)
-        self.logs(0, "an authority has left")
+        self.logs(0, "a CA was removed")
         self.assertFalse(self.is_answered(self.call_with(self.pair(2, self.other)), self.hello(2)))
 
     def healthy(self, brokers):
@@ -245,7 +242,7 @@ class PeerTls(unittest.TestCase):
         steps = (lambda b: self.trust(b, self.authority, self.other), lambda b: self.show(b, self.pair(b + 1, self.other)),
                  lambda b: self.trust(b, self.other))
         for number, step in enumerate(steps, 1):
-            self.assertNotIn("an authority has left", cluster.log(0))
+            self.assertNotIn("a CA was removed", cluster.log(0))
             for broker in range(3):
                 step(broker)
             wait_for(lambda n=number: all(cluster.metric(b, "kronika_tls_reloads_total") == n for b in range(3)), 30, "a reload")

@@ -3,7 +3,6 @@ version, retention and restarts; only the topic with a limit of its own empties.
 
 tests/released/046486f.tar.xz: three brokers' directories as commit 046486f left them, with records of 2023 and defaults that
 would delete them; 046486f.json is what they hold. REWRITE=1 writes the latter, from what is read before anything is raised.
-Seen to fail: with the planted bug old-topics-expire (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) all old topics empty.
 
 tests/released/metadata-4.tar.xz: one broker's directory with committed, aborted and open transactions, their offsets, and a group of
 KIP-848. metadata-5.tar.xz has the same, in a topic that is deleted and kept for 34 years. metadata-6.tar.xz has that
@@ -250,7 +249,7 @@ class MetadataVersion8(MetadataVersion4):
     def assert_a_life_without_the_folder_loses_nothing(self, records):
         away = self.segment.parent.rename(self.folder / "away")
         self.start()
-        self.assertRegex(self.brokers[0].output(), "is fenced.*large-0.*put the sound files back")
+        self.assertRegex(self.brokers[0].output(), "is fenced.*large-0.*restore the intact files")
         self.kronika("topic", "create", "filler", "-p", "1")
         for _ in range(3):  # more than the journal holds
             produce(self.port, "filler", [LARGE] * 100)
@@ -452,7 +451,7 @@ class Generation2(MetadataVersion4):
 
     def test_transactions_and_groups_are_there(self):
         self.start(until="held as a copy")
-        self.assertIn("Generation 3 has begun", self.recover(self.port + 552))
+        self.assertIn("generation 3 has started", self.recover(self.port + 552))
         wait_for(lambda: self.ready(0), 30, "the broker is ready")
         self.assert_all_there()
 

@@ -4,8 +4,6 @@ An idempotent librdkafka load of at least 1 MB/s runs over 12 partitions; for ea
 coordinates. Each broker leads partitions before its restart. It hands all of them over before it ends: the others answer with
 the new leaders at once, none of them had to be elected against a silent leader, and no member of a group rebalances. After
 its restart its partitions return to it by themselves.
-
-Seen to fail: with stop-without-handover (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) it is still named as leader when it is gone.
 """
 
 import os
@@ -29,7 +27,7 @@ from process import wait_for  # noqa: E402
 ACKED_BYTES_PER_SECOND = 1e6
 STALL_MS = 3000
 WATCHED_PARTITIONS = 6
-HANDED_OVER = re.compile(r"handed over (\d+) of (\d+) leaderships in (\d+) ms; (\d+) stay")
+HANDED_OVER = re.compile(r"transferred (\d+) of (\d+) leaderships? in (\d+) ms before shutdown; (\d+) not transferred")
 
 
 class Reader(members.Member):

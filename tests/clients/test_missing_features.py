@@ -19,7 +19,7 @@ from cluster import LONG_FORM, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest
 from process import ROOT, run
 
 SAMPLE = ROOT / "tests" / "released" / "one-broker-version-3.tar.xz"
-WAY_OUT = "transactions need metadata version 4, the cluster runs 3: .* `kronika cluster upgrade`"
+WAY_OUT = "transactions need metadata version 4, but the cluster is at version 3: .* `kronika cluster upgrade`"
 NO_SHARE_GROUPS = "ShareGroupHeartbeat fatal error: .* not supported"
 CONSUMER = """
     import sys, confluent_kafka
@@ -133,7 +133,7 @@ class Raised(Version3):
                              self.levels())
         self.assertIn("was upgraded to 2", self.java("features", "upgrade", "--feature", "transaction.version=2"))
         if LONG_FORM:
-            self.assertIn("never lowered", self.java("features", "disable", "--feature", "group.version"))
+            self.assertIn("cannot be downgraded", self.java("features", "disable", "--feature", "group.version"))
         self.assertEqual({"kronika.metadata.version": "4", "transaction.version": "2", "group.version": "1", "share.version": "0"},
                          self.levels())
         self.assertEqual(0, self.transact().returncode)

@@ -113,7 +113,7 @@ class Rates(ClusterTest):
             with self.subTest(run):
                 print(*run, f"{rate.result() / RATE:.3f} of the quota")
                 self.assertAlmostEqual(RATE, rate.result(), delta=RATE / 10)
-        self.assertIn("waits for a quota that is used up", self.cluster.log(0))
+        self.assertIn("throttling a new connection", self.cluster.log(0))
 
 
 class UsersAndAddresses(SecuredTest):
@@ -174,13 +174,13 @@ class Commands(ClusterTest):
     def test_a_mistake_is_named_and_changes_nothing(self):
         before = self.rows("quota list"), self.rows("group config")
         for words, code, reason in (
-                (f"quota set {PRODUCE}=1", 2, "whose quota"),
+                (f"quota set {PRODUCE}=1", 2, "a quota entity is required"),
                 (f"quota set --user a --default-user {PRODUCE}=1", 2, "or --default-user"),
                 (f"quota set --user User:a {PRODUCE}=1", 2, "without"),
                 (f"quota set --user <default> {PRODUCE}=1", 2, "use --default-user"),
                 (f"quota set --client-id * {PRODUCE}=1", 2, "use --default-client-id"),
                 (f"quota set --user a {PRODUCE}=0", 2, "quota delete"),
-                ("quota set --user a request_percentage=1MB", 2, "no number"),
+                ("quota set --user a request_percentage=1MB", 2, "not a number"),
                 ("quota set --user a bytes=1", 2, PRODUCE),
                 (f"quota set --user a {FETCH}=1 {PRODUCE}=1.5", 1, "fractional"),
                 (f"quota set --default-ip {PRODUCE}=1", 1, "users and client ids"),
@@ -189,7 +189,7 @@ class Commands(ClusterTest):
                 ("group config g consumer.sesion.timeout.ms=9000", 1, "did you mean consumer.session"),
                 ("group config g --reset consumer.sesion.timeout.ms", 1, "did you mean consumer.session"),
                 ("group config g consumer.session.timeout.ms=4000", 1, "(5000)"),
-                ("group config --reset consumer.session.timeout.ms", 2, "name the group")):
+                ("group config --reset consumer.session.timeout.ms", 2, "a group id is required")):
             with self.subTest(words):
                 done = self.cluster.command(*words.split(), check=False)
                 self.assertEqual(code, done.returncode)

@@ -96,7 +96,7 @@ std::optional<ConsumerHeartbeatAnswer> CheckHeartbeat(const ConsumerHeartbeatCal
     return Refusal(KafkaError::kInvalidRequest, "{}", fault);
   if (RecordBytes(call) > options.commit_bytes_per_proposal) {
     return Refusal(KafkaError::kInvalidRequest,
-                   "The subscription takes more than {} bytes. Name fewer topics.",
+                   "The subscription is larger than {} bytes. Subscribe to fewer topics.",
                    options.commit_bytes_per_proposal);
   }
   const auto& offered = options.consumer_assignors;

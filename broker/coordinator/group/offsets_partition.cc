@@ -47,11 +47,15 @@ Status ApplyTransactional(GroupMap& map, const Slice& batch, const wal::BatchHea
     return {};
   }
   if (!header.has_known_codec())
-    return Fail(ErrorCode::kCorruption, "a transaction's offsets have an unknown compression");
+    return Fail(
+        ErrorCode::kCorruption,
+        "a transactional offset commit in __consumer_offsets has an unknown compression type");
   wal::RecordReader reader(batch.bytes(), header);
   while (true) {
     const auto next = reader.Next();
-    if (!next) return Fail(ErrorCode::kCorruption, "a transaction's offsets cannot be read");
+    if (!next)
+      return Fail(ErrorCode::kCorruption,
+                  "a transactional offset commit in __consumer_offsets is corrupt");
     const wal::RecordView* record = *next;
     if (record == nullptr) return {};
     KRONIKA_TRY(map.ApplyPending(header.producer_id, record->offset, record->key.value_or(Bytes()),
@@ -128,7 +132,7 @@ KafkaError OffsetsPartition::OnRefusal(const GroupProposal& proposal, KafkaError
   const KafkaError told = ToGroupError(error);
   if (told == KafkaError::kInvalidCommitOffsetSize && too_large_.Next(environment().loop.Now())) {
     context_.log.Warn(
-        "the records of group {:?} do not fit into a batch: raise max.message.bytes of "
+        "the records of consumer group {:?} do not fit into a batch: raise max.message.bytes of "
         "__consumer_offsets",
         proposal.group);
   }

@@ -111,8 +111,8 @@ void ShareGroup::Serve(InFlight& step) {
 ConsumerHeartbeatAnswer ShareGroup::Heartbeat(const ShareHeartbeatCall& call) {
   if (call.epoch == kJoinEpoch && topics_.UnderWay()) {
     return {KafkaError::kCoordinatorLoadInProgress,
-            "The group's offsets are being reset or deleted. Members can join when every "
-            "partition has taken that."};
+            "The group's offsets are being reset or deleted. Members can join once all partitions "
+            "have applied the change."};
   }
   return members_.Heartbeat(call);
 }

@@ -32,7 +32,7 @@ std::string ShareFormFault(const ShareHeartbeatCall& call, const GroupOptions& o
   if (call.epoch == kJoinEpoch && (!call.topics || call.topics->empty()))
     return "SubscribedTopicNames must be set in first request.";
   if (RecordBytes(call) <= options.commit_bytes_per_proposal) return {};
-  return fmt::format("The subscription takes more than {} bytes. Name fewer topics.",
+  return fmt::format("The subscription is larger than {} bytes. Subscribe to fewer topics.",
                      options.commit_bytes_per_proposal);
 }
 

@@ -21,7 +21,7 @@ Status OutcomeOfDeadLetters(const Result<Slice>& answer) {
   LeReader in(answer->bytes());
   const KafkaError error{in.Int<std::int16_t>()};
   const std::string text = payload_parts::GetText(in);
-  if (!in.ok()) return payload_parts::Malformed("the answer to dead letters");
+  if (!in.ok()) return payload_parts::Malformed("a dead-letter response");
   if (error == KafkaError::kNone) return {};
   const bool too_large =
       error == KafkaError::kMessageTooLarge || error == KafkaError::kRecordListTooLarge;
@@ -41,19 +41,21 @@ DeadLetterCalls::DeadLetterCalls(Environment environment) : environment_(std::mo
 Result<DeadLetterRoute> DeadLetterCalls::Route(GroupId source, const std::string& topic) {
   const metadata::ImagePtr image = environment_.image();
   const metadata::PartitionRef from = image->FindGroup(source);
-  if (!from) return Fail(ErrorCode::kUnavailable, "their own topic is deleted");
+  if (!from) return Fail(ErrorCode::kUnavailable, "the source topic was deleted");
   const metadata::TopicPtr target = image->FindTopic(topic);
   if (!target) {
     if (environment_.settings.creates_dead_letter_topics) Create(topic);
-    return Fail(ErrorCode::kUnavailable, fmt::format("it does not exist: create it with {}=true",
-                                                     metadata::kTakesDeadLettersConfig));
+    return Fail(ErrorCode::kUnavailable,
+                fmt::format("the dead-letter topic does not exist: create it with {}=true",
+                            metadata::kTakesDeadLettersConfig));
   }
   const metadata::TopicSettings settings = metadata::ResolveSettings(
       *target,
       metadata::TopicDefaultsInForce(*image, environment_.self, environment_.topic_defaults));
   if (!settings.takes_dead_letters) {
     return Fail(ErrorCode::kUnavailable,
-                fmt::format("set {}=true on it", metadata::kTakesDeadLettersConfig));
+                fmt::format("the topic does not accept dead letters: set {}=true on it",
+                            metadata::kTakesDeadLettersConfig));
   }
   const std::int32_t number = from.partition->number;
   return DeadLetterRoute{
@@ -77,7 +79,7 @@ void DeadLetterCalls::Write(PartitionId target, const Slice& batch, Done<void> d
   const BrokerId leader = environment_.leadership.Find(target.topic, target.number).leader;
   if (leader == kNoBroker) {
     return scope_.Post([done = std::move(done)]() mutable {
-      done(Fail(ErrorCode::kUnavailable, "its partition has no leader"));
+      done(Fail(ErrorCode::kUnavailable, "the dead-letter partition has no leader"));
     });
   }
   LeWriter out;

@@ -205,7 +205,8 @@ void ShareCalls::Retry(Attempt attempt) {
     const PartitionId& partition = survey.question.targets[attempt.targets.back()].partition;
     const auto topic = environment_.image()->FindStoredTopic(partition.topic);
     environment_.log.Warn(
-        "share group {:?} takes no members until {}-{} has its reset or deletion: {}",
+        "share group {:?} cannot accept members until {}-{} has applied its offset reset or "
+        "deletion; retrying after {}",
         survey.question.group, topic ? topic->name : partition.topic.ToString(), partition.number,
         Name(survey.results[attempt.targets.back()].error));
   }

@@ -57,7 +57,8 @@ void ConfirmCalls::Ask(Question question) {
   const BrokerId coordinator =
       place ? environment_.leadership.Find(place->topic, place->number).leader : kNoBroker;
   if (coordinator == kNoBroker)
-    return question.Finish(Fail(ErrorCode::kUnavailable, "the id has no coordinator"));
+    return question.Finish(
+        Fail(ErrorCode::kUnavailable, "no coordinator is available for the transactional id"));
   Slice payload = EncodeConfirm(question.payload);
   environment_.calls.Start(coordinator, CallKind::kConfirmTransactions, std::move(payload),
                            kPatience,

@@ -103,9 +103,11 @@ void MarkerCalls::Retry(Attempt attempt, KafkaError why) {
   if (attempt.failures == kFailuresMax && stuck_line_.Next(loop.Now())) {
     const MarkerOrder& order = attempt.job->order;
     const PartitionId partition = attempt.partitions.back();
-    environment_.log.Warn("the transaction of {:?} cannot end until {}-{} takes its marker: {}",
-                          order.transactional_id, order.partitions.topics.at(partition.topic).name,
-                          partition.number, Name(why));
+    environment_.log.Warn(
+        "the transaction of {:?} cannot complete until its marker is written to {}-{}; retrying "
+        "after {}",
+        order.transactional_id, order.partitions.topics.at(partition.topic).name, partition.number,
+        Name(why));
   }
   const Duration pause = attempt.failures * kPauseStep;
   scope_.RunAfter(pause,
@@ -115,7 +117,8 @@ void MarkerCalls::Retry(Attempt attempt, KafkaError why) {
 void MarkerCalls::Write(BrokerId from, const MarkersPayload& payload, Done<Slice> answer) {
   std::uint64_t& last = last_taken_[{from, payload.process_nonce}];
   if (payload.number <= last)
-    return answer(Fail(ErrorCode::kUnavailable, "a later call for markers came first"));
+    return answer(Fail(ErrorCode::kUnavailable,
+                       "this request to write transaction markers was superseded by a newer one"));
   last = payload.number;
 
   struct Gathered {

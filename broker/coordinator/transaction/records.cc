@@ -102,7 +102,8 @@ Result<StoredTransaction> DecodeTransaction(Bytes value) {
   KRONIKA_ASSIGN(auto in, kafka::DecodeVersioned<kafka::TransactionLogValue>(Slice::CopyOf(value)));
   if (in.producer_id < 0 || in.producer_epoch < 0 || in.transaction_status < 0 ||
       in.transaction_status > std::to_underlying(TransactionState::kCompleteAbort))
-    return Fail(ErrorCode::kCorruption, "a transaction's producer or state is out of range");
+    return Fail(ErrorCode::kCorruption,
+                "a record in __transaction_state has an invalid producer or state");
   StoredTransaction out{.producer = {in.producer_id, in.producer_epoch},
                         .previous_producer_id = in.previous_producer_id,
                         .next_producer_id = in.next_producer_id,

@@ -14,11 +14,12 @@ namespace {
 Status ApplyRecords(TransactionMap& map, const Slice& batch, const wal::BatchHeader& header) {
   if (header.record_count == 0) return {};
   if (!header.has_known_codec())
-    return Fail(ErrorCode::kCorruption, "a batch of transactions has an unknown compression");
+    return Fail(ErrorCode::kCorruption,
+                "a batch in __transaction_state has an unknown compression type");
   wal::RecordReader reader(batch.bytes(), header);
   while (true) {
     const auto record = reader.Next();
-    if (!record) return Fail(ErrorCode::kCorruption, "a batch of transactions cannot be read");
+    if (!record) return Fail(ErrorCode::kCorruption, "a batch in __transaction_state is corrupt");
     if (*record == nullptr) return {};
     const Bytes key = (*record)->key.value_or(Bytes());
     Status applied = map.Apply(key, (*record)->value);
@@ -86,15 +87,15 @@ void TransactionPartition::WriteLogLines(const TransactionOutput& output) {
   for (const std::string& id : output.timed_out) {
     if (!context_.timeout_line.Next(now)) continue;
     context_.log.Info(
-        "aborted the transaction of {:?}: it outlasted its transaction.timeout.ms of {}", id,
+        "aborted the transaction of {:?}: it exceeded its transaction.timeout.ms of {}", id,
         map().Find(id).timeout_ms);
   }
   // These answers have no room for a text.
   for (const TransactionAnswer& answer : output.answers) {
     if (answer.error != KafkaError::kPolicyViolation || !context_.bound_line.Next(now)) continue;
     const bool full = map().bytes() >= context_.options.map_bytes_max;
-    context_.log.Warn("a transactional producer was refused with POLICY_VIOLATION: {}",
-                      full ? "there are too many transactional ids; use them again, or lower "
+    context_.log.Warn("rejected a transactional producer with POLICY_VIOLATION: {}",
+                      full ? "there are too many transactional ids; reuse them, or lower "
                              "transactional.id.expiration.ms"
                            : "its transaction has too many partitions for one record, or "
                              "max.message.bytes of __transaction_state is too low");

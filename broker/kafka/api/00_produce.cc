@@ -58,8 +58,8 @@ void TranslateForProducer(AppendResult& result, std::int16_t version) {
   const bool is_ending =
       result.error == KafkaError::kConcurrentTransactions && version < kAddsPartitionFirstVersion;
   if (is_ending || result.error == KafkaError::kCoordinatorNotAvailable) {
-    result.text =
-        "the transaction could not be confirmed: " + std::string(kafka::Text(result.error));
+    result.text = "the transaction could not be verified with its coordinator: " +
+                  std::string(kafka::Text(result.error));
     result.error = KafkaError::kNotEnoughReplicas;
   } else if (result.error == KafkaError::kTransactionAbortable) {
     result.text = "the partition was not added to the transaction";
@@ -196,8 +196,9 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
       return AppendResult{.error = KafkaError::kUnsupportedVersion, .text = known.error().text};
     const std::string* own = topic.Config(metadata::kRestoreConfig);
     if (own && *own == mark) return std::nullopt;
-    return AppendResult{.error = KafkaError::kPolicyViolation,
-                        .text = "the topic was not created for this restore, or is whole already"};
+    return AppendResult{
+        .error = KafkaError::kPolicyViolation,
+        .text = "the topic was not created by this restore, or its restore is already complete"};
   }
 
   std::optional<AppendResult> RefuseTransactional(bool has_id) const {
@@ -234,7 +235,8 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     if (result.error != KafkaError::kNone) {
       const KafkaError error = context_.refused_batches->Note(sent, result.error);
       if (error != result.error)
-        result = {.error = error, .text = "the batch before this one was refused: send both again"};
+        result = {.error = error,
+                  .text = "the previous batch for this partition was rejected: resend both"};
     }
     if (finished_) return;
     Appended& out = At(place);
@@ -289,7 +291,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     finished_ = true;
     services_.loop->Cancel(timer_);
     if (acks_ != Acks::kNone) return reply_(response_);
-    if (failed_) return reply_.Close("a batch with acks=0 was refused", response_);
+    if (failed_) return reply_.Close("a produce request with acks=0 failed", response_);
     reply_.Nothing();
   }
 

@@ -42,7 +42,8 @@ FoundCoordinator FindOne(const Services& services, const RequestContext& context
   const auto topic = image->FindTopic(topic_name);
   if (topic == nullptr || topic->partitions.empty()) {
     services.creator->Want(topic_name, image->ExpectedBrokers().size(), metadata::TheCluster());
-    return Failed(KafkaError::kCoordinatorNotAvailable, "the coordinators' topic is being made");
+    return Failed(KafkaError::kCoordinatorNotAvailable,
+                  "the coordinator's internal topic is being created; retry");
   }
   const std::int32_t partition =
       PartitionOfText(key, static_cast<std::int32_t>(topic->partitions.size()));
@@ -50,7 +51,7 @@ FoundCoordinator FindOne(const Services& services, const RequestContext& context
   const metadata::Listener* listener = FindListener(*image, led.leader, context.listener);
   if (listener == nullptr) {
     return Failed(KafkaError::kCoordinatorNotAvailable,
-                  "the coordinator's partition has no leader");
+                  "the coordinator's partition has no leader; retry");
   }
   FoundCoordinator out;
   out.node_id = led.leader.value;
@@ -68,7 +69,8 @@ FoundCoordinator FindFor(const Services& services, const RequestContext& context
                   "Kronika has no share coordinator: each partition's leader keeps the state of "
                   "share groups");
   }
-  if (type != kTransaction) return Failed(KafkaError::kInvalidRequest, "unknown type of key");
+  if (type != kTransaction)
+    return Failed(KafkaError::kInvalidRequest, "unknown coordinator key type");
   if (const auto missing = MissingFeature(services, Feature::kTransactions))
     return Failed(ErrorOfFindCoordinator(*missing, context.connection->software_name),
                   missing->text);

@@ -32,7 +32,9 @@ struct Refusal {
 Refusal Check(const AskedTopic& asked) {
   const bool counted = asked.num_partitions != -1 || asked.replication_factor != -1;
   if (asked.assignments.empty() || !counted) return {};
-  return {KafkaError::kInvalidRequest, "give either assignments or counts, not both"};
+  return {
+      KafkaError::kInvalidRequest,
+      "specify either a replica assignment or a partition count and replication factor, not both"};
 }
 
 // The replicas by partition number; nothing if the numbers are not 0, 1, 2, ...

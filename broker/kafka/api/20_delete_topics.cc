@@ -107,10 +107,10 @@ void Add(DeleteCall& call, const metadata::Image& image, const metadata::DeleteR
     out.error_message = "the topic is in the request more than once";
   } else if (topic.name.empty() == topic.id.IsZero()) {
     out.error_code = KafkaError::kInvalidRequest;
-    out.error_message = "give either a name or an id";
+    out.error_message = "specify either a topic name or a topic id";
   } else if (topic.intent > metadata::DeleteIntent::kUndoAs) {
     out.error_code = KafkaError::kInvalidRequest;
-    out.error_message = "this broker does not know the request's intent: upgrade it";
+    out.error_message = "this broker does not support the requested deletion mode: upgrade it";
   } else if (const Status known = CheckIntent(image, topic.intent); !known) {
     out.error_code = KafkaError::kUnsupportedVersion;
     out.error_message = known.error().text;

@@ -143,7 +143,8 @@ void DescribeLogger(const Services& services, const DescribeConfigsRequest& requ
                     const Asked& asked, Described& out) {
   if (!IsAskedFor(asked, kRootLogger)) return;
   const metadata::ConfigDefinition root{
-      .name = kRootLogger, .documentation = "The least important line that the broker writes."};
+      .name = kRootLogger,
+      .documentation = "Minimum severity of the messages that the broker logs."};
   out.configs.push_back(MakeConfig(request, root, std::string(RootLevel(*services.log))));
   out.configs.back().config_source = kLoggerSource;
 }
@@ -180,18 +181,20 @@ void Answer(const Services& services, const RequestContext&,
     } else if (asked.resource_type == kLoggerResource && is_this_broker) {
       DescribeLogger(services, *request, asked, out);
     } else if (asked.resource_type == kLoggerResource) {
-      Refuse(out, "a broker tells only its own log level, and this is broker " +
+      Refuse(out, "send the request to the broker whose log level you want; this is broker " +
                       std::to_string(services.broker.value));
     } else if (asked.resource_type != kBrokerResource) {
-      Refuse(out, "only topics, groups, brokers and their loggers have configs here");
+      Refuse(out,
+             "unsupported resource type: only topics, groups, brokers and broker loggers have "
+             "configs");
     } else if (is_this_broker) {
       DescribeThisBroker(services, *request, asked, out);
       DescribeNode(services, *request, asked, out);
     } else if (asked.resource_name.empty()) {
       DescribeAllBrokers(services, *request, asked, out);
     } else {
-      Refuse(out, "ask broker " + std::string(asked.resource_name) + " itself; this is broker " +
-                      std::to_string(services.broker.value));
+      Refuse(out, "send this request to broker " + std::string(asked.resource_name) +
+                      "; this is broker " + std::to_string(services.broker.value));
     }
   }
   reply(response);

@@ -11,7 +11,7 @@ namespace {
 void Answer(const Services&, const RequestContext&, Allowed<kafka::SaslAuthenticateRequest> request,
             Reply<kafka::SaslAuthenticateResponse> reply) {
   reply(MakeErrorResponse(*request, KafkaError::kIllegalSaslState,
-                          "no login is under way on this connection"));
+                          "no SASL authentication is in progress on this connection"));
 }
 
 }  // namespace

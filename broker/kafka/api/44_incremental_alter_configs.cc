@@ -19,7 +19,8 @@ Result<metadata::AlterRequest> ReadIncrement(
   for (const auto& config : resource.configs) {
     if (config.config_operation < 0 ||
         config.config_operation > std::to_underlying(metadata::ConfigOperation::kSubtract))
-      return Fail(ErrorCode::kInvalidArgument, "an unknown operation on a config");
+      return Fail(ErrorCode::kInvalidArgument,
+                  "unknown config operation: use SET, DELETE, APPEND or SUBTRACT");
     auto& change = out.changes.emplace_back();
     change.name = config.name;
     change.operation = static_cast<metadata::ConfigOperation>(config.config_operation);

@@ -42,18 +42,21 @@ Result<QuotaFilter> ReadQuotaFilter(const DescribeClientQuotasRequest& request) 
     if (type == nullptr) {
       return Fail(
           component.entity_type.empty() ? ErrorCode::kInvalidArgument : ErrorCode::kUnsupported,
-          "the entity types are user, client-id and ip");
+          "unsupported quota entity type: use user, client-id or ip");
     }
     const auto match = static_cast<MatchType>(component.match_type);
     if (match > MatchType::kAny || component.match.has_value() != (match == MatchType::kExact))
-      return Fail(ErrorCode::kInvalidArgument, "match type 0 needs a name; 1 and 2 take none");
+      return Fail(ErrorCode::kInvalidArgument,
+                  "invalid quota filter: match type 0 requires a name, and types 1 and 2 must not "
+                  "have one");
     std::string name(component.match.value_or(""));
     if (type->name == "ip") name = metadata::NormalAddress(name);
     if (!out.components.insert({type->name, {match, std::move(name)}}).second)
       return Fail(ErrorCode::kInvalidArgument, "an entity type is in the filter more than once");
   }
   if (out.components.contains("ip") && out.components.size() > 1)
-    return Fail(ErrorCode::kInvalidArgument, "a filter for addresses cannot name users or clients");
+    return Fail(ErrorCode::kInvalidArgument,
+                "a quota filter cannot combine ip with user or client-id");
   return out;
 }
 

@@ -29,7 +29,8 @@ Result<QuotaEntity> ReadQuotaEntity(const AlterClientQuotasRequest::Entry& entry
   for (const auto& part : entry.entity) {
     const auto* type = metadata::FindEntityType(part.entity_type);
     if (type == nullptr)
-      return Fail(ErrorCode::kInvalidArgument, "the entity types are user, client-id and ip");
+      return Fail(ErrorCode::kInvalidArgument,
+                  "unsupported quota entity type: use user, client-id or ip");
     if (part.entity_name == "")
       return Fail(ErrorCode::kInvalidArgument, fmt::format("Empty {} not supported", type->name));
     out.*type->member = part.entity_name.value_or("");
@@ -50,7 +51,8 @@ Status AddQuotaChanges(const AlterClientQuotasRequest::Entry& entry,
   std::set<std::string_view> keys;
   for (const auto& op : entry.ops) {
     if (!keys.insert(op.key).second)
-      return Fail(ErrorCode::kInvalidArgument, "a quota of the entity is named more than once");
+      return Fail(ErrorCode::kInvalidArgument,
+                  "a quota key is specified more than once for the same entity");
     const auto type = metadata::ParseQuotaType(op.key);
     if (!type && op.remove) continue;  // as in Kafka
     if (!type) {

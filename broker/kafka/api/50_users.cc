@@ -54,8 +54,9 @@ void DescribeUser(const metadata::Image& image, std::string_view user, bool with
 void AnswerDescribe(const Services& services, const RequestContext& context,
                     Allowed<DescribeRequest> request, Reply<DescribeResponse> reply) {
   if (request->with_verifiers && !context.encrypted) {
-    return reply(MakeErrorResponse(*request, KafkaError::kUnacceptableCredential,
-                                   "verifiers are sent only over TLS"));
+    return reply(MakeErrorResponse(
+        *request, KafkaError::kUnacceptableCredential,
+        "SCRAM credentials can be exported only over TLS: connect to an SSL or SASL_SSL listener"));
   }
   const auto image = services.metadata->Image();
   // Unless rights are enforced, the gate lets everybody through.
@@ -63,8 +64,8 @@ void AnswerDescribe(const Services& services, const RequestContext& context,
       image->rights == metadata::RightsMode::kEnforce || context.caller->super_user;
   if (request->with_verifiers && !checked) {
     return reply(MakeErrorResponse(*request, KafkaError::kClusterAuthorizationFailed,
-                                   "until rights are enforced only a super user gets verifiers; "
-                                   "--no-access leaves the users out"));
+                                   "only a super user can export SCRAM credentials while ACLs are "
+                                   "not enforced; use --no-access to skip users"));
   }
   std::map<std::string_view, int> mentions;
   if (request->users) {
@@ -107,8 +108,8 @@ AccessOutcome CheckRequest(const metadata::Image& image, bool encrypted, std::si
     return {KafkaError::kUnsupportedVersion, known.error().text};
   if (!encrypted) {
     return {KafkaError::kUnacceptableCredential,
-            "users are changed only over TLS: connect to an SSL or SASL_SSL listener, and do not "
-            "use a password that was sent here"};
+            "user credentials can be changed only over TLS: connect to an SSL or SASL_SSL "
+            "listener, and do not reuse a password that was sent over this connection"};
   }
   if (users > kUsersPerRequestMax)
     return {KafkaError::kInvalidRequest,

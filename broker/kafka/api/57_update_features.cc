@@ -58,7 +58,7 @@ Result<std::int16_t> VersionFor(const metadata::Image& image,
   const std::int16_t level = update.max_version_level;
   // The raise cannot be undone, so a request that calls itself a downgrade never causes it.
   if (level < 1 || update.allow_downgrade || update.upgrade_type != kUpgrade)
-    return refuse("the metadata version is never lowered, nor is a feature that came with it");
+    return refuse("the metadata version and its features cannot be downgraded");
   if (update.feature == kafka::kMetadataVersionFeature) return level;
   std::string names(kafka::kMetadataVersionFeature);
   for (const FeatureLevel& feature : FeatureLevels()) {
@@ -68,7 +68,8 @@ Result<std::int16_t> VersionFor(const metadata::Image& image,
       return refuse(fmt::format("{} can only be raised to {}", feature.name, feature.level));
     return static_cast<std::int16_t>(std::max(image.format_version, feature.metadata_version));
   }
-  return refuse(fmt::format("there is no feature {} here; there are {}", update.feature, names));
+  return refuse(
+      fmt::format("unknown feature {}; the supported features are {}", update.feature, names));
 }
 
 void Answer(const Services& services, const RequestContext& context,
@@ -78,14 +79,16 @@ void Answer(const Services& services, const RequestContext& context,
   const auto refuse = [&](KafkaError error, const std::string& text) {
     reply(Tell(features, context.version, error, text));
   };
-  if (features.empty()) return refuse(KafkaError::kInvalidRequest, "no feature is named");
+  if (features.empty())
+    return refuse(KafkaError::kInvalidRequest, "the request specifies no feature to update");
   std::int16_t wanted = 0;
   for (const auto& update : request->feature_updates) {
     const auto needed = VersionFor(*services.metadata->Image(), update);
     if (!needed) return refuse(KafkaError::kInvalidUpdateVersion, needed.error().text);
     if (wanted != 0 && *needed != wanted) {
       return refuse(KafkaError::kInvalidUpdateVersion,
-                    "these levels belong to different metadata versions, and rise together");
+                    "the requested feature levels belong to different metadata versions: request "
+                    "levels of the same version");
     }
     wanted = *needed;
   }

@@ -33,8 +33,8 @@ void Describe(const FoundReplica& replica, std::size_t told,
   }
   if (told >= kProducersMax) {
     out.error_code = KafkaError::kInvalidRequest;
-    out.error_message = "the answer is full at " + std::to_string(kProducersMax) +
-                        " producers: ask for fewer partitions at a time";
+    out.error_message = "the response reached its limit of " + std::to_string(kProducersMax) +
+                        " producers: request fewer partitions at a time";
     return;
   }
   for (const ActiveProducer& known : replica.partition->Producers()) {

@@ -16,12 +16,14 @@ using kafka::ShareFetchRequest;
 ShareError CheckShareFetch(const ShareFetchRequest& request, const ShareAcks& acks) {
   const auto has_acks = [](const auto& it) { return it.second.error || !it.second.acks.empty(); };
   if (request.share_session_epoch == kOpenShareSession && std::ranges::any_of(acks, has_acks))
-    return {KafkaError::kInvalidRequest, "the request that opens a session cannot acknowledge"};
+    return {KafkaError::kInvalidRequest,
+            "a request that opens a share session cannot contain acknowledgements"};
   if (request.is_renew_ack && (request.max_records != 0 || request.max_bytes != 0 ||
                                request.min_bytes != 0 || request.max_wait_ms != 0))
-    return {KafkaError::kInvalidRequest, "a fetch that renews locks must ask for no records"};
+    return {KafkaError::kInvalidRequest,
+            "a ShareFetch request that renews locks must not also fetch records"};
   if (request.share_acquire_mode != 0 && request.share_acquire_mode != kRecordLimitMode)
-    return {KafkaError::kInvalidRequest, "an unknown share_acquire_mode"};
+    return {KafkaError::kInvalidRequest, "unknown share_acquire_mode in the ShareFetch request"};
   return {};
 }
 
@@ -54,8 +56,9 @@ void AnswerShareFetch(const Services& services, const RequestContext& context,
   ShareSessions& sessions = *services.share_sessions;
   if (epoch != kCloseShareSession && !UpdatePartitions(services, **session, *request, acks)) {
     sessions.Close((*session)->key);
-    return refuse({KafkaError::kShareSessionLimitReached,
-                   "the share sessions of this broker have a million partitions"});
+    return refuse(
+        {KafkaError::kShareSessionLimitReached,
+         "this broker has reached its limit of 1,000,000 partitions across all share sessions"});
   }
   std::make_shared<ShareFetchCall>(services, context, *request, *session, std::move(reply))
       ->Start(std::move(acks));

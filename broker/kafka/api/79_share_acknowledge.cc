@@ -17,8 +17,9 @@ void AnswerShareAcknowledge(const Services& services, const RequestContext& cont
                             Reply<ShareAcknowledgeResponse> reply) {
   const std::int32_t epoch = request->share_session_epoch;
   if (epoch == kOpenShareSession) {
-    return reply(MakeErrorResponse(*request, KafkaError::kInvalidShareSessionEpoch,
-                                   "only a ShareFetch opens a session"));
+    return reply(
+        MakeErrorResponse(*request, KafkaError::kInvalidShareSessionEpoch,
+                          "ShareAcknowledge cannot open a share session: send ShareFetch first"));
   }
   const auto session =
       EnterSession(services, context, {request->group_id, request->member_id, epoch});

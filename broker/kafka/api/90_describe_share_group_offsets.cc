@@ -74,7 +74,7 @@ void AskShareLeaders(const Services& services, const ShareMap& shares, ShareQues
       }
       if (results[i].error == KafkaError::kNone) continue;
       to.error_code = KafkaError::kLeaderNotAvailable;
-      to.error_message = "no leader of the partition has answered: ask again";
+      to.error_message = "the partition leader did not respond; retry";
     }
     done(out);
   };

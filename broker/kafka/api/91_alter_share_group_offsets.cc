@@ -18,8 +18,9 @@ std::optional<std::string> WhyNotReset(KafkaError error) {
   if (error == KafkaError::kNone) return std::nullopt;
   if (error == KafkaError::kInvalidRequest) return "The start offset can't be negative.";
   if (error != KafkaError::kPolicyViolation) return std::string(kafka::Text(error));
-  return fmt::format("The partition has {} other share groups. Delete one.",
-                     ShareOffsets::kGroupsMax);
+  return fmt::format(
+      "The partition has reached its limit of {} share groups. Delete an unused one.",
+      ShareOffsets::kGroupsMax);
 }
 
 void Answer(const Services& services, const RequestContext&,

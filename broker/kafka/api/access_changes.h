@@ -23,7 +23,7 @@ inline void AddAccessResults(Result<op::ChangeAccess::Response> results,
                              std::vector<AccessOutcome>& outcomes) {
   const auto asked = std::ranges::count(outcomes, KafkaError::kNone, &AccessOutcome::error);
   if (results && std::ssize(*results) != asked)
-    results = Fail(ErrorCode::kCorruption, "the controller's answer does not fit the question");
+    results = Fail(ErrorCode::kCorruption, "the controller's response does not match the request");
   std::size_t next = 0;
   for (AccessOutcome& outcome : outcomes) {
     if (outcome.error != KafkaError::kNone) continue;

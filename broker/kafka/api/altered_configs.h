@@ -22,8 +22,8 @@ inline Result<metadata::ConfigScope> ScopeOf(const metadata::Image& image,
   if (resource_type == kBrokerResource) return metadata::ConfigScope::kBroker;
   if (resource_type != kGroupResource) {
     return Fail(ErrorCode::kInvalidArgument,
-                "only topics, groups and brokers have configs here, and IncrementalAlterConfigs "
-                "sets a broker's logger");
+                "unsupported resource type: only topic, group and broker configs can be altered; "
+                "use IncrementalAlterConfigs for a broker logger");
   }
   KRONIKA_TRY(metadata::NeedsFormatVersion(image, metadata::kVersionOfGroupConfigs));
   return metadata::ConfigScope::kGroup;

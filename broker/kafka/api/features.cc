@@ -57,8 +57,8 @@ std::optional<FeatureRefusal> MissingFeature(const Services& services, Feature f
   const FeatureLevel& needed = kLevels[std::to_underlying(feature)];
   return FeatureRefusal{
       .error = KafkaError::kUnsupportedVersion,
-      .text = fmt::format("{} need metadata version {}, the cluster runs {}: upgrade every "
-                          "broker's program, then `kronika cluster upgrade`",
+      .text = fmt::format("{} need metadata version {}, but the cluster is at version {}: upgrade "
+                          "every broker, then run `kronika cluster upgrade`",
                           needed.words, needed.metadata_version, image->format_version)};
 }
 

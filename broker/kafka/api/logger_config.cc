@@ -25,9 +25,10 @@ std::expected<NamedLevel, ChangeOutcome> WantedLevel(const metadata::ConfigChang
     return std::unexpected(ChangeOutcome{error, std::move(text)});
   };
   if (change.name != kRootLogger)
-    return refuse(KafkaError::kInvalidConfig, "a broker has one logger, which is named root");
+    return refuse(KafkaError::kInvalidConfig,
+                  "unknown logger: the broker's only logger is named root");
   if (change.operation != metadata::ConfigOperation::kSet)
-    return refuse(KafkaError::kInvalidRequest, "the level of the logger root can only be set");
+    return refuse(KafkaError::kInvalidRequest, "the root logger supports only the SET operation");
   const auto* found = std::ranges::find(kLog4jLevels, change.value.value_or(""), &NamedLevel::name);
   if (found != std::end(kLog4jLevels)) return *found;
   return refuse(KafkaError::kInvalidConfig,
@@ -59,15 +60,16 @@ ChangeOutcome AlterLogger(const Services& services, const metadata::Caller& call
                           const metadata::AlterRequest& request, bool validate_only) {
   if (request.subject != std::to_string(services.broker.value)) {
     return {KafkaError::kInvalidRequest,
-            fmt::format("a broker sets only its own log level, and this is broker {}",
-                        services.broker.value)};
+            fmt::format(
+                "send the request to the broker whose log level you want to set; this is broker {}",
+                services.broker.value)};
   }
   if (request.changes.empty()) return {};
   for (const auto& change : request.changes) {
     if (auto wanted = WantedLevel(change); !wanted) return std::move(wanted).error();
   }
   if (request.changes.size() > 1)
-    return {KafkaError::kInvalidRequest, "root is in the request more than once"};
+    return {KafkaError::kInvalidRequest, "the root logger is in the request more than once"};
   if (!validate_only) SetRootLevel(services, caller, *WantedLevel(request.changes.front()));
   return {};
 }

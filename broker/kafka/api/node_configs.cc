@@ -18,10 +18,12 @@ constexpr std::int64_t kHourMs = 60 * kMinuteMs;
 
 // With the values of the node file, which Services has by these names.
 constexpr ConfigDefinition kOfTheNode[] = {
-    {.name = "advertised.listeners", .documentation = "Where clients are told to connect."},
+    {.name = "advertised.listeners",
+     .documentation = "Addresses that the broker advertises to clients."},
     {.name = "broker.id", .type = ConfigType::kInt, .documentation = "The broker's id."},
-    {.name = "broker.rack", .documentation = "Where the broker stands; replicas are spread."},
-    {.name = "listeners", .documentation = "Where the broker listens for clients."},
+    {.name = "broker.rack",
+     .documentation = "The broker's rack. Replicas are spread across racks."},
+    {.name = "listeners", .documentation = "Addresses on which the broker listens for clients."},
     {.name = "log.dir", .documentation = "The data directory."},
     {.name = "log.dirs", .documentation = "The data directory."},
     {.name = "node.id", .type = ConfigType::kInt, .documentation = "The broker's id."},
@@ -40,11 +42,11 @@ constexpr ConfigDefinition kFixed[] = {
     {.name = "process.roles",
      .type = ConfigType::kList,
      .default_value = "broker,controller",
-     .documentation = "Every broker takes part in the metadata."},
+     .documentation = "Every node is a broker and can also be the controller."},
     {.name = "replica.fetch.max.bytes",
      .type = ConfigType::kInt,
      .default_value = "1048576",
-     .documentation = "No effect: a replica gets whole entries, of any size that was taken."},
+     .documentation = "No effect: batches of any accepted size are replicated."},
 };
 
 NodeConfig Retention(const NodeConfig& ms, std::string_view name, std::int64_t unit) {

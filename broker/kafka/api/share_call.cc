@@ -18,9 +18,10 @@ std::unexpected<ShareError> NoSession(KafkaError code, std::string_view text) {
 
 ShareError ErrorOfAcks(KafkaError code) {
   if (code != KafkaError::kInvalidRecordState) return {code};
-  return {code,
-          "the member does not hold all of these records: a lock expired or the leader changed. Or "
-          "it renews, and the group's share.renew.acknowledge.enable is false"};
+  return {
+      code,
+      "some of these records are not acquired by this member: a lock expired or the leader "
+      "changed, or the member tried to renew a lock while share.renew.acknowledge.enable is false"};
 }
 
 // Waits for the outcomes of one request's acknowledgements. Its timer keeps it alive.
@@ -35,7 +36,8 @@ class AcknowledgeCall final : public std::enable_shared_from_this<AcknowledgeCal
 
   ShareDone Await(ShareError& outcome) {
     ++missing_;
-    outcome = {KafkaError::kRequestTimedOut, "a majority of replicas has not taken them in time"};
+    outcome = {KafkaError::kRequestTimedOut,
+               "timed out replicating the acknowledgements to a majority of replicas"};
     return [self = shared_from_this(), &outcome](KafkaError error) {
       if (!self->done_) return;
       outcome = ErrorOfAcks(error);
@@ -80,21 +82,25 @@ std::expected<std::shared_ptr<ShareSession>, ShareError> EnterSession(
   const ShareSessionKey key{context.caller->principal, std::string(name.group.value_or("")),
                             std::string(name.member.value_or(""))};
   if (key.group.empty() || key.group.size() > ShareOffsets::kGroupIdBytesMax)
-    return NoSession(KafkaError::kInvalidRequest, "a share group's id has 1 to 1,024 bytes");
+    return NoSession(KafkaError::kInvalidRequest, "a share group id must be 1 to 1,024 bytes long");
   if (key.member.empty() || key.member.size() > kShareMemberBytesMax)
-    return NoSession(KafkaError::kInvalidRequest, "a member's id has 1 to 255 bytes");
+    return NoSession(KafkaError::kInvalidRequest, "a member id must be 1 to 255 bytes long");
   std::shared_ptr<ShareSession> session;
   if (name.epoch == kOpenShareSession) {
     session = services.share_sessions->Open(key, context.connection->waiting);
     if (!session) {
-      return NoSession(KafkaError::kShareSessionLimitReached,
-                       "this broker has as many share sessions as group.share.max.share.sessions");
+      return NoSession(
+          KafkaError::kShareSessionLimitReached,
+          "this broker has reached its limit of share sessions (group.share.max.share.sessions)");
     }
   } else {
     session = services.share_sessions->Find(key);
-    if (!session) return NoSession(KafkaError::kShareSessionNotFound, "open a session first");
+    if (!session)
+      return NoSession(KafkaError::kShareSessionNotFound,
+                       "share session not found: open a new session");
     if (name.epoch != kCloseShareSession && name.epoch != session->next_epoch)
-      return NoSession(KafkaError::kInvalidShareSessionEpoch, "it is not the session's next epoch");
+      return NoSession(KafkaError::kInvalidShareSessionEpoch,
+                       "unexpected share session epoch: open a new session");
     session->next_epoch = session->next_epoch == INT32_MAX ? 1 : session->next_epoch + 1;
   }
   if (session->end_fetch) std::exchange(session->end_fetch, nullptr)();
@@ -135,15 +141,15 @@ void AddAcks(PartitionAcks& to, std::int64_t first_offset, std::int64_t last_off
   if (to.error) return;
   const std::int64_t floor = to.acks.empty() ? 0 : to.acks.back().range.end;
   if (first_offset < floor || last_offset < first_offset || last_offset == INT64_MAX)
-    return refuse("acknowledged offsets have to ascend, and must not overlap");
+    return refuse("acknowledged offsets must be in ascending order and must not overlap");
   const OffsetRange all{first_offset, last_offset + 1};
   if (types.size() != 1 && std::ssize(types) != all.size())
-    return refuse("a batch of acknowledgements has one type, or one for each offset");
+    return refuse("an acknowledgement batch must have either one type, or one type per offset");
   std::int64_t offset = first_offset;
   for (const std::int8_t number : types) {
     const AckType type{number};
     if (type < AckType::kGap || type > (may_renew ? AckType::kRenew : AckType::kReject))
-      return refuse("an unknown type of acknowledgement, or a renewal without is_renew_ack");
+      return refuse("unknown acknowledgement type, or a renewal without is_renew_ack");
     if (to.acks.empty() || to.acks.back().type != type || to.acks.back().range.end != offset)
       to.acks.push_back({{offset, offset}, type});
     to.acks.back().range.end = types.size() == 1 ? all.end : ++offset;

@@ -22,12 +22,12 @@ ShareError ErrorOfOpening(KafkaError error) {
   if (error == KafkaError::kNone || error == KafkaError::kNotLeaderOrFollower) return {};
   if (error == KafkaError::kPolicyViolation) {
     return {KafkaError::kUnknownServerError,
-            "1,000 share groups read this partition already: delete some that are not used"};
+            "this partition has reached its limit of 1,000 share groups: delete unused groups"};
   }
-  return {KafkaError::kOffsetNotAvailable,
-          error == KafkaError::kOffsetNotAvailable
-              ? "the topic is being restored"
-              : "the group's coordinator has not said that the group reads this partition"};
+  return {KafkaError::kOffsetNotAvailable, error == KafkaError::kOffsetNotAvailable
+                                               ? "the topic is being restored"
+                                               : "the group coordinator has not confirmed that the "
+                                                 "share group subscribes to this partition; retry"};
 }
 
 ShareBudget BudgetOf(const kafka::ShareFetchRequest& request, const Services& services) {
@@ -126,7 +126,8 @@ void ShareFetchCall::Look() {
     // An empty answer would say that the group gets what is written from now on (safety rule Q10).
     for (Target* target : round.unopened) {
       if (target->error) continue;
-      target->error = {KafkaError::kOffsetNotAvailable, "the group's start is not committed yet"};
+      target->error = {KafkaError::kOffsetNotAvailable,
+                       "the share group's start offset is not committed yet; retry"};
     }
     return Answer(0);
   }

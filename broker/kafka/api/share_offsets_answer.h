@@ -17,16 +17,17 @@ template <class Response>
 Response ShareOffsetsRefusal(KafkaError error) {
   Response out{.error_code = error, .error_message = std::string(kafka::Text(error))};
   if (error == KafkaError::kInvalidGroupId) {
-    out.error_message = fmt::format("The id of a share group is 1 to {} bytes of UTF-8.",
+    out.error_message = fmt::format("A share group id must be 1 to {} bytes of UTF-8.",
                                     ShareOffsets::kGroupIdBytesMax);
   } else if (error == KafkaError::kGroupIdNotFound) {
     out.error_message = "There is no such group, or it is not a share group.";
   } else if (error == KafkaError::kNonEmptyGroup) {
     out.error_message = "The group has members. Stop them first.";
   } else if (error == KafkaError::kMessageTooLarge) {
-    out.error_message = "The change does not fit into one batch. Name fewer partitions at a time.";
+    out.error_message =
+        "The change does not fit into one batch. Specify fewer partitions at a time.";
   } else if (error == KafkaError::kCoordinatorNotAvailable) {
-    out.error_message = "The change is not complete, and may still take effect. Repeat it.";
+    out.error_message = "The change is not complete, and may still take effect. Retry it.";
   }
   return out;
 }

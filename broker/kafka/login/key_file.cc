@@ -56,14 +56,15 @@ void KeyFile::ReadAgain() {
 void KeyFile::Take(Reading& reading) {
   const std::string refusal = reading.status ? "" : reading.status.error().text;
   if (!refusal.empty() && refusal != refusal_)
-    log_.Error("oauth_keys: {}: {}; the old keys stay in force", path_, refusal);
+    log_.Error("oauth_keys: {}: {}; the previous keys remain in use", path_, refusal);
   refusal_ = refusal;
   if (reading.keys != nullptr) {
     text_ = std::move(reading.text);
     keys_ = std::move(reading.keys);
     log_.Info("oauth_keys: read {}; signing keys: {}", path_, keys_->size());
     for (const std::string& why : reading.left_out)
-      log_.Warn("oauth_keys: {}: {}; it is left out, and its tokens are refused", path_, why);
+      log_.Warn("oauth_keys: {}: {}; ignoring this key and rejecting tokens signed with it", path_,
+                why);
   }
   timer_ = loop_.RunAfter(kInterval, [this] { ReadAgain(); });
 }

@@ -51,7 +51,7 @@ void SaslSession::Handle(Slice frame, net::Completion done) {
       return HandleWhileOpen(std::move(frame), std::move(done));
     case State::kChecking:
     case State::kEnded:
-      return done(net::Outcome::Close("a request without a login"));
+      return done(net::Outcome::Close("the client sent a request without authenticating"));
   }
 }
 
@@ -94,7 +94,8 @@ void SaslSession::Handshake(Slice frame) {
     response.error_code = KafkaError::kUnsupportedSaslMechanism;
     dispatcher_.CountError(ApiKey::kSaslHandshake, response.error_code);
     return EndAfterDelay(net::Outcome::LastReply(
-        kafka::EncodeResponse(response, path_.correlation_id, path_.version), "a failed login"));
+        kafka::EncodeResponse(response, path_.correlation_id, path_.version),
+        "authentication failed"));
   }
   if (caller_ != nullptr && mechanism_ != before) {
     TraceFailure("the session began with another mechanism");
@@ -195,7 +196,7 @@ void SaslSession::TraceFailure(std::string_view reason, const std::string& user)
 }
 
 void SaslSession::Refuse(const std::string& text) {
-  if (bare_messages_) return EndAfterDelay(net::Outcome::Close("a failed login"));
+  if (bare_messages_) return EndAfterDelay(net::Outcome::Close("authentication failed"));
   kafka::SaslAuthenticateResponse response;
   response.error_code = KafkaError::kSaslAuthenticationFailed;
   response.error_message = text;
@@ -205,8 +206,9 @@ void SaslSession::Refuse(const std::string& text) {
         caller_ != nullptr ? "re-authentication" : "authentication", mechanism_);
   }
   dispatcher_.CountError(ApiKey::kSaslAuthenticate, response.error_code);
-  EndAfterDelay(net::Outcome::LastReply(
-      kafka::EncodeResponse(response, path_.correlation_id, path_.version), "a failed login"));
+  EndAfterDelay(
+      net::Outcome::LastReply(kafka::EncodeResponse(response, path_.correlation_id, path_.version),
+                              "authentication failed"));
 }
 
 void SaslSession::HangUp(std::string_view reason) {

@@ -94,14 +94,15 @@ bool Serves(const json_t* jwk, std::string_view algorithm) {
 }
 
 Result<std::string> PublicNumbers(const json_t* jwk) {
-  if (json_object_get(jwk, "d") != nullptr) return Unusable("is private; give its public part");
+  if (json_object_get(jwk, "d") != nullptr)
+    return Unusable("is private; provide only the public key");
   const Json numbers(json_object());
   for (const char* name : {"kty", "crv", "x", "y", "n", "e"}) {
     if (!Text(jwk, name).empty()) json_object_set(numbers.get(), name, json_object_get(jwk, name));
   }
   const std::unique_ptr<EVP_PKEY, Release> key(
       jose_openssl_jwk_to_EVP_PKEY(QuietJose().get(), numbers.get()));
-  if (key == nullptr) return Unusable("is damaged");
+  if (key == nullptr) return Unusable("is malformed");
   if (Text(jwk, "kty") == "RSA" && EVP_PKEY_get_bits(key.get()) < kRsaBitsMin)
     return Unusable("has fewer than 2048 bits");
   std::string text(json_dumpb(numbers.get(), nullptr, 0, JSON_COMPACT), '\0');
@@ -157,7 +158,7 @@ Result<KeySet> ParseSigningKeys(std::string_view text, const TokenRules& rules) 
   json_error_t error{};
   const Json set = Parse(text, &error);
   if (!set) {
-    return Unusable(fmt::format("expected a JWKS, but this is no JSON: line {}, column {}",
+    return Unusable(fmt::format("expected a JWKS, but found invalid JSON at line {}, column {}",
                                 error.line, error.column));
   }
   const json_t* list = json_object_get(set.get(), "keys");

@@ -135,7 +135,7 @@ class Reply {
   }
   // Produce with acks=0. It has failed if the gate refused a part of it.
   void Nothing() {
-    if (amended_) return Close("a batch with acks=0 was not allowed", Response());
+    if (amended_) return Close("a produce request with acks=0 was not authorized", Response());
     std::exchange(path_.done, {})(net::Outcome::NoReply());
   }
   void Close(std::string reason) {
@@ -172,7 +172,8 @@ class Reply {
             .errors = kafka::ErrorsOf(response, version)};
   }
   void Deliver(Encoded encoded) {
-    if (encoded.too_large) return Close("an answer of more than 128 MiB; ask for less at once");
+    if (encoded.too_large)
+      return Close("the response would exceed 128 MiB; request less data at a time");
     CountErrors(encoded.errors);
     net::Outcome outcome = net::Outcome::Reply(std::move(encoded.bytes));
     outcome.lease = std::move(path_.lease);

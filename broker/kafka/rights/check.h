@@ -95,7 +95,8 @@ class Check {
   void AnswerWith(const Response& response) {
     is_answered_ = true;
     if constexpr (requires { request_.acks; }) {
-      if (request_.acks == 0) return reply_.Close("a batch with acks=0 was not allowed", response);
+      if (request_.acks == 0)
+        return reply_.Close("a produce request with acks=0 was not authorized", response);
     }
     reply_(response);
   }

@@ -39,7 +39,8 @@ void AmendGroup(const Access& access, DescribedPart& group) {
   DescribedPart refused;
   refused.group_id = std::move(group.group_id);
   refused.error_code = KafkaError::kTopicAuthorizationFailed;
-  refused.error_message = "the group reads a topic that the caller may not describe";
+  refused.error_message =
+      "the group subscribes to a topic that the client is not authorized to describe";
   group = std::move(refused);
 }
 

@@ -36,7 +36,8 @@ void AmendShareGroup(const Access& access, ShareGroupDescribeResponse::Group& gr
                               {metadata::ResourceType::kGroup, group.group_id});
   }
   group = {.error_code = KafkaError::kTopicAuthorizationFailed,
-           .error_message = "the group reads a topic that the caller may not describe",
+           .error_message =
+               "the group subscribes to a topic that the client is not authorized to describe",
            .group_id = group.group_id};
 }
 

@@ -22,13 +22,15 @@ Result<ControlEntry> DecodeControl(Bytes payload) {
                         kind == ControlKind::kCatalogRepaired;
   if (in.ok() && (in.left() > 0) == has_body && known && offset >= 0)
     return ControlEntry{kind, offset, in.Take(in.left())};
-  return Fail(ErrorCode::kCorruption, "a control entry that this program does not know");
+  return Fail(ErrorCode::kCorruption,
+              "a control entry is malformed or was written by a newer release");
 }
 
 Result<wal::Catalog> DecodeAdopted(Bytes body, std::int64_t offset) {
   KRONIKA_ASSIGN(wal::Catalog catalog, wal::Catalog::Decode(body));
   if (catalog.kind == wal::ChainKind::kTier && catalog.end_offset() == offset) return catalog;
-  return Fail(ErrorCode::kCorruption, "it is not that of this log", "catalog");
+  return Fail(ErrorCode::kCorruption, "the tiered storage catalog does not match this log",
+              "catalog");
 }
 
 }  // namespace kronika::broker

@@ -221,10 +221,11 @@ Result<ProducerState> ProducerState::Decode(std::string_view bytes, ProducerStat
   ProducerState out(options);
   out.now_ms_ = in.Int<std::int64_t>();
   const auto count = in.Int<std::uint32_t>();
-  if (!in.ok()) return corrupt("cut off");
+  if (!in.ok()) return corrupt("the data is truncated");
   if (version != kVersion)
     return Fail(ErrorCode::kUnsupported, "unknown version", "producer state");
-  if (count > in.left() / kProducerBytesMin) return corrupt("more producers than bytes");
+  if (count > in.left() / kProducerBytesMin)
+    return corrupt("the producer count exceeds the size of the data");
   for (std::uint32_t i = 0; i < count; ++i) {
     const auto id = in.Int<std::int64_t>();
     Producer producer;
@@ -242,14 +243,14 @@ Result<ProducerState> ProducerState::Decode(std::string_view bytes, ProducerStat
       batch.timestamp = in.Int<std::int64_t>();
       producer.batches.push_back(batch);
     }
-    if (!in.ok()) return corrupt("cut off");
+    if (!in.ok()) return corrupt("the data is truncated");
     if (!out.applied_.empty() && id <= out.applied_.rbegin()->first)
       return corrupt("ids are not ascending");
     if (producer.in_transaction()) out.open_.push_back(producer.transaction_first_offset);
     out.applied_.emplace(id, std::move(producer));
   }
   std::ranges::sort(out.open_);
-  if (in.left() != 0) return corrupt("bytes behind the last producer");
+  if (in.left() != 0) return corrupt("unexpected bytes after the last producer");
   return out;
 }
 

@@ -2,8 +2,7 @@
 
 A byte that flipped: the broker repairs it from the others at the first read of it, and verify finds
 all right afterwards. A record that was altered so that the batch's CRC, the chunk's sum and the sum of sums are all right: the
-broker serves it, and verify names broker, partition and offset, with exit code 1. Seen to fail: with the planted bug
-damage-not-fenced the damaged replica is not repaired.
+broker serves it, and verify names broker, partition and offset, with exit code 1.
 """
 
 import json
@@ -93,7 +92,7 @@ class Damage(ChaosTest):
         partition, victim = self.altered(topic, flip)
         self.kronika("verify", "check", history, check=False)  # reads every replica, the damaged one too
         wait_for(lambda: self.cluster.metric(victim, "kronika_segment_repairs_total") == 1, 30, "the chunk is repaired")
-        self.assertIn(f"{topic}-{partition} is damaged from offset 0 on", self.cluster.log(victim))
+        self.assertIn(f"{topic}-{partition} is corrupt at offset 0;", self.cluster.log(victim))
         self.assertEqual(0, self.cluster.metric(victim, "kronika_replicas_fenced"))
         self.wait_in_sync(topic)
         self.assertIn(": right", self.kronika("verify", "check", history).stdout)
@@ -107,6 +106,10 @@ class Damage(ChaosTest):
         self.cluster.restart(victim)
         # Nobody reads it.
         wait_for(lambda: self.cluster.metric(victim, "kronika_replicas_repaired_total") == 1, 30, "the replica is copied anew")
+        for step in ("rebuilding the fenced replica", "the fenced replica was rebuilt"):
+            line = f"{topic}-{partition}: {step}"
+            wait_for(lambda line=line: line in self.cluster.log(victim), 10, f"the log names the partition: {line}")
+        self.assertNotRegex(self.cluster.log(victim), r"\bgroup \d+:")
         self.wait_in_sync(topic)
         self.assertIn(": right", self.kronika("verify", "check", history).stdout)
 

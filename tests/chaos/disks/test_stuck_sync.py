@@ -1,7 +1,7 @@
 """A leader whose disk hangs loses its leaderships: its process lives, but a beat stands for the disk, too (SAFETY B5).
 
 strace delays every fdatasync of the leader by 5 s, under load. Its partitions have another leader before the first of those syncs
-is done, and producers go on. The planted bug beats-over-a-hanging-disk is caught one layer below, in raft_group_test.
+is done, and producers go on.
 """
 
 import sys
@@ -70,7 +70,7 @@ class StuckSync(ChaosTest):
         wait_for(lambda: self.cluster.metric(victim, "kronika_journal_bytes_referenced_total") > 0, 30, "batches are written once")
         (segment,) = self.cluster.data(victim).glob(f"topics/{topic}-0/*.log")
         tracer = self.hang_syncs(victim, 60, only=("-P", segment))
-        wait_for(lambda: "the write of a segment hangs" in self.cluster.log(victim), 40, "the broker offers its leadership")
+        wait_for(lambda: "a segment write hangs" in self.cluster.log(victim), 40, "the broker offers its leadership")
         wait_for(lambda: self.partitions(topic)[0][1] not in (-1, victim + 1), 20, "another broker leads")
         tracer.stop()
         self.wait_in_sync(topic)

@@ -88,8 +88,8 @@ class Recover(Recovery, ChaosTest):
     def test_two_disks_are_lost_under_load(self):
         topic, single = self.create("lost"), self.topic("single")
         self.cluster.command("topic", "create", single, "-p", "3", "-r", "1")
-        self.assertIn("Nothing is to be recovered", self.recover((0, 1, 2)).stdout)
-        self.assertIn("is alive and was not asked", self.recover((2,), check=False).stderr)
+        self.assertIn("Nothing to recover", self.recover((0, 1, 2)).stdout)
+        self.assertIn("is alive but is not included in the recovery", self.recover((2,), check=False).stderr)
         history = self.folder / "history"
         acknowledged = self.lose_two_under_load(topic, history)
         old = [shutil.move(self.cluster.data(broker), self.folder / f"old-{broker}") for broker in (0, 1)]
@@ -136,8 +136,8 @@ class Recover(Recovery, ChaosTest):
             shutil.move(old[broker], self.cluster.data(broker))
             self.cluster.restart(broker)
         for broker in (0, 1):
-            wait_for(lambda broker=broker: "has gone on as" in self.why_not_ready(broker), 20, "the old broker is held")
-            self.assertIn("ask the brokers of that generation", self.recover((broker,), typed="give up 2,3\n", check=False).stderr)
+            wait_for(lambda broker=broker: "(held): the cluster was recovered" in self.why_not_ready(broker), 20, "it is held")
+            self.assertIn("use the brokers of that generation", self.recover((broker,), typed="give up 2,3\n", check=False).stderr)
             self.cluster.kill(broker)
             shutil.rmtree(self.cluster.data(broker))
 
@@ -198,7 +198,7 @@ class Recover(Recovery, ChaosTest):
         self.wait_until_ready(2)
         self.cluster.pause(1)  # so that broker 1 meets the copy first
         self.cluster.restart(0)
-        wait_for(lambda: "has let in an older copy" in self.why_not_ready(0), 20, "broker 1 holds itself")
+        wait_for(lambda: "a stale copy of another broker" in self.why_not_ready(0), 20, "broker 1 holds itself")
         for broker in (1, 2):
             self.cluster.kill(broker)
             shutil.rmtree(self.cluster.data(broker))
@@ -259,8 +259,9 @@ class Recover(Recovery, ChaosTest):
         for broker in (1, 2, 0):  # the two older ones would be a majority
             self.put_back(broker, copies[broker])
             self.follow("Copies of different moments", broker)
-            wait_for(lambda broker=broker: "held as a copy" in self.why_not_ready(broker), 20, "the copy is held")
-        wait_for(lambda: "1,3 is alive and was not" in self.recover((1,), "--dry-run", check=False).stderr, 20, "the others are noticed")
+            wait_for(lambda broker=broker: "(held) as a copy" in self.why_not_ready(broker), 20, "the copy is held")
+        wait_for(lambda: "1,3 is alive but is not included" in self.recover((1,), "--dry-run", check=False).stderr, 20,
+                 "the others are noticed")
         generation = self.dry_run(0, 1, 2)["generation"]
         urllib.request.urlopen(f"http://{self.admin(1)}/v1/recovery/hold/{generation}", b"", 10).close()
         self.cluster.restart(1)

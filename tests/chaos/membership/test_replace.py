@@ -1,9 +1,5 @@
 """A broker whose data directory is gone: refused under its old identity, brought back by the replace commands while a
 producer runs; meanwhile the others keep every replica and stay in sync.
-
-Seen to fail: with formatted-again (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...) the old identity is let in;
-with every-absent-replica-expected errors are logged that ask nobody to do anything; with joiner-forgets-contacts a
-broker whose node file names no others never joins.
 """
 
 import re
@@ -80,7 +76,7 @@ class Replace(ChaosTest):
         node = victim + 1
         directory = re.search(r"--uuid (\S+)", self.format(victim, "--replace", str(node)).stdout).group(1)
         self.cluster.restart(victim)
-        wait_for(lambda: "this directory joins" in self.cluster.log(victim), 10, "the broker waits for the operator")
+        wait_for(lambda: "requesting to join the cluster" in self.cluster.log(victim), 10, "the broker waits for the operator")
         self.assertFalse(self.cluster.ready(victim), "it joined before the operator's word")
         admin = f"127.0.0.1:{self.cluster.port((victim + 1) % self.BROKERS) + 552}"
         self.kronika("broker", "replace", str(node), "--uuid", directory, "--admin", admin)
@@ -123,7 +119,7 @@ class Replace(ChaosTest):
         self.assertEqual(set(), watch.lost)
         # Until its replicas are replaced the others speak to those of the lost directory: nothing to act upon.
         for broker in range(self.BROKERS):
-            self.assertNotIn("no such replica here", self.cluster.log(broker))
+            self.assertNotRegex(self.cluster.log(broker), "dropped a Raft message|no such active replica")
 
     def successor_of(self, victim):
         """The node file of another directory for the broker, at ports that no broker has."""
@@ -150,7 +146,7 @@ class Replace(ChaosTest):
             directory = re.search(r"--uuid (\S+)", self.kronika(*words).stdout).group(1)
             successor = Process([BINARY, "start", "--config", file], self.folder / "successor.log")
             self.addCleanup(successor.stop)
-            wait_for(lambda: "this directory joins" in successor.output(), 10, "the successor waits for the operator")
+            wait_for(lambda: "requesting to join the cluster" in successor.output(), 10, "the successor waits for the operator")
             self.kronika("broker", "replace", node, "--uuid", directory, "--admin", f"127.0.0.1:{self.cluster.port(0) + 552}")
             port = self.cluster.port(self.BROKERS)
             wait_for(lambda: f":{port}" in str(clients.kcat_metadata(self.at(0))["brokers"]), 30, "clients are sent to the successor")
@@ -159,7 +155,7 @@ class Replace(ChaosTest):
         wait_for(lambda: self.cluster.exit_code(victim) is not None, 15, "the one that was replaced ends")
         self.assertEqual(3, self.cluster.exit_code(victim))
         # Another broker refuses it, or it copies the metadata first and reads of its successor there.
-        self.assertRegex(self.cluster.log(victim), "this broker stops: .*(the cluster goes on without this broker|was replaced)")
+        self.assertRegex(self.cluster.log(victim), "this broker stops: .*(this broker is excluded from the cluster|was replaced)")
         # The successor takes its folder for whatever runs next.
         self.assertEqual(0, successor.stop())
         shutil.rmtree(self.cluster.data(victim))

@@ -39,7 +39,7 @@ class TwoHistories(ChaosTest):
         return run(["curl", "-s", f"http://127.0.0.1:{self.cluster.admin_port(broker)}/readyz"], check=False).stdout
 
     def is_held(self):
-        return "has let in an older copy" in self.why_not_ready(KNEW_BETTER)
+        return "a stale copy of another broker" in self.why_not_ready(KNEW_BETTER)
 
     def make_two_histories(self, topic):
         self.write(topic, "both")
@@ -87,10 +87,10 @@ class TwoHistories(ChaosTest):
             if {KNEW_BETTER, BEHIND} <= set(order[:count]):
                 wait_for(self.is_held, 20, "broker 1 holds itself")
             elif {KNEW_BETTER, COPIED} <= set(order[:count]):
-                wait_for(lambda: "refuses this one" in self.why_not_ready(COPIED), 20, "broker 1 refuses the copy")
+                wait_for(lambda: "rejects this broker" in self.why_not_ready(COPIED), 20, "broker 1 refuses the copy")
         for broker in (BEHIND, COPIED):
             self.wait_until_ready(broker)
-            wait_for(lambda at=broker: "broker 1 is held" in self.health(at), 20, f"health at broker {broker + 1} names it", 0.2)
+            wait_for(lambda at=broker: "broker 1 is quarantined" in self.health(at), 20, f"health at broker {broker + 1} names it", 0.2)
 
     def assert_offsets_are_listed(self, topic):
         cluster, held = (f"127.0.0.1:{self.cluster.admin_port(broker)}" for broker in (BEHIND, KNEW_BETTER))

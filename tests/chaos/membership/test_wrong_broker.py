@@ -58,7 +58,7 @@ class WrongBroker(ClusterTest):
         uuid = self.format(self.LOST)
         self.assert_refused(self.replace(3, uuid), "start it, and repeat this command")
         self.cluster.restart(self.LOST)
-        named = self.assert_refused(self.replace(2, uuid), "asks to be broker 3, not 2")
+        named = self.assert_refused(self.replace(2, uuid), "requesting to join as broker 3, not 2")
         node, directory = re.search(r"kronika broker replace (\d) --uuid (\S+)", named).groups()
         losses = self.assert_refused(self.replace(node, directory), "(the only copy)")
         self.assertRegex(losses, rf"{single}-\d \(the only copy\)")

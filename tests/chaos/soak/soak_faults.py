@@ -9,8 +9,8 @@ from process import Process
 from soak_cluster import LOCAL, RESERVE_BYTES, TIERED
 
 WARNED = 10  # the exit code of `cluster health --strict`
-CAUSES = {"slow_disk": "has a slow disk", "hanging_journal": "serves no clients because", "no_bucket": "cannot use the bucket",
-          "short_disk": "is short of disk"}  # what health says of each reason
+CAUSES = {"slow_disk": "has a slow disk", "hanging_journal": "is not serving clients because", "no_bucket": "cannot use the bucket",
+          "short_disk": "is low on disk space"}  # what health says of each reason
 
 
 class Faults:
@@ -36,7 +36,7 @@ class Faults:
             yield
             # Its catalogs still name objects that retention has deleted since.
             findings = self._cluster.attempt("cluster", "check", admin=True).stdout
-            assert "its disk hangs" in findings and "the bucket lacks" not in findings, findings
+            assert "the broker's disk hangs" in findings and "the bucket is missing" not in findings, findings
             warnings = self._cluster.attempt("cluster", "health").stderr
             assert f"broker {broker + 1} {CAUSES['no_bucket']}" not in warnings, warnings
 

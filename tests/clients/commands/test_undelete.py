@@ -1,4 +1,4 @@
-"""A deleted topic is gone for clients at once, and `kronika topic undelete` brings it back until something ends it."""
+"""A deleted topic is gone for clients at once, and `kronika topic undelete` can restore it until something ends it."""
 
 import contextlib
 import json
@@ -80,7 +80,7 @@ class Undelete(ClusterTest):
 
         self.restart(*range(self.BROKERS))
         self.assertEqual([before[0]["id"]], [each["id"] for each in self.kept(topic)])
-        self.assertEqual(f"topic {topic} is back\n", self.cluster.command("topic", "undelete", topic).stdout)
+        self.assertEqual(f"topic {topic} was restored\n", self.cluster.command("topic", "undelete", topic).stdout)
         wait_for(lambda: self.kronika("topic", "list", topic) == before, 10, "it is listed as before")
         clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, stdin="d\n")
         wait_for(lambda: self.records(topic) == ["0 a", "1 b", "2 c", "6 d"], 20, "no transaction is open")
@@ -92,7 +92,7 @@ class Undelete(ClusterTest):
         """A deleted topic with a committed offset, whose name a new topic with the record "new" has."""
         topic = self.filled()
         self.kronika("group", "reset-offsets", topic, "--topic", topic, "--to-offset", "1")
-        self.assertIn(f"`kronika topic undelete {topic}` brings it back until 2", self.cluster.command("topic", "delete", topic).stderr)
+        self.assertIn(f"`kronika topic undelete {topic}` can restore it until 2", self.cluster.command("topic", "delete", topic).stderr)
         self.kronika("topic", "create", topic, "-p", "1")
         clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, stdin="new\n")
         return topic
@@ -107,7 +107,7 @@ class Undelete(ClusterTest):
     def test_it_comes_back_beside_a_new_topic_of_its_name(self):
         topic, other = self.taken_name(), self.topic()
         self.assertIn(f"`kronika topic undelete {topic} --as NAME`", self.refused("topic", "undelete", topic))
-        self.assertIn("no committed offsets", self.cluster.command("topic", "undelete", topic, "--as", other).stderr)
+        self.assertIn("offsets are not carried over", self.cluster.command("topic", "undelete", topic, "--as", other).stderr)
         clients.kcat(self.cluster.bootstrap, "-P", "-t", other, stdin="c\n")
         self.restart(*range(self.BROKERS))
         self.assertEqual([["0 new"], ["0 a", "1 b", "2 c"]], [self.records(topic), self.records(other)])
@@ -139,13 +139,13 @@ class Undelete(ClusterTest):
 
     def test_a_deletion_says_which_topic_of_its_name_it_ends(self):
         topic = self.taken_name()
-        self.assertIn("which clients use now", self.cluster.command("topic", "delete", topic, "--now", "--dry-run").stderr)
+        self.assertIn("that clients use now", self.cluster.command("topic", "delete", topic, "--now", "--dry-run").stderr)
         for _ in range(4):
-            self.assertNotIn("no more than", self.cluster.command("topic", "delete", topic).stderr)
+            self.assertNotIn("at most", self.cluster.command("topic", "delete", topic).stderr)
             self.kronika("topic", "create", topic)
         ending = wait_for(lambda: len(kept := self.kept(topic)) == 5 and kept[1]["id"], 10, "five are kept")
-        self.assertIn(f"{ending} would end", self.cluster.command("topic", "delete", topic, "--dry-run").stderr)
-        self.assertIn(f"{ending} ends", self.cluster.command("topic", "delete", topic).stderr)
+        self.assertIn(f"{ending} would be purged", self.cluster.command("topic", "delete", topic, "--dry-run").stderr)
+        self.assertIn(f"{ending} is purged", self.cluster.command("topic", "delete", topic).stderr)
         wait_for(lambda: ending not in [each["id"] for each in self.kept(topic)], 10, "it has ended")
 
     def test_its_grace_passes(self):
@@ -153,7 +153,7 @@ class Undelete(ClusterTest):
         topic = self.filled()
         self.assertTrue(self.kronika("topic", "delete", topic)[0]["kept_until"])
         self.await_end(topic)
-        self.assertIn(f"{topic} is removed for good: its delete.topic.grace.ms", "".join(map(self.cluster.log, range(self.BROKERS))))
+        self.assertIn(f"deleted topic {topic}: its delete.topic.grace.ms", "".join(map(self.cluster.log, range(self.BROKERS))))
 
     def test_now_is_for_good(self):
         hidden, there = self.filled(), self.filled()
@@ -172,7 +172,7 @@ class Undelete(ClusterTest):
         self.kronika("topic", "delete", topic)
         witness = self.filled("-c", "retention.ms=5000")
         wait_for(lambda: not self.records(witness), 20, "the other topic's records expire")
-        self.assertNotIn(f"{topic}-0: retention deletes", "".join(map(self.cluster.log, range(self.BROKERS))))
+        self.assertNotIn(f"{topic}-0: retention is deleting", "".join(map(self.cluster.log, range(self.BROKERS))))
 
     def test_its_only_replicas_hold_up_no_drain(self):
         topic = self.topic()
@@ -192,8 +192,8 @@ class Undelete(ClusterTest):
         self.cluster.configure(2, disk_reserve_bytes=min(shutil.disk_usage(self.folder).free * 3 // 4, 1 << 40))
         self.restart(2)
         self.await_end(topic)
-        self.assertIn(f"the deleted topic {topic} is removed for good: the disk has", self.cluster.log(2))
-        self.assertNotIn("records are refused", self.cluster.log(2))
+        self.assertIn(f"permanently removed the deleted topic {topic} early: only", self.cluster.log(2))
+        self.assertNotIn("produce requests are rejected", self.cluster.log(2))
 
 
 if __name__ == "__main__":

@@ -116,7 +116,7 @@ class Settings(CrowdTest):
 
     def test_a_large_frame_needs_a_login(self):
         self.silent("SASL_PLAINTEXT").sendall(struct.pack(">i", 2_001))
-        wait_for(lambda: "has 2001 bytes, and 2000 are allowed" in self.cluster.log(0), 30, "the log names the limit")
+        wait_for(lambda: "has 2001 bytes, but the limit is 2000" in self.cluster.log(0), 30, "the log names the limit")
 
     def test_connections_are_bounded_by_address_and_rate(self):
         self.assertEqual(b"", [self.silent("PLAINTEXT") for _ in range(5)][-1].recv(1))

@@ -103,7 +103,7 @@ class Tokens(SecuredTest):
         self.issuer.publish(weak.jwk, *self.keys, new.jwk)
         wait_for(lambda: self.passes(token), 30, "the new key counts", interval=0.2)
         self.assertFalse(self.passes(self.issuer.token("alice", key=weak)))
-        wait_for(lambda: "key 1 has fewer than 2048 bits; it is left out" in self.cluster.log(0), 30, "the weak key is named")
+        wait_for(lambda: "key 1 has fewer than 2048 bits; ignoring this key" in self.cluster.log(0), 30, "the weak key is named")
         replace(self.issuer.file, b'{"keys": [')
         wait_for(lambda: self.cluster.metric(0, "kronika_oauth_keys_refused") == 1, 30, "the damaged file shows")
         with self.cluster.connect() as revoked, self.cluster.connect() as stays:
@@ -119,7 +119,7 @@ class Tokens(SecuredTest):
         file, config = self.folder / "bad.json", self.folder / "bad.yaml"
         config.write_text(self.cluster.config(0).read_text().replace(str(self.issuer.file), str(file)))
         for key, text in ((None, "No such file"), (tokens.Key(self.folder, "RS256", 1024).jwk, "key 1 has fewer than 2048 bits"),
-                          (self.curve.jwk | {"d": "AQ"}, "key 1 is private"), (self.curve.jwk | {"y": "AQ"}, "key 1 is damaged"),
+                          (self.curve.jwk | {"d": "AQ"}, "key 1 is private"), (self.curve.jwk | {"y": "AQ"}, "key 1 is malformed"),
                           ({"kty": "oct", "k": "AQ"}, "none of its keys")):
             if key:
                 file.write_text(json.dumps({"keys": [key]}))

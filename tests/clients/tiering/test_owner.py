@@ -104,7 +104,7 @@ class Owner(unittest.TestCase):
         self.assertIn("nothing was claimed", storage(original, "claim", check=False).stderr)
         time.sleep(SEVERAL_GRACES)
         self.assertEqual(uploaded, self.extents())
-        self.assertRegex(storage(original, "status").stdout, r"(?s)a copy of this cluster was started.*to be emptied: 1\n")
+        self.assertRegex(storage(original, "status").stdout, r"(?s)a copy of this cluster was started.*to be removed: 1\n")
         storage(original, "claim", "--yes")
         wait_for(lambda: not status(original)["released"], 60, "the deleted topic's folder is forgotten")
         self.assertEqual(set(), self.extents())
@@ -116,7 +116,7 @@ class Owner(unittest.TestCase):
         await_rights(cluster, "delete", "delete", "delete")
         odd = 1 if cluster.status(0)["controller"] == 3 else 2
         for keys, logged, refused in ((self.store.settings("other"), "differs between brokers", "compare"),
-                                      (dict.fromkeys(self.store.settings()), "no storage_url", "no storage_url")):
+                                      (dict.fromkeys(self.store.settings()), "storage_url is not set", "storage_url is not set")):
             cluster.kill(odd)
             cluster.configure(odd, **keys)
             cluster.restart(odd)
@@ -137,7 +137,7 @@ class Owner(unittest.TestCase):
         cluster.start()
         self.assertIn("--without-marks", storage(cluster, "claim", "--yes", check=False).stderr)
         self.assertEqual({}, self.store.list("tset"))
-        wait_for(lambda: "not in this place" in storage(cluster, "status").stdout, 60, "the status says why")
+        wait_for(lambda: "not found at this location" in storage(cluster, "status").stdout, 60, "the status says why")
         storage(cluster, "claim", "--yes", "--without-marks")
         await_rights(cluster, "delete")
 
@@ -177,13 +177,13 @@ class Owner(unittest.TestCase):
     def test_a_bucket_that_was_given_up_is_not_mentioned_again(self):
         cluster = self.start_with_a_tiered_topic(1, "{kronika.storage.interval.ms: 100}")
         cluster.command("topic", "delete", "--now", "orders")
-        wait_for(lambda: "to be emptied" in storage(cluster, "status").stdout, 60, "the folder is released")
+        wait_for(lambda: "to be removed" in storage(cluster, "status").stdout, 60, "the folder is released")
         cluster.stop()
         cluster.configure(0, **dict.fromkeys(self.store.settings()))
         cluster.start()
         time.sleep(SEVERAL_GRACES)  # in which nothing may be logged
-        self.assertNotIn("no storage_url", cluster.log(0))
-        self.assertNotIn("to be emptied", storage(cluster, "status", "--strict").stdout)
+        self.assertNotIn("storage_url is not set", cluster.log(0))
+        self.assertNotIn("to be removed", storage(cluster, "status", "--strict").stdout)
         cluster.command("cluster", "health", "--strict")
 
     @repeats("BucketOwnerTest")
@@ -228,7 +228,7 @@ class Owner(unittest.TestCase):
         self.assertRegex(told.stdout, "problem: broker 1: uploads fail.*quota")
         strict = ("cluster", "health", "--strict")
         wait_for(lambda: cluster.command(*strict, check=False).returncode == 10, 60, "health warns")
-        self.assertRegex(cluster.command("cluster", "health").stderr, "broker 1 uploads nothing.*quota.*kronika storage status")
+        self.assertRegex(cluster.command("cluster", "health").stderr, "broker 1 cannot upload.*quota.*kronika storage status")
         self.store.limit_objects("none")
         await_no_problem(cluster)
         wait_for(lambda: cluster.command(*strict, check=False).returncode == 0, 60, "the warning ends")

@@ -26,7 +26,8 @@ OperatorCluster::OperatorCluster(std::uint64_t seed, SeedArguments::Log log)
   plan_.journal.run_bytes_min = RunBytesMin(seed);
   // Nobody puts back an older directory here.
   log_.watch = [this](const std::string& text) {
-    if (text.starts_with("the streams with") && text.find("rolled back") != std::string::npos)
+    if (text.starts_with("closed the connections to") &&
+        text.find("rolled back") != std::string::npos)
       Violation("a healthy broker is called a copy: " + text);
   };
   plan_.violate = [this](const std::string& what) { Violation(what); };

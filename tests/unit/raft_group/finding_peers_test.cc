@@ -38,7 +38,7 @@ TEST(FindingPeers, EveryKnownAddressIsTried) {
   one.transport->SetPeerAddress(two.broker, one.address(), AddressFrom::kCluster);
   one.transport->SetPeerAddress(two.broker, two.address(), AddressFrom::kFounding);
   ASSERT_TRUE(RunUntil({&one, &two}, [&] { return AllUp(one, two); }));
-  EXPECT_FALSE(one.log.Say("refused")) << "that it reached itself is nobody's fault";
+  EXPECT_FALSE(one.log.Say("rejected")) << "that it reached itself is nobody's fault";
 }
 
 // Whoever dials at which moment: soon there is one stream a lane, and it stays.
@@ -90,11 +90,11 @@ TEST(FindingPeers, WhyAPeerIsNotReachedIsSaid) {
   one.transport->SetPeerAddress(two.broker, two.address());
   EXPECT_TRUE(says(two.address() + ": connection refused"));
   one.transport->SetPeerAddress(two.broker, "no..name:9192");
-  EXPECT_TRUE(says("unknown name 'no..name'"));
+  EXPECT_TRUE(says("unknown host 'no..name'"));
   one.transport->SetPeerAddress(two.broker, one.address());
-  EXPECT_TRUE(says("this is where this broker itself listens"));
+  EXPECT_TRUE(says("this address is this broker's own peer_listener"));
   one.transport->SetPeerAddress(two.broker, three.address());
-  EXPECT_TRUE(says("broker 3 answers at the address of broker 2"));
+  EXPECT_TRUE(says("broker 3 responded at the address of broker 2"));
   one.transport->SetPeerAddress(two.broker, two.address());
   ASSERT_TRUE(two.Start(
       [](const PeerHello&) -> Status { return Fail(ErrorCode::kFenced, "an unwelcome guest"); }));

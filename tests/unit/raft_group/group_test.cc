@@ -160,7 +160,8 @@ class InstallSenderTest : public GroupTest {
        .mark_dirty = [](Group&) {},
        .wait = [](const Group&, ReplicaId) { return Duration::zero(); },
        .awaited = [this](const Group&, ReplicaId) { return awaited_; },
-       .written = [] { return std::uint64_t{0}; }}};
+       .written = [] { return std::uint64_t{0}; },
+       .name = [](GroupId) { return "t-0"; }}};
 };
 
 TEST_F(InstallSenderTest, AsManyChunksAreInFlightAsTheReceiverNames) {

@@ -32,7 +32,7 @@ class InstallReportTest : public testing::Test {
 TEST_F(InstallReportTest, WhatHasNotBegunCountsAsTheAverage) {
   EXPECT_EQ(report_.Estimate(kPeer, {.installs = 10}).seconds_left, -1);
   Send(100, 4);
-  report_.OnDone(GroupId{1}, kPeer, "", 300);
+  report_.OnDone("t-0", kPeer, "", 300);
   const CatchUp left =
       report_.Estimate(kPeer, {.installs = 9, .measured = 1, .sent_bytes = 100, .bytes_left = 400});
   EXPECT_EQ(left.bytes_left, 400U + 8 * 400);

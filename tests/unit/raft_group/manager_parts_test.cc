@@ -39,7 +39,8 @@ class ManagerPartsTest : public testing::Test, public TurnScheduler, public Grou
   FakeLogDisk disk_;
   FakeLogStore store_{loop_, disk_};
   std::unique_ptr<Transport> transport_ = network_.Attach(kHere, loop_, 1);
-  ManagerEnvironment environment_{loop_, *transport_, store_, rng_, NullLog()};
+  Errors errors_;
+  ManagerEnvironment environment_{loop_, *transport_, store_, rng_, errors_};
   ManagerHooks hooks_;
   WriteAdmission admission_{store_, SIZE_MAX};
   PeerTable peers_{environment_, kHere, hooks_};
@@ -84,8 +85,11 @@ TEST_F(ManagerPartsTest, AMessageForAnAbsentReplicaIsEarlyStaleOrMisdirected) {
   messages.OnFrame(link_, frame);
   EXPECT_EQ(link_.counters.stale, 1U);
   hooks_.placed_here = [](GroupId, Incarnation) { return true; };
+  hooks_.display_name = [](GroupId) { return "orders-3"; };
   messages.OnFrame(link_, frame);
   EXPECT_EQ(link_.counters.misdirected, 1U);
+  ASSERT_EQ(errors_.lines.size(), 1U);
+  EXPECT_TRUE(errors_.lines[0].starts_with("orders-3: ")) << errors_.lines[0];
 }
 
 TEST_F(ManagerPartsTest, ASnapshotForAnAbsentReplicaIsRefusedInTheSameTurn) {

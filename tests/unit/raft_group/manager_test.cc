@@ -63,7 +63,7 @@ TEST_F(ManagerTest, FramesOfAnotherGenerationAreNotTaken) {
   scheduler_.RunFor(seconds(5));
   EXPECT_EQ(later.group().status().last, Index{});
   ASSERT_FALSE(later.errors.lines.empty());
-  EXPECT_TRUE(later.errors.lines.front().contains("of generation 1"));
+  EXPECT_TRUE(later.errors.lines.front().contains("belongs to recovery generation 1"));
 }
 
 // The first founder asks for votes when the others do not know the group yet. An election timeout

@@ -64,7 +64,8 @@ TEST(OlderBrokers, AreNotDialledByGrpcOnceTheClusterCanHoldNone) {
   ASSERT_TRUE(older.Start());
   one.transport->SetPeerAddress(older.broker, older.address());
   ASSERT_TRUE(RunUntil({&one, &older}, [&] {
-    return !one.up.empty() || one.transport->Reach(older.broker).problem.contains("HTTP/2 answers");
+    return !one.up.empty() ||
+           one.transport->Reach(older.broker).problem.contains("responds with HTTP/2");
   }));
   EXPECT_TRUE(one.up.empty());
 }
@@ -97,7 +98,8 @@ TEST(Strangers, AreNamedInTheLog) {
   ASSERT_TRUE(stranger);
   const std::string request(8, '\0');
   ASSERT_EQ(8, ::write(stranger->get(), request.data(), request.size()));
-  ASSERT_TRUE(RunUntil({&one}, [&] { return one.log.Say("127.0.0.1 called at"); }));
+  ASSERT_TRUE(
+      RunUntil({&one}, [&] { return one.log.Say("rejected 127.0.0.1, which is not a broker"); }));
   char byte = 0;
   ASSERT_TRUE(RunUntil({&one}, [&] {
     return ::recv(stranger->get(), &byte, 1, MSG_DONTWAIT) >= 0 || errno == ECONNRESET;

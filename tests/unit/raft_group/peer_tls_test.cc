@@ -73,7 +73,7 @@ TEST_P(PeerTlsTest, AHelloHasToNameTheBrokerOfItsCertificate) {
   Start(two, PeerTlsStep::kRequire, two.broker);
   one.transport->SetPeerAddress(two.broker, two.address());
   ASSERT_TRUE(RunUntil({&one, &two}, [&] {
-    return !two.up.empty() || two.log.Say("its hello names another broker");
+    return !two.up.empty() || two.log.Say("does not match its certificate");
   }));
   EXPECT_TRUE(two.up.empty());
 }
@@ -85,7 +85,7 @@ TEST_P(PeerTlsTest, AnAnswerHasToNameTheBrokerOfItsCertificate) {
   Start(two, PeerTlsStep::kRequire, BrokerId{3});
   one.transport->SetPeerAddress(two.broker, two.address());
   ASSERT_TRUE(RunUntil({&one, &two}, [&] {
-    return !one.up.empty() || one.log.Say("its hello names another broker");
+    return !one.up.empty() || one.log.Say("does not match its certificate");
   }));
   EXPECT_TRUE(one.up.empty());
 }

@@ -63,7 +63,7 @@ TEST(TransportChoice, SocketsRefuseGrpcAndBothEndsSayWhy) {
     return !one.up.empty() || one.transport->Reach(two.broker).problem.contains("peer_transport");
   }));
   EXPECT_TRUE(one.up.empty());
-  EXPECT_TRUE(two.log.Say("it speaks gRPC, and peer_transport is 'sockets' here"));
+  EXPECT_TRUE(two.log.Say("it uses gRPC, but peer_transport is 'sockets' on this broker"));
 }
 
 }  // namespace

@@ -24,7 +24,9 @@ Status GroupMap::Load(std::string_view key, std::string_view value) {
                         ? pending_.Load(key, value)
                         : ApplyRecord(AsBytes(key), AsBytes(value), kBeforeAll);
   changes_.clear();
-  if (!read) return Fail(ErrorCode::kCorruption, "a stored group or offset cannot be read");
+  if (!read)
+    return Fail(ErrorCode::kCorruption,
+                "stored consumer group metadata or a committed offset is corrupt");
   return {};
 }
 
@@ -33,8 +35,10 @@ Status GroupMap::ApplyPending(std::int64_t producer, std::int64_t record_offset,
   const auto decoded = DecodeKey(key);
   auto offset = DecodeOffset(value);
   if (!decoded || !std::holds_alternative<OffsetKey>(*decoded) || !offset) {
-    return Fail(ErrorCode::kCorruption,
-                fmt::format("record {} is part of a transaction, but no offset", record_offset));
+    return Fail(
+        ErrorCode::kCorruption,
+        fmt::format("record {} of __consumer_offsets is transactional but is not an offset commit",
+                    record_offset));
   }
   if (KRONIKA_PLANTED("offsets-before-marker")) {
     Apply(key, value);

@@ -85,7 +85,8 @@ Result<AnyKey> DecodeKey(Bytes key) {
     return GroupKey{std::string(group.group)};
   }
   if (type != kOldOffsetType && type != kafka::OffsetCommitKey::kRecordType) {
-    return Fail(ErrorCode::kUnsupported, fmt::format("record type {} is not of groups", type));
+    return Fail(ErrorCode::kUnsupported,
+                fmt::format("unsupported record type {} in __consumer_offsets", type));
   }
   KRONIKA_ASSIGN(auto offset, kafka::OffsetCommitKey::Decode(bytes.Sub(2, bytes.size() - 2),
                                                              kafka::OffsetCommitKey::kVersionLast));

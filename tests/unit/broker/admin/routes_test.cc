@@ -146,8 +146,8 @@ TEST(AdminRoutes, AQuestionThatMakesNoSenseIsRefusedWithTheReason) {
       {"only=group", "only: there is no 'group'; there are broker, brokers, "},
       {"partition=x", "partition: a number is expected, not 'x'"},
       {"limit=-1", "limit: a number is expected"},
-      {"after=5", "add only=groups or only=consumer_groups"},
-      {"after=x&only=groups", "the id of a group is a number"}};
+      {"after=5", "requires only=groups or only=consumer_groups"},
+      {"after=x&only=groups", "a numeric Raft group id is expected"}};
   for (const auto& [question, why] : refused) {
     const auto answer = Answer({"GET", std::string("/v1/status?") + question}, source);
     EXPECT_EQ(answer.status, 400) << question;

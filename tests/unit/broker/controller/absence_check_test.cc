@@ -68,8 +68,9 @@ TEST_F(AbsenceCheckTest, WhoIsNotNeededMayBeDrainedAndMayLeave) {
 TEST_F(AbsenceCheckTest, APartitionThatWouldBeOfflineIsNamedAndCanBeAccepted) {
   world_.Create({.name = "single", .assignment = {{kTwo}}});
   ExpectRefusal(StateChange::kDrain, kTwo,
-                "without broker 2 1 partition has no majority and is offline: single-0 (its only "
-                "replica). What may be offline is accepted with --accept-offline 1");
+                "without broker 2, 1 partition would have no majority of replicas and be offline: "
+                "single-0 (its only "
+                "replica). To proceed anyway, use --accept-offline 1");
   EXPECT_EQ(Judge(StateChange::kDrain, kTwo, 1), "none");
   EXPECT_EQ(Judge(StateChange::kDecommission, kTwo), "none") << "it moves";
   EXPECT_EQ(Judge(StateChange::kDrain, kOne), "none") << "it has no replica there";
@@ -79,10 +80,12 @@ TEST_F(AbsenceCheckTest, WhoseReturnWouldHelpIsNamed) {
   AddAFifth();
   absence_.safe.erase(GroupId{1});
   absence_.live.erase(kThree);
-  ExpectRefusal(StateChange::kDrain, kTwo, "t-0. Start what is down first: broker 3. What may");
+  ExpectRefusal(StateChange::kDrain, kTwo,
+                "t-0. Start the offline brokers first: broker 3. To proceed");
   absence_.live.insert(kThree);
   Set(kThree, BrokerState::kDrained);
-  ExpectRefusal(StateChange::kDrain, kTwo, "broker 3 back first: `kronika broker undrain 3`. What");
+  ExpectRefusal(StateChange::kDrain, kTwo,
+                "broker 3 to service first: `kronika broker undrain 3`. To");
 }
 
 // The group as it is can do without them, the one that it is about to be cannot.
@@ -98,11 +101,12 @@ TEST_F(AbsenceCheckTest, AMoveThatEndsMeanwhileCounts) {
 TEST_F(AbsenceCheckTest, TheMetadataGroupKeepsAMajority) {
   absence_.safe.erase(kMetadataGroup);
   absence_.live = {kOne, kTwo, kFour};
-  ExpectRefusal(StateChange::kDrain, kTwo, "the metadata group has no majority");
-  ExpectRefusal(StateChange::kDrain, kTwo, "Start what is down first: broker 3. ");
+  ExpectRefusal(StateChange::kDrain, kTwo, "the metadata quorum would have no majority");
+  ExpectRefusal(StateChange::kDrain, kTwo, "Start the offline brokers first: broker 3. ");
   EXPECT_EQ(Judge(StateChange::kDecommission, kFour), "none") << "it hands its vote over first";
   absence_.live = {kOne, kFour};
-  ExpectRefusal(StateChange::kDecommission, kFour, "Start what is down first: broker 2, 3. ");
+  ExpectRefusal(StateChange::kDecommission, kFour,
+                "Start the offline brokers first: broker 2, 3. ");
 }
 
 // It has a majority without broker 1 as it is, and none as it is about to be.
@@ -111,7 +115,7 @@ TEST_F(AbsenceCheckTest, VotesOnTheirWayToOthersCount) {
   for (const BrokerId id : {kOne, kTwo})
     wish.voters.push_back(world_.image->metadata_group.ReplicaOf(id));
   world_.Must({wish});
-  ExpectRefusal(StateChange::kDrain, kOne, "it needs broker 1. Try again");
+  ExpectRefusal(StateChange::kDrain, kOne, "it needs broker 1 until that completes. Try again");
   EXPECT_EQ(Judge(StateChange::kDrain, kThree), "none");
 }
 
@@ -124,7 +128,7 @@ TEST_F(AbsenceCheckTest, DrainedBrokersCountAsOff) {
   Set(kFour, BrokerState::kLeaving);
   EXPECT_EQ(Judge(StateChange::kDrain, kTwo), "none");
   Set(kThree, BrokerState::kLeaving);
-  ExpectRefusal(StateChange::kDrain, kTwo, "the metadata group has no majority");
+  ExpectRefusal(StateChange::kDrain, kTwo, "the metadata quorum would have no majority");
 }
 
 TEST_F(AbsenceCheckTest, WhatOnlyADeadBrokerHasCannotLeaveIt) {

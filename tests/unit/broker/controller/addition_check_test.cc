@@ -47,7 +47,7 @@ TEST_F(AdditionCheckTest, TheDirectoryThatAsksIsFound) {
 TEST_F(AdditionCheckTest, WhereNobodyAsksTheStepsBeforeAreNamed) {
   ExpectIn("kronika format --config FILE --from FOUNDING --add 4", Judge(kFour));
   Asks(kFive, 55);
-  ExpectIn("broker 5 does: `kronika broker add 5 --admin HOST:PORT`", Judge(kFour));
+  ExpectIn("there is one from broker 5: `kronika broker add 5 --admin HOST:PORT`", Judge(kFour));
 }
 
 TEST_F(AdditionCheckTest, TwoWithOneIdAreTold) {
@@ -62,14 +62,14 @@ TEST_F(AdditionCheckTest, ADirectoryThatIsNamedMayStartLater) {
   Asks(kFour, 45);
   ExpectIn("kronika broker add 4 --uuid " + TestUuid(45).ToString(), Judge(kFour, 44));
   Asks(kFive, 44);
-  ExpectIn("asks to be broker 5, not 4", Judge(kFour, 44), false);
+  ExpectIn("requesting to join as broker 5, not 4", Judge(kFour, 44), false);
 }
 
 TEST_F(AdditionCheckTest, TheNewDirectoryOfALostBrokerIsNotGivenAway) {
   Asks(kThree, 33);
-  ExpectIn(
-      "asks to be broker 3, not 4: `kronika broker replace 3 --uuid " + TestUuid(33).ToString(),
-      Judge(kFour, 33), false);
+  ExpectIn("requesting to join as broker 3, not 4: `kronika broker replace 3 --uuid " +
+               TestUuid(33).ToString(),
+           Judge(kFour, 33), false);
 }
 
 // A node file that was copied has another broker's id.

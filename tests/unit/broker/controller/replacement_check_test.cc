@@ -44,7 +44,7 @@ TEST_F(ReplacementCheckTest, ALostBrokerWhoseNewDirectoryAsksIsReplaced) {
 
 TEST_F(ReplacementCheckTest, WhoIsHeardByOneIsAlive) {
   witnesses_[1].testimony->heard_ms = 1500;
-  ExpectRefusal("broker 3 is alive: broker 2 heard it 1500 ms ago", true);
+  ExpectRefusal("broker 3 is alive: broker 2 heard from it 1500 ms ago", true);
   witnesses_[1].testimony->heard_ms = -1;
   EXPECT_EQ(Judge().text, "none") << "broker 2 started after the loss";
 }
@@ -58,10 +58,11 @@ TEST_F(ReplacementCheckTest, AMistypedNumberIsToldWithTheRightCommand) {
 // Nothing is to be replaced there.
 TEST_F(ReplacementCheckTest, ADirectoryOfANewBrokerIsToBeAdded) {
   for (auto& witness : witnesses_) witness.testimony->joins = {{{7}, request_.directory}};
-  ExpectRefusal("asks to be broker 7, not 3: `kronika broker add 7 --admin HOST:PORT`", false);
+  ExpectRefusal("requesting to join as broker 7, not 3: `kronika broker add 7 --admin HOST:PORT`",
+                false);
   world_.Must({metadata::BrokerAdded{.broker = {7}, .directory = metadata::TestUuid(7)},
                metadata::BrokerStateSet{.broker = {7}, .state = metadata::BrokerState::kGone}});
-  ExpectRefusal("asks to be broker 7, not 3: broker 7 was decommissioned", false);
+  ExpectRefusal("requesting to join as broker 7, not 3: broker 7 was decommissioned", false);
 }
 
 TEST_F(ReplacementCheckTest, AnotherDirectoryThatAsksIsNamed) {
@@ -94,7 +95,7 @@ TEST_F(ReplacementCheckTest, TheDiskFromBeforeTheReplacementIsNotTakenForANewOne
   request_.directory = metadata::TestUuid(78);
   const JoinRequest old{.broker = kThree, .directory = request_.directory, .replaced = true};
   for (auto& witness : witnesses_) witness.testimony->joins = {old};
-  ExpectRefusal("is one that broker 3 had before " + metadata::TestUuid(3).ToString(), false);
+  ExpectRefusal("of broker 3 has been replaced by " + metadata::TestUuid(3).ToString(), false);
   // A broker whose image is older than the replacement still refuses the new directory.
   request_.directory = metadata::TestUuid(3);
   witnesses_[0].testimony->joins = {
@@ -111,8 +112,8 @@ TEST_F(ReplacementCheckTest, WhoWasDecommissionedHasNoSuccessor) {
 
 TEST_F(ReplacementCheckTest, APartitionWithoutAMajorityIsNamedAndCanBeGivenUp) {
   witnesses_[1].testimony->led_without.clear();
-  ExpectRefusal("without broker 3's old directory 1 of its partitions has no majority: t-1. What",
-                true);
+  ExpectRefusal(
+      "without broker 3's old data directory, 1 of its partitions has no majority: t-1. To", true);
   request_.losses_accepted = 1;
   EXPECT_EQ(Judge().text, "none");
   witnesses_[0].testimony->led_without = {kMetadataGroup};
@@ -121,7 +122,7 @@ TEST_F(ReplacementCheckTest, APartitionWithoutAMajorityIsNamedAndCanBeGivenUp) {
 
 TEST_F(ReplacementCheckTest, WhoCouldSaveAPartitionIsNamed) {
   witnesses_.pop_back();
-  ExpectRefusal("Start what is down first: broker 2. ", true);
+  ExpectRefusal("Start the offline brokers first: broker 2. ", true);
 }
 
 TEST_F(ReplacementCheckTest, AnOnlyCopyDoesNotComeBackByWaiting) {
@@ -137,14 +138,16 @@ TEST_F(ReplacementCheckTest, AnOnlyCopyDoesNotComeBackByWaiting) {
 TEST_F(ReplacementCheckTest, TheMetadataGroupIsNeverGivenUp) {
   witnesses_[0].testimony->led_without = {GroupId{1}};
   request_.losses_accepted = 1000;
-  ExpectRefusal("the metadata group has no majority without broker 3", true);
+  ExpectRefusal("the metadata quorum has no majority without broker 3", true);
 }
 
 TEST_F(ReplacementCheckTest, ABrokerThatCannotSayIsToBeUpgradedFirst) {
   witnesses_[1].testimony = Fail(ErrorCode::kUnsupported, "unknown kind of call 21");
-  ExpectRefusal("broker 2 runs a version that cannot say whom it hears: upgrade it first", false);
+  ExpectRefusal(
+      "broker 2 runs a release that cannot report which brokers it can reach: upgrade it first",
+      false);
   witnesses_[1].testimony = Fail(ErrorCode::kTimedOut, "no answer");
-  ExpectRefusal("broker 2 is connected and does not say", true);
+  ExpectRefusal("broker 2 is connected but did not report", true);
 }
 
 TEST(TestimonyTest, ComesBackFromItsBytes) {

@@ -66,7 +66,7 @@ TEST_F(DispatcherTest, MalformedRequestsGetALineAMinute) {
   cluster.scheduler.RunFor(std::chrono::minutes(1));
   Send(MakeFrame(3, 1));
   ASSERT_EQ(log.lines.size(), 2u);
-  EXPECT_TRUE(log.lines[1].contains("3 since this was last said")) << log.lines[1];
+  EXPECT_TRUE(log.lines[1].contains("3 times since last logged")) << log.lines[1];
 }
 
 // KIP-511: whatever version a client starts with, it learns which one to use.

@@ -77,7 +77,7 @@ TEST_F(LeaderMoves, AStoppingBrokerHandsEverythingOver) {
   EXPECT_NE(Controller(), kNoBroker);
   EXPECT_NE(Controller().value, stopping);
   for (auto& node : nodes_) EXPECT_EQ(node->transfers.counters().failed, 0U);
-  EXPECT_NE(At(stopping).log.lines.back().find("handed over 3 of 3 leaderships"), std::string::npos)
+  EXPECT_NE(At(stopping).log.lines.back().find("transferred 3 of 3 leaderships"), std::string::npos)
       << At(stopping).log.lines.back();
 }
 
@@ -92,7 +92,8 @@ TEST_F(LeaderMoves, AStopHandsOverMoreThanAStepHas) {
   scheduler_.RunFor(seconds(2));
   EXPECT_LT(Stop(1), seconds(2));
   EXPECT_GT(At(1).transfers.counters().completed[std::to_underlying(TransferReason::kStop)], kMore);
-  EXPECT_NE(At(1).log.lines.back().find("; 0 stay"), std::string::npos) << At(1).log.lines.back();
+  EXPECT_NE(At(1).log.lines.back().find("; 0 not transferred"), std::string::npos)
+      << At(1).log.lines.back();
 }
 
 TEST_F(LeaderMoves, NothingIsHandedToABrokerThatStops) {

@@ -106,7 +106,7 @@ TEST_F(AdmissionTest, NotWhileSomebodyRefusesIt) {
   admission.Start();
   for (int attempt = 0; attempt < 4; ++attempt) {
     admission.OnRefused(kThird, "it is a copy");
-    EXPECT_NE(admission.Refusal().find("broker 3 refuses this one: it is a copy"),
+    EXPECT_NE(admission.Refusal().find("broker 3 rejects this broker: it is a copy"),
               std::string::npos);
     EXPECT_FALSE(MayVoteWithin(milliseconds(300)));
   }

@@ -153,7 +153,7 @@ TEST_F(PeerGuardTest, ACopyOfARunningBrokerLacksWhatTheOriginalAcknowledged) {
     copy.push_back({start, 100 + start, {}});
     const Status checked = guard.Check(WithLives(copy));
     ASSERT_FALSE(checked) << "start " << start;
-    EXPECT_NE(checked.error().text.find("had acknowledged up to 100"), std::string::npos)
+    EXPECT_NE(checked.error().text.find("had acknowledged writes up to 100"), std::string::npos)
         << checked.error().text;
     copy.back().journal_end = 99 + start;
   }

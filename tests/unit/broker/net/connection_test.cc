@@ -212,7 +212,7 @@ TEST_F(ConnectionTest, AReplyThatFitsIntoNoFrameClosesAfterTheRepliesBeforeIt) {
   EXPECT_EQ(stream.sent, Framed("yes"));
   FinishSend();
   EXPECT_TRUE(stream.closed);
-  EXPECT_NE(stream.reason.find("no frame"), std::string::npos);
+  EXPECT_NE(stream.reason.find("maximum response size"), std::string::npos);
 }
 
 TEST_F(ConnectionTest, AMalformedFrameClosesAfterTheRepliesBeforeIt) {

@@ -108,7 +108,7 @@ TEST_F(ListenerTest, ClosesAMalformedConnectionAndKeepsTheOthers) {
   again.Send("GET / HTTP/1.1\r\n\r\n");
   EXPECT_TRUE(Until([&] { return again.Closed(); }));
   ASSERT_EQ(log.lines.size(), 1U) << "told once, then rarely";
-  EXPECT_TRUE(log.lines[0].contains("closed for a malformed request")) << log.lines[0];
+  EXPECT_TRUE(log.lines[0].contains("after a malformed request")) << log.lines[0];
 }
 
 // Seen to fail when the cap compares with > instead of >=.

@@ -115,7 +115,7 @@ TEST_F(ReplicaTest, TheSmallestJournalAmongTheReplicasLimitsABatch) {
   ASSERT_TRUE(*first && *retry && *large && *small);
   EXPECT_EQ((*retry)->error, KafkaError::kNone) << "it is in the log";
   EXPECT_EQ((*large)->error, KafkaError::kMessageTooLarge);
-  EXPECT_TRUE((*large)->text.contains("broker 3 takes 3000")) << (*large)->text;
+  EXPECT_TRUE((*large)->text.contains("broker 3 accepts at most 3000")) << (*large)->text;
   EXPECT_EQ((*small)->base_offset, 1);
 }
 

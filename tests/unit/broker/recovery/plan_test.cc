@@ -114,7 +114,7 @@ TEST_F(PlanTest, OfCopiesTheLongestLogIsTheBest) {
   copy.hold = Hold{.copy = true};
   const RecoveryPlan plan =
       Plan({copy, Survivor(2, At(2, 8), {At(2, 20)}), Survivor(3, At(2, 7), {At(2, 20)})});
-  EXPECT_EQ(plan.doubt, "broker 1 is a copy");
+  EXPECT_EQ(plan.doubt, "broker 1 runs from a copied data directory");
   EXPECT_EQ(plan.groups[1].kind, Kind::kInDoubt);
   EXPECT_EQ(plan.groups[1].last, At(2, 20));
   EXPECT_EQ(plan.groups[1].holders.size(), 2U);
@@ -135,7 +135,7 @@ TEST_F(PlanTest, SurvivorsAreDoubtedWhenOneKnowsANewerStateOfAnother) {
   knows.remembered = {{.claim = ClaimOf(metadata::Registration(2, 5))}};
   const RecoveryPlan plan = Plan({knows, Survivor(2, At(2, 10)), Survivor(3, At(2, 10))});
   EXPECT_TRUE(plan.needed);
-  EXPECT_EQ(plan.doubt, "broker 1 knows a newer state of broker 2");
+  EXPECT_EQ(plan.doubt, "broker 1 has seen a newer state of broker 2");
 }
 
 TEST_F(PlanTest, AReplicaOfAnotherTopicUnderTheSameGroupIdIsNoCandidate) {

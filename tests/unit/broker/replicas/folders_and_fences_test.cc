@@ -45,7 +45,7 @@ TEST_F(FencesTest, MemoryAndStoreChangeEachByItself) {
   };
   fences.Add(kGroup, {kSelf.incarnation, "its folder is gone"});
   EXPECT_FALSE(stored());
-  fences.AddAndStore(kGroup, {kSelf.incarnation, "damaged"});
+  fences.AddAndStore(kGroup, {kSelf.incarnation, "damaged"}, "t-0");
   EXPECT_TRUE(fences.Remove(kGroup));
   EXPECT_FALSE(fences.contains(kGroup));
   EXPECT_TRUE(stored());

@@ -92,7 +92,7 @@ struct Row {
 
 const Row kRows[] = {
     {"nothing, though the replica was made", [](auto&) {},
-     "fence life 6: its data is gone from this directory"},
+     "fence life 6: its data is missing from the data directory"},
     {"nothing, and the record that places it was not carried out",
      [](auto& disk) { disk.carried_out = Index{5}; }, "create life 6"},
     {"its removal", [](auto& disk) { disk.journal[kGroup].removed = true; }, ""},
@@ -154,7 +154,7 @@ const Row kRows[] = {
        disk.journal[kGroup] = Entries(11, 12);
        disk.folders.emplace();
      },
-     "fence life 6: the folder t-0 is gone; await files in term 3 with commit 0"},
+     "fence life 6: the partition directory t-0 is missing; await files in term 3 with commit 0"},
     {"a checkpoint that names no replica",
      [](auto& disk) {
        disk.manifests[kGroup] = Checkpoint(6, 10);
@@ -166,7 +166,7 @@ const Row kRows[] = {
        disk.manifests[kGroup] = Checkpoint(6, 10);
        disk.journal[kGroup] = Created(5);
      },
-     "fence life 6: the journal names an earlier replica"},
+     "fence life 6: the journal belongs to an earlier replica of this partition"},
     {"a checkpoint", [](auto& disk) { disk.manifests[kGroup] = Checkpoint(6, 10); },
      "restart life 6 at 10 with 0 entries"},
     {"a checkpoint, and entries from below it on",
@@ -196,7 +196,7 @@ const Row kRows[] = {
      "restart life 6 at 0 with 4 entries"},
     {"entries of a replica that never existed",
      [](auto& disk) { disk.journal[kGroup] = Entries(1, 4); },
-     "fence life 6: its data is gone from this directory"},
+     "fence life 6: its data is missing from the data directory"},
     {"the creation of a later life, and a checkpoint whose deletion was lost",
      [](auto& disk) {
        disk.journal[kGroup] = Created(6);

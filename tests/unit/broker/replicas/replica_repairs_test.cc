@@ -94,7 +94,8 @@ TEST_F(ReplicaRepairsTest, WhatMayBeTheLastCopyStays) {
   scheduler_.RunFor(seconds(10));
   EXPECT_TRUE(placed_.empty());
   ASSERT_EQ(log_.lines.size(), 1u) << "told once";
-  EXPECT_NE(log_.lines[0].find("the others are no majority"), std::string::npos) << log_.lines[0];
+  EXPECT_NE(log_.lines[0].find("the other replicas do not have a quorum"), std::string::npos)
+      << log_.lines[0];
   majorities_ = {GroupId{2}};
   scheduler_.RunFor(seconds(2));
   EXPECT_EQ(placed_.size(), 1u);

@@ -86,7 +86,7 @@ TEST_F(ReplicaComparisonTest, APeerThatFailsIsNamed) {
 
 TEST_F(ReplicaComparisonTest, APeerThatIsBehindIsWaitedForAMoment) {
   peer.bounds.end = 50;
-  EXPECT_EQ(Compare().not_compared, "the peer is catching up");
+  EXPECT_EQ(Compare().not_compared, "the other replica is still catching up");
   peer.altered = 99;
   loop.RunAfter(std::chrono::milliseconds(200), [this] { peer.bounds.end = 100; });
   EXPECT_EQ(Compare().differs_from, 99);

@@ -117,7 +117,7 @@ TEST_F(FullFollower, RefusesAPartialInstallWithAnOlderCatalog) {
     if (!record) refusal = record.error().text;
   });
   scheduler_.RunFor(5s);
-  EXPECT_TRUE(refusal.contains("newer catalog")) << refusal;
+  EXPECT_TRUE(refusal.contains("newer tiered storage catalog")) << refusal;
 }
 
 }  // namespace kronika::broker::full_follower_test

@@ -152,7 +152,7 @@ TEST_F(TieredReplica, AnAdoptedLogAbortsWhatSpansItsEnd) {
   wal::Catalog foreign = source;
   foreign.folders.push_back({{owned_}, 21});
   partition_->Restore({marker, 21, 22, foreign.Encode()}, [&](const auto& told) { answer = told; });
-  EXPECT_TRUE(answer.text.contains("origins"));
+  EXPECT_TRUE(answer.text.contains("not one of the bucket prefixes"));
   partition_->Restore({marker, 21, 22, source.Encode()}, [&](const auto& told) { answer = told; });
   Pass(200ms);
   ASSERT_EQ(answer.base_offset, 22) << answer.text;

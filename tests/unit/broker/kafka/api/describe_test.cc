@@ -63,7 +63,7 @@ TEST(DescribeConfigs, DescribesTopics) {
   Add(request, 2, "t").configuration_keys = {{"min.insync.replicas", "no such config"}};
   Add(request, 2, "u");
   Add(request, 2, "nope");
-  for (int i = 0; i < 1000; ++i) Add(request, 2, "t");  // fails with repeats-answered
+  for (int i = 0; i < 1000; ++i) Add(request, 2, "t");
   request.include_synonyms = true;
   request.include_documentation = true;
   for (std::int16_t version = 1; version <= 4; ++version) {
@@ -285,7 +285,7 @@ TEST(DescribeProducers, AFullAnswerRefusesTheOtherPartitions) {
   EXPECT_EQ(response.topics.at(0).partitions.at(1).active_producers.size(), 2U) << "never a part";
   const auto& rest = response.topics.at(1).partitions;
   EXPECT_EQ(rest.at(0).error_code, KafkaError::kInvalidRequest);
-  EXPECT_TRUE(rest.at(0).error_message.value_or("").contains("ask for fewer partitions"));
+  EXPECT_TRUE(rest.at(0).error_message.value_or("").contains("request fewer partitions"));
   EXPECT_TRUE(rest.at(0).active_producers.empty());
   EXPECT_EQ(rest.at(1).error_code, KafkaError::kUnknownTopicOrPartition);
 

@@ -121,7 +121,7 @@ TEST(SigningKeys, UnusableOnesAreLeftOutWhileOneIsUsable) {
   ASSERT_EQ(set.keys.size(), 1U);
   EXPECT_EQ(set.keys[0].id, "good");
   EXPECT_EQ(set.left_out,
-            (std::vector<std::string>{"key 1 has fewer than 2048 bits", "key 2 is damaged"}));
+            (std::vector<std::string>{"key 1 has fewer than 2048 bits", "key 2 is malformed"}));
   EXPECT_FALSE(ParseSigningKeys(unusable + "]}", rules));
 }
 
