@@ -373,8 +373,7 @@ void TcpListener::NoteTrouble(const Session& session, Trouble trouble, std::stri
   const std::string advice =
       trouble != Trouble::kWrongProtocol
           ? ""
-          : fmt::format("; clients of this listener need security.protocol={}",
-                        Name(options_.protocol));
+          : fmt::format("; this listener needs security.protocol={}", Name(options_.protocol));
   place_.log->Warn("listener {}: closed the connection from {} ({} since last logged): {}{}",
                    options_.name, session.peer().address, Plural(*times, "time"), why, advice);
 }

@@ -101,7 +101,7 @@ class Listeners(TlsTest):
         for protocol, context in (("SSL", None), ("PLAINTEXT", self.context()), ("SASL_PLAINTEXT", self.context())):
             for _ in range(5):
                 self.assert_refused(context, protocol)
-            self.assertEqual(1, self.told(f"clients of this listener need security.protocol={protocol}\n"))
+            self.assertEqual(1, self.told(f"this listener needs security.protocol={protocol}\n"))
 
     def test_a_broker_does_not_start_with_a_bad_pair(self):
         key = self.cluster.client("root").key
