@@ -15,7 +15,8 @@ Result<std::vector<HostPort>> ParseAddresses(std::string_view text, std::string_
     out.push_back(std::move(each));
   }
   if (out.empty())
-    return Fail(ErrorCode::kInvalidArgument, "no broker is named", std::string(option));
+    return Fail(ErrorCode::kInvalidArgument, "no broker address was specified",
+                std::string(option));
   return out;
 }
 
@@ -35,14 +36,14 @@ std::vector<Option> WithClientOptions(std::vector<Option> more) {
       {.name = "--brokers",
        .short_name = "-b",
        .value = "HOST:PORT,...",
-       .help = "Where to ask for the cluster; else KRONIKA_BROKERS, or the profile in use",
+       .help = "Bootstrap servers; defaults to KRONIKA_BROKERS, then the current profile",
        .default_value = "127.0.0.1:9092"},
       kProfileOption,
       kCommandConfigOption,
       {.name = "--timeout-ms",
        .value = "MS",
-       .help = "How long one request may take; `topic produce` and `topic consume` "
-               "give up after three times that without success",
+       .help = "Request timeout; `topic produce` and `topic consume` fail after three times this "
+               "long without progress",
        .default_value = "10000"},
       kFormatOption};
   for (auto& option : more) out.push_back(option);
@@ -93,14 +94,14 @@ Result<wal::Codec> ReadCodec(const Arguments& arguments, std::string_view name) 
     if (text == wal::Name(codec)) return codec;
   }
   return Fail(ErrorCode::kInvalidArgument,
-              "'" + text + "' is none of none, gzip, snappy, lz4 and zstd", std::string(name));
+              "'" + text + "' is not one of none, gzip, snappy, lz4 or zstd", std::string(name));
 }
 
 Result<std::pair<std::string, std::string>> SplitPair(std::string_view text, char separator) {
   const auto at = text.find(separator);
   if (at == std::string_view::npos || at == 0) {
     return Fail(ErrorCode::kInvalidArgument,
-                "'" + std::string(text) + "' has no '" + separator + "' behind a name");
+                "'" + std::string(text) + "' has no '" + separator + "' after a name");
   }
   return std::pair(std::string(text.substr(0, at)), std::string(text.substr(at + 1)));
 }
@@ -112,7 +113,7 @@ Result<std::vector<std::int32_t>> ParseNumbers(std::string_view text) {
     const auto number = ParseWhole<std::int32_t>(word);
     if (!number || *number < 0) {
       return Fail(ErrorCode::kInvalidArgument,
-                  "'" + std::string(text) + "' is no list of numbers like 1,2,4");
+                  "'" + std::string(text) + "' is not a list of numbers like 1,2,4");
     }
     out.push_back(*number);
     if (word.size() == rest.size()) return out;

@@ -61,7 +61,7 @@ Result<std::string> ReadStore(const std::string& path) {
       out += ReadFileBytes(at->path(), kLimits).value_or("");
   }
   if (out.empty())
-    return Invalid(path + " is a folder; name the file, or run `openssl rehash` on it");
+    return Invalid(path + " is a directory; specify the file, or run `openssl rehash` on it");
   return out;
 }
 
@@ -76,7 +76,8 @@ Status TakeStore(Properties& properties, Names names, client::KeyStore& store) {
     }
     const auto content = ReadStore(value);
     if (!content && value.contains('='))
-      return Invalid(fmt::format("{} names no file; each property needs a line of its own", name));
+      return Invalid(
+          fmt::format("{} does not name a file; each property needs a line of its own", name));
     if (!content) return Invalid(fmt::format("{}: {}", name, content.error().Describe()));
     if (content->empty()) return Invalid(fmt::format("{}: {} is empty", name, value));
     store = {.content = *content, .name = value};
@@ -109,8 +110,8 @@ Status TakeStores(Properties& properties, client::TlsSettings& out) {
 Result<std::shared_ptr<const client::TlsClient>> TakeTls(Properties& properties) {
   if (TakeUpperCase(properties, {"enable.ssl.certificate.verification"}) == "FALSE") {
     return Invalid(
-        "enable.ssl.certificate.verification=false is not supported; name the broker's certificate "
-        "or its authority in ssl.ca.location");
+        "enable.ssl.certificate.verification=false is not supported; specify the broker's "
+        "certificate or its CA in ssl.ca.location");
   }
   for (const char* name : {"ssl.crl.location", "ssl.engine.factory.class"}) {
     if (!Take(properties, {name}).empty()) return Invalid(fmt::format("{} is not supported", name));
@@ -140,7 +141,7 @@ Result<client::Login> TakeTokenLogin(Properties& properties) {
   }
   const std::string path = url.substr(url.starts_with("file://") ? 7 : 5);
   if (std::error_code ignored; !fs::exists(path, ignored))
-    return Invalid("sasl.oauthbearer.token.endpoint.url names no file that exists");
+    return Invalid("sasl.oauthbearer.token.endpoint.url does not name an existing file");
   if (const auto token = client::ReadToken(path); !token) return Invalid(token.error().Describe());
   return client::Login{.mechanism = "OAUTHBEARER", .token_file = path};
 }
@@ -164,8 +165,8 @@ Result<client::Login> TakeLogin(Properties& properties) {
   }
   if (out.user.empty() || out.password.empty()) {
     return Invalid(
-        "a login needs username and password in sasl.jaas.config (lines that go on end with a "
-        "backslash), or sasl.username and sasl.password");
+        "SASL authentication needs username and password in sasl.jaas.config (continued lines end "
+        "with a backslash), or sasl.username and sasl.password");
   }
   return out;
 }

@@ -34,17 +34,19 @@ struct Option {
 // Options that mean the same wherever they stand. A value's name with bars lists its choices.
 inline constexpr Option kFormatOption{.name = "--format",
                                       .value = "table|wide|json|yaml",
-                                      .help = "How results are printed",
+                                      .help = "Output format",
                                       .default_value = "table"};
 // A command with this option gets --brokers or --admin as profiles.h finds them.
 inline constexpr Option kProfileOption{
-    .name = "--profile", .value = "PROFILE", .help = "Take the address from this profile"};
-inline constexpr Option kCommandConfigOption{.name = "--command-config",
-                                             .value = "FILE",
-                                             .help =
-                                                 "TLS and login, as Kafka's client.properties; "
-                                                 "else KRONIKA_COMMAND_CONFIG, or the profile's"};
-inline constexpr Option kDryRunOption{.name = "--dry-run", .help = "Only say what would be done"};
+    .name = "--profile", .value = "PROFILE", .help = "Use the connection settings of this profile"};
+inline constexpr Option kCommandConfigOption{
+    .name = "--command-config",
+    .value = "FILE",
+    .help =
+        "Kafka client properties file for TLS and authentication; defaults to "
+        "KRONIKA_COMMAND_CONFIG, then the profile"};
+inline constexpr Option kDryRunOption{.name = "--dry-run",
+                                      .help = "Show what would be done without changing anything"};
 
 // What the user gave, by the option's name.
 class Arguments {

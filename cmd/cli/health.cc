@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/plural.h"
 #include "cmd/cli/terminal/output.h"
 
 namespace kronika::cmd {
@@ -28,11 +29,6 @@ std::set<std::int32_t> MissingOf(const HealthView& view) {
 void AddText(PartitionProblem& problem, const std::string& text) {
   if (!problem.text.empty()) problem.text += "; ";
   problem.text += text;
-}
-
-// "1 partition", "2 partitions".
-std::string Count(std::size_t number, const std::string& what) {
-  return std::to_string(number) + " " + what + (number == 1 ? "" : "s");
 }
 
 constexpr std::size_t kReplicasToSurvive = 3;  // the loss of one broker
@@ -61,10 +57,10 @@ std::string MoveAdvice(const client::ClusterInfo& info, const client::TopicInfo&
 
 std::string HeldAdvice(std::int32_t broker) {
   return "broker " + std::to_string(broker) +
-         " is held: the cluster has let in an older copy of a data directory, and this broker may "
-         "be the only one with records that were acknowledged. Keep its directory. Either stop the "
-         "others and `kronika cluster recover` from it, or stop it, save its records with `kronika "
-         "dump log`, and replace it";
+         " is quarantined: the cluster has admitted a stale copy of a data directory, and this "
+         "broker may be the only one with records that were acknowledged. Keep its directory. "
+         "Either stop the others and run `kronika cluster recover` from it, or stop it, save its "
+         "records with `kronika dump log`, and replace it";
 }
 
 // Leaders send side by side, so the slowest one tells the time.
@@ -155,33 +151,33 @@ class Judgement {
     // Without one nothing is committed, whatever min.insync.replicas says.
     const bool majority =
         partition.replicas.empty() || 2 * replicas.offline < partition.replicas.size();
-    const std::string also = majority ? "" : "; no majority of its replicas is there";
+    const std::string also = majority ? "" : "; no quorum of its replicas is online";
     const bool commits = partition.replicas.empty() ||
                          2 * (replicas.offline + replicas.full) < partition.replicas.size();
     if (partition.leader < 0) {
       const bool all_there = replicas.offline == 0 && !partition.replicas.empty();
-      AddText(problem,
-              "cannot be written: no leader" + also +
-                  (all_there ? ", though its brokers answer; if that lasts, most of its "
-                               "replicas are damaged, as their logs say, or were given up with a "
-                               "lost disk"
-                             : ""));
+      AddText(
+          problem,
+          "cannot be written: no leader" + also +
+              (all_there ? ", although its brokers respond; if this persists, a majority of its "
+                           "replicas are corrupt (see the broker logs) or were lost with a disk"
+                         : ""));
     } else if (missing_.contains(partition.leader)) {
       AddText(problem, "cannot be written: its leader, broker " + std::to_string(partition.leader) +
-                           ", does not answer" + also);
+                           ", does not respond" + also);
     } else if (!majority) {
-      AddText(problem, "cannot be written: no majority of its replicas is there");
+      AddText(problem, "cannot be written: no quorum of its replicas is online");
     } else if (view_.short_of_disk.contains(partition.leader)) {
       AddText(problem, "cannot be written: its leader, broker " + std::to_string(partition.leader) +
-                           ", is short of disk");
+                           ", is low on disk space");
     } else if (!commits) {
       AddText(problem, "cannot be written: " + std::to_string(replicas.full) + " of " +
                            std::to_string(partition.replicas.size()) +
-                           " replicas are short of disk: nothing commits");
+                           " replicas are low on disk space, so no write can commit");
     } else if (replicas.damaged > 0 && 2 * replicas.in_sync <= partition.replicas.size()) {
       AddText(problem,
-              "cannot be written: too few of its replicas are sound; if that lasts, `kronika "
-              "cluster recover --dry-run`");
+              "cannot be written: too few of its replicas are intact; if this persists, run "
+              "`kronika cluster recover --dry-run`");
     } else if (wanted != view_.min_in_sync.end() &&
                std::cmp_less(replicas.in_sync, wanted->second)) {
       AddText(problem, "cannot be written with acks=all: min.insync.replicas is " +
@@ -201,32 +197,33 @@ class Judgement {
       }
       const bool named = view_.silent.contains(broker);
       out.reasons.push_back("broker " + std::to_string(broker) +
-                            (named ? " does not answer" : " is missing"));
+                            (named ? " does not respond" : " is missing"));
     }
     for (const auto broker : out.short_of_disk) out.reasons.push_back(DiskAdvice(broker));
     for (const auto& [broker, count] : view_.differing) {
-      out.reasons.push_back("broker " + std::to_string(broker) + " has " + Count(count, "replica") +
+      out.reasons.push_back("broker " + std::to_string(broker) + " has " +
+                            Plural(count, "replica") +
                             (count == 1 ? " that differs" : " that differ") +
-                            " from a peer's; `kronika cluster check` says where");
+                            " from another broker's; run `kronika cluster check` for details");
     }
     for (const auto& [broker, count] : view_.damaged) {
       out.reasons.push_back("broker " + std::to_string(broker) + " has " +
-                            Count(count, "damaged replica") +
-                            ", not repaired yet; `kronika cluster check` says where");
+                            Plural(count, "corrupt replica") +
+                            ", not repaired yet; run `kronika cluster check` for details");
     }
     const std::size_t there = view_.info.brokers.size() - view_.silent.size();
     if (there < view_.brokers_expected) {
       out.reasons.push_back(std::to_string(there) + " of " +
-                            std::to_string(view_.brokers_expected) + " brokers are there");
+                            std::to_string(view_.brokers_expected) + " brokers are online");
     }
     const auto unwritable = static_cast<std::size_t>(
         std::ranges::count(out.partitions, false, &PartitionProblem::writable));
     if (unwritable > 0)
-      out.reasons.push_back(Count(unwritable, "partition") + " cannot be written");
+      out.reasons.push_back(Plural(unwritable, "partition") + " cannot be written");
     const auto others = static_cast<std::size_t>(std::ranges::count_if(
         out.partitions, [](const auto& each) { return each.writable && !each.in_sync; }));
     if (others > 0) {
-      out.reasons.push_back(Count(others, "partition") + (unwritable > 0 ? " more" : "") +
+      out.reasons.push_back(Plural(others, unwritable > 0 ? "more partition" : "partition") +
                             " with replicas that are not in sync");
     }
   }
@@ -246,25 +243,25 @@ std::vector<std::string> Warnings(const WarningView& view) {
   std::vector<std::string> out;
   for (const auto& topic : view.info.topics) {
     const std::size_t replicas = FewestReplicas(topic);
-    const std::string has = "topic " + topic.name + " has " + Count(replicas, "replica");
+    const std::string has = "topic " + topic.name + " has " + Plural(replicas, "replica");
     const bool unchosen = topic.internal || view.default_replicas.contains(topic.name);
     if (unchosen && HasFewReplicas(view.info, topic)) {
       out.push_back(has + (topic.internal ? "" : " by default") +
-                    ", so the loss of one broker stops it; " + MoveAdvice(view.info, topic) +
-                    " gives it three");
+                    ", so the loss of one broker makes it unavailable; " +
+                    MoveAdvice(view.info, topic) + " gives it three replicas");
     }
     if (view.restores.contains(topic.name)) {
       out.push_back("topic " + topic.name +
-                    " takes no producer until its restore or import is complete; if that has "
-                    "stopped, run it again, or `kronika topic delete " +
+                    " rejects writes until its restore or import is complete; if that has stopped, "
+                    "run it again, or `kronika topic delete " +
                     topic.name + " --now`");
     }
     const auto wanted = view.min_in_sync.find(topic.name);
     if (replicas == 0 || wanted == view.min_in_sync.end()) continue;
     if (std::cmp_less_equal(wanted->second, replicas)) continue;
     out.push_back(has + " and min.insync.replicas=" + std::to_string(wanted->second) +
-                  ", so it takes no record with acks=all; give it more replicas, or `kronika topic "
-                  "alter " +
+                  ", so it rejects writes with acks=all; give it more replicas, or run `kronika "
+                  "topic alter " +
                   topic.name + " -c min.insync.replicas=" + std::to_string(replicas) + "`");
   }
   return out;
@@ -281,22 +278,23 @@ std::vector<std::string> TopicsWithFewReplicas(const client::ClusterInfo& info) 
 std::string FirstLineOf(const Health& health) {
   const std::string verdict = health.reasons.empty() ? "healthy" : "unhealthy";
   return health.warnings.empty() ? verdict
-                                 : verdict + ", " + Count(health.warnings.size(), "warning");
+                                 : verdict + ", " + Plural(health.warnings.size(), "warning");
 }
 
 std::string DescribeCatchUp(const CatchUp& catch_up) {
   const std::string out = "broker " + std::to_string(catch_up.broker) + " is catching up: " +
-                          Count(static_cast<std::size_t>(catch_up.partitions), "partition");
+                          Plural(static_cast<std::size_t>(catch_up.partitions), "partition");
   const std::string bytes = WithUnit(std::to_string(catch_up.bytes_left));
   if (catch_up.seconds_left >= 0)
     return out + ", " + bytes + " and about " + RoundedTime(catch_up.seconds_left) + " left";
   if (catch_up.bytes_left == 0) return out + " left";
-  return out + " and " + bytes + " left; the time is not known yet, or producers write faster";
+  return out + " and " + bytes +
+         " left; no time estimate yet, or producers write faster than it replicates";
 }
 
 std::string DiskAdvice(std::int32_t broker) {
   return "broker " + std::to_string(broker) +
-         " is short of disk and refuses records: free some room there, or lower its "
+         " is low on disk space and rejects writes: free disk space on it, or lower its "
          "disk_reserve_bytes";
 }
 
@@ -313,8 +311,8 @@ std::vector<std::string> MissingAdvice(const Health& health) {
   if (stopped.empty()) return out;
   const bool one = stopped.size() == 1;
   out.push_back(std::string(one ? "broker " : "brokers ") + JoinNumbers(stopped) +
-                (one ? " does" : " do") + " not answer: start " + (one ? "it" : "them") +
-                " again; `kronika cluster health` tells when all is well");
+                (one ? " does" : " do") + " not respond: start " + (one ? "it" : "them") +
+                " again, then check with `kronika cluster health`");
   return out;
 }
 

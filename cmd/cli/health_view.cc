@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/contains.h"
+#include "base/plural.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/moves.h"
@@ -40,7 +41,7 @@ void TellPartitions(const Health& health) {
     PrintNotice(each.topic + "-" + std::to_string(each.partition) + ": " + each.text);
   }
   if (told > kPartitionsTold)
-    PrintNotice("and " + std::to_string(told - kPartitionsTold) + " partitions more");
+    PrintNotice("and " + Plural(told - kPartitionsTold, "more partition"));
 }
 
 // What a partition on its way to other brokers is yet to get is not missing. A broker that it
@@ -167,7 +168,8 @@ int TopicError(client::ClientOptions options, const std::string& topic, const Er
   client::Cluster cluster(options);
   auto info = cluster.Describe(std::vector{topic});
   if (!info) {
-    PrintNotice("no broker answers at " + NamesOf(options.brokers) + "; are they running?");
+    PrintNotice("no broker is reachable at " + NamesOf(options.brokers) +
+                "; check the address and that the brokers are running");
     return code;
   }
   const Health health = Judge(LookAt(cluster, std::move(*info), 0));

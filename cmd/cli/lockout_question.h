@@ -10,7 +10,7 @@
 namespace kronika::cmd {
 
 inline constexpr Option kForceLockoutOption{
-    .name = "--force", .help = "Do not ask at the terminal before locking yourself out"};
+    .name = "--force", .help = "Do not prompt before a change that would lock you out"};
 
 // Prints `warning`, if there is one. At a terminal it then asks whether to go on, unless there is
 // --force or --dry-run. kInvalidArgument: the answer is not yes.

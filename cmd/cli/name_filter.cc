@@ -24,7 +24,7 @@ Result<NameFilter> ReadNameFilter(const Arguments& arguments, std::string_view o
         patterns.emplace_back(std::make_shared<RE2>(ToRe2Syntax(text), RE2::Quiet));
     if (pattern->ok()) continue;
     return Fail(ErrorCode::kInvalidArgument,
-                "'" + text + "' is no regular expression: " + pattern->error(),
+                "'" + text + "' is not a valid regular expression: " + pattern->error(),
                 std::string(option));
   }
   return NameFilter([patterns](const std::string& name) {

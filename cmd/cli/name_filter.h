@@ -15,7 +15,7 @@ namespace kronika::cmd {
 inline constexpr Option kRegexOption{
     .name = "--regex",
     .short_name = "-r",
-    .help = "The names are regular expressions, each for a whole name"};
+    .help = "Treat names as regular expressions that must match the whole name"};
 
 using NameFilter = std::function<bool(const std::string& name)>;
 

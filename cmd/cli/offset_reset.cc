@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/plural.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/share_groups.h"
 
@@ -34,7 +35,7 @@ Result<Logs> LogsOf(Cluster& cluster, const std::vector<TopicChoice>& choices,
     for (const auto partition : choice.partitions) {
       if (starts.contains(partition) && ends.contains(partition)) continue;
       return Fail(ErrorCode::kInvalidArgument,
-                  "the topic has only " + std::to_string(starts.size()) + " partitions",
+                  "the topic has only " + Plural(starts.size(), "partition"),
                   TopicPartition{choice.topic, partition}.Describe());
     }
     for (const auto& [partition, start] : starts) {
@@ -94,8 +95,8 @@ Result<std::vector<OffsetMove>> PlanMoves(Cluster& cluster, const Logs& logs,
         break;
       case To::kShift:
         if (!move.from) {
-          return Fail(ErrorCode::kInvalidArgument,
-                      "nothing is committed, so nothing can be shifted", each.Describe());
+          return Fail(ErrorCode::kInvalidArgument, "there is no committed offset to shift",
+                      each.Describe());
         }
         if (__builtin_add_overflow(*move.from, target.number, &move.to)) {
           move.to = target.number > 0 ? end : start;
@@ -123,7 +124,7 @@ Result<std::vector<TopicChoice>> Choices(std::vector<TopicChoice> named,
     named.back().partitions.push_back(where.partition);
   }
   if (!named.empty()) return named;
-  return Fail(ErrorCode::kNotFound, "the group has no committed offsets; name a --topic");
+  return Fail(ErrorCode::kNotFound, "the group has no committed offsets; specify a --topic");
 }
 
 }  // namespace
@@ -137,8 +138,8 @@ bool IsChosen(const std::vector<TopicChoice>& choices, const TopicPartition& whe
 Status RequireNoMembers(const client::GroupInfo& info) {
   if (info.state == "Empty" || info.state == "Dead") return {};
   return Fail(ErrorCode::kInvalidArgument,
-              "the group is " + info.state + ": its " + std::to_string(info.members.size()) +
-                  " members have to stop first",
+              "the group is " + info.state + ": its " + Plural(info.members.size(), "member") +
+                  " must stop first",
               client::NameOfGroup(info.kind, info.group));
 }
 

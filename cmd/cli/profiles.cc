@@ -38,7 +38,8 @@ Result<std::string> PathOf(const std::string& file) {
   if (const auto base = Variable("XDG_CONFIG_HOME"); !base.empty())
     return base + "/kronika/" + file;
   if (const auto home = Variable("HOME"); !home.empty()) return home + "/.config/kronika/" + file;
-  return Fail(ErrorCode::kInvalidArgument, "profiles need a folder: set HOME or XDG_CONFIG_HOME");
+  return Fail(ErrorCode::kInvalidArgument,
+              "profiles need a directory: set HOME or XDG_CONFIG_HOME");
 }
 
 bool IsProfileName(std::string_view name) {
@@ -50,14 +51,15 @@ bool IsProfileName(std::string_view name) {
 
 Result<std::string> FileOf(const std::string& name) {
   if (IsProfileName(name)) return PathOf("profiles/" + name + ".yaml");
-  return Fail(ErrorCode::kInvalidArgument, "'" + name +
-                                               "' is no name for a profile: take letters, digits "
-                                               "and '_', after the first also '.' and '-'");
+  return Fail(ErrorCode::kInvalidArgument,
+              "'" + name +
+                  "' is not a valid profile name: use letters, digits and '_', and after the first "
+                  "character also '.' and '-'");
 }
 
 std::unexpected<Error> ProfileFailure(const Error& error, const std::string& name) {
   if (error.code != ErrorCode::kNotFound) return std::unexpected(error);
-  return Fail(ErrorCode::kNotFound, "there is no such profile; `kronika profile list` names them",
+  return Fail(ErrorCode::kNotFound, "there is no such profile; `kronika profile list` lists them",
               "profile " + name);
 }
 
@@ -82,8 +84,8 @@ Result<std::string> FindAddress(const AddressKind& kind, const Arguments& argume
   KRONIKA_ASSIGN(const auto profile, ReadProfile(*name));
   if (const std::string& address = profile.*kind.field; !address.empty()) return address;
   return Fail(ErrorCode::kInvalidArgument,
-              fmt::format("it has no address for {0}: give that option, or keep it with `kronika "
-                          "profile set {1} {0} HOST:PORT`",
+              fmt::format("the profile has no address for {0}: specify that option, or save it "
+                          "with `kronika profile set {1} {0} HOST:PORT`",
                           kind.option, *name),
               "profile " + *name);
 }

@@ -28,7 +28,7 @@ std::unexpected<Error> FileFailure(const std::string& path) {
 Status WriteSmallFile(const std::string& path, std::string_view text) {
   std::error_code error;
   std::filesystem::create_directories(std::filesystem::path(path).parent_path(), error);
-  if (error) return Fail(ErrorCode::kIo, "its folder cannot be made: " + error.message(), path);
+  if (error) return Fail(ErrorCode::kIo, "cannot create its directory: " + error.message(), path);
   const std::string draft = path + "." + std::to_string(getpid());
   const File file(std::fopen(draft.c_str(), "we"));
   if (file && std::fwrite(text.data(), 1, text.size(), file.get()) == text.size() &&

@@ -55,7 +55,7 @@ Result<std::string> DescribeTieringLoss(client::Cluster& cluster, const client::
   const auto count = CountOnlyInBucket(cluster, topic.name);
   if (count && *count == 0) return "";
   return fmt::format(
-      "switching tiering off deletes {} records of topic {} that only the bucket has{}",
+      "disabling tiered storage deletes {} records of topic {} that exist only in the bucket{}",
       count ? std::to_string(*count) : "all", topic.name,
       count ? "" : " (they cannot be counted: " + count.error().Describe() + ")");
 }

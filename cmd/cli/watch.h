@@ -13,7 +13,7 @@ namespace kronika::cmd {
 inline constexpr Option kWatchOption{
     .name = "--watch",
     .short_name = "-w",
-    .help = "Again every second; with --format json a line each time"};
+    .help = "Refresh every second; with --format json, print one line per refresh"};
 
 int OnceOrWatch(const Arguments& arguments, Format format, const std::function<int()>& show);
 

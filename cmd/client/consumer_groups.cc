@@ -150,7 +150,8 @@ Status DescribeAsConsumerType(Coordinator& coordinator, Moment deadline, GroupIn
   if (!answer && answer.error().code == ErrorCode::kUnsupported) return {};
   if (!answer) return std::unexpected(answer.error());
   if (answer->groups.empty())
-    return Fail(ErrorCode::kCorruption, "no answer about it", coordinator.Describe());
+    return Fail(ErrorCode::kCorruption, "missing from the broker's response",
+                coordinator.Describe());
   const auto& found = answer->groups.front();
   if (found.error_code == KafkaError::kGroupIdNotFound ||
       found.error_code == KafkaError::kUnsupportedVersion)
@@ -197,7 +198,7 @@ Result<PartitionErrors> WriteInParts(const Coordinator& coordinator,
     Result<PartitionErrors> refused = send(partitions.subspan(done, count), Now() + timeout);
     if (!refused) {
       if (done > out.size())
-        refused.error().text += fmt::format("; {} of the {} offsets were changed before",
+        refused.error().text += fmt::format("; {} of the {} offsets had already been changed",
                                             done - out.size(), partitions.size());
       return refused;
     }
@@ -225,7 +226,8 @@ Result<GroupInfo> DescribeGroup(Coordinator& coordinator, Moment deadline) {
   request.groups = {coordinator.group()};
   KRONIKA_ASSIGN(auto answer, coordinator.Call(request, deadline, kErrorOfFirstGroup));
   if (answer.groups.empty()) {
-    return Fail(ErrorCode::kCorruption, "no answer about it", coordinator.Describe());
+    return Fail(ErrorCode::kCorruption, "missing from the broker's response",
+                coordinator.Describe());
   }
   const auto& found = answer.groups.front();
   KRONIKA_ASSIGN(auto broker, coordinator.Find(deadline));

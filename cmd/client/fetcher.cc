@@ -213,7 +213,7 @@ void TopicReader::LoseLeader(std::int32_t leader, const Error& why) {
   stale_ = true;
   if (why.code == ErrorCode::kDenied) trouble_ = why;
   Trouble({why.code,
-           "its leader, broker " + std::to_string(leader) + ", does not answer: " + why.Describe(),
+           "its leader, broker " + std::to_string(leader) + ", does not respond: " + why.Describe(),
            "topic " + topic_});
 }
 
@@ -255,11 +255,11 @@ Status TopicReader::Take(const Fetched& fetched, const OnPartitionRecord& on_rec
     return {};
   }
   if (fetched.error == KafkaError::kOffsetOutOfRange) {
-    return Fail(ErrorCode::kNotFound,
-                "the partition has no record at offset " +
-                    std::to_string(positions_[fetched.partition]) +
-                    " any more, or not yet; `kronika topic describe` shows its offsets",
-                where);
+    return Fail(
+        ErrorCode::kNotFound,
+        "the partition has no record at offset " + std::to_string(positions_[fetched.partition]) +
+            " (deleted, or not written yet); `kronika topic describe` shows the valid offsets",
+        where);
   }
   if (fetched.error != KafkaError::kNone) return std::unexpected(FromKafka(fetched.error, where));
   bytes_ += fetched.records.size();

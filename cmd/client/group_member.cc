@@ -44,9 +44,9 @@ Result<typename Request::Response> GroupMember::CallPatiently(const Request& req
   const Moment deadline = Deadline() + options_.rebalance_timeout;
   const std::array<int, 1> descriptor = {connection->descriptor()};
   while (AwaitReadable(descriptor, std::min(deadline, Now() + kAskStopEvery)).empty()) {
-    if (stop_()) return Fail(ErrorCode::kShutdown, "stopped while the group rebalances");
+    if (stop_()) return Fail(ErrorCode::kShutdown, "stopped during a group rebalance");
     if (Left(deadline) == Milliseconds(0)) {
-      return Fail(ErrorCode::kTimedOut, "the group did not settle",
+      return Fail(ErrorCode::kTimedOut, "the group rebalance did not complete",
                   "consumer group " + coordinator_.group());
     }
   }
@@ -78,10 +78,10 @@ Result<GroupMember::Outcome> GroupMember::React(KafkaError error, std::string_vi
           "another member has taken over the instance id " + options_.instance_id.value_or(""),
           where);
     case KafkaError::kInconsistentGroupProtocol:
-      return std::unexpected(FromKafka(
-          error, where,
-          "its members have no assignor in common with this one, or it is no consumer group; a "
-          "share group is read with --share"));
+      return std::unexpected(
+          FromKafka(error, where,
+                    "its members have no assignor in common with this one, or it is not a consumer "
+                    "group; a share group is read with --share"));
     default:
       return std::unexpected(FromKafka(error, where, detail));
   }
@@ -145,7 +145,8 @@ Result<GroupMember::Outcome> GroupMember::TakeJoin(const kafka::JoinGroupRespons
 Result<Assignments> GroupMember::AssignAll(const kafka::JoinGroupResponse& joined) {
   const auto assignor = ParseAssignor(joined.protocol_name.value_or(""));
   if (!assignor) {
-    return Fail(ErrorCode::kUnsupported, "the group chose a protocol that this member has not",
+    return Fail(ErrorCode::kUnsupported,
+                "the group chose a protocol that this member does not support",
                 "consumer group " + coordinator_.group());
   }
   std::vector<Subscriber> members;

@@ -28,7 +28,7 @@ Result<Open> OpenIn(Cluster& cluster, const std::vector<std::string>& topics) {
       return std::unexpected(FromKafka(topic.error, "topic " + topic.name));
     for (const PartitionInfo& partition : topic.partitions) {
       if (partition.leader < 0)
-        return Fail(ErrorCode::kUnavailable, "it has no leader",
+        return Fail(ErrorCode::kUnavailable, "the partition has no leader",
                     NameOf(topic.name, partition.index));
       by_leader[partition.leader].push_back({topic.name, partition.index});
     }
@@ -47,7 +47,7 @@ Result<std::vector<std::pair<std::int32_t, std::int32_t>>> CheckedCoordinators(C
   if (!topic) return std::unexpected(topic.error());
   for (const PartitionInfo& partition : topic->partitions) {
     if (partition.leader < 0)
-      return Fail(ErrorCode::kUnavailable, "it has no leader",
+      return Fail(ErrorCode::kUnavailable, "the partition has no leader",
                   NameOf(topic->name, partition.index));
     leaders.emplace_back(partition.leader, partition.leader_epoch);
   }
@@ -55,7 +55,7 @@ Result<std::vector<std::pair<std::int32_t, std::int32_t>>> CheckedCoordinators(C
                   CoordinatorOf::kTransactionalId);
   const auto probe = DescribeTransaction(any, cluster.RequestDeadline());
   if (!IsDenied(probe)) return leaders;
-  return Fail(ErrorCode::kDenied, "this needs the right to describe every transactional id");
+  return Fail(ErrorCode::kDenied, "this requires permission to describe every transactional id");
 }
 
 }  // namespace
@@ -68,7 +68,7 @@ Result<std::vector<OpenTransaction>> FindHanging(Cluster& cluster,
   if (!before) return std::unexpected(before.error());
   KRONIKA_ASSIGN(const auto known, ListTransactions(cluster, {}));
   if (CheckedCoordinators(cluster) != before)
-    return Fail(ErrorCode::kUnavailable, "a coordinator has moved meanwhile: ask again");
+    return Fail(ErrorCode::kUnavailable, "a transaction coordinator moved during the check: retry");
   KRONIKA_ASSIGN(const auto still, OpenIn(cluster, topics));
   std::set<std::pair<std::int64_t, TopicPartition>> awaited;
   for (const TransactionInfo& each : known) {

@@ -242,7 +242,8 @@ void Producer::Take(const kafka::ProduceResponse& answer, const Request& request
     }
   }
   for (const auto& batch : left) {
-    Failed(batch, {ErrorCode::kCorruption, "the broker's answer leaves the partition out"}, true);
+    Failed(batch, {ErrorCode::kCorruption, "the partition is missing from the broker's response"},
+           true);
   }
 }
 
@@ -262,8 +263,8 @@ void Producer::EndOverdue() {
     if (!requests.empty() && requests.front().deadline <= now) late.push_back(broker);
   }
   for (const auto broker : late) {
-    LoseBroker(broker,
-               {ErrorCode::kTimedOut, "no answer in time", "broker " + std::to_string(broker)});
+    LoseBroker(broker, {ErrorCode::kTimedOut, "timed out waiting for a response",
+                        "broker " + std::to_string(broker)});
   }
   for (auto& [index, of] : queues_) {
     if (of.queue.empty()) continue;
@@ -289,8 +290,8 @@ Error Producer::WhyNotAcknowledged(const Batch& batch) const {
   if (partition == nullptr || partition->leader < 0)
     return {ErrorCode::kUnavailable, "the partition has no leader", where};
   const std::string leader = "its leader, broker " + std::to_string(partition->leader) + ",";
-  if (!batch.last_error) return {ErrorCode::kUnavailable, leader + " has not answered", where};
-  return {batch.last_error->code, leader + " last: " + batch.last_error->text, where};
+  if (!batch.last_error) return {ErrorCode::kUnavailable, leader + " has not responded", where};
+  return {batch.last_error->code, leader + " last error: " + batch.last_error->text, where};
 }
 
 void Producer::Conclude(const BatchPtr& batch, KafkaError error, std::string_view why,

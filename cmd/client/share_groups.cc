@@ -25,7 +25,8 @@ Result<typename Request::Response> AskAboutGroup(Coordinator& coordinator, const
     return told.groups.empty() ? KafkaError::kNone : told.groups.front().error_code;
   });
   if (!answer || !answer->groups.empty()) return answer;
-  return Fail(ErrorCode::kCorruption, "no answer about it", AsShareGroup(coordinator));
+  return Fail(ErrorCode::kCorruption, "missing from the broker's response",
+              AsShareGroup(coordinator));
 }
 
 // Of a request that changes a group: an answer without an error of the whole.

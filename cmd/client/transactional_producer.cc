@@ -130,7 +130,7 @@ Status TransactionalProducer::SendMissing(const Batches& batches, BaseOffsets& s
     }
   }
   if (stored.size() == batches.size()) return {};
-  return Fail(ErrorCode::kCorruption, "a broker's answer leaves a partition out");
+  return Fail(ErrorCode::kCorruption, "a partition is missing from the broker's response");
 }
 
 Result<TransactionalProducer::BaseOffsets> TransactionalProducer::Send(const Records& records) {

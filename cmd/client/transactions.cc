@@ -84,7 +84,7 @@ Result<std::int16_t> TransactionVersion(Cluster& cluster) {
     if (api.api_key == static_cast<std::int16_t>(kafka::ApiKey::kEndTxn)) return std::int16_t{1};
   }
   return Fail(ErrorCode::kUnsupported,
-              "this cluster has no transactions yet; start this program on every broker, then run "
+              "this cluster does not support transactions yet; upgrade every broker, then run "
               "`kronika cluster upgrade`");
 }
 
@@ -103,7 +103,7 @@ Result<TransactionInfo> DescribeTransaction(Coordinator& coordinator, Moment dea
   KRONIKA_ASSIGN(const auto answer, coordinator.Call(request, deadline, error_of));
   const KafkaError error = error_of(answer);
   if (error == KafkaError::kTransactionalIdNotFound) {
-    return Fail(ErrorCode::kNotFound, "there is no such id; `kronika txn list` names them",
+    return Fail(ErrorCode::kNotFound, "there is no such id; `kronika txn list` lists them",
                 coordinator.Describe());
   }
   if (error != KafkaError::kNone) return std::unexpected(FromKafka(error, coordinator.Describe()));

@@ -207,7 +207,7 @@ Status Remove(client::Cluster& cluster, const Pattern& pattern, const Acls& acls
                           pattern.Text()));
     std::string answer;
     if (!InputLines(std::cin, [](std::string_view) {}).Next(answer).value_or(false))
-      return BadInput("nobody answers; --force removes without asking");
+      return BadInput("no confirmation was received; use --force to remove without a prompt");
     if (JavaLowerCase(JavaTrim(answer)) != "y") return {};
   }
   return client::DeleteAcls(cluster, FiltersOf(pattern, acls));

@@ -144,7 +144,7 @@ ToolEnd RunGetOffsets(const Arguments& arguments) {
       const auto found = known.offsets.find(partition);
       if (found == known.offsets.end()) {
         FailTool(fmt::format("Skip getting offsets for topic-partition {} due to error: {}", name,
-                             known.error ? known.error->text : "it is not told"));
+                             known.error ? known.error->text : "not reported by the broker"));
       } else if (found->second >= 0) {
         lines[name] = fmt::format("{}:{}:{}", topic, partition, found->second);
       }
@@ -161,15 +161,15 @@ Tool GetOffsetsTool() {
           .about = "An interactive shell for getting topic-partition offsets.",
           .options = WithServerOptions(
               {{.name = "--topic", .value = "topic", .help = "A name or a regular expression"},
-               {.name = "--partitions", .value = "ids", .help = "Only these, with commas between"},
+               {.name = "--partitions", .value = "ids", .help = "Comma-separated list to include"},
                {.name = "--topic-partitions",
                 .value = "topic1:1,topic2:0-3,topic3,topic4:5-,topic5:-3",
-                .help = "Topics with ranges of partitions; the end of a range is left out"},
+                .help = "Topics with partition ranges; the end of a range is exclusive"},
                {.name = "--time",
                 .value = "time",
                 .help = "Milliseconds since 1970, or -1 latest, -2 earliest, -3 max-timestamp, -4 "
                         "earliest-local, -5 latest-tiered"},
-               {.name = "--exclude-internal-topics", .help = "Without internal topics"}}),
+               {.name = "--exclude-internal-topics", .help = "Exclude internal topics"}}),
           .run = &RunGetOffsets};
 }
 

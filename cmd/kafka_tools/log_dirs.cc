@@ -124,11 +124,11 @@ Tool LogDirsTool() {
       .name = "kafka-log-dirs",
       .about = "This tool helps to query log directory usage on the specified brokers.",
       .options = WithServerOptions(
-          {{.name = "--describe", .help = "Show them; required"},
-           {.name = "--topic-list", .value = "topics", .help = "Only these, with commas between"},
+          {{.name = "--describe", .help = "Describe the log directories; required"},
+           {.name = "--topic-list", .value = "topics", .help = "Comma-separated list to include"},
            {.name = "--broker-list",
             .value = "ids",
-            .help = "Only these brokers, with commas between"}}),
+            .help = "Comma-separated list of brokers to include"}}),
       .run = &RunLogDirs};
 }
 

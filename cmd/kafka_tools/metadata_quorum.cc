@@ -27,7 +27,8 @@ Result<Answer> Ask(client::Cluster& cluster) {
   if (!answer) return answer;
   KRONIKA_TRY(client::CheckPart(*answer, "the metadata quorum"));
   if (answer->topics.empty() || answer->topics.front().partitions.empty())
-    return Fail(ErrorCode::kCorruption, "no answer about it", "the metadata quorum");
+    return Fail(ErrorCode::kCorruption, "missing from the broker's response",
+                "the metadata quorum");
   KRONIKA_TRY(client::CheckPart(answer->topics.front().partitions.front(), "the metadata quorum"));
   return answer;
 }
@@ -116,7 +117,7 @@ Status Describe(const Arguments& arguments) {
   const auto leader =
       std::ranges::find(quorum.current_voters, quorum.leader_id, &QuorumReplica::replica_id);
   if (leader == quorum.current_voters.end())
-    return Fail(ErrorCode::kUnavailable, "none of the voters leads", "the metadata quorum");
+    return Fail(ErrorCode::kUnavailable, "no voter is the leader", "the metadata quorum");
   if (status) {
     PrintStatus(info.cluster_id, answer, *leader);
   } else {
@@ -138,23 +139,23 @@ ToolEnd RunQuorum(const Arguments& arguments) {
 }  // namespace
 
 Tool MetadataQuorumTool() {
-  return {
-      .name = "kafka-metadata-quorum",
-      .about = "This tool describes kraft metadata quorum status.",
-      .options = WithServerOptions({
-          {.name = "--status", .help = "Behind the word describe: a summary"},
-          {.name = "--replication", .help = "Behind the word describe: a line for each broker"},
-          {.name = "--human-readable", .help = "With --replication: ages in the place of times"},
-      }),
-      .run = &RunQuorum,
-      .refused = {
-          kBootstrapController,
-          {.name = "--controller-id", .help = kVotersAreChosen},
-          {.name = "--controller-directory-id", .help = kVotersAreChosen},
-          {.name = "--dry-run", .help = kVotersAreChosen},
-          {.name = "--i", .help = kVotersAreChosen},  // -i and -d, short for the first two
-          {.name = "--d", .help = kVotersAreChosen},
-      }};
+  return {.name = "kafka-metadata-quorum",
+          .about = "This tool describes kraft metadata quorum status.",
+          .options = WithServerOptions({
+              {.name = "--status", .help = "With describe: show a summary of the quorum"},
+              {.name = "--replication", .help = "With describe: show each broker's replication"},
+              {.name = "--human-readable",
+               .help = "With --replication: show ages instead of timestamps"},
+          }),
+          .run = &RunQuorum,
+          .refused = {
+              kBootstrapController,
+              {.name = "--controller-id", .help = kVotersAreChosen},
+              {.name = "--controller-directory-id", .help = kVotersAreChosen},
+              {.name = "--dry-run", .help = kVotersAreChosen},
+              {.name = "--i", .help = kVotersAreChosen},  // -i and -d, short for the first two
+              {.name = "--d", .help = kVotersAreChosen},
+          }};
 }
 
 }  // namespace kronika::cmd

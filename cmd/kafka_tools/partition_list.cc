@@ -158,7 +158,7 @@ Result<std::vector<ListedPartition>> ReadPartitionList(const std::string& path, 
     if (!whole)
       return WrongEntry(
           path, out.size(), each,
-          "lacks a topic, a partition or an offset; numbers are whole, without quotes");
+          "lacks a topic, a partition or an offset; numbers must be integers, without quotes");
     if (with_offsets && !IsInt64(each["offset"]))
       return WrongEntry(path, out.size(), each,
                         "needs an offset that is a number below 2^63, without quotes");
@@ -181,9 +181,9 @@ Result<std::vector<PlannedReplicas>> ReadReplicaPlan(const std::string& path) {
   for (const auto& each : listed) {
     if (!Has(each, "topic", IsText) || !Has(each, "partition", IsInt32) ||
         !HasList(each, "replicas", IsInt32))
-      return WrongEntry(
-          path, out.size(), each,
-          "lacks a topic, a partition or a list of replicas; numbers are whole, without quotes");
+      return WrongEntry(path, out.size(), each,
+                        "lacks a topic, a partition or a list of replicas; numbers must be "
+                        "integers, without quotes");
     auto& added = out.emplace_back();
     each["topic"].get_to(added.topic);
     each["partition"].get_to(added.partition);

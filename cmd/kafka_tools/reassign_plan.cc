@@ -50,7 +50,7 @@ Result<std::vector<metadata::PlacementBroker>> ChosenBrokers(const client::Clust
   for (const std::int32_t id : *ids) {
     const auto known = cluster.brokers().find(id);
     if (known == cluster.brokers().end()) {
-      PrintToolWarning(fmt::format("broker {} is left out: the cluster does not list it", id));
+      PrintToolWarning(fmt::format("broker {} is skipped: the cluster does not list it", id));
       continue;
     }
     out.push_back({.id = BrokerId{id},
@@ -197,7 +197,7 @@ Result<MovesUnderWay> ListReassignments(client::Cluster& cluster) {
   kafka::ListPartitionReassignmentsRequest request;
   request.timeout_ms = client::PatienceOfBroker(cluster);
   KRONIKA_ASSIGN(auto answer, cluster.CallAny(request));
-  KRONIKA_TRY(client::CheckPart(answer, "the moves"));
+  KRONIKA_TRY(client::CheckPart(answer, "partition reassignments"));
   MovesUnderWay out;
   for (const auto& topic : answer.topics) {
     for (const auto& each : topic.partitions)

@@ -60,7 +60,9 @@ Status TakeProperties(config::Properties& properties, client::ClientOptions& opt
   for (const auto& [name, value] : properties) {
     if (name != "request.timeout.ms") continue;
     const int ms = ParseWhole<int>(JavaTrim(value)).value_or(0);
-    if (ms < 1) return Fail(ErrorCode::kInvalidArgument, "'" + value + "' is no time", name);
+    if (ms < 1)
+      return Fail(ErrorCode::kInvalidArgument,
+                  "'" + value + "' is not a positive number of milliseconds", name);
     options.request_timeout = client::Milliseconds(ms);
   }
   return {};
@@ -106,10 +108,12 @@ int RunTool(const Tool& tool, const std::vector<std::string_view>& words) {
 
 std::vector<Option> WithServerOptions(std::vector<Option> more) {
   std::vector<Option> out = {
-      {.name = "--bootstrap-server", .value = "host:port,...", .help = "Where to ask; required"},
+      {.name = "--bootstrap-server",
+       .value = "host:port,...",
+       .help = "Brokers to connect to; required"},
       {.name = "--command-config",
        .value = "file",
-       .help = "Properties of the client: TLS, login and request.timeout.ms"}};
+       .help = "Client properties: TLS, authentication and request.timeout.ms"}};
   out.insert(out.end(), more.begin(), more.end());
   return out;
 }

@@ -27,25 +27,25 @@ CommandList AllCommands() {
 
 std::string HelpOfNoun(std::string_view noun) {
   static constexpr std::pair<std::string_view, std::string_view> kNouns[] = {
-      {"cert", "Make and renew certificates of brokers and clients"},
-      {"config", "Show and change configs of a running cluster; check node files"},
-      {"topic", "Make, show, change and delete topics; write and read records"},
+      {"cert", "Create and renew TLS certificates for brokers and clients"},
+      {"config", "Show and change configs of a running cluster; check node configuration files"},
+      {"topic", "Create, describe, alter and delete topics; produce and consume records"},
       {"group",
-       "Show consumer and share groups and their lag; move their offsets; configure and delete "
+       "Show consumer and share groups and their lag; reset their offsets; configure and delete "
        "them"},
-      {"txn", "Show transactions; abort one that holds up consumers"},
-      {"cluster", "Show the brokers; say whether all is well; upgrade; move leaders; recover"},
-      {"partition", "Move partitions to other brokers"},
+      {"txn", "List, describe and abort transactions"},
+      {"cluster", "Show cluster status and health; upgrade, balance and recover the cluster"},
+      {"partition", "Reassign partitions to other brokers"},
       {"broker", "Add, replace, drain and decommission brokers"},
-      {"storage", "Check the bucket of tiered storage; show and settle who owns it"},
-      {"user", "Make, list and delete users; change their passwords"},
-      {"acl", "Say who may do what on topics, groups and the cluster"},
-      {"rights", "Switch the ACLs off, to reporting or to enforcing"},
-      {"quota", "Limit what users, client ids and addresses may use of each broker"},
-      {"verify", "Write to a cluster, then prove from every replica that nothing was lost"},
-      {"bench", "Measure how fast a cluster takes and gives records"},
-      {"profile", "Keep the addresses of clusters under names"},
-      {"dump", "Print and check what lies in a data directory, without a broker"}};
+      {"storage", "Check the tiered storage bucket; show and claim its ownership"},
+      {"user", "Create, list and delete users; change their passwords"},
+      {"acl", "Manage ACLs for topics, groups and the cluster"},
+      {"rights", "Show or set the authorization mode: off, report or enforce"},
+      {"quota", "Manage per-broker quotas for users, client ids and IP addresses"},
+      {"verify", "Produce test records, then verify on every replica that none was lost"},
+      {"bench", "Measure the throughput and latency of a cluster"},
+      {"profile", "Manage named connection profiles"},
+      {"dump", "Inspect and verify the files in a data directory, without a broker"}};
   for (const auto& [name, help] : kNouns) {
     if (name == noun) return std::string(help);
   }

@@ -114,7 +114,7 @@ void OfferArguments(const Command& command, std::span<const std::string_view> gi
   for (const auto& option : command.options) {
     if (option.name.starts_with('-')) offers.Add(option.name, option.help);
   }
-  offers.Add("--help", "Tell what the command takes");
+  offers.Add("--help", "Show help for the command");
 }
 
 int PrintScript(const Arguments& arguments) {
@@ -124,7 +124,8 @@ int PrintScript(const Arguments& arguments) {
     std::fwrite(script.data(), 1, script.size(), stdout);
     return kExitOk;
   }
-  std::fprintf(stderr, "kronika: '%s' is none of bash, zsh and fish\n", wanted.c_str());
+  std::fprintf(stderr, "kronika: unsupported shell '%s'; expected bash, zsh or fish\n",
+               wanted.c_str());
   return kExitUsage;
 }
 
@@ -150,7 +151,7 @@ int PrintCompletions(const CommandList& commands, std::vector<std::string_view> 
 
 CommandList CompletionCommands() {
   return {{.noun = "completion",
-           .help = "Print the script with which a shell completes these commands",
+           .help = "Print a shell completion script",
            .options = {{.name = "SHELL",
                         .value = "bash|zsh|fish",
                         .help = "bash, zsh or fish",

@@ -22,7 +22,8 @@ int Make(const Arguments& arguments) {
     const fs::path link = folder / (name + ".sh");
     const bool is_link = fs::is_symlink(link, error);
     if (fs::exists(link, error) && !is_link)
-      return OperationError({ErrorCode::kAlreadyExists, "it is there, and is no link", link});
+      return OperationError(
+          {ErrorCode::kAlreadyExists, "the file exists and is not a symbolic link", link});
     if (is_link) fs::remove(link, error);
     fs::create_symlink(program, link, error);
     if (error) return OperationError({ErrorCode::kIo, error.message(), link});
@@ -35,8 +36,8 @@ int Make(const Arguments& arguments) {
 
 CommandList LinkCommands() {
   return {{.noun = "links",
-           .help = "Make links to this program with the names of Kafka's tools, as which it takes "
-                   "their flags",
+           .help = "Create symbolic links named after Kafka's tools, such as kafka-topics.sh, that "
+                   "accept the same flags",
            .options = {{.name = "FOLDER", .value = "FOLDER", .help = "Where", .required = true}},
            .run = &Make}};
 }

@@ -58,11 +58,12 @@ Status RequireValues(const Parsed& parsed, std::span<char*> words) {
   for (const auto& [name, values] : parsed.values) {
     const auto taken = std::ranges::find_if(values, is_option);
     if (!name.starts_with('-') || taken == values.end()) continue;
-    return Fail(ErrorCode::kInvalidArgument,
-                fmt::format("it needs a value, and the option {0} follows; if that is the value, "
-                            "write {1}={0}",
-                            *taken, name),
-                std::string(name));
+    return Fail(
+        ErrorCode::kInvalidArgument,
+        fmt::format(
+            "a value is required, but the option {0} follows; if that is the value, write {1}={0}",
+            *taken, name),
+        std::string(name));
   }
   return {};
 }
@@ -102,11 +103,11 @@ int MissingSubcommand(const CLI::App& app, const CLI::App& at) {
 // CLI11 takes the value of an unknown option for an argument, and complains of that first.
 std::string CauseOf(const CLI::App& app, const CLI::ParseError& error) {
   if (const auto early = app.remaining(); !early.empty() && early.front().starts_with('-'))
-    return "'" + early.front() + "' stands before the command, and options belong behind it";
+    return "'" + early.front() + "' appears before the command; options must follow it";
   for (const auto& word : app.remaining(true)) {
     if (word == "--") break;
     if (word.size() > 1 && word.starts_with('-'))
-      return "there is no option '" + word.substr(0, word.find('=')) + "'";
+      return "unknown option '" + word.substr(0, word.find('=')) + "'";
   }
   return error.what();
 }
@@ -121,7 +122,7 @@ int WrongUsage(const CLI::App& app, const CLI::ParseError& error) {
   std::string path = at->get_name();
   for (const CLI::App* up = at->get_parent(); up != nullptr; up = up->get_parent())
     path = up->get_name() + " " + path;
-  std::fprintf(stderr, "kronika: '%s': %s; '%s --help' tells what it takes\n", path.c_str(),
+  std::fprintf(stderr, "kronika: '%s': %s; run '%s --help' for usage\n", path.c_str(),
                CauseOf(app, error).c_str(), path.c_str());
   return kExitUsage;
 }
@@ -130,7 +131,7 @@ int Run(int count, char** words) {
   const CommandList commands = AllCommands();
   if (count > 2 && words[1] == kCompleteWord)
     return PrintCompletions(commands, {words + 2, words + count});
-  CLI::App app("Kronika: a replicated log broker that speaks Kafka's protocol", "kronika");
+  CLI::App app("Kronika: a Kafka-compatible replicated log broker", "kronika");
   app.set_version_flag("--version", DescribeBuild());
   app.require_subcommand(1);
   std::map<std::string_view, CLI::App*> nouns;
@@ -183,13 +184,13 @@ int RunByName(int count, char** words) {
   if (const char* word = FindPastedDash(count, words)) {
     std::fprintf(stderr,
                  "kronika: '%s' begins with a typographic dash; type hyphens for an option. Write "
-                 "such a value as --option=VALUE, and such a name behind --\n",
+                 "such a value as --option=VALUE, and such a name after --\n",
                  word);
     return tool != nullptr ? kExitError : kExitUsage;
   }
   if (tool != nullptr) return RunTool(*tool, {words + 1, words + count});
   if (program.substr(program.rfind('/') + 1).starts_with("kafka-")) {
-    std::fprintf(stderr, "kronika: there is no tool of this name; there are");
+    std::fprintf(stderr, "kronika: unknown tool name; the available tools are");
     for (const auto& name : ToolNames()) std::fprintf(stderr, " %s.sh", name.c_str());
     std::fprintf(stderr, "\n");
     return kExitUsage;
@@ -205,6 +206,6 @@ int main(int count, char** words) {
   const bool to_a_file = ::lseek(STDOUT_FILENO, 0, SEEK_CUR) >= 0;
   const int code = kronika::cmd::RunByName(count, words);
   if (!to_a_file || (std::fflush(stdout) == 0 && std::ferror(stdout) == 0)) return code;
-  std::fputs("kronika: the output could not be written whole; is its disk full?\n", stderr);
+  std::fputs("kronika: could not write all of the output; check for a full disk\n", stderr);
   return kronika::cmd::kExitError;
 }

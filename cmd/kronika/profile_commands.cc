@@ -18,7 +18,8 @@ int Failed(const Error& error) {
 int ProfileSet(const Arguments& arguments) {
   if (!arguments.Has("--brokers") && !arguments.Has("--admin") &&
       !arguments.Has("--command-config"))
-    return UsageError({ErrorCode::kInvalidArgument, "give --brokers, --admin or --command-config"});
+    return UsageError(
+        {ErrorCode::kInvalidArgument, "specify --brokers, --admin or --command-config"});
   const std::string& name = arguments.Text("PROFILE");
   const auto before = ReadProfile(name);
   if (!before && before.error().code != ErrorCode::kNotFound) return Failed(before.error());
@@ -34,15 +35,15 @@ int ProfileSet(const Arguments& arguments) {
   }
   if (const Status written = WriteProfile(name, profile); !written) return Failed(written.error());
   PrintLine("profile " + name +
-            (before ? " is changed"
-                    : " is made; `kronika profile use " + name + "` makes it the default"));
+            (before ? " was updated"
+                    : " was created; `kronika profile use " + name + "` makes it the default"));
   return kExitOk;
 }
 
 int Use(const Arguments& arguments) {
   const bool none = arguments.Has("--none");
   if (none == arguments.Has("PROFILE"))
-    return UsageError({ErrorCode::kInvalidArgument, "give either a profile's name or --none"});
+    return UsageError({ErrorCode::kInvalidArgument, "specify either a profile's name or --none"});
   const std::string& name = arguments.Text("PROFILE");
   if (!none) {
     if (const auto profile = ReadProfile(name); !profile) return Failed(profile.error());
@@ -52,7 +53,7 @@ int Use(const Arguments& arguments) {
   for (const char* variable : {"KRONIKA_BROKERS", "KRONIKA_ADMIN", "KRONIKA_COMMAND_CONFIG"}) {
     const char* value = std::getenv(variable);
     if (none || value == nullptr || *value == '\0') continue;
-    std::fprintf(stderr, "kronika: note: %s is set and goes before the profile in use\n", variable);
+    std::fprintf(stderr, "kronika: note: %s is set and overrides the current profile\n", variable);
   }
   return kExitOk;
 }
@@ -93,38 +94,37 @@ constexpr Option kName{.name = "PROFILE", .help = "The profile's name", .require
 }  // namespace
 
 CommandList ProfileCommands() {
-  return {
-      {.noun = "profile",
-       .verb = "set",
-       .help = "Make a profile, or change it",
-       .options = {kName,
-                   {.name = "--brokers",
-                    .short_name = "-b",
-                    .value = "HOST:PORT,...",
-                    .help = "Where to ask for the cluster"},
-                   {.name = "--admin",
-                    .value = "HOST:PORT",
-                    .help = "The admin port of one of its brokers"},
-                   {.name = kCommandConfigOption.name,
-                    .value = "FILE",
-                    .help = "Its client.properties, of which only the path is kept; '' for none"}},
-       .run = &ProfileSet},
-      {.noun = "profile",
-       .verb = "use",
-       .help = "Choose the profile of commands that name no cluster",
-       .options = {{.name = kName.name, .help = kName.help},
-                   {.name = "--none", .help = "Use no profile"}},
-       .run = &Use},
-      {.noun = "profile",
-       .verb = "list",
-       .help = "List the profiles",
-       .options = {kFormatOption},
-       .run = &ProfileList},
-      {.noun = "profile",
-       .verb = "delete",
-       .help = "Delete a profile",
-       .options = {kName},
-       .run = &ProfileDelete}};
+  return {{.noun = "profile",
+           .verb = "set",
+           .help = "Create or update a connection profile",
+           .options = {kName,
+                       {.name = "--brokers",
+                        .short_name = "-b",
+                        .value = "HOST:PORT,...",
+                        .help = "Bootstrap servers of the cluster"},
+                       {.name = "--admin",
+                        .value = "HOST:PORT",
+                        .help = "Admin address of one of the cluster's brokers"},
+                       {.name = kCommandConfigOption.name,
+                        .value = "FILE",
+                        .help = "Client properties file; only its path is stored. '' removes it"}},
+           .run = &ProfileSet},
+          {.noun = "profile",
+           .verb = "use",
+           .help = "Set the default profile, used by commands that do not specify a cluster",
+           .options = {{.name = kName.name, .help = kName.help},
+                       {.name = "--none", .help = "Use no profile"}},
+           .run = &Use},
+          {.noun = "profile",
+           .verb = "list",
+           .help = "List the profiles",
+           .options = {kFormatOption},
+           .run = &ProfileList},
+          {.noun = "profile",
+           .verb = "delete",
+           .help = "Delete a profile",
+           .options = {kName},
+           .run = &ProfileDelete}};
 }
 
 }  // namespace kronika::cmd

@@ -103,7 +103,8 @@ void Checker::Add(const ReplicaRecord& record) {
   ++records_read_;
   auto& digests = copies_[partition_].back().digests;
   if (!digests.empty() && record.offset <= digests.back().first) {
-    return Report(At(FindingKind::kUnexpected, record.offset, "the replica's offsets go back"));
+    return Report(
+        At(FindingKind::kUnexpected, record.offset, "the replica's offsets go backwards"));
   }
   digests.emplace_back(record.offset, record.digest);
   if (!record.control) CheckValue(record);
@@ -139,7 +140,7 @@ void Checker::CheckPlace(const ReplicaRecord& record, std::int64_t sequence, Str
   std::int64_t& found_at = stream.found_at[index];
   if (found_at >= 0) {
     return Report(At(FindingKind::kDuplicated, record.offset,
-                     fmt::format("the record of offset {} again", found_at)));
+                     fmt::format("duplicate of the record at offset {}", found_at)));
   }
   found_at = record.offset;
   const std::int64_t told = stream.acknowledged_at[index];
@@ -149,7 +150,7 @@ void Checker::CheckPlace(const ReplicaRecord& record, std::int64_t sequence, Str
   if (!stream.idempotent && told == kNotAcknowledged) return;
   if (sequence < stream.highest) {
     Report(At(FindingKind::kReordered, record.offset,
-              fmt::format("sequence {} behind {} of the same producer", sequence, stream.highest)));
+              fmt::format("sequence {} after {} of the same producer", sequence, stream.highest)));
   }
   stream.highest = std::max(stream.highest, sequence);
 }
@@ -224,8 +225,8 @@ void Checker::Compare(std::int32_t partition, const std::vector<Copy>& copies) {
                 .broker = broker,
                 .partition = partition,
                 .offset = *offset,
-                .text = fmt::format("{} than on broker {}",
-                                    has.first ? "another record" : "no record, other",
+                .text = fmt::format("{} compared with broker {}",
+                                    has.first ? "different record" : "missing record",
                                     groups[most].front())});
       }
     }

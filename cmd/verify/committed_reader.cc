@@ -44,7 +44,7 @@ class FinalScan {
       if (place.role != role) continue;
       const auto* partition = topic.Find(place.partition);
       if (partition == nullptr || !ends.contains(place.partition))
-        return Fail(ErrorCode::kNotFound, "it has fewer partitions than the history",
+        return Fail(ErrorCode::kNotFound, "the topic has fewer partitions than the history",
                     "topic " + name);
       for (const auto broker : partition->replicas) {
         if (options_.leaders_only && broker != partition->leader) continue;
@@ -181,7 +181,8 @@ Result<client::Fetched> ReadCommitted(client::Cluster& cluster, const client::To
     return std::unexpected(answer.error());
   }
   const std::string where = topic.name + "-" + std::to_string(reading.place.partition);
-  if (answer->empty()) return Fail(ErrorCode::kUnavailable, "no answer about it", where);
+  if (answer->empty())
+    return Fail(ErrorCode::kUnavailable, "missing from the broker's response", where);
   client::Fetched& fetched = answer->front();
   if (fetched.error != kafka::KafkaError::kNone)
     return std::unexpected(client::FromKafka(fetched.error, where));

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <set>
 
+#include "base/plural.h"
+
 namespace kronika::verify {
 namespace {
 
@@ -73,15 +75,15 @@ class QueueChecker {
       return wrong(FindingKind::kDamaged, "has a wrong checksum");
     const auto found = history_.transactions.find(seen.transaction);
     if (found == history_.transactions.end())
-      return wrong(FindingKind::kUnexpected, "is not of this run");
+      return wrong(FindingKind::kUnexpected, "was not written by this run");
     const QueueTransaction& transaction = found->second;
     if (transaction.outcome == Outcome::kAborted)
-      return wrong(FindingKind::kAborted, "is of an aborted transaction");
+      return wrong(FindingKind::kAborted, "belongs to an aborted transaction");
     if (transaction.commit_line >= line)
-      return wrong(FindingKind::kUncommitted, "came before its commit was asked for");
+      return wrong(FindingKind::kUncommitted, "was delivered before its commit was requested");
     shown_.insert(seen.transaction);
     if (seen.index < 0 || seen.index >= std::ssize(transaction.records))
-      return wrong(FindingKind::kUnexpected, "is not of its transaction");
+      return wrong(FindingKind::kUnexpected, "does not belong to its transaction");
     const Queued& queued = transaction.records[static_cast<std::size_t>(seen.index)];
     if (queued.place != place || queued.offset != seen.offset)
       return wrong(FindingKind::kMoved, fmt::format("was acknowledged at {}", queued.offset));
@@ -105,8 +107,8 @@ class QueueChecker {
         continue;
       }
       return Add(FindingKind::kDuplicated, place, offset,
-                 fmt::format("{} came although line {} confirmed the record's end", what,
-                             asked.answer_line));
+                 fmt::format("{} occurred although line {} confirmed that the record was completed",
+                             what, asked.answer_line));
     }
   }
 
@@ -122,8 +124,8 @@ class QueueChecker {
         std::ranges::any_of(record.acknowledgements, may_have_rejected))
       return;
     Add(FindingKind::kUnexpected, place, letter.seen.offset,
-        fmt::format("it is a dead letter after {} deliveries, and nobody rejected it",
-                    letter.deliveries));
+        fmt::format("the record became a dead letter after {}, although no consumer rejected it",
+                    Plural(letter.deliveries, "delivery", "deliveries")));
   }
 
   void Account(const Queued& queued) {
@@ -145,9 +147,9 @@ class QueueChecker {
       ++counts_.expired;
     } else {
       Add(FindingKind::kLost, queued.place, queued.offset,
-          fmt::format("the group has passed it after {} deliveries, but it is neither accepted nor "
-                      "a dead letter",
-                      record.deliveries.size()));
+          fmt::format("the group moved past the record after {}, but it is neither accepted nor a "
+                      "dead letter",
+                      Plural(record.deliveries.size(), "delivery", "deliveries")));
     }
   }
 

@@ -170,7 +170,7 @@ Status PrepareQueue(client::Cluster& cluster, const QueueRun& run) {
     Status made = client::CreateTopic(cluster, topic);
     if (made || made.error().code != ErrorCode::kAlreadyExists) return made;
     made.error().text =
-        "a run needs new topics; delete those of the last one, or give another --name";
+        "a run needs new topics; delete those of the last one, or specify another --name";
     return made;
   };
   // In this order, a broker that knows a topic of the queue has the group's configs.

@@ -32,7 +32,8 @@ Result<Findings> FindUndrained(client::Cluster& cluster, const QueueRun& run,
       out.Add({.kind = FindingKind::kHanging,
                .partition = partition,
                .offset = start,
-               .text = fmt::format("the group does not get on, and the partition ends at {}", end),
+               .text = fmt::format("the group is making no progress, and the partition ends at {}",
+                                   end),
                .topic = topic});
     }
   }

@@ -103,7 +103,7 @@ class ReplicaScan {
     if (connected) cluster_.Drop(replica_.broker);
     if (error.code == ErrorCode::kDenied) allowed_ = std::unexpected(error);
     silent_ = true;
-    last_error_ = "broker " + std::to_string(replica_.broker) + " does not answer: " + error.text;
+    last_error_ = "broker " + std::to_string(replica_.broker) + " does not respond: " + error.text;
   }
 
   void Take(const client::Fetched& fetched) {
@@ -192,7 +192,7 @@ Status ScanReplicas(client::Cluster& cluster, const History& history, const Scan
       checker.Report({.kind = FindingKind::kUnreadable,
                       .broker = partition.leader,
                       .partition = partition.index,
-                      .text = "no leader tells its end: " + known.error->Describe()});
+                      .text = "no leader reports the end offset: " + known.error->Describe()});
     }
     for (const auto broker : partition.replicas) {
       if (options.leaders_only && broker != partition.leader) continue;

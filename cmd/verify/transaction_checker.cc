@@ -32,7 +32,8 @@ class TransactionChecker {
     std::set<std::pair<std::int64_t, std::int64_t>> shown;  // offset and transaction
     for (const auto& record : reading.records) {
       if (!shown.empty() && record.offset <= shown.rbegin()->first)
-        Report(FindingKind::kReordered, reading, record.offset, "the replica's offsets go back");
+        Report(FindingKind::kReordered, reading, record.offset,
+               "the replica's offsets go backwards");
       shown.emplace(record.offset, record.transaction);
       CheckRecord(reading, record);
     }
@@ -55,7 +56,7 @@ class TransactionChecker {
         Report(FindingKind::kDuplicated, input, from, "two committed transactions transformed it");
       if (from > reached)
         Report(FindingKind::kOffsets, input, reached,
-               fmt::format("the group went on at {} without a committed transaction", from));
+               fmt::format("the group resumed at {} without a committed transaction", from));
       reached = std::max(reached, to);
     }
     if (!offsets.contains(partition) || offsets.at(partition) == reached) return;
@@ -105,7 +106,7 @@ class TransactionChecker {
     if (transaction.outcome == Outcome::kAborted)
       return report(FindingKind::kAborted, "was aborted");
     if (transaction.commit_line > reading.line)
-      return report(FindingKind::kUncommitted, "had not asked for its commit");
+      return report(FindingKind::kUncommitted, "had not requested its commit");
     const auto index = static_cast<std::size_t>(record.index);
     if (index >= transaction.written.size() || transaction.written[index].place != reading.place)
       return report(FindingKind::kUnexpected, "wrote no such record to this partition");

@@ -55,7 +55,7 @@ Result<ValueId> ParseValue(std::string_view value) {
   rest = body.substr(kPrefix.size());
   if (!TakeNumber(rest, id.run, 16) || !TakeNumber(rest, id.producer) ||
       !TakeNumber(rest, id.partition) || !TakeNumber(rest, id.sequence)) {
-    return Fail(ErrorCode::kCorruption, "its checksum is right and its shape is not");
+    return Fail(ErrorCode::kCorruption, "the checksum is valid but the value is malformed");
   }
   return id;
 }

@@ -29,7 +29,7 @@ from process import Process, wait_for
 from schemas import APIS
 
 SECONDS, ROUND_SECONDS, PATIENCE = 600, 5, 60
-AT_LEAST = {"commits": 5000, "aborts": 500, "cut off": 20} if LONG_FORM else {"commits": 40, "aborts": 1}
+AT_LEAST = {"commits": 5000, "aborts": 500, "cut off": 20} if LONG_FORM else {"commits": 40, "abort": 1}
 WATCHED = {"resumed": "kronika_transaction_decisions_resumed_total", "installs": "kronika_installs_received_total",
            "compactions": "kronika_compaction_passes_total"}
 JOURNAL_BYTES = 4 * 16 * 2**20

@@ -25,7 +25,7 @@ KILL_EVERY = 5
 PRODUCERS = 16
 # Records a second; enough that batches are on their way whenever a leader goes.
 RATE = "6000" if LONG_FORM else "40000"
-TOLD = re.compile(r"(\d+) records acknowledged, (\d+) without an answer to rely on, (\d+) producers ended early")
+TOLD = re.compile(r"(\d+) records? acknowledged, (\d+) with unknown outcome, (\d+) producers? ended early")
 
 
 @clients.needs("kcat")

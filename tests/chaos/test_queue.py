@@ -4,8 +4,8 @@ back-off, delivery times and dead letters, while brokers are killed and paused a
 The long form runs 16 workers for ten minutes, with a fault every five seconds. The short form has six workers, a pause, a
 kill during moves, and a restart.
 
-Seen to fail (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...): with share-cursor-ends-records records are lost, with
-share-accept-keeps-lock and share-state-not-kept accepted ones come again, and with share-aborted-delivered aborted ones come.
+Seen to fail (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...): with share-cursor-ends-records records are lost,
+and with share-aborted-delivered aborted ones come.
 """
 
 import collections
@@ -28,7 +28,7 @@ from process import Process, wait_for
 SECONDS, ROUND_SECONDS, PATIENCE = 600, 5, 60
 WORKERS, PARTITIONS, RATE = (16, 6, 600) if LONG_FORM else (6, 3, 300)
 TOPICS = ("verify-queue-input", "verify-queue-expiring", "dlq.verify-queue")
-AT_LEAST = ({"accepted": 20_000, "dead letters": 1000, "taken by retention": 20, "had a delivery time": 4000, "redeliveries": 3000}
+AT_LEAST = ({"accepted": 20_000, "dead letters": 1000, "deleted by retention": 20, "had a delivery time": 4000, "redeliveries": 3000}
             if LONG_FORM else {"accepted": 200, "dead letters": 5, "had a delivery time": 30, "redeliveries": 30})
 
 

@@ -257,7 +257,7 @@ class BrokersDown(BrowserTest):
         self.cluster.kill(2)
         self.open("records", topic=topic)
         self.expect_text("2 records shown")
-        self.assertRegex(self.text(".notice"), "Broker 3 does not answer|have no leader")
+        self.assertRegex(self.text(".notice"), "Broker 3 does not respond|have no leader")
         self.open("partitions", topic=topic, problems=1)
         self.expect_rows([("3", "–")], "Partitions", "Replicas", "End offset")
         self.cluster.kill(1)

@@ -38,7 +38,7 @@ class Routes(ConsoleTest):
         self.assertEqual([200, 200, 200, 403], statuses())
         self.restart(KRONIKA_CONSOLE="off")
         self.assertEqual([403] * 4, statuses())
-        self.assertIn("switched off", self.request("/console/")[1])
+        self.assertIn("is disabled", self.request("/console/")[1])
 
     def test_bad_input_is_named_and_makes_no_topic(self):
         records = {"topic": self.create("input"), "from": "newest"}
@@ -108,7 +108,8 @@ class BuildWithoutThePage(unittest.TestCase):
             if npm:
                 (Path(folder) / "npm").write_text(f"#!/bin/sh\n{npm}\n")
                 (Path(folder) / "npm").chmod(0o755)
-            done = run([shutil.which("cmake"), f"-DKRONIKA_PAGE={option}", f"-DOUTPUT={output}", "-P", ROOT / "cmd/services/console/bundle.cmake"],
+            done = run([shutil.which("cmake"), f"-DKRONIKA_PAGE={option}", f"-DOUTPUT={output}",
+                        "-P", ROOT / "cmd/services/console/bundle.cmake"],
                        check=False, environment={"PATH": folder})
             return output.read_text() if done.returncode == 0 else None
 

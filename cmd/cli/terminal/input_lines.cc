@@ -32,7 +32,7 @@ void InputLines::Recognise() {
     }
     first_.clear();
     if (mark == kUtf8Mark)
-      return notice_("the text begins with a byte order mark, which is no part of it");
+      return notice_("the input begins with a byte order mark, which is removed");
     wide_ = mark == kLittleMark ? "UTF-16LE" : "UTF-16BE";
     return;
   }
@@ -97,10 +97,10 @@ void InputLines::TakeReturns(std::string& line) {
   if (line.contains('\r')) {
     if (std::exchange(told_lone_returns_, true)) return;
     notice_("line " + std::to_string(number_) +
-            " has a carriage return in it, which ends no line here; if it should, pass the input "
-            "through `tr '\\r' '\\n'`");
+            " contains a carriage return, which is not treated as a line ending; to split lines "
+            "there, pass the input through `tr '\\r' '\\n'`");
   } else if (at_end && !std::exchange(told_returns_, true)) {
-    notice_("lines end with a carriage return, which is no part of them");
+    notice_("lines end with a carriage return, which is removed");
   }
 }
 

@@ -66,9 +66,10 @@ Result<Format> ParseFormat(std::string_view text) {
   if (text == "wide") return Format::kWide;
   if (text == "json") return Format::kJson;
   if (text == "yaml") return Format::kYaml;
-  return Fail(ErrorCode::kInvalidArgument,
-              "'" + std::string(text) + "' is no format; there are table, wide, json and yaml",
-              "--format");
+  return Fail(
+      ErrorCode::kInvalidArgument,
+      "'" + std::string(text) + "' is not an output format; expected table, wide, json or yaml",
+      "--format");
 }
 
 std::string Table::ToText(Format format) const {

@@ -42,7 +42,7 @@ Result<Secret> ReadPassword(const std::string& path) {
 Result<Secret> AskPassword() {
   if (isatty(STDIN_FILENO) != 1)
     return Fail(ErrorCode::kInvalidArgument,
-                "there is no terminal to ask at; `--password-file -` reads a pipe");
+                "cannot prompt without a terminal; use `--password-file -` to read from a pipe");
   const auto ask = [](const char* prompt) -> Result<Secret> {
     char typed[kPasswordBytesMax + 2] = "";
     if (UI_UTIL_read_pw_string(typed, sizeof typed - 1, prompt, /*verify=*/0) == 0)

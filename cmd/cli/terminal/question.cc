@@ -17,7 +17,7 @@ bool WarnAndAsk(std::string_view warning, bool confirmed) {
   std::fflush(stdout);
   PrintMessage("warning: " + std::string(warning));
   if (confirmed || isatty(STDIN_FILENO) != 1 || isatty(STDERR_FILENO) != 1) return true;
-  std::fputs("Go on? (y/n) ", stderr);
+  std::fputs("Continue? (y/n) ", stderr);
   std::string answer;
   if (!InputLines(std::cin, [](std::string_view) {}).Next(answer).value_or(false))
     std::fputc('\n', stderr);

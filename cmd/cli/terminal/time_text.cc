@@ -138,7 +138,7 @@ Result<std::int64_t> ParseDateTime(std::string_view text) {
   }
   if (!in.done() || !date.ok() || !time || !zone) {
     return Fail(ErrorCode::kInvalidArgument,
-                "'" + std::string(text) + "' is no time like 2026-11-21T17:05:00Z");
+                "'" + std::string(text) + "' is not a time like 2026-11-21T17:05:00Z");
   }
   const std::chrono::sys_days days{date};
   return days.time_since_epoch().count() * kDay + *time - *zone;
@@ -161,7 +161,7 @@ Result<std::int64_t> ParseDuration(std::string_view text) {
   } while (in.ok() && good && !in.done());
   if (!in.done() || !good) {
     return Fail(ErrorCode::kInvalidArgument,
-                "'" + std::string(text) + "' is no duration like 90s, 2h, 7d or P1DT2H");
+                "'" + std::string(text) + "' is not a duration like 90s, 2h, 7d or P1DT2H");
   }
   return total;
 }

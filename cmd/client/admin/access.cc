@@ -23,7 +23,7 @@ constexpr std::size_t kFiltersPerRequest = 1000;
 Status CheckEach(const auto& parts, std::size_t expected, const std::string& where) {
   KRONIKA_TRY(CheckParts(parts, where));
   if (parts.size() == expected) return {};
-  return Fail(ErrorCode::kCorruption, "the broker's answer is incomplete", where);
+  return Fail(ErrorCode::kCorruption, "the broker's response is incomplete", where);
 }
 
 void SetFilter(auto& to, const metadata::AclFilter& filter) {
@@ -72,7 +72,7 @@ Result<std::map<std::string, Credentials>> DescribeUsers(Cluster& cluster,
     for (const auto& each : user.credential_infos) {
       const ScramMechanism mechanism{each.mechanism};
       if (std::ranges::count(kScramMechanisms, mechanism) == 0 || each.iterations < 1)
-        return Fail(ErrorCode::kUnsupported, "a credential is of an unknown kind",
+        return Fail(ErrorCode::kUnsupported, "a credential uses an unknown SCRAM mechanism",
                     "user " + user.user);
       out[user.user][mechanism] = each.iterations;
     }
@@ -85,7 +85,7 @@ Status ChangeUser(Cluster& cluster, const std::string& user,
   const Security& security = cluster.options().security;
   if (!security.tls) {
     return Fail(ErrorCode::kDenied,
-                "users are changed only over TLS, so nothing was sent; connect to an SSL or "
+                "users can be changed only over TLS, so nothing was sent; connect to an SSL or "
                 "SASL_SSL listener with --command-config");
   }
   KRONIKA_TRY(cluster.DescribeBrokers());
@@ -121,7 +121,7 @@ Result<std::vector<StoredUser>> CopyVerifiers(Cluster& cluster) {
       const ScramMechanism mechanism{each.mechanism};
       if (std::ranges::count(kScramMechanisms, mechanism) == 0 || each.stored_key.empty())
         return Fail(ErrorCode::kUnsupported,
-                    "the broker gives out no verifier; --no-access leaves the users out",
+                    "the broker does not export SCRAM credentials; use --no-access to skip users",
                     "user " + user.user);
       out.push_back({user.user,
                      {.mechanism = mechanism,
@@ -136,7 +136,7 @@ Result<std::vector<StoredUser>> CopyVerifiers(Cluster& cluster) {
 
 Status SetVerifier(Cluster& cluster, const StoredUser& user) {
   if (!cluster.options().security.tls)
-    return Fail(ErrorCode::kDenied, "users are changed only over TLS, so nothing was sent");
+    return Fail(ErrorCode::kDenied, "users can be changed only over TLS, so nothing was sent");
   const ScramVerifier& verifier = user.verifier;
   kafka::AlterUserScramCredentialsRequest request;
   request.upsertions.push_back({.name = user.name,
@@ -214,8 +214,9 @@ Result<std::string> DescribeRightsMode(Cluster& cluster) {
   for (const auto& feature : versions.supported_features) {
     if (feature.name == kafka::kMetadataVersionFeature) return "off";
   }
-  return Fail(ErrorCode::kUnsupported,
-              "this cluster has no rights mode: it is not Kronika, or its program is too old");
+  return Fail(
+      ErrorCode::kUnsupported,
+      "this cluster has no authorization mode: it is not Kronika, or its release is too old");
 }
 
 void AwaitBrokers(Cluster& cluster, const std::function<bool(Cluster& one_broker)>& knows) {

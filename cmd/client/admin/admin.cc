@@ -80,9 +80,10 @@ Status AskLeaders(Cluster& cluster, const TopicInfo& topic, std::int64_t timesta
 // The response has no text of its own, and the name of the code speaks of groups.
 Error WhyNoProducerId(KafkaError error) {
   if (error != KafkaError::kCoordinatorNotAvailable) return FromKafka(error, "producer id");
-  return FromKafka(error, "producer id",
-                   "no controller gives one out: the metadata group has no leader (does a majority "
-                   "of the brokers run?), or the broker that was asked is not connected to it");
+  return FromKafka(
+      error, "producer id",
+      "no controller is available to allocate one: the metadata quorum has no leader (check that a "
+      "majority of the brokers are running), or the contacted broker cannot reach it");
 }
 
 }  // namespace
@@ -186,7 +187,7 @@ Result<std::int64_t> UsableBytes(Cluster& cluster, std::int32_t broker, Moment d
     if (directory.error_code != KafkaError::kNone || directory.usable_bytes < 0) continue;
     out = std::min(out.value_or(directory.usable_bytes), directory.usable_bytes);
   }
-  if (!out) return Fail(ErrorCode::kUnsupported, "the broker does not tell its free space");
+  if (!out) return Fail(ErrorCode::kUnsupported, "the broker does not report its free disk space");
   return *out;
 }
 

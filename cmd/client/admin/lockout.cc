@@ -92,8 +92,9 @@ std::optional<std::string> LockoutWarning(Cluster& cluster, const AclChange& cha
   }
   return fmt::format(
       "this {} you out: afterwards {} can no longer list or change ACLs, unless as a super user. "
-      "The way back is {} by another user with ALTER on the cluster; if there is none, name a "
-      "principal under super_users in the node files and restart the brokers one by one",
+      "Restoring access requires {} by another user with ALTER on the cluster; if there is none, "
+      "specify a principal under super_users in the node configuration files and restart the "
+      "brokers one by one",
       certain ? "locks" : "may lock", fmt::join(callers, ", "),
       change.added.empty() ? "`kronika acl add --cluster`"
                            : "`kronika acl remove --cluster --deny`");

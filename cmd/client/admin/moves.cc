@@ -26,7 +26,7 @@ Result<std::map<PartitionName, std::string>> MovePartitions(Cluster& cluster,
     asked.replicas = move.replicas;
   }
   KRONIKA_ASSIGN(auto answer, cluster.CallAny(request));
-  KRONIKA_TRY(CheckPart(answer, "the moves"));
+  KRONIKA_TRY(CheckPart(answer, "partition reassignments"));
   std::map<PartitionName, std::string> refused;
   for (const auto& topic : answer.responses) {
     for (const auto& each : topic.partitions) {
@@ -43,7 +43,7 @@ Result<std::map<PartitionName, MoveUnderWay>> ListMoves(Cluster& cluster) {
   request.include_balancer = true;
   request.timeout_ms = PatienceOfBroker(cluster);
   KRONIKA_ASSIGN(auto answer, cluster.CallAny(request));
-  KRONIKA_TRY(CheckPart(answer, "the moves"));
+  KRONIKA_TRY(CheckPart(answer, "partition reassignments"));
   std::map<PartitionName, MoveUnderWay> out;
   for (const auto& topic : answer.topics) {
     for (const auto& each : topic.partitions) {

@@ -18,7 +18,7 @@ std::string TextOf(KafkaError error) {
   if (error == KafkaError::kNone) return "";
   // The connection agreed on a version: it is the cluster's metadata that is too old.
   if (error == KafkaError::kUnsupportedVersion)
-    return "upgrade every broker's program, then run `kronika cluster upgrade`";
+    return "upgrade every broker, then run `kronika cluster upgrade`";
   if (error == KafkaError::kTopicAuthorizationFailed) return FromKafka(error, "").text;
   return std::string(kafka::Text(error));
 }
@@ -62,7 +62,7 @@ std::map<std::int32_t, Trimmed> TrimPartitions(Cluster& cluster, const std::stri
                                                std::map<std::int32_t, std::int64_t> before,
                                                Moment deadline) {
   std::map<std::int32_t, Trimmed> out;
-  for (const auto& [partition, offset] : before) out[partition] = {.error = "nobody was asked"};
+  for (const auto& [partition, offset] : before) out[partition] = {.error = "no request was sent"};
   for (;;) {
     const auto info = cluster.DescribeTopic(topic);
     if (info) {

@@ -84,8 +84,8 @@ Error FromKafka(KafkaError error, std::string where, std::string_view detail) {
     code = ErrorCode::kDenied;
     if (text.ends_with('.')) text.pop_back();
     text +=
-        "; the broker's log names the missing right, and `kronika acl add` grants it "
-        "unless an ACL denies it";
+        "; the broker's log names the missing permission, and `kronika acl add` grants it unless "
+        "an ACL denies it";
   }
   if (!kafka::IsKnown(static_cast<std::int16_t>(error))) {
     text += " (code " + std::to_string(static_cast<std::int16_t>(error)) + ")";
@@ -130,11 +130,12 @@ Result<ClusterInfo> Cluster::Describe(const std::optional<std::vector<std::strin
 Result<TopicInfo> Cluster::DescribeTopic(const std::string& topic) {
   KRONIKA_ASSIGN(auto info, Describe(std::vector{topic}));
   const std::string where = "topic " + topic;
-  if (info.topics.empty()) return Fail(ErrorCode::kCorruption, "no answer about it", where);
+  if (info.topics.empty())
+    return Fail(ErrorCode::kCorruption, "missing from the broker's response", where);
   TopicInfo& found = info.topics.front();
   if (found.error == KafkaError::kUnknownTopicOrPartition) {
     return Fail(ErrorCode::kNotFound,
-                "there is no such topic; `kronika topic create " + topic + "` makes it", where);
+                "there is no such topic; `kronika topic create " + topic + "` creates it", where);
   }
   // LEADER_NOT_AVAILABLE comes with the partitions, whose leaders say it again.
   if (found.error != KafkaError::kNone && found.partitions.empty()) {
@@ -148,11 +149,11 @@ Result<TopicInfo> Cluster::AwaitLeaders(const std::string& topic, Moment deadlin
     auto info = DescribeTopic(topic);
     if (info && AllLed(*info)) return info;
     if (IsDenied(info) || (!info && missing.Believed(info.error()))) return info;
-    Error why = info ? Error{ErrorCode::kTimedOut,
-                             "not every partition has a leader; `kronika cluster health` names "
-                             "them",
-                             "topic " + topic}
-                     : std::move(info).error();
+    Error why = info
+                    ? Error{ErrorCode::kTimedOut,
+                            "not every partition has a leader; `kronika cluster health` lists them",
+                            "topic " + topic}
+                    : std::move(info).error();
     if (Left(deadline) == Milliseconds(0)) return std::unexpected(std::move(why));
     PauseAfter(why);
   }
@@ -168,7 +169,8 @@ Result<Connection*> Cluster::To(std::int32_t broker) {
   }
   const auto known = brokers_.find(broker);
   if (known == brokers_.end()) {
-    return Fail(ErrorCode::kUnavailable, "the cluster does not name this broker at present",
+    return Fail(ErrorCode::kUnavailable,
+                "this broker is not in the current cluster metadata; it may be offline",
                 "broker " + std::to_string(broker));
   }
   KRONIKA_ASSIGN(auto made,

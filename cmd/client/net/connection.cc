@@ -50,9 +50,10 @@ Result<std::int16_t> Connection::VersionOf(kafka::ApiKey key, kafka::VersionRang
   const auto first = std::max({api.serve.first, wanted.first, found->second.first});
   const auto last = std::min({api.serve.last, wanted.last, found->second.last});
   if (first > last) {
-    return std::unexpected(At({ErrorCode::kUnsupported,
-                               "this broker offers " + std::string(api.name) + " " +
-                                   Describe(found->second) + ", we speak " + Describe(api.serve)}));
+    return std::unexpected(
+        At({ErrorCode::kUnsupported, "this broker offers " + std::string(api.name) + " " +
+                                         Describe(found->second) + ", but this client supports " +
+                                         Describe(api.serve)}));
   }
   return last;
 }
@@ -93,7 +94,7 @@ Result<Slice> Connection::ReadFrame(kafka::ApiKey api, Moment deadline) {
   }
   const auto size = LoadBe<std::int32_t>(head.data());
   if (size < 4 || size > kResponseBytesMax) {
-    return std::unexpected(At({ErrorCode::kCorruption, "an answer of " + std::to_string(size) +
+    return std::unexpected(At({ErrorCode::kCorruption, "a response of " + std::to_string(size) +
                                                            " bytes: this is not a Kafka broker"}));
   }
   Slice frame = Slice::Allocate(static_cast<std::size_t>(size));
@@ -105,7 +106,7 @@ Result<Slice> Connection::ReadFrame(kafka::ApiKey api, Moment deadline) {
 
 Result<Slice> Connection::ReceiveBody(Moment deadline) {
   if (outstanding_.empty()) {
-    return std::unexpected(At({ErrorCode::kInvalidArgument, "no answer is due"}));
+    return std::unexpected(At({ErrorCode::kInvalidArgument, "no request is awaiting a response"}));
   }
   const Sent sent = outstanding_.front();
   KRONIKA_ASSIGN(auto frame,
@@ -113,7 +114,8 @@ Result<Slice> Connection::ReceiveBody(Moment deadline) {
   auto split = kafka::SplitResponse(std::move(frame), kafka::GetApi(sent.api), sent.version);
   if (!split) return std::unexpected(At(std::move(split).error()));
   if (split->header.correlation_id != sent.correlation_id) {
-    return std::unexpected(At({ErrorCode::kCorruption, "an answer to another request came"}));
+    return std::unexpected(
+        At({ErrorCode::kCorruption, "received a response to a different request"}));
   }
   outstanding_.pop_front();
   last_used_ = Now();

@@ -60,7 +60,7 @@ std::optional<Error> Connection::FindWrongEncryption(Moment deadline) const {
   if (security_.tls) {
     if (!Connection(address_, std::move(*socket), {}).Greet(deadline)) return std::nullopt;
     return Error{ErrorCode::kDenied,
-                 "this listener does not speak TLS; connect to the port of an SSL or SASL_SSL "
+                 "this listener does not use TLS; connect to the port of an SSL or SASL_SSL "
                  "listener, or change security.protocol"};
   }
   // Any certificate answers the question, so the system's authorities need not be loaded.
@@ -69,8 +69,8 @@ std::optional<Error> Connection::FindWrongEncryption(Moment deadline) const {
   const Status started = socket->StartTls(**tls, address_.host, deadline);
   if (!started && started.error().code != ErrorCode::kDenied) return std::nullopt;
   return Error{ErrorCode::kDenied,
-               "this listener speaks TLS; give --command-config a file with security.protocol=SSL "
-               "or SASL_SSL"};
+               "this listener requires TLS; pass a --command-config file with "
+               "security.protocol=SSL or SASL_SSL"};
 }
 
 std::optional<Error> Connection::FindMissingLogin(Moment deadline) const {
@@ -80,10 +80,10 @@ std::optional<Error> Connection::FindMissingLogin(Moment deadline) const {
   const std::string offered = OfferedMechanisms(*probe, deadline);
   if (offered.empty()) return std::nullopt;
   const std::string protocol = security_.tls ? "SASL_SSL" : "SASL_PLAINTEXT";
-  return Error{
-      ErrorCode::kDenied,
-      "this listener demands a login; give --command-config a file with security.protocol=" +
-          protocol + ", sasl.mechanism (" + offered + ") and sasl.jaas.config"};
+  return Error{ErrorCode::kDenied,
+               "this listener requires authentication; pass a --command-config file with "
+               "security.protocol=" +
+                   protocol + ", sasl.mechanism (" + offered + ") and sasl.jaas.config"};
 }
 
 Error Connection::WhyBroken(Error error, kafka::ApiKey api, Moment deadline) const {
@@ -92,7 +92,9 @@ Error Connection::WhyBroken(Error error, kafka::ApiKey api, Moment deadline) con
   if (error.code == ErrorCode::kIo && needs_login && !admitted_ && !security_.login)
     return At(FindMissingLogin(deadline).value_or(error));
   if (error.code == ErrorCode::kIo && !admitted_ && (security_.tls || security_.login))
-    error.text += "; its log says why: a broker that is cut off from the others admits no login";
+    error.text +=
+        "; see the broker's log: a broker that is disconnected from the cluster rejects "
+        "authentication";
   return At(std::move(error));
 }
 

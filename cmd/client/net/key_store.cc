@@ -82,7 +82,7 @@ Result<std::string> OpenPkcs12(const KeyStore& store, PKCS12* bundle) {
   sk_X509_pop_free(others, X509_free);
   std::string out(BIO_ctrl_pending(pem.get()), '\0');
   if (BIO_read(pem.get(), out.data(), static_cast<int>(out.size())) <= 0)
-    return Unusable(store, "the store is empty");
+    return Unusable(store, "the key store or trust store is empty");
   return out;
 }
 

@@ -41,8 +41,8 @@ std::string TakeField(std::string_view& message, char name) {
 }
 
 std::unexpected<Error> NotProved(std::string_view what) {
-  return Fail(ErrorCode::kDenied, fmt::format("the broker's SCRAM {} is wrong, so it may not be "
-                                              "the broker that you mean; check the address",
+  return Fail(ErrorCode::kDenied, fmt::format("the broker's SCRAM {} is invalid, so it may not be "
+                                              "the intended broker; check the address",
                                               what));
 }
 
@@ -62,12 +62,13 @@ class Exchange {
     if (!login_.token_file.empty()) {
       return Fail(
           ErrorCode::kDenied,
-          fmt::format("the token in {} is refused ({}); check its expiry, issuer and audience",
+          fmt::format("the token in {} was rejected ({}); check its expiry, issuer and audience",
                       login_.token_file, why));
     }
-    return Fail(ErrorCode::kDenied, fmt::format("the login of user {} is refused ({}); check user, "
-                                                "password and sasl.mechanism in --command-config",
-                                                login_.user, why));
+    return Fail(ErrorCode::kDenied,
+                fmt::format("authentication failed for user {} ({}); check user, password and "
+                            "sasl.mechanism in --command-config",
+                            login_.user, why));
   }
 
   Answer Say(std::string_view message) {
@@ -135,8 +136,8 @@ Result<Milliseconds> LogIn(Connection& connection, const Login& login, Moment de
   }
   if (!offer || offer->error_code != KafkaError::kNone) {
     return Fail(ErrorCode::kDenied,
-                "this listener takes no login; connect to the port of a SASL listener, or change "
-                "security.protocol");
+                "this listener does not use SASL authentication; connect to the port of a SASL "
+                "listener, or change security.protocol");
   }
   KRONIKA_ASSIGN(const auto last, Exchange(connection, login, deadline).Run());
   return std::min(Milliseconds(last.session_lifetime_ms), kLifetimeMax);

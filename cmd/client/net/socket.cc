@@ -55,7 +55,8 @@ Result<Socket> Socket::Connect(const HostPort& address, Moment deadline) {
   const std::string port = std::to_string(address.port);
   if (const int code = getaddrinfo(address.host.c_str(), port.c_str(), &hints, &found); code != 0) {
     return Fail(ErrorCode::kUnavailable,
-                std::string("the name is not known: ") + gai_strerror(code), address.Describe());
+                std::string("cannot resolve the host name: ") + gai_strerror(code),
+                address.Describe());
   }
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> owner(found, &freeaddrinfo);
   int error = 0;
@@ -72,7 +73,7 @@ Result<Socket> Socket::Connect(const HostPort& address, Moment deadline) {
     return made;
   }
   return Fail(error == ETIMEDOUT ? ErrorCode::kTimedOut : ErrorCode::kUnavailable,
-              std::string("no connection: ") + std::strerror(error), address.Describe());
+              std::string("cannot connect: ") + std::strerror(error), address.Describe());
 }
 
 Socket::Socket() = default;
@@ -97,7 +98,7 @@ Status Socket::Await(short events, Moment deadline) const {
   for (;;) {
     const int ready = poll(&one, 1, TimeoutOf(deadline));
     if (ready > 0) return {};
-    if (ready == 0) return Fail(ErrorCode::kTimedOut, "no answer in time");
+    if (ready == 0) return Fail(ErrorCode::kTimedOut, "timed out waiting for a response");
     if (errno != EINTR) return SystemFailure(ErrorCode::kIo, "poll", errno);
   }
 }
@@ -172,7 +173,7 @@ Status Socket::WritePlain(const Slices& slices, Moment deadline) {
     const ssize_t sent = sendmsg(descriptor_, &message, MSG_NOSIGNAL);
     if (sent < 0) {
       if (errno == EINTR) continue;
-      if (errno != EAGAIN) return SystemFailure(ErrorCode::kIo, "the connection broke", errno);
+      if (errno != EAGAIN) return SystemFailure(ErrorCode::kIo, "the connection was lost", errno);
       KRONIKA_TRY(Await(POLLOUT, deadline));
       continue;
     }
@@ -197,7 +198,7 @@ Status Socket::Read(MutableBytes to, Moment deadline) {
     } else if (errno == EAGAIN) {
       KRONIKA_TRY(Await(POLLIN, deadline));
     } else if (errno != EINTR) {
-      return SystemFailure(ErrorCode::kIo, "the connection broke", errno);
+      return SystemFailure(ErrorCode::kIo, "the connection was lost", errno);
     }
   }
   return {};

@@ -14,27 +14,29 @@ std::string WhyNotTrusted(long result, const std::string& host) {
   switch (result) {
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
-      return "the broker's certificate does not name " + host +
-             "; connect by a name that it has, or give the broker a certificate with this one";
+      return "the broker's certificate is not valid for " + host +
+             "; connect with a host name that is in the certificate, or issue the broker a "
+             "certificate for this name";
     case X509_V_ERR_CERT_HAS_EXPIRED:
     case X509_V_ERR_CERT_NOT_YET_VALID:
       return "the broker's " + cause + "; renew it, or set this machine's clock";
     default:
-      return "the broker's certificate is not from a trusted authority (" + cause +
-             "); name the authority in ssl.truststore.location of --command-config";
+      return "the broker's certificate is not signed by a trusted CA (" + cause +
+             "); specify the CA in ssl.truststore.location of --command-config";
   }
 }
 
 std::string WhyRefused(int alert, bool has_certificate) {
   const std::string cause = " (" + openssl::TakeError() + "); ";
   if (alert == SSL_AD_PROTOCOL_VERSION)
-    return "the broker speaks other versions of TLS" + cause + "check ssl.enabled.protocols";
+    return "the broker and the client have no TLS version in common" + cause +
+           "check ssl.enabled.protocols";
   if (has_certificate) {
-    return "the broker refuses the client certificate" + cause +
-           "it must be valid and come from the broker's tls_client_authority";
+    return "the broker rejected the client certificate" + cause +
+           "it must be valid and signed by the broker's tls_client_authority";
   }
-  return "the broker refuses the TLS handshake" + cause +
-         "if it demands a client certificate, name one in ssl.keystore.location of "
+  return "the broker rejected the TLS handshake" + cause +
+         "if it requires a client certificate (mTLS), specify one in ssl.keystore.location of "
          "--command-config";
 }
 
@@ -47,7 +49,7 @@ Result<std::shared_ptr<const TlsClient>> TlsClient::Make(const TlsSettings& sett
   for (const auto* each : {&trusted, &chain, &key}) KRONIKA_TRY(*each);
   if (chain->empty() && !key->empty())
     return Fail(ErrorCode::kInvalidArgument,
-                key_store.name + ": no certificate is named for this key");
+                key_store.name + ": no certificate is configured for this key");
   if (key->contains("ENCRYPTED") && key_store.password.empty())
     return Fail(ErrorCode::kInvalidArgument,
                 key_store.name + ": the key is encrypted; set ssl.key.password");
@@ -115,7 +117,8 @@ Status TlsChannel::Write(Bytes from) {
   ERR_clear_error();
   std::size_t taken = 0;
   KRONIKA_TRY(Outcome(SSL_write_ex(ssl_.get(), from.data(), from.size(), &taken)));
-  if (taken != from.size()) return Fail(ErrorCode::kIo, "TLS failed: its handshake is unfinished");
+  if (taken != from.size())
+    return Fail(ErrorCode::kIo, "TLS failed: the handshake did not complete");
   return {};
 }
 

@@ -100,9 +100,10 @@ Status ShareConsumer::FetchFromNext(const ShareLimits& limits, const OnShareReco
 void ShareConsumer::Acknowledge(std::int32_t partition, std::int64_t offset, AcknowledgeType type) {
   const auto session = sessions_.find(given_by_.at(partition));
   if (session != sessions_.end()) return session->second.Acknowledge(partition, offset, type);
-  on_acknowledged_({.partition = partition,
-                    .offsets = {offset},
-                    .outcome = Fail(ErrorCode::kNotFound, "it was deleted", "topic " + topic_)});
+  on_acknowledged_(
+      {.partition = partition,
+       .offsets = {offset},
+       .outcome = Fail(ErrorCode::kNotFound, "the topic was deleted", "topic " + topic_)});
 }
 
 void ShareConsumer::Commit() {

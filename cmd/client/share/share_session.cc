@@ -33,7 +33,7 @@ Status CheckAnswerPart(const auto& answer, std::int32_t partition, const auto& c
       if (part.partition_index == partition) return check(part);
     }
   }
-  return Fail(ErrorCode::kCorruption, "a broker's answer leaves a partition out");
+  return Fail(ErrorCode::kCorruption, "a partition is missing from the broker's response");
 }
 
 }  // namespace

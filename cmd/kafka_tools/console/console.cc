@@ -82,7 +82,7 @@ void ToolProperties::Complain(std::string text) {
 Status ToolProperties::Finish() const {
   if (!status_) return status_;
   for (const auto& [name, value] : left_)
-    PrintToolWarning(fmt::format("the property {} has no effect in this program", name));
+    PrintToolWarning(fmt::format("the property {} has no effect in this tool", name));
   return {};
 }
 

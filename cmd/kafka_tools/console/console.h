@@ -45,7 +45,7 @@ class ToolProperties {
   Status status_;
 };
 
-inline constexpr std::string_view kNoJavaClasses = "this program cannot load Java classes";
+inline constexpr std::string_view kNoJavaClasses = "this tool cannot load Java classes";
 
 struct RenamedOption {
   std::string_view old_name;

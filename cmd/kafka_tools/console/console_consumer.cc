@@ -114,7 +114,9 @@ ToolEnd RunConsumer(const Arguments& given) {
 
 Tool ConsoleConsumerTool() {
   std::vector<Option> options = {
-      {.name = "--bootstrap-server", .value = "host:port,...", .help = "Where to ask; required"},
+      {.name = "--bootstrap-server",
+       .value = "host:port,...",
+       .help = "Brokers to connect to; required"},
       {.name = "--topic", .value = "name", .help = "The topic to read"},
       {.name = "--include", .value = "regex", .help = "Read all topics that match"},
       {.name = "--partition", .value = "n", .help = "Read only this partition"},
@@ -122,10 +124,9 @@ Tool ConsoleConsumerTool() {
        .value = "offset",
        .help = "In --partition: a number, earliest or latest"},
       {.name = "--group", .value = "name", .help = "Read as a member of this group, and commit"},
-      {.name = "--from-beginning", .help = "Without a committed offset begin at the start"},
+      {.name = "--from-beginning", .help = "Start at the earliest offset if none is committed"},
       {.name = "--isolation-level", .value = "level", .help = "read_uncommitted or read_committed"},
-      {.name = "--skip-message-on-error",
-       .help = "Go on behind a record that a deserializer refuses"},
+      {.name = "--skip-message-on-error", .help = "Skip records that cannot be deserialized"},
       {.name = "--consumer.config", .value = "file", .help = "The old name of --command-config"},
   };
   return {

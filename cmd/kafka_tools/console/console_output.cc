@@ -12,8 +12,10 @@ std::vector<Option> WithConsoleConsumerOptions(std::vector<Option> own) {
   own.insert(
       own.end(),
       {
-          {.name = "--max-messages", .value = "n", .help = "End after so many records"},
-          {.name = "--timeout-ms", .value = "ms", .help = "End when no record came for this long"},
+          {.name = "--max-messages", .value = "n", .help = "Exit after this many records"},
+          {.name = "--timeout-ms",
+           .value = "ms",
+           .help = "Exit if no record arrives for this long"},
           {.name = "--command-property",
            .value = "key=value",
            .help = "A property of the consumer",
@@ -33,7 +35,7 @@ std::vector<Option> WithConsoleConsumerOptions(std::vector<Option> own) {
           {.name = "--key-deserializer",
            .value = "class",
            .help = "Kafka's for String, ByteArray, UUID, Short, Integer or Long"},
-          {.name = "--value-deserializer", .value = "class", .help = "The same for values"},
+          {.name = "--value-deserializer", .value = "class", .help = "Deserializer for values"},
           {.name = "--enable-systest-events", .help = "Print shutdown_complete at the end"},
           {.name = "--property",
            .value = "key=value",

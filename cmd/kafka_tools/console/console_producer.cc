@@ -13,6 +13,7 @@
 #include <cstring>
 #include <list>
 #include <map>
+#include "base/plural.h"
 #include "cmd/cli/interrupt.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/client/partitioner.h"
@@ -94,7 +95,7 @@ Result<Setup> ReadProducerSetup(const Arguments& arguments) {
   out.start_patience = properties.TakeTime("max.block.ms", 60'000);
   out.metadata_age = properties.TakeTime("metadata.max.age.ms", 300'000);
   properties.Refuse("partitioner.class", kNoJavaClasses);
-  properties.Refuse("transactional.id", "this program begins no transactions");
+  properties.Refuse("transactional.id", "this tool does not support transactions");
   KRONIKA_TRY(properties.Finish());
   return out;
 }
@@ -118,7 +119,7 @@ class Sender {
     ++lines_;
     if (text.size() > setup_.producer.request_bytes_max) {
       PrintToolWarning(
-          fmt::format("line {} is left out: it has more than the {} bytes of max.request.size",
+          fmt::format("line {} is skipped: it has more than the {} bytes of max.request.size",
                       lines_, setup_.producer.request_bytes_max));
       return {};
     }
@@ -221,7 +222,7 @@ class Sender {
     if (interrupt_.Raised())
       give_up_at_ = std::min(give_up_at_, client::Now() + setup_.client.request_timeout);
     if (client::Now() >= give_up_at_)
-      return Fail(ErrorCode::kShutdown, "interrupted while the cluster did not answer");
+      return Fail(ErrorCode::kShutdown, "interrupted while the cluster was not responding");
     return Poll(kIdleWait);
   }
 
@@ -273,7 +274,7 @@ Status SendInput(Sender& sender, Interrupt& interrupt, std::size_t line_bytes_ma
     const ssize_t count = read(STDIN_FILENO, chunk.data(), chunk.size());
     if (count == 0) return line.empty() ? Status{} : sender.Add(line);
     if (count < 0 && (errno == EINTR || errno == EAGAIN)) continue;
-    if (count < 0) return Fail(ErrorCode::kIo, std::strerror(errno), "the standard input");
+    if (count < 0) return Fail(ErrorCode::kIo, std::strerror(errno), "standard input");
     for (const char letter : std::string_view(chunk).substr(0, count)) {
       if (std::exchange(last, letter) == '\r' && letter == '\n') continue;
       if (letter == '\n' || letter == '\r') {
@@ -302,8 +303,8 @@ Result<int> Produce(const Arguments& arguments) {
   const Status rest = sender.Flush();
   const bool complete = sender.acknowledged() == sender.lines();
   if (!complete)
-    PrintErrorLine(fmt::format("{} of {} lines that were read are acknowledged",
-                               sender.acknowledged(), sender.lines()));
+    PrintErrorLine(fmt::format("{} of {} acknowledged", sender.acknowledged(),
+                               Plural(sender.lines(), "input line")));
   KRONIKA_TRY(sent);
   KRONIKA_TRY(rest);
   if (!complete) return kExitError;
@@ -329,23 +330,31 @@ ToolEnd RunProducer(const Arguments& given) {
 
 Tool ConsoleProducerTool() {
   std::vector<Option> options = {
-      {.name = "--bootstrap-server", .value = "host:port,...", .help = "Where to ask; required"},
-      {.name = "--topic", .value = "name", .help = "Where the records go; required"},
+      {.name = "--bootstrap-server",
+       .value = "host:port,...",
+       .help = "Brokers to connect to; required"},
+      {.name = "--topic", .value = "name", .help = "The topic to produce to; required"},
       {.name = "--sync", .help = "Wait for each record's acknowledgement"},
       {.name = "--compression-codec",
        .value = "[codec]",
        .help = "none, gzip (without a value), snappy, lz4 or zstd"},
       {.name = "--request-required-acks", .value = "acks", .help = "all (the default), 1 or 0"},
-      {.name = "--batch-size", .value = "bytes", .help = "Of one batch; 16384"},
-      {.name = "--timeout", .value = "ms", .help = "Longest wait of a batch for more lines; 1000"},
-      {.name = "--message-send-max-retries", .value = "n", .help = "Of one batch; no limit"},
-      {.name = "--retry-backoff-ms", .value = "ms", .help = "Between two attempts; 100"},
-      {.name = "--request-timeout-ms", .value = "ms", .help = "Of one request; 10000"},
-      {.name = "--max-block-ms", .value = "ms", .help = "Longest wait for the topic; 60000"},
+      {.name = "--batch-size", .value = "bytes", .help = "Batch size; default 16384"},
+      {.name = "--timeout", .value = "ms", .help = "Linger time of a batch; default 1000"},
+      {.name = "--message-send-max-retries",
+       .value = "n",
+       .help = "Retries per batch; default unlimited"},
+      {.name = "--retry-backoff-ms", .value = "ms", .help = "Delay between retries; default 100"},
+      {.name = "--request-timeout-ms", .value = "ms", .help = "Request timeout; default 10000"},
+      {.name = "--max-block-ms",
+       .value = "ms",
+       .help = "Maximum wait for the topic; default 60000"},
       {.name = "--metadata-expiry-ms",
        .value = "ms",
-       .help = "Until new partitions are seen; 300000"},
-      {.name = "--max-memory-bytes", .value = "bytes", .help = "Of unacknowledged lines; 32 MiB"},
+       .help = "Metadata refresh interval; default 300000"},
+      {.name = "--max-memory-bytes",
+       .value = "bytes",
+       .help = "Buffer for unacknowledged records; default 32 MiB"},
       {.name = "--command-property",
        .value = "key=value",
        .help = "A property of the producer",
@@ -376,7 +385,7 @@ Tool ConsoleProducerTool() {
           .options = std::move(options),
           .run = &RunProducer,
           .refused = {{.name = "--socket-buffer-size",
-                       .help = "the kernel sizes the buffers; leave it out"}}};
+                       .help = "the kernel sizes the buffers; omit this option"}}};
 }
 
 }  // namespace kronika::cmd

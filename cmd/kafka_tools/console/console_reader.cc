@@ -144,7 +144,7 @@ class Reader {
   Result<std::int64_t> ResetPosition(const TopicPartition& where) const {
     if (reading_.reset) return *reading_.reset;
     return BadInput(fmt::format(
-        "{} has no valid offset to go on from, and auto.offset.reset is none", where.Describe()));
+        "{} has no valid offset to resume from, and auto.offset.reset is none", where.Describe()));
   }
 
   // Turns the positions that name an end of the log into offsets, as far as leaders answer.
@@ -174,7 +174,7 @@ class Reader {
       if (position < 0 || !starts.contains(partition) || !ends.contains(partition)) continue;
       if (position >= starts[partition] && position <= ends[partition]) continue;
       KRONIKA_ASSIGN(const auto reset, ResetPosition({topic, partition}));
-      PrintToolWarning(fmt::format("{}-{} has no offset {}; going on at its {}", topic, partition,
+      PrintToolWarning(fmt::format("{}-{} has no offset {}; resuming at its {}", topic, partition,
                                    position, reset == client::kStartOfLog ? "start" : "end"));
       position = reset;
     }

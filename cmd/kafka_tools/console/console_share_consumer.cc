@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 #include <algorithm>
 #include <tuple>
+#include "base/plural.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/client/share/share_consumer.h"
 #include "cmd/kafka_tools/console/console_output.h"
@@ -79,7 +80,7 @@ class ConsoleShareReader {
  private:
   static void WarnOfFailure(const client::Acknowledged& told) {
     if (told.outcome) return;
-    PrintToolWarning(fmt::format("{} records may be read again: {}", told.offsets.size(),
+    PrintToolWarning(fmt::format("{} may be read again: {}", Plural(told.offsets.size(), "record"),
                                  told.outcome.error().Describe()));
   }
 
@@ -149,13 +150,17 @@ ToolEnd RunShareConsumer(const Arguments& given) {
 
 Tool ConsoleShareConsumerTool() {
   std::vector<Option> options = {
-      {.name = "--bootstrap-server", .value = "host:port,...", .help = "Where to ask; required"},
+      {.name = "--bootstrap-server",
+       .value = "host:port,...",
+       .help = "Brokers to connect to; required"},
       {.name = "--topic", .value = "name", .help = "The topic to read; required"},
-      {.name = "--group", .value = "name", .help = "The share group; else console-share-consumer"},
-      {.name = "--release", .help = "Release the printed records, so that they come again"},
+      {.name = "--group",
+       .value = "name",
+       .help = "The share group; default console-share-consumer"},
+      {.name = "--release", .help = "Release the printed records for redelivery"},
       {.name = "--reject", .help = "Reject the printed records"},
       {.name = "--reject-message-on-error",
-       .help = "Reject a record that a deserializer refuses, and go on"},
+       .help = "Reject records that cannot be deserialized, and continue"},
       {.name = "--consumer-config", .value = "file", .help = "The old name of --command-config"},
   };
   return {.name = "kafka-console-share-consumer",

@@ -46,7 +46,7 @@ Result<LineFormat> LineFormat::Make(ToolProperties properties) {
   }
   const auto pattern = TextPattern::Compile(between.text);
   if (!pattern)
-    return BadInput("headers.separator is no regular expression: " + pattern.error().text);
+    return BadInput("headers.separator is not a valid regular expression: " + pattern.error().text);
   if (pattern->MatchesWhole(""))
     return BadInput(
         "headers.separator is a regular expression, and this one matches the empty text; write [|] "

@@ -168,13 +168,13 @@ Tool ConsumerGroupsTool() {
           {.name = "--export", .help = "Print the new offsets as CSV"},
           {.name = "--to-earliest", .help = "Reset to the start of the log"},
           {.name = "--to-latest", .help = "Reset to the end of the log"},
-          {.name = "--to-current", .help = "Reset to what is committed"},
+          {.name = "--to-current", .help = "Reset to the committed offset"},
           {.name = "--to-offset", .value = "offset", .help = "Reset to this offset"},
-          {.name = "--shift-by", .value = "n", .help = "Move by n records; negative: back"},
+          {.name = "--shift-by", .value = "n", .help = "Shift offsets by n, which may be negative"},
           {.name = "--to-datetime", .value = "time", .help = "Reset to YYYY-MM-DDThh:mm:ss.sss"},
           {.name = "--by-duration", .value = "PnDTnHnMnS", .help = "Reset to this long ago"},
           {.name = "--from-file", .value = "file", .help = "Reset to what --export printed"},
-          {.name = "--timeout", .value = "ms", .help = "The limit of each request"},
+          {.name = "--timeout", .value = "ms", .help = "Request timeout"},
       }),
       .run = &RunGroups};
 }

@@ -55,7 +55,7 @@ Result<OffsetsByGroup> ReadOffsetsCsv(const std::string& path,
     const auto offset = ParseWhole<std::int64_t>(four ? JavaTrim(fields[3]) : "");
     if (!partition || !offset || *partition < 0 || *offset < 0) {
       return Fail(ErrorCode::kInvalidArgument,
-                  "expected GROUP,TOPIC,PARTITION,OFFSET; GROUP may be left out with one --group",
+                  "expected GROUP,TOPIC,PARTITION,OFFSET; GROUP may be omitted with one --group",
                   path + " line " + std::to_string(number));
     }
     out[fields[0]][{fields[1], *partition}].offset = *offset;

@@ -160,7 +160,7 @@ Tool ShareGroupsTool() {
           {.name = "--to-earliest", .help = "Reset to the start of the log"},
           {.name = "--to-latest", .help = "Reset to the end of the log"},
           {.name = "--to-datetime", .value = "time", .help = "Reset to YYYY-MM-DDThh:mm:ss.sss"},
-          {.name = "--timeout", .value = "ms", .help = "The limit of each request"},
+          {.name = "--timeout", .value = "ms", .help = "Request timeout"},
       }),
       .run = &RunShareGroups};
 }

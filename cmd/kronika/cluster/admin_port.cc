@@ -54,10 +54,11 @@ Result<Channel> Connect(const HostPort& admin, const client::Security& security,
   // One file serves listeners with TLS and an admin port that is left on loopback without it.
   auto plain = ConnectPlain(admin, deadline);
   if (!plain || plain->confidential) return plain;
-  return Fail(ErrorCode::kInvalidArgument,
-              "--command-config asks for TLS, which this port does not speak; set `admin_tls: "
-              "true` in its node file, or run the command on its machine",
-              admin.Describe());
+  return Fail(
+      ErrorCode::kInvalidArgument,
+      "--command-config enables TLS, but this admin port does not use TLS; set `admin_tls: true` "
+      "in the broker's node configuration file, or run the command on the broker's host",
+      admin.Describe());
 }
 
 // A line of the header, or nothing.
@@ -74,7 +75,7 @@ Status ReadBody(client::Socket& socket, std::string& answer, client::Moment dead
   std::size_t left = 0;
   if (const std::size_t at = answer.find(kLength); at != std::string::npos)
     std::from_chars(answer.data() + at + kLength.size(), answer.data() + answer.size(), left);
-  if (left > kBodyBytesMax) return Fail(ErrorCode::kInvalidArgument, "the answer is too large");
+  if (left > kBodyBytesMax) return Fail(ErrorCode::kInvalidArgument, "the response is too large");
   while (left > 0) {
     const std::size_t part = std::min(left, kReadBytes);
     answer.resize(answer.size() + part);
@@ -119,13 +120,13 @@ Result<AdminAnswer> AskAdminPort(const HostPort& admin, std::string_view request
           std::errc{}) {
     const std::string hint =
         security.tls ? "" : ", or it has `admin_tls` and needs a --command-config with TLS";
-    return Fail(ErrorCode::kInvalidArgument, "that is no admin port of a broker" + hint,
+    return Fail(ErrorCode::kInvalidArgument, "this is not a broker's admin port" + hint,
                 admin.Describe());
   }
   out.body = answer.substr(body + 4);
   if (out.status != 401 && out.status != 403) return out;
   std::string why = out.FirstLine();
-  if (out.status == 401) why += "; the login comes from --command-config";
+  if (out.status == 401) why += "; credentials are read from --command-config";
   return Fail(ErrorCode::kDenied, std::move(why), admin.Describe());
 }
 

@@ -27,12 +27,14 @@ int Replace(const Arguments& arguments) {
                                 *losses > 0 ? fmt::format("&accept_loss={}", *losses) : ""));
   if (!told) return told.error();
   if (told->find('\n') + 1 < told->size()) {
-    std::printf("broker %s has directory %s already; nothing was changed\n", target->broker.c_str(),
+    std::printf("broker %s already has directory %s; nothing was changed\n", target->broker.c_str(),
                 directory->ToString().c_str());
     return kExitOk;
   }
-  std::printf("broker %s is replaced by directory %s; /v1/status shows how its replicas return\n",
-              target->broker.c_str(), directory->ToString().c_str());
+  std::printf(
+      "broker %s is replaced by directory %s; /v1/status shows the progress of rebuilding its "
+      "replicas\n",
+      target->broker.c_str(), directory->ToString().c_str());
   return kExitOk;
 }
 
@@ -41,17 +43,17 @@ int Replace(const Arguments& arguments) {
 CommandList BrokerCommands() {
   return {{.noun = "broker",
            .verb = "replace",
-           .help = "Give a broker that lost its disk new, empty replicas in a new directory",
+           .help = "Replace the lost data directory of a broker and rebuild its replicas",
            .options = WithAdminOptions(
                {{.name = "BROKER", .help = "The broker's id", .required = true},
                 {.name = "--uuid",
                  .value = "UUID",
-                 .help = "The new directory, as `kronika format --replace` printed it",
+                 .help = "Id of the new data directory, as printed by `kronika format --replace`",
                  .required = true},
                 {.name = "--accept-loss",
                  .value = "N",
-                 .help = "So many partitions may end with the old directory: those that the "
-                         "refusal of this command named",
+                 .help = "Accept losing this many partitions with the old directory; run without "
+                         "this option to list them",
                  .default_value = "0"},
                 kDryRunOption}),
            .run = &Replace}};

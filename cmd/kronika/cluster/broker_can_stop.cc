@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "cmd/cli/client_arguments.h"
+#include "cmd/cli/terminal/output.h"
 #include "cmd/kronika/cluster/admin_port.h"
 #include "cmd/kronika/cluster/broker_target.h"
 
@@ -13,19 +14,30 @@ namespace {
 int CanStop(const Arguments& arguments) {
   const auto target = ReadTarget(arguments);
   if (!target) return UsageError(target.error());
+  const auto format = ParseFormat(arguments.Text("--format"));
+  if (!format) return UsageError(format.error());
+  const char* route = ForPeople(*format) ? "/can-stop" : "/can-stop?format=json";
   const auto& [address, security] = target->admin;
-  const auto answer =
-      AskAdminPort(address, "GET /v1/brokers/" + target->broker + "/can-stop", security);
+  const auto answer = AskAdminPort(address, "GET /v1/brokers/" + target->broker + route, security);
   if (!answer) return OperationError(answer.error());
   if (answer->status == 200 || answer->status == 409) {
-    std::fputs(answer->body.c_str(), stdout);
+    if (ForPeople(*format)) {
+      std::fputs(answer->body.c_str(), stdout);
+    } else if (answer->body.starts_with('{')) {
+      PrintDocument(*format, answer->FirstLine());
+    } else {
+      return OperationError({ErrorCode::kUnsupported,
+                             "this broker runs an earlier release that responds only in text; omit "
+                             "--format or upgrade the broker",
+                             address.Describe()});
+    }
     return answer->status == 200 ? kExitOk : kExitUnhealthy;
   }
   const bool no_route = answer->status == 404 && answer->body.starts_with("try ");
-  return OperationError(
-      {ErrorCode::kUnavailable,
-       no_route ? "that broker's program does not tell it: upgrade it" : answer->FirstLine(),
-       address.Describe()});
+  return OperationError({ErrorCode::kUnavailable,
+                         no_route ? "the broker's release does not support this command: upgrade it"
+                                  : answer->FirstLine(),
+                         address.Describe()});
 }
 
 }  // namespace
@@ -33,10 +45,10 @@ int CanStop(const Arguments& arguments) {
 CommandList CanStopCommands() {
   return {{.noun = "broker",
            .verb = "can-stop",
-           .help = "Say whether a broker can stop now without halting a partition; exit code 10 "
-                   "if not",
-           .options =
-               WithAdminOptions({{.name = "BROKER", .help = "The broker's id", .required = true}}),
+           .help = "Check whether a broker can stop without making a partition unavailable; exit "
+                   "code 10 if not",
+           .options = WithAdminOptions(
+               {{.name = "BROKER", .help = "The broker's id", .required = true}, kFormatOption}),
            .run = &CanStop}};
 }
 

@@ -51,7 +51,8 @@ Result<Rest> AskRest(const Target& target) {
                   "state %15s leads %lld replicas %lld bytes %lld stuck %lld alone %lld\n%n", state,
                   &leads, &replicas, &bytes, &stuck, &alone, &read);
   if (values != 6)
-    return Fail(ErrorCode::kUnsupported, "that broker's program tells nothing of it: upgrade it");
+    return Fail(ErrorCode::kUnsupported,
+                "the broker's release does not report this state: upgrade it");
   return Rest{.state = state,
               .leads = leads,
               .replicas = replicas,
@@ -104,7 +105,7 @@ Result<Rest> AwaitRest(const Target& target, Done&& done) {
       }
       if (rest->stuck > 0) {
         notice({ErrorCode::kUnavailable, rest->reasons.substr(0, rest->reasons.find('\n')),
-                fmt::format("{} cannot go on", rest->stuck)});
+                fmt::format("{} cannot make progress", rest->stuck)});
       }
     } else if (client::Now() - heard > kLeaveSilenceMax || client::IsDenied(rest) ||
                rest.error().code == ErrorCode::kUnsupported) {
@@ -135,19 +136,22 @@ class Drained {
 
 int TellDrained(const std::string& broker, const Rest& rest) {
   if (rest.state != "drained") {
-    std::fprintf(stderr, "kronika: broker %s is %s: somebody took the drain back\n", broker.c_str(),
-                 rest.state.c_str());
+    std::fprintf(stderr, "kronika: broker %s is %s: the drain was cancelled by another command\n",
+                 broker.c_str(), rest.state.c_str());
     return kExitError;
   }
   if (rest.leads > rest.alone) {
-    std::fprintf(stderr, "kronika: broker %s still leads what nobody can take over now:\n%s",
-                 broker.c_str(), rest.reasons.c_str());
+    std::fprintf(
+        stderr,
+        "kronika: broker %s still leads partitions that no other replica can take over now:\n%s",
+        broker.c_str(), rest.reasons.c_str());
     return kExitError;
   }
-  std::printf("broker %s %s and can be stopped; `kronika broker undrain %s` takes it back\n",
-              broker.c_str(),
-              rest.leads == 0 ? "leads nothing" : "leads only what has no other replica",
-              broker.c_str());
+  std::printf(
+      "broker %s %s and can be stopped; `kronika broker undrain %s` returns it to service\n",
+      broker.c_str(),
+      rest.leads == 0 ? "leads no partitions" : "leads only partitions that have no other replica",
+      broker.c_str());
   return kExitOk;
 }
 
@@ -156,11 +160,12 @@ int Drain(const Arguments& arguments) {
   if (!target) return UsageError(target.error());
   const auto offline = ReadNumber(arguments, "--accept-offline", {.last = UINT32_MAX});
   if (!offline) return UsageError(offline.error());
-  if (arguments.Has("--dry-run")) return PreviewChange(*target, "hand over what it leads");
+  if (arguments.Has("--dry-run"))
+    return PreviewChange(*target, "transfer its leadership to other brokers");
   const std::string accepted = *offline > 0 ? fmt::format("?accept_offline={}", *offline) : "";
   if (const auto told = Post(*target, "drain" + accepted); !told) return told.error();
   if (arguments.Has("--no-wait")) {
-    std::printf("broker %s hands over what it leads; the same command shows how far that is\n",
+    std::printf("broker %s is transferring leadership; run the command again to see the progress\n",
                 target->broker.c_str());
     return kExitOk;
   }
@@ -172,22 +177,22 @@ int Undrain(const Arguments& arguments) {
   const auto target = ReadTarget(arguments);
   if (!target) return UsageError(target.error());
   if (arguments.Has("--dry-run"))
-    return PreviewChange(*target, "stay in the cluster and may lead again");
+    return PreviewChange(*target, "stay in the cluster and be eligible for leadership again");
   const auto before = AskRest(*target);
   if (const auto told = Post(*target, "undrain"); !told) return told.error();
   if (IsKnownDead(*target)) {
-    std::printf("broker %s may lead again, but it is not alive: start it\n",
+    std::printf("broker %s is eligible for leadership again, but is offline: start it\n",
                 target->broker.c_str());
   } else {
     std::printf(
-        "broker %s serves again; leaders return to it by themselves, or at once with `kronika "
-        "cluster elect-leaders`\n",
+        "broker %s is back in service; leadership returns to it automatically, or immediately with "
+        "`kronika cluster elect-leaders`\n",
         target->broker.c_str());
   }
   if (before && before->state == "leaving") {
     std::printf(
-        "what is on its way to other brokers goes on, and what has left comes back with `kronika "
-        "partition move`\n");
+        "reassignments in progress continue; to bring back a replica that has left the broker, use "
+        "`kronika partition move`\n");
   }
   return kExitOk;
 }
@@ -196,7 +201,8 @@ int Decommission(const Arguments& arguments) {
   const auto target = ReadTarget(arguments);
   if (!target) return UsageError(target.error());
   if (arguments.Has("--dry-run"))
-    return PreviewChange(*target, "give its replicas to others and leave for good");
+    return PreviewChange(*target,
+                         "move its replicas to other brokers and leave the cluster permanently");
   const auto told = Post(*target, "decommission");
   if (!told) return told.error();
   const char* broker = target->broker.c_str();
@@ -205,18 +211,21 @@ int Decommission(const Arguments& arguments) {
                  static_cast<int>(told->find('\n', advice) - advice), told->c_str() + advice);
   }
   if (arguments.Has("--no-wait")) {
-    std::printf("broker %s leaves; the same command shows how far it is\n", broker);
+    std::printf("broker %s is being decommissioned; run the command again to see the progress\n",
+                broker);
     return kExitOk;
   }
   const auto rest = AwaitRest(*target, [](const Rest& now) { return now.state != "leaving"; });
   if (!rest) return OperationError(rest.error());
   if (rest->state != "gone") {
-    std::fprintf(stderr, "kronika: broker %s stays: somebody took that back\n", broker);
+    std::fprintf(stderr,
+                 "kronika: broker %s stays in the cluster: the decommission was cancelled by "
+                 "another command\n",
+                 broker);
     return kExitError;
   }
-  std::printf(
-      "broker %s is decommissioned: nothing is on it any more, and it can be switched off\n",
-      broker);
+  std::printf("broker %s is decommissioned: it has no replicas left and can be shut down\n",
+              broker);
   return kExitOk;
 }
 
@@ -229,28 +238,28 @@ std::vector<Option> WithTarget(std::vector<Option> options) {
 }  // namespace
 
 CommandList BrokerStateCommands() {
-  const Option no_wait{.name = "--no-wait", .help = "Do not wait until it is done"};
-  return {{.noun = "broker",
-           .verb = "drain",
-           .help = "Let others lead what a broker leads, so that it can be stopped for a while",
-           .options = WithTarget(
-               {{.name = "--accept-offline",
-                 .value = "N",
-                 .help = "So many partitions may be offline meanwhile: those that the refusal of "
-                         "this command named",
-                 .default_value = "0"},
-                no_wait}),
-           .run = &Drain},
-          {.noun = "broker",
-           .verb = "undrain",
-           .help = "Let a drained broker lead again, or one stay that is being decommissioned",
-           .options = WithTarget({}),
-           .run = &Undrain},
-          {.noun = "broker",
-           .verb = "decommission",
-           .help = "Move everything from a broker to others, and take it out of the cluster",
-           .options = WithTarget({no_wait}),
-           .run = &Decommission}};
+  const Option no_wait{.name = "--no-wait", .help = "Return without waiting for completion"};
+  return {
+      {.noun = "broker",
+       .verb = "drain",
+       .help = "Transfer leadership away from a broker so that it can be stopped for maintenance",
+       .options = WithTarget({{.name = "--accept-offline",
+                               .value = "N",
+                               .help = "Accept that this many partitions are offline while the "
+                                       "broker is stopped; run without this option to list them",
+                               .default_value = "0"},
+                              no_wait}),
+       .run = &Drain},
+      {.noun = "broker",
+       .verb = "undrain",
+       .help = "Return a drained broker to service, or cancel its decommission",
+       .options = WithTarget({}),
+       .run = &Undrain},
+      {.noun = "broker",
+       .verb = "decommission",
+       .help = "Move all replicas off a broker and remove it from the cluster",
+       .options = WithTarget({no_wait}),
+       .run = &Decommission}};
 }
 
 }  // namespace kronika::cmd

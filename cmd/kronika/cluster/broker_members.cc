@@ -27,8 +27,8 @@ constexpr Milliseconds kAwayMax{60'000};
 constexpr Milliseconds kJoinSilenceMax{30'000};
 
 constexpr std::string_view kOnlyPreview =
-    "nothing was changed; the cluster decides only on the command without --dry-run, and may "
-    "refuse it";
+    "nothing was changed; the cluster validates the request only without --dry-run, and may still "
+    "reject it";
 
 // As broker/admin/routes.h tells it; "-" is empty.
 struct Member {
@@ -40,7 +40,8 @@ struct Member {
 Result<std::vector<Member>> AskMembers(const AdminAccess& admin) {
   KRONIKA_ASSIGN(const auto answer, AskAdminPort(admin.address, "GET /v1/brokers", admin.security));
   if (answer.status == 404) {
-    return Fail(ErrorCode::kUnsupported, "that broker's program does not tell it: upgrade it",
+    return Fail(ErrorCode::kUnsupported,
+                "the broker's release does not support this command: upgrade it",
                 admin.address.Describe());
   }
   if (answer.status != 200) return Fail(ErrorCode::kUnavailable, answer.FirstLine());
@@ -62,7 +63,7 @@ Result<Member> AskMember(const Target& target) {
   const auto found = std::ranges::find(members, target.broker, &Member::id);
   if (found != members.end()) return *found;
   return Fail(ErrorCode::kNotFound,
-              "there is no broker " + target.broker + "; `kronika broker list` names them");
+              "there is no broker " + target.broker + "; `kronika broker list` lists them");
 }
 
 int ShowMembers(const AdminAccess& admin, Format format) {
@@ -97,10 +98,14 @@ int BrokerList(const Arguments& arguments) {
 Error WhyNotThere(const std::vector<Member>& members, const std::string& broker) {
   for (const auto& each : members) {
     if (each.id != broker || each.alive != "yes") continue;
-    return {ErrorCode::kUnavailable, fmt::format("broker {} copies the metadata", broker)};
+    return {ErrorCode::kUnavailable,
+            fmt::format("broker {} is replicating the cluster metadata", broker)};
   }
-  return {ErrorCode::kUnavailable,
-          fmt::format("broker {} was let in and is not heard of yet; it has to run", broker)};
+  return {
+      ErrorCode::kUnavailable,
+      fmt::format(
+          "broker {} was added but has not contacted the cluster yet; make sure that it is running",
+          broker)};
 }
 
 Status AwaitMember(const AdminAccess& admin, const std::string& broker) {
@@ -123,7 +128,7 @@ Status AwaitMember(const AdminAccess& admin, const std::string& broker) {
     if (now - answered > kJoinSilenceMax || now - alive > kAwayMax) {
       return Fail(
           ErrorCode::kTimedOut,
-          why.text + "; it joins by itself once it does, and `kronika broker list` shows it");
+          why.text + "; it joins automatically once it connects: check with `kronika broker list`");
     }
     notice(why);
     client::Pause(kJoinPoll);
@@ -135,7 +140,7 @@ int PreviewAddition(const Target& target) {
   if (!known && known.error().code != ErrorCode::kNotFound) return OperationError(known.error());
   PrintLine(fmt::format(
       "broker {} {}\n{}", target.broker,
-      known ? "is known to the cluster already, as " + known->state : "is new, and would be let in",
+      known ? "is already known to the cluster, as " + known->state : "is new, and would be added",
       kOnlyPreview));
   return kExitOk;
 }
@@ -155,14 +160,14 @@ int BrokerAdd(const Arguments& arguments) {
   const std::string& broker = target->broker;
   const bool known = told->starts_with("known ");
   PrintLine(fmt::format("broker {} {}, with directory {}", broker,
-                        known ? "was of the cluster before" : "is let in",
+                        known ? "was already a member of the cluster" : "was added",
                         told->substr(6, told->find('\n') - 6)));
   if (arguments.Has("--no-wait")) return kExitOk;
   if (const Status joined = AwaitMember(target->admin, broker); !joined)
     return OperationError(joined.error());
   PrintLine(
       fmt::format("broker {0} has joined. New topics use it; `kronika cluster balance` shows when "
-                  "it gets its share of the others",
+                  "it gets its share of existing partitions",
                   broker));
   return kExitOk;
 }
@@ -177,28 +182,29 @@ bool IsKnownDead(const Target& target) {
 int PreviewChange(const Target& target, std::string_view act) {
   const auto member = AskMember(target);
   if (!member) return OperationError(member.error());
-  PrintLine(fmt::format("broker {} ({}, {}) has {} replicas and leads {}; it would {}\n{}",
-                        member->id, member->state, member->alive == "yes" ? "alive" : "not alive",
-                        member->replicas, member->leads, act, kOnlyPreview));
+  PrintLine(fmt::format("broker {} ({}, {}) has {} and leads {}; it would {}\n{}", member->id,
+                        member->state, member->alive == "yes" ? "alive" : "not alive",
+                        member->replicas + (member->replicas == "1" ? " replica" : " replicas"),
+                        member->leads, act, kOnlyPreview));
   return kExitOk;
 }
 
 CommandList BrokerMemberCommands() {
   return {{.noun = "broker",
            .verb = "add",
-           .help = "Let a new broker into the cluster, which `kronika format --add` formatted",
+           .help = "Add a new broker to the cluster, after `kronika format --add`",
            .options = WithAdminOptions(
                {{.name = "BROKER", .help = "The new broker's id", .required = true},
                 {.name = "--uuid",
                  .value = "UUID",
-                 .help = "Its directory, as `kronika format` printed it; by default the one "
-                         "that asks to join"},
+                 .help = "Id of its data directory, as printed by `kronika format`; defaults to "
+                         "the directory that is requesting to join"},
                 {.name = "--no-wait", .help = "Do not wait until it has joined"},
                 kDryRunOption}),
            .run = &BrokerAdd},
           {.noun = "broker",
            .verb = "list",
-           .help = "Show the brokers, their state, and what is on them",
+           .help = "List the brokers with their state, replicas and leaders",
            .options = WithAdminOptions({kFormatOption, kWatchOption}),
            .run = &BrokerList}};
 }

@@ -13,12 +13,13 @@
 namespace kronika::cmd {
 
 std::vector<Option> WithAdminOptions(std::vector<Option> options) {
-  options.push_back({.name = "--admin",
-                     .value = "HOST:PORT",
-                     .help = "The admin port of any live broker, which without enforced rights "
-                             "takes changes only from its "
-                             "own machine; else KRONIKA_ADMIN, or the profile in use",
-                     .default_value = "127.0.0.1:9644"});
+  options.push_back(
+      {.name = "--admin",
+       .value = "HOST:PORT",
+       .help =
+           "Admin address of any live broker; defaults to KRONIKA_ADMIN, then the current profile. "
+           "Unless ACLs are enforced, changes are accepted only from the broker's own host",
+       .default_value = "127.0.0.1:9644"});
   options.push_back(kProfileOption);
   options.push_back(kCommandConfigOption);
   return options;
@@ -41,7 +42,8 @@ Result<Uuid> ReadDirectory(const Arguments& arguments) {
   const std::string& text = arguments.Text("--uuid");
   if (auto directory = Uuid::Parse(text); directory && !directory->IsZero()) return *directory;
   return Fail(ErrorCode::kInvalidArgument,
-              "'" + text + "' is no UUID as `kronika format` prints it", "--uuid");
+              "'" + text + "' is not a UUID; use the directory id printed by `kronika format`",
+              "--uuid");
 }
 
 std::expected<std::string, int> Post(const Target& target, std::string_view what) {

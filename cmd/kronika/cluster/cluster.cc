@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "base/plural.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/health_view.h"
 #include "cmd/cli/terminal/printable.h"
@@ -91,8 +92,10 @@ Result<Health> JudgeCluster(Cluster& cluster, const ClusterInfo& info,
   const HealthView view = LookAt(cluster, info, brokers_expected);
   if (!view.denied && !client::IsDenied(any_topic)) return Judge(view);
   const Error& why = view.denied ? *view.denied : any_topic.error();
-  return Fail(why.code, why.text + "; this command needs describe on --cluster and on --topic '*'",
-              view.denied ? why.where : "all topics");
+  return Fail(
+      why.code,
+      why.text + "; this command needs the describe permission on --cluster and on --topic '*'",
+      view.denied ? why.where : "all topics");
 }
 
 int ShowStatus(const Arguments&, Cluster& cluster, Format format) {
@@ -105,13 +108,14 @@ int ShowStatus(const Arguments&, Cluster& cluster, Format format) {
     PrintStatusJson(format, *info, health);
     return kExitOk;
   }
-  PrintLine("cluster " + info->cluster_id + ": " + std::to_string(info->brokers.size()) +
-            " brokers, " + std::to_string(info->topics.size()) + " topics, " +
-            std::to_string(PartitionCount(*info)) + " partitions, " +
+  PrintLine("cluster " + info->cluster_id + ": " + Plural(info->brokers.size(), "broker") + ", " +
+            Plural(info->topics.size(), "topic") + ", " +
+            Plural(PartitionCount(*info), "partition") + ", " +
             std::to_string(health.partitions.size()) + " of them with a problem\n");
   Print(format, BrokerTable(*info));
   if (!health.reasons.empty())
-    std::fputs("kronika: the cluster is not healthy; `kronika cluster health` says why\n", stderr);
+    std::fputs("kronika: the cluster is not healthy; run `kronika cluster health` for details\n",
+               stderr);
   return kExitOk;
 }
 
@@ -181,7 +185,7 @@ Result<std::vector<client::ElectedPartition>> WouldElect(Cluster& cluster,
       const bool able =
           cluster.brokers().contains(first) && std::ranges::count(each.in_sync, first) > 0;
       out.push_back({topic.name, each.index,
-                     able ? "" : "broker " + std::to_string(first) + " is away or not in sync"});
+                     able ? "" : "broker " + std::to_string(first) + " is offline or not in sync"});
     }
   }
   return out;
@@ -213,34 +217,35 @@ int ElectLeaders(const Arguments& arguments, Cluster& cluster, Format format) {
 }  // namespace
 
 CommandList ClusterCommands() {
-  return {
-      {.noun = "cluster",
-       .verb = "status",
-       .help = "Show the brokers, the controller and who leads how much",
-       .options = WithClientOptions({kWatchOption}),
-       .run = &Watched<ShowStatus>},
-      {.noun = "cluster",
-       .verb = "health",
-       .help = "Name what is wrong; exit code 10 if anything is",
-       .options = WithClientOptions({{.name = "--expect-brokers",
-                                      .value = "N",
-                                      .help = "Fewer brokers than this are a problem",
-                                      .default_value = "0"},
-                                     {.name = "--strict", .help = "Exit code 10 for warnings, too"},
-                                     kWatchOption}),
-       .run = &Watched<ShowHealth>},
-      {.noun = "cluster",
-       .verb = "elect-leaders",
-       .help = "Let preferred replicas, the first ones, lead their partitions",
-       .options = WithClientOptions(
-           {{.name = "--topic", .value = "TOPIC", .help = "Only of this topic"}, kDryRunOption}),
-       .run = &WithCluster<ElectLeaders>},
-      {.noun = "cluster",
-       .verb = "upgrade",
-       .help = "Raise the metadata version, once every broker's program is upgraded",
-       .options =
-           WithClientOptions({{.name = "--dry-run", .help = "Only tell whether it can be done"}}),
-       .run = &WithCluster<UpgradeCluster>}};
+  return {{.noun = "cluster",
+           .verb = "status",
+           .help = "Show the brokers, the controller and the distribution of leaders",
+           .options = WithClientOptions({kWatchOption}),
+           .run = &Watched<ShowStatus>},
+          {.noun = "cluster",
+           .verb = "health",
+           .help = "Check the health of the cluster; exit code 10 if there is a problem",
+           .options = WithClientOptions(
+               {{.name = "--expect-brokers",
+                 .value = "N",
+                 .help = "Report a problem if fewer brokers than this are online",
+                 .default_value = "0"},
+                {.name = "--strict", .help = "Also exit with code 10 on warnings"},
+                kWatchOption}),
+           .run = &Watched<ShowHealth>},
+          {.noun = "cluster",
+           .verb = "elect-leaders",
+           .help = "Transfer leadership of each partition to its preferred (first) replica",
+           .options = WithClientOptions(
+               {{.name = "--topic", .value = "TOPIC", .help = "Only partitions of this topic"},
+                kDryRunOption}),
+           .run = &WithCluster<ElectLeaders>},
+          {.noun = "cluster",
+           .verb = "upgrade",
+           .help = "Raise the metadata version after all brokers have been upgraded",
+           .options = WithClientOptions(
+               {{.name = "--dry-run", .help = "Only check whether the upgrade is possible"}}),
+           .run = &WithCluster<UpgradeCluster>}};
 }
 
 }  // namespace kronika::cmd

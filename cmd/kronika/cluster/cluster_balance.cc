@@ -106,7 +106,8 @@ Result<std::string> AskBalancer(const AdminAccess& admin, std::string_view reque
   const bool earlier = answer.status == 404 || answer.status == 405;
   return Fail(
       answer.status == 409 ? ErrorCode::kInvalidArgument : ErrorCode::kUnavailable,
-      earlier ? "this broker runs an earlier release, which does not balance" : answer.FirstLine(),
+      earlier ? "this broker runs an earlier release, which does not support automatic balancing"
+              : answer.FirstLine(),
       body.empty() ? admin.address.Describe() : std::string(body));
 }
 
@@ -118,7 +119,8 @@ Result<std::vector<std::pair<std::string, std::string>>> BalanceChanges(
     out.emplace_back("POST /v1/balance/release", arguments.Text("--release"));
   if (arguments.Has("--partition")) {
     if (out.empty())
-      return Fail(ErrorCode::kInvalidArgument, "it needs --release TOPIC", "--partition");
+      return Fail(ErrorCode::kInvalidArgument, "this option requires --release TOPIC",
+                  "--partition");
     KRONIKA_ASSIGN(const auto number,
                    ReadNumber(arguments, "--partition", {.first = 0, .last = INT32_MAX}));
     out.back().first += fmt::format("?partition={}", number);
@@ -126,7 +128,7 @@ Result<std::vector<std::pair<std::string, std::string>>> BalanceChanges(
   if (!arguments.Has("--mode")) return out;
   const std::string mode = arguments.Text("--mode");
   if (mode != "off" && mode != "repair" && mode != "full")
-    return Fail(ErrorCode::kInvalidArgument, "off, repair or full", "--mode");
+    return Fail(ErrorCode::kInvalidArgument, "expected off, repair or full", "--mode");
   out.emplace_back("POST /v1/balance/mode/" + mode, "");
   return out;
 }
@@ -153,21 +155,24 @@ int BalanceCluster(const Arguments& arguments) {
 }  // namespace
 
 CommandList BalanceCommands() {
-  return {{.noun = "cluster",
-           .verb = "balance",
-           .help = "Show which replicas the cluster moves by itself, and why; set what it may do",
-           .options = WithAdminOptions(
-               {{.name = "--mode", .value = "MODE", .help = "From now on: off, repair or full"},
-                {.name = "--release",
-                 .value = "TOPIC",
-                 .help = "Let partitions move again that were placed by hand"},
-                {.name = "--partition",
-                 .short_name = "-p",
-                 .value = "N",
-                 .help = "With --release: only this one"},
-                kWatchOption,
-                kFormatOption}),
-           .run = &BalanceCluster}};
+  return {
+      {.noun = "cluster",
+       .verb = "balance",
+       .help = "Show automatic replica reassignments and their reasons, or set the balancer's mode",
+       .options = WithAdminOptions({{.name = "--mode",
+                                     .value = "MODE",
+                                     .help = "Set the balancer's mode: off, repair or full"},
+                                    {.name = "--release",
+                                     .value = "TOPIC",
+                                     .help = "Unpin the topic's manually assigned partitions so "
+                                             "that the balancer may move them"},
+                                    {.name = "--partition",
+                                     .short_name = "-p",
+                                     .value = "N",
+                                     .help = "With --release: only this partition"},
+                                    kWatchOption,
+                                    kFormatOption}),
+       .run = &BalanceCluster}};
 }
 
 }  // namespace kronika::cmd

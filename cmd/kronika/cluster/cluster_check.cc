@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "base/plural.h"
 #include "broker/scrub/messages.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/progress.h"
@@ -87,7 +88,9 @@ Result<CheckState> AskState(const AdminAccess& admin, std::string_view request,
     const std::string why = answer.FirstLine();
     if (answer.status == 410) return Fail(ErrorCode::kNotFound, why, std::string(body));
     return Fail(ErrorCode::kUnavailable,
-                earlier ? "this broker runs an earlier release, which cannot check" : why,
+                earlier
+                    ? "this broker runs an earlier release, which cannot check replicas: upgrade it"
+                    : why,
                 admin.address.Describe());
   }
   CheckState state;
@@ -121,13 +124,15 @@ int Conclude(const CheckState& state, Format format) {
   if (!state.findings.empty() || !ForPeople(format)) Print(format, state.findings);
   const bool wrong = state.count("differs") + state.count("damaged") > 0;
   const bool whole = state.count("not-compared") + state.count("unreached") == 0;
-  std::string_view verdict = "they are equal, and none is damaged";
-  if (state.count("repaired") > 0) verdict = "they are equal, and all damage is repaired";
-  if (!whole) verdict = "not all could be checked, for the reasons that are listed";
-  if (wrong) verdict = "some differ or are damaged; check.md says what to do";
-  std::string summary = fmt::format("{} replicas on {} brokers, {} bytes read: {}",
-                                    state.replicas_done, state.brokers, state.bytes_read, verdict);
-  if (state.left_out > 0) summary += fmt::format(". {} more findings are left out", state.left_out);
+  std::string_view verdict = "all replicas match, and none is corrupt";
+  if (state.count("repaired") > 0) verdict = "all replicas match, and all corruption was repaired";
+  if (!whole) verdict = "some replicas could not be checked, for the reasons listed";
+  if (wrong) verdict = "some replicas differ or are corrupt; see check.md in the manual";
+  std::string summary =
+      fmt::format("{} on {}, {} bytes read: {}", Plural(state.replicas_done, "replica"),
+                  Plural(state.brokers, "broker"), state.bytes_read, verdict);
+  if (state.left_out > 0)
+    summary += fmt::format(". {} not shown", Plural(state.left_out, "more finding"));
   ForPeople(format) ? PrintLine(summary) : PrintMessage(summary);
   if (wrong) return kExitUnhealthy;
   return whole ? kExitOk : kExitError;
@@ -152,7 +157,7 @@ int CheckHeld(const Arguments& arguments, const AdminAccess& admin, Format forma
                std::to_string(row.end_offset), row.text});
   }
   if (table.empty()) {
-    PrintOutcome(format, "the cluster has every record of the held broker", table);
+    PrintOutcome(format, "the cluster has every record of the quarantined broker", table);
     return kExitOk;
   }
   Print(format, table);
@@ -182,15 +187,18 @@ int CheckCluster(const Arguments& arguments) {
 CommandList CheckCommands() {
   return {{.noun = "cluster",
            .verb = "check",
-           .help = "Read every replica against its sums and compare them; exit 10 if one is wrong",
+           .help = "Verify the checksums of all replicas and compare them; exit code 10 if one is "
+                   "corrupt or differs",
            .options = WithAdminOptions(
-               {{.name = "TOPIC", .value = "TOPIC", .help = "Only this one"},
+               {{.name = "TOPIC", .value = "TOPIC", .help = "Check only this topic"},
                 {.name = "--rate",
                  .value = "BYTES",
-                 .help = "What each broker reads a second, from 1048576; else as fast as it goes"},
+                 .help = "Maximum bytes read per second by each broker, at least 1048576; "
+                         "unlimited by default"},
                 {.name = "--held",
                  .value = "HOST:PORT",
-                 .help = "The admin port of a held broker: list what it has and the cluster lacks"},
+                 .help = "Admin address of a quarantined (held) broker: list the records that it "
+                         "has and the cluster lacks"},
                 kFormatOption}),
            .run = &CheckCluster}};
 }

@@ -27,8 +27,8 @@ Result<KvBatch> ChangeOf(std::optional<broker::Hold> stored, bool undo) {
     batch.Delete(std::string(broker::kHoldKey));
   } else {
     return Fail(ErrorCode::kInvalidArgument,
-                fmt::format("this broker is held for generation {}, which only `kronika cluster "
-                            "recover` ends",
+                fmt::format("this broker is quarantined by the recovery to generation {}; run "
+                            "`kronika cluster recover` to finish it",
                             hold.generation.value));
   }
   return batch;
@@ -39,8 +39,8 @@ Status Mark(const std::string& root, bool undo) {
   if (!std::filesystem::exists(std::filesystem::path(root) / metadata::kIdentityFile, error) ||
       !std::filesystem::exists(root + "/store/CURRENT", error)) {
     return Fail(ErrorCode::kNotFound,
-                "no broker has run on this data directory: put the copy there "
-                "first",
+                "no broker has run on this data directory: restore the copy of the broker's data "
+                "into it first",
                 root);
   }
   KRONIKA_TRY(BecomeOwnerOf(root));
@@ -64,11 +64,10 @@ int HoldDirectory(const Arguments& arguments) {
   const bool undo = arguments.Has("--undo");
   if (const Status marked = Mark(options->data_dir, undo); !marked)
     return PrintError(marked.error());
-  PrintLine(undo
-                ? options->data_dir + " is not held"
-                : options->data_dir +
-                      " is held as a copy. Start all brokers that are left, then: `kronika cluster "
-                      "recover --admin HOST:PORT,...`");
+  PrintLine(undo ? options->data_dir + " is not quarantined"
+                 : options->data_dir +
+                       " is quarantined as a restored copy. Start all surviving brokers, then run "
+                       "`kronika cluster recover --admin HOST:PORT,...`");
   return kExitOk;
 }
 
@@ -76,10 +75,13 @@ int HoldDirectory(const Arguments& arguments) {
 
 CommandList HoldCommands() {
   std::vector<Option> options = NodeFileOptions();
-  options.push_back({.name = "--undo", .help = "Take the mark away, if no recovery has used it"});
+  options.push_back(
+      {.name = "--undo",
+       .help = "Remove the quarantine marker, unless a recovery has already used it"});
   return {{.noun = "cluster",
            .verb = "hold",
-           .help = "Mark a stopped broker's data directory as a copy, before `cluster recover`",
+           .help = "Quarantine a stopped broker's data directory that was restored from a copy, "
+                   "before `cluster recover`",
            .options = std::move(options),
            .run = &HoldDirectory}};
 }

@@ -33,16 +33,18 @@ Result<RecoveryPlan> PlanOf(const std::vector<broker::Survey>& surveys, Generati
 
 Status CheckAllAreAsked(const RecoveryPlan& plan) {
   if (plan.unasked.empty()) return {};
-  return Fail(ErrorCode::kInvalidArgument,
-              fmt::format("broker {} is alive and was not asked: add its admin port to --admin, as "
-                          "in --admin HOST:PORT,HOST:PORT. If it is to be given up, stop it",
-                          IdList(plan.unasked)));
+  return Fail(
+      ErrorCode::kInvalidArgument,
+      fmt::format(
+          "broker {} is alive but is not included in the recovery: add its admin port to --admin, "
+          "as in --admin HOST:PORT,HOST:PORT. To recover without its data, stop it",
+          IdList(plan.unasked)));
 }
 
 bool Confirms(const RecoveryPlan& plan, InputLines& input) {
   const std::string words = plan.given_up.empty() ? "recover" : "give up " + IdList(plan.given_up);
   std::fflush(stdout);
-  fmt::print(stderr, "\nThis cannot be undone. To go on, type: {}\n> ", words);
+  fmt::print(stderr, "\nThis cannot be undone. To continue, type: {}\n> ", words);
   std::string typed;
   if (!input.Next(typed).value_or(false)) std::fputc('\n', stderr);
   const auto squeezed = [](std::string text) {
@@ -54,7 +56,7 @@ bool Confirms(const RecoveryPlan& plan, InputLines& input) {
 
 int Interrupted(const Error& error) {
   OperationError(error);
-  Tell("the recovery has not ended, and brokers may be held: run this command again");
+  Tell("the recovery is incomplete, and brokers may still be quarantined: run this command again");
   return kExitError;
 }
 
@@ -66,7 +68,7 @@ int CarryOut(SurvivorPorts& ports, const RecoveryPlan& confirmed, Format format,
   const auto plan = PlanOf(*surveys, generation);
   if (!plan) return Interrupted(plan.error());
   if (const std::string worse = broker::WhatGotWorse(confirmed, *plan); !worse.empty()) {
-    Tell("the brokers stand still now, and the plan has changed: " + worse);
+    Tell("the brokers are now paused, and the plan has changed: " + worse);
     PrintPlan(format, *plan, {});
     if (!Confirms(*plan, input)) return Interrupted({ErrorCode::kInvalidArgument, "not confirmed"});
   }
@@ -105,10 +107,12 @@ CommandList RecoverCommands() {
   Option& admin = *std::ranges::find(options, "--admin", &Option::name);
   admin.value = "HOST:PORT,...";
   admin.help =
-      "The admin ports of all brokers that are left; else KRONIKA_ADMIN, or the profile in use";
+      "Admin addresses of all surviving brokers; defaults to KRONIKA_ADMIN, then the current "
+      "profile";
   return {{.noun = "cluster",
            .verb = "recover",
-           .help = "Go on from the brokers that are left when a majority is lost; may lose records",
+           .help = "Recover the cluster from the surviving brokers after a permanent loss of "
+                   "quorum; may lose records",
            .options = std::move(options),
            .run = &Recover}};
 }

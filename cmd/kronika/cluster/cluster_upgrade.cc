@@ -25,8 +25,8 @@ bool TellTooOld(const std::vector<BrokerVersion>& versions, std::int16_t newest)
     if (each.known >= newest) continue;
     any = true;
     std::fputs(
-        fmt::format("kronika: broker {} at {} knows up to metadata version {}, not {}: "
-                    "upgrade its program and start it again\n",
+        fmt::format("kronika: broker {} at {} supports up to metadata version {}, not {}: upgrade "
+                    "and restart it\n",
                     each.broker, each.address.Describe(), std::max<int>(each.known, 1), newest)
             .c_str(),
         stderr);
@@ -66,16 +66,16 @@ int UpgradeCluster(const Arguments& arguments, client::Cluster& cluster, Format 
   const auto best = std::ranges::max_element(*versions, {}, &BrokerVersion::known);
   if (best == versions->end() || best->known == 0) {
     return OperationError({ErrorCode::kUnsupported,
-                           "no broker names a metadata version: upgrade their programs first"});
+                           "no broker reports a metadata version: upgrade the brokers first"});
   }
   const std::int16_t newest = best->known;
   if (TellTooOld(*versions, newest)) return kExitError;
   const std::int16_t runs = std::ranges::max(*versions, {}, &BrokerVersion::runs).runs;
   if (runs == newest) {
-    PrintVersions(format, runs, newest,
-                  fmt::format("the cluster runs metadata version {}, the newest that its brokers "
-                              "know",
-                              runs));
+    PrintVersions(
+        format, runs, newest,
+        fmt::format("the cluster runs metadata version {}, the newest that its brokers support",
+                    runs));
     return kExitOk;
   }
   const bool dry_run = arguments.Has("--dry-run");
@@ -89,8 +89,8 @@ int UpgradeCluster(const Arguments& arguments, client::Cluster& cluster, Format 
     WaitUntilAllRun(cluster, newest);
     PrintVersions(
         format, newest, newest,
-        change +
-            fmt::format("was raised to {}; earlier programs cannot take part any more", newest));
+        change + fmt::format("was raised to {}; brokers that do not support it can no longer join",
+                             newest));
   }
   return kExitOk;
 }

@@ -39,21 +39,22 @@ Status CheckNodeFile(const Arguments& arguments, std::string_view given) {
 int Check(const Arguments& arguments) {
   const std::string_view given = arguments.Has("FILE") ? "FILE" : "--config";
   if (arguments.Has("FILE") == arguments.Has("--config")) {
-    PrintError({ErrorCode::kInvalidArgument, "needs one node file: kronika config check FILE"});
+    PrintError({ErrorCode::kInvalidArgument,
+                "expected one node configuration file: kronika config check FILE"});
     return kExitUsage;
   }
   if (const Status checked = CheckNodeFile(arguments, given); !checked) {
     PrintError(checked.error());
     return kExitUsage;
   }
-  std::puts("the node file is right");
+  std::puts("the node configuration file is valid");
   return kExitOk;
 }
 
 std::vector<Option> CheckOptions() {
   std::vector<Option> out = NodeFileOptions();
   out.front().required = false;  // --config FILE, as `start` has it
-  out.insert(out.begin(), {.name = "FILE", .help = "The node file (YAML)"});
+  out.insert(out.begin(), {.name = "FILE", .help = "The node configuration file (YAML)"});
   return out;
 }
 
@@ -70,14 +71,19 @@ int Example(const Arguments&) {
 }  // namespace
 
 CommandList ConfigCommands() {
-  return {
-      {.noun = "config",
-       .verb = "check",
-       .help = "Check a node file; exit code 2 if it is wrong",
-       .options = CheckOptions(),
-       .run = &Check},
-      {.noun = "config", .verb = "keys", .help = "List the keys of the node file", .run = &Help},
-      {.noun = "config", .verb = "example", .help = "Print an example node file", .run = &Example}};
+  return {{.noun = "config",
+           .verb = "check",
+           .help = "Validate a node configuration file; exit code 2 if it is invalid",
+           .options = CheckOptions(),
+           .run = &Check},
+          {.noun = "config",
+           .verb = "keys",
+           .help = "List the keys of the node configuration file",
+           .run = &Help},
+          {.noun = "config",
+           .verb = "example",
+           .help = "Print an example node configuration file",
+           .run = &Example}};
 }
 
 }  // namespace kronika::cmd

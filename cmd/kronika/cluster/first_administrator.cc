@@ -19,7 +19,8 @@ Status WritePassword(const std::string& path, const Secret& password) {
   const Descriptor file(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (!file.valid() && errno == EEXIST)
     return Fail(ErrorCode::kAlreadyExists,
-                "it may hold another cluster's password, and is not overwritten: name a new file",
+                "the file exists and may contain another cluster's password, so it is not "
+                "overwritten: specify a new file",
                 path);
   if (!file.valid()) return FileFailure(path);
   const std::string line = std::string(password.Reveal()) + "\n";
@@ -36,20 +37,21 @@ std::vector<Option> FirstAdministratorOptions() {
   return {
       {.name = "--administrator",
        .value = "NAME",
-       .help = "With --brokers: the first user, who has all rights (default: admin)"},
+       .help = "With --brokers: the first user, who has all permissions (default: admin)"},
       {.name = "--password-to",
        .value = "FILE",
-       .help = "With --brokers: write that user's password to this new file, not to the standard "
-               "error"},
+       .help =
+           "With --brokers: write that user's password to this new file instead of standard error"},
       {.name = "--rights",
        .value = "off|report|enforce",
-       .help = "With --brokers: the rights mode from the cluster's first moment (default: off)"}};
+       .help = "With --brokers: the initial authorization mode (default: off)"}};
 }
 
 Result<metadata::FoundingAccess> MakeFirstAdministrator(const Arguments& arguments) {
   const auto rights =
       metadata::ParseRightsMode(arguments.Has("--rights") ? arguments.Text("--rights") : "off");
-  if (!rights) return Fail(ErrorCode::kInvalidArgument, "--rights: give off, report or enforce");
+  if (!rights)
+    return Fail(ErrorCode::kInvalidArgument, "--rights: expected off, report or enforce");
   const std::string name =
       arguments.Has("--administrator") ? arguments.Text("--administrator") : "admin";
   const Secret password(RandomLettersAndDigits(kPasswordLetters));
@@ -60,8 +62,8 @@ Result<metadata::FoundingAccess> MakeFirstAdministrator(const Arguments& argumen
     KRONIKA_TRY(WritePassword(arguments.Text("--password-to"), password));
   } else {
     std::fprintf(stderr,
-                 "kronika: the password of user %s is %s\n"
-                 "kronika: keep it: this user has all rights, and it is not shown again\n",
+                 "kronika: the password of user %s is %s\nkronika: save it now: this user has all "
+                 "permissions, and the password is not shown again\n",
                  name.c_str(), std::string(password.Reveal()).c_str());
   }
   return metadata::FoundingAccess{.administrators = std::move(*verifiers), .rights = *rights};

@@ -134,12 +134,11 @@ Result<Uuid> AddedBefore(Files& files, const metadata::Identity& wanted, AsioLoo
   if (!found) return std::unexpected(found.error());
   if (found->cluster == wanted.cluster && found->broker == wanted.broker && !found->founds())
     return found->directory;
-  return Fail(
-      ErrorCode::kAlreadyExists,
-      fmt::format("it is broker {}'s of cluster {}, and is not used for another one: name an "
-                  "empty directory as data_dir; nothing was changed",
-                  found->broker.value, found->cluster.ToString()),
-      "data directory");
+  return Fail(ErrorCode::kAlreadyExists,
+              fmt::format("already formatted for broker {} of cluster {}: set data_dir to an empty "
+                          "directory; nothing was changed",
+                          found->broker.value, found->cluster.ToString()),
+              "data directory");
 }
 
 // The directory's UUID.
@@ -167,7 +166,10 @@ Result<Uuid> FormatFrom(const config::Options& options, const Arguments& argumen
   if (!formatted && !was_locked_before) std::filesystem::remove(lock_path);
   if (!formatted) return std::unexpected(formatted.error());
   if (formatted_before)
-    std::fputs("kronika: note: it was formatted from this text before; its data stays\n", stderr);
+    std::fputs(
+        "kronika: note: the directory was already formatted from this founding text; its data is "
+        "kept\n",
+        stderr);
   return identity.directory;
 }
 
@@ -176,7 +178,7 @@ void PrintForPeople(const config::Options& options, const Uuid& directory, Purpo
   PrintLine(fmt::format("formatted {} for broker {}", options.data_dir, broker));
   PrintLine("directory " + directory.ToString());
   if (purpose == Purpose::kFounds) return;
-  PrintLine(fmt::format("next: start it, and tell the cluster once: {}",
+  PrintLine(fmt::format("next: start the broker, then run once: {}",
                         purpose == Purpose::kAdds
                             ? metadata::AddCommand(options.node_id)
                             : metadata::ReplaceWith(options.node_id, directory)));
@@ -193,15 +195,15 @@ void PrintForPrograms(Format format, const config::Options& options, const Uuid&
 Result<Purpose> ReadPurpose(const Arguments& arguments, BrokerId node) {
   const bool adds = arguments.Has("--add");
   if (adds && arguments.Has("--replace")) {
-    return Fail(ErrorCode::kInvalidArgument,
-                "--add is for a broker that the cluster never had, --replace for one that lost its "
-                "disk: give one of them");
+    return Fail(
+        ErrorCode::kInvalidArgument,
+        "specify either --add, for a new broker, or --replace, for a broker that lost its disk");
   }
   for (const char* option : {"--replace", "--add"}) {
     if (!arguments.Has(option) || arguments.Text(option) == std::to_string(node.value)) continue;
     return Fail(ErrorCode::kInvalidArgument,
-                fmt::format("{}: the node file is broker {}'s, not broker {}'s", option, node.value,
-                            arguments.Text(option)));
+                fmt::format("{}: the node configuration file is for broker {}, not broker {}",
+                            option, node.value, arguments.Text(option)));
   }
   if (adds) return Purpose::kAdds;
   return arguments.Has("--replace") ? Purpose::kReplaces : Purpose::kFounds;
@@ -211,8 +213,8 @@ int RunFormat(const Arguments& arguments) {
   const bool founds = arguments.Has("--brokers");
   if (founds == arguments.Has("--from") || (founds && arguments.Has("--config"))) {
     return WrongUsage(
-        "give either --brokers, to print the founding text of a new cluster, or "
-        "--from, to format a broker's directory from it; --config goes only with --from");
+        "specify either --brokers, to print the founding text of a new cluster, or --from, to "
+        "format a broker's directory from it; --config requires --from");
   }
   const auto format = ParseFormat(arguments.Text("--format"));
   if (!format) return WrongUsage(format.error().Describe());
@@ -220,7 +222,7 @@ int RunFormat(const Arguments& arguments) {
   for (const Option& option : FirstAdministratorOptions()) {
     if (arguments.Has(option.name))
       return WrongUsage(
-          fmt::format("{} goes with --brokers, which makes the founding text", option.name));
+          fmt::format("{} requires --brokers, which generates the founding text", option.name));
   }
   const auto options = LoadNodeFile(arguments);
   if (!options) {
@@ -244,21 +246,22 @@ std::vector<Option> FormatOptions() {
   for (auto& option : out) option.required = false;
   out.push_back({.name = "--brokers",
                  .value = "ID@HOST:PORT,...",
-                 .help = "Print the founding text of a new cluster of these brokers, by their peer "
-                         "listeners"});
+                 .help = "Print the founding text (bootstrap configuration) for a new cluster of "
+                         "these brokers, given by their inter-broker addresses"});
   for (const Option& option : FirstAdministratorOptions()) out.push_back(option);
-  out.push_back({.name = "--from",
-                 .value = "FILE",
-                 .help = "Format the data directory of --config from this founding text; - reads "
-                         "the standard input, http://HOST:PORT asks a live broker's admin port"});
+  out.push_back(
+      {.name = "--from",
+       .value = "FILE",
+       .help = "Format the data directory of --config from this founding text; - reads standard "
+               "input, http://HOST:PORT fetches it from a live broker's admin port"});
   out.push_back({.name = "--add",
                  .value = "ID",
-                 .help = "The broker is new in a cluster that runs: format an empty directory that "
-                         "joins once `kronika broker add` was run"});
+                 .help = "Format an empty directory for a new broker of a running cluster; it "
+                         "joins after `kronika broker add`"});
   out.push_back({.name = "--replace",
                  .value = "ID",
-                 .help = "The broker lost its disk: format an empty directory that takes its place "
-                         "once `kronika broker replace` was run"});
+                 .help = "Format an empty directory for a broker that lost its disk; it rejoins "
+                         "after `kronika broker replace`"});
   out.push_back(kCommandConfigOption);
   out.push_back(kFormatOption);
   return out;
@@ -268,8 +271,8 @@ std::vector<Option> FormatOptions() {
 
 CommandList FormatCommands() {
   return {{.noun = "format",
-           .help = "Found a cluster or let it grow: print a founding text, or format a data "
-                   "directory from one",
+           .help = "Bootstrap or extend a cluster: print a founding text (bootstrap "
+                   "configuration), or format a data directory from one",
            .options = FormatOptions(),
            .run = &RunFormat}};
 }

@@ -28,7 +28,7 @@ Result<std::string> AskFoundingText(const HostPort& admin, const client::Securit
   KRONIKA_ASSIGN(auto answer, AskAdminPort(admin, "GET /v1/founding", security));
   if (answer.status == 404) {
     return Fail(ErrorCode::kUnsupported,
-                "the broker runs a version that does not tell it: ask an upgraded one",
+                "the broker's release does not serve the founding text: use an upgraded broker",
                 admin.Describe());
   }
   if (answer.status == 200) return std::move(answer.body);
@@ -38,9 +38,8 @@ Result<std::string> AskFoundingText(const HostPort& admin, const client::Securit
 CommandList FoundingCommands() {
   return {{.noun = "cluster",
            .verb = "founding",
-           .help =
-               "Print the founding text, from which `kronika format` formats directories of new "
-               "brokers and of such that lost theirs",
+           .help = "Print the founding text (bootstrap configuration) that `kronika format` needs "
+                   "for new and replacement brokers",
            .options = WithAdminOptions({}),
            .run = &PrintFounding}};
 }

@@ -15,13 +15,16 @@ namespace {
 // kNotFound: no such partition is known there; kBusy: this one cannot be asked about now.
 Result<broker::DigestAnswer> AskDigest(const AdminAccess& admin,
                                        const broker::DigestQuestion& question) {
-  KRONIKA_ASSIGN(const auto answer, AskAdminPort(admin.address, "POST /v1/check/digest",
-                                                 admin.security, {.body = Encode(question)}));
-  if (answer.status == 200) return broker::DecodeDigestAnswer(AsBytes(answer.body));
+  KRONIKA_ASSIGN(const auto answer,
+                 AskAdminPort(admin.address, "POST /v1/check/digest", admin.security,
+                              {.body = EncodePayload(question)}));
+  if (answer.status == 200)
+    return broker::DecodePayload<broker::DigestAnswer>(AsBytes(answer.body));
   const std::string why = answer.FirstLine();
   if (answer.status == 410) return Fail(ErrorCode::kNotFound, why);
   if (answer.status == 503) return Fail(ErrorCode::kBusy, why, admin.address.Describe());
-  return Fail(ErrorCode::kUnsupported, answer.status == 405 ? "it runs an earlier release" : why,
+  return Fail(ErrorCode::kUnsupported,
+              answer.status == 405 ? "the broker runs an earlier release" : why,
               admin.address.Describe());
 }
 
@@ -53,10 +56,11 @@ class PartitionComparison {
         std::max({own.start, own.dense_from, other.start, other.dense_from}),
         std::min(own.end, other.end)};
     if (common.empty())
-      return Fail(ErrorCode::kBusy, "the offsets of both are deleted or compacted");
+      return Fail(ErrorCode::kBusy, "the offsets that both logs share were deleted or compacted");
     KRONIKA_ASSIGN(const auto first, FirstDifference(common));
     out.differs_from = first;
-    out.text = first == common.to ? "the cluster ends here" : "the cluster has other records";
+    out.text =
+        first == common.to ? "the cluster's log ends here" : "the cluster has different records";
     if (first == common.from && common.from > own.start)
       out.text += ", perhaps from an earlier offset that is deleted or compacted";
     return first < own.end;
@@ -86,20 +90,19 @@ Result<broker::Survey> SurveyOfHeld(const AdminAccess& cluster, const HostPort& 
   KRONIKA_ASSIGN(auto surveys, SurvivorPorts({held}, cluster.security).SurveyAll());
   if (!surveys.front().hold || !surveys.front().image) {
     return Fail(ErrorCode::kInvalidArgument,
-                "this broker is not held: check it with the others, without --held",
-                held.Describe());
+                "this broker is not quarantined: run the check without --held", held.Describe());
   }
   KRONIKA_ASSIGN(const auto ready, AskAdminPort(cluster.address, "GET /readyz", cluster.security));
   if (ready.status != 200) {
     return Fail(ErrorCode::kInvalidArgument,
-                "--admin has to name a broker that serves; this one says: " + ready.FirstLine(),
+                "--admin must be a broker that is ready; this one reports: " + ready.FirstLine(),
                 cluster.address.Describe());
   }
   const auto founding = AskAdminPort(cluster.address, "GET /v1/founding", cluster.security);
   if (founding && founding->status == 200 &&
       !founding->body.contains(surveys.front().cluster.ToString())) {
     return Fail(ErrorCode::kInvalidArgument,
-                "the brokers of --admin and --held are of two clusters");
+                "the brokers of --admin and --held belong to different clusters");
   }
   return std::move(surveys.front());
 }
@@ -110,7 +113,8 @@ Result<std::vector<HeldPartition>> CompareHeld(const AdminAccess& cluster, const
                                                std::string_view topic) {
   KRONIKA_ASSIGN(const auto survey, SurveyOfHeld(cluster, held));
   if (!topic.empty() && !survey.image->FindTopic(topic))
-    return Fail(ErrorCode::kNotFound, "the held broker has no such topic", std::string(topic));
+    return Fail(ErrorCode::kNotFound, "the quarantined broker has no such topic",
+                std::string(topic));
   const AdminAccess held_access{held, cluster.security};
   std::vector<HeldPartition> out;
   Progress progress;

@@ -23,7 +23,7 @@ constexpr NumberRange kBrokerIds{.first = 0, .last = INT32_MAX};
 // --topic, --broker, or neither.
 Result<std::optional<ConfigOwner>> ReadOwner(const Arguments& arguments) {
   if (arguments.Has("--topic") && arguments.Has("--broker"))
-    return Fail(ErrorCode::kInvalidArgument, "give --topic or --broker, not both");
+    return Fail(ErrorCode::kInvalidArgument, "specify --topic or --broker, not both");
   if (arguments.Has("--topic")) return ConfigOwner::Topic(arguments.Text("--topic"));
   if (!arguments.Has("--broker")) return std::nullopt;
   KRONIKA_ASSIGN(const auto id, ReadNumber(arguments, "--broker", kBrokerIds));
@@ -88,10 +88,9 @@ int Get(const Arguments& arguments, Cluster& cluster, Format format) {
     const bool known = std::ranges::any_of(
         *shown, [&](const OwnedConfig& each) { return each.config.name == name; });
     if (known) continue;
-    return OperationError({ErrorCode::kNotFound,
-                           "there is no config '" + name +
-                               "'; `kronika config list --all` names them, with --topic those of "
-                               "topics"});
+    return OperationError({ErrorCode::kNotFound, "there is no config '" + name +
+                                                     "'; `kronika config list --all` lists broker "
+                                                     "configs, and with --topic topic configs"});
   }
   std::erase_if(*shown, [&](const OwnedConfig& each) {
     return std::ranges::find(names, each.config.name) == names.end();
@@ -110,7 +109,10 @@ int ConfigList(const Arguments& arguments, Cluster& cluster, Format format) {
   }
   Print(format, MakeTable(*shown));
   if (left_out > 0) {
-    std::fprintf(stderr, "kronika: %zu defaults are not listed; --all lists them, too\n", left_out);
+    std::fprintf(
+        stderr,
+        "kronika: configs with default values are not listed (%zu); use --all to include them\n",
+        left_out);
   }
   return kExitOk;
 }
@@ -130,28 +132,29 @@ int ConfigSet(const Arguments& arguments, Cluster& cluster, Format format) {
 }
 
 std::vector<Option> WithOwner(std::vector<Option> options, std::string_view otherwise) {
-  options.push_back({.name = "--topic", .value = "TOPIC", .help = "Of a topic"});
+  options.push_back({.name = "--topic", .value = "TOPIC", .help = "Use the configs of this topic"});
   options.push_back({.name = "--broker", .value = "ID", .help = otherwise});
   return WithClientOptions(std::move(options));
 }
 
-constexpr std::string_view kOrEvery = "Of one broker; else of every broker";
+constexpr std::string_view kOrEvery = "Use the configs of this broker instead of every broker";
 
 }  // namespace
 
 CommandList LiveConfigCommands() {
   return {{.noun = "config",
            .verb = "list",
-           .help = "List the configs that brokers or a topic go by",
+           .help = "List the effective configs of brokers or a topic",
            .options = WithOwner(
-               {{.name = "--all", .help = "Those that have their default, too"}, kWatchOption},
+               {{.name = "--all", .help = "Include configs that have their default value"},
+                kWatchOption},
                kOrEvery),
            .run = &Watched<ConfigList>},
           {.noun = "config",
            .verb = "get",
-           .help = "Show single configs of brokers or a topic",
+           .help = "Show individual configs of brokers or a topic",
            .options = WithOwner({{.name = "KEY",
-                                  .help = "Kafka's names of the configs",
+                                  .help = "Config names, as in Kafka",
                                   .required = true,
                                   .repeated = true},
                                  kWatchOption},
@@ -159,15 +162,15 @@ CommandList LiveConfigCommands() {
            .run = &Watched<Get>},
           {.noun = "config",
            .verb = "set",
-           .help = "Change configs while the cluster runs; they count at once",
-           .options = WithOwner(
-               {{.name = "SETTING", .help = "KEY=VALUE, one or more", .repeated = true},
-                {.name = "--reset",
-                 .value = "KEY",
-                 .help = "Back to its default; may be given again",
-                 .repeated = true},
-                {.name = "--dry-run", .help = "Only ask whether the cluster would take it"}},
-               "Of one broker; else of all brokers"),
+           .help = "Change configs of a running cluster; changes take effect immediately",
+           .options =
+               WithOwner({{.name = "SETTING", .help = "KEY=VALUE, one or more", .repeated = true},
+                          {.name = "--reset",
+                           .value = "KEY",
+                           .help = "Reset this config to its default; repeatable",
+                           .repeated = true},
+                          {.name = "--dry-run", .help = "Only validate the change"}},
+                         "Change only this broker instead of all brokers"),
            .run = &WithCluster<ConfigSet>}};
 }
 

@@ -95,15 +95,18 @@ std::vector<std::string> PartitionsThatAre(const RecoveryPlan& plan, Kind kind) 
 
 std::vector<std::string> NotesOn(const RecoveryPlan& plan) {
   if (!plan.needed && plan.given_up.empty())
-    return {"Nothing is to be recovered: every broker is there, and every group has its majority."};
+    return {
+        "Nothing to recover: all brokers are online, and the metadata and all partitions have a "
+        "quorum."};
   if (!plan.needed) {
     return {
-        fmt::format("Nothing is to be recovered: every group has its majority without broker "
-                    "{}. Start it, or if its disk is lost: `{}`",
+        fmt::format("Nothing to recover: the metadata and all partitions have a quorum without "
+                    "broker {}. Start it, or if its disk is lost: `{}`",
                     IdList(plan.given_up), metadata::ReplaceCommand(plan.given_up.front()))};
   }
   std::vector<std::string> out{fmt::format(
-      "Generation {} begins from broker {}. Partitions: {} whole, {} in doubt, {} lost.",
+      "Recovery generation {} will start from broker {}. Partitions: {} intact, {} in doubt, {} "
+      "lost.",
       plan.image->generation.value, IdList(plan.survivors),
       PartitionsThatAre(plan, Kind::kWhole).size(), PartitionsThatAre(plan, Kind::kInDoubt).size(),
       PartitionsThatAre(plan, Kind::kEmpty).size())};
@@ -121,21 +124,23 @@ std::vector<std::string> NotesOn(const RecoveryPlan& plan) {
     out.push_back(fmt::format("Of these, {} in doubt and {} lost hold {} ({}; --format wide).",
                               count(Kind::kInDoubt), count(Kind::kEmpty), holds, topic));
   }
-  note("These brokers are given up with their data. If one can still be started, start it instead",
-       IdList(plan.given_up));
-  note("These brokers answered, and have no data of the cluster yet", IdList(plan.strangers));
+  note(
+      "These brokers will be abandoned with their data. If one can still be started, start it "
+      "instead",
+      IdList(plan.given_up));
+  note("These brokers responded, but have no cluster data yet", IdList(plan.strangers));
   note("Only the best replica of each partition is kept, and copied to the others", plan.doubt);
   if (!plan.doubt.empty()) {
     out.emplace_back(
-        "If some of these brokers have served without the others, what only the others "
-        "acknowledged may be lost at any offset.");
+        "If some of these brokers served clients while separated from the others, records that "
+        "only the others acknowledged may be lost at any offset.");
   }
   const std::string lost = FirstNames(PartitionsThatAre(plan, Kind::kEmpty));
-  note("These partitions have no sound replica left, and begin empty at offset 0", lost);
+  note("These partitions have no intact replica left, and will restart empty at offset 0", lost);
   if (!lost.empty()) {
     out.emplace_back(
-        "Damaged replicas of them are deleted, with the records that they still hold. To save "
-        "those first, see \"Damage\" in check.md.");
+        "Their corrupt replicas will be deleted, with any records that they still contain. To save "
+        "those records first, see check.md in the manual.");
   }
   if (!plan.image->ownership.marks.empty()) {
     out.push_back(fmt::format(
@@ -144,9 +149,9 @@ std::vector<std::string> NotesOn(const RecoveryPlan& plan) {
         "--generation={} --node-file FILE --topic OLD=NEW --config retention.ms=-1` copies them.",
         plan.image->cluster.ToString(), plan.image->generation.value - 1));
   }
-  note("Damaged or longer replicas of these partitions are deleted (--format wide says where)",
+  note("Corrupt or longer replicas of these partitions will be deleted (--format wide shows where)",
        FirstNames(PartitionsWhere(plan, [](const auto& fate) { return !fate.dropped.empty(); })));
-  note("The newest metadata does not have these topics, and their data is deleted",
+  note("These topics are not in the newest surviving metadata, and their data will be deleted",
        FirstNames(plan.forgotten_topics));
   return out;
 }
@@ -170,7 +175,7 @@ void PrintPlan(Format format, const RecoveryPlan& plan, const std::vector<std::s
   if (ForPeople(format)) {
     Print(format, TableOf(plan, format));
     PrintLine("");
-    for (const std::string& line : unreached) PrintLine("No answer at " + line);
+    for (const std::string& line : unreached) PrintLine("No response from " + line);
     for (const std::string& line : NotesOn(plan)) PrintLine(line);
     return;
   }
@@ -189,14 +194,14 @@ void PrintPlan(Format format, const RecoveryPlan& plan, const std::vector<std::s
 }
 
 std::string OutcomeOf(const RecoveryPlan& plan) {
-  std::string out = fmt::format("Generation {} has begun on broker {}.",
+  std::string out = fmt::format("Recovery generation {} has started on broker {}.",
                                 plan.image->generation.value, IdList(plan.survivors));
   if (!plan.given_up.empty()) {
     out += fmt::format(
-        "\nPartitions lack replicas until broker {} is replaced or decommissioned. For each, with "
-        "an empty data directory: `{}`, start it, then `kronika broker replace`. Do that before "
-        "clients start: topics that are made meanwhile, those for groups and transactions too, "
-        "get fewer replicas.",
+        "\nPartitions are under-replicated until broker {} is replaced or decommissioned. For "
+        "each, with an empty data directory: `{}`, start it, then `kronika broker replace`. Do "
+        "that before clients start: topics created in the meantime, including internal topics, get "
+        "fewer replicas.",
         IdList(plan.given_up), metadata::ReplaceCommand(plan.given_up.front()));
   }
   if (std::ranges::any_of(plan.groups,
@@ -215,13 +220,14 @@ std::string OutcomeOf(const RecoveryPlan& plan) {
   }
   if (!plan.image->ownership.marks.empty()) {
     out +=
-        "\nNothing is deleted from the bucket, and uploads may wait, until `kronika storage "
-        "claim --own-only`.";
+        "\nNothing is deleted from the bucket, and uploads may wait, until you run `kronika "
+        "storage claim --own-only`.";
   }
   auto open = PartitionsWhere(plan, [](const auto& fate) { return fate.open_transactions > 0; });
   if (!open.empty()) {
     out += "\nTransactions were open in " + FirstNames(std::move(open)) +
-           ". One that its coordinator has forgotten holds up consumers: `kronika txn hanging`.";
+           ". A transaction that its coordinator no longer knows blocks read_committed consumers; "
+           "find it with `kronika txn hanging`.";
   }
   return out;
 }

@@ -28,7 +28,8 @@ Result<std::string> SurvivorPorts::Post(const HostPort& admin, std::string_view 
   if (answer.status == 200) return std::move(answer.body);
   if (answer.status == 404 || answer.status == 405) {
     return Fail(ErrorCode::kUnsupported,
-                "this broker's program cannot recover: install this one there, and restart it",
+                "this broker's release does not support recovery: upgrade it to this release and "
+                "restart it",
                 admin.Describe());
   }
   return Fail(ErrorCode::kBusy, answer.FirstLine(), admin.Describe());
@@ -57,22 +58,24 @@ Result<std::vector<broker::Survey>> SurvivorPorts::SurveyAll() {
   }
   if (!out.empty()) return out;
   return Fail(ErrorCode::kUnavailable,
-              fmt::format("no broker answers ({}). Start those that still have their data "
-                          "directory; they need no majority for this command",
+              fmt::format("no broker is reachable ({}). Start those that still have their data "
+                          "directory; this command does not need a quorum",
                           fmt::join(unreached_, "; ")));
 }
 
 Result<broker::Survey> SurvivorPorts::SurveyWhenSettled(BrokerId survivor,
                                                         Generation generation) const {
   const HostPort& admin = found_.at(survivor);
-  const Error writes{ErrorCode::kTimedOut, "the broker's disk is still writing", admin.Describe()};
+  const Error writes{ErrorCode::kTimedOut, "the broker is still flushing writes to disk",
+                     admin.Describe()};
   WaitNotice notice;
   for (const client::Moment end = client::Now() + kPatience; client::Now() < end;) {
     auto survey = SurveyAt(admin);
     if (!survey) return survey;
     if (survey->broker() != survivor || !survey->hold || survey->hold->generation != generation) {
       return Fail(ErrorCode::kInvalidArgument,
-                  "another recovery or another data directory is there now", admin.Describe());
+                  "the broker now reports a different recovery or data directory",
+                  admin.Describe());
     }
     if (survey->settled) return survey;
     notice(writes);
@@ -84,7 +87,7 @@ Result<broker::Survey> SurvivorPorts::SurveyWhenSettled(BrokerId survivor,
 Result<std::vector<broker::Survey>> SurvivorPorts::Hold(const std::vector<BrokerId>& survivors,
                                                         Generation generation) {
   for (const BrokerId survivor : survivors) {
-    fmt::print(stderr, "holding broker {}\n", survivor.value);
+    fmt::print(stderr, "quarantining broker {}\n", survivor.value);
     KRONIKA_TRY(Post(found_.at(survivor), fmt::format("hold/{}", generation.value)));
   }
   std::vector<broker::Survey> out;
@@ -104,7 +107,7 @@ Status SurvivorPorts::Begin(const std::vector<BrokerId>& survivors, const metada
     }
   }
   for (const BrokerId survivor : survivors) {
-    fmt::print(stderr, "beginning generation {} on broker {}\n", first.generation.value,
+    fmt::print(stderr, "starting recovery generation {} on broker {}\n", first.generation.value,
                survivor.value);
     KRONIKA_TRY(Post(found_.at(survivor), "begin"));
   }

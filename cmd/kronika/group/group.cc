@@ -64,7 +64,8 @@ Result<std::vector<std::string>> GroupsToDelete(const Arguments& arguments, Clus
     if (named(each.group)) out.push_back(each.group);
   }
   if (!out.empty()) return out;
-  return Fail(ErrorCode::kNotFound, "no group's whole id matches; `kronika group list` names them");
+  return Fail(ErrorCode::kNotFound,
+              "no group matches (the pattern must match the whole id); see `kronika group list`");
 }
 
 int GroupDelete(const Arguments& arguments, Cluster& cluster, Format format) {
@@ -95,18 +96,18 @@ CommandList GroupCommands() {
   return {{.noun = "group",
            .verb = "list",
            .help = "List consumer groups and share groups",
-           .options = WithClientOptions(
-               {{.name = "GROUP", .help = "Only these groups", .repeated = true},
-                kRegexOption,
-                {.name = "--state",
-                 .value = "STATE",
-                 .help = "Only groups in this state; may be given again",
-                 .repeated = true},
-                {.name = "--type",
-                 .value = "TYPE",
-                 .help = "Only classic, consumer or share groups; may be given again",
-                 .repeated = true},
-                kWatchOption}),
+           .options =
+               WithClientOptions({{.name = "GROUP", .help = "Only these groups", .repeated = true},
+                                  kRegexOption,
+                                  {.name = "--state",
+                                   .value = "STATE",
+                                   .help = "Only groups in this state; repeatable",
+                                   .repeated = true},
+                                  {.name = "--type",
+                                   .value = "TYPE",
+                                   .help = "Only classic, consumer or share groups; repeatable",
+                                   .repeated = true},
+                                  kWatchOption}),
            .run = &Watched<GroupList>},
           {.noun = "group",
            .verb = "describe",
@@ -115,7 +116,7 @@ CommandList GroupCommands() {
            .run = &Watched<GroupDescribe>},
           {.noun = "group",
            .verb = "reset-offsets",
-           .help = "Move the committed or start offsets of a group without members",
+           .help = "Reset the committed or start offsets of a group that has no active members",
            .options = WithClientOptions(ResetOptions(kGroup)),
            .run = &WithCluster<RunGroupReset>},
           {.noun = "group",
@@ -128,7 +129,7 @@ CommandList GroupCommands() {
            .run = &WithCluster<GroupDelete>},
           {.noun = "group",
            .verb = "delete-offsets",
-           .help = "Delete a group's offsets of topics that it does not read",
+           .help = "Delete a group's offsets for topics that it is not subscribed to",
            .options = WithClientOptions(DeleteOffsetsOptions(kGroup)),
            .run = &WithCluster<RunGroupDeleteOffsets>}};
 }

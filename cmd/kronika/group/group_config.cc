@@ -60,14 +60,16 @@ void WarnOfUnfitDeadLetterTopic(Cluster& cluster, const std::vector<client::Conf
   };
   const bool is_missing = !configs && configs.error().code == ErrorCode::kNotFound;
   if (!is_missing && (!configs || std::ranges::any_of(*configs, enables))) return;
-  PrintMessage(fmt::format(
-      "warning: topic {0} takes no dead letters yet: `kronika topic {1} {0} -c {2}=true`", topic,
-      is_missing ? "create" : "alter", metadata::kTakesDeadLettersConfig));
+  PrintMessage(
+      fmt::format("warning: topic {0} does not accept dead letters yet; run `kronika topic {1} {0} "
+                  "-c {2}=true`",
+                  topic, is_missing ? "create" : "alter", metadata::kTakesDeadLettersConfig));
 }
 
 int RunGroupConfig(const Arguments& arguments, Cluster& cluster, Format format) {
   if (arguments.Has("SETTING") || arguments.Has("--reset")) {
-    if (!arguments.Has("GROUP")) return UsageError({ErrorCode::kInvalidArgument, "name the group"});
+    if (!arguments.Has("GROUP"))
+      return UsageError({ErrorCode::kInvalidArgument, "a group id is required"});
     const auto edits = ReadConfigEdits(arguments, "SETTING");
     if (!edits) return UsageError(edits.error());
     const auto owner = ConfigOwner::Group(arguments.Text("GROUP"));
@@ -89,11 +91,12 @@ CommandList GroupConfigCommands() {
            .verb = "config",
            .help = "Show or change a group's configs; the group need not exist yet",
            .options = WithClientOptions(
-               {{.name = "GROUP", .help = "The group's id; else what is set for any group"},
+               {{.name = "GROUP",
+                 .help = "The group's id; if omitted, show the configs that are set for any group"},
                 {.name = "SETTING", .help = "KEY=VALUE, one or more", .repeated = true},
                 {.name = "--reset",
                  .value = "KEY",
-                 .help = "Back to its default; may be given again",
+                 .help = "Reset this config to its default; repeatable",
                  .repeated = true},
                 kDryRunOption}),
            .run = &WithCluster<RunGroupConfig>}};

@@ -49,7 +49,7 @@ Result<SeekTarget> ReadSeekTarget(const Arguments& arguments) {
   for (const auto& [option, to] : kTargets) {
     if (!arguments.Has(option)) continue;
     if (target) {
-      return Fail(ErrorCode::kInvalidArgument, "there is more than one place to reset to",
+      return Fail(ErrorCode::kInvalidArgument, "only one reset target may be specified",
                   std::string(option));
     }
     KRONIKA_ASSIGN(auto number, NumberOf(arguments, option));
@@ -58,7 +58,7 @@ Result<SeekTarget> ReadSeekTarget(const Arguments& arguments) {
   if (!target) {
     std::string all;
     for (const auto& [option, to] : kTargets) all += " " + std::string(option);
-    return Fail(ErrorCode::kInvalidArgument, "where to? One of" + all);
+    return Fail(ErrorCode::kInvalidArgument, "a reset target is required. One of" + all);
   }
   return *target;
 }
@@ -112,8 +112,7 @@ Result<Reset> ReadReset(const Arguments& arguments) {
 Result<GroupKind> KindToReset(const Arguments& arguments, const client::GroupInfo& info) {
   if (!arguments.Has("--share")) return info.kind;
   if (info.state == "Dead" || info.kind == GroupKind::kShare) return GroupKind::kShare;
-  return Fail(ErrorCode::kInvalidArgument,
-              "it is no share group: leave out --share, or choose another id",
+  return Fail(ErrorCode::kInvalidArgument, "not a share group: omit --share, or choose another id",
               client::NameOfGroup(info.kind, info.group));
 }
 
@@ -132,17 +131,18 @@ Result<CommittedOffsets> ChosenOffsets(Coordinator& coordinator, GroupKind kind,
   std::erase_if(offsets, [&](const auto& each) { return !is_chosen(each.first); });
   if (!offsets.empty()) return offsets;
   return Fail(ErrorCode::kNotFound,
-              kind == GroupKind::kShare ? "it has no start offset there"
-                                        : "it has no committed offset there",
+              kind == GroupKind::kShare ? "the group has no start offset there"
+                                        : "the group has no committed offset there",
               client::NameOfGroup(kind, coordinator.group()));
 }
 
 Status CheckShareDeletion(const client::GroupInfo& info, const std::vector<TopicChoice>& choices) {
   for (const auto& [topic, partitions] : choices) {
     if (partitions.empty()) continue;
-    return Fail(ErrorCode::kInvalidArgument,
-                "its offsets are deleted for whole topics: give --topic " + topic,
-                client::NameOfGroup(info.kind, info.group));
+    return Fail(
+        ErrorCode::kInvalidArgument,
+        "a share group's offsets can only be deleted for whole topics: specify --topic " + topic,
+        client::NameOfGroup(info.kind, info.group));
   }
   return RequireNoMembers(info);
 }
@@ -185,7 +185,7 @@ int RunGroupReset(const Arguments& arguments, Cluster& cluster, Format format) {
   auto moves = PlanReset(coordinator, *kind, std::move(reset->choices), reset->target, deadline);
   if (!moves) return OperationError(moves.error());
   if (dry_run) {
-    std::fputs("kronika: a dry run: these offsets would be set\n", stderr);
+    std::fputs("kronika: dry run: these offsets would be set\n", stderr);
     return PrintResults(format, *kind, *moves, {});
   }
   auto errors = Execute(coordinator, *kind, *moves, deadline);
@@ -209,7 +209,7 @@ int RunGroupDeleteOffsets(const Arguments& arguments, Cluster& cluster, Format f
   if (!doomed) return OperationError(doomed.error());
   client::PartitionErrors errors;
   if (arguments.Has("--dry-run")) {
-    std::fputs("kronika: a dry run: these offsets would be deleted\n", stderr);
+    std::fputs("kronika: dry run: these offsets would be deleted\n", stderr);
   } else {
     auto deleted = DeleteChosen(coordinator, kind, *doomed, deadline);
     if (!deleted) return OperationError(deleted.error());
@@ -233,21 +233,24 @@ std::vector<Option> ResetOptions(const Option& group) {
   return {group,
           {.name = "--topic",
            .value = "TOPIC[:P,...]",
-           .help = "A topic, or only these partitions of it; may be given again",
+           .help = "A topic, or only these partitions of it; repeatable",
            .repeated = true},
-          {.name = "--all-topics", .help = "Every partition that the group has an offset of"},
-          {.name = "--to-earliest", .help = "To the start of the log"},
-          {.name = "--to-latest", .help = "To the end of the log"},
-          {.name = "--to-current", .help = "To the committed offset; to the end without one"},
-          {.name = "--to-offset", .value = "N", .help = "To this offset"},
-          {.name = "--shift-by", .value = "N", .help = "N records on, or back if negative"},
+          {.name = "--all-topics", .help = "All partitions for which the group has an offset"},
+          {.name = "--to-earliest", .help = "Reset to the start of the log"},
+          {.name = "--to-latest", .help = "Reset to the end of the log"},
+          {.name = "--to-current",
+           .help = "Reset to the committed offset, or to the end if there is none"},
+          {.name = "--to-offset", .value = "N", .help = "Reset to this offset"},
+          {.name = "--shift-by",
+           .value = "N",
+           .help = "Shift the offset forward by N, or backward if N is negative"},
           {.name = "--to-datetime",
            .value = "TIME",
-           .help = "To the first record from then on: 2026-11-21T17:05:00Z"},
+           .help = "Reset to the first record at or after this time, such as 2026-11-21T17:05:00Z"},
           {.name = "--by-duration",
            .value = "TIME",
-           .help = "To the first record of the last 90s, 2h, 7d, P1DT2H"},
-          {.name = "--share", .help = "Make the group as a share group if it does not exist"},
+           .help = "Reset to this long ago, such as 90s, 2h, 7d or P1DT2H"},
+          {.name = "--share", .help = "Create the group as a share group if it does not exist"},
           kDryRunOption};
 }
 
@@ -255,7 +258,7 @@ std::vector<Option> DeleteOffsetsOptions(const Option& group) {
   return {group,
           {.name = "--topic",
            .value = "TOPIC[:P,...]",
-           .help = "A topic, or only these partitions of it; may be given again",
+           .help = "A topic, or only these partitions of it; repeatable",
            .required = true,
            .repeated = true},
           kDryRunOption};

@@ -60,7 +60,7 @@ Result<LetterChoice> ReadLetterChoice(const Arguments& arguments) {
     KRONIKA_ASSIGN(out.times.last, ParseDateTime(arguments.Text("--until")));
   }
   if (out.times.last < out.times.first)
-    return Fail(ErrorCode::kInvalidArgument, "it is earlier than --since", "--until");
+    return Fail(ErrorCode::kInvalidArgument, "must not be earlier than --since", "--until");
   return out;
 }
 
@@ -82,9 +82,10 @@ Result<std::string> FindDeadLetterTopic(const Arguments& arguments, client::Clus
   const auto found =
       std::ranges::find(configs, metadata::kDeadLetterTopicConfig, &client::ConfigInfo::name);
   if (found != configs.end() && !found->value.empty()) return found->value;
-  return Fail(ErrorCode::kNotFound,
-              "no dead-letter topic is configured; check the group's id, or name one with --from",
-              owner.Name());
+  return Fail(
+      ErrorCode::kNotFound,
+      "no dead-letter topic is configured; check the group's id, or specify one with --from",
+      owner.Name());
 }
 
 // Whoever may write to the dead-letter topic could otherwise aim the replay at any topic.
@@ -154,7 +155,7 @@ bool PrintReplay(const client::DeadLetterReplay& replay, bool dry_run, Format fo
       records == 0 ? "" : "; all other groups and consumers of a topic see replayed records too"));
   if (missing > 0) {
     PrintMessage(
-        "missing records cannot be replayed: their letters have no copy "
+        "missing records cannot be replayed: their dead letters contain no copy "
         "(errors.deadletterqueue.copy.record.enable), and their topic no longer has them");
   }
   return missing == 0;
@@ -179,7 +180,7 @@ int RunGroupReplay(const Arguments& arguments, client::Cluster& cluster, Format 
     if (targets->contains(topic)) return true;
     if (skipped_topics.insert(topic).second) {
       PrintMessage(fmt::format(
-          "skipping the letters of {:?}, which the group does not read; --topic replays them",
+          "skipping the dead letters of {:?}, which the group does not read; --topic replays them",
           topic));
     }
     return false;
@@ -200,7 +201,7 @@ int RunGroupReplay(const Arguments& arguments, client::Cluster& cluster, Format 
   const bool complete = PrintReplay(replay, dry_run, format);
   if (ended && unread > 0 && replay.counts().empty())
     PrintMessage(
-        fmt::format("no new record of {} is a chosen dead letter of group {:?}", *from, group));
+        fmt::format("no new record of {} is a matching dead letter of group {:?}", *from, group));
   if (ended) return complete && skipped_topics.empty() ? kExitOk : kExitError;
   if (client::KafkaErrorOf(ended.error()) == kafka::KafkaError::kMessageTooLarge)
     PrintMessage(
@@ -212,33 +213,36 @@ int RunGroupReplay(const Arguments& arguments, client::Cluster& cluster, Format 
 }  // namespace
 
 CommandList GroupReplayCommands() {
-  return {{.noun = "group",
-           .verb = "replay",
-           .help = "Produce a share group's dead letters to their topics again",
-           .options = WithClientOptions(
-               {{.name = "GROUP", .help = "The share group's id", .required = true},
-                {.name = "--topic",
-                 .value = "TOPIC",
-                 .help = "Only records of TOPIC or TOPIC:P,...; may be given again",
-                 .repeated = true},
-                {.name = "--offset",
-                 .value = "RANGE",
-                 .help = "Only records that had this offset, or FIRST-LAST; may be given again",
-                 .repeated = true},
-                {.name = "--since",
-                 .value = "TIME",
-                 .help = "Only letters written since then, as 2026-11-21T17:05 (UTC)"},
-                {.name = "--until", .value = "TIME", .help = "Only letters written until then"},
-                {.name = "--from",
-                 .value = "TOPIC",
-                 .help = "The dead-letter topic; by default the one in the group's config"},
-                {.name = "--again", .help = "Also replay what an earlier run has replayed"},
-                {.name = "--compression",
-                 .value = "none|gzip|snappy|lz4|zstd",
-                 .help = "Of the new batches",
-                 .default_value = "none"},
-                kDryRunOption}),
-           .run = &WithCluster<RunGroupReplay>}};
+  return {
+      {.noun = "group",
+       .verb = "replay",
+       .help = "Produce a share group's dead letters to their topics again",
+       .options = WithClientOptions(
+           {{.name = "GROUP", .help = "The share group's id", .required = true},
+            {.name = "--topic",
+             .value = "TOPIC",
+             .help = "Only records of TOPIC or TOPIC:P,...; repeatable",
+             .repeated = true},
+            {.name = "--offset",
+             .value = "RANGE",
+             .help = "Only records that had this offset, or FIRST-LAST; repeatable",
+             .repeated = true},
+            {.name = "--since",
+             .value = "TIME",
+             .help = "Only dead letters written since this time, such as 2026-11-21T17:05 (UTC)"},
+            {.name = "--until",
+             .value = "TIME",
+             .help = "Only dead letters written until this time"},
+            {.name = "--from",
+             .value = "TOPIC",
+             .help = "The dead-letter topic; by default the one in the group's config"},
+            {.name = "--again", .help = "Also replay what an earlier run has replayed"},
+            {.name = "--compression",
+             .value = "none|gzip|snappy|lz4|zstd",
+             .help = "Compression codec for the replayed records",
+             .default_value = "none"},
+            kDryRunOption}),
+       .run = &WithCluster<RunGroupReplay>}};
 }
 
 }  // namespace kronika::cmd

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <set>
 
+#include "base/plural.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/client/admin/admin.h"
@@ -122,12 +123,12 @@ void PrintText(const GroupReport& report) {
   const auto uncommitted = std::ranges::count_if(
       report.partitions, [](const PartitionReport& each) { return !each.committed; });
   const std::string lacking = info.kind == GroupKind::kShare ? ", no start offset is known for "
-                                                             : ", nothing is committed for ";
+                                                             : ", no committed offset for ";
   PrintLine(Printable(client::NameOfGroup(info.kind, info.group)) + " is " + info.state +
             (protocol.empty() ? "" : ", protocol " + protocol) + ", coordinated by broker " +
-            std::to_string(info.coordinator) + ": " + std::to_string(info.members.size()) +
-            " members, lag " + std::to_string(report.Lag()) +
-            (uncommitted == 0 ? "" : lacking + std::to_string(uncommitted) + " partitions"));
+            std::to_string(info.coordinator) + ": " + Plural(info.members.size(), "member") +
+            ", lag " + std::to_string(report.Lag()) +
+            (uncommitted == 0 ? "" : lacking + Plural(uncommitted, "partition")));
   if (info.epoch) {
     PrintLine("type " + info.type() + ", group epoch " + Text(info.epoch) +
               ", target assignment of epoch " + Text(info.target_epoch));
@@ -199,7 +200,7 @@ Result<GroupReport> ReportGroup(client::Coordinator& coordinator, client::Moment
   KRONIKA_ASSIGN(auto all, ReadOffsets(coordinator, info.kind, deadline));
   // A group of another kind than the one that is described here may still have offsets.
   if (info.state == "Dead" && all.empty()) {
-    return Fail(ErrorCode::kNotFound, "there is no such group; `kronika group list` names them",
+    return Fail(ErrorCode::kNotFound, "there is no such group; `kronika group list` lists them",
                 "consumer group " + coordinator.group());
   }
   GroupReport report{.info = std::move(info)};

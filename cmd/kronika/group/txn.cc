@@ -58,7 +58,7 @@ Result<std::vector<std::string>> ReadStates(const Arguments& arguments) {
         kStates, [&](const char* state) { return ::strcasecmp(state, given.c_str()) == 0; });
     if (found == std::end(kStates)) {
       return Fail(ErrorCode::kInvalidArgument,
-                  fmt::format("'{}' is none of {}", given, fmt::join(kStates, ", ")), "--state");
+                  fmt::format("'{}' is not one of {}", given, fmt::join(kStates, ", ")), "--state");
     }
     out.emplace_back(*found);
   }
@@ -94,7 +94,7 @@ int TxnList(const Arguments& arguments, Cluster& cluster, Format format) {
 Result<Coordinator> CoordinatorOfId(const Arguments& arguments, Cluster& cluster) {
   const std::string& id = arguments.Text("ID");
   if (id.empty() || id.size() > INT16_MAX)
-    return Fail(ErrorCode::kInvalidArgument, "1 to 32767 bytes are expected", "ID");
+    return Fail(ErrorCode::kInvalidArgument, "must be 1 to 32767 bytes long", "ID");
   return Coordinator(cluster, id, client::CoordinatorOf::kTransactionalId);
 }
 
@@ -143,9 +143,10 @@ int Abort(const Arguments& arguments) {
   if (!info) return OperationError(info.error());
   if (info->state != "Ongoing") {
     const char* why = info->state.starts_with("Prepare")
-                          ? "its transaction is decided, and ends when all its partitions have "
-                            "leaders and enough replicas in sync; `kronika txn describe` names them"
-                          : "it has no open transaction";
+                          ? "the transaction is already committing or aborting, and completes when "
+                            "all its partitions have leaders and enough replicas in sync; `kronika "
+                            "txn describe` lists them"
+                          : "there is no open transaction";
     return OperationError({ErrorCode::kInvalidArgument,
                            fmt::format("nothing was done in the state {}: {}", info->state, why),
                            coordinator->Describe()});
@@ -164,11 +165,10 @@ int Abort(const Arguments& arguments) {
                {"FENCED", "fenced", CellKind::kYesOrNo}});
   table.Add({info->id, std::to_string(info->producer.id), dry_run ? "no" : "yes"});
   // The producer's commit may have come first, and no answer tells.
-  PrintOutcome(
-      setup->format,
-      fmt::format("{0}: producer {1} {2} fenced, and what it has not committed {2} aborted",
-                  coordinator->Describe(), info->producer.id, dry_run ? "would be" : "is"),
-      table);
+  PrintOutcome(setup->format,
+               fmt::format("{0}: producer {1} {2} fenced, and its open transaction {2} aborted",
+                           coordinator->Describe(), info->producer.id, dry_run ? "would be" : "is"),
+               table);
   return kExitOk;
 }
 
@@ -191,7 +191,7 @@ int Hanging(const Arguments& arguments, Cluster& cluster, Format format) {
                done && arguments.Has("--abort") ? "yes" : "no"});
   }
   if (table.empty() && ForPeople(format)) {
-    PrintLine("no transaction hangs");
+    PrintLine("no hanging transactions");
   } else {
     Print(format, table);
   }
@@ -212,12 +212,14 @@ CommandList TxnCommands() {
             kRegexOption,
             {.name = "--state",
              .value = "STATE",
-             .help = "Only in this state, such as Ongoing; may be given again",
+             .help = "Only in this state, such as Ongoing; repeatable",
              .repeated = true},
-            {.name = "--topic", .value = "TOPIC", .help = "Only those that are open in this topic"},
+            {.name = "--topic",
+             .value = "TOPIC",
+             .help = "Only transactions that are open in this topic"},
             {.name = "--older-than",
              .value = "DURATION",
-             .help = "Only those that have been open this long, such as 90s"},
+             .help = "Only transactions open for at least this long, such as 90s"},
             kWatchOption}),
        .run = &Watched<TxnList>},
       {.noun = "txn",
@@ -232,10 +234,12 @@ CommandList TxnCommands() {
        .run = &Abort},
       {.noun = "txn",
        .verb = "hanging",
-       .help = "Find open transactions that no coordinator knows, as a recovery may leave them",
+       .help = "Find hanging transactions: open in a partition but unknown to any coordinator, for "
+               "example after a recovery",
        .options = WithClientOptions(
            {{.name = "--topic", .value = "TOPIC", .help = "Only in this topic", .repeated = true},
-            {.name = "--abort", .help = "Abort them, even if other partitions have committed"}}),
+            {.name = "--abort",
+             .help = "Abort the hanging transactions, even if other partitions have committed"}}),
        .run = &WithCluster<Hanging>}};
 }
 

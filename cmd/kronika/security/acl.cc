@@ -51,10 +51,10 @@ void AwaitAcl(Cluster& cluster, const Acl& acl, bool present) {
 void TellIfNotEnforced(Cluster& cluster) {
   const auto mode = client::DescribeRightsMode(cluster);
   if (!mode || *mode == NameOf(metadata::RightsMode::kEnforce)) return;
-  std::fprintf(
-      stderr,
-      "kronika: note: rights are '%s', so ACLs refuse nobody until `kronika rights enforce`\n",
-      mode->c_str());
+  std::fprintf(stderr,
+               "kronika: note: the authorization mode is '%s', so ACLs are not enforced until you "
+               "run `kronika rights enforce`\n",
+               mode->c_str());
 }
 
 // A mistyped name in a denial or a removal leaves a right that was meant to end.
@@ -68,7 +68,7 @@ void TellOfUnknownDenied(Cluster& cluster, const Acls& denials) {
     if (acl.permission == metadata::Permission::kAllow) unknown.erase(acl.principal);
   }
   for (const std::string& principal : unknown) {
-    PrintMessage("note: no ACL allows '" + principal + "' anything by name; check its spelling");
+    PrintMessage("note: no allow ACL names the principal '" + principal + "'; check its spelling");
   }
 }
 
@@ -127,8 +127,8 @@ int Remove(const Arguments& arguments, Cluster& cluster, Format format) {
     if (lockout) PrintMessage("warning: " + *lockout);
     if (arguments.Has("--dry-run")) return kExitOk;
     return UsageError({ErrorCode::kInvalidArgument,
-                       "nothing was removed: name user, resource and operations, or remove all of "
-                       "these with --yes"});
+                       "nothing was removed: specify user, resource and operations, or remove all "
+                       "of these with --yes"});
   }
   if (const Status wanted = ConfirmLockout(arguments, lockout); !wanted)
     return OperationError(wanted.error());
@@ -153,28 +153,37 @@ int AclList(const Arguments& arguments, Cluster& cluster, Format format) {
 
 std::vector<Option> WithAclOptions(const std::vector<Option>& more) {
   std::vector<Option> out = {
-      {.name = "--user", .value = "USER", .help = "Who; '*' is everybody", .repeated = true},
+      {.name = "--user",
+       .value = "USER",
+       .help = "User that the ACL applies to; '*' matches all users",
+       .repeated = true},
       {.name = "--principal",
        .value = "User:NAME",
-       .help = "The same, as logs write it",
+       .help = "Like --user, but written as a principal: User:NAME",
        .repeated = true},
-      {.name = "--topic", .value = "TOPIC", .help = "On this topic; '*' is all", .repeated = true},
-      {.name = "--group", .value = "GROUP", .help = "On this group; '*' is all", .repeated = true},
+      {.name = "--topic",
+       .value = "TOPIC",
+       .help = "Topic resource; '*' matches all topics",
+       .repeated = true},
+      {.name = "--group",
+       .value = "GROUP",
+       .help = "Group resource; '*' matches all groups",
+       .repeated = true},
       {.name = "--transactional-id",
        .value = "ID",
-       .help = "On this id; '*' is all",
+       .help = "Transactional id resource; '*' matches all ids",
        .repeated = true},
-      {.name = "--cluster", .help = "On the cluster"},
-      {.name = "--prefix", .help = "The names given are beginnings of names"},
+      {.name = "--cluster", .help = "The cluster resource"},
+      {.name = "--prefix", .help = "Treat resource names as prefixes"},
       {.name = "--operation",
        .value = "all|read|write|create|delete|alter|describe|describe-configs|"
                 "alter-configs|cluster-action|idempotent-write",
-       .help = "One, or several with commas",
+       .help = "Comma-separated list of operations",
        .repeated = true},
       {.name = "--producer",
        .help = "Write, describe and create on topics; write and describe on transactional ids"},
       {.name = "--consumer", .help = "Read and describe on topics; read on groups"},
-      {.name = "--deny", .help = "ACLs that forbid; they go before those that allow"},
+      {.name = "--deny", .help = "Deny ACLs, which take precedence over allow ACLs"},
       {.name = "--host",
        .value = "ADDRESS",
        .help = "Only from this IP address",
@@ -193,16 +202,16 @@ CommandList AclCommands() {
            .run = &WithCluster<AclAdd>},
           {.noun = "acl",
            .verb = "remove",
-           .help = "Remove the ACLs that `acl add` makes of the same options",
+           .help = "Remove the ACLs that `acl add` creates with the same options",
            .options = WithAclOptions(
                {{.name = "--yes",
-                 .help = "Where user, resource or operations are left out, remove all that match"},
+                 .help = "If user, resource or operations are omitted, remove all matching ACLs"},
                 kForceLockoutOption,
                 kDryRunOption}),
            .run = &WithCluster<Remove>},
           {.noun = "acl",
            .verb = "list",
-           .help = "List all ACLs, or those that apply to what the options name",
+           .help = "List all ACLs, or those that apply to the given user or resource",
            .options = WithAclOptions({kWatchOption}),
            .run = &Watched<AclList>}};
 }

@@ -26,17 +26,17 @@ Status CheckName(const Acl& resource) {
   const std::string& name = resource.name;
   if (name == metadata::kWildcard && resource.pattern == PatternType::kLiteral) return {};
   if (name.ends_with('*')) {
-    return InvalidChoice(
-        "'" + name +
-        "': a star works only alone, without --prefix; for names that begin alike, give "
-        "their beginning and --prefix");
+    return InvalidChoice("'" + name +
+                         "': the wildcard * is valid only on its own and without --prefix; to "
+                         "match a prefix, specify it without * and add --prefix");
   }
   const bool fits_topic = std::ranges::all_of(name, [](unsigned char letter) {
     return std::isalnum(letter) != 0 || letter == '.' || letter == '_' || letter == '-';
   });
   if (!name.empty() && (fits_topic || resource.type != ResourceType::kTopic)) return {};
-  return InvalidChoice(fmt::format("no {0} can have the name '{1}'; give --{0} once for each name",
-                                   AclWord(NameOf(resource.type)), name));
+  return InvalidChoice(
+      fmt::format("'{1}' is not a valid {0} name; specify --{0} once for each name",
+                  AclWord(NameOf(resource.type)), name));
 }
 
 }  // namespace
@@ -58,7 +58,7 @@ Result<AclChoice> AclChoice::Read(const Arguments& arguments) {
       out.resources_.push_back({.type = type, .pattern = pattern, .name = name});
   }
   if (arguments.Has("--prefix") && out.resources_.empty())
-    return InvalidChoice("--prefix goes with --topic, --group or --transactional-id");
+    return InvalidChoice("--prefix requires --topic, --group or --transactional-id");
   if (arguments.Has("--cluster"))
     out.resources_.push_back(
         {.type = ResourceType::kCluster, .name = std::string(metadata::kClusterResource.name)});
@@ -67,7 +67,7 @@ Result<AclChoice> AclChoice::Read(const Arguments& arguments) {
     for (const auto word : SplitAt(list, ',')) {
       const auto operation = ParseOperation(word);
       if (!operation)
-        return InvalidChoice(fmt::format("'{}' is no operation; --help lists them", word));
+        return InvalidChoice(fmt::format("unknown operation '{}'; --help lists them", word));
       out.operations_.insert(*operation);
     }
   }
@@ -116,18 +116,19 @@ std::set<Acl> AclChoice::Combinations() const {
 }
 
 Status AclChoice::CheckForAdding() const {
-  if (principals_.empty()) return InvalidChoice("say who: --user or --principal");
+  if (principals_.empty()) return InvalidChoice("a principal is required: --user or --principal");
   if (resources_.empty())
-    return InvalidChoice("say on what: --topic, --group, --transactional-id or --cluster");
+    return InvalidChoice(
+        "a resource is required: --topic, --group, --transactional-id or --cluster");
   if (!names_operations())
-    return InvalidChoice("say which operations: --operation, --producer or --consumer");
+    return InvalidChoice("an operation is required: --operation, --producer or --consumer");
   if (arguments_.Has("--deny") && (arguments_.Has("--producer") || arguments_.Has("--consumer")))
     return InvalidChoice(
-        "--deny takes --operation: producers and consumers share describe, so denying one would "
-        "stop both");
+        "--deny requires --operation: producers and consumers both need describe, so denying one "
+        "role would block both");
   for (const auto& principal : principals_) {
     if (!principal.starts_with("User:") || principal == "User:")
-      return InvalidChoice("a principal reads User:NAME, not '" + principal + "'");
+      return InvalidChoice("a principal must have the form User:NAME, not '" + principal + "'");
   }
   for (const Acl& resource : resources_) {
     KRONIKA_TRY(CheckName(resource));

@@ -18,7 +18,8 @@ namespace {
 using HostsByBroker = std::map<BrokerId, std::vector<std::string>>;
 
 constexpr std::string_view kNodeFileLines = R"(
-Copy each broker's folder to /etc/kronika/tls on its host, and put these lines into its node file:
+Copy each broker's directory to /etc/kronika/tls on its host.
+Add these lines to its node configuration file:
 
 tls_certificate: /etc/kronika/tls/server.pem
 tls_key: /etc/kronika/tls/server.key
@@ -45,7 +46,7 @@ Result<Setup> ReadSetup(const Arguments& arguments) {
             .days = static_cast<int>(days),
             .format = format};
   if (out.dir.empty() || out.to.empty())
-    return Fail(ErrorCode::kInvalidArgument, "--dir and --to need the name of a folder");
+    return Fail(ErrorCode::kInvalidArgument, "--dir and --to require a directory name");
   return out;
 }
 
@@ -121,7 +122,7 @@ Result<Order> ReadOrder(const Arguments& arguments, const Setup& setup) {
   }
   if (out.cluster || !out.holders.empty()) return out;
   return Fail(ErrorCode::kInvalidArgument,
-              "say who needs certificates: --founding, --broker, --config or --client");
+              "specify who needs certificates: --founding, --broker, --config or --client");
 }
 
 Status IssueAndPrint(CertFolder& folder, const std::vector<CertHolder>& holders,
@@ -142,15 +143,17 @@ Status IssueAndPrint(CertFolder& folder, const std::vector<CertHolder>& holders,
 void PrintNextSteps(const CertFolder& folder, const Order& order, const Setup& setup) {
   if (order.holders.front().broker != kNoBroker) PrintLine(kNodeFileLines);
   if (const CertHolder& last = order.holders.back(); last.broker == kNoBroker) {
-    PrintLine(
-        fmt::format("\nA client shows its certificate with --command-config {0}.\n"
-                    "Its rights come from: kronika acl add --user CN={1} ...\n"
-                    "For an administrator, the node files name it: super_users: [\"User:CN={1}\"]",
-                    (setup.to / last.FolderName() / "client.properties").string(), last.client));
+    PrintLine(fmt::format(
+        "\nA client presents its certificate with --command-config {0}.\nGrant it permissions "
+        "with: kronika acl add --user CN={1} ...\nTo make it an administrator, add to the node "
+        "configuration files: super_users: [\"User:CN={1}\"]",
+        (setup.to / last.FolderName() / "client.properties").string(), last.client));
   }
   if (folder.is_new()) {
-    PrintLine(fmt::format("\nKeep {} and {} off the brokers' hosts: they can sign for anybody.",
-                          (setup.dir / "ca.key").string(), (setup.dir / "peer-ca.key").string()));
+    PrintLine(
+        fmt::format("\nKeep {} and {} off the brokers' hosts: these CA keys can sign a certificate "
+                    "for any identity.",
+                    (setup.dir / "ca.key").string(), (setup.dir / "peer-ca.key").string()));
   }
 }
 
@@ -163,8 +166,8 @@ int RunCreate(const Arguments& arguments) {
   if (!folder) return PrintError(folder.error());
   if (order->holders.empty()) {
     return PrintError({ErrorCode::kAlreadyExists,
-                       "every broker of the founding text has its folder; `kronika cert renew` "
-                       "makes new certificates",
+                       "every broker in the founding text already has a certificate directory; use "
+                       "`kronika cert renew` to issue new certificates",
                        setup->to});
   }
   if (const Status made = IssueAndPrint(*folder, order->holders, *setup); !made)
@@ -188,17 +191,18 @@ int RunRenew(const Arguments& arguments) {
     return PrintError(made.error());
   if (ForPeople(setup->format))
     PrintLine(
-        "\nCopy the .pem and .key files over those in use. A broker takes them without a restart.");
+        "\nCopy the .pem and .key files over those in use. A broker reloads them without a "
+        "restart.");
   return kExitOk;
 }
 
 constexpr Option kDir{.name = "--dir",
                       .value = "DIR",
-                      .help = "The folder of the cluster's two authorities",
+                      .help = "Directory of the cluster's two certificate authorities (CAs)",
                       .required = true};
 constexpr Option kDays{.name = "--days",
                        .value = "N",
-                       .help = "How long the certificates hold",
+                       .help = "Validity period of the certificates, in days",
                        .default_value = "365"};
 
 }  // namespace
@@ -207,42 +211,46 @@ CommandList CertCommands() {
   return {
       {.noun = "cert",
        .verb = "create",
-       .help = "Make certificates for brokers and clients, and at first the cluster's authorities",
-       .options = {kDir,
-                   {.name = "--founding",
-                    .value = "FILE",
-                    .help = "For each broker of this founding text that has no folder yet"},
-                   {.name = "--broker",
-                    .value = "ID=HOST,...",
-                    .help = "For this broker, with the names and IP addresses that clients dial; "
-                            "may be given again",
-                    .repeated = true},
-                   {.name = "--config",
-                    .value = "FILE",
-                    .help = "For the broker of this node file, with all that it advertises; may be "
-                            "given again",
-                    .repeated = true},
-                   {.name = "--client",
-                    .value = "NAME",
-                    .help = "For the client or administrator User:CN=NAME; may be given again",
-                    .repeated = true},
-                   {.name = "--to",
-                    .value = "DIR",
-                    .help = "Where the new folders go, if not into --dir"},
-                   kDays,
-                   kFormatOption},
+       .help = "Create certificates for brokers and clients, and on first use the cluster's CAs",
+       .options =
+           {kDir,
+            {.name = "--founding",
+             .value = "FILE",
+             .help = "Create certificates for each broker in this founding text that has no "
+                     "certificate directory yet"},
+            {.name = "--broker",
+             .value = "ID=HOST,...",
+             .help = "Create certificates for this broker, with the host names and IP addresses "
+                     "that clients connect to; repeatable",
+             .repeated = true},
+            {.name = "--config",
+             .value = "FILE",
+             .help = "Create certificates for the broker of this node configuration file, with all "
+                     "its advertised addresses; repeatable",
+             .repeated = true},
+            {.name = "--client",
+             .value = "NAME",
+             .help =
+                 "Create a certificate for the client or administrator User:CN=NAME; repeatable",
+             .repeated = true},
+            {.name = "--to", .value = "DIR", .help = "Output directory; defaults to --dir"},
+            kDays,
+            kFormatOption},
        .run = &RunCreate},
       {.noun = "cert",
        .verb = "renew",
-       .help = "Make new keys and certificates with the names of earlier ones",
+       .help = "Issue new keys and certificates with the same names as existing ones",
        .options =
            {{.name = "FOLDER",
              .value = "DIR",
-             .help = "A broker's or client's folder that `kronika cert` made",
+             .help = "A broker's or client's certificate directory, as created by `kronika cert`",
              .required = true,
              .repeated = true},
             kDir,
-            {.name = "--to", .value = "DIR", .help = "Where the new folders go", .required = true},
+            {.name = "--to",
+             .value = "DIR",
+             .help = "Output directory for the renewed certificates",
+             .required = true},
             kDays,
             kFormatOption},
        .run = &RunRenew}};

@@ -122,19 +122,18 @@ bool SetValidity(X509* made, const X509* issuer, int days) {
 
 std::unexpected<Error> LibraryFailure() {
   const char* reason = ERR_reason_error_string(ERR_peek_last_error());
-  return Fail(ErrorCode::kIo, fmt::format("OpenSSL made no certificate: {}",
-                                          reason != nullptr ? reason : "it gives no reason"));
+  return Fail(ErrorCode::kIo, fmt::format("OpenSSL could not create the certificate: {}",
+                                          reason != nullptr ? reason : "no reason reported"));
 }
 
 }  // namespace
 
 Status CheckCertHost(const std::string& host) {
   if (!HostPort{.host = host}.wildcard() && (IsAddress(host) || IsHostName(host))) return {};
-  return Fail(
-      ErrorCode::kInvalidArgument,
-      fmt::format(
-          "{:?} is no host name or IP address that a client can dial; give it without a port",
-          host));
+  return Fail(ErrorCode::kInvalidArgument,
+              fmt::format("{:?} is not a host name or IP address that clients can connect to; "
+                          "specify it without a port",
+                          host));
 }
 
 Result<CertPair> CertAuthority::Create(const std::string& common_name) {
@@ -147,16 +146,17 @@ Result<CertAuthority> CertAuthority::Open(const CertPair& pair) {
   CertAuthority out;
   out.key_.reset(PEM_read_bio_PrivateKey(Reading(pair.key).get(), nullptr, NoPassword, nullptr),
                  EVP_PKEY_free);
-  if (!out.key_) return wrong("the authority's key is no PEM key without a password");
+  if (!out.key_) return wrong("the CA key is not an unencrypted PEM key");
   const auto in = Reading(pair.certificate);
   while (const auto each = NextCertificate(in.get())) {
     out.certificates_ += PemOf(each.get());
     if (X509_check_private_key(each.get(), out.key_.get()) == 1) out.certificate_ = each;
   }
-  if (!out.certificate_) return wrong("no certificate in it belongs to the key beside it");
-  if (X509_check_ca(out.certificate_.get()) != 1) return wrong("the certificate is no authority");
+  if (!out.certificate_) return wrong("no certificate in the file matches the CA key");
+  if (X509_check_ca(out.certificate_.get()) != 1)
+    return wrong("the certificate is not a CA certificate");
   if (X509_cmp_current_time(X509_get0_notAfter(out.certificate_.get())) <= 0)
-    return wrong("the authority has expired: make new ones in an empty --dir");
+    return wrong("the CA certificate has expired: create new CAs in an empty --dir");
   return out;
 }
 
@@ -183,9 +183,9 @@ Result<CertPair> CertAuthority::Issue(const CertRequest& request) const {
 
 Result<Certificate> CertAuthority::Recognize(const std::string& certificate) const {
   const auto read = NextCertificate(Reading(certificate).get());
-  if (!read) return Fail(ErrorCode::kInvalidArgument, "this is no PEM certificate");
+  if (!read) return Fail(ErrorCode::kInvalidArgument, "not a PEM certificate");
   if (X509_verify(read.get(), key_.get()) != 1)
-    return Fail(ErrorCode::kInvalidArgument, "another authority than that of --dir has signed it");
+    return Fail(ErrorCode::kInvalidArgument, "the certificate was not signed by the CA in --dir");
   return DescribeCertificate(*read);
 }
 

@@ -89,8 +89,8 @@ Result<std::string> ReadCluster(const fs::path& dir, const std::optional<Uuid>& 
                  At(dir / kClusterFile, Uuid::Parse(text.substr(0, text.find('\n')))));
   if (!wanted || *wanted == found) return found.ToString();
   return Fail(ErrorCode::kInvalidArgument,
-              fmt::format("its authorities are those of cluster {}, and the founding text is of "
-                          "cluster {}: name another --dir",
+              fmt::format("the CAs belong to cluster {}, but the founding text is for cluster {}: "
+                          "specify another --dir",
                           found.ToString(), wanted->ToString()),
               dir);
 }
@@ -106,9 +106,10 @@ Status CheckClientName(const std::string& name) {
     return std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("._-@").contains(c);
   });
   if (plain && !name.empty() && name.size() <= kCommonNameBytesMax) return {};
-  return Fail(ErrorCode::kInvalidArgument,
-              fmt::format("{:?} is no client's name: take 1 to {} letters, digits and . _ - @",
-                          name, kCommonNameBytesMax));
+  return Fail(
+      ErrorCode::kInvalidArgument,
+      fmt::format("{:?} is not a valid client name: use 1 to {} letters, digits and . _ - @", name,
+                  kCommonNameBytesMax));
 }
 
 Result<CertFolder> CertFolder::Open(const fs::path& dir, std::optional<Uuid> cluster) {
@@ -117,8 +118,8 @@ Result<CertFolder> CertFolder::Open(const fs::path& dir, std::optional<Uuid> clu
   out.is_new_ = std::ranges::none_of(own_files, [&](auto name) { return NameIsTaken(dir / name); });
   if (out.is_new_ && !cluster) {
     return Fail(ErrorCode::kNotFound,
-                "no authority can be read there; `kronika cert create --founding FILE` makes a "
-                "cluster's first certificates",
+                "cannot read a CA from this directory; `kronika cert create --founding FILE` "
+                "creates a cluster's first certificates",
                 dir);
   }
   KRONIKA_ASSIGN(const auto id, out.is_new_ ? Result<std::string>(cluster->ToString())
@@ -152,7 +153,8 @@ Result<CertHolder> CertFolder::HolderOf(const fs::path& folder) const {
     return CertHolder{.client = name};
   }
   if (!NameIsTaken(folder / "server.pem"))
-    return Fail(ErrorCode::kNotFound, "this is no folder with a server.pem or client.pem", folder);
+    return Fail(ErrorCode::kNotFound, "not a directory that contains server.pem or client.pem",
+                folder);
   if (!peers_) return std::unexpected(peers_.error());
   KRONIKA_ASSIGN(const auto server, ReadIssued(clients_, folder / "server.pem"));
   KRONIKA_ASSIGN(const auto peer, ReadIssued(*peers_, folder / "peer.pem"));
@@ -181,10 +183,11 @@ Result<std::int64_t> CertFolder::Add(const CertHolder& holder, const fs::path& t
   const fs::path folder = to / holder.FolderName();
   if (NameIsTaken(folder)) {
     return Fail(ErrorCode::kAlreadyExists,
-                "it exists and is never overwritten: name another place with --to", folder);
+                "already exists and is never overwritten: specify another directory with --to",
+                folder);
   }
   if (std::ranges::find(files_, folder / "ca.pem", &NewFile::path) != files_.end())
-    return Fail(ErrorCode::kAlreadyExists, "it is asked for twice", folder);
+    return Fail(ErrorCode::kAlreadyExists, "the certificate is requested twice", folder);
   const bool serves = holder.broker != kNoBroker;
   KRONIKA_ASSIGN(
       const auto pair,

@@ -23,12 +23,12 @@ Result<QuotaEntity> ReadQuotaEntity(const Arguments& arguments, bool required) {
     const std::string fallback = fmt::format("--default-{}", type);
     if (arguments.Has(named) && (arguments.Has(fallback) || arguments.Text(named).empty()))
       return Fail(ErrorCode::kInvalidArgument,
-                  fmt::format("give {} with a name, or {}", named, fallback));
+                  fmt::format("specify {} with a name, or {}", named, fallback));
     if (arguments.Has(named) || arguments.Has(fallback)) out.*member = arguments.Text(named);
   }
   if (required && out == QuotaEntity{}) {
     return Fail(ErrorCode::kInvalidArgument,
-                "say whose quota it is: --user, --client-id or --ip, or --default-user, "
+                "a quota entity is required: --user, --client-id or --ip, or --default-user, "
                 "--default-client-id or --default-ip");
   }
   return out;
@@ -37,7 +37,7 @@ Result<QuotaEntity> ReadQuotaEntity(const Arguments& arguments, bool required) {
 Result<QuotaType> ReadQuotaType(std::string_view name) {
   if (const auto type = metadata::ParseQuotaType(name)) return *type;
   return Fail(ErrorCode::kInvalidArgument,
-              fmt::format("there is no quota '{}'; the quotas are {}", name,
+              fmt::format("unknown quota '{}'; the quotas are {}", name,
                           fmt::join(metadata::kQuotaNames, ", ")));
 }
 
@@ -58,7 +58,7 @@ Result<double> ReadQuotaValue(QuotaType type, std::string_view text) {
   }
   if (value && *value > 0 && std::isfinite(*value)) return *value;
   return Fail(ErrorCode::kInvalidArgument,
-              fmt::format("'{}' is no number above 0{}; `kronika quota delete` removes a quota",
+              fmt::format("'{}' is not a number above 0{}; `kronika quota delete` removes a quota",
                           text, of_bytes ? ", such as 500000, 10MB or 1.5GiB" : ""),
               std::string(NameOf(type)));
 }
@@ -70,8 +70,9 @@ Result<client::Quotas> ReadQuotaSettings(const Arguments& arguments) {
     return Fail(ErrorCode::kInvalidArgument, "--user takes the name without \"User:\"");
   for (const std::string kind : {"user", "client-id"}) {
     if (const std::string name = arguments.Text("--" + kind); name == "*" || name == "<default>") {
-      return Fail(ErrorCode::kInvalidArgument,
-                  fmt::format("'{}' would be taken as a name: use --default-{}", name, kind));
+      return Fail(
+          ErrorCode::kInvalidArgument,
+          fmt::format("'{}' would be treated as a literal name: use --default-{}", name, kind));
     }
   }
   client::Quotas out;
@@ -141,8 +142,7 @@ int DeleteQuotas(const Arguments& arguments, Cluster& cluster, Format format) {
     return !names.empty() && !Contains(names, std::string(NameOf(quota.first.type)));
   });
   if (quotas->empty()) {
-    return OperationError({ErrorCode::kNotFound,
-                           "it has no such quota; `kronika quota list` shows all",
+    return OperationError({ErrorCode::kNotFound, "no such quota is set; see `kronika quota list`",
                            metadata::Describe(*entity)});
   }
   std::vector<metadata::QuotaSet> changes;
@@ -157,14 +157,18 @@ int DeleteQuotas(const Arguments& arguments, Cluster& cluster, Format format) {
 std::vector<Option> WithQuotaEntity(std::vector<Option> options) {
   options.insert(
       options.end(),
-      {{.name = "--user", .value = "NAME", .help = "Of this user; without a login it is ANONYMOUS"},
-       {.name = "--default-user", .help = "Of each user who has none of their own"},
+      {{.name = "--user",
+        .value = "NAME",
+        .help = "Quota for this user; unauthenticated clients are ANONYMOUS"},
+       {.name = "--default-user", .help = "Default quota for each user without a specific quota"},
        {.name = "--client-id",
         .value = "NAME",
-        .help = "Of this client.id, alone or within a user"},
-       {.name = "--default-client-id", .help = "Of each client.id that has none of its own"},
-       {.name = "--ip", .value = "ADDRESS", .help = "Of this address"},
-       {.name = "--default-ip", .help = "Of each address that has none of its own"}});
+        .help = "Quota for this client.id, alone or combined with a user"},
+       {.name = "--default-client-id",
+        .help = "Default quota for each client.id without a specific quota"},
+       {.name = "--ip", .value = "ADDRESS", .help = "Quota for this IP address"},
+       {.name = "--default-ip",
+        .help = "Default quota for each IP address without a specific quota"}});
   return WithClientOptions(std::move(options));
 }
 
@@ -173,7 +177,7 @@ std::vector<Option> WithQuotaEntity(std::vector<Option> options) {
 CommandList QuotaCommands() {
   return {{.noun = "quota",
            .verb = "set",
-           .help = "Limit what a user, client id or address may use of each broker",
+           .help = "Set per-broker quotas for a user, client id or IP address",
            .options = WithQuotaEntity(
                {{.name = "SETTING",
                  .help = "QUOTA=VALUE: producer_byte_rate, consumer_byte_rate, request_percentage, "
@@ -190,9 +194,11 @@ CommandList QuotaCommands() {
           {.noun = "quota",
            .verb = "delete",
            .help = "Remove quotas of a user, client id or address",
-           .options = WithQuotaEntity(
-               {{.name = "QUOTA", .help = "Only these; else all that it has", .repeated = true},
-                kDryRunOption}),
+           .options =
+               WithQuotaEntity({{.name = "QUOTA",
+                                 .help = "Quotas to remove; defaults to all quotas of the entity",
+                                 .repeated = true},
+                                kDryRunOption}),
            .run = &WithCluster<DeleteQuotas>}};
 }
 

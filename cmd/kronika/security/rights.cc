@@ -14,16 +14,16 @@ using client::Cluster;
 using metadata::RightsMode;
 
 std::string_view MeaningOf(RightsMode mode) {
-  if (mode == RightsMode::kEnforce) return "only what the ACLs allow may be done";
+  if (mode == RightsMode::kEnforce) return "only operations that the ACLs allow are permitted";
   if (mode == RightsMode::kReport)
-    return "nothing is refused; brokers log what the ACLs would refuse";
-  return "everybody who can connect may do everything";
+    return "nothing is denied; brokers log the requests that the ACLs would deny";
+  return "every client that can connect may perform any operation";
 }
 
 void PrintMode(Format format, RightsMode mode, bool dry_run) {
   if (ForPeople(format))
-    return PrintLine(fmt::format("rights {} '{}': {}", dry_run ? "would be" : "are", NameOf(mode),
-                                 MeaningOf(mode)));
+    return PrintLine(fmt::format("the authorization mode {} '{}': {}", dry_run ? "would be" : "is",
+                                 NameOf(mode), MeaningOf(mode)));
   PrintDocument(format, fmt::format(R"({{"rights":"{}"{}}})", NameOf(mode),
                                     dry_run ? R"(,"dry_run":true)" : ""));
 }
@@ -33,8 +33,8 @@ int Show(const Arguments&, Cluster& cluster, Format format) {
   if (!name) return OperationError(name.error());
   const auto mode = metadata::ParseRightsMode(*name);
   if (!mode)
-    return OperationError(
-        {ErrorCode::kUnsupported, "rights are '" + *name + "', which this program does not know"});
+    return OperationError({ErrorCode::kUnsupported, "the authorization mode is '" + *name +
+                                                        "', which this release does not know"});
   PrintMode(format, *mode, /*dry_run=*/false);
   return kExitOk;
 }
@@ -74,12 +74,13 @@ Command Setter(std::string_view help) {
 CommandList RightsCommands() {
   return {{.noun = "rights",
            .verb = "show",
-           .help = "Say whether rights are off, reported or enforced",
+           .help = "Show the authorization mode: off, report or enforce",
            .options = WithClientOptions({}),
            .run = &WithCluster<Show>},
-          Setter<RightsMode::kOff>("Let everybody who can connect do everything"),
-          Setter<RightsMode::kReport>("Refuse nothing, but log what the ACLs would refuse"),
-          Setter<RightsMode::kEnforce>("Refuse what the ACLs do not allow")};
+          Setter<RightsMode::kOff>(
+              "Disable authorization: every client that can connect may perform any operation"),
+          Setter<RightsMode::kReport>("Allow all requests, but log those that the ACLs would deny"),
+          Setter<RightsMode::kEnforce>("Deny requests that the ACLs do not allow")};
 }
 
 }  // namespace kronika::cmd

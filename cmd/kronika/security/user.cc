@@ -36,7 +36,7 @@ Result<Credentials> CredentialsOf(Cluster& cluster, const std::string& user) {
 }
 
 Error NoSuchUser(const std::string& user) {
-  return {ErrorCode::kNotFound, "there is no such user; `kronika user list` names them",
+  return {ErrorCode::kNotFound, "there is no such user; `kronika user list` lists them",
           "user " + user};
 }
 
@@ -60,7 +60,7 @@ Status Apply(Cluster& cluster, const Change& change) {
 void AwaitChange(Cluster& cluster, const Change& change) {
   const auto& login = cluster.options().security.login;
   if (login && login->user == change.user) {
-    std::fputs("kronika: note: the login in your --command-config no longer works\n", stderr);
+    std::fputs("kronika: note: the password in your --command-config no longer works\n", stderr);
     return;
   }
   client::AwaitBrokers(cluster, [&](Cluster& broker) {
@@ -95,7 +95,7 @@ Result<Credentials> ReadCredentials(const Arguments& arguments, const Credential
 
 Result<Secret> ChoosePassword(const Arguments& arguments) {
   if (arguments.Has("--password-file") && arguments.Has("--ask-password"))
-    return Fail(ErrorCode::kInvalidArgument, "give either --password-file or --ask-password");
+    return Fail(ErrorCode::kInvalidArgument, "specify either --password-file or --ask-password");
   if (arguments.Has("--password-file")) return ReadPassword(arguments.Text("--password-file"));
   if (arguments.Has("--dry-run")) return Secret();
   if (arguments.Has("--ask-password")) return AskPassword();
@@ -132,14 +132,14 @@ int SetPassword(const Arguments& arguments, bool is_new) {
   if (!setup) return UsageError(setup.error());
   const std::string& user = arguments.Text("USER");
   if (is_new && (user.empty() || user.starts_with("User:")))
-    return UsageError({ErrorCode::kInvalidArgument, "give the user's name, without 'User:'"});
+    return UsageError({ErrorCode::kInvalidArgument, "specify the user's name, without 'User:'"});
   Cluster cluster(setup->options);
   const auto before = CredentialsOf(cluster, user);
   if (!before) return OperationError(before.error());
   if (!is_new && before->empty()) return OperationError(NoSuchUser(user));
   if (is_new && !before->empty()) {
     return OperationError({ErrorCode::kAlreadyExists,
-                           "the user exists; `kronika user password` sets a new password",
+                           "the user already exists; `kronika user password` sets a new password",
                            "user " + user});
   }
   const auto after = ReadCredentials(arguments, *before);
@@ -171,7 +171,7 @@ Status DeleteOne(Cluster& cluster, const std::string& user, bool dry_run) {
       acls && !acls->empty()) {
     PrintMessage(
         "note: the ACLs of " + user +
-        " stay, and would hold for a new user of that name; `kronika acl remove` removes them");
+        " remain, and would apply to a new user of that name; `kronika acl remove` removes them");
   }
   AwaitChange(cluster, change);
   return {};
@@ -182,9 +182,9 @@ int UserDelete(const Arguments& arguments, Cluster& cluster, Format format) {
   if (const auto& login = cluster.options().security.login;
       login && std::ranges::count(arguments.List("USER"), login->user) > 0) {
     const Status wanted = ConfirmLockout(
-        arguments, "this locks you out: you are logged in as " + login->user +
-                       ". The way back is `kronika user create` by another user with ALTER on the "
-                       "cluster, or with a client certificate under super_users");
+        arguments, "this locks you out: you are authenticated as " + login->user +
+                       ". Restoring access requires `kronika user create` by another user with "
+                       "ALTER on the cluster, or with a client certificate under super_users");
     if (!wanted) return OperationError(wanted.error());
   }
   Table table({{"USER", "user"}, {"RESULT", "result"}});
@@ -222,20 +222,21 @@ CommandList UserCommands() {
       {{.name = "USER", .help = "The user's name", .required = true},
        {.name = "--password-file",
         .value = "FILE",
-        .help = "Take the password from this file; - is the standard input"},
-       {.name = "--ask-password", .help = "Ask for the password at the terminal"},
+        .help = "Read the password from this file; - reads standard input"},
+       {.name = "--ask-password", .help = "Prompt for the password"},
        {.name = "--mechanism",
         .value = "SCRAM-SHA-256|SCRAM-SHA-512",
-        .help = "The user has only these afterwards; a new user gets both by default",
+        .help =
+            "SCRAM mechanisms, replacing the user's existing ones; a new user gets both by default",
         .repeated = true},
        {.name = "--iterations",
         .value = "N",
-        .help = "Of the password's hash, up to 16384; a new user gets 4096 by default"},
+        .help = "SCRAM iteration count, up to 16384; a new user gets 4096 by default"},
        kDryRunOption});
   return {
       {.noun = "user",
        .verb = "create",
-       .help = "Make a user; by default a password is generated and printed once",
+       .help = "Create a user; by default a password is generated and printed once",
        .options = options,
        .run = [](const Arguments& arguments) { return SetPassword(arguments, /*is_new=*/true); }},
       {.noun = "user",
@@ -245,9 +246,9 @@ CommandList UserCommands() {
        .run = [](const Arguments& arguments) { return SetPassword(arguments, /*is_new=*/false); }},
       {.noun = "user",
        .verb = "delete",
-       .help = "Delete users; their ACLs stay",
+       .help = "Delete users; their ACLs are kept",
        .options = WithClientOptions(
-           {{.name = "USER", .help = "Their names", .required = true, .repeated = true},
+           {{.name = "USER", .help = "The users' names", .required = true, .repeated = true},
             kForceLockoutOption,
             kDryRunOption}),
        .run = &WithCluster<UserDelete>},

@@ -9,23 +9,29 @@ namespace kronika::cmd {
 namespace {
 
 constexpr Option kBucketFlags[] = {
-    {.name = "--storage-endpoint", .value = "URL", .help = "The store's S3 API; else Amazon's"},
+    {.name = "--storage-endpoint",
+     .value = "URL",
+     .help = "S3 endpoint of the object store; defaults to Amazon S3"},
     {.name = "--storage-region", .value = "REGION", .help = "The bucket's region"},
     {.name = "--storage-path-style",
      .value = "auto|true|false",
-     .help = "Whether the bucket's name goes into the path"},
-    {.name = "--storage-ca-file", .value = "FILE", .help = "The store's private authority"},
+     .help = "Whether to use path-style addressing, with the bucket name in the URL path"},
+    {.name = "--storage-ca-file",
+     .value = "FILE",
+     .help = "CA certificate of the object store, if it uses a private CA"},
     {.name = "--storage-credentials-file",
      .value = "FILE",
-     .help = "The bucket's keys; else the AWS_* variables"},
+     .help = "File with the bucket's access keys; defaults to the AWS_* environment variables"},
     {.name = "--storage-timeout-seconds",
      .value = "SECONDS",
-     .help = "The time for one request with its retries"}};
+     .help = "Timeout for one request, including retries"}};
 
 }  // namespace
 
 std::vector<Option> WithBucketOptions(std::vector<Option> own, std::string_view node_file) {
-  own.push_back({.name = node_file, .value = "FILE", .help = "A node file with storage_* keys"});
+  own.push_back({.name = node_file,
+                 .value = "FILE",
+                 .help = "A node configuration file with storage_* keys"});
   own.insert(own.end(), std::begin(kBucketFlags), std::end(kBucketFlags));
   return own;
 }

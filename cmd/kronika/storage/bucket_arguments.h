@@ -9,7 +9,8 @@
 namespace kronika::cmd {
 
 inline constexpr Option kBucketUrlOption{
-    .name = "URL", .help = "s3://BUCKET/PREFIX; else storage_url of the node file"};
+    .name = "URL",
+    .help = "s3://BUCKET/PREFIX; defaults to storage_url of the node configuration file"};
 
 // `own`, then the option that names a node file, and the --storage-* flags.
 std::vector<Option> WithBucketOptions(std::vector<Option> own,

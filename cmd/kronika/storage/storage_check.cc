@@ -40,7 +40,7 @@ std::optional<CheckedBroker> FindCheckedBroker(const Arguments& arguments,
   const auto text = ReadFileBytes(fmt::format("{}/{}", node->data_dir, metadata::kIdentityFile));
   const auto identity = text ? metadata::DecodeIdentity(*text) : std::unexpected(text.error());
   if (!identity && identity.error().code != ErrorCode::kNotFound)
-    PrintMessage("warning: the prefix is not compared with the cluster's: " +
+    PrintMessage("warning: could not compare the prefix with the cluster's: " +
                  identity.error().Describe());
   if (!identity || identity->cluster.IsZero()) return std::nullopt;
   HostPort admin = node->admin_listener;
@@ -91,16 +91,16 @@ class BucketCheck {
     const auto shown = ReadStorageReport(broker.admin);
     if (!shown || shown->cluster != broker.cluster.ToString()) {
       PrintMessage(
-          fmt::format("warning: {} has no owner marks of cluster {}, so storage_url is wrong "
-                      "unless this is its first bucket. Its broker could not be asked: {}",
+          fmt::format("warning: {} has no ownership markers of cluster {}, so storage_url is wrong "
+                      "unless this is its first bucket. Its broker could not be queried: {}",
                       client_.location(), broker.cluster.ToString(),
-                      shown ? "another cluster answers" : shown.error().Describe()));
+                      shown ? "the broker belongs to another cluster" : shown.error().Describe()));
       return {};
     }
     if (!shown->has_marks) return {};
     return Fail(
         ErrorCode::kNotFound,
-        "the cluster's owner marks are not below this prefix: compare storage_url with "
+        "the cluster's ownership markers are not below this prefix: compare storage_url with "
         "`kronika storage status`, or copy the objects as docs/operate/bucket-move.md describes");
   }
 
@@ -179,7 +179,7 @@ int CheckStorage(const Arguments& arguments) {
 CommandList StorageCheckCommands() {
   return {{.noun = "storage",
            .verb = "check",
-           .help = "Write, read, list and delete one object in a bucket; say what is wrong",
+           .help = "Test access to a bucket by writing, reading, listing and deleting one object",
            .options = WithBucketOptions({kBucketUrlOption, kFormatOption, kCommandConfigOption}),
            .run = &CheckStorage}};
 }

@@ -7,6 +7,7 @@
 #include <map>
 #include <sstream>
 
+#include "base/plural.h"
 #include "base/text/name_list.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/printable.h"
@@ -31,7 +32,7 @@ void PrintStorageForPeople(const ShownStorage& shown, Format format) {
   if (!shown.problems.empty()) PrintLine("");
   for (const std::string& problem : shown.problems) PrintLine("problem: " + Printable(problem));
   if (shown.released.empty() || shown.is_given_up) return;
-  PrintLine(fmt::format("\nfolders of deleted topics that are still to be emptied: {}",
+  PrintLine(fmt::format("\ndeleted topics whose objects are still to be removed: {}",
                         shown.released_count));
   for (const std::string& prefix : shown.released) PrintLine("  " + prefix);
 }
@@ -64,27 +65,25 @@ int ShowStorageStatus(const Arguments& arguments) {
 
 std::string WhatAClaimAllows(const ShownStorage& shown, bool own_only, bool without_marks) {
   std::string out = fmt::format(
-      "this cluster will delete the objects below {0}/ that it does not need, even if a copy of it "
-      "needs them. Every copy stops uploading and deleting, also from its disks. If its disks are "
-      "an older state, a "
-      "restore leaves the newer records out afterwards, and retention deletes them: first get them "
-      "back with `kronika restore URL "
+      "this cluster will delete the objects below {0}/ that it does not need, even if a clone of "
+      "the cluster needs them. Every clone stops uploading, and stops deleting from the bucket and "
+      "its own disks. If this cluster runs from a stale copy of its disks, later restores omit the "
+      "newer records, and retention deletes them: first recover them with `kronika restore URL "
       "--from-cluster={0} --copy --topic OLD=NEW`.",
       shown.cluster);
   if (without_marks) {
     out += fmt::format(
-        " With --without-marks the asked broker's storage_url becomes the bucket, and no object "
-        "moves there: {} records have left the disks, and cannot be read unless their objects are "
-        "in that place.",
+        " With --without-marks, the cluster switches to the storage_url of the contacted broker, "
+        "and no objects are moved there. Records that are no longer on local disks ({}) cannot be "
+        "read unless their objects are at that location.",
         shown.bucket_only_offsets);
   }
   if (own_only) return out;
   for (const std::string& origin : shown.origin_ids) {
     out += fmt::format(
         " It will also delete from the topics that it adopted from cluster {}, later uploads "
-        "included, as retention or deletion asks. If "
-        "that cluster still runs, it stops uploading and loses those records; --own-only leaves it "
-        "alone.",
+        "included, as retention or deletion requires. If that cluster still runs, it stops "
+        "uploading and loses those records; --own-only leaves it alone.",
         origin);
   }
   return out;
@@ -107,9 +106,9 @@ bool WarnOfHiddenRecords(const std::string& preview, const std::string& cluster)
   }
   for (const auto& [kind, hidden] : by_kind) {
     PrintMessage(fmt::format(
-        "warning: the claim hides about {} records {}: {}. `kronika restore URL --from-cluster={} "
-        "--survey={} --copy` brings them back; in this cluster, add --topic=NAME=NEW_NAME for each",
-        hidden.offsets,
+        "warning: the claim hides about {} {}: {}. `kronika restore URL --from-cluster={} "
+        "--survey={} --copy` restores them; in this cluster, add --topic=NAME=NEW_NAME for each",
+        Plural(hidden.offsets, "record"),
         kind == "orphaned" ? "of topics that the bucket has and this cluster does not know"
                            : "that are newer than this cluster's uploads",
         FirstNames(hidden.topics), cluster, survey));
@@ -122,8 +121,8 @@ Status CheckClaimLosses(const AdminAccess& admin, const std::string& cluster, bo
   if (preview) {
     if (!WarnOfHiddenRecords(*preview, cluster) || accepts_loss) return {};
     return Fail(ErrorCode::kInvalidArgument,
-                "nothing was claimed: restore those topics into a newly founded cluster, or give "
-                "them up with --accept-loss");
+                "nothing was claimed: restore those topics into a new cluster, or discard them "
+                "with --accept-loss");
   }
   const Error& error = preview.error();
   if (error.code == ErrorCode::kInvalidArgument || error.code == ErrorCode::kDenied)
@@ -132,7 +131,7 @@ Status CheckClaimLosses(const AdminAccess& admin, const std::string& cluster, bo
   PrintMessage("warning: the records that the claim would hide cannot be counted: " +
                (earlier ? "the broker runs an earlier release" : error.Describe()));
   if (earlier || accepts_loss) return {};
-  return Fail(error.code, "nothing was claimed: try again, or give --accept-loss");
+  return Fail(error.code, "nothing was claimed: try again, or specify --accept-loss");
 }
 
 int ClaimStorage(const Arguments& arguments) {
@@ -150,7 +149,8 @@ int ClaimStorage(const Arguments& arguments) {
   const bool can_ask = isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1;
   if (!WarnAndAsk(WhatAClaimAllows(*shown, own_only, without_marks), confirmed) ||
       !(confirmed || can_ask))
-    return OperationError({ErrorCode::kInvalidArgument, "nothing was claimed; --yes confirms it"});
+    return OperationError(
+        {ErrorCode::kInvalidArgument, "nothing was claimed; use --yes to confirm"});
   if (dry_run) {
     PrintLine("dry run; nothing was claimed");
     return kExitOk;
@@ -159,33 +159,37 @@ int ClaimStorage(const Arguments& arguments) {
       AskAboutStorage(*admin, fmt::format("POST /v1/storage/claim{}{}", own_only ? "/own" : "",
                                           without_marks ? "?without-marks" : ""));
   if (!claimed) return OperationError(claimed.error());
-  PrintLine("claimed; deleting begins after kronika.storage.delete.grace.ms");
+  PrintLine("claimed; deletion of unneeded objects begins after kronika.storage.delete.grace.ms");
   return kExitOk;
 }
 
 }  // namespace
 
 CommandList StorageOwnerCommands() {
-  return {{.noun = "storage",
-           .verb = "status",
-           .help = "Show whether each broker uploads and deletes, and what hinders it",
-           .options =
-               WithAdminOptions({{.name = "--strict", .help = "Exit with 10 if there is a problem"},
-                                 kWatchOption,
-                                 kFormatOption}),
-           .run = &ShowStorageStatus},
-          {.noun = "storage",
-           .verb = "claim",
-           .help = "Make this cluster the owner of its objects, after a restore, recovery or copy",
-           .options = WithAdminOptions(
-               {{.name = "--own-only", .help = "Leave out the clusters that it was restored from"},
-                {.name = "--without-marks",
-                 .help = "Also if a broker does not find the cluster's marks"},
-                {.name = "--accept-loss",
-                 .help = "Also if the bucket has topics that the cluster does not know"},
-                {.name = "--dry-run", .help = "Only say what the claim would hide and allow"},
-                {.name = "--yes", .help = "Do not ask"}}),
-           .run = &ClaimStorage}};
+  return {
+      {.noun = "storage",
+       .verb = "status",
+       .help = "Show whether each broker can upload and delete objects, and what blocks it",
+       .options = WithAdminOptions(
+           {{.name = "--strict", .help = "Exit with code 10 if there is a problem"},
+            kWatchOption,
+            kFormatOption}),
+       .run = &ShowStorageStatus},
+      {.noun = "storage",
+       .verb = "claim",
+       .help = "Make this cluster the owner of its objects, after a restore, recovery or copy",
+       .options = WithAdminOptions(
+           {{.name = "--own-only",
+             .help = "Do not claim the objects of clusters that this one was restored from"},
+            {.name = "--without-marks",
+             .help = "Claim even if a broker cannot find the cluster's ownership markers"},
+            {.name = "--accept-loss",
+             .help = "Claim even if the bucket has topics that the cluster does not know"},
+            {.name = "--dry-run",
+             .help = "Only show which records the claim would hide and what it would allow to be "
+                     "deleted"},
+            {.name = "--yes", .help = "Do not prompt for confirmation"}}),
+       .run = &ClaimStorage}};
 }
 
 }  // namespace kronika::cmd

@@ -54,10 +54,10 @@ void AddBrokerStorage(const std::vector<BrokerStorageLines>& all, ShownStorage& 
   }
   out.is_given_up = out.problems.empty() && locations == std::set<std::string>{"none"};
   if (locations.size() <= 1) return;
-  out.problems.push_back(
-      fmt::format("the brokers have different storage_url ({}): correct their node files, or "
-                  "finish the move as docs/operate/bucket-move.md describes",
-                  fmt::join(locations, ", ")));
+  out.problems.push_back(fmt::format(
+      "the brokers have different storage_url ({}): correct their node configuration files, or "
+      "finish the move as docs/operate/bucket-move.md describes",
+      fmt::join(locations, ", ")));
 }
 
 }  // namespace

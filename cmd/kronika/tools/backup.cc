@@ -1,5 +1,5 @@
-// `kronika backup`, `restore`, `import` and `export`: their options and results. cmd/services/backup does
-// the work.
+// `kronika backup`, `restore`, `import` and `export`: their options and results.
+// cmd/services/backup does the work.
 //
 // Main thread.
 #include "cmd/services/backup/backup.h"
@@ -93,8 +93,9 @@ int Backup(const Arguments& arguments) {
 int Restore(const Arguments& arguments) {
   for (const char* flag : {"--survey", "--list-surveys"}) {
     if (arguments.Has(flag) && !NamesBucket(arguments))
-      return UsageError(
-          {ErrorCode::kInvalidArgument, "it needs a cluster's s3://BUCKET/PREFIX", flag});
+      return UsageError({ErrorCode::kInvalidArgument,
+                         "this option requires a cluster's s3://BUCKET/PREFIX as the source",
+                         flag});
   }
   if (arguments.Has("--list-surveys")) return ShowSurveys(arguments);
   const auto choices = ReadRestoreChoices(arguments);
@@ -131,31 +132,33 @@ int Export(const Arguments& arguments) {
 }
 
 constexpr Option kDirectories{.name = "DIRECTORY",
-                              .help = "An entry of Kafka's log.dirs; may be given again",
+                              .help = "An entry of Kafka's log.dirs; repeatable",
                               .required = true,
                               .repeated = true};
 constexpr Option kStoredTopics{.name = "--topic",
                                .value = "TOPIC[=NEW]",
-                               .help = "Only this one, or under a new name; may be given again",
+                               .help = "Only this topic, optionally under a new name; repeatable",
                                .repeated = true};
 constexpr Option kConfigs{.name = "--config",
                           .short_name = "-c",
                           .value = "KEY=VALUE",
-                          .help = "For each topic, in place of its own value; may be given again",
+                          .help = "Override this config for every topic; repeatable",
                           .repeated = true};
-constexpr Option kReplicas{
-    .name = "--replication-factor", .short_name = "-r", .value = "N", .help = "Of each partition"};
-constexpr Option kNoGroups{.name = "--no-groups",
-                           .help = "Leave out the groups' offsets and configs"};
+constexpr Option kReplicas{.name = "--replication-factor",
+                           .short_name = "-r",
+                           .value = "N",
+                           .help = "Number of replicas per partition"};
+constexpr Option kNoGroups{.name = "--no-groups", .help = "Skip the groups' offsets and configs"};
 constexpr Option kNoAccess{.name = "--no-access",
-                           .help = "Leave out users, ACLs and the rights mode"};
-constexpr Option kAcceptLoss{.name = "--accept-loss",
-                             .help = "Go on although the warnings name records that will be lost"};
+                           .help = "Skip users, ACLs and the authorization mode"};
+constexpr Option kAcceptLoss{
+    .name = "--accept-loss",
+    .help = "Continue even if the warnings report that records will be lost"};
 
 constexpr Option Rate(std::string_view default_value) {
   return {.name = "--rate",
           .value = "MB",
-          .help = "Megabytes a second at most; 0: as fast as it goes",
+          .help = "Maximum throughput in megabytes per second; 0 is unlimited",
           .default_value = default_value};
 }
 
@@ -166,61 +169,70 @@ std::vector<Option> WithClientAndBucketOptions(std::vector<Option> own) {
 }  // namespace
 
 CommandList BackupCommands() {
-  return {{.noun = "backup",
-           .help = "Copy topics, groups' offsets and metadata of a running cluster into a folder",
-           .options = WithClientAndBucketOptions(
-               {{.name = "FOLDER", .help = "New or empty; or s3://BUCKET/PREFIX", .required = true},
-                {.name = "--topic",
-                 .value = "TOPIC",
-                 .help = "Only this one; may be given again",
-                 .repeated = true},
-                kNoGroups,
-                kNoAccess,
-                Rate("50"),
-                kDryRunOption}),
-           .run = &Backup},
-          {.noun = "restore",
-           .help = "Bring a backup or a bucket into a running cluster, with the same offsets",
-           .options = WithClientAndBucketOptions(
-               {{.name = "FOLDER",
-                 .help = "What `kronika backup` wrote, or a cluster's s3://BUCKET/PREFIX",
-                 .required = true},
-                kStoredTopics,
-                kConfigs,
-                kReplicas,
-                kNoGroups,
-                kNoAccess,
-                {.name = "--from-cluster", .value = "ID", .help = "Of the clusters in the bucket"},
-                {.name = "--generation",
-                 .value = "N",
-                 .help = "Take a cluster's uploads only up to this generation"},
-                {.name = "--survey",
-                 .value = "N",
-                 .help = "Restore from this survey, not from the newest"},
-                {.name = "--list-surveys", .help = "Only list the bucket's surveys"},
-                {.name = "--copy", .help = "Copy a cluster's uploads, and adopt no object"},
-                {.name = "--newest-offsets",
-                 .help = "Give groups their newest offsets, even if uploads lag behind them"},
-                kAcceptLoss,
-                Rate("0"),
-                kDryRunOption}),
-           .run = &Restore},
-          {.noun = "import",
-           .help = "Make topics of a stopped Apache Kafka's log directories, with the same offsets",
-           .options = WithClientOptions({kDirectories, kStoredTopics, kConfigs, kReplicas,
-                                         kNoGroups, kAcceptLoss, Rate("0"), kDryRunOption}),
-           .run = &Import},
-          {.noun = "export",
-           .help = "Write topics into a stopped Apache Kafka's log directories",
-           .options = WithClientOptions({kDirectories,
-                                         {.name = "--topic",
-                                          .value = "TOPIC",
-                                          .help = "Created in Kafka, and empty; may be given again",
-                                          .required = true,
-                                          .repeated = true},
-                                         Rate("50"),
-                                         kDryRunOption}),
-           .run = &Export}};
+  return {
+      {.noun = "backup",
+       .help = "Back up the topics, group offsets and metadata of a running cluster",
+       .options =
+           WithClientAndBucketOptions({{.name = "FOLDER",
+                                        .help = "A new or empty directory, or s3://BUCKET/PREFIX",
+                                        .required = true},
+                                       {.name = "--topic",
+                                        .value = "TOPIC",
+                                        .help = "Back up only this topic; repeatable",
+                                        .repeated = true},
+                                       kNoGroups,
+                                       kNoAccess,
+                                       Rate("50"),
+                                       kDryRunOption}),
+       .run = &Backup},
+      {.noun = "restore",
+       .help =
+           "Restore a backup or a tiered storage bucket into a running cluster, preserving offsets",
+       .options = WithClientAndBucketOptions(
+           {{.name = "FOLDER",
+             .help = "A backup written by `kronika backup`, or a cluster's s3://BUCKET/PREFIX",
+             .required = true},
+            kStoredTopics,
+            kConfigs,
+            kReplicas,
+            kNoGroups,
+            kNoAccess,
+            {.name = "--from-cluster",
+             .value = "ID",
+             .help = "Id of the source cluster, among those in the bucket"},
+            {.name = "--generation",
+             .value = "N",
+             .help = "Restore a cluster's uploads only up to this recovery generation"},
+            {.name = "--survey",
+             .value = "N",
+             .help = "Restore from this metadata backup (survey) instead of the newest"},
+            {.name = "--list-surveys", .help = "Only list the bucket's metadata backups (surveys)"},
+            {.name = "--copy",
+             .help = "Copy the uploaded records instead of adopting the objects in place"},
+            {.name = "--newest-offsets",
+             .help = "Give groups their newest offsets, even if uploads lag behind them"},
+            kAcceptLoss,
+            Rate("0"),
+            kDryRunOption}),
+       .run = &Restore},
+      {.noun = "import",
+       .help =
+           "Import topics from the log directories of a stopped Apache Kafka, preserving offsets",
+       .options = WithClientOptions({kDirectories, kStoredTopics, kConfigs, kReplicas, kNoGroups,
+                                     kAcceptLoss, Rate("0"), kDryRunOption}),
+       .run = &Import},
+      {.noun = "export",
+       .help = "Write topics into a stopped Apache Kafka's log directories",
+       .options = WithClientOptions(
+           {kDirectories,
+            {.name = "--topic",
+             .value = "TOPIC",
+             .help = "Topic to export, which must exist in Kafka and be empty; repeatable",
+             .required = true,
+             .repeated = true},
+            Rate("50"),
+            kDryRunOption}),
+       .run = &Export}};
 }
 
 }  // namespace kronika::cmd

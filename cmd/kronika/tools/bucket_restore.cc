@@ -2,6 +2,7 @@
 #include "cmd/kronika/tools/bucket_restore.h"
 
 #include "base/objects/s3_client.h"
+#include "base/plural.h"
 #include "base/text/name_list.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/output.h"
@@ -62,8 +63,8 @@ Status WarnOfUploads(const backup::Bucket& bucket, CopyReport& report) {
   KRONIKA_ASSIGN(const auto clusters, backup::ListAllSurveys(bucket));
   for (const auto& [id, surveys] : clusters) {
     report.Warn(
-        fmt::format("this restores the backup in {0}. The uploads of cluster {1}, last surveyed "
-                    "{2} ago, are there too: --from-cluster={1} restores those",
+        fmt::format("this restores the backup in {0}. The uploads of cluster {1} (last metadata "
+                    "backup {2} ago) are there too: --from-cluster={1} restores those",
                     bucket.location(), id.ToString(), AgeOf(surveys.back().name.taken_ms)));
   }
   return {};
@@ -91,21 +92,23 @@ void TellPartitions(const RestorePlan& plan) {
   const auto with_holes =
       std::ranges::count_if(plan.partitions, &backup::PartitionPlan::lacks_objects);
   std::fputs(table.ToText().c_str(), stderr);
-  PrintMessage(fmt::format(
-      "cluster {} was surveyed {} ago; {} of the offsets that it had then are not restored{}",
-      plan.contents.cluster_id, AgeOf(plan.contents.taken_ms), lost,
-      with_holes == 0 ? ""
-                      : fmt::format(", besides the objects that are missing inside {} partitions",
-                                    with_holes)));
+  PrintMessage(
+      fmt::format("the metadata backup of cluster {} was taken {} ago; {} of the offsets that it "
+                  "had then cannot be restored{}",
+                  plan.contents.cluster_id, AgeOf(plan.contents.taken_ms), lost,
+                  with_holes == 0 ? ""
+                                  : fmt::format(", besides the objects that are missing inside {}",
+                                                Plural(with_holes, "partition"))));
 }
 
 void TellGroups(const RestorePlan& plan) {
   if (plan.contents.groups.empty() && plan.contents.share_groups.empty()) return;
-  if (plan.behind.empty()) return PrintMessage("the groups get their offsets of that survey");
+  if (plan.behind.empty())
+    return PrintMessage("group offsets are restored from that metadata backup");
   PrintMessage(
-      fmt::format("the groups {}, since later results may be missing in {}; with --newest-offsets "
-                  "they repeat less, and may skip input whose results are lost",
-                  plan.offsets_ms ? "get their offsets of " + AgeOf(*plan.offsets_ms) + " ago"
+      fmt::format("the groups {}, since their later output may be missing in {}; with "
+                  "--newest-offsets they reprocess less, and may skip input whose output is lost",
+                  plan.offsets_ms ? "get their offsets from " + AgeOf(*plan.offsets_ms) + " ago"
                                   : "begin at the starts of the logs",
                   FirstNames(plan.behind)));
 }
@@ -126,7 +129,7 @@ Result<Table> SurveyTable(const backup::Bucket& bucket, const std::optional<Uuid
       const auto survey = ReadSurvey(bucket, listed);
       if (!survey && !backup::IsOfOneObject(survey.error())) return std::unexpected(survey.error());
       if (!survey) {
-        PrintMessage("warning: a survey cannot be read: " + survey.error().Describe());
+        PrintMessage("warning: a metadata backup cannot be read: " + survey.error().Describe());
         continue;
       }
       std::int64_t offsets = 0;
@@ -139,7 +142,8 @@ Result<Table> SurveyTable(const backup::Bucket& bucket, const std::optional<Uuid
     }
   }
   if (!table.empty()) return table;
-  return Fail(ErrorCode::kNotFound, "no survey was found: check the prefix and --from-cluster",
+  return Fail(ErrorCode::kNotFound,
+              "no metadata backup was found: check the prefix and --from-cluster",
               bucket.location());
 }
 
@@ -188,16 +192,16 @@ Result<backup::Outcomes> RestoreFromBucket(const Arguments& arguments,
   TellGroups(plan);
   if (!plan.users.empty()) {
     PrintMessage(
-        fmt::format("the bucket has no passwords; create those of these users that this cluster "
-                    "lacks with `kronika user create`: {}",
+        fmt::format("the bucket stores no passwords; use `kronika user create` for any of these "
+                    "users that this cluster lacks: {}",
                     fmt::join(plan.users, ", ")));
   }
   if (std::ranges::any_of(plan.partitions, &backup::PartitionPlan::adopted)) {
     PrintMessage(fmt::format(
-        "adopted objects are not copied. Once this cluster has claimed cluster {}, also for an "
-        "earlier restore, its retention and the deletion of a topic remove them. If that "
-        "cluster is gone for good, run `kronika storage claim` after the restore; after a "
-        "rehearsal, do not",
+        "the restored topics use the source cluster's objects in place, without copying them. Once "
+        "this cluster has claimed cluster {}, even for an earlier restore, retention and topic "
+        "deletion here delete those objects. If that cluster is permanently gone, run `kronika "
+        "storage claim` after the restore; after a rehearsal, do not",
         plan.contents.cluster_id));
   }
   choices.users_come_later = true;

@@ -104,9 +104,10 @@ std::string ChildProcess::DescribeEnd() const {
   const int status = status_.value_or(0);
   std::string how = "was stopped";
   if (WIFSIGNALED(status)) {
-    how = fmt::format("was ended by signal {} ({})", WTERMSIG(status), strsignal(WTERMSIG(status)));
+    how = fmt::format("was terminated by signal {} ({})", WTERMSIG(status),
+                      strsignal(WTERMSIG(status)));
   } else if (status != 0) {
-    how = fmt::format("ended with exit code {}: {}", WEXITSTATUS(status), LastWords(log_));
+    how = fmt::format("exited with code {}: {}", WEXITSTATUS(status), LastWords(log_));
   }
   return how + "; its log is " + log_;
 }

@@ -14,6 +14,7 @@
 #include <cstring>
 #include <map>
 
+#include "base/plural.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/interrupt.h"
 #include "cmd/cli/terminal/wait_notice.h"
@@ -54,7 +55,7 @@ Result<HostPort> ReadAdvertised(const Arguments& arguments, const std::vector<De
       text.find_first_of(", /") == std::string::npos)
     return *first;
   return Fail(ErrorCode::kInvalidArgument,
-              fmt::format("clients cannot connect to {:?}: give the HOST or HOST:PORT under which "
+              fmt::format("clients cannot connect to {:?}: specify the HOST or HOST:PORT at which "
                           "they reach the first broker",
                           text),
               "--advertise");
@@ -64,8 +65,8 @@ Status ReadClientAddresses(const Arguments& arguments, std::vector<DevBroker>& b
   const std::string& host = arguments.Text("--listen");
   if (in_addr parsed{}; inet_pton(AF_INET, host.c_str(), &parsed) != 1) {
     return Fail(ErrorCode::kInvalidArgument,
-                fmt::format("{:?} is no IPv4 address: give one of this machine or 0.0.0.0, and the "
-                            "port with --port",
+                fmt::format("{:?} is not an IPv4 address: specify an address of this host or "
+                            "0.0.0.0, and set the port with --port",
                             host),
                 "--listen");
   }
@@ -128,10 +129,10 @@ Status CheckPorts(const std::vector<DevBroker>& brokers) {
       while (TryPort(at) == EADDRINUSE && client::Now() < deadline) client::Pause(kLookOften);
       const int error = TryPort(at);
       if (error == 0) continue;
-      problems += fmt::format("{}port {} cannot be listened at ({}): choose another {}",
-                              problems.empty() ? "" : "; ", at.port,
-                              error == EADDRINUSE ? "another process has it" : std::strerror(error),
-                              error == EADDRNOTAVAIL ? "--listen" : option);
+      problems += fmt::format(
+          "{}cannot listen on port {} ({}): choose another {}", problems.empty() ? "" : "; ",
+          at.port, error == EADDRINUSE ? "in use by another process" : std::strerror(error),
+          error == EADDRNOTAVAIL ? "--listen" : option);
       break;
     }
   }
@@ -170,7 +171,7 @@ class DevCluster {
     if (status) status = Supervise();
     Stop();
     if (!status) return OperationError(status.error());
-    PrintLine("stopped; the data stays in " + folder_.path());
+    PrintLine("stopped; the data is kept in " + folder_.path());
     std::fflush(stdout);
     return kExitOk;
   }
@@ -246,9 +247,9 @@ class DevCluster {
                              children_.at(broker.id)->id(), folder_.LogOf(broker));
     }
     if (const HostPort& first = brokers_.front().kafka; !first.loopback()) {
-      details +=
-          fmt::format("Whoever reaches {} can read and change all topics, without a login.\n",
-                      first.Describe());
+      details += fmt::format(
+          "Anyone who can reach {} can read and change all topics without authentication.\n",
+          first.Describe());
     }
     PrintLine(
         fmt::format("ready: brokers {0}  admin {1}  page http://{1}/console/\n{2}Ctrl-C stops the "
@@ -262,13 +263,13 @@ class DevCluster {
       const auto ended = TakeEnded();
       if (!ended) continue;
       if (children_.empty())
-        return Fail(ErrorCode::kUnavailable, ended->sentence + "; no broker is left");
+        return Fail(ErrorCode::kUnavailable, ended->sentence + "; no broker is still running");
       const bool majority = 2 * children_.size() > brokers_.size();
       std::fprintf(stderr,
-                   "kronika: %s\nkronika: %zu of %zu brokers go on%s; Ctrl-C and the same command "
-                   "start all again\n",
+                   "kronika: %s\nkronika: %zu of %zu brokers still running%s; to restart all, "
+                   "press Ctrl-C and run the command again\n",
                    ended->sentence.c_str(), children_.size(), brokers_.size(),
-                   majority ? "" : ", which is no majority");
+                   majority ? "" : ", which is not a quorum");
     }
     return {};
   }
@@ -279,7 +280,7 @@ class DevCluster {
     for (const auto& [id, child] : children_) {
       while (child->Running() && client::Now() < deadline) client::Pause(kLookOften);
       if (child->Running())
-        std::fprintf(stderr, "kronika: broker %d does not stop and is killed\n", id);
+        std::fprintf(stderr, "kronika: broker %d did not stop in time; killing it\n", id);
     }
     children_.clear();
   }
@@ -301,9 +302,9 @@ int RunDev(const Arguments& arguments) {
   if (!brokers) return UsageError(brokers.error());
   if (*founded != 0 && *founded != brokers->size()) {
     return UsageError({ErrorCode::kInvalidArgument,
-                       fmt::format("{} holds a cluster of {}, not of {}: leave --nodes out to "
-                                   "start it, or name another --dir for a new one",
-                                   folder->path(), *founded, brokers->size()),
+                       fmt::format("{} holds a cluster of {}, not {}: omit --nodes to start it, or "
+                                   "specify another --dir for a new cluster",
+                                   folder->path(), Plural(*founded, "broker"), brokers->size()),
                        "--nodes"});
   }
   return DevCluster(*folder, std::move(*brokers)).Run();
@@ -314,30 +315,31 @@ int RunDev(const Arguments& arguments) {
 CommandList DevCommands() {
   return {
       {.noun = "dev",
-       .help = "Run a cluster on this machine until Ctrl-C; its data is kept for the next call",
+       .help = "Run a local development cluster until Ctrl-C; its data is kept for the next run",
        .options = {{.name = "--nodes",
                     .value = "N",
-                    .help = "Brokers, 1 to 9; by default as many as the folder has, or 1"},
+                    .help = "Number of brokers, 1 to 9; defaults to the number already in the "
+                            "directory, or 1"},
                    {.name = "--dir",
                     .value = "DIR",
-                    .help = "Where data and logs are kept",
+                    .help = "Directory for data and logs",
                     .default_value = "./kronika-dev"},
                    {.name = "--port",
                     .value = "PORT",
-                    .help = "The first broker's port for clients; the others take the next ones",
+                    .help = "Client port of the first broker; the others use the following ports",
                     .default_value = "9092"},
                    {.name = "--listen",
                     .value = "ADDRESS",
-                    .help = "Where clients are listened for, such as 0.0.0.0; peer and admin ports "
-                            "stay on 127.0.0.1",
+                    .help = "Address to listen on for clients, such as 0.0.0.0; inter-broker and "
+                            "admin ports stay on 127.0.0.1",
                     .default_value = "127.0.0.1"},
                    {.name = "--advertise",
                     .value = "HOST[:PORT]",
-                    .help = "Where clients are told to find the first broker; by default where it "
-                            "listens, and 127.0.0.1 for 0.0.0.0"},
+                    .help = "Advertised address of the first broker; defaults to the listen "
+                            "address, or 127.0.0.1 for 0.0.0.0"},
                    {.name = "--peer-port",
                     .value = "PORT",
-                    .help = "The first broker's port for other brokers",
+                    .help = "Inter-broker port of the first broker",
                     .default_value = "9192"},
                    {.name = "--admin-port",
                     .value = "PORT",

@@ -55,15 +55,15 @@ Result<DevFolder> DevFolder::Open(const std::string& path) {
   std::string whole = error ? "" : std::filesystem::canonical(path, error).string();
   if (error) {
     return Fail(ErrorCode::kIo,
-                "the folder cannot be made: " + error.message() + "; name another with --dir",
+                "cannot create the directory: " + error.message() + "; specify another with --dir",
                 path);
   }
   auto lock = LockFile::Acquire(whole + "/dev.lock");
   if (lock) return DevFolder(std::move(whole), std::move(*lock));
   if (lock.error().code != ErrorCode::kBusy) return std::unexpected(lock.error());
   return Fail(ErrorCode::kBusy,
-              "the folder is " + lock.error().text +
-                  ", another `kronika dev`: stop that, or name another --dir and other ports",
+              "the directory is " + lock.error().text +
+                  ", another `kronika dev`: stop that, or specify another --dir and other ports",
               whole);
 }
 
@@ -118,9 +118,10 @@ Status DevFolder::Prepare(const std::vector<DevBroker>& brokers) const {
   if (!Exists(path_ + kFounding)) return Found(brokers);
   for (const auto& broker : brokers) {
     if (Exists(DataOf(broker))) continue;
-    return Fail(ErrorCode::kNotFound,
-                "the broker's data is gone: put it back, or begin anew with an empty --dir",
-                DataOf(broker));
+    return Fail(
+        ErrorCode::kNotFound,
+        "the broker's data directory is missing: restore it, or start over with an empty --dir",
+        DataOf(broker));
   }
   return {};
 }

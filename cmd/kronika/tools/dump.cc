@@ -32,8 +32,8 @@ Result<std::string> ReadDumpedFile(const fs::path& path) {
       ReadFileBytes(path, {.bytes_max = std::size_t{4} << 30, .regular_file_only = true});
   if (!content && content.error().code == ErrorCode::kNotFound) {
     content.error().text +=
-        "; a partition's newest records are only in the journal, for five minutes at most while "
-        "its broker runs";
+        "; a partition's newest records are only in the journal (write-ahead log), for five "
+        "minutes at most while its broker runs";
   }
   return content;
 }
@@ -162,7 +162,7 @@ bool DumpSegment(const std::string& name, Bytes content, const LogDump& dump, Du
     if (!header) {
       status = std::unexpected(header.error());
     } else if (header->base_offset < end.offset) {
-      status = Fail(ErrorCode::kCorruption, "its offsets go back");
+      status = Fail(ErrorCode::kCorruption, "the batch's offsets go backwards");
     } else {
       PrintBatch(*header, position, dump.format);
       status = DumpRecords(left.first(header->total_bytes), *header, dump);
@@ -231,7 +231,7 @@ int RunDumpLog(const Arguments& arguments) {
   const auto journal = data ? ReadJournalBatches(*data, whole.filename()) : JournalBatches();
   // The segments are worth reading all the same.
   if (!journal)
-    std::fprintf(stderr, "kronika: the journal is left out: %s\n",
+    std::fprintf(stderr, "kronika: skipping the journal: %s\n",
                  Printable(journal.error().Describe()).c_str());
   const bool in_journal = journal && !journal->batches.empty();
   std::vector<fs::path> files;
@@ -245,7 +245,8 @@ int RunDumpLog(const Arguments& arguments) {
     if (files.empty() && !in_journal) {
       return OperationError(
           {ErrorCode::kNotFound,
-           "no segments here; name a partition's folder, like DATA/topics/TOPIC-0", path.string()});
+           "no segments here; specify a partition's directory, like DATA/topics/TOPIC-0",
+           path.string()});
     }
   } else if (!in_journal) {
     files = {path};
@@ -275,7 +276,7 @@ int RunDumpJournal(const Arguments& arguments) {
       named, [](const auto& each) { return wal::ParseJournalFileName(each.name).has_value(); });
   if (!any) {
     return OperationError({ErrorCode::kNotFound,
-                           "no journal files here; name the folder, like DATA/journal",
+                           "no journal files here; specify the directory, like DATA/journal",
                            arguments.Text("DIR")});
   }
   const wal::DumpOptions options{.format = !ForPeople(*format) ? wal::DumpFormat::kJson
@@ -293,15 +294,15 @@ int RunDumpJournal(const Arguments& arguments) {
 CommandList DumpCommands() {
   return {{.noun = "dump",
            .verb = "log",
-           .help = "Print and check the batches of a segment, or of all in a partition's folder",
-           .options = {{.name = "PATH", .help = "A .log file or its folder", .required = true},
-                       {.name = "--records", .help = "Their records, too"},
+           .help = "Print and check the batches of a segment, or of all in a partition's directory",
+           .options = {{.name = "PATH", .help = "A .log file or its directory", .required = true},
+                       {.name = "--records", .help = "Also print the records in each batch"},
                        kFormatOption},
            .run = &RunDumpLog},
           {.noun = "dump",
            .verb = "journal",
-           .help = "Print and check the group commits of a journal",
-           .options = {{.name = "DIR", .help = "The journal's folder", .required = true},
+           .help = "Print and check the group commits of a journal (write-ahead log)",
+           .options = {{.name = "DIR", .help = "The journal's directory", .required = true},
                        kFormatOption},
            .run = &RunDumpJournal}};
 }

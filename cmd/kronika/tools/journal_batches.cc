@@ -91,7 +91,7 @@ Result<JournalBatches> ReadJournalBatches(const fs::path& data, const std::strin
   }
   const auto group = GroupOfFolder(**image, name);
   if (!group)
-    return Fail(ErrorCode::kNotFound, "the broker's metadata has no partition with this folder",
+    return Fail(ErrorCode::kNotFound, "the broker's metadata has no partition with this directory",
                 name);
   const Index checkpointed = ReadCheckpointedIndex(*store, *group);
   JournalBatches out;

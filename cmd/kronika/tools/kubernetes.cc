@@ -24,7 +24,7 @@ Result<HostPort> FindApiServer() {
   const char* port = std::getenv("KUBERNETES_SERVICE_PORT");
   if (host == nullptr || port == nullptr) {
     return Fail(ErrorCode::kInvalidArgument,
-                "KUBERNETES_SERVICE_HOST and _PORT are not set: this command runs in a pod");
+                "KUBERNETES_SERVICE_HOST and _PORT are not set: this command must run in a pod");
   }
   const bool ipv6 = std::string_view(host).contains(':');
   return HostPort::Parse(ipv6 ? fmt::format("[{}]:{}", host, port)
@@ -59,7 +59,8 @@ Result<std::string> AskApiServer(const HostPort& server, const std::string& requ
     answer.push_back(static_cast<char>(next));
   // The body is one line, so this end shows that nothing was cut off.
   if (answer.contains("\r\n\r\n{") && answer.ends_with("}\n")) return answer;
-  return Fail(ErrorCode::kUnavailable, "the API server gave no whole JSON answer: ask again",
+  return Fail(ErrorCode::kUnavailable,
+              "the API server returned an incomplete or invalid JSON response: retry",
               server.Describe());
 }
 
@@ -69,7 +70,7 @@ int RunApiRequest(const Arguments& arguments) {
   if ((method != "GET" && method != "POST" && method != "PATCH") || !path.starts_with('/') ||
       path.find_first_of(" \r\n") != std::string::npos) {
     return UsageError({ErrorCode::kInvalidArgument,
-                       "give a path such as /api/v1, and GET, POST or PATCH as --method"});
+                       "specify a path such as /api/v1, and GET, POST or PATCH as --method"});
   }
   const auto server = FindApiServer();
   if (!server) return UsageError(server.error());
@@ -86,15 +87,17 @@ int RunApiRequest(const Arguments& arguments) {
 }  // namespace
 
 CommandList KubernetesCommands() {
-  return {
-      {.noun = "kubernetes",
-       .help = "For the Helm chart's scripts: ask the API server from a pod, and print its JSON",
-       .options = {{.name = "--method",
-                    .value = "GET|POST|PATCH",
-                    .help = "POST and PATCH send the JSON of the standard input",
-                    .default_value = "GET"},
-                   {.name = "PATH", .help = "Such as /api/v1/nodes/NAME", .required = true}},
-       .run = &RunApiRequest}};
+  return {{.noun = "kubernetes",
+           .help = "For the Helm chart's scripts: call the Kubernetes API server from a pod, and "
+                   "print its JSON",
+           .options = {{.name = "--method",
+                        .value = "GET|POST|PATCH",
+                        .help = "HTTP method; POST and PATCH send the JSON from standard input",
+                        .default_value = "GET"},
+                       {.name = "PATH",
+                        .help = "API path, such as /api/v1/nodes/NAME",
+                        .required = true}},
+           .run = &RunApiRequest}};
 }
 
 }  // namespace kronika::cmd

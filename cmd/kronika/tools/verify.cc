@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "base/plural.h"
 #include "base/rng.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/progress.h"
@@ -56,7 +57,8 @@ Result<WriteSetup> ReadWriteSetup(const Arguments& arguments, const ClientSetup&
   KRONIKA_ASSIGN(auto codec, ReadCodec(arguments, "--compression"));
   if (given[0] + given[1] == 0 || given[0] + given[1] > 1000 || given[5] == 0 || given[6] == 0) {
     return Fail(ErrorCode::kInvalidArgument,
-                "1 to 1000 producers, and at least one record a batch and one request in flight");
+                "expected 1 to 1000 producers, at least one record per batch and at least one "
+                "request in flight");
   }
   WriteSetup setup{.producers = static_cast<std::size_t>(given[0]),
                    .plain_producers = static_cast<std::size_t>(given[1]),
@@ -86,10 +88,11 @@ Status RefuseCompacted(Cluster& cluster, const std::string& topic) {
   for (const auto& config : *configs) {
     if (config.name != "cleanup.policy" || config.value.find("compact") == std::string::npos)
       continue;
-    return Fail(ErrorCode::kInvalidArgument,
-                "its records are compacted (cleanup.policy=" + config.value +
-                    "), so what is missing may not be lost; name another topic",
-                "topic " + topic);
+    return Fail(
+        ErrorCode::kInvalidArgument,
+        "the topic is compacted (cleanup.policy=" + config.value +
+            "), so lost records cannot be distinguished from compacted ones; specify another topic",
+        "topic " + topic);
   }
   return {};
 }
@@ -108,7 +111,7 @@ Result<verify::History> PrepareTopic(Cluster& cluster, const WriteSetup& setup) 
   const auto found = static_cast<std::int32_t>(topic->partitions.size());
   if (setup.partitions != 0 && found != setup.partitions) {
     return Fail(ErrorCode::kAlreadyExists,
-                "it has " + std::to_string(found) + " partitions; leave --partitions out to use it",
+                "it has " + Plural(found, "partition") + "; omit --partitions to use it",
                 "topic " + setup.writer.topic);
   }
   KRONIKA_TRY(RefuseCompacted(cluster, topic->name));
@@ -130,9 +133,10 @@ void PrintWritten(const WriteSetup& setup, const verify::WriteCounters& counters
   const std::string acknowledged = std::to_string(counters.acknowledged);
   const std::string unknown = std::to_string(counters.unknown);
   const std::string ended = std::to_string(counters.ended_producers);
-  const std::string sentence = acknowledged + " records acknowledged, " + unknown +
-                               " without an answer to rely on, " + ended +
-                               " producers ended early; history in " + setup.history_path;
+  const std::string sentence = Plural(counters.acknowledged.load(), "record") + " acknowledged, " +
+                               unknown + " with unknown outcome, " +
+                               Plural(counters.ended_producers.load(), "producer") +
+                               " ended early; history in " + setup.history_path;
   if (setup.check_follows && !ForPeople(setup.format)) {
     std::fprintf(stderr, "%s\n", sentence.c_str());
     return;
@@ -172,8 +176,7 @@ Status WriteRecords(WriteSetup setup) {
   KRONIKA_ASSIGN(auto head, PrepareTopic(cluster, setup));
   std::error_code ignored;
   if (std::filesystem::exists(setup.history_path, ignored)) {
-    std::fprintf(stderr, "kronika: the history %s is written anew; what it held is gone\n",
-                 setup.history_path.c_str());
+    std::fprintf(stderr, "kronika: overwriting the history file %s\n", setup.history_path.c_str());
   }
   KRONIKA_ASSIGN(auto history, verify::HistoryFile::Create(setup.history_path, HeadLines(head)));
   setup.writer.end = client::Now() + std::chrono::seconds(setup.seconds);
@@ -201,7 +204,8 @@ Status WriteRecords(WriteSetup setup) {
     progress.Finish();
   }
   if (history->failed()) {
-    return Fail(ErrorCode::kIo, "the history could not be written whole", setup.history_path);
+    return Fail(ErrorCode::kIo, "the history file could not be written completely",
+                setup.history_path);
   }
   PrintWritten(setup, counters);
   return TellFailure(errors, counters.acknowledged > 0);
@@ -268,7 +272,7 @@ int Check(const Arguments& arguments, const ClientSetup& setup, const std::strin
   telling.waits = WaitNotice();
   Cluster cluster(telling);
   if (options->leaders_only) {
-    std::fputs("kronika: only leaders are read; what followers hold is not looked at\n", stderr);
+    std::fputs("kronika: only leaders are read; follower replicas are not verified\n", stderr);
   }
   auto check = &CheckRecords;
   if (verify::HistoryFileBeginsWith(path, verify::kTransactionHistoryMagic))
@@ -318,46 +322,56 @@ int RunAndCheck(const Arguments& arguments) {
 
 std::vector<Option> WriteOptionList() {
   return {
-      {.name = "--topic", .value = "TOPIC", .help = "Made if missing", .default_value = "verify"},
+      {.name = "--topic",
+       .value = "TOPIC",
+       .help = "Topic to use; created if it does not exist",
+       .default_value = "verify"},
       {.name = "--partitions",
        .value = "N",
-       .help = "Of a new topic; 0: the cluster's default, or the topic as it is",
+       .help = "Number of partitions of a new topic; 0 uses the cluster's default, or the existing "
+               "topic as it is",
        .default_value = "0"},
-      {.name = "--producers", .value = "N", .help = "Idempotent ones", .default_value = "4"},
+      {.name = "--producers",
+       .value = "N",
+       .help = "Number of idempotent producers",
+       .default_value = "4"},
       {.name = "--plain-producers",
        .value = "N",
-       .help = "Ones without idempotence, which send nothing twice",
+       .help = "Number of non-idempotent producers, which never resend a batch",
        .default_value = "0"},
       {.name = "--rate",
        .value = "N",
-       .help = "Records a second of all together; 0: as fast as it goes",
+       .help = "Total records per second; 0 is unlimited",
        .default_value = "1000"},
       {.name = "--seconds", .value = "N", .help = "How long to write", .default_value = "10"},
-      {.name = "--value-bytes", .value = "N", .help = "Of each record", .default_value = "256"},
-      {.name = "--batch-records", .value = "N", .help = "In each batch", .default_value = "10"},
+      {.name = "--value-bytes",
+       .value = "N",
+       .help = "Size of each record's value in bytes",
+       .default_value = "256"},
+      {.name = "--batch-records", .value = "N", .help = "Records per batch", .default_value = "10"},
       {.name = "--in-flight",
        .value = "N",
-       .help = "Requests to one broker without an answer",
+       .help = "Maximum in-flight requests per broker",
        .default_value = "5"},
       {.name = "--compression",
        .short_name = "-z",
        .value = "CODEC",
-       .help = "none, gzip, snappy, lz4 or zstd",
+       .help = "Compression codec: none, gzip, snappy, lz4 or zstd",
        .default_value = "none"},
       {.name = "--delivery-timeout-ms",
        .value = "MS",
-       .help = "When to give up on a batch",
+       .help = "Delivery timeout for a batch",
        .default_value = "60000"},
       {.name = "--history",
        .value = "FILE",
-       .help = "Where to write what was invoked and acknowledged",
+       .help = "History file that records what was sent and acknowledged",
        .default_value = "kronika-verify.history"}};
 }
 
 constexpr Option kSettleOption{
     .name = "--settle-seconds",
     .value = "N",
-    .help = "How long a replica may take to come up to the end, or a queue to move",
+    .help = "How long to wait for a replica to catch up, or for a share group to make progress",
     .default_value = "30"};
 
 std::vector<Option> CheckOptionList() {
@@ -373,12 +387,12 @@ std::vector<Option> Both(std::vector<Option> first, const std::vector<Option>& s
 
 CommandList VerifyCommands() {
   const Option history{.name = "HISTORY",
-                       .help = "The file that `verify write`, `transactions` or `queue` made",
+                       .help = "History file written by `verify write`, `transactions` or `queue`",
                        .required = true};
   return {
       {.noun = "verify",
        .verb = "run",
-       .help = "Write, then check",
+       .help = "Produce records, then verify them on all replicas",
        .options = WithClientOptions(Both(WriteOptionList(), CheckOptionList())),
        .run = &RunBoth},
       {.noun = "verify",
@@ -388,17 +402,19 @@ CommandList VerifyCommands() {
        .run = &RunWrite},
       {.noun = "verify",
        .verb = "transactions",
-       .help = "Read, transform and write in transactions, then check that it was exactly once",
+       .help =
+           "Consume, transform and produce in transactions, then verify exactly-once processing",
        .options = WithClientOptions(Both(TransactionOptionList(), CheckOptionList())),
        .run = &RunAndCheck<&RunTransactions>},
       {.noun = "verify",
        .verb = "queue",
-       .help = "Work off records in a share group, then check that each was finished, and in time",
+       .help = "Process records in a share group, then verify that each was completed and none was "
+               "delivered early",
        .options = WithClientOptions(Both(QueueOptionList(), {kSettleOption})),
        .run = &RunAndCheck<&RunQueue>},
       {.noun = "verify",
        .verb = "check",
-       .help = "Read all replicas and hold them against a history; exit code 1 if wrong",
+       .help = "Read all replicas and compare them with a history file; exit code 1 if they differ",
        .options = WithClientOptions(Both({history}, CheckOptionList())),
        .run = &RunCheck}};
 }

@@ -5,6 +5,7 @@
 
 #include <filesystem>
 
+#include "base/plural.h"
 #include "cmd/cli/terminal/progress.h"
 #include "cmd/client/crew.h"
 #include "cmd/client/transactions.h"
@@ -66,7 +67,8 @@ Status RunQueueLoad(client::Cluster& cluster, verify::QueueLoad& load, std::size
     progress.Finish();
   }
   for (const Status& end : ends) KRONIKA_TRY(end);
-  if (load.history.failed()) return Fail(ErrorCode::kIo, "the history could not be written whole");
+  if (load.history.failed())
+    return Fail(ErrorCode::kIo, "the history file could not be written completely");
   return {};
 }
 
@@ -81,7 +83,7 @@ Status WriteQueueHistory(const Arguments& arguments, client::ClientOptions optio
   KRONIKA_TRY(verify::PrepareQueue(cluster, run));
   const std::string& path = arguments.Text("--history");
   if (std::error_code ignored; std::filesystem::exists(path, ignored))
-    PrintMessage("the history " + path + " is written anew; what it held is gone");
+    PrintMessage("the history file " + path + " already exists and is overwritten");
   KRONIKA_ASSIGN(const auto history, verify::HistoryFile::Create(path, HeadLines(run)));
   verify::QueueLoad load{.client = options,
                          .run = run,
@@ -97,7 +99,8 @@ Result<verify::Findings> DrainIntoHistory(client::Cluster& cluster, const std::s
   KRONIKA_ASSIGN(const auto before, verify::ReadQueueHistoryFile(path));
   KRONIKA_ASSIGN(const auto file, verify::HistoryFile::Resume(path));
   auto findings = verify::DrainQueue(cluster, before.run, settle, *file);
-  if (file->failed()) return Fail(ErrorCode::kIo, "the history could not be written whole", path);
+  if (file->failed())
+    return Fail(ErrorCode::kIo, "the history file could not be written completely", path);
   return findings;
 }
 
@@ -120,33 +123,40 @@ Result<Verdict> CheckQueueHistory(client::Cluster& cluster, const std::string& p
     return Fail(ErrorCode::kInvalidArgument, "no record was committed, so nothing is verified",
                 path);
   return Verdict{.findings = std::move(findings),
-                 .counts = fmt::format(
-                     "queue {}: {} records committed, {} accepted, {} dead letters, {} taken "
-                     "by retention, {} waiting; {} had a delivery time, {} redeliveries",
-                     history.run.name, counts.committed, counts.accepted, counts.dead_letters,
-                     counts.expired, counts.waiting, counts.delayed, counts.redeliveries)};
+                 .counts = fmt::format("queue {}: {} committed, {} accepted, {}, {} deleted by "
+                                       "retention, {} waiting; {} had a delivery time, {}",
+                                       history.run.name, Plural(counts.committed, "record"),
+                                       counts.accepted, Plural(counts.dead_letters, "dead letter"),
+                                       counts.expired, counts.waiting, counts.delayed,
+                                       Plural(counts.redeliveries, "redelivery", "redeliveries"))};
 }
 
 std::vector<Option> QueueOptionList() {
   return {{.name = "--name",
            .value = "NAME",
-           .help = "The three new topics, the group and the transactional ids are named after it",
+           .help = "Base name for the three new topics, the group and the transactional ids",
            .default_value = "verify-queue"},
-          {.name = "--partitions", .value = "N", .help = "Of each topic", .default_value = "4"},
-          {.name = "--workers", .value = "N", .help = "Members of the group", .default_value = "8"},
-          {.name = "--rate", .value = "N", .help = "Records a second", .default_value = "400"},
+          {.name = "--partitions",
+           .value = "N",
+           .help = "Number of partitions per topic",
+           .default_value = "4"},
+          {.name = "--workers",
+           .value = "N",
+           .help = "Number of consumers in the share group",
+           .default_value = "8"},
+          {.name = "--rate", .value = "N", .help = "Records per second", .default_value = "400"},
           {.name = "--seconds", .value = "N", .help = "How long to run", .default_value = "10"},
           {.name = "--abort-percent",
            .value = "N",
-           .help = "Of the transactions are aborted on purpose",
+           .help = "Percentage of transactions to abort deliberately",
            .default_value = "10"},
           {.name = "--clock-tolerance-ms",
            .value = "MS",
-           .help = "By which a broker's clock may be ahead of this machine's",
+           .help = "Maximum time by which a broker's clock may be ahead of this host's",
            .default_value = "50"},
           {.name = "--history",
            .value = "FILE",
-           .help = "Where to write what was done and delivered",
+           .help = "History file that records operations and deliveries",
            .default_value = "kronika-verify.history"}};
 }
 

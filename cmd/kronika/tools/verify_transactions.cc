@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "base/plural.h"
 #include "cmd/cli/terminal/progress.h"
 #include "cmd/client/crew.h"
 #include "cmd/client/transactions.h"
@@ -69,10 +70,12 @@ Result<verify::TransactionRun> PrepareTopics(Cluster& cluster, const std::string
                    client::ListOffsets(cluster, topic, client::kEndOfLog,
                                        client::Now() + PatienceOf(cluster.options())));
     if (std::ssize(ends) != partitions) {
-      return Fail(ErrorCode::kAlreadyExists,
-                  fmt::format("it has {0} partitions; give --partitions {0} or another --name",
-                              ends.size()),
-                  "topic " + topic);
+      return Fail(
+          ErrorCode::kAlreadyExists,
+          fmt::format(
+              "the topic's partition count is {0}; specify --partitions {0} or another --name",
+              ends.size()),
+          "topic " + topic);
     }
     for (const auto& [partition, end] : ends) run.starts[{role, partition}] = end;
   }
@@ -92,8 +95,7 @@ Result<std::unique_ptr<verify::HistoryFile>> OpenHistory(const Arguments& argume
   KRONIKA_ASSIGN(
       run, PrepareTopics(cluster, arguments.Text("--name"), static_cast<std::int32_t>(partitions)));
   if (std::error_code ignored; std::filesystem::exists(path, ignored))
-    std::fprintf(stderr, "kronika: the history %s is written anew; what it held is gone\n",
-                 path.c_str());
+    std::fprintf(stderr, "kronika: overwriting the history file %s\n", path.c_str());
   return verify::HistoryFile::Create(path, HeadLines(run));
 }
 
@@ -116,7 +118,8 @@ Status RunLoad(Cluster& cluster, const verify::TransformOptions& options,
     }
     progress.Finish();
   }
-  if (history.failed()) return Fail(ErrorCode::kIo, "the history could not be written whole");
+  if (history.failed())
+    return Fail(ErrorCode::kIo, "the history file could not be written completely");
   std::string why;
   for (const Status& end : ends) {
     if (client::IsDenied(end)) return end;
@@ -163,43 +166,43 @@ Result<Verdict> CheckTransactionHistory(Cluster& cluster, const std::string& pat
     return Fail(ErrorCode::kInvalidArgument, kNothingCommitted, path);
   std::size_t records = 0;
   for (const auto& reading : history.readings) records += reading.records.size();
-  return Verdict{
-      .findings = std::move(state.findings),
-      .counts = fmt::format("transactions of {}: {} commits, {} aborts, {} unfinished, {} "
-                            "unanswered, {} cut off between their markers, {} records read",
-                            history.run.name, outcomes[Outcome::kCommitted],
-                            outcomes[Outcome::kAborted], outcomes[Outcome::kUnfinished],
-                            outcomes[Outcome::kCommitAsked], state.cut_off, records)};
+  return Verdict{.findings = std::move(state.findings),
+                 .counts = fmt::format(
+                     "transactions of {}: {}, {}, {} unfinished, {} unanswered, {} cut off between "
+                     "their markers, {} read",
+                     history.run.name, Plural(outcomes[Outcome::kCommitted], "commit"),
+                     Plural(outcomes[Outcome::kAborted], "abort"), outcomes[Outcome::kUnfinished],
+                     outcomes[Outcome::kCommitAsked], state.cut_off, Plural(records, "record"))};
 }
 
 std::vector<Option> TransactionOptionList() {
-  return {{.name = "--name",
-           .value = "NAME",
-           .help = "The four topics, the group and the transactional ids begin with it",
-           .default_value = "verify"},
-          {.name = "--partitions",
-           .value = "N",
-           .help = "Of each topic; also the number of producers",
-           .default_value = "5"},
-          {.name = "--rate",
-           .value = "N",
-           .help = "Transactions a second of all together; 0: as fast as it goes",
-           .default_value = "50"},
-          {.name = "--seconds", .value = "N", .help = "How long to run", .default_value = "10"},
-          {.name = "--abort-percent",
-           .value = "N",
-           .help = "Of the transactions are aborted on purpose",
-           .default_value = "10"},
-          {.name = "--transaction-timeout-ms",
-           .value = "MS",
-           .help = "After which the cluster aborts an open transaction",
-           .default_value = "10000"},
-          {.name = "--history",
-           .value = "FILE",
-           .help = "Where to write what was done and read",
-           .default_value = "kronika-verify.history"},
-          {.name = "--resume",
-           .help = "Go on with the history of a run that was killed, and with its topics"}};
+  return {
+      {.name = "--name",
+       .value = "NAME",
+       .help = "Name prefix for the four topics, the group and the transactional ids",
+       .default_value = "verify"},
+      {.name = "--partitions",
+       .value = "N",
+       .help = "Number of partitions per topic; also the number of producers",
+       .default_value = "5"},
+      {.name = "--rate",
+       .value = "N",
+       .help = "Total transactions per second; 0 is unlimited",
+       .default_value = "50"},
+      {.name = "--seconds", .value = "N", .help = "How long to run", .default_value = "10"},
+      {.name = "--abort-percent",
+       .value = "N",
+       .help = "Percentage of transactions to abort deliberately",
+       .default_value = "10"},
+      {.name = "--transaction-timeout-ms",
+       .value = "MS",
+       .help = "Transaction timeout, after which the cluster aborts an open transaction",
+       .default_value = "10000"},
+      {.name = "--history",
+       .value = "FILE",
+       .help = "History file that records operations and reads",
+       .default_value = "kronika-verify.history"},
+      {.name = "--resume", .help = "Resume an interrupted run with its history file and topics"}};
 }
 
 }  // namespace kronika::cmd

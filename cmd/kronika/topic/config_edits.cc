@@ -25,7 +25,7 @@ Result<std::vector<client::ConfigEdit>> ReadConfigEdits(const Arguments& argumen
   if (!out.empty()) return out;
   const std::string given =
       pairs.starts_with('-') ? std::string(pairs) + " KEY=VALUE" : "KEY=VALUE";
-  return Fail(ErrorCode::kInvalidArgument, "give " + given + ", or --reset KEY for its default");
+  return Fail(ErrorCode::kInvalidArgument, "specify " + given + ", or --reset KEY for its default");
 }
 
 std::optional<int> ApplyConfigEdits(client::Cluster& cluster, const Arguments& arguments,
@@ -38,7 +38,7 @@ std::optional<int> ApplyConfigEdits(client::Cluster& cluster, const Arguments& a
   Table table({{"OF", "of"}, {"KEY", "key"}, {"RESULT", "result"}});
   for (const auto& edit : edits) table.Add({owner.Name(), edit.name, "not changed"});
   PrintOutcome(ParseFormat(arguments.Text("--format")).value_or(Format::kTable),
-               "the cluster would take this; nothing was changed", table);
+               "the change is valid; nothing was changed", table);
   return kExitOk;
 }
 

@@ -51,7 +51,8 @@ Result<FormatString> FormatString::Parse(std::string_view text, std::string_view
   constexpr std::string_view kPlaceholders = "ksKSpoTh";
   constexpr std::string_view kEscapes = "nrt\\";
   constexpr std::string_view kEscaped = "\n\r\t\\";
-  if (text.empty()) return Fail(ErrorCode::kInvalidArgument, "it is empty", "--format-string");
+  if (text.empty())
+    return Fail(ErrorCode::kInvalidArgument, "must not be empty", "--format-string");
   FormatString out;
   std::string plain;
   for (std::size_t i = 0; i < text.size(); ++i) {
@@ -72,8 +73,9 @@ Result<FormatString> FormatString::Parse(std::string_view text, std::string_view
     } else {
       return Fail(
           ErrorCode::kInvalidArgument,
-          fmt::format(R"('{}' at position {} is none of %k %s %K %S %t %p %o %T %h %% \n \r \t \\)",
-                      pair, i),
+          fmt::format(
+              R"('{}' at position {} is not one of %k %s %K %S %t %p %o %T %h %% \n \r \t \\)",
+              pair, i),
           "--format-string");
     }
   }

@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "base/plural.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/progress.h"
 #include "cmd/cli/terminal/wait_notice.h"
@@ -51,7 +52,7 @@ Result<MovePlan> PlanMoves(Cluster& cluster, const std::vector<TopicChoice>& cho
       const auto* known = topic.Find(partition);
       if (!known) {
         return Fail(ErrorCode::kNotFound,
-                    fmt::format("the topic has {} partitions", topic.partitions.size()),
+                    fmt::format("the topic has {}", Plural(topic.partitions.size(), "partition")),
                     fmt::format("{}:{}", choice.topic, partition));
       }
       if (!plan.from.emplace(name, known->replicas).second) continue;
@@ -169,10 +170,10 @@ class MoveProgress {
     for (const auto& topic : topics) {
       const auto found = std::ranges::find(topic.partitions, -1, &client::PartitionInfo::leader);
       if (found == topic.partitions.end()) continue;
-      return leaderless_(
-          {ErrorCode::kUnavailable,
-           "it has no leader, and moves when it has one: `kronika cluster health` says why",
-           fmt::format("{}-{}", topic.name, found->index)});
+      return leaderless_({ErrorCode::kUnavailable,
+                          "the partition has no leader, and will move once it has one: see "
+                          "`kronika cluster health`",
+                          fmt::format("{}-{}", topic.name, found->index)});
     }
   }
 
@@ -218,10 +219,10 @@ Status CheckPlaces(Cluster& cluster, const MovePlan& plan, Outcomes& wrong) {
         std::ranges::find(info.topics, move.partition.first, &client::TopicInfo::name);
     const auto* found = topic == info.topics.end() ? nullptr : topic->Find(move.partition.second);
     if (!found) {
-      wrong[move.partition] = "the partition is gone";
+      wrong[move.partition] = "the partition no longer exists";
     } else if (found->replicas != *move.replicas) {
-      wrong[move.partition] =
-          "it is on " + JoinNumbers(found->replicas) + ": another move took this one's place";
+      wrong[move.partition] = "its replicas are on " + JoinNumbers(found->replicas) +
+                              ": another reassignment replaced this one";
     }
   }
   return {};
@@ -233,10 +234,11 @@ void TellFewerReplicas(const MovePlan& plan) {
     const std::size_t before = plan.from.at(move.partition).size();
     const std::size_t after = move.replicas ? move.replicas->size() : before;
     if (after >= before || after > 2) continue;
-    std::fprintf(stderr, "kronika: note: %s-%d has %zu replicas and keeps %zu: %s\n",
+    std::fprintf(stderr,
+                 "kronika: note: the replication factor of %s-%d drops from %zu to %zu: %s\n",
                  move.partition.first.c_str(), move.partition.second, before, after,
-                 after == 1 ? "its records are gone with that one disk"
-                            : "it cannot be written while one of both brokers is away");
+                 after == 1 ? "its records are lost if that one disk fails"
+                            : "it cannot be written while either broker is offline");
     return;  // the others of the command are alike
   }
 }
@@ -264,7 +266,7 @@ int MoveCommand(const Arguments& arguments, Cluster& cluster, Format format) {
   std::vector<std::int32_t> to;
   if (arguments.Has("--cancel") == arguments.Has("--to")) {
     return UsageError(
-        {ErrorCode::kInvalidArgument, "either --to BROKER,... or --cancel has to be given"});
+        {ErrorCode::kInvalidArgument, "either --to BROKER,... or --cancel is required"});
   }
   if (arguments.Has("--to")) {
     auto brokers = ParseNumbers(arguments.Text("--to"));
@@ -311,29 +313,32 @@ int ListCommand(const Arguments& arguments, Cluster& cluster, Format format) {
 }  // namespace
 
 CommandList PartitionCommands() {
-  return {{.noun = "partition",
-           .verb = "move",
-           .help = "Move partitions to other brokers, or take such a move back",
-           .options = WithClientOptions(
-               {{.name = "PARTITION",
-                 .help = "TOPIC:P,... or TOPIC for all of its partitions; may be given again",
-                 .required = true,
-                 .repeated = true},
-                {.name = "--to",
-                 .value = "BROKER,...",
-                 .help = "Where they shall be. The first one is the preferred leader; for a whole "
-                         "topic the partitions take turns"},
-                {.name = "--cancel", .help = "Back to where they were"},
-                {.name = "--wait", .help = "Until they are there, with progress and time left"},
-                kDryRunOption}),
-           .run = &WithCluster<MoveCommand>},
-          {.noun = "partition",
-           .verb = "moves",
-           .help = "Show the partitions that are moving",
-           .options = WithClientOptions(
-               {{.name = "--wait", .help = "Until none is, with progress and time left"},
-                kWatchOption}),
-           .run = &Watched<ListCommand>}};
+  return {
+      {.noun = "partition",
+       .verb = "move",
+       .help = "Reassign partitions to other brokers, or cancel a reassignment",
+       .options = WithClientOptions(
+           {{.name = "PARTITION",
+             .help = "TOPIC:P,... or TOPIC for all of its partitions; repeatable",
+             .required = true,
+             .repeated = true},
+            {.name = "--to",
+             .value = "BROKER,...",
+             .help = "Target brokers. The first is the preferred leader; for a whole topic, the "
+                     "order rotates across partitions"},
+            {.name = "--cancel",
+             .help = "Cancel the reassignment and return to the original replicas"},
+            {.name = "--wait", .help = "Wait for completion, showing progress and time remaining"},
+            kDryRunOption}),
+       .run = &WithCluster<MoveCommand>},
+      {.noun = "partition",
+       .verb = "moves",
+       .help = "List partition reassignments in progress",
+       .options = WithClientOptions(
+           {{.name = "--wait",
+             .help = "Wait until all reassignments complete, showing progress and time remaining"},
+            kWatchOption}),
+       .run = &Watched<ListCommand>}};
 }
 
 }  // namespace kronika::cmd

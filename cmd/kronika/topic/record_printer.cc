@@ -48,8 +48,7 @@ Result<RecordPrinter> RecordPrinter::Read(const Arguments& arguments, Format for
   RecordPrinter out{.format = format, .key_separator = arguments.Text("--key-separator")};
   if (!arguments.Has("--format-string")) return out;
   if (format != Format::kTable || arguments.Has("--key-separator"))
-    return Fail(ErrorCode::kInvalidArgument,
-                "it says all that is printed; leave out --format and --key-separator",
+    return Fail(ErrorCode::kInvalidArgument, "cannot be combined with --format or --key-separator",
                 "--format-string");
   KRONIKA_ASSIGN(out.format_string,
                  FormatString::Parse(arguments.Text("--format-string"), arguments.Text("TOPIC")));

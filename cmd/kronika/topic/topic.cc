@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <set>
 
+#include "base/plural.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/name_filter.h"
 #include "cmd/cli/offsets_deletion.h"
@@ -35,8 +36,8 @@ void TellOfTwoReplicas(Cluster& cluster) {
   const auto ours = [](const client::BrokerVersion& each) { return each.known > 0; };
   if (versions && std::ranges::none_of(*versions, ours)) return;
   std::fputs(
-      "kronika: note: on Kronika two replicas survive no loss of a broker, as a partition needs a "
-      "majority of them; three survive one\n",
+      "kronika: note: replication factor 2 does not tolerate a broker failure, because a Kronika "
+      "partition needs a majority of its replicas; use 3 to tolerate one\n",
       stderr);
 }
 
@@ -45,14 +46,16 @@ int MakeTopic(Cluster& cluster, const client::NewTopic& topic, bool may_exist, F
   if (!made && (made.error().code != ErrorCode::kAlreadyExists || !may_exist))
     return OperationError(made.error());
   const std::string result = !made ? "exists" : topic.dry_run ? "would be made" : "made";
-  std::string sentence = result + "; nothing was changed";
+  std::string sentence =
+      made ? "would be created; nothing was changed" : "exists; nothing was changed";
   std::int64_t replicas = topic.replication_factor;
   if (!topic.dry_run) {
     const auto info = cluster.AwaitLeaders(topic.name, cluster.RequestDeadline());
     if (!info) return OperationError(info.error());
     replicas = std::ssize(info->partitions.front().replicas);
-    sentence = "has " + std::to_string(info->partitions.size()) + " partitions on " +
-               std::to_string(replicas) + " brokers each";
+    sentence = (made ? "created with " : "already exists with ") +
+               Plural(info->partitions.size(), "partition") + " and replication factor " +
+               std::to_string(replicas);
   }
   Table table = ResultTable();
   table.Add({topic.name, result});
@@ -72,7 +75,7 @@ int Create(const Arguments& arguments) {
        {std::pair{"--partitions", *partitions}, {"--replication-factor", *replicas}}) {
     if (number != 0) continue;
     return UsageError({ErrorCode::kInvalidArgument,
-                       "0 are none; 1 or more, or -1 for the cluster's default", option});
+                       "must be 1 or more, or -1 for the cluster's default", option});
   }
   client::NewTopic topic{.name = arguments.Text("TOPIC"),
                          .partitions = static_cast<std::int32_t>(*partitions),
@@ -165,14 +168,15 @@ Result<std::vector<std::string>> TopicsToDelete(const Arguments& arguments, Clus
   }
   if (!out.empty()) return out;
   return Fail(ErrorCode::kNotFound,
-              "no topic's whole name matches; `kronika topic list` names them");
+              "no topic matches (the pattern must match the whole name); see `kronika topic list`");
 }
 
 Status WouldDelete(Cluster& cluster, const std::string& name, const HiddenTopics& hidden) {
   if (std::ranges::find(hidden, name, &client::HiddenTopic::name) != hidden.end()) return {};
   const auto topic = cluster.DescribeTopic(name);
   if (topic && name == "__transaction_state" && client::TransactionVersion(cluster)) {
-    return Fail(ErrorCode::kInvalidArgument, "it is deleted only after it has lost a partition",
+    return Fail(ErrorCode::kInvalidArgument,
+                "this internal topic can be deleted only after it has lost a partition",
                 "topic " + name);
   }
   if (topic) return {};
@@ -187,11 +191,12 @@ Result<client::HiddenTopic> ChooseHidden(const Arguments& arguments, const std::
   for (const auto& topic : hidden) {
     if (topic.name == name && (!arguments.Has("--id") || topic.id.ToString() == id)) return topic;
   }
-  return Fail(ErrorCode::kNotFound,
-              fmt::format("no deleted topic of that name{} is kept; `kronika topic list --deleted` "
-                          "names those that are, and the brokers' logs say why one went",
-                          arguments.Has("--id") ? " and id" : ""),
-              "topic " + name);
+  return Fail(
+      ErrorCode::kNotFound,
+      fmt::format("no deleted topic of that name{} is kept; `kronika topic list --deleted` lists "
+                  "the recoverable topics, and the broker logs show why one was purged",
+                  arguments.Has("--id") ? " and id" : ""),
+      "topic " + name);
 }
 
 // Gives until when it is kept; empty: it is not.
@@ -207,7 +212,8 @@ Result<std::string> DeleteOne(const Arguments& arguments, Cluster& cluster,
     return "";
   }
   if (!ConfirmDeletion(topic, arguments.Has("--force")))
-    return Fail(ErrorCode::kInvalidArgument, "not confirmed; it is not deleted", "topic " + topic);
+    return Fail(ErrorCode::kInvalidArgument, "not confirmed; the topic was not deleted",
+                "topic " + topic);
   KRONIKA_ASSIGN(const auto kept, client::RemoveTopic(cluster, topic, arguments.Has("--now")));
   return kept ? TimeText(kept->until_ms) : "";
 }
@@ -219,7 +225,7 @@ void TellOfKeptNamesakes(Cluster& cluster, const std::vector<std::string>& delet
   for (const auto& topic : client::ListHiddenTopics(cluster).value_or(HiddenTopics())) {
     if (!names.contains(topic.name)) continue;
     std::fputs(fmt::format("kronika: note: another deleted topic of that name is still kept; "
-                           "`kronika topic delete {} --now --id={}` ends it\n",
+                           "`kronika topic delete {} --now --id={}` purges it\n",
                            topic.name, topic.id.ToString())
                    .c_str(),
                stderr);
@@ -236,14 +242,13 @@ void TellWhichNamesakeEnds(const Arguments& arguments, Cluster& cluster, const s
   if (ids.empty() || arguments.Has("--id")) return;
   std::fflush(stdout);
   if (!arguments.Has("--now") && ids.size() >= metadata::kHiddenPerNameMax) {
-    PrintMessage(
-        fmt::format("note: no more than {} deleted topics of one name are kept, so the "
-                    "one with the id {} {}",
-                    metadata::kHiddenPerNameMax, ids[metadata::kHiddenLastKept - 1],
-                    arguments.Has("--dry-run") ? "would end" : "ends"));
+    PrintMessage(fmt::format(
+        "note: at most {} deleted topics of the same name are kept, so the one with the id {} {}",
+        metadata::kHiddenPerNameMax, ids[metadata::kHiddenLastKept - 1],
+        arguments.Has("--dry-run") ? "would be purged" : "is purged"));
   } else if (arguments.Has("--now") && arguments.Has("--dry-run") && cluster.DescribeTopic(name)) {
     PrintMessage(
-        fmt::format("note: that is the topic {} which clients use now; --id={} would end "
+        fmt::format("note: this is the live topic {} that clients use now; use --id={} to purge "
                     "the deleted one instead",
                     name, ids.front()));
   }
@@ -252,9 +257,9 @@ void TellWhichNamesakeEnds(const Arguments& arguments, Cluster& cluster, const s
 int TopicDelete(const Arguments& arguments) {
   if (arguments.Has("--id") &&
       (!arguments.Has("--now") || arguments.Has("--regex") || arguments.List("TOPIC").size() > 1)) {
-    return UsageError({ErrorCode::kInvalidArgument,
-                       "it chooses a topic that is deleted already: give one name, and --now",
-                       "--id"});
+    return UsageError(
+        {ErrorCode::kInvalidArgument,
+         "this option selects an already deleted topic: specify one topic name and --now", "--id"});
   }
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
@@ -287,10 +292,11 @@ int TopicDelete(const Arguments& arguments) {
       TellWhichNamesakeEnds(arguments, cluster, topic, *kept);
     if (until->empty() || !ForPeople(setup->format)) continue;
     std::fflush(stdout);
-    std::fprintf(stderr,
-                 "kronika: note: `kronika topic undelete %s` brings it back until %s, unless a "
-                 "disk needs its room (or, before metadata version 6, a new topic its name)\n",
-                 topic.c_str(), until->c_str());
+    std::fprintf(
+        stderr,
+        "kronika: note: `kronika topic undelete %s` can restore it until %s, unless a broker runs "
+        "low on disk space (or, before metadata version 6, a new topic reuses its name)\n",
+        topic.c_str(), until->c_str());
   }
   if (!hidden->empty() && !dry_run && code == kExitOk) TellOfKeptNamesakes(cluster, *topics);
   if (!ForPeople(setup->format)) Print(setup->format, table);
@@ -305,7 +311,7 @@ Status UndeleteOne(const Arguments& arguments, Cluster& cluster, const std::stri
   if (done || done.error().code != ErrorCode::kAlreadyExists) return done;
   return Fail(ErrorCode::kAlreadyExists,
               fmt::format("another topic has the name {}; `kronika topic undelete {} --as NAME` "
-                          "brings the deleted one back under a free name",
+                          "restores the deleted one under an unused name",
                           new_name, name),
               "topic " + name);
 }
@@ -317,8 +323,8 @@ void TellOfUndeleted(const Arguments& arguments, const std::string& name,
   std::string notes;
   if (arguments.Has("--as") && as != name) {
     notes += fmt::format(
-        "kronika: note: no committed offsets follow it from {1} to {0}. "
-        "`kronika group reset-offsets GROUP --topic {0}` sets where a group begins\n",
+        "kronika: note: committed offsets are not carried over from {1} to {0}. `kronika group "
+        "reset-offsets GROUP --topic {0}` sets where a group begins\n",
         as, name);
   }
   const auto namesakes = std::ranges::count(hidden, name, &client::HiddenTopic::name);
@@ -335,7 +341,8 @@ void TellOfUndeleted(const Arguments& arguments, const std::string& name,
 int Undelete(const Arguments& arguments) {
   for (const char* option : {"--as", "--id"}) {
     if (arguments.Has(option) && arguments.List("TOPIC").size() > 1)
-      return UsageError({ErrorCode::kInvalidArgument, "it goes with one topic", option});
+      return UsageError(
+          {ErrorCode::kInvalidArgument, "this option requires exactly one topic", option});
   }
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
@@ -350,7 +357,7 @@ int Undelete(const Arguments& arguments) {
     if (!done) {
       code = OperationError(done.error());
     } else if (ForPeople(setup->format)) {
-      PrintLine("topic " + topic + " is back" +
+      PrintLine("topic " + topic + " was restored" +
                 (arguments.Has("--as") ? " as " + arguments.Text("--as") : ""));
     }
     if (done) TellOfUndeleted(arguments, topic, *hidden);
@@ -363,78 +370,79 @@ constexpr Option kTopic{.name = "TOPIC", .help = "The topic's name", .required =
 constexpr Option kDeletedId{
     .name = "--id",
     .value = "ID",
-    .help = "Which deleted topic of the name; `topic list --deleted` has it"};
+    .help =
+        "Topic id, to choose among deleted topics of the same name; see `topic list --deleted`"};
 
 }  // namespace
 
 CommandList TopicCommands() {
-  return {
-      {.noun = "topic",
-       .verb = "create",
-       .help = "Make a topic and wait until each partition has a leader",
-       .options =
-           WithClientOptions({kTopic,
-                              {.name = "--partitions",
-                               .short_name = "-p",
-                               .value = "N",
-                               .help = "-1: the cluster's default",
-                               .default_value = "-1"},
-                              {.name = "--replication-factor",
-                               .short_name = "-r",
-                               .value = "N",
-                               .help = "-1: the cluster's default",
-                               .default_value = "-1"},
-                              {.name = "--config",
-                               .short_name = "-c",
-                               .value = "KEY=VALUE",
-                               .help = "A config of the topic; may be given again",
-                               .repeated = true},
-                              {.name = "--if-not-exists", .help = "An existing topic is no error"},
-                              kDryRunOption}),
-       .run = &Create},
-      {.noun = "topic",
-       .verb = "list",
-       .help = "List topics",
-       .options =
-           WithClientOptions({{.name = "TOPIC", .help = "Only these topics", .repeated = true},
-                              kRegexOption,
-                              {.name = "--internal", .help = "Internal ones, too"},
-                              {.name = "--deleted", .help = "Those instead that can be undeleted"},
-                              kWatchOption}),
-       .run = &Watched<TopicList>},
-      TopicDescribeCommand(),
-      {.noun = "topic",
-       .verb = "delete",
-       .help = "Delete topics and their records",
-       .options = WithClientOptions(
-           {{.name = "TOPIC", .help = "The topics' names", .required = true, .repeated = true},
-            kRegexOption,
-            {.name = "--now",
-             .help = "For good and at once; also topics that are deleted and still kept"},
-            kDeletedId,
-            {.name = "--force", .help = "Do not ask before __consumer_offsets is deleted"},
-            kDryRunOption}),
-       .run = &TopicDelete},
-      {.noun = "topic",
-       .verb = "undelete",
-       .help = "Bring deleted topics back, with records, configs and groups' offsets",
-       .options = WithClientOptions(
-           {{.name = "TOPIC", .help = "The topics' names", .required = true, .repeated = true},
-            {.name = "--as",
-             .value = "NAME",
-             .help = "Under this name instead, without the groups' offsets"},
-            kDeletedId}),
-       .run = &Undelete},
-      {.noun = "topic",
-       .verb = "produce",
-       .help = "Write the lines of the standard input as records",
-       .options = WithClientOptions(ProduceOptions(kTopic)),
-       .run = &RunTopicProduce},
-      {.noun = "topic",
-       .verb = "consume",
-       .help = "Print a topic's records",
-       .options = WithClientOptions(ConsumeOptions(kTopic)),
-       .run = &RunTopicConsume}};
+  return {{.noun = "topic",
+           .verb = "create",
+           .help = "Create a topic and wait until each partition has a leader",
+           .options = WithClientOptions(
+               {kTopic,
+                {.name = "--partitions",
+                 .short_name = "-p",
+                 .value = "N",
+                 .help = "Number of partitions; -1 uses the cluster's default",
+                 .default_value = "-1"},
+                {.name = "--replication-factor",
+                 .short_name = "-r",
+                 .value = "N",
+                 .help = "Replicas per partition; -1 uses the cluster's default",
+                 .default_value = "-1"},
+                {.name = "--config",
+                 .short_name = "-c",
+                 .value = "KEY=VALUE",
+                 .help = "Set a topic config; repeatable",
+                 .repeated = true},
+                {.name = "--if-not-exists", .help = "Do not fail if the topic already exists"},
+                kDryRunOption}),
+           .run = &Create},
+          {.noun = "topic",
+           .verb = "list",
+           .help = "List topics",
+           .options = WithClientOptions(
+               {{.name = "TOPIC", .help = "Only these topics", .repeated = true},
+                kRegexOption,
+                {.name = "--internal", .help = "Include internal topics"},
+                {.name = "--deleted", .help = "List deleted topics that can still be restored"},
+                kWatchOption}),
+           .run = &Watched<TopicList>},
+          TopicDescribeCommand(),
+          {.noun = "topic",
+           .verb = "delete",
+           .help = "Delete topics and their records",
+           .options = WithClientOptions(
+               {{.name = "TOPIC", .help = "The topics' names", .required = true, .repeated = true},
+                kRegexOption,
+                {.name = "--now",
+                 .help = "Delete immediately and permanently; also purges deleted topics that are "
+                         "still recoverable"},
+                kDeletedId,
+                {.name = "--force", .help = "Do not prompt before __consumer_offsets is deleted"},
+                kDryRunOption}),
+           .run = &TopicDelete},
+          {.noun = "topic",
+           .verb = "undelete",
+           .help = "Restore deleted topics with their records, configs and group offsets",
+           .options = WithClientOptions(
+               {{.name = "TOPIC", .help = "The topics' names", .required = true, .repeated = true},
+                {.name = "--as",
+                 .value = "NAME",
+                 .help = "Restore under this name, without group offsets"},
+                kDeletedId}),
+           .run = &Undelete},
+          {.noun = "topic",
+           .verb = "produce",
+           .help = "Produce one record for each line of standard input",
+           .options = WithClientOptions(ProduceOptions(kTopic)),
+           .run = &RunTopicProduce},
+          {.noun = "topic",
+           .verb = "consume",
+           .help = "Consume a topic and print its records",
+           .options = WithClientOptions(ConsumeOptions(kTopic)),
+           .run = &RunTopicConsume}};
 }
 
 }  // namespace kronika::cmd

@@ -25,7 +25,7 @@ Status ConfirmTieringLoss(const Arguments& arguments, Cluster& cluster,
   if (loss.empty()) return {};
   const std::string warning =
       loss +
-      ". To keep them and stop the uploads, give `-c remote.log.copy.disable=true -c "
+      ". To keep them and stop the uploads, specify `-c remote.log.copy.disable=true -c "
       "local.retention.ms=-2 -c local.retention.bytes=-2` instead";
   if (WarnAndAsk(warning, arguments.Has("--yes") || arguments.Has("--dry-run"))) return {};
   return Fail(ErrorCode::kInvalidArgument, "nothing was changed");
@@ -62,49 +62,49 @@ int AddPartitions(const Arguments& arguments, Cluster& cluster, Format format) {
       {{"NAME", "name"}, {"PARTITIONS", "partitions", CellKind::kNumber}, {"RESULT", "result"}});
   table.Add({topic, count, dry_run ? "not changed" : "changed"});
   if (dry_run) {
-    PrintOutcome(format, "the cluster would take this; nothing was changed", table);
+    PrintOutcome(format, "the change is valid; nothing was changed", table);
     return kExitOk;
   }
   PrintOutcome(format, "topic " + topic + " has " + count + " partitions", table);
   std::fprintf(stderr,
-               "kronika: note: records of one key may go to another partition from now on; what is "
-               "there stays where it is\n");
+               "kronika: note: new records with an existing key may now go to a different "
+               "partition; existing records are not moved\n");
   return kExitOk;
 }
 
 std::vector<Option> WithTopic(std::vector<Option> options) {
   options.insert(options.begin(), {.name = "TOPIC", .help = "The topic's name", .required = true});
-  options.push_back({.name = "--dry-run", .help = "Only ask whether the cluster would take it"});
+  options.push_back({.name = "--dry-run", .help = "Only validate the change"});
   return WithClientOptions(std::move(options));
 }
 
 }  // namespace
 
 CommandList TopicChangeCommands() {
-  return {
-      {.noun = "topic",
-       .verb = "alter",
-       .help = "Change a topic's configs; they count at once",
-       .options = WithTopic({{.name = "--config",
-                              .short_name = "-c",
-                              .value = "KEY=VALUE",
-                              .help = "May be given again",
-                              .repeated = true},
-                             {.name = "--reset",
-                              .value = "KEY",
-                              .help = "Back to its default; may be given again",
-                              .repeated = true},
-                             {.name = "--yes", .help = "Do not ask before switching tiering off"}}),
-       .run = &WithCluster<Alter>},
-      {.noun = "topic",
-       .verb = "add-partitions",
-       .help = "Give a topic more partitions",
-       .options = WithTopic({{.name = "--partitions",
-                              .short_name = "-p",
-                              .value = "N",
-                              .help = "Their new number, not how many more",
-                              .required = true}}),
-       .run = &WithCluster<AddPartitions>}};
+  return {{.noun = "topic",
+           .verb = "alter",
+           .help = "Change a topic's configs; changes take effect immediately",
+           .options = WithTopic(
+               {{.name = "--config",
+                 .short_name = "-c",
+                 .value = "KEY=VALUE",
+                 .help = "Set a topic config; repeatable",
+                 .repeated = true},
+                {.name = "--reset",
+                 .value = "KEY",
+                 .help = "Reset this config to its default; repeatable",
+                 .repeated = true},
+                {.name = "--yes", .help = "Do not prompt before disabling tiered storage"}}),
+           .run = &WithCluster<Alter>},
+          {.noun = "topic",
+           .verb = "add-partitions",
+           .help = "Increase the number of partitions of a topic",
+           .options = WithTopic({{.name = "--partitions",
+                                  .short_name = "-p",
+                                  .value = "N",
+                                  .help = "New total number of partitions",
+                                  .required = true}}),
+           .run = &WithCluster<AddPartitions>}};
 }
 
 }  // namespace kronika::cmd

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "base/plural.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/health_view.h"
 #include "cmd/cli/terminal/time_text.h"
@@ -45,7 +46,7 @@ Result<std::int64_t> ReadSince(const std::string& text) {
     return std::max<std::int64_t>(0, client::WallMilliseconds() - *ago);
   return Fail(ErrorCode::kInvalidArgument,
               "'" + text +
-                  "' is no time like 2026-11-21T17:05, no duration like 15m or 2h, and no "
+                  "' is not a time like 2026-11-21T17:05, a duration like 15m or 2h, or "
                   "milliseconds since 1970 like 1795280700000",
               "--since");
 }
@@ -69,7 +70,7 @@ Result<ConsumeSetup> ReadConsumeSetup(const Arguments& arguments, Format format)
     KRONIKA_TRY(ReadNumber(arguments, "--offset", {.first = INT64_MIN}));
   if (arguments.Has("--since")) {
     if (out.from != "start")
-      return Fail(ErrorCode::kInvalidArgument, "give either this or --offset", "--since");
+      return Fail(ErrorCode::kInvalidArgument, "cannot be combined with --offset", "--since");
     KRONIKA_ASSIGN(out.since, ReadSince(arguments.Text("--since")));
   }
   return out;
@@ -111,8 +112,7 @@ Result<Offsets> StartingOffsets(const ConsumeSetup& setup, Offsets starts, const
   if (!setup.partition) return starts;
   if (!starts.contains(*setup.partition)) {
     return Fail(ErrorCode::kInvalidArgument,
-                "the topic has only " + std::to_string(starts.size()) + " partitions",
-                "--partition");
+                "the topic has only " + Plural(starts.size(), "partition"), "--partition");
   }
   return Offsets{{*setup.partition, starts.at(*setup.partition)}};
 }
@@ -177,54 +177,59 @@ int RunTopicConsume(const Arguments& arguments) {
 }
 
 std::vector<Option> ConsumeOptions(const Option& topic) {
-  return {topic,
-          {.name = "--partition", .value = "N", .help = "Only this partition"},
-          {.name = "--offset",
-           .short_name = "-o",
-           .value = "WHERE",
-           .help = "start, end, an offset, or -N: N offsets before the end",
-           .default_value = "start"},
-          {.name = "--since",
-           .value = "TIME",
-           .help = "Start at the first record from then on: 2026-11-21T17:05 (UTC), 15m ago as "
-                   "15m, or milliseconds since 1970"},
-          {.name = "--num", .short_name = "-n", .value = "N", .help = "End after N records"},
-          {.name = "--follow", .short_name = "-f", .help = "Wait for new records at the end"},
-          {.name = "--read-committed",
-           .help = "Leave out aborted transactions, and stay before the first open one"},
-          {.name = "--key-separator",
-           .short_name = "-K",
-           .value = "TEXT",
-           .help = "Print each record's key and this before its value"},
-          {.name = "--format-string",
-           .value = "TEXT",
-           .help = "Print each record so, as kcat -f: %k key, %s value, %K %S their sizes, %t "
-                   "topic, %p partition, %o offset, %T timestamp, %h headers, \\n"},
-          {.name = "--group",
-           .short_name = "-g",
-           .value = "GROUP",
-           .help = "Read as a member of this consumer group and commit what was printed; --offset "
-                   "start or end is for partitions without a committed offset"},
-          {.name = "--assignor",
-           .value = "range|sticky",
-           .help = "How the group shares the partitions; may be given again, the first that all "
-                   "members have is taken",
-           .repeated = true},
-          {.name = "--instance-id",
-           .value = "ID",
-           .help = "A static member: keeps its partitions when it is restarted in time"},
-          {.name = "--session-timeout-ms",
-           .value = "MS",
-           .help = "A member that is silent for longer is out of the group",
-           .default_value = "45000"},
-          {.name = "--share",
-           .value = "GROUP",
-           .help = "Read as a member of this share group and accept what was printed; the group's "
-                   "configs say where it begins"},
-          {.name = "--acknowledge",
-           .value = "accept|release|reject",
-           .help = "With --share: what becomes of a printed record; a release counts as a "
-                   "delivery"}};
+  return {
+      topic,
+      {.name = "--partition", .value = "N", .help = "Only this partition"},
+      {.name = "--offset",
+       .short_name = "-o",
+       .value = "WHERE",
+       .help = "Where to start: start, end, an offset, or -N for N offsets before the end",
+       .default_value = "start"},
+      {.name = "--since",
+       .value = "TIME",
+       .help = "Start at the first record at or after this time: 2026-11-21T17:05 (UTC), an age "
+               "such as 15m, or milliseconds since 1970"},
+      {.name = "--num", .short_name = "-n", .value = "N", .help = "Exit after N records"},
+      {.name = "--follow",
+       .short_name = "-f",
+       .help = "Keep waiting for new records at the end of the topic"},
+      {.name = "--read-committed",
+       .help = "Skip aborted transactions, and do not read past the first open transaction"},
+      {.name = "--key-separator",
+       .short_name = "-K",
+       .value = "TEXT",
+       .help = "Print each record's key and this separator before its value"},
+      {.name = "--format-string",
+       .value = "TEXT",
+       .help = "Output format for each record, as in kcat -f: %k key, %s value, %K %S their sizes, "
+               "%t topic, %p partition, %o offset, %T timestamp, %h headers, \\n"},
+      {.name = "--group",
+       .short_name = "-g",
+       .value = "GROUP",
+       .help = "Read as a member of this consumer group and commit what was printed; --offset "
+               "start or end is for partitions without a committed offset"},
+      {.name = "--assignor",
+       .value = "range|sticky",
+       .help = "Partition assignment strategy; repeatable, and the first that all members support "
+               "is used",
+       .repeated = true},
+      {.name = "--instance-id",
+       .value = "ID",
+       .help = "Static member id (group.instance.id): keeps its partitions if restarted within the "
+               "session timeout"},
+      {.name = "--session-timeout-ms",
+       .value = "MS",
+       .help = "Session timeout: a member that sends no heartbeat for this long is removed from "
+               "the group",
+       .default_value = "45000"},
+      {.name = "--share",
+       .value = "GROUP",
+       .help = "Read as a member of this share group and accept what was printed; the group's "
+               "configs determine where it starts"},
+      {.name = "--acknowledge",
+       .value = "accept|release|reject",
+       .help =
+           "With --share: how to acknowledge each printed record; a release counts as a delivery"}};
 }
 
 }  // namespace kronika::cmd

@@ -47,22 +47,24 @@ Result<MemberSetup> ReadMemberSetup(const Arguments& arguments, Format format) {
                   .follow = arguments.Has("--follow"),
                   .committed_only = arguments.Has("--read-committed"),
                   .printer = std::move(printer)};
-  if (out.group.empty()) return Fail(ErrorCode::kInvalidArgument, "is empty", "--group");
+  if (out.group.empty()) return Fail(ErrorCode::kInvalidArgument, "must not be empty", "--group");
   if (arguments.Has("--partition")) {
-    return Fail(ErrorCode::kInvalidArgument, "the group decides who reads which partition",
+    return Fail(ErrorCode::kInvalidArgument,
+                "cannot be combined with --group, because the group assigns the partitions",
                 "--partition");
   }
   if (arguments.Has("--since")) {
-    return Fail(
-        ErrorCode::kInvalidArgument,
-        "a group goes on at its offsets; `kronika group reset-offsets --to-datetime` moves them",
-        "--since");
+    return Fail(ErrorCode::kInvalidArgument,
+                "a group resumes from its committed offsets; change them with `kronika group "
+                "reset-offsets --to-datetime`",
+                "--since");
   }
   const std::string& from = arguments.Text("--offset");
   if (from == "end") out.without_commit = client::EndOfLog(out.committed_only);
   if (from != "start" && from != "end") {
     return Fail(ErrorCode::kInvalidArgument,
-                "with --group it is start or end; `kronika group reset-offsets` moves a group",
+                "must be start or end with --group; change a group's offsets with `kronika group "
+                "reset-offsets`",
                 "--offset");
   }
   if (arguments.Has("--num")) {
@@ -78,7 +80,8 @@ Result<MemberSetup> ReadMemberSetup(const Arguments& arguments, Format format) {
   for (const auto& name : arguments.List("--assignor")) {
     const auto assignor = client::ParseAssignor(name);
     if (!assignor) {
-      return Fail(ErrorCode::kInvalidArgument, "'" + name + "' is none of range and sticky",
+      return Fail(ErrorCode::kInvalidArgument,
+                  "'" + name + "' is not a supported assignor; expected range or sticky",
                   "--assignor");
     }
     out.member.assignors.push_back(*assignor);
@@ -267,9 +270,10 @@ int RunTopicConsumeAsMember(const Arguments& arguments) {
   Cluster cluster(setup->options);
   if (auto topic = cluster.DescribeTopic(member->topic); !topic) return failed(topic.error());
   Interrupt interrupt;
-  const StopDeadline deadline(interrupt, "consumer group " + member->group +
-                                             " could not be left in time; records that were "
-                                             "printed since the last commit will come again");
+  const StopDeadline deadline(interrupt,
+                              "consumer group " + member->group +
+                                  " could not be left in time; records that were printed since the "
+                                  "last commit will be delivered again");
   if (auto read = MemberReader(cluster, *member, interrupt).Run(); !read) {
     return failed(read.error());
   }

@@ -13,6 +13,7 @@
 #include <set>
 #include <utility>
 
+#include "base/plural.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/health_view.h"
 #include "cmd/cli/interrupt.h"
@@ -36,15 +37,18 @@ struct ShareSetup {
 };
 
 Status RefuseBesideShare(const Arguments& arguments) {
-  constexpr std::string_view kStart = "`kronika group reset-offsets` moves a share group";
+  constexpr std::string_view kStart =
+      "cannot be combined with --share; change a share group's offsets with `kronika group "
+      "reset-offsets`";
   constexpr std::string_view kAssignment = "a share group's coordinator assigns the partitions";
   for (const auto& [name, why] : std::initializer_list<std::pair<const char*, std::string_view>>{
-           {"--group", "give either this or --share"},
+           {"--group", "cannot be combined with --share"},
            {"--partition", kAssignment},
            {"--assignor", kAssignment},
            {"--instance-id", "a share group has no static members"},
            {"--since", kStart},
-           {"--read-committed", "with --share the group's config share.isolation.level decides"}}) {
+           {"--read-committed",
+            "with --share, set the group config share.isolation.level instead"}}) {
     if (arguments.Has(name)) return Fail(ErrorCode::kInvalidArgument, std::string(why), name);
   }
   if (arguments.Text("--offset") != "start")
@@ -54,14 +58,14 @@ Status RefuseBesideShare(const Arguments& arguments) {
 
 Result<ShareSetup> ReadShareSetup(const Arguments& arguments, Format format) {
   if (!arguments.Has("--share"))
-    return Fail(ErrorCode::kInvalidArgument, "it needs --share", "--acknowledge");
+    return Fail(ErrorCode::kInvalidArgument, "this option requires --share", "--acknowledge");
   KRONIKA_TRY(RefuseBesideShare(arguments));
   KRONIKA_ASSIGN(auto printer, RecordPrinter::Read(arguments, format));
   ShareSetup out{.topic = arguments.Text("TOPIC"),
                  .group = arguments.Text("--share"),
                  .follow = arguments.Has("--follow"),
                  .printer = std::move(printer)};
-  if (out.group.empty()) return Fail(ErrorCode::kInvalidArgument, "is empty", "--share");
+  if (out.group.empty()) return Fail(ErrorCode::kInvalidArgument, "must not be empty", "--share");
   if (arguments.Has("--num")) {
     KRONIKA_ASSIGN(out.records_max, ReadNumber(arguments, "--num", {.first = 1}));
   }
@@ -71,13 +75,13 @@ Result<ShareSetup> ReadShareSetup(const Arguments& arguments, Format format) {
   } else if (type == "reject") {
     out.type = AcknowledgeType::kReject;
   } else if (arguments.Has("--acknowledge") && type != "accept") {
-    return Fail(ErrorCode::kInvalidArgument, "'" + type + "' is none of accept, release and reject",
-                "--acknowledge");
+    return Fail(ErrorCode::kInvalidArgument,
+                "'" + type + "' is not one of accept, release or reject", "--acknowledge");
   }
   if (out.type == AcknowledgeType::kRelease && out.follow && !out.records_max) {
     return Fail(ErrorCode::kInvalidArgument,
-                "with release, each record would come again until the group gives it up. To watch "
-                "the topic, leave out --share",
+                "with release, each record would be redelivered until it reaches the delivery "
+                "limit. To watch the topic, omit --share",
                 "--follow");
   }
   return out;
@@ -97,18 +101,18 @@ class ShareReader {
     consumer_.Close();
     if (unprinted_ > 0) {
       return Fail(ErrorCode::kIo,
-                  fmt::format("it did not take the last {} records. They are released, and each "
-                              "has used one delivery of the group's share.delivery.count.limit",
-                              unprinted_),
-                  "the standard output");
+                  fmt::format("could not write the last {}. Each is released and has used one "
+                              "delivery of the group's share.delivery.count.limit",
+                              Plural(unprinted_, "record")),
+                  "standard output");
     }
     if (read && count_ == 0 && !setup_.follow && !interrupt_.Raised()) {
       PrintMessage(fmt::format(
-          "share group {0} has no record to give now. Those that `kronika group describe {0}` "
-          "counts as lag are held by others, wait for their time, or are stuck for a reason that "
-          "`kronika cluster health` names. Expired ones, and those that "
-          "have used their deliveries, are done. A new group begins at the topic's end, unless "
-          "its config share.auto.offset.reset is earliest",
+          "share group {0} has no records available now. Records that `kronika group describe {0}` "
+          "counts as lag are locked by other consumers, delayed, or blocked for a reason shown by "
+          "`kronika cluster health`. Records that expired or reached the delivery limit are not "
+          "delivered. A new group starts at the end of the topic unless its config "
+          "share.auto.offset.reset is earliest",
           setup_.group));
     }
     return read ? acknowledged_ : read;
@@ -122,7 +126,8 @@ class ShareReader {
 
   Status ReadAll() {
     const client::Milliseconds patience = PatienceOf(cluster_.options());
-    Error why{ErrorCode::kTimedOut, "it has assigned no partition", "share group " + setup_.group};
+    Error why{ErrorCode::kTimedOut, "no partition was assigned to this consumer",
+              "share group " + setup_.group};
     for (auto deadline = client::Now() + patience; Wanted() > 0 && !interrupt_.Raised();) {
       const std::int64_t before = count_;
       const Status polled = Poll();
@@ -136,7 +141,9 @@ class ShareReader {
       if (setup_.follow && printed_.empty()) continue;
       if (consumer_.drained()) break;
       if (Wanted() > 0 && client::Now() >= release_at_) {
-        PrintMessage("it ends here, as the printed records lose their locks; more may be waiting");
+        PrintMessage(
+            "stopping because the locks of the printed records expire; more records may be "
+            "available");
         break;
       }
       if (client::Now() >= deadline) return std::unexpected(why);
@@ -193,8 +200,9 @@ class ShareReader {
     // A record that is not held any more is as good as released.
     if (told.outcome || setup_.type == AcknowledgeType::kRelease) return;
     Error why = told.outcome.error();
-    why.text = fmt::format("{} printed records from offset {} on may come again: {}",
-                           told.offsets.size(), told.offsets.front(), why.text);
+    why.text =
+        fmt::format("{} from offset {} on may be delivered again: {}",
+                    Plural(told.offsets.size(), "printed record"), told.offsets.front(), why.text);
     if (client::KafkaErrorOf(told.outcome.error()) == kafka::KafkaError::kInvalidRecordState)
       why.text += ". A slow reader needs a longer share.record.lock.duration.ms";
     if (setup_.follow || !acknowledged_) return PrintMessage(why.Describe());
@@ -227,9 +235,10 @@ int RunTopicConsumeShared(const Arguments& arguments) {
   client::Cluster cluster(setup->options);
   if (auto topic = cluster.DescribeTopic(share->topic); !topic) return failed(topic.error());
   Interrupt interrupt;
-  const StopDeadline deadline(interrupt, "share group " + share->group +
-                                             " could not be left in time; the records that were "
-                                             "printed last may come again");
+  const StopDeadline deadline(
+      interrupt,
+      "share group " + share->group +
+          " could not be left in time; the records that were printed last may be delivered again");
   if (auto read = ShareReader(cluster, *share, interrupt).Run(); !read) return failed(read.error());
   return kExitOk;
 }

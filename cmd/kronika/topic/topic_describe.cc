@@ -35,10 +35,10 @@ constexpr Filter kFilters[] = {
       .help = "Only partitions with a replica that is not in sync"},
      [](const Standing& is) { return is.in_sync < is.replicas; }},
     {{.name = "--under-min-isr-partitions",
-      .help = "Only partitions with fewer in sync than min.insync.replicas"},
+      .help = "Only partitions with fewer in-sync replicas than min.insync.replicas"},
      [](const Standing& is) { return !is.led || is.in_sync < is.in_sync_min; }},
     {{.name = "--at-min-isr-partitions",
-      .help = "Only partitions with just min.insync.replicas in sync"},
+      .help = "Only partitions with exactly min.insync.replicas in sync"},
      [](const Standing& is) { return is.in_sync == is.in_sync_min; }},
     {{.name = "--unavailable-partitions", .help = "Only partitions without a leader"},
      [](const Standing& is) { return !is.led; }}};
@@ -309,9 +309,10 @@ int TopicDescribe(const Arguments& arguments, Cluster& cluster, Format format) {
 
 Command TopicDescribeCommand() {
   std::vector<Option> options{
-      {.name = "TOPIC", .help = "The topics' names; none: all", .repeated = true},
+      {.name = "TOPIC", .help = "Topics to describe; defaults to all", .repeated = true},
       kRegexOption,
-      {.name = "--internal", .help = "Internal topics, too; the filters always look at them"},
+      {.name = "--internal",
+       .help = "Include internal topics; the partition filters always include them"},
       kWatchOption};
   for (const auto& filter : kFilters) options.push_back(filter.option);
   return {.noun = "topic",

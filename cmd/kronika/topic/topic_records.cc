@@ -13,6 +13,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/plural.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/health_view.h"
 #include "cmd/cli/terminal/input_lines.h"
@@ -42,22 +43,23 @@ struct ProduceSetup {
 
 Status ReadKeyOptions(const Arguments& arguments, ProduceSetup& setup) {
   if (arguments.Has("--key-separator") && setup.key_separator.empty()) {
-    return Fail(ErrorCode::kInvalidArgument, "an empty text separates nothing", "--key-separator");
+    return Fail(ErrorCode::kInvalidArgument, "the separator must not be empty", "--key-separator");
   }
   for (const char* option : {"--tombstones", "--partitioner"}) {
     if (arguments.Has(option) && setup.key_separator.empty())
-      return Fail(ErrorCode::kInvalidArgument, "it needs keys: give --key-separator", option);
+      return Fail(ErrorCode::kInvalidArgument,
+                  "this option requires record keys: specify --key-separator", option);
   }
   setup.tombstones = arguments.Has("--tombstones");
   if (!arguments.Has("--partitioner")) return {};
   if (arguments.Has("--partition"))
-    return Fail(ErrorCode::kInvalidArgument, "--partition leaves it no choice; give one of the two",
+    return Fail(ErrorCode::kInvalidArgument, "cannot be combined with --partition",
                 "--partitioner");
   const std::string& name = arguments.Text("--partitioner");
   const auto partitioner = client::ParsePartitioner(name);
   if (!partitioner)
     return Fail(ErrorCode::kInvalidArgument,
-                "'" + name + "' is none of java, librdkafka and crc32c", "--partitioner");
+                "'" + name + "' is not one of java, librdkafka or crc32c", "--partitioner");
   setup.partitioner = *partitioner;
   return {};
 }
@@ -140,12 +142,12 @@ class LineSender {
     if (line.find(setup_.key_separator) == std::string::npos) {
       if (line.find_first_not_of(" \t") == std::string::npos) {
         if (!std::exchange(told_blank_, true))
-          PrintMessage("note: blank lines have no key, and are left out");
+          PrintMessage("note: blank lines have no key, and are skipped");
         return {};
       }
       return Fail(ErrorCode::kInvalidArgument,
                   "line " + std::to_string(line_number_) + " has no '" + setup_.key_separator +
-                      "' behind a key; what stands before it was written",
+                      "' after a key; the preceding lines were produced",
                   "--key-separator");
     }
     const auto partition = PartitionOf(RecordOf(setup_, line));
@@ -194,8 +196,8 @@ void WarnOfDefaultPartitioner(const Arguments& arguments, Cluster& cluster,
   for (const auto& config : *configs) {
     if (config.name != "cleanup.policy" || !config.value.contains("compact")) continue;
     PrintMessage("warning: topic " + topic.name +
-                 " is compacted, and by default this command puts a key into another partition "
-                 "than Java and librdkafka do, where it replaces nothing of theirs; choose with "
+                 " is compacted, and this command's default partitioner differs from those of Java "
+                 "and librdkafka, so a record may not replace theirs for the same key; choose "
                  "--partitioner java, librdkafka or crc32c (the default)");
   }
 }
@@ -229,14 +231,13 @@ int RunTopicProduce(const Arguments& arguments) {
   if (produce->partition && producer.topic().Find(*produce->partition) == nullptr) {
     return UsageError(
         {ErrorCode::kInvalidArgument,
-         "the topic has only " + std::to_string(producer.topic().partitions.size()) + " partitions",
+         "the topic has only " + Plural(producer.topic().partitions.size(), "partition"),
          "--partition"});
   }
   WarnOfDefaultPartitioner(arguments, cluster, producer.topic());
   const Status sent = LineSender(producer, *produce).SendAll();
-  std::fprintf(stderr, "%llu records acknowledged, %llu not\n",
-               static_cast<unsigned long long>(acknowledged),
-               static_cast<unsigned long long>(failed));
+  const std::string rest = failed == 0 ? "" : "; " + std::to_string(failed) + " not acknowledged";
+  std::fprintf(stderr, "Produced %s%s.\n", Plural(acknowledged, "record").c_str(), rest.c_str());
   if (!ForPeople(setup->format)) {
     Table table({{"ACKNOWLEDGED", "acknowledged", CellKind::kNumber},
                  {"FAILED", "failed", CellKind::kNumber}});
@@ -245,36 +246,37 @@ int RunTopicProduce(const Arguments& arguments) {
   }
   if (!sent) return TopicError(setup->options, produce->topic, sent.error());
   if (!last_failure) return kExitOk;
-  last_failure->text = "not every record was acknowledged; last: " + last_failure->text;
+  last_failure->text = "not every record was acknowledged; last error: " + last_failure->text;
   return TopicError(setup->options, produce->topic, *last_failure);
 }
 
 std::vector<Option> ProduceOptions(const Option& topic) {
   return {topic,
-          {.name = "--partition", .value = "N", .help = "All records go to this partition"},
+          {.name = "--partition", .value = "N", .help = "Produce all records to this partition"},
           {.name = "--key-separator",
            .short_name = "-K",
            .value = "TEXT",
-           .help = "What stands in a line before it is the record's key"},
+           .help = "Separator between the key and the value in each line"},
           {.name = "--partitioner",
            .value = "java|librdkafka|crc32c",
-           .help = "Whose choice of a key's partition to follow; crc32c if left out"},
+           .help = "Partitioner that maps keys to partitions; defaults to crc32c"},
           {.name = "--tombstones",
            .short_name = "-Z",
-           .help = "A key with nothing behind its separator gets a null value"},
+           .help = "Produce a null value (tombstone) if nothing follows the key separator"},
           {.name = "--header",
            .short_name = "-H",
            .value = "KEY=VALUE",
-           .help = "A header of each record; may be given again",
+           .help = "Add this header to each record; repeatable",
            .repeated = true},
           {.name = "--compression",
            .short_name = "-z",
            .value = "CODEC",
-           .help = "none, gzip, snappy, lz4 or zstd",
+           .help = "Compression codec: none, gzip, snappy, lz4 or zstd",
            .default_value = "none"},
           {.name = "--acks",
            .value = "N",
-           .help = "-1: all in-sync replicas (and idempotent); 1: the leader; 0: none",
+           .help = "Required acknowledgements: -1 for all in-sync replicas (with idempotence), 1 "
+                   "for the leader, 0 for none",
            .default_value = "-1"}};
 }
 

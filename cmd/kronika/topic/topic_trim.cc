@@ -3,6 +3,7 @@
 // Main thread. Exit code 1: some partition was not trimmed.
 #include <algorithm>
 
+#include "base/plural.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/time_text.h"
 #include "cmd/client/admin/admin.h"
@@ -29,13 +30,13 @@ Result<Limit> ReadLimit(const std::string& text) {
   if (time && *time > client::WallMilliseconds()) {
     return Fail(ErrorCode::kInvalidArgument,
                 "'" + text +
-                    "' is not past yet (it is UTC unless it says otherwise); 'end' deletes "
-                    "everything",
+                    "' is not in the past (times are UTC unless a zone is given); 'end' deletes "
+                    "all records",
                 "--before");
   }
   if (time) return Limit{.offset = {}, .time = *time};
   return Fail(ErrorCode::kInvalidArgument,
-              "'" + text + "' is no offset, no time as 2026-11-21T17:05, and not 'end'",
+              "'" + text + "' is not an offset, a time like 2026-11-21T17:05, or 'end'",
               "--before");
 }
 
@@ -57,7 +58,7 @@ Result<Offsets> FirstThatStay(Cluster& cluster, const TopicChoice& choice, const
   for (const auto partition : choice.partitions) {
     if (out.contains(partition)) continue;
     return Fail(ErrorCode::kInvalidArgument,
-                "the topic has only " + std::to_string(ends.size()) + " partitions",
+                "the topic has only " + Plural(ends.size(), "partition"),
                 choice.topic + ":" + std::to_string(partition));
   }
   return out;
@@ -75,7 +76,7 @@ Result<TrimPlan> PlanTrim(Cluster& cluster, const TopicChoice& choice, const Lim
   const auto deadline = cluster.RequestDeadline();
   KRONIKA_ASSIGN(const auto topic, cluster.DescribeTopic(choice.topic));
   if (topic.internal)
-    return Fail(ErrorCode::kInvalidArgument, "an internal topic is not trimmed", choice.topic);
+    return Fail(ErrorCode::kInvalidArgument, "an internal topic cannot be trimmed", choice.topic);
   KRONIKA_ASSIGN(auto starts,
                  client::ListOffsets(cluster, choice.topic, client::kStartOfLog, deadline));
   KRONIKA_ASSIGN(auto ends,
@@ -143,16 +144,16 @@ int Trim(const Arguments& arguments, Cluster& cluster, Format format) {
 CommandList TopicTrimCommands() {
   return {{.noun = "topic",
            .verb = "trim",
-           .help = "Delete the oldest records of partitions, for good",
+           .help = "Permanently delete the oldest records of partitions",
            .options = WithClientOptions(
                {{.name = "PARTITION",
-                 .help = "TOPIC:P,... or TOPIC for all of its partitions; may be given again",
+                 .help = "TOPIC:P,... or TOPIC for all of its partitions; repeatable",
                  .required = true,
                  .repeated = true},
                 {.name = "--before",
                  .value = "WHERE",
-                 .help = "The first offset that stays; or a time, as 2026-11-21T17:05 (UTC), whose "
-                         "first record stays; or 'end', and nothing does",
+                 .help = "Delete records before this offset or time, such as 2026-11-21T17:05 "
+                         "(UTC); 'end' deletes all records",
                  .required = true},
                 kDryRunOption}),
            .run = &WithCluster<Trim>}};

@@ -39,8 +39,10 @@ Result<bool> CheckEmpty(const std::string& folder) {
   if (!names && names.error().code == ErrorCode::kNotFound) return false;
   if (!names) return std::unexpected(names.error());
   if (names->empty()) return true;
-  return Fail(ErrorCode::kAlreadyExists,
-              "it is not empty, and a backup overwrites nothing: name a new folder", folder);
+  return Fail(
+      ErrorCode::kAlreadyExists,
+      "the directory is not empty, and a backup never overwrites files: specify a new directory",
+      folder);
 }
 
 Status CopyTopic(Leaders& leaders, StoredTopic& topic, const std::string& folder,

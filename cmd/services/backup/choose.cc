@@ -19,8 +19,8 @@ void DropForeignConfigs(StoredTopic& topic, Watcher& watcher) {
     if (known != nullptr && (known->effect == metadata::ConfigEffect::kHonoured ||
                              metadata::CheckConfig(*known, NormalConfigValue(*known, value))))
       return false;
-    watcher.Warn(fmt::format("topic {}: {}={} has no effect here, and is left out", topic.name,
-                             name, value));
+    watcher.Warn(
+        fmt::format("topic {}: {}={} has no effect here, and is skipped", topic.name, name, value));
     return true;
   });
 }
@@ -56,7 +56,7 @@ Result<Contents> Choose(Contents all, const RestoreChoices& choices, Watcher& wa
   for (const auto& [stored, name] : names) {
     const auto found = std::ranges::find(all.topics, stored, &StoredTopic::name);
     if (found == all.topics.end())
-      return Fail(ErrorCode::kNotFound, "the files have no such topic", "topic " + stored);
+      return Fail(ErrorCode::kNotFound, "the source has no such topic", "topic " + stored);
     if (std::ranges::count(out.topics, name, &StoredTopic::name) > 0)
       return Fail(ErrorCode::kInvalidArgument, "two topics would get this name", "topic " + name);
     StoredTopic& topic = out.topics.emplace_back(*found);

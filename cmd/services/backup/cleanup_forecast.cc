@@ -58,8 +58,8 @@ std::vector<ForecastLoss> CleanupForecast::Losses(std::span<const LogFacts> logs
   const auto add_expiry = [&](std::int64_t records, std::string_view name, const Config& limit) {
     if (records == 0) return;
     out.push_back(
-        {fmt::format("topic {0}: about {1} of {2} records will expire at once by {3} {4}={5}; "
-                     "--config {4}=-1 keeps them",
+        {fmt::format("topic {0}: about {1} of {2} records will expire immediately because of {3} "
+                     "{4}={5}; --config {4}=-1 keeps them",
                      topic_, records, all.records,
                      limit.is_default ? "this cluster's default" : "its", name, limit.value),
          !limit.is_default});

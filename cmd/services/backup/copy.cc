@@ -36,7 +36,8 @@ class Copy {
       KRONIKA_TRY(fetched.error == KafkaError::kNone ? Take(fetched) : BeginAnew());
     } while (!IsDone());
     if (sieve_.HasOpenBelow(surveyed_.end))
-      leaders_.watcher().Warn(name_ + ": a transaction stayed open; the copy has it as aborted");
+      leaders_.watcher().Warn(name_ +
+                              ": a transaction stayed open; the copy records it as aborted");
     std::int64_t end = std::max(end_, position_);
     for (const Batch& marker : sieve_.AbortOpen(end)) {
       KRONIKA_TRY(Write(marker));
@@ -87,18 +88,18 @@ class Copy {
     const auto ask = [&](client::Connection& leader, client::Moment deadline) -> Status {
       KRONIKA_TRY(client::SendFetch(leader, call, deadline));
       KRONIKA_ASSIGN(auto answer, client::ReceiveFetch(leader, deadline));
-      if (answer.size() != 1) return Fail(ErrorCode::kCorruption, "no answer about it", name_);
+      if (answer.size() != 1)
+        return Fail(ErrorCode::kCorruption, "missing from the broker's response", name_);
       out = std::move(answer.front());
       if (out.error == KafkaError::kOffsetOutOfRange) return {};
       if (out.error != KafkaError::kNone)
         return std::unexpected(client::FromKafka(out.error, name_));
       if (!out.records.empty() || position_ >= end_) return {};
-      return Fail(
-          ErrorCode::kUnavailable,
-          fmt::format(
-              "nothing came from offset {}; if the topic is tiered, see `kronika storage status`",
-              position_),
-          name_);
+      return Fail(ErrorCode::kUnavailable,
+                  fmt::format("no records were received from offset {}; if the topic is tiered, "
+                              "see `kronika storage status`",
+                              position_),
+                  name_);
     };
     KRONIKA_TRY(leaders_.Call(task_.partition, ask));
     return out;
@@ -112,7 +113,7 @@ class Copy {
     for (Batch& batch : batches) {
       if (IsDone()) break;
       if (const auto sound = wal::ParseCheckedBatch(batch.bytes.bytes()); !sound)
-        return Fail(ErrorCode::kCorruption, "a batch is damaged: " + sound.error().text, name_);
+        return Fail(ErrorCode::kCorruption, "a batch is corrupt: " + sound.error().text, name_);
       const wal::BatchHeader header = batch.header;
       if (header.next_offset() <= position_) continue;
       if (header.base_offset > position_ || header.record_count <= header.last_offset_delta)
@@ -123,7 +124,8 @@ class Copy {
       if (*kept) KRONIKA_TRY(Write(**kept));
     }
     if (position_ == before && position_ < end_)
-      return Fail(ErrorCode::kCorruption, "the leader's answer has no whole batch", name_);
+      return Fail(ErrorCode::kCorruption, "the leader's response contains no complete batch",
+                  name_);
     return leaders_.watcher().Passed(fetched.records.size(),
                                      Surveyed(position_) - Surveyed(before));
   }

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "base/plural.h"
 #include "cmd/services/backup/copy.h"
 #include "cmd/services/backup/formats/kafka_metadata.h"
 #include "cmd/services/backup/formats/sieve.h"
@@ -57,7 +58,7 @@ Status CheckCreated(const KafkaMetadata& kafka, const StoredTopic& topic) {
   if (found == kafka.topics.end()) return NotCreated(topic, "Kafka has no such topic");
   const auto& replicas = found->second.replicas;
   if (replicas.size() != topic.partitions.size())
-    return NotCreated(topic, "Kafka's topic has another number of partitions, so delete it");
+    return NotCreated(topic, "Kafka's topic has a different number of partitions, so delete it");
   // An empty replica that leads would cut the full one.
   if (std::ranges::any_of(replicas, [](const auto& each) { return each.second != 1; }))
     return NotCreated(topic, "Kafka's topic has more than one replica, so delete it");
@@ -68,13 +69,13 @@ Status CheckReplaceable(const KafkaDirectory& directory, const client::TopicPart
   KRONIKA_ASSIGN(const auto replica, directory.ReadReplica(partition));
   const std::string& folder = replica.log.folder;
   if (replica.log.end > 0)
-    return Fail(ErrorCode::kAlreadyExists, "it is not empty, and an export overwrites nothing",
-                folder);
+    return Fail(ErrorCode::kAlreadyExists,
+                "the partition is not empty, and an export never overwrites records", folder);
   struct stat facts{};
   if (::stat(folder.c_str(), &facts) != 0) return SystemFailure(folder);
   if (facts.st_uid == ::geteuid()) return {};
-  return Fail(ErrorCode::kDenied, "run this as the folder's owner, or Kafka cannot open the files",
-              folder);
+  return Fail(ErrorCode::kDenied,
+              "run this as the directory's owner, or Kafka cannot open the files", folder);
 }
 
 Result<std::vector<Target>> FindTargets(const ExportTask& task, const Contents& contents,
@@ -82,7 +83,7 @@ Result<std::vector<Target>> FindTargets(const ExportTask& task, const Contents& 
   KRONIKA_ASSIGN(const auto kafka, ReadKafkaMetadata(task.directories));
   if (!kafka) {
     return Fail(ErrorCode::kInvalidArgument,
-                "no directory has __cluster_metadata-0: name Kafka's metadata.log.dir too");
+                "no directory has __cluster_metadata-0: specify Kafka's metadata.log.dir too");
   }
   std::vector<Target> out;
   for (std::size_t at = 0; at < contents.topics.size(); ++at) {
@@ -102,8 +103,8 @@ Result<std::vector<Target>> FindTargets(const ExportTask& task, const Contents& 
                      fmt::format("{}/kronika_export-{}.0-delete", home->path(), out.size())});
     }
     if (elsewhere == 0) continue;
-    watcher.Warn(fmt::format("topic {}: {} partitions are on other brokers; export them there",
-                             topic.name, elsewhere));
+    watcher.Warn(fmt::format("topic {}: other brokers have {}; run the export there too",
+                             topic.name, Plural(elsewhere, "partition")));
   }
   return out;
 }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/plural.h"
 #include "base/text/name_list.h"
 #include "cmd/services/backup/formats/kafka_metadata.h"
 #include "cmd/services/backup/formats/kafka_offsets.h"
@@ -29,12 +30,14 @@ bool IsWanted(const std::string& topic, const RestoreChoices& choices) {
 Result<KafkaMetadata> MetadataByFolders(Directories directories, const RestoreChoices& choices,
                                         Watcher& watcher) {
   if (!choices.configs.contains("cleanup.policy")) {
-    return Fail(ErrorCode::kInvalidArgument,
-                "no directory has __cluster_metadata-0, so the topics' configs are not known: name "
-                "Kafka's metadata.log.dir too, or give at least --config cleanup.policy=...");
+    return Fail(
+        ErrorCode::kInvalidArgument,
+        "no directory has __cluster_metadata-0, so the topics' configs are not known: specify "
+        "Kafka's metadata.log.dir too, or specify at least --config cleanup.policy=...");
   }
   watcher.Warn(
-      "without Kafka's metadata log, a topic ends with the highest partition that is found");
+      "without Kafka's metadata log, each topic's partition count is inferred from the highest "
+      "partition found");
   KafkaMetadata out;
   for (const KafkaDirectory& directory : directories) {
     for (const auto& partition : directory.partitions()) {
@@ -42,9 +45,10 @@ Result<KafkaMetadata> MetadataByFolders(Directories directories, const RestoreCh
       KafkaTopic& topic = out.topics[partition.topic];
       if (topic.id.IsZero()) topic.id = id;
       if (!id.IsZero() && id != topic.id && IsWanted(partition.topic, choices)) {
-        return Fail(ErrorCode::kInvalidArgument,
-                    "another folder is of another topic with this name: move the older one away",
-                    directory.FolderOf(partition));
+        return Fail(
+            ErrorCode::kInvalidArgument,
+            "another directory holds a different topic with this name: move the older one away",
+            directory.FolderOf(partition));
       }
       topic.replicas[partition.partition] = 1;
     }
@@ -66,7 +70,7 @@ Result<StoredLog> FindLog(Directories directories, const client::TopicPartition&
   KRONIKA_ASSIGN(auto found, FindBestReplica(directories, partition, id));
   if (!found) {
     return Fail(ErrorCode::kNotFound,
-                "no directory has this partition: name the log directories of more brokers",
+                "no directory has this partition: specify the log directories of more brokers",
                 partition.Describe());
   }
   KafkaReplica& replica = *found;
@@ -74,16 +78,17 @@ Result<StoredLog> FindLog(Directories directories, const client::TopicPartition&
     watcher.Warn(replica.log.folder + ": " + text);
   };
   if (replica.torn_bytes > 0)
-    warn(fmt::format("its last {} bytes are torn by a crash, and left out", replica.torn_bytes));
+    warn(fmt::format("skipping the last {}, an incomplete write left by a crash",
+                     Plural(replica.torn_bytes, "byte")));
   if (replica.high_watermark > replica.log.end) {
     warn(
-        fmt::format("it ends at offset {}, but Kafka had acknowledged up to {}: another broker may "
-                    "have the rest",
+        fmt::format("the log ends at offset {}, but Kafka had acknowledged up to {}: another "
+                    "broker may have the rest",
                     replica.log.end, replica.high_watermark));
   } else if (replica.high_watermark >= 0 && replica.high_watermark < replica.log.end) {
-    warn(
-        fmt::format("the records from offset {} on are taken, but may never have been acknowledged",
-                    replica.high_watermark));
+    warn(fmt::format(
+        "the records from offset {} on are imported, but may never have been acknowledged",
+        replica.high_watermark));
   }
   return std::move(replica.log);
 }
@@ -99,15 +104,15 @@ Status ReadGroups(Directories directories, const KafkaTopic& offsets, Contents& 
     missing += found ? 0 : 1;
   }
   if (missing > 0) {
-    watcher.Warn(fmt::format("no directory has {} partitions of {}; their groups get no offsets",
-                             missing, kOffsetsTopic));
+    watcher.Warn(fmt::format("the directories lack {} of {}; the affected groups get no offsets",
+                             Plural(missing, "partition"), kOffsetsTopic));
   }
   if (!all.share_groups.empty()) {
-    watcher.Warn(fmt::format(
-        "share groups are not imported, and would begin at the ends of the logs: {}. `kronika "
-        "backup` of a running Kafka takes them along; or set each with `kronika group "
-        "reset-offsets GROUP --share`",
-        FirstNames(std::vector(all.share_groups.begin(), all.share_groups.end()))));
+    watcher.Warn(
+        fmt::format("share groups are not imported, and would begin at the ends of the logs: {}. "
+                    "`kronika backup` of a running Kafka includes them; or set each with `kronika "
+                    "group reset-offsets GROUP --share`",
+                    FirstNames(std::vector(all.share_groups.begin(), all.share_groups.end()))));
   }
   for (const auto& [group, committed] : all.committed) {
     for (const auto& [where, offset] : committed) {

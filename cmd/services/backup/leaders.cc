@@ -37,7 +37,8 @@ Status Leaders::Call(std::int32_t partition, const Ask& ask) {
     auto now = cluster_.DescribeTopic(topic_.name);
     topic_deleted_ = now ? now->id != topic_.id : missing.Believed(now.error());
     if (topic_deleted_)
-      return Fail(ErrorCode::kNotFound, "it was deleted meanwhile", "topic " + topic_.name);
+      return Fail(ErrorCode::kNotFound, "the topic was deleted during the operation",
+                  "topic " + topic_.name);
     if (now) topic_ = std::move(*now);
   }
 }

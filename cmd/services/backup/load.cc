@@ -41,7 +41,7 @@ Result<std::int64_t> Send(Leaders& leaders, const LoadTask& task,
   const auto ask = [&](client::Connection& leader, client::Moment deadline) -> Status {
     KRONIKA_ASSIGN(const auto answer, leader.Call(request, deadline, kWithRestore));
     if (answer.responses.size() != 1 || answer.responses[0].partition_responses.size() != 1)
-      return Fail(ErrorCode::kCorruption, "no answer about it", where);
+      return Fail(ErrorCode::kCorruption, "missing from the broker's response", where);
     const auto& told = answer.responses[0].partition_responses[0];
     end = told.base_offset;
     if (told.error_code == kafka::KafkaError::kNone) return {};
@@ -77,7 +77,8 @@ Status Adopt(Leaders& leaders, const LoadTask& task) {
     KRONIKA_TRY(leaders.watcher().Passed(0, now - end));
     if (now == task.facts.end) return {};
     if (std::exchange(end, now) == now)
-      return Fail(ErrorCode::kCorruption, "the partition holds another log", task.log.folder);
+      return Fail(ErrorCode::kCorruption, "the partition already contains a different log",
+                  task.log.folder);
   }
 }
 

@@ -43,7 +43,7 @@ class Tally final : public SharedWork {
     const std::lock_guard lock(mutex_);
     bytes_ += bytes;
     offsets_ += offsets;
-    return status_ ? Status() : Fail(ErrorCode::kShutdown, "the work has ended");
+    return status_ ? Status() : Fail(ErrorCode::kShutdown, "the operation was stopped");
   }
   void Warn(const std::string& text) override {
     const std::lock_guard lock(mutex_);

@@ -37,11 +37,10 @@ Status CheckVersion(Cluster& cluster, std::uint32_t needed, std::string_view oth
     return std::cmp_greater_equal(each.runs, needed);
   };
   if (std::ranges::any_of(versions, is_enough)) return {};
-  return Fail(
-      ErrorCode::kUnsupported,
-      fmt::format("a restore needs Kronika with metadata version {}: upgrade every broker's "
-                  "program, then run `kronika cluster upgrade`{}",
-                  needed, other_way));
+  return Fail(ErrorCode::kUnsupported,
+              fmt::format("a restore needs Kronika with metadata version {}: upgrade every broker, "
+                          "then run `kronika cluster upgrade`{}",
+                          needed, other_way));
 }
 
 Result<ConfigMap> ConfigsInForce(Cluster& cluster, const std::string& topic) {
@@ -65,11 +64,12 @@ ConfigMap DefaultsOf(Cluster& cluster) {
 
 // The topic that has the name may own the very objects that are to be restored.
 std::unexpected<Error> KeptFromUploads(const std::string& topic, std::string_view why) {
-  return Fail(ErrorCode::kAlreadyExists,
-              fmt::format("{}, and a restore overwrites nothing: choose another name with --copy "
-                          "--topic OLD=NEW. Deleting the topic may delete these objects, too",
-                          why),
-              "topic " + topic);
+  return Fail(
+      ErrorCode::kAlreadyExists,
+      fmt::format("{}, and a restore never overwrites a topic: choose another name with --copy "
+                  "--topic OLD=NEW. Deleting the topic may delete these objects, too",
+                  why),
+      "topic " + topic);
 }
 
 // One topic on its way into the cluster.
@@ -86,10 +86,10 @@ class TopicRestore {
     present_mark_ = configs[std::string(metadata::kRestoreConfig)];
     if (IsTiered() && configs[std::string(metadata::kRemoteStorageConfig)] != "true") DropTiering();
     if (!present_mark_.empty()) return {};
-    if (!topic_.mark.empty()) return KeptFromUploads(topic_.name, "it exists");
+    if (!topic_.mark.empty()) return KeptFromUploads(topic_.name, "it already exists");
     return Fail(ErrorCode::kAlreadyExists,
-                "it exists, and a restore overwrites nothing: delete it, or choose another name "
-                "with --topic OLD=NEW",
+                "it already exists, and a restore never overwrites a topic: delete it, or choose "
+                "another name with --topic OLD=NEW",
                 "topic " + topic_.name);
   }
 
@@ -103,19 +103,21 @@ class TopicRestore {
       batch_bytes_max_ = std::max(batch_bytes_max_, facts.batch_bytes_max);
       sums += fmt::format("{} {} {};", log.start, facts.end, facts.crc);
       if (facts.end == log.end) continue;
-      watcher_.Warn(log.folder + ": it ends inside transactions, which count as aborted");
+      watcher_.Warn(log.folder +
+                    ": the log ends with open transactions, which are treated as aborted");
     }
     mark_ = topic_.mark.empty() ? fmt::format("{:08x}", crc32c::Value(AsBytes(sums))) : topic_.mark;
     if (present_mark_.empty()) return client::CreateTopic(cluster_, Wanted(true));
     if (present_mark_ == mark_) return {};
     if (present_mark_.contains(".adopt."))
-      return KeptFromUploads(topic_.name, "a restore that adopts objects began it");
-    return Fail(ErrorCode::kAlreadyExists,
-                fmt::format("a restore {} began it: finish that one, or delete the topic",
-                            present_mark_.contains(".copy.") && mark_.contains(".adopt.")
-                                ? "with --copy"
-                                : "from other files"),
-                "topic " + topic_.name);
+      return KeptFromUploads(topic_.name, "it was created by an unfinished restore without --copy");
+    return Fail(
+        ErrorCode::kAlreadyExists,
+        fmt::format(
+            "it was created by an unfinished restore {}: finish that restore, or delete the topic",
+            present_mark_.contains(".copy.") && mark_.contains(".adopt.") ? "with --copy"
+                                                                          : "from other files"),
+        "topic " + topic_.name);
   }
 
   Status Create() {
@@ -200,7 +202,7 @@ class TopicRestore {
       return asked;
     }
     watcher_.Warn(fmt::format(
-        "topic {}: {}=true is left out, so the brokers' disks have to hold all of it: {}",
+        "topic {}: {}=true is skipped, so the brokers' disks have to hold all of it: {}",
         topic_.name, metadata::kRemoteStorageConfig, client::DetailOf(asked.error())));
     return {};
   }
@@ -252,7 +254,7 @@ Status CheckLosses(const std::vector<TopicRestore>& topics, const ConfigMap& def
   if (!unrequested || choices.accepts_loss) return {};
   return Fail(ErrorCode::kInvalidArgument,
               "nothing was changed, because records would be lost: follow the warnings above, or "
-              "give --accept-loss");
+              "specify --accept-loss");
 }
 
 void WarnOfFewReplicas(const Contents& contents, std::size_t brokers, Watcher& watcher) {
@@ -264,8 +266,8 @@ void WarnOfFewReplicas(const Contents& contents, std::size_t brokers, Watcher& w
   }
   if (names.empty() || std::cmp_less(brokers, kSafeReplicas)) return;
   watcher.Warn(
-      fmt::format("these topics get fewer than {0} replicas, as in their source, so one lost "
-                  "broker stops them: {1}; --replication-factor {0} changes that",
+      fmt::format("these topics get fewer than {0} replicas, as in their source, so one broker "
+                  "failure makes them unavailable: {1}; --replication-factor {0} changes that",
                   kSafeReplicas, FirstNames(names)));
 }
 
@@ -289,13 +291,12 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents,
     if (kept != deleted.end() && !topic.mark.empty())
       return KeptFromUploads(topic.name, "`kronika topic undelete` can still bring it back");
     if (kept != deleted.end()) {
-      return Fail(
-          ErrorCode::kAlreadyExists,
-          fmt::format("it is deleted, and `kronika topic undelete` can still bring it back. "
-                      "To restore it all the same, end it with `kronika topic delete {} "
-                      "--now --id={}`, or choose another name with --topic OLD=NEW",
-                      topic.name, kept->id.ToString()),
-          "topic " + topic.name);
+      return Fail(ErrorCode::kAlreadyExists,
+                  fmt::format("it is deleted, and `kronika topic undelete` can still bring it "
+                              "back. To restore it anyway, purge it with `kronika topic delete {} "
+                              "--now --id={}`, or choose another name with --topic OLD=NEW",
+                              topic.name, kept->id.ToString()),
+                  "topic " + topic.name);
     }
     for (const StoredLog& log : topic.partitions) offsets += log.end - log.start;
   }
@@ -304,15 +305,14 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents,
     const bool topics_need_them = Contents{.topics = contents.topics}.NeedsShareGroups();
     KRONIKA_TRY(CheckVersion(
         cluster, metadata::kVersionOfShareGroups,
-        topics_need_them ? ""
-                         : "; or leave out the groups, share groups among them, with --no-groups"));
+        topics_need_them ? "" : "; or omit the groups, share groups among them, with --no-groups"));
   }
   if (contents.settings.HasQuotasOrGroupConfigs())
     KRONIKA_TRY(CheckVersion(cluster, metadata::kVersionOfQuotas));
   if (!contents.settings.users.empty() && !cluster.options().security.tls) {
     return Fail(ErrorCode::kDenied,
-                "the backup has users, whose verifiers are sent only over TLS: connect with "
-                "--command-config, or leave users and ACLs out with --no-access");
+                "the backup has users, whose SCRAM credentials are sent only over TLS: connect "
+                "with --command-config, or skip users and ACLs with --no-access");
   }
   watcher.Begin(Stage::kChecking, offsets);
   for (TopicRestore& topic : out) KRONIKA_TRY(topic.CheckLogs(defaults));
@@ -392,7 +392,7 @@ Result<Outcomes> Restore(Cluster& cluster, Contents contents, const RestoreChoic
   if (choices.dry_run) return OutcomesOf(chosen);
   if (Status done = Carry(cluster, chosen, topics, watcher); !done) {
     if (done.error().text.ends_with('.')) done.error().text.pop_back();
-    done.error().text += "; the same command goes on where this one ended";
+    done.error().text += "; run the same command again to resume";
     return std::unexpected(std::move(done).error());
   }
   if (const Status set = RestoreRightsMode(cluster, chosen.settings); !set) {

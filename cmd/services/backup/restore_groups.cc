@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/plural.h"
 #include "cmd/client/share_groups.h"
 #include "cmd/services/backup/leaders.h"
 
@@ -17,10 +18,9 @@ using client::Cluster;
 // Empty: the error's own words have to do.
 std::string_view WayOutOf(kafka::KafkaError error) {
   if (error == kafka::KafkaError::kUnknownMemberId || error == kafka::KafkaError::kNonEmptyGroup)
-    return "it has members: stop them, or leave the groups out with --no-groups";
+    return "the group has active members: stop them, or skip groups with --no-groups";
   if (error == kafka::KafkaError::kGroupIdNotFound)
-    return "a group of another type has this id: delete it, or leave the groups out with "
-           "--no-groups";
+    return "a group of another type has this id: delete it, or skip groups with --no-groups";
   return "";
 }
 
@@ -43,11 +43,11 @@ void WarnOfGroupsLeftOut(const Settings& left_out, Watcher& watcher) {
   for (const auto& [group, configs] : left_out.group_configs) {
     if (named.size() < kNamedMax) named.push_back(group);
   }
-  watcher.Warn(fmt::format(
-      "the configs of {} groups are left out ({}{}); if one is to read the restored topics, set "
-      "them with `kronika group config` before its consumers start",
-      left_out.group_configs.size(), fmt::join(named, ", "),
-      left_out.group_configs.size() > kNamedMax ? ", ..." : ""));
+  watcher.Warn(
+      fmt::format("the configs of {} are skipped ({}{}); if one is to read the restored topics, "
+                  "set them with `kronika group config` before its consumers start",
+                  Plural(left_out.group_configs.size(), "group"), fmt::join(named, ", "),
+                  left_out.group_configs.size() > kNamedMax ? ", ..." : ""));
 }
 
 }  // namespace
@@ -89,7 +89,7 @@ Status KeepOnlyConfigsOfNewShareGroups(Cluster& cluster, Contents& contents, Wat
   if (others == Settings{}) return {};
   watcher.Warn(
       "the cluster has other topics, so quotas, users, ACLs and the configs of brokers and groups "
-      "are left out, but for those of share groups whose offsets are restored");
+      "are skipped, except those of share groups whose offsets are restored");
   WarnOfGroupsLeftOut(others, watcher);
   return {};
 }

@@ -26,7 +26,7 @@ Status RestoreConfigs(Cluster& cluster, std::int32_t broker, const ConfigMap& co
     if (set) continue;
     // A value that this cluster will never take must not keep the topics from being whole.
     if (set.error().code != ErrorCode::kInvalidArgument) return set;
-    watcher.Warn(fmt::format("{}={} is left out: {}", name, value, set.error().text));
+    watcher.Warn(fmt::format("{}={} is skipped: {}", name, value, set.error().text));
   }
   return {};
 }
@@ -45,7 +45,7 @@ Status RestoreUsers(Cluster& cluster, const std::vector<client::StoredUser>& use
   }
   for (const client::StoredUser& user : users) {
     if (with_new_password.contains(user.name)) {
-      watcher.Warn(fmt::format("user {} exists, and keeps its present password", user.name));
+      watcher.Warn(fmt::format("user {} already exists and keeps its current password", user.name));
     } else {
       KRONIKA_TRY(client::SetVerifier(cluster, user));
     }
@@ -60,7 +60,7 @@ Status RestoreSettings(Cluster& cluster, const Settings& settings, Watcher& watc
     if (broker == kAllBrokers || cluster.brokers().contains(broker)) {
       KRONIKA_TRY(RestoreConfigs(cluster, broker, configs, watcher));
     } else {
-      watcher.Warn(fmt::format("there is no broker {}; its configs are left out", broker));
+      watcher.Warn(fmt::format("there is no broker {}; its configs are skipped", broker));
     }
   }
   KRONIKA_TRY(RestoreQuotas(cluster, settings.quotas, watcher));
@@ -85,10 +85,9 @@ Status RestoreRightsMode(Cluster& cluster, const Settings& settings) {
     return {};
   const Status set = client::AlterConfigs(cluster, {}, {{wanted->first, wanted->second}}, false);
   if (set) return set;
-  return Fail(set.error().code,
-              fmt::format("everything is restored but the rights mode, which `kronika rights {}` "
-                          "sets: {}",
-                          wanted->second, set.error().text));
+  return Fail(set.error().code, fmt::format("everything is restored except the authorization mode, "
+                                            "which `kronika rights {}` sets: {}",
+                                            wanted->second, set.error().text));
 }
 
 }  // namespace kronika::backup

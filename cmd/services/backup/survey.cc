@@ -30,7 +30,7 @@ Status ReadAccess(Cluster& cluster, Settings& out, Watcher& watcher) {
   KRONIKA_ASSIGN(const auto names, client::DescribeUsers(cluster, {}));
   if (names.empty()) return {};
   if (!cluster.options().security.tls) {
-    watcher.Warn("users are left out, since their verifiers are sent only over TLS");
+    watcher.Warn("users are skipped, since their SCRAM credentials are sent only over TLS");
     return {};
   }
   KRONIKA_ASSIGN(out.users, client::CopyVerifiers(cluster));
@@ -56,8 +56,7 @@ Status ReadSettings(Cluster& cluster, const client::ClusterInfo& info, bool acce
 Result<StoredTopic> ReadTopic(Cluster& cluster, const client::TopicInfo& info) {
   const std::string where = "topic " + info.name;
   if (info.partitions.empty()) return std::unexpected(client::FromKafka(info.error, where));
-  if (!IsTopicName(info.name))
-    return Fail(ErrorCode::kCorruption, "no topic has such a name", where);
+  if (!IsTopicName(info.name)) return Fail(ErrorCode::kCorruption, "not a valid topic name", where);
   KRONIKA_ASSIGN(const auto configs,
                  client::DescribeConfigs(cluster, ConfigOwner::Topic(info.name)));
   StoredTopic out{.name = info.name, .replication_factor = INT16_MAX};
@@ -74,7 +73,7 @@ Result<StoredTopic> ReadTopic(Cluster& cluster, const client::TopicInfo& info) {
     }
   }
   if (out.configs.contains(metadata::kRestoreConfig))
-    return Fail(ErrorCode::kBusy, "it is being restored, and is not whole yet", where);
+    return Fail(ErrorCode::kBusy, "it is still being restored", where);
   out.partitions.resize(info.partitions.size());
   return out;
 }
@@ -92,7 +91,7 @@ Result<Survey> ReadMetadata(Cluster& cluster, const SurveyScope& scope, Watcher&
     const bool is_none_yet_or_gone = !topic && (topic.error().code == ErrorCode::kNotFound ||
                                                 topic.error().code == ErrorCode::kBusy);
     if (is_none_yet_or_gone && all) {
-      watcher.Warn(topic.error().Describe() + "; it is left out");
+      watcher.Warn(topic.error().Describe() + "; it is skipped");
       continue;
     }
     if (!topic) return std::unexpected(std::move(topic).error());
@@ -116,7 +115,10 @@ Result<Survey> ReadSteadyMetadata(Cluster& cluster, const SurveyScope& scope, Wa
         std::ranges::equal(last->infos, before.infos, {}, id, id))
       return last;
   }
-  if (last) watcher.Warn("the metadata changes all the time: its parts are of different moments");
+  if (last)
+    watcher.Warn(
+        "the metadata kept changing during the backup, so its parts may be from different points "
+        "in time");
   return last;
 }
 
@@ -137,7 +139,7 @@ Result<std::vector<client::ListedGroup>> ListAllGroups(Cluster& cluster) {
         (after && std::ranges::equal(before.partitions, after->partitions, {}, leader, leader)))
       return groups;
   } while (client::Now() < deadline);
-  return Fail(ErrorCode::kTimedOut, "its leaders change all the time", "topic " + topic);
+  return Fail(ErrorCode::kTimedOut, "its partition leaders keep changing", "topic " + topic);
 }
 
 Status ReadGroups(Cluster& cluster, Contents& contents, Watcher& watcher) {
@@ -166,7 +168,8 @@ Status ReadEnds(Cluster& cluster, StoredTopic& topic) {
   KRONIKA_ASSIGN(auto ends, client::ListOffsets(cluster, topic.name, client::kEndOfLog, deadline));
   for (std::int32_t number = 0; StoredLog & log : topic.partitions) {
     if (!starts.contains(number) || !ends.contains(number))
-      return Fail(ErrorCode::kNotFound, "it was deleted meanwhile", "topic " + topic.name);
+      return Fail(ErrorCode::kNotFound, "the topic was deleted during the operation",
+                  "topic " + topic.name);
     log.start = starts.at(number);
     log.end = std::max(log.start, ends.at(number++));
   }
@@ -209,7 +212,7 @@ Result<Survey> SurveyCluster(Cluster& cluster, const SurveyScope& scope, Watcher
 
 void Survey::LeaveOut(std::size_t at, Watcher& watcher) {
   const std::string name = infos[at].name;
-  watcher.Warn("topic " + name + " was deleted meanwhile; it is left out");
+  watcher.Warn("topic " + name + " was deleted meanwhile; it is skipped");
   infos.erase(infos.begin() + static_cast<std::ptrdiff_t>(at));
   contents.topics.erase(contents.topics.begin() + static_cast<std::ptrdiff_t>(at));
   for (const client::GroupKind kind : kGroupKinds) {

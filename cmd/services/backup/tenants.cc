@@ -54,12 +54,14 @@ Result<bool> HasShareGroup(Cluster& cluster, const std::string& group) {
 void WarnOfEndedRecords(const std::string& group, const std::pair<std::string, std::string>& config,
                         bool left_out, Watcher& watcher) {
   const auto& [name, value] = config;
-  watcher.Warn(left_out ? fmt::format("group {}: {}={} is left out, as the cluster has the group "
-                                      "or configs for it; `kronika group config` sets it",
-                                      group, name, value)
-                        : fmt::format("group {0} gets {1}={2}, which ends records unseen, restored "
-                                      "ones too; `kronika group config {0} --reset {1}` keeps them",
-                                      group, name, value));
+  watcher.Warn(
+      left_out ? fmt::format("group {}: {}={} is skipped, as the cluster has the group or configs "
+                             "for it; `kronika group config` sets it",
+                             group, name, value)
+               : fmt::format(
+                     "group {0} gets {1}={2}, which expires records without delivering them, "
+                     "including restored ones; `kronika group config {0} --reset {1}` keeps them",
+                     group, name, value));
 }
 
 // In one request, since the configs of a group are checked against each other. The dead-letter
@@ -71,7 +73,7 @@ Status RestoreConfigsOfGroup(Cluster& cluster, const std::string& group, const C
   for (const auto& [name, value] : configs) {
     if (metadata::FindConfig(metadata::GroupConfigs(), name) == nullptr) {
       watcher.Warn(
-          fmt::format("group {}: {} is left out, as Kronika has no such config", group, name));
+          fmt::format("group {}: {} is skipped, as Kronika has no such config", group, name));
       continue;
     }
     if (const auto kept = present.find(name); kept != present.end()) {
@@ -88,7 +90,7 @@ Status RestoreConfigsOfGroup(Cluster& cluster, const std::string& group, const C
     }
     (name == metadata::kDeadLetterTopicConfig ? dead_letters : edits).push_back({name, value});
   }
-  KRONIKA_TRY(SetOrWarn(cluster, group, edits, "its configs are left out", watcher));
+  KRONIKA_TRY(SetOrWarn(cluster, group, edits, "its configs are skipped", watcher));
   return SetOrWarn(cluster, group, dead_letters,
                    "until one is set, its rejected records are dropped", watcher);
 }
@@ -104,7 +106,7 @@ Status ReadTenants(Cluster& cluster, bool with_groups, Settings& out, Watcher& w
     auto configs = ConfigsOfGroup(cluster, group);
     if (client::IsDenied(configs)) {
       watcher.Warn("the configs of group " + group +
-                   " are left out: they need DESCRIBE_CONFIGS on it");
+                   " are skipped: they need DESCRIBE_CONFIGS on it");
     } else if (!configs) {
       return std::unexpected(std::move(configs).error());
     } else if (!configs->empty()) {
@@ -129,7 +131,7 @@ Status RestoreQuotas(Cluster& cluster, const client::Quotas& quotas, Watcher& wa
   for (const auto& [key, value] : quotas) {
     if (const Status taken = metadata::CheckQuota({key, value}); !taken) {
       watcher.Warn(
-          fmt::format("a quota of {} is left out: {}", Describe(key.entity), taken.error().text));
+          fmt::format("a quota of {} is skipped: {}", Describe(key.entity), taken.error().text));
     } else if (!present.contains(key)) {
       missing.push_back({key, value});
     }

@@ -57,33 +57,34 @@ bool IsLoopback(const std::string& host) {
 std::optional<std::string> WhyRefused(const broker::admin::HttpRequest& request,
                                       const config::Options& options) {
   if (options.console == config::ConsoleMode::kOff)
-    return "The console is switched off. `console: local` in the node file switches it on.";
+    return "The console is disabled. Set `console: local` in the node configuration file to enable "
+           "it.";
   if (options.console == config::ConsoleMode::kLocal &&
       (!request.from_this_machine || IsProxied(request))) {
     HostPort admin = options.admin_listener;
     if (admin.wildcard()) admin.host = "127.0.0.1";
     return fmt::format(
-        "The console shows records, so it answers only its own machine.\n"
-        "Run `ssh -L {0}:{1} HOST` and open http://localhost:{0}/console/,\n"
-        "or let other machines in with `console: open` in the node file.",
+        "The console shows records, so it accepts only local connections.\nRun `ssh -L {0}:{1} "
+        "HOST` and open http://localhost:{0}/console/,\nor allow remote access with `console: "
+        "open` in the node configuration file.",
         admin.port, admin.Describe());
   }
   if (NamesThisBroker(HostOf(request.Header("Host").value_or("")), options)) return std::nullopt;
   return "The console does not know the host name in this address. Use localhost, or add the name "
-         "to `console_hosts` in the node file.";
+         "to `console_hosts` in the node configuration file.";
 }
 
 std::optional<std::string> WhyNoChanges(const broker::admin::HttpRequest& request,
                                         const config::Options& options, bool dev) {
   if (IsFromAnotherSite(request))
-    return "Another site's page may not change the cluster. Open the console itself; a proxy in "
-           "front of it has to pass on the Host header.";
+    return "Cross-site requests may not change the cluster. Open the console directly; a proxy in "
+           "front of it must forward the Host header.";
   if (request.caller.principal != metadata::kAnonymous) return std::nullopt;
   if (dev && options.admin_listener.loopback() && IsLoopback(request.caller.address) &&
       IsLoopback(HostOf(request.Header("Host").value_or(""))) && !IsProxied(request))
     return std::nullopt;
-  return "Without a login the console changes nothing, except in `kronika dev` on loopback. Set "
-         "`admin_login: required` in the node file, or use the command line.";
+  return "Without authentication the console is read-only, except in `kronika dev` on loopback. "
+         "Set `admin_login: required` in the node configuration file, or use the command line.";
 }
 
 }  // namespace kronika::web

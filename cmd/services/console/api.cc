@@ -51,11 +51,10 @@ int StatusOf(const Error& error) {
 JobResult Failure(const Error& error, bool changes) {
   const int status = StatusOf(error);
   if (!changes || status != kUnavailable) return {.answer = Refusal(status, Sentence(error))};
-  return {
-      .answer = Refusal(
-          status, Sentence(error) +
-                      "\nThe change may have been made all the same. Look before you try again."),
-      .outcome = "unknown"};
+  return {.answer = Refusal(
+              status, Sentence(error) +
+                          "\nThe change may still have been applied. Check before you retry."),
+          .outcome = "unknown"};
 }
 
 }  // namespace

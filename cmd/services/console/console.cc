@@ -1,9 +1,11 @@
 // See console.h.
 #include "cmd/services/console/console.h"
 
-#include <future>
+#include <array>
 
 #include "broker/model/audit_log.h"
+#include "broker/node/broker.h"
+#include "cmd/cli/build_info.h"
 #include "cmd/services/console/access.h"
 #include "cmd/services/console/api.h"
 #include "cmd/services/console/page_files.h"
@@ -13,8 +15,22 @@ namespace kronika::web {
 namespace {
 
 using broker::admin::HttpAnswer;
+using kafka::ApiKey;
 
-constexpr std::size_t kThreads = 4;
+constexpr std::array kConsoleApis = {
+    host::kBrokerQueries, ApiKey::kApiVersions, ApiKey::kMetadata, ApiKey::kDescribeCluster,
+    ApiKey::kDescribeConfigs, ApiKey::kDescribeLogDirs, ApiKey::kListPartitionReassignments,
+    ApiKey::kListOffsets, ApiKey::kFetch, ApiKey::kFindCoordinator, ApiKey::kListGroups,
+    ApiKey::kDescribeGroups, ApiKey::kOffsetFetch, ApiKey::kConsumerGroupDescribe,
+    ApiKey::kListTransactions, ApiKey::kDescribeTransactions, ApiKey::kDescribeAcls,
+    ApiKey::kDescribeUserScramCredentials, ApiKey::kShareGroupDescribe,
+    ApiKey::kDescribeShareGroupOffsets,
+    // These change the cluster. DeleteTopics also lists the deleted ones.
+    ApiKey::kCreateTopics, ApiKey::kCreatePartitions, ApiKey::kIncrementalAlterConfigs,
+    ApiKey::kDeleteTopics, ApiKey::kProduce, ApiKey::kOffsetCommit,
+    ApiKey::kAlterShareGroupOffsets};
+constexpr host::ServiceSpec kConsoleSpec{.name = "console", .threads = 4, .apis = kConsoleApis};
+
 constexpr std::size_t kRequestsMax = 16;
 constexpr std::string_view kRoot = "/console/";
 constexpr std::string_view kApi = "api/";
@@ -50,46 +66,36 @@ std::vector<HostPort> WhomToAsk(const config::Options& options, const LocalFacts
 
 }  // namespace
 
-void Console::Attach(Loop& loop, const broker::admin::Source& source, broker::ConsoleRelay& relay,
-                     broker::AuditLog& audit) {
-  audit_ = &audit;
-  relay_ = &relay;
-  source_ = &source;
-  const std::lock_guard lock(mutex_);
-  loop_ = &loop;
-}
+Console::Console(const host::Environment& environment, Parts parts)
+    : Service(kConsoleSpec, environment), parts_(parts) {}
 
-void Console::Detach() {
+Console::~Console() {
   for (const auto& [id, each] : waiting_) Audit(each, {.outcome = "unknown"});
-  audit_ = nullptr;
-  source_ = nullptr;
-  relay_ = nullptr;
-  waiting_.clear();
-  const std::lock_guard lock(mutex_);
-  loop_ = nullptr;
 }
 
-HttpAnswer Console::Answer(const HttpRequest& request, const metadata::Image* image) {
+std::optional<HttpAnswer> Console::Answer(const HttpRequest& request) {
   std::string_view path = request.path();
   const bool reads = request.method == "GET" || request.method == "HEAD";
-  if (!path.starts_with(kRoot)) {
+  if (path == "/" || path == "/console") {
     // Relative, like every address of the page, so that a proxy can put a path in front.
     return HttpAnswer{.status = 302,
                       .body = "try /console/, /livez, /readyz, /v1/status or /metrics\n",
                       .headers = {{"Location", "console/"}}};
   }
+  if (!path.starts_with(kRoot)) return std::nullopt;
   path.remove_prefix(kRoot.size());
-  if (const auto why = WhyRefused(request, options_)) return Refusal(403, *why);
+  if (const auto why = WhyRefused(request, parts_.options)) return Refusal(403, *why);
   if (!WhyNoPage().empty()) return Refusal(501, WhyNoPage());
-  if (path.starts_with(kApi)) return AnswerRoute(path.substr(kApi.size()), request, image);
-  if (!reads) return Refusal(405, "Only GET is answered here.");
+  if (path.starts_with(kApi))
+    return AnswerRoute(path.substr(kApi.size()), request, parts_.broker.Image().get());
+  if (!reads) return Refusal(405, "Only GET is supported here.");
   return AnswerFile(path.empty() ? "index.html" : path);
 }
 
 HttpAnswer Console::AnswerRoute(std::string_view name, const HttpRequest& request,
                                 const metadata::Image* image) {
   const Route* route = FindRoute(name);
-  if (route == nullptr) return Refusal(404, "There is no such view. Load the page again.");
+  if (route == nullptr) return Refusal(404, "There is no such view. Reload the page.");
   // Browsers let no other site add a header. Otherwise it could time a filter to guess records.
   if (request.method != "POST" || !request.Header("X-Kronika-Console"))
     return Refusal(403, "A POST with the header X-Kronika-Console is expected.");
@@ -99,9 +105,9 @@ HttpAnswer Console::AnswerRoute(std::string_view name, const HttpRequest& reques
     visitor.relays_all = true;  // so that the controller's audit line names the visitor
   }
   if (waiting_.size() >= kRequestsMax) return TooBusy();
-  const auto readiness = source_->Ready();
-  LocalFacts local{.self = options_.node_id,
-                   .version = version_,
+  const auto readiness = parts_.source.Ready();
+  LocalFacts local{.self = parts_.options.node_id,
+                   .version = cmd::ThisBuild().version,
                    .ready = readiness.ready,
                    .reason = readiness.reason,
                    .rights = image != nullptr ? NameOf(image->rights) : ""};
@@ -116,81 +122,59 @@ HttpAnswer Console::AnswerRoute(std::string_view name, const HttpRequest& reques
                      Result<std::vector<broker::admin::BrokerEntry>> brokers) mutable {
       if (waiting_.size() >= kRequestsMax) return tell(TooBusy());  // others came meanwhile
       if (brokers) job.local.brokers = std::move(*brokers);
-      job.brokers = WhomToAsk(options_, job.local, job.visitor.relays_all);
-      Start(std::move(job), std::move(tell));
+      job.brokers = WhomToAsk(parts_.options, job.local, job.visitor.relays_all);
+      StartJob(std::move(job), std::move(tell));
     };
-    lists ? source_->Brokers(std::move(start)) : start({});
+    lists ? parts_.source.Brokers(std::move(start)) : start({});
   }};
 }
 
 Visitor Console::VisitorOf(const HttpRequest& request, const metadata::Image* image) {
   const metadata::Caller& caller = request.caller;
-  const std::string& listener = options_.listeners.front().name;
+  const std::string& listener = parts_.options.listeners.front().name;
   // Brokers of earlier releases have no relay, and may be in a cluster that is not secured.
-  const bool secured = options_.ProtocolOf(listener) != SecurityProtocol::kPlaintext ||
+  const bool secured = parts_.options.ProtocolOf(listener) != SecurityProtocol::kPlaintext ||
                        (image != nullptr && image->rights != metadata::RightsMode::kOff);
   const auto sees = [&](metadata::Resource resource) {
     return image == nullptr || IsAllowed(*image, caller, metadata::Operation::kDescribe, resource);
   };
-  const auto relay = [this, caller, listener](const HostPort& to, const Slices& frame,
-                                              client::Moment deadline) {
-    return Relay(to, {.caller = caller, .listener = listener, .frame = Flatten(frame)}, deadline);
-  };
   return {.caller = caller,
-          .why_no_changes = WhyNoChanges(request, options_, dev_),
-          .relay = relay,
+          .why_no_changes = WhyNoChanges(request, parts_.options, parts_.dev),
+          .relay = RelayAs(caller, listener),
           .relays_all = secured,
           .sees_cluster = sees(metadata::kClusterResource),
           .sees_all_topics = sees({metadata::ResourceType::kTopic, metadata::kWildcard}),
           .sees_offsets_topic = sees({metadata::ResourceType::kTopic, kOffsetsTopic})};
 }
 
-Result<Slice> Console::Relay(const HostPort& to, broker::RelayedRequest request,
-                             client::Moment deadline) {
-  // Held here, too: a promise that the loop drops would make the future throw.
-  const auto promise = std::make_shared<std::promise<Result<Slice>>>();
-  auto answer = promise->get_future();
-  {
-    const std::lock_guard lock(mutex_);
-    if (loop_ == nullptr) return Fail(ErrorCode::kShutdown, "the broker is stopping");
-    loop_->Post([this, to, request = std::move(request), deadline, promise]() mutable {
-      if (relay_ == nullptr) return;
-      relay_->Ask(to, std::move(request), client::Left(deadline),
-                  [promise](Result<Slice> frame) { promise->set_value(std::move(frame)); });
-    });
-  }
-  if (answer.wait_until(deadline) == std::future_status::ready) return answer.get();
-  return Fail(ErrorCode::kTimedOut, "no answer in time");
+);
+}
+if (answer.wait_until(deadline) == std::future_status::ready) return answer.get();
+return Fail(ErrorCode::kTimedOut, "timed out waiting for a response");
 }
 
-void Console::Start(Job job, Tell tell) {
+void Console::StartJob(Job job, Tell tell) {
   const std::uint64_t id = ++last_request_;
   waiting_[id] = {.route = job.route, .caller = job.visitor.caller, .tell = std::move(tell)};
-  ++unfinished_;
-  if (!threads_) threads_.emplace("console", kThreads);
-  threads_->Submit([this, id, job = std::move(job)] {
-    JobResult result = RunJob(job);
-    const std::lock_guard lock(mutex_);
-    --unfinished_;
-    if (loop_ == nullptr) return;
-    loop_->Post([this, id, result = std::move(result)]() mutable {
-      const auto found = waiting_.extract(id);
-      if (!found) return;
-      Audit(found.mapped(), result);
-      found.mapped().tell(std::move(result.answer));
-    });
-  });
+  Submit([job = std::move(job)] { return RunJob(job); },
+         [this, id](JobResult result) {
+           const Waiting request = std::move(waiting_.extract(id).mapped());
+           Audit(request, result);
+           request.tell(std::move(result.answer));
+         });
+});
+});
 }
 
 void Console::Audit(const Waiting& request, const JobResult& result) const {
   if (request.route->kind != Route::Kind::kChange || result.outcome.empty()) return;
-  audit_->Write(broker::AuditEvent::kChange, {{"principal", request.caller.principal},
-                                              {"address", request.caller.address},
-                                              {"api", "console"},
-                                              {"change", request.route->name},
-                                              {"topic", result.topic},
-                                              {"group", result.group},
-                                              {"outcome", result.outcome}});
+  parts_.broker.audit().Write(broker::AuditEvent::kChange, {{"principal", request.caller.principal},
+                                                            {"address", request.caller.address},
+                                                            {"api", "console"},
+                                                            {"change", request.route->name},
+                                                            {"topic", result.topic},
+                                                            {"group", result.group},
+                                                            {"outcome", result.outcome}});
 }
 
 }  // namespace kronika::web

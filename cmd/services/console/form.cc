@@ -89,7 +89,7 @@ Status Set(Form& form, std::string_view name, const std::string& value) {
   } else if (name == "value" && !form.pairs.empty()) {
     form.pairs.back().value = value;
   } else {
-    return refuse("it is not known; load the page again");
+    return refuse("unknown parameter; reload the page");
   }
   return {};
 }

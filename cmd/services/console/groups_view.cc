@@ -75,7 +75,7 @@ std::vector<std::string> GroupIds(Inquiry& inquiry, const Filter& filter) {
   for (const auto& topic : inquiry.info().topics) {
     if (std::ranges::count(topic.partitions, -1, &client::PartitionInfo::leader) > 0)
       inquiry.Note(
-          "Some partitions of __consumer_offsets have no leader. Their groups are left out.");
+          "Some partitions of __consumer_offsets have no leader. Their groups are omitted.");
   }
   std::set<std::string> ids;
   for (const auto& broker : inquiry.info().brokers) {
@@ -178,7 +178,7 @@ std::set<std::string> ShareGroupsOfTopic(Inquiry& inquiry, std::int32_t broker, 
     if (group.topics.empty() || group.topics.front().partitions.empty()) continue;
     const auto& first = group.topics.front().partitions.front();
     if (first.error_code != kafka::KafkaError::kNone) {
-      inquiry.Note("Share groups are left out while the topic's first partition does not answer.");
+      inquiry.Note("Share groups are omitted while the topic's first partition does not respond.");
     } else if (first.start_offset >= 0) {
       out.emplace(group.group_id);
     }

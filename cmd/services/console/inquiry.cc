@@ -24,7 +24,8 @@ constexpr std::size_t kNamesShownMax = 20;
 client::Relay RelayUntil(const client::Relay& relay, client::Moment end) {
   return [&relay, end](const HostPort& to, Slices frame, client::Moment deadline) -> Result<Slice> {
     if (client::Now() < end) return relay(to, std::move(frame), deadline);
-    return Fail(ErrorCode::kTimedOut, "it takes too long for the console; use the command line");
+    return Fail(ErrorCode::kTimedOut,
+                "the request takes too long for the console; use the command line");
   };
 }
 
@@ -54,7 +55,8 @@ Status Inquiry::Describe(const std::optional<std::vector<std::string>>& topics) 
   auto info = cluster_.Describe(topics);
   if (client::IsDenied(info)) return std::unexpected(info.error());
   if (!info)
-    return Fail(ErrorCode::kUnavailable, Sentence(info.error()), "no broker describes the cluster");
+    return Fail(ErrorCode::kUnavailable, Sentence(info.error()),
+                "no broker returned cluster metadata");
   info_ = std::move(*info);
   return {};
 }
@@ -76,8 +78,8 @@ std::optional<std::string> Inquiry::IdOf(const std::string& topic) const {
 
 Status Inquiry::RequireId(const std::string& topic, std::string_view id) const {
   if (IdOf(topic) == id) return {};
-  return Fail(ErrorCode::kNotFound,
-              "the topic that the page showed was deleted; load the page again", "topic " + topic);
+  return Fail(ErrorCode::kNotFound, "the topic that the page showed was deleted; reload the page",
+              "topic " + topic);
 }
 
 std::int32_t Inquiry::LeaderOf(const TopicPartition& where) const {
@@ -108,7 +110,7 @@ ByPartition Inquiry::Offsets(const std::set<TopicPartition>& partitions, std::in
     topics.back().partitions.push_back({.partition_index = each.partition, .timestamp = timestamp});
   }
   if (by_leader.erase(-1) > 0)
-    Note("Some partitions have no leader. Their offsets and records are left out.");
+    Note("Some partitions have no leader. Their offsets and records are omitted.");
   ByPartition out;
   for (auto& [leader, request] : by_leader) {
     request.replica_id = -1;
@@ -171,7 +173,7 @@ Result<RowsByBroker> Inquiry::Query(const broker::ConsoleQuery& query,
     } else if (rows.error().code == ErrorCode::kUnsupported) {
       Note(fmt::format("Some values lack broker {} until it is upgraded.", each.id));
     } else if (rows.error().code == ErrorCode::kNotFound) {
-      Note(fmt::format("Broker {} is left out: {}.", each.id, rows.error().text));
+      Note(fmt::format("Broker {} is omitted: {}.", each.id, rows.error().text));
     } else {
       GiveUpOn(each.id, rows.error());
     }
@@ -185,7 +187,7 @@ client::Moment Inquiry::CallDeadline() const {
 
 bool Inquiry::OutOfTime() {
   if (client::Now() < deadline_) return false;
-  Note("The cluster answers slowly. Some values are left out.");
+  Note("The cluster is responding slowly. Some values are omitted.");
   return true;
 }
 
@@ -197,7 +199,7 @@ void Inquiry::Note(std::string text) {
 void Inquiry::GiveUpOn(std::int32_t broker, const Error& why) {
   cluster_.Drop(broker);
   silent_.insert(broker);
-  Note(fmt::format("Broker {} does not answer ({}).", broker, Sentence(why)));
+  Note(fmt::format("Broker {} does not respond ({}).", broker, Sentence(why)));
 }
 
 }  // namespace kronika::web

@@ -35,7 +35,7 @@ Status DescribeTopicsToReset(const Form& form, client::Coordinator& coordinator,
   KRONIKA_ASSIGN(const auto committed,
                  client::FetchGroupOffsets(coordinator, kind, inquiry.CallDeadline()));
   if (committed.empty())
-    return Fail(ErrorCode::kNotFound, "the group has no committed offsets; name a topic");
+    return Fail(ErrorCode::kNotFound, "the group has no committed offsets; specify a topic");
   std::set<std::string> topics;
   for (const auto& [where, offset] : committed) topics.insert(where.topic);
   return inquiry.Describe(std::vector(topics.begin(), topics.end()));
@@ -94,8 +94,8 @@ Status PreviewReset(const Question& question, Inquiry& inquiry, Json& out) {
                  cmd::PlanReset(coordinator, kind, choices, target, inquiry.CallDeadline()));
   if (moves.size() > kResetPartitionsMax) {
     return Fail(ErrorCode::kInvalidArgument,
-                fmt::format("these are more than {} partitions; choose a topic, or use `kronika "
-                            "group reset-offsets`",
+                fmt::format("the reset covers more than {} partitions; choose a topic, or use "
+                            "`kronika group reset-offsets`",
                             kResetPartitionsMax));
   }
   out.Objects("offsets", moves, [&](const cmd::OffsetMove& each) {

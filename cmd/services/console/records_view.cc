@@ -87,7 +87,7 @@ class Reader {
       bytes_ += each.records.size();
       const auto taken = late ? false : Take(each, call);
       if (client::IsDenied(taken)) {
-        allowed_ = Fail(ErrorCode::kDenied, "you lack the right READ", "topic " + topic_.name);
+        allowed_ = Fail(ErrorCode::kDenied, "you lack the READ permission", "topic " + topic_.name);
       } else if (!taken) {
         inquiry_.Note(fmt::format("Partition {}: {}", each.partition, Sentence(taken.error())));
       } else if (*taken) {

@@ -14,7 +14,7 @@ namespace {
 Status RequireNotInternal(const std::string& topic) {
   if (topic != kOffsetsTopic && topic != kTransactionTopic) return {};
   return Fail(ErrorCode::kInvalidArgument,
-              "the console changes no internal topic; use `kronika topic`", "topic " + topic);
+              "the console cannot change internal topics; use `kronika topic`", "topic " + topic);
 }
 
 Status RequireConfirmedTopic(const Form& form, Inquiry& inquiry) {
@@ -56,7 +56,7 @@ Status CreateTopic(const Question& question, Inquiry& inquiry, Json&) {
 Status AlterTopic(const Question& question, Inquiry& inquiry, Json&) {
   const Form& form = question.form;
   KRONIKA_TRY(RequireConfirmedTopic(form, inquiry));
-  if (form.pairs.empty()) return Fail(ErrorCode::kInvalidArgument, "name a config");
+  if (form.pairs.empty()) return Fail(ErrorCode::kInvalidArgument, "a config name is required");
   std::vector<client::ConfigEdit> edits;
   edits.reserve(form.pairs.size());
   for (const auto& [name, value] : form.pairs) edits.push_back({name, value});
@@ -85,8 +85,9 @@ Status UndeleteTopic(const Question& question, Inquiry& inquiry, Json&) {
     if (each.id.ToString() == question.form.id)
       return client::UndeleteTopic(inquiry.cluster(), each, question.form.topic);
   }
-  return Fail(ErrorCode::kNotFound,
-              "this topic is not among the deleted ones: it is back already, or gone for good");
+  return Fail(
+      ErrorCode::kNotFound,
+      "this topic is not among the deleted ones: it was already restored or permanently deleted");
 }
 
 Status WriteRecord(const Question& question, Inquiry& inquiry, Json& out) {

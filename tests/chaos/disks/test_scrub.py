@@ -1,7 +1,5 @@
 """Flipped bits in closed segments are found by the scrubber and by `kronika cluster check`, repaired without a new copy, and never
 served. Replicas that differ under right sums are reported, and stay as they are.
-
-Seen to fail (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...): side-files-not-scrubbed, digests-not-compared.
 """
 
 import json
@@ -109,7 +107,7 @@ class Scrub(ChaosTest):
         for broker in range(self.BROKERS):
             flip_bit(self.file(broker, topic, ".log"), 100)
         self.assertEqual({1, 2, 3}, {row["broker"] for row in self.check(10, topic) if row["finding"] == "damaged"})
-        self.assertIn("has 1 damaged replica", self.health().stdout)
+        self.assertIn("has 1 corrupt replica", self.health().stdout)
         self.assertIn(f"<{RECORDS - 1}>", clients.kcat(self.cluster.bootstrap, "-C", "-t", topic, "-o", "-1", "-e", "-q"))
         self.cluster.stop()
         flip_bit(self.file(0, topic, ".log"), 100)
@@ -123,7 +121,7 @@ class Scrub(ChaosTest):
 
     def wait_for_new_copies(self, topic, brokers):
         wait_for(lambda: all(self.cluster.metric(broker, "kronika_replicas_repaired_total") > 0 for broker in brokers)
-                 and self.health().returncode == 0, 90, "the damaged replicas are copied anew")
+                 and self.health().returncode == 0, 90, "the corrupt replicas are copied anew")
         self.assertEqual([], self.check(0, topic))
 
     def start_check(self, topic, at):

@@ -40,8 +40,8 @@ BROKER_DEFAULTS = {"auto.create.topics.enable": False, "offsets.topic.num.partit
                    "balance.repair.after.ms": 15_000, "balance.settle.ms": 5000, "leader.imbalance.check.interval.seconds": 5,
                    "transaction.abort.timed.out.transaction.cleanup.interval.ms": 1000}
 # What the verdicts must count for each round.
-AT_LEAST = {TIERED: {"acknowledged": 100}, LOCAL: {"acknowledged": 100}, "transactions": {"commits": 10, "aborts": 1},
-            "queue": {"accepted": 10, "dead letters": 1, "had a delivery time": 1, "redeliveries": 1}}
+AT_LEAST = {TIERED: {"acknowledged": 100}, LOCAL: {"acknowledged": 100}, "transactions": {"commits": 10, "abort": 1},
+            "queue": {"accepted": 10, "dead letter": 1, "had a delivery time": 1, "redeliver(?:y|ies)": 1}}
 
 
 def shuffled_for_ever(draws, choices):

@@ -88,7 +88,7 @@ class TwoClusters(ClusterTest):
         self.assert_same_batches(topic, PARTITIONS)
         self.assertEqual({"segment.bytes": "2097152", "retention.ms": "-1"}, backups.own_configs(self.target, topic))
         self.assertEqual({(topic, 0): (7, "note of 0"), (topic, 2): (900, "note of 2")}, backups.committed(self.target, "billing 100%"))
-        self.assertIn("overwrites nothing", self.refused(self.target, "restore", folder))
+        self.assertIn("never overwrites", self.refused(self.target, "restore", folder))
         self.target.command("topic", "delete", topic)
         self.assertIn("can still bring it back", self.refused(self.target, "restore", folder))
         self.assertIn("not empty", self.refused(self.cluster, "backup", folder))
@@ -127,13 +127,13 @@ class TwoClusters(ClusterTest):
         wait_for(lambda: offset_of(self.target, topic, 0, LATEST) > 0, 30, "batches arrive")
         slow.signal(signal.SIGINT)
         self.assertEqual(1, slow.wait(30))
-        self.assertIn("the same command goes on", slow.output())
+        self.assertIn("the same command again to resume", slow.output())
         self.assertLess(offset_of(self.target, topic, 0, LATEST), 10_000)
         with backups.leader_of(self.target, topic, 0) as leader:
             self.assertEqual(ERRORS["NOT_ENOUGH_REPLICAS"], leader.produce(topic, wire.batch([b"early"], int(time.time() * 1000)))[0])
             victim = leader.leader(topic)[1] - 1
         self.assertIn("being restored", self.refused(self.target, "backup", self.folder / "half", "--topic", topic))
-        self.assertIn(f"topic {topic} takes no producer", self.target.command("cluster", "health", check=False).stderr)
+        self.assertIn(f"topic {topic} rejects writes", self.target.command("cluster", "health", check=False).stderr)
         again = self.start(self.target, "restore", folder, "--rate", "4")
         reached = offset_of(self.target, topic, 0, LATEST)
         wait_for(lambda: offset_of(self.target, topic, 0, LATEST) > reached, 30, "it goes on")
@@ -190,7 +190,7 @@ class UsersAndRights(CommandTest):
         self.call("config set log.cleaner.backoff.ms=4321")
         source.allow("User:app", "read", "topic", "orders")
         self.assertIn("AUTHORIZATION_FAILED", self.call(f"backup {folder}", user="app", code=1))
-        self.assertIn("users are left out", run(self.words(f"backup {folder} --dry-run", listener="SASL_PLAINTEXT")).stderr)
+        self.assertIn("users are skipped", run(self.words(f"backup {folder} --dry-run", listener="SASL_PLAINTEXT")).stderr)
         self.call(f"backup {folder}")
         acls = self.json("acl list")
 

@@ -45,7 +45,8 @@ class CommandLine(ClusterTest):
         self.addCleanup(folder.cleanup)
         told = Path(folder.name) / "told"
         with told.open("w") as out:
-            process = subprocess.Popen([BINARY, "topic", "consume", topic, "--follow", "-b", self.cluster.bootstrap], stdout=out, stderr=out)
+            process = subprocess.Popen([BINARY, "topic", "consume", topic, "--follow", "-b", self.cluster.bootstrap],
+                                       stdout=out, stderr=out)
         self.addCleanup(process.wait, 10)
         self.addCleanup(process.terminate)
         return process, told

@@ -58,13 +58,13 @@ class CommandOptions(ClusterTest):
         self.create("slipped")
         self.assertIn("typographic dash", self.kronika("topic", "delete", "slipped", "\u2013dry-run", code=2).stderr)
         for empty in ("--config", "--config="):
-            self.assertIn("needs a value", self.kronika("topic", "alter", "slipped", empty, "--dry-run", code=2).stderr)
-        self.assertIn("needs a value", self.kronika("topic", "undelete", "slipped", "--as", "--dry-run", code=2).stderr)
-        self.assertIn("belong behind", self.kronika("--dry-run", "topic", "delete", "slipped", code=2).stderr)
+            self.assertIn("a value is required", self.kronika("topic", "alter", "slipped", empty, "--dry-run", code=2).stderr)
+        self.assertIn("a value is required", self.kronika("topic", "undelete", "slipped", "--as", "--dry-run", code=2).stderr)
+        self.assertIn("must follow", self.kronika("--dry-run", "topic", "delete", "slipped", code=2).stderr)
         self.assertEqual(1, len(self.partitions("slipped")))
         full = run(["sh", "-c", '"$0" topic list -b "$1" >/dev/full', BINARY, self.cluster.bootstrap], check=False)
         self.assertEqual(1, full.returncode)
-        self.assertIn("could not be written", full.stderr)
+        self.assertIn("could not write all of the output", full.stderr)
 
     def link(self, name, *words):
         run([BINARY, "links", self.folder / "bin"])
@@ -190,8 +190,8 @@ class CommandOptions(ClusterTest):
         for topic in ("log.1", "log-22", "catalog.1"):
             self.create(topic)
         self.assertEqual(["log.1"], self.names("list", "log.1", "log.22"))
-        self.assertIn("no regular expression", self.kronika("topic", "delete", "-r", "*", code=2).stderr)
-        self.assertIn("would be made", self.kronika("topic", "create", "log.3", "--dry-run").stdout)
+        self.assertIn("not a valid regular expression", self.kronika("topic", "delete", "-r", "*", code=2).stderr)
+        self.assertIn("would be created", self.kronika("topic", "create", "log.3", "--dry-run").stdout)
         self.assertIn("INVALID_REPLICATION_FACTOR", self.kronika("topic", "create", "log.3", "-r", "9", "--dry-run", code=1).stderr)
         self.kronika("topic", "delete", "log.3", "--dry-run", code=1)
         self.kronika("topic", "produce", "catalog.1", stdin="x\n")
@@ -206,7 +206,7 @@ class CommandOptions(ClusterTest):
         self.assertEqual(["my-job-1"], [each["group"] for each in self.json("group", "list", "-r", ".*job.*")])
 
     def test_two_replicas_are_warned_of_where_they_survive_no_loss(self):
-        self.assertEqual(not PEER_IS_KAFKA, "survive no loss" in self.kronika("topic", "create", "pair", "-r", "2").stderr)
+        self.assertEqual(not PEER_IS_KAFKA, "not tolerate a broker failure" in self.kronika("topic", "create", "pair", "-r", "2").stderr)
 
     def test_a_profile_names_the_cluster(self):
         def told(*words):
@@ -262,7 +262,7 @@ class CommandOptions(ClusterTest):
         self.assertEqual(3, self.kronika("topic", "describe", "--under-replicated-partitions").stdout.count("\nill-at "))
         self.assertEqual({(None, dead)}, {(each["lag_of_slowest"], each["slowest"]) for each in self.partitions("ill-at")})
         election = ("cluster", "elect-leaders", "--topic", "ill-at", "--dry-run")
-        self.assertIn(f"broker {dead} is away", self.kronika(*election, code=1).stdout)
+        self.assertIn(f"broker {dead} is offline", self.kronika(*election, code=1).stdout)
         self.cluster.restart(2)
         wait_for(lambda: health()[-1]["is_healthy"] and not matching("under-replicated"), 90, "all is well again")
         self.assertIn("would be elected", self.kronika(*election).stdout)

@@ -90,7 +90,7 @@ class Dev(unittest.TestCase):
         self.addCleanup(network.close)
         dev = self.enterContext(network.run("inside", self.words("--nodes", "2", "--listen", "0.0.0.0", "--advertise", "inside"), self.log))
         wait_for(lambda: "Ctrl-C" in dev.output() or not dev.running(), 60, "it is ready")
-        self.assertRegex(dev.output(), f"(?s)ready: brokers inside:{self.port},inside:{self.port + 1} .*without a login")
+        self.assertRegex(dev.output(), f"(?s)ready: brokers inside:{self.port},inside:{self.port + 1} .*without authentication")
         for verb in ("create", "produce"):
             run(["ip", "netns", "exec", network.namespace("outside"), BINARY, "topic", verb, "t", "-b", f"inside:{self.port}"], stdin="a\n")
         listening = run(["ip", "netns", "exec", network.namespace("inside"), "ss", "-Hltn"]).stdout
@@ -105,17 +105,17 @@ class Dev(unittest.TestCase):
         os.kill(broker, signal.SIGSTOP)
         os.kill(dev.pid, signal.SIGKILL)
         wait_for(lambda: not runs(broker), 20, "even a paused broker ends")
-        self.assertIn("holds a cluster of 1, not of 3", self.refused(2, "--nodes", "3"))
+        self.assertIn("holds a cluster of 1 broker, not 3", self.refused(2, "--nodes", "3"))
         dev, (broker,) = self.start()
         self.assertEqual("two\n", self.kronika("topic", "consume", "t", "--group", "g"))
         os.kill(broker, signal.SIGKILL)
         self.assertEqual(1, dev.wait(20))
-        self.assertRegex(dev.output(), "broker 1 was ended by signal 9 .* no broker is left")
+        self.assertRegex(dev.output(), "broker 1 was terminated by signal 9 .* no broker is still running")
         self.assertFalse((self.folder / "of another broker").exists())
 
     def test_three_brokers_move_to_other_ports_and_outlive_one(self):
         dev, brokers = self.start("--nodes", "3")
-        self.assertIn("on 3 brokers each", self.kronika("topic", "create", "t"))
+        self.assertIn("and replication factor 3", self.kronika("topic", "create", "t"))
         self.kronika("topic", "produce", "t", stdin="one\n")
         dev.signal(signal.SIGINT)
         self.assertEqual(0, dev.wait(30), dev.output())
@@ -125,7 +125,7 @@ class Dev(unittest.TestCase):
         listed = json.loads(self.kronika("broker", "list", "--format", "json"))
         self.assertEqual([f"127.0.0.1:{self.port + i}" for i in range(3)], [each["address"] for each in listed])
         os.kill(brokers[2], signal.SIGKILL)
-        wait_for(lambda: "2 of 3 brokers go on" in dev.output(), 20, "the end of a broker is told")
+        wait_for(lambda: "2 of 3 brokers still running" in dev.output(), 20, "the end of a broker is told")
         self.kronika("topic", "produce", "t", stdin="two\n")
         self.assertEqual("one\ntwo\n", self.kronika("topic", "consume", "t"))
 
@@ -135,7 +135,7 @@ class Dev(unittest.TestCase):
         dev.stop(30)
         dev, brokers = self.start()
         self.assertEqual(3, len(brokers))
-        self.assertRegex(dev.output(), "broker 4 ended with exit code 3.*the others start without it")
+        self.assertRegex(dev.output(), "broker 4 exited with code 3.*the others start without it")
 
     def test_a_closed_terminal_stops_the_brokers(self):
         ours, theirs = pty.openpty()
@@ -152,13 +152,13 @@ class Dev(unittest.TestCase):
         self.assertIn("from 1 to 9", self.refused(2, "--nodes", "0"))
         self.assertFalse(self.dir.exists())
         with socket.create_server(("127.0.0.1", self.port + 101)):
-            self.assertRegex(self.refused(1, "--nodes", "3"), f"port {self.port + 101} .*another process has it.* --peer-port")
+            self.assertRegex(self.refused(1, "--nodes", "3"), f"port {self.port + 101} .*in use by another process.* --peer-port")
         (self.dir / "dev.yaml").write_text("journal_flies: 4\n")
         self.assertIn("did you mean 'journal_files'", self.refused(1))
         (self.dir / "dev.yaml").unlink()
         self.assertEqual(0, self.start()[0].stop(30), "the founding that was cut short goes on")
         (self.dir / "dev.yaml").write_text("journal_flies: 4\n")
-        self.assertRegex(self.refused(1), "broker 1 ended with exit code 2: .*journal_flies")
+        self.assertRegex(self.refused(1), "broker 1 exited with code 2: .*journal_flies")
 
 
 if __name__ == "__main__":

@@ -126,7 +126,7 @@ class ImportAndExport(ClusterTest):
 
         export = ["export", kafka.data(0), *(f"--topic={topic}{BACK}" for topic in TOPICS)]
         self.cluster.command(*export)
-        self.assertIn("overwrites nothing", self.cluster.command(*export, check=False).stderr)
+        self.assertIn("never overwrites", self.cluster.command(*export, check=False).stderr)
         kafka.start()
         self.assertEqual(wanted, self.view(kafka, BACK))
         producer = wire.stored_batches(kafka, "codecs")[0]["producer"]

@@ -89,7 +89,7 @@ class LinksAtWork(ClusterTest):
         for acks in ("all", "1"):
             done = self.tool(f"console-producer --topic {topic} --request-required-acks {acks}", stdin="x" * 30_000, check=False)
             self.assertEqual(1, done.returncode)
-            self.assertIn("0 of 1 lines", done.stderr)
+            self.assertIn("0 of 1 input line acknowledged", done.stderr)
 
     def test_a_line_is_sent_while_the_next_is_incomplete(self):
         topic = self.create()

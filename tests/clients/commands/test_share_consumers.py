@@ -112,14 +112,14 @@ class Commands(QueueTest):
                 own, _ = (subprocess.run(command, stdout=output, stderr=subprocess.PIPE, text=True, timeout=SECONDS, check=False)
                           for command in self.commands(queue))
                 self.assertEqual(1, own.returncode)
-                self.assertRegex(own.stderr, "did not take the last [12] records")
+                self.assertRegex(own.stderr, "could not write the last (1 record|2 records)")
         done = run([*self.commands(queue)[1], "--max-messages", "2", "--timeout-ms", "10000", *COUNTED])
         self.assertEqual("Delivery:5\ta\nDelivery:4\tb\n", done.stdout, "the fourth delivery had half of the records")
 
     def test_an_acceptance_that_comes_too_late_is_told(self):
         queue = self.queue(["x" * 200_000], 1, "share.record.lock.duration.ms=200")
         _, errors, code = self.stalled(queue)
-        self.assertIn("may come again: INVALID_RECORD_STATE", errors)
+        self.assertIn("may be delivered again: INVALID_RECORD_STATE", errors)
         self.assertEqual(1, code)
 
     @bounds.three_tries
@@ -155,7 +155,7 @@ class Commands(QueueTest):
             done = self.kronika("topic", "consume", topic, "--share", topic, *words.split(), check=False)
             self.assertEqual(2, done.returncode, words)
             self.assertIn(words.split()[0], done.stderr)
-        self.assertIn("needs --share", self.kronika("topic", "consume", topic, "--acknowledge", "reject", check=False).stderr)
+        self.assertIn("requires --share", self.kronika("topic", "consume", topic, "--acknowledge", "reject", check=False).stderr)
         self.assertIn("no such topic", self.kronika("topic", "consume", "missing", "--share", topic, check=False).stderr)
         self.kronika("group", "reset-offsets", "readers", "--topic", topic, "--to-earliest")
         done = self.kronika("topic", "consume", topic, "--share", "readers", check=False)
@@ -168,7 +168,7 @@ class Commands(QueueTest):
         history = self.folder / "history"
         words = ("verify", "queue", "--seconds", "1", "--workers", "2", "--partitions", "1", "--history", history)
         self.assertRegex(self.kronika(*words).stdout, r"verify: queue verify-queue: .* 0 waiting.*: right\n")
-        self.assertIn("give another --name", self.kronika(*words, check=False).stderr)
+        self.assertIn("specify another --name", self.kronika(*words, check=False).stderr)
         history.write_text("\n".join(line for line in history.read_text().splitlines()
                                      if not line.startswith(("got", "ask", "confirmed", "refused"))))
         done = self.kronika("verify", "check", history, check=False)
@@ -178,7 +178,7 @@ class Commands(QueueTest):
         self.kronika("group", "config", group, "kronika.share.delay.ms=3600000")
         self.kronika("topic", "produce", "verify-queue-input", stdin="late\n")
         done = self.kronika("verify", "check", history, "--settle-seconds", "2", check=False)
-        self.assertIn("the group does not get on", done.stdout)
+        self.assertIn("the group is making no progress", done.stdout)
 
 
 class ConsoleScenes:

@@ -235,7 +235,7 @@ class GroupCommands(ClusterTest):
         live = self.consumer(topic, "live")
         wait_for(lambda: self.members("live"), 30, "a member is there")
         refused = self.kronika("group", "reset-offsets", "live", "--topic", topic, "--to-earliest", code=1)
-        self.assertIn("its 1 members have to stop first", refused)
+        self.assertIn("its 1 member must stop first", refused)
         self.assertIn("NON_EMPTY_GROUP", self.kronika("group", "delete", "live", code=1))
         self.assertIn("NON_EMPTY_GROUP", self.kronika("group", "delete", "live", "--dry-run", code=1))
         wait_for(lambda: members.committed(self.cluster.bootstrap, "live") == {(topic, 0): 1}, 30, "all is committed")

@@ -121,7 +121,7 @@ class OneBroker(CommandTest):
         self.call("rights report")
         self.assertNotIn("lock", said(f"acl remove {right} --dry-run", user="keeper"))
         self.call("rights enforce")
-        self.assertIn("The way back is `kronika acl add", said(f"acl remove {right}", user="keeper"))
+        self.assertIn("Restoring access requires `kronika acl add", said(f"acl remove {right}", user="keeper"))
         self.call("acl list", user="keeper", code=1)
 
     def test_a_typed_password_is_not_shown(self):
@@ -171,13 +171,15 @@ class OneBroker(CommandTest):
     def test_acls_that_would_not_do_what_is_meant_are_refused(self):
         before = self.json("acl list")
         for words, cause in (
-                ("--topic t --producer", "say who"), ("--user u --producer", "on what"), ("--user u --topic t", "which operations"),
+                ("--topic t --producer", "a principal is required"), ("--user u --producer", "a resource is required"),
+                ("--user u --topic t", "an operation is required"),
                 ("--user u --topic 't*' --producer", "--prefix"), ("--user u --topic a,b --producer", "once for each"),
-                ("--user u --topic '' --prefix --producer", "no topic"), ("--user u --group g --operation write", "takes the operations"),
+                ("--user u --topic '' --prefix --producer", "not a valid topic name"),
+                ("--user u --group g --operation write", "takes the operations"),
                 ("--user User:u --topic t --producer", "without 'User:'"), ("--principal user:u --topic t --producer", "User:NAME"),
                 ("--user u --topic t --producer --host 127.0.0.0/8", "one IP address"),
-                ("--user u --topic t --operation any", "no operation"),
-                ("--user u --topic t --producer --deny", "--deny takes")):
+                ("--user u --topic t --operation any", "unknown operation"),
+                ("--user u --topic t --producer --deny", "--deny requires")):
             self.assertIn(cause, self.call(f"acl add {words}", code=2))
         self.assertEqual(before, self.json("acl list"))
 

@@ -1,4 +1,5 @@
-"""`kronika cert`: what its files hold, as another library reads them; and docs/secure/security.md, but for the move (test_secure_move.py)."""
+"""`kronika cert`: what its files hold, as another library reads them; and docs/secure/security.md, but for the move
+(test_secure_move.py)."""
 
 import datetime
 import json
@@ -112,17 +113,17 @@ class Files(unittest.TestCase):
                 ("create --dir certs --founding founding", 1, "kronika cert renew"),
                 ("create --dir certs --broker 3=host3 --client admin", 1, "never overwritten"),
                 ("create --dir certs --client a --client a", 1, "twice"),
-                ("create --dir certs --founding another", 1, "name another --dir"),
-                ("create --dir cetrs --client app", 1, "no authority"),
-                ("create --dir others --broker 2=host2", 1, "belongs to the key"),
+                ("create --dir certs --founding another", 1, "specify another --dir"),
+                ("create --dir cetrs --client app", 1, "cannot read a CA"),
+                ("create --dir others --broker 2=host2", 1, "matches the CA key"),
                 ("create --dir fresh --founding founding --to founding/below", 1, "Not a directory"),
                 ("create --dir certs", 2, "--founding"), ("create --dir certs --founding missing", 2, "missing"),
                 ("create --dir certs --client ../x", 2, "letters"), ("create --dir certs --client a,O=b", 2, "letters"),
                 ("create --dir certs --broker host3", 2, "ID=HOST"), ("create --dir certs --broker 0=host", 2, "ID=HOST"),
                 ("create --dir certs --broker 3=host3:9092", 2, "without a port"), ("create --dir certs --broker 3=0.0.0.0", 2, "dial"),
-                ("create --dir certs --broker 3=10.0.0.256", 2, "no host name"), ("create --dir certs --client a --days 0", 2, "--days"),
+                ("create --dir certs --broker 3=10.0.0.256", 2, "not a host name"), ("create --dir certs --client a --days 0", 2, "--days"),
                 ("renew --dir certs --to certs certs/broker-1", 1, "never overwritten"),
-                ("renew --dir certs --to new others/client-admin", 1, "another authority"),
+                ("renew --dir certs --to new others/client-admin", 1, "not signed by the CA"),
                 ("renew --dir certs --to new certs", 1, "server.pem")):
             self.assertIn(told, self.kronika(f"cert {line}", code), line)
             self.assertTrue(before == self.everything(), line)

@@ -61,11 +61,11 @@ class Visitors(VisitorTest):
         self.fill("Delete topic", "li", ENTER)
         self.expect_text("to confirm, repeat the name", REFUSAL)
         self.press("fe")
-        self.submit("It can be brought back until")
+        self.submit("It can be restored until")
         self.open("deleted", filter="life")
         self.expect_rows([("life", "3")], "Deleted topics", "Topic", "Partitions")
         self.fill("Undelete")
-        self.submit("life is back")
+        self.submit("life was restored")
         self.open("topics", filter="life")
         self.expect_rows([("life", "4", "delete")], "Topics", "Topic", "Records", "Policy")
         self.expect_readable("topics")
@@ -183,7 +183,7 @@ class Visitors(VisitorTest):
                 ("preview-reset", group | {"from": "offset"}, 400, "'from'"),
                 ("reset-offsets", group | {"value": f"{topic_id}:0.-1"}, 400, "'value'"),
                 ("reset-offsets", group | {"value": "earlier:0.1"}, 404, "was deleted"),
-                ("preview-reset", {"group": "new", "from": "oldest"}, 404, "name a topic"),
+                ("preview-reset", {"group": "new", "from": "oldest"}, 404, "specify a topic"),
                 ("reset-offsets", group | {"value": "0.1", "confirm": ""}, 400, "to confirm")):
             with self.subTest(route=route, words=words):
                 answer = self.ask(route, form, self.login)
@@ -198,9 +198,9 @@ class Visitors(VisitorTest):
             self.open("group", group=topic)
             self.expect_text("Stable")
             self.fill("Reset offsets", topic, ENTER)
-            self.expect_text("have to stop first", REFUSAL)
+            self.expect_text("must stop first", REFUSAL)
             form = {"group": topic, "confirm": topic, "name": topic, "value": self.view("configs", topic=topic)["id"] + ":0.0"}
-            self.assertIn("have to stop first", self.ask("reset-offsets", form, self.login)[1])
+            self.assertIn("must stop first", self.ask("reset-offsets", form, self.login)[1])
 
     @repeats("the route in test_catch_up.py")
     def test_moves(self):
@@ -229,7 +229,7 @@ class Visitors(VisitorTest):
         self.expect_readable("users")
         self.use(MARKUP)
         self.expect_rows([(f"User:{MARKUP}", "DENY", "READ", MARKUP)], "ACLs", "Principal", "Permission", "Operation", "Name")
-        self.expect_text("Rights are enforced")
+        self.expect_text("Authorization is enforced")
         self.expect_readable("acls")
 
     def test_what_the_charts_show(self):

@@ -97,7 +97,7 @@ class Views(VisitorTest):
         self.cluster.allow(f"User:{MARKUP}", "describe", "topic", TOPIC)
         self.open("topics")
         self.expect_rows([(TOPIC, "–", "–")], "Topics", "Topic", "Size", "Policy")
-        for view, refusal in (("records", "you lack the right READ"), ("configs", DENIED)):
+        for view, refusal in (("records", "you lack the READ permission"), ("configs", DENIED)):
             self.log_in(MARKUP)
             self.open(view, topic=TOPIC)
             self.expect_text(refusal)
@@ -168,7 +168,7 @@ class Changes(VisitorTest):
         self.set_for_all("delete.topic.grace.ms", "0")
         self.addCleanup(self.set_for_all, "delete.topic.grace.ms", "3600000")
         self.fill("Delete topic", f"{topic}-again")
-        self.submit("deleted for good")
+        self.submit("deleted permanently")
         self.assertEqual([], self.view("deleted", filter=topic)["topics"])
 
     def test_markup_in_a_config(self):
@@ -213,7 +213,7 @@ class Changes(VisitorTest):
         self.fill("Create topic", "unanswered")
         self.browser.execute_script("const real = fetch; window.fetch = (...request) => real(...request).then(() => Promise.reject())")
         self.press(ENTER)
-        self.expect_refusal("may have been made")
+        self.expect_refusal("may still have been applied")
         self.view("configs", topic="unanswered")
 
 

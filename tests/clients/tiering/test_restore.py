@@ -154,7 +154,7 @@ class FromGarage(unittest.TestCase):
         self.assertEqual(10, admin(old, "storage", "status", "--strict", check=False).returncode)
         before = self.store.list(f"{self.prefix}/")
         admin(old, "storage", "claim", "--yes", "--accept-loss")
-        self.await_plan(new, r"orders 0 0 10 \S+ 0 ", "is left out", words=("--accept-loss",))
+        self.await_plan(new, r"orders 0 0 10 \S+ 0 ", "is skipped", words=("--accept-loss",))
         self.assertEqual([(0, 2, 22), (1, 1, 10)], [(each["claim"], each["topics"], each["offsets"]) for each in self.surveys(old)[-2:]])
         self.wipe(old)
         self.assertRegex(self.restore(new, check=False).stderr, f"(?s)later with about 7 records.*{survey} .*nothing was changed")
@@ -162,8 +162,9 @@ class FromGarage(unittest.TestCase):
         for key in self.store.list(f"{self.prefix}/").keys() - before.keys():
             if "/topics/" in key:
                 self.store.delete(key)
-        self.assertRegex(self.restore(new, "--topic=orders", check=False).stderr, "(?s)15 records may be .* abandoned.*nothing was changed")
-        self.assertIn("no such survey", self.restore(new, "--survey=9999", check=False).stderr)
+        self.assertRegex(self.restore(new, "--topic=orders", check=False).stderr,
+                         "(?s)15 records may come from .* abandoned.*nothing was changed")
+        self.assertIn("no such metadata backup", self.restore(new, "--survey=9999", check=False).stderr)
         self.restore(new, survey)
         self.assertEqual((15, 7), (len(values(new, "orders")), len(values(new, "later"))))
 
@@ -174,7 +175,7 @@ class FromGarage(unittest.TestCase):
         old.command("topic", "create", "single", "-p", "3", "-r", "1", *(f"--config={each}" for each in TIERED))
         for topic in ("orders", "single"):
             fill(old, topic, 100)
-        self.assertIn("stops them: single;", self.await_uploads(old, new))
+        self.assertIn("makes them unavailable: single;", self.await_uploads(old, new))
         before = backups.records(old, "single")
         for broker in (1, 2):
             old.kill(broker)
@@ -250,7 +251,7 @@ class FromGarage(unittest.TestCase):
         self.await_plan(third, "idle 0 10 100", "payments 0 0 7", "prices 0 0 100", words=words)
         self.wipe(second)
         self.assertIn("choose one of its clusters", self.restore(third, check=False).stderr)
-        self.assertIn(f"give {words[0]}", self.restore(third, from_first, "--dry-run").stderr)
+        self.assertIn(f"specify {words[0]}", self.restore(third, from_first, "--dry-run").stderr)
         plain = self.start(bucket=False)
         self.assertIn("--copy", self.restore(plain, *words, check=False).stderr)
         self.assertNotIn("warning", self.restore(third, *words).stderr)
@@ -357,7 +358,7 @@ class FromGarage(unittest.TestCase):
             self.store.put(first.replace("-000000000001-", f"-{number:012}-"), self.store.get(first))
         wait_for(lambda: len(self.store.list(folder)) < 80, 60, "the old ones are deleted")
         self.assertIn(first, self.store.list(folder))
-        self.assertIn("name the new cluster with -b", self.restore(cluster, check=False).stderr)
+        self.assertIn("specify the new cluster with -b", self.restore(cluster, check=False).stderr)
 
     @long_form
     def test_surveys_need_no_password_and_a_restore_locks_nobody_out(self):
@@ -367,7 +368,8 @@ class FromGarage(unittest.TestCase):
         create(old, "orders", partitions=3)
         old.command("topic", "produce", "orders", stdin="one\n")
         old.command("group", "reset-offsets", "billing", "--topic=orders", "--to-latest")
-        self.await_plan(new, "adopted", "offsets of that survey", "user create`: .*alice", words=("-r", "1"))
+        self.await_plan(new, "adopted", "offsets are restored from that metadata backup", "user create` .*lacks: .*alice",
+                        words=("-r", "1"))
         self.assertIn("kronika rights enforce", self.restore(new, "-r", "1").stderr)
         self.assertEqual(values(new, "orders"), ["one"])
 
@@ -382,7 +384,7 @@ class FromGarage(unittest.TestCase):
         self.await_uploads(old, new, one)
         controller = max(range(3), key=lambda broker: old.metric(broker, SURVEY_AGE))
         old.kill(controller)
-        self.await_plan(new, "single: 1 partitions had no leader", "single 3 0 .*1 dry", words=one)
+        self.await_plan(new, "single: 1 partition had no leader", "single 3 0 .*1 dry", words=one)
         wait_for(lambda: "no leader told the offsets of single-" in "".join(map(old.log, range(3))), 60, "the log tells of it")
         self.store.pause()
         self.addCleanup(self.store.resume)
@@ -407,9 +409,9 @@ class FromGarage(unittest.TestCase):
             self.assertEqual(copying.wait(30), 1)
         self.assertIn("neither a finished backup", plain.command("restore", *bucket, check=False).stderr)
         second.command("backup", *bucket)
-        self.assertIn("overwrites nothing", second.command("backup", *bucket, check=False).stderr)
+        self.assertIn("never overwrites", second.command("backup", *bucket, check=False).stderr)
         told = plain.command("restore", bucket[0], "--node-file", first.config(0))
-        self.assertIn("remote.storage.enable=true is left out", told.stderr)
+        self.assertIn("remote.storage.enable=true is skipped", told.stderr)
         self.assertEqual(offset_of(plain, "orders", 0, EARLIEST), 0)
         self.assertEqual(backups.digest(plain, "orders", 0, 5000), backups.digest(first, "orders", 0, 5000))
         survey = max(self.store.list(f"{self.prefix}/{first.status(0)['broker']['cluster']}/surveys/"))

@@ -227,7 +227,7 @@ TEST_F(BackupBucket, MissingAndDamagedObjectsAreNamed) {
   const UploadedLog found = Find().value();
   EXPECT_EQ(std::pair(found.log.start, found.log.end), std::pair(2L, 39L));
   EXPECT_TRUE(found.lacks_objects);
-  for (const char* text : {"0 to 1 are deleted", "16 to 31, 2 to 15", "earlier, at offset 39"})
+  for (const char* text : {"0 to 1 were deleted", "16 to 31, 2 to 15", "early, at offset 39"})
     EXPECT_TRUE(warnings_.contains(text)) << warnings_;
 }
 
@@ -240,8 +240,8 @@ TEST_F(BackupBucket, ACopyFindsARepairBehindAnUploadThatLeadsToTheLostObject) {
   Upload({Plain(1, "a"), Plain(2, "a")});
   EXPECT_EQ(Describe(Find({.copies = true}).value().log), "a@0 a@1 a@2");
   EXPECT_LT(requests_, 130) << "each trailer behind the loss is read once";
-  EXPECT_TRUE(warnings_.contains("earlier, at offset 3")) << warnings_;
-  EXPECT_FALSE(warnings_.contains("Consumers will wait"));
+  EXPECT_TRUE(warnings_.contains("early, at offset 3")) << warnings_;
+  EXPECT_FALSE(warnings_.contains("Consumers will stall"));
 }
 
 TEST_F(BackupBucket, ACopyCountsWhatItLeavesOutBehindALostObject) {

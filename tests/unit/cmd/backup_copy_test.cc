@@ -115,7 +115,7 @@ TEST_F(BackupCopy, RetentionThatOvertakesItLeavesNoHole) {
 TEST_F(BackupCopy, ANewTopicOfTheSameNameIsNotMixedIn) {
   log_ = {Plain(0, "a"), Plain(1, "b")};
   after_first_fetch_ = [this] { id_ = {{2}}; };
-  EXPECT_EQ(Copy(2), "it was deleted meanwhile");
+  EXPECT_EQ(Copy(2), "the topic was deleted during the operation");
 }
 
 TEST_F(BackupCopy, ADamagedBatchIsNotCopied) {

@@ -58,7 +58,7 @@ TEST_F(KafkaFiles, TheReplicaOfTheLastLeaderWinsOverALongerOne) {
   EXPECT_EQ(Import(), "[a@0]");
   Put("one/t-0/partition.metadata", "version: 0\ntopic_id: " + Uuid{{1}}.ToString());
   Put("two/t-0/partition.metadata", "version: 0\ntopic_id: " + Uuid{{2}}.ToString());
-  EXPECT_TRUE(Import().contains("another topic with this name"));
+  EXPECT_TRUE(Import().contains("a different topic with this name"));
 }
 
 TEST_F(KafkaFiles, TheCheckpointsTellTheStartAndWhatIsInDoubt) {
@@ -68,7 +68,7 @@ TEST_F(KafkaFiles, TheCheckpointsTellTheStartAndWhatIsInDoubt) {
   EXPECT_EQ(Import(), "[b@1 c@2]");
   EXPECT_TRUE(warnings_.contains("from offset 2 on"));
   Put("one/log-start-offset-checkpoint", "0\n2\nt 0 1\n");
-  EXPECT_TRUE(Import().contains("damaged"));
+  EXPECT_TRUE(Import().contains("corrupt"));
 }
 
 TEST_F(KafkaFiles, OnlyACrashExplainsATornTail) {
@@ -77,10 +77,10 @@ TEST_F(KafkaFiles, OnlyACrashExplainsATornTail) {
   EXPECT_EQ(Import(), "[a@0]");
   EXPECT_TRUE(warnings_.contains("last 65 bytes"));
   Put("one/recovery-point-offset-checkpoint", "0\n1\nt 0 2\n");
-  EXPECT_TRUE(Import().contains("cut off"));
+  EXPECT_TRUE(Import().contains("truncated"));
   Put("one/recovery-point-offset-checkpoint", "");
   Put("one/.kafka_cleanshutdown", "");
-  EXPECT_TRUE(Import().contains("cut off"));
+  EXPECT_TRUE(Import().contains("truncated"));
 }
 
 TEST_F(KafkaFiles, OldFormatsAndHalfReplacedSegmentsAreRefused) {

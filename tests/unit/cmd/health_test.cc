@@ -63,9 +63,10 @@ TEST(Health, TooFewReplicasAreWarnedOfUnlessSomebodyChoseThem) {
   First(view).replicas = {3, 1};
   EXPECT_EQ(TopicsWithFewReplicas(view.info), Reasons{"t"});
   EXPECT_TRUE(Warnings({.info = view.info}).empty());
-  EXPECT_EQ(Warnings({.info = view.info, .default_replicas = {"t"}}),
-            Reasons{"topic t has 2 replicas by default, so the loss of one broker stops it; "
-                    "`kronika partition move t --to 3,1,2` gives it three"});
+  EXPECT_EQ(
+      Warnings({.info = view.info, .default_replicas = {"t"}}),
+      Reasons{"topic t has 2 replicas by default, so the loss of one broker makes it unavailable; "
+              "`kronika partition move t --to 3,1,2` gives it three replicas"});
   view.info.topics[0].internal = true;
   EXPECT_EQ(Warnings({.info = view.info}).size(), 1U);
   view.info.brokers.pop_back();
@@ -76,8 +77,8 @@ TEST(Health, AMinimumThatCanNeverBeMetIsWarnedOf) {
   const HealthView view = Well();
   EXPECT_TRUE(Warnings({.info = view.info, .min_in_sync = {{"t", 3}}}).empty());
   EXPECT_EQ(Warnings({.info = view.info, .min_in_sync = {{"t", 4}}}),
-            Reasons{"topic t has 3 replicas and min.insync.replicas=4, so it takes no record with "
-                    "acks=all; give it more replicas, or `kronika topic alter t -c "
+            Reasons{"topic t has 3 replicas and min.insync.replicas=4, so it rejects writes with "
+                    "acks=all; give it more replicas, or run `kronika topic alter t -c "
                     "min.insync.replicas=3`"});
 }
 
@@ -86,11 +87,12 @@ TEST(Health, AKilledLeaderIsNamedAtOnce) {
   HealthView view = Well();
   view.silent = {1};
   const Health health = Judge(view);
-  EXPECT_EQ(health.reasons, (Reasons{"broker 1 does not answer", "1 partition cannot be written"}));
+  EXPECT_EQ(health.reasons,
+            (Reasons{"broker 1 does not respond", "1 partition cannot be written"}));
   EXPECT_EQ(health.missing, (std::vector<std::int32_t>{1}));
   ASSERT_EQ(health.partitions.size(), 1U);
   EXPECT_EQ(health.partitions[0].text,
-            "cannot be written: its leader, broker 1, does not answer; in sync 2,3 of 1,2,3; "
+            "cannot be written: its leader, broker 1, does not respond; in sync 2,3 of 1,2,3; "
             "offline 1");
 }
 
@@ -137,12 +139,12 @@ TEST(Health, WithoutAMajorityNothingCanBeWritten) {
   ASSERT_EQ(health.partitions.size(), 1U);
   EXPECT_FALSE(health.partitions[0].writable);
   EXPECT_EQ(health.partitions[0].text,
-            "cannot be written: no majority of its replicas is there; in sync 1 of 1,2,3; offline "
+            "cannot be written: no quorum of its replicas is online; in sync 1 of 1,2,3; offline "
             "2,3");
   First(view).leader = -1;
   health = Judge(view);
   EXPECT_EQ(health.partitions[0].text,
-            "cannot be written: no leader; no majority of its replicas is there; in sync 1 of "
+            "cannot be written: no leader; no quorum of its replicas is online; in sync 1 of "
             "1,2,3; offline 2,3");
   First(view).replicas = {1, 2};  // half is no majority
   view.silent = {2};
@@ -154,7 +156,7 @@ TEST(Health, ABrokerThatIsShortOfDiskIsNamedWithTheWayOut) {
   view.short_of_disk = {3};
   Health health = Judge(view);
   const std::string advice =
-      " is short of disk and refuses records: free some room there, or lower its "
+      " is low on disk space and rejects writes: free disk space on it, or lower its "
       "disk_reserve_bytes";
   EXPECT_EQ(health.reasons, (Reasons{"broker 3" + advice}));
   ASSERT_EQ(health.partitions.size(), 1U);
@@ -165,7 +167,7 @@ TEST(Health, ABrokerThatIsShortOfDiskIsNamedWithTheWayOut) {
   EXPECT_EQ(health.reasons,
             (Reasons{"broker 1" + advice, "broker 3" + advice, "1 partition cannot be written"}));
   EXPECT_EQ(health.partitions[0].text,
-            "cannot be written: its leader, broker 1, is short of disk; short of disk 1,3");
+            "cannot be written: its leader, broker 1, is low on disk space; short of disk 1,3");
 }
 
 // Those that still follow count for a majority; those that take nothing more have left the others.
@@ -179,8 +181,8 @@ TEST(Health, TwoOfThreeWithFullDisksCommitNothing) {
   const Health health = Judge(view);
   EXPECT_FALSE(health.partitions[0].writable);
   EXPECT_EQ(health.partitions[0].text,
-            "cannot be written: 2 of 3 replicas are short of disk: nothing commits; in sync 1 of "
-            "1,2,3; short of disk 2,3");
+            "cannot be written: 2 of 3 replicas are low on disk space, so no write can commit; in "
+            "sync 1 of 1,2,3; short of disk 2,3");
 }
 
 TEST(Health, WithoutLeaderOrController) {
@@ -189,11 +191,11 @@ TEST(Health, WithoutLeaderOrController) {
   First(view).leader = -1;
   view.brokers_expected = 4;
   const Health health = Judge(view);
-  EXPECT_EQ(health.reasons, (Reasons{"no controller", "3 of 4 brokers are there",
+  EXPECT_EQ(health.reasons, (Reasons{"no controller", "3 of 4 brokers are online",
                                      "1 partition cannot be written"}));
   EXPECT_EQ(health.partitions[0].text,
-            "cannot be written: no leader, though its brokers answer; if that lasts, most of its "
-            "replicas are damaged, as their logs say, or were given up with a lost disk");
+            "cannot be written: no leader, although its brokers respond; if this persists, a "
+            "majority of its replicas are corrupt (see the broker logs) or were lost with a disk");
 }
 
 TEST(HealthWarnings, TheFirstLineCountsThemAndTheVerdictStays) {
@@ -211,7 +213,7 @@ TEST(MissingAdviceTest, ABrokerWhoseDiskHangsIsNotToBeStarted) {
   const Reasons advice = MissingAdvice(Judge(view));
   ASSERT_EQ(advice.size(), 2U);
   EXPECT_EQ(advice[0], view.warnings[0]);
-  EXPECT_TRUE(advice[1].starts_with("broker 2 does not answer: start it again"));
+  EXPECT_TRUE(advice[1].starts_with("broker 2 does not respond: start it again"));
 }
 
 }  // namespace

@@ -56,7 +56,7 @@ TEST(InputLines, Utf32IsRefused) {
 TEST(InputLines, CarriageReturnsAloneAreWarnedOf) {
   const Read read = ReadAll("a\rb\r");
   EXPECT_EQ(read.lines, std::vector<std::string>{"a\rb"});
-  EXPECT_TRUE(read.notices.starts_with("line 1 has a carriage return in it")) << read.notices;
+  EXPECT_TRUE(read.notices.starts_with("line 1 contains a carriage return")) << read.notices;
 }
 
 TEST(InputLines, LinesAroundTheSizeOfOneReadStayWhole) {

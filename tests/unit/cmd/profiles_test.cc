@@ -54,7 +54,7 @@ TEST_F(Profiles, TheSourceNearestToTheCommandCounts) {
 TEST_F(Profiles, AWrongSourceIsNamedAndNeverPassedOver) {
   EXPECT_TRUE(Find("--admin", {{"--profile", "two"}}).contains("profile set two --admin"));
   EXPECT_TRUE(Find("--brokers", {{"--profile", "three"}}).contains("no such profile"));
-  EXPECT_TRUE(Find("--brokers", {{"--profile", ""}}).contains("no name for a profile"));
+  EXPECT_TRUE(Find("--brokers", {{"--profile", ""}}).contains("not a valid profile name"));
   ASSERT_TRUE(WriteSmallFile(folder_ + "/kronika/profiles/two.yaml", "broker: two:1\n"));
   EXPECT_TRUE(Find("--brokers", {{"--profile", "two"}}).contains("two.yaml): 'broker'"));
   setenv("KRONIKA_BROKERS", "no-port", 1);

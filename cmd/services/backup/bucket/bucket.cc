@@ -20,7 +20,7 @@ Status Bucket::ForEach(const std::string& prefix,
 
 Result<Slice> Bucket::GetWhole(const ListedObject& object, std::uint64_t bytes_max) const {
   if (object.bytes == 0 || object.bytes > bytes_max)
-    return Fail(ErrorCode::kCorruption, "it has an impossible size", UrlOf(object.key));
+    return Fail(ErrorCode::kCorruption, "the object has an invalid size", UrlOf(object.key));
   return Get(object.key, {.bytes = object.bytes});
 }
 

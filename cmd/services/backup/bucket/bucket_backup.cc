@@ -88,9 +88,10 @@ Result<Outcomes> TakeBackup(client::Cluster& cluster, Bucket& bucket, const Back
                             Watcher& watcher) {
   KRONIKA_ASSIGN(const bool used, bucket.HasAny(""));
   if (used) {
-    return Fail(ErrorCode::kAlreadyExists,
-                "it is not empty, and a backup overwrites nothing: name a new prefix",
-                bucket.location());
+    return Fail(
+        ErrorCode::kAlreadyExists,
+        "the prefix is not empty, and a backup never overwrites objects: specify a new prefix",
+        bucket.location());
   }
   KRONIKA_ASSIGN(auto survey, SurveyCluster(cluster, task.scope, watcher));
   if (task.dry_run) return OutcomesOf(survey.contents);

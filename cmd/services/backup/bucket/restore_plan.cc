@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "base/plural.h"
 #include "base/text/name_list.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/services/backup/bucket/group_offsets.h"
@@ -44,11 +45,12 @@ class Planner {
     if (uploads_.survey) KRONIKA_TRY(ChooseSurvey(*uploads_.survey));
     listed_ = surveys_;
     KRONIKA_ASSIGN(auto newest, TakeSurvey());
-    if (!newest) return Fail(ErrorCode::kCorruption, "no survey can be read", bucket_.location());
+    if (!newest)
+      return Fail(ErrorCode::kCorruption, "no metadata backup can be read", bucket_.location());
     newest_ = std::move(*newest);
     if (newest_.contents.topics.empty())
       watcher_.Warn("cluster " + source_.ToString() +
-                    " had no topics at that survey; --list-surveys shows the others");
+                    " had no topics in that metadata backup; --list-surveys shows the others");
     if (!uploads_.survey) KRONIKA_TRY(WarnOfOrphans());
     plan_.contents = {newest_.contents.cluster_id, newest_.contents.taken_ms,
                       newest_.contents.settings};
@@ -69,8 +71,8 @@ class Planner {
     KRONIKA_ASSIGN(auto all, ListAllSurveys(bucket_));
     if (all.empty()) {
       return Fail(ErrorCode::kNotFound,
-                  "it has neither a finished backup nor a cluster's surveys: name the prefix of "
-                  "`kronika backup`, or the brokers' storage_url",
+                  "the location has neither a finished backup nor a cluster's metadata backups: "
+                  "specify the prefix of `kronika backup`, or the brokers' storage_url",
                   bucket_.location());
     }
     const auto others = all;
@@ -80,9 +82,9 @@ class Planner {
     });
     if (all.empty() && !uploads_.cluster) {
       return Fail(ErrorCode::kInvalidArgument,
-                  "its only cluster is the one to restore into: name the new cluster with -b, or "
-                  "give --from-cluster=" +
-                      target_.cluster_id + " to get this one's own uploads back",
+                  "the only cluster at this location is the restore target itself: specify the new "
+                  "cluster with -b, or use --from-cluster=" +
+                      target_.cluster_id + " to restore this cluster's own uploads",
                   bucket_.location());
     }
     if (all.size() != 1)
@@ -95,14 +97,15 @@ class Planner {
       return each.name.history.generation > uploads_.generation_max;
     });
     if (!surveys_.empty()) return {};
-    return Fail(ErrorCode::kNotFound, "the cluster has no survey that is so old", "--generation");
+    return Fail(ErrorCode::kNotFound, "the cluster has no metadata backup that old",
+                "--generation");
   }
 
   Status ChooseSurvey(std::uint64_t number) {
     while (!surveys_.empty() && surveys_.back().name.number != number) surveys_.pop_back();
     if (surveys_.empty()) {
       return Fail(ErrorCode::kNotFound,
-                  "the cluster has no such survey; --list-surveys shows those that it has",
+                  "the cluster has no such metadata backup; --list-surveys shows those that it has",
                   "--survey");
     }
     history_max_ = surveys_.back().name.history;
@@ -114,45 +117,45 @@ class Planner {
     for (const OrphanedTopic& topic : orphans) {
       if (!choices_.topics.empty() && !choices_.topics.contains(topic.name)) continue;
       plan_.has_unrequested_loss = true;
-      watcher_.Warn(
-          fmt::format("topic {} with about {} records is left out: the bucket has it, but the "
-                      "cluster forgot it in a claim or a recovery; --survey={} restores it",
-                      topic.name, topic.offsets, topic.survey));
+      watcher_.Warn(fmt::format(
+          "topic {} with about {} is skipped: the bucket has it, but it was dropped from the "
+          "cluster's metadata by a storage claim or a recovery; --survey={} restores it",
+          topic.name, Plural(topic.offsets, "record"), topic.survey));
     }
     return {};
   }
 
   void WarnOfLeftOut(const UploadQuery& query, const UploadedLog& found) {
     plan_.has_unrequested_loss = true;
-    watcher_.Warn(
-        fmt::format("{}: {} later offsets are left out, although the bucket has some of them; {}",
-                    query.name, found.offsets_left_out,
-                    query.copies ? "without --copy, a topic that is not compacted keeps them"
-                                 : "put the lost object back first"));
+    watcher_.Warn(fmt::format("{}: skipping {}, although the bucket has some of them; {}",
+                              query.name, Plural(found.offsets_left_out, "later offset"),
+                              query.copies
+                                  ? "without --copy, a topic that is not compacted keeps them"
+                                  : "put the lost object back first"));
   }
 
   void WarnOfAbandoned(const std::string& partition, const UploadedLog& found) {
     plan_.has_unrequested_loss = true;
-    std::string advice = "--topic restores other topics alone";
+    std::string advice = "use --topic to restore only other topics";
     for (const ListedSurvey& each : listed_) {
       if (each.name.history == found.history)
         advice = fmt::format("--survey={} restores that earlier state", each.name.number);
     }
     watcher_.Warn(
-        fmt::format("{}: no upload since the last claim or recovery can be used, so up to {} "
-                    "records may be of a history that the cluster abandoned; {}",
-                    partition, found.log.end - found.log.start, advice));
+        fmt::format("{}: no upload since the last claim or recovery can be used, so up to {} may "
+                    "come from a log history that the cluster abandoned; {}",
+                    partition, Plural(found.log.end - found.log.start, "record"), advice));
   }
 
   std::string DescribeClusters(const std::map<Uuid, ListedSurveys>& clusters) const {
     std::vector<std::string> out;
     for (const auto& [id, surveys] : clusters) {
       const auto survey = ReadSurvey(bucket_, surveys.back());
-      out.push_back(
-          fmt::format("{} ({}{}last surveyed {} ago)", id.ToString(),
-                      id.ToString() == target_.cluster_id ? "the one to restore into, " : "",
-                      survey ? fmt::format("{} topics, ", survey->contents.topics.size()) : "",
-                      AgeOf(surveys.back().name.taken_ms)));
+      out.push_back(fmt::format(
+          "{} ({}{}last metadata backup {} ago)", id.ToString(),
+          id.ToString() == target_.cluster_id ? "the restore target, " : "",
+          survey ? fmt::format("{}, ", Plural(survey->contents.topics.size(), "topic")) : "",
+          AgeOf(surveys.back().name.taken_ms)));
     }
     return fmt::to_string(fmt::join(out, ", "));
   }
@@ -167,11 +170,11 @@ class Planner {
       return origins != topic.configs.end() && origins->second.contains(source_.ToString());
     };
     if (std::ranges::none_of(survey.contents.topics, has_adopted)) return {};
-    watcher_.Warn(
-        fmt::format("cluster {0}, last surveyed {1} ago, was restored from the same objects. "
-                    "Unless that was a rehearsal, give --from-cluster={0}: this restore lacks its "
-                    "newer records, and after a claim deletes objects that it needs",
-                    other.ToString(), AgeOf(newest.name.taken_ms)));
+    watcher_.Warn(fmt::format(
+        "cluster {0} (last metadata backup {1} ago) was restored from the same objects. Unless "
+        "that was a rehearsal, specify --from-cluster={0}: this restore lacks its newer records, "
+        "and after a claim deletes objects that it needs",
+        other.ToString(), AgeOf(newest.name.taken_ms)));
     return {};
   }
 
@@ -187,7 +190,7 @@ class Planner {
         return std::move(*survey);
       }
       if (!IsOfOneObject(survey.error())) return std::unexpected(survey.error());
-      watcher_.Warn("a survey is passed over: " + survey.error().Describe());
+      watcher_.Warn("skipping a metadata backup: " + survey.error().Describe());
     }
     return std::nullopt;
   }
@@ -304,10 +307,10 @@ class Planner {
       if (abandoned) {
         WarnOfAbandoned(search.queries[at].name, found);
       } else if (forked) {
-        watcher_.Warn(
-            fmt::format("{}: a claim or a recovery lies between its last upload and the newest "
-                        "survey, so it may have other records than the groups had read",
-                        search.queries[at].name));
+        watcher_.Warn(fmt::format(
+            "{}: a storage claim or a recovery happened between its last upload and the newest "
+            "metadata backup, so its records may differ from those that the groups had read",
+            search.queries[at].name));
       }
       ranges_[topic.name].push_back(
           {log.start, log.end,
@@ -318,23 +321,23 @@ class Planner {
       if (earlier.empty() || found.last != kNoExtent || surveyed.end == surveyed.start) continue;
       watcher_.Warn(
           fmt::format("topic {} was restored from {}, and some partitions have uploaded nothing "
-                      "since; --from-cluster with that cluster may bring more",
+                      "since; --from-cluster with that cluster may restore more records",
                       topic.name, earlier.mapped()));
     }
     topic.mark = search.mark.ToString();
     topic.origins = fmt::format("{}", fmt::join(origins, ","));
     if (search.surveyed.stale.empty()) return;
     watcher_.Warn(
-        fmt::format("topic {}: {} partitions had no leader at the newest survey, and may have lost "
+        fmt::format("topic {}: {} had no leader at the newest metadata backup, and may have lost "
                     "more than is shown",
-                    topic.name, search.surveyed.stale.size()));
+                    topic.name, Plural(search.surveyed.stale.size(), "partition")));
   }
 
   Status AddGroups() {
     if (newest_.has_stale_groups)
       watcher_.Warn(
-          "a coordinator was away at the newest survey: its groups have older offsets, and new "
-          "ones none");
+          "a group coordinator was offline during the newest metadata backup: its groups get older "
+          "offsets, and new groups get none");
     if (newest_.contents.groups.empty() && newest_.contents.share_groups.empty()) return {};
     std::optional<StoredSurvey> reached = newest_;
     while (reached && !uploads_.newest_offsets) {

@@ -74,25 +74,28 @@ Result<StoredSurvey> DecodeSurvey(Bytes object) {
   KRONIKA_ASSIGN(const auto text, Unpack(object));
   Words lines(text, '\n');
   Words first(lines.Word());
-  if (first.Word() != kSurveyMagic) return Fail(ErrorCode::kCorruption, "it is no survey");
+  if (first.Word() != kSurveyMagic)
+    return Fail(ErrorCode::kCorruption, "the object is not a metadata backup");
   const int format = first.Number<int>();
   if (first.Number<std::uint32_t>(16) != crc32c::Value(AsBytes(lines.left())) || !first.ok())
     return Fail(ErrorCode::kCorruption, "its checksum does not match");
   if (format != kSurveyFormat) {
-    return Fail(ErrorCode::kUnsupported,
-                fmt::format("the survey has format {}, and this program reads {}: use a newer one",
-                            format, kSurveyFormat));
+    return Fail(
+        ErrorCode::kUnsupported,
+        fmt::format("the metadata backup has format {}, but this release reads {}: use a newer one",
+                    format, kSurveyFormat));
   }
   StoredSurvey out;
   for (std::string_view line = lines.Word(); !line.empty(); line = lines.Word()) {
     Words words(line);
     TakeSurveyLine(words, out);
-    if (!words.ok() || !words.at_end()) return Fail(ErrorCode::kCorruption, "a line is wrong");
+    if (!words.ok() || !words.at_end())
+      return Fail(ErrorCode::kCorruption, "the metadata backup contains an invalid line");
   }
   KRONIKA_ASSIGN(out.contents, DecodeManifest(lines.left(), ""));
   const auto same = [](const auto& each, const auto& topic) { return each.first == topic.name; };
   if (!std::ranges::equal(out.topics, out.contents.topics, same))
-    return Fail(ErrorCode::kCorruption, "its two lists of topics differ");
+    return Fail(ErrorCode::kCorruption, "the metadata backup's two topic lists differ");
   return out;
 }
 

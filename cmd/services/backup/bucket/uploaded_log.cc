@@ -103,7 +103,7 @@ class LogSearch final : private Watcher {
       if (!found || !*found) continue;
       for (const std::string& text : warnings_) Warn(text);
       if (damage)
-        Warn(fmt::format("it ends earlier, at offset {}, because of {}", last.end(),
+        Warn(fmt::format("the restored log ends early, at offset {}, because of {}", last.end(),
                          damage->Describe()));
       const auto later = std::ranges::count_if(listed_, [&](const ListedExtent& each) {
         return IsChosen(each) && each.end() > last.end();
@@ -117,7 +117,7 @@ class LogSearch final : private Watcher {
       return std::move(**found);
     }
     if (damage)
-      return Fail(damage->code, damage->Describe() + "; --topic restores other topics alone",
+      return Fail(damage->code, damage->Describe() + "; use --topic to restore only other topics",
                   query_.name);
     if (query_.last) {
       return Fail(ErrorCode::kNotFound,
@@ -126,8 +126,8 @@ class LogSearch final : private Watcher {
     }
     if (!listed_.empty()) {
       Warn(newest == listed_.end()
-               ? "all its objects are newer than --generation or --survey, so it comes back empty"
-               : "its first upload was not finished, so it comes back empty");
+               ? "all its objects are newer than --generation or --survey, so it is restored empty"
+               : "its first upload was not finished, so it is restored empty");
     }
     return UploadedLog::EmptyAt(query_.start);
   }
@@ -163,7 +163,8 @@ class LogSearch final : private Watcher {
     KRONIKA_ASSIGN(const auto bytes,
                    bucket_.Get(key, {object.trailer_position, object.trailer_bytes}));
     auto out = wal::DecodeTrailer(bytes.bytes(), object);
-    if (out && out->extent.Key() != key) out = Fail(ErrorCode::kCorruption, "it is another object");
+    if (out && out->extent.Key() != key)
+      out = Fail(ErrorCode::kCorruption, "the object is not the expected one");
     if (!out) out.error().where = bucket_.UrlOf(key);
     return out;
   }
@@ -171,7 +172,7 @@ class LogSearch final : private Watcher {
   Result<Trailer> ReadTrailer(const ListedExtent& extent) {
     const std::string key = extent.Key();
     if (extent.bytes < wal::kFooterBytes)
-      return Fail(ErrorCode::kCorruption, "it is cut off", bucket_.UrlOf(key));
+      return Fail(ErrorCode::kCorruption, "the object is truncated", bucket_.UrlOf(key));
     KRONIKA_ASSIGN(const auto footer,
                    bucket_.Get(key, {extent.bytes - wal::kFooterBytes, wal::kFooterBytes}));
     const auto object = wal::DecodeFooter(footer.bytes(), extent.name, extent.bytes);
@@ -184,7 +185,8 @@ class LogSearch final : private Watcher {
     KRONIKA_ASSIGN(const auto trailer, ReadTrailer(last));
     Catalog catalog = trailer.before;
     if (!catalog.Add(trailer.extent, catalog.committed_ms))
-      return Fail(ErrorCode::kCorruption, "it does not fit its catalog", bucket_.UrlOf(last.Key()));
+      return Fail(ErrorCode::kCorruption, "the object does not match its catalog",
+                  bucket_.UrlOf(last.Key()));
     if (!catalog.is_whole()) return std::nullopt;
     catalog.Trim(query_.start);
     KRONIKA_ASSIGN(const auto oldest_ms,
@@ -269,7 +271,8 @@ class LogSearch final : private Watcher {
       warnings_.push_back("its oldest records cannot be read: " + first.error().Describe());
     } else if (const auto base = first->extent.span.base_offset; base > catalog.start_offset) {
       warnings_.push_back(
-          fmt::format("the objects with the offsets {} to {} are deleted, so it starts behind them",
+          fmt::format("the objects with the offsets {} to {} were deleted, so the restored log "
+                      "starts after them",
                       catalog.start_offset, base - 1));
       catalog.Trim(base);
     }
@@ -290,10 +293,10 @@ class LogSearch final : private Watcher {
     }
     lacks_objects_ = !holes.empty();
     if (lacks_objects_) {
-      warnings_.push_back(
-          fmt::format("objects are missing or cut off among the offsets {}. Consumers will wait "
-                      "there, until the objects are back or `kronika topic trim` has passed them",
-                      FirstNames(holes)));
+      warnings_.push_back(fmt::format(
+          "objects are missing or truncated among the offsets {}. Consumers will stall there until "
+          "the objects are restored or `kronika topic trim` removes those offsets",
+          FirstNames(holes)));
     }
     return first ? first->extent.span.youngest_ms : INT64_MAX;
   }
@@ -330,7 +333,7 @@ class LogSearch final : private Watcher {
       const wal::Span span = catalog.spans.back();
       const std::string key = catalog.KeyOf(span);
       if (broken_.contains(key))
-        return Fail(ErrorCode::kCorruption, "it leads to a damaged object", bucket_.UrlOf(key));
+        return Fail(ErrorCode::kCorruption, "it refers to a corrupt object", bucket_.UrlOf(key));
       visited_.emplace_back(end, key);
       KRONIKA_ASSIGN(auto read, ReadTrailer(key, span.last));
       catalog = std::exchange(read.before, {});

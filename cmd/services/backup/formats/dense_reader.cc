@@ -47,12 +47,13 @@ Status DenseReader::ReadAhead() {
 
 Result<std::optional<Batch>> DenseReader::Next() {
   if (log_.end > INT64_MAX / 2)
-    return Fail(ErrorCode::kCorruption, "the log ends at an impossible offset", log_.folder);
+    return Fail(ErrorCode::kCorruption, "the log ends at an invalid offset", log_.folder);
   KRONIKA_TRY(ReadAhead());
   const std::int64_t gap =
       (ahead_.empty() ? log_.end : ahead_.front().header.base_offset) - next_offset_;
   if (gap > kGapMax)
-    return Fail(ErrorCode::kCorruption, "an impossible number of offsets is missing", log_.folder);
+    return Fail(ErrorCode::kCorruption, "the gap between offsets is too large to be valid",
+                log_.folder);
   if (gap > 0) {
     const auto size = static_cast<std::int32_t>(std::min<std::int64_t>(gap, INT32_MAX));
     ahead_.push_front(BatchOf({.base_offset = next_offset_, .last_offset_delta = size - 1}, {}));

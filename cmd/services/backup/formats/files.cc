@@ -29,7 +29,7 @@ Result<OpenFile> OpenToRead(const std::string& path) {
   Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   struct stat facts{};
   if (!file.valid() || ::fstat(file.get(), &facts) != 0) return SystemFailure(path);
-  if (!S_ISREG(facts.st_mode)) return Fail(ErrorCode::kIo, "it is no regular file", path);
+  if (!S_ISREG(facts.st_mode)) return Fail(ErrorCode::kIo, "not a regular file", path);
   return OpenFile{std::move(file), static_cast<std::uint64_t>(facts.st_size)};
 }
 

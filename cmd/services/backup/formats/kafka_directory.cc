@@ -32,7 +32,7 @@ Result<Descriptor> Lock(const std::string& directory) {
   whole.l_type = F_RDLCK;
   if (::fcntl(file->descriptor.get(), F_OFD_SETLK, &whole) == 0) return std::move(file->descriptor);
   if (errno != EAGAIN && errno != EACCES) return SystemFailure(path);
-  return Fail(ErrorCode::kBusy, "Kafka runs on this directory: stop it first", directory);
+  return Fail(ErrorCode::kBusy, "Kafka is running on this directory: stop it first", directory);
 }
 
 // "0", the number of lines, then "topic partition offset" each.
@@ -49,7 +49,7 @@ Status ReadCheckpoint(const std::string& path, std::map<TopicPartition, std::int
     if (!words.ok()) lines.Refuse();
   }
   if (lines.ok()) return {};
-  return Fail(ErrorCode::kCorruption, "it is damaged, or no checkpoint of Kafka's", path);
+  return Fail(ErrorCode::kCorruption, "the file is corrupt, or is not a Kafka checkpoint", path);
 }
 
 std::optional<TopicPartition> ParseFolderName(std::string_view name) {
@@ -72,7 +72,7 @@ Result<std::vector<StoredSegment>> ListSegments(const std::string& folder) {
   for (const std::string& name : names) {
     if (name.ends_with(".swap")) {
       return Fail(ErrorCode::kCorruption,
-                  "Kafka ended while it replaced segments: start it, and stop it cleanly", folder);
+                  "Kafka stopped while replacing segments: start it, and stop it cleanly", folder);
     }
     const auto base = wal::ParseSegmentFileName(name);
     if (!base || name != wal::SegmentFileName(*base, wal::SegmentFile::kLog)) continue;
@@ -96,7 +96,7 @@ Result<KafkaDirectory> KafkaDirectory::Open(const std::string& path) {
   }
   if (std::ranges::count(names, "meta.properties") == 0) {
     return Fail(ErrorCode::kInvalidArgument,
-                "it has no meta.properties: name an entry of Kafka's log.dirs", path);
+                "the directory has no meta.properties: specify an entry of Kafka's log.dirs", path);
   }
   KRONIKA_TRY(ReadCheckpoint(path + "/log-start-offset-checkpoint", out.log_starts_));
   KRONIKA_TRY(ReadCheckpoint(path + "/replication-offset-checkpoint", out.high_watermarks_));
@@ -119,7 +119,7 @@ Result<Uuid> KafkaDirectory::ReadTopicId(const TopicPartition& partition) const 
     if (!line.starts_with(kKey)) continue;
     if (const auto id = Uuid::Parse(line.substr(kKey.size()))) return id;
   }
-  return Fail(ErrorCode::kCorruption, "it names no topic id", path);
+  return Fail(ErrorCode::kCorruption, "the file contains no topic id", path);
 }
 
 Result<KafkaReplica> KafkaDirectory::ReadReplica(const TopicPartition& partition) const {

@@ -103,7 +103,7 @@ Status ReadKafkaOffsets(const StoredLog& log, KafkaGroups& groups, Watcher& watc
     if (!batch) break;
     KRONIKA_TRY(watcher.Passed(batch->bytes.size(), 0));
     if (const Status taken = replay.Take(*batch); !taken) {
-      return Fail(taken.error().code, taken.error().text + "; --no-groups leaves the groups out",
+      return Fail(taken.error().code, taken.error().text + "; use --no-groups to skip the groups",
                   log.folder);
     }
   }

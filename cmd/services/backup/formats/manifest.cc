@@ -259,21 +259,21 @@ Result<Contents> DecodeManifest(std::string_view text, const std::string& folder
       text.substr(0, text.size() - std::min(text.size(), LastLine("").size()));
   Words lines(body, '\n');
   Words first(lines.Word());
-  if (first.Word() != kMagic) return damaged("it is not the manifest of a backup");
+  if (first.Word() != kMagic) return damaged("the file is not a backup manifest");
   if (const int version = first.Number<int>(); version < 1 || version > kVersion) {
     return Fail(
         ErrorCode::kUnsupported,
-        fmt::format("the backup has format {}, and this program reads up to {}: use a newer one",
+        fmt::format("the backup has format {}, but this release reads up to {}: use a newer one",
                     version, kVersion),
         PathOfManifest(folder));
   }
   if (text.substr(body.size()) != LastLine(body))
-    return damaged("its checksum does not match: it is damaged, cut off or edited");
+    return damaged("the checksum does not match: the manifest is corrupt, truncated or was edited");
   Parser parser(folder);
   for (int number = 2; !lines.left().empty(); ++number) {
     Words words(lines.Word());
     parser.Take(words);
-    if (!words.ok() || !words.at_end()) return damaged(fmt::format("line {} is wrong", number));
+    if (!words.ok() || !words.at_end()) return damaged(fmt::format("line {} is invalid", number));
   }
   return parser.Finish();
 }
@@ -298,8 +298,8 @@ Result<Contents> ReadManifest(const std::string& folder) {
   if (text) return DecodeManifest(*text, folder);
   if (text.error().code != ErrorCode::kNotFound) return std::unexpected(text.error());
   return Fail(ErrorCode::kNotFound,
-              "it has no manifest, so it is no backup or an unfinished one; `kronika import` reads "
-              "the log directories of Apache Kafka",
+              "no manifest found, so this is not a backup or the backup is unfinished; `kronika "
+              "import` reads the log directories of Apache Kafka",
               folder);
 }
 

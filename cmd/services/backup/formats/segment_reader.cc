@@ -28,7 +28,8 @@ Result<SegmentReader> SegmentReader::Open(std::string path, std::optional<std::u
   KRONIKA_ASSIGN(auto file, OpenToRead(path));
   if (bytes > file.bytes) {
     return Fail(ErrorCode::kCorruption,
-                fmt::format("it is cut off: it has {} bytes of {}", file.bytes, *bytes), path);
+                fmt::format("the file is truncated: it has {} bytes of {}", file.bytes, *bytes),
+                path);
   }
   file.bytes = bytes.value_or(file.bytes);
   return SegmentReader(std::move(path), std::move(file));
@@ -41,7 +42,7 @@ std::unexpected<Error> SegmentReader::Damaged(const std::string& why) const {
 Status SegmentReader::Fill(std::size_t bytes) {
   if (unread_.size() >= bytes) return {};
   const std::uint64_t left = file_.bytes - position_;
-  if (bytes > left || bytes > kBatchBytesMax) return Damaged("a batch is cut off");
+  if (bytes > left || bytes > kBatchBytesMax) return Damaged("a batch is truncated");
   if (download_) {
     const auto size = std::min<std::uint64_t>(left, std::max(bytes, kDownloadBytes));
     KRONIKA_ASSIGN(unread_, download_(position_, size));
@@ -53,7 +54,7 @@ Status SegmentReader::Fill(std::size_t bytes) {
     const ssize_t size =
         ::pread(file_.descriptor.get(), to.data(), to.size(), static_cast<off_t>(position_ + at));
     if (size < 0) return SystemFailure(path_);
-    if (size == 0) return Fail(ErrorCode::kIo, "it shrank while it was read", path_);
+    if (size == 0) return Fail(ErrorCode::kIo, "the file shrank while it was read", path_);
     at += static_cast<std::size_t>(size);
   }
   return {};
@@ -74,10 +75,10 @@ Result<std::optional<Batch>> SegmentReader::Next() {
   }
   KRONIKA_TRY(Fill(wal::kBatchHeaderBytes));
   const auto unchecked = wal::ParseBatchHeader(unread_.bytes());
-  if (!unchecked) return Damaged("a batch has an impossible length");
+  if (!unchecked) return Damaged("a batch has an invalid length");
   KRONIKA_TRY(Fill(unchecked->total_bytes));
   const auto header = wal::ParseCheckedBatch(unread_.bytes());
-  if (!header) return Damaged("a batch is damaged: " + header.error().text);
+  if (!header) return Damaged("a batch is corrupt: " + header.error().text);
   Batch out{*header, unread_.Sub(0, header->total_bytes)};
   unread_ = unread_.Sub(header->total_bytes, unread_.size() - header->total_bytes);
   position_ += header->total_bytes;

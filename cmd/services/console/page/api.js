@@ -6,7 +6,7 @@ const REFRESH_MS = 3000;
 const TIMEOUT_MS = 30000;
 const GATEWAY_ERRORS = [502, 504];
 const NO_ANSWER = {
-  error: "This broker does not answer. Wait for it, or open the console of another broker.",
+  error: "This broker does not respond. Wait for it, or open the console of another broker.",
   lost: true,
 };
 
@@ -38,7 +38,7 @@ export async function ask(view, params, pairs = []) {
 export async function askToChange(...request) {
   const answer = await ask(...request);
   if (!answer.lost) return answer;
-  return { error: `${answer.error}\nThe change may have been made all the same. Look before you try again.` };
+  return { error: `${answer.error}\nThe change may still have been applied. Check before you retry.` };
 }
 
 // Asks until the returned function is called. A hidden tab asks only once, and a slow cluster is asked less often.

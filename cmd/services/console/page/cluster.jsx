@@ -12,7 +12,7 @@ function Health({ reasons, catchingUp }) {
   return (
     <section class={`notice ${healthy ? "good" : "bad"}`} role="status" aria-label="Health">
       <strong>{healthy ? "Healthy" : "Unhealthy"}</strong>
-      {healthy ? "All brokers answer, and all replicas are in sync." : reasons.join("\n")}
+      {healthy ? "All brokers are online, and all replicas are in sync." : reasons.join("\n")}
       {catchingUp.map((line) => `\n${line}`)}
     </section>
   );

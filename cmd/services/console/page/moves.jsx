@@ -32,15 +32,15 @@ export const Moves = ({ page }) => (
   <Answer of={useView("moves", { page })}>
     {(data) => (
       <>
-        <h2>Brokers that catch up</h2>
+        <h2>Brokers catching up</h2>
         <Table
           label="Catching up"
           columns={CATCH_UP_COLUMNS}
           rows={data.catching_up}
           empty="No broker is catching up."
         />
-        <h2>Partitions that move</h2>
-        <p class="quiet">A copy from segments counts here once it is whole. Until then its progress is shown above.</p>
+        <h2>Partition reassignments</h2>
+        <p class="quiet">A snapshot is counted here once it is complete. Until then its progress is shown above.</p>
         <Table
           label="Moves"
           columns={MOVE_COLUMNS}

@@ -26,7 +26,7 @@ function Preview({ offsets, share }) {
       <Table label="Preview" columns={columnsOf(share)} rows={offsets.slice(0, ROWS_MAX)} />
       <Warning>
         The group will skip {plural(sum(1n), "record")} and read {count(sum(-1n))} again.
-        {share && " What it has finished beyond a new start offset comes again, too."}
+        {share && " Records already processed after a new start offset are also redelivered."}
         {offsets.some((row) => row.from == null) &&
           ` Partitions without a ${share ? "start" : "committed"} offset are not counted.`}
         {offsets.length > ROWS_MAX && ` The first ${ROWS_MAX} of ${count(offsets.length)} partitions are shown.`}

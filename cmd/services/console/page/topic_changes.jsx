@@ -33,7 +33,7 @@ export const CreateTopic = () => (
     <Input label="Name" name="topic" required />
     <WholeNumber label="Partitions" name="partitions" placeholder="the cluster's default" />
     <WholeNumber label="Replicas" name="replicas" placeholder="the cluster's default" />
-    <Input label="Configs, one a line" name="configs" as="textarea" placeholder="cleanup.policy=compact" />
+    <Input label="Configs, one per line" name="configs" as="textarea" placeholder="cleanup.policy=compact" />
   </Change>
 );
 
@@ -48,7 +48,7 @@ export function EditConfig({ topic, id, config: { name, value, inherited, docume
       action="Save"
       destroys={destroys}
       send={({ confirm = topic }) => askToChange("alter-topic", { topic, id, confirm }, [[name, reset ? null : typed]])}
-      done={() => ({ text: reset ? `${name} has its default again.` : `${name} is now ${typed}.` })}
+      done={() => ({ text: reset ? `${name} was reset to its default.` : `${name} is now ${typed}.` })}
     >
       <p class="quiet">{documentation}</p>
       <Input
@@ -68,7 +68,7 @@ export function EditConfig({ topic, id, config: { name, value, inherited, docume
           Return to the default: {shown(inherited)}
         </label>
       )}
-      {destroys && <Confirm name={topic}>Records that the new value does not keep are removed for good.</Confirm>}
+      {destroys && <Confirm name={topic}>Records that the new value does not keep are deleted permanently.</Confirm>}
     </Change>
   );
 }
@@ -94,15 +94,15 @@ export const DeleteTopic = ({ topic, id }) => (
     done={({ until_ms }) =>
       until_ms
         ? {
-            text: `${topic} was deleted. It can be brought back until ${toTheSecond(until_ms)} UTC.`,
+            text: `${topic} was deleted. It can be restored until ${toTheSecond(until_ms)} UTC.`,
             next: link("deleted"),
           }
-        : { text: `${topic} was deleted for good.`, next: link("topics") }
+        : { text: `${topic} was deleted permanently.`, next: link("topics") }
     }
   >
     <Confirm name={topic}>
-      Clients lose the topic and its records at once. It can be brought back only within delete.topic.grace.ms, and
-      while the disks have room.
+      Clients lose the topic and its records at once. It can be restored only within delete.topic.grace.ms, and
+      while there is enough disk space.
     </Confirm>
   </Change>
 );
@@ -112,7 +112,7 @@ export const UndeleteTopic = ({ name, id }) => (
     title={`Undelete ${name}`}
     action="Bring back"
     send={(fields) => askToChange("undelete-topic", { id, ...fields })}
-    done={(_, { topic }) => ({ text: `${topic} is back.`, next: link("partitions", { topic }) })}
+    done={(_, { topic }) => ({ text: `${topic} was restored.`, next: link("partitions", { topic }) })}
   >
     <Input label="Under the name" name="topic" defaultValue={name} required />
   </Change>
@@ -133,7 +133,7 @@ export function WriteRecord({ topic }) {
     >
       <Input label="Key" name="key" placeholder="null" />
       <Input label="Value" name="text" as="textarea" rows={4} disabled={tombstone} />
-      <Input label="Headers, one a line" name="headers" as="textarea" placeholder="name=value" />
+      <Input label="Headers, one per line" name="headers" as="textarea" placeholder="name=value" />
       <WholeNumber label="Partition" name="partition" placeholder="by the key, or any" />
       <Input label="Hash the key as" name="partitioner" as="select">
         <option value="java">Java's producer does</option>

@@ -41,7 +41,7 @@ export function Topics({ filter, problems, page }) {
       "No topic matches."
     ) : (
       <>
-        There are no topics yet. <code>kronika topic create NAME</code> makes one.
+        There are no topics yet. <code>kronika topic create NAME</code> creates one.
       </>
     );
   return (

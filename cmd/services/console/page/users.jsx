@@ -32,9 +32,9 @@ const ACL_COLUMNS = [
 ];
 
 const MODES = {
-  off: "Rights are off: ACLs have no effect.",
-  report: "Rights are only reported: what the ACLs would refuse is logged, and allowed.",
-  enforce: "Rights are enforced. Super users need no ACL.",
+  off: "Authorization is off: ACLs have no effect.",
+  report: "Authorization is in report mode: requests that the ACLs would deny are logged and allowed.",
+  enforce: "Authorization is enforced. Super users need no ACL.",
 };
 
 export const Acls = ({ filter, page }) => (
