@@ -9,9 +9,8 @@
 
 namespace kronika::broker {
 
-using Decide = ControllerService::Decide;
-
-Decide Requester::Authorize(RequiredRights rights, Decide decide) const {
+ControllerService::Decide Requester::Authorize(RequiredRights rights,
+                                               ControllerService::Decide decide) const {
   if (rights.check == RequiredRights::Check::kNone) return decide;
   if (rights.check == RequiredRights::Check::kOnCluster) {
     decide = [rights, allowed = std::move(decide)](
