@@ -76,8 +76,9 @@ std::string DescribeUnfit(BrokerId broker, UnfitReason reason, const FitnessRepo
           broker.value);
     case UnfitReason::kSegmentsHang:
     case UnfitReason::kJournalHangs:
+      // cmd/cli/health.cc matches "broker N serves no clients".
       return fmt::format(
-          "broker {0} is not serving clients because a write to {1} hangs; check its disk, and run "
+          "broker {0} serves no clients because a write to {1} hangs; check its disk, and run "
           "`kronika broker can-stop {0}` against another broker before you restart it",
           broker.value, reason == UnfitReason::kJournalHangs ? "its journal" : "a segment");
   }

@@ -238,7 +238,7 @@ class OneOfFourHangs(BalanceTest):
                 self.skipTest(f"strace cannot attach here: {tracer.output().strip()}")
             wait_for(lambda: all(isr == [1, 2, 4] for _, _, isr in self.partitions(TOPIC, 0)), PATIENCE, "three replicas again", 0.5)
             health = run([BINARY, "cluster", "health", "-b", self.at(0)], 60, False)
-            self.assertIn("broker 3 is not serving clients because a write to its journal hangs", health.stdout + health.stderr)
+            self.assertIn("broker 3 serves no clients because a write to its journal hangs", health.stdout + health.stderr)
             self.assertNotRegex(health.stdout + health.stderr, r"\bstart ")
         self.wait_until_ready(2)
         self.assert_nothing_is_lost()

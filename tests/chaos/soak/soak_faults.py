@@ -9,7 +9,7 @@ from process import Process
 from soak_cluster import LOCAL, RESERVE_BYTES, TIERED
 
 WARNED = 10  # the exit code of `cluster health --strict`
-CAUSES = {"slow_disk": "has a slow disk", "hanging_journal": "is not serving clients because", "no_bucket": "cannot use the bucket",
+CAUSES = {"slow_disk": "has a slow disk", "hanging_journal": "serves no clients because", "no_bucket": "cannot use the bucket",
           "short_disk": "is low on disk space"}  # what health says of each reason
 
 

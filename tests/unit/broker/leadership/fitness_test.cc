@@ -86,7 +86,7 @@ TEST_F(LeaderMoves, AWriteThatWaitsForRoomHandsOverAndDoesNotHang) {
   At(1).symptoms.free_bytes = 1 << 30;
   ASSERT_TRUE(RunUntil(hangs, seconds(6)));
   EXPECT_EQ(At(2).fitness.Unfit().size(), 2U) << "the journal and the segments";
-  EXPECT_TRUE(At(2).fitness.WhyHanging(BrokerId{1}).starts_with("broker 1 is not serving clients"))
+  EXPECT_TRUE(At(2).fitness.WhyHanging(BrokerId{1}).starts_with("broker 1 serves no clients"))
       << "commands know a hanging broker by these words";
   At(1).symptoms.segment_write_overdue = false;
   At(1).write_time = milliseconds(3);
