@@ -11,6 +11,7 @@
 #include "broker/kafka/rights/recent_rights.h"
 #include "broker/membership/freshness.h"
 #include "broker/model/audit_log.h"
+#include "broker/model/display_name.h"
 #include "broker/node/controller_parts.h"
 #include "broker/node/health_warnings.h"
 #include "broker/node/leader_parts.h"
@@ -121,7 +122,10 @@ void Broker::OpenJournal(std::shared_ptr<StoredState> stored, Done<void> done) {
 
 void Broker::TakeJournal(std::shared_ptr<StoredState> stored, wal::OpenedJournal opened,
                          Done<void> done) {
-  for (const auto& damage : opened.verdict.damages) seams_.log.Error("{}", damage.Describe());
+  const auto name = [&stored](GroupId group) {
+    return stored->image() ? DisplayName(*stored->image()->image, group) : DisplayName({}, group);
+  };
+  for (const auto& damage : opened.verdict.damages) seams_.log.Error("{}", damage.Describe(name));
   journal_ = std::move(opened.journal);
   if (Status usable = stored->Replay(opened); !usable) return done(std::move(usable));
   MakeGroups(*stored);

@@ -193,6 +193,7 @@ class Broker final : private metadata::Observer {
   void MakeSurvivor(StoredState& stored);
   void MakeLeaderParts();
   void SetMoveRates(const metadata::Image& image);
+  void MakeReplicas();
   void MakeRepairs();
   void SetScrubOptions(const metadata::Image& image);
   void MakeJoiner();

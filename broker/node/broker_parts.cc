@@ -198,6 +198,11 @@ void Broker::MakeClusterParts() {
   MakeJoiner();
   MakeCoordinators();
   MakeBucketParts();
+  MakeReplicas();
+  MakeRepairs();
+}
+
+void Broker::MakeReplicas() {
   auto make_state = [this](const metadata::PartitionRef& place) {
     if (auto state = group_coordinator_->MakeState(place)) return state;
     return transaction_parts_->transactions.MakeState(place);
@@ -236,7 +241,6 @@ void Broker::MakeClusterParts() {
                                 return CommittedPartitions(CoordinatedHere(), from, limit);
                               }});
   watermarks_->Start();
-  MakeRepairs();
 }
 
 void Broker::MakeCoordinators() {

@@ -6,11 +6,14 @@
 
 namespace kronika::wal {
 
-std::string JournalDamage::Describe() const {
+std::string JournalDamage::Describe(const std::function<std::string(GroupId)>& name) const {
   std::string concerned = "all partitions and the metadata";
   if (!all_groups) {
-    concerned = groups.empty() ? "no partition" : "the partitions with Raft group ids";
-    for (GroupId group : groups) concerned += fmt::format(" {}", group.value);
+    concerned = groups.empty() ? "no partition" : "";
+    for (GroupId group : groups) {
+      if (!concerned.empty()) concerned += ", ";
+      concerned += name ? name(group) : fmt::format("Raft group {}", group.value);
+    }
   }
   if (in_segment) return fmt::format("segment {}: {}; affects {}", file, what, concerned);
   return fmt::format("journal file {} block {} (write {}): {}; affects {}", file, block, sequence,

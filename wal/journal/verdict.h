@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -30,7 +31,8 @@ struct JournalDamage {
   std::set<GroupId> groups;
   std::string what;
   bool in_segment = false;  // `file` is a segment that the journal refers to
-  std::string Describe() const;
+  // `name` gives the topic and partition of a group; without it, groups are listed by id.
+  std::string Describe(const std::function<std::string(GroupId)>& name = nullptr) const;
 };
 
 struct JournalVerdict {
