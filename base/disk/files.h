@@ -91,6 +91,10 @@ class Files {
   virtual void Rename(std::string from, std::string to, Done<void> done) = 0;
   // A file; kNotFound.
   virtual void Remove(std::string path, Done<void> done) = 0;
+  // Frees the disk space of a file's first `bytes`, a positive multiple of kBlockBytes. They read
+  // as zeros, or after a power loss perhaps as before. The size stays. It never waits for disk
+  // space, and a failure condemns no File. kNotFound; kIo if the file system cannot do it.
+  virtual void PunchHole(std::string path, std::uint64_t bytes, Done<void> done) = 0;
   // A folder and all below it; missing is success.
   virtual void RemoveAll(std::string path, Done<void> done) = 0;
   // Sorted by name; kNotFound.

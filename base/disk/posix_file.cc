@@ -39,13 +39,18 @@ std::uint64_t DiskBytesReadByThisThread() {
   return static_cast<std::uint64_t>(usage.ru_inblock) * 512;
 }
 
+std::string ProcPathOf(int descriptor) {
+  return "/proc/self/fd/" + std::to_string(descriptor);
+}
+
 // Some file systems count no links at all, so the kernel's word for it has to agree.
 bool WasRemoved(int descriptor) {
   struct stat status{};
   if (::fstat(descriptor, &status) != 0 || status.st_nlink != 0) return false;
   std::error_code ignored;
-  const std::string self = "/proc/self/fd/" + std::to_string(descriptor);
-  return std::filesystem::read_symlink(self, ignored).native().ends_with(" (deleted)");
+  return std::filesystem::read_symlink(ProcPathOf(descriptor), ignored)
+      .native()
+      .ends_with(" (deleted)");
 }
 
 // The kernel syncs a removed file without an error, but no later start finds its bytes.
@@ -153,8 +158,7 @@ void PosixFile::ManageCache(std::uint64_t position, std::uint64_t bytes,
 // with other appends stay in the page cache, so no block is ever written both ways. Returns how
 // much was written: less than all where the system has no such writes.
 Result<std::uint64_t> PosixFile::AppendDirect(std::uint64_t position, const Slices& slices) {
-  const std::string self = "/proc/self/fd/" + std::to_string(descriptor_);
-  const Descriptor direct(::open(self.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC));
+  const Descriptor direct(::open(ProcPathOf(descriptor_).c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC));
   if (!direct.valid()) return 0;
   const std::uint64_t total = TotalSize(slices);
   Slice buffer = buffers_->Take();
@@ -244,6 +248,13 @@ Result<Slice> PosixFile::Read(std::uint64_t position, std::size_t size) const {
 Status PosixFile::Sync() {
   KRONIKA_TRY(Condemned());
   return Conclude(SyncData(descriptor_, path_));
+}
+
+Status PosixFile::PunchHole(std::uint64_t bytes) const {
+  constexpr int kMode = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
+  if (::fallocate(descriptor_, kMode, 0, static_cast<off_t>(bytes)) == 0) return {};
+  // Never kNoSpace, on which the caller would wait.
+  return Fail(ErrorCode::kIo, ErrnoError(errno, "fallocate", path_).text, path_);
 }
 
 Status PosixFile::Truncate(std::uint64_t size) {

@@ -62,6 +62,7 @@ class PosixFile {
   Result<Slice> ReadDroppingBehind(std::uint64_t position, std::size_t size) const;
   Status Sync();
   Status Truncate(std::uint64_t size);
+  Status PunchHole(std::uint64_t bytes) const;
 
   // How much of a read of `size` bytes the file has now, rounded up to whole blocks so that a
   // direct read stays aligned; another handle may have grown the file. Does not wait for the disk.

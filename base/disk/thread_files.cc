@@ -157,6 +157,14 @@ void ThreadFiles::Remove(std::string path, Done<void> done) {
   });
 }
 
+void ThreadFiles::PunchHole(std::string path, std::uint64_t bytes, Done<void> done) {
+  Run(std::move(done), [path = std::move(path), bytes](const PosixRoot& root) -> Status {
+    KRONIKA_TRY(CheckPath(path));
+    KRONIKA_ASSIGN(const auto file, root.Open(path, {}));
+    return file->PunchHole(bytes);
+  });
+}
+
 void ThreadFiles::RemoveAll(std::string path, Done<void> done) {
   Run(std::move(done), [path = std::move(path)](const PosixRoot& root) -> Status {
     KRONIKA_TRY(CheckPath(path));

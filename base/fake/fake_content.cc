@@ -75,6 +75,15 @@ void FakeContent::Truncate(std::uint64_t size, std::uint64_t sequence) {
     shrunk_size_ = std::min(size, shrunk_size_.value_or(size));
   }
   size_ = size;
+  hole_bytes_ = std::min(hole_bytes_, size);
+}
+
+void FakeContent::PunchHole(std::uint64_t bytes, std::uint64_t sequence) {
+  KRONIKA_CHECK(bytes > 0 && bytes % kBlockBytes == 0);
+  for (auto& [number, block] : blocks_) {
+    if (number < bytes / kBlockBytes) block.unsynced.push_back({sequence, nullptr});
+  }
+  hole_bytes_ = std::max(hole_bytes_, std::min(bytes, size_));
 }
 
 void FakeContent::MakeBlockDurable(BlockState& block, std::uint64_t sequence) {

@@ -46,6 +46,9 @@ class FakeContent {
   void Write(std::uint64_t position, Bytes bytes, std::uint64_t sequence);
   void Read(std::uint64_t position, MutableBytes out) const;  // CHECKed to lie within the size
   void Truncate(std::uint64_t size, std::uint64_t sequence);
+  // Zeroes the first `bytes`, unsynced. They count as free until they are truncated.
+  void PunchHole(std::uint64_t bytes, std::uint64_t sequence);
+  std::uint64_t allocated_bytes() const { return size_ - hole_bytes_; }
 
   void MakeDurable(std::uint64_t sequence);
   // The same for the blocks of one write only.
@@ -79,6 +82,7 @@ class FakeContent {
 
   std::map<std::uint64_t, BlockState> blocks_;
   std::uint64_t size_ = 0;
+  std::uint64_t hole_bytes_ = 0;
   std::uint64_t durable_size_ = 0;
   std::optional<std::uint64_t> shrunk_size_;  // the smallest size since the last sync, if it shrank
   std::uint64_t shrink_sequence_ = 0;

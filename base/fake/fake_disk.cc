@@ -140,7 +140,7 @@ Result<std::string> FakeDisk::ReadAll(std::string_view path) const {
 void FakeDisk::WriteAll(std::string_view path, std::string_view bytes) {
   if (!Find(path)) KRONIKA_CHECK(CreateFile(path).has_value());
   auto& content = At(*Find(path)).content;
-  used_bytes_ = used_bytes_ - content.size() + bytes.size();
+  used_bytes_ = used_bytes_ - content.allocated_bytes() + bytes.size();
   content.Truncate(0, ++write_sequence_);
   content.Write(0, AsBytes(bytes), ++write_sequence_);
   content.MakeDurable(write_sequence_);

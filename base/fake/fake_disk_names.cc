@@ -255,7 +255,7 @@ void FakeDisk::CrashNames(const CrashOptions& options) {
 void FakeDisk::FreeUnlinked() {
   std::erase_if(unlinked_, [&](InodeId id) {
     const Inode& inode = At(id);
-    if (inode.handles == 0) used_bytes_ -= inode.content.size();
+    if (inode.handles == 0) used_bytes_ -= inode.content.allocated_bytes();
     return inode.handles == 0;
   });
   if (inodes_.size() > 2 * inodes_after_collect_) Collect();
@@ -292,7 +292,7 @@ void FakeDisk::Collect() {
   for (auto at = inodes_.begin(); at != inodes_.end();) {
     Inode& inode = at->second;
     const bool open = inode.handles > 0;
-    if (inode.links > 0 || open) used_bytes_ += inode.content.size();
+    if (inode.links > 0 || open) used_bytes_ += inode.content.allocated_bytes();
     if (inode.links == 0 && open) unlinked_.push_back(at->first);
     at = std::exchange(inode.reached, false) || open ? std::next(at) : inodes_.erase(at);
   }

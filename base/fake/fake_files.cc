@@ -118,9 +118,9 @@ class FakeFile final : public File {
     Later(Duration{}, std::move(done), [size](FakeHandle& handle) -> Status {
       if (handle.condemned) return std::unexpected(*handle.condemned);
       auto& disk = handle.disk;
-      const std::uint64_t before = handle.content().size();
+      const std::uint64_t before = handle.content().allocated_bytes();
       handle.content().Truncate(size, ++disk.write_sequence_);
-      disk.used_bytes_ = disk.used_bytes_ - before + size;
+      disk.used_bytes_ = disk.used_bytes_ - before + handle.content().allocated_bytes();
       return handle.Concluded({});
     });
   }
@@ -207,6 +207,19 @@ void FakeFiles::Remove(std::string path, Done<void> done) {
   Later(Duration{}, std::move(done), [=, this]() -> Status {
     KRONIKA_TRY(CheckName(path));
     return disk_.Remove(path);
+  });
+}
+
+void FakeFiles::PunchHole(std::string path, std::uint64_t bytes, Done<void> done) {
+  Later(Duration{}, std::move(done), [=, this]() -> Status {
+    KRONIKA_TRY(CheckPath(path));
+    const auto inode = disk_.Find(path);
+    if (!inode) return Fail(ErrorCode::kNotFound, "no such file", path);
+    FakeContent& content = disk_.At(*inode).content;
+    const std::uint64_t before = content.allocated_bytes();
+    content.PunchHole(bytes, ++disk_.write_sequence_);
+    disk_.used_bytes_ -= before - content.allocated_bytes();
+    return {};
   });
 }
 

@@ -28,6 +28,7 @@ class FakeFiles final : public Files {
   void CreateDir(std::string path, Done<void> done) override;
   void Rename(std::string from, std::string to, Done<void> done) override;
   void Remove(std::string path, Done<void> done) override;
+  void PunchHole(std::string path, std::uint64_t bytes, Done<void> done) override;
   void RemoveAll(std::string path, Done<void> done) override;
   void List(std::string path, Done<std::vector<DirEntry>> done) override;
   void SyncDir(std::string path, Done<void> done) override;

@@ -127,6 +127,9 @@ class FaultyFiles final : public Files {
   void Remove(std::string path, Done<void> done) override {
     files_->Remove(std::move(path), std::move(done));
   }
+  void PunchHole(std::string path, std::uint64_t bytes, Done<void> done) override {
+    files_->PunchHole(std::move(path), bytes, std::move(done));
+  }
   void RemoveAll(std::string path, Done<void> done) override {
     files_->RemoveAll(std::move(path), std::move(done));
   }

@@ -20,12 +20,29 @@ std::int64_t FirstNeededOffset(LogCore& core) {
   return out;
 }
 
+// Where the active segment ends once the writes under way are complete. If that is not above the
+// log start offset, the next batch rolls the segment.
+std::int64_t EndOfActiveSegment(const LogCore& core) {
+  if (core.batches_being_written > 0)
+    return core.pending.batches()[core.batches_being_written - 1].header.next_offset();
+  return core.ahead ? std::max(core.written_offset, core.ahead->end_offset()) : core.written_offset;
+}
+
+bool MustKeepFile(const LogCore& core, const std::shared_ptr<Segment>& segment) {
+  if (!core.segments.empty() && segment == core.segments.back()) return true;
+  return segment->ends_a_manifest() && segment->base_offset() >= core.stored_last_base;
+}
+
+std::uint32_t LargestSafeHole(const Segment& segment) {
+  const std::uint32_t bytes =
+      segment.was_written_ahead() ? segment.stored_bytes() : segment.bytes();
+  return static_cast<std::uint32_t>(bytes / kBlockBytes * kBlockBytes);
+}
+
 std::vector<std::shared_ptr<Segment>> RemovableBelow(const LogCore& core, std::int64_t offset) {
   std::vector<std::shared_ptr<Segment>> out;
   const auto consider = [&](const std::shared_ptr<Segment>& segment) {
-    const bool is_read_at_start =
-        segment->ends_a_manifest() && segment->base_offset() >= core.stored_last_base;
-    if (is_read_at_start || segment->is_abandoned() || !segment->has_final_names()) return;
+    if (segment->is_abandoned() || !segment->has_final_names()) return;
     if (segment->bytes() > 0 && core.EndOfSegment(*segment) <= offset) out.push_back(segment);
   };
   for (const Replaced& run : core.replaced.runs()) {
@@ -36,6 +53,7 @@ std::vector<std::shared_ptr<Segment>> RemovableBelow(const LogCore& core, std::i
     if (core.segments[i]->base_offset() >= offset) break;
     consider(core.segments[i]);
   }
+  if (!core.segments.empty() && EndOfActiveSegment(core) <= offset) consider(core.segments.back());
   return out;
 }
 
@@ -54,6 +72,17 @@ Step AbandonAndRemove(LogCore& core, const std::shared_ptr<Segment>& segment) {
   };
 }
 
+Step PunchHoleIn(LogCore& core, const std::shared_ptr<Segment>& segment, std::uint32_t bytes) {
+  segment->SetHoleBytes(bytes);
+  return [&core, segment, bytes](Done<void> next) {
+    auto punched = [segment, next = std::move(next)](const Status& status) mutable {
+      IgnoreError(status, "not every file system has holes; the file is removed later anyway");
+      next({});
+    };
+    core.environment.files.PunchHole(segment->Path(SegmentFile::kLog), bytes, std::move(punched));
+  };
+}
+
 }  // namespace
 
 std::uint64_t RemoveSegmentsEarly(const std::shared_ptr<LogCore>& core, std::int64_t offset) {
@@ -61,8 +90,13 @@ std::uint64_t RemoveSegmentsEarly(const std::shared_ptr<LogCore>& core, std::int
   std::uint64_t bytes = 0;
   std::vector<Step> steps;
   for (const auto& segment : RemovableBelow(*core, std::min(offset, FirstNeededOffset(*core)))) {
-    bytes += segment->bytes();
-    steps.push_back(AbandonAndRemove(*core, segment));
+    if (!MustKeepFile(*core, segment)) {
+      bytes += segment->bytes() - segment->hole_bytes();
+      steps.push_back(AbandonAndRemove(*core, segment));
+    } else if (const std::uint32_t hole = LargestSafeHole(*segment); hole > segment->hole_bytes()) {
+      bytes += hole - segment->hole_bytes();
+      steps.push_back(PunchHoleIn(*core, segment, hole));
+    }
   }
   core->removing_early = true;
   core->RunSteps(std::move(steps), [core](const Status&) {

@@ -5,9 +5,11 @@
 // 1. Only the .log is removed, so a checkpoint that waits for room can still end. The other files
 //    go as always (replaced_segments.h).
 // 2. A start reads only the last segment of the stored manifest, and the journal refers to no
-//    other. So a segment stays while it is the last one of a manifest that may be the stored one.
-// 3. After a crash the manifest may name removed files, and have an earlier log start. They count
-//    as damage if somebody reads them before the start has moved again.
+//    other. So the file stays while it is the last one of a manifest that may be the stored one,
+//    or the active one. A hole is punched in it instead: a start needs only its size and the
+//    batches that were written ahead beyond the stored manifest's end.
+// 3. After a crash the manifest may name removed files or holes, and have an earlier log start.
+//    They count as damage if somebody reads them before their segment is deleted again.
 #pragma once
 
 #include <cstdint>

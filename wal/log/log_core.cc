@@ -167,6 +167,7 @@ void LogCore::WriteChunk() {
 void LogCore::WriteTo(std::shared_ptr<Segment> segment, std::shared_ptr<File> file) {
   Slices batches =
       pending.NextChunk(*segment, flusher.current() ? flusher.current()->end_offset : INT64_MAX);
+  batches_being_written = batches.size();
   auto written = [self = Self(), segment, batches, file](Status status) {
     if (self->closed) return;
     if (!status) return self->Fail(std::move(status).error());
@@ -178,6 +179,7 @@ void LogCore::WriteTo(std::shared_ptr<Segment> segment, std::shared_ptr<File> fi
 
 void LogCore::ChunkWritten(const std::shared_ptr<Segment>& segment, const Slices& batches,
                            const std::shared_ptr<File>& file) {
+  batches_being_written = 0;
   AddChunk(*segment, batches, file);
   WakeDrained();
   if (!environment.open_files.Crowded()) return Idle();

@@ -67,7 +67,8 @@ struct LogCore : LocalLog {
   std::int64_t last_append_time_ms;
   Tail tail;
   WriteBehindQueue pending{*this};
-  std::unique_ptr<WriteAhead> ahead;  // most logs never need it
+  std::unique_ptr<WriteAhead> ahead;      // most logs never need it
+  std::size_t batches_being_written = 0;  // the first ones of `pending`
   bool prepared = false;
   bool busy = false;
   Done<void> close;      // set by Close, which begins when nothing is under way

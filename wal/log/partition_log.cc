@@ -281,8 +281,12 @@ std::uint32_t PartitionLog::removals() const {
 
 Thunk PartitionLog::OnManifestStored() {
   const auto& segments = core_->segments;
-  if (segments.empty() || segments.back()->base_offset() <= core_->stored_last_base) return nullptr;
-  return [weak = std::weak_ptr(core_), base = segments.back()->base_offset()] {
+  if (segments.empty()) return nullptr;
+  const std::int64_t base = segments.back()->base_offset();
+  const std::uint32_t bytes = segments.back()->bytes();
+  if (base <= core_->stored_last_base && bytes <= segments.back()->stored_bytes()) return nullptr;
+  return [weak = std::weak_ptr(core_), last = std::weak_ptr(segments.back()), base, bytes] {
+    if (const auto segment = last.lock()) segment->NoteStored(bytes);
     if (const auto core = weak.lock())
       core->stored_last_base = std::max(core->stored_last_base, base);
   };

@@ -17,6 +17,7 @@ bool IsSameBatch(const BatchHeader& one, const BatchHeader& other) {
 }  // namespace
 
 void WriteAhead::Restore(const std::vector<BatchHeader>& batches) {
+  log_.segments.back()->MarkWrittenAhead();
   for (const BatchHeader& header : batches) batches_.push_back(header);
 }
 

@@ -47,6 +47,8 @@ class WriteAhead {
   std::size_t applied() const { return applied_; }
   bool empty() const { return batches_.empty(); }
   std::uint32_t bytes() const;
+  // The offset after the last batch; 0 if there is none.
+  std::int64_t end_offset() const { return empty() ? 0 : batches_.back().next_offset(); }
 
  private:
   struct Plan {

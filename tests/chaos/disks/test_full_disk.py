@@ -56,6 +56,17 @@ class SmallDiskTest(ChaosTest):
     def free(self):
         return shutil.disk_usage(self.cluster.data(self.VICTIM)).free
 
+    def produce(self, topic, megabytes):
+        clients.kcat(self.at(0), "-P", "-t", topic, stdin=f"{'x' * 99_999}\n" * 10 * megabytes)
+
+    def take_the_last_byte(self):
+        with self.assertRaises(OSError), (self.cluster.data(self.VICTIM) / "filler").open("ab", buffering=0) as file:
+            while True:
+                file.write(bytes(2**20))
+
+    def logs(self, topic):
+        return list(self.cluster.data(self.VICTIM).glob(f"topics/{topic}-0/*.log"))
+
 
 class FullDisk(SmallDiskTest):
     def fill_nearly(self, ballast):
@@ -106,17 +117,6 @@ class FullDisk(SmallDiskTest):
 
 @repeats("ReplicaLogTest.OnlyAnExhaustedDiskLosesDeletedSegmentsWithoutAManifest")
 class FullFollower(SmallDiskTest):
-    def produce(self, topic, megabytes):
-        clients.kcat(self.at(0), "-P", "-t", topic, stdin=f"{'x' * 99_999}\n" * 10 * megabytes)
-
-    def take_the_last_byte(self):
-        with self.assertRaises(OSError), (self.cluster.data(self.VICTIM) / "filler").open("ab", buffering=0) as file:
-            while True:
-                file.write(bytes(2**20))
-
-    def logs(self, topic):
-        return list(self.cluster.data(self.VICTIM).glob(f"topics/{topic}-0/*.log"))
-
     def test_a_trim_frees_it_though_its_journal_is_full_too(self):
         self.move_to_a_small_disk()
         self.wait_until_ready(self.VICTIM)
@@ -132,6 +132,29 @@ class FullFollower(SmallDiskTest):
         self.produce(topic, 1)
         # A snapshot that began before the trim fills the disk again, and times out after a minute.
         wait_for(lambda: [int(log.stem) for log in self.logs(topic)] == [1400], 180, "the follower has the new records and no others")
+        self.wait_in_sync(topic, 60)
+        self.assertEqual(pid, self.cluster.pid(self.VICTIM))
+        self.assertNotRegex(self.cluster.log(self.VICTIM), "damaged|corrupt")
+
+
+@repeats("EarlyRemoval.PunchesAHoleInTheOnlySegmentOnceAllOfItIsDeleted")
+class FullWithOneSegment(SmallDiskTest):
+    def test_a_trim_frees_the_segment_that_the_stored_manifest_ends_with(self):
+        self.move_to_a_small_disk()
+        self.wait_until_ready(self.VICTIM)
+        topic = self.create("single", 1)
+        self.produce(topic, 40)
+        self.checkpoint(topic)
+        [segment] = self.logs(topic)
+        pid = self.cluster.pid(self.VICTIM)
+        self.take_the_last_byte()
+        wait_for(lambda: not self.led_by(topic, self.VICTIM + 1, 0), 30, "another broker leads")
+        self.take_the_last_byte()
+        self.produce(topic, 2)  # this write waits for disk space, and so does every later manifest
+        self.cluster.command("topic", "trim", topic, "--before", "end")
+        wait_for(lambda: not segment.exists(), 60, "the deleted segment is removed")
+        self.assertIn("too full to record a deletion", self.cluster.log(self.VICTIM))
+        self.produce(topic, 1)
         self.wait_in_sync(topic, 60)
         self.assertEqual(pid, self.cluster.pid(self.VICTIM))
         self.assertNotRegex(self.cluster.log(self.VICTIM), "damaged|corrupt")

@@ -156,6 +156,15 @@ TEST_P(FilesContract, TruncateCutsAndWhatGrowsBackIsZeros) {
   EXPECT_EQ(at_.Read(**file, 4'999, 9'000), "x" + std::string(4'000, '\0'));
 }
 
+TEST_P(FilesContract, AHoleReadsAsZerosAndKeepsTheSizeAndTheRest) {
+  EXPECT_EQ(CodeOf(at_.PunchHole("file", kBlockBytes)), ErrorCode::kNotFound);
+  auto file = at_.Create("file");
+  ASSERT_TRUE(at_.Write(**file, 0, std::string(kBlockBytes, 'x') + "rest"));
+  ASSERT_TRUE(at_.PunchHole("file", kBlockBytes));
+  EXPECT_EQ(at_.Read(**file, 0, 9'000), std::string(kBlockBytes, '\0') + "rest");
+  EXPECT_TRUE(at_.Write(**file, kBlockBytes + 4, "more", Durability::kSynced));
+}
+
 TEST_P(FilesContract, NamesThatAreMissingOrTakenAreTold) {
   EXPECT_EQ(CodeOf(at_.Open("none")), ErrorCode::kNotFound);
   EXPECT_EQ(CodeOf(at_.Open("none/none")), ErrorCode::kNotFound);

@@ -110,6 +110,9 @@ class FilesWorld {
   Status Truncate(File& file, std::uint64_t size) {
     return world_->Await<void>([&](auto done) { file.Truncate(size, std::move(done)); });
   }
+  Status PunchHole(const std::string& path, std::uint64_t bytes) {
+    return world_->Await<void>([&](auto done) { files_->PunchHole(path, bytes, std::move(done)); });
+  }
   // Any call of Files that takes paths and has no value: Do(&Files::Remove, "a").
   template <class Method, class... Paths>
   Status Do(Method method, Paths... paths) {

@@ -124,6 +124,64 @@ TEST(EarlyRemoval, APowerCutAtAnyStepLosesOnlyDeletedRecords) {
   }
 }
 
+// One segment of three batches, each a little larger than a block. The stored manifest has two.
+struct OneSegmentWorld : LogWorld {
+  explicit OneSegmentWorld(std::uint64_t seed = 1) : LogWorld(seed, {.chunk_bytes_min = 1}) {
+    Append(1, kBlockBytes, 0);
+    Append(1, kBlockBytes, 0);
+    EXPECT_TRUE(Checkpoint());
+    Append(1, kBlockBytes, 0);
+    Settle();
+  }
+  std::uint64_t Trim(std::int64_t start) {
+    log().SetLogStart(start);
+    return log().RemoveDeletedEarly(INT64_MAX);
+  }
+};
+
+TEST(EarlyRemoval, PunchesAHoleInTheOnlySegmentOnceAllOfItIsDeleted) {
+  OneSegmentWorld world;
+  const std::uint64_t used = world.disk().used_bytes();
+  world.disk().SetCapacity(0);
+  EXPECT_EQ(world.Trim(2), 0U);
+  EXPECT_EQ(world.Trim(3), 3 * kBlockBytes);
+  world.Settle();
+  EXPECT_EQ(used - world.disk().used_bytes(), 3 * kBlockBytes);
+  EXPECT_EQ(world.Trim(3), 0U);
+}
+
+TEST(EarlyRemoval, PunchesTheActiveSegmentOnlyIfTheWriteUnderWayIsDeletedToo) {
+  OneSegmentWorld world;
+  world.Append(1, kBlockBytes, 0);
+  ASSERT_TRUE(world.scheduler().RunUntilTrue(
+      [&] { return CoreOf(world.log())->batches_being_written > 0; }, std::chrono::seconds(1)));
+  world.Append(1, kBlockBytes, 0);
+  EXPECT_EQ(world.Trim(3), 0U);
+  EXPECT_EQ(world.Trim(4), 3 * kBlockBytes);
+  world.Settle();
+  world.log().SettleCompacted();
+  EXPECT_TRUE(world.Verify()) << "the segment with the hole has left the log";
+  world.ExpectSame(4);
+}
+
+TEST(EarlyRemoval, ALogWithAHoleStartsAfterAPowerCutAtAnyStep) {
+  for (std::uint64_t steps = 0; steps < 60; ++steps) {
+    SCOPED_TRACE(steps);
+    OneSegmentWorld world(steps + 1);
+    world.log().Checkpoint({.applied = Index{3}}, [&](const Result<Manifest>& made) {
+      if (made && steps % 2 == 0) world.manifest() = *made;
+    });
+    ASSERT_GT(world.Trim(3), 0U);
+    world.Append(1, 100, 0);
+    for (std::uint64_t i = 0; i < steps; ++i) world.scheduler().Step();
+    world.Crash();
+    const bool replays_trim = steps % 3 != 0;
+    if (replays_trim) world.log().SetLogStart(3);
+    ASSERT_TRUE(world.Checkpoint());
+    world.ExpectSame(3);
+  }
+}
+
 TEST(EarlyRemoval, AnAbandonedInstallLosesItsFilesOnlyIfItsWriteWaitsForRoom) {
   for (const bool is_full : {false, true}) {
     LogWorld world;

@@ -60,6 +60,29 @@ class WriteAheadTest : public testing::Test {
   Result<RunReferences> answer_;
 };
 
+TEST_F(WriteAheadTest, EarlyRemovalSparesTheBytesThatTheJournalRefersTo) {
+  world_.options().segment_bytes = 1 << 20;
+  world_.Restart();
+  for (int offset = 1; offset < 10; ++offset) Commit(Batch(offset));
+  world_.Settle();
+  Thunk stored = world_.log().OnManifestStored();
+  Store();
+  stored();
+  Slices run;
+  for (int offset = 10; offset < 30; ++offset) run.push_back(Batch(offset));
+  const auto references = Write(run).value();
+  for (const Slice& batch : run) Commit(batch);
+  for (const char* when : {"before a crash", "after a crash"}) {
+    SCOPED_TRACE(when);
+    world_.Settle();
+    world_.log().SetLogStart(30);
+    EXPECT_EQ(world_.log().RemoveDeletedEarly(30), kBlockBytes);
+    world_.Settle();
+    EXPECT_TRUE(Holds(references));
+    CrashWith(run);
+  }
+}
+
 TEST_F(WriteAheadTest, EachByteIsWrittenOnceAndReadOnlyWhenCommitted) {
   const std::uint64_t before = world_.disk().counters().bytes_written;
   Commit(Batch(1));  // too little for a chunk
