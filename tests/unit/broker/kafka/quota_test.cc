@@ -121,6 +121,16 @@ TEST_F(Quotas, AProduceBeyondTheBurstIsStoredAnsweredAndThenPaused) {
               0.1);
 }
 
+TEST_F(Quotas, AConnectionThatChangesItsClientIdGetsTheQuotaOfTheNewOne) {
+  Set(kProduce, 10'000, {.client_id = "limited"});
+  EXPECT_EQ(cluster_.Call(Producing(130'000), 9).throttle_time_ms, 0);
+  cluster_.client_id = "limited";
+  EXPECT_NEAR(cluster_.Call(Producing(130'000), 9).throttle_time_ms, 3000, 20);
+  EXPECT_NEAR(PausedSeconds(), 3, 0.1);
+  cluster_.client_id = "unlimited";
+  EXPECT_EQ(cluster_.Call(Producing(130'000), 9).throttle_time_ms, 0);
+}
+
 TEST_F(Quotas, ANewConnectionWaitsForTheOverdraftButNotForItsTimeout) {
   Set(kProduce, 10'000);
   cluster_.Call(Producing(150'000), 9);

@@ -51,6 +51,20 @@ class ReplicaComparisonTest : public testing::Test {
     return out.value_or(ReplicaComparison::Outcome{});
   }
 
+  // The local metadata is at index 7 and has the digest 1.
+  ReplicaComparison::Outcome CompareMetadata(DigestAnswer of_peer) {
+    auto ask = [this, of_peer](BrokerId at, const DigestQuestion&, Done<DigestAnswer> done) {
+      const DigestAnswer local{.bounds = {.end = 7}, .digest = 1};
+      const DigestAnswer answer = at == kOwn ? local : of_peer;
+      loop.Post([answer, done = std::move(done)]() mutable { done(answer); });
+    };
+    std::optional<ReplicaComparison::Outcome> out;
+    ReplicaComparison::Run(loop, {kMetadataPartition, kOwn, kPeer, ask, [](std::uint64_t) {}},
+                           [&](ReplicaComparison::Outcome outcome) { out = std::move(outcome); });
+    EXPECT_TRUE(scheduler.RunUntilTrue([&] { return out.has_value(); }, std::chrono::minutes(1)));
+    return out.value_or(ReplicaComparison::Outcome{});
+  }
+
   SeededRng rng{1};
   SimScheduler scheduler{rng};
   SimLoop loop{scheduler};
@@ -90,6 +104,19 @@ TEST_F(ReplicaComparisonTest, APeerThatIsBehindIsWaitedForAMoment) {
   peer.altered = 99;
   loop.RunAfter(std::chrono::milliseconds(200), [this] { peer.bounds.end = 100; });
   EXPECT_EQ(Compare().differs_from, 99);
+}
+
+TEST_F(ReplicaComparisonTest, MetadataThatDiffersAtTheSameIndexIsReported) {
+  EXPECT_EQ(CompareMetadata({.bounds = {.end = 7}, .digest = 2}).differs_from, 7);
+  const auto equal = CompareMetadata({.bounds = {.end = 7}, .digest = 1});
+  EXPECT_EQ(equal.differs_from, std::nullopt);
+  EXPECT_EQ(equal.not_compared, "");
+}
+
+TEST_F(ReplicaComparisonTest, MetadataAtAnotherIndexIsNotCompared) {
+  const auto outcome = CompareMetadata({.bounds = {.end = 8}, .digest = 2});
+  EXPECT_EQ(outcome.differs_from, std::nullopt);
+  EXPECT_NE(outcome.not_compared, "");
 }
 
 TEST_F(ReplicaComparisonTest, WithoutAPeerTheOwnLogIsRead) {
