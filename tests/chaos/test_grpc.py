@@ -1,4 +1,5 @@
-"""gRPC between brokers: a cluster changes over and back under load, with and without TLS, and runs behind the proxies of docs/operate/grpc.md.
+"""gRPC between brokers: a cluster changes over and back under load, with and without TLS, and runs behind the proxies of
+docs/operate/grpc.md.
 
 The layers grpc and grpc_tls of the long form run the other chaos tests with it.
 """

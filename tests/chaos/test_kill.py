@@ -89,7 +89,8 @@ class Kill(ChaosTest):
         print(f"{what}: broker {victim} led {len(led)} of {self.PARTITIONS}, {rate / 1e6:.2f} MB/s before, "
               f"first ack after {pause} ms", flush=True)
         if pause > FIRST_ACK_MS:
-            print(f"slower than {FIRST_ACK_MS} ms; {bounds.load()}; the slowest partitions: {self.slowest(load, begin, gone, led)}", flush=True)
+            print(f"slower than {FIRST_ACK_MS} ms; {bounds.load()}; the slowest partitions: {self.slowest(load, begin, gone, led)}",
+                  flush=True)
         acks = list(load.read().acks)
         survivors = [i for i in range(self.BROKERS) if i != victim]
         self.assert_everything_is_there(load, acks, survivors, what)

@@ -61,7 +61,8 @@ class ManyPartitions(ChaosTest):
             survivor = (victim + 1) % self.BROKERS
             begin = time.monotonic()
             self.cluster.kill(victim)
-            wait_for(lambda: self.all_led(topic, survivor) and not self.led_by(topic, victim + 1, survivor), self.PATIENCE,
+            wait_for(lambda survivor=survivor, victim=victim:
+                     self.all_led(topic, survivor) and not self.led_by(topic, victim + 1, survivor), self.PATIENCE,
                      "every partition has a leader that lives")
             print(f"broker {victim} killed: every partition led by another after {time.monotonic() - begin:.1f} s", flush=True)
             self.to_and_from_each(topic, f"round{round_number}")
@@ -69,7 +70,7 @@ class ManyPartitions(ChaosTest):
             self.cluster.restart(victim)
             self.wait_in_sync(topic, 2 * self.PATIENCE)
             print(f"broker {victim} restarted: every replica in sync after {time.monotonic() - begin:.1f} s", flush=True)
-            wait_for(lambda: self.all_led(topic, victim), self.PATIENCE, "who was away knows the leader of every partition")
+            wait_for(lambda victim=victim: self.all_led(topic, victim), self.PATIENCE, "who was away knows the leader of every partition")
             self.assert_nobody_is_elected()
 
 

@@ -78,7 +78,7 @@ class Moves(ChaosTest):
             self.cluster.kill(victim)
             self.cluster.restart(victim)
             self.wait_until_ready(victim)
-        for topic, move in zip(topics, moves):
+        for topic, move in zip(topics, moves, strict=False):
             self.assertEqual(0, move.wait(SECONDS_MAX), move.output())
             self.assertEqual({(2, 3, 4)}, {tuple(sorted(where)) for where in self.replicas(topic).values()})
         seconds = time.monotonic() - began

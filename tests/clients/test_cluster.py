@@ -79,7 +79,7 @@ class Cluster(unittest.TestCase):
             self.script("kill", str(old - 1))
             begin = time.monotonic()
 
-            def named():
+            def named(others=others, old=old):
                 seen = {(self.status(broker) or {}).get("controller") for broker in others}
                 return len(seen) == 1 and not seen & {old, -1, None} and seen
 

@@ -1,7 +1,6 @@
 """First contact: what every client asks before anything else, on each of three brokers."""
 
 import sys
-import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))

@@ -178,7 +178,7 @@ def compare(where, ours, theirs, version, problems):
         problems.append(f"{where}: we have {names[0]}, Kafka has {names[1]}")
         return 0
     count = 0
-    for a, b in zip(mine, other):
+    for a, b in zip(mine, other, strict=False):
         path = f"{where}.{a.name}"
         if b.name not in (a.name, RENAMED.get(a.name)):
             problems.append(f"{path}: Kafka's field here is {b.name}")

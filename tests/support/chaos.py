@@ -130,7 +130,7 @@ class ChaosTest(ClusterTest):
         """Every partition's stored bytes are the same on each of `brokers`; a follower may be a beat behind."""
         ports = [self.cluster.port(broker) for broker in (range(self.BROKERS) if brokers is None else brokers)]
         for partition, _, _ in self.partitions(topic):
-            def same():
+            def same(partition=partition):
                 digests = {history.digest_partition(port, topic, partition) for port in ports}
                 return len(digests) == 1 and None not in digests
             wait_for(same, 20, f"the replicas of {topic}-{partition} are equal", 0.2)

@@ -1,4 +1,5 @@
-"""An operator who follows docs/secure/security.md. Its three hosts are three brokers on this machine, each with ports and folders of its own.
+"""An operator who follows docs/secure/security.md.
+Its three hosts are three brokers on this machine, each with ports and folders of its own.
 
 A YAML block changes the node files, and brokers that run are restarted one after the other. A shell block runs once, or once for each
 broker if it begins with "# on every host".

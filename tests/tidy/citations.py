@@ -21,7 +21,7 @@ def comments(name, text):
     if not name.endswith(CODE):
         return text
     return "".join(" " if character == code and character != "\n" else character
-                   for character, code in zip(text, blank(text, keep_strings=True)))
+                   for character, code in zip(text, blank(text, keep_strings=True), strict=True))
 
 
 def dead(name, text, rules, names):

@@ -34,7 +34,7 @@ class Damage(ChaosTest):
 
     def test_the_generator_changes_no_sum(self):
         self.assertEqual(wire.crc32c(b"twelve bytes"), wire.crc32c(bytes(
-            byte ^ mask for byte, mask in zip(b"twelve bytes", generator_bytes() + bytes(7)))))
+            byte ^ mask for byte, mask in zip(b"twelve bytes", generator_bytes() + bytes(7), strict=False))))
 
     def kronika(self, *words, check=True):
         done = subprocess.run([str(word) for word in (BINARY, *words, "-b", self.cluster.bootstrap)], capture_output=True,

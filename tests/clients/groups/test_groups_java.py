@@ -99,7 +99,7 @@ class JavaGroups(ClusterTest):
             returns.process.signal(signal.SIGKILL)
             returns.process.wait(10)
             returns = Member(self, topic, "java-static", instance="two")
-            wait_for(lambda: returns.owned == before, 60, "it has its partitions again")  # pylint: disable=cell-var-from-loop
+            wait_for(lambda returns=returns: returns.owned == before, 60, "it has its partitions again")
         self.assertEqual(heard, len(stays.told("partitions_assigned")), "the other member hears nothing of it")
         self.fill(topic, 60)
         wait_for(lambda: members.committed(self.cluster.bootstrap, "java-static") == {(topic, p): 10 for p in range(6)}, 60,

@@ -1,4 +1,5 @@
-"""The examples of docs/develop/clients.md, each with every login and with a wrong secret. The short form has the clients that start quickly.
+"""The examples of docs/develop/clients.md, each with every login and with a wrong secret.
+The short form has the clients that start quickly.
 
 Rights are enforced, and only the principal that the page names may use a case's topic and consumer group.
 """

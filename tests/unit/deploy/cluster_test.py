@@ -3,7 +3,8 @@
 Seen to fail: with the comparison of start times removed from pid_of, test_a_foreign_process_is_left_alone ends a
 process that the cluster never started. With a founding that is taken as it is,
 test_a_founding_that_was_cut_short_is_not_taken_for_other_ports. With a `must_run` that takes nobody for ending,
-test_one_that_was_killed_a_moment_ago_is_started_when_it_has_ended. With numbers that are not read as decimal, test_numbers_with_leading_zeros.
+test_one_that_was_killed_a_moment_ago_is_started_when_it_has_ended. With numbers that are not read as decimal,
+test_numbers_with_leading_zeros.
 """
 
 import contextlib
