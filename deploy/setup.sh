@@ -34,7 +34,7 @@ optional_needs="
   haproxy xfsprogs btrfs-progs maven=mvn strace=strace curl=curl jq=jq binutils=strings
   iproute2=ip nftables=nft vde-switch|vde2=vde_switch vde-wirefilter|vde2=wirefilter
   debootstrap buildah umoci runc=runc
-  python3-snappy python3-lz4 python3-zstandard python3-venv golang-go=go
+  python3-snappy python3-lz4 python3-zstandard python3-venv golang-go=go shellcheck=shellcheck
   chromium=chromium chromium-driver=chromedriver python3-selenium python3-yaml zsh=zsh fish=fish mold=mold
 "
 

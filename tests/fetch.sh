@@ -33,6 +33,7 @@ node_modules() {  # folder with the pins
 }
 node_modules "$root/tests/clients/kafkajs" || echo "fetch: no kafkajs; its tests skip"
 node_modules "$matrix/node" || echo "fetch: no clients for Node.js; their rows of the matrix skip"
+node_modules "$root/tests/tidy/eslint" || echo "fetch: no ESLint; JavaScript is not linted"
 
 python_packages() {  # folder, pins
   fresh "$1/made-from" "$2" && return

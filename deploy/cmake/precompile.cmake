@@ -1,5 +1,4 @@
-# Precompiled headers: what most units include is read once for all targets of a kind. The preset `tidy` does without, so that a file
-# which forgets an include is found there.
+# Precompiled headers: what most units include is read once for all targets of a kind.
 set(KRONIKA_STANDARD_HEADERS <algorithm> <charconv> <chrono> <cstdint> <deque> <expected> <functional> <map> <memory> <optional> <ranges>
   <set> <span> <string> <string_view> <unordered_map> <utility> <variant> <vector> <fmt/format.h>)
 

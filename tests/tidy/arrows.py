@@ -26,6 +26,7 @@ ORDER = {
     "broker": ("node", "admin", "recovery", "kafka", "bucket", "balance", "scrub", "replicas", "membership", "coordinator", "controller",
                "leadership", "partition", "tiering", "share", "rpc", "net", "model"),
     "cmd": ("kronika", "kafka_tools", "daemon", "services", "verify", "cli", "client"),
+    "cmd/services": ("console", "surveyor", "backup", "host"),
     "metadata": ("identity", "balance", "controller", "store", "configs", "image", "acl"),
 }
 ROOMS = ("base", "proto", "wal", "raft", "metadata", "broker", "config", "cmd", "bench", "tests")
@@ -103,15 +104,16 @@ def direction(name, target):
 
 def order(name, target):
     """Why `name` may not include `target` of the same top folder; None when it may."""
-    source, destination = name.split("/")[:-1], target.split("/")[:-1]
-    if min(len(source), len(destination)) < 2 or source[0] != destination[0] or source[0] not in ORDER:
-        return None
-    folders = ORDER[source[0]]
-    for folder in (source[1], destination[1]):
-        if folder not in folders:
-            return f"{source[0]}/{folder} has no place in ORDER of tests/tidy/arrows.py"
-    if folders.index(source[1]) > folders.index(destination[1]):
-        return f"{source[0]}/{source[1]} may not include {source[0]}/{destination[1]}: {ARROW_REASON}"
+    for parent, folders in ORDER.items():
+        inside = [match[1] for path in (name, target) if (match := re.match(f"{parent}/([^/]+)/", path))]
+        if len(inside) < 2:
+            continue
+        for folder in inside:
+            if folder not in folders:
+                return f"{parent}/{folder} has no place in ORDER of tests/tidy/arrows.py"
+        source, destination = inside
+        if folders.index(source) > folders.index(destination):
+            return f"{parent}/{source} may not include {parent}/{destination}: {ARROW_REASON}"
     return None
 
 

@@ -1,39 +1,49 @@
-"""Runs one tidy check over the repository:
+#!/usr/bin/python3
+"""Runs checks over the repository, and prints each problem as file:line: what is wrong and why it matters.
 
-    check.py arrows|sizes|heaps|words|look|citations|private_names|planted|switches|secrecy|deletions|
-             format|clang|lint_cpp|lint_python [ROOT]
-
-Prints each problem as file:line: what is wrong and why it matters. Exit codes: 0 clean, 1 problems, 2 usage,
-77 cannot be checked here (the reason is printed).
+Exit codes: 0 clean, 1 problems, 2 usage, 77 cannot be checked here (the reason is printed).
 """
 
+import argparse
 import importlib
 import sys
 from pathlib import Path
 
+from lint_cpp import Cpp
+from lint_others import Go, JavaScript, Python, Shell
+from tree import Tree
+
 CHECKS = ("arrows", "sizes", "heaps", "words", "look", "citations", "private_names", "planted", "switches", "secrecy", "deletions",
-          "format", "clang", "lint_cpp", "lint_python")
+          "format", "clang", "older_files")
+LINTERS = {linter.name: linter for linter in (Python, Shell, JavaScript, Go, Cpp)}
+GROUPS = {"lint": ("older_files", *LINTERS)}
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-from tree import Tree  # noqa: E402
 
-
-def main(arguments):
-    if not arguments or arguments[0] not in CHECKS or len(arguments) > 2:
-        print(__doc__.strip())
-        return 2
-    check = importlib.import_module(arguments[0])
-    tree = Tree(arguments[1] if len(arguments) > 1 else Path(__file__).resolve().parents[2])
-    reason = check.skip(tree) if hasattr(check, "skip") else None
-    if reason:
+def run(name, tree, arguments):
+    check = LINTERS[name](arguments.long) if name in LINTERS else importlib.import_module(name)
+    if hasattr(check, "skip") and (reason := check.skip(tree)):
         print(reason)
         return 77
-    problems = list(check.check(tree))
-    for problem in problems:
-        print(problem)
-    print(f"tidy {arguments[0]}: {len(problems)} problem(s) in {len(tree.names)} files")
+    problems = 0
+    for problem in check.record(tree) if arguments.record and hasattr(check, "record") else check.check(tree):
+        print(problem, flush=True)
+        problems += 1
+    print(f"tidy {name}: {problems} problem(s) in {len(tree.names)} files", flush=True)
     return 1 if problems else 0
 
 
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("checks", nargs="+", choices=[*CHECKS, *LINTERS, *GROUPS], metavar="CHECK", help="%(choices)s (all linters)")
+    parser.add_argument("--root", type=Path, default=Path(__file__).resolve().parents[2], help="the repository to check")
+    mode = parser.add_mutually_exclusive_group()
+    mode.add_argument("--record", action="store_true", help="also record passes and lower baselines; commit the files that change")
+    mode.add_argument("--long", action="store_true", help="ignore recorded passes, and run the static analyzer")
+    arguments = parser.parse_args()
+    tree = Tree(arguments.root.resolve())
+    codes = [run(name, tree, arguments) for chosen in arguments.checks for name in GROUPS.get(chosen, (chosen,))]
+    return 1 if 1 in codes else max(codes)
+
+
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    sys.exit(main())

@@ -5,18 +5,15 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
-from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 import arrows  # noqa: E402
-import changes  # noqa: E402
 import citations  # noqa: E402
 import clang  # noqa: E402
+import classes  # noqa: E402
 import deletions  # noqa: E402
 import format as form  # noqa: E402
 import heaps  # noqa: E402
-import lint_cpp  # noqa: E402
-import lint_python  # noqa: E402
 import look  # noqa: E402
 import planted  # noqa: E402
 import private_names  # noqa: E402
@@ -38,11 +35,8 @@ class TreeTest(unittest.TestCase):
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(content if isinstance(content, bytes) else content.encode())
 
-    def make_old(self):
-        """Commits what was written, as the commit since which changes count."""
-        for command in ("init", "add .", "-c user.name=test -c user.email=test@localhost -c commit.gpgsign=false commit -m old"):
-            changes.git(Tree(self.root), *command.split()).check_returncode()
-        self.enterContext(mock.patch.object(changes, "SINCE", "HEAD"))
+    def record(self, check):
+        return list(check.record(Tree(self.root)))
 
     def problems(self, check, **files):
         """The problems that `check` finds in a tree of `files`; in the names __ is / and the last _ is a dot."""
@@ -137,6 +131,13 @@ class Sizes(TreeTest):
 
     def test_long_file(self):
         self.assert_one(self.problems(sizes, a_cc="// x\n" * (sizes.FILE_LINES_MAX + 1)), "split it by role")
+
+    def test_the_baseline_is_only_lowered(self):
+        for lines in (470, 460):
+            self.assert_one(self.problems(sizes, a_cc="// x\n" * lines), "out of date")
+            self.assertEqual([], self.record(sizes))
+        self.assert_one(self.problems(sizes, a_cc="// x\n" * 461), "grew from 460 to 461")
+        self.assert_one(self.record(sizes), "grew from 460 to 461")
 
     def test_long_function(self):
         body = "  if (a) {\n    b([] { return 1; });\n  }\n" * 25
@@ -247,96 +248,60 @@ class Clang(TreeTest):
         self.assert_one(self.compiled("// Purpose.\nclass B {\n  int unused_ = 0;\n};\n"), "broker/a.cc:3: private field")
 
 
-class ClangSinceACommit(TreeTest):
-    """broker/a.cc includes a.h, that a generated header, and that b.h. The other two files would fail if clang saw them."""
-
-    def setUp(self):
-        super().setUp()
-        self.write("build/dev/compile_commands.json", json.dumps([
-            {"file": str(self.root / f"broker/{name}.cc"), "command": f"g++ -I{self.root} -Igenerated"}
-            for name in ("a", "old", "wire", "new")]))
-        if reason := clang.skip(Tree(self.root)):
-            self.skipTest(reason)
-        self.write("broker/a.cc", '#include "broker/a.h"\nint a = B();\n')
-        self.write("broker/a.h", '#include "broker/made.h"  // for B\n')
-        self.write("build/dev/generated/broker/made.h", '#include "broker/b.h"\n')
-        self.write(".gitignore", "/build/\n")
-        self.write("broker/b.h", "// Purpose.\nint B();\n")
-        self.write("broker/old.cc", "int old = Old();\n")
-        self.write("broker/wire.cc", '#include "proto/wire.pb.h"\n')
-        self.make_old()
-
-    def test_unchanged_files_are_left_out(self):
-        self.assertEqual([], self.problems(clang))
-
-    def test_a_new_file(self):
-        self.assert_one(self.problems(clang, broker__new_cc="int b = B();\n"), "broker/new.cc:1: use of undeclared identifier 'B'")
-
-    def test_a_line_is_removed_from_a_header_behind_others(self):
-        self.assert_one(self.problems(clang, broker__b_h="// Purpose.\n"), "broker/a.cc:2: use of undeclared identifier 'B'")
-
-    def test_a_header_is_renamed(self):
-        changes.git(Tree(self.root), "mv", "broker/b.h", "broker/c.h").check_returncode()
-        self.assert_one(self.problems(clang), "broker/made.h:1: 'broker/b.h' file not found")
-
-    def test_the_source_of_a_generated_header_changes(self):
-        self.write("proto/wire.proto", "")
-        self.assert_one(self.problems(clang), "broker/wire.cc:1: 'proto/wire.pb.h' file not found")
-
-    def test_every_file_if_the_repository_lacks_the_commit(self):
-        with mock.patch.object(changes, "SINCE", "no-such-commit"):
-            self.assertEqual(["broker/old.cc", "broker/wire.cc"], [problem.split(":")[0] for problem in self.problems(clang)])
-
-
-class Lint(TreeTest):
-    def commit(self, check, name, text):
-        """Makes this file the old code."""
-        self.write(name, text)
-        for settings in (".clang-tidy", ".ruff.toml"):
-            self.write(settings, (Path(__file__).resolve().parents[2] / settings).read_text())
-        self.write("build/dev/compile_commands.json", json.dumps([{"file": str(self.root / name), "command": "g++ -std=c++23"}]))
-        self.make_old()
-        if reason := check.skip(Tree(self.root)):
-            self.skipTest(reason)
-        self.assertEqual([], self.problems(check))
-
-    def test_a_new_line_of_cpp(self):
-        self.commit(lint_cpp, "tests/a.cc", "int old = 0;\n")
-        self.assert_one(self.problems(lint_cpp, tests__a_cc="int old = 0;\nint young = 0;\n"), "tests/a.cc:2: variable 'young'")
-
-    def test_each_file_of_a_unit(self):
-        self.commit(lint_cpp, "build/dev/units/unit.cc", '#include "wal/a.cc"\n#include "wal/b.cc"\n')
-        self.assert_one(self.problems(lint_cpp, wal__a_cc="const int a = 0;\n", wal__b_cc="int b = 0;\n"), "wal/b.cc:1: variable 'b'")
-
-    def test_a_new_header(self):
-        self.commit(lint_cpp, "base/a.cc", "")
-        self.assert_one(self.problems(lint_cpp, base__b_h="#pragma once\nstruct B { B(int); };\n"), "base/b.h:2: single-argument")
-
-    def test_a_new_line_of_python(self):
-        self.commit(lint_python, "tests/a.py", "import os\n")
-        self.assert_one(self.problems(lint_python, tests__a_py="import os\nimport re\n"), "tests/a.py:2:")
-
-    def test_annotations_outside_tests(self):
-        self.commit(lint_python, "tests/a.py", "")
-        untyped = "def f(x):\n    return x\n"
-        self.assert_one(self.problems(lint_python, tests__b_py=untyped, bench__b_py=untyped), "bench/b.py:1:")
-
-
 class Heaps(TreeTest):
     def members(self, count):
         return "".join(f"void Big::F{number}() {{\n}}\n" for number in range(count))
 
     def test_files_of_a_folder(self):
-        self.assertEqual([], self.problems(heaps, **{f"base__f{number}_h": "" for number in range(heaps.FILES_MAX)}))
+        self.assertEqual([], self.problems(heaps, **{f"base__f{number}_h": "" for number in range(heaps.LIMITS["files"])}))
         self.assert_one(self.problems(heaps, base__more_h=""), "files of base: 41, at most 40")
 
-    def test_functions_of_a_class(self):
-        self.assertEqual([], self.problems(heaps, wal__a_cc=self.members(20), wal__b_cc=self.members(20)))
-        self.assert_one(self.problems(heaps, wal__b_cc=self.members(21)), "functions of wal:Big: 41")
+    def of_class(self, member, count, keyword="class"):
+        return self.problems(heaps, wal__a_h=f"{keyword} Big {{\n" + f"  {member}\n" * count + "};\n")
 
-    def test_functions_in_the_body_count_unless_they_have_one_line(self):
-        self.assertEqual([], self.problems(heaps, wal__a_cc=self.members(40), wal__a_h="class Big {\n  int a() { return 1; }\n};\n"))
-        self.assert_one(self.problems(heaps, wal__a_h="class Big {\n  int A() {\n    return 1;\n  }\n};\n"), "functions of wal:Big: 41")
+    def test_members_of_a_class(self):
+        for what, member, keyword in (("functions", "int a() { return 1; }", "class"), ("public functions", "void F();", "struct"),
+                                      ("data members", "int a_;", "class")):
+            self.assertEqual([], self.of_class(member, heaps.LIMITS[what], keyword))
+            self.assert_one(self.of_class(member, heaps.LIMITS[what] + 1, keyword), f"{what} of wal:Big")
+
+    def test_what_is_a_member(self):
+        source = """
+            class A : public B {
+             public:
+              using Call = std::function<void(int)>;
+              struct Part {
+                int a, b;
+              };
+              A() : a_{1}, b_(2) {}
+              A& operator=(const A&) = delete;
+              bool operator<=(const A&) const;
+              template <class T = int>
+              void F(T t = {}) {
+                G();
+              }
+
+             private:
+              static constexpr int kA = 1;
+              virtual void G() = 0;
+              int a_ = Make(1, 2), b_{};
+              std::map<int, std::function<void(int)>> calls_;
+            };"""
+        self.assertEqual({"A": {"functions": 4, "public functions": 3, "data members": 3}, "Part": {"data members": 2}},
+                         dict(classes.members(source)))
+
+    def test_an_exception_needs_a_reason(self):
+        self.write(heaps.EXCEPTIONS, "functions of wal:Big: 42, \n")
+        self.assert_one(self.of_class("void F();", 42), "42, at most 40")
+
+    def test_an_exception_has_the_exact_size_and_is_only_lowered(self):
+        self.write(heaps.EXCEPTIONS, "functions of wal:Big: 42, a reason\n")
+        self.assertEqual([], self.of_class("void F();", 42))
+        self.assert_one(self.of_class("void F();", 43), "43, at most 42")
+        self.assert_one(self.record(heaps), "43, at most 42")
+        for count in (41, 40):
+            self.assert_one(self.of_class("void F();", count), "stale")
+            self.assertEqual([], self.record(heaps))
 
     def test_files_of_a_class(self):
         self.assert_one(self.problems(heaps, **{f"wal__{name}_cc": self.members(1) for name in "abc"}), "source files of wal:Big: 3")
@@ -404,20 +369,23 @@ class Planted(TreeTest):
 
 class Switches(TreeTest):
     BUG = 'if (KRONIKA_PLANTED("no-sync")) {}\n'
+    ROW = "cluster no-sync 1 records are durable\n"
+
+    def found(self, table, **files):
+        return self.problems(switches, tests__sim__planted_bugs_txt=table, **files)
 
     def test_only_named_in_a_comment(self):
-        self.assert_one(self.problems(switches, wal__a_cc=self.BUG, tests__a_cc="// Seen to fail with no-sync.\n",
-                                      tests__b_sh="# no-sync\n"),
-                        "wal/a.cc: no test switches the planted bug 'no-sync' on")
+        self.assert_one(self.found("# no-sync\n", wal__a_cc=self.BUG), "wal/a.cc: no test switches the planted bug 'no-sync' on")
 
-    def test_switched_on(self):
-        for name, text in (("tests__planted__bugs_txt", "no-sync program Suite.Test\n"), ("tests__a_sh", "no-sync 1\n"),
-                           ("tests__a_py", 'run("no-sync")\n'), ("tests__a_cc", 'planted::Enable("no-sync");\n')):
-            self.assertEqual([], self.problems(switches, wal__a_cc=self.BUG, **{name: text}), name)
-            (self.root / name.replace("__", "/").replace("_", ".")).unlink()
+    def test_the_limit_counts_switches_not_names(self):
+        self.assertEqual([], self.found(self.ROW, wal__a_cc=self.BUG * 80))
+        self.assert_one(self.found(self.ROW, wal__b_cc=self.BUG), "81 KRONIKA_PLANTED switches")
+
+    def test_in_a_header(self):
+        self.assert_one(self.found(self.ROW, wal__a_h=self.BUG), "is in a header")
 
     def test_a_line_without_a_bug(self):
-        self.assert_one(self.problems(switches, tests__planted__bugs_txt="no-sync program Suite.Test\n"), "has no planted bug")
+        self.assert_one(self.found(self.ROW), "has no planted bug")
 
 
 class Blank(unittest.TestCase):

@@ -1,12 +1,10 @@
 """Each file of the product compiles by itself with clang, without a warning.
 
 The builds read many files as one unit, in which a file may live on what its neighbour includes. This check takes the flags of build/dev
-and asks clang for its opinion alone (no code is made). It leaves out each file that, with all that it includes, is as it was at the
-commit in changes.py, where it has passed. New flags do not count: the build of `asan_short` tries them on every unit.
+and asks clang for its opinion alone (no code is made). It runs in the long form.
 Ninja runs it, so that a second time looks only at what changed since the first.
 Most of the time goes into headers. So what many files include of the standard library is read once for all, and a large header of ours
-once for all files that include it anyway. The tests, the simulator among them, and that a file includes those standard headers itself,
-are left to the long form's build of the preset `tidy`.
+once for all files that include it anyway. So it does not notice a file that omits one of those standard headers.
 """
 
 import functools
@@ -18,14 +16,10 @@ import subprocess
 from collections import Counter
 from pathlib import Path
 
-import changes
-from compilations import INCLUDED, compilations_of, flags_by_file
+from compilations import compilations_of, flags_by_file, headers_reached
 
 PROGRAM = "clang++-19"
 FOLDERS = ("base/", "wal/", "raft/", "metadata/", "config/", "broker/", "cmd/")
-SIMULATOR = "tests/sim/"
-# What the generated headers are made from.
-GENERATORS = re.compile(r"\.(proto|kmsg|list)$|^proto/kmsgc/")
 TOLD = re.compile(r"^(?P<place>[^\s:]+:\d+):\d+: (?:fatal )?error: (?P<what>.*)$")
 
 STANDARD = re.compile(r"^#include (<[a-z_]+>|<fmt/format.h>)$", re.MULTILINE)
@@ -34,7 +28,8 @@ FILES_MIN = 5  # that include a header, or that share flags, for it to be read o
 ONLY_FOR_CODE = re.compile(r" ?(?<!\S)-[Og]\d(?!\S)")
 
 RULE = """rule look
-  command = cd {folder} && {program} $flags -Wno-unknown-warning-option -Werror $once -fsyntax-only -MD -MT $out -MF $out.d $in && touch $out
+  command = cd {folder} && {program} $flags -Wno-unknown-warning-option -Werror $once -fsyntax-only $
+    -MD -MT $out -MF $out.d $in && touch $out
   description = clang $in
   depfile = $out.d
   deps = gcc
@@ -60,38 +55,6 @@ def standard_headers(tree):
     files = [name for name in tree.files((".h", ".cc")) if name.startswith(FOLDERS)]
     seen = Counter(header for name in files for header in set(STANDARD.findall(tree.text(name))))
     return "".join(f"#include {header}\n" for header, count in sorted(seen.items()) if count >= FILES_MIN)
-
-
-def headers_reached(*folders):
-    """A function that gives the headers that a file includes in quotes, also through others that lie in one of `folders`."""
-    @functools.cache
-    def included(name):
-        path = next((folder / name for folder in folders if (folder / name).is_file()), None)
-        return INCLUDED.findall(path.read_text(errors="replace")) if path else []
-
-    def reached(name):
-        found, new = set(), set(included(name))
-        while new:
-            found |= new
-            new = {each for header in new for each in included(header)} - found
-        return found
-
-    return reached
-
-
-def affected(tree, names):
-    """Those of `names` that may compile differently than at the commit in changes.py; all, if the repository lacks that."""
-    if changes.unknown(tree):
-        return names
-    known, changed = set(tree.names), changes.changed_files(tree)
-    generated_anew = any(map(GENERATORS.search, changed))
-    reached = headers_reached(tree.root, compilations_of(tree).parent / "generated")
-
-    def is_affected(name):
-        read = reached(name) | {name}
-        return read & changed or (generated_anew and read - known)
-
-    return list(filter(is_affected, names))
 
 
 def by_shared_header(tree, names):
@@ -123,12 +86,12 @@ def statement(rule, source, output, flags, precompiled):
 
 
 def build_file(tree, folder):
-    """The text of a build.ninja that looks at the affected files of the product, in `folder`."""
+    """The text of a build.ninja that looks at the files of the product, in `folder`."""
     out = [RULE.format(folder=shlex.quote(str(compilations_of(tree).parent)), program=PROGRAM)]
     compiled = flags_by_file(tree)
-    product = [name for name in compiled if name.startswith(FOLDERS) and not name.startswith(SIMULATOR) and name in tree.names]
+    product = [name for name in compiled if name.startswith(FOLDERS) and name in tree.names]
     files = {}  # flags -> names
-    for name in affected(tree, product):
+    for name in product:
         files.setdefault(ONLY_FOR_CODE.sub("", compiled[name]), []).append(name)
     for number, (flags, names) in enumerate(sorted(files.items())):
         standard = folder / f"standard-{number}.pch" if len(names) >= FILES_MIN else None

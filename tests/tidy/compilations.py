@@ -1,5 +1,6 @@
 """How build/dev compiles each file, for the checks that give clang one file at a time."""
 
+import functools
 import json
 import os
 import re
@@ -42,3 +43,19 @@ def flags_by_file(tree):
         for name in names:
             found.setdefault(name, flags)
     return found
+
+
+def headers_reached(root):
+    """A function that gives the headers that a file includes in quotes, also through others below `root`."""
+    @functools.cache
+    def included(name):
+        return INCLUDED.findall((root / name).read_text(errors="replace")) if (root / name).is_file() else []
+
+    def reached(name):
+        found, new = set(), set(included(name))
+        while new:
+            found |= new
+            new = {each for header in new for each in included(header)} - found
+        return found
+
+    return reached

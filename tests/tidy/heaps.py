@@ -1,52 +1,66 @@
-"""No heaps: files of a folder, functions of a class, and source files over which a class is spread.
+"""No heaps: files of a folder; functions, public functions and data members of a class; source files over which a class is spread.
 
-A function of one line inside its class's body, as accessors are, does not count.
+Every declared function counts, however short, unless it is deleted or defaulted. What exceeds a limit is listed in heaps_exceptions.txt
+with its exact size and the reason. `--record` lowers those sizes and removes exceptions that are no longer needed.
 """
 
 import re
-from collections import Counter, defaultdict
+from collections import Counter
 
+import records
+from classes import members
 from sizes import functions
-from tree import blank
+from tree import CODE
 
-FILES_MAX = 40
-FUNCTIONS_MAX = 40
-SOURCES_MAX = 2
+LIMITS = {"files": 40, "functions": 40, "public functions": 30, "data members": 30, "source files": 2}
+EXCEPTIONS = "tests/tidy/heaps_exceptions.txt"
 
 # One file for each API, decision or script: their number is not ours to choose.
 LISTS = ("broker/kafka/api", "proto/kafka", "docs/decisions", "tests/scripts/raft/cases")
 
 MEMBER = re.compile(r"((?:\w+::)*\w+)::(?:~?\w+|operator\S*)$")
-# From a class's head to the brace in the same column; clang-format puts it there.
-BODY = re.compile(r"^(?=( *)(?:class|struct) ([\w:]+)[^;{()]*\{ *\n(.*?)^\1\})", re.MULTILINE | re.DOTALL)
+EXCEPTION = re.compile(r"^(?P<what>[a-z ]+) of (?P<name>\S+): (?P<size>\d+), (?P<reason>\S.*)\n?", re.MULTILINE)
 
 
-def in_bodies(tree):
-    """{"top folder:class": the functions that its body defines}; of classes with one name, the largest."""
-    found = Counter()
-    for name in tree.files((".cc", ".h")):
-        for _, owner, body in BODY.findall(blank(tree.text(name))):
-            found |= {f"{name.partition('/')[0]}:{owner}": sum(lines > 1 for _, lines, _, _ in functions(body))}
-    return found
+def measure(tree):
+    """{(what, name): size}. A class is named "top folder:class"; of classes with one name, the largest counts."""
+    sizes = Counter(("files", folder or ".") for name in tree.names if (folder := name.rpartition("/")[0]) not in LISTS)
+    for name in tree.files(CODE):
+        top, text = name.partition("/")[0], tree.text(name)
+        for owner, counts in members(text):
+            for what, count in counts.items():
+                sizes[what, f"{top}:{owner}"] = max(count, sizes[what, f"{top}:{owner}"])
+        if name.endswith(".cc"):
+            defined = (MEMBER.search(header.partition("(")[0]) for *_, header in functions(text))
+            sizes.update({("source files", f"{top}:{member[1]}") for member in defined if member})
+    return sizes
 
 
-def classes(tree):
-    """{"top folder:class": its functions in each source file}"""
-    found = defaultdict(Counter)
-    for name in tree.files((".cc",)):
-        for _, _, _, header in functions(tree.text(name)):
-            if member := MEMBER.search(header.partition("(")[0]):
-                found[f"{name.partition('/')[0]}:{member[1]}"][name] += 1
-    return found
+def excesses(tree):
+    return {(what, name): size for (what, name), size in measure(tree).items() if size > LIMITS[what]}
+
+
+def compare(tree, sizes):
+    listed = EXCEPTION.findall(tree.text(EXCEPTIONS)) if EXCEPTIONS in tree.names else []
+    allowed = {(what, name): int(size) for what, name, size, _ in listed}
+    for what, name in sorted({*sizes, *allowed}):
+        size, limit = sizes.get((what, name), 0), allowed.get((what, name), LIMITS.get(what))
+        if size > limit:
+            yield f"{what} of {name}: {size}, at most {limit}: split it by responsibility, or give the reason in {EXCEPTIONS}"
+        elif size < limit:
+            yield f"{what} of {name}: the exception for {limit} is stale: run {records.command('heaps')}"
 
 
 def check(tree):
-    for folder, files in sorted(Counter(name.rpartition("/")[0] for name in tree.names).items()):
-        if folder not in LISTS and files > FILES_MAX:
-            yield f"files of {folder}: {files}, at most {FILES_MAX}: give a part of them a folder"
-    inside, outside = in_bodies(tree), classes(tree)
-    for name in sorted({*inside, *outside}):
-        count = inside[name] + outside[name].total()
-        for what, size, limit in (("functions", count, FUNCTIONS_MAX), ("source files", len(outside[name]), SOURCES_MAX)):
-            if size > limit:
-                yield f"{what} of {name}: {size}, at most {limit}: give a part of it a class of its own"
+    return compare(tree, excesses(tree))
+
+
+def record(tree):
+    sizes = excesses(tree)
+
+    def lowered(line):
+        size = min(int(line["size"]), sizes.get((line["what"], line["name"]), 0))
+        return f"{line['what']} of {line['name']}: {size}, {line['reason']}\n" if size else ""
+
+    (tree.root / EXCEPTIONS).write_text(EXCEPTION.sub(lowered, tree.text(EXCEPTIONS)))
+    return compare(tree, sizes)

@@ -1,73 +1,65 @@
-"""clang-tidy finds nothing in new lines of C++, tests included.
+"""clang-tidy over C++, tests included. The long form adds its static analyzer, which takes several times as long as all other checks.
 
-Its static analyzer takes several times as long as all other checks, and is left to the long form's build of the preset `tidy`.
-Most of the rest goes into headers, so files that the build compiles as one unit are read together here, too.
+Most of the time goes into headers, so files that the build compiles as one unit are read together here, too.
 """
 
 import os
+import re
 import shlex
-import shutil
-import subprocess
 import tempfile
-from concurrent.futures import ThreadPoolExecutor
 
-import changes
-from clang import TOLD
-from compilations import compilations_of, flags_by_file, units
-from tree import CODE, blank
+import older_files
+from compilations import compilations_of, flags_by_file, headers_reached, units
+from linter import Linter, LintError, run
+from tree import CODE
 
-PROGRAM = "clang-tidy-19"
-
-
-def skip(tree):
-    if not shutil.which(PROGRAM):
-        return f"there is no {PROGRAM} here (deploy/setup.sh --tests installs it)"
-    return changes.unknown(tree) if compilations_of(tree).exists() else "build/dev is not configured"
+ERROR = re.compile(r"^(?P<file>[^\s:]+):(?P<line>\d+):\d+: (?:fatal )?error: (?P<text>.*)$", re.MULTILINE)
+# The analyzer follows paths through included source files only if the main file's name contains this.
+UNIT_PREFIX = "UnifiedSource"
 
 
-def has_code(tree, name, numbers):
-    lines = blank(tree.text(name)).splitlines()
-    return any(lines[number - 1].strip() for number in numbers)
+class Cpp(Linter):
+    name = "lint_cpp"
+    suffixes = CODE
+    programs = ("clang-tidy-19",)
+    # For files outside the build. Without the macro, tests/unit/proto/unhandled_api.cc fails to compile on purpose.
+    options = ("--quiet", "--extra-arg=-Igenerated", "--extra-arg=-DHANDLE_ALL=1")
+    settings = (".clang-tidy",)
+    reads_older_files = True
 
+    def missing(self, tree):
+        return super().missing(tree) if compilations_of(tree).exists() else "build/dev is not configured"
 
-def to_read(tree, new):
-    """The files with new code, but for headers that one of them includes."""
-    names = [name for name, numbers in new.items() if has_code(tree, name, numbers)]
-    text = "".join(map(tree.text, names))
-    return [name for name in names if f'#include "{name}"' not in text]
+    def batches(self, tree, names):
+        """A source file joins its unit. A header joins one unit that includes it, if possible one that is read anyway."""
+        left, known = set(names), set(tree.names)
+        flags = flags_by_file(tree)
+        groups = [ours for unit, _ in units(tree) if (ours := [name for name in unit if name in known])]
+        groups += [[name] for name in names if name.endswith(".cc") and name not in flags]
+        groups.sort(key=left.isdisjoint)
+        reached = headers_reached(tree.root)
+        self.flags, batches = {}, []
+        for group in groups + [[name] for name in names]:
+            sources = [name for name in group if name in left]
+            if batch := sources + sorted(left & set().union(*map(reached, group))):
+                # A file that build/dev does not compile has the flags of its nearest neighbour.
+                nearest = max((len(os.path.commonprefix([group[0], other])), other) for other in flags)[1]
+                self.flags[batch[0]] = shlex.split(flags[nearest])
+                batches.append(batch)
+                left -= set(batch)
+            if not left:
+                break
+        return batches
 
-
-def in_units(tree, names):
-    """Lists of `names`, each of which can be read as one file."""
-    left, groups = set(names), []
-    for unit, _ in units(tree):
-        if group := [name for name in unit if name in left]:
-            groups.append(group)
-            left -= set(group)
-    return groups + [[name] for name in sorted(left)]
-
-
-def check(tree):
-    build = compilations_of(tree).parent
-    flags = flags_by_file(tree)
-    new = changes.new_lines(tree, CODE)
-
-    def findings(group):
-        name = group[0]
-        # A header, or a file of another build tree, has the flags of its nearest neighbour.
-        nearest = max(flags, key=lambda other: len(os.path.commonprefix([name, other])))
-        with tempfile.NamedTemporaryFile("w", suffix=".cc", dir=build) as unit:
-            unit.writelines(f'#include "{tree.root / each}"  // NOLINT(bugprone-suspicious-include)\n' for each in group)
+    def findings(self, tree, batch):
+        build = compilations_of(tree).parent
+        checks = [] if self.long_form else ["--checks=-clang-analyzer-*"]
+        with tempfile.NamedTemporaryFile("w", prefix=UNIT_PREFIX, suffix=".cc", dir=build) as unit:
+            unit.writelines(f'#include "{tree.root / name}"  // NOLINT(bugprone-suspicious-include)\n' for name in batch)
             unit.flush()
-            done = subprocess.run([PROGRAM, "--quiet", "--checks=-clang-analyzer-*", unit.name, "--", *shlex.split(flags[nearest])],
-                                  cwd=build, capture_output=True, text=True, check=False)
-        told = list(filter(None, map(TOLD.match, done.stdout.splitlines())))
-        found = [f"{name}: {PROGRAM} ended with {done.returncode}: {done.stderr[-1000:]}"] if done.returncode and not told else []
-        for each in told:
-            file, number = os.path.relpath(build / each["place"], tree.root).rsplit(":", 1)
-            if int(number) in new.get(file, ()) or "[clang-diagnostic-" in each["what"]:
-                found.append(f"{file}:{number}: {each['what']}")
-        return found
-
-    with ThreadPoolExecutor(os.cpu_count()) as pool:
-        yield from sorted(set().union(*pool.map(findings, in_units(tree, to_read(tree, new)))))
+            found = run(tree, [*self.programs, *self.options, *checks, unit.name, "--", *self.flags[batch[0]]], build, ERROR.finditer)
+        if errors := [str(each) for each in found if "[clang-diagnostic-" in each.text]:
+            raise LintError("\n".join(errors))
+        # The counts of older files come from the short form, and so leave no room for the analyzer's findings.
+        older = older_files.read(tree)
+        return [each for each in found if each.file not in older or "[clang-analyzer-" not in each.text]

@@ -1,12 +1,12 @@
 """Small rooms: lines of a file, lines of a function, parameters of a function.
 
-The limits hold for every file. Beyond that a ratchet against the parent commit: a file that is near its limit
-may not grow, so that it is split by role while that is still easy.
+The limits hold for every file. Beyond that a ratchet: the length of a file that is near its limit is recorded and may not grow,
+so that the file is split by role while that is still easy. `--record` enters and lowers lengths, and never raises one.
 """
 
 import re
-import subprocess
 
+import records
 from tree import CODE, blank
 
 FILE_LINES_MAX = 500
@@ -88,26 +88,28 @@ def functions(source):
                 header_start = position + 1
 
 
-def parent_lines(tree, name):
-    """How many lines `name` had in the parent commit; None when it did not exist or there is no parent."""
-    shown = subprocess.run(["git", "show", f"HEAD~1:{name}"], cwd=tree.root, capture_output=True, check=False)
-    return len(shown.stdout.splitlines()) if shown.returncode == 0 else None
+def long_files(tree):
+    return {name: lines for name in tree.files(CODE + (".py", ".sh")) if (lines := len(tree.lines(name))) > RATCHET_FROM_LINES}
+
+
+def record(tree):
+    baseline = records.read(tree, "sizes")
+    records.write(tree, "sizes", {name: min(lines, int(baseline.get(name, FILE_LINES_MAX))) for name, lines in long_files(tree).items()})
+    return check(tree)
 
 
 def check(tree):
-    for name in tree.files(CODE + (".py", ".sh")):
-        text = tree.text(name)
-        lines = len(text.splitlines())
+    lengths, baseline = long_files(tree), records.read(tree, "sizes")
+    for name in sorted({*lengths, *baseline}):
+        lines, before = lengths.get(name, 0), int(baseline.get(name, 0))
         if lines > FILE_LINES_MAX:
             yield f"{name}: {lines} lines, at most {FILE_LINES_MAX}: {FILE_REASON}"
-        elif lines > RATCHET_FROM_LINES:
-            before = parent_lines(tree, name)
-            if before is not None and RATCHET_FROM_LINES < before < lines:
-                yield (f"{name}: grew from {before} to {lines} lines; a file of more than {RATCHET_FROM_LINES} may "
-                       f"only shrink: {FILE_REASON}")
-        if not name.endswith(CODE):
-            continue
-        for line, length, parameters, header in functions(text):
+        elif 0 < before < lines:
+            yield f"{name}: grew from {before} to {lines} lines; a file of more than {RATCHET_FROM_LINES} may only shrink: {FILE_REASON}"
+        elif lines != before:
+            yield f"{name}: the baseline of files over {RATCHET_FROM_LINES} lines is out of date: run {records.command('sizes')}"
+    for name in tree.files(CODE):
+        for line, length, parameters, _ in functions(tree.text(name)):
             if length > FUNCTION_LINES_MAX:
                 yield f"{name}:{line}: a function of {length} lines, at most {FUNCTION_LINES_MAX}: {FUNCTION_REASON}"
             if parameters > PARAMETERS_MAX:
