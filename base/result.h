@@ -19,6 +19,11 @@ using Status = Result<void>;
 template <class T>
 using Done = std::move_only_function<void(Result<T>)>;
 
+// Like Done, but it may run inside the call: after a cache hit or a rejected request, or when there
+// is nothing to do. The caller must be ready for that before it calls.
+template <class T>
+using Callback = Done<T>;
+
 inline std::unexpected<Error> Fail(ErrorCode code, std::string text, std::string where = {}) {
   return std::unexpected(Error{code, std::move(text), std::move(where)});
 }

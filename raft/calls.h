@@ -21,7 +21,7 @@ namespace kronika::raft {
 class Calls {
  public:
   // Answers a call from another broker; `answer` may be used later, once.
-  using Handler = std::function<void(BrokerId from, const Call& call, Done<Slice> answer)>;
+  using Handler = std::function<void(BrokerId from, const Call& call, Callback<Slice> answer)>;
   // Puts a call or an answer on its way; false if the peer cannot be reached.
   using Sender =
       std::function<bool(BrokerId to, std::optional<Call> call, std::optional<CallAnswer> answer)>;

@@ -129,7 +129,7 @@ void ThreadFiles::Create(std::string path, OpenOptions options, Done<std::unique
 }
 
 void ThreadFiles::Deliver(Result<std::shared_ptr<PosixFile>> file,
-                          Done<std::unique_ptr<File>> done) {
+                          Callback<std::unique_ptr<File>> done) {
   if (!file) return done(std::unexpected(file.error()));
   done(Wrap(std::move(*file)));
 }

@@ -76,7 +76,7 @@ class ThreadFiles : public Files {
   bool MayWait(const Error& error) const;
   template <class T, class Call>
   void TryAgain(const Error& why, Done<T> done, Call call);
-  void Deliver(Result<std::shared_ptr<PosixFile>> file, Done<std::unique_ptr<File>> done);
+  void Deliver(Result<std::shared_ptr<PosixFile>> file, Callback<std::unique_ptr<File>> done);
 
   Log* const log_;
   const bool waits_for_room_;

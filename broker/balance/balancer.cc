@@ -69,7 +69,7 @@ Balancer::Balancer(LoadReports::Environment environment, ControllerService& serv
   scope_.RunAfterPeriod(kIdlePeriod, [this] { OnTimer(); });
 }
 
-void Balancer::Describe(Done<std::string> done) {
+void Balancer::Describe(Callback<std::string> done) {
   if (scope_.ended()) return done(Fail(ErrorCode::kNotLeader, "this broker is stopping"));
   askers_.push_back(std::move(done));
   Advance();

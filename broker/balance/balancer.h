@@ -39,7 +39,7 @@ class Balancer {
   Balancer(LoadReports::Environment environment, ControllerService& service, Log& log);
 
   // The text (plan_text.h) of a plan that is made after the call. kNotLeader.
-  void Describe(Done<std::string> done);
+  void Describe(Callback<std::string> done);
   const BalanceCounters& counters() const { return counters_; }
   // Of the current plan, so empty unless this broker is the controller.
   const std::vector<BalanceWarning>& warnings() const { return warnings_; }

@@ -50,7 +50,7 @@ class LoadReports {
   static CopyProgress Decode(const Encoded& reports, metadata::BalanceFacts& facts);
 
  private:
-  void Make(Done<Slice> done);
+  void Make(Callback<Slice> done);
 
   Environment environment_;
   Scope scope_{environment_.loop};

@@ -33,7 +33,7 @@ std::map<Uuid, std::size_t> OriginsOf(const metadata::Image& image) {
   return out;
 }
 
-void BucketClaim::Run(Options options, Commit commit, Done<void> done) {
+void BucketClaim::Run(Options options, Commit commit, Callback<void> done) {
   if (done_)
     return done(Fail(ErrorCode::kBusy,
                      "another `kronika storage claim` is in progress; wait for it to finish"));
@@ -50,7 +50,7 @@ void BucketClaim::Run(Options options, Commit commit, Done<void> done) {
   List(0);
 }
 
-void BucketClaim::Preview(Done<std::string> done) const {
+void BucketClaim::Preview(Callback<std::string> done) const {
   if (!previewer_) return done(Fail(ErrorCode::kUnavailable, "this broker is starting"));
   previewer_(std::move(done));
 }

@@ -26,17 +26,17 @@ class BucketClaim {
     bool own_only = false;  // leaves the origins out
     bool without_marks = false;
   };
-  using Commit = std::function<void(const metadata::BucketClaimed&, Done<void>)>;
-  using Previewer = std::function<void(Done<std::string>)>;
+  using Commit = std::function<void(const metadata::BucketClaimed&, Callback<void>)>;
+  using Previewer = std::function<void(Callback<std::string>)>;
 
   explicit BucketClaim(const BucketEnvironment& environment) : environment_(environment) {}
 
   // kBusy, inside the call: one is under way.
-  void Run(Options options, Commit commit, Done<void> done);
+  void Run(Options options, Commit commit, Callback<void> done);
 
   // What a claim would hide from a restore, in the lines of docs/operate/bucket-owner.md. That takes the
   // bucket's surveys, so the daemon's surveyor does the work.
-  void Preview(Done<std::string> done) const;
+  void Preview(Callback<std::string> done) const;
   void SetPreviewer(Previewer previewer) { previewer_ = std::move(previewer); }
 
  private:

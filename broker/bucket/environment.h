@@ -23,7 +23,7 @@ struct BucketEnvironment {
   Duration grace;
   std::function<metadata::ImagePtr()> image;
   // Succeeds when the image has all that was committed before the call.
-  std::function<void(Done<void>)> catch_up;
+  std::function<void(Callback<void>)> catch_up;
   std::function<bool()> is_controller;
   // As ControllerService::Submit().
   std::function<void(Decide, Done<Index>)> commit;

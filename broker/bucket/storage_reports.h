@@ -51,7 +51,7 @@ class StorageReports {
   void Collect(std::function<void(Collected)> done);
 
  private:
-  void Make(Done<Slice> done);
+  void Make(Callback<Slice> done);
   Slice Encode(const TierTotals& totals) const;
   Collected Join(const std::map<BrokerId, Result<Slice>>& answers) const;
 

@@ -29,7 +29,7 @@ class AbsenceInquiry {
   // Lets other brokers ask what this one leads.
   void Serve();
   // kInvalidArgument with one line for people: the broker's state may not change so.
-  void Ask(const StateRequest& request, Done<void> done);
+  void Ask(const StateRequest& request, Callback<void> done);
 
  private:
   Environment environment_;

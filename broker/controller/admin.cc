@@ -12,7 +12,7 @@ constexpr std::size_t kIdWaitersMax = 10'000;
 
 }  // namespace
 
-void Admin::Forward(ControllerCall call, Done<std::pair<Index, Slice>> done) {
+void Admin::Forward(ControllerCall call, Callback<std::pair<Index, Slice>> done) {
   if (call.payload.size() > call.spec.request_bytes_max) {
     return scope_.Post([done = std::move(done)]() mutable {
       done(

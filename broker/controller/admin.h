@@ -51,7 +51,7 @@ class Admin final : public AdminForwarder {
     Thunk done;
   };
   LocalView Local() const override { return {environment_.metadata.Image(), environment_.leaders}; }
-  void Forward(ControllerCall call, Done<std::pair<Index, Slice>> done) override;
+  void Forward(ControllerCall call, Callback<std::pair<Index, Slice>> done) override;
   void WaitUntil(std::move_only_function<bool(const LocalView&)> reached, Instant deadline,
                  Thunk done) override;
   void Refill();

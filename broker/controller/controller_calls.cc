@@ -25,7 +25,7 @@ void ControllerCalls::Serve(raft::Calls& calls) {
   }
 }
 
-void ControllerCalls::Handle(CallKind kind, const Slice& payload, Done<Slice> done) {
+void ControllerCalls::Handle(CallKind kind, const Slice& payload, Callback<Slice> done) {
   if (kind != CallKind::kForCaller) return Route(Requester(), kind, payload, std::move(done));
   const auto call = DecodePayload<ForCaller>(payload.bytes());
   if (!call) return done(std::unexpected(call.error()));
@@ -33,7 +33,7 @@ void ControllerCalls::Handle(CallKind kind, const Slice& payload, Done<Slice> do
 }
 
 void ControllerCalls::Route(const Requester& who, CallKind kind, const Slice& payload,
-                            Done<Slice> done) {
+                            Callback<Slice> done) {
   const auto found = operations_.find(kind);
   if (found == operations_.end())
     return done(Fail(ErrorCode::kUnsupported,
@@ -44,7 +44,7 @@ void ControllerCalls::Route(const Requester& who, CallKind kind, const Slice& pa
 
 template <CallKind Kind>
 void ControllerCalls::Run(op::Statement<Kind>, const Requester&, metadata::Statement statement,
-                          Done<Slice> done) {
+                          Callback<Slice> done) {
   if (statement.records.size() != 1)
     return done(Fail(ErrorCode::kCorruption,
                      "malformed request to the controller: expected exactly one metadata record"));
@@ -73,13 +73,13 @@ void ControllerCalls::Run(op::Statement<Kind>, const Requester&, metadata::State
 }
 
 void ControllerCalls::Run(op::AddBroker, const Requester& who, AdditionRequest request,
-                          Done<Slice> done) {
+                          Callback<Slice> done) {
   add_broker_(who, request, std::move(done));
 }
 
 // What the metadata alone refuses is told without a look at the other brokers.
 void ControllerCalls::Run(op::ReplaceLostBroker, const Requester& who, ReplacementRequest request,
-                          Done<Slice> done) {
+                          Callback<Slice> done) {
   using Op = op::ReplaceLostBroker;
   auto look = [request](const metadata::ControllerView& view) -> Result<metadata::Records> {
     const auto records = Op::Decide(view, request);
@@ -101,7 +101,7 @@ void ControllerCalls::Run(op::ReplaceLostBroker, const Requester& who, Replaceme
 // What is so already needs no look at the other brokers. Of two that are drained at the same moment
 // each was looked at as if the other one stayed.
 void ControllerCalls::Run(op::ChangeState, const Requester& who, StateRequest request,
-                          Done<Slice> done) {
+                          Callback<Slice> done) {
   using Op = op::ChangeState;
   using States = std::map<BrokerId, metadata::BrokerState>;
   auto seen = std::make_shared<std::optional<States>>();
@@ -130,7 +130,7 @@ void ControllerCalls::Run(op::ChangeState, const Requester& who, StateRequest re
 }
 
 // It does not wait behind decisions: people ask it when those hang.
-void ControllerCalls::Run(op::DescribeQuorum, const Requester& who, Nothing, Done<Slice> done) {
+void ControllerCalls::Run(op::DescribeQuorum, const Requester& who, Nothing, Callback<Slice> done) {
   const auto quorum = service_.DescribeQuorum();
   if (!quorum) return done(std::unexpected(quorum.error()));
   const auto nothing = [](const metadata::ControllerView&) { return metadata::Records{}; };
@@ -139,7 +139,8 @@ void ControllerCalls::Run(op::DescribeQuorum, const Requester& who, Nothing, Don
   done(Slice::CopyOf(EncodePayload(*quorum)));
 }
 
-void ControllerCalls::Run(op::DescribeBalance, const Requester& who, Nothing, Done<Slice> done) {
+void ControllerCalls::Run(op::DescribeBalance, const Requester& who, Nothing,
+                          Callback<Slice> done) {
   const auto nothing = [](const metadata::ControllerView&) { return metadata::Records{}; };
   auto describe = [this, done = std::move(done)](const Result<Index>& allowed) mutable {
     if (!allowed) return done(std::unexpected(allowed.error()));
@@ -153,7 +154,7 @@ void ControllerCalls::Run(op::DescribeBalance, const Requester& who, Nothing, Do
   service_.Submit(who.Authorize(op::DescribeBalance::kSpec.rights, nothing), std::move(describe));
 }
 
-void ControllerCalls::Run(op::ConfirmedIndex, const Requester&, Nothing, Done<Slice> done) {
+void ControllerCalls::Run(op::ConfirmedIndex, const Requester&, Nothing, Callback<Slice> done) {
   service_.ConfirmIndex(RespondWhenApplied<op::ConfirmedIndex>(std::move(done)));
 }
 

@@ -49,7 +49,7 @@ void SubmitOperation(ControllerService& service, const Requester& who, typename 
 class ControllerCalls {
  public:
   // Fails with one line for people if the broker may not be replaced.
-  using CheckReplacement = std::function<void(const ReplacementRequest&, Done<void>)>;
+  using CheckReplacement = std::function<void(const ReplacementRequest&, Callback<void>)>;
 
   // It registers op::All. `rng` draws the ids of topics.
   ControllerCalls(ControllerService& service, Rng& rng, CheckReplacement check);
@@ -63,51 +63,52 @@ class ControllerCalls {
     lives_ = std::move(asked);
   }
   // Fails with one line for people if a broker may not be drained or taken out.
-  using CheckState = std::function<void(const StateRequest&, Done<void>)>;
+  using CheckState = std::function<void(const StateRequest&, Callback<void>)>;
   void SetStateCheck(CheckState check) { check_state_ = std::move(check); }
   // Who answers op::AddBroker.
-  using AddBroker = std::function<void(const Requester&, const AdditionRequest&, Done<Slice>)>;
+  using AddBroker = std::function<void(const Requester&, const AdditionRequest&, Callback<Slice>)>;
   void SetAdditions(AddBroker add) { add_broker_ = std::move(add); }
   // Who answers op::DescribeBalance.
-  void SetBalancer(std::function<void(Done<std::string>)> describe) {
+  void SetBalancer(std::function<void(Callback<std::string>)> describe) {
     describe_balance_ = std::move(describe);
   }
   // Lets other brokers ask for the operations that are registered.
   void Serve(raft::Calls& calls);
   // `done` once, perhaps inside the call. kNotLeader: nothing was done; kUnavailable: the outcome
   // is unknown.
-  void Handle(CallKind kind, const Slice& payload, Done<Slice> done);
+  void Handle(CallKind kind, const Slice& payload, Callback<Slice> done);
 
  private:
   struct Registered {
     OperationSpec spec;
-    std::function<void(const Requester&, Bytes payload, Done<Slice>)> run;
+    std::function<void(const Requester&, Bytes payload, Callback<Slice>)> run;
   };
-  void Route(const Requester& who, CallKind kind, const Slice& payload, Done<Slice> done);
+  void Route(const Requester& who, CallKind kind, const Slice& payload, Callback<Slice> done);
 
   template <HasDecide Op>
-  void Run(Op /*operation*/, const Requester& who, typename Op::Request request, Done<Slice> done) {
+  void Run(Op /*operation*/, const Requester& who, typename Op::Request request,
+           Callback<Slice> done) {
     if constexpr (HasDrawIds<Op>) Op::DrawIds(rng_, request);
     SubmitOperation<Op>(service_, who, std::move(request), std::move(done));
   }
   // These operations are more or less than one decision.
   template <CallKind Kind>
   void Run(op::Statement<Kind>, const Requester& who, metadata::Statement statement,
-           Done<Slice> done);
-  void Run(op::AddBroker, const Requester& who, AdditionRequest request, Done<Slice> done);
+           Callback<Slice> done);
+  void Run(op::AddBroker, const Requester& who, AdditionRequest request, Callback<Slice> done);
   void Run(op::ReplaceLostBroker, const Requester& who, ReplacementRequest request,
-           Done<Slice> done);
-  void Run(op::ChangeState, const Requester& who, StateRequest request, Done<Slice> done);
-  void Run(op::DescribeQuorum, const Requester& who, Nothing, Done<Slice> done);
-  void Run(op::DescribeBalance, const Requester& who, Nothing, Done<Slice> done);
-  void Run(op::ConfirmedIndex, const Requester& who, Nothing, Done<Slice> done);
+           Callback<Slice> done);
+  void Run(op::ChangeState, const Requester& who, StateRequest request, Callback<Slice> done);
+  void Run(op::DescribeQuorum, const Requester& who, Nothing, Callback<Slice> done);
+  void Run(op::DescribeBalance, const Requester& who, Nothing, Callback<Slice> done);
+  void Run(op::ConfirmedIndex, const Requester& who, Nothing, Callback<Slice> done);
 
   ControllerService& service_;
   Rng& rng_;
   CheckReplacement check_replacement_;
   CheckState check_state_;
   AddBroker add_broker_;
-  std::function<void(Done<std::string>)> describe_balance_;
+  std::function<void(Callback<std::string>)> describe_balance_;
   std::function<raft::Lives(const metadata::BrokerRegistered&)> lives_;
   std::map<CallKind, Registered> operations_;
 };

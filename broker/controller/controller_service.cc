@@ -140,7 +140,7 @@ Result<Quorum> ControllerService::DescribeQuorum() const {
   return out;
 }
 
-void ControllerService::ConfirmIndex(Done<Index> done) {
+void ControllerService::ConfirmIndex(Callback<Index> done) {
   if (!leads()) return done(Fail(ErrorCode::kNotLeader, "this broker is not the controller"));
   group_->ReadIndex(std::move(done));
 }

@@ -71,7 +71,7 @@ class ControllerService {
   Result<Quorum> DescribeQuorum() const;
   // An index that holds all that was committed before the call, once a quorum has confirmed that
   // this broker leads; else kNotLeader.
-  void ConfirmIndex(Done<Index> done);
+  void ConfirmIndex(Callback<Index> done);
   // Good until the next image.
   metadata::ControllerView View() const;
 

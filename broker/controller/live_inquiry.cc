@@ -14,7 +14,7 @@ constexpr Duration kLiveWithin = std::chrono::seconds(2);
 
 }  // namespace
 
-void LiveInquiry::Ask(std::function<Round()> begin, Duration patience, Done<void> done) {
+void LiveInquiry::Ask(std::function<Round()> begin, Duration patience, Callback<void> done) {
   Start(std::make_shared<Inquiry>(Inquiry{
       .begin = std::move(begin), .deadline = loop_.Now() + patience, .done = std::move(done)}));
 }

@@ -30,7 +30,7 @@ class LiveInquiry {
   LiveInquiry(Loop& loop, raft::GroupManager& groups) : loop_(loop), groups_(groups) {}
 
   // `begin` is called for each attempt. kInvalidArgument with one line for people: the objection.
-  void Ask(std::function<Round()> begin, Duration patience, Done<void> done);
+  void Ask(std::function<Round()> begin, Duration patience, Callback<void> done);
 
  private:
   struct Inquiry {

@@ -32,10 +32,10 @@ class ReplacementInquiry {
   // Lets other brokers ask what this one knows.
   void Serve();
   // kInvalidArgument with one line for people: the broker may not be replaced.
-  void Ask(const ReplacementRequest& request, Done<void> done);
+  void Ask(const ReplacementRequest& request, Callback<void> done);
   // The same by another judgement of what the live brokers know of `about`.
   using Judgement = std::function<std::optional<Objection>(const std::vector<Witness>& witnesses)>;
-  void Ask(BrokerId about, Judgement judge, Done<void> done);
+  void Ask(BrokerId about, Judgement judge, Callback<void> done);
 
  private:
   Environment environment_;

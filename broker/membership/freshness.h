@@ -31,7 +31,7 @@ class Freshness {
     std::function<metadata::ImagePtr()> image;
     std::function<bool()> registered;  // the image holds the registration of this start
     std::function<bool()> knows_controller;
-    std::function<void(Instant deadline, Done<Index> done)> ask;  // CallKind::kConfirmedIndex
+    std::function<void(Instant deadline, Callback<Index> done)> ask;  // CallKind::kConfirmedIndex
   };
 
   explicit Freshness(Environment environment)

@@ -121,7 +121,7 @@ void Broker::OpenJournal(std::shared_ptr<StoredState> stored, Done<void> done) {
 }
 
 void Broker::TakeJournal(std::shared_ptr<StoredState> stored, wal::OpenedJournal opened,
-                         Done<void> done) {
+                         Callback<void> done) {
   const auto name = [&stored](GroupId group) {
     return stored->image() ? DisplayName(*stored->image()->image, group) : DisplayName({}, group);
   };

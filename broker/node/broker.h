@@ -179,7 +179,8 @@ class Broker final : private metadata::Observer {
 
  private:
   void OpenJournal(std::shared_ptr<StoredState> stored, Done<void> done);
-  void TakeJournal(std::shared_ptr<StoredState> stored, wal::OpenedJournal opened, Done<void> done);
+  void TakeJournal(std::shared_ptr<StoredState> stored, wal::OpenedJournal opened,
+                   Callback<void> done);
   void Assemble(StoredState& stored);
   void OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) override;
   void OnBrokersChanged(const metadata::Image& image);

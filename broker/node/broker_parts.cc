@@ -49,7 +49,7 @@ void AskForBatchLimits(const BrokerSeams& seams, raft::GroupManager& groups,
 }
 
 // Succeeds when the image has all that was committed before the call.
-void CatchUpWithController(Admin& admin, const Loop& loop, Done<void> done) {
+void CatchUpWithController(Admin& admin, const Loop& loop, Callback<void> done) {
   const Instant deadline = loop.Now() + kSilence;
   admin.Call<op::ConfirmedIndex>(
       metadata::TheCluster(), {}, deadline,

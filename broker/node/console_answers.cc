@@ -33,7 +33,7 @@ ConsoleAnswers::ConsoleAnswers(Broker& broker, Server& server)
     : broker_(broker), server_(server), sampler_(broker, server), scope_(broker.loop()) {}
 
 void ConsoleAnswers::Answer(const ConsoleQuery& query, const Caller& caller,
-                            Done<ConsoleRows> done) {
+                            Callback<ConsoleRows> done) {
   using enum ConsoleQuery::Kind;
   const std::string name = query.names.empty() ? "" : query.names.front();
   switch (query.kind) {
@@ -191,7 +191,7 @@ ConsoleAnswers::Gather ConsoleAnswers::ReplicaBounds(const std::vector<std::stri
   };
 }
 
-void ConsoleAnswers::InSteps(Gather gather, Done<ConsoleRows> done) {
+void ConsoleAnswers::InSteps(Gather gather, Callback<ConsoleRows> done) {
   auto step = [this, gather = std::move(gather), done = std::move(done),
                rows = ConsoleRows()]() mutable {
     const Result<bool> complete =

@@ -18,7 +18,8 @@ class ConsoleAnswers {
   ConsoleAnswers(Broker& broker, Server& server);
 
   // While clients are served. kDenied, kNotFound, kUnsupported, kUnavailable.
-  void Answer(const ConsoleQuery& query, const metadata::Caller& caller, Done<ConsoleRows> done);
+  void Answer(const ConsoleQuery& query, const metadata::Caller& caller,
+              Callback<ConsoleRows> done);
 
  private:
   // Adds to the rows. True: they are complete.
@@ -33,7 +34,7 @@ class ConsoleAnswers {
   Gather TopicSummaries(const std::vector<std::string>& topics,
                         const metadata::Caller& caller) const;
   Gather ReplicaBounds(const std::vector<std::string>& ids, const metadata::Caller& caller) const;
-  void InSteps(Gather gather, Done<ConsoleRows> done);
+  void InSteps(Gather gather, Callback<ConsoleRows> done);
 
   Broker& broker_;
   const Server& server_;

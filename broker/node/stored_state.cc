@@ -73,7 +73,7 @@ Status StoredState::Replay(wal::OpenedJournal& opened) {
 
 // Of the partitions whose segments the store knows, and of whose end the journal knows nothing,
 // some folder has to be there; a single one that is missing concerns its partition alone.
-void StoredState::CheckSegments(Files& segment_files, Done<void> done) {
+void StoredState::CheckSegments(Files& segment_files, Callback<void> done) {
   std::set<std::string> expected;
   for (const auto& [group, manifest] : replicas_.manifests) {
     const auto found = replicas_.journal.find(group);

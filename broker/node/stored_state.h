@@ -28,7 +28,7 @@ class StoredState {
   Status Replay(wal::OpenedJournal& opened);
   // `done` runs inside the call if no segments are expected.
   // Notes the folders in replicas(), so `done` has to keep this object alive.
-  void CheckSegments(Files& segment_files, Done<void> done);
+  void CheckSegments(Files& segment_files, Callback<void> done);
 
   const std::optional<Hold>& hold() const { return hold_; }
   const wal::CheckpointMark& mark() const { return mark_; }

@@ -238,7 +238,8 @@ void LogReader::FindConfirmedOffset(OffsetQuery query, OffsetAnswer answer, Offs
 }
 
 // No record below `from` is an answer. The local start may move during each step.
-void LogReader::FindTimestamp(std::int64_t at_least, std::int64_t from, Done<FoundRecord> done) {
+void LogReader::FindTimestamp(std::int64_t at_least, std::int64_t from,
+                              Callback<FoundRecord> done) {
   from = std::max(from, log_.start_offset());
   const std::int64_t local_start = log_.local_start_offset();
   const bool in_bucket = from < local_start;
@@ -259,7 +260,7 @@ void LogReader::FindTimestamp(std::int64_t at_least, std::int64_t from, Done<Fou
 }
 
 // The bucket is asked last, so that it has whatever left the disk meanwhile.
-void LogReader::FindLargestTimestamp(Done<FoundRecord> done) {
+void LogReader::FindLargestTimestamp(Callback<FoundRecord> done) {
   log_.local()->FindLargestTimestamp([this, owner = log_.watch(), done = std::move(done)](
                                          const Result<wal::OffsetAndTimestamp>& local) mutable {
     if (!local || owner.ended() || log_.start_offset() >= log_.local_start_offset())

@@ -39,8 +39,8 @@ class LogReader {
   std::int32_t EpochOf(std::int64_t offset) const;
   void FindConfirmedOffset(OffsetQuery query, OffsetAnswer answer, OffsetDone done);
   using FoundRecord = std::optional<wal::OffsetAndTimestamp>;
-  void FindTimestamp(std::int64_t at_least, std::int64_t from, Done<FoundRecord> done);
-  void FindLargestTimestamp(Done<FoundRecord> done);
+  void FindTimestamp(std::int64_t at_least, std::int64_t from, Callback<FoundRecord> done);
+  void FindLargestTimestamp(Callback<FoundRecord> done);
 
   ReplicaLog& log_;
   const std::unique_ptr<Leader>& leader_;

@@ -126,7 +126,7 @@ void Replica::AdoptInstall(raft::LogStart start, std::string record, Done<void> 
   snapshots_.Adopt(start.index, record, std::move(open));
 }
 
-void Replica::OpenInstalled(std::optional<std::int64_t> own_end, Done<void> done) {
+void Replica::OpenInstalled(std::optional<std::int64_t> own_end, Callback<void> done) {
   if (!CheckReadable(log_.Load())) return done({});  // an error would stop the whole broker
   if (!kept_state_) {
     BeginToApply();
@@ -139,7 +139,7 @@ void Replica::OpenInstalled(std::optional<std::int64_t> own_end, Done<void> done
 }
 
 // Up to the log's end, which does not move meanwhile: entries wait.
-void Replica::ReadStateAgain(std::int64_t offset, Done<void> done) {
+void Replica::ReadStateAgain(std::int64_t offset, Callback<void> done) {
   if (offset >= log_.local()->end_offset()) {
     BeginToApply();
     return done({});

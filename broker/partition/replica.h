@@ -106,8 +106,8 @@ class Replica final : public Partition, public raft::StateMachine {
  private:
   // `done` runs when entries are applied to the log whose segments were installed. The kept state
   // has the records below `own_end` already.
-  void OpenInstalled(std::optional<std::int64_t> own_end, Done<void> done);
-  void ReadStateAgain(std::int64_t offset, Done<void> done);
+  void OpenInstalled(std::optional<std::int64_t> own_end, Callback<void> done);
+  void ReadStateAgain(std::int64_t offset, Callback<void> done);
   void BeginToApply();
   void TellState();
   bool StateIsBehind() const;

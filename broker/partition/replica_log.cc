@@ -194,7 +194,7 @@ void ReplicaLog::Compact(const DeletionPermit& permit, const CompactionBudget& b
 
 // What it does not name any more may be removed. Checkpoints of the journal know nothing of it
 // (SAFETY A5).
-void ReplicaLog::MakeManifestDurable(Done<void> done, int tries) {
+void ReplicaLog::MakeManifestDurable(Callback<void> done, int tries) {
   // While another checkpoint of this group is under way, or entries are not durable here yet.
   static constexpr Duration kTryAgain = std::chrono::milliseconds(20);
   if (!group_ || !local_)

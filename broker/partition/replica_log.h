@@ -130,7 +130,7 @@ class ReplicaLog {
   void Compact(const DeletionPermit& permit, const CompactionBudget& budget, wal::CleaningPlan plan,
                Done<wal::CompactionOutcome> done);
   // The manifest of now, durable in the store on its own account.
-  void MakeManifestDurable(Done<void> done, int tries = kTriesMax);
+  void MakeManifestDurable(Callback<void> done, int tries = kTriesMax);
   // Its data is damaged beyond repair.
   void Fence(const Error& damage);
   // If `error` says that this replica's data is damaged.

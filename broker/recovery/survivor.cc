@@ -239,7 +239,7 @@ void Survivor::Store(const Hold& hold, Done<void> done) {
   environment_.kv.Apply(std::move(batch), Durability::kSynced, std::move(done));
 }
 
-void Survivor::HoldFor(Generation generation, Done<void> done) {
+void Survivor::HoldFor(Generation generation, Callback<void> done) {
   Hold hold = hold_.value_or(Hold{});
   if (begins_)
     return done(Fail(ErrorCode::kBusy, "this broker is already applying a recovery plan"));
@@ -271,7 +271,7 @@ Status Survivor::CheckFits(const metadata::Image& first) const {
   return {};
 }
 
-void Survivor::Begin(metadata::ImagePtr first, Done<void> done) {
+void Survivor::Begin(metadata::ImagePtr first, Callback<void> done) {
   if (begins_)
     return done(Fail(ErrorCode::kBusy, "this broker is already applying a recovery plan"));
   if (Status fits = CheckFits(*first); !fits) return done(std::move(fits));

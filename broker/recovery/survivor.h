@@ -81,10 +81,10 @@ class Survivor {
   Survey Describe() const;
   // `done` runs when the hold is durable. kInvalidArgument: `generation` is not above this broker's
   // and that of its hold; kBusy: one is beginning.
-  void HoldFor(Generation generation, Done<void> done);
+  void HoldFor(Generation generation, Callback<void> done);
   // `first` is the image of RecoveryPlan. kInvalidArgument: it is not the generation that this
   // broker is held for, or does not fit what is here; kBusy.
-  void Begin(metadata::ImagePtr first, Done<void> done);
+  void Begin(metadata::ImagePtr first, Callback<void> done);
 
  private:
   struct Beginning;

@@ -35,7 +35,7 @@ class DeletionGuard final : public DeletionGate {
     // As Freshness::Age().
     std::function<std::optional<Duration>()> metadata_age;
     // Succeeds when the image has all that was committed before the call; ends within seconds.
-    std::function<void(Done<void>)> catch_up;
+    std::function<void(Callback<void>)> catch_up;
   };
   explicit DeletionGuard(Environment environment);
 

@@ -51,7 +51,7 @@ class AdminForwarder {
   // that does not know the operation.
   template <class Op>
   void Call(const metadata::Caller& caller, typename Op::Request request, Instant deadline,
-            Done<typename Op::Response> done);
+            Callback<typename Op::Response> done);
   // Lets the first replica of each partition's assignment lead it. Completes when all do as far as
   // this broker knows, or cannot; at the deadline with kRequestTimedOut for those that do not yet.
   virtual void ElectPreferred(std::vector<PartitionId> partitions, Instant deadline,
@@ -62,7 +62,7 @@ class AdminForwarder {
  private:
   virtual LocalView Local() const = 0;
   // `done` gets the index of the answer, if the operation has one, and the response behind it.
-  virtual void Forward(ControllerCall call, Done<std::pair<Index, Slice>> done) = 0;
+  virtual void Forward(ControllerCall call, Callback<std::pair<Index, Slice>> done) = 0;
   // Runs `done` when `reached` is true, or else at the deadline.
   virtual void WaitUntil(std::move_only_function<bool(const LocalView&)> reached, Instant deadline,
                          Thunk done) = 0;
@@ -70,7 +70,7 @@ class AdminForwarder {
 
 template <class Op>
 void AdminForwarder::Call(const metadata::Caller& caller, typename Op::Request request,
-                          Instant deadline, Done<typename Op::Response> done) {
+                          Instant deadline, Callback<typename Op::Response> done) {
   using Request = typename Op::Request;
   using Response = typename Op::Response;
   if constexpr (HasPrepare<Op>) Op::Prepare(Local(), request);

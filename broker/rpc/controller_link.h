@@ -22,7 +22,7 @@ class ControllerLink {
     Loop& loop;
     raft::Calls& calls;
     // Where this broker is the controller itself.
-    std::function<void(CallKind kind, const Slice& payload, Done<Slice> done)> local;
+    std::function<void(CallKind kind, const Slice& payload, Callback<Slice> done)> local;
     BrokerId self;
     // The metadata leader as far as this broker knows; kNoBroker.
     std::function<BrokerId()> controller;
@@ -35,9 +35,9 @@ class ControllerLink {
   explicit ControllerLink(Environment environment) : environment_(std::move(environment)) {}
 
   // `done` gets the bytes of the answer. kDenied: the caller's rights do not suffice.
-  void Send(ControllerCall call, Done<Slice> done);
+  void Send(ControllerCall call, Callback<Slice> done);
   // Sends the operation of that kind on the broker's own behalf.
-  void Ask(CallKind kind, Slice payload, Instant deadline, Done<Slice> done);
+  void Ask(CallKind kind, Slice payload, Instant deadline, Callback<Slice> done);
 
  private:
   struct Question;

@@ -26,7 +26,8 @@ class Digests {
 
   // Of the replica on broker `at`, which may be this one; `done` does not run once `owner` has
   // expired. kUnavailable: it is not open there; kCorruption: it is damaged, and not repaired.
-  void Ask(BrokerId at, DigestQuestion question, Lifetime::Watch owner, Done<DigestAnswer> done);
+  void Ask(BrokerId at, DigestQuestion question, Lifetime::Watch owner,
+           Callback<DigestAnswer> done);
   std::uint64_t bytes_read() const { return bytes_read_; }
 
  private:
@@ -35,8 +36,8 @@ class Digests {
   using Key = std::pair<BrokerId, DigestQuestion>;
 
   void AskAgain(BrokerId at, const DigestQuestion& question, Lifetime::Watch owner,
-                Done<DigestAnswer> done);
-  void Answer(const Key& key, Done<DigestAnswer> done);
+                Callback<DigestAnswer> done);
+  void Answer(const Key& key, Callback<DigestAnswer> done);
   void Wait(const ReadingPtr& reading, Duration time);
   void ReadLog(const ReadingPtr& reading);
   void ReadImage(const ReadingPtr& reading);

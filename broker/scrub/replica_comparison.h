@@ -22,7 +22,7 @@ class ReplicaComparison : public std::enable_shared_from_this<ReplicaComparison>
     BrokerId self;
     BrokerId peer = kNoBroker;  // kNoBroker: nothing is compared
     // As Digests::Ask. It gives the question its rate.
-    std::function<void(BrokerId, const DigestQuestion&, Done<DigestAnswer>)> ask;
+    std::function<void(BrokerId, const DigestQuestion&, Callback<DigestAnswer>)> ask;
     std::function<void(std::uint64_t bytes)> on_read;
   };
   struct Outcome {

@@ -40,7 +40,7 @@ class ScrubPass {
   void Compare(GroupId group, const PartitionId& partition);
   void CompareState(GroupId group, BrokerId peer, ReplicaComparison::Outcome outcome);
   void EndReplica(GroupId group, BrokerId peer, ReplicaComparison::Outcome outcome);
-  void CompareWithBucket(GroupId group, Done<void> done);
+  void CompareWithBucket(GroupId group, Callback<void> done);
 
   const ScrubEnvironment& environment_;
   Digests& digests_;

@@ -16,7 +16,7 @@ constexpr std::ptrdiff_t kLivesForTheAbsent = 16;
 
 }  // namespace
 
-void LifeBook::NoteJournalEnd(std::uint64_t sequence, Done<void> done) {
+void LifeBook::NoteJournalEnd(std::uint64_t sequence, Callback<void> done) {
   bool changed = false;
   for (raft::Life& life : identity_.lives) {
     if (life.journal_end.value_or(0) > sequence) {
@@ -35,7 +35,7 @@ void LifeBook::NoteJournalEnd(std::uint64_t sequence, Done<void> done) {
   changed ? Write(std::move(done)) : done({});
 }
 
-void LifeBook::NoteJournalBegun(Done<void> done) {
+void LifeBook::NoteJournalBegun(Callback<void> done) {
   if (std::exchange(identity_.journal_begun, true)) return done({});
   Write(std::move(done));
 }

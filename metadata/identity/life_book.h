@@ -27,9 +27,9 @@ class LifeBook {
 
   // Before the journal is written to, which was found to end there. kFenced: an earlier life had
   // written more.
-  void NoteJournalEnd(std::uint64_t sequence, Done<void> done);
+  void NoteJournalEnd(std::uint64_t sequence, Callback<void> done);
   // The journal exists from now on; a start without it is refused.
-  void NoteJournalBegun(Done<void> done);
+  void NoteJournalBegun(Callback<void> done);
   // The applied image names this life as the broker's newest. True: earlier lines are going.
   bool Confirm(std::uint64_t boot_epoch, std::uint64_t process_nonce);
 

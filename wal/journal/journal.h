@@ -48,7 +48,7 @@ struct JournalBase {
   std::map<GroupId, std::pair<Generation, Incarnation>> replicas = {};
   // Told the sequence at which the journal was found to end, once that end is durable and before
   // anything is written behind it. The open goes on when it is done, and ends with its error.
-  std::function<void(std::uint64_t sequence, Done<void> done)> on_end = {};
+  std::function<void(std::uint64_t sequence, Callback<void> done)> on_end = {};
 };
 
 struct JournalStatus {

@@ -85,7 +85,7 @@ class PayloadReading : public std::enable_shared_from_this<PayloadReading> {
 }  // namespace
 
 void ReadPayloads(Files& segments, Lifetime::Watch owner, std::vector<JournalEntry> entries,
-                  Done<std::vector<JournalEntry>> done) {
+                  Callback<std::vector<JournalEntry>> done) {
   std::make_shared<PayloadReading>(segments, std::move(owner), std::move(entries), std::move(done))
       ->ReadNext();
 }

@@ -15,6 +15,6 @@ namespace kronika::wal {
 // kCorruption: a segment is gone, cannot be read, or has other bytes there. Once `owner` has
 // ended, `segments` is not touched, and `done` is dropped.
 void ReadPayloads(Files& segments, Lifetime::Watch owner, std::vector<JournalEntry> entries,
-                  Done<std::vector<JournalEntry>> done);
+                  Callback<std::vector<JournalEntry>> done);
 
 }  // namespace kronika::wal

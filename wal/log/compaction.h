@@ -37,7 +37,7 @@ struct CompactionTask {
   std::size_t map_bytes_max = 0;
   std::uint64_t bytes_per_second = 0;  // 0: as fast as it goes
   // Makes a checkpoint of the log whose manifest is durable when `done` runs without an error.
-  std::move_only_function<void(Done<void> done)> make_durable;
+  std::move_only_function<void(Callback<void> done)> make_durable;
 };
 
 struct CompactionOutcome {

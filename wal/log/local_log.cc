@@ -42,7 +42,7 @@ std::int64_t LocalLog::EndOfChunk(const Segment& segment, std::size_t chunk) con
   return chunk + 1 < chunks.size() ? chunks[chunk + 1].base_offset : EndOfSegment(segment);
 }
 
-void LocalLog::WithChunks(const std::shared_ptr<Segment>& segment, Done<void> done) {
+void LocalLog::WithChunks(const std::shared_ptr<Segment>& segment, Callback<void> done) {
   if (closed) return done(ShutDown());
   if (segment->chunks_loaded()) return done({});
   segment->LoadChunks(environment.open_files, std::move(done));
@@ -65,7 +65,7 @@ std::shared_ptr<Segment> LocalLog::NewSegment(std::int64_t base_offset,
   return std::make_shared<Segment>(place, base_offset, first_append_time_ms, compaction);
 }
 
-void LocalLog::FinalNames(const std::shared_ptr<Segment>& segment, Done<void> done) {
+void LocalLog::FinalNames(const std::shared_ptr<Segment>& segment, Callback<void> done) {
   std::vector<Step> steps;
   for (const SegmentFile file : kSegmentFiles) {
     steps.emplace_back(
@@ -89,7 +89,7 @@ void LocalLog::RemoveUnfinished(const Segment& fresh) {
   }
 }
 
-void LocalLog::RunSteps(std::vector<Step> steps, Done<void> done) {
+void LocalLog::RunSteps(std::vector<Step> steps, Callback<void> done) {
   if (steps.empty()) return done({});
   for (auto& step : steps) {
     step = [self = shared_from_this(), step = std::move(step)](Done<void> next) mutable {

@@ -21,18 +21,18 @@ struct LocalLog : std::enable_shared_from_this<LocalLog> {
   std::size_t SegmentOf(std::int64_t offset) const;
   std::int64_t EndOfSegment(const Segment& segment) const;
   std::int64_t EndOfChunk(const Segment& segment, std::size_t chunk) const;
-  void WithChunks(const std::shared_ptr<Segment>& segment, Done<void> done);
+  void WithChunks(const std::shared_ptr<Segment>& segment, Callback<void> done);
   std::vector<SegmentFacts> Facts() const;
 
   // An empty segment, which is not in the list yet.
   std::shared_ptr<Segment> NewSegment(std::int64_t base_offset, std::int64_t first_append_time_ms,
                                       std::uint32_t compaction = 0) const;
   // Gives the files of a segment that a compaction made Kafka's names.
-  void FinalNames(const std::shared_ptr<Segment>& segment, Done<void> done);
+  void FinalNames(const std::shared_ptr<Segment>& segment, Callback<void> done);
   // The files of a segment that was begun for a Swap, and will not get there.
   void RemoveUnfinished(const Segment& fresh);
   // Runs the steps in order, until the log is closed. Without steps `done` runs inside the call.
-  void RunSteps(std::vector<Step> steps, Done<void> done);
+  void RunSteps(std::vector<Step> steps, Callback<void> done);
 
   LogEnvironment environment;
   LogOptions options;

@@ -36,7 +36,7 @@ struct LogCore : LocalLog {
   // read.cc
   void Read(std::int64_t offset, ReadLimits limits, Done<BatchRange> done);
   // The batch that holds the offset before `end`, or the next one; none outside of the log.
-  void ReadLastBatch(std::int64_t end, Done<std::optional<LastBatch>> done);
+  void ReadLastBatch(std::int64_t end, Callback<std::optional<LastBatch>> done);
 
   // `run.old` are neighbours in `segments`, and not the one that is written to. In force at once,
   // for readers and the next manifest.

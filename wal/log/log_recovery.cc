@@ -146,7 +146,7 @@ class LogRecovery : public std::enable_shared_from_this<LogRecovery> {
     log_->environment.open_files.Get(path, std::move(opened));
   }
 
-  void RebuildIndexes(std::size_t chunk, Done<void> done) {
+  void RebuildIndexes(std::size_t chunk, Callback<void> done) {
     if (log_->closed) return done(ShutDown());
     const auto segment = log_->segments.back();
     if (chunk == segment->chunks().size()) return done({});

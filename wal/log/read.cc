@@ -62,7 +62,7 @@ struct ReadRun : std::enable_shared_from_this<ReadRun> {
 
 }  // namespace
 
-void LogCore::ReadLastBatch(std::int64_t end, Done<std::optional<LastBatch>> done) {
+void LogCore::ReadLastBatch(std::int64_t end, Callback<std::optional<LastBatch>> done) {
   if (closed) return done(ShutDown());
   Read(end - 1, {.bytes_max = 1}, [done = std::move(done)](Result<BatchRange> range) mutable {
     const bool outside = !range && range.error().code == ErrorCode::kInvalidArgument;

@@ -95,7 +95,7 @@ std::optional<WriteAhead::Plan> WriteAhead::MakePlan(const AheadRequest& request
   return plan;
 }
 
-void WriteAhead::Write(Done<void> done) {
+void WriteAhead::Write(Callback<void> done) {
   const auto request = std::exchange(request_, std::nullopt);
   const bool rolled = log_.segments.empty() || stored_.lock() != log_.segments.back();
   auto plan = request && !rolled ? MakePlan(*request) : std::nullopt;

@@ -38,7 +38,7 @@ class WriteAhead {
   // Keeps the request until Write(), if it is taken.
   AheadAnswer Request(AheadRequest request, Done<RunReferences> done);
   bool requested() const { return request_.has_value(); }
-  void Write(Done<void> done);
+  void Write(Callback<void> done);
   void Refuse(const Error& why);
   bool has_stale() const { return has_stale_; }
   void CutStale(Done<void> done);

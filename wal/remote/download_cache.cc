@@ -19,7 +19,7 @@ std::size_t ChargeOf(const Download& download) {
 
 }  // namespace
 
-void DownloadCache::Get(Download download, Done<ObjectPartPtr> done) {
+void DownloadCache::Get(Download download, Callback<ObjectPartPtr> done) {
   const auto found = entries_.find(download.id);
   if (found == entries_.end()) {
     queued_.push_back(&Insert(std::move(download)));

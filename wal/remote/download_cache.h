@@ -46,7 +46,7 @@ class DownloadCache {
       : store_(store), bytes_max_(bytes_max), on_failure_(std::move(on_failure)), scope_(loop) {}
 
   // kBusy: there was no room for kQueuedMax. Other errors are the store's, or those of the check.
-  void Get(Download download, Done<ObjectPartPtr> done);
+  void Get(Download download, Callback<ObjectPartPtr> done);
   // Only with room and requests to spare.
   void Prefetch(Download download);
   // Its reader needs it no more, so it is the first to go.

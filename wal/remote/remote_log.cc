@@ -29,12 +29,12 @@ struct ExtentSearch {
   bool may_detour = true;
   std::int64_t later_max_timestamp = kNoTimestamp;
 
-  void Begin(Done<FoundExtent> done) {
+  void Begin(Callback<FoundExtent> done) {
     if (from >= log.catalog().end_offset()) return done(FoundExtent{});
     Choose(log.catalog().spans, std::move(done));
   }
 
-  void Choose(std::span<const Span> spans, Done<FoundExtent> done) {
+  void Choose(std::span<const Span> spans, Callback<FoundExtent> done) {
     auto at = std::ranges::upper_bound(spans, from, {}, &Span::end_offset);
     if (at == spans.end() || at->base_offset > from)
       return done(Fail(ErrorCode::kCorruption,
@@ -47,7 +47,7 @@ struct ExtentSearch {
     Open(*at, std::move(done));
   }
 
-  void Open(const Span& span, Done<FoundExtent> done) const {
+  void Open(const Span& span, Callback<FoundExtent> done) const {
     log.ReadTrailer(span, [self = *this, end = span.end_offset, done = std::move(done)](
                               const Result<RemoteLog::TrailerPtr>& trailer) mutable {
       if (!trailer) return self.Detour(end, trailer.error(), std::move(done));
@@ -58,7 +58,7 @@ struct ExtentSearch {
   }
 
   // The trailer of the extent behind a span has its parts, too.
-  void Detour(std::int64_t end, const Error& why, Done<FoundExtent> done) {
+  void Detour(std::int64_t end, const Error& why, Callback<FoundExtent> done) {
     const bool is_lost = why.code == ErrorCode::kNotFound || why.code == ErrorCode::kCorruption;
     if (!is_lost || !std::exchange(may_detour, false)) return done(std::unexpected(why));
     auto choose = [self = *this](const RemoteLog::TrailerPtr& next,
@@ -103,11 +103,11 @@ std::vector<AbortedTransaction> AbortedIn(const Catalog& catalog, const Trailer&
 
 }  // namespace
 
-void RemoteLog::FindExtent(std::int64_t from, SpanFilter filter, Done<FoundExtent> done) const {
+void RemoteLog::FindExtent(std::int64_t from, SpanFilter filter, Callback<FoundExtent> done) const {
   ExtentSearch{*this, from, std::move(filter)}.Begin(std::move(done));
 }
 
-void RemoteLog::ReadTrailer(const Span& span, Done<TrailerPtr> done) const {
+void RemoteLog::ReadTrailer(const Span& span, Callback<TrailerPtr> done) const {
   auto check = [span](const Slice& bytes) -> Result<ObjectPart> {
     KRONIKA_ASSIGN(Trailer trailer, DecodeTrailer(bytes.bytes(), span.last));
     if (trailer.extent.span.end_offset == span.end_offset) return trailer;
@@ -133,7 +133,7 @@ Download RemoteLog::DownloadOf(const TrailerPtr& trailer, std::size_t chunk) con
           std::move(check)};
 }
 
-void RemoteLog::FindChunk(TimeQuery query, Done<FoundChunk> done) const {
+void RemoteLog::FindChunk(TimeQuery query, Callback<FoundChunk> done) const {
   auto read = [log = *this, query](FoundChunk found, Done<FoundChunk> done) mutable {
     const std::vector<Chunk>& chunks = found.trailer->chunks;
     found.number = FirstChunkFrom(*found.trailer, query.from);
@@ -162,7 +162,8 @@ void RemoteLog::FindChunk(TimeQuery query, Done<FoundChunk> done) const {
   FindExtent(query.from, may_hold, OnSuccess(std::move(done), std::move(open)));
 }
 
-void RemoteLog::Read(std::int64_t offset, const ReadLimits& limits, Done<RemoteRange> done) const {
+void RemoteLog::Read(std::int64_t offset, const ReadLimits& limits,
+                     Callback<RemoteRange> done) const {
   auto take = [log = *this, offset, limits](const FoundChunk& chunk, Done<RemoteRange> done) {
     if (!chunk.trailer) return done(RemoteRange{{.next_offset = log.catalog_->end_offset()}});
     RemoteRange out{{.next_offset = offset}};
@@ -203,7 +204,7 @@ void RemoteLog::Prefetch(std::int64_t from, std::int64_t to, std::size_t chunks)
   });
 }
 
-void RemoteLog::FindTimestamp(TimeQuery query, Done<FoundRecord> done) const {
+void RemoteLog::FindTimestamp(TimeQuery query, Callback<FoundRecord> done) const {
   auto search = [log = *this, query](const FoundChunk& chunk, Done<FoundRecord> done) mutable {
     if (!chunk.trailer) return done(FoundRecord{});
     log.caches_->chunks.MarkPassed(log.DownloadOf(chunk.trailer, chunk.number).id);
@@ -216,7 +217,7 @@ void RemoteLog::FindTimestamp(TimeQuery query, Done<FoundRecord> done) const {
 }
 
 // The first span, extent and chunk may owe their largest timestamps to deleted records.
-void RemoteLog::FindLargestTimestamp(std::int64_t at_least, Done<FoundRecord> done) const {
+void RemoteLog::FindLargestTimestamp(std::int64_t at_least, Callback<FoundRecord> done) const {
   const std::int64_t start = catalog_->start_offset;
   auto search = [log = *this, at_least, start](const FoundChunk& first, Done<FoundRecord> done) {
     if (!first.trailer) return done(FoundRecord{});

@@ -46,7 +46,7 @@ class RemoteLog {
   // Offsets are at or above the catalog's start.
   // Batches of one chunk, from the one that holds `offset` on. If compaction left none, the range
   // is empty and at the catalog's end.
-  void Read(std::int64_t offset, const ReadLimits& limits, Done<RemoteRange> done) const;
+  void Read(std::int64_t offset, const ReadLimits& limits, Callback<RemoteRange> done) const;
   // A reader got `read`: downloads what it will ask for next, below `local_start`.
   void ReadAhead(const RemoteRange& read, std::int64_t local_start) const;
 
@@ -55,13 +55,13 @@ class RemoteLog {
     std::int64_t from = 0;
     std::int64_t to = INT64_MAX;  // extents that begin here or later are left out
   };
-  void FindTimestamp(TimeQuery query, Done<FoundRecord> done) const;
+  void FindTimestamp(TimeQuery query, Callback<FoundRecord> done) const;
   // The first record with the largest timestamp; none if that is below `at_least`.
-  void FindLargestTimestamp(std::int64_t at_least, Done<FoundRecord> done) const;
+  void FindLargestTimestamp(std::int64_t at_least, Callback<FoundRecord> done) const;
   // The first extent that ends above `from` and passes the filter, if there is a filter.
-  void FindExtent(std::int64_t from, SpanFilter filter, Done<FoundExtent> done) const;
+  void FindExtent(std::int64_t from, SpanFilter filter, Callback<FoundExtent> done) const;
   // Of the span's last extent.
-  void ReadTrailer(const Span& span, Done<TrailerPtr> done) const;
+  void ReadTrailer(const Span& span, Callback<TrailerPtr> done) const;
   const Catalog& catalog() const { return *catalog_; }
 
  private:
@@ -72,7 +72,7 @@ class RemoteLog {
     std::int64_t later_max_timestamp = kNoTimestamp;  // of the extents behind its own
   };
   // Reads the first chunk that may hold an answer to the query.
-  void FindChunk(TimeQuery query, Done<FoundChunk> done) const;
+  void FindChunk(TimeQuery query, Callback<FoundChunk> done) const;
   Download DownloadOf(const TrailerPtr& trailer, std::size_t chunk) const;
   void Prefetch(std::int64_t from, std::int64_t to, std::size_t chunks) const;
 

@@ -38,7 +38,7 @@ class ConfirmCalls final : public TransactionConfirmer {
     void Finish(const Result<Slice>& answer);
   };
   void Ask(Question question);
-  void Serve(ConfirmPayload payload, Done<Slice> done);
+  void Serve(ConfirmPayload payload, Callback<Slice> done);
 
   Environment environment_;
   std::vector<Question> unsent_;  // of this turn

@@ -53,7 +53,7 @@ class MarkerCalls {
   void Ask(BrokerId leader, Attempt attempt, std::vector<MarkersPayload::Target> targets);
   void OnAnswer(Attempt attempt, const Result<Slice>& answer);
   void Retry(Attempt attempt, KafkaError why);
-  void Write(BrokerId from, const MarkersPayload& payload, Done<Slice> answer);
+  void Write(BrokerId from, const MarkersPayload& payload, Callback<Slice> answer);
 
   Environment environment_;
   std::uint64_t calls_sent_ = 0;

@@ -96,7 +96,7 @@ void LogScan::NextSegment() {
 }
 
 // The indexes of the last segment are not synced, and the first write of a life checks them.
-void LogScan::CheckSideFile(SegmentFile file, Done<void> done) {
+void LogScan::CheckSideFile(SegmentFile file, Callback<void> done) {
   const FilePrefix wanted = segment_->side(file).written;
   const bool sums = file == SegmentFile::kSums;
   const bool grows = !core_->segments.empty() && segment_ == core_->segments.back();

@@ -39,7 +39,7 @@ class LogScan : public std::enable_shared_from_this<LogScan> {
 
  private:
   void NextSegment();
-  void CheckSideFile(SegmentFile file, Done<void> done);
+  void CheckSideFile(SegmentFile file, Callback<void> done);
   void LoadChunks();
   void BeginChunks(std::vector<Chunk> chunks);
   void ReadChunks();

@@ -184,7 +184,7 @@ class RepairRun : public std::enable_shared_from_this<RepairRun> {
     steps.emplace_back([self](Done<void> next) { self->sources_.make_durable(std::move(next)); });
     core_->RunSteps(std::move(steps), Then(&RepairRun::IndexesWritten));
   }
-  void WriteIndex(SegmentFile file, Done<void> done) {
+  void WriteIndex(SegmentFile file, Callback<void> done) {
     if (core_->closing) return done(ShutDown());
     core_->replacing_index = true;
     const std::string path = segment_->Path(file);

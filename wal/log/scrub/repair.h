@@ -34,7 +34,7 @@ struct RepairSources {
   // ReadForPeer at one peer.
   std::function<void(OffsetRange, Done<FetchedRange>)> fetch;
   // As CompactionTask::make_durable.
-  std::function<void(Done<void>)> make_durable;
+  std::function<void(Callback<void>)> make_durable;
 };
 
 class LogRepair {

@@ -194,7 +194,7 @@ Status CheckMayCopy(const LogCore& core, const std::shared_ptr<Segment>& damaged
 }  // namespace
 
 void CopySegment(std::shared_ptr<LogCore> core, std::shared_ptr<Segment> damaged,
-                 RepairSources sources, Done<void> done) {
+                 RepairSources sources, Callback<void> done) {
   if (Status may = CheckMayCopy(*core, damaged); !may) return done(std::move(may));
   std::make_shared<SegmentCopy>(std::move(core), std::move(damaged), std::move(sources),
                                 std::move(done))

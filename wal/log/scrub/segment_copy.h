@@ -11,6 +11,6 @@ namespace kronika::wal {
 
 // Errors as Repair().
 void CopySegment(std::shared_ptr<LogCore> core, std::shared_ptr<Segment> damaged,
-                 RepairSources sources, Done<void> done);
+                 RepairSources sources, Callback<void> done);
 
 }  // namespace kronika::wal

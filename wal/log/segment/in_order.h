@@ -1,7 +1,7 @@
 // InOrder: asynchronous steps one after the other, ended by the first that fails.
 //
-// Runs on the loop that the steps complete on. `done` runs once, never inside the call unless a
-// step breaks that promise; with no steps at all the caller posts by itself.
+// Runs on the loop that the steps complete on. `done` runs once, inside the call if the steps
+// complete there. There must be at least one step.
 #pragma once
 
 #include <memory>
@@ -13,11 +13,11 @@
 
 namespace kronika::wal {
 
-using Step = std::move_only_function<void(Done<void>)>;
+using Step = std::move_only_function<void(Callback<void>)>;
 
 class InOrder : public std::enable_shared_from_this<InOrder> {
  public:
-  static void Run(std::vector<Step> steps, Done<void> done) {
+  static void Run(std::vector<Step> steps, Callback<void> done) {
     KRONIKA_CHECK(!steps.empty());
     std::make_shared<InOrder>(std::move(steps), std::move(done))->Next();
   }

@@ -369,7 +369,7 @@ void Segment::SyncIndex(OpenFiles& files, SegmentFile index, Done<void> done) {
   });
 }
 
-void Segment::Sync(OpenFiles& files, bool indexes, Done<void> done) {
+void Segment::Sync(OpenFiles& files, bool indexes, Callback<void> done) {
   std::vector<Step> steps;
   auto self = shared_from_this();
   for (auto slot : {&Segment::log_unsynced_, &Segment::sums_unsynced_}) {

@@ -132,7 +132,7 @@ class Segment : public std::enable_shared_from_this<Segment> {
   void WriteSideFiles(OpenFiles& files, Done<void> done);
   // `.log` and `.sums`; with `indexes` the indexes, too: once, when the segment takes no more.
   // Completes inside the call if there is nothing to sync.
-  void Sync(OpenFiles& files, bool indexes, Done<void> done);
+  void Sync(OpenFiles& files, bool indexes, Callback<void> done);
 
   // The indexes as they were read from disk do not match the manifest: they are made again from
   // `batches` on.

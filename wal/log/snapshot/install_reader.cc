@@ -33,7 +33,7 @@ struct InstallReader::Run : LogCore::Stream {
   };
   std::optional<Size> size;  // from the first chunk on
 
-  void Next(std::shared_ptr<Run> self, Done<InstallPiece> done) {
+  void Next(std::shared_ptr<Run> self, Callback<InstallPiece> done) {
     if (core->closed) return done(ShutDown());
     if (!std::exchange(began, true)) text = EncodeManifest(manifest);
     if (text_sent < text.size()) return done(NextOfManifest());
@@ -124,7 +124,7 @@ struct InstallReader::Run : LogCore::Stream {
   }
 
   void ReadChunk(std::shared_ptr<Run> self, const std::shared_ptr<Segment>& segment,
-                 Done<InstallPiece> done) {
+                 Callback<InstallPiece> done) {
     if (core->closed) return done(ShutDown());
     const std::size_t chunk = FindChunk(segment->chunks(), next_offset);
     const std::int64_t end = core->EndOfChunk(*segment, chunk);

@@ -54,7 +54,7 @@ class InstallWriter::Run : public std::enable_shared_from_this<Run> {
   Status AppendChunk(Bytes header, const Slice& payload);
   Status Skip(std::int64_t offset);
   void KeepProgress(Done<void> done);
-  void JoinOwn(Manifest staged, Done<Manifest> done);
+  void JoinOwn(Manifest staged, Callback<Manifest> done);
   void Post(Done<void> done, Status status);
 
   const LogEnvironment environment_;
@@ -270,7 +270,7 @@ void InstallWriter::Run::Finish(Done<Manifest> done) {
 }
 
 // The own log's last segment is not the last one any more: it is cut, completed and synced.
-void InstallWriter::Run::JoinOwn(Manifest staged, Done<Manifest> done) {
+void InstallWriter::Run::JoinOwn(Manifest staged, Callback<Manifest> done) {
   const auto own = base_->own.core_.lock();
   if (!own || own->closed) return done(ShutDown());
   auto sealed = [self = shared_from_this(), staged = std::move(staged),

@@ -76,7 +76,7 @@ void StagedFolder::Abandon() {
   log_.reset();
 }
 
-void StagedFolder::WhenAlone(Done<void> done) {
+void StagedFolder::WhenAlone(Callback<void> done) {
   if (abandoned_) return done(ShutDown());
   std::erase_if(*place_.users, [](const auto& user) { return user.expired(); });
   if (place_.users->empty()) {
@@ -98,7 +98,7 @@ void StagedFolder::Open(Manifest manifest) {
   if (place_.users) place_.users->push_back(log_->InUse());
 }
 
-void StagedFolder::Examine(Done<Found> done) {
+void StagedFolder::Examine(Callback<Found> done) {
   auto read = [self = shared_from_this(),
                done = std::move(done)](Result<InstallProgress> progress) mutable {
     if (self->abandoned_) return done(ShutDown());
@@ -206,7 +206,7 @@ void StagedFolder::Close(Done<std::vector<SegmentManifest>> done) {
   core->Checkpoint({.applied = core->last_index}, LastSegment::kEnds, std::move(synced));
 }
 
-void StagedFolder::Conclude(std::string_view name, Manifest manifest, Done<Manifest> done) {
+void StagedFolder::Conclude(std::string_view name, Manifest manifest, Callback<Manifest> done) {
   if (abandoned_) return done(ShutDown());
   if (manifest.segments.empty()) return done(std::move(manifest));
   Slice text = Slice::CopyOf(EncodeManifest(manifest));

@@ -34,7 +34,7 @@ class StagedFolder : public std::enable_shared_from_this<StagedFolder> {
     std::optional<LastBatch> last;
   };
   // What an earlier install left. An error: nothing that can be gone on with.
-  void Examine(Done<Found> done);
+  void Examine(Callback<Found> done);
   // Removes what is there.
   void BeginAt(std::int64_t offset, Done<void> done);
   // With the manifest that Examine found.
@@ -47,11 +47,11 @@ class StagedFolder : public std::enable_shared_from_this<StagedFolder> {
   // All that was appended is durable.
   void Close(Done<std::vector<SegmentManifest>> done);
   // Says under `name` that the folder is complete, unless `manifest` has no segments.
-  void Conclude(std::string_view name, Manifest manifest, Done<Manifest> done);
+  void Conclude(std::string_view name, Manifest manifest, Callback<Manifest> done);
   void Abandon();
 
  private:
-  void WhenAlone(Done<void> done);
+  void WhenAlone(Callback<void> done);
   void Open(Manifest manifest);
 
   const LogEnvironment environment_;
