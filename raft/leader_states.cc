@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/contains.h"
+
 namespace kronika::raft {
 namespace {
 
@@ -61,6 +63,12 @@ void LeaderStates::Withdraw(GroupId group, BrokerId self) {
 const LeaderState* LeaderStates::Find(GroupId group) const {
   auto known = states_.find(group);
   return known == states_.end() ? nullptr : &known->second;
+}
+
+bool LeaderStates::IsOutOfSync(GroupId group, BrokerId broker) const {
+  const LeaderState* state = Find(group);
+  return state != nullptr && state->leader != kNoBroker && state->leader != broker &&
+         !Contains(state->isr, broker);
 }
 
 std::vector<LeaderState> LeaderStates::TakeChanges() {

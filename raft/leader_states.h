@@ -32,6 +32,8 @@ class LeaderStates {
   void Erase(GroupId group) { states_.erase(group); }
 
   const LeaderState* Find(GroupId group) const;
+  // Another broker is known to lead the group, and its ISR lacks `broker`.
+  bool IsOutOfSync(GroupId group, BrokerId broker) const;
   // States that changed since the last call and are to be pushed to every peer.
   std::vector<LeaderState> TakeChanges();
   // All states of groups led here.

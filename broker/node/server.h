@@ -63,7 +63,6 @@ class Server {
   void StopServing();
 
   bool serving() const { return serving_; }
-  std::uint16_t admin_port() const { return http_->port(); }
   // By position in ServerOptions.
   std::uint16_t port(std::size_t listener) const { return listeners_.at(listener)->port(); }
   const net::RequestTimes& request_times() const { return times_; }

@@ -345,9 +345,8 @@ void ReplicaTiers::Adopt(const RestoreRequest& request, AppendDone done) {
 }
 
 bool ReplicaTiers::IsOutOfSync() const {
-  const raft::LeaderState* told = log_.environment().leader_states.Find(group_id());
-  return told != nullptr && told->leader != kNoBroker &&
-         !Contains(told->isr, log_.group()->self().broker);
+  return log_.group() != nullptr &&
+         log_.environment().leader_states.IsOutOfSync(group_id(), log_.group()->self().broker);
 }
 
 }  // namespace kronika::broker

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/contains.h"
 #include "broker/replicas/replicas.h"
 #include "broker/scrub/state_comparison.h"
 #include "broker/tiering/object_watch.h"
@@ -94,17 +93,14 @@ void ScrubPass::EndReplica(GroupId group, BrokerId peer, ReplicaComparison::Outc
       });
 }
 
-void ScrubPass::CompareWithBucket(GroupId group, Done<void> done) {
+void ScrubPass::CompareWithBucket(GroupId group, Callback<void> done) {
   const ReplicaLog* log = environment_.FindOpen(group);
   if (log == nullptr || !log->catalog() || log->catalog()->spans.empty()) return done({});
   const ObjectWatch* watch = environment_.ObjectsOf(group);
   if (watch == nullptr)
     return done(Fail(ErrorCode::kUnavailable, "this broker has no storage_url"));
   // The catalog of a replica that is behind may name objects that retention has deleted since.
-  const raft::LeaderState* state = environment_.groups.leader_states().Find(group);
-  if (state != nullptr && state->leader != kNoBroker && state->leader != environment_.self &&
-      !Contains(state->isr, environment_.self))
-    return done({});
+  if (environment_.groups.leader_states().IsOutOfSync(group, environment_.self)) return done({});
   if (scope_.Now() < store_skipped_until_) return done(std::unexpected(store_failure_));
   auto audited = [this, group, version = watch->CurrentVersion(), began = scope_.Now(),
                   done = std::move(done)](const CatalogAudit::Outcome& outcome) mutable {

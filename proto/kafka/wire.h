@@ -53,9 +53,6 @@ constexpr std::int64_t UnZigZag(std::uint64_t value) {
 constexpr std::size_t UnsignedVarintSize(std::uint64_t value) {
   return value == 0 ? 1 : (static_cast<std::size_t>(std::bit_width(value)) + 6) / 7;
 }
-constexpr std::size_t VarintSize(std::int32_t value) {
-  return UnsignedVarintSize(ZigZag(value));
-}
 constexpr std::size_t VarlongSize(std::int64_t value) {
   return UnsignedVarintSize(ZigZag(value));
 }
