@@ -90,7 +90,7 @@ class Scratch:
                 self.add_archive(name, shlex.split(command))
         copies = {}
         for program in sorted(programs):
-            name = os.path.relpath(program, self.build)
+            name = os.path.relpath(program, self.build.resolve())
             link = next((part for part in commands.get(name, "").split(" && ") if " -o " in part), "")
             if "gtest" in link and self.replaced.keys() & shlex.split(link):
                 copies[program] = self.add_program(name, shlex.split(link), switch)

@@ -88,5 +88,6 @@ def discover(build, labels):
             raise SystemExit(f"the test {test['name']} has not been built in {build}")
         properties = {each["name"]: each["value"] for each in test["properties"]}
         environment = tuple(each for each in properties.get("ENVIRONMENT", ()) if not re.match(r"GTEST_\w*SHARD", each))
-        suites.add(Suite(test["command"][0], tuple(test["command"][1:]), properties["WORKING_DIRECTORY"], environment))
+        program, *arguments = test["command"]  # A shard is started through a symbolic link.
+        suites.add(Suite(os.path.realpath(program), tuple(arguments), properties["WORKING_DIRECTORY"], environment))
     return sorted(suites)
