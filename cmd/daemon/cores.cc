@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <thread>
 
-#include "base/disk/read_file.h"
 #include "base/text/parse_number.h"
 
 namespace kronika::cmd {
@@ -15,7 +14,14 @@ std::uint32_t UsableCores() {
   cpu_set_t allowed{};
   const bool known = ::sched_getaffinity(0, sizeof allowed, &allowed) == 0;
   const std::uint32_t cores = known ? CPU_COUNT(&allowed) : std::thread::hardware_concurrency();
-  return CoresWithin(cores, ReadFileBytes("/sys/fs/cgroup/cpu.max").value_or(""));
+  return ControlGroupCores(cores, ReadControlFile);
+}
+
+std::uint32_t ControlGroupCores(std::uint32_t cores, const ControlFileReader& read) {
+  for (const auto& [directory, is_unified] : ListControlGroups(read)) {
+    if (is_unified) cores = CoresWithin(cores, read(directory + "/cpu.max"));
+  }
+  return cores;
 }
 
 std::uint32_t CoresWithin(std::uint32_t cores, std::string_view cpu_max) {

@@ -40,5 +40,18 @@ TEST(ControlGroups, TheLowestMemoryLimitCounts) {
   EXPECT_EQ(limit(""), UINT64_MAX);
 }
 
+TEST(ControlGroups, TheLowestCpuQuotaCounts) {
+  std::map<std::string, std::string> files = {{"/sys/fs/cgroup/a/b/cpu.max", "max 100000\n"},
+                                              {"/sys/fs/cgroup/a/cpu.max", "400000 100000\n"},
+                                              {"/sys/fs/cgroup/cpu.max", "600000 100000\n"}};
+  const auto cores = [&](const char* groups) {
+    files["/proc/self/cgroup"] = groups;
+    return ControlGroupCores(64, [&](const std::string& path) { return files[path]; });
+  };
+  EXPECT_EQ(cores("0::/a/b\n"), 4U);
+  EXPECT_EQ(cores("0::/\n"), 6U);
+  EXPECT_EQ(cores("4:memory:/a\n"), 64U);
+}
+
 }  // namespace
 }  // namespace kronika::cmd
