@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cctype>
 #include <charconv>
+#include "broker/admin/report_json.h"
 
 namespace kronika::broker::admin {
 namespace {
@@ -46,29 +47,46 @@ bool ParseWhole(std::string_view text, T& out) {
   return parsed.ec == std::errc{} && parsed.ptr == text.data() + text.size();
 }
 
+std::optional<std::string_view> QueryValue(const HttpRequest& request, std::string_view name) {
+  for (auto rest = request.target.substr(request.path().size()); !rest.empty();) {
+    rest.remove_prefix(1);  // '?' or '&'
+    const std::string_view pair = rest.substr(0, rest.find('&'));
+    if (pair.starts_with(name) && pair.substr(name.size()).starts_with('='))
+      return pair.substr(name.size() + 1);
+    rest.remove_prefix(pair.size());
+  }
+  return std::nullopt;
+}
+
+BodyFormat BodyFormatOf(const HttpRequest& request) {
+  return QueryValue(request, "format") == "json" ? BodyFormat::kJson : BodyFormat::kText;
+}
+
+// Converts a successful report, now or when it is known.
+HttpAnswer ReportAs(BodyFormat format, HttpAnswer report,
+                    std::string (*to_json)(const std::string&)) {
+  if (format == BodyFormat::kText || report.status != 200) return report;
+  if (!report.later) return {.content_type = "application/json", .body = to_json(report.body)};
+  return {.later = [=, later = std::move(report.later)](const Tell& tell) {
+    later([=](HttpAnswer known) { tell(ReportAs(format, std::move(known), to_json)); });
+  }};
+}
+
 // "N/verb?name=value&...", as it stands behind "/v1/brokers/".
 class Question {
  public:
-  explicit Question(const HttpRequest& request) : caller_(request.caller) {
-    std::string_view words = request.target.substr(kBrokers.size());
-    const std::size_t mark = std::min(words.find('?'), words.size());
-    query_ = words.substr(std::min(mark + 1, words.size()));
-    words = words.substr(0, mark);
+  explicit Question(const HttpRequest& request) : request_(request) {
+    const std::string_view words = request.path().substr(kBrokers.size());
     if (!ParseWhole(words.substr(0, words.rfind('/')), broker_.value) || broker_.value < 1)
       broker_ = kNoBroker;
   }
 
-  const metadata::Caller& caller() const { return caller_; }
+  const metadata::Caller& caller() const { return request_.caller; }
+  BodyFormat format() const { return BodyFormatOf(request_); }
   BrokerId broker() const { return broker_; }  // kNoBroker: no id was given
 
   std::optional<std::string_view> Value(std::string_view name) const {
-    for (std::string_view rest = query_; !rest.empty();) {
-      const std::string_view pair = rest.substr(0, rest.find('&'));
-      if (pair.starts_with(name) && pair.substr(name.size()).starts_with('='))
-        return pair.substr(name.size() + 1);
-      rest.remove_prefix(std::min(pair.size() + 1, rest.size()));
-    }
-    return std::nullopt;
+    return QueryValue(request_, name);
   }
 
   // False if it is there and no number.
@@ -78,8 +96,7 @@ class Question {
   }
 
  private:
-  const metadata::Caller& caller_;
-  std::string_view query_;
+  const HttpRequest& request_;
   BrokerId broker_ = kNoBroker;
 };
 
@@ -113,14 +130,14 @@ HttpAnswer State(const Question& question, const Source& source) {
 }
 
 HttpAnswer CanStop(const Question& question, const Source& source) {
-  return source.CanStop(question.broker(), question.caller());
+  return source.CanStop(question.broker(), question.format(), question.caller());
 }
 
 HttpAnswer Add(const Question& question, const Source& source) {
   AdditionRequest wish{.broker = question.broker()};
   if (const auto named = question.Value("uuid")) {
     const auto directory = Uuid::Parse(*named);
-    if (!directory) return Refused("uuid: a directory's UUID is expected");
+    if (!directory) return Refused("uuid: expected the UUID of a data directory");
     wish.directory = *directory;
   }
   return source.AddBroker(wish, question.caller());
@@ -128,7 +145,7 @@ HttpAnswer Add(const Question& question, const Source& source) {
 
 HttpAnswer Replace(const Question& question, const Source& source) {
   const auto directory = Uuid::Parse(question.Value("uuid").value_or(""));
-  if (!directory) return Refused("uuid: a directory's UUID is expected");
+  if (!directory) return Refused("uuid: expected the UUID of a data directory");
   ReplacementRequest wish{.broker = question.broker(), .directory = *directory};
   if (!question.ReadNumber("accept_loss", wish.losses_accepted))
     return Refused("accept_loss: a number of partitions is expected");
@@ -146,7 +163,8 @@ HttpAnswer Change(const Question& question, const Source& source) {
 template <HttpAnswer (*kAnswer)(const Question&, const Source&)>
 HttpAnswer AboutOne(const HttpRequest& request, const Source& source) {
   const Question question(request);
-  if (question.broker() == kNoBroker) return Refused("a broker's id is expected, from 1 on");
+  if (question.broker() == kNoBroker)
+    return Refused("expected a broker id of 1 or higher in the path");
   return kAnswer(question, source);
 }
 
@@ -169,14 +187,14 @@ HttpAnswer AnswerBeginCheck(const HttpRequest& request, const Source& source) {
   CheckRequest begin{.step = CheckRequest::Step::kBegin, .body = request.body};
   const std::string_view query = request.target.substr(request.path().size());
   if (!query.empty() && !ReadNumberBehind("?rate=", query, begin.number))
-    return Refused("only ?rate=BYTES_A_SECOND is known here");
+    return Refused("invalid query: only ?rate=BYTES_PER_SECOND is supported");
   return source.Check(begin);
 }
 
 HttpAnswer AnswerCheckReport(const HttpRequest& request, const Source& source) {
   CheckRequest report{.step = CheckRequest::Step::kReport};
   if (!ReadNumberBehind("/v1/check/", request.path(), report.number))
-    return Refused("the id of a check is expected");
+    return Refused("expected the numeric id of a check at the end of the path");
   return source.Check(report);
 }
 
@@ -189,7 +207,7 @@ std::string_view LastWord(const HttpRequest& request) {
 }
 
 HttpAnswer AnswerBalance(const HttpRequest& request, const Source& source) {
-  return source.Balance({}, request.caller);
+  return ReportAs(BodyFormatOf(request), source.Balance({}, request.caller), &BalanceJson);
 }
 
 HttpAnswer AnswerBalanceMode(const HttpRequest& request, const Source& source) {
@@ -202,14 +220,14 @@ HttpAnswer AnswerRelease(const HttpRequest& request, const Source& source) {
   if (const auto query = request.target.substr(request.path().size()); !query.empty()) {
     std::uint64_t number = 0;
     if (!ReadNumberBehind("?partition=", query, number) || number > INT32_MAX)
-      return Refused("only ?partition=NUMBER is known here");
+      return Refused("invalid query: only ?partition=NUMBER is supported");
     release.partition = static_cast<std::int32_t>(number);
   }
   return source.Balance(release, request.caller);
 }
 
 HttpAnswer AnswerStorage(const HttpRequest& request, const Source& source) {
-  return source.Storage({}, request.caller);
+  return ReportAs(BodyFormatOf(request), source.Storage({}, request.caller), &StorageJson);
 }
 
 HttpAnswer AnswerClaimPreview(const HttpRequest& request, const Source& source) {
@@ -220,7 +238,7 @@ template <StorageRequest::Step Step>
 HttpAnswer AnswerClaim(const HttpRequest& request, const Source& source) {
   const std::string_view query = request.target.substr(request.path().size());
   if (!query.empty() && query != "?without-marks")
-    return Refused("only ?without-marks is known here");
+    return Refused("invalid query: only ?without-marks is supported");
   return source.Storage({.step = Step, .without_marks = !query.empty()}, request.caller);
 }
 
@@ -231,13 +249,14 @@ HttpAnswer AnswerSurvey(const HttpRequest& request, const Source& source) {
 HttpAnswer AnswerHold(const HttpRequest& request, const Source& source) {
   RecoveryRequest hold{.step = RecoveryRequest::Step::kHold};
   if (!ParseWhole(LastWord(request), hold.generation.value))
-    return Refused("a generation is expected");
+    return Refused("expected the recovery's generation number at the end of the path");
   return source.Recover(hold, request.caller);
 }
 
 HttpAnswer AnswerPlan(const HttpRequest& request, const Source& source) {
   RecoveryRequest part{.step = RecoveryRequest::Step::kPlan, .bytes = request.body};
-  if (!ParseWhole(LastWord(request), part.position)) return Refused("a position is expected");
+  if (!ParseWhole(LastWord(request), part.position))
+    return Refused("expected a byte position in the recovery plan at the end of the path");
   return source.Recover(part, request.caller);
 }
 
@@ -246,7 +265,7 @@ HttpAnswer AnswerBegin(const HttpRequest& request, const Source& source) {
 }
 
 constexpr std::string_view kAnyMethod = "*";
-constexpr std::nullptr_t kConsole = nullptr;
+constexpr std::nullptr_t kService = nullptr;
 
 // The first row that matches decides. The console's other views are judged by the Kafka requests
 // that they make for their visitor.
@@ -280,10 +299,10 @@ constexpr Route kRoutes[] = {
     {"POST", "/v1/recovery/hold/*", Need::kRecover, &AnswerHold},
     {"POST", "/v1/recovery/plan/*", Need::kRecover, &AnswerPlan},
     {"POST", "/v1/recovery/begin", Need::kRecover, &AnswerBegin},
-    {"GET", "/", Need::kLogin, kConsole},
-    {"GET", "/console", Need::kLogin, kConsole},
-    {kAnyMethod, "/console/api/cluster", Need::kDescribe, kConsole},
-    {kAnyMethod, "/console/*", Need::kLogin, kConsole},
+    {"GET", "/", Need::kLogin, kService},
+    {"GET", "/console", Need::kLogin, kService},
+    {kAnyMethod, "/console/api/cluster", Need::kDescribe, kService},
+    {kAnyMethod, "/console/*", Need::kLogin, kService},
 };
 
 bool Matches(std::string_view pattern, std::string_view path) {
@@ -336,22 +355,23 @@ Need NeedOf(const HttpRequest& request) {
   return route != nullptr ? route->need : Need::kLogin;
 }
 
-HttpAnswer Answer(const HttpRequest& request, const Source& source, const Handler& console) {
+HttpAnswer Answer(const HttpRequest& request, const Source& source, const Handler& services) {
   const Route* route = RouteOf(request);
-  if (route != nullptr && route->answer == kConsole && console) return console(request);
+  if (route != nullptr && route->answer == kService && services) return services(request);
   // Any web site can make a browser on this machine send a POST. Browsers add this header to it.
   if (request.method == "POST" && request.Header("Origin")) {
     return {.status = 403, .body = "a web page may not change the cluster; use `kronika broker`\n"};
   }
-  if (route == nullptr || route->answer == kConsole) {
-    if (MethodOf(request) != "GET") return {.status = 405, .body = "only GET is answered here\n"};
+  if (route == nullptr || route->answer == kService) {
+    if (MethodOf(request) != "GET")
+      return {.status = 405, .body = "this HTTP method is not supported for this path\n"};
     return {.status = 404, .body = "try /console/, /livez, /readyz, /v1/status or /metrics\n"};
   }
   if (request.method == "POST" && !request.from_this_machine && !request.authorized) {
     return {.status = 403,
             .body =
-                "only from the broker's own machine, unless rights are enforced or a super user "
-                "logs in\n"};
+                "this request is accepted only from the broker's own machine, unless ACLs are "
+                "enforced or you authenticate as a super user\n"};
   }
   return route->answer(request, source);
 }

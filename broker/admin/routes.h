@@ -39,6 +39,7 @@
 //   /v1/recovery/hold/G     it takes part in nothing until generation G begins
 //   /v1/recovery/plan/P     the body is the part of that generation's first image from byte P on
 //   /v1/recovery/begin      it goes on with that image
+// can-stop, GET /v1/balance and GET /v1/storage take ?format=json.
 // The console, at / and /console/, is answered by cmd/services/console.
 #pragma once
 
@@ -88,6 +89,9 @@ struct HttpAnswer {
 HttpAnswer StatusAnswer(const BrokerStatus& status, const StatusQuery& query);
 HttpAnswer MetricsAnswer(MetricsText metrics);
 
+// kJson: the query has format=json. Errors are text either way.
+enum class BodyFormat : std::uint8_t { kText, kJson };
+
 // One step of `kronika cluster recover`.
 struct RecoveryRequest {
   enum class Step : std::uint8_t { kSurvey, kHold, kPlan, kBegin };
@@ -126,13 +130,13 @@ class Source {
   virtual ~Source() = default;
   virtual Readiness Ready() const = 0;
   virtual Readiness CaughtUp() const = 0;
-  virtual HttpAnswer CanStop(BrokerId, const metadata::Caller&) const = 0;
+  virtual HttpAnswer CanStop(BrokerId, BodyFormat, const metadata::Caller&) const = 0;
   // StatusAnswer() and MetricsAnswer(), now or later.
   virtual HttpAnswer Describe(const StatusQuery& query) const = 0;
   virtual HttpAnswer Metrics() const = 0;
   virtual HttpAnswer FoundingText() const = 0;
   // Now or later; not at all if the broker stops meanwhile. The error is for people.
-  virtual void Brokers(Done<std::vector<BrokerEntry>> done) const = 0;
+  virtual void Brokers(Callback<std::vector<BrokerEntry>> done) const = 0;
   virtual HttpAnswer AddBroker(const AdditionRequest&, const metadata::Caller&) const = 0;
   // None: there is no such broker, or this one is starting.
   virtual std::optional<StateSummary> StateOf(BrokerId) const = 0;
@@ -185,7 +189,7 @@ struct Route {
   std::string_view method;
   std::string_view path;  // one "*" stands for any text
   Need need;
-  Function answer;  // null: the console answers
+  Function answer;  // null: a service responds (cmd/services/host)
 };
 
 std::span<const Route> Routes();
@@ -194,6 +198,6 @@ const Route* RouteOf(const HttpRequest& request);
 // A path without a route needs a login.
 Need NeedOf(const HttpRequest& request);
 // For a request that the guard has admitted.
-HttpAnswer Answer(const HttpRequest& request, const Source& source, const Handler& console = {});
+HttpAnswer Answer(const HttpRequest& request, const Source& source, const Handler& services = {});
 
 }  // namespace kronika::broker::admin

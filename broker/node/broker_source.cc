@@ -135,7 +135,8 @@ admin::Readiness BrokerSource::CaughtUp() const {
   return {.ready = catch_up_->awaited().empty(), .reason = catch_up_->awaited()};
 }
 
-admin::HttpAnswer BrokerSource::CanStop(BrokerId broker, const metadata::Caller& caller) const {
+admin::HttpAnswer BrokerSource::CanStop(BrokerId broker, admin::BodyFormat format,
+                                        const metadata::Caller& caller) const {
   if (const admin::Readiness now = Ready(); !now.ready)
     return {.status = 503, .body = "this broker is not ready: " + now.reason + "\n"};
   if (!broker_->Image()->FindBroker(broker)) {
@@ -143,14 +144,15 @@ admin::HttpAnswer BrokerSource::CanStop(BrokerId broker, const metadata::Caller&
         .status = 404,
         .body = fmt::format("there is no broker {}; see `kronika broker list`\n", broker.value)};
   }
-  return {.later = [this, broker, caller](admin::Tell tell) {
+  return {.later = [this, broker, format, caller](admin::Tell tell) {
     broker_->admin().Call<op::DescribeQuorum>(
         caller, {}, broker_->loop().Now() + kQuorumPatience,
-        [this, broker, owner = answering_.watch(), tell = std::move(tell)](Result<Quorum> quorum) {
+        [this, broker, format, owner = answering_.watch(),
+         tell = std::move(tell)](Result<Quorum> quorum) {
           if (owner.ended()) return;
           if (!quorum) return tell(Refusal(quorum.error()));
           admin::AnswerInSteps(broker_->loop(), owner, "/v1/brokers/N/can-stop",
-                               std::make_shared<StopCheck>(*broker_, broker, *quorum))
+                               std::make_shared<StopCheck>(*broker_, broker, *quorum, format))
               .later(tell);
         });
   }};
@@ -212,7 +214,7 @@ admin::HttpAnswer BrokerSource::FoundingText() const {
   return {.body = metadata::PrintFoundingText(*text)};
 }
 
-void BrokerSource::Brokers(Done<std::vector<admin::BrokerEntry>> done) const {
+void BrokerSource::Brokers(Callback<std::vector<admin::BrokerEntry>> done) const {
   if (!running())
     return done(Fail(ErrorCode::kUnavailable, "this broker is still starting; retry shortly"));
   if (broker_->decommissioned()) {

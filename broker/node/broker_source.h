@@ -36,13 +36,14 @@ class BrokerSource final : public admin::Source {
 
   admin::Readiness Ready() const override;
   admin::Readiness CaughtUp() const override;
-  admin::HttpAnswer CanStop(BrokerId broker, const metadata::Caller& caller) const override;
+  admin::HttpAnswer CanStop(BrokerId broker, admin::BodyFormat format,
+                            const metadata::Caller& caller) const override;
   admin::HttpAnswer Describe(const admin::StatusQuery& query) const override;
   admin::HttpAnswer Metrics() const override;
   admin::HttpAnswer FoundingText() const override;
   admin::HttpAnswer ReplaceBroker(const ReplacementRequest& request,
                                   const metadata::Caller& caller) const override;
-  void Brokers(Done<std::vector<admin::BrokerEntry>> done) const override;
+  void Brokers(Callback<std::vector<admin::BrokerEntry>> done) const override;
   admin::HttpAnswer AddBroker(const AdditionRequest& request,
                               const metadata::Caller& caller) const override;
   std::optional<admin::StateSummary> StateOf(BrokerId broker) const override;

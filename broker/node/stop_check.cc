@@ -8,11 +8,13 @@
 #include "metadata/configs/live_configs.h"
 #include "metadata/configs/topic_configs.h"
 #include "metadata/image/losses.h"
+#include "proto/kafka/json.h"
 
 namespace kronika::broker {
 
-StopCheck::StopCheck(const Broker& asked, BrokerId stopping, const Quorum& quorum)
-    : asked_(asked), stopping_(stopping), walk_(*asked.Image()) {
+StopCheck::StopCheck(const Broker& asked, BrokerId stopping, const Quorum& quorum,
+                     admin::BodyFormat format)
+    : asked_(asked), stopping_(stopping), format_(format), walk_(*asked.Image()) {
   const auto settings = metadata::ResolveBrokerSettings(asked.config().broker_defaults);
   std::vector<BrokerId> in_sync;
   for (const QuorumMember& member : quorum.members) {
@@ -69,6 +71,24 @@ bool StopCheck::Gather() {
 }
 
 admin::HttpAnswer StopCheck::Write() {
+  admin::HttpAnswer text = WriteText();
+  if (format_ == admin::BodyFormat::kText) return text;
+  kafka::JsonText json;
+  const auto add = [&json](std::string_view name, const auto& value) {
+    json.Key(name);
+    json.Value(value);
+  };
+  json.BeginObject();
+  add("broker", stopping_.value);
+  add("can_stop", text.status == 200);
+  add("should_wait", !missed_.empty());
+  add("message", text.body);
+  json.EndObject();
+  return {.status = text.status, .content_type = "application/json", .body = json.Take() + "\n"};
+}
+
+// The preStop hook of released charts compares "away or behind".
+admin::HttpAnswer StopCheck::WriteText() {
   if (halted_.empty()) return {.body = fmt::format("broker {} can stop\n", stopping_.value)};
   std::string out = fmt::format("broker {} cannot stop without halting {}\n", stopping_.value,
                                 FirstNames(std::move(halted_)));

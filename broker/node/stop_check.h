@@ -23,14 +23,16 @@ namespace kronika::broker {
 class StopCheck final : public admin::LongAnswer {
  public:
   // `quorum`: as the controller has just told it.
-  StopCheck(const Broker& asked, BrokerId stopping, const Quorum& quorum);
+  StopCheck(const Broker& asked, BrokerId stopping, const Quorum& quorum, admin::BodyFormat format);
 
   bool Gather() override;
   std::size_t items() const override { return halted_.size(); }
-  // 200 or 409, with lines for people.
+  // 200 or 409, with lines for people or JSON.
   admin::HttpAnswer Write() override;
 
  private:
+  // Removes the brokers whose disks hang from `missed_`: they do not come back by themselves.
+  admin::HttpAnswer WriteText();
   // Both note the voters that are missed.
   bool Halts(const metadata::GroupMembers& members, const std::vector<BrokerId>& in_sync,
              std::size_t replicas_min);
@@ -39,6 +41,7 @@ class StopCheck final : public admin::LongAnswer {
 
   const Broker& asked_;
   const BrokerId stopping_;
+  const admin::BodyFormat format_;
   std::vector<BrokerId> heard_;
   std::map<BrokerId, std::string> hanging_;  // with the advice
   PartitionWalk walk_;

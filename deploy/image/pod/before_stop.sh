@@ -7,10 +7,10 @@ source "$run/prepared"
 # A broker that has just died is missed only after a second, and nobody answers while a controller is elected.
 consents=0 answered=0
 while ((SECONDS < $1 && SECONDS - answered < 15)); do
-  case $(kronika broker can-stop "$id") in
+  case $(kronika broker can-stop "$id" --format json | tr -d ' \n') in
     "") consents=0 ;;
-    *"away or behind"*) consents=0 answered=$SECONDS ;;
-    *) ((++consents < 2)) || break ;;
+    *'"should_wait":false'*) ((++consents < 2)) || break ;;
+    *) consents=0 answered=$SECONDS ;;
   esac
   sleep 2
 done

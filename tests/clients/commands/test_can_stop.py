@@ -2,6 +2,8 @@
 
 import json
 import sys
+import tempfile
+import unittest
 import urllib.error
 from pathlib import Path
 
@@ -22,11 +24,17 @@ class Rolling(ClusterTest):
     def setUp(self):
         self.cluster.start()
 
-    def await_answer(self, broker_id, code, text):
+    def await_answer(self, broker_id, code, text, *flags):
         def given():
-            done = run([BINARY, "broker", "can-stop", str(broker_id), "--admin", f"127.0.0.1:{self.cluster.admin_port(0)}"], check=False)
+            admin = f"127.0.0.1:{self.cluster.admin_port(0)}"
+            done = run([BINARY, "broker", "can-stop", str(broker_id), "--admin", admin, *flags], check=False)
             return done.returncode == code and text in done.stdout + done.stderr and done
         return wait_for(given, 60, f"can-stop {broker_id} ends with {code} and says {text!r}").stdout
+
+    def await_json(self, broker_id, can_stop, should_wait):
+        field = f'"should_wait":{json.dumps(should_wait)}'  # as the chart's hook reads it
+        answer = json.loads(self.await_answer(broker_id, 0 if can_stop else 10, field, "--format", "json"))
+        self.assertEqual((broker_id, can_stop), (answer["broker"], answer["can_stop"]))
 
     def probe(self, broker):
         try:
@@ -47,12 +55,18 @@ class Rolling(ClusterTest):
     def test_a_broker_can_stop_while_the_others_are_enough(self):
         self.cluster.command("topic", "create", "usual", "-p", "1", "-r", "3")
         self.await_answer(1, 0, "broker 1 can stop")
+        self.await_json(1, can_stop=True, should_wait=False)
+        for report in ("balance", "storage"):
+            brokers = json.loads(self.cluster.get(0, f"/v1/{report}?format=json"))["brokers"]
+            self.assertEqual([1, 2, 3], [each["broker"] for each in brokers])
         self.await_answer(9, 1, "there is no broker 9")
         self.cluster.command("topic", "create", "strict", "-p", "1", "-r", "3", "-c", "min.insync.replicas=3")
         self.await_answer(1, 10, "without halting strict-0\ntoo few replicas")
+        self.await_json(1, can_stop=False, should_wait=False)
         self.cluster.command("topic", "delete", "strict")
         self.cluster.kill(2)
         self.assertRegex(self.await_answer(2, 10, "away or behind: broker 3;"), "the metadata group.*usual-0")
+        self.await_json(2, can_stop=False, should_wait=True)
         self.await_answer(3, 0, "broker 3 can stop")
 
     def test_a_broker_that_has_caught_up_stays_ready_without_the_others(self):
@@ -91,6 +105,33 @@ class Rolling(ClusterTest):
         self.cluster.kill(2)
         self.cluster.restart(1)
         self.await_caught_up(1)
+
+
+class Hook(unittest.TestCase):
+    """The chart's preStop hook, with scripted responses and a clock that only its pauses advance."""
+
+    def requests_until_stop(self, *responses):
+        hook = Path(__file__).resolve().parents[3] / "deploy/image/pod/before_stop.sh"
+        with tempfile.TemporaryDirectory() as name:
+            pod = Path(name)
+            (pod / hook.name).write_text(hook.read_text())
+            (pod / "cluster.sh").write_text("set -euo pipefail; run=${0%/*}\n")
+            (pod / "prepared").write_text("""id=1; unset SECONDS; SECONDS=0
+                sleep() { SECONDS=$((SECONDS + $1)); }
+                kronika() { echo "$*" >>"$run/requests"; head -n $((SECONDS / 2 + 1)) "$run/responses" | tail -n 1; }""")
+            (pod / "responses").write_text("\n".join(responses) + "\n")
+            run(["bash", str(pod / hook.name), "40"])
+            return (pod / "requests").read_text().count("broker can-stop 1 --format json\n")
+
+    def test_only_the_field_is_consent_and_it_is_needed_twice_in_a_row(self):
+        go, wait = '{"should_wait":false}', '{"should_wait":true}'
+        self.assertEqual(2, self.requests_until_stop(go))
+        self.assertEqual(4, self.requests_until_stop(go, wait, go))
+        self.assertEqual(20, self.requests_until_stop(wait))
+        self.assertEqual(20, self.requests_until_stop("anything else"))
+
+    def test_a_broker_that_does_not_respond_stops_after_15_seconds(self):
+        self.assertEqual(8, self.requests_until_stop(""))
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 #include "broker/admin/routes.h"
 
 #include <gtest/gtest.h>
+#include "broker/admin/report_json.h"
 
 namespace kronika::broker::admin {
 namespace {
@@ -9,7 +10,9 @@ namespace {
 struct FakeSource : Source {
   Readiness Ready() const override { return readiness; }
   Readiness CaughtUp() const override { return {}; }
-  HttpAnswer CanStop(BrokerId, const metadata::Caller&) const override { return {.status = 503}; }
+  HttpAnswer CanStop(BrokerId, BodyFormat, const metadata::Caller&) const override {
+    return {.status = 503};
+  }
   HttpAnswer Describe(const StatusQuery& query) const override {
     asked = query;
     return StatusAnswer(status, query);
@@ -39,10 +42,13 @@ struct FakeSource : Source {
   HttpAnswer Balance(const BalanceRequest& request, const metadata::Caller&) const override {
     return {.body = request.name + " " + std::to_string(request.partition)};
   }
-  HttpAnswer Storage(const StorageRequest&, const metadata::Caller&) const override { return {}; }
+  HttpAnswer Storage(const StorageRequest&, const metadata::Caller&) const override {
+    return {.later = [this](const Tell& tell) { tell(storage); }};
+  }
   HttpAnswer Recover(const RecoveryRequest&, const metadata::Caller&) const override {
     return {.status = 503};
   }
+  HttpAnswer storage;
   Readiness readiness;
   BrokerStatus status;
   mutable StatusQuery asked;
@@ -271,6 +277,44 @@ TEST(AdminRoutes, RefusesWhatItDoesNotKnow) {
       400);
   EXPECT_EQ(Answer({"POST", "/v1/brokers/3/replace?uuid=short", true}, source).status, 400);
   EXPECT_EQ(Answer({"HEAD", "/livez"}, source).status, 200);
+}
+
+TEST(AdminRoutes, TheStorageReportIsJsonOnRequest) {
+  FakeSource source;
+  const auto get = [&](std::string_view target) {
+    HttpAnswer out;
+    Answer({"GET", target}, source).later([&](HttpAnswer known) { out = std::move(known); });
+    return out;
+  };
+  source.storage.body =
+      "cluster c 1\nmarked\norigin o 2 yes no not yet\nreleased p/\n"
+      "broker 1 - - - - - - - it \"hangs\"\nbroker 12 s3://b yes no 3 4 5 6 \nstate 12 yes 7 -\n";
+  EXPECT_EQ(get("/v1/storage").body, source.storage.body);
+  EXPECT_EQ(get("/v1/storage?x&format=json").content_type, "application/json");
+  EXPECT_EQ(get("/v1/storage?format=json").body,
+            R"({"cluster":"c","released_count":1,"marked":true,"brokers":[{"broker":1,)"
+            R"("location":null,"may_upload":null,"may_delete":null,"remote_bytes":null,)"
+            R"("pending_bytes":null,"upload_lag_ms":null,"errors":null,"why_not":"it \"hangs\"",)"
+            R"("uploads":null,"bucket_only_offsets":null,"lost_objects":null,"problem":null},)"
+            R"({"broker":12,"location":"s3://b","may_upload":true,"may_delete":false,)"
+            R"("remote_bytes":3,"pending_bytes":4,"upload_lag_ms":5,"errors":6,"why_not":null,)"
+            R"("uploads":true,"bucket_only_offsets":7,"lost_objects":null,"problem":null}],)"
+            R"("origins":[{"cluster":"o","folders":2,"claimed":true,"may_delete":false,)"
+            R"("why_not":"not yet"}],"released":["p/"]})"
+            "\n");
+  source.storage = {.status = 503, .body = "starting\n"};
+  EXPECT_EQ(get("/v1/storage?format=json").body, "starting\n");
+}
+
+TEST(AdminRoutes, TheBalanceJsonHasTheDocumentedNames) {
+  EXPECT_EQ(BalanceJson("mode full\nmoving 1\nplanned 2\npinned 0\nbytes_left 9\nfuture x\n"
+                        "broker 1 2 3 4 5 -\nmove - 0 1,2 3 9 rack moving\nobstacle no space\n"),
+            R"({"mode":"full","waits":null,"moving":1,"planned":2,"pinned":0,"bytes_left":9,)"
+            R"("seconds_left":null,"pinned_topic":null,"obstacles":["no space"],"brokers":[)"
+            R"({"broker":1,"replicas":2,"learners":3,"preferred_leaders":4,"bytes":5,)"
+            R"("disk_percent":null}],"moves":[{"topic":"-","partition":0,"from":[1,2],"to":[3],)"
+            R"("bytes":9,"reason":"rack","state":"moving"}]})"
+            "\n");
 }
 
 }  // namespace
