@@ -47,10 +47,13 @@ admin::HttpAnswer Reports(CheckQuestion question, ScrubParts& parts) {
 admin::HttpAnswer BeginCheck(const admin::CheckRequest& request, ScrubParts& parts) {
   if (parts.environment.held()) {
     return {.status = 409,
-            .body = "this broker is held: ask another one, and name this one with --held\n"};
+            .body =
+                "this broker is quarantined: run the check against another broker, and name this "
+                "one with --held\n"};
   }
   if (request.number != 0 && request.number < kScrubRateMin)
-    return {.status = 400, .body = fmt::format("rate: at least {}\n", kScrubRateMin)};
+    return {.status = 400,
+            .body = fmt::format("rate: must be at least {} bytes per second\n", kScrubRateMin)};
   if (!request.body.empty() && !parts.environment.image()->FindTopic(request.body))
     return {.status = 410, .body = "there is no such topic\n"};
   return Reports({.id = parts.checks.NextId(),
@@ -63,7 +66,7 @@ admin::HttpAnswer BeginCheck(const admin::CheckRequest& request, ScrubParts& par
 // A held broker answers for itself; any other for the cluster, from the partition's leader.
 admin::HttpAnswer Digest(std::string_view body, ScrubParts& parts, const LeadershipView& leadership,
                          Lifetime::Watch owner) {
-  const auto question = DecodeDigestQuestion(AsBytes(body));
+  const auto question = DecodePayload<DigestQuestion>(AsBytes(body));
   if (!question) return {.status = 400, .body = question.error().text + "\n"};
   const auto [topic, number] = question->partition;
   const metadata::TopicPtr known = parts.environment.image()->FindStoredTopic(topic);
@@ -75,7 +78,7 @@ admin::HttpAnswer Digest(std::string_view body, ScrubParts& parts, const Leaders
   return {.later = [&parts, at, question = *question, owner = std::move(owner)](admin::Tell tell) {
     parts.digests.Ask(at, question, owner, [tell = std::move(tell)](Result<DigestAnswer> answer) {
       if (!answer) return tell({.status = 503, .body = answer.error().Describe() + "\n"});
-      tell({.content_type = "application/octet-stream", .body = Encode(*answer)});
+      tell({.content_type = "application/octet-stream", .body = EncodePayload(*answer)});
     });
   }};
 }

@@ -9,7 +9,7 @@
 
 #include "base/contains.h"
 #include "base/steps.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/peer_calls.h"
 #include "broker/scrub/scrub_parts.h"
 #include "proto/controller.pb.h"
 #include "wal/log/partition_log.h"
@@ -17,7 +17,6 @@
 namespace kronika::broker {
 namespace {
 
-constexpr std::uint32_t kLoadReportKind = std::to_underlying(CallKind::kLoadReport);
 constexpr Duration kLoadReportTimeout = std::chrono::seconds(3);
 constexpr int kFaultsReportedMax = 1000;  // of each kind
 
@@ -72,13 +71,12 @@ std::uint64_t DroppableBytes(const ReplicaLog& log) {
 }  // namespace
 
 LoadReports::LoadReports(Environment environment) : environment_(std::move(environment)) {
-  environment_.groups.calls().SetHandler(
-      kLoadReportKind, scope_.Guard([this](BrokerId, const raft::Call&, Done<Slice> answer) {
-        Make(std::move(answer));
-      }));
+  rpc::LoadReport::Serve(
+      environment_.groups.calls(),
+      scope_.Guard([this](BrokerId, Nothing, Done<Slice> answer) { Make(std::move(answer)); }));
 }
 
-void LoadReports::Make(Done<Slice> done) {
+void LoadReports::Make(Callback<Slice> done) {
   const auto& space = environment_.disk.space();
   if (!space)
     return done(Fail(ErrorCode::kUnavailable, "the size of the broker's disk is not known yet"));
@@ -131,8 +129,8 @@ void LoadReports::Collect(const std::vector<BrokerId>& brokers, std::function<vo
     if (id == environment_.self) {
       Make(std::move(take));
     } else {
-      environment_.groups.calls().Start(id, kLoadReportKind, Slice(), kLoadReportTimeout,
-                                        std::move(take));
+      rpc::LoadReport::Send(environment_.groups.calls(), id, {}, kLoadReportTimeout,
+                            std::move(take));
     }
   }
 }

@@ -4,28 +4,26 @@
 #include <utility>
 
 #include "broker/partition/replica_tiers.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/peer_calls.h"
 
 namespace kronika::broker {
 namespace {
 
-constexpr auto kOfferCall = std::to_underlying(CallKind::kOfferCatalog);
-
 void SendOffer(raft::Calls& calls, BrokerId leader, const std::string& offer, Done<void> done) {
-  calls.Start(leader, kOfferCall, Slice::CopyOf(offer), std::chrono::seconds(5),
-              [done = std::move(done)](const Result<Slice>& answer) mutable {
-                done(answer ? Status() : std::unexpected(answer.error()));
-              });
+  rpc::OfferCatalog::Send(calls, leader, Slice::CopyOf(offer), std::chrono::seconds(5),
+                          [done = std::move(done)](const Result<Nothing>& answer) mutable {
+                            done(answer ? Status() : std::unexpected(answer.error()));
+                          });
 }
 
-Result<Slice> AnswerOffer(const FirstReplicaFrom& first_from, Bytes payload) {
+Result<Nothing> AnswerOffer(const FirstReplicaFrom& first_from, Bytes payload) {
   KRONIKA_ASSIGN(auto offer, CatalogOffer::Decode(payload));
   Replica* replica = FindWalked(first_from, offer.group);
   if (replica == nullptr || replica->tiers() == nullptr)
     return Fail(ErrorCode::kNotLeader,
                 "the broker has no replica of this partition with tiered storage");
   KRONIKA_TRY(replica->tiers()->TakeOffer(std::move(offer)));
-  return Slice();
+  return Nothing();
 }
 
 }  // namespace
@@ -42,10 +40,10 @@ BucketParts::BucketParts(BucketEnvironment given, StorageReports::Environment fo
       environment.loop, environment.log, environment.rng, *environment.store, *owner,
       environment.gate, memory.cache_bytes, environment.image,
       std::bind_front(SendOffer, std::ref(for_reports.calls)), memory.upload_bytes});
-  for_reports.calls.SetHandler(
-      kOfferCall,
-      [first_from = for_reports.replicas](BrokerId, const raft::Call& call, Done<Slice> answer) {
-        answer(AnswerOffer(first_from, call.payload.bytes()));
+  rpc::OfferCatalog::Serve(
+      for_reports.calls,
+      [first_from = for_reports.replicas](BrokerId, const Slice& offer, Done<Nothing> answer) {
+        answer(AnswerOffer(first_from, offer.bytes()));
       });
 }
 

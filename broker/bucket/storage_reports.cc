@@ -13,7 +13,7 @@
 #include "base/plural.h"
 #include "base/steps.h"
 #include "broker/bucket/bucket_parts.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/peer_calls.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/configs/topic_configs.h"
 #include "proto/controller.pb.h"
@@ -22,7 +22,6 @@
 namespace kronika::broker {
 namespace {
 
-constexpr std::uint32_t kStorageReportKind = std::to_underlying(CallKind::kStorageReport);
 constexpr Duration kStorageReportTimeout = std::chrono::seconds(3);
 constexpr std::size_t kPrefixesListedMax = 100;
 constexpr std::string_view kNoStore = "storage_url is not set in its node configuration file";
@@ -111,13 +110,12 @@ void TierTotals::Add(const Replica& replica) {
 
 StorageReports::StorageReports(Environment environment, const BucketParts& parts)
     : environment_(std::move(environment)), parts_(parts) {
-  environment_.calls.SetHandler(
-      kStorageReportKind, scope_.Guard([this](BrokerId, const raft::Call&, Done<Slice> answer) {
-        Make(std::move(answer));
-      }));
+  rpc::StorageReport::Serve(
+      environment_.calls,
+      scope_.Guard([this](BrokerId, Nothing, Done<Slice> answer) { Make(std::move(answer)); }));
 }
 
-void StorageReports::Make(Done<Slice> done) {
+void StorageReports::Make(Callback<Slice> done) {
   auto step = [this, totals = TierTotals(), walk = LogWalk(), done = std::move(done)]() mutable {
     const auto add = [&](GroupId, const Replica& replica) { totals.Add(replica); };
     if (!walk.Step(environment_.replicas, add)) return false;
@@ -163,8 +161,7 @@ void StorageReports::Collect(std::function<void(Collected)> done) {
     if (id == environment_.self) {
       Make(std::move(take));
     } else {
-      environment_.calls.Start(id, kStorageReportKind, Slice(), kStorageReportTimeout,
-                               std::move(take));
+      rpc::StorageReport::Send(environment_.calls, id, {}, kStorageReportTimeout, std::move(take));
     }
   }
 }

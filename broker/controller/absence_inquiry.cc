@@ -4,21 +4,18 @@
 #include <utility>
 
 #include "broker/controller/testimony.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/peer_calls.h"
 
 namespace kronika::broker {
 
 void AbsenceInquiry::Serve() {
-  environment_.groups.calls().SetHandler(
-      std::to_underlying(CallKind::kLedWithout),
-      [this](BrokerId, const raft::Call& call, Done<Slice> answer) {
-        const auto absent = DecodePayload<std::vector<BrokerId>>(call.payload.bytes());
-        if (!absent) return answer(std::unexpected(absent.error()));
-        answer(Slice::CopyOf(EncodePayload(LedWithout(environment_.groups, *absent))));
-      });
+  rpc::LedWithout::Serve(environment_.groups.calls(),
+                         [this](BrokerId, const auto& absent, auto answer) {
+                           answer(LedWithout(environment_.groups, absent));
+                         });
 }
 
-void AbsenceInquiry::Ask(const StateRequest& request, Done<void> done) {
+void AbsenceInquiry::Ask(const StateRequest& request, Callback<void> done) {
   if (request.change == metadata::StateChange::kUndrain) return done({});
   auto begin = [this, request] {
     const auto absent = AbsentFor(request, *environment_.image());
@@ -26,12 +23,11 @@ void AbsenceInquiry::Ask(const StateRequest& request, Done<void> done) {
     auto absence = std::make_shared<Absence>(
         Absence{.live = {environment_.self}, .safe = {here.begin(), here.end()}});
     return LiveInquiry::Round{
-        .kind = CallKind::kLedWithout,
-        .question = Slice::CopyOf(EncodePayload(absent)),
+        .kind = rpc::LedWithout::kKind,
+        .question = ToPayload(absent),
         .take =
             [absence](BrokerId other, const Result<Slice>& answer) {
-              if (!answer) return;
-              const auto led = DecodePayload<std::vector<GroupId>>(answer->bytes());
+              const auto led = FromPayload<rpc::LedWithout::Response>(answer);
               if (!led) return;
               absence->live.insert(other);
               absence->safe.insert(led->begin(), led->end());

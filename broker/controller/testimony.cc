@@ -1,9 +1,6 @@
 #include "broker/controller/testimony.h"
 
 #include <algorithm>
-#include <cstring>
-
-#include "base/bytes.h"
 
 namespace kronika::broker {
 namespace {
@@ -50,36 +47,16 @@ Testimony Testify(raft::GroupManager& groups, const JoinRequests& joins, BrokerI
   return out;
 }
 
-std::string EncodeTestimony(const Testimony& testimony) {
-  LeWriter out;
-  out.Int(testimony.heard_ms).Int(static_cast<std::uint32_t>(testimony.joins.size()));
-  for (const auto& join : testimony.joins)
-    out.Int(join.broker.value)
-        .Raw(std::as_bytes(std::span(join.directory.bytes)))
-        .Int(
-            static_cast<std::uint8_t>((join.stale ? kStale : 0) | (join.replaced ? kReplaced : 0)));
-  out.Int(static_cast<std::uint32_t>(testimony.led_without.size()));
-  for (const GroupId group : testimony.led_without) out.Int(group.value);
-  return out.Take();
+void Fields(PayloadWriter& out, const JoinRequest& join) {
+  out(join.broker, join.directory,
+      static_cast<std::uint8_t>((join.stale ? kStale : 0) | (join.replaced ? kReplaced : 0)));
 }
 
-Result<Testimony> DecodeTestimony(Bytes bytes) {
-  LeReader in(bytes);
-  Testimony out{.heard_ms = in.Int<std::int64_t>()};
-  for (auto joins = in.Int<std::uint32_t>(); joins > 0 && in.ok(); --joins) {
-    JoinRequest join{.broker = BrokerId{in.Int<std::int32_t>()}};
-    const Bytes directory = in.Take(join.directory.bytes.size());
-    if (in.ok()) std::memcpy(join.directory.bytes.data(), directory.data(), directory.size());
-    const auto why_not = in.Int<std::uint8_t>();
-    join.stale = (why_not & kStale) != 0;
-    join.replaced = (why_not & kReplaced) != 0;
-    out.joins.push_back(join);
-  }
-  for (auto groups = in.Int<std::uint32_t>(); groups > 0 && in.ok(); --groups)
-    out.led_without.push_back(GroupId{in.Int<std::uint32_t>()});
-  if (!in.ok() || in.left() != 0)
-    return Fail(ErrorCode::kCorruption, "another broker sent a malformed liveness report");
-  return out;
+void Fields(PayloadReader& in, JoinRequest& join) {
+  std::uint8_t why_not = 0;
+  in(join.broker, join.directory, why_not);
+  join.stale = (why_not & kStale) != 0;
+  join.replaced = (why_not & kReplaced) != 0;
 }
 
 }  // namespace kronika::broker

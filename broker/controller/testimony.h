@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/controller/join_requests.h"
+#include "broker/rpc/calls.h"
 #include "raft/group_manager.h"
 
 namespace kronika::broker {
@@ -19,6 +20,8 @@ struct Testimony {
   std::vector<JoinRequest> joins;    // what asked to join here lately
   std::vector<GroupId> led_without;  // groups led here whose other voters are a live majority
   bool operator==(const Testimony&) const = default;
+
+  static void Fields(auto& io, auto& self) { io(self.heard_ms, self.joins, self.led_without); }
 };
 
 // Whether the voters of the group that this leader leads are a majority without `absent`, counting
@@ -30,7 +33,7 @@ std::vector<GroupId> LedWithout(raft::GroupManager& groups, std::span<const Brok
 Testimony Testify(raft::GroupManager& groups, const JoinRequests& joins, BrokerId about,
                   Instant now);
 
-std::string EncodeTestimony(const Testimony& testimony);
-Result<Testimony> DecodeTestimony(Bytes bytes);
+void Fields(PayloadWriter& out, const JoinRequest& join);
+void Fields(PayloadReader& in, JoinRequest& join);
 
 }  // namespace kronika::broker

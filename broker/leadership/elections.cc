@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/rpc/peer_calls.h"
 #include "metadata/controller/broker_states.h"
 #include "metadata/controller/moves.h"
 
@@ -93,12 +94,9 @@ void Elections::Ask(const RoundPtr& round, BrokerId leader,
       Take(round, positions[i], environment_.transfers.StartPreferred(partitions[i]));
     return;
   }
-  environment_.calls.Start(
-      leader, std::to_underlying(CallKind::kElectPreferred),
-      Slice::CopyOf(EncodePayload(partitions)), kElectTimeout,
-      scope_.Guard([this, round, positions](Result<Slice> answer) {
-        const auto answers = answer ? DecodePayload<std::vector<TransferAnswer>>(answer->bytes())
-                                    : std::unexpected(std::move(answer).error());
+  rpc::ElectPreferred::Send(
+      environment_.calls, leader, partitions, kElectTimeout,
+      scope_.Guard([this, round, positions](const Result<std::vector<TransferAnswer>>& answers) {
         for (std::size_t i = 0; i < positions.size(); ++i) {
           const bool told = answers && i < answers->size();
           Take(round, positions[i], told ? (*answers)[i] : TransferAnswer::kNotLeader);

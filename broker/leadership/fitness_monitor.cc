@@ -4,13 +4,12 @@
 #include <algorithm>
 #include <set>
 
-#include "broker/rpc/calls.h"
+#include "broker/rpc/peer_calls.h"
 #include "proto/controller.pb.h"
 
 namespace kronika::broker {
 namespace {
 
-constexpr std::uint32_t kFitnessKind = std::to_underlying(CallKind::kFitness);
 constexpr Duration kExchangePeriod = std::chrono::seconds(1);
 constexpr Duration kExchangeTimeout = std::chrono::seconds(3);
 constexpr Duration kReportLife = std::chrono::seconds(10);
@@ -19,9 +18,10 @@ constexpr Duration kReportLife = std::chrono::seconds(10);
 
 void FitnessMonitor::Start(Observe observe) {
   observe_ = std::move(observe);
-  environment_.groups.calls().SetHandler(
-      kFitnessKind, scope_.Guard([this](BrokerId from, const raft::Call& call, Done<Slice> answer) {
-        TakeReport(from, call.payload);
+  rpc::FitnessReport::Serve(
+      environment_.groups.calls(),
+      scope_.Guard([this](BrokerId from, const Slice& report, Done<Slice> answer) {
+        TakeReport(from, report);
         answer(EncodeReport());
       }));
   scope_.RunAfterPeriod(FitnessJudge::kPeriod, [this] { Sample(); });
@@ -105,8 +105,8 @@ void FitnessMonitor::ExchangeReports() {
     auto take = scope_.Guard([this, id = peer.id](const Result<Slice>& answer) {
       if (answer) TakeReport(id, *answer);
     });
-    environment_.groups.calls().Start(peer.id, kFitnessKind, report, kExchangeTimeout,
-                                      std::move(take));
+    rpc::FitnessReport::Send(environment_.groups.calls(), peer.id, report, kExchangeTimeout,
+                             std::move(take));
   }
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/partition/isr.h"
+#include "broker/rpc/peer_calls.h"
 #include "metadata/controller/broker_states.h"
 #include "metadata/controller/moves.h"
 
@@ -35,20 +36,16 @@ std::string_view Name(TransferReason reason) {
 
 void LeaderTransfers::Serve() {
   auto& calls = environment_.groups.calls();
-  calls.SetHandler(std::to_underlying(CallKind::kElectPreferred),
-                   [this](BrokerId, const raft::Call& call, Done<Slice> answer) {
-                     auto partitions =
-                         DecodePayload<std::vector<PartitionId>>(call.payload.bytes());
-                     if (!partitions) return answer(std::unexpected(std::move(partitions).error()));
-                     std::vector<TransferAnswer> answers;
-                     for (const auto& each : *partitions) answers.push_back(StartPreferred(each));
-                     answer(Slice::CopyOf(EncodePayload(answers)));
-                   });
-  calls.SetHandler(std::to_underlying(CallKind::kStopping),
-                   [this](BrokerId from, const raft::Call&, Done<Slice> answer) {
-                     stopping_.insert(from);
-                     answer(Slice());
-                   });
+  rpc::ElectPreferred::Serve(calls, [this](BrokerId, const auto& partitions, auto answer) {
+    std::vector<TransferAnswer> answers;
+    answers.reserve(partitions.size());
+    for (const auto& each : partitions) answers.push_back(StartPreferred(each));
+    answer(std::move(answers));
+  });
+  rpc::Stopping::Serve(calls, [this](BrokerId from, Nothing, Done<Nothing> answer) {
+    stopping_.insert(from);
+    answer(Nothing());
+  });
 }
 
 bool LeaderTransfers::Reachable(BrokerId broker) const {
@@ -154,8 +151,8 @@ void LeaderTransfers::SayStopping() {
   environment_.groups.StandAside();
   for (const auto& peer : environment_.groups.peers().All()) {
     if (!peer.connected) continue;
-    environment_.groups.calls().Start(peer.id, std::to_underlying(CallKind::kStopping), Slice(),
-                                      kStoppingPatience, [](Result<Slice>) {});
+    rpc::Stopping::Send(environment_.groups.calls(), peer.id, {}, kStoppingPatience,
+                        [](const auto&) {});
   }
 }
 

@@ -4,22 +4,19 @@
 #include <utility>
 
 #include "base/steps.h"
+#include "broker/rpc/peer_calls.h"
 
 namespace kronika::broker {
 
 void Watermarks::Start() {
-  environment_.calls.SetHandler(static_cast<std::uint32_t>(CallKind::kHighWatermarks),
-                                [this](BrokerId, const raft::Call& call, Done<Slice> answer) {
-                                  auto partitions =
-                                      DecodePayload<std::vector<PartitionId>>(call.payload.bytes());
-                                  if (!partitions)
-                                    return answer(std::unexpected(std::move(partitions).error()));
-                                  std::vector<std::int64_t> watermarks;
-                                  watermarks.reserve(partitions->size());
-                                  for (const auto& each : *partitions)
-                                    watermarks.push_back(Local(each));
-                                  answer(Slice::CopyOf(EncodePayload(watermarks)));
-                                });
+  rpc::HighWatermarks::Serve(environment_.calls,
+                             [this](BrokerId, const auto& partitions, auto answer) {
+                               std::vector<std::int64_t> watermarks;
+                               watermarks.reserve(partitions.size());
+                               for (const auto& each : partitions)
+                                 watermarks.push_back(Local(each));
+                               answer(std::move(watermarks));
+                             });
   scope_.RunAfter(kEvery, [this] { OnTimer(); });
 }
 
@@ -73,21 +70,20 @@ void Watermarks::Refresh(const PartitionId& partition, Round& round) {
 }
 
 void Watermarks::Ask(BrokerId leader, std::vector<PartitionId> partitions) {
-  Slice payload = Slice::CopyOf(EncodePayload(partitions));
-  environment_.calls.Start(
-      leader, static_cast<std::uint32_t>(CallKind::kHighWatermarks), std::move(payload), kPatience,
-      scope_.Guard([this, partitions = std::move(partitions)](Result<Slice> answer) {
-        // Who does not answer is asked again in the next round.
-        if (answer) Take(partitions, *answer);
-      }));
+  const auto asked = std::make_shared<std::vector<PartitionId>>(std::move(partitions));
+  rpc::HighWatermarks::Send(environment_.calls, leader, *asked, kPatience,
+                            scope_.Guard([this, asked](const auto& answer) {
+                              // Who does not answer is asked again in the next round.
+                              if (answer) Take(*asked, *answer);
+                            }));
 }
 
-void Watermarks::Take(const std::vector<PartitionId>& partitions, const Slice& answer) {
-  const auto watermarks = DecodePayload<std::vector<std::int64_t>>(answer.bytes());
-  if (!watermarks || watermarks->size() != partitions.size()) return;
+void Watermarks::Take(const std::vector<PartitionId>& partitions,
+                      const std::vector<std::int64_t>& watermarks) {
+  if (watermarks.size() != partitions.size()) return;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
-    if ((*watermarks)[i] < 0) continue;
-    known_[partitions[i]] = {(*watermarks)[i], environment_.loop.Now()};
+    if (watermarks[i] < 0) continue;
+    known_[partitions[i]] = {watermarks[i], environment_.loop.Now()};
   }
 }
 

@@ -67,7 +67,8 @@ class Watermarks {
   bool Step(Round& round);
   void Refresh(const PartitionId& partition, Round& round);
   void Ask(BrokerId leader, std::vector<PartitionId> partitions);
-  void Take(const std::vector<PartitionId>& partitions, const Slice& answer);
+  void Take(const std::vector<PartitionId>& partitions,
+            const std::vector<std::int64_t>& watermarks);
   // -1 where this broker does not lead.
   std::int64_t Local(const PartitionId& partition) const;
 

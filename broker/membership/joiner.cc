@@ -1,10 +1,8 @@
 #include "broker/membership/joiner.h"
 
-#include <cstring>
 #include <utility>
 
-#include "base/bytes.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/peer_calls.h"
 #include "metadata/image/directory_claim.h"
 
 namespace kronika::broker {
@@ -16,38 +14,34 @@ constexpr Duration kJoinTimeout = std::chrono::seconds(2);
 
 }  // namespace
 
+struct WhoAmIRequest {
+  BrokerId broker;
+  Uuid directory;
+  static void Fields(auto& io, auto& self) { io(self.broker, self.directory); }
+};
+
 void Joiner::Serve(raft::Calls& calls, std::function<metadata::ImagePtr()> image) {
-  calls.SetHandler(std::to_underlying(CallKind::kWhoAmI), [image = std::move(image)](
-                                                              BrokerId, const raft::Call& call,
-                                                              Done<Slice> answer) {
-    LeReader in(call.payload.bytes());
-    const BrokerId broker{in.Int<std::int32_t>()};
-    Uuid directory;
-    const Bytes bytes = in.Take(directory.bytes.size());
-    if (!in.ok() || in.left() != 0)
-      return answer(Fail(ErrorCode::kCorruption,
-                         "malformed join request: expected a broker id and a data directory id"));
-    std::memcpy(directory.bytes.data(), bytes.data(), directory.bytes.size());
-    const raft::ReplicaId replica = metadata::MetadataReplicaFor(*image(), broker, directory);
+  rpc::WhoAmI::Serve(calls, [image = std::move(image)](BrokerId, const WhoAmIRequest& who,
+                                                       Done<Incarnation> answer) {
+    const raft::ReplicaId replica =
+        metadata::MetadataReplicaFor(*image(), who.broker, who.directory);
     if (!replica.valid())
       return answer(Fail(ErrorCode::kUnavailable,
                          "no metadata replica is assigned to the joining broker yet"));
-    answer(Slice::CopyOf(LeWriter().Int(replica.incarnation.value).Take()));
+    answer(replica.incarnation);
   });
 }
 
 void Joiner::ServeStrangers(raft::Calls& calls, Introduction introduction) {
-  calls.SetHandler(std::to_underlying(CallKind::kIntroduce),
-                   [introduction = std::move(introduction)](BrokerId from, const raft::Call& call,
-                                                            Done<Slice> answer) {
-                     // Of one that was only let in nobody knows where it is.
-                     const auto now = introduction.image();
-                     const metadata::Broker* known = now->FindBroker(from);
-                     const bool unknown =
-                         known ? known->peer.host.empty() : introduction.is_named(from);
-                     if (!unknown) return answer(Slice());
-                     introduction.introduce(call.payload, std::move(answer));
-                   });
+  rpc::Introduce::Serve(calls, [introduction = std::move(introduction)](
+                                   BrokerId from, const Slice& registration, Done<Slice> answer) {
+    // Of one that was only let in nobody knows where it is.
+    const auto now = introduction.image();
+    const metadata::Broker* known = now->FindBroker(from);
+    const bool unknown = known ? known->peer.host.empty() : introduction.is_named(from);
+    if (!unknown) return answer(Slice());
+    introduction.introduce(registration, std::move(answer));
+  });
 }
 
 void Joiner::Start() {
@@ -60,25 +54,19 @@ void Joiner::Start() {
 
 void Joiner::Ask() {
   timer_ = scope_.RunAfter(kJoinPeriod, [this] { Ask(); });
-  const Bytes directory = std::as_bytes(std::span(environment_.directory.bytes));
-  const Slice question =
-      Slice::CopyOf(LeWriter().Int(environment_.self.value).Raw(directory).Take());
+  const WhoAmIRequest question{environment_.self, environment_.directory};
   for (const auto& peer : environment_.groups.peers().All()) {
     if (!peer.connected) continue;
-    environment_.groups.calls().Start(peer.id, std::to_underlying(CallKind::kIntroduce),
-                                      environment_.registration, kJoinTimeout,
-                                      [](Result<Slice>) {});
-    environment_.groups.calls().Start(
-        peer.id, std::to_underlying(CallKind::kWhoAmI), question, kJoinTimeout,
-        scope_.Guard([this](Result<Slice> answer) { OnAnswer(answer); }));
+    rpc::Introduce::Send(environment_.groups.calls(), peer.id, environment_.registration,
+                         kJoinTimeout, [](Result<Slice>) {});
+    rpc::WhoAmI::Send(environment_.groups.calls(), peer.id, question, kJoinTimeout,
+                      scope_.Guard([this](const auto& answer) { OnAnswer(answer); }));
   }
 }
 
-void Joiner::OnAnswer(const Result<Slice>& answer) {
-  if (done_ || !answer) return;
-  LeReader in(answer->bytes());
-  const raft::ReplicaId replica{environment_.self, Incarnation{in.Int<std::uint64_t>()}};
-  if (!in.ok() || in.left() != 0 || replica.incarnation == Incarnation{}) return;
+void Joiner::OnAnswer(const Result<Incarnation>& answer) {
+  if (done_ || !answer || *answer == Incarnation{}) return;
+  const raft::ReplicaId replica{environment_.self, *answer};
   done_ = true;
   scope_.Cancel(timer_);
   environment_.log.Info("joining the metadata quorum as replica {}", replica.Describe());

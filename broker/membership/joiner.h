@@ -52,7 +52,7 @@ class Joiner {
 
  private:
   void Ask();
-  void OnAnswer(const Result<Slice>& answer);
+  void OnAnswer(const Result<Incarnation>& answer);
 
   Environment environment_;
   TimerId timer_;

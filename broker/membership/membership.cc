@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "broker/rpc/calls.h"
+#include "broker/rpc/peer_calls.h"
 #include "metadata/store/codec.h"
 
 namespace kronika::broker {
@@ -15,10 +15,9 @@ constexpr auto kLeadersPatience = std::chrono::seconds(10);
 }  // namespace
 
 void ClusterMembership::Start(const metadata::ImagePtr& image) {
-  environment_.groups.calls().SetHandler(
-      std::to_underlying(CallKind::kLiveBrokers),
-      [this](BrokerId from, const raft::Call& call, Done<Slice> answer) {
-        auto live = DecodePayload<LiveBrokers>(call.payload.bytes());
+  rpc::AnnounceLive::Serve(
+      environment_.groups.calls(), [this](BrokerId from, const Slice& payload, Done<Slice> answer) {
+        auto live = DecodePayload<LiveBrokers>(payload.bytes());
         auto* metadata_group = environment_.groups.Find(kMetadataGroup);
         bool from_controller = metadata_group && metadata_group->status().leader.broker == from;
         if (live && from_controller) environment_.leadership.SetLive(live->brokers);
@@ -46,11 +45,11 @@ void ClusterMembership::OnTimer() {
   Slice payload = Slice::CopyOf(EncodePayload(LiveBrokers{Term{}, live}));
   for (const auto& peer : environment_.groups.peers().All()) {
     if (!peer.connected) continue;
-    environment_.groups.calls().Start(
-        peer.id, std::to_underlying(CallKind::kLiveBrokers), payload, kMembershipPeriod,
-        scope_.Guard([this, id = peer.id](Result<Slice> answer) {
-          if (answer) environment_.service.Can(id, DecodeAbilities(answer->bytes()));
-        }));
+    rpc::AnnounceLive::Send(environment_.groups.calls(), peer.id, payload, kMembershipPeriod,
+                            scope_.Guard([this, id = peer.id](Result<Slice> answer) {
+                              if (answer)
+                                environment_.service.Can(id, DecodeAbilities(answer->bytes()));
+                            }));
   }
 }
 

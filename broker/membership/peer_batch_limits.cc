@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "broker/model/store_keys.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/peer_calls.h"
 
 namespace kronika::broker {
 namespace {
@@ -59,8 +59,7 @@ void PeerBatchLimits::Ask(BrokerId peer, std::uint64_t process) {
     if (answer) return Take(peer, DecodeAbilities(answer->bytes()).batch_bytes_max);
     asked_.erase(peer);
   });
-  environment_.calls.Start(peer, std::to_underlying(CallKind::kLiveBrokers), Slice(),
-                           kLimitsPatience, std::move(answered));
+  rpc::AnnounceLive::Send(environment_.calls, peer, Slice(), kLimitsPatience, std::move(answered));
 }
 
 void PeerBatchLimits::Take(BrokerId peer, std::size_t bytes) {

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/rpc/calls.h"
+#include "broker/rpc/peer_calls.h"
 #include "metadata/image/losses.h"
 
 namespace kronika::broker {
@@ -59,22 +59,21 @@ void CatchUpWait::AskLeaders() {
   calls_open_ = by_leader.size();
   if (by_leader.empty()) return Judge();
   for (const auto& [leader, partitions] : by_leader) {
-    environment_.calls.Start(leader, std::to_underlying(CallKind::kHighWatermarks),
-                             Slice::CopyOf(EncodePayload(partitions)), kLeaderAnswerMax,
-                             scope_.Guard([this, asked = partitions](Result<Slice> answer) {
-                               if (answer) Take(asked, *answer);
-                               if (--calls_open_ == 0) Judge();
-                             }));
+    rpc::HighWatermarks::Send(environment_.calls, leader, partitions, kLeaderAnswerMax,
+                              scope_.Guard([this, asked = partitions](const auto& answer) {
+                                if (answer) Take(asked, *answer);
+                                if (--calls_open_ == 0) Judge();
+                              }));
   }
 }
 
-void CatchUpWait::Take(const std::vector<PartitionId>& partitions, const Slice& answer) {
-  const auto told = DecodePayload<std::vector<std::int64_t>>(answer.bytes());
-  if (!told || told->size() != partitions.size()) return;
+void CatchUpWait::Take(const std::vector<PartitionId>& partitions,
+                       const std::vector<std::int64_t>& told) {
+  if (told.size() != partitions.size()) return;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     Pending& pending = batch_.at(partitions[i]);
-    pending.led = (*told)[i] >= 0;
-    if (pending.led && !pending.target) pending.target = (*told)[i];
+    pending.led = told[i] >= 0;
+    if (pending.led && !pending.target) pending.target = told[i];
   }
 }
 

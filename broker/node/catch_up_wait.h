@@ -48,7 +48,7 @@ class CatchUpWait {
   };
   PartitionStatus Here(const PartitionId& id) const;
   void AskLeaders();
-  void Take(const std::vector<PartitionId>& partitions, const Slice& answer);
+  void Take(const std::vector<PartitionId>& partitions, const std::vector<std::int64_t>& told);
   bool IsBehind(const metadata::Image& image, const PartitionId& id, const Pending& pending) const;
   void Judge();
 

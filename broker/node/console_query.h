@@ -53,6 +53,8 @@ struct ConsoleRow {
   std::string name = {};
   Interval from = 0;
   std::vector<double> values = {};
+
+  static void Fields(auto& io, auto& self) { io(self.name, self.from, self.values); }
 };
 using ConsoleRows = std::vector<ConsoleRow>;
 

@@ -2,61 +2,15 @@
 #include "broker/node/console_relay.h"
 
 #include <algorithm>
-#include <array>
 
-#include "base/bytes.h"
 #include "broker/kafka/dispatcher.h"
 #include "broker/kafka/login/freshness.h"
 #include "broker/node/broker.h"
 #include "broker/node/console_answers.h"
-#include "broker/rpc/calls.h"
-#include "proto/kafka/api_table.h"
+#include "broker/rpc/peer_calls.h"
 
 namespace kronika::broker {
 namespace {
-
-using kafka::ApiKey;
-
-constexpr auto kCall = std::to_underlying(CallKind::kConsoleRequest);
-constexpr std::array kRelayed = {
-    ApiKey::kApiVersions, ApiKey::kMetadata, ApiKey::kDescribeCluster, ApiKey::kDescribeConfigs,
-    ApiKey::kDescribeLogDirs, ApiKey::kListPartitionReassignments, ApiKey::kListOffsets,
-    ApiKey::kFetch, ApiKey::kFindCoordinator, ApiKey::kListGroups, ApiKey::kDescribeGroups,
-    ApiKey::kOffsetFetch, ApiKey::kConsumerGroupDescribe, ApiKey::kListTransactions,
-    ApiKey::kDescribeTransactions, ApiKey::kDescribeAcls, ApiKey::kDescribeUserScramCredentials,
-    ApiKey::kShareGroupDescribe, ApiKey::kDescribeShareGroupOffsets,
-    // These change the cluster. DeleteTopics also lists the deleted ones.
-    ApiKey::kCreateTopics, ApiKey::kCreatePartitions, ApiKey::kIncrementalAlterConfigs,
-    ApiKey::kDeleteTopics, ApiKey::kProduce, ApiKey::kOffsetCommit,
-    ApiKey::kAlterShareGroupOffsets};
-
-bool IsRelayed(const Slice& frame) {
-  return frame.size() >= sizeof(std::int16_t) &&
-         std::ranges::count(kRelayed, ApiKey{LoadBe<std::int16_t>(frame.data())}) > 0;
-}
-
-Slice Encode(const RelayedRequest& request) {
-  LeWriter out;
-  out.Blob(request.caller.principal)
-      .Blob(request.caller.address)
-      .Int(static_cast<std::uint8_t>(request.caller.super_user))
-      .Blob(request.listener)
-      .Blob(request.frame.text());
-  return Slice::CopyOf(out.Take());
-}
-
-Result<RelayedRequest> Decode(Bytes bytes) {
-  LeReader in(bytes);
-  RelayedRequest out;
-  out.caller.principal = AsText(in.Blob());
-  out.caller.address = AsText(in.Blob());
-  out.caller.super_user = in.Int<std::uint8_t>() == 1;
-  out.listener = AsText(in.Blob());
-  out.frame = Slice::CopyOf(in.Blob());
-  if (!in.ok())
-    return Fail(ErrorCode::kCorruption, "another broker forwarded a malformed console request");
-  return out;
-}
 
 bool Advertises(const std::vector<metadata::Listener>& listeners, const HostPort& address) {
   return std::ranges::count(listeners, address, &metadata::Listener::address) > 0;
@@ -64,22 +18,33 @@ bool Advertises(const std::vector<metadata::Listener>& listeners, const HostPort
 
 }  // namespace
 
-ConsoleRelay::ConsoleRelay(Broker& broker, Server& server)
-    : broker_(broker), answers_(std::make_unique<ConsoleAnswers>(broker, server)) {}
+void RelayedRequest::Fields(PayloadWriter& out, const RelayedRequest& self) {
+  out(self.caller.principal, self.caller.address, self.caller.super_user, self.listener,
+      self.frame);
+}
+
+void RelayedRequest::Fields(PayloadReader& in, RelayedRequest& self) {
+  std::uint8_t super_user = 0;
+  in(self.caller.principal, self.caller.address, super_user, self.listener, self.frame);
+  self.caller.super_user = super_user == 1;
+  in.IgnoreRest();
+}
+
+ConsoleRelay::ConsoleRelay(Broker& broker, Server& server, Filter allows)
+    : broker_(broker),
+      allows_(std::move(allows)),
+      answers_(std::make_unique<ConsoleAnswers>(broker, server)) {}
 
 ConsoleRelay::~ConsoleRelay() = default;
 
 void ConsoleRelay::ListenToPeers() {
-  broker_.groups().calls().SetHandler(
-      kCall, [this](BrokerId, const raft::Call& call, Done<Slice> answer) {
-        auto request = Decode(call.payload.bytes());
-        if (!request) return answer(std::unexpected(std::move(request).error()));
-        AnswerHere(std::move(*request), std::move(answer));
-      });
+  rpc::Relay::Serve(broker_.groups().calls(), [this](BrokerId, auto request, auto answer) {
+    AnswerHere(std::move(request), std::move(answer));
+  });
 }
 
 void ConsoleRelay::Ask(const HostPort& address, RelayedRequest request, Duration timeout,
-                       Done<Slice> done) {
+                       Callback<Slice> done) {
   if (!broker_.started() || Advertises(broker_.config().self.listeners, address))
     return AnswerHere(std::move(request), std::move(done));
   BrokerId to = kNoBroker;
@@ -88,14 +53,15 @@ void ConsoleRelay::Ask(const HostPort& address, RelayedRequest request, Duration
       to = id;
   });
   if (to == kNoBroker) return done(Fail(ErrorCode::kUnavailable, "no broker has this address"));
-  broker_.groups().calls().Start(to, kCall, Encode(request), timeout, std::move(done));
+  rpc::Relay::Send(broker_.groups().calls(), to, request, timeout, std::move(done));
 }
 
-void ConsoleRelay::AnswerHere(RelayedRequest request, Done<Slice> done) {
+void ConsoleRelay::AnswerHere(RelayedRequest request, Callback<Slice> done) {
   if (dispatcher_ == nullptr)
     return done(Fail(ErrorCode::kUnavailable, "the broker is not serving clients"));
-  if (!IsRelayed(request.frame) && !IsConsoleQuery(request.frame))
-    return done(Fail(ErrorCode::kUnsupported, "the console may not send this request"));
+  if (!allows_(request.frame))
+    return done(
+        Fail(ErrorCode::kUnsupported, "this type of request cannot be relayed to this broker"));
   if (broker_.Image()->rights == metadata::RightsMode::kEnforce && !request.caller.super_user &&
       !IsFreshEnough(broker_.MetadataAge()))
     return done(Fail(ErrorCode::kUnavailable,
@@ -122,7 +88,7 @@ void ConsoleRelay::AnswerHere(RelayedRequest request, Done<Slice> done) {
       });
 }
 
-void ConsoleRelay::AnswerQuery(const RelayedRequest& request, Done<Slice> done) {
+void ConsoleRelay::AnswerQuery(const RelayedRequest& request, Callback<Slice> done) {
   const auto query = DecodeConsoleQuery(request.frame);
   if (!query) return done(std::unexpected(query.error()));
   answers_->Answer(*query, request.caller,

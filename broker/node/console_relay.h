@@ -1,12 +1,13 @@
-// ConsoleRelay: carries the console's Kafka requests to a broker's dispatcher, in the name of the
-// console's visitor. It needs no listener and no password (decision 0028).
+// ConsoleRelay carries the Kafka requests of the console and the other services (cmd/services/host)
+// to a broker's dispatcher, on behalf of a caller. It needs no listener and no password
+// (decision 0028).
 //
-//   console ──▶ Ask ──▶ this broker's dispatcher
+//   service ──▶ Ask ──▶ this broker's dispatcher
 //                   └─▶ peer port ──▶ another broker's relay ──▶ its dispatcher
 //
 // Called on the broker's loop. Invariants:
-// 1. Only the requests that the console needs are taken, and its queries (console_query.h).
-//    The broker that answers checks the visitor's rights.
+// 1. Only the requests and queries (console_query.h) that the filter allows are accepted.
+//    The broker that responds checks the caller's ACLs.
 // 2. Under enforced rights, a broker whose metadata is not fresh answers only super users.
 #pragma once
 
@@ -17,6 +18,7 @@
 #include "base/buffer.h"
 #include "base/loop.h"
 #include "base/net/host_port.h"
+#include "broker/rpc/payload_fields.h"
 #include "metadata/acl/caller.h"
 
 namespace kronika::broker {
@@ -30,12 +32,17 @@ struct RelayedRequest {
   metadata::Caller caller;
   std::string listener;  // whose addresses the answer names
   Slice frame;           // without the size field
+
+  static void Fields(PayloadWriter& out, const RelayedRequest& self);
+  static void Fields(PayloadReader& in, RelayedRequest& self);
 };
 
 class ConsoleRelay {
  public:
+  using Filter = std::function<bool(const Slice& frame)>;
+
   // It lives as long as the loop turns.
-  ConsoleRelay(Broker& broker, Server& server);
+  ConsoleRelay(Broker& broker, Server& server, Filter allows);
   ~ConsoleRelay();
 
   // After the broker's start.
@@ -44,13 +51,14 @@ class ConsoleRelay {
   void ServeWith(Dispatcher* dispatcher) { dispatcher_ = dispatcher; }
   // Asks the broker that advertises `address`. `done` gets the answer's frame, also from inside
   // the call; the caller keeps its own deadline. kUnavailable, kTimedOut.
-  void Ask(const HostPort& address, RelayedRequest request, Duration timeout, Done<Slice> done);
+  void Ask(const HostPort& address, RelayedRequest request, Duration timeout, Callback<Slice> done);
 
  private:
-  void AnswerHere(RelayedRequest request, Done<Slice> done);
-  void AnswerQuery(const RelayedRequest& request, Done<Slice> done);
+  void AnswerHere(RelayedRequest request, Callback<Slice> done);
+  void AnswerQuery(const RelayedRequest& request, Callback<Slice> done);
 
   Broker& broker_;
+  const Filter allows_;
   const std::unique_ptr<ConsoleAnswers> answers_;
   Dispatcher* dispatcher_ = nullptr;
   std::uint64_t last_connection_ = std::uint64_t{1} << 63;  // far from the ids of real ones

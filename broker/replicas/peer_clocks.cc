@@ -3,9 +3,8 @@
 
 #include <utility>
 
-#include "base/bytes.h"
 #include "broker/replicas/deletion_guard.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/peer_calls.h"
 
 namespace kronika::broker {
 
@@ -29,25 +28,30 @@ std::vector<BrokerId> ConnectedPeers(const raft::GroupManager& groups) {
   return out;
 }
 
+struct ClockDoubtResponse {
+  std::int64_t left_ms = 0;
+  static void Fields(auto& io, auto& self) {
+    io(self.left_ms);
+    io.IgnoreRest();
+  }
+};
+
 void AskForClockDoubt(raft::Calls& calls, BrokerId peer, Done<Duration> done) {
-  calls.Start(peer, std::to_underlying(CallKind::kClockDoubt), Slice(), std::chrono::seconds(1),
-              [done = std::move(done)](const Result<Slice>& answer) mutable {
-                LeReader in(answer ? answer->bytes() : Bytes());
-                const auto left_ms = in.Int<std::int64_t>();
-                if (in.ok() && left_ms >= 0 && left_ms <= INT32_MAX)
-                  return done(std::chrono::milliseconds(left_ms));
-                done(Fail(ErrorCode::kUnavailable, "the other broker cannot verify its clock"));
-              });
+  rpc::ClockDoubt::Send(
+      calls, peer, {}, std::chrono::seconds(1),
+      [done = std::move(done)](const Result<ClockDoubtResponse>& answer) mutable {
+        if (answer && answer->left_ms >= 0 && answer->left_ms <= INT32_MAX)
+          return done(std::chrono::milliseconds(answer->left_ms));
+        done(Fail(ErrorCode::kUnavailable, "the other broker cannot verify its clock"));
+      });
 }
 
 void ServeClockDoubt(raft::Calls& calls, ClockWatch& clock) {
-  calls.SetHandler(std::to_underlying(CallKind::kClockDoubt),
-                   [&clock](BrokerId, const raft::Call&, Done<Slice> answer) {
-                     const Result<Duration> left = clock.AnswerPeer();
-                     if (!left) return answer(std::unexpected(left.error()));
-                     const std::int64_t left_ms = *left / std::chrono::milliseconds(1);
-                     answer(Slice::CopyOf(LeWriter().Int(left_ms).Take()));
-                   });
+  rpc::ClockDoubt::Serve(calls, [&clock](BrokerId, Nothing, Done<ClockDoubtResponse> answer) {
+    const Result<Duration> left = clock.AnswerPeer();
+    if (!left) return answer(std::unexpected(left.error()));
+    answer(ClockDoubtResponse{*left / std::chrono::milliseconds(1)});
+  });
 }
 
 }  // namespace kronika::broker

@@ -7,6 +7,7 @@
 #include "broker/controller/testimony.h"
 #include "broker/model/display_name.h"
 #include "broker/rpc/operations.h"
+#include "broker/rpc/peer_calls.h"
 #include "metadata/image/directory_claim.h"
 
 namespace kronika::broker {
@@ -89,14 +90,10 @@ bool ReplicaRepairs::Exhausted(GroupId group) {
 // Its word is newer than whatever is known here.
 void ReplicaRepairs::AskLeader(const Repair& repair, BrokerId leader) {
   asking_ = true;
-  LeWriter question;
-  question.Int(environment_.self.value);
-  environment_.calls.Start(
-      leader, std::to_underlying(CallKind::kTestify), Slice::CopyOf(question.Take()),
-      kRepairAnswerMax, scope_.Guard([this, repair](Result<Slice> answer) {
+  rpc::Testify::Send(
+      environment_.calls, leader, environment_.self, kRepairAnswerMax,
+      scope_.Guard([this, repair](const Result<Testimony>& said) {
         asking_ = false;
-        const auto said = answer ? DecodeTestimony(answer->bytes())
-                                 : Result<Testimony>(std::unexpected(answer.error()));
         const bool safe =
             said && std::ranges::find(said->led_without, repair.group) != said->led_without.end();
         if (safe) return AskController(repair);

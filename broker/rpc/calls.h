@@ -14,13 +14,14 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "broker/model/partition_id.h"
+#include "broker/rpc/payload_fields.h"
 #include "metadata/acl/caller.h"
 #include "metadata/image/broker_abilities.h"
 
 namespace kronika::broker {
 
+// Those of the controller's operations (operations.h). The other kinds are in peer_calls.h.
 enum class CallKind : std::uint32_t {
-  // These are operations of the controller, and operations.h has their payloads.
   kRegister = 1,
   kCreateTopics = 2,
   kDeleteTopics = 3,
@@ -36,50 +37,11 @@ enum class CallKind : std::uint32_t {
   kAddBroker = 23,
   kChangeState = 24,
   kDescribeQuorum = 26,
+  kForCaller = 27,       // from metadata version 3 on: ForCaller → the response to the call inside
   kChangeAccess = 28,    // from metadata version 3 on
   kConfirmedIndex = 29,  // the same
   // From this number on, an operation's declaration alone names its kind.
   kFirstProtobufOperation = 100,
-
-  // Term, broker ids; from the controller to everybody → what the broker can do; earlier programs
-  // say less, or nothing. Any broker may ask with an empty payload.
-  kLiveBrokers = 7,
-  // 8 is not used again: no version asks it.
-  // Broker, directory → incarnation in the metadata group; any broker answers, from its image.
-  kWhoAmI = 10,
-  // Partitions → their high watermarks; any leader answers, -1 for what it does not lead.
-  kHighWatermarks = 11,
-  // Partitions → a TransferAnswer each; any leader begins to hand over to the preferred replica.
-  kElectPreferred = 12,
-  kStopping = 13,  // nothing; to everybody, from a broker that is about to stop
-  kTestify = 21,   // broker → Testimony; any broker answers
-  // As kRegister, from a broker that the cluster does not know yet; a peer that takes its hello
-  // passes it on.
-  kIntroduce = 22,
-  // Brokers → the groups led there whose other voters are a live majority; any broker answers.
-  kLedWithout = 25,
-  // From metadata version 3 on:
-  kForCaller = 27,       // ForCaller → the answer to the call inside
-  kConsoleRequest = 40,  // a Kafka request of the console's visitor; any broker answers
-  // From metadata version 4 on; the payloads are in transaction/peer_payloads.h.
-  kConfirmTransactions = 41,  // from a partition's leader to the transactions' coordinator
-  kWriteMarkers = 42,         // from the coordinator to the partitions' leader
-  // Any broker answers these; the payloads are in scrub/messages.h.
-  kDigest = 43,        // DigestQuestion → DigestAnswer
-  kFetchRange = 44,    // RangeQuestion → FetchedRange
-  kCheck = 45,         // CheckQuestion → CheckReport
-  kConfirmVoter = 46,  // group → nothing, or an error; see scrub/fence_check.h
-  // From metadata version 11 on; the payloads are in coordinator/share/.
-  kOpenShare = 50,         // from a partition's leader to the share group's coordinator
-  kChangeShares = 51,      // resets and deletions, from the coordinator to the partitions' leader
-  kDescribeShares = 52,    // the same way
-  kWriteDeadLetters = 53,  // from a partition's leader to that of the dead-letter topic
-  kFitness = 59,           // FitnessReport of controller.proto → the same; any broker answers
-  kLoadReport = 60,        // nothing → LoadReport of controller.proto; any broker answers
-  kStorageReport = 61,     // nothing → StorageReport of controller.proto; the same
-  kClockDoubt = 70,        // nothing → i64 milliseconds; see replicas/clock_watch.h
-  kOfferCatalog = 71,      // from a follower to its leader; see tiering/catalog_repair.h
-  kStateDigest = 72,       // group, index → index, digest; see scrub/state_comparison.h
 };
 
 // What a leader's broker says of handing a partition over.
@@ -120,6 +82,8 @@ template <class T>
 std::string EncodePayload(const T& value) {
   if constexpr (ProtobufMessage<T>) {
     return value.SerializeAsString();
+  } else if constexpr (ListsItsFields<T>) {
+    return WritePayload(value);
   } else {
     return ReleasedLayout<T>::Encode(value);
   }
@@ -130,7 +94,10 @@ Result<T> DecodePayload(Bytes bytes) {
   if constexpr (ProtobufMessage<T>) {
     T message;
     if (message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return message;
-    return Fail(ErrorCode::kCorruption, "a malformed call: " + std::string(message.GetTypeName()));
+    return Fail(ErrorCode::kCorruption,
+                "malformed inter-broker message: " + std::string(message.GetTypeName()));
+  } else if constexpr (ListsItsFields<T>) {
+    return ReadPayload<T>(bytes, "malformed inter-broker message: unexpected length");
   } else {
     return ReleasedLayout<T>::Decode(bytes);
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "broker/rpc/peer_calls.h"
 #include "metadata/balance/commands.h"
 #include "metadata/controller/alter_quotas.h"
 #include "metadata/identity/additions.h"
@@ -19,10 +20,18 @@ namespace {
 constexpr auto kSpecs =
     std::apply([](auto... each) { return std::array{decltype(each)::kSpec...}; }, All{});
 
-constexpr bool HasItsOwnKind(const OperationSpec& spec) {
-  return std::ranges::count(kSpecs, spec.kind, &OperationSpec::kind) == 1;
+constexpr auto kPeerKinds = std::apply(
+    [](auto... each) { return std::array{CallKind::kForCaller, decltype(each)::kKind...}; },
+    rpc::All{});
+
+constexpr bool IsUsedOnce(CallKind kind) {
+  return std::ranges::count(kSpecs, kind, &OperationSpec::kind) +
+             std::ranges::count(kPeerKinds, kind) ==
+         1;
 }
-static_assert(std::ranges::all_of(kSpecs, HasItsOwnKind), "two operations have the same kind");
+static_assert(std::ranges::all_of(kSpecs, IsUsedOnce, &OperationSpec::kind) &&
+                  std::ranges::all_of(kPeerKinds, IsUsedOnce),
+              "two calls have the same kind");
 
 }  // namespace
 
@@ -31,12 +40,14 @@ Result<metadata::Records> ClaimBucket::Decide(const View& view, const Request& r
   KRONIKA_ASSIGN(auto records, metadata::DecodeRecords(AsBytes(request.records())));
   const auto* claim =
       records.size() == 1 ? std::get_if<metadata::BucketClaimed>(&records.front()) : nullptr;
-  if (claim == nullptr) return Fail(ErrorCode::kCorruption, "one claim is expected");
+  if (claim == nullptr)
+    return Fail(ErrorCode::kCorruption,
+                "malformed inter-broker message: expected exactly one bucket claim");
   const auto& marks = view.image.ownership.marks;
   if (marks.empty() || claim->mark.claim > marks.back().claim) return records;
   if (marks.front() == claim->mark) return metadata::Records{};
   return Fail(ErrorCode::kInvalidArgument,
-              "another claim was made at the same moment: run the command again");
+              "another claim of the bucket was made at the same time: run the command again");
 }
 
 const OperationSpec& SpecOf(CallKind kind) {

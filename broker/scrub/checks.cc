@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "broker/replicas/replicas.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/peer_calls.h"
 #include "broker/tiering/object_watch.h"
 
 namespace kronika::broker {
@@ -22,15 +22,12 @@ constexpr std::size_t kReplicasAtOnce = 4;
 Checks::Checks(const ScrubEnvironment& environment, Digests& digests, SegmentRepairs& repairs,
                Scrubber& scrubber)
     : environment_(environment), digests_(digests), repairs_(repairs), scrubber_(scrubber) {
-  auto handler = [this, owner = scope_.watch()](BrokerId, const raft::Call& call,
-                                                Done<Slice> answer) {
+  auto handler = [this, owner = scope_.watch()](BrokerId, const CheckQuestion& question,
+                                                Done<CheckReport> answer) {
     if (owner.ended()) return answer(Fail(ErrorCode::kUnavailable, "the broker is stopping"));
-    const auto question = DecodeCheckQuestion(call.payload.bytes());
-    const auto report = question ? Answer(*question) : std::unexpected(question.error());
-    if (!report) return answer(std::unexpected(report.error()));
-    answer(Slice::CopyOf(Encode(*report)));
+    answer(Answer(question));
   };
-  environment_.groups.calls().SetHandler(std::to_underlying(CallKind::kCheck), std::move(handler));
+  rpc::Check::Serve(environment_.groups.calls(), std::move(handler));
 }
 
 std::uint64_t Checks::NextId() {
@@ -58,12 +55,8 @@ void Checks::AskAll(const CheckQuestion& question, std::move_only_function<void(
         image->FindBroker(broker)->state == metadata::BrokerState::kGone)
       continue;
     ++round->awaited;
-    environment_.groups.calls().Start(
-        broker, std::to_underlying(CallKind::kCheck), Slice::CopyOf(Encode(question)),
-        kReportPatience, [round, broker](Result<Slice> answer) {
-          round->Take(broker, answer ? DecodeCheckReport(answer->bytes())
-                                     : std::unexpected(answer.error()));
-        });
+    rpc::Check::Send(environment_.groups.calls(), broker, question, kReportPatience,
+                     std::bind_front(&Round::Take, round, broker));
   }
   round->Take(environment_.self, Answer(question));
 }

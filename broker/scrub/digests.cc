@@ -5,7 +5,7 @@
 
 #include "base/crypto/siphash.h"
 #include "broker/replicas/replicas.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/peer_calls.h"
 #include "broker/scrub/state_comparison.h"
 #include "metadata/store/store.h"
 
@@ -61,30 +61,25 @@ Digests::Digests(const ScrubEnvironment& environment, SegmentRepairs& repairs)
     : environment_(environment),
       repairs_(repairs),
       next_number_(static_cast<std::uint64_t>(environment.loop.WallNowMs()) << 16) {
-  auto handler = [this, owner = scope_.watch()](BrokerId from, const raft::Call& call,
-                                                Done<Slice> answer) {
+  auto handler = [this, owner = scope_.watch()](BrokerId from, const DigestQuestion& question,
+                                                Done<DigestAnswer> answer) {
     if (environment_.disk_hangs())
       return answer(Fail(ErrorCode::kUnavailable, "the broker's disk hangs"));
-    const auto question = DecodeDigestQuestion(call.payload.bytes());
-    if (!question) return answer(std::unexpected(question.error()));
     if (owner.ended()) return answer(Fail(ErrorCode::kUnavailable, "the broker is stopping"));
-    Answer({from, *question}, [answer = std::move(answer)](Result<DigestAnswer> made) mutable {
-      if (!made) return answer(std::unexpected(std::move(made).error()));
-      answer(Slice::CopyOf(Encode(*made)));
-    });
+    Answer({from, question}, std::move(answer));
   };
-  environment_.groups.calls().SetHandler(std::to_underlying(CallKind::kDigest), std::move(handler));
+  rpc::Digest::Serve(environment_.groups.calls(), std::move(handler));
   ServeStates(environment_, scope_);
 }
 
 void Digests::Ask(BrokerId at, DigestQuestion question, Lifetime::Watch owner,
-                  Done<DigestAnswer> done) {
+                  Callback<DigestAnswer> done) {
   question.number = next_number_++;
   AskAgain(at, question, std::move(owner), std::move(done));
 }
 
 void Digests::AskAgain(BrokerId at, const DigestQuestion& question, Lifetime::Watch owner,
-                       Done<DigestAnswer> done) {
+                       Callback<DigestAnswer> done) {
   auto answered = scope_.Guard([this, at, question, owner = std::move(owner),
                                 done = std::move(done)](Result<DigestAnswer> answer) mutable {
     if (owner.ended()) return;
@@ -92,14 +87,10 @@ void Digests::AskAgain(BrokerId at, const DigestQuestion& question, Lifetime::Wa
     AskAgain(at, question, std::move(owner), std::move(done));
   });
   if (at == environment_.self) return Answer({at, question}, std::move(answered));
-  environment_.groups.calls().Start(
-      at, std::to_underlying(CallKind::kDigest), Slice::CopyOf(Encode(question)), kForget,
-      [answered = std::move(answered)](Result<Slice> answer) mutable {
-        answered(answer ? DecodeDigestAnswer(answer->bytes()) : std::unexpected(answer.error()));
-      });
+  rpc::Digest::Send(environment_.groups.calls(), at, question, kForget, std::move(answered));
 }
 
-void Digests::Answer(const Key& key, Done<DigestAnswer> done) {
+void Digests::Answer(const Key& key, Callback<DigestAnswer> done) {
   const auto [place, is_new] = readings_.try_emplace(key);
   if (is_new) place->second = std::make_shared<Reading>(Reading{.key = key});
   const ReadingPtr reading = place->second;

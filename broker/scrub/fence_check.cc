@@ -2,14 +2,11 @@
 #include "broker/scrub/fence_check.h"
 
 #include <utility>
-
-#include "broker/rpc/calls.h"
-#include "broker/rpc/payload_parts.h"
+#include "broker/rpc/peer_calls.h"
 
 namespace kronika::broker {
 namespace {
 
-constexpr std::uint32_t kFenceCheckKind = std::to_underlying(CallKind::kConfirmVoter);
 constexpr Duration kFenceCheckTimeout = std::chrono::seconds(2);
 
 struct Tally {
@@ -22,20 +19,16 @@ struct Tally {
 
 FenceCheck::FenceCheck(Loop& loop, raft::Calls& calls, std::function<bool(GroupId)> is_open_voter)
     : loop_(loop), calls_(calls) {
-  calls_.SetHandler(
-      kFenceCheckKind, [weak = std::weak_ptr(checking_), is_open_voter = std::move(is_open_voter)](
-                           BrokerId, const raft::Call& call, Done<Slice> answer) {
-        LeReader in(call.payload.bytes());
-        const GroupId read{in.Int<std::uint32_t>()};
-        const auto group = payload_parts::Whole(in, read, "a Raft group id");
-        if (!group) return answer(std::unexpected(group.error()));
+  rpc::ConfirmVoter::Serve(
+      calls_, [weak = std::weak_ptr(checking_), is_open_voter = std::move(is_open_voter)](
+                  BrokerId, GroupId group, Done<Nothing> answer) {
         const auto checking = weak.lock();
-        if (!checking || !is_open_voter(*group))
+        if (!checking || !is_open_voter(group))
           return answer(
               Fail(ErrorCode::kUnavailable, "the broker's replica is not open, or is not a voter"));
-        if (checking->contains(*group))
+        if (checking->contains(group))
           return answer(Fail(ErrorCode::kBusy, "the other broker's replica is also corrupt"));
-        answer(Slice());
+        answer(Nothing());
       });
 }
 
@@ -44,7 +37,7 @@ void FenceCheck::Start(GroupId group, const Peers& peers, std::function<void(boo
   checking_->insert(group);
   const auto tally = std::make_shared<Tally>(Tally{peers.in_sync.size(), 0, std::move(done)});
   auto count = [&loop = loop_, weak = std::weak_ptr(checking_), group, tally,
-                voters = peers.voters](const Result<Slice>& answer) {
+                voters = peers.voters](const Result<Nothing>& answer) {
     // A broker of an earlier release does not know the call; the ISR has to do for it.
     if (answer || answer.error().code == ErrorCode::kUnsupported) ++tally->confirmed;
     if (--tally->unanswered > 0 || weak.expired()) return;
@@ -53,9 +46,8 @@ void FenceCheck::Start(GroupId group, const Peers& peers, std::function<void(boo
       if (const auto checking = weak.lock()) checking->erase(checking->find(group));
     });
   };
-  const Slice payload = Slice::CopyOf(LeWriter().Int(group.value).Take());
   for (const BrokerId peer : peers.in_sync)
-    calls_.Start(peer, kFenceCheckKind, payload, kFenceCheckTimeout, count);
+    rpc::ConfirmVoter::Send(calls_, peer, group, kFenceCheckTimeout, count);
 }
 
 }  // namespace kronika::broker

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/model/partition_id.h"
+#include "broker/rpc/calls.h"
 #include "wal/log/scrub/repair.h"
 
 namespace kronika::broker {
@@ -19,6 +20,15 @@ inline constexpr std::string_view kMetadataTopic = "__cluster_metadata";
 
 inline constexpr std::uint64_t kScrubRateMin = 1 << 20;  // bytes a second
 
+void Fields(auto& io, MaybeConst<wal::OffsetRange> auto& range) {
+  io(range.from, range.to);
+}
+
+void Fields(auto& io, MaybeConst<wal::LogBounds> auto& bounds) {
+  io(bounds.first, bounds.start, bounds.end, bounds.dense_from, bounds.compacted_to,
+     bounds.removal_horizon);
+}
+
 struct DigestQuestion {
   PartitionId partition;
   wal::OffsetRange range = {};         // empty: only the bounds are wanted
@@ -26,6 +36,13 @@ struct DigestQuestion {
   std::uint64_t bytes_per_second = 0;  // 0: as fast as it goes
   std::uint64_t number = 0;            // a question that is asked again has the same one
   auto operator<=>(const DigestQuestion&) const = default;
+
+  static void Fields(auto& io, auto& self) {
+    io(self.partition, self.range, self.fold_end, self.bytes_per_second, self.number);
+    io.Require(self.range.from >= 0 && self.range.to >= self.range.from &&
+                   (self.fold_end == -1 || self.fold_end >= self.range.to),
+               "malformed inter-broker message: the offsets of a digest");
+  }
 };
 
 struct DigestAnswer {
@@ -36,11 +53,20 @@ struct DigestAnswer {
   std::optional<std::uint64_t> digest = std::nullopt;
   std::uint64_t bytes_read = 0;
   bool operator==(const DigestAnswer&) const = default;
+
+  static void Fields(PayloadWriter& out, const DigestAnswer& self);
+  static void Fields(PayloadReader& in, DigestAnswer& self);
 };
 
 struct RangeQuestion {
   PartitionId partition;
   wal::OffsetRange range;
+
+  static void Fields(auto& io, auto& self) { io(self.partition, self.range); }
+};
+
+struct RangeAnswer : wal::FetchedRange {
+  static void Fields(auto& io, auto& self) { io(self.bounds, self.next_offset, self.batches); }
 };
 
 struct Finding {
@@ -52,6 +78,9 @@ struct Finding {
   std::int64_t offset = -1;   // the first one concerned; of the metadata an index
   std::string text = {};
   bool operator==(const Finding&) const = default;
+
+  static void Fields(PayloadWriter& out, const Finding& self);
+  static void Fields(PayloadReader& in, Finding& self);
 };
 std::string_view Name(Finding::Kind kind);
 
@@ -60,6 +89,10 @@ struct CheckQuestion {
   bool begins = false;     // else it asks how far the check is
   std::string topic = {};  // empty: all, and the metadata
   std::uint64_t bytes_per_second = 0;
+
+  static void Fields(auto& io, auto& self) {
+    io(self.id, self.begins, self.topic, self.bytes_per_second);
+  }
 };
 
 // Of one broker.
@@ -74,19 +107,11 @@ struct CheckReport {
   // Beyond kFindingsMax it takes the place of a less grave one.
   void Add(Finding finding);
   bool operator==(const CheckReport&) const = default;
-};
 
-std::string Encode(const DigestQuestion& question);
-Result<DigestQuestion> DecodeDigestQuestion(Bytes bytes);
-std::string Encode(const DigestAnswer& answer);
-Result<DigestAnswer> DecodeDigestAnswer(Bytes bytes);
-std::string Encode(const RangeQuestion& question);
-Result<RangeQuestion> DecodeRangeQuestion(Bytes bytes);
-std::string Encode(const wal::FetchedRange& fetched);
-Result<wal::FetchedRange> DecodeFetchedRange(Bytes bytes);
-std::string Encode(const CheckQuestion& question);
-Result<CheckQuestion> DecodeCheckQuestion(Bytes bytes);
-std::string Encode(const CheckReport& report);
-Result<CheckReport> DecodeCheckReport(Bytes bytes);
+  static void Fields(auto& io, auto& self) {
+    io(self.done, self.replicas, self.replicas_done, self.bytes_read, self.findings_left_out,
+       self.findings);
+  }
+};
 
 }  // namespace kronika::broker

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "broker/replicas/replicas.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/peer_calls.h"
 
 namespace kronika::broker {
 namespace {
@@ -26,26 +26,23 @@ SegmentRepairs::SegmentRepairs(const ScrubEnvironment& environment)
 }
 
 void SegmentRepairs::Serve() {
-  auto handler = [this, owner = scope_.watch()](BrokerId, const raft::Call& call,
-                                                Done<Slice> answer) {
-    const auto question = DecodeRangeQuestion(call.payload.bytes());
-    if (!question) return answer(std::unexpected(question.error()));
-    ReplicaLog* replica = !owner.ended() ? environment_.FindOpen(question->partition) : nullptr;
+  auto handler = [this, owner = scope_.watch()](BrokerId, const RangeQuestion& question,
+                                                Done<RangeAnswer> answer) {
+    ReplicaLog* replica = !owner.ended() ? environment_.FindOpen(question.partition) : nullptr;
     if (replica == nullptr)
       return answer(Fail(ErrorCode::kUnavailable, "the broker's replica is not open"));
     wal::LogRepair(*replica->open_log())
-        .ReadForPeer(question->range,
+        .ReadForPeer(question.range,
                      [this, owner, group = replica->group_id(),
                       answer = std::move(answer)](Result<wal::FetchedRange> read) mutable {
-                       if (read) return answer(Slice::CopyOf(Encode(*read)));
+                       if (read) return answer(RangeAnswer{std::move(*read)});
                        const bool damaged = read.error().code == ErrorCode::kCorruption;
                        if (damaged && !owner.ended() && !damaged_.contains(group))
                          Repair(group, FoundBy::kScrubber);
                        answer(std::unexpected(std::move(read).error()));
                      });
   };
-  environment_.groups.calls().SetHandler(std::to_underlying(CallKind::kFetchRange),
-                                         std::move(handler));
+  rpc::FetchRange::Serve(environment_.groups.calls(), std::move(handler));
 }
 
 void SegmentRepairs::Repair(GroupId group, FoundBy found_by, Done<void> done) {
@@ -117,13 +114,12 @@ wal::RepairSources SegmentRepairs::SourcesOf(GroupId group, BrokerId peer) {
     damaged_.at(group).finding.peer = peer;
     // For a peer that cannot answer, a new copy is worth its price only once a reader is stuck.
     const bool waits = damaged_.at(group).found_by == FoundBy::kScrubber;
-    environment_.groups.calls().Start(
-        peer, std::to_underlying(CallKind::kFetchRange),
-        Slice::CopyOf(Encode(RangeQuestion{*partition, range})), kFetchPatience,
-        [done = std::move(done), waits](Result<Slice> answer) mutable {
+    rpc::FetchRange::Send(
+        environment_.groups.calls(), peer, {*partition, range}, kFetchPatience,
+        [done = std::move(done), waits](Result<RangeAnswer> answer) mutable {
           if (!answer && answer.error().code == ErrorCode::kUnsupported && waits)
             return done(Fail(ErrorCode::kUnavailable, "the peer runs an earlier release"));
-          done(answer ? DecodeFetchedRange(answer->bytes()) : std::unexpected(answer.error()));
+          done(std::move(answer));
         });
   };
   auto make_durable = [this, owner = scope_.watch(), group](Done<void> done) {

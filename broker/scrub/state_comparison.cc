@@ -8,12 +8,11 @@
 
 #include "base/crc32c.h"
 #include "broker/replicas/replicas.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/peer_calls.h"
 
 namespace kronika::broker {
 namespace {
 
-constexpr auto kStateCall = std::to_underlying(CallKind::kStateDigest);
 constexpr Duration kIndexPatience = std::chrono::milliseconds(500);
 // How many entries ahead of the further replica each attempt aims.
 constexpr std::array<std::uint64_t, 7> kIndexLeads = {0, 4, 16, 64, 256, 1024, 4096};
@@ -37,7 +36,7 @@ std::uint32_t CrcOfState(const ReplicaLog& log) {
 }
 
 void DigestOwnState(const ScrubEnvironment& environment, Scope& scope, GroupId group, Index at,
-                    Done<StateDigest> done) {
+                    Callback<StateDigest> done) {
   auto answer = [&environment, group,
                  waiting = std::make_shared<Done<StateDigest>>(std::move(done)),
                  &scope](std::optional<Index> applied) {
@@ -88,48 +87,38 @@ struct StateRounds : std::enable_shared_from_this<StateRounds> {
 
 }  // namespace
 
-void CompareStates(AskForState own, AskForState peer, Done<bool> done) {
+void CompareStates(AskForState own, AskForState peer, Callback<bool> done) {
   const auto rounds = std::make_shared<StateRounds>();
   rounds->sides = {std::move(own), std::move(peer)};
   rounds->done = std::move(done);
   rounds->Ask(Index());
 }
 
+struct StateDigestRequest {
+  GroupId group;
+  Index at;
+  static void Fields(auto& io, auto& self) {
+    io(self.group, self.at);
+    io.IgnoreRest();
+  }
+};
+
 AskForState StateOn(const ScrubEnvironment& environment, Scope& scope, BrokerId broker,
                     GroupId group) {
   return [&environment, &scope, broker, group](Index at, Done<StateDigest> done) {
     if (broker == environment.self)
       return DigestOwnState(environment, scope, group, at, std::move(done));
-    auto answered = [done = std::move(done)](const Result<Slice>& answer) mutable {
-      if (!answer) return done(std::unexpected(answer.error()));
-      LeReader in(answer->bytes());
-      const StateDigest digest{{in.Int<std::uint64_t>()}, in.Int<std::uint32_t>()};
-      in.ok()
-          ? done(digest)
-          : done(Fail(ErrorCode::kCorruption, "the response to a state comparison is malformed"));
-    };
-    environment.groups.calls().Start(
-        broker, kStateCall, Slice::CopyOf(LeWriter().Int(group.value).Int(at.value).Take()),
-        10 * kIndexPatience, scope.Guard(std::move(answered)));
+    rpc::DigestState::Send(environment.groups.calls(), broker, {group, at}, 10 * kIndexPatience,
+                           scope.Guard(std::move(done)));
   };
 }
 
 void ServeStates(const ScrubEnvironment& environment, Scope& scope) {
-  auto handler = [&environment, &scope](BrokerId, const raft::Call& call, Done<Slice> answer) {
-    LeReader in(call.payload.bytes());
-    const GroupId group{in.Int<std::uint32_t>()};
-    const Index at{in.Int<std::uint64_t>()};
-    if (!in.ok())
-      return answer(
-          Fail(ErrorCode::kCorruption, "the request for a state comparison is malformed"));
-    DigestOwnState(
-        environment, scope, group, at,
-        [answer = std::move(answer)](const Result<StateDigest>& digest) mutable {
-          if (!digest) return answer(std::unexpected(digest.error()));
-          answer(Slice::CopyOf(LeWriter().Int(digest->applied.value).Int(digest->crc).Take()));
-        });
+  auto handler = [&environment, &scope](BrokerId, StateDigestRequest request,
+                                        Done<StateDigest> answer) {
+    DigestOwnState(environment, scope, request.group, request.at, std::move(answer));
   };
-  environment.groups.calls().SetHandler(kStateCall, scope.Guard(handler));
+  rpc::DigestState::Serve(environment.groups.calls(), scope.Guard(handler));
 }
 
 }  // namespace kronika::broker

@@ -15,14 +15,19 @@ namespace kronika::broker {
 struct StateDigest {
   Index applied;
   std::uint32_t crc = 0;
+
+  static void Fields(auto& io, auto& self) {
+    io(self.applied, self.crc);
+    io.IgnoreRest();
+  }
 };
 
 // For the digest as of that index. If the replica is past it, or does not get there within a
 // moment, it gives that of its present index.
-using AskForState = std::function<void(Index at, Done<StateDigest>)>;
+using AskForState = std::function<void(Index at, Callback<StateDigest>)>;
 
 // Whether the two are equal. kBusy: they never met at one index.
-void CompareStates(AskForState own, AskForState peer, Done<bool> done);
+void CompareStates(AskForState own, AskForState peer, Callback<bool> done);
 
 // Asks the replica on that broker, which may be this one. No answer comes after the scope's end.
 AskForState StateOn(const ScrubEnvironment& environment, Scope& scope, BrokerId broker,

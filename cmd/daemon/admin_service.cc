@@ -3,7 +3,6 @@
 
 #include "broker/kafka/login/freshness.h"
 #include "broker/node/broker.h"
-#include "cmd/services/console/console.h"
 
 namespace kronika::cmd {
 namespace {
@@ -24,24 +23,12 @@ broker::admin::GuardOptions GuardOptionsOf(const config::Options& options) {
 
 AdminService::AdminService(Parts parts, const config::Options& options)
     : parts_(parts),
-      relay_(parts.broker, parts.server),
       guard_({.loop = parts.broker.loop(),
               .crypto = parts.crypto,
               .audit = parts.broker.audit(),
               .known = [this] { return Known(); },
               .admitted = [this](const HttpRequest& request) { return Route(request); }},
-             GuardOptionsOf(options)) {
-  parts_.console.Attach(parts_.broker.loop(), parts_.source, relay_, parts_.broker.audit());
-}
-
-AdminService::~AdminService() {
-  parts_.console.Detach();
-}
-
-void AdminService::Stop() {
-  stopped_ = true;
-  relay_.ServeWith(nullptr);
-}
+             GuardOptionsOf(options)) {}
 
 broker::admin::KnownRights AdminService::Known() const {
   if (!parts_.broker.started()) return {};
@@ -56,7 +43,7 @@ HttpAnswer AdminService::Route(const HttpRequest& request) const {
   if (const auto* route = broker::admin::RouteOf(request))
     parts_.broker.loop().NameTurn(route->path);
   return broker::admin::Answer(request, parts_.source, [this](const HttpRequest& asked) {
-    return parts_.console.Answer(asked, parts_.broker.Image().get());
+    return parts_.services.Answer(asked);
   });
 }
 

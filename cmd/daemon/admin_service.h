@@ -1,20 +1,16 @@
 // AdminService: what answers a broker's admin port.
 //
-//   request ──▶ guard ──▶ table of routes ──▶ the broker's source, or the console ──▶ relay
+//   request ──▶ guard ──▶ table of routes ──▶ the broker's source, or a service
 //
 // On the broker's loop; it lives as long as the loop turns.
 #pragma once
 
 #include "broker/admin/guard.h"
-#include "broker/node/console_relay.h"
+#include "cmd/services/host/service_host.h"
 #include "config/options.h"
 
 namespace kronika {
 class CryptoPool;
-}
-
-namespace kronika::web {
-class Console;
 }
 
 namespace kronika::cmd {
@@ -24,14 +20,13 @@ class AdminService {
   // All of it outlives the service.
   struct Parts {
     broker::Broker& broker;
-    broker::Server& server;
     const broker::admin::Source& source;
     CryptoPool& crypto;
-    web::Console& console;
+    host::ServiceHost& services;
   };
 
   AdminService(Parts parts, const config::Options& options);
-  ~AdminService();
+  ~AdminService() = default;
   AdminService(const AdminService&) = delete;
   AdminService& operator=(const AdminService&) = delete;
 
@@ -41,9 +36,8 @@ class AdminService {
   void OnHandshakeFailed(const std::string& address, const Error& why) const {
     guard_.TraceHandshake(address, why);
   }
-  broker::ConsoleRelay& relay() { return relay_; }
   // A request whose password is still being hashed reaches no route any more.
-  void Stop();
+  void Stop() { stopped_ = true; }
 
  private:
   broker::admin::KnownRights Known() const;
@@ -51,7 +45,6 @@ class AdminService {
 
   const Parts parts_;
   bool stopped_ = false;
-  broker::ConsoleRelay relay_;
   broker::admin::Guard guard_;
 };
 

@@ -20,6 +20,8 @@
 #include "cmd/daemon/node_file.h"
 #include "cmd/daemon/peer_addresses.h"
 #include "cmd/daemon/peer_security.h"
+#include "cmd/services/console/console.h"
+#include "cmd/services/surveyor/surveyor.h"
 
 namespace kronika::cmd {
 namespace {
@@ -35,13 +37,7 @@ constexpr broker::admin::MetricFamily kLinesDropped{
     "Log lines dropped because the log's file or pipe was too slow."};
 constexpr broker::admin::MetricFamily kReadsPaused{
     "kronika_disk_read_pause_seconds_total", broker::admin::MetricType::kCounter,
-    "Time for which consumers' reads from the disk gave way to the journal."};
-constexpr broker::admin::MetricFamily kSurveyAge{
-    "kronika_storage_survey_age_seconds", broker::admin::MetricType::kGauge,
-    "On the controller: time since the bucket's survey was last complete and up to date."};
-constexpr broker::admin::MetricFamily kSurveyOverdue{
-    "kronika_storage_survey_overdue", broker::admin::MetricType::kGauge,
-    "1 while the survey's age is more than three of the pauses between surveys."};
+    "Time that consumers' disk reads were paused to give priority to journal writes."};
 
 broker::ServerOptions ServerOptionsOf(const config::Options& options,
                                       const metadata::BrokerSettings& settings,
@@ -96,8 +92,8 @@ std::string DataDirectoryOf(const config::Options& options) {
 
 std::unique_ptr<ObjectStore> MakeObjectStore(const S3Options& storage, Loop& loop, Log& log) {
   if (!storage.configured()) return nullptr;
-  log.Info("bucket {} at {}, with keys from {}", storage.location.Describe(), storage.endpoint,
-           storage.DescribeKeySource());
+  log.Info("using bucket {} at {}, with credentials from {}", storage.location.Describe(),
+           storage.endpoint, storage.DescribeKeySource());
   return std::make_unique<S3Store>(loop, storage);
 }
 
@@ -142,7 +138,7 @@ broker::BrokerConfig BrokerConfigOf(const config::Options& options,
 
 void CollectMemoryBudget(broker::admin::MetricsText& out, const config::MemoryBudget& budget) {
   out.Family({"kronika_memory_budget_bytes", broker::admin::MetricType::kGauge,
-              "The memory budget, as it was divided among its parts at the start."});
+              "Memory budget of each component, as assigned at startup."});
   const std::pair<std::string_view, std::uint64_t> parts[] = {
       {"fetches", budget.fetches},
       {"requests", budget.requests},
@@ -172,7 +168,7 @@ broker::BrokerConfig WithinBudget(const config::MemoryBudget& budget,
 }  // namespace
 
 Daemon::Daemon(const config::Options& options, const DescriptorShares& descriptors,
-               std::unique_ptr<SpdlogLog> log, web::Console& console)
+               std::unique_ptr<SpdlogLog> log, host::ServiceThreads& service_threads, bool dev)
     : options_(options),
       descriptors_(descriptors),
       memory_(config::DivideMemory(options, UsableMemory())),
@@ -181,20 +177,22 @@ Daemon::Daemon(const config::Options& options, const DescriptorShares& descripto
       rng_(SystemEntropy()),
       process_nonce_(metadata::DrawNonce(rng_)),
       source_(options.node_id, std::string(ThisBuild().version), std::string(ThisBuild().commit)),
-      console_(console) {
+      service_threads_(service_threads),
+      dev_(dev) {
   log_->Info("the memory budget is {} MiB", memory_.total >> 20);
   if (!memory_.warning.empty()) log_->Warn("{}", memory_.warning);
   const std::uint32_t count = options.workers.value_or(WorkersFor(UsableCores()));
   if (count == 1) return;
-  log_->Info("{} workers", count);
+  log_->Info("using {} workers", count);
   // The loop counts as one of them.
   workers_ = std::make_unique<ThreadWorkers>(loop_, count - 1);
   checkers_ = std::make_unique<ThreadWorkers>(loop_, count - 1, "checker");
 }
 
 Daemon::~Daemon() {
-  surveyor_.reset();
   admin_.reset();
+  services_.reset();
+  relay_.reset();
   // The broker goes before what it stands on, the server's handlers before the broker.
   server_.reset();
   broker_.reset();
@@ -240,16 +238,15 @@ Status Daemon::Open() {
     out.Single(kLinesDropped, static_cast<double>(log_->dropped()));
     const Duration paused = directory_->pacer ? directory_->pacer->paused() : Duration::zero();
     out.Single(kReadsPaused, std::chrono::duration<double>(paused).count());
-    const Duration age = surveyor_ ? surveyor_->Age() : Duration::zero();
-    out.Single(kSurveyAge, std::chrono::duration<double>(age).count());
-    out.Single(kSurveyOverdue, surveyor_ && surveyor_->IsOverdue() ? 1 : 0);
+    services_->Collect(out);
   });
   KRONIKA_ASSIGN(const auto peer_address, OwnPeerAddress(options_, directory_->identity));
   KRONIKA_TRY(OpenPeers());
   objects_ = MakeObjectStore(options_.storage, loop_, *log_);
   MakeBroker(peer_address);
+  HostServices();
   admin_ = std::make_unique<AdminService>(
-      AdminService::Parts{*broker_, *server_, source_, crypto_, console_}, options_);
+      AdminService::Parts{*broker_, source_, crypto_, *services_}, options_);
   broker_->Start([this](Status started) { OnStarted(std::move(started)); });
   return {};
 }
@@ -262,8 +259,10 @@ Status Daemon::OpenClientTls() {
   const auto check_names = [this, has_tls] {
     for (const auto& listener : options_.advertised_listeners) {
       if (!has_tls(listener) || client_tls_->current()->Names(listener.address.host)) continue;
-      log_->Warn("listener {} is advertised as {}, which {} does not name; clients will refuse it",
-                 listener.name, listener.address.host, options_.tls_certificate);
+      log_->Warn(
+          "listener {} is advertised as {}, but the certificate {} is not valid for that host, so "
+          "clients will reject it; reissue the certificate or change advertised_listeners",
+          listener.name, listener.address.host, options_.tls_certificate);
     }
   };
   KRONIKA_ASSIGN(client_tls_,
@@ -342,6 +341,15 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
   source_.Attach(broker_.get(), directory_->journal.why);
 }
 
+void Daemon::HostServices() {
+  relay_ = std::make_unique<broker::ConsoleRelay>(
+      *broker_, *server_, [this](const Slice& frame) { return services_->Allows(frame); });
+  services_ = std::make_unique<host::ServiceHost>(host::Environment{
+      loop_, service_threads_, std::bind_front(&broker::ConsoleRelay::Ask, relay_.get())});
+  services_->Add<web::Console>({*broker_, source_, options_, ThisBuild().version, dev_});
+  services_->Add<surveyor::Surveyor>({*broker_, objects_.get(), *log_});
+}
+
 void Daemon::OnStarted(Status started) {
   if (stopping_) return;
   if (!started) {
@@ -351,12 +359,9 @@ void Daemon::OnStarted(Status started) {
       error.text += AdviceOnDamage(options_.node_id);
     return GiveUp(error);
   }
-  log_->Info("recovered");
-  admin_->relay().ListenToPeers();
-  if (objects_) {
-    surveyor_ = std::make_unique<surveyor::Surveyor>(
-        surveyor::Surveyor::Parts{*broker_, admin_->relay(), *objects_, *log_});
-  }
+  log_->Info("recovered the local state from disk");
+  relay_->ListenToPeers();
+  services_->Start();
   ServeWhenReady();
 }
 
@@ -373,8 +378,8 @@ void Daemon::ServeWhenReady() {
   broker::Services services = broker_->MakeServices();
   services.set_log_level = [this](LogLevel level) { log_->SetLevel(level); };
   if (const Status served = server_->Serve(services); !served) return GiveUp(served.error());
-  admin_->relay().ServeWith(server_->dispatcher());
-  log_->Info("clients are listened for");
+  relay_->ServeWith(server_->dispatcher());
+  log_->Info("listening for clients on {}", DescribeListeners(options_.listeners));
   ServeUntilHeld();
 }
 
@@ -392,7 +397,7 @@ void Daemon::ServeUntilHeld() {
 
 void Daemon::StopServing() {
   server_->StopServing();
-  admin_->relay().ServeWith(nullptr);
+  relay_->ServeWith(nullptr);
 }
 
 void Daemon::GiveUp(const Error& error) {
@@ -412,7 +417,7 @@ void Daemon::BeginStop() {
   stopping_ = true;
   log_->Info("stopping");
   source_.SetStopping();
-  if (surveyor_) surveyor_->Stop();
+  if (services_) services_->Stop();
   if (!broker_ || !broker_->started()) return EndService();
   // Clients are served meanwhile: they learn the new leader of a partition that has moved.
   broker_->HandOverLeaderships(kHandOverMax, [this] { EndService(); });
@@ -421,14 +426,20 @@ void Daemon::BeginStop() {
 void Daemon::EndService() {
   if (server_) server_->Stop();
   if (admin_) admin_->Stop();
+  if (relay_) relay_->ServeWith(nullptr);
   source_.EndAnswers();
   if (!broker_ || !broker_->started()) return loop_.Stop();
   loop_.RunAfter(kStopMax, [this] {
-    log_->Warn("the last checkpoint took too long; the next start replays the journal instead");
+    log_->Warn(
+        "the shutdown checkpoint timed out; the next start replays the journal (write-ahead log) "
+        "instead");
     EndNow(kExitOk);
   });
   broker_->Stop([this](Status stopped) {
-    if (!stopped) log_->Warn("the journal was not closed: {}", stopped.error().Describe());
+    if (!stopped)
+      log_->Warn(
+          "could not close the journal (write-ahead log) cleanly; the next start replays it: {}",
+          stopped.error().Describe());
     loop_.Stop();
   });
 }

@@ -24,13 +24,9 @@
 #include "cmd/daemon/data_directory.h"
 #include "cmd/daemon/descriptors.h"
 #include "cmd/daemon/signals.h"
-#include "cmd/services/surveyor/surveyor.h"
+#include "cmd/services/host/service_host.h"
 #include "config/memory_budget.h"
 #include "raft/peers/peer_transport.h"
-
-namespace kronika::web {
-class Console;
-}
 
 namespace kronika::cmd {
 
@@ -38,9 +34,9 @@ class AdminService;
 
 class Daemon {
  public:
-  // `console` outlives the daemon.
+  // `service_threads` outlives the daemon. `dev`: the broker is one of `kronika dev`.
   Daemon(const config::Options& options, const DescriptorShares& descriptors,
-         std::unique_ptr<SpdlogLog> log, web::Console& console);
+         std::unique_ptr<SpdlogLog> log, host::ServiceThreads& service_threads, bool dev);
   ~Daemon();
 
   // Until the process is asked to end or cannot go on; the exit code.
@@ -52,6 +48,7 @@ class Daemon {
   Status OpenOauthKeys();
   Status OpenPeers();
   void MakeBroker(const HostPort& peer_address);
+  void HostServices();
   void OnStarted(Status started);
   void ServeWhenReady();
   void ServeUntilHeld();
@@ -78,14 +75,16 @@ class Daemon {
   SeededRng rng_;
   const std::uint64_t process_nonce_;
   broker::BrokerSource source_;
-  web::Console& console_;
+  host::ServiceThreads& service_threads_;
+  const bool dev_;
   std::unique_ptr<DataDirectory> directory_;
   std::unique_ptr<raft::PeerTransport> transport_;
   std::unique_ptr<ObjectStore> objects_;  // null: the node file names no bucket
   std::unique_ptr<broker::Broker> broker_;
   std::unique_ptr<broker::Server> server_;
+  std::unique_ptr<broker::ConsoleRelay> relay_;
+  std::unique_ptr<host::ServiceHost> services_;
   std::unique_ptr<AdminService> admin_;
-  std::unique_ptr<surveyor::Surveyor> surveyor_;  // null without a bucket
   bool stopping_ = false;
   int exit_code_ = 0;
 };

@@ -12,7 +12,6 @@
 #include "cmd/daemon/descriptors.h"
 #include "cmd/daemon/node_file.h"
 #include "cmd/daemon/signals.h"
-#include "cmd/services/console/console.h"
 
 namespace kronika::cmd {
 namespace {
@@ -48,14 +47,17 @@ constexpr std::size_t kDescriptorsUsual = 1024;
 // The process's descriptors, shared out. A limit that cannot be read is taken for the usual one.
 DescriptorShares TakeDescriptors(Log& log, const config::Options& options) {
   const auto limit = RaiseDescriptorLimit();
-  if (!limit) log.Warn("{}; {} are assumed", limit.error().Describe(), kDescriptorsUsual);
+  if (!limit)
+    log.Warn("{}; assuming a limit of {} open files", limit.error().Describe(), kDescriptorsUsual);
   const std::size_t now = limit ? limit->now : kDescriptorsUsual;
   const auto shares = ShareDescriptors(now, options.journal_files);
-  log.Info("{} files and connections may be open ({} when started): {} of clients, {} of segments",
-           now, limit ? limit->before : now, shares.clients, shares.segment_files);
+  log.Info(
+      "the open file limit is {} ({} at startup): {} for client connections, {} for segment files",
+      now, limit ? limit->before : now, shares.clients, shares.segment_files);
   if (now < kDescriptorsUsual) {
     log.Warn(
-        "{} are few; raise the hard limit of open files (ulimit -Hn, LimitNOFILE=) to {} or more",
+        "the open file limit of {} is low; raise the hard limit (ulimit -Hn, LimitNOFILE=) to {} "
+        "or more",
         now, kDescriptorsUsual);
   }
   return shares;
@@ -70,14 +72,15 @@ int RunDaemon(const config::Options& options, Signals& signals, bool dev) {
   if (!log) return PrintError(log.error());
   LogFirstLine(**log, options);
   const DescriptorShares descriptors = TakeDescriptors(**log, options);
-  web::Console console(options, ThisBuild().version, dev);
   if (options.console == config::ConsoleMode::kOpen) {
-    (*log)->Warn("the console is open: everybody who reaches {} can read all records",
+    (*log)->Warn("the console is open: anyone who can connect to {} can read all records",
                  options.admin_listener.Describe());
   }
-  const int exit_code = Daemon(options, descriptors, std::move(*log), console).Run(signals);
-  // The broker and its log are closed. A thread of the console may still wait for a silent broker.
-  if (console.busy()) std::_Exit(exit_code);
+  host::ServiceThreads service_threads;
+  const int exit_code =
+      Daemon(options, descriptors, std::move(*log), service_threads, dev).Run(signals);
+  // The broker and its log are closed. A service's job may still wait for a silent broker.
+  if (service_threads.busy()) std::_Exit(exit_code);
   return exit_code;
 }
 
@@ -96,12 +99,13 @@ int Start(const Arguments& arguments) {
 
 CommandList StartCommands() {
   std::vector<Option> options = NodeFileOptions();
-  options.push_back(
-      {.name = "--dev",
-       .help = "As in `kronika dev`: on loopback the console's changes need no login"});
+  options.push_back({.name = "--dev",
+                     .help = "Allow changes from the console without authentication on loopback, "
+                             "as `kronika dev` does"});
   options.front().required = false;  // --config
   return {{.noun = "start",
-           .help = "Run a broker until SIGTERM or SIGINT, from a node file or KRONIKA_<KEY> alone",
+           .help = "Run a broker until SIGTERM or SIGINT, configured by a file or by KRONIKA_<KEY> "
+                   "environment variables",
            .options = std::move(options),
            .run = &Start}};
 }

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "broker/rpc/operations.h"
-#include "broker/rpc/payload_parts.h"
 #include "metadata/configs/live_configs.h"
 
 namespace kronika::broker {
@@ -16,12 +15,9 @@ namespace {
 constexpr Duration kDeadLetterCallTimeout = std::chrono::seconds(5);
 constexpr std::int32_t kDeadLetterCallBytesMax = 8 << 20;
 
-Status OutcomeOfDeadLetters(const Result<Slice>& answer) {
+Status OutcomeOfDeadLetters(const Result<DeadLetterResponse>& answer) {
   if (!answer) return Fail(ErrorCode::kUnavailable, answer.error().text);
-  LeReader in(answer->bytes());
-  const KafkaError error{in.Int<std::int16_t>()};
-  const std::string text = payload_parts::GetText(in);
-  if (!in.ok()) return payload_parts::Malformed("a dead-letter response");
+  const auto& [error, text] = *answer;
   if (error == KafkaError::kNone) return {};
   const bool too_large =
       error == KafkaError::kMessageTooLarge || error == KafkaError::kRecordListTooLarge;
@@ -32,10 +28,9 @@ Status OutcomeOfDeadLetters(const Result<Slice>& answer) {
 }  // namespace
 
 DeadLetterCalls::DeadLetterCalls(Environment environment) : environment_(std::move(environment)) {
-  environment_.calls.SetHandler(CallKind::kWriteDeadLetters,
-                                [this](BrokerId, const raft::Call& call, Done<Slice> answer) {
-                                  Append(call.payload, std::move(answer));
-                                });
+  rpc::WriteDeadLetters::Serve(environment_.calls, [this](BrokerId, auto request, auto answer) {
+    Append(std::move(request), std::move(answer));
+  });
 }
 
 Result<DeadLetterRoute> DeadLetterCalls::Route(GroupId source, const std::string& topic) {
@@ -82,32 +77,24 @@ void DeadLetterCalls::Write(PartitionId target, const Slice& batch, Done<void> d
       done(Fail(ErrorCode::kUnavailable, "the dead-letter partition has no leader"));
     });
   }
-  LeWriter out;
-  payload_parts::Put(out, target.topic);
-  out.Int(target.number).Blob(batch.bytes());
-  environment_.calls.Start(leader, CallKind::kWriteDeadLetters, Slice::CopyOf(out.Take()),
-                           kDeadLetterCallTimeout,
-                           [done = std::move(done)](const Result<Slice>& answer) mutable {
-                             done(OutcomeOfDeadLetters(answer));
-                           });
+  rpc::WriteDeadLetters::Send(
+      environment_.calls, leader, {target, batch}, kDeadLetterCallTimeout,
+      [done = std::move(done)](const Result<DeadLetterResponse>& answer) mutable {
+        done(OutcomeOfDeadLetters(answer));
+      });
 }
 
-void DeadLetterCalls::Append(const Slice& payload, Done<Slice> answer) const {
-  LeReader in(payload.bytes());
-  const Uuid topic = payload_parts::GetUuid(in);
-  const auto number = in.Int<std::int32_t>();
-  const Bytes batch = in.Blob();
-  if (!in.ok() || in.left() != 0) return answer(payload_parts::Malformed("dead letters"));
+void DeadLetterCalls::Append(DeadLetterRequest request, Done<DeadLetterResponse> answer) const {
+  const auto [topic, number] = request.target;
   auto done = [answer = std::move(answer)](const AppendResult& result) mutable {
-    answer(
-        Slice::CopyOf(LeWriter().Int(std::to_underlying(result.error)).Blob(result.text).Take()));
+    answer(DeadLetterResponse{result.error, std::string(result.text)});
   };
   // A deleted topic's replicas stay for a while.
   Partition* partition =
       environment_.image()->FindTopic(topic) ? environment_.partition(topic, number) : nullptr;
   if (partition == nullptr) return done({.error = KafkaError::kNotLeaderOrFollower});
-  // The leader stamps it in place.
-  partition->Append({.batch = Slice::CopyOf(batch),
+  // The leader stamps the batch in place; decoding has copied it.
+  partition->Append({.batch = std::move(request.batch),
                      .timeout_ms = kDeadLetterCallTimeout / std::chrono::milliseconds(1)},
                     std::move(done));
 }

@@ -1,7 +1,5 @@
 // DeadLetterCalls: both ends of the call that takes a batch of dead letters to their topic.
 //
-//   kWriteDeadLetters   topic id, partition, batch → Kafka's error code, text
-//
 // The broker's loop. Nothing is retried here: share/dead_letter_sender.h does that.
 #pragma once
 
@@ -17,6 +15,21 @@
 #include "broker/share/share_environment.h"
 
 namespace kronika::broker {
+
+struct DeadLetterRequest {
+  PartitionId target;
+  Slice batch;
+  static void Fields(auto& io, auto& self) { io(self.target, self.batch); }
+};
+
+struct DeadLetterResponse {
+  KafkaError error = KafkaError::kNone;
+  std::string text;
+  static void Fields(auto& io, auto& self) {
+    io(self.error, self.text);
+    io.IgnoreRest();
+  }
+};
 
 class DeadLetterCalls final : public DeadLetterTopics {
  public:
@@ -38,7 +51,7 @@ class DeadLetterCalls final : public DeadLetterTopics {
 
  private:
   void Create(const std::string& topic);
-  void Append(const Slice& payload, Done<Slice> answer) const;
+  void Append(DeadLetterRequest request, Done<DeadLetterResponse> answer) const;
 
   Environment environment_;
   std::set<std::string> creating_;

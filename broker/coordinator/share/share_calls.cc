@@ -38,17 +38,18 @@ struct ShareCalls::GatheredShares {
 };
 
 ShareCalls::ShareCalls(Environment environment) : environment_(std::move(environment)) {
-  for (const CallKind kind :
-       {CallKind::kOpenShare, CallKind::kChangeShares, CallKind::kDescribeShares}) {
-    environment_.calls.SetHandler(
-        kind, [this, kind](BrokerId, const raft::Call& call, Done<Slice> answer) {
-          auto question = DecodeShareQuestion(call.payload.bytes());
-          if (!question) return answer(std::unexpected(std::move(question).error()));
-          if (kind != CallKind::kOpenShare)
-            return ServeAsLeader(kind, *question, std::move(answer));
-          ServeOpening(std::move(*question), std::move(answer));
-        });
-  }
+  rpc::OpenShare::Serve(environment_.calls,
+                        [this](BrokerId, ShareQuestion question, Done<Slice> answer) {
+                          ServeOpening(std::move(question), std::move(answer));
+                        });
+  const auto as_leader = [this](CallKind kind, BrokerId, const ShareQuestion& question,
+                                Done<Slice> answer) {
+    ServeAsLeader(kind, question, std::move(answer));
+  };
+  rpc::ChangeShares::Serve(environment_.calls,
+                           std::bind_front(as_leader, rpc::ChangeShares::kKind));
+  rpc::DescribeShares::Serve(environment_.calls,
+                             std::bind_front(as_leader, rpc::DescribeShares::kKind));
   environment_.groups.SetShareSender(
       [this, owner = scope_.watch()](const std::weak_ptr<ShareOrder>& order, Thunk done) {
         if (!owner.ended()) Send(order, std::move(done));
@@ -76,11 +77,11 @@ void ShareCalls::AskForOpening(Opening opening) {
       place ? environment_.leadership.Find(place->topic, place->number).leader : kNoBroker;
   if (coordinator == kNoBroker)
     return opening.Finish(Fail(ErrorCode::kUnavailable, "the group has no coordinator"));
-  Slice payload = EncodeShareQuestion(opening.question);
-  environment_.calls.Start(coordinator, CallKind::kOpenShare, std::move(payload), kShareCallLimit,
-                           [opening = std::move(opening)](const Result<Slice>& answer) mutable {
-                             opening.Finish(answer);
-                           });
+  const ShareQuestion question = std::move(opening.question);
+  rpc::OpenShare::Send(environment_.calls, coordinator, question, kShareCallLimit,
+                       [opening = std::move(opening)](const Result<Slice>& answer) mutable {
+                         opening.Finish(answer);
+                       });
 }
 
 void ShareCalls::Opening::Finish(const Result<Slice>& answer) {
@@ -88,7 +89,7 @@ void ShareCalls::Opening::Finish(const Result<Slice>& answer) {
   for (std::size_t i = 0; i < askers.size(); ++i) askers[i](openings[i]);
 }
 
-void ShareCalls::ServeOpening(ShareQuestion question, Done<Slice> answer) {
+void ShareCalls::ServeOpening(ShareQuestion question, Callback<Slice> answer) {
   const std::string group = question.group;
   auto read = [question = std::move(question), answer = std::move(answer)](
                   KafkaError error, const GroupMap* map, const Coordinator*) mutable {
@@ -122,7 +123,7 @@ void ShareCalls::Send(const std::weak_ptr<ShareOrder>& order, Thunk done) {
     }
     done();
   };
-  Start(std::make_shared<Survey>(Survey{.kind = CallKind::kChangeShares,
+  Start(std::make_shared<Survey>(Survey{.kind = rpc::ChangeShares::kKind,
                                         .question = {given->group, given->targets},
                                         .metadata_index = given->metadata_index,
                                         .order = order,
@@ -174,7 +175,7 @@ void ShareCalls::AskLeader(BrokerId leader, Attempt attempt) {
                      .with_lag_parts = survey.question.with_lag_parts};
   for (const std::size_t i : attempt.targets) part.targets.push_back(survey.question.targets[i]);
   environment_.calls.Start(
-      leader, survey.kind, EncodeShareQuestion(part), kShareCallLimit,
+      leader, std::to_underlying(survey.kind), ToPayload(part), kShareCallLimit,
       [this, attempt = std::move(attempt)](const Result<Slice>& answer) mutable {
         OnAnswer(std::move(attempt), answer);
       });
@@ -215,7 +216,8 @@ void ShareCalls::Retry(Attempt attempt) {
                   [this, attempt = std::move(attempt)]() mutable { Route(std::move(attempt)); });
 }
 
-void ShareCalls::ServeAsLeader(CallKind kind, const ShareQuestion& question, Done<Slice> answer) {
+void ShareCalls::ServeAsLeader(CallKind kind, const ShareQuestion& question,
+                               Callback<Slice> answer) {
   const std::size_t count = question.targets.size();
   if (count == 0) return answer(Slice());
   const auto gathered = std::make_shared<GatheredShares>(GatheredShares{
@@ -235,7 +237,7 @@ void ShareCalls::ServeAsLeader(CallKind kind, const ShareQuestion& question, Don
     ShareOffsets* offsets = partition ? partition->shares() : nullptr;
     if (!offsets) {
       changed(KafkaError::kNotLeaderOrFollower);
-    } else if (kind == CallKind::kDescribeShares) {
+    } else if (kind == rpc::DescribeShares::kKind) {
       offsets->Describe(question.group, start == 0, fill);
     } else if (start < 0) {
       offsets->Delete(question.group, epoch, changed);

@@ -59,7 +59,7 @@ class ShareCalls {
   };
   // A question to leaders, with the answers so far.
   struct Survey {
-    CallKind kind = CallKind::kDescribeShares;
+    CallKind kind = rpc::DescribeShares::kKind;
     ShareQuestion question;
     Index metadata_index = {};
     std::weak_ptr<ShareOrder> order = {};  // of kChangeShares
@@ -67,7 +67,7 @@ class ShareCalls {
     std::vector<ShareProgress> results = {};
     std::size_t missing = 0;
 
-    bool wanted() const { return done && (kind == CallKind::kDescribeShares || !order.expired()); }
+    bool wanted() const { return done && (kind == rpc::DescribeShares::kKind || !order.expired()); }
     void Finish();
   };
   // Some targets of a survey. Each is in one attempt at a time.
@@ -78,7 +78,7 @@ class ShareCalls {
   };
 
   void AskForOpening(Opening opening);
-  void ServeOpening(ShareQuestion question, Done<Slice> answer);
+  void ServeOpening(ShareQuestion question, Callback<Slice> answer);
 
   void Send(const std::weak_ptr<ShareOrder>& order, Thunk done);
   void Start(const std::shared_ptr<Survey>& survey);
@@ -86,7 +86,7 @@ class ShareCalls {
   void AskLeader(BrokerId leader, Attempt attempt);
   void OnAnswer(Attempt attempt, const Result<Slice>& answer);
   void Retry(Attempt attempt);
-  void ServeAsLeader(CallKind kind, const ShareQuestion& question, Done<Slice> answer);
+  void ServeAsLeader(CallKind kind, const ShareQuestion& question, Callback<Slice> answer);
   struct GatheredShares;
   void AddLagParts(const std::shared_ptr<GatheredShares>& gathered, std::size_t target);
 

@@ -4,8 +4,6 @@
 #include <type_traits>
 #include <utility>
 
-#include "broker/rpc/payload_parts.h"
-
 namespace kronika::broker {
 namespace {
 
@@ -33,27 +31,18 @@ std::vector<Item> DecodeShareItems(const Result<Slice>& answer, std::size_t coun
 
 }  // namespace
 
-Slice EncodeShareQuestion(const ShareQuestion& question) {
-  LeWriter out;
-  out.Blob(question.group).Int(static_cast<std::uint32_t>(question.targets.size()));
-  for (const auto& [partition, epoch, start] : question.targets) {
-    payload_parts::Put(out, partition.topic);
-    out.Int(partition.number).Int(epoch.leader_epoch).Int(epoch.offset).Int(start);
-  }
-  if (question.with_lag_parts) out.Int(std::uint8_t{1});
-  return Slice::CopyOf(out.Take());
+static void Fields(auto& io, MaybeConst<ShareTarget> auto& target) {
+  io(target.partition, target.epoch.leader_epoch, target.epoch.offset, target.start);
 }
 
-Result<ShareQuestion> DecodeShareQuestion(Bytes bytes) {
-  LeReader in(bytes);
-  ShareQuestion out{.group = payload_parts::GetText(in)};
-  payload_parts::GetList(in, out.targets, [&] {
-    return ShareTarget{{payload_parts::GetUuid(in), in.Int<std::int32_t>()},
-                       {in.Int<std::int32_t>(), in.Int<std::int64_t>()},
-                       in.Int<std::int64_t>()};
-  });
-  if (in.ok() && in.left() == 1) out.with_lag_parts = in.Int<std::uint8_t>() != 0;
-  return payload_parts::Whole(in, std::move(out), "partitions of a share group");
+void ShareQuestion::Fields(PayloadWriter& out, const ShareQuestion& self) {
+  out(self.group, self.targets);
+  if (self.with_lag_parts) out(true);
+}
+
+void ShareQuestion::Fields(PayloadReader& in, ShareQuestion& self) {
+  in(self.group, self.targets);
+  if (in.ok() && in.left() == 1) in(self.with_lag_parts);
 }
 
 Slice EncodeOpenings(const std::vector<ShareOpening>& openings) {

@@ -1,13 +1,14 @@
 // What a share group's coordinator and the partitions' leaders ask each other, as bytes.
 //
-//   kOpenShare        ShareQuestion → a ShareOpening for each target
-//   kChangeShares     ShareQuestion → a ShareProgress for each target, with only its error
-//   kDescribeShares   ShareQuestion → a ShareProgress for each target
+//   OpenShare        ShareQuestion → a ShareOpening for each target
+//   ChangeShares     ShareQuestion → a ShareProgress for each target, with only its error
+//   DescribeShares   ShareQuestion → a ShareProgress for each target
 //
 // Pure; any thread. The layout follows rpc/calls.h. Decoding trusts nothing (kCorruption).
 #pragma once
 
 #include "broker/coordinator/group/state/share_requests.h"
+#include "broker/rpc/calls.h"
 #include "broker/share/share_offsets.h"
 
 namespace kronika::broker {
@@ -19,10 +20,10 @@ struct ShareQuestion {
   // From metadata version 13: one more byte. The answer then ends with the parts that are known,
   // each after the number of its target.
   bool with_lag_parts = false;
-};
 
-Slice EncodeShareQuestion(const ShareQuestion& question);
-Result<ShareQuestion> DecodeShareQuestion(Bytes bytes);
+  static void Fields(PayloadWriter& out, const ShareQuestion& self);
+  static void Fields(PayloadReader& in, ShareQuestion& self);
+};
 
 // The decoders always give `count` items: errors if the call failed or its answer cannot be read.
 Slice EncodeOpenings(const std::vector<ShareOpening>& openings);

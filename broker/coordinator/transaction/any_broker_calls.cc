@@ -23,22 +23,21 @@ bool AnyBrokerCalls::SendHere(std::optional<raft::Call> call,
   return true;
 }
 
-void AnyBrokerCalls::SetHandler(CallKind kind, raft::Calls::Handler handler) {
+void AnyBrokerCalls::SetHandler(std::uint32_t kind, raft::Calls::Handler handler) {
   const auto guarded = [owner = scope_.watch(), handler = std::move(handler)](
                            BrokerId from, const raft::Call& call, Done<Slice> answer) {
     if (owner.ended()) return answer(Fail(ErrorCode::kShutdown, "the broker is stopping"));
     handler(from, call, std::move(answer));
   };
-  peers_.SetHandler(std::to_underlying(kind), guarded);
-  here_.SetHandler(std::to_underlying(kind), guarded);
+  peers_.SetHandler(kind, guarded);
+  here_.SetHandler(kind, guarded);
 }
 
-void AnyBrokerCalls::Start(BrokerId to, CallKind kind, Slice payload, Duration timeout,
+void AnyBrokerCalls::Start(BrokerId to, std::uint32_t kind, Slice payload, Duration timeout,
                            Done<Slice> done) {
   if (scope_.ended()) return;
   raft::Calls& calls = to == self_ ? here_ : peers_;
-  calls.Start(to, std::to_underlying(kind), std::move(payload), timeout,
-              scope_.Guard(std::move(done)));
+  calls.Start(to, kind, std::move(payload), timeout, scope_.Guard(std::move(done)));
 }
 
 }  // namespace kronika::broker

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "base/scope.h"
-#include "broker/rpc/calls.h"
+#include "broker/rpc/peer_calls.h"
 #include "raft/calls.h"
 
 namespace kronika::broker {
@@ -15,8 +15,8 @@ class AnyBrokerCalls {
  public:
   AnyBrokerCalls(Loop& loop, raft::Calls& peers, BrokerId self);
 
-  void SetHandler(CallKind kind, raft::Calls::Handler handler);
-  void Start(BrokerId to, CallKind kind, Slice payload, Duration timeout, Done<Slice> done);
+  void SetHandler(std::uint32_t kind, raft::Calls::Handler handler);
+  void Start(BrokerId to, std::uint32_t kind, Slice payload, Duration timeout, Done<Slice> done);
 
  private:
   bool SendHere(std::optional<raft::Call> call, std::optional<raft::CallAnswer> answer);

@@ -20,13 +20,10 @@ KafkaError ToConfirmation(const TransactionAnswer& answer, PartitionId partition
 }  // namespace
 
 ConfirmCalls::ConfirmCalls(Environment environment) : environment_(std::move(environment)) {
-  environment_.calls.SetHandler(CallKind::kConfirmTransactions,
-                                [this](BrokerId, const raft::Call& call, Done<Slice> done) {
-                                  auto payload = DecodeConfirm(call.payload.bytes());
-                                  if (!payload)
-                                    return done(std::unexpected(std::move(payload).error()));
-                                  Serve(std::move(*payload), std::move(done));
-                                });
+  rpc::ConfirmTransactions::Serve(environment_.calls,
+                                  [this](BrokerId, ConfirmPayload payload, Done<Slice> done) {
+                                    Serve(std::move(payload), std::move(done));
+                                  });
 }
 
 void ConfirmCalls::Confirm(ConfirmRequest request, ConfirmationDone done) {
@@ -59,12 +56,9 @@ void ConfirmCalls::Ask(Question question) {
   if (coordinator == kNoBroker)
     return question.Finish(
         Fail(ErrorCode::kUnavailable, "no coordinator is available for the transactional id"));
-  Slice payload = EncodeConfirm(question.payload);
-  environment_.calls.Start(coordinator, CallKind::kConfirmTransactions, std::move(payload),
-                           kPatience,
-                           [question = std::move(question)](const Result<Slice>& answer) mutable {
-                             question.Finish(answer);
-                           });
+  const auto asked = std::make_shared<Question>(std::move(question));
+  rpc::ConfirmTransactions::Send(environment_.calls, coordinator, asked->payload, kPatience,
+                                 [asked](const Result<Slice>& answer) { asked->Finish(answer); });
 }
 
 void ConfirmCalls::Question::Finish(const Result<Slice>& answer) {
@@ -77,7 +71,7 @@ void ConfirmCalls::Question::Finish(const Result<Slice>& answer) {
   }
 }
 
-void ConfirmCalls::Serve(ConfirmPayload payload, Done<Slice> done) {
+void ConfirmCalls::Serve(ConfirmPayload payload, Callback<Slice> done) {
   auto answered = [asked = payload.call.partitions.Ids(),
                    done = std::move(done)](const TransactionAnswer& answer) mutable {
     std::vector<KafkaError> errors;

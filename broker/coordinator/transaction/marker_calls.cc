@@ -18,12 +18,7 @@ constexpr int kFailuresMax = 50;
 }  // namespace
 
 MarkerCalls::MarkerCalls(Environment environment) : environment_(std::move(environment)) {
-  environment_.calls.SetHandler(CallKind::kWriteMarkers,
-                                [this](BrokerId from, const raft::Call& call, Done<Slice> answer) {
-                                  const auto payload = DecodeMarkers(call.payload.bytes());
-                                  if (!payload) return answer(std::unexpected(payload.error()));
-                                  Write(from, *payload, std::move(answer));
-                                });
+  rpc::WriteMarkers::Serve(environment_.calls, std::bind_front(&MarkerCalls::Write, this));
 }
 
 void MarkerCalls::Send(MarkerJob job) {
@@ -66,8 +61,8 @@ void MarkerCalls::Ask(BrokerId leader, Attempt attempt,
                                .marker = attempt.job->order.marker,
                                .targets = std::move(targets)};
   const Duration patience = attempt.patience;
-  environment_.calls.Start(
-      leader, CallKind::kWriteMarkers, EncodeMarkers(payload), patience,
+  rpc::WriteMarkers::Send(
+      environment_.calls, leader, payload, patience,
       [this, attempt = std::move(attempt)](const Result<Slice>& answer) mutable {
         OnAnswer(std::move(attempt), answer);
       });
@@ -114,7 +109,7 @@ void MarkerCalls::Retry(Attempt attempt, KafkaError why) {
                   [this, attempt = std::move(attempt)]() mutable { Route(std::move(attempt)); });
 }
 
-void MarkerCalls::Write(BrokerId from, const MarkersPayload& payload, Done<Slice> answer) {
+void MarkerCalls::Write(BrokerId from, const MarkersPayload& payload, Callback<Slice> answer) {
   std::uint64_t& last = last_taken_[{from, payload.process_nonce}];
   if (payload.number <= last)
     return answer(Fail(ErrorCode::kUnavailable,

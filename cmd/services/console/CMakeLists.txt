@@ -16,5 +16,5 @@ kronika_library(kronika_web
   SOURCES access.cc form.cc excerpt.cc record_scan.cc inquiry.cc cluster_view.cc topics_view.cc groups_view.cc records_view.cc
     chart.cc charts_view.cc moves_view.cc transactions_view.cc users_view.cc topic_changes.cc offset_changes.cc api.cc console.cc
   ALONE ${page_files}
-  DEPS kronika_cli kronika_broker kronika_asio_loop fmt::fmt)
+  DEPS kronika_cli kronika_service_host fmt::fmt)
 target_link_libraries(kronika_web PRIVATE PkgConfig::ABSL_STRINGS)

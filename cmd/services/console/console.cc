@@ -5,7 +5,6 @@
 
 #include "broker/model/audit_log.h"
 #include "broker/node/broker.h"
-#include "cmd/cli/build_info.h"
 #include "cmd/services/console/access.h"
 #include "cmd/services/console/api.h"
 #include "cmd/services/console/page_files.h"
@@ -107,7 +106,7 @@ HttpAnswer Console::AnswerRoute(std::string_view name, const HttpRequest& reques
   if (waiting_.size() >= kRequestsMax) return TooBusy();
   const auto readiness = parts_.source.Ready();
   LocalFacts local{.self = parts_.options.node_id,
-                   .version = cmd::ThisBuild().version,
+                   .version = parts_.version,
                    .ready = readiness.ready,
                    .reason = readiness.reason,
                    .rights = image != nullptr ? NameOf(image->rights) : ""};
@@ -147,12 +146,6 @@ Visitor Console::VisitorOf(const HttpRequest& request, const metadata::Image* im
           .sees_offsets_topic = sees({metadata::ResourceType::kTopic, kOffsetsTopic})};
 }
 
-);
-}
-if (answer.wait_until(deadline) == std::future_status::ready) return answer.get();
-return Fail(ErrorCode::kTimedOut, "timed out waiting for a response");
-}
-
 void Console::StartJob(Job job, Tell tell) {
   const std::uint64_t id = ++last_request_;
   waiting_[id] = {.route = job.route, .caller = job.visitor.caller, .tell = std::move(tell)};
@@ -162,8 +155,6 @@ void Console::StartJob(Job job, Tell tell) {
            Audit(request, result);
            request.tell(std::move(result.answer));
          });
-});
-});
 }
 
 void Console::Audit(const Waiting& request, const JobResult& result) const {

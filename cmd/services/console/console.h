@@ -7,26 +7,20 @@
 // Called on the broker's loop. Invariants:
 // 1. Views run on threads of the console, which start with the first request for one.
 // 2. The requests that run or wait are bounded; one more is answered with 503.
-// 3. After Detach() nothing of the broker is touched, so the broker never waits for a view.
+// 3. The broker never waits for a view (host/service.h).
 // 4. Unless rights are off, a view asks the brokers in its visitor's name. A change always does.
 // 5. A change that was made, or may have been, leaves an audit line.
 #pragma once
 
-#include <atomic>
-#include <functional>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string_view>
 
-#include "base/runtime/worker_pool.h"
-#include "broker/admin/routes.h"
-#include "broker/node/console_relay.h"
-#include "cmd/client/net/clock.h"
+#include "cmd/services/host/service.h"
 #include "config/options.h"
 
 namespace kronika::broker {
-class AuditLog;
+class Broker;
 }
 
 namespace kronika::metadata {
@@ -40,24 +34,25 @@ struct JobResult;
 struct Route;
 struct Visitor;
 
-class Console {
+class Console final : public host::Service {
  public:
   using HttpAnswer = broker::admin::HttpAnswer;
   using HttpRequest = broker::admin::HttpRequest;
 
-  // The first two outlive the console. `dev`: the broker is one of `kronika dev`.
-  Console(const config::Options& options, std::string_view version, bool dev)
-      : options_(options), version_(version), dev_(dev) {}
+  // All of it outlives the console.
+  struct Parts {
+    broker::Broker& broker;
+    const broker::admin::Source& source;
+    const config::Options& options;
+    std::string_view version;  // it outlives the jobs, too
+    bool dev = false;          // the broker is one of `kronika dev`
+  };
 
-  void Attach(Loop& loop, const broker::admin::Source& source, broker::ConsoleRelay& relay,
-              broker::AuditLog& audit);
-  // Drops the requests that have no answer yet.
-  void Detach();
-  // For the console's rows of admin::Routes(). `image` is null while the broker starts. Only
-  // between Attach() and Detach().
-  HttpAnswer Answer(const HttpRequest& request, const metadata::Image* image);
-  // Whether the destructor would wait for a view.
-  bool busy() const { return unfinished_ > 0; }
+  Console(const host::Environment& environment, Parts parts);
+  // Drops the requests that have no response yet.
+  ~Console() override;
+
+  std::optional<HttpAnswer> Answer(const HttpRequest& request) override;
 
  private:
   using Tell = broker::admin::Tell;
@@ -70,23 +65,12 @@ class Console {
   HttpAnswer AnswerRoute(std::string_view name, const HttpRequest& request,
                          const metadata::Image* image);
   Visitor VisitorOf(const HttpRequest& request, const metadata::Image* image);
-  // Called by a thread of the console; blocks.
-  Result<Slice> Relay(const HostPort& to, broker::RelayedRequest request, client::Moment deadline);
-  void Start(Job job, Tell tell);
+  void StartJob(Job job, Tell tell);
   void Audit(const Waiting& request, const JobResult& result) const;
 
-  const config::Options& options_;
-  const std::string_view version_;
-  const bool dev_;
-  broker::AuditLog* audit_ = nullptr;
-  const broker::admin::Source* source_ = nullptr;
-  broker::ConsoleRelay* relay_ = nullptr;
+  const Parts parts_;
   std::map<std::uint64_t, Waiting> waiting_;  // these own sockets of the loop, and stay on it
   std::uint64_t last_request_ = 0;
-  std::atomic<std::size_t> unfinished_ = 0;
-  std::mutex mutex_;  // guards loop_
-  Loop* loop_ = nullptr;
-  std::optional<WorkerPool> threads_;  // last, as they use the members above
 };
 
 }  // namespace kronika::web

@@ -1,6 +1,7 @@
 // See surveyor.h.
 #include "cmd/services/surveyor/surveyor.h"
 
+#include <array>
 #include <bit>
 #include <ranges>
 #include <utility>
@@ -8,19 +9,33 @@
 #include "base/text/name_list.h"
 #include "broker/bucket/bucket_parts.h"
 #include "broker/node/broker.h"
-#include "broker/node/console_relay.h"
 #include "broker/tiering/bucket_owner.h"
 #include "cmd/services/backup/bucket/known_surveys.h"
 #include "cmd/services/surveyor/claim_preview.h"
 #include "cmd/services/surveyor/gathering.h"
 #include "cmd/services/surveyor/image_survey.h"
-#include "cmd/services/surveyor/loop_gate.h"
 #include "metadata/configs/live_configs.h"
 
 namespace kronika::surveyor {
 namespace {
 
 using backup::StoredSurvey;
+using kafka::ApiKey;
+
+// It acts as a super user, so it gets only APIs that read.
+constexpr std::array kSurveyorApis = {host::kBrokerQueries,     ApiKey::kApiVersions,
+                                      ApiKey::kMetadata,        ApiKey::kListOffsets,
+                                      ApiKey::kFindCoordinator, ApiKey::kListGroups,
+                                      ApiKey::kOffsetFetch,     ApiKey::kDescribeShareGroupOffsets};
+constexpr host::ServiceSpec kSurveyorSpec{.name = "surveyor", .threads = 1, .apis = kSurveyorApis};
+
+constexpr broker::admin::MetricFamily kSurveyAge{
+    "kronika_storage_survey_age_seconds", broker::admin::MetricType::kGauge,
+    "On the controller: time since the metadata backup (survey) in the bucket was last complete "
+    "and up to date."};
+constexpr broker::admin::MetricFamily kSurveyOverdue{
+    "kronika_storage_survey_overdue", broker::admin::MetricType::kGauge,
+    "1 if the metadata backup (survey) is older than three backup intervals."};
 
 constexpr Duration kLookInterval = std::chrono::seconds(1);
 constexpr client::Milliseconds kAnswerTime{5000};
@@ -47,31 +62,36 @@ bool MaySurvey(broker::Broker& broker) {
 // The broker's store, for the surveyor's thread. kFenced: its owner forbids the change.
 class OwnedBucket final : public backup::Bucket {
  public:
-  OwnedBucket(const Surveyor::Parts& parts, const LoopGate& gate)
+  OwnedBucket(const Surveyor::Parts& parts, const host::LoopBridge& bridge)
       : broker_(parts.broker),
-        objects_(parts.objects),
-        gate_(gate),
+        objects_(*parts.objects),
+        bridge_(bridge),
         location_(objects_.location()) {}
 
   Status Put(const std::string& key, Slices body) override {
-    return gate_.Call<void>([this, key, body](Done<void> done) {
-      if (!MaySurvey(broker_)) return done(Fail(ErrorCode::kFenced, "this broker may not upload"));
+    return bridge_.Call<void>([this, key, body](Done<void> done) {
+      if (!MaySurvey(broker_))
+        return done(Fail(ErrorCode::kFenced,
+                         "this broker is no longer the active controller, or may not upload to the "
+                         "bucket; see `kronika storage status`"));
       objects_.Put(key, body, std::move(done));
     });
   }
   Status Delete(const std::string& key) override {
-    return gate_.Call<void>([this, key](Done<void> done) {
+    return bridge_.Call<void>([this, key](Done<void> done) {
       if (!MaySurvey(broker_) || !broker_.bucket_owner()->MayDelete(broker_.config().cluster))
-        return done(Fail(ErrorCode::kFenced, "this broker may not delete"));
+        return done(Fail(
+            ErrorCode::kFenced,
+            "this broker may not delete objects from the bucket; see `kronika storage status`"));
       objects_.Delete(key, std::move(done));
     });
   }
   Result<Slice> Get(const std::string& key, ByteRange range) const override {
-    return gate_.Call<Slice>(
+    return bridge_.Call<Slice>(
         [this, key, range](Done<Slice> done) { objects_.Get(key, range, std::move(done)); });
   }
   Result<ObjectPage> List(const ListRequest& request) const override {
-    return gate_.Call<ObjectPage>(
+    return bridge_.Call<ObjectPage>(
         [this, request](Done<ObjectPage> done) { objects_.List(request, std::move(done)); });
   }
   std::string location() const override { return location_; }
@@ -79,18 +99,18 @@ class OwnedBucket final : public backup::Bucket {
  private:
   broker::Broker& broker_;
   ObjectStore& objects_;
-  const LoopGate& gate_;
+  const host::LoopBridge& bridge_;
   const std::string location_;
 };
 
 Status CheckNothingStale(const StoredSurvey& survey) {
   std::vector<std::string> stale;
-  if (survey.has_stale_groups) stale.emplace_back("some groups");
+  if (survey.has_stale_groups) stale.emplace_back("some consumer or share groups");
   for (const auto& [name, topic] : survey.topics) {
     for (const auto partition : topic.stale) stale.push_back(fmt::format("{}-{}", name, partition));
   }
   if (stale.empty()) return {};
-  return Fail(ErrorCode::kUnavailable, "no leader told the offsets of " + FirstNames(stale));
+  return Fail(ErrorCode::kUnavailable, "no leader reported the offsets of " + FirstNames(stale));
 }
 
 }  // namespace
@@ -98,13 +118,14 @@ Status CheckNothingStale(const StoredSurvey& survey) {
 // On the surveyor's thread.
 class Surveyor::Rounds {
  public:
-  explicit Rounds(const Parts& parts)
+  Rounds(const Parts& parts, host::LoopBridge bridge, client::Relay relay)
       : parts_(parts),
         config_(parts.broker.config()),
-        gate_(parts.broker.loop()),
-        bucket_(parts, gate_) {}
+        bridge_(std::move(bridge)),
+        relay_(std::move(relay)),
+        bucket_(parts, bridge_) {}
 
-  LoopGate& gate() { return gate_; }
+  // Also on the loop, between rounds.
   Duration gathering() const { return gathering_; }
 
   Status Run() {
@@ -168,22 +189,13 @@ class Surveyor::Rounds {
   }
 
   Result<metadata::ImagePtr> Image() const {
-    return gate_.Call<metadata::ImagePtr>([this](auto done) { done(parts_.broker.Image()); });
-  }
-
-  Result<Slice> Relay(const HostPort& to, const Slices& frame, client::Moment deadline) const {
-    const broker::RelayedRequest request{metadata::TheCluster(),
-                                         config_.self.listeners.front().name, Flatten(frame)};
-    const auto ask = [this, to, request, deadline](Done<Slice> done) {
-      parts_.relay.Ask(to, request, client::Left(deadline), std::move(done));
-    };
-    return gate_.Call<Slice>(ask, deadline);
+    return bridge_.Call<metadata::ImagePtr>([this](auto done) { done(parts_.broker.Image()); });
   }
 
   client::ClientOptions RelayOptions() const {
     return {.brokers = {config_.self.listeners.front().address},
             .request_timeout = kAnswerTime,
-            .relay = std::bind_front(&Rounds::Relay, this)};
+            .relay = relay_};
   }
 
   // The metadata is read again behind the groups, which may have written to a topic that is new.
@@ -203,7 +215,8 @@ class Surveyor::Rounds {
 
   const Parts parts_;
   const broker::BrokerConfig config_;
-  LoopGate gate_;
+  const host::LoopBridge bridge_;
+  const client::Relay relay_;
   OwnedBucket bucket_;
   backup::KnownSurveys known_{bucket_, config_.cluster};
   client::Moment listed_at_;
@@ -212,37 +225,42 @@ class Surveyor::Rounds {
   Duration gathering_{};
 };
 
-Surveyor::Surveyor(Parts parts)
-    : parts_(parts), rounds_(std::make_unique<Rounds>(parts)), scope_(parts.broker.loop()) {
-  scope_.Post([this] { Look(); });
-  parts.broker.bucket_parts().claim->SetPreviewer(
-      scope_.Guard([this](Done<std::string> done) { PreviewClaim(std::move(done)); }));
-}
+Surveyor::Surveyor(const host::Environment& environment, Parts parts)
+    : Service(kSurveyorSpec, environment), parts_(parts), scope_(parts.broker.loop()) {}
 
-Surveyor::~Surveyor() {
-  Stop();
+void Surveyor::Start() {
+  if (parts_.objects == nullptr) return;
+  const std::string& listener = parts_.broker.config().self.listeners.front().name;
+  rounds_ = std::make_shared<Rounds>(parts_, bridge(), RelayAs(metadata::TheCluster(), listener));
+  scope_.Post([this] { Look(); });
+  parts_.broker.bucket_parts().claim->SetPreviewer(
+      scope_.Guard([this](Done<std::string> done) { PreviewClaim(std::move(done)); }));
 }
 
 void Surveyor::Stop() {
   scope_.End();
-  rounds_->gate().Close();
+  bridge().Close();
 }
 
-Duration Surveyor::Age() const {
-  return good_at_ ? scope_.Now() - *good_at_ : Duration::zero();
+// The age counts from the last complete survey, or from when this broker became the controller.
+void Surveyor::Collect(broker::admin::MetricsText& out) const {
+  const Duration age = good_at_ ? scope_.Now() - *good_at_ : Duration::zero();
+  out.Single(kSurveyAge, std::chrono::duration<double>(age).count());
+  out.Single(kSurveyOverdue, age > 3 * pause_ ? 1 : 0);
 }
 
-void Surveyor::PreviewClaim(Done<std::string> done) {
+void Surveyor::PreviewClaim(Callback<std::string> done) {
   const metadata::ImagePtr image = parts_.broker.Image();
   if (parts_.broker.bucket_owner()->MayUpload() && image->ownership.generation == image->generation)
     return done(std::string());
-  if (previewed_) return done(Fail(ErrorCode::kBusy, "another claim is being prepared"));
+  if (previewed_)
+    return done(Fail(ErrorCode::kBusy,
+                     "another `kronika storage claim` is in progress; retry when it has finished"));
   previewed_ = std::move(done);
-  auto ended = scope_.Guard(
-      [this](const Result<std::string>& lines) { std::exchange(previewed_, nullptr)(lines); });
-  thread_.Submit([this, &loop = parts_.broker.loop(), ended] {
-    loop.Post(std::bind_front(ended, rounds_->PreviewClaim()));
-  });
+  Submit([rounds = rounds_] { return rounds->PreviewClaim(); },
+         scope_.Guard([this](const Result<std::string>& lines) {
+           std::exchange(previewed_, nullptr)(lines);
+         }));
 }
 
 void Surveyor::Look() {
@@ -265,23 +283,22 @@ void Surveyor::Look() {
     return;
   }
   history_ = HistoryOf(*broker.Image());
-  thread_.Submit([this, &loop = broker.loop(),
-                  ended = scope_.Guard(std::bind_front(&Surveyor::OnRound, this))] {
-    const Status done = rounds_->Run();
-    loop.Post(std::bind_front(ended, done, rounds_->gathering()));
-  });
+  Submit([rounds = rounds_] { return rounds->Run(); },
+         scope_.Guard([this](const Status& done) { OnRound(done, rounds_->gathering()); }));
 }
 
 void Surveyor::OnRound(const Status& done, Duration gathering) {
   ended_at_ = scope_.Now();
   pause_min_ = kPausePerGathering * gathering;
   if (done) good_at_ = ended_at_;
-  if (done && failures_ > 1) parts_.log.Info("the bucket's survey is up to date again");
+  if (done && failures_ > 1)
+    parts_.log.Info("the metadata backup in the bucket is up to date again");
   failures_ = done ? 0 : failures_ + 1;
   // Any election can spoil one round.
   if (failures_ > 1 && std::has_single_bit(failures_)) {
     parts_.log.Warn(
-        "the bucket's survey, which a restore needs, is not up to date after {} tries: {}",
+        "the metadata backup in the bucket, which a restore needs, is not up to date after {} "
+        "attempts; retrying: {}",
         failures_, done.error().Describe());
   }
   Look();

@@ -18,5 +18,5 @@ kronika_test(backup_test LAYER unit
     ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc
   DEPS kronika_backup_bucket)
 kronika_test(client_test LAYER unit
-  SOURCES offsets_in_parts_test.cc idle_connections_test.cc hanging_test.cc share_consumer_test.cc
-  DEPS kronika_client)
+  SOURCES offsets_in_parts_test.cc idle_connections_test.cc hanging_test.cc share_consumer_test.cc service_host_test.cc
+  DEPS kronika_client kronika_service_host)

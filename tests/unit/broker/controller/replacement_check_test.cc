@@ -155,9 +155,9 @@ TEST(TestimonyTest, ComesBackFromItsBytes) {
       .heard_ms = 7,
       .joins = {{kThree, metadata::TestUuid(9), true}, {kOne, metadata::TestUuid(8), false, true}},
       .led_without = {GroupId{0}, GroupId{5}}};
-  const std::string bytes = EncodeTestimony(said);
-  EXPECT_EQ(DecodeTestimony(AsBytes(bytes)), said);
-  EXPECT_FALSE(DecodeTestimony(AsBytes(std::string_view(bytes).substr(1))));
+  const std::string bytes = EncodePayload<Testimony>(said);
+  EXPECT_EQ(DecodePayload<Testimony>(AsBytes(bytes)), said);
+  EXPECT_FALSE(DecodePayload<Testimony>(AsBytes(std::string_view(bytes).substr(1))));
   const ReplacementRequest request{kThree, metadata::TestUuid(9), 4};
   EXPECT_EQ(DecodePayload<ReplacementRequest>(AsBytes(EncodePayload(request))), request);
 }

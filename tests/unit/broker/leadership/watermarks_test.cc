@@ -10,6 +10,7 @@
 
 #include "base/fake/sim_loop.h"
 #include "base/rng.h"
+#include "broker/rpc/peer_calls.h"
 #include "tests/unit/broker/leadership/partition_world.h"
 
 namespace kronika::broker::watermarks_test {
@@ -171,7 +172,7 @@ TEST_F(WatermarksTest, ALeaderAnswersForWhatItLeads) {
   world_.local[1].status = {.leads = false, .high_watermark = 9};
   const auto question =
       EncodePayload(std::vector<PartitionId>{{topic_, 0}, {topic_, 1}, {topic_, 2}});
-  const auto kind = static_cast<std::uint32_t>(CallKind::kHighWatermarks);
+  const auto kind = static_cast<std::uint32_t>(rpc::HighWatermarks::kKind);
   calls_.OnCall(kSecond, {.correlation = 1, .kind = kind, .payload = Slice::CopyOf(question)});
   calls_.OnCall(kSecond,
                 {.correlation = 2, .kind = kind, .payload = Slice::CopyOf("\xff\xff\xff\xff")});

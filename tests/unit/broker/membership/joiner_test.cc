@@ -6,6 +6,7 @@
 #include "base/fake/sim_loop.h"
 #include "base/rng.h"
 #include "broker/rpc/calls.h"
+#include "broker/rpc/peer_calls.h"
 
 namespace kronika::broker {
 namespace {
@@ -29,7 +30,7 @@ class IntroductionTest : public testing::Test {
 
   bool IsIntroduced(BrokerId from) {
     introduced_ = 0;
-    calls_.OnCall(from, {.kind = std::to_underlying(CallKind::kIntroduce)});
+    calls_.OnCall(from, {.kind = std::to_underlying(rpc::Introduce::kKind)});
     return introduced_ == 1;
   }
 

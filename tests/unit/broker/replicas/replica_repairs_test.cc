@@ -30,7 +30,7 @@ class ReplicaRepairsTest : public testing::Test {
   // What the leader's broker says of the groups that it leads.
   bool OnCall(std::optional<raft::Call> call) {
     if (!call) return false;
-    Result<Slice> answer = Slice::CopyOf(EncodeTestimony({.led_without = majorities_}));
+    Result<Slice> answer = Slice::CopyOf(EncodePayload<Testimony>({.led_without = majorities_}));
     if (leader_is_old_) answer = Fail(ErrorCode::kUnsupported, "unknown kind of call 21");
     loop_.Post([this, correlation = call->correlation, answer] {
       calls_.OnAnswer(kLeader, {correlation, answer});

@@ -5,7 +5,12 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
+#include "broker/controller/testimony.h"
+#include "broker/coordinator/share/share_payloads.h"
+#include "broker/coordinator/transaction/peer_payloads.h"
 #include "broker/rpc/operations.h"
+#include "broker/rpc/peer_calls.h"
+#include "broker/scrub/messages.h"
 
 namespace kronika::broker::calls_test {
 namespace {
@@ -118,11 +123,58 @@ TEST(ReleasedBytes, CallsToAnyBroker) {
 
 TEST(ReleasedBytes, UnknownCodesAndFalseCountsAreRefused) {
   EXPECT_EQ(ErrorOf<op::Refusals>("01000000 01 ff 00000000"),
-            "a malformed call: an unknown refusal");
-  EXPECT_EQ(ErrorOf<op::Refusals>("ffffffff"), "a malformed call: refusals");
+            "malformed inter-broker message: an unknown refusal");
+  EXPECT_EQ(ErrorOf<op::Refusals>("ffffffff"), "malformed inter-broker message: refusals");
   EXPECT_EQ(ErrorOf<op::AlterConfigs::Request>("00 01000000 03 00000000 00 00000000"),
-            "a malformed call: an unknown change of configs");
-  EXPECT_EQ(ErrorOf<std::vector<TransferAnswer>>("01000000 04"), "a malformed call: transfers");
+            "malformed inter-broker message: an unknown change of configs");
+  EXPECT_EQ(ErrorOf<std::vector<TransferAnswer>>("01000000 04"),
+            "malformed inter-broker message: transfers");
+}
+
+TEST(ReleasedBytes, Scrubbing) {
+  ExpectBytes(DigestQuestion{{kId, 2}, {3, 4}, 5, 6, 7},
+              "{id} 02000000 0300000000000000 0400000000000000 0500000000000000 0600000000000000 "
+              "0700000000000000");
+  const std::string bounds =
+      "0100000000000000 0200000000000000 0300000000000000 0400000000000000 0500000000000000 "
+      "0600000000000000 ";
+  ExpectBytes(DigestAnswer{{1, 2, 3, 4, 5, 6}, 7, 8, std::nullopt, 9},
+              bounds + "0700000000000000 0800000000000000 0900000000000000 00 0000000000000000");
+  ExpectBytes(RangeQuestion{{kId, 2}, {3, 4}}, "{id} 02000000 0300000000000000 0400000000000000");
+  ExpectBytes(RangeAnswer{{Slice::CopyOf("t"), 7, {1, 2, 3, 4, 5, 6}}},
+              bounds + "0700000000000000 0100000074");
+  ExpectBytes(CheckQuestion{2, true, "t", 3}, "0200000000000000 01 0100000074 0300000000000000");
+  ExpectBytes(
+      CheckReport{true, 1, 2, 3, {{Finding::Kind::kRepaired, "t", 4, BrokerId{5}, 6, "a"}}, 7},
+      "01 0100000000000000 0200000000000000 0300000000000000 0700000000000000 01000000 02 "
+      "0100000074 04000000 05000000 0600000000000000 0100000061");
+}
+
+TEST(ReleasedBytes, TransactionsSharesAndTestimonies) {
+  ConfirmPayload confirm{.transactional_id = "a"};
+  confirm.call.kind = PartitionsCall::Kind::kAddByLeader;
+  confirm.call.producer = {2, 3};
+  confirm.call.partitions.Add({kId, 5}, "t", Index{4});
+  ExpectBytes(confirm,
+              "0100000061 0200000000000000 0300 01 0400000000000000 01000000 {id} 0100000074 "
+              "01000000 05000000");
+  ExpectBytes(MarkersPayload{1, 2, {3, 4, 5, true, false}, {{{kId, 6}, 7}}},
+              "0100000000000000 0200000000000000 0300000000000000 0400 05000000 01 00 01000000 "
+              "{id} 06000000 07000000");
+  ExpectBytes(ShareQuestion{"a", {{{kId, 2}, {3, 4}, 5}}},
+              "0100000061 01000000 {id} 02000000 03000000 0400000000000000 0500000000000000");
+  EXPECT_EQ(EncodePayload(ShareQuestion{"a", {}, true}), FromHex("0100000061 00000000 01"));
+  ExpectBytes(
+      Testimony{1, {{.broker = BrokerId{3}, .directory = kId, .replaced = true}}, {GroupId{4}}},
+      "0100000000000000 01000000 03000000 {id} 02 01000000 04000000");
+}
+
+TEST(ReleasedBytes, KindsOfPeerCalls) {
+  const auto kinds = std::apply(
+      [](auto... each) { return std::vector{std::to_underlying(decltype(each)::kKind)...}; },
+      rpc::All{});
+  EXPECT_EQ(kinds, (std::vector<std::uint32_t>{7,  10, 11, 12, 13, 21, 22, 25, 40, 41, 42, 43, 44,
+                                               45, 46, 72, 50, 51, 52, 53, 59, 60, 61, 70, 71}));
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ namespace {
 
 template <class Message, class Decode>
 void ExpectWholeOrRefused(const Message& message, Decode decode) {
-  const std::string bytes = Encode(message);
+  const std::string bytes = EncodePayload(message);
   EXPECT_EQ(decode(AsBytes(bytes)).value(), message);
   for (std::size_t size = 0; size < bytes.size(); ++size)
     EXPECT_FALSE(decode(AsBytes(bytes).first(size))) << size;
@@ -21,18 +21,19 @@ void ExpectWholeOrRefused(const Message& message, Decode decode) {
 }
 
 TEST(ScrubMessages, AreReadWholeOrRefused) {
-  ExpectWholeOrRefused(DigestQuestion{{Uuid{{1}}, 2}, {3, 4}, 5, 6, 7}, DecodeDigestQuestion);
-  ExpectWholeOrRefused(DigestAnswer{{1, 2, 3, 4, 5, 10}, 6, 7, 8, 9}, DecodeDigestAnswer);
-  ExpectWholeOrRefused(DigestAnswer{}, DecodeDigestAnswer);
+  ExpectWholeOrRefused(DigestQuestion{{Uuid{{1}}, 2}, {3, 4}, 5, 6, 7},
+                       DecodePayload<DigestQuestion>);
+  ExpectWholeOrRefused(DigestAnswer{{1, 2, 3, 4, 5, 10}, 6, 7, 8, 9}, DecodePayload<DigestAnswer>);
+  ExpectWholeOrRefused(DigestAnswer{}, DecodePayload<DigestAnswer>);
   ExpectWholeOrRefused(
       CheckReport{true, 1, 2, 3, {{Finding::Kind::kRepaired, "t", 4, BrokerId{5}, 6, "why"}}, 7},
-      DecodeCheckReport);
+      DecodePayload<CheckReport>);
 }
 
 TEST(ScrubMessages, ImpossibleOffsetsAreRefused) {
   for (const DigestQuestion& question :
        {DigestQuestion{{}, {-1, 4}}, DigestQuestion{{}, {5, 4}}, DigestQuestion{{}, {1, 4}, 3}})
-    EXPECT_FALSE(DecodeDigestQuestion(AsBytes(Encode(question))));
+    EXPECT_FALSE(DecodePayload<DigestQuestion>(AsBytes(EncodePayload(question))));
 }
 
 TEST(ScrubMessages, AFullReportKeepsTheGravestFindings) {

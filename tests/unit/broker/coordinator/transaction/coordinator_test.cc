@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/coordinator/transaction/peer_payloads.h"
+#include "broker/rpc/peer_calls.h"
 
 namespace kronika::broker {
 namespace {
@@ -226,13 +227,13 @@ TEST_F(TransactionOrder, TheMapComesBackFromItsPairs) {
 
 TEST_F(TransactionOrder, CallsBetweenBrokersThatAreCutShortAreRefused) {
   const TransactionPartitions& partitions = map_.Find("a").partitions;
-  const Slice confirm = EncodeConfirm({"a", {.partitions = partitions}});
-  EXPECT_EQ(DecodeConfirm(confirm.bytes()).value().call.partitions, partitions);
+  const Slice confirm = ToPayload<ConfirmPayload>({"a", {.partitions = partitions}});
+  EXPECT_EQ(DecodePayload<ConfirmPayload>(confirm.bytes()).value().call.partitions, partitions);
   for (std::size_t size = 0; size < confirm.size(); ++size)
-    EXPECT_FALSE(DecodeConfirm(confirm.bytes().first(size)));
-  const Slice markers = EncodeMarkers({.targets = {{{kTopic, 1}, 5}}});
+    EXPECT_FALSE(DecodePayload<ConfirmPayload>(confirm.bytes().first(size)));
+  const Slice markers = ToPayload<MarkersPayload>({.targets = {{{kTopic, 1}, 5}}});
   for (std::size_t size = 0; size < markers.size(); ++size)
-    EXPECT_FALSE(DecodeMarkers(markers.bytes().first(size)));
+    EXPECT_FALSE(DecodePayload<MarkersPayload>(markers.bytes().first(size)));
 }
 
 }  // namespace

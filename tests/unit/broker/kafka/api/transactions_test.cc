@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/coordinator/transaction/transaction_parts.h"
+#include "broker/rpc/peer_calls.h"
 #include "proto/kafka/add_offsets_to_txn.h"
 #include "proto/kafka/add_partitions_to_txn.h"
 #include "proto/kafka/describe_transactions.h"
@@ -206,7 +207,7 @@ TEST_F(TransactionsTest, ALateCallForMarkersWritesNothing) {
   EXPECT_EQ(Markers(0), 1u);
 
   raft::Call after_restart = cluster_.peer_calls[0];
-  after_restart.payload = EncodeMarkers(
+  after_restart.payload = ToPayload<MarkersPayload>(
       {.process_nonce = 1, .number = 1, .marker = {kProducer, 0}, .targets = {{{topic_, 0}, 6}}});
   cluster_.peers.OnCall(BrokerId{3}, after_restart);
   EXPECT_EQ(Markers(0), 2u);
