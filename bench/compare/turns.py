@@ -1,4 +1,4 @@
-"""The longest turn of a large broker's loop, and start, stop and checkpoint by how much is stored; bench/turns.sh starts this.
+"""The longest turn of a large broker's loop, and start, stop and checkpoint by how much is stored; bench/run.sh starts this.
 
 Turns and checkpoints are read from the brokers' logs, which at the level debug have every turn above 50 ms. Each broker has a replica of
 every partition. A start lasts until clients are served, a stop from SIGTERM until its process has ended.
@@ -164,9 +164,9 @@ def stop_first(brokers: cluster.Kronika) -> float:
 def start_first(brokers: cluster.Kronika) -> float:
     """Seconds, by its log."""
     brokers.restart(0)
-    wait_for(lambda: "clients are listened for" in brokers.log(0), PATIENCE_SECONDS, "the broker serves", 0.2)
+    wait_for(lambda: "listening for clients" in brokers.log(0), PATIENCE_SECONDS, "the broker serves", 0.2)
     lines = brokers.log(0).splitlines()
-    serves = next(line for line in lines if "clients are listened for" in line)
+    serves = next(line for line in lines if "listening for clients" in line)
     first, last = (datetime.fromisoformat(line.split()[0]) for line in (lines[0], serves))
     return (last - first).total_seconds()
 
@@ -240,7 +240,7 @@ def measure_stored(gib: float) -> str:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(prog="turns.sh", description=__doc__)
+    parser = argparse.ArgumentParser(prog="bench/run.sh turns", description=__doc__)
     parser.add_argument("--only", choices=("turns", "stored"), help="one of the two tables")
     parser.add_argument("--brokers", type=int, default=1, help="for the turns")
     parser.add_argument("--partitions", type=int, default=50_000, help=f"{PARTITIONS_PER_TOPIC} a topic")

@@ -7,6 +7,7 @@
 #include <iterator>
 
 #include "base/contains.h"
+#include "base/plural.h"
 
 namespace kronika::broker {
 namespace {
@@ -87,13 +88,19 @@ void ClusterNews::TellHeard(BrokerId id, Peer& peer, Instant now) {
   if (!peer.lines.Take(now)) return;
   const int losses = peer.changes / 2;
   const std::string meanwhile =
-      losses == 0 ? "" : fmt::format("; since this was last said it was lost {} times", losses);
+      losses == 0
+          ? ""
+          : fmt::format("; contact was lost {} since the last report", Plural(losses, "time"));
   if (never) {
-    environment_.log.Warn("nothing was heard of broker {} yet", id.value);
+    environment_.log.Warn(
+        "no heartbeat from broker {} yet; check that it is running and that its inter-broker port "
+        "is reachable",
+        id.value);
   } else if (peer.heard) {
     environment_.log.Info("broker {} is back{}", id.value, meanwhile);
   } else {
-    environment_.log.Warn("broker {} is lost: nothing is heard of it{}", id.value, meanwhile);
+    environment_.log.Warn("broker {} is unreachable: its heartbeats have stopped{}", id.value,
+                          meanwhile);
     OnLost(id);
   }
   peer.told = peer.heard;
@@ -119,8 +126,8 @@ void ClusterNews::TellBehind(BrokerId id, Peer& peer, Instant now) {
     environment_.log.Info("broker {} caught up: it is in sync in all its partitions again",
                           id.value);
   } else if (count < peer.behind_told) {
-    environment_.log.Info("broker {} catches up: it is out of sync in {} {} yet", id.value, count,
-                          PartitionsInWords(count));
+    environment_.log.Info("broker {} is catching up: it is still out of sync in {} {}", id.value,
+                          count, PartitionsInWords(count));
   } else {
     environment_.log.Warn("broker {} fell behind: it is out of sync in {} {}", id.value, count,
                           PartitionsInWords(count));
@@ -178,12 +185,12 @@ void ClusterNews::TellMoves(Instant now) {
       others += count;
       continue;
     }
-    fmt::format_to(std::back_inserter(text), "{}{} {} of broker {} by broker {}",
+    fmt::format_to(std::back_inserter(text), "{}{} {} from broker {} to broker {}",
                    text.empty() ? "" : ", ", count, PartitionsInWords(count), between.first.value,
                    between.second.value);
   }
-  if (others > 0) fmt::format_to(std::back_inserter(text), ", {} others", others);
-  environment_.log.Info("led by others now: {}", text);
+  if (others > 0) fmt::format_to(std::back_inserter(text), ", and {} more", others);
+  environment_.log.Info("leadership moved: {}", text);
 }
 
 void ClusterNews::TellVacant(Instant now) {
@@ -197,10 +204,12 @@ void ClusterNews::TellVacant(Instant now) {
   if (over == (vacant_told_ == 0) || !vacant_lines_.Take(now)) return;
   vacant_told_ = count;
   if (over) {
-    environment_.log.Info("the partitions without a leader have one again");
+    environment_.log.Info("all leaderless partitions have a leader again");
   } else {
-    environment_.log.Warn("{} {} had no leader for {} s: most of their replicas are away", count,
-                          PartitionsInWords(count), Seconds(kWithoutLeader));
+    environment_.log.Warn(
+        "{} {} had no leader for {} s: no quorum of replicas is reachable; see `kronika cluster "
+        "health`",
+        count, PartitionsInWords(count), Seconds(kWithoutLeader));
   }
 }
 

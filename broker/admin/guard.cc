@@ -26,15 +26,16 @@ using metadata::RightsMode;
 constexpr std::string_view kBasic = "Basic ";
 constexpr std::string_view kListener = "admin";
 constexpr std::string_view kNoLogin =
-    "the admin port needs a login: a user's name and password, or with `admin_tls` and "
+    "the admin port requires authentication: a user name and password, or with `admin_tls` and "
     "`tls_client_authority` a client certificate";
 constexpr std::string_view kNeedsTls =
-    "the admin port needs a login, and takes passwords from other machines only over TLS: set "
-    "`admin_tls: true` in the node file";
+    "the admin port requires authentication, and accepts passwords from other machines only over "
+    "TLS: set "
+    "`admin_tls: true` in the node configuration file";
 constexpr std::string_view kBehind =
-    "this broker's users and rights may be out of date, so only a certificate under `super_users` "
-    "can log in; /readyz tells what the broker waits for";
-constexpr std::string_view kWrong = "the user's name or the password is wrong";
+    "this broker's users and ACLs may be out of date, so it accepts only client certificates of "
+    "`super_users`; /readyz shows what the broker is waiting for";
+constexpr std::string_view kWrong = "authentication failed: the user name or the password is wrong";
 
 HttpAnswer Refusal(int status, std::string_view text) {
   HttpAnswer out{.status = status, .body = std::string(text) + "\n"};
@@ -129,7 +130,9 @@ HttpAnswer Guard::ByPassword(const HttpRequest& request, std::string_view author
       tell(OnChecked(request, login, std::move(matched)));
     };
     if (!CheckPassword(environment_.crypto, *environment_.known().image, attempt, done))
-      tell(Reject(request, login, {503, "too many logins", "too many logins wait; try again"}));
+      tell(Reject(
+          request, login,
+          {503, "too many logins", "too many authentication requests are pending; retry later"}));
   }};
 }
 
@@ -192,9 +195,10 @@ HttpAnswer Guard::CheckRight(HttpRequest request, const std::string& principal) 
     return Pass(request, principal);
   TraceDenial(enforced ? AuditEvent::kDenied : AuditEvent::kWouldDeny, request, principal);
   if (!enforced) return Pass(request, principal);
-  return Refusal(403,
-                 fmt::format("{} lacks the right {} on the cluster; `kronika acl add` gives it",
-                             principal, NameOf(*operation)));
+  return Refusal(
+      403,
+      fmt::format("{} is not authorized for {} on the cluster; grant it with `kronika acl add`",
+                  principal, NameOf(*operation)));
 }
 
 HttpAnswer Guard::Pass(HttpRequest request, std::string_view principal) const {

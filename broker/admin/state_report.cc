@@ -71,15 +71,16 @@ class Report {
                          const std::vector<BrokerId>& in_sync) const {
     std::vector<BrokerId> others = metadata::BrokersOf(members.voters);
     std::erase(others, out_.id);
-    if (others.empty()) return "its only replica is there";
+    if (others.empty()) return "its only replica is on this broker";
     const std::vector<BrokerId> away = Away(others);
     const auto may_lead = [&](BrokerId id) {
       return id != out_.id && facts_.leadership.IsLive(id) &&
              metadata::ShouldLead(facts_.image, id);
     };
     if (std::ranges::none_of(others, may_lead)) {
-      return away.empty() ? "its other replicas are on brokers that are drained or leave, too"
-                          : fmt::format("broker {} does not answer", Numbers(away));
+      return away.empty()
+                 ? "its other replicas are on brokers that are also drained or being decommissioned"
+                 : fmt::format("broker {} is unreachable", Numbers(away));
     }
     return std::ranges::any_of(in_sync, may_lead) ? "" : "no other replica is in sync";
   }
@@ -92,15 +93,16 @@ class Report {
     const auto places = metadata::BrokersOf(members.wish ? members.wish->voters : members.voters);
     const std::vector<BrokerId> away = Away(places);
     const bool moves = std::ranges::find(places, out_.id) == places.end();
-    if (moves) return away.empty() ? "" : fmt::format("broker {} does not answer", Numbers(away));
+    if (moves) return away.empty() ? "" : fmt::format("broker {} is unreachable", Numbers(away));
     std::vector<BrokerId> others;
     for (const BrokerId id : facts_.image.RegisteredBrokers()) {
       if (metadata::MayTakeOver(facts_.image, places, out_.id, id)) others.push_back(id);
     }
-    if (others.empty()) return "there is no other broker for it that is not drained";
+    if (others.empty()) return "no other broker can take the replica; add or undrain a broker";
     return Away(others).size() < others.size()
                ? ""
-               : fmt::format("broker {}, which could take it, does not answer", Numbers(others));
+               : fmt::format("broker {}, which could take the replica, is unreachable",
+                             Numbers(others));
   }
 
   const StateFacts& facts_;

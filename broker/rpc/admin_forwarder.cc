@@ -55,7 +55,8 @@ ChangeOutcome OutcomeOf(const std::optional<metadata::Refusal>& refusal) {
 ChangeOutcome OutcomeAt(const Result<op::TopicResults>& response, std::size_t position) {
   if (!response) return {FromError(response.error()), response.error().text};
   if (position >= response->size())
-    return {KafkaError::kKafkaStorageError, "the controller's answer does not fit the question"};
+    return {KafkaError::kKafkaStorageError,
+            "the controller's response has fewer results than the request has topics"};
   return OutcomeOf((*response)[position].refusal);
 }
 

@@ -18,11 +18,11 @@ struct ControllerLink::Question {
   std::uint64_t attempts = 0;  // what an earlier one brings counts no more
 };
 
-void ControllerLink::Send(ControllerCall call, Done<Slice> done) {
+void ControllerLink::Send(ControllerCall call, Callback<Slice> done) {
   Try(std::make_shared<Question>(Question{std::move(call), std::move(done)}));
 }
 
-void ControllerLink::Ask(CallKind kind, Slice payload, Instant deadline, Done<Slice> done) {
+void ControllerLink::Ask(CallKind kind, Slice payload, Instant deadline, Callback<Slice> done) {
   Send({op::SpecOf(kind), std::move(payload), deadline}, std::move(done));
 }
 
@@ -40,9 +40,10 @@ void ControllerLink::Try(const std::shared_ptr<Question>& question) {
   }
   if (attempt.controller == environment_.self) return environment_.local(kind, payload, answered);
   if (attempt.controller == kNoBroker || !environment_.connected(attempt.controller)) {
-    return TryLater(question, {ErrorCode::kNotLeader,
-                               "no controller can be reached: the metadata group has no leader, or "
-                               "this broker is not connected to it"});
+    return TryLater(question,
+                    {ErrorCode::kNotLeader,
+                     "no controller can be reached: the metadata quorum has no leader, or "
+                     "this broker is not connected to it"});
   }
   Duration left = std::max(question->call.deadline - environment_.loop.Now(),
                            Duration(std::chrono::milliseconds(1)));

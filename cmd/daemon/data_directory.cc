@@ -43,8 +43,8 @@ Status CheckFormatted(const std::string& data_dir, BrokerId broker) {
   }
   return Fail(ErrorCode::kNotFound,
               fmt::format("the data directory was never formatted for broker {0}, or its disk is "
-                          "not mounted: found a cluster with `kronika format`, then start. If the "
-                          "broker lost its disk: `{1}`",
+                          "not mounted: mount it, or bootstrap a new cluster with `kronika "
+                          "format`. If the broker lost its disk, run `{1}`",
                           broker.value, metadata::ReplaceCommand(broker)),
               data_dir);
 }
@@ -62,7 +62,7 @@ Status CheckFolders(const std::string& root, const metadata::Identity& identity)
     if (there && (may_be_empty || !std::filesystem::is_empty(path, error)) && !error) continue;
     return Fail(ErrorCode::kFenced,
                 metadata::MissingPart(
-                    fmt::format("{} {}", path.string(), there ? "is empty" : "is not there"),
+                    fmt::format("{} {}", path.string(), there ? "is empty" : "is missing"),
                     identity.broker),
                 "data directory");
   }
@@ -77,7 +77,8 @@ Status CheckRights(const std::string& root) {
   const auto check = [&](const fs::path& path) -> Status {
     if (::access(path.c_str(), R_OK | W_OK) == 0 || errno != EACCES) return {};
     return Fail(ErrorCode::kIo,
-                fmt::format("the broker's user may not read and write this; as root: `chown -R {0} "
+                fmt::format("the broker's user lacks read or write permission for this path; run "
+                            "as root: `chown -R {0} "
                             "{1} && chmod -R u+rwX {1}`",
                             ::geteuid(), root),
                 path);
@@ -126,7 +127,9 @@ void GiveBallastBack(const std::string& root, Log& log) {
   if (error || space.available >= kForAStart) return;
   const auto ballast = std::filesystem::path(root) / broker::kBallastFile;
   if (std::filesystem::remove(ballast, error) && !error)
-    log.Warn("the data directory's disk is full: the room that was held for this is free now");
+    log.Warn(
+        "the data directory's disk is full: released the emergency reserve so that the broker can "
+        "start; free or add disk space");
 }
 
 // For files of an earlier release, and for those that were copied here.
@@ -145,8 +148,8 @@ Status DisableCopyOnWriteOfJournal(const std::string& root, Log& log) {
     if (rewritten.error().code != ErrorCode::kUnavailable)
       return std::unexpected(rewritten.error());
     log.Warn(
-        "the journal still uses copy on write, so a full disk can stop this broker; make room for "
-        "one journal file and restart: {}",
+        "the journal still uses copy on write, so a full disk can stop this broker; free enough "
+        "disk space for one journal file and restart: {}",
         rewritten.error().Describe());
     break;
   }
@@ -156,17 +159,18 @@ Status DisableCopyOnWriteOfJournal(const std::string& root, Log& log) {
 RocksKvOptions StoreOptions(const std::string& root, const metadata::Identity& identity) {
   return {.path = root + "/store",
           .must_exist = identity.journal_begun,
-          .damage_advice = ". The store is damaged" + AdviceOnDamage(identity.broker)};
+          .damage_advice =
+              ". The broker's local state store is corrupt" + AdviceOnDamage(identity.broker)};
 }
 
 }  // namespace
 
 std::string AdviceOnDamage(BrokerId broker) {
   return fmt::format(
-      ". Put back any files that were moved or replaced. Otherwise, if the other brokers serve, "
+      ". Put back any files that were moved or replaced. Otherwise, if the other brokers are "
+      "serving clients, "
       "move the whole data directory aside and bring this broker back with `{}`; "
-      "docs/operate/check.md has "
-      "the other cases",
+      "docs/operate/check.md describes the other cases",
       metadata::ReplaceCommand(broker));
 }
 

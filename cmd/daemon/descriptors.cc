@@ -22,7 +22,7 @@ constexpr std::size_t kLeast = 32;
 Result<DescriptorLimit> RaiseDescriptorLimit() {
   rlimit limit = {};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0)
-    return Fail(ErrorCode::kIo, std::strerror(errno), "limit of open files");
+    return Fail(ErrorCode::kIo, std::strerror(errno), "cannot read the open file limit");
   DescriptorLimit out{.before = limit.rlim_cur, .now = limit.rlim_max};
   limit.rlim_cur = limit.rlim_max;
   if (::setrlimit(RLIMIT_NOFILE, &limit) != 0) out.now = out.before;

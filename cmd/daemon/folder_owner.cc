@@ -14,8 +14,10 @@ Status BecomeOwnerOf(const std::string& folder) {
   if (::geteuid() != 0 || ::stat(folder.c_str(), &found) != 0 || found.st_uid == 0) return {};
   if (::setgroups(0, nullptr) != 0) return {};  // a container's root that may not change its user
   const auto failed = [&] {
-    return Fail(ErrorCode::kIo,
-                std::string("root cannot act as its owner: ") + std::strerror(errno), folder);
+    return Fail(
+        ErrorCode::kIo,
+        std::string("cannot switch from root to the directory's owner: ") + std::strerror(errno),
+        folder);
   };
   // Root stays the saved user until the owner is known to reach the folder.
   const gid_t own_group = ::getegid();

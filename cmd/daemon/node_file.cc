@@ -31,7 +31,7 @@ std::map<std::string, std::string> ReadEnvironment() {
 void TellIgnored(const std::string& path, const std::string& text) {
   const auto translated = config::FromServerProperties(config::ParseProperties(text));
   if (!translated || translated->ignored.empty()) return;  // what is wrong is told by Load()
-  std::fprintf(stderr, "kronika: not taken from %s:\n", path.c_str());
+  std::fprintf(stderr, "kronika: ignoring these settings in %s:\n", path.c_str());
   for (const auto& [name, why] : translated->ignored)
     std::fprintf(stderr, "  %s\n", Printable(name + ": " + why).c_str());
 }
@@ -41,11 +41,11 @@ void TellIgnored(const std::string& path, const std::string& text) {
 std::vector<Option> NodeFileOptions() {
   return {{.name = "--config",
            .value = "FILE",
-           .help = "The node file (YAML), or a server.properties of Apache Kafka",
+           .help = "The node configuration file (YAML), or an Apache Kafka server.properties",
            .required = true},
           {.name = "--set",
            .value = "KEY=VALUE",
-           .help = "Replaces a key of the node file; may be given again",
+           .help = "Override a key of the node configuration file; can be repeated",
            .repeated = true}};
 }
 

@@ -63,8 +63,9 @@ std::optional<std::string> WhyOutOfReach(const config::Options& options,
                                 !InClusterPeers(options);
   if (!meant_for_others || !options.peer_listener.loopback()) return std::nullopt;
   return fmt::format(
-      "other brokers look for this one at {}, and it listens on {}, which only this machine "
-      "reaches: say 'peer_listener: 0.0.0.0:{}' in the node file, with 'peer_tls: require' or "
+      "other brokers connect to this broker at {}, but it listens on {}, which only this machine "
+      "can reach: set 'peer_listener: 0.0.0.0:{}' in the node configuration file, with 'peer_tls: "
+      "require' or "
       "'allow_insecure: true'",
       founding->Describe(), options.peer_listener.Describe(), founding->port);
 }

@@ -9,17 +9,19 @@ namespace {
 using broker::admin::MetricFamily;
 using broker::admin::MetricType;
 
-constexpr MetricFamily kStep{"kronika_peer_tls_step", MetricType::kGauge,
-                             "peer_tls: 0 off, 1 accept, 2 dial, 3 require."};
-constexpr MetricFamily kSafe{
-    "kronika_peer_tls_next_step_safe", MetricType::kGauge,
-    "0 while the next step of peer_tls could cut this broker off from another."};
+constexpr MetricFamily kStep{
+    "kronika_peer_tls_step", MetricType::kGauge,
+    "Inter-broker TLS mode (peer_tls): 0 off, 1 accept, 2 dial, 3 require."};
+constexpr MetricFamily kSafe{"kronika_peer_tls_next_step_safe", MetricType::kGauge,
+                             "1 if peer_tls can advance to its next mode; 0 if that could "
+                             "disconnect this broker from another."};
 constexpr MetricFamily kPlain{"kronika_peer_plain_connections", MetricType::kGauge,
-                              "Connections with other brokers that have no TLS."};
+                              "Inter-broker connections without TLS."};
 constexpr MetricFamily kRefused{"kronika_peer_callers_refused_total", MetricType::kCounter,
-                                "Callers at the peer port that were refused before their hello."};
+                                "Connections to the inter-broker port that were rejected before "
+                                "they identified themselves as a broker."};
 constexpr MetricFamily kGrpc{"kronika_peer_grpc_connections", MetricType::kGauge,
-                             "Connections with other brokers that gRPC carries."};
+                             "Inter-broker connections that use gRPC."};
 
 raft::PeerTlsStep StepOf(config::PeerTls value) {
   switch (value) {

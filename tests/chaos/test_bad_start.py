@@ -195,7 +195,7 @@ class BadStart(ChaosTest):
         for folder in ("journal", "store", "topics"):
             kept = (copy / folder).rename(self.scratch / folder)
             if folder != "topics":
-                self.refused(self.config(data_dir=copy), f"{folder} is not there.*fstab.*--replace {self.VICTIM + 1}")
+                self.refused(self.config(data_dir=copy), f"{folder} is missing.*fstab.*--replace {self.VICTIM + 1}")
                 self.assertFalse((copy / folder).exists())
             (copy / folder).mkdir()
             self.refused(self.config(data_dir=copy), f"{folder}.*fstab.*--replace {self.VICTIM + 1}")
@@ -235,7 +235,7 @@ class BadStart(ChaosTest):
                 shutil.copytree(data / "store", copy / "store")
                 for file in (copy / "store").glob(pattern):
                     damage(file)
-                self.refused(self.config(data_dir=copy), "The store is damaged.*--replace 1")
+                self.refused(self.config(data_dir=copy), "state store is corrupt.*--replace 1")
 
 
 if __name__ == "__main__":

@@ -33,7 +33,7 @@ class Signals(ClusterTest):
 
     def test_the_log_is_rotated(self):
         pid = self.cluster.pid(0)
-        self.assertIn("clients are listened for", self.log.read_text())
+        self.assertIn("listening for clients", self.log.read_text())
         self.assertEqual("", self.cluster.log(0), "nothing else goes to standard error")
         for number in (signal.SIGUSR1, signal.SIGUSR2):
             os.kill(pid, number)

@@ -62,13 +62,13 @@ void CollectCluster(admin::MetricsText& out, const ClusterView& view,
   out.Gauge("kronika_cluster_partitions_leaderless", counts.leaderless,
             "Partitions without a leader that a majority of their replicas can follow.");
   out.Gauge("kronika_cluster_partitions_under_replicated", counts.under_replicated,
-            "Partitions with a replica that is away or not in sync.");
+            "Partitions with a replica that is offline or out of sync.");
   out.Gauge("kronika_cluster_partitions_at_min_isr", counts.at_min_isr,
             "Partitions with exactly min.insync.replicas replicas in sync.");
   out.Gauge("kronika_cluster_partitions_under_min_isr", counts.under_min_isr,
             "Partitions with fewer than min.insync.replicas replicas in sync.");
   out.Gauge("kronika_cluster_partitions_unwritable", counts.unwritable,
-            "Partitions that take no records with acks=all.");
+            "Partitions that cannot accept writes with acks=all.");
 }
 
 }  // namespace kronika::broker

@@ -6,10 +6,11 @@ namespace {
 using admin::MetricFamily;
 using admin::MetricType;
 
-constexpr MetricFamily kEvents{"kronika_audit_events_total", MetricType::kCounter,
-                               "Logins, denials and changes, whether or not a line was written."};
+constexpr MetricFamily kEvents{
+    "kronika_audit_events_total", MetricType::kCounter,
+    "Audit events (authentications, denials and changes), whether or not they were logged."};
 constexpr MetricFamily kLeftOut{"kronika_audit_lines_left_out_total", MetricType::kCounter,
-                                "Audit events that were over the limit of lines."};
+                                "Audit events that were not logged because of the rate limit."};
 
 }  // namespace
 
@@ -22,10 +23,10 @@ void CollectLogins(admin::MetricsText& out, const Realm& realm) {
   for (const AuditEvent event : kAuditEvents)
     out.Sample({{"event", Name(event)}}, static_cast<double>(audit.counts(event).left_out));
   out.Gauge("kronika_logins_suspended", realm.IsBehind() ? 1 : 0,
-            "1 while the metadata is too old to admit a login.");
+            "1 if authentication is suspended because this broker's metadata is stale.");
   out.Gauge("kronika_oauth_keys_refused",
             realm.key_file != nullptr && realm.key_file->refused() ? 1 : 0,
-            "1 while the file of oauth_keys cannot be used.");
+            "1 if the OAuth key file (oauth_keys) is unreadable or invalid.");
 }
 
 }  // namespace kronika::broker

@@ -33,14 +33,14 @@ std::optional<std::int64_t> OpenDescriptors() {
 
 void CollectProcess(admin::MetricsText& out, std::int64_t started_ms) {
   out.Gauge("process_start_time_seconds", static_cast<double>(started_ms) / 1000,
-            "When the broker started, since 1970.");
+            "Start time of the broker, in seconds since the Unix epoch.");
   rusage usage = {};
   if (::getrusage(RUSAGE_THREAD, &usage) == 0)
     out.Counter("kronika_worker_cpu_seconds_total", CpuSeconds(usage),
-                "Processor time of the one thread that handles requests and replication.");
+                "CPU time of the event loop thread, which handles requests and replication.");
   if (::getrusage(RUSAGE_SELF, &usage) == 0)
     out.Counter("process_cpu_seconds_total", CpuSeconds(usage),
-                "Processor time of all threads, user and system.");
+                "CPU time of all threads, user and system.");
   double virtual_pages = 0, resident_pages = 0;
   if (std::ifstream statm("/proc/self/statm"); statm >> virtual_pages >> resident_pages) {
     const auto page_bytes = static_cast<double>(::sysconf(_SC_PAGESIZE));
@@ -56,11 +56,11 @@ void CollectProcess(admin::MetricsText& out, std::int64_t started_ms) {
 void CollectTurns(admin::MetricsText& out, const TurnMeter& turns) {
   using Seconds = std::chrono::duration<double>;
   out.Gauge("kronika_worker_turn_max_seconds", Seconds(turns.longest().elapsed).count(),
-            "The longest turn of that thread's loop in the last one to two minutes.");
+            "Duration of the longest event loop task in the last one to two minutes.");
   out.Gauge("kronika_worker_turn_cpu_max_seconds", Seconds(turns.longest().cpu).count(),
-            "The most processor time that one of those turns took.");
+            "Highest CPU time of one event loop task in the last one to two minutes.");
   out.Counter("kronika_worker_long_turns_total", turns.long_turns(),
-              "Turns that took more than 250 ms.");
+              "Event loop tasks that took more than 250 ms.");
 }
 
 }  // namespace kronika::broker

@@ -6,10 +6,11 @@ namespace {
 
 constexpr admin::MetricFamily kThrottleSeconds{
     "kronika_quota_throttle_seconds_total", admin::MetricType::kCounter,
-    "Pauses that a quota imposed on the connections of a user, client id or address."};
+    "Throttle time that a quota imposed on the connections of a user, client id or address."};
 constexpr admin::MetricFamily kQuotaBudgets{
     "kronika_quota_budgets", admin::MetricType::kGauge,
-    "Budgets that this broker keeps for quotas; beyond 100,000 new names share one."};
+    "Quota budgets that this broker tracks for users, client ids and addresses; beyond 100,000, "
+    "new ones share a budget."};
 
 }  // namespace
 

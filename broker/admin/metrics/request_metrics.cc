@@ -15,15 +15,16 @@ using net::LatencyHistogram;
 
 constexpr MetricFamily kTotal{
     "kronika_request_duration_seconds", MetricType::kHistogram,
-    "Time from reading a request's last byte to writing its answer's last byte."};
+    "Time from reading a request's last byte to writing its response's last byte."};
 constexpr MetricFamily kParts{
     "kronika_request_part_duration_seconds", MetricType::kHistogram,
-    "Time that a Produce, Fetch or OffsetCommit request spent in each part."};
-constexpr MetricFamily kPartSums{"kronika_request_part_seconds_total", MetricType::kCounter,
-                                 "Time that all requests of an API spent in each part."};
+    "Time that a Produce, Fetch or OffsetCommit request spent in each processing stage."};
+constexpr MetricFamily kPartSums{
+    "kronika_request_part_seconds_total", MetricType::kCounter,
+    "Time that all requests of an API spent in each processing stage."};
 constexpr MetricFamily kErrors{
     "kronika_request_errors_total", MetricType::kCounter,
-    "Error codes in answers; one for each partition, topic or group that failed."};
+    "Error codes in responses; one for each partition, topic or group that failed."};
 
 constexpr auto kBoundsSeconds = [] {
   std::array<double, LatencyHistogram::kBoundsUs.size()> out = {};

@@ -7,25 +7,26 @@ namespace kronika::broker {
 
 void CollectScrubber(admin::MetricsText& out, const ScrubParts& parts) {
   const Scrubber& scrubber = parts.scrubber;
-  out.Gauge(
-      "kronika_scrub_age_seconds", static_cast<double>(scrubber.AgeMs()) / 1000,
-      "Time since the scrubber's last whole pass ended; before the first, since the first start.");
+  out.Gauge("kronika_scrub_age_seconds", static_cast<double>(scrubber.AgeMs()) / 1000,
+            "Time since the scrubber (background integrity check) last completed a pass, or since "
+            "the broker's first start.");
   out.Gauge("kronika_scrub_interval_seconds",
             static_cast<double>(scrubber.options().interval_ms) / 1000,
-            "scrub.interval.ms as it is in force; 0: no passes.");
+            "Effective scrub.interval.ms, in seconds; 0 if background integrity checks are off.");
   out.Counter("kronika_scrub_passes_total", scrubber.passes(),
-              "Passes of the scrubber that have ended.");
+              "Completed passes of the scrubber (background integrity check).");
   out.Counter("kronika_scrub_read_bytes_total", parts.digests.bytes_read(),
-              "Bytes read for passes and checks, those of peers included.");
-  out.Counter(
-      "kronika_scrub_not_compared_total", scrubber.replicas_not_compared(),
-      "Replicas that a pass of the scrubber could not compare with a peer's, or not whole.");
+              "Bytes read for integrity checks, including those requested by other brokers.");
+  out.Counter("kronika_scrub_not_compared_total", scrubber.replicas_not_compared(),
+              "Replicas that the scrubber could not fully compare with another broker's replica.");
   out.Counter("kronika_segment_repairs_total", parts.repairs.repaired(),
-              "Damaged chunks, side files and segments that were repaired without a new copy.");
+              "Corrupt chunks, auxiliary files and segments that were repaired without copying the "
+              "whole replica.");
   out.Gauge("kronika_replicas_damaged", parts.repairs.damaged_replicas(),
-            "Replicas here that serve, and have damage that is not repaired yet.");
+            "Online replicas on this broker with corruption that is not yet repaired.");
   out.Gauge("kronika_replicas_differing", scrubber.Differences().size(),
-            "Replicas here that differ from a peer's although the sums of both are right.");
+            "Replicas on this broker that differ from another broker's although both have valid "
+            "checksums.");
 }
 
 }  // namespace kronika::broker

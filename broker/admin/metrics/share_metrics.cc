@@ -10,10 +10,11 @@ namespace {
 
 constexpr admin::MetricFamily kShareRecords{
     "kronika_share_records_total", admin::MetricType::kCounter,
-    "What happened to records of share groups; a record may count more than once."};
+    "Share group records by delivery event; a record may count more than once."};
 constexpr admin::MetricFamily kShareUnfinished{
     "kronika_share_unfinished_records", admin::MetricType::kGauge,
-    "Records that are locked by a member, wait for their time, or are due as dead letters."};
+    "Share group records that are locked by a member, delayed, or waiting to be written to a "
+    "dead-letter topic."};
 constexpr admin::MetricFamily kShareLag{
     "kronika_share_group_lag", admin::MetricType::kGauge,
     "Records that a share group has not finished, in the partitions that this broker leads."};
@@ -38,13 +39,13 @@ void CollectShareCounts(admin::MetricsText& out, const ShareCounts& counts, std:
         Labelled{"dead_letter_due", counts.dead_letters_due}})
     out.Sample({{"state", state}}, static_cast<double>(count));
   out.Gauge("kronika_share_partitions_stopped", counts.stopped_cursors,
-            "Pairs of group and partition that have reached the bound of unfinished records.");
+            "Share-partitions that have reached the limit of unfinished records.");
   out.Counter("kronika_share_dead_letters_total", counts.dead_letters,
-              "Dead letters that were written.");
+              "Records written to dead-letter topics.");
   out.Counter("kronika_share_dead_letters_without_record_total", counts.dead_letters_without_record,
               "Dead letters whose record was too large to be copied, or compacted away.");
   out.Counter("kronika_share_dead_letter_failures_total", counts.dead_letter_failures,
-              "Attempts to write dead letters that failed, and are repeated.");
+              "Failed writes to dead-letter topics; they are retried.");
 }
 
 void ShareLags::Add(const ShareState& state, OffsetRange log) {

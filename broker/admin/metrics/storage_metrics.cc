@@ -17,7 +17,7 @@ void CollectStoreCalls(admin::MetricsText& out, const ObjectStore* store) {
   by_call("kronika_storage_requests_total", &ObjectCallCounts::requests,
           "Requests to the object store, retries included.");
   by_call("kronika_storage_failures_total", &ObjectCallCounts::failures,
-          "Calls of the store that failed after their retries.");
+          "Object store operations that failed after all retries.");
   by_call("kronika_storage_bytes_total", &ObjectCallCounts::bytes,
           "Bytes of objects that were written or read.");
 }
@@ -27,17 +27,20 @@ void CollectOwnership(admin::MetricsText& out, const BucketParts& parts, const T
   const auto& owner = parts.owner;
   const bool unreached =
       owner ? !owner->FindsMarks() || !owner->problem().empty() : NeedsBucket(*image, totals);
-  out.Gauge("kronika_storage_configured", owner.has_value(), "1 if the node file names a bucket.");
+  out.Gauge("kronika_storage_configured", owner.has_value(),
+            "1 if a bucket is configured on this broker.");
   out.Gauge("kronika_storage_unreached", unreached,
-            "1 while this broker should find the cluster's bucket, and does not.");
+            "1 if this broker needs the cluster's bucket but cannot reach it or find its ownership "
+            "markers.");
   out.Gauge("kronika_storage_disputed", owner && owner->NeedsClaim(),
-            "1 while nothing is deleted until an operator claims the bucket.");
+            "1 if deletions from the bucket are suspended until an operator runs `kronika storage "
+            "claim`.");
   out.Gauge("kronika_storage_may_upload", owner && owner->MayUpload(),
-            "1 while the owner marks allow uploads.");
+            "1 if the bucket's ownership markers allow uploads.");
   out.Gauge("kronika_storage_may_delete", owner && owner->MayDelete(image->cluster),
-            "1 while they allow deleting the cluster's own objects.");
+            "1 if the bucket's ownership markers allow deleting the cluster's own objects.");
   out.Gauge("kronika_storage_released_folders", image->released.size(),
-            "Folders of deleted topics that are still to be emptied.");
+            "Bucket prefixes of deleted topics whose objects are not yet deleted.");
 }
 
 }  // namespace
@@ -46,24 +49,24 @@ void CollectStorage(admin::MetricsText& out, const BucketParts& parts, const Tie
   CollectOwnership(out, parts, led);
   CollectStoreCalls(out, parts.environment.store);
   out.Gauge("kronika_storage_remote_bytes", led.remote_bytes,
-            "Bytes in the bucket, of the partitions led here.");
+            "Bytes in the bucket for the partitions that this broker leads.");
   out.Gauge("kronika_storage_pending_bytes", led.pending_bytes,
-            "Their bytes that wait for an upload.");
+            "Bytes waiting for upload in the partitions that this broker leads.");
   out.Gauge("kronika_storage_upload_lag_seconds", static_cast<double>(led.upload_lag_ms) / 1000,
-            "Longest time that one of them has had an upload due.");
+            "Longest time that an upload has been due in a partition that this broker leads.");
   const auto& tiering = parts.tiering;
   const TierCounters counters = tiering ? tiering->counters() : TierCounters{};
   out.Counter("kronika_storage_upload_errors_total", counters.upload_errors,
               "Uploads that failed.");
   out.Counter("kronika_storage_read_errors_total", counters.read_errors,
-              "Reads of objects that were slow, missing or damaged.");
+              "Reads of objects that were slow, missing or corrupt.");
   out.Counter("kronika_storage_deleted_objects_total",
               counters.deleted_objects + (parts.sweeper ? parts.sweeper->deleted_objects() : 0),
-              "Objects that this broker deleted, without owner marks.");
+              "Objects that this broker deleted, excluding ownership markers.");
   out.Gauge("kronika_storage_lost_objects", counters.lost_objects,
-            "Objects that the catalogs of replicas here name, and the bucket lacks.");
+            "Objects that this broker's replicas refer to but that are missing from the bucket.");
   out.Gauge("kronika_storage_cache_bytes", tiering ? tiering->cached_bytes() : 0,
-            "Memory that holds what was read from the bucket.");
+            "Memory used to cache data read from the bucket.");
 }
 
 }  // namespace kronika::broker

@@ -9,15 +9,15 @@ using admin::MetricType;
 
 constexpr MetricFamily kExpiry{"kronika_tls_certificate_expiry_timestamp_seconds",
                                MetricType::kGauge,
-                               "When the first certificate of the chain in use expires."};
+                               "Earliest expiry time in the certificate chain in use."};
 constexpr MetricFamily kAuthorityExpiry{"kronika_tls_authority_expiry_timestamp_seconds",
                                         MetricType::kGauge,
-                                        "When the first of the trusted authorities expires."};
+                                        "Earliest expiry time of the trusted CA certificates."};
 constexpr MetricFamily kRefused{
     "kronika_tls_files_refused", MetricType::kGauge,
-    "1 while the files of certificate, key and authority are bad and older ones are in use."};
+    "1 if the certificate, key or CA file is invalid and the previous ones remain in use."};
 constexpr MetricFamily kReloads{"kronika_tls_reloads_total", MetricType::kCounter,
-                                "Times that changed files were taken into use."};
+                                "Successful reloads of changed TLS files."};
 
 double Seconds(std::int64_t ms) {
   return static_cast<double>(ms) / 1000;

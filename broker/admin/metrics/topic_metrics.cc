@@ -21,7 +21,7 @@ constexpr MetricFamily kProducedRecords{"kronika_topic_produced_records_total",
                                         "Records that this broker accepted from producers."};
 constexpr MetricFamily kFetchedBytes{
     "kronika_topic_fetched_bytes_total", MetricType::kCounter,
-    "Bytes of the record batches that this broker gave to consumers."};
+    "Bytes of the record batches that this broker sent to consumers."};
 constexpr MetricFamily kSize{"kronika_topic_size_bytes", MetricType::kGauge,
                              "Bytes of the record batches in the topic's replicas on this broker."};
 

@@ -47,7 +47,8 @@ Result<std::string> DescribeClaimLosses(const backup::Bucket& bucket, const meta
   KRONIKA_ASSIGN(const auto listed, SurveysToCompare(bucket, image));
   KRONIKA_ASSIGN(const auto newest, ReadLastSurvey(bucket, listed));
   if (!listed.empty() && newest.number == 0)
-    return Fail(ErrorCode::kUnavailable, "none of the newest surveys can be read");
+    return Fail(ErrorCode::kUnavailable,
+                "none of the newest metadata backups in the bucket can be read");
   const auto is_known = [&](const Uuid& id) {
     return image.FindStoredTopic(id) != nullptr ||
            image.released.Find(metadata::TopicFolder{image.cluster, id}) != nullptr;

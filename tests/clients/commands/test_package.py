@@ -174,7 +174,7 @@ class Package(unittest.TestCase):
         self.assertEqual(first, pid())
         machine.type(f"kill -KILL {first}")
         log = machine.root / "var/log/kronika/kronika.log"
-        wait_for(lambda: log.exists() and "clients are listened for" in log.read_text(), 60, "systemd restarts the broker")
+        wait_for(lambda: log.exists() and "listening for clients" in log.read_text(), 60, "systemd restarts the broker")
         self.assertEqual("hello\n", machine.type("kronika topic consume kept"))
         if (machine.root / "usr/sbin/logrotate").exists():
             machine.type("logrotate --force /etc/logrotate.d/kronika")

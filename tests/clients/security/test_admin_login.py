@@ -140,7 +140,7 @@ class OnlySecureListeners(AdminTest):
         self.assertIn("admin_tls", self.kronika("broker", "list").stderr)
         self.assertIn("--command-config", self.kronika("broker", "list", config=self.cluster.properties("SSL", None)).stderr)
         self.cluster.allow("User:operator", "describe", "cluster")
-        self.assertIn("lacks the right ALTER", self.kronika("broker", "drain", "3", config=config).stderr)
+        self.assertIn("is not authorized for ALTER", self.kronika("broker", "drain", "3", config=config).stderr)
         self.assertEqual(3, self.kronika("broker", "list", config=config).stdout.count("serving"))
         self.cluster.allow("User:operator", "alter", "cluster")
         wait_for(lambda: self.cluster.command("cluster", "health", check=False).returncode == 0, 60, "all replicas are in sync")

@@ -124,7 +124,7 @@ class OnGarage(unittest.TestCase):
             shown = cluster.get(0, "/v1/status") + cluster.get(0, "/metrics")
             cluster.stop()
             self.assertEqual(0, cluster.exit_code(0))
-            self.assertIn(f"with keys from the file {keys}", cluster.log(0))
+            self.assertIn(f"with credentials from the file {keys}", cluster.log(0))
             self.assertNotIn(self.store.secret, shown + cluster.log(0))
 
 

@@ -385,7 +385,7 @@ class FromGarage(unittest.TestCase):
         controller = max(range(3), key=lambda broker: old.metric(broker, SURVEY_AGE))
         old.kill(controller)
         self.await_plan(new, "single: 1 partition had no leader", "single 3 0 .*1 dry", words=one)
-        wait_for(lambda: "no leader told the offsets of single-" in "".join(map(old.log, range(3))), 60, "the log tells of it")
+        wait_for(lambda: "no leader reported the offsets of single-" in "".join(map(old.log, range(3))), 60, "the log tells of it")
         self.store.pause()
         self.addCleanup(self.store.resume)
         time.sleep(1)

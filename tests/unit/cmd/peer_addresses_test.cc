@@ -60,7 +60,7 @@ TEST(PeerAddresses, TheNodeFileAddsToTheFoundingText) {
 TEST(PeerAddresses, WhoeverCannotBeReachedIsToldWhatToSay) {
   const auto why = WhyOutOfReach(NodeFile(""), Founder());
   ASSERT_TRUE(why);
-  EXPECT_NE(std::string::npos, why->find("say 'peer_listener: 0.0.0.0:9192'"));
+  EXPECT_NE(std::string::npos, why->find("set 'peer_listener: 0.0.0.0:9192'"));
   EXPECT_FALSE(WhyOutOfReach(NodeFile("peer_listener: 0.0.0.0:9192\n"), Founder()));
   EXPECT_FALSE(WhyOutOfReach(NodeFile("cluster_peers: 2@host2:7\n"), Founder()))
       << "another program takes them there";

@@ -78,7 +78,7 @@ TEST_F(ClusterNewsTest, WhoHasNothingToSayIsNotLost) {
   EXPECT_EQ(Take(), Lines{});
   heard_.erase(kThird);
   Pass(seconds(5));
-  EXPECT_EQ(Take(), Lines{"broker 3 is lost: nothing is heard of it"});
+  EXPECT_EQ(Take(), Lines{"broker 3 is unreachable: its heartbeats have stopped"});
 }
 
 TEST_F(ClusterNewsTest, ALossIsAFewLinesHoweverManyPartitionsThereAre) {
@@ -90,9 +90,9 @@ TEST_F(ClusterNewsTest, ALossIsAFewLinesHoweverManyPartitionsThereAre) {
   }
   Pass(seconds(3));
   EXPECT_EQ(Take(),
-            (Lines{"broker 2 is lost: nothing is heard of it",
-                   "led by others now: 25 partitions of broker 2 by broker 1, 25 partitions "
-                   "of broker 2 by broker 3"}));
+            (Lines{"broker 2 is unreachable: its heartbeats have stopped",
+                   "leadership moved: 25 partitions from broker 2 to broker 1, 25 partitions "
+                   "from broker 2 to broker 3"}));
   for (const auto& [group, state] : std::map(states_)) Lead(group, state.leader, {kSelf, kThird});
   Pass(seconds(3));
   EXPECT_EQ(Take(), Lines{"broker 2 fell behind: it is out of sync in 100 partitions"});
@@ -121,9 +121,8 @@ TEST_F(ClusterNewsTest, WhoComesAndGoesIsCountedAndNotTold) {
   constexpr std::size_t kKinds = 3;  // lost or back, leaders, in sync
   EXPECT_LE(lines.size(), kKinds * (ClusterNews::kLinesAtOnce + kMinutes + 3));
   EXPECT_GT(lines.size(), 10U);
-  EXPECT_TRUE(std::ranges::any_of(lines, [](const auto& line) {
-    return line.find("since this was last said it was lost") != line.npos;
-  }));
+  EXPECT_TRUE(std::ranges::any_of(
+      lines, [](const auto& line) { return line.find("contact was lost") != line.npos; }));
 }
 
 TEST_F(ClusterNewsTest, PartitionsWithoutALeaderAreTold) {
@@ -131,10 +130,11 @@ TEST_F(ClusterNewsTest, PartitionsWithoutALeaderAreTold) {
   for (std::uint32_t group = 0; group < 3; ++group) Lead(group, kNoBroker);
   gone_.insert(1);  // its topic was deleted
   Pass(seconds(8));
-  EXPECT_EQ(Take(), Lines{"2 partitions had no leader for 5 s: most of their replicas are away"});
+  EXPECT_EQ(Take(), Lines{"2 partitions had no leader for 5 s: no quorum of replicas is reachable; "
+                          "see `kronika cluster health`"});
   for (std::uint32_t group = 0; group < 3; ++group) Lead(group, group % 2 ? kSecond : kThird);
   Pass(seconds(3));
-  EXPECT_EQ(Take(), Lines{"the partitions without a leader have one again"});
+  EXPECT_EQ(Take(), Lines{"all leaderless partitions have a leader again"});
 }
 
 // Nobody is left who could say so.
@@ -153,15 +153,16 @@ TEST_F(ClusterNewsTest, PartitionsOfALostLeaderHaveNone) {
   for (std::uint32_t group = 0; group < kGroups; ++group) Lead(group, group % 2 ? kSecond : kThird);
   Pass(minutes(1));
   const auto again = Take();
-  EXPECT_NE(std::ranges::find(again, "the partitions without a leader have one again"),
-            again.end());
+  EXPECT_NE(std::ranges::find(again, "all leaderless partitions have a leader again"), again.end());
 }
 
 TEST_F(ClusterNewsTest, WhoIsNeverHeardOfIsToldOnce) {
   heard_.erase(kThird);
   news_.Start();
   Pass(minutes(5));
-  EXPECT_EQ(Take(), (Lines{"broker 1 is the controller", "nothing was heard of broker 3 yet"}));
+  EXPECT_EQ(Take(), (Lines{"broker 1 is the controller",
+                           "no heartbeat from broker 3 yet; check that it is running and that its "
+                           "inter-broker port is reachable"}));
   heard_.insert(kThird);
   Pass(seconds(3));
   EXPECT_EQ(Take(), Lines{"broker 3 is back"});

@@ -159,11 +159,11 @@ TEST_F(AbsenceCheckTest, WhatADrainedBrokerStillLeadsIsToldWithTheReason) {
   in_sync_ = {kTwo};
   EXPECT_EQ(Report(kTwo).reasons, (std::vector<std::string>{"t-0: no other replica is in sync"}));
   absence_.live = {kTwo};
-  EXPECT_EQ(Report(kTwo).reasons.front(), "t-0: broker 1, 3 does not answer");
+  EXPECT_EQ(Report(kTwo).reasons.front(), "t-0: broker 1, 3 is unreachable");
   controller_ = kTwo;
   report = Report(kTwo);
   EXPECT_EQ(report.leads, 2u);
-  EXPECT_EQ(report.reasons.back(), "the metadata group: broker 1, 3, 4 does not answer");
+  EXPECT_EQ(report.reasons.back(), "the metadata group: broker 1, 3, 4 is unreachable");
   world_.Create({.name = "single", .assignment = {{kFour}}});
   leader_ = kFour;
   absence_.live = {kOne, kTwo, kThree, kFour};
@@ -176,11 +176,12 @@ TEST_F(AbsenceCheckTest, WhatCannotLeaveIsToldWithTheReason) {
   leader_ = kOne;
   EXPECT_EQ(Report(kTwo).stuck, 0u) << "its turn comes";
   absence_.live.erase(kFour);
-  EXPECT_EQ(Report(kTwo).reasons.front(), "t-0: broker 4, which could take it, does not answer");
+  EXPECT_EQ(Report(kTwo).reasons.front(),
+            "t-0: broker 4, which could take the replica, is unreachable");
   const metadata::MoveRequest move{
       .topic = "t", .partition = 0, .replicas = std::vector{kOne, kFour, kThree}};
   world_.Must(metadata::MovePartitions(world_.View(), {&move, 1}, false).records);
-  EXPECT_EQ(Report(kTwo).reasons.front(), "t-0: broker 4 does not answer");
+  EXPECT_EQ(Report(kTwo).reasons.front(), "t-0: broker 4 is unreachable");
   leader_ = kNoBroker;
   EXPECT_EQ(Report(kTwo).reasons.front(), "t-0: it has no leader");
   EXPECT_EQ(SetAside(*world_.image), (std::vector{kTwo}));
