@@ -154,7 +154,7 @@ std::unique_ptr<raft::InstallSink> SnapshotInstaller::OpenSink(const raft::LogSt
   if (environment.partial_installs()) {
     base = BaseOf(*log_.local(), own, start);
     base->users = staging_users_;
-    if (!log_.is_open()) base->own.reset();
+    if (!log_.is_open()) base->own = {};
   }
   auto writer = std::make_unique<wal::InstallWriter>(
       wal::LogEnvironment{environment.loop, environment.files, environment.open_files,
