@@ -152,7 +152,7 @@ TEST_F(References, OtherBytesInTheSegmentAreDamageOfThatGroupEvenAtTheEnd) {
   EXPECT_TRUE(world_.verdict().Concerns({2}));
   EXPECT_EQ(world_.verdict().damages[1].Describe(),
             "segment segment-3: the batch of entry 2 at position 5000 has a wrong checksum; "
-            "affects the partitions with Raft group ids 3");
+            "affects Raft group 3");
 }
 
 TEST_F(References, WhatIsAppliedOrCutOffNeedsNoSegment) {
