@@ -47,9 +47,10 @@ class DeletionGuard final : public DeletionGate {
   Doubt lasting_doubt() const { return reported_; }
   // Follows "broker 1 ": what is paused, why, and what ends that. Empty: no doubt lasts.
   std::string DescribeLastingDoubt() const;
+  // The first doubt that holds at this moment.
+  Doubt FindDoubt();
 
  private:
-  Doubt FindDoubt();
   void AskController();
   void Tick();
 

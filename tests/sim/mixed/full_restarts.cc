@@ -6,9 +6,11 @@
 #include <optional>
 #include <utility>
 
+#include "broker/bucket/bucket_parts.h"
 #include "broker/recovery/hold.h"
 #include "broker/recovery/plan.h"
 #include "broker/recovery/survivor.h"
+#include "broker/replicas/deletion_guard.h"
 #include "tests/sim/cluster/tier_faults.h"
 
 namespace kronika::sim {
@@ -17,6 +19,25 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr const char* kRescuedTopic = "rescued";
+
+namespace {
+
+// Other guards usually protect the records as well, so the audit of deletions would not notice
+// that one of these two has gone.
+void CheckDeletionsArePaused(SimCluster& cluster) {
+  for (SimBroker* each : cluster.Responsive()) {
+    broker::Broker& node = each->broker();
+    const bool is_held = node.survivor().held();
+    const broker::BucketOwner* owner = node.bucket_owner();
+    if (!is_held && !(owner != nullptr && owner->IsOlderCopy().value_or(false))) continue;
+    const auto expected = is_held ? broker::Doubt::kHeld : broker::Doubt::kOlderCopy;
+    if (node.deletion_guard().FindDoubt() != expected)
+      cluster.Violation(fmt::format("the deletion gate of broker {} ignores that it is {}",
+                                    each->id().value, is_held ? "quarantined" : "a stale copy"));
+  }
+}
+
+}  // namespace
 
 void FullRestarts::CopyDisks() {
   mixed_.WhileSound([this] {
@@ -54,6 +75,7 @@ void FullRestarts::Restart(bool recovers) {
     each.Start();
   }
   cluster_.RunFor(milliseconds(2500 + cluster_.rng().Below(3000)));
+  CheckDeletionsArePaused(cluster_);
   if (recovers) Recover();
   ResumeService();
 }
