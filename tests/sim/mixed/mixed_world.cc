@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/replicas/deletion_guard.h"
 #include "tests/sim/cluster/cluster_world.h"
 #include "tests/sim/mixed/features.h"
 #include "tests/sim/mixed/full_restarts.h"
@@ -109,6 +110,22 @@ class MixedWorld {
     world_.StopClientsAndOracles();
     restarts.Restart(features_.Has(Feature::kRecovery));
     if (features_.Has(Feature::kClockAcrossRestart)) restarts.JumpAllClocks();
+    CheckNoDeletionWithoutQuorum();
+  }
+
+  // The metadata of the remaining broker is still recent, so only a request to the controller shows
+  // that it cannot be confirmed.
+  void CheckNoDeletionWithoutQuorum() {
+    const std::vector<SimBroker*> brokers = cluster_.Responsive();
+    if (cluster_.Failed() || brokers.empty()) return;
+    for (const auto& each : cluster_.brokers()) {
+      if (each.get() != brokers.front()) each->Kill();
+    }
+    const auto permitted = std::make_shared<std::optional<bool>>();
+    brokers.front()->broker().deletion_guard().Confirm(
+        [permitted](broker::DeletionGate::Answer permit) { *permitted = permit.has_value(); });
+    mixed_.Expect("a broker without a quorum is refused a deletion", std::chrono::seconds(10),
+                  [&] { return *permitted == false; });
   }
 
   const Features features_;
