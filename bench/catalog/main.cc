@@ -1,4 +1,4 @@
-// Makes the catalog of a partition with many extents of one record each, for bench/tiering.sh to
+// Makes the catalog of a partition with many extents of one record each, for bench/run.sh to
 // have a broker adopt. Of the objects it keeps only the newest, which is all that an adoption
 // reads.
 //

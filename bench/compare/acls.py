@@ -1,4 +1,4 @@
-"""The brokers' CPU for a small batch without rights and with many enforced ACLs; bench/acls.sh starts this.
+"""The brokers' CPU for a small batch without rights and with many enforced ACLs; bench/run.sh starts this.
 
 All ACLs are the producer's own, and their names begin like its topic's: those of other users would never be looked at. The listener is
 plain, so that no cost of TLS hides theirs. Two clusters run at the same time, one with each setting, because a shared machine's speed
@@ -80,7 +80,7 @@ def added_cpu(first: Brokers, second: Brokers, load: rows.Load, rounds: int) -> 
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(prog="acls.sh", description=__doc__)
+    parser = argparse.ArgumentParser(prog="bench/run.sh acls", description=__doc__)
     parser.add_argument("--acls", type=int, default=10_000)
     parser.add_argument("--rounds", type=int, default=10, help="each has two runs")
     parser.add_argument("--seconds", type=float, default=4, help="of one run")

@@ -1,4 +1,4 @@
-"""A backup of three brokers under a steady load, and its restore into three others; bench/backup.sh starts this.
+"""A backup of three brokers under a steady load, and its restore into three others; bench/run.sh starts this.
 
 The load writes to the topic that is copied. Its latency is taken before, during and after the backup. The brokers and the backup share
 one disk. The first cluster is deleted before the second one starts.
@@ -82,7 +82,7 @@ def back_up(source: systems.System, folder: Path, words: argparse.Namespace) -> 
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(prog="backup.sh", description=__doc__)
+    parser = argparse.ArgumentParser(prog="bench/run.sh backup", description=__doc__)
     parser.add_argument("--gib", type=float, default=10, help="in the topic")
     parser.add_argument("--rate", type=int, default=50, help="MB/s of the backup")
     parser.add_argument("--load-mb", type=float, default=5, help="MB/s of the load")

@@ -1,4 +1,4 @@
-"""What the balancer's moves cost a steady load, while three brokers become five; bench/balance.sh starts this."""
+"""What the balancer's moves cost a steady load, while three brokers become five; bench/run.sh starts this."""
 
 import argparse
 import json
@@ -61,7 +61,7 @@ def measure(brokers: systems.System, words: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(prog="balance.sh", description=__doc__)
+    parser = argparse.ArgumentParser(prog="bench/run.sh balance", description=__doc__)
     parser.add_argument("--gib", type=float, default=3, help="that each of the three holds before")
     parser.add_argument("--load-mb", type=float, default=10, help="MB/s of the load")
     words = parser.parse_args()

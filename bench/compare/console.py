@@ -28,7 +28,7 @@ def view_ms(port: int, view: str, form: str) -> float:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(prog="bench/run.sh console", description=__doc__)
     parser.add_argument("--topics", type=int, default=1000, help="and as many groups")
     parser.add_argument("--seconds", type=int, default=60, help="at rest")
     words = parser.parse_args()

@@ -1,4 +1,4 @@
-"""Runs the comparison; bench/compare.sh says how to call it.
+"""Compares Kronika with Apache Kafka under the same loads; bench/run.sh starts this.
 
 In each round each system is started anew in a directory of its own, warmed up, loaded row by row, and stopped.
 """
@@ -32,7 +32,7 @@ IDLE_SECONDS = {True: 10, False: 60}
 
 
 def parse(words):
-    parser = argparse.ArgumentParser(prog="compare.sh", description="Kronika (fsync on) beside Apache Kafka (no fsync).")
+    parser = argparse.ArgumentParser(prog="bench/run.sh compare", description="Kronika (fsync on) beside Apache Kafka (no fsync).")
     parser.add_argument("--quick", action="store_true", help="one round, fewer bytes")
     parser.add_argument("--rounds", type=int, help="default 3; 1 with --quick")
     parser.add_argument("--attempts", type=int, choices=(1, 2, 3), default=3,

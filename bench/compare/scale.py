@@ -1,4 +1,4 @@
-"""One of three brokers is killed, misses records, and returns under a steady load; bench/scale.sh starts this.
+"""One of three brokers is killed, misses records, and returns under a steady load; bench/run.sh starts this.
 
 The time runs from its start until `kronika cluster health` finds every replica in sync. What it writes is the kernel's count for its
 process, less what the load makes a broker write in that time. The brokers share one disk, so the load also feels the broker's start:
@@ -198,7 +198,7 @@ def run_row(name: str, row: Row, words: argparse.Namespace) -> str:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(prog="scale.sh", description=__doc__)
+    parser = argparse.ArgumentParser(prog="bench/run.sh scale", description=__doc__)
     parser.add_argument("--gib", type=float, action="append", help="that each broker holds before")
     parser.add_argument("--partitions", type=int, default=0, help="so many more partitions miss three records each")
     parser.add_argument("--disk-percent", type=float, default=0, help="its disk is so full when it returns; needs root")

@@ -1,4 +1,4 @@
-"""What the scrubber's passes cost a steady load; bench/scrub.sh starts this.
+"""What the scrubber's passes cost a steady load; bench/run.sh starts this.
 
 Rounds without and with passes take turns, in changing order. The brokers share one disk, so it reads for all three.
 """
@@ -49,7 +49,7 @@ def measure(brokers: systems.System, words: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(prog="scrub.sh", description=__doc__)
+    parser = argparse.ArgumentParser(prog="bench/run.sh scrub", description=__doc__)
     parser.add_argument("--gib", type=float, default=1, help="that each broker holds before")
     parser.add_argument("--load-mb", type=float, default=20, help="MB/s of the load")
     parser.add_argument("--rounds", type=int, default=8, help="of each kind")

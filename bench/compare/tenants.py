@@ -1,4 +1,4 @@
-"""Tenants beside each other; bench/tenants.sh starts this.
+"""Tenants beside each other; bench/run.sh starts this.
 
 floods: one user's p99 at 1 MB/s, alone and beside another user who takes all that it gets, without a quota and with one.
 cost:   the brokers' CPU for a small batch with many quotas, among them all four for the producer, measured as in acls.py.
@@ -160,7 +160,8 @@ def measure_floods(folder: Path, words: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(prog="tenants.sh", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(prog="bench/run.sh tenants", description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("what", choices=("floods", "cost"))
     parser.add_argument("--only", action="append", choices=FLOODS, help="only this flood; may be given again")
     parser.add_argument("--own-core", action="store_true", help="floods meet one broker that has a core to itself")

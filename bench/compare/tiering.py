@@ -1,4 +1,4 @@
-"""What tiered storage costs; bench/tiering.sh starts this. The store shares the machine with the brokers and their client."""
+"""What tiered storage costs; bench/run.sh starts this. The store shares the machine with the brokers and their client."""
 
 import argparse
 import json
@@ -171,7 +171,7 @@ def catalogs(store: object_stores.Store, words: argparse.Namespace) -> None:
 
 def main() -> None:
     measures = {"uploads": uploads, "reads": reads, "catalog": catalogs}
-    parser = argparse.ArgumentParser(prog="tiering.sh", description=__doc__)
+    parser = argparse.ArgumentParser(prog="bench/run.sh tiering", description=__doc__)
     parser.add_argument("what", choices=measures)
     parser.add_argument("--store", choices=STORES, default="garage")
     parser.add_argument("--rounds", type=int, default=3, help="of each kind")

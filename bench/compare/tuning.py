@@ -1,4 +1,4 @@
-"""Throughput with the client settings that tuning guides recommend, beside Kafka; bench/tuning.sh starts this.
+"""Throughput with the client settings that tuning guides recommend, beside Kafka; bench/run.sh starts this.
 
 Each combination produces a backlog to a new topic and then consumes it, with Java and with librdkafka. Both clusters run at the same time
 and take turns, so that a change in the machine's speed affects both.
@@ -147,7 +147,7 @@ def compare(both: list[systems.System], client: Java | Librdkafka, tuning: Tunin
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(prog="tuning.sh", description=__doc__)
+    parser = argparse.ArgumentParser(prog="bench/run.sh tuning", description=__doc__)
     parser.add_argument("--megabytes", type=int, default=100, help="of one run")
     parser.add_argument("--rounds", type=int, default=3, help="the median counts")
     parser.add_argument("--only", action="append", choices=[each.name for each in TUNINGS], metavar="NAME")

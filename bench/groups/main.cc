@@ -1,4 +1,4 @@
-// Consumer groups by the thousand, as bench/compare.sh asks for them; prints one line of JSON.
+// Consumer groups by the thousand, as bench/run.sh asks for them; prints one line of JSON.
 //
 //   bench_groups --bootstrap HOST:PORT,... --topic T --partitions N --groups G --members M
 //                [--prefix P] [--stable-seconds S] [--commit-seconds S] [--committers N]

@@ -1,4 +1,4 @@
-// The load of bench/compare.sh: what a row asks for, what was measured, and the two loads.
+// The load of bench/run.sh: what a row asks for, what was measured, and the two loads.
 //
 // 1. Everything of a load runs on the thread that calls it, which also serves librdkafka's
 //    callbacks; librdkafka has threads of its own.

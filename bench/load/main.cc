@@ -1,4 +1,4 @@
-// One load with librdkafka, as bench/compare.sh asks for it; prints one line of JSON.
+// One load with librdkafka, as bench/run.sh asks for it; prints one line of JSON.
 //
 //   bench_load produce --bootstrap HOST:PORT,... --topic T --partitions N [--record-bytes N]
 //                      [--bytes N] [--seconds S] [--one-in-flight 1] [--mb-per-s R]

@@ -1,4 +1,4 @@
-// Kafka's Java client under the loads of bench/tuning.sh. One JVM serves all of them, so that it stays warm.
+// Kafka's Java client under the loads of `bench/run.sh tuning`. One JVM serves all of them, so that it stays warm.
 //
 // It reads lines "produce|consume TOPIC PARTITIONS RECORDS RECORD_BYTES KEY=VALUE...", and answers each with the seconds that the load took,
 // or with "error: ...". Like bench_load, it first produces one record to each partition without timing that.

@@ -1,6 +1,6 @@
 """Loads three brokers of the instrumented program KRONIKA_BIN on free ports of 127.0.0.1; they write their counts when they stop.
 
-The client is `kronika bench`, so packaging needs no further library, and the program is not fitted to the client of bench/compare.sh.
+The client is `kronika bench`, so packaging needs no further library, and the program is not fitted to the client of bench/run.sh.
 """
 
 import sys

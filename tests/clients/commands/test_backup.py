@@ -1,4 +1,4 @@
-"""`kronika backup` of one cluster and `kronika restore` into another. bench/backup.sh does the same with 10 GiB, and measures the load."""
+"""`kronika backup` of one cluster and `kronika restore` into another. `bench/run.sh backup` measures the same with 10 GiB."""
 
 import json
 import os

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # What idle partitions cost: three brokers on this machine, their processor time together, in percent of one core.
-#   bench/idle.sh [--faults] [PARTITIONS...]      default: 0 1000 10000; replicated three times, counted in all
+#   bench/run.sh idle [--faults] [PARTITIONS...]      default: 0 1000 10000; replicated three times, counted in all
 # --faults: also how long it takes to get over a killed broker, a paused one, and a start of all.
 # KRONIKA_BIN names another program than build/release/kronika; BASE_PORT the first port (21092); SECONDS_EACH how long is
 # measured (20), after SETTLE seconds (30) in which everything may come to rest. Needs 2 GB of disk in TMPDIR.
 # Exit codes: 0 measured, 1 failed, 2 usage.
 set -euo pipefail
-root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
+root="$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)"
 export KRONIKA_BIN="${KRONIKA_BIN:-$root/build/release/kronika}"
 port=${BASE_PORT:-21092} measured=${SECONDS_EACH:-20} settle=${SETTLE:-30}
 help() { sed -n '2,7s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
@@ -15,7 +15,7 @@ faults=false
 [[ ${1:-} != --faults ]] || { faults=true; shift; }
 (($# > 0)) || set -- 0 1000 10000
 for wanted in "$@"; do
-  [[ $wanted =~ ^[0-9]+$ ]] || { echo "idle.sh: '$wanted' is no number of partitions" >&2; help >&2; exit 2; }
+  [[ $wanted =~ ^[0-9]+$ ]] || { echo "bench/run.sh idle: '$wanted' is not a number of partitions" >&2; help >&2; exit 2; }
 done
 dir=$(mktemp -d)
 cluster() { "$root/deploy/cluster.sh" --dir "$dir/cluster" "$@"; }
@@ -26,7 +26,7 @@ busy() {
   local i pid sum=0 time
   for i in 0 1 2; do
     read -r pid _ <"$dir/cluster/node$i/pid"
-    for time in $(cut -d' ' -f1 "/proc/$pid/task/"*/schedstat); do sum=$((sum + time)); done
+    while read -r time _; do sum=$((sum + time)); done < <(cat "/proc/$pid/task/"*/schedstat)
   done
   echo "$sum"
 }
@@ -46,7 +46,7 @@ timed() {
   read -ra words <<<"$1"
   cluster "${words[@]}" >/dev/null
   until "${@:2}"; do
-    ((SECONDS < deadline)) || { echo "idle.sh: not $2 within 300 s of '$1'" >&2; exit 1; }
+    ((SECONDS < deadline)) || { echo "bench/run.sh idle: not $2 within 300 s of '$1'" >&2; exit 1; }
     sleep "$((there / 50000)).2"
   done
   echo "  $1: ${2/_/ } after $(((${EPOCHREALTIME//[.,]/} - began) / 1000)) ms"

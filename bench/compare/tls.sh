@@ -1,17 +1,19 @@
 #!/usr/bin/env bash
 # What TLS costs: the processor time of three brokers for each GB, producing and consuming apart; without TLS, with TLS to
-# clients, and with TLS between the brokers too. The load is the saturated one of compare.sh.
-#   bench/tls.sh [MB [ROUNDS]]      default: 500 3; the rounds' medians are printed
-# KRONIKA_BIN names another program than build/release/kronika, BENCH_LOAD another bench_load than the one built with it,
+# clients, and with TLS between the brokers too. The load is the saturated one of `bench/run.sh compare`.
+#   bench/run.sh tls [MB [ROUNDS]]      default: 500 3; the rounds' medians are printed
+# KRONIKA_BIN names another program than build/release/kronika, BENCH_LOAD another bench_load than that of build/release,
 # BASE_PORT the first port (22092), WORKERS the node key (1). Needs 3 GB and four times MB of disk in TMPDIR.
 # Exit codes: 0 measured, 1 failed, 2 usage.
 set -euo pipefail
-root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
+root="$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)"
 export KRONIKA_BIN="${KRONIKA_BIN:-$root/build/release/kronika}"
-load=${BENCH_LOAD:-$(dirname "$KRONIKA_BIN")/bench/load/bench_load}
+load=${BENCH_LOAD:-$root/build/release/bench/load/bench_load}
 port=${BASE_PORT:-22092} mb=${1:-500} rounds=${2:-3}
-[[ $# -le 2 && "$mb $rounds" =~ ^[1-9][0-9]*\ [1-9][0-9]*$ ]] || { echo "tls.sh: usage: bench/tls.sh [MB [ROUNDS]]" >&2; exit 2; }
-[[ -x $load ]] || { echo "tls.sh: $load is not built; build the target bench_load" >&2; exit 1; }
+help() { sed -n '2,7s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
+[[ ${1:-} != --help ]] || { help; exit 0; }
+[[ $# -le 2 && "$mb $rounds" =~ ^[1-9][0-9]*\ [1-9][0-9]*$ ]] || { help >&2; exit 2; }
+[[ -x $load ]] || { echo "bench/run.sh tls: $load is not an executable file" >&2; exit 1; }
 dir=$(mktemp -d)
 certs=$dir/cluster/certs
 cluster() { "$root/deploy/cluster.sh" --dir "$dir/cluster" "$@" >/dev/null; }
