@@ -19,7 +19,7 @@ import stepped
 import tokens
 import wire
 from certificates import THIS_MACHINE, replace
-from cluster import BINARY, LONG_FORM, SMALL_JOURNAL
+from cluster import BINARY, SMALL_JOURNAL, long_form
 from damage import alter_under_right_sums
 from process import ROOT, run, wait_for
 from prometheus import MONITORING, MonitoredTest, needs_prometheus, promtool
@@ -28,7 +28,6 @@ from speaker import Speaker
 
 MIB = 2**20
 REQUEST_TIMED_OUT = 7
-long_form = unittest.skipUnless(LONG_FORM, "only in the long form (KRONIKA_TEST_FORM=long)")
 
 
 class Rules(unittest.TestCase):
@@ -259,7 +258,7 @@ class WithLogin(AlertTest, SecuredTest):
 
     @classmethod
     def prepare_login(cls):
-        script, job_keys = manual.under("monitor.md", "With a login")
+        script, job_keys = manual.under("monitor.md", "Authentication")
         shutil.copy(cls.cluster.authority.certificate, cls.folder)
         shutil.copy(cls.cluster.properties(), cls.folder / "admin.properties")
         script = script.replace("127.0.0.1:9094", cls.cluster.addresses("SASL_SSL")).replace("kronika ", f"'{BINARY.resolve()}' ")

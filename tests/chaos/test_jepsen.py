@@ -9,7 +9,6 @@ duplicate-appended-twice, the decision with markers-not-resent.
 import copy
 import struct
 import sys
-import unittest
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
@@ -18,14 +17,13 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import results
 import stepped
 import wire
-from cluster import LONG_FORM, SMALL_JOURNAL, ClusterTest
+from cluster import LONG_FORM, SMALL_JOURNAL, ClusterTest, long_form
 from process import wait_for
 from schemas import APIS, ERRORS, Codec
 from stepped import FirstVersionProducer, Producer
 
 STATE = "__transaction_state"
 BOTH_VERSIONS = (FirstVersionProducer, Producer)
-long_form = unittest.skipUnless(LONG_FORM, "only in the long form (KRONIKA_TEST_FORM=long)")
 
 
 class Findings(ClusterTest):

@@ -109,7 +109,7 @@ class SecureMove(unittest.TestCase):
         return records
 
     def assert_all_is_read(self):
-        acked = {(ack.partition, ack.offset) for shop in self.shops for ack in shop.load.read().acks if ack.offset != history.NOT_TOLD}
+        acked = {each for shop in self.shops for each in shop.load.read().acked_offsets()}
 
         def unread():
             return sorted(acked.difference(*(shop.read() for shop in self.shops)))

@@ -20,7 +20,6 @@ import members
 import results
 from chaos import ChaosTest
 from cluster import BINARY, SMALL_JOURNAL
-from history import NOT_TOLD
 from process import Process, run, wait_for
 
 EARLIER = os.environ.get("KRONIKA_EARLIER", "")
@@ -119,7 +118,7 @@ class Upgrade(ChaosTest):
         self.assert_load_is_well(load)
         self.assert_everything_is_there(load, load.acks, range(self.BROKERS), "an upgrade")
         self.go_back(2)
-        acknowledged = {(ack.partition, ack.offset) for ack in load.acks if ack.offset != NOT_TOLD}
+        acknowledged = load.acked_offsets()
         rest = {(partition, offset) for partition, offset in acknowledged if offset >= handed_over[partition]}
         self.assertEqual(set(), acknowledged - rest - set(places(classic.output())), "the classic member missed these")
         self.assertTrue(rest)

@@ -15,7 +15,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import results
-from cluster import LONG_FORM, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest
+from cluster import LONG_FORM, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest, long_form
 from process import ROOT, run
 
 SAMPLE = ROOT / "tests" / "released" / "one-broker-version-3.tar.xz"
@@ -55,7 +55,6 @@ class Application {
   }
 }
 """
-long_form = unittest.skipUnless(LONG_FORM, "the long form starts the other programs in Java")
 
 
 @clients.needs("kcat")

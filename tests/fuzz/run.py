@@ -1,10 +1,10 @@
 """Runs one fuzz target for a while and prints what it did.
 
-    run.py BINARY [--seconds 45] [--rate-min 2000] [--slow]
+    run.py BINARY [--seconds 45] [--slow]
 
 Without --seconds it runs 10 s where KRONIKA_TEST_FORM is short, else 45 s. The short form's targets are not optimised, and need only a
 tenth of the rate. With --slow a quarter of it is enough.
-A crash is a failure, and so is a rate below --rate-min executions a second.
+A crash is a failure, and so is a rate below 2,000 executions a second.
 The last line says executions, executions a second and covered edges.
 Exit codes: 0 as wanted, 1 not, 2 usage.
 """
@@ -44,10 +44,9 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("binary")
     parser.add_argument("--seconds", type=int)
-    parser.add_argument("--rate-min", type=int, default=200 if SHORT_FORM else 2000)
     parser.add_argument("--slow", action="store_true")
     options = parser.parse_args()
-    rate_min = options.rate_min // 4 if options.slow else options.rate_min
+    rate_min = (200 if SHORT_FORM else 2000) // (4 if options.slow else 1)
     seconds = options.seconds or (10 if SHORT_FORM else 45)
     with tempfile.TemporaryDirectory() as folder:
         began = time.monotonic()

@@ -44,6 +44,11 @@ def declared_version():
     return re.search(r"project\(kronika VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
 
 
+def long_form(case):
+    """Decorates a case or a class that only the long form runs."""
+    return unittest.skipUnless(LONG_FORM, "only in the long form (KRONIKA_TEST_FORM=long)")(case)
+
+
 def repeats(what):
     """Decorates a case that only the long form runs, since `what` shows the same in the short one."""
     return unittest.skipUnless(LONG_FORM, f"in the long form; the short one has {what}")
@@ -107,6 +112,13 @@ class Kronika:
     def restart(self, broker, environment=None, check=True):
         """Waits until it lives, not until it is ready; `environment`, for example of another build, is for this life only."""
         return self._script("restart", str(broker), environment=environment, check=check)
+
+    def restart_all_but(self, absent):
+        """Returns the brokers that it restarted."""
+        others = [broker for broker in range(self.brokers) if broker != absent]
+        for broker in others:
+            self.restart(broker)
+        return others
 
     def pause(self, broker):
         self._script("pause", str(broker))

@@ -65,6 +65,10 @@ class Load:
         self.process.stop(seconds)
         return self.read()
 
+    def acked_offsets(self):
+        """{(partition, offset)} of the acknowledged records whose offsets the client knows."""
+        return {(ack.partition, ack.offset) for ack in self.acks if ack.offset != NOT_TOLD}
+
     def acked_bytes_per_second(self, begin_ms=None, end_ms=None):
         """Over the whole load, or over what was answered within [begin_ms, end_ms)."""
         if len(self.acks) < 2:

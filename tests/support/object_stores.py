@@ -26,7 +26,6 @@ from urllib.parse import quote, urlencode
 from xml.etree import ElementTree
 
 import ports
-from cluster import LONG_FORM
 from process import Process, run, wait_for
 
 PROGRAMS = Path.home() / ".cache" / "kronika-stores" / "bin"
@@ -211,7 +210,3 @@ class SeaweedFs(Store):
         # No flag moves these into the folder.
         self._sockets = [Path(f"/tmp/seaweedfs-{part}-grpc-{flags[f'{part}.port.grpc']}.sock") for part in self.PARTS]
         return [PROGRAMS / "weed", "-logtostderr", "server", "-filer", "-s3", *(f"-{name}={value}" for name, value in flags.items())]
-
-
-# Those that this form of the tests runs.
-KINDS = (Garage, SeaweedFs) if LONG_FORM else (Garage,)

@@ -161,3 +161,12 @@ def _stopped(pid):
         text = (task / "stat").read_text()
         states.append(text[text.rindex(")") + 2])
     return all(state == "T" for state in states)
+
+
+def start_on_own_disks(test, cluster, folder, mib, file_system="ext4"):
+    """Starts the cluster with one disk for each broker, and returns the disks. The test's cleanup stops it and removes them."""
+    disks = Disks([cluster.data(i) for i in range(cluster.brokers)], folder, mib, file_system)
+    test.addCleanup(disks.remove)
+    test.addCleanup(cluster.stop)
+    cluster.start()
+    return disks

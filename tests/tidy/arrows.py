@@ -29,7 +29,6 @@ ORDER = {
     "cmd/services": ("console", "surveyor", "backup", "host"),
     "metadata": ("identity", "balance", "controller", "store", "configs", "image", "acl"),
 }
-ROOMS = ("base", "proto", "wal", "raft", "metadata", "broker", "config", "cmd", "bench", "tests")
 
 ARROW_REASON = ("layers point one way, so that a lower one can be understood, tested and simulated without a "
                 "higher one; move the type down, or pass an interface or an options struct")

@@ -46,10 +46,7 @@ class PowerCut(ChaosTest):
     def found(self, journal_io, environment=None):
         """A cluster whose data directories are disks of their own."""
         self.cluster = Kronika(self.BROKERS, {**self.SETTINGS, "journal_io": journal_io}, self.folder, environment)
-        self.disks = power.Disks([self.cluster.data(i) for i in range(self.BROKERS)], self.folder, DISK_MIB)
-        self.addCleanup(self.disks.remove)
-        self.addCleanup(self.cluster.stop)
-        self.cluster.start()
+        self.disks = power.start_on_own_disks(self, self.cluster, self.folder, DISK_MIB)
         self.cluster.bootstrap = ",".join(f"127.0.0.1:{self.cluster.port(i)}" for i in range(self.BROKERS))
 
     def cut_under_load(self, load):
@@ -86,12 +83,6 @@ class PowerCut(ChaosTest):
         """Whether a replica says itself that it follows; what others say may be of the time before a restart."""
         return [leader] == [group["leader"] for group in self.cluster.status(broker)["groups"] if group["topic"] == topic]
 
-    def start_all_but(self, absent):
-        others = [broker for broker in range(self.BROKERS) if broker != absent]
-        for broker in others:
-            self.cluster.restart(broker)
-        return others
-
     def rounds(self, journal_io):
         self.found(journal_io)
         for broker in range(self.BROKERS):
@@ -103,7 +94,7 @@ class PowerCut(ChaosTest):
             acks = self.cut_under_load(load)
             begin = now_ms()
             absent = number % self.BROKERS
-            others = self.start_all_but(absent)
+            others = self.cluster.restart_all_but(absent)
             pause = self.first_ack_after(load, begin, range(self.PARTITIONS), 60)
             print(f"{journal_io}, round {number}: first ack {pause} ms after the restart began", flush=True)
             self.assert_everything_is_there(load, acks, others, f"{journal_io}, round {number}")
@@ -142,7 +133,7 @@ class PowerCut(ChaosTest):
         load = self.load(topic, 1)
         acks = self.cut_under_load(load)
         self.cluster.environment = {}
-        lost = self.lost_by_the_leader(load, acks, self.start_all_but(leader))
+        lost = self.lost_by_the_leader(load, acks, self.cluster.restart_all_but(leader))
         print(f"{name}: {lost} of {len(acks)} acknowledged records lost", flush=True)
         self.assertGreater(lost, 0, "a power cut finds an early acknowledgement")
 

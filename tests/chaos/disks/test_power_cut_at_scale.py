@@ -29,10 +29,7 @@ class SaturatedPowerCut(unittest.TestCase):
     def found(self, file_system, environment=None):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
         self.cluster = Kronika(BROKERS, SMALL_JOURNAL, self.folder, environment)
-        self.disks = power.Disks([self.cluster.data(i) for i in range(BROKERS)], self.folder, DISK_MIB, file_system)
-        self.addCleanup(self.disks.remove)
-        self.addCleanup(self.cluster.stop)
-        self.cluster.start()
+        self.disks = power.start_on_own_disks(self, self.cluster, self.folder, DISK_MIB, file_system)
 
     def cut_under_load(self, topic, batches, written_once=True):
         self.cluster.command("topic", "create", topic, "-p", "6", "-r", str(BROKERS), "--config", f"segment.bytes={12 << 20}")
@@ -46,9 +43,7 @@ class SaturatedPowerCut(unittest.TestCase):
             self.disks.cut([self.cluster.pid(i) for i in range(BROKERS)], write.stop)
 
     def start_all_but(self, absent):
-        others = set(range(BROKERS)) - {absent}
-        for broker in others:
-            self.cluster.restart(broker)
+        others = self.cluster.restart_all_but(absent)
         wait_for(lambda: all(map(self.cluster.ready, others)), 60, "two brokers are ready")
 
     def check(self, topic, *options):

@@ -18,7 +18,7 @@ import manual
 import results
 import tokens
 from certificates import Authority
-from cluster import LONG_FORM
+from cluster import LONG_FORM, long_form
 from process import ROOT, Process, run, wait_for
 from secured import SecuredTest
 from speaker import Speaker
@@ -27,7 +27,6 @@ PAGE = "clients.md"
 PRINCIPALS = {"none": "User:ANONYMOUS", "certificate": "User:CN=app", "SCRAM-SHA-512": "User:app", "SCRAM-SHA-256": "User:app",
               "PLAIN": "User:app", "OAUTHBEARER": "User:service"}
 JARS = Path.home() / ".cache" / "kronika-kafka" / "libs"
-long_form = unittest.skipUnless(LONG_FORM, "only in the long form (KRONIKA_TEST_FORM=long)")
 needs_jars = unittest.skipUnless(shutil.which("java") and (JARS / "complete").exists(), "not installed: Java or Kafka's jars")
 
 
