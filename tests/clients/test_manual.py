@@ -105,7 +105,7 @@ class Start(unittest.TestCase):
         folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
         port = ports.base_port()
         cls.terminal = Terminal(folder, port)
-        (line,) = manual.under("start.md", "A cluster in this folder")
+        (line,) = manual.under("start.md", "A local cluster")
         line = f"exec {line.strip()} --port {port} --peer-port {port + PEER_OFFSET} --admin-port {port + ADMIN_OFFSET}"
         dev = cls.enterClassContext(Process(cls.terminal.command(line), folder / "dev.log", cls.terminal.environment))
         wait_for(lambda: re.search("^ready", dev.output(), re.MULTILINE) or not dev.running(), 60, "kronika dev is ready")
@@ -120,7 +120,7 @@ class Start(unittest.TestCase):
         self.assertIn(f"hello from {heading}", self.terminal.type("kronika topic consume greetings").splitlines())
 
     def test_each_section_has_a_case(self):
-        self.assertEqual(["A cluster in this folder", "The first record", "kcat", "Python", "Node.js", "Java", "Go", "C++"],
+        self.assertEqual(["A local cluster", "The first record", "kcat", "Python", "Node.js", "Java", "Go", "C++"],
                          manual.headings("start.md"))
 
     def test_the_first_record(self):
@@ -199,16 +199,16 @@ class Operate(ClusterTest):
         self.terminal.type("kronika topic create kept -p 4 -r 3; seq 100 | kronika topic produce kept")
         self.wait_until_healthy(3)
         self.follow("A rolling restart", start=lambda: self.cluster.restart(0))
-        self.follow("A broker that was away")
+        self.follow("Catching up after an outage")
         fourth = self.fourth_node_file()
-        self.follow("One broker more", fourth,
+        self.follow("Add a broker", fourth,
                     lambda: self.enterContext(Process([BINARY, "start", "--config", fourth], self.folder / "fourth.log")))
         self.wait_until_healthy(4)
         self.cluster.kill(2)
         shutil.rmtree(self.cluster.data(2))
         self.follow("A lost disk", self.cluster.config(2), lambda: self.cluster.restart(2))
         self.wait_until_healthy(4)
-        self.follow("A broker that is stopped for a while, or leaves")
+        self.follow("Drain or decommission a broker")
         self.assertRegex(self.cluster.get(0, "/v1/brokers"), r"(?m)^4\s.*\bgone\b")
         self.assertEqual(list(range(1, 101)), sorted(map(int, self.terminal.type("kronika topic consume kept").split())))
         self.assertEqual(manual.headings("operate.md"), self.followed)

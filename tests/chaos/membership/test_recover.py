@@ -106,7 +106,7 @@ class Recover(Recovery, ChaosTest):
         wait_for(lambda: "broker 1 is missing" in self.cluster.command("cluster", "health", check=False).stdout, 30, "health names it", 0.2)
         self.old_members_return(old)
         for broker in (0, 1):
-            self.follow("Replace the brokers that were given up", broker, (2,))
+            self.follow("Replace the abandoned brokers", broker, (2,))
         self.wait_until_healthy()
         self.assert_lost_as_told(history, acknowledged(), [group for group in plan["groups"] if group["topic"] == topic])
         self.write(single, 0)
@@ -205,7 +205,7 @@ class Recover(Recovery, ChaosTest):
         self.wait_until_asked(0)
         self.recover((0,), typed="give up 2,3\n")
         for broker in (1, 2):
-            self.follow("Replace the brokers that were given up", broker, (0,))
+            self.follow("Replace the abandoned brokers", broker, (0,))
         self.wait_until_healthy()
         self.assertEqual(list(range(200)), self.read(topic))
 
@@ -258,7 +258,7 @@ class Recover(Recovery, ChaosTest):
         self.cluster.stop()
         for broker in (1, 2, 0):  # the two older ones would be a majority
             self.put_back(broker, copies[broker])
-            self.follow("Copies of different moments", broker)
+            self.follow("Copies taken at different times", broker)
             wait_for(lambda broker=broker: "(held) as a copy" in self.why_not_ready(broker), 20, "the copy is held")
         wait_for(lambda: "1,3 is alive but is not included" in self.recover((1,), "--dry-run", check=False).stderr, 20,
                  "the others are noticed")

@@ -297,7 +297,7 @@ class Chart(unittest.TestCase):
         given["kafka-tls"] = {"tls.crt": certificate.read_text(), "ca.crt": certificate.read_text(), "tls.key": key.read_text()}
         for name, data in given.items():
             self.ask("POST", f"{API}/secrets", {"metadata": {"name": name}, "stringData": data})
-        sections = ("Values", "Users and monitoring", "Your own certificate", "Zones", "Clients outside")
+        sections = ("Values", "Users and monitoring", "Your own certificate", "Zones", "External clients")
         self.install(values="".join(manual.under("kubernetes.md", each)[-1] for each in sections))
         self.authority = certificate
         self.assertEqual({"north"}, {each["rack"] for each in self.brokers().values()})
