@@ -16,7 +16,7 @@ ControllerCalls::ControllerCalls(ControllerService& service, Rng& rng, CheckRepl
 }
 
 void ControllerCalls::Serve(raft::Calls& calls) {
-  const auto handler = [this](BrokerId, const raft::Call& call, Done<Slice> answer) {
+  const auto handler = [this](BrokerId, const raft::Call& call, Callback<Slice> answer) {
     Handle(CallKind{call.kind}, call.payload, std::move(answer));
   };
   calls.SetHandler(std::to_underlying(CallKind::kForCaller), handler);

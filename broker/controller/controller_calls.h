@@ -118,7 +118,7 @@ void ControllerCalls::Register() {
   static_assert(
       !ProtobufMessage<typename Op::Request> || Op::kSpec.kind >= CallKind::kFirstProtobufOperation,
       "lower kinds belong to other calls between brokers");
-  auto run = [this](const Requester& who, Bytes payload, Done<Slice> done) {
+  auto run = [this](const Requester& who, Bytes payload, Callback<Slice> done) {
     auto request = DecodePayload<typename Op::Request>(payload);
     if (!request) return done(std::unexpected(std::move(request).error()));
     Run(Op{}, who, std::move(*request), std::move(done));

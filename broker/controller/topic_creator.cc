@@ -7,9 +7,6 @@ namespace kronika::broker {
 namespace {
 constexpr std::size_t kTopicNameBytesMax = 249;
 constexpr Duration kCreationTimeMax = std::chrono::seconds(30);
-bool IsInternal(std::string_view name) {
-  return name == kOffsetsTopic || name == kTransactionTopic;
-}
 
 }  // namespace
 
@@ -23,7 +20,7 @@ bool IsValidTopicName(std::string_view name) {
 
 metadata::TopicRequest TopicCreator::SpecOf(std::string_view name, std::size_t registered) const {
   metadata::TopicRequest spec{.name = std::string(name)};
-  if (IsInternal(name)) {
+  if (kafka::IsInternalTopic(name)) {
     const bool offsets = name == kOffsetsTopic;
     spec.partitions = offsets ? settings_.offsets_partitions : settings_.transaction_partitions;
     const std::int32_t factor =
@@ -51,7 +48,7 @@ void TopicCreator::Want(std::string_view name, std::size_t registered,
     log_.Warn("automatic creation of topic {} failed: {} {}", name, Name(outcome.error),
               outcome.text);
   };
-  admin_.Call<op::CreateTopics>(IsInternal(name) ? metadata::TheCluster() : caller,
+  admin_.Call<op::CreateTopics>(kafka::IsInternalTopic(name) ? metadata::TheCluster() : caller,
                                 {.topics = {SpecOf(name, registered)}},
                                 loop_.Now() + kCreationTimeMax, std::move(done));
 }

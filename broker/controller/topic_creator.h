@@ -17,11 +17,12 @@
 #include "base/loop.h"
 #include "broker/rpc/admin_forwarder.h"
 #include "metadata/configs/broker_configs.h"
+#include "proto/kafka/constants.h"
 
 namespace kronika::broker {
 
-inline constexpr std::string_view kOffsetsTopic = "__consumer_offsets";
-inline constexpr std::string_view kTransactionTopic = "__transaction_state";
+using kafka::kOffsetsTopic;
+using kafka::kTransactionTopic;
 
 // Kafka's rule for topic names: 1 to 249 of letters, digits, '.', '_' and '-', but not "." or "..".
 bool IsValidTopicName(std::string_view name);

@@ -20,7 +20,7 @@ void FitnessMonitor::Start(Observe observe) {
   observe_ = std::move(observe);
   rpc::FitnessReport::Serve(
       environment_.groups.calls(),
-      scope_.Guard([this](BrokerId from, const Slice& report, Done<Slice> answer) {
+      scope_.Guard([this](BrokerId from, const Slice& report, Callback<Slice> answer) {
         TakeReport(from, report);
         answer(EncodeReport());
       }));

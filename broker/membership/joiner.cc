@@ -22,7 +22,7 @@ struct WhoAmIRequest {
 
 void Joiner::Serve(raft::Calls& calls, std::function<metadata::ImagePtr()> image) {
   rpc::WhoAmI::Serve(calls, [image = std::move(image)](BrokerId, const WhoAmIRequest& who,
-                                                       Done<Incarnation> answer) {
+                                                       Callback<Incarnation> answer) {
     const raft::ReplicaId replica =
         metadata::MetadataReplicaFor(*image(), who.broker, who.directory);
     if (!replica.valid())
@@ -33,15 +33,16 @@ void Joiner::Serve(raft::Calls& calls, std::function<metadata::ImagePtr()> image
 }
 
 void Joiner::ServeStrangers(raft::Calls& calls, Introduction introduction) {
-  rpc::Introduce::Serve(calls, [introduction = std::move(introduction)](
-                                   BrokerId from, const Slice& registration, Done<Slice> answer) {
-    // Of one that was only let in nobody knows where it is.
-    const auto now = introduction.image();
-    const metadata::Broker* known = now->FindBroker(from);
-    const bool unknown = known ? known->peer.host.empty() : introduction.is_named(from);
-    if (!unknown) return answer(Slice());
-    introduction.introduce(registration, std::move(answer));
-  });
+  rpc::Introduce::Serve(
+      calls, [introduction = std::move(introduction)](BrokerId from, const Slice& registration,
+                                                      Callback<Slice> answer) {
+        // Of one that was only let in nobody knows where it is.
+        const auto now = introduction.image();
+        const metadata::Broker* known = now->FindBroker(from);
+        const bool unknown = known ? known->peer.host.empty() : introduction.is_named(from);
+        if (!unknown) return answer(Slice());
+        introduction.introduce(registration, std::move(answer));
+      });
 }
 
 void Joiner::Start() {

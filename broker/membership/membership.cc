@@ -15,14 +15,14 @@ constexpr auto kLeadersPatience = std::chrono::seconds(10);
 }  // namespace
 
 void ClusterMembership::Start(const metadata::ImagePtr& image) {
-  rpc::AnnounceLive::Serve(
-      environment_.groups.calls(), [this](BrokerId from, const Slice& payload, Done<Slice> answer) {
-        auto live = DecodePayload<LiveBrokers>(payload.bytes());
-        auto* metadata_group = environment_.groups.Find(kMetadataGroup);
-        bool from_controller = metadata_group && metadata_group->status().leader.broker == from;
-        if (live && from_controller) environment_.leadership.SetLive(live->brokers);
-        answer(Slice::CopyOf(EncodeAbilities(environment_.abilities)));
-      });
+  rpc::AnnounceLive::Serve(environment_.groups.calls(), [this](BrokerId from, const Slice& payload,
+                                                               Callback<Slice> answer) {
+    auto live = DecodePayload<LiveBrokers>(payload.bytes());
+    auto* metadata_group = environment_.groups.Find(kMetadataGroup);
+    bool from_controller = metadata_group && metadata_group->status().leader.broker == from;
+    if (live && from_controller) environment_.leadership.SetLive(live->brokers);
+    answer(Slice::CopyOf(EncodeAbilities(environment_.abilities)));
+  });
   LearnPeers(*image);
   OnTimer();
 }

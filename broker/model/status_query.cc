@@ -28,19 +28,6 @@ std::optional<Number> ParseNumber(std::string_view text, int base = 10) {
   return value;
 }
 
-// As forms and curl's --data-urlencode write it. A % without two digits stands for itself.
-std::string Decode(std::string_view text) {
-  std::string out;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    const auto code = text[at] == '%' && at + 2 < text.size()
-                          ? ParseNumber<std::uint8_t>(text.substr(at + 1, 2), 16)
-                          : std::nullopt;
-    out += code ? static_cast<char>(*code) : text[at] == '+' ? ' ' : text[at];
-    if (code) at += 2;
-  }
-  return out;
-}
-
 // The parts of `text` between `separator`.
 std::vector<std::string_view> Split(std::string_view text, char separator) {
   std::vector<std::string_view> out;
@@ -90,13 +77,26 @@ bool StatusQuery::WantsGroup(GroupId id, std::string_view group_topic,
   return !after || id.value > ParseNumber<std::uint64_t>(*after).value_or(0);
 }
 
+std::string DecodeFormValue(std::string_view text) {
+  std::string out;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const auto code = text[at] == '%' && at + 2 < text.size()
+                          ? ParseNumber<std::uint8_t>(text.substr(at + 1, 2), 16)
+                          : std::nullopt;
+    out += code ? static_cast<char>(*code) : text[at] == '+' ? ' ' : text[at];
+    if (code) at += 2;
+  }
+  return out;
+}
+
 Result<StatusQuery> ParseStatusQuery(std::string_view target) {
   std::map<std::string, std::string, std::less<>> given;
   const auto question = target.find('?');
   if (question == std::string_view::npos) return StatusQuery{};
   for (const auto part : Split(target.substr(question + 1), '&')) {
     const auto equals = std::min(part.find('='), part.size());
-    given[Decode(part.substr(0, equals))] = Decode(part.substr(std::min(part.size(), equals + 1)));
+    given[DecodeFormValue(part.substr(0, equals))] =
+        DecodeFormValue(part.substr(std::min(part.size(), equals + 1)));
   }
   const auto text = [&given](std::string_view name) -> std::optional<std::string> {
     const auto found = given.find(name);

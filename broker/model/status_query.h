@@ -34,6 +34,9 @@ struct StatusQuery {
   bool WantsGroup(GroupId id, std::string_view topic, std::int32_t partition) const;
 };
 
+// Decodes %XX and + in a query or a form. A % without two hex digits stands for itself.
+std::string DecodeFormValue(std::string_view text);
+
 // Of a request's path and query; what has no meaning here is passed over. kInvalidArgument with a
 // sentence.
 Result<StatusQuery> ParseStatusQuery(std::string_view target);

@@ -47,7 +47,7 @@ void AskForClockDoubt(raft::Calls& calls, BrokerId peer, Done<Duration> done) {
 }
 
 void ServeClockDoubt(raft::Calls& calls, ClockWatch& clock) {
-  rpc::ClockDoubt::Serve(calls, [&clock](BrokerId, Nothing, Done<ClockDoubtResponse> answer) {
+  rpc::ClockDoubt::Serve(calls, [&clock](BrokerId, Nothing, Callback<ClockDoubtResponse> answer) {
     const Result<Duration> left = clock.AnswerPeer();
     if (!left) return answer(std::unexpected(left.error()));
     answer(ClockDoubtResponse{*left / std::chrono::milliseconds(1)});

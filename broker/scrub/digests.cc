@@ -62,7 +62,7 @@ Digests::Digests(const ScrubEnvironment& environment, SegmentRepairs& repairs)
       repairs_(repairs),
       next_number_(static_cast<std::uint64_t>(environment.loop.WallNowMs()) << 16) {
   auto handler = [this, owner = scope_.watch()](BrokerId from, const DigestQuestion& question,
-                                                Done<DigestAnswer> answer) {
+                                                Callback<DigestAnswer> answer) {
     if (environment_.disk_hangs())
       return answer(Fail(ErrorCode::kUnavailable, "the broker's disk hangs"));
     if (owner.ended()) return answer(Fail(ErrorCode::kUnavailable, "the broker is stopping"));

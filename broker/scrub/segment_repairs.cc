@@ -27,7 +27,7 @@ SegmentRepairs::SegmentRepairs(const ScrubEnvironment& environment)
 
 void SegmentRepairs::Serve() {
   auto handler = [this, owner = scope_.watch()](BrokerId, const RangeQuestion& question,
-                                                Done<RangeAnswer> answer) {
+                                                Callback<RangeAnswer> answer) {
     ReplicaLog* replica = !owner.ended() ? environment_.FindOpen(question.partition) : nullptr;
     if (replica == nullptr)
       return answer(Fail(ErrorCode::kUnavailable, "the broker's replica is not open"));

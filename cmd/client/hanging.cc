@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "proto/kafka/constants.h"
 #include "proto/kafka/write_txn_markers.h"
 
 namespace kronika::client {
@@ -42,7 +43,7 @@ Result<Open> OpenIn(Cluster& cluster, const std::vector<std::string>& topics) {
 // A list leaves out what has no coordinator just now, and ids that the caller may not describe.
 Result<std::vector<std::pair<std::int32_t, std::int32_t>>> CheckedCoordinators(Cluster& cluster) {
   std::vector<std::pair<std::int32_t, std::int32_t>> leaders;
-  const auto topic = cluster.DescribeTopic("__transaction_state");
+  const auto topic = cluster.DescribeTopic(std::string(kafka::kTransactionTopic));
   if (!topic && topic.error().code == ErrorCode::kNotFound) return leaders;
   if (!topic) return std::unexpected(topic.error());
   for (const PartitionInfo& partition : topic->partitions) {

@@ -10,6 +10,7 @@
 #include "metadata/image/format_version.h"
 #include "metadata/image/losses.h"
 #include "metadata/image/rights.h"
+#include "proto/kafka/constants.h"
 
 namespace kronika::metadata {
 namespace {
@@ -18,7 +19,7 @@ namespace {
 // topic with a lost partition has no other way out.
 bool HoldsTransactions(const Image& image, const Topic& topic) {
   const auto is_lost = [&](const auto& partition) { return IsLost(image, partition->members); };
-  return topic.name == "__transaction_state" && image.format_version >= kVersionOfTransactions &&
+  return topic.name == kafka::kTransactionTopic && image.format_version >= kVersionOfTransactions &&
          std::ranges::none_of(topic.partitions, is_lost);
 }
 

@@ -9,6 +9,7 @@
 #include "base/contains.h"
 #include "base/crc32c.h"
 #include "metadata/image/format_version.h"
+#include "proto/kafka/constants.h"
 
 namespace kronika::metadata {
 
@@ -66,7 +67,7 @@ bool Topic::operator==(const Topic& other) const {
 }
 
 bool Topic::internal() const {
-  return name == "__consumer_offsets" || name == "__transaction_state";
+  return kafka::IsInternalTopic(name);
 }
 
 const std::string* Topic::Config(std::string_view config) const {

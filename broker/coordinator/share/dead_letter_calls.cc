@@ -84,7 +84,7 @@ void DeadLetterCalls::Write(PartitionId target, const Slice& batch, Done<void> d
       });
 }
 
-void DeadLetterCalls::Append(DeadLetterRequest request, Done<DeadLetterResponse> answer) const {
+void DeadLetterCalls::Append(DeadLetterRequest request, Callback<DeadLetterResponse> answer) const {
   const auto [topic, number] = request.target;
   auto done = [answer = std::move(answer)](const AppendResult& result) mutable {
     answer(DeadLetterResponse{result.error, std::string(result.text)});

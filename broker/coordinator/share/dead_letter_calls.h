@@ -51,7 +51,7 @@ class DeadLetterCalls final : public DeadLetterTopics {
 
  private:
   void Create(const std::string& topic);
-  void Append(DeadLetterRequest request, Done<DeadLetterResponse> answer) const;
+  void Append(DeadLetterRequest request, Callback<DeadLetterResponse> answer) const;
 
   Environment environment_;
   std::set<std::string> creating_;

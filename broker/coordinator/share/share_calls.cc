@@ -39,11 +39,11 @@ struct ShareCalls::GatheredShares {
 
 ShareCalls::ShareCalls(Environment environment) : environment_(std::move(environment)) {
   rpc::OpenShare::Serve(environment_.calls,
-                        [this](BrokerId, ShareQuestion question, Done<Slice> answer) {
+                        [this](BrokerId, ShareQuestion question, Callback<Slice> answer) {
                           ServeOpening(std::move(question), std::move(answer));
                         });
   const auto as_leader = [this](CallKind kind, BrokerId, const ShareQuestion& question,
-                                Done<Slice> answer) {
+                                Callback<Slice> answer) {
     ServeAsLeader(kind, question, std::move(answer));
   };
   rpc::ChangeShares::Serve(environment_.calls,

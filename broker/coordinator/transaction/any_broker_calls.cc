@@ -25,7 +25,7 @@ bool AnyBrokerCalls::SendHere(std::optional<raft::Call> call,
 
 void AnyBrokerCalls::SetHandler(std::uint32_t kind, raft::Calls::Handler handler) {
   const auto guarded = [owner = scope_.watch(), handler = std::move(handler)](
-                           BrokerId from, const raft::Call& call, Done<Slice> answer) {
+                           BrokerId from, const raft::Call& call, Callback<Slice> answer) {
     if (owner.ended()) return answer(Fail(ErrorCode::kShutdown, "the broker is stopping"));
     handler(from, call, std::move(answer));
   };

@@ -21,7 +21,7 @@ KafkaError ToConfirmation(const TransactionAnswer& answer, PartitionId partition
 
 ConfirmCalls::ConfirmCalls(Environment environment) : environment_(std::move(environment)) {
   rpc::ConfirmTransactions::Serve(environment_.calls,
-                                  [this](BrokerId, ConfirmPayload payload, Done<Slice> done) {
+                                  [this](BrokerId, ConfirmPayload payload, Callback<Slice> done) {
                                     Serve(std::move(payload), std::move(done));
                                   });
 }

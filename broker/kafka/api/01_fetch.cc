@@ -29,8 +29,6 @@ namespace {
 using kafka::FetchRequest;
 using kafka::FetchResponse;
 
-constexpr std::int16_t kFetchTopicIdsFirstVersion = 13;
-
 void Refuse(KafkaError error, Reply<FetchResponse>& reply) {
   FetchResponse response;
   response.error_code = error;

@@ -15,7 +15,6 @@ namespace {
 
 constexpr std::int16_t kStorageErrorFirstVersion = 6;
 constexpr std::int16_t kAnyReplicaFirstVersion = 11;
-constexpr std::int16_t kFetchAnswerTopicIdsFirstVersion = 13;
 constexpr std::int16_t kFetchHintsFirstVersion = 16;
 // Many partitions on a slow disk would else outlast the client's request.timeout.ms.
 constexpr Duration kFetchRoundMax = std::chrono::seconds(5);
@@ -105,7 +104,7 @@ void FetchCall::AddTargets(const kafka::FetchRequest& request) {
   const rights::Access access(services_, context_, kafka::FetchRequest::kApiKey);
   const metadata::Image& image = access.image();
   checked_at_ = image.applied;
-  const bool by_id = context_.version >= kFetchAnswerTopicIdsFirstVersion;
+  const bool by_id = context_.version >= kFetchTopicIdsFirstVersion;
   for (std::size_t t = 0; t < request.topics.size(); ++t) {
     const auto& asked = request.topics[t];
     const auto topic = by_id ? image.FindTopic(asked.topic_id) : image.FindTopic(asked.topic);

@@ -39,6 +39,8 @@
 
 namespace kronika::broker {
 
+inline constexpr std::int16_t kFetchTopicIdsFirstVersion = 13;
+
 // Gets the answer, which is its own from then on. Not called once the connection is gone.
 using FetchDone = std::move_only_function<void(kafka::FetchResponse&)>;
 

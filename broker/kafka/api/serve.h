@@ -11,13 +11,13 @@
 #include "broker/kafka/quota/mutation_quota.h"
 #include "broker/kafka/rights/gate.h"
 #include "broker/model/kafka_error.h"
+#include "proto/kafka/constants.h"
 
 namespace kronika::broker {
 
-// What has configs, in Kafka's numbers.
-inline constexpr std::int8_t kTopicResource = 2;
-inline constexpr std::int8_t kBrokerResource = 4;
-inline constexpr std::int8_t kGroupResource = 32;
+using kafka::kBrokerResource;
+using kafka::kGroupResource;
+using kafka::kTopicResource;
 
 template <class Request>
 Instant DeadlineOf(const Services& services, const Request& request) {

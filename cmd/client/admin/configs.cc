@@ -5,6 +5,7 @@
 #include <array>
 #include <deque>
 
+#include "proto/kafka/constants.h"
 #include "proto/kafka/describe_configs.h"
 #include "proto/kafka/incremental_alter_configs.h"
 #include "proto/kafka/list_config_resources.h"
@@ -15,10 +16,7 @@ namespace {
 using kafka::KafkaError;
 
 // Kafka's numbers.
-constexpr std::int8_t kTopicResource = 2;
-constexpr std::int8_t kBrokerResource = 4;
 constexpr std::int8_t kLoggerResource = 8;
-constexpr std::int8_t kGroupResource = 32;
 constexpr std::int8_t kSet = 0;
 constexpr std::int8_t kDelete = 1;
 
@@ -40,8 +38,8 @@ std::string SourceName(std::int8_t source) {
 template <class Resource>
 void SetOwner(Resource& resource, const ConfigOwner& owner, const std::string& name) {
   const bool topic = owner.kind == ConfigOwner::Kind::kTopic;
-  resource.resource_type = topic ? kTopicResource : kBrokerResource;
-  if (owner.kind == ConfigOwner::Kind::kGroup) resource.resource_type = kGroupResource;
+  resource.resource_type = topic ? kafka::kTopicResource : kafka::kBrokerResource;
+  if (owner.kind == ConfigOwner::Kind::kGroup) resource.resource_type = kafka::kGroupResource;
   if (owner.loggers) resource.resource_type = kLoggerResource;
   resource.resource_name = name;
 }
@@ -97,7 +95,7 @@ Result<std::vector<ConfigInfo>> DescribeConfigs(Cluster& cluster, const ConfigOw
 
 Result<std::vector<std::string>> ListGroupsWithConfigs(Cluster& cluster) {
   kafka::ListConfigResourcesRequest request;
-  request.resource_types = {kGroupResource};
+  request.resource_types = {kafka::kGroupResource};
   KRONIKA_ASSIGN(const auto answer,
                  cluster.CallAny(request, cluster.options().request_timeout, {1, 1}));
   if (answer.error_code != KafkaError::kNone)

@@ -10,6 +10,7 @@
 #include "base/text/name_list.h"
 #include "cmd/cli/terminal/output.h"
 #include "metadata/image/directory_claim.h"
+#include "proto/kafka/constants.h"
 
 namespace kronika::cmd {
 namespace {
@@ -113,8 +114,8 @@ std::vector<std::string> NotesOn(const RecoveryPlan& plan) {
   const auto note = [&](std::string_view sentence, const std::string& names) {
     if (!names.empty()) out.push_back(fmt::format("{}: {}.", sentence, names));
   };
-  for (const auto& [topic, holds] : {std::pair("__consumer_offsets", "consumer groups' offsets"),
-                                     std::pair("__transaction_state", "transactions' states")}) {
+  for (const auto& [topic, holds] : {std::pair(kafka::kOffsetsTopic, "consumer groups' offsets"),
+                                     std::pair(kafka::kTransactionTopic, "transactions' states")}) {
     const auto count = [&](Kind kind) {
       return std::ranges::count_if(plan.groups, [&](const GroupFate& fate) {
         return fate.topic == topic && fate.kind == kind;

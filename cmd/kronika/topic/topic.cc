@@ -19,6 +19,7 @@
 #include "cmd/kronika/topic/topic_describe.h"
 #include "cmd/kronika/topic/topic_records.h"
 #include "metadata/controller/hidden_topics.h"
+#include "proto/kafka/constants.h"
 
 namespace kronika::cmd {
 namespace {
@@ -174,7 +175,7 @@ Result<std::vector<std::string>> TopicsToDelete(const Arguments& arguments, Clus
 Status WouldDelete(Cluster& cluster, const std::string& name, const HiddenTopics& hidden) {
   if (std::ranges::find(hidden, name, &client::HiddenTopic::name) != hidden.end()) return {};
   const auto topic = cluster.DescribeTopic(name);
-  if (topic && name == "__transaction_state" && client::TransactionVersion(cluster)) {
+  if (topic && name == kafka::kTransactionTopic && client::TransactionVersion(cluster)) {
     return Fail(ErrorCode::kInvalidArgument,
                 "this internal topic can be deleted only after it has lost a partition",
                 "topic " + name);

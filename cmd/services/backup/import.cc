@@ -11,16 +11,17 @@
 #include "cmd/services/backup/formats/kafka_metadata.h"
 #include "cmd/services/backup/formats/kafka_offsets.h"
 #include "metadata/configs/topic_configs.h"
+#include "proto/kafka/constants.h"
 
 namespace kronika::backup {
 namespace {
 
 using Directories = std::span<const KafkaDirectory>;
 
-constexpr std::string_view kOffsetsTopic = "__consumer_offsets";
+using kafka::kOffsetsTopic;
 constexpr std::string_view kInternalTopics[] = {kOffsetsTopic, "__cluster_metadata",
                                                 "__remote_log_metadata", "__share_group_state",
-                                                "__transaction_state"};
+                                                kafka::kTransactionTopic};
 
 bool IsWanted(const std::string& topic, const RestoreChoices& choices) {
   return std::ranges::count(kInternalTopics, topic) == 0 &&

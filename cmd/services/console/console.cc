@@ -9,6 +9,7 @@
 #include "cmd/services/console/api.h"
 #include "cmd/services/console/page_files.h"
 #include "metadata/image/rights.h"
+#include "proto/kafka/constants.h"
 
 namespace kronika::web {
 namespace {
@@ -143,7 +144,8 @@ Visitor Console::VisitorOf(const HttpRequest& request, const metadata::Image* im
           .relays_all = secured,
           .sees_cluster = sees(metadata::kClusterResource),
           .sees_all_topics = sees({metadata::ResourceType::kTopic, metadata::kWildcard}),
-          .sees_offsets_topic = sees({metadata::ResourceType::kTopic, kOffsetsTopic})};
+          .sees_offsets_topic =
+              sees({metadata::ResourceType::kTopic, std::string(kafka::kOffsetsTopic)})};
 }
 
 void Console::StartJob(Job job, Tell tell) {

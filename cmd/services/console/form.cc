@@ -7,6 +7,7 @@
 #include <ranges>
 
 #include "base/text/parse_number.h"
+#include "broker/model/status_query.h"
 
 namespace kronika::web {
 namespace {
@@ -43,21 +44,6 @@ constexpr std::pair<std::string_view, bool Form::*> kFlags[] = {
     {"problems", &Form::only_problems},
     {"committed", &Form::only_committed},
     {"tombstone", &Form::tombstone}};
-
-std::string Unescape(std::string_view text) {
-  std::string out;
-  while (!text.empty()) {
-    if (text.size() >= 3 && text[0] == '%' && absl::ascii_isxdigit(text[1]) &&
-        absl::ascii_isxdigit(text[2])) {
-      out += static_cast<char>(std::stoi(std::string(text.substr(1, 2)), nullptr, 16));
-      text.remove_prefix(3);
-    } else {
-      out += text[0] == '+' ? ' ' : text[0];
-      text.remove_prefix(1);
-    }
-  }
-  return out;
-}
 
 Status Set(Form& form, std::string_view name, const std::string& value) {
   const auto refuse = [&](const std::string& why) {
@@ -117,7 +103,8 @@ Result<Form> ParseForm(std::string_view text) {
   for (const auto part : std::views::split(text, '&')) {
     const std::string_view pair(part.begin(), part.end());
     const std::size_t equals = pair.find('=');
-    const std::string value = equals == pair.npos ? "" : Unescape(pair.substr(equals + 1));
+    const std::string value =
+        equals == pair.npos ? "" : broker::admin::DecodeFormValue(pair.substr(equals + 1));
     KRONIKA_TRY(Set(out, pair.substr(0, equals), value));
   }
   return out;

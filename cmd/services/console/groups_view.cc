@@ -2,6 +2,7 @@
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/share_groups.h"
 #include "cmd/services/console/views.h"
+#include "proto/kafka/constants.h"
 #include "proto/kafka/describe_share_group_offsets.h"
 #include "proto/kafka/list_groups.h"
 
@@ -66,7 +67,7 @@ Result<Group> ReadGroup(Inquiry& inquiry, const std::string& id,
 
 Status DescribeCoordinators(Inquiry& inquiry) {
   std::vector<std::string> topics;
-  if (inquiry.visitor().sees_offsets_topic) topics.emplace_back(kOffsetsTopic);
+  if (inquiry.visitor().sees_offsets_topic) topics.emplace_back(kafka::kOffsetsTopic);
   return inquiry.Describe(topics);
 }
 
@@ -100,7 +101,8 @@ Result<Group> FindGroup(Inquiry& inquiry, const std::string& id,
       if (!inquiry.notes().empty()) return Fail(ErrorCode::kUnavailable, inquiry.notes().front());
       return Fail(ErrorCode::kNotFound, "there is no such consumer group that you may describe");
     }
-  } else if (const Status described = inquiry.DescribeTopic(kOffsetsTopic); !described) {
+  } else if (const Status described = inquiry.DescribeTopic(std::string(kafka::kOffsetsTopic));
+             !described) {
     return described.error().code == ErrorCode::kNotFound ? missing
                                                           : std::unexpected(described.error());
   }

@@ -30,9 +30,6 @@ struct PartitionSizes {
   ByPartition remote;   // in the bucket; only of tiered partitions
 };
 
-inline constexpr auto kOffsetsTopic = "__consumer_offsets";
-inline constexpr auto kTransactionTopic = "__transaction_state";
-
 template <class Map>
 std::optional<typename Map::mapped_type> ValueAt(const Map& map,
                                                  const typename Map::key_type& key) {

@@ -7,12 +7,13 @@
 #include "cmd/client/partitioner.h"
 #include "cmd/client/producer.h"
 #include "cmd/services/console/changes.h"
+#include "proto/kafka/constants.h"
 
 namespace kronika::web {
 namespace {
 
 Status RequireNotInternal(const std::string& topic) {
-  if (topic != kOffsetsTopic && topic != kTransactionTopic) return {};
+  if (!kafka::IsInternalTopic(topic)) return {};
   return Fail(ErrorCode::kInvalidArgument,
               "the console cannot change internal topics; use `kronika topic`", "topic " + topic);
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "proto/kafka/produce.h"
+#include "wal/delivery_times.h"
 #include "wal/record_builder.h"
 
 namespace kronika::sim {
@@ -160,9 +161,9 @@ void QueueLoad::Write(const QueueOperator::Then& then) {
       record.headers.emplace_back(kDeliverAtHeader, soon);
     } else if (world_.rng.Chance(0.05)) {
       write.key = kExpiringKey;
-      record.headers.emplace_back("kronika-expires-at", soon);
+      record.headers.emplace_back(wal::kExpiresAtHeader, soon);
     } else if (written_ % 2 == 0) {
-      record.headers.emplace_back("kronika-expires-at", after_the_run);
+      record.headers.emplace_back(wal::kExpiresAtHeader, after_the_run);
     }
     record.key = write.key;
     builder.Add(record);

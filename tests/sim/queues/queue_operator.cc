@@ -6,6 +6,7 @@
 
 #include "metadata/image/format_version.h"
 #include "proto/kafka/alter_share_group_offsets.h"
+#include "proto/kafka/constants.h"
 #include "proto/kafka/delete_groups.h"
 #include "proto/kafka/delete_records.h"
 #include "proto/kafka/delete_share_group_offsets.h"
@@ -20,8 +21,6 @@ using kafka::KafkaError;
 
 namespace {
 
-constexpr std::int8_t kTopicResource = 2;
-constexpr std::int8_t kGroupResource = 32;
 constexpr std::int32_t kOperatorTimeoutMs = 1000;
 
 // At most `back` before the end of what was acknowledged.
@@ -64,9 +63,9 @@ void QueueOperator::SetConfigs(std::int8_t resource_type, std::string_view name,
 
 void QueueOperator::Prepare(const Then& then) {
   const Then configure = [this, then] {
-    SetConfigs(kTopicResource, kTimedTopic,
+    SetConfigs(kafka::kTopicResource, kTimedTopic,
                {{"kronika.delivery.headers", "true"}, {"segment.ms", "500"}}, [this, then] {
-                 SetConfigs(kTopicResource, kDeadLetterTopic,
+                 SetConfigs(kafka::kTopicResource, kDeadLetterTopic,
                             {{"errors.deadletterqueue.group.enable", "true"}}, then);
                });
   };
@@ -126,7 +125,7 @@ void QueueOperator::Configure(const ShareGroupPlan& group, const Then& then) {
       {"kronika.share.unfinished.max", std::to_string(group.unfinished_max)}};
   if (group.dead_letters) configs["errors.deadletterqueue.topic.name"] = kDeadLetterTopic;
   if (group.copies_records) configs["errors.deadletterqueue.copy.record.enable"] = "true";
-  SetConfigs(kGroupResource, group.name, std::move(configs),
+  SetConfigs(kafka::kGroupResource, group.name, std::move(configs),
              [this, &group, then] { AwaitConfigs(group.name, then); });
 }
 

@@ -5,6 +5,7 @@
 
 #include "cmd/services/backup/formats/segment_reader.h"
 #include "cmd/services/backup/formats/words.h"
+#include "proto/kafka/constants.h"
 #include "proto/kafka/wire.h"
 
 namespace kronika::backup {
@@ -19,8 +20,6 @@ enum RecordType : std::uint8_t {
 };
 constexpr std::uint32_t kReplicasTag = 2;  // of a PartitionChangeRecord
 constexpr std::uint32_t kFrameVersion = 1;
-constexpr std::int8_t kTopicResource = 2;
-constexpr std::int8_t kBrokerResource = 4;
 constexpr kafka::Shape kNullable{true, true};
 
 class MetadataReplay {
@@ -81,8 +80,8 @@ class MetadataReplay {
     const std::string owner(in.Text(true));
     const std::string name(in.Text(true));
     const auto value = in.NullableText(kNullable);
-    KafkaTopic* topic = resource == kTopicResource ? Find(owner) : nullptr;
-    if (topic == nullptr && (resource != kBrokerResource || !owner.empty())) return;
+    KafkaTopic* topic = resource == kafka::kTopicResource ? Find(owner) : nullptr;
+    if (topic == nullptr && (resource != kafka::kBrokerResource || !owner.empty())) return;
     ConfigMap& configs = topic != nullptr ? topic->configs : out_.broker_defaults;
     if (value) {
       configs[name] = *value;
