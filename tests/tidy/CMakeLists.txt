@@ -1,6 +1,6 @@
 # Each check is one test of the layer tidy or lint; checks_test and lint_test show that every check can fail.
 if(KRONIKA_TEST_BUILD)
-  foreach(check arrows sizes heaps words look citations private_names planted switches secrecy deletions format clang older_files)
+  foreach(check arrows sizes heaps words look citations links private_names planted switches secrecy deletions format clang older_files)
     add_test(NAME tidy_${check} COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/check.py ${check})
     set_tests_properties(tidy_${check} PROPERTIES LABELS tidy SKIP_RETURN_CODE 77)
   endforeach()

@@ -14,7 +14,7 @@ from lint_others import Go, JavaScript, Python, Shell
 from tree import Tree
 
 CHECKS = ("arrows", "sizes", "heaps", "words", "look", "citations", "private_names", "planted", "switches", "secrecy", "deletions",
-          "format", "clang", "older_files")
+          "links", "format", "clang", "older_files")
 LINTERS = {linter.name: linter for linter in (Python, Shell, JavaScript, Go, Cpp)}
 GROUPS = {"lint": ("older_files", *LINTERS)}
 

@@ -14,6 +14,7 @@ import classes  # noqa: E402
 import deletions  # noqa: E402
 import format as form  # noqa: E402
 import heaps  # noqa: E402
+import links  # noqa: E402
 import look  # noqa: E402
 import planted  # noqa: E402
 import private_names  # noqa: E402
@@ -351,6 +352,33 @@ class Citations(TreeTest):
                           ("decision 0010", "no such page"), ("decision D7", "no such page"), ("docs/a.md", "no such page"),
                           ("DESIGN §3", "no such document")):
             self.assert_one(self.problems(citations, a_cc=f"// {text}\n"), why)
+
+
+class Links(TreeTest):
+    def setUp(self):
+        super().setUp()
+        self.write("docs/README.md", "[A](start/a.md)\n")
+        self.write("docs/start/a.md", '# Kafka\'s `--flag`\n## Twice\n## Twice\n<a id="old"></a>\n```sh\n# comment [x](y)\n```\n')
+
+    def test_clean(self):
+        self.assertEqual([], self.problems(
+            links, deploy__alerts_yml="runbook: docs/start/a.md#old\n",
+            docs__b_md="# B\n[1](#b) [2](start/a.md#kafkas---flag) [3](start/a.md#twice-1) [4](../docs/) [5](https://a.test) `[x](y)`\n"))
+
+    def test_broken_links(self):
+        for link, why in (("a.md", "docs/a.md does not exist"), ("#twice", "docs/b.md has no anchor"),
+                          ("start/a.md#twice-2", "docs/start/a.md has no anchor"), ("start/a.md#comment-xy", "docs/start/a.md has no")):
+            self.assert_one(self.problems(links, docs__b_md=f"```\n```\n[`text`]({link})\n"), f"docs/b.md:3: broken link: {why}")
+
+    def test_printed_links(self):
+        for name in (links.RELEASED, "deploy/alerts.yml"):
+            for link in ("docs/a.md", "docs/start/a.md#gone", "/usr/share/doc/kronika/docs/a.md"):
+                self.write(name, f"{link}\n")
+                self.assert_one(self.problems(links), f"{name}:1: broken link")
+            self.write(name, "")
+
+    def test_a_page_missing_from_the_index(self):
+        self.assert_one(self.problems(links, docs__start__b_md="# B\n"), "add it to docs/README.md")
 
 
 class Planted(TreeTest):
