@@ -51,7 +51,8 @@ void BucketClaim::Run(Options options, Commit commit, Callback<void> done) {
 }
 
 void BucketClaim::Preview(Callback<std::string> done) const {
-  if (!previewer_) return done(Fail(ErrorCode::kUnavailable, "this broker is starting"));
+  if (!previewer_)
+    return done(Fail(ErrorCode::kUnavailable, "this broker is starting; retry shortly"));
   previewer_(std::move(done));
 }
 

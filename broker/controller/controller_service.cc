@@ -213,8 +213,10 @@ void ControllerService::ProposeNextStep() {
       [records](const metadata::ControllerView&) -> Result<metadata::Records> { return records; },
       [this](Result<Index> done) {
         if (!done)
-          environment_.log.Warn("controller: a background metadata update failed: {}",
-                                done.error().Describe());
+          environment_.log.Warn(
+              "controller: a background metadata update failed: {}; the active controller retries "
+              "it",
+              done.error().Describe());
       });
 }
 

@@ -25,7 +25,8 @@ ControllerService::Decide Requester::Authorize(RequiredRights rights,
           decide = std::move(decide)](metadata::ControllerView view) -> Result<metadata::Records> {
     if (!caller && view.image.rights == metadata::RightsMode::kEnforce) {
       // With this code the broker asks again, and names the caller once it has caught up.
-      return Fail(ErrorCode::kNotLeader, "this broker's metadata is behind the controller's");
+      return Fail(ErrorCode::kNotLeader,
+                  "this broker's metadata is behind the controller's; retry");
     }
     if (!caller || view.image.format_version < metadata::kVersionOfRights) return decide(view);
     view.caller = *caller;

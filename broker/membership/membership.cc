@@ -65,7 +65,7 @@ void ClusterMembership::Register() {
         const ErrorCode code = answer.error().code;
         // Nobody to ask yet: the timer asks again.
         if (code == ErrorCode::kTimedOut || code == ErrorCode::kUnavailable) return;
-        environment_.log.Warn("the controller rejected this broker's registration: {}",
+        environment_.log.Warn("the controller rejected this broker's registration: {}; retrying",
                               answer.error().Describe());
       }));
 }

@@ -32,7 +32,7 @@ void PeerBatchLimits::Load() {
   const auto pairs = environment_.kv.Scan(kBatchLimitPrefix);
   if (!pairs) {
     return environment_.log.Warn(
-        "cannot read the other brokers' batch size limits from the local store: {}",
+        "cannot read the other brokers' batch size limits from the local store: {}; check the disk",
         pairs.error().Describe());
   }
   for (const auto& [key, value] : *pairs) {
@@ -70,8 +70,9 @@ void PeerBatchLimits::Take(BrokerId peer, std::size_t bytes) {
             LeWriter().Int(kLimitFormat).Int(peer.value).Int(std::uint64_t{bytes}).Take());
   auto written = scope_.Guard([this, peer](const Status& status) {
     if (status) return;
-    environment_.log.Warn("cannot save the batch size limit of broker {} to disk: {}", peer.value,
-                          status.error().Describe());
+    environment_.log.Warn(
+        "cannot save the batch size limit of broker {} to disk: {}; check the disk", peer.value,
+        status.error().Describe());
   });
   environment_.kv.Apply(std::move(batch), Durability::kSynced, std::move(written));
 }

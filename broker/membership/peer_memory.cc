@@ -103,7 +103,7 @@ void PeerMemory::Write() {
   if (batch.empty()) return;
   kv_.Apply(std::move(batch), Durability::kSynced, scope_.Guard([this](Status written) {
     if (written) return;
-    log_.Warn("cannot save the last known state of the other brokers to disk: {}",
+    log_.Warn("cannot save the last known state of the other brokers to disk: {}; check the disk",
               written.error().Describe());
   }));
   if (std::exchange(timer_runs_, true)) return;

@@ -74,8 +74,9 @@ Status TakePart(std::string& plan, const admin::RecoveryRequest& request, bool h
                 "this broker is not quarantined for recovery: run `kronika cluster recover` again");
   if (request.position == 0) plan.clear();
   if (request.position != plan.size() || plan.size() + request.bytes.size() > kPlanBytesMax)
-    return Fail(ErrorCode::kInvalidArgument,
-                "the recovery plan is too large, or its parts arrived out of order");
+    return Fail(
+        ErrorCode::kInvalidArgument,
+        "the recovery plan is too large, or its parts arrived out of order, so it was not applied");
   plan += request.bytes;
   return {};
 }

@@ -43,7 +43,8 @@ AppendResult Leader::NotProposed(const Error& why) {
 // Clients try again: this broker may not have heard yet that the restore has ended.
 std::optional<AppendResult> Leader::Refuse(Acks acks, bool despite_low_disk) const {
   if (Serves() && settings_.restoring)
-    return Refused(KafkaError::kNotEnoughReplicas, "the topic is being restored");
+    return Refused(KafkaError::kNotEnoughReplicas,
+                   "the topic is being restored; wait until that finishes");
   return RefuseAnyEntry(acks, despite_low_disk);
 }
 

@@ -14,7 +14,8 @@ constexpr std::uint64_t kWakesEveryFetch = INT32_MAX;
 
 // It is no damage of the replica, whatever happened in the bucket.
 std::unexpected<Error> BucketFailed() {
-  return Fail(ErrorCode::kUnavailable, "the bucket cannot be read");
+  return Fail(ErrorCode::kUnavailable,
+              "the bucket cannot be read (tiered storage); see `kronika storage status`");
 }
 
 // The answer to a query that needs no quorum; -1 where there is no such offset.

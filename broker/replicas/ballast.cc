@@ -98,8 +98,10 @@ void Ballast::Made(Status status) {
     has_zeros_ = false;
     return;
   }
-  log_.Warn("cannot allocate the emergency reserve of disk space in the data directory: {}",
-            status.error().Describe());
+  log_.Warn(
+      "cannot allocate the emergency reserve of disk space in the data directory: {}; it will be "
+      "retried",
+      status.error().Describe());
   files_.Remove(TemporaryPath(),
                 lifetime_.Guard([this](const Status&) { state_ = State::kUnknown; }));
 }

@@ -116,7 +116,9 @@ void Checkpointer::Begin(const std::shared_ptr<Pass>& pass) {
   running_ = true;
   if (busy || environment_.creations_pending()) {
     scope_.Post([this, pass, busy] {
-      if (!busy) return End(pass, Fail(ErrorCode::kUnavailable, "a replica is being created"));
+      if (!busy)
+        return End(pass, Fail(ErrorCode::kUnavailable,
+                              "a replica is being created; checkpoint postponed"));
       pass->done(Fail(ErrorCode::kBusy, "a checkpoint is already in progress"));
     });
     return;
@@ -135,7 +137,8 @@ void Checkpointer::RecordAgain(const std::shared_ptr<Pass>& pass) {
   environment_.journal.Checkpoint(last_, scope_.Guard([this, pass](Status recorded) {
     if (!recorded) return End(pass, std::move(recorded));
     End(pass, Fail(ErrorCode::kUnavailable,
-                   "the checkpoint from before the restart had to be recorded first"));
+                   "the checkpoint from before the restart had to be recorded first; no action is "
+                   "needed"));
   }));
 }
 
@@ -253,7 +256,8 @@ void Checkpointer::Mark(const std::shared_ptr<Pass>& pass) {
   const bool moves = mark.position != last_.position;
   if (!moves && !environment_.journal.Frees(mark.position) && !pass->closing) {
     return End(pass, Fail(ErrorCode::kUnavailable,
-                          "the oldest journal file still has entries that are not applied"));
+                          "the oldest journal file still has entries that are not applied; a later "
+                          "checkpoint frees it"));
   }
   KvBatch batch;
   batch.Put(std::string(kCheckpointKey), EncodeMark(mark));

@@ -101,7 +101,8 @@ void Compactor::Ended(GroupId group, const std::string& directory, Instant began
   const ErrorCode code = outcome.error().code;
   if (code != ErrorCode::kShutdown && code != ErrorCode::kBusy) {
     ++counters_.failed;
-    environment_.log.Warn("{}: compaction failed: {}", directory, outcome.error().Describe());
+    environment_.log.Warn("{}: compaction failed: {}; it will be retried", directory,
+                          outcome.error().Describe());
     not_before_[group] = now + (code == ErrorCode::kUnsupported ? kAfterUnreadable : kAfterFailure);
   }
   LookAfter(code == ErrorCode::kBusy

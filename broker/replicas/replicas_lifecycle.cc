@@ -64,12 +64,14 @@ void Replicas::Recover(RecoveredReplicas recovered, const metadata::ImagePtr& im
   std::set<GroupId> here;
   for (const auto& [id, partition] : partitions_) here.insert(id);
   for (const auto& [id, fenced] : fences_.all()) here.insert(id);
-  wal::RemoveLeftovers(environment_.files, std::move(here),
-                       scope_.Guard([this](const Result<std::set<std::string>>& folders) {
-                         if (folders) return LookForFolders(*folders);
-                         environment_.log.Warn("cannot delete leftover partition directories: {}",
-                                               folders.error().Describe());
-                       }));
+  wal::RemoveLeftovers(
+      environment_.files, std::move(here),
+      scope_.Guard([this](const Result<std::set<std::string>>& folders) {
+        if (folders) return LookForFolders(*folders);
+        environment_.log.Warn(
+            "cannot delete leftover partition directories: {}; the next start retries",
+            folders.error().Describe());
+      }));
 }
 
 // An install that the journal names, and no checkpoint has passed, has its manifest in the store.
@@ -100,7 +102,7 @@ void Replicas::ForgetStaged() {
   std::set<GroupId> fenced;
   for (const auto& [id, replica] : fences_.all()) fenced.insert(id);
   if (auto status = ForgetUnnamed(environment_.kv, named, fenced); !status)
-    environment_.log.Warn("cannot delete leftover snapshot manifests: {}",
+    environment_.log.Warn("cannot delete leftover snapshot manifests: {}; the next start retries",
                           status.error().Describe());
 }
 

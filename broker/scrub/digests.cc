@@ -98,8 +98,9 @@ void Digests::Answer(const Key& key, Callback<DigestAnswer> done) {
   Wait(reading, reading->result ? Duration{} : kHold);
   if (!is_new) return;
   if (readings_.size() > kReadingsMax)
-    return End(reading, Fail(ErrorCode::kUnavailable,
-                             "the broker is computing too many replica checksums at once"));
+    return End(reading,
+               Fail(ErrorCode::kUnavailable,
+                    "the broker is computing too many replica checksums at once; retry later"));
   if (key.second.partition == kMetadataPartition) return ReadImage(reading);
   ReadLog(reading);
 }

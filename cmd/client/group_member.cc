@@ -44,9 +44,12 @@ Result<typename Request::Response> GroupMember::CallPatiently(const Request& req
   const Moment deadline = Deadline() + options_.rebalance_timeout;
   const std::array<int, 1> descriptor = {connection->descriptor()};
   while (AwaitReadable(descriptor, std::min(deadline, Now() + kAskStopEvery)).empty()) {
-    if (stop_()) return Fail(ErrorCode::kShutdown, "stopped during a group rebalance");
+    if (stop_())
+      return Fail(ErrorCode::kShutdown,
+                  "the consumer was asked to stop during a group rebalance; no action is needed");
     if (Left(deadline) == Milliseconds(0)) {
-      return Fail(ErrorCode::kTimedOut, "the group rebalance did not complete",
+      return Fail(ErrorCode::kTimedOut,
+                  "the group rebalance did not complete in time; check the group's other members",
                   "consumer group " + coordinator_.group());
     }
   }
@@ -92,7 +95,9 @@ Status GroupMember::Join() {
   bool stuck = false;
   Moment stuck_since{};
   for (;;) {
-    if (stop_()) return Fail(ErrorCode::kShutdown, "stopped before the group was joined");
+    if (stop_())
+      return Fail(ErrorCode::kShutdown,
+                  "the consumer was asked to stop before it joined the group; no action is needed");
     trouble_.reset();
     auto joined = JoinOnce();
     if (joined && *joined == Outcome::kGood) {

@@ -44,7 +44,9 @@ class FinalScan {
       if (place.role != role) continue;
       const auto* partition = topic.Find(place.partition);
       if (partition == nullptr || !ends.contains(place.partition))
-        return Fail(ErrorCode::kNotFound, "the topic has fewer partitions than the history",
+        return Fail(ErrorCode::kNotFound,
+                    "the topic has fewer partitions than the history file of the run records; "
+                    "check that this is the same cluster",
                     "topic " + name);
       for (const auto broker : partition->replicas) {
         if (options_.leaders_only && broker != partition->leader) continue;

@@ -104,13 +104,16 @@ Result<History> ParseHistory(std::string_view text) {
     text = text.substr(end + 1);
     if (number == 1 ? line != kMagic : !TakeLine(line, history)) {
       return Fail(ErrorCode::kCorruption,
-                  number == 1 ? "this is not a history of `kronika verify`"
+                  number == 1 ? "this is not a history of `kronika verify`; specify the file that "
+                                "its --history wrote"
                               : "this line cannot be read: " + std::string(line.substr(0, 200)),
                   "line " + std::to_string(number));
     }
   }
   if (history.topic.empty() || history.starts.empty()) {
-    return Fail(ErrorCode::kCorruption, "the history has no topic or no starting offsets");
+    return Fail(
+        ErrorCode::kCorruption,
+        "the file written by --history has no topic or no starting offsets; repeat the run");
   }
   return history;
 }

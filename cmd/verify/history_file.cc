@@ -35,7 +35,9 @@ Result<std::unique_ptr<HistoryFile>> HistoryFile::Create(const std::string& path
   auto made = Resume(path);
   if (!made) return made;
   (*made)->Add(head);
-  if ((*made)->failed()) return Fail(ErrorCode::kIo, "the history cannot be written", path);
+  if ((*made)->failed())
+    return Fail(ErrorCode::kIo,
+                "the history cannot be written; check the path given with --history", path);
   return made;
 }
 

@@ -156,13 +156,17 @@ std::string WorkerLines::Answer(std::int32_t partition, const std::vector<std::i
 
 Result<QueueHistory> ParseQueueHistory(std::string_view text) {
   if (TakePart(text, '\n') != kQueueHistoryMagic)
-    return Fail(ErrorCode::kCorruption, "this is not a history of `kronika verify queue`");
+    return Fail(ErrorCode::kCorruption,
+                "this is not a history of `kronika verify queue`; specify the file that its "
+                "--history wrote");
   QueueHistory history;
   QueueParser parser(history);
   const auto take = [&](auto line, std::size_t number) { return parser.Take(line, number); };
   KRONIKA_TRY(TakeLines(text, take));
   if (history.run.name.empty() || history.run.partitions <= 0)
-    return Fail(ErrorCode::kCorruption, "the history lacks its name or its number of partitions");
+    return Fail(
+        ErrorCode::kCorruption,
+        "the file written by --history lacks the run's name or partition count; repeat the run");
   return history;
 }
 

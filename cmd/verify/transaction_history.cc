@@ -105,12 +105,16 @@ std::string NoteLine(std::string text) {
 
 Result<TransactionHistory> ParseTransactionHistory(std::string_view text) {
   if (TakePart(text, '\n') != kTransactionHistoryMagic)
-    return Fail(ErrorCode::kCorruption, "this is not a history of `kronika verify transactions`");
+    return Fail(ErrorCode::kCorruption,
+                "this is not a history of `kronika verify transactions`; specify the file that its "
+                "--history wrote");
   TransactionHistory history;
   const auto take = [&](auto line, std::size_t number) { return TakeLine(line, number, history); };
   KRONIKA_TRY(TakeLines(text, take));
   if (!IsWhole(history.run))
-    return Fail(ErrorCode::kCorruption, "the history lacks its name or starting offsets");
+    return Fail(
+        ErrorCode::kCorruption,
+        "the file written by --history lacks the run's name or starting offsets; repeat the run");
   return history;
 }
 

@@ -182,7 +182,8 @@ std::int64_t Group::AppendTime() {
 }
 
 Result<Index> Group::Propose(EntryType type, Slice payload, std::uint32_t crc) {
-  if (!active_ || adopting_) return Fail(ErrorCode::kNotLeader, "the replica is not ready");
+  if (!active_ || adopting_)
+    return Fail(ErrorCode::kNotLeader, "the replica is starting or applying a snapshot; retry");
   const bool metadata = id_ == kMetadataGroup;
   if (payload.size() > (metadata ? store_.SmallEntryBytesMax() : store_.EntryBytesMax())) {
     return Fail(ErrorCode::kInvalidArgument,
@@ -201,9 +202,11 @@ Result<Index> Group::Propose(EntryType type, Slice payload, std::uint32_t crc) {
 }
 
 Result<Index> Group::ProposeMembership(Membership target) {
-  if (!active_ || adopting_) return Fail(ErrorCode::kNotLeader, "the replica is not ready");
+  if (!active_ || adopting_)
+    return Fail(ErrorCode::kNotLeader, "the replica is starting or applying a snapshot; retry");
   if (!target.IsVoter(self_) && !state_machine_->PrepareTransfer())
-    return Fail(ErrorCode::kBusy, "the leadership transfer is waiting for the leader's clients");
+    return Fail(ErrorCode::kBusy,
+                "the leadership transfer is waiting for the leader's clients; retry");
   auto index = AwakeNode().ProposeMembership(std::move(target), AppendTime());
   if (index) host_.MarkDirty(*this);
   return index;
@@ -212,7 +215,7 @@ Result<Index> Group::ProposeMembership(Membership target) {
 void Group::ReadIndex(Done<Index> done) {
   if (!active_ || adopting_) {
     return loop_.Post([done = std::move(done)]() mutable {
-      done(Fail(ErrorCode::kNotLeader, "the replica is not ready"));
+      done(Fail(ErrorCode::kNotLeader, "the replica is starting or applying a snapshot; retry"));
     });
   }
   const std::uint64_t context = reads_.Add(std::move(done));
@@ -227,14 +230,16 @@ void Group::Campaign(std::optional<Term> above) {
 }
 
 Status Group::TransferLeadership(BrokerId to) {
-  if (!active_ || adopting_) return Fail(ErrorCode::kNotLeader, "the replica is not ready");
+  if (!active_ || adopting_)
+    return Fail(ErrorCode::kNotLeader, "the replica is starting or applying a snapshot; retry");
   const auto& voters = status_.membership.voters;
   const auto voter = std::ranges::find(voters, to, &ReplicaId::broker);
   if (voter == voters.end())
     return Fail(ErrorCode::kInvalidArgument,
                 "leadership can be transferred only to a voting replica");
   if (!state_machine_->PrepareTransfer())
-    return Fail(ErrorCode::kBusy, "the leadership transfer is waiting for the leader's clients");
+    return Fail(ErrorCode::kBusy,
+                "the leadership transfer is waiting for the leader's clients; retry");
   KRONIKA_TRY(AwakeNode().TransferLeadership(*voter));
   host_.MarkDirty(*this);
   return {};

@@ -154,7 +154,8 @@ void Journal::ReleaseTo(GroupId group, Index index) {
 Status Journal::Admit(std::size_t bytes) const {
   if (parts_->writer.failure()) return std::unexpected(*parts_->writer.failure());
   if (parts_->HasRoomFor(bytes, parts_->writer.queue()) && parts_->HasFilesFor(bytes)) return {};
-  return Fail(ErrorCode::kBusy, "the journal is full until the next checkpoint", "journal");
+  return Fail(ErrorCode::kBusy,
+              "the journal is full until the next checkpoint, which runs automatically", "journal");
 }
 
 JournalPosition Journal::CheckpointStart() const {

@@ -153,7 +153,8 @@ void JournalFiles::Maintain() {
   if (CountConfigured() >= options_.files) return;
   Fill(options_.file_bytes, [this](Status status) {
     if (status) return Maintain();
-    log_.Warn("journal: cannot create a new write-ahead log file: {}", status.error().Describe());
+    log_.Warn("journal: cannot create a new write-ahead log file: {}; retrying",
+              status.error().Describe());
     scope_.RunAfter(options_.fill_retry_delay, [this] { Maintain(); });
   });
 }

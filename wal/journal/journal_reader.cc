@@ -29,7 +29,9 @@ Result<JournalEntry> ExtractEntry(const PlacedEntry& placed, const PlaceRun& run
   const EntryPlace& place = placed.place;
   const std::uint64_t at = place.position - run.from;
   const auto bad = [&] {
-    return Fail(ErrorCode::kCorruption, "an entry is corrupt on disk",
+    return Fail(ErrorCode::kCorruption,
+                "an entry is corrupt on disk; a follower that needs it gets a snapshot instead; "
+                "check this disk",
                 "journal file " + std::to_string(place.file));
   };
   if (at + place.length > bytes.size() || place.length < kEntryHeaderBytes) return bad();
@@ -75,7 +77,9 @@ void JournalReader::Read(GroupId group, EntryRange range, Done<std::vector<Journ
 void JournalReader::Start(std::shared_ptr<ReadUnderWay> read) {
   const auto place = space_.index.Find(read->group, read->range.first);
   if (!place || read->range.last < read->range.first) {
-    return read->done(Fail(ErrorCode::kNotFound, "the journal does not hold this entry"));
+    return read->done(Fail(ErrorCode::kNotFound,
+                           "the journal does not hold this entry; this is routine: the follower "
+                           "gets a snapshot instead"));
   }
   if (!place->pending()) return Continue(read);
   if (failure_) return read->done(std::unexpected(*failure_));
@@ -102,7 +106,9 @@ void JournalReader::Continue(const std::shared_ptr<ReadUnderWay>& read) {
   if (read->places.empty()) return read->done(std::move(read->entries));
   const JournalFile* file = space_.files.Find(read->places.front().place.file);
   if (file == nullptr)
-    return read->done(Fail(ErrorCode::kNotFound, "the entry's journal file was removed"));
+    return read->done(
+        Fail(ErrorCode::kNotFound,
+             "the entry's journal file was removed; this is routine after a checkpoint"));
   read->file = file->file;
   read->run = PlanRun(read->places);
   read->places.resize(read->run.count);
@@ -118,7 +124,9 @@ void JournalReader::Take(const std::shared_ptr<ReadUnderWay>& read, const Slice&
     // Overwritten or recycled while it was read: what is there now is not meant.
     if (space_.index.Find(placed.group, placed.index) != placed.place) {
       if (!read->entries.empty()) return read->done(std::move(read->entries));
-      return read->done(Fail(ErrorCode::kNotFound, "the entry was dropped while it was read"));
+      return read->done(Fail(
+          ErrorCode::kNotFound,
+          "the entry was dropped while it was read; this is routine when the log is truncated"));
     }
     auto entry = ExtractEntry(placed, read->run, bytes);
     if (!entry) return read->done(std::unexpected(entry.error()));

@@ -77,7 +77,8 @@ Result<ExtentObject> DecodeFooter(Bytes footer, const ExtentName& name,
   if (((magic ^ kExtentMagic) & kMagicWithoutVersion) != 0)
     return DamagedObject("it has no footer");
   if (magic != kExtentMagic)
-    return Fail(ErrorCode::kUnsupported, "a later release of Kronika wrote the object");
+    return Fail(ErrorCode::kUnsupported,
+                "a later release of Kronika wrote the object; upgrade to read it");
   if (out.trailer_bytes == 0 || out.trailer_bytes > kTrailerBytesMax || object_bytes > UINT32_MAX ||
       out.trailer_bytes + kFooterBytes > object_bytes)
     return DamagedObject("its footer does not match its size");

@@ -113,7 +113,8 @@ void MarkerCalls::Write(BrokerId from, const MarkersPayload& payload, Callback<S
   std::uint64_t& last = last_taken_[{from, payload.process_nonce}];
   if (payload.number <= last)
     return answer(Fail(ErrorCode::kUnavailable,
-                       "this request to write transaction markers was superseded by a newer one"));
+                       "this request to write transaction markers was superseded by a newer one; "
+                       "no action is needed"));
   last = payload.number;
 
   struct Gathered {

@@ -24,9 +24,11 @@ std::string ScramServer::Challenge() const {
 Result<std::string> ScramServer::Finish(std::string_view message) const {
   KRONIKA_ASSIGN(const auto last, ParseScramFinal(message));
   if (last.header != first_.header)
-    return Fail(ErrorCode::kInvalidArgument, "the final message has another GS2 header");
+    return Fail(ErrorCode::kInvalidArgument,
+                "the final message has another GS2 header than the client's first SCRAM message");
   if (last.nonce != nonce_ && last.nonce != first_.nonce + nonce_) {
-    return Fail(ErrorCode::kInvalidArgument, "the final message has another nonce");
+    return Fail(ErrorCode::kInvalidArgument,
+                "the final message has another nonce than this SCRAM exchange");
   }
   const std::string auth_message = first_.bare + "," + Challenge() + "," + last.without_proof;
   if (!MatchesProof(verifier_, last.proof, auth_message))

@@ -28,7 +28,8 @@ Result<std::string> AskFoundingText(const HostPort& admin, const client::Securit
   KRONIKA_ASSIGN(auto answer, AskAdminPort(admin, "GET /v1/founding", security));
   if (answer.status == 404) {
     return Fail(ErrorCode::kUnsupported,
-                "the broker's release does not serve the founding text: use an upgraded broker",
+                "the broker's release does not serve the founding text (the cluster's id and "
+                "brokers): use an upgraded broker",
                 admin.Describe());
   }
   if (answer.status == 200) return std::move(answer.body);

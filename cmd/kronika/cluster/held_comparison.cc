@@ -24,7 +24,7 @@ Result<broker::DigestAnswer> AskDigest(const AdminAccess& admin,
   if (answer.status == 410) return Fail(ErrorCode::kNotFound, why);
   if (answer.status == 503) return Fail(ErrorCode::kBusy, why, admin.address.Describe());
   return Fail(ErrorCode::kUnsupported,
-              answer.status == 405 ? "the broker runs an earlier release" : why,
+              answer.status == 405 ? "the broker runs an earlier release; upgrade it" : why,
               admin.address.Describe());
 }
 

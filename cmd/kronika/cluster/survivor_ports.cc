@@ -73,9 +73,10 @@ Result<broker::Survey> SurvivorPorts::SurveyWhenSettled(BrokerId survivor,
     auto survey = SurveyAt(admin);
     if (!survey) return survey;
     if (survey->broker() != survivor || !survey->hold || survey->hold->generation != generation) {
-      return Fail(ErrorCode::kInvalidArgument,
-                  "the broker now reports a different recovery or data directory",
-                  admin.Describe());
+      return Fail(
+          ErrorCode::kInvalidArgument,
+          "the broker now reports a different recovery or data directory; run the command again",
+          admin.Describe());
     }
     if (survey->settled) return survey;
     notice(writes);

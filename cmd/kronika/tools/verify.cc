@@ -204,7 +204,8 @@ Status WriteRecords(WriteSetup setup) {
     progress.Finish();
   }
   if (history->failed()) {
-    return Fail(ErrorCode::kIo, "the history file could not be written completely",
+    return Fail(ErrorCode::kIo,
+                "the history file could not be written completely; check the disk of --history",
                 setup.history_path);
   }
   PrintWritten(setup, counters);

@@ -68,7 +68,8 @@ Status RunQueueLoad(client::Cluster& cluster, verify::QueueLoad& load, std::size
   }
   for (const Status& end : ends) KRONIKA_TRY(end);
   if (load.history.failed())
-    return Fail(ErrorCode::kIo, "the history file could not be written completely");
+    return Fail(ErrorCode::kIo,
+                "the history file could not be written completely; check the disk of --history");
   return {};
 }
 
@@ -100,7 +101,9 @@ Result<verify::Findings> DrainIntoHistory(client::Cluster& cluster, const std::s
   KRONIKA_ASSIGN(const auto file, verify::HistoryFile::Resume(path));
   auto findings = verify::DrainQueue(cluster, before.run, settle, *file);
   if (file->failed())
-    return Fail(ErrorCode::kIo, "the history file could not be written completely", path);
+    return Fail(ErrorCode::kIo,
+                "the history file could not be written completely; check the disk of --history",
+                path);
   return findings;
 }
 

@@ -119,7 +119,8 @@ Status RunLoad(Cluster& cluster, const verify::TransformOptions& options,
     progress.Finish();
   }
   if (history.failed())
-    return Fail(ErrorCode::kIo, "the history file could not be written completely");
+    return Fail(ErrorCode::kIo,
+                "the history file could not be written completely; check the disk of --history");
   std::string why;
   for (const Status& end : ends) {
     if (client::IsDenied(end)) return end;

@@ -77,8 +77,10 @@ Status Adopt(Leaders& leaders, const LoadTask& task) {
     KRONIKA_TRY(leaders.watcher().Passed(0, now - end));
     if (now == task.facts.end) return {};
     if (std::exchange(end, now) == now)
-      return Fail(ErrorCode::kCorruption, "the partition already contains a different log",
-                  task.log.folder);
+      return Fail(
+          ErrorCode::kCorruption,
+          "the partition already contains a different log; restore under another topic name",
+          task.log.folder);
   }
 }
 

@@ -139,7 +139,8 @@ Result<std::vector<client::ListedGroup>> ListAllGroups(Cluster& cluster) {
         (after && std::ranges::equal(before.partitions, after->partitions, {}, leader, leader)))
       return groups;
   } while (client::Now() < deadline);
-  return Fail(ErrorCode::kTimedOut, "its partition leaders keep changing", "topic " + topic);
+  return Fail(ErrorCode::kTimedOut,
+              "its partition leaders keep changing; retry when they are stable", "topic " + topic);
 }
 
 Status ReadGroups(Cluster& cluster, Contents& contents, Watcher& watcher) {

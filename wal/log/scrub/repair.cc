@@ -246,7 +246,7 @@ void LogRepair::ReadForPeer(OffsetRange range, Done<FetchedRange> done) {
   const LogBounds& bounds = reading->out.bounds;
   if (range.from < std::min(bounds.first, bounds.start) || range.to > bounds.end) {
     return log_.core_->environment.loop.Post([done = std::move(done)]() mutable {
-      done(Fail(ErrorCode::kNotFound, "the peer does not have these offsets"));
+      done(Fail(ErrorCode::kNotFound, "the peer does not have these offsets to repair from"));
     });
   }
   auto take = [reading, range](const Slice& run) {

@@ -71,7 +71,9 @@ class SegmentCopy : public std::enable_shared_from_this<SegmentCopy> {
       return NeedsNewCopy(
           "compaction has removed tombstones or transaction markers after the segment's start");
     if (peer.compacted_to > core_->written_offset)
-      return Fail(ErrorCode::kBusy, "the peer has compacted further than this replica has written");
+      return Fail(ErrorCode::kBusy,
+                  "the peer has compacted further than this replica has written; the repair is "
+                  "retried automatically");
     return {};
   }
 
@@ -181,13 +183,17 @@ class SegmentCopy : public std::enable_shared_from_this<SegmentCopy> {
 
 Status CheckMayCopy(const LogCore& core, const std::shared_ptr<Segment>& damaged) {
   if (core.closed || core.close || core.failure) return ShutDown();
-  if (damaged->replaced_end()) return Fail(ErrorCode::kBusy, "the segment was replaced meanwhile");
+  if (damaged->replaced_end())
+    return Fail(ErrorCode::kBusy,
+                "the segment was replaced meanwhile; the repair is retried if still needed");
   if (damaged == core.segments.back()) return NeedsNewCopy("it is the active segment");
   const bool is_trimmed =
       core.EndOfSegment(*damaged) <= core.log_start_offset ||
       (damaged->base_offset() < core.log_start_offset && damaged != core.segments.front());
   if (is_trimmed || core.compacting || !core.replaced.empty() || (!core.prepared && core.busy))
-    return Fail(ErrorCode::kBusy, "compaction or retention is running on the log");
+    return Fail(
+        ErrorCode::kBusy,
+        "compaction or retention is running on the log; the repair is retried automatically");
   return {};
 }
 

@@ -80,10 +80,10 @@ Result<StoredSurvey> DecodeSurvey(Bytes object) {
   if (first.Number<std::uint32_t>(16) != crc32c::Value(AsBytes(lines.left())) || !first.ok())
     return Fail(ErrorCode::kCorruption, "its checksum does not match");
   if (format != kSurveyFormat) {
-    return Fail(
-        ErrorCode::kUnsupported,
-        fmt::format("the metadata backup has format {}, but this release reads {}: use a newer one",
-                    format, kSurveyFormat));
+    return Fail(ErrorCode::kUnsupported,
+                fmt::format("the metadata backup has format {}, but this release reads {}: use a "
+                            "newer release of Kronika",
+                            format, kSurveyFormat));
   }
   StoredSurvey out;
   for (std::string_view line = lines.Word(); !line.empty(); line = lines.Word()) {

@@ -185,7 +185,8 @@ class LogSearch final : private Watcher {
     KRONIKA_ASSIGN(const auto trailer, ReadTrailer(last));
     Catalog catalog = trailer.before;
     if (!catalog.Add(trailer.extent, catalog.committed_ms))
-      return Fail(ErrorCode::kCorruption, "the object does not match its catalog",
+      return Fail(ErrorCode::kCorruption,
+                  "the object does not match its catalog (the list of uploaded objects)",
                   bucket_.UrlOf(last.Key()));
     if (!catalog.is_whole()) return std::nullopt;
     catalog.Trim(query_.start);
@@ -230,7 +231,8 @@ class LogSearch final : private Watcher {
     for (std::int64_t below = INT64_MAX;;) {
       const auto span = std::ranges::upper_bound(spans, offset, {}, &wal::Span::end_offset);
       if (span == spans.end() || span->end_offset >= below)
-        return Fail(ErrorCode::kCorruption, fmt::format("no extent holds offset {}", offset));
+        return Fail(ErrorCode::kCorruption,
+                    fmt::format("no uploaded object holds offset {}", offset));
       below = span->end_offset;
       KRONIKA_ASSIGN(Trailer trailer, ReadTrailer(catalog.KeyOf(*span), span->last));
       if (trailer.extent.span.base_offset <= offset) return trailer;
@@ -329,7 +331,8 @@ class LogSearch final : private Watcher {
     for (std::int64_t end = log.end; end > log.start;) {
       checked_to_ = end - 1;
       if (catalog.spans.empty() || catalog.end_offset() != end)
-        return Fail(ErrorCode::kCorruption, fmt::format("no extent ends at offset {}", end));
+        return Fail(ErrorCode::kCorruption,
+                    fmt::format("no uploaded object ends at offset {}", end));
       const wal::Span span = catalog.spans.back();
       const std::string key = catalog.KeyOf(span);
       if (broken_.contains(key))

@@ -36,9 +36,11 @@ Status DenseReader::ReadAhead() {
     const std::int64_t offset = read->header.base_offset;
     auto kept = sieve_.Pass(std::move(*read));
     if (!kept) {
-      return Fail(ErrorCode::kCorruption,
-                  "the batch at offset " + std::to_string(offset) + ": " + kept.error().text,
-                  log_.folder);
+      return Fail(
+          ErrorCode::kCorruption,
+          "the source log is corrupt, so use another copy; cannot read the batch at offset " +
+              std::to_string(offset) + ": " + kept.error().text,
+          log_.folder);
     }
     if (*kept) ahead_.push_back(std::move(**kept));
   }
@@ -47,12 +49,16 @@ Status DenseReader::ReadAhead() {
 
 Result<std::optional<Batch>> DenseReader::Next() {
   if (log_.end > INT64_MAX / 2)
-    return Fail(ErrorCode::kCorruption, "the log ends at an invalid offset", log_.folder);
+    return Fail(ErrorCode::kCorruption,
+                "the log ends at an invalid offset; the source is corrupt, so use another copy",
+                log_.folder);
   KRONIKA_TRY(ReadAhead());
   const std::int64_t gap =
       (ahead_.empty() ? log_.end : ahead_.front().header.base_offset) - next_offset_;
   if (gap > kGapMax)
-    return Fail(ErrorCode::kCorruption, "the gap between offsets is too large to be valid",
+    return Fail(ErrorCode::kCorruption,
+                "the gap between offsets is too large to be valid; the source is corrupt, so use "
+                "another copy",
                 log_.folder);
   if (gap > 0) {
     const auto size = static_cast<std::int32_t>(std::min<std::int64_t>(gap, INT32_MAX));

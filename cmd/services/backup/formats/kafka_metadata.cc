@@ -119,7 +119,9 @@ Result<KafkaMetadata> ReadLog(const StoredLog& log) {
     snapshot = name;
     from = offset;
   }
-  if (log.start > from) return Fail(ErrorCode::kCorruption, "its snapshot is missing", log.folder);
+  if (log.start > from)
+    return Fail(ErrorCode::kCorruption,
+                "its snapshot is missing, so Kafka's metadata log is incomplete", log.folder);
   MetadataReplay replay;
   if (!snapshot.empty()) {
     KRONIKA_ASSIGN(auto reader, SegmentReader::Open(log.folder + "/" + snapshot));

@@ -261,11 +261,11 @@ Result<Contents> DecodeManifest(std::string_view text, const std::string& folder
   Words first(lines.Word());
   if (first.Word() != kMagic) return damaged("the file is not a backup manifest");
   if (const int version = first.Number<int>(); version < 1 || version > kVersion) {
-    return Fail(
-        ErrorCode::kUnsupported,
-        fmt::format("the backup has format {}, but this release reads up to {}: use a newer one",
-                    version, kVersion),
-        PathOfManifest(folder));
+    return Fail(ErrorCode::kUnsupported,
+                fmt::format("the backup has format {}, but this release reads up to {}: use a "
+                            "newer release of Kronika",
+                            version, kVersion),
+                PathOfManifest(folder));
   }
   if (text.substr(body.size()) != LastLine(body))
     return damaged("the checksum does not match: the manifest is corrupt, truncated or was edited");

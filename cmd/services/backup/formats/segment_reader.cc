@@ -54,7 +54,9 @@ Status SegmentReader::Fill(std::size_t bytes) {
     const ssize_t size =
         ::pread(file_.descriptor.get(), to.data(), to.size(), static_cast<off_t>(position_ + at));
     if (size < 0) return SystemFailure(path_);
-    if (size == 0) return Fail(ErrorCode::kIo, "the file shrank while it was read", path_);
+    if (size == 0)
+      return Fail(ErrorCode::kIo,
+                  "the file shrank while it was read; stop what writes to it, and retry", path_);
     at += static_cast<std::size_t>(size);
   }
   return {};
