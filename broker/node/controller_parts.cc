@@ -9,7 +9,9 @@ ControllerParts::ControllerParts(const Environment& environment)
       additions({environment.service, replacements, environment.image}),
       absences({environment.loop, environment.groups, environment.image, environment.self.broker}),
       calls(environment.service, environment.rng,
-            std::bind_front(&ReplacementInquiry::Ask, &replacements)) {
+            [this](const ReplacementRequest& request, Done<void> done) {
+              replacements.Ask(request, std::move(done));
+            }) {
   replacements.Serve();
   absences.Serve();
   calls.SetStateCheck(std::bind_front(&AbsenceInquiry::Ask, &absences));
