@@ -8,6 +8,7 @@ option(KRONIKA_JEMALLOC "Link jemalloc into the daemon" OFF)
 option(KRONIKA_FUZZ "Build libFuzzer targets (clang only)" OFF)
 option(KRONIKA_PRECOMPILE "Read the common headers once for all files" ON)
 option(KRONIKA_UNITS "Compile many files as one unit" ON)
+option(KRONIKA_DAEMON_ONLY "Give the program only the commands start, format and config" OFF)
 set(KRONIKA_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined")
 
 set(CMAKE_CXX_STANDARD 23)
@@ -18,15 +19,24 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 include(deploy/cmake/jobs.cmake)
 include(deploy/cmake/pgo.cmake)
 include(deploy/cmake/precompile.cmake)
+include(deploy/cmake/tests.cmake)
 include(deploy/cmake/units.cmake)
+
+# The units on the path of a record get full optimisation, and so do the fakes, in which the simulator spends its time. For the others,
+# -O1 compiles a fifth faster than -O2, and without tables of source lines another tenth.
+set(KRONIKA_HOT_UNITS base runtime record_messages wal partition_log raft_core raft net requests partitions coordinators fakes)
+if(CMAKE_CXX_FLAGS MATCHES -O2 AND NOT KRONIKA_PGO)
+  set(KRONIKA_COLD_FLAGS -O1 -g0)
+endif()
 
 find_program(CCACHE ccache)
 if(CCACHE AND NOT KRONIKA_PGO)
   # The base directory lets a second clone of the repository hit the same cache.
   # Without the two kinds of sloppiness a file that uses a precompiled header is never cached.
   # The trees dev and release differ in no flag but -Werror, so a file without test code is compiled once for both.
-  set(launcher ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=-Werror
-    CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
+  # ccache itself adds -fpch-preprocess where an older precompiled header exists, which may be so in only one of them.
+  set(launcher ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+    "CCACHE_IGNOREOPTIONS=-Werror -fpch-preprocess" CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
   set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
 endif()
@@ -36,19 +46,21 @@ if(CMAKE_CXX_COMPILER_AR AND CMAKE_CXX_COMPILER_RANLIB)
   set(CMAKE_AR ${CMAKE_CXX_COMPILER_AR})
   set(CMAKE_RANLIB ${CMAKE_CXX_COMPILER_RANLIB})
 endif()
-# A test build links some 70 programs, and mold does that in less than half the time. A release always has the distribution's linker.
+# mold links the programs of a test build in less than half the time. A release always has the distribution's linker.
 find_program(MOLD mold)
 if(MOLD AND KRONIKA_TEST_BUILD AND NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION)
   add_link_options(-fuse-ld=mold)
 endif()
 
+find_package(fmt REQUIRED)
 add_library(kronika_flags INTERFACE)
+target_link_libraries(kronika_flags INTERFACE fmt::fmt)
 target_include_directories(kronika_flags INTERFACE ${CMAKE_SOURCE_DIR})
 target_compile_options(kronika_flags INTERFACE -Wall -Wextra -Wundef -Wno-missing-field-initializers)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # g++ collects its garbage from 128 MB on, which slows a large unit. And it takes a file that a unit includes for a header, whose
   # private types it warns of.
-  target_compile_options(kronika_flags INTERFACE --param=ggc-min-heapsize=800000 -Wno-subobject-linkage)
+  target_compile_options(kronika_flags INTERFACE --param=ggc-min-heapsize=800000 --param=ggc-min-expand=50 -Wno-subobject-linkage)
 endif()
 if(KRONIKA_WERROR)
   target_compile_options(kronika_flags INTERFACE -Werror)
@@ -79,21 +91,10 @@ function(kronika_wraps_uninstrumented target)
   endif()
 endfunction()
 
-# kronika_optimize_less(TARGET ...): -O1 compiles a fifth faster than -O2, and without tables of source lines another
-# tenth. Less than -O1 would slow the broker: the linker keeps any one copy of a template, also for the code that is hot.
-function(kronika_optimize_less)
-  if(CMAKE_CXX_FLAGS MATCHES -O2 AND NOT KRONIKA_PGO)
-    foreach(target ${ARGN})
-      target_compile_options(${target} PRIVATE -O1 -g0)
-    endforeach()
-  endif()
-endfunction()
-
-# kronika_library(NAME SOURCES a.cc ... [ALONE b.cc ...] [DEPS lib ...]): one static library per folder. A file that is ALONE shares
-# its unit with no other.
+# kronika_library(NAME [SOURCES a.cc ...] [DEPS lib ...]): a static library. Other folders add their files with kronika_sources.
 function(kronika_library name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;ALONE;DEPS" ${ARGN})
-  add_library(${name} STATIC ${ARG_ALONE})
+  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
+  add_library(${name} STATIC)
   kronika_sources(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PUBLIC kronika_flags ${ARG_DEPS})
   kronika_precompile(${name} library)
@@ -115,57 +116,18 @@ function(kronika_protobuf name file)
   target_link_libraries(${name} PUBLIC protobuf::libprotobuf-lite)
 endfunction()
 
-# kronika_test(NAME LAYER layer SOURCES a.cc ... [DEPS lib ...] [ARGS a ...]): one GoogleTest binary, one ctest
-# label (unit, script, property, sim, fuzz, ...).
-function(kronika_test name)
-  if(NOT KRONIKA_TEST_BUILD)
-    return()
-  endif()
-  cmake_parse_arguments(ARG "" "LAYER" "SOURCES;DEPS;ARGS" ${ARGN})
-  add_executable(${name})
-  kronika_sources(${name} ${ARG_SOURCES})
-  target_link_libraries(${name} PRIVATE kronika_flags ${ARG_DEPS} GTest::gtest GTest::gtest_main)
-  if(KRONIKA_SANITIZE)
-    kronika_precompile(${name} test <gtest/gtest.h>)
-  elseif(ARG_LAYER MATCHES "^(unit|script)$")
-    # Optimising a unit test takes longer than running it. GoogleTest names a failure's line without tables of source lines.
-    target_compile_options(${name} PRIVATE -O0 -g0)
-    kronika_precompile(${name} unit_test <gtest/gtest.h>)
-  else()
-    target_compile_options(${name} PRIVATE -Og)
-    kronika_precompile(${name} test <gtest/gtest.h>)
-  endif()
-  add_test(NAME ${name} COMMAND ${name} ${ARG_ARGS} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties(${name} PROPERTIES LABELS ${ARG_LAYER})
-  # What a sanitizer finds fails the test. gRPC, protobuf and RocksDB are not built for ThreadSanitizer: what they do
-  # among themselves cannot be judged. tests/support/sanitizers/leaks.supp names what a library of others leaks.
-  if(KRONIKA_SANITIZE)
-    set_tests_properties(${name} PROPERTIES ENVIRONMENT
-      "UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1;TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/support/sanitizers/threads.supp;LSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/support/sanitizers/leaks.supp:print_suppressions=0")
-  endif()
-endfunction()
-
 find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
 find_package(Protobuf REQUIRED)
+# Only its libraries are used: its compile flag -pthread would not match the precompiled headers.
+pkg_check_modules(RE2 REQUIRED re2)
 if(KRONIKA_TEST_BUILD)
   enable_testing()
   find_package(GTest REQUIRED)
 endif()
 
-# Each folder is a room with its own list. A folder may only depend on those above it.
-# A room may list folders of its own; they are added here so that two rooms never edit one list.
-foreach(room base proto wal wal/journal wal/log wal/remote raft/core raft metadata config broker cmd deploy bench tests)
-  if(EXISTS ${CMAKE_SOURCE_DIR}/${room}/CMakeLists.txt)
-    add_subdirectory(${room})
-  endif()
+# A folder may only depend on those before it.
+foreach(folder base proto wal raft metadata config broker cmd deploy bench tests)
+  add_subdirectory(${folder})
 endforeach()
-
-# What the daemon does beside serving records.
-kronika_optimize_less(kronika_metadata kronika_metadata_wire kronika_config kronika_tls kronika_grpc_streams kronika_rocks_kv kronika_spdlog_log
-  kronika_broker kronika_broker_core kronika_broker_admin kronika_broker_metrics kronika_broker_model kronika_broker_rpc
-  kronika_leadership kronika_controller kronika_membership kronika_peer_guard kronika_recovery_plan kronika_survivor kronika_login kronika_sasl
-  kronika_remote_log kronika_tiering)
-# The commands, the console and the build's own tools.
-kronika_optimize_less(kronika kronika_commands kronika_daemon kronika_cli kronika_kafka_tools kronika_web
-  kronika_client kronika_backup kronika_backup_files kronika_verify kronika_verify_core kronika_kmsgc kmsgc kronika_kafka_layouts)
+kronika_write_units()

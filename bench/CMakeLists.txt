@@ -1,6 +1,10 @@
-# Every folder below that has a CMakeLists.txt is built; each owns its own list.
+# Each folder has one program, bench_FOLDER. No test runs them, so they are built by name, or all together as bench_programs.
+add_custom_target(bench_programs)
 file(GLOB folders CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMakeLists.txt)
 foreach(list ${folders})
   get_filename_component(folder ${list} DIRECTORY)
-  add_subdirectory(${folder})
+  add_subdirectory(${folder} EXCLUDE_FROM_ALL)
+  if(TARGET bench_${folder})
+    add_dependencies(bench_programs bench_${folder})
+  endif()
 endforeach()

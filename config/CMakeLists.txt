@@ -1,6 +1,5 @@
-find_package(fmt REQUIRED)
 find_package(yaml-cpp REQUIRED)
 kronika_library(kronika_config
   SOURCES option_table.cc load.cc example.cc page.cc properties.cc security.cc security_keys.cc security_properties.cc
     memory_budget.cc server_properties.cc yaml.cc
-  DEPS kronika_metadata kronika_journal kronika_s3_formats kronika_tls fmt::fmt yaml-cpp)
+  DEPS kronika_metadata yaml-cpp)

@@ -109,7 +109,7 @@ trap print_rows EXIT
 if [[ $only != quickstart ]]; then
   step "tests/run.sh" 2700 "./tests/run.sh ${layers[*]}"
   step "a changed line" 90 "echo 'static_assert(true);' >>broker/partition/leader_append.cc &&
-    cmake --build --preset dev --target unit_broker_replicas && ctest --test-dir build/dev -R '^unit_broker_replicas$'"
+    cmake --build --preset dev --target unit_broker && build/dev/tests/unit_broker --gtest_filter='ReplicaTest.*'"
 fi
 [[ ${rows[*]} != *OVER* ]] || say "a step took longer than its goal"
 say "passed on $(date -u +%Y-%m-%d) at commit $(git -C "$root" rev-parse --short=12 HEAD), $suite"

@@ -1,5 +1,16 @@
-# What stands beside the journal and the partition log. Each *.cmake names one library (e.g. tail.cmake).
-file(GLOB parts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cmake)
-foreach(part ${parts})
-  include(${part})
-endforeach()
+# Record batches, the journal and the partition log; see README.md.
+find_package(ZLIB REQUIRED)
+pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET liblz4)
+pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
+find_package(Snappy REQUIRED)
+kronika_library(kronika_wal DEPS kronika_base ZLIB::ZLIB PkgConfig::LZ4 PkgConfig::ZSTD Snappy::snappy)
+kronika_sources(kronika_wal
+  record_batch.cc record_reader.cc record_builder.cc compress.cc decompress.cc recompress.cc marker.cc delivery_times.cc tail.cc)
+add_subdirectory(journal)
+add_subdirectory(log)
+add_subdirectory(remote)
+
+# The only user of RocksDB's headers.
+find_package(RocksDB REQUIRED)
+kronika_library(kronika_rocks_kv SOURCES rocks_kv.cc DEPS kronika_base)
+target_link_libraries(kronika_rocks_kv PRIVATE RocksDB::rocksdb-shared)

@@ -1,2 +1,2 @@
-add_executable(bench_catalog EXCLUDE_FROM_ALL main.cc)
-target_link_libraries(bench_catalog PRIVATE kronika_remote_log)
+add_executable(bench_catalog main.cc)
+target_link_libraries(bench_catalog PRIVATE kronika_wal)

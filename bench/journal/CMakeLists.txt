@@ -1,2 +1,2 @@
 add_executable(bench_journal main.cc)
-target_link_libraries(bench_journal PRIVATE kronika_journal kronika_files)
+target_link_libraries(bench_journal PRIVATE kronika_wal kronika_base)

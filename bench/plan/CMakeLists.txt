@@ -1,2 +1,2 @@
-add_executable(bench_plan EXCLUDE_FROM_ALL main.cc)
+add_executable(bench_plan main.cc)
 target_link_libraries(bench_plan PRIVATE kronika_metadata)

@@ -1,5 +1,4 @@
 # All replicas of a broker, and their upkeep.
-kronika_library(kronika_replicas
-  SOURCES ballast.cc checkpointer.cc clock_watch.cc compactor.cc deletion_guard.cc discards.cc fences.cc folder_table.cc
-    group_start.cc peer_clocks.cc recovery.cc replica_repairs.cc replicas.cc replicas_lifecycle.cc retention.cc segment_sink.cc
-  DEPS kronika_replica kronika_controller)
+kronika_sources(kronika_broker UNIT partitions
+  ballast.cc checkpointer.cc clock_watch.cc compactor.cc deletion_guard.cc discards.cc fences.cc folder_table.cc group_start.cc
+  peer_clocks.cc recovery.cc replica_repairs.cc replicas.cc replicas_lifecycle.cc retention.cc segment_sink.cc)

@@ -1,5 +1,4 @@
 # Tiered storage in one partition, and what the partitions of a broker share for it.
-kronika_library(kronika_tiering
-  SOURCES catalog_audit.cc catalog_lookup.cc catalog_repair.cc extent_remover.cc object_watch.cc oldest_object.cc
-    remote_retention.cc slots.cc tiering.cc uploader.cc
-  DEPS kronika_remote_log kronika_metadata)
+kronika_sources(kronika_broker UNIT maintenance
+  catalog_audit.cc catalog_lookup.cc catalog_repair.cc extent_remover.cc object_watch.cc oldest_object.cc remote_retention.cc slots.cc
+  tiering.cc uploader.cc)

@@ -1,12 +1,9 @@
 # The Kafka client behind the command line: blocking, our own codecs, nothing of the broker.
-kronika_library(kronika_client
-  SOURCES coordinator.cc consumer_groups.cc assignors.cc assignor_codec.cc group_member.cc fetcher.cc producer.cc partitioner.cc crew.cc
-    histogram.cc replica_survey.cc transactions.cc hanging.cc transactional_producer.cc admin/admin.cc admin/configs.cc
-    admin/features.cc admin/moves.cc admin/topic_changes.cc admin/trim.cc admin/access.cc net/clock.cc net/socket.cc net/connection.cc
-    net/cluster.cc net/connection_security.cc net/tls_client.cc net/key_store.cc net/sasl.cc admin/quotas.cc
-    share_groups.cc share/share_member.cc share/share_session.cc share/dead_letter_replay.cc
-    share/share_consumer.cc
-  DEPS kronika_kafka_proto kronika_record_batch)
-target_link_libraries(kronika_client PRIVATE kronika_tls)
+kronika_sources(kronika_client
+  coordinator.cc consumer_groups.cc assignors.cc assignor_codec.cc group_member.cc fetcher.cc producer.cc partitioner.cc crew.cc
+  histogram.cc replica_survey.cc transactions.cc hanging.cc transactional_producer.cc admin/admin.cc admin/configs.cc admin/features.cc
+  admin/moves.cc admin/topic_changes.cc admin/trim.cc admin/access.cc net/clock.cc net/socket.cc net/connection.cc net/cluster.cc
+  net/connection_security.cc net/tls_client.cc net/key_store.cc net/sasl.cc admin/quotas.cc share_groups.cc share/share_member.cc
+  share/share_session.cc share/dead_letter_replay.cc share/share_consumer.cc)
 # Judges ACLs as brokers do, and so needs their code.
-kronika_library(kronika_lockout SOURCES admin/lockout.cc DEPS kronika_client kronika_metadata)
+kronika_sources(kronika_client admin/lockout.cc)

@@ -118,23 +118,23 @@ Result<Chosen> Choose(client::Cluster& cluster, const std::vector<Rule>& rules,
   return out;
 }
 
-int Fail(std::string_view why) {
+int FailOffsetsQuery(std::string_view why) {
   return FailTool(fmt::format("Error occurred: {}", why));
 }
 
 ToolEnd RunGetOffsets(const Arguments& arguments) {
   KRONIKA_TRY(Require(arguments, {"--bootstrap-server"}));
   const auto options = ReadServerOptions(arguments);
-  if (!options) return Fail(options.error().Describe());
+  if (!options) return FailOffsetsQuery(options.error().Describe());
   const auto rules = ReadRules(arguments);
-  if (!rules) return Fail(rules.error());
+  if (!rules) return FailOffsetsQuery(rules.error());
   const auto time = ReadTime(arguments.Text("--time"));
-  if (!time) return Fail(time.error());
+  if (!time) return FailOffsetsQuery(time.error());
   client::Cluster cluster(*options);
   const auto chosen = Choose(cluster, *rules, !arguments.Has("--exclude-internal-topics"));
-  if (!chosen) return Fail(TextOf(chosen.error()));
+  if (!chosen) return FailOffsetsQuery(TextOf(chosen.error()));
   if (chosen->empty())
-    return Fail("Could not match any topic-partitions with the specified filters");
+    return FailOffsetsQuery("Could not match any topic-partitions with the specified filters");
   std::map<std::string, std::string> lines;  // by "topic-partition", as Kafka sorts them
   for (const auto& [topic, partitions] : *chosen) {
     const auto known = client::ListKnownOffsets(cluster, topic, *time, cluster.RequestDeadline());

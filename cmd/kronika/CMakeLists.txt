@@ -1,35 +1,43 @@
 # The program `kronika`, at the top of the build folder.
 find_package(CLI11 REQUIRED)
-pkg_check_modules(ABSL_STRINGS REQUIRED IMPORTED_TARGET absl_strings)
 
 set(build_info ${CMAKE_CURRENT_BINARY_DIR}/build_info.cc)
 add_custom_target(kronika_build_info BYPRODUCTS ${build_info}
   COMMAND ${CMAKE_COMMAND} -DSOURCE_DIR=${CMAKE_SOURCE_DIR} -DVERSION=${PROJECT_VERSION} -DOUTPUT=${build_info}
           -P ${CMAKE_SOURCE_DIR}/cmd/cli/build_info.cmake
   COMMENT "build info")
+add_library(kronika_version STATIC ${build_info})
+add_dependencies(kronika_version kronika_build_info)
+target_link_libraries(kronika_version PRIVATE kronika_flags)
 
-kronika_library(kronika_commands
-  SOURCES topic/config_edits.cc topic/format_string.cc topic/partition.cc topic/record_printer.cc topic/topic.cc topic/topic_change.cc
-    topic/topic_consume.cc topic/topic_consume_group.cc topic/topic_consume_share.cc topic/topic_describe.cc topic/topic_records.cc
-    topic/topic_trim.cc
-    group/group.cc group/group_offsets.cc group/group_report.cc group/txn.cc cluster/admin_port.cc cluster/broker.cc
-    cluster/broker_leave.cc cluster/broker_members.cc cluster/broker_target.cc cluster/cluster.cc cluster/cluster_balance.cc
-    cluster/cluster_check.cc
-    cluster/cluster_hold.cc cluster/cluster_recover.cc cluster/cluster_upgrade.cc cluster/config.cc cluster/first_administrator.cc
-    cluster/format.cc cluster/founding.cc cluster/held_comparison.cc cluster/live_config.cc cluster/recovery_report.cc
-    cluster/survivor_ports.cc security/acl.cc security/acl_choice.cc security/cert.cc security/cert_authority.cc security/cert_folder.cc
-    security/rights.cc security/user.cc tools/backup.cc tools/bench.cc tools/child_process.cc tools/copy_report.cc tools/dev.cc
-    tools/dev_folder.cc tools/dump.cc tools/journal_batches.cc tools/verify.cc tools/verify_queue.cc tools/verify_transactions.cc
-    cluster/broker_can_stop.cc tools/kubernetes.cc group/group_config.cc group/group_replay.cc security/quota.cc storage/storage_owner.cc
-    tools/bucket_restore.cc storage/bucket_arguments.cc storage/storage_check.cc storage/storage_report.cc
-  DEPS kronika_daemon kronika_backup_bucket kronika_verify)
-target_link_libraries(kronika_commands PRIVATE PkgConfig::ABSL_STRINGS)
+# The commands that set up a broker.
+kronika_sources(kronika_cmd
+  cluster/admin_port.cc cluster/broker_target.cc cluster/config.cc cluster/first_administrator.cc cluster/format.cc cluster/founding.cc
+  completion.cc)
+kronika_sources(kronika_commands UNIT client_commands
+  topic/config_edits.cc topic/format_string.cc topic/partition.cc topic/record_printer.cc topic/topic.cc topic/topic_change.cc
+  topic/topic_consume.cc topic/topic_consume_group.cc topic/topic_consume_share.cc topic/topic_describe.cc topic/topic_records.cc
+  topic/topic_trim.cc group/group.cc group/group_offsets.cc group/group_report.cc group/txn.cc tools/bench.cc tools/verify.cc
+  tools/verify_queue.cc tools/verify_transactions.cc group/group_config.cc group/group_replay.cc)
+kronika_sources(kronika_commands
+  cluster/broker.cc cluster/broker_leave.cc cluster/broker_members.cc cluster/cluster.cc cluster/cluster_balance.cc
+  cluster/cluster_check.cc cluster/cluster_hold.cc cluster/cluster_recover.cc cluster/cluster_upgrade.cc cluster/held_comparison.cc
+  cluster/live_config.cc cluster/recovery_report.cc cluster/survivor_ports.cc security/acl.cc security/acl_choice.cc security/cert.cc
+  security/cert_authority.cc security/cert_folder.cc security/rights.cc security/user.cc tools/backup.cc tools/child_process.cc
+  tools/copy_report.cc tools/dev.cc tools/dev_folder.cc tools/dump.cc tools/journal_batches.cc cluster/broker_can_stop.cc
+  tools/kubernetes.cc security/quota.cc storage/storage_owner.cc tools/bucket_restore.cc storage/bucket_arguments.cc
+  storage/storage_check.cc storage/storage_report.cc commands.cc links.cc profile_commands.cc version.cc)
 
-add_executable(kronika main.cc ${build_info})
-kronika_sources(kronika commands.cc completion.cc links.cc profile_commands.cc version.cc)
+add_executable(kronika main.cc)
+target_compile_options(kronika PRIVATE ${KRONIKA_COLD_FLAGS})
 kronika_precompile(kronika library)
-add_dependencies(kronika kronika_build_info)
-target_link_libraries(kronika PRIVATE kronika_commands kronika_kafka_tools CLI11::CLI11)
+kronika_link_hot_first(kronika)
+if(KRONIKA_DAEMON_ONLY)
+  target_sources(kronika PRIVATE ${CMAKE_SOURCE_DIR}/tests/support/cpp/daemon_commands.cc)
+  target_link_libraries(kronika PRIVATE kronika_cmd CLI11::CLI11)
+else()
+  target_link_libraries(kronika PRIVATE kronika_commands CLI11::CLI11)
+endif()
 set_target_properties(kronika PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 if(KRONIKA_JEMALLOC)
   pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)

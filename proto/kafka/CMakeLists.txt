@@ -10,7 +10,11 @@ foreach(schema ${schemas})
     COMMAND kmsgc message ${schema} ${generated}
     DEPENDS kmsgc ${schema}
     COMMENT "kmsgc ${name}.kmsg")
-  list(APPEND sources ${generated}/${name}.cc)
+  if(name MATCHES "^(produce|fetch|share_fetch|share_acknowledge|offset_commit|metadata)$|header")
+    list(APPEND record_sources ${generated}/${name}.cc)
+  else()
+    list(APPEND sources ${generated}/${name}.cc)
+  endif()
   list(APPEND json_sources ${generated}/${name}_json.cc)
 endforeach()
 add_custom_command(OUTPUT ${generated}/errors.h ${generated}/errors.cc
@@ -24,12 +28,10 @@ add_custom_command(OUTPUT ${generated}/layouts.cc
   COMMAND kmsgc layout ${generated} ${schemas}
   DEPENDS kmsgc ${schemas})
 
-kronika_library(kronika_kafka_wire
-  SOURCES wire.cc
-  DEPS kronika_base)
-kronika_library(kronika_kafka_proto
-  SOURCES ${sources} json.cc frame.cc
-  DEPS kronika_kafka_wire)
+add_custom_target(kronika_messages DEPENDS ${sources} ${record_sources} ${generated}/layouts.cc)
+kronika_library(kronika_kafka_proto SOURCES ${sources} json.cc DEPS kronika_base)
+kronika_sources(kronika_kafka_proto UNIT record_messages ${record_sources} wire.cc frame.cc)
+add_dependencies(kronika_kafka_proto kronika_messages)
 target_include_directories(kronika_kafka_proto PUBLIC ${CMAKE_BINARY_DIR}/generated)
 
 # Every message's layout as data, and its ToJson; tests and the simulator only.

@@ -1,32 +1,22 @@
 # libFuzzer targets, one *.cmake each; built by clang with KRONIKA_FUZZ (presets fuzz and asan_short), run by tests/fuzz/run.py.
 
-# Gives `target` and the libraries that it links the counters that guide libFuzzer. They add half to the time that a file takes to compile,
-# so other libraries do without. This is what -fsanitize=fuzzer-no-link stands for, which would not fit the precompiled headers.
-function(kronika_add_coverage target)
-  if(NOT TARGET ${target})
-    return()
-  endif()
-  get_target_property(type ${target} TYPE)
-  get_target_property(imported ${target} IMPORTED)
-  get_target_property(covered ${target} KRONIKA_COVERED)
-  if(imported OR covered OR type STREQUAL INTERFACE_LIBRARY)
-    return()
-  endif()
-  set_target_properties(${target} PROPERTIES KRONIKA_COVERED ON)
-  target_compile_options(${target} PRIVATE -fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp,indirect-calls,stack-depth)
-  get_target_property(libraries ${target} LINK_LIBRARIES)
-  foreach(library ${libraries})
-    kronika_add_coverage(${library})
-  endforeach()
-endfunction()
+# The counters that guide libFuzzer. They add half to the time that a file takes to compile, so only the units under test get them.
+# This is what -fsanitize=fuzzer-no-link stands for, which would not fit the precompiled headers.
+set(coverage -fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp,indirect-calls,stack-depth)
 
-# kronika_fuzz(NAME SOURCES a.cc ... [DEPS lib ...] [ARGS a ...]): the target, and a test that it runs clean. ARGS go to run.py.
+# kronika_fuzz(NAME SOURCES a.cc ... DEPS lib ... COVERS unit ... [ARGS a ...]): the target, and a test that it runs clean.
+# ARGS go to run.py.
 function(kronika_fuzz name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS;ARGS" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS;COVERS;ARGS" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE kronika_flags ${ARG_DEPS})
   target_link_options(${name} PRIVATE -fsanitize=fuzzer)
-  kronika_add_coverage(${name})
+  target_compile_options(${name} PRIVATE ${coverage})
+  kronika_precompile(${name} library)
+  add_dependencies(fuzz_programs ${name})
+  foreach(unit ${ARG_COVERS})
+    kronika_unit_options(${unit} ${coverage})
+  endforeach()
   set(run ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run.py $<TARGET_FILE:${name}> ${ARG_ARGS})
   add_test(NAME ${name} COMMAND ${run})
   set_tests_properties(${name} PROPERTIES LABELS fuzz)
@@ -34,6 +24,9 @@ endfunction()
 
 if(KRONIKA_FUZZ AND KRONIKA_TEST_BUILD)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
+  add_custom_target(fuzz_programs)
+  kronika_unit_options(base ${coverage})
+  target_compile_options(kronika_metadata_wire PRIVATE ${coverage})
   file(GLOB targets CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cmake)
   foreach(target ${targets})
     include(${target})

@@ -1,3 +1,3 @@
 kronika_fuzz(fuzz_extent_trailer
   SOURCES extent_trailer.cc
-  DEPS kronika_remote_log)
+  DEPS kronika_wal COVERS wal)

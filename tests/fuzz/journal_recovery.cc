@@ -49,10 +49,10 @@ void Reseal(std::span<std::byte> from_block, std::uint64_t file, std::size_t blo
     StoreLe(header + 68, crc32c::Value({header + kCommitHeaderBytes, directory_bytes}));
   }
   const std::uint64_t size = std::uint64_t{blocks} * kBlockBytes;
-  if (size <= from_block.size() && size >= 2 * kFooterBytes) {
+  if (size <= from_block.size() && size >= 2 * kCommitFooterBytes) {
     std::byte* const end = header + size;
     const std::uint64_t groups = LoadLe<std::uint32_t>(end - 12);
-    const std::uint64_t covered = kFooterBytes + groups * 4;
+    const std::uint64_t covered = kCommitFooterBytes + groups * 4;
     if (covered < size) StoreLe(end - 8, crc32c::Value({end - covered, covered - 8}));
   }
   StoreLe(header + 56, previous_crc);

@@ -1,1 +1,1 @@
-kronika_fuzz(fuzz_s3_documents SOURCES s3_documents.cc text_target.cc DEPS kronika_s3_formats)
+kronika_fuzz(fuzz_s3_documents SOURCES s3_documents.cc text_target.cc DEPS kronika_base COVERS tls_and_s3)

@@ -4,7 +4,5 @@ if(KRONIKA_TEST_BUILD)
   set_tests_properties(golden_capture_test PROPERTIES LABELS unit)
   add_test(NAME golden_captured_again COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_captured_again.py)
   set_tests_properties(golden_captured_again PROPERTIES LABELS clients)
-  kronika_test(proto_golden_frames_test LAYER unit
-    SOURCES golden_frames_test.cc
-    DEPS kronika_kafka_layouts kronika_kafka_proto)
+  kronika_test(unit_proto SANITIZED golden_frames_test.cc)
 endif()

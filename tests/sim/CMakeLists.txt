@@ -1,7 +1,5 @@
 # What simulated clusters of cores are made of; the text scripts of the core use it, too.
-kronika_library(kronika_sim_core
-  SOURCES core/core_replica.cc
-  DEPS kronika_raft_core)
+kronika_sources(kronika_fakes core/core_replica.cc)
 
 add_executable(kronika-sim main.cc)
 kronika_sources(kronika-sim
@@ -24,7 +22,8 @@ kronika_sources(kronika-sim
   cluster/scenario.cc mixed/audited_load.cc mixed/audited_queue.cc mixed/bucket_faults.cc mixed/config_changes.cc mixed/deletion_check.cc
   mixed/features.cc mixed/full_restarts.cc mixed/health_check.cc mixed/host_faults.cc mixed/ledger.cc mixed/mixed_cluster.cc
   mixed/mixed_world.cc)
-target_link_libraries(kronika-sim PRIVATE kronika_sim_core kronika_broker_core kronika_raft_fakes kronika_fakes kronika_kafka_layouts)
+target_link_libraries(kronika-sim PRIVATE kronika_fakes kronika_broker kronika_kafka_layouts)
+kronika_link_hot_first(kronika-sim)
 kronika_precompile(kronika-sim library)
 # A fifth of a seed's time is malloc's.
 if(NOT KRONIKA_SANITIZE)

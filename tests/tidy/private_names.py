@@ -1,4 +1,4 @@
-"""No private name of a file collides with a name of another file of its target, or of the headers that they include.
+"""No private name of a file collides with a name of another file of its unit, or of the headers that they include.
 
 The compiler reads many files as one unit (deploy/cmake/units.cmake), so their unnamed namespaces are one. Functions may share a name
 if their parameters differ in a class of ours. If they differ only in numbers, strings and the like, a call could reach the other
@@ -9,7 +9,7 @@ import re
 from collections import defaultdict
 from pathlib import PurePosixPath
 
-from compilations import INCLUDED
+from compilations import headers_reached
 from tree import blank
 
 TYPE = re.compile(r"(?:struct|class|enum(?: class)?|concept) (\w+)\b(?!::|<)")
@@ -19,7 +19,7 @@ FUNCTION_OR_CONSTANT = re.compile(r"(?<![\w:~])(\w+)(?:\[\w*\])?(\(| =|\{|;)")
 PARAMETERS = re.compile(r"\((.*?)(?:\) (?:const )?\{|\);)", re.DOTALL)
 ANGLES = re.compile(r"<[^<>]*>")
 PROGRAM = re.compile(r'^(int main|extern "C" int LLVMFuzzer\w+)\(', re.MULTILINE)  # such a file is a unit of its own
-TARGET = re.compile(r"\bkronika_(?:library|test|sources|fuzz)\(([^)]*)\)")
+TARGET = re.compile(r"\bkronika_(?:library|test|sources|fuzz)\(([\w-]+)(?: UNIT (\w+))?([^)]*)\)")
 ANY, BORROWED = "any", "borrowed"
 
 
@@ -63,22 +63,18 @@ def collide(first, second):
     return first != second or first == ANY
 
 
-def headers_of(tree, names, seen):
-    """Adds to `seen` the headers of ours that these files include, directly or not."""
-    for name in names:
-        new = set(INCLUDED.findall(tree.text(name))).intersection(tree.names) - seen
-        seen |= new
-        headers_of(tree, new, seen)
-    return seen
-
-
 def targets(tree):
-    """The source files of each library and program; those that no list names, by folder."""
+    """The source files of each unit; those that no list names, by folder."""
     sources = {file for file in tree.files((".cc",)) if not PROGRAM.search(tree.text(file))}
-    listed = []
+    units = defaultdict(list)
     for name in tree.files(("CMakeLists.txt", ".cmake")):
-        for call in TARGET.findall(tree.text(name)):
-            listed.append([file for word in call.split() if (file := str(PurePosixPath(name).parent / word)) in sources])
+        for target, unit, call in TARGET.findall(tree.text(name)):
+            files = [file for word in call.split() if (file := str(PurePosixPath(name).parent / word)) in sources]
+            units[target, unit] += files
+            units[target, "planted"] += [file for file in files if '#include "base/planted.h"' in tree.text(file)]
+            if "SANITIZED" in call:
+                units["sanitized_test", ""] += files
+    listed = list(units.values())
     folders = defaultdict(list)
     for file in sorted(sources.difference(*listed)):
         folders[file.rpartition("/")[0]].append(file)
@@ -87,9 +83,10 @@ def targets(tree):
 
 def check(tree):
     public = {header: list(declarations(tree.text(header))) for header in tree.files((".h",))}
+    reached = headers_reached(tree.root)
     for files in targets(tree):
         known = defaultdict(list)  # name -> [(file, namespace, classes)]
-        for header in sorted(headers_of(tree, files, set())):
+        for header in sorted(set().union(*map(reached, files))):
             for _, namespace, _, name, classes in public.get(header, ()):
                 known[name].append((header, namespace, classes))
         for file in files:

@@ -200,8 +200,8 @@ void EncodeFooter(const CommitFooter& footer, std::byte* end) {
 }
 
 std::optional<CommitFooter> DecodeFooter(Bytes bytes) {
-  if (bytes.size() < kFooterBytes) return std::nullopt;
-  LeReader in(bytes.last(kFooterBytes));
+  if (bytes.size() < kCommitFooterBytes) return std::nullopt;
+  LeReader in(bytes.last(kCommitFooterBytes));
   CommitFooter footer;
   footer.directory_id = in.Int<std::uint64_t>();
   footer.sequence = in.Int<std::uint64_t>();
@@ -210,7 +210,7 @@ std::optional<CommitFooter> DecodeFooter(Bytes bytes) {
   const auto count = in.Int<std::uint32_t>();
   const auto crc = in.Int<std::uint32_t>();
   if (in.Int<std::uint32_t>() != kFooterMagic) return std::nullopt;
-  const std::uint64_t whole = kFooterBytes + std::uint64_t{count} * 4;
+  const std::uint64_t whole = kCommitFooterBytes + std::uint64_t{count} * 4;
   if (whole > bytes.size()) return std::nullopt;
   if (!CountersAreSane(footer.sequence, footer.open_epoch)) return std::nullopt;
   const Bytes covered = bytes.last(whole).first(whole - 8);

@@ -20,7 +20,7 @@ inline constexpr std::uint32_t kFooterMagic = 0x464A524B;  // "KRJF"
 inline constexpr std::uint16_t kJournalVersion = 1;
 inline constexpr std::size_t kCommitHeaderBytes = 80;
 inline constexpr std::size_t kDirectoryEntryBytes = 16;
-inline constexpr std::size_t kFooterBytes = 40;  // without the groups
+inline constexpr std::size_t kCommitFooterBytes = 40;  // without the groups
 inline constexpr std::size_t kRecordHeaderBytes = 8;
 inline constexpr std::size_t kEntryHeaderBytes = 32;  // with the record's header
 // What brokers send each other at once (raft/peers/peer_transport.h).
@@ -106,7 +106,7 @@ constexpr std::size_t RoundUpToBlock(std::size_t bytes) {
 constexpr std::size_t CommitBytes(std::size_t records, std::size_t record_bytes,
                                   std::size_t groups) {
   return kCommitHeaderBytes + records * kDirectoryEntryBytes + record_bytes + groups * 4 +
-         kFooterBytes;
+         kCommitFooterBytes;
 }
 
 // Stores the header, with its checksum, which is also set in `header`.

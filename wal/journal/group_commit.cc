@@ -65,7 +65,7 @@ GatheredCommit LayOut(CommitHeader header, const std::vector<JournalRecord>& rec
 void Fill(GatheredCommit& out, const std::vector<JournalRecord>& records) {
   CommitHeader& header = out.header;
   const std::size_t whole = out.bytes.size();
-  const std::size_t footer_bytes = kFooterBytes + (out.groups.size() * 4);
+  const std::size_t footer_bytes = kCommitFooterBytes + (out.groups.size() * 4);
   std::byte* const base = out.bytes.mutable_bytes().data();
   std::byte* const directory = base + kCommitHeaderBytes;
   std::size_t offset = kCommitHeaderBytes + records.size() * kDirectoryEntryBytes;

@@ -10,7 +10,7 @@ namespace {
 // Beside a record: its line in the directory, and its group in the footer.
 constexpr std::uint64_t kBesideRecordBytes = kDirectoryEntryBytes + 4;
 // Beside the records of a group commit: header, footer, and the padding to whole blocks.
-constexpr std::uint64_t kBesideCommitBytes = kCommitHeaderBytes + kFooterBytes + kBlockBytes;
+constexpr std::uint64_t kBesideCommitBytes = kCommitHeaderBytes + kCommitFooterBytes + kBlockBytes;
 constexpr std::uint64_t kCheckpointBlocksMax = 8;
 
 }  // namespace

@@ -13,7 +13,7 @@ constexpr MetricFamily kExpiry{"kronika_tls_certificate_expiry_timestamp_seconds
 constexpr MetricFamily kAuthorityExpiry{"kronika_tls_authority_expiry_timestamp_seconds",
                                         MetricType::kGauge,
                                         "Earliest expiry time of the trusted CA certificates."};
-constexpr MetricFamily kRefused{
+constexpr MetricFamily kTlsRefused{
     "kronika_tls_files_refused", MetricType::kGauge,
     "1 if the certificate, key or CA file is invalid and the previous ones remain in use."};
 constexpr MetricFamily kReloads{"kronika_tls_reloads_total", MetricType::kCounter,
@@ -34,7 +34,7 @@ void CollectCertificates(admin::MetricsText& out, std::span<const TlsReloader* c
     if (const auto ms = set->current()->authority_not_after_ms())
       out.Sample({{"set", set->name()}}, Seconds(*ms));
   }
-  out.Family(kRefused);
+  out.Family(kTlsRefused);
   for (const auto* set : sets)
     out.Sample({{"set", set->name()}}, set->stats().refusal.empty() ? 0 : 1);
   out.Family(kReloads);

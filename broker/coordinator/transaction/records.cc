@@ -11,7 +11,7 @@
 namespace kronika::broker {
 namespace {
 
-constexpr std::int16_t kValueVersion = 1;
+constexpr std::int16_t kLogValueVersion = 1;
 constexpr std::int16_t kSecondVersion = 2;
 constexpr std::array<std::string_view, 8> kStateNames = {
     "Empty",          "Ongoing",       "PrepareCommit", "PrepareAbort",
@@ -90,7 +90,7 @@ std::string EncodeTransaction(const StoredTransaction& transaction) {
   out.transaction_start_timestamp_ms = transaction.started_ms;
   if (transaction.second_version) out.client_transaction_version = kSecondVersion;
   out.metadata_index = static_cast<std::int64_t>(transaction.partitions.metadata_index.value);
-  return std::string(kafka::EncodeVersioned(out, kValueVersion).text());
+  return std::string(kafka::EncodeVersioned(out, kLogValueVersion).text());
 }
 
 Result<std::string> DecodeTransactionKey(Bytes key) {

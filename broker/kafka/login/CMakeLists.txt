@@ -3,7 +3,4 @@ pkg_check_modules(JOSE REQUIRED IMPORTED_TARGET jose jansson)
 kronika_library(kronika_sasl
   SOURCES sasl_messages.cc scram_server.cc token_check.cc
   DEPS kronika_base PkgConfig::JOSE)
-kronika_library(kronika_password_check SOURCES password_check.cc DEPS kronika_asio_loop kronika_metadata)
-kronika_library(kronika_login
-  SOURCES exchange.cc key_file.cc logins.cc realm.cc sasl_session.cc
-  DEPS kronika_broker_api kronika_membership kronika_password_check kronika_sasl)
+kronika_sources(kronika_broker UNIT admin_requests password_check.cc exchange.cc key_file.cc logins.cc realm.cc sasl_session.cc)

@@ -5,10 +5,9 @@ file(GLOB schemas CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/proto/kafka/*.kmsg)
 add_custom_command(OUTPUT ${generated}/admit.h ${generated}/needs.h ${generated}/needs.cc
   COMMAND kmsgc needs ${generated} ${schemas}
   DEPENDS kmsgc ${schemas})
-# Without a target of its own the command would wait for every library below.
+set_source_files_properties(${generated}/needs.cc TARGET_DIRECTORY kronika_broker PROPERTIES GENERATED ON)
 add_custom_target(kronika_needs DEPENDS ${generated}/needs.cc)
-kronika_library(kronika_rights
-  SOURCES access.cc admin_rules.cc consumer_group_rules.cc group_rules.cc metadata_rules.cc recent_rights.cc record_rules.cc traces.cc
-    share_group_rules.cc transaction_rules.cc ${generated}/needs.cc
-  DEPS kronika_request)
-add_dependencies(kronika_rights kronika_needs)
+kronika_sources(kronika_broker UNIT requests
+  access.cc admin_rules.cc consumer_group_rules.cc group_rules.cc metadata_rules.cc recent_rights.cc record_rules.cc traces.cc
+  share_group_rules.cc transaction_rules.cc ${generated}/needs.cc)
+add_dependencies(kronika_broker kronika_needs)

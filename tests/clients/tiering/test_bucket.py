@@ -19,7 +19,7 @@ from certificates import Authority
 from cluster import BINARY, SANITIZED, Kronika, repeats
 from process import ROOT, run
 
-CONTRACT = (BINARY.parent if SANITIZED else ROOT / "build" / "dev") / "tests" / "unit" / "base" / "objects" / "object_store_test"
+CONTRACT = (BINARY.parent if SANITIZED else ROOT / "build" / "dev") / "tests" / "unit_base"
 NO_PROXY = {"no_proxy": "*"}
 needs_program = unittest.skipIf(Kronika.missing(), Kronika.missing())
 
@@ -67,7 +67,7 @@ class OnGarage(unittest.TestCase):
         self.assertNotIn(self.store.secret, done.stdout + done.stderr)
         return done
 
-    @unittest.skipUnless(CONTRACT.exists(), "object_store_test is not built")
+    @unittest.skipUnless(CONTRACT.exists(), "unit_base is not built")
     def test_the_contract(self):
         settings = {f"KRONIKA_TEST_{key.upper()}": value for key, value in self.store.settings("contract").items()}
         self.assertIn("/Real (", run([CONTRACT, "--gtest_filter=ObjectStoreContract.*"], 300, environment=settings | NO_PROXY).stdout)

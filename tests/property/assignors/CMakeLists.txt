@@ -1,3 +1,1 @@
-kronika_test(property_assignors LAYER property
-  SOURCES assignors_test.cc
-  DEPS kronika_group_state rapidcheck)
+kronika_test(property_test assignors_test.cc)

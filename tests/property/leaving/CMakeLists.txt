@@ -1,3 +1,1 @@
-kronika_test(property_leaving LAYER property
-  SOURCES leaving_test.cc ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc
-  DEPS kronika_controller kronika_metadata rapidcheck)
+kronika_test(property_test leaving_test.cc)

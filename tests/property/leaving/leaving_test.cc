@@ -17,7 +17,7 @@
 #include "metadata/controller/voters.h"
 #include "tests/unit/metadata/world.h"
 
-namespace kronika::broker {
+namespace kronika::broker::leaving_test {
 namespace {
 
 using metadata::BrokerState;
@@ -196,4 +196,4 @@ RC_GTEST_PROP(LeavingProperty, EveryGroupKeepsItsMajorityAndWhoeverLeavesIsEmpti
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::leaving_test

@@ -1,3 +1,1 @@
-kronika_test(property_offsets LAYER property
-  SOURCES pending_offsets_test.cc ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc
-  DEPS kronika_group_state rapidcheck)
+kronika_test(property_test pending_offsets_test.cc)

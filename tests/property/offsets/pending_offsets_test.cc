@@ -9,7 +9,7 @@
 
 #include "broker/coordinator/group/state/group_map.h"
 
-namespace kronika::broker {
+namespace kronika::broker::pending_offsets_test {
 namespace {
 
 constexpr int kKeys = 4;
@@ -137,4 +137,4 @@ RC_GTEST_PROP(PendingOffsets, TheLastRecordThatCountsWins, ()) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::pending_offsets_test

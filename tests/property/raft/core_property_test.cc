@@ -13,7 +13,7 @@
 #include "raft/core/membership.h"
 #include "raft/core/quorum.h"
 
-namespace kronika::raft {
+namespace kronika::raft::core_property_test {
 namespace {
 
 constexpr int kReplicas = 6;  // small enough to try every subset
@@ -183,4 +183,4 @@ TEST_F(CoreProperty, AMembershipSurvivesItsEncodingAndStrangeBytesAreRefused) {
 }
 
 }  // namespace
-}  // namespace kronika::raft
+}  // namespace kronika::raft::core_property_test

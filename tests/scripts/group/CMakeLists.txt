@@ -1,3 +1,1 @@
-kronika_test(group_script_test LAYER script
-  SOURCES script_test.cc group_script.cc ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc
-  DEPS kronika_group_state)
+kronika_test(script_test script_test.cc group_script.cc)

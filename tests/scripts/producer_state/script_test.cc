@@ -19,7 +19,7 @@
 #include "broker/partition/state/producer_state.h"
 #include "tests/support/cpp/script_cases.h"
 
-namespace kronika::broker {
+namespace kronika::broker::producer_state_test {
 namespace {
 
 constexpr std::int64_t kExpirationMs = 1000;  // the leader's; followers have none
@@ -144,4 +144,4 @@ TEST(ProducerState, DamagedEncodingsAreRefused) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::producer_state_test

@@ -1,6 +1,6 @@
 // Linked into a test program: switches on the planted bug that the environment variable
 // KRONIKA_PLANTED names before main, so that one can see the test fail:
-//   KRONIKA_PLANTED=tombstone-dropped-too-early build/dev/tests/unit/wal/log/partition_log_test
+//   KRONIKA_PLANTED=tombstone-dropped-too-early build/dev/tests/unit_wal
 //
 // Runs once, before any thread starts.
 #include <cstdlib>

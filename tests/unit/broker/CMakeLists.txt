@@ -1,86 +1,38 @@
-# The folders mirror broker/. A program takes the tests that need the same libraries, so that their headers are read once.
-set(planted ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc)
-kronika_test(unit_broker_admin LAYER unit
-  SOURCES admin/routes_test.cc admin/guard_test.cc admin/http_test.cc admin/long_answer_test.cc ${planted}
-  DEPS kronika_broker_admin kronika_asio_loop)
-kronika_test(unit_broker_api LAYER unit
-  SOURCES ${planted} kafka/api/fake_cluster.cc kafka/dispatcher_test.cc kafka/api/api_versions_test.cc kafka/api/features_test.cc
-    kafka/api/metadata_test.cc kafka/api/produce_test.cc kafka/api/fetch_test.cc kafka/api/fetch_session_test.cc
-    kafka/api/list_offsets_test.cc kafka/api/topics_test.cc kafka/api/moves_test.cc kafka/api/elections_test.cc
-    kafka/api/coordinator_test.cc kafka/api/groups_test.cc kafka/api/commit_epochs_test.cc kafka/api/coordinator_doubt_test.cc
-    kafka/api/describe_test.cc kafka/api/topic_pages_test.cc model/java_hash_test.cc kafka/api/rights_test.cc
-    kafka/api/transactions_test.cc kafka/api/request_order_test.cc kafka/api/outcomes_test.cc
-  DEPS kronika_broker_api kronika_record_batch kronika_fakes)
-kronika_test(unit_broker_offsets LAYER unit
-  SOURCES ${planted} kafka/api/fake_cluster.cc kafka/api/transactional_offsets_test.cc kafka/api/consumer_protocol_test.cc
-    kafka/api/restore_test.cc kafka/quota_test.cc kafka/api/fetch_memory_test.cc kafka/api/fetch_property_test.cc
-  DEPS kronika_broker_api kronika_replica kronika_fake_log_store kronika_record_batch kronika_fakes)
+# The folders mirror broker/. A unit takes the tests that use the same headers.
+kronika_test(unit_broker
+  admin/routes_test.cc admin/guard_test.cc admin/http_test.cc admin/long_answer_test.cc controller/controller_calls_test.cc
+  rpc/controller_link_test.cc leadership/watermarks_test.cc leadership/leader_choice_test.cc leadership/leader_moves_test.cc
+  coordinator/group/group_report_test.cc membership/membership_test.cc membership/admission_test.cc membership/exclusion_test.cc
+  controller/replacement_check_test.cc replicas/replica_repairs_test.cc admin/cluster_news_test.cc controller/addition_check_test.cc
+  controller/absence_check_test.cc membership/joiner_test.cc leadership/leadership_test.cc membership/freshness_test.cc
+  replicas/discards_test.cc leadership/leader_wait_test.cc leadership/new_groups_test.cc leadership/fitness_test.cc
+  membership/peer_batch_limits_test.cc membership/broker_lifecycle_test.cc membership/metadata_replica_test.cc
+  membership/peer_admission_test.cc rpc/calls_test.cc bucket/owner_test.cc bucket/deletion_conditions_test.cc recovery/plan_test.cc
+  coordinator/group/group_rig.cc coordinator/group/consumer_group_test.cc coordinator/group/consumer_migration_test.cc
+  coordinator/group/consumer_random_test.cc coordinator/group/proposal_batch_test.cc coordinator/group/topic_changes_test.cc
+  coordinator/group/offset_sweeps_test.cc coordinator/group/group_parts_test.cc coordinator/group/share_group_test.cc
+  coordinator/group/expiry_conditions_test.cc net/before_login_test.cc net/frame_test.cc net/connection_test.cc net/request_memory_test.cc
+  net/listener_test.cc net/principals_test.cc membership/admitted_copies_test.cc membership/peer_guard_test.cc
+  membership/refusal_texts_test.cc coordinator/transaction/transitions_test.cc coordinator/transaction/coordinator_test.cc)
+kronika_test(unit_broker UNIT unit_broker_api
+  kafka/api/fake_cluster.cc kafka/dispatcher_test.cc kafka/api/api_versions_test.cc kafka/api/features_test.cc kafka/api/metadata_test.cc
+  kafka/api/produce_test.cc kafka/api/fetch_test.cc kafka/api/fetch_session_test.cc kafka/api/list_offsets_test.cc
+  kafka/api/topics_test.cc kafka/api/moves_test.cc kafka/api/elections_test.cc kafka/api/coordinator_test.cc kafka/api/groups_test.cc
+  kafka/api/commit_epochs_test.cc kafka/api/coordinator_doubt_test.cc kafka/api/describe_test.cc kafka/api/topic_pages_test.cc
+  model/java_hash_test.cc kafka/api/rights_test.cc kafka/api/transactions_test.cc kafka/api/request_order_test.cc
+  kafka/api/outcomes_test.cc kafka/api/transactional_offsets_test.cc kafka/api/consumer_protocol_test.cc kafka/api/restore_test.cc
+  kafka/quota_test.cc kafka/api/fetch_memory_test.cc kafka/api/fetch_property_test.cc model/audit_log_test.cc kafka/login/logins_test.cc
+  kafka/login/mechanisms_test.cc admin/metrics/metrics_test.cc)
+kronika_test(unit_broker UNIT unit_broker_replicas
+  partition/wait_list_test.cc partition/pending_appends_test.cc partition/isr_test.cc partition/disk_reserve_test.cc
+  replicas/ballast_test.cc replicas/recovery_test.cc replicas/replicas_test.cc replicas/written_ahead_test.cc partition/overload_test.cc
+  partition/replica_test.cc coordinator/group/offsets_partition_test.cc partition/staged_installs_test.cc partition/batch_checker_test.cc
+  replicas/retention_test.cc replicas/deletion_guard_test.cc replicas/clock_watch_test.cc replicas/deletion_conditions_test.cc
+  partition/replica_transactions_test.cc partition/replica_restore_test.cc partition/replica_log_test.cc partition/replica_shares_test.cc
+  replicas/folders_and_fences_test.cc tiering/full_follower_test.cc tiering/lost_objects_test.cc tiering/parts_test.cc
+  tiering/reads_test.cc tiering/upkeep_test.cc tiering/deletion_conditions_test.cc replicas/checkpointer_test.cc node/stored_state_test.cc
+  scrub/fence_check_test.cc scrub/messages_test.cc scrub/replica_comparison_test.cc scrub/state_comparison_test.cc
+  share/share_leader_test.cc share/share_state_test.cc share/deletion_conditions_test.cc)
 if(KRONIKA_TEST_BUILD)
   kronika_protobuf(kronika_example_wire tests/unit/broker/controller/example_operation.proto)
 endif()
-kronika_test(unit_broker_cluster LAYER unit
-  SOURCES controller/controller_calls_test.cc rpc/controller_link_test.cc leadership/watermarks_test.cc leadership/leader_choice_test.cc
-    leadership/leader_moves_test.cc coordinator/group/group_report_test.cc membership/membership_test.cc membership/admission_test.cc
-    membership/exclusion_test.cc ${planted} controller/replacement_check_test.cc replicas/replica_repairs_test.cc
-    admin/cluster_news_test.cc controller/addition_check_test.cc controller/absence_check_test.cc membership/joiner_test.cc
-    leadership/leadership_test.cc membership/freshness_test.cc replicas/discards_test.cc leadership/leader_wait_test.cc
-    leadership/new_groups_test.cc leadership/fitness_test.cc
-    membership/peer_batch_limits_test.cc membership/broker_lifecycle_test.cc membership/metadata_replica_test.cc
-    membership/peer_admission_test.cc rpc/calls_test.cc
-  DEPS kronika_group kronika_membership kronika_replicas kronika_broker_admin kronika_broker_partition kronika_fake_log_store kronika_fakes
-       kronika_raft_fakes kronika_example_wire)
-kronika_test(unit_broker_bucket LAYER unit
-  SOURCES bucket/owner_test.cc bucket/deletion_conditions_test.cc ${planted}
-  DEPS kronika_bucket_owner kronika_fakes)
-kronika_test(unit_broker_generation LAYER unit
-  SOURCES recovery/plan_test.cc ${planted}
-  DEPS kronika_recovery_plan)
-kronika_test(unit_broker_group LAYER unit
-  SOURCES coordinator/group/group_rig.cc coordinator/group/consumer_group_test.cc coordinator/group/consumer_migration_test.cc
-    coordinator/group/consumer_random_test.cc coordinator/group/proposal_batch_test.cc coordinator/group/topic_changes_test.cc
-    coordinator/group/offset_sweeps_test.cc coordinator/group/group_parts_test.cc coordinator/group/share_group_test.cc
-    coordinator/group/expiry_conditions_test.cc ${planted}
-  DEPS kronika_group_state)
-kronika_test(unit_broker_login LAYER unit
-  SOURCES ${planted} model/audit_log_test.cc kafka/login/logins_test.cc kafka/login/mechanisms_test.cc
-  DEPS kronika_login kronika_fakes)
-kronika_test(unit_broker_metrics LAYER unit
-  SOURCES admin/metrics/metrics_test.cc kafka/api/fake_cluster.cc
-  DEPS kronika_broker_metrics kronika_broker_api kronika_record_batch kronika_fakes)
-kronika_test(unit_broker_net LAYER unit
-  SOURCES net/before_login_test.cc net/frame_test.cc net/connection_test.cc net/request_memory_test.cc net/listener_test.cc
-    net/principals_test.cc ${planted}
-  DEPS kronika_broker_net kronika_asio_loop kronika_fakes)
-kronika_test(unit_broker_partition LAYER unit
-  SOURCES partition/wait_list_test.cc
-  DEPS kronika_broker_partition)
-kronika_test(unit_broker_replicas LAYER unit
-  SOURCES partition/pending_appends_test.cc partition/isr_test.cc partition/disk_reserve_test.cc replicas/ballast_test.cc
-    replicas/recovery_test.cc replicas/replicas_test.cc replicas/written_ahead_test.cc
-    partition/overload_test.cc partition/replica_test.cc coordinator/group/offsets_partition_test.cc
-    partition/staged_installs_test.cc partition/batch_checker_test.cc replicas/retention_test.cc replicas/deletion_guard_test.cc
-    replicas/clock_watch_test.cc replicas/deletion_conditions_test.cc ${planted}
-  DEPS kronika_replicas kronika_group kronika_fake_log_store kronika_raft_fakes kronika_fakes)
-kronika_test(unit_replica_transactions LAYER unit
-  SOURCES partition/replica_transactions_test.cc partition/replica_restore_test.cc partition/replica_log_test.cc
-    partition/replica_shares_test.cc replicas/folders_and_fences_test.cc ${planted}
-  DEPS kronika_replicas kronika_fake_log_store kronika_raft_fakes kronika_fakes)
-kronika_test(unit_broker_tiering LAYER unit
-  SOURCES tiering/full_follower_test.cc tiering/lost_objects_test.cc tiering/parts_test.cc tiering/reads_test.cc tiering/upkeep_test.cc
-    tiering/deletion_conditions_test.cc ${planted}
-  DEPS kronika_replica kronika_fake_log_store kronika_fakes)
-kronika_test(unit_broker_checkpointer LAYER unit
-  SOURCES replicas/checkpointer_test.cc node/stored_state_test.cc ${planted}
-  DEPS kronika_broker_core kronika_raft_fakes kronika_fakes)
-kronika_test(unit_broker_peers LAYER unit
-  SOURCES membership/admitted_copies_test.cc membership/peer_guard_test.cc membership/refusal_texts_test.cc ${planted}
-  DEPS kronika_broker kronika_fakes)
-kronika_test(unit_broker_scrub LAYER unit
-  SOURCES scrub/fence_check_test.cc scrub/messages_test.cc scrub/replica_comparison_test.cc scrub/state_comparison_test.cc ${planted}
-  DEPS kronika_scrub kronika_fakes)
-kronika_test(unit_broker_share LAYER unit
-  SOURCES share/share_leader_test.cc share/share_state_test.cc share/deletion_conditions_test.cc ${planted}
-  DEPS kronika_share kronika_fakes)
-kronika_test(unit_broker_transaction LAYER unit
-  SOURCES ${planted} coordinator/transaction/transitions_test.cc coordinator/transaction/coordinator_test.cc
-  DEPS kronika_transaction_state)

@@ -1,4 +1,2 @@
-kronika_test(config_test LAYER unit
-  SOURCES options_test.cc example_test.cc properties_test.cc security_test.cc server_properties_test.cc storage_test.cc
-    memory_budget_test.cc
-  DEPS kronika_config)
+kronika_test(unit_metadata
+  options_test.cc example_test.cc properties_test.cc security_test.cc server_properties_test.cc storage_test.cc memory_budget_test.cc)

@@ -1,7 +1,5 @@
 if(KRONIKA_TEST_BUILD)
-  kronika_test(proto_test LAYER unit
-    SOURCES codec_test.cc wire_test.cc message_test.cc versioned_test.cc message_maker.cc
-    DEPS kronika_kafka_layouts kronika_kafka_proto)
+  kronika_test(unit_proto SANITIZED codec_test.cc wire_test.cc message_test.cc versioned_test.cc message_maker.cc)
 
   # An advertised API without a handler must not compile, and the compiler must say why.
   add_test(NAME unhandled_api_does_not_compile

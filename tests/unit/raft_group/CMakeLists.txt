@@ -1,10 +1,7 @@
-kronika_test(raft_group_test LAYER unit
-  SOURCES beats_test.cc codec_test.cc frame_bytes_test.cc group_test.cc agreed_clock_test.cc install_pace_test.cc install_report_test.cc leader_states_test.cc manager_parts_test.cc manager_test.cc move_limit_test.cc peer_contact_test.cc peer_link_test.cc pending_reads_test.cc shifts_test.cc sim_network_test.cc sleep_test.cc steps_test.cc write_admission_test.cc ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc
-  DEPS kronika_raft kronika_fake_log_store kronika_fakes kronika_raft_fakes)
-kronika_test(peer_transport_test LAYER unit
-  SOURCES peer_transport_test.cc damaged_frames_test.cc finding_peers_test.cc older_brokers_test.cc ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc
-  transport_choice_test.cc peer_tls_test.cc ${CMAKE_SOURCE_DIR}/cmd/kronika/security/cert_authority.cc
-  DEPS kronika_peer_transport kronika_grpc_streams)
-if(TARGET peer_transport_test)
-  set_target_properties(peer_transport_test PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)  # as the library that it tests
-endif()
+kronika_test(unit_raft UNIT unit_raft_group
+  beats_test.cc codec_test.cc frame_bytes_test.cc group_test.cc agreed_clock_test.cc install_pace_test.cc install_report_test.cc
+  leader_states_test.cc manager_parts_test.cc manager_test.cc move_limit_test.cc peer_contact_test.cc peer_link_test.cc
+  pending_reads_test.cc shifts_test.cc sim_network_test.cc sleep_test.cc steps_test.cc write_admission_test.cc)
+kronika_test(unit_peers
+  peer_transport_test.cc damaged_frames_test.cc finding_peers_test.cc older_brokers_test.cc transport_choice_test.cc peer_tls_test.cc
+  ${CMAKE_SOURCE_DIR}/cmd/kronika/security/cert_authority.cc)

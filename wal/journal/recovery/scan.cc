@@ -77,7 +77,7 @@ void CheckEnd(const CommitHeader& header, std::size_t records_end, Bytes bytes,
     Break(commit, bytes.size() - 1, "the footer is corrupt");
     return;
   }
-  const std::size_t footer_at = bytes.size() - kFooterBytes - footer->groups.size() * 4;
+  const std::size_t footer_at = bytes.size() - kCommitFooterBytes - footer->groups.size() * 4;
   if (records_end > footer_at) {
     Break(commit, records_end, "records and footer overlap");
     return;

@@ -1,3 +1,2 @@
-kronika_test(object_store_test LAYER unit
-  SOURCES object_store_contract_test.cc s3_formats_test.cc s3_client_test.cc s3_credentials_test.cc s3_store_test.cc scripted_server.cc
-  DEPS kronika_fakes kronika_s3)
+kronika_test(unit_base
+  object_store_contract_test.cc s3_formats_test.cc s3_client_test.cc s3_credentials_test.cc s3_store_test.cc scripted_server.cc)

@@ -11,7 +11,7 @@
 #include "tests/unit/broker/model/fake_gate.h"
 #include "wal/remote/object_names.h"
 
-namespace kronika::broker {
+namespace kronika::broker::owner_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -428,4 +428,4 @@ TEST_F(BucketOwnerTest, TheSourceCanClaimItsObjectsBack) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::owner_test

@@ -8,7 +8,7 @@
 
 namespace kronika::broker {
 
-class FakePartition final : public Partition {
+class WorldPartition final : public Partition {
  public:
   PartitionStatus Status() const override { return status; }
   std::uint64_t LogBytes() const override { return 0; }
@@ -42,7 +42,7 @@ class PartitionWorld final : public LeadershipView, public Partitions {
     return found == local.end() ? nullptr : &found->second;
   }
   std::map<std::int32_t, BrokerId> leaders;
-  std::map<std::int32_t, FakePartition> local;
+  std::map<std::int32_t, WorldPartition> local;
 };
 
 }  // namespace kronika::broker

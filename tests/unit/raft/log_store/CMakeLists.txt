@@ -1,3 +1,1 @@
-kronika_test(log_store_contract_test LAYER unit
-  SOURCES log_store_test.cc ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc
-  DEPS kronika_journal_log_store kronika_fake_log_store kronika_fakes)
+kronika_test(unit_raft UNIT unit_raft_group log_store_test.cc)

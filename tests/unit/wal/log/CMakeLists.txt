@@ -1,11 +1,5 @@
-kronika_test(partition_log_test LAYER unit
-  SOURCES parts_test.cc tail_test.cc partition_log_test.cc crash_test.cc install_test.cc partial_install_test.cc scrub_test.cc
-          compaction_parts_test.cc compaction_test.cc expiry_test.cc quiet_log_test.cc transactions_test.cc local_log_test.cc
-          write_ahead_test.cc deletion_conditions_test.cc early_removal_test.cc ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc
-  DEPS kronika_partition_log kronika_fakes)
-if(KRONIKA_TEST_BUILD)
-  find_package(rapidcheck REQUIRED)
-endif()
-kronika_test(partition_log_property LAYER property
-  SOURCES property_test.cc ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc
-  DEPS kronika_partition_log kronika_fakes rapidcheck)
+kronika_test(unit_wal
+  parts_test.cc tail_test.cc partition_log_test.cc crash_test.cc install_test.cc partial_install_test.cc scrub_test.cc
+  compaction_parts_test.cc compaction_test.cc expiry_test.cc quiet_log_test.cc transactions_test.cc local_log_test.cc write_ahead_test.cc
+  deletion_conditions_test.cc early_removal_test.cc)
+kronika_test(property_test property_test.cc)

@@ -9,7 +9,7 @@
 namespace kronika::wal {
 namespace {
 
-Slice Batch(std::int64_t base_offset, int records = 1, std::size_t bytes = 100) {
+Slice BatchForTail(std::int64_t base_offset, int records = 1, std::size_t bytes = 100) {
   RecordBuilder builder({.base_offset = base_offset});
   const std::string value(bytes, 'v');
   for (int i = 0; i < records; ++i) builder.Add({.value = value});
@@ -34,10 +34,10 @@ std::vector<std::int64_t> Offsets(Tail& tail, std::int64_t from, ReadLimits limi
 using List = std::vector<std::int64_t>;
 
 TEST(Tail, PinnedStaysAndTheLeastRecentlyReadGoes) {
-  const std::size_t block = Batch(0).block_size();
+  const std::size_t block = BatchForTail(0).block_size();
   TailCache cache(3 * block);
   Tail one(cache), two(cache);
-  for (int i = 0; i < 5; ++i) one.Append(Batch(i), i, i + 1);
+  for (int i = 0; i < 5; ++i) one.Append(BatchForTail(i), i, i + 1);
   EXPECT_EQ(cache.bytes(), 5 * block) << "pinned beyond the bound";
   EXPECT_EQ(Offsets(one, 0), (List{0, 1, 2, 3, 4}));
   one.Unpin(3);
@@ -47,7 +47,7 @@ TEST(Tail, PinnedStaysAndTheLeastRecentlyReadGoes) {
   EXPECT_EQ(Offsets(one, 2), (List{2, 3, 4})) << "0 and 1 went";
   one.Unpin(5);
   Offsets(one, 2, {.bytes_max = 1});  // 2 was read last
-  two.Append(Batch(0), 0, 1);
+  two.Append(BatchForTail(0), 0, 1);
   EXPECT_EQ(Offsets(one, 2), List{2}) << "3 went";
   EXPECT_EQ(Offsets(one, 4), List{4});
 }
@@ -55,20 +55,20 @@ TEST(Tail, PinnedStaysAndTheLeastRecentlyReadGoes) {
 TEST(Tail, WhatNobodyWillReadAgainGoesAtOnce) {
   TailCache cache(1 << 20);
   Tail tail(cache);
-  for (int i = 0; i < 3; ++i) tail.Append(Batch(i), i, i + 1);
+  for (int i = 0; i < 3; ++i) tail.Append(BatchForTail(i), i, i + 1);
   tail.DropWritten(2);
-  EXPECT_EQ(cache.bytes(), Batch(2).block_size());
-  tail.Insert(Flatten({Batch(0), Batch(1)}), 0, 2);
+  EXPECT_EQ(cache.bytes(), BatchForTail(2).block_size());
+  tail.Insert(Flatten({BatchForTail(0), BatchForTail(1)}), 0, 2);
   EXPECT_EQ(Offsets(tail, 0, {.bytes_max = 1}), List{0});
   EXPECT_EQ(Offsets(tail, 1), (List{1, 2}));
-  EXPECT_EQ(cache.bytes(), Batch(2).block_size()) << "the segment's run was read to its end";
+  EXPECT_EQ(cache.bytes(), BatchForTail(2).block_size()) << "the segment's run was read to its end";
 }
 
 TEST(Tail, LimitsAndTheBatchThatHoldsTheOffset) {
   TailCache cache(1 << 20);
   Tail tail(cache);
-  for (int i = 0; i < 4; ++i) tail.Append(Batch(10 * i, 10), 10 * i, 10 * i + 10);
-  const std::size_t size = Batch(0, 10).size();
+  for (int i = 0; i < 4; ++i) tail.Append(BatchForTail(10 * i, 10), 10 * i, 10 * i + 10);
+  const std::size_t size = BatchForTail(0, 10).size();
   EXPECT_EQ(Offsets(tail, 15), (List{10, 20, 30})) << "from the batch that contains the offset";
   EXPECT_EQ(Offsets(tail, 0, {.bytes_max = 2 * size}), (List{0, 10}));
   EXPECT_EQ(Offsets(tail, 0, {.bytes_max = 2 * size - 1}), (List{0}));
@@ -82,7 +82,7 @@ TEST(Tail, LimitsAndTheBatchThatHoldsTheOffset) {
 TEST(Tail, ASmallSliceOfALargeBlockIsCopiedWhenUnpinned) {
   TailCache cache(1 << 20);
   Tail tail(cache);
-  const Slice batch = Batch(0);
+  const Slice batch = BatchForTail(0);
   Slice frame = Slice::Allocate(100'000);
   std::memcpy(frame.mutable_bytes().data(), batch.data(), batch.size());
   tail.Append(frame.Sub(0, batch.size()), 0, 1);
@@ -95,12 +95,13 @@ TEST(Tail, ASmallSliceOfALargeBlockIsCopiedWhenUnpinned) {
 TEST(Tail, AReadRunReplacesWhatItCovers) {
   TailCache cache(1 << 20);
   Tail tail(cache);
-  for (int i = 0; i < 4; ++i) tail.Append(Batch(i), i, i + 1);
+  for (int i = 0; i < 4; ++i) tail.Append(BatchForTail(i), i, i + 1);
   tail.Unpin(2);
-  tail.Insert(Flatten({Batch(0), Batch(1)}), 0, 2);
+  tail.Insert(Flatten({BatchForTail(0), BatchForTail(1)}), 0, 2);
   EXPECT_EQ(Offsets(tail, 1), (List{1, 2, 3}));
-  tail.Insert(Flatten({Batch(0), Batch(1)}), 0, 2);  // again: that reader has passed it
-  tail.Insert(Flatten({Batch(1), Batch(2)}), 1, 3);
+  tail.Insert(Flatten({BatchForTail(0), BatchForTail(1)}), 0,
+              2);  // again: that reader has passed it
+  tail.Insert(Flatten({BatchForTail(1), BatchForTail(2)}), 1, 3);
   EXPECT_EQ(Offsets(tail, 0), (List{0, 1, 2, 3})) << "what reaches into pinned runs is not taken";
 }
 

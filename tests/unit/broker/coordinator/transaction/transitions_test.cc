@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace kronika::broker {
+namespace kronika::broker::transitions_test {
 namespace {
 
 using enum KafkaError;
@@ -183,4 +183,4 @@ TEST_F(Transitions, ATransactionStaysSmallEnoughToBeDecided) {
 }
 
 }  // namespace
-}  // namespace kronika::broker
+}  // namespace kronika::broker::transitions_test
