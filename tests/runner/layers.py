@@ -1,7 +1,6 @@
-"""The test layers, in the order in which they run: cheap and telling ones first.
+"""The test layers of each form, in the order in which they run. A layer is a ctest label in one build tree.
 
-A layer is a ctest label in one build tree. A layer without tests prints nothing. Budgets are seconds on two
-cores; a layer is stopped when it has taken five times its budget. See docs/internals/testing.md.
+See docs/internals/testing.md.
 """
 
 from dataclasses import dataclass
@@ -12,56 +11,86 @@ class Layer:
     name: str
     label: str  # regular expression over ctest labels
     tree: str = "dev"  # preset whose build directory holds the tests
+    targets: tuple = ("test_programs",)  # to be built in that tree
     tests: str = ""  # regular expression over test names; empty: all with the label
-    short_budget_seconds: int = 60
-    long_budget_seconds: int = 600
+    minutes_max: int = 15  # after which it is considered hung; a single test may take four fifths of that
+    cpu_budget: float = 0  # as a fraction of the release build (budgets.py); 0: none
     jobs: int = 2  # 1: the tests measure time and run alone; single tests that do have ctest's RUN_SERIAL
-    forms: tuple = ("short", "long")
-    targets: tuple = ()  # to be built in its tree, beside those that are named like its tests
+    beside_builds: bool = False  # runs, without its tests labelled `timed`, while the other layers' programs compile
     cases: str = "*"  # GoogleTest's filter
     program: str = ""  # preset with a sanitizer, whose kronika the tests run in place of the release's
     workers: int = 0  # of each broker whose test says nothing of it; 0: the default
     peers: str = ""  # what brokers speak with each other in place of sockets: "grpc" or "grpc+tls"
 
 
-# What the short form runs under AddressSanitizer and UBSan: the code that reads bytes from disks and networks.
-# The long form runs the unit, script and property layers whole, under ThreadSanitizer too.
-SANITIZED_SHORT = r"^(kmsg|proto|journal|raft_core|core|wire|record_batch|frame)"
-# These write a journal round and round, which takes minutes there, and read no damaged bytes.
+# These write a journal round and round, which takes minutes without optimisation, and read no damaged bytes.
 WITHOUT_LAPS = "-*.IsFreedAgainWhateverWasUnapplied:*.SurvivesCrashesOverManyLaps"
 
-QUICK = "^(unit|script|property)$"
+IN_PROCESS = "^(unit|script|property)$"
 REAL_BROKERS = "^(clients|chaos)$"
+CLUSTER = ("cluster_programs",)
+SIMULATOR = ("test_programs", "kronika-sim")
 
-# The budgets of the short form add up to 20 minutes. Tests with real brokers mostly wait, so more of them run than there are cores.
-LAYERS = (
-    Layer("tidy", "^tidy$", short_budget_seconds=170),
-    Layer("lint", "^lint$", short_budget_seconds=20),
-    Layer("unit", "^unit$", short_budget_seconds=60),
-    Layer("script", "^script$", short_budget_seconds=10),
-    Layer("property", "^property$", short_budget_seconds=20),
-    Layer("asan", QUICK, "asan_short", SANITIZED_SHORT, short_budget_seconds=30, forms=("short",), cases=WITHOUT_LAPS),
-    Layer("asan", QUICK, "asan", long_budget_seconds=1800, forms=("long",)),
-    Layer("tsan", QUICK, "tsan", long_budget_seconds=1800, forms=("long",)),
-    Layer("asan_sim", "^sim_sanitized$", "asan", long_budget_seconds=1800, forms=("long",), targets=("kronika-sim",)),
-    Layer("sim", "^sim$", short_budget_seconds=140, long_budget_seconds=12000),
-    Layer("fuzz", "^fuzz$", "asan_short", short_budget_seconds=50, forms=("short",)),
-    Layer("fuzz", "^fuzz$", "fuzz", long_budget_seconds=1800, jobs=1, forms=("long",)),
-    Layer("clients", "^clients$", short_budget_seconds=330, jobs=7, forms=("short",)),
-    Layer("clients", "^clients$", long_budget_seconds=3600, jobs=4, forms=("long",)),
-    Layer("chaos", "^chaos$", short_budget_seconds=350, jobs=7, forms=("short",)),
-    Layer("chaos", "^chaos$", long_budget_seconds=7200, jobs=4, forms=("long",)),
-    Layer("grpc", "^chaos$", long_budget_seconds=1200, jobs=3, forms=("long",), peers="grpc"),
-    Layer("grpc_tls", "^chaos$", long_budget_seconds=1200, jobs=3, forms=("long",), peers="grpc+tls"),
-    Layer("asan_brokers", "^clients$", tests="^clients_tls$", short_budget_seconds=20, forms=("short",), program="asan_short"),
-    Layer("asan_brokers", REAL_BROKERS, long_budget_seconds=2400, jobs=5, forms=("long",), program="asan"),
-    Layer("asan_workers", "^chaos$", long_budget_seconds=1200, jobs=5, forms=("long",), program="asan", workers=4),
-    Layer("tsan_brokers", REAL_BROKERS, long_budget_seconds=2400, jobs=5, forms=("long",), program="tsan", workers=1),
-    Layer("tsan_workers", REAL_BROKERS, long_budget_seconds=2400, jobs=5, forms=("long",), program="tsan", workers=4),
+QUICK = (
+    Layer("tidy", "^tidy$", tests="^tidy_(arrows|sizes|citations|private_names)$"),
+    Layer("unit", "^unit$", tests="^unit_", jobs=3),
+    Layer("script", "^script$"),
+    Layer("property", "^property$"),
+    Layer("sim", "^sim$", targets=SIMULATOR, tests="^sim_(core|queues|tiering)_seeds$"),
+    Layer("clients", "^clients$", targets=CLUSTER, tests="^(clients_topics|librdkafka_test)$"),
 )
-# A layer or build that has taken so many times its budget hangs; less may be a busy machine.
-BUDGETS_UNTIL_STOP = 5
 
-# Trees that are built before the first layer, with their targets; none: everything. The second finds most of its files in ccache.
-BUILD_TREES = {"release": ("kronika",), "dev": ()}
-BUILD_BUDGET_SECONDS = {"dev": 540, "release": 360, "asan_short": 300, "asan": 900, "fuzz": 600, "tsan": 900, "tidy": 3600}
+# Tests with real brokers mostly wait, so more of them run than there are cores. Three layers have no CPU budget: the cost of tidy
+# and lint depends on the files that changed, and the fuzzers run for a fixed time.
+SHORT = (
+    Layer("clients", "^clients$", targets=CLUSTER, minutes_max=30, cpu_budget=0.6, jobs=7, beside_builds=True),
+    Layer("chaos", "^chaos$", targets=CLUSTER, minutes_max=30, cpu_budget=0.5, jobs=7, beside_builds=True),
+    Layer("tidy", "^tidy$", targets=("all",), minutes_max=25),
+    Layer("lint", "^lint$", targets=("all",), minutes_max=32),
+    Layer("unit", "^unit$", cpu_budget=0.15, jobs=3),
+    Layer("script", "^script$", cpu_budget=0.02),
+    Layer("property", "^property$", cpu_budget=0.03),
+    Layer("sim", "^sim$", targets=SIMULATOR, cpu_budget=0.3),
+    Layer("asan", "^sanitized$", "asan_short", ("sanitized_test",), cpu_budget=0.1, cases=WITHOUT_LAPS),
+    Layer("fuzz", "^fuzz$", "asan_short", ("fuzz_programs",)),
+    Layer("asan_brokers", "^clients$", targets=CLUSTER, tests="^clients_tls$", cpu_budget=0.05, program="asan_short"),
+    Layer("chaos_timed", "^timed$", targets=CLUSTER, minutes_max=20, cpu_budget=0.25, jobs=7),
+)
+
+LONG = (
+    Layer("tidy", "^tidy$", targets=("all", "bench_programs"), minutes_max=50),
+    Layer("lint", "^lint$", targets=("all",), minutes_max=600),  # with the static analyzer
+    Layer("unit", "^unit$", minutes_max=50),
+    Layer("script", "^script$"),
+    Layer("property", "^property$", minutes_max=50),
+    Layer("asan", IN_PROCESS, "asan", minutes_max=150),
+    Layer("tsan", IN_PROCESS, "tsan", minutes_max=150),
+    Layer("asan_sim", "^sim_sanitized$", "asan", ("kronika-sim",), minutes_max=150),
+    Layer("sim", "^sim$", targets=SIMULATOR, minutes_max=1000),
+    Layer("fuzz", "^fuzz$", "fuzz", ("fuzz_programs",), minutes_max=150, jobs=1),
+    Layer("clients", "^clients$", targets=CLUSTER, minutes_max=300, jobs=4),
+    Layer("chaos", "^chaos$", targets=CLUSTER, minutes_max=600, jobs=4),
+    Layer("grpc", "^chaos$", targets=CLUSTER, minutes_max=100, jobs=3, peers="grpc"),
+    Layer("grpc_tls", "^chaos$", targets=CLUSTER, minutes_max=100, jobs=3, peers="grpc+tls"),
+    Layer("asan_brokers", REAL_BROKERS, targets=CLUSTER, minutes_max=200, jobs=5, program="asan"),
+    Layer("asan_workers", "^chaos$", targets=CLUSTER, minutes_max=100, jobs=5, program="asan", workers=4),
+    Layer("tsan_brokers", REAL_BROKERS, targets=CLUSTER, minutes_max=200, jobs=5, program="tsan", workers=1),
+    Layer("tsan_workers", REAL_BROKERS, targets=CLUSTER, minutes_max=200, jobs=5, program="tsan", workers=4),
+)
+
+FORMS = {"quick": QUICK, "short": SHORT, "long": LONG}
+
+
+def select(form, names):
+    """Without names, all layers of the form. `chaos` includes `chaos_timed`."""
+    return [layer for layer in FORMS[form] if not names or {layer.name, layer.name.removesuffix("_timed")} & set(names)]
+
+
+def needs(layers):
+    """{tree: targets} for these layers. The release comes first, since `dev` takes most of its objects through ccache."""
+    trees = {"release": {"kronika"}}
+    for layer in layers:
+        trees.setdefault(layer.tree, set()).update(layer.targets)
+        if layer.program:
+            trees.setdefault(layer.program, set()).add("kronika")
+    return {tree: sorted(targets) for tree, targets in trees.items()}

@@ -5,9 +5,9 @@ files of the layer, and each such file is a failure, whatever the tests say.
 """
 
 import re
-from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+from jobs import ROOT
+
 SUMMARY = re.compile(r"^SUMMARY: (.+)$|(runtime error: .+)$", re.MULTILINE)
 
 

@@ -16,6 +16,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 RESULT_LINE = re.compile(r"^result: (pass|fail|skip) (.+)$", re.MULTILINE)
+LONG_FORM = re.compile(r"\blong form\b|KRONIKA_TEST_FORM=long")
 
 # GoogleTest puts "file:line" on a line of its own before the reason of a skip.
 SOURCE_LINE = re.compile(r"^[^ ]*:[0-9]+\n")
@@ -26,6 +27,7 @@ class Tally:
     passed: int = 0
     failed: int = 0
     skipped: int = 0
+    long_form: int = 0  # cases that were left to the long form
     failures: list = field(default_factory=list)  # "name: reason"
     skips: list = field(default_factory=list)  # "name: reason"
 
@@ -33,6 +35,7 @@ class Tally:
         self.passed += other.passed
         self.failed += other.failed
         self.skipped += other.skipped
+        self.long_form += other.long_form
         self.failures += other.failures
         self.skips += other.skips
 
@@ -43,6 +46,12 @@ class Tally:
     def skip(self, text):
         self.skipped += 1
         self.skips.append(text)
+
+    def set_long_form_apart(self):
+        """A case whose reason names the long form no longer counts as skipped."""
+        self.skips = [text for text in self.skips if not LONG_FORM.search(text)]
+        self.long_form += self.skipped - len(self.skips)
+        self.skipped = len(self.skips)
 
     def line(self):
         return f"{self.passed} passed, {self.failed} failed, {self.skipped} skipped"

@@ -51,6 +51,11 @@ class TallyTest(unittest.TestCase):
         self.assertEqual("1 passed, 0 failed, 1 skipped", counted.line())
         self.assertEqual(["t: b: no kcat"], counted.skips)
 
+    def test_cases_of_the_long_form(self):
+        counted = self.count("run", "result: skip a: in the long form\nresult: skip b: no kcat\nresult: skip c: KRONIKA_TEST_FORM=long\n")
+        counted.set_long_form_apart()
+        self.assertEqual((2, 1, ["t: b: no kcat"]), (counted.long_form, counted.skipped, counted.skips))
+
     def test_skipped_whole(self):
         counted = self.count("notrun", "needs strace\n", detail='<skipped message="SKIP_RETURN_CODE=77"/>')
         self.assertEqual(["t: needs strace"], counted.skips)

@@ -1,9 +1,8 @@
 """Runs the tests with real brokers with another transport between these than the default one."""
 
 import subprocess
-from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+from jobs import ROOT
 
 
 def environment(peers, folder):
