@@ -110,6 +110,8 @@ make_deb() {
 
 mkdir -p "$out" || die "the folder $out cannot be made"
 if [[ -z $build ]]; then
+  say "this builds the program twice, for profile-guided optimisation: up to about 40 minutes on two cores"
+  say "the quick way, after deploy/quickstart.sh: deploy/package.sh --from build/release packs that program without compiling"
   build="$root/build/package"
   "$root/deploy/setup.sh" >&2
   build_optimized

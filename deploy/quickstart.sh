@@ -26,16 +26,15 @@ while (($#)); do
 done
 
 if [[ ! -x $binary ]]; then
-  # The compilers need 13 minutes of one core; packages and the last files do not get faster with more cores.
-  cores=$(nproc)
-  say "installing packages and building take about $((2 + 13 / cores)) minutes on $cores cores, once"
+  say "the first run installs packages and compiles for several minutes; an estimate follows once the pace is known"
 fi
 if [[ ! -x $binary ]] || ! command -v kcat >/dev/null; then
   "$root/deploy/setup.sh" --client || [[ -x $binary ]] || die "the packages above are needed to build it"
 fi
 if [[ ! -x $binary ]]; then
   say "building $binary"
-  (cd "$root" && cmake --preset release >/dev/null && cmake --build --preset release --target kronika)
+  (cd "$root" && cmake --preset release >/dev/null && cmake --build --preset release --target kronika |
+    deploy/build_progress.sh build/release)
 fi
 
 started="$("$root/deploy/cluster.sh" "${options[@]}" start)" || die "the cluster did not start"
