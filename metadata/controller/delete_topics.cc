@@ -121,10 +121,11 @@ class DeletionPlanner {
     if (request.intent == DeleteIntent::kUndo)
       return topic->hidden ? CheckTopicName(names_, topic->name) : std::nullopt;
     if (!HoldsTransactions(view_.image, *topic)) return std::nullopt;
-    return Refusal{.code = RefusalCode::kInvalidRequest,
-                   .text =
-                       "The topic cannot be deleted, because open transactions could never "
-                       "complete without it. Abort them with `kronika txn abort`."};
+    return Refusal{
+        .code = RefusalCode::kInvalidRequest,
+        .text =
+            "The topic cannot be deleted, because open transactions could never "
+            "complete without it. To end a transaction, use `kronika txn abort` instead."};
   }
 
   std::optional<Refusal> CheckNewName(const std::string& name) const {

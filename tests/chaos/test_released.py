@@ -450,7 +450,7 @@ class Generation2(MetadataVersion4):
         run(hold)
 
     def test_transactions_and_groups_are_there(self):
-        self.start(until="held as a copy")
+        self.start(until="quarantined (held) as a copy")
         self.assertIn("generation 3 has started", self.recover(self.port + 552))
         wait_for(lambda: self.ready(0), 30, "the broker is ready")
         self.assert_all_there()

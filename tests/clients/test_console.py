@@ -200,7 +200,7 @@ class Views(BrowserTest):
         self.expect_text("admin_login: required", "dialog [role=alert]")
         for route in CHANGES:
             status, text = self.ask(route, {"topic": "unwanted"})
-            self.assertEqual((403, "Without a login"), (status, text[:15]), route)
+            self.assertEqual((403, "Without authentication"), (status, text[:22]), route)
 
     def test_themes(self):
         def shown():

@@ -237,7 +237,7 @@ TEST_F(RequestMemoryTest, WhoIsSilentWhileOthersWaitIsClosedTheOldestFirst) {
   EXPECT_TRUE(third.stream.closed);
   EXPECT_FALSE(second.stream.closed) << "it waited for room itself, and nobody waits any more";
   ASSERT_EQ(log.lines.size(), 2u);
-  EXPECT_TRUE(log.lines[0].starts_with("connection 0 from client:0 is closed: ")) << log.lines[0];
+  EXPECT_TRUE(log.lines[0].starts_with("closed connection 0 from client:0: ")) << log.lines[0];
   EXPECT_NE(log.lines[0].find("queued.max.request.bytes"), std::string::npos) << log.lines[0];
 }
 
