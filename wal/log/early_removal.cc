@@ -30,12 +30,12 @@ std::int64_t EndOfActiveSegment(const LogCore& core) {
 
 bool MustKeepFile(const LogCore& core, const std::shared_ptr<Segment>& segment) {
   if (!core.segments.empty() && segment == core.segments.back()) return true;
-  return segment->ends_a_manifest() && segment->base_offset() >= core.stored_last_base;
+  return segment->removal().ends_a_manifest && segment->base_offset() >= core.stored_last_base;
 }
 
 std::uint32_t LargestSafeHole(const Segment& segment) {
   const std::uint32_t bytes =
-      segment.was_written_ahead() ? segment.stored_bytes() : segment.bytes();
+      segment.removal().was_written_ahead ? segment.removal().stored_bytes : segment.bytes();
   return static_cast<std::uint32_t>(bytes / kBlockBytes * kBlockBytes);
 }
 
@@ -73,7 +73,7 @@ Step AbandonAndRemove(LogCore& core, const std::shared_ptr<Segment>& segment) {
 }
 
 Step PunchHoleIn(LogCore& core, const std::shared_ptr<Segment>& segment, std::uint32_t bytes) {
-  segment->SetHoleBytes(bytes);
+  segment->removal().hole_bytes = bytes;
   return [&core, segment, bytes](Done<void> next) {
     auto punched = [segment, next = std::move(next)](const Status& status) mutable {
       IgnoreError(status, "not every file system has holes; the file is removed later anyway");
@@ -91,10 +91,11 @@ std::uint64_t RemoveSegmentsEarly(const std::shared_ptr<LogCore>& core, std::int
   std::vector<Step> steps;
   for (const auto& segment : RemovableBelow(*core, std::min(offset, FirstNeededOffset(*core)))) {
     if (!MustKeepFile(*core, segment)) {
-      bytes += segment->bytes() - segment->hole_bytes();
+      bytes += segment->bytes() - segment->removal().hole_bytes;
       steps.push_back(AbandonAndRemove(*core, segment));
-    } else if (const std::uint32_t hole = LargestSafeHole(*segment); hole > segment->hole_bytes()) {
-      bytes += hole - segment->hole_bytes();
+    } else if (const std::uint32_t hole = LargestSafeHole(*segment);
+               hole > segment->removal().hole_bytes) {
+      bytes += hole - segment->removal().hole_bytes;
       steps.push_back(PunchHoleIn(*core, segment, hole));
     }
   }

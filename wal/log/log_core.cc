@@ -33,7 +33,7 @@ LogCore::LogCore(LogEnvironment e, LogOptions o, Manifest manifest)
     dense_from = sparse == segments.rend() ? FirstOffset(identity) : EndOfSegment(**sparse);
   }
   if (!segments.empty()) {
-    segments.back()->MarkEndOfManifest();
+    segments.back()->removal().ends_a_manifest = true;
     stored_last_base = segments.back()->base_offset();
   }
   // Each checkpoint makes these anew. As opened they would take memory, and be copied by each.

@@ -56,7 +56,7 @@ void LogFlusher::RunSideBySide(std::vector<std::vector<Step>> queues, Done<void>
 
 void LogFlusher::Sync(Done<Manifest> done) {
   const bool ends = EndsLastSegment();
-  if (!log_.segments.empty()) log_.segments.back()->MarkEndOfManifest();
+  if (!log_.segments.empty()) log_.segments.back()->removal().ends_a_manifest = true;
   if (ends) log_.segments.back()->FinishTimeIndex();
   std::vector<Step> steps;
   // Never inside Append or SetDurable, whose caller the completion may destroy.

@@ -226,13 +226,20 @@ WeakLog PartitionLog::Weak() const {
 
 LogBounds PartitionLog::bounds() const {
   const LogCore& core = *core_;
-  return {
-      .first = core.segments.empty() ? core.written_offset : core.segments.front()->base_offset(),
-      .start = core.log_start_offset,
-      .end = core.end_offset,
-      .dense_from = core.dense_from,
-      .compacted_to = core.compacted_to,
-      .removal_horizon = core.identity.removal_horizon};
+  std::int64_t first =
+      core.segments.empty() ? core.written_offset : core.segments.front()->base_offset();
+  // What a full disk has freed early cannot be read, and is no corruption.
+  for (const auto& segment : core.segments) {
+    if (segment->base_offset() >= core.log_start_offset) break;
+    if (segment->removal().hole_bytes > 0 || segment->is_abandoned())
+      first = core.EndOfSegment(*segment);
+  }
+  return {.first = first,
+          .start = core.log_start_offset,
+          .end = core.end_offset,
+          .dense_from = core.dense_from,
+          .compacted_to = core.compacted_to,
+          .removal_horizon = core.identity.removal_horizon};
 }
 
 std::int64_t PartitionLog::EndOfSegmentAt(std::int64_t offset) const {
@@ -284,9 +291,11 @@ Thunk PartitionLog::OnManifestStored() {
   if (segments.empty()) return nullptr;
   const std::int64_t base = segments.back()->base_offset();
   const std::uint32_t bytes = segments.back()->bytes();
-  if (base <= core_->stored_last_base && bytes <= segments.back()->stored_bytes()) return nullptr;
+  if (base <= core_->stored_last_base && bytes <= segments.back()->removal().stored_bytes)
+    return nullptr;
   return [weak = std::weak_ptr(core_), last = std::weak_ptr(segments.back()), base, bytes] {
-    if (const auto segment = last.lock()) segment->NoteStored(bytes);
+    if (const auto segment = last.lock())
+      segment->removal().stored_bytes = std::max(segment->removal().stored_bytes, bytes);
     if (const auto core = weak.lock())
       core->stored_last_base = std::max(core->stored_last_base, base);
   };

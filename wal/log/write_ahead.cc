@@ -17,7 +17,7 @@ bool IsSameBatch(const BatchHeader& one, const BatchHeader& other) {
 }  // namespace
 
 void WriteAhead::Restore(const std::vector<BatchHeader>& batches) {
-  log_.segments.back()->MarkWrittenAhead();
+  log_.segments.back()->removal().was_written_ahead = true;
   for (const BatchHeader& header : batches) batches_.push_back(header);
 }
 

@@ -44,7 +44,7 @@ Segment::Segment(Place place, const SegmentManifest& manifest)
     : place_(std::move(place)),
       base_offset_(manifest.base_offset),
       bytes_(manifest.bytes),
-      stored_bytes_(manifest.bytes),
+      removal_{.stored_bytes = manifest.bytes},
       first_append_time_ms_(manifest.first_append_time_ms),
       index_(manifest.base_offset, place_.index_interval_bytes,
              {manifest.max_timestamp, manifest.offset_of_max_timestamp, manifest.last_time_entry}),

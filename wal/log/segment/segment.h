@@ -13,7 +13,6 @@
 //    a start or a scrub finds the loss; it is also noted as damage when the segment ends.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -92,18 +91,15 @@ class Segment : public std::enable_shared_from_this<Segment> {
   // That is not synced any more, and a failed read of it is no damage.
   void Abandon(std::int64_t end_offset);
   bool is_abandoned() const { return is_abandoned_; }
-  // It is the last segment of a manifest.
-  bool ends_a_manifest() const { return ends_a_manifest_; }
-  void MarkEndOfManifest() { ends_a_manifest_ = true; }
-  // The stored manifest covers at least this many bytes of the .log.
-  std::uint32_t stored_bytes() const { return stored_bytes_; }
-  void NoteStored(std::uint32_t bytes) { stored_bytes_ = std::max(stored_bytes_, bytes); }
-  // The journal may refer to bytes beyond stored_bytes() (write_ahead.h).
-  bool was_written_ahead() const { return was_written_ahead_; }
-  void MarkWrittenAhead() { was_written_ahead_ = true; }
-  // The length of the hole that this process has punched at the front of the .log.
-  std::uint32_t hole_bytes() const { return hole_bytes_; }
-  void SetHoleBytes(std::uint32_t bytes) { hole_bytes_ = bytes; }
+  // What decides how much of it a full disk may free early (early_removal.h).
+  struct RemovalState {
+    bool ends_a_manifest = false;
+    bool was_written_ahead = false;  // the journal may refer to bytes beyond `stored_bytes`
+    std::uint32_t stored_bytes = 0;  // the stored manifest covers at least so much of the .log
+    std::uint32_t hole_bytes = 0;    // punched at the front of the .log by this process
+  };
+  RemovalState& removal() { return removal_; }
+  const RemovalState& removal() const { return removal_; }
   // As of the last WriteSideFiles(), which nothing was appended since.
   SegmentManifest Describe() const;
   // Something a manifest would name is not written or not synced.
@@ -158,8 +154,7 @@ class Segment : public std::enable_shared_from_this<Segment> {
   Place place_;
   std::int64_t base_offset_;
   std::uint32_t bytes_ = 0;
-  std::uint32_t stored_bytes_ = 0;
-  std::uint32_t hole_bytes_ = 0;
+  RemovalState removal_;
   std::uint32_t unsynced_from_ = 0;
   std::int64_t first_append_time_ms_ = 0;
   std::optional<std::int64_t> last_append_time_ms_;
@@ -175,8 +170,6 @@ class Segment : public std::enable_shared_from_this<Segment> {
   bool sparse_ = false;
   bool has_final_names_ = true;
   bool is_abandoned_ = false;
-  bool ends_a_manifest_ = false;
-  bool was_written_ahead_ = false;
   std::optional<std::int64_t> replaced_end_;
   std::unique_ptr<SegmentDamage> damage_;
 };

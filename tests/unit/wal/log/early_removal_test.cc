@@ -157,7 +157,9 @@ TEST(EarlyRemoval, PunchesTheActiveSegmentOnlyIfTheWriteUnderWayIsDeletedToo) {
       [&] { return CoreOf(world.log())->batches_being_written > 0; }, std::chrono::seconds(1)));
   world.Append(1, kBlockBytes, 0);
   EXPECT_EQ(world.Trim(3), 0U);
+  EXPECT_EQ(world.log().bounds().first, 0);
   EXPECT_EQ(world.Trim(4), 3 * kBlockBytes);
+  EXPECT_EQ(world.log().bounds().first, 3) << "a scrub does not read the hole";
   world.Settle();
   world.log().SettleCompacted();
   EXPECT_TRUE(world.Verify()) << "the segment with the hole has left the log";
