@@ -28,8 +28,8 @@ void CheckDeletionsArePaused(SimCluster& cluster) {
   for (SimBroker* each : cluster.Responsive()) {
     broker::Broker& node = each->broker();
     const bool is_held = node.survivor().held();
-    const broker::BucketOwner* owner = node.bucket_owner();
-    if (!is_held && !(owner != nullptr && owner->IsOlderCopy().value_or(false))) continue;
+    const auto& owner = node.bucket_parts().owner;
+    if (!is_held && !(owner && owner->IsOlderCopy().value_or(false))) continue;
     const auto expected = is_held ? broker::Doubt::kHeld : broker::Doubt::kOlderCopy;
     if (node.deletion_guard().FindDoubt() != expected)
       cluster.Violation(fmt::format("the deletion gate of broker {} ignores that it is {}",
