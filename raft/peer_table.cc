@@ -97,8 +97,10 @@ Result<SuperFrame> PeerTable::Receive(PeerLink& link, Lane lane, const Frame& fr
   auto decoded = Decode(frame, from, self_);
   if (!decoded) {
     ++link.counters.undecodable;
-    environment_.log.Error("rejected a network frame from broker {}: {}", from.value,
-                           decoded.error().Describe());
+    environment_.log.Error(
+        "rejected a network frame from broker {}: {}; it is dropped. If this repeats, check the "
+        "network and the releases of both brokers",
+        from.value, decoded.error().Describe());
   } else if (IsOfAnotherGeneration(*decoded)) {
     environment_.log.Error(
         "rejected a network frame from broker {}: it belongs to recovery generation {}, but this "

@@ -62,7 +62,10 @@ Error ToError(const rocksdb::Status& status, const RocksKvOptions& options) {
 }
 
 std::unexpected<Error> Closed(const std::string& where) {
-  return Fail(ErrorCode::kUnavailable, "the key-value store cannot be reopened yet", where);
+  return Fail(ErrorCode::kUnavailable,
+              "the key-value store cannot be reopened yet after a failed write; it reopens "
+              "automatically once disk space and file descriptors are available",
+              where);
 }
 
 rocksdb::Slice ToRocks(std::string_view text) {

@@ -94,8 +94,10 @@ void TlsReloader::Use(std::shared_ptr<const TlsContext> context) {
   log_.Info("{} TLS: using the certificate of {}, serial {}, valid until {}", name(), own.subject,
             own.serial, CertificateTime(current_->chain_not_after_ms()));
   if (const Status valid = current_->CheckChainValidNow(options_.files.certificate); !valid)
-    log_.Error("{} TLS: clients may reject the current certificate chain: {}", name(),
-               valid.error().Describe());
+    log_.Error(
+        "{} TLS: clients may reject the current certificate chain: {}; the file is reloaded when "
+        "you replace it",
+        name(), valid.error().Describe());
 }
 
 void TlsReloader::WarnOfExpiry() {

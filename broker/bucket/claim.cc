@@ -78,7 +78,9 @@ void BucketClaim::List(std::size_t place) {
 void BucketClaim::OnListed(std::size_t place, const Result<Marks>& listed) {
   if (!listed)
     return End(
-        Fail(ErrorCode::kUnavailable, "the bucket was not claimed: " + listed.error().Describe()));
+        Fail(ErrorCode::kUnavailable,
+             "the bucket was not claimed; run the command again once the bucket can be listed: " +
+                 listed.error().Describe()));
   if (place == 0 && !options_.without_marks &&
       LacksOwnMarks(environment_.image()->ownership, expected_, *listed)) {
     return End(

@@ -111,7 +111,8 @@ void Replica::OpenLog() {
     if (adopted) return OpenInstalled(std::nullopt, [](const kronika::Status&) {});
     log_.set_state(ReplicaState::kWaitsToSwap);
     log_.environment().log.Error(
-        "{}: cannot move the segments of a received snapshot into the partition directory: {}",
+        "{}: cannot move the segments of a received snapshot into the partition directory: {}; the "
+        "replica is offline meanwhile; check the disk",
         log_.directory(), adopted.error().Describe());
     log_.OnLogFailure(adopted.error());
   });

@@ -140,7 +140,9 @@ void Digests::ReadLog(const ReadingPtr& reading) {
   const DigestQuestion& question = reading->key.second;
   ReplicaLog* replica = environment_.FindOpen(question.partition);
   if (replica == nullptr)
-    return End(reading, Fail(ErrorCode::kUnavailable, "the broker's replica is not open"));
+    return End(reading, Fail(ErrorCode::kUnavailable,
+                             "the broker's replica is not open (it is starting, fenced or being "
+                             "reassigned); check again when it is in sync"));
   wal::PartitionLog& log = *replica->open_log();
   DigestAnswer& answer = reading->answer;
   answer = {.bounds = log.bounds(),

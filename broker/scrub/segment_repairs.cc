@@ -30,7 +30,9 @@ void SegmentRepairs::Serve() {
                                                 Callback<RangeAnswer> answer) {
     ReplicaLog* replica = !owner.ended() ? environment_.FindOpen(question.partition) : nullptr;
     if (replica == nullptr)
-      return answer(Fail(ErrorCode::kUnavailable, "the broker's replica is not open"));
+      return answer(Fail(ErrorCode::kUnavailable,
+                         "the broker's replica is not open (it is starting, fenced or being "
+                         "reassigned); check again when it is in sync"));
     wal::LogRepair(*replica->open_log())
         .ReadForPeer(question.range,
                      [this, owner, group = replica->group_id(),

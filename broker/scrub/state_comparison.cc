@@ -42,7 +42,9 @@ void DigestOwnState(const ScrubEnvironment& environment, Scope& scope, GroupId g
                  &scope](std::optional<Index> applied) {
     if (!*waiting) return;
     const ReplicaLog* log = environment.FindOpen(group);
-    Result<StateDigest> digest = Fail(ErrorCode::kUnavailable, "the broker's replica is not open");
+    Result<StateDigest> digest = Fail(ErrorCode::kUnavailable,
+                                      "the broker's replica is not open (it is starting, fenced or "
+                                      "being reassigned); check again when it is in sync");
     if (log != nullptr && MayHaveCatalogAhead(environment, *log)) {
       digest =
           Fail(ErrorCode::kUnavailable, "the broker's replica is out of sync or low on disk space");

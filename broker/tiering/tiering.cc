@@ -38,8 +38,10 @@ void Tiering::OnReadFailed(const Error& error) {
   ++counters_.read_errors;
   read_streak_.OnFailure(environment_.loop.Now(), error.Describe());
   if (const auto count = read_failures_.Next(environment_.loop.Now())) {
-    environment_.log.Error("reads from the bucket are failing ({} since last logged): {}",
-                           Plural(*count, "time"), error.Describe());
+    environment_.log.Error(
+        "reads from the bucket are failing ({} since last logged): {}; records that are only in "
+        "the bucket may be unreadable: check the object store",
+        Plural(*count, "time"), error.Describe());
   }
 }
 
@@ -47,7 +49,7 @@ void Tiering::OnProbeFailed(const Error& error) {
   read_streak_.OnFailure(environment_.loop.Now(), error.Describe());
   if (probe_failures_.Next(environment_.loop.Now()))
     environment_.log.Warn(
-        "cannot verify objects in the bucket, so their local segments are kept: {}",
+        "cannot verify objects in the bucket, so their local segments are kept: {}; will retry",
         error.Describe());
 }
 

@@ -61,8 +61,8 @@ void StateMachine::ApplyRecords(const raft::Entry& entry) {
     if (on_records_) on_records_(*image_, *records);
     Publish(*next);
   } else {
-    log_.Warn("metadata: ignoring invalid log entry {}: {}", entry.index.value,
-              next.error().Describe());
+    log_.Warn("metadata: ignoring invalid log entry {}: {}; the metadata is unchanged",
+              entry.index.value, next.error().Describe());
     outcome = std::unexpected(std::move(next).error());
   }
   if (on_outcome_) on_outcome_(entry, outcome);

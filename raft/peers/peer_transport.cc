@@ -288,7 +288,7 @@ void PeerTransportImpl::LogRefusal(BrokerId peer, const std::string& why) {
     refusals_logged_.insert(hash);
     log_.Error("{}", line);
   } else if (const auto count = further_refusals_.Next(loop_.Now())) {
-    log_.Error("{} ({} since last logged)", line, Plural(*count, "rejection"));
+    log_.Error("{} ({} since last logged)", line, Plural(*count, "rejected connection"));
   }
 }
 

@@ -28,7 +28,8 @@ Result<Lives> DecodeLives(std::string_view bytes) {
     if (end != kNoEnd) life.journal_end = end;
   }
   if (in.ok()) return out;
-  return Fail(ErrorCode::kCorruption, "the restart history of a data directory is truncated");
+  return Fail(ErrorCode::kCorruption,
+              "a broker's message is malformed: its list of the broker's restarts is truncated");
 }
 
 }  // namespace kronika::raft

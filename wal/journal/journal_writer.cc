@@ -64,7 +64,9 @@ void JournalWriter::BeginCommit() {
     if (space_.files.free_count() == 0 && space_.CurrentRoom() < kBlockBytes) {
       space_.Answer(std::move(checkpoint_->done),
                     Fail(ErrorCode::kNoSpace,
-                         "the journal has no space left for a checkpoint record", "journal"));
+                         "the journal has no space left for a checkpoint record; check the free "
+                         "disk space in the data directory",
+                         "journal"));
       checkpoint_.reset();
       return Wake();
     }

@@ -113,7 +113,10 @@ class Copy {
     for (Batch& batch : batches) {
       if (IsDone()) break;
       if (const auto sound = wal::ParseCheckedBatch(batch.bytes.bytes()); !sound)
-        return Fail(ErrorCode::kCorruption, "a batch is corrupt: " + sound.error().text, name_);
+        return Fail(
+            ErrorCode::kCorruption,
+            "a batch is corrupt as fetched (run `kronika cluster check`): " + sound.error().text,
+            name_);
       const wal::BatchHeader header = batch.header;
       if (header.next_offset() <= position_) continue;
       if (header.base_offset > position_ || header.record_count <= header.last_offset_delta)

@@ -28,13 +28,15 @@ Result<std::uint32_t> VerifyBatches(const Chunk& chunk, std::int64_t next_offset
     KRONIKA_ASSIGN(const auto header, ParseCheckedBatch(bytes));
     const bool sparse = density == Density::kSparse && header.base_offset > offset;
     if (header.base_offset != offset && !sparse)
-      return Fail(ErrorCode::kCorruption, "a batch has an unexpected offset");
+      return Fail(ErrorCode::kCorruption,
+                  "the segment is corrupt: a batch has an unexpected offset");
     offset = header.next_offset();
     crc = ExtendCrcOverBatch(crc, bytes.first(header.total_bytes));
     bytes = bytes.subspan(header.total_bytes);
   }
   if (density == Density::kSparse ? offset > next_offset : offset != next_offset)
-    return Fail(ErrorCode::kCorruption, "a chunk ends at an unexpected offset");
+    return Fail(ErrorCode::kCorruption,
+                "the segment is corrupt: a chunk ends at an unexpected offset");
   return crc;
 }
 

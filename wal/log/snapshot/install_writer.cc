@@ -102,7 +102,9 @@ void InstallWriter::Run::Write(InstallPiece piece, Done<void> done) {
 
 Status InstallWriter::Run::TakeManifest(std::string_view header) {
   if (manifest_text_.size() + header.size() > kManifestBytesMax)
-    return Refuse("the manifest is too large");
+    return Refuse(
+        "the manifest is too large: the partition's list of segments and its state exceed the "
+        "fixed limit of 64 MiB");
   manifest_text_ += header.substr(1);
   if (header.front() == kManifestPart) return {};
   KRONIKA_ASSIGN(auto manifest, DecodeManifest(AsBytes(std::exchange(manifest_text_, {}))));
@@ -152,9 +154,11 @@ void InstallWriter::Run::TakePlan(Bytes header, Done<void> done) {
   if (!in.ok() || !offer_ || begun_)
     return Post(std::move(done), Refuse("unexpected plan for an incremental snapshot"));
   if (from == InstallFrom::kNowhere)
-    return Post(
-        std::move(done),
-        Fail(ErrorCode::kFenced, "the leader's records differ from this replica's", directory_));
+    return Post(std::move(done),
+                Fail(ErrorCode::kFenced,
+                     "the leader's records differ from this replica's; the replica is not "
+                     "truncated, and its broker quarantines itself: see that broker's log",
+                     directory_));
   const auto& end = from == InstallFrom::kOwnEnd ? offer_->own : offer_->staged;
   const bool offered = from <= InstallFrom::kStagedEnd && end && end->offset == offset &&
                        offset <= state_->end_offset;

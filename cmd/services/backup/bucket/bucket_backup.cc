@@ -110,7 +110,9 @@ Result<Outcomes> TakeBackup(client::Cluster& cluster, Bucket& bucket, const Back
   if (done) done = objects.Put(kManifestKey, EncodeManifest(survey.contents));
   if (done) return OutcomesOf(survey.contents);
   if (const Status removed = objects.KeepFirst(0); !removed)
-    watcher.Warn("objects of the unfinished backup may be left: " + removed.error().Describe());
+    watcher.Warn(
+        "objects of the unfinished backup may be left in the bucket; delete them manually: " +
+        removed.error().Describe());
   return std::unexpected(std::move(done).error());
 }
 

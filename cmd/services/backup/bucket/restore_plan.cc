@@ -190,7 +190,9 @@ class Planner {
         return std::move(*survey);
       }
       if (!IsOfOneObject(survey.error())) return std::unexpected(survey.error());
-      watcher_.Warn("skipping a metadata backup: " + survey.error().Describe());
+      watcher_.Warn(
+          "skipping a metadata backup that cannot be read, and looking for an older one: " +
+          survey.error().Describe());
     }
     return std::nullopt;
   }

@@ -336,7 +336,10 @@ class LogSearch final : private Watcher {
       const wal::Span span = catalog.spans.back();
       const std::string key = catalog.KeyOf(span);
       if (broken_.contains(key))
-        return Fail(ErrorCode::kCorruption, "it refers to a corrupt object", bucket_.UrlOf(key));
+        return Fail(ErrorCode::kCorruption,
+                    "this object cannot be restored: it, or an earlier one that it needs, is "
+                    "corrupt or missing",
+                    bucket_.UrlOf(key));
       visited_.emplace_back(end, key);
       KRONIKA_ASSIGN(auto read, ReadTrailer(key, span.last));
       catalog = std::exchange(read.before, {});
