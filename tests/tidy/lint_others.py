@@ -1,4 +1,4 @@
-"""The linters of Python, shell, JavaScript and Go."""
+"""The linters of Python, shell, JavaScript and Go. None may search for configuration files, since a pass covers only `settings`."""
 
 import json
 import os
@@ -26,9 +26,9 @@ class Python(Linter):
 
     def findings(self, tree, batch):
         ruff, mypy = self.programs
-        found = run(tree, [ruff, "check", "--no-cache", "--output-format=concise", *batch])
+        found = run(tree, [ruff, "check", "--config=.ruff.toml", "--no-cache", "--output-format=concise", *batch])
         if not batch[0].startswith("tests/"):
-            found += run(tree, [mypy, *self.options, f"--cache-dir={os.devnull}", *batch])
+            found += run(tree, [mypy, *self.options, "--config-file=", f"--cache-dir={os.devnull}", *batch])
         return [each for each in found if not each.text.startswith("note:")]
 
 
@@ -39,7 +39,7 @@ class Shell(Linter):
     options = ("--format=gcc", "--severity=info", "--external-sources", "--source-path=SCRIPTDIR")
 
     def findings(self, tree, batch):
-        return run(tree, [*self.programs, *self.options, *batch])
+        return run(tree, [*self.programs, *self.options, "--norc", *batch])
 
 
 class JavaScript(Linter):

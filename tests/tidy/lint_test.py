@@ -119,8 +119,15 @@ class Languages(LintTest):
         untyped = "def f(x):\n    return x\n"
         self.assert_one(self.lint(tests__b_py=untyped, bench__b_py=untyped), "bench/b.py:1:")
 
+    def test_other_configuration_files_hide_nothing(self):
+        self.use(Python())
+        self.write("bench/ruff.toml", "[lint]\nselect = []\n")
+        self.write("mypy.ini", "[mypy]\nignore_errors = True\n")
+        self.assertEqual(2, len(self.lint(bench__b_py="import os\ndef f(x):\n    return x\n")))
+
     def test_shell(self):
         self.use(Shell())
+        self.write(".shellcheckrc", "disable=all\n")
         older_files.write(Tree(self.root), {"old.sh": None})
         self.assert_one(self.lint(old_sh="#!/bin/sh\nls $1\n", new_sh="#!/bin/sh\nls $1\n"), "new.sh:2:")
 
