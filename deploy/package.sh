@@ -117,7 +117,8 @@ if [[ -z $build ]]; then
   build_optimized
 fi
 [[ -x $build/kronika ]] || die "$build has no program kronika; leave --from out to build it"
-[[ -e $build/cmd/services/console/node_modules/preact ]] || say "this build lacks the console's page; docs/operate/console.md says how to get it"
+[[ -e $build/cmd/services/console/node_modules/preact ]] ||
+  say "this build lacks the console's page; docs/operate/console.md says how to get it"
 version="$(version_of_source)"
 stage="$(mktemp -d)"
 trap 'rm -rf "$stage"' EXIT

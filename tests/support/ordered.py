@@ -1,7 +1,7 @@
 """A read that is sent right behind a write sees its outcome, for all pairs of writes_and_reads.py; run by test_every_key.py.
 
-The cluster is not that of the other cases: their relay passes on one request at a
-time, and users are changed only over TLS. tests/unit/broker/kafka/api/request_order_test.cc has all pairs of APIs without their handlers.
+The cluster is not that of the other cases: their relay passes on one request at a time, and users are changed only over TLS.
+tests/unit/broker/kafka/api/request_order_test.cc has all pairs of APIs without their handlers.
 """
 
 import itertools
