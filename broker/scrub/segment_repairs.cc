@@ -184,8 +184,10 @@ void SegmentRepairs::TryLater(GroupId group, const Error& why) {
   const Error left = Unrepaired(group, why);
   // It is told once, when it is clear that a moment's patience does not help.
   if (damaged.pause == 8 * kRetryMin)
-    environment_.log.Error("{}-{}: {}", damaged.finding.topic, damaged.finding.partition,
-                           left.text);
+    environment_.log.Error(
+        "{}-{}: {}. The repair is retried with all replicas: start any that are offline "
+        "(docs/operate/check.md)",
+        damaged.finding.topic, damaged.finding.partition, left.text);
   // Installs from here end at the damage. So a follower that needs one would never be in sync, and
   // this replica never be fenced.
   raft::Group* own = environment_.groups.Find(group);

@@ -114,7 +114,7 @@ Status GrpcStreamsImpl::Start() {
   builder.RegisterCallbackGenericService(this);
   server_ = builder.BuildAndStart();
   if (!server_)
-    return Fail(ErrorCode::kIo, "cannot start the gRPC server for inter-broker connections");
+    return Fail(ErrorCode::kIo, "this broker cannot start its own gRPC server; it retries");
   return {};
 }
 
