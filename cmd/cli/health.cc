@@ -295,7 +295,7 @@ std::string DescribeCatchUp(const CatchUp& catch_up) {
 std::string DiskAdvice(std::int32_t broker) {
   return "broker " + std::to_string(broker) +
          " is low on disk space and rejects writes: free disk space on it, or lower its "
-         "disk_reserve_bytes";
+         "disk_reserve_bytes in the node configuration file and restart it";
 }
 
 std::vector<std::string> MissingAdvice(const Health& health) {

@@ -135,7 +135,10 @@ Result<TopicInfo> Cluster::DescribeTopic(const std::string& topic) {
   TopicInfo& found = info.topics.front();
   if (found.error == KafkaError::kUnknownTopicOrPartition) {
     return Fail(ErrorCode::kNotFound,
-                "there is no such topic; `kronika topic create " + topic + "` creates it", where);
+                "there is no such topic; `kronika topic create " + topic +
+                    "` creates it, and `kronika topic list --deleted` shows whether it was deleted "
+                    "and can be restored",
+                where);
   }
   // LEADER_NOT_AVAILABLE comes with the partitions, whose leaders say it again.
   if (found.error != KafkaError::kNone && found.partitions.empty()) {

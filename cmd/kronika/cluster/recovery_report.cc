@@ -198,12 +198,14 @@ std::string OutcomeOf(const RecoveryPlan& plan) {
   std::string out = fmt::format("Recovery generation {} has started on broker {}.",
                                 plan.image->generation.value, IdList(plan.survivors));
   if (!plan.given_up.empty()) {
+    const bool one = plan.given_up.size() == 1;
     out += fmt::format(
-        "\nPartitions are under-replicated until broker {} is replaced or decommissioned. For "
+        "\nPartitions are under-replicated until {} {} {} replaced or decommissioned. For "
         "each, with an empty data directory: `{}`, start it, then `kronika broker replace`. Do "
         "that before clients start: topics created in the meantime, including internal topics, get "
         "fewer replicas.",
-        IdList(plan.given_up), metadata::ReplaceCommand(plan.given_up.front()));
+        one ? "broker" : "brokers", IdList(plan.given_up), one ? "is" : "are",
+        metadata::ReplaceCommand(plan.given_up.front()));
   }
   if (std::ranges::any_of(plan.groups,
                           [](const auto& fate) { return fate.kind != Kind::kWhole; })) {

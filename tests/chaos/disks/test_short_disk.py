@@ -135,7 +135,8 @@ class ShortDisk(ChaosTest):
         self.wait_led_by(topic, 1, 3)
         self.assertTrue(self.written(topic))
         reasons, problems = self.health()
-        self.assertRegex(reasons, r"^broker 2 is low on disk space .*free disk space on it, or lower its disk_reserve_bytes$")
+        self.assertRegex(reasons, r"^broker 2 is low on disk space .*free disk space on it, or lower its disk_reserve_bytes "
+                                  r"in the node configuration file and restart it$")
         self.assertEqual({"short of disk 2"}, set(problems))
         refused = self.kronika("cluster", "elect-leaders")
         self.assertIn("The preferred leader was not available", refused.stdout)

@@ -157,7 +157,7 @@ TEST(Health, ABrokerThatIsShortOfDiskIsNamedWithTheWayOut) {
   Health health = Judge(view);
   const std::string advice =
       " is low on disk space and rejects writes: free disk space on it, or lower its "
-      "disk_reserve_bytes";
+      "disk_reserve_bytes in the node configuration file and restart it";
   EXPECT_EQ(health.reasons, (Reasons{"broker 3" + advice}));
   ASSERT_EQ(health.partitions.size(), 1U);
   EXPECT_EQ(health.partitions[0].text, "short of disk 3");
