@@ -1,4 +1,5 @@
-// A plan as the lines of GET /v1/balance, which docs/operate/balance.md describes. Pure; any thread.
+// A plan as the lines of GET /v1/balance, which docs/operate/balance.md describes. Pure; any
+// thread.
 #pragma once
 
 #include <string>

@@ -34,8 +34,8 @@ class BucketClaim {
   // kBusy, inside the call: one is under way.
   void Run(Options options, Commit commit, Callback<void> done);
 
-  // What a claim would hide from a restore, in the lines of docs/operate/bucket-owner.md. That takes the
-  // bucket's surveys, so the daemon's surveyor does the work.
+  // What a claim would hide from a restore, in the lines of docs/operate/bucket-owner.md. That
+  // takes the bucket's surveys, so the daemon's surveyor does the work.
   void Preview(Callback<std::string> done) const;
   void SetPreviewer(Previewer previewer) { previewer_ = std::move(previewer); }
 

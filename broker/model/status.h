@@ -1,8 +1,8 @@
 // What the broker says of itself to people and tests: the values behind /readyz and /v1/status, and
 // their JSON.
 //
-// Plain values, made on the broker's loop. The names in the JSON stay as they are: docs/reference/status.md
-// tells them to people who build on them.
+// Plain values, made on the broker's loop. The names in the JSON stay as they are:
+// docs/reference/status.md tells them to people who build on them.
 #pragma once
 
 #include <cstdint>

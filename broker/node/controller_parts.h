@@ -1,5 +1,5 @@
-// ControllerParts: what answers the calls to the controller, and the checks that it makes with other
-// brokers before it adds, replaces or removes one.
+// ControllerParts: what answers the calls to the controller, and the checks that it makes with
+// other brokers before it adds, replaces or removes one.
 #pragma once
 
 #include <functional>

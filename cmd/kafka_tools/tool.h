@@ -2,7 +2,8 @@
 // flags and prints its text when it is started through a link like `kafka-topics.sh`.
 //
 // Main thread. What is printed is compared with Kafka's tools by test_kafka_names.py and
-// test_tool_output.py of tests/clients/commands; docs/reference/kafka-tools.md lists the differences.
+// test_tool_output.py of tests/clients/commands; docs/reference/kafka-tools.md lists the
+// differences.
 #pragma once
 
 #include <expected>

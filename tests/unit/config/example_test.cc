@@ -1,5 +1,5 @@
-// config/kronika.yaml and docs/reference/configs.md are what the tables print, and the example loads.
-// REWRITE=1 writes the files anew.
+// config/kronika.yaml and docs/reference/configs.md are what the tables print, and the example
+// loads. REWRITE=1 writes the files anew.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
