@@ -131,7 +131,7 @@ class BadStart(ChaosTest):
         self.refused(self.config(data_dir=data), "never formatted")
         done = run([BINARY, "format", "--config", self.config(data_dir=data), "--from", self.cluster.dir / "founding"], check=False)
         self.assertEqual(FAILED, done.returncode)
-        self.assertRegex(done.stderr, r"not empty \('holiday.jpg' is there\)")
+        self.assertRegex(done.stderr, r"not empty \(it contains 'holiday.jpg'\)")
         self.assertEqual({str(data / "holiday.jpg")}, set(self.tree(data)))
         # Another broker's: it says whose it is.
         self.cluster.kill(self.VICTIM)

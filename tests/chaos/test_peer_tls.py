@@ -204,7 +204,7 @@ class PeerTls(unittest.TestCase):
         self.start(1, "dial")
         self.start(2, "accept")
         self.start(0, "accept")
-        self.logs(0, "'dial' is not safe yet: broker 3 failed a trial .* TLS: ")
+        self.logs(0, "'dial' is not safe yet: broker 3 failed a TLS test connection .* TLS: ")
         self.assertEqual(0, self.cluster.metric(0, SAFE))
         self.logs(1, "'require' is not safe yet: broker [13] still connects without TLS")
         self.assertEqual(0, self.cluster.metric(1, SAFE))

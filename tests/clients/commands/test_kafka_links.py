@@ -83,7 +83,7 @@ class LinksAtWork(ClusterTest):
         topic = self.create("--partitions 1 --config max.message.bytes=20000")
         done = self.tool(f"console-producer --topic {topic}", stdin=f"before\n{'x' * 2_000_000}\nbehind\n", check=False)
         self.assertEqual(1, done.returncode)
-        self.assertIn("line 2 is left out", done.stderr)
+        self.assertIn("line 2 is skipped", done.stderr)
         self.assertEqual(1, done.returncode)
         self.assertEqual(["before", "behind"], self.read(topic, 2))
         for acks in ("all", "1"):

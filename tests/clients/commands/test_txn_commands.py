@@ -153,7 +153,7 @@ class Commands(ClusterTest):
         self.assert_fails(1, "no such id", "txn", "abort", "nobody")
         self.assert_fails(1, "no such id", "txn", "describe", "nobody")
         self.assert_fails(2, "32767 bytes", "txn", "abort", "x" * 40_000)
-        self.assert_fails(2, "none of Empty, Ongoing", "txn", "list", "--state", "open")
+        self.assert_fails(2, "not one of Empty, Ongoing", "txn", "list", "--state", "open")
         self.assert_fails(2, "--older-than", "txn", "list", "--older-than", "soon")
         self.assert_fails(2, "--partitions", "verify", "transactions", "--partitions", "0")
         self.assert_fails(1, "No such file", "verify", "transactions", "--resume", "--history", self.folder / "absent")

@@ -118,7 +118,7 @@ class ShareGroupCommands(ClusterTest):
                       "group config unborn share.auto.offset.reset=earliest", f"backup {folder}",
                       "group config workers --reset kronika.share.filter --reset kronika.share.ttl.ms", "topic delete jobs --now"):
             self.rows(words, source)
-        self.assertIn("kronika.share.filter=region=eu is left out", source.command("restore", folder).stderr)
+        self.assertIn("kronika.share.filter=region=eu is skipped", source.command("restore", folder).stderr)
         self.assertEqual(["unborn"], [each["group"] for each in self.rows("group config", source)])
 
         target = self.target()

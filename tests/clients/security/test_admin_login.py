@@ -262,7 +262,7 @@ class InABrowser(SecuredTest, BrowserTest):
         self.cluster.allow("User:ANONYMOUS", "all", "topic", "*")
         self.cluster.allow("User:alice", "read", "topic", "mine")
         self.browser.get(self.origin.replace("//", f"//alice:{self.cluster.password('alice')}@") + "/console/")
-        self.expect_text("User:alice has no DESCRIBE permission")
+        self.expect_text("User:alice is not authorized for DESCRIBE on the cluster")
         self.screenshot("no-right")
         self.browser.get_log("performance")  # its addresses hold the login, which tearDown would take for another origin
         self.open("topics")

@@ -164,7 +164,7 @@ class Changes(VisitorTest):
         self.fill("Undelete", end, MARKUP, ENTER)
         self.expect_refusal("INVALID_TOPIC")
         self.fill("Undelete", end, "-again")
-        self.submit(f"{topic}-again is back")
+        self.submit(f"{topic}-again was restored")
         self.set_for_all("delete.topic.grace.ms", "0")
         self.addCleanup(self.set_for_all, "delete.topic.grace.ms", "3600000")
         self.fill("Delete topic", f"{topic}-again")

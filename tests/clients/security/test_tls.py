@@ -173,7 +173,7 @@ class Replacing(TlsTest):
         self.assert_refused(self.client)
         self.served(newer)
         second.issue("CN=broker", ("elsewhere",)).copy_to(self.cluster.server)
-        self.told("is advertised as 127.0.0.1, which")
+        self.told("is advertised as 127.0.0.1, but the certificate")
         print(f"{len(seen)} changes, {sum(count for count, _ in seen)} connections; "
               f"an old serial was last seen {max(stale for _, stale in seen):.1f} s after a change")
 

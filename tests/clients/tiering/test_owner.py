@@ -225,7 +225,7 @@ class Owner(unittest.TestCase):
         self.assertTrue(status(cluster)["brokers"][0]["may_upload"])
         told = storage(cluster, "status", "--strict", check=False)
         self.assertEqual(10, told.returncode)
-        self.assertRegex(told.stdout, "problem: broker 1: uploads fail.*quota")
+        self.assertRegex(told.stdout, "problem: broker 1: uploads are failing.*quota")
         strict = ("cluster", "health", "--strict")
         wait_for(lambda: cluster.command(*strict, check=False).returncode == 10, 60, "health warns")
         self.assertRegex(cluster.command("cluster", "health").stderr, "broker 1 cannot upload.*quota.*kronika storage status")

@@ -109,8 +109,8 @@ TEST(SpdlogLog, AFullQueueDropsAndCounts) {
   std::uint64_t told = 0;
   for (const auto& line : Lines(path)) {
     if (line.ends_with("info line")) ++written;
-    const auto warn = line.find("warn ");
-    if (warn != line.npos) told += std::stoull(line.substr(warn + 5));
+    if (line.contains("warn the log queue was full; log lines dropped: "))
+      told += std::stoull(line.substr(line.rfind(' ')));
   }
   EXPECT_EQ(written + dropped, static_cast<std::uint64_t>(kThreads * kEach));
   EXPECT_GT(dropped, 0U);

@@ -28,11 +28,12 @@ TEST(TlsContext, ABadSetIsRefusedWithItsFileAndCause) {
   EXPECT_TRUE(TlsContext::Make({.certificate = good.key + own, .key = own + good.key}));
   ExpectRefused({.certificate = own, .key = SelfSigned{}.Make().key},
                 "(K): the key does not belong");
-  ExpectRefused({.certificate = own, .key = own}, "(K): no private key");
-  ExpectRefused({.certificate = good.key, .key = good.key}, "(C): no certificate");
+  ExpectRefused({.certificate = own, .key = own}, "(K): the file contains no private key");
+  ExpectRefused({.certificate = good.key, .key = good.key},
+                "(C): the file contains no certificate");
   ExpectRefused({.certificate = own + own.substr(0, 200), .key = good.key},
                 "(C): certificate 2 is corrupt");
-  ExpectRefused({.authority = "\xfe\xed\xfe\xed"}, "(A): no certificate");
+  ExpectRefused({.authority = "\xfe\xed\xfe\xed"}, "(A): the file contains no certificate");
   ExpectRefused(SelfSigned{.until_seconds = -1}.Make(), "expired at");
   ExpectRefused(SelfSigned{.from_seconds = 1800}.Make(), "not valid before");
   const TlsPem weak = SelfSigned{.rsa_bits = 1024}.Make();

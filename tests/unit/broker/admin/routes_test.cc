@@ -149,7 +149,7 @@ TEST(AdminRoutes, APartOfTheStatusCanBeAskedFor) {
 TEST(AdminRoutes, AQuestionThatMakesNoSenseIsRefusedWithTheReason) {
   const FakeSource source;
   const std::pair<const char*, const char*> refused[] = {
-      {"only=group", "only: there is no 'group'; there are broker, brokers, "},
+      {"only=group", "only: unknown section 'group'; the valid sections are broker, brokers, "},
       {"partition=x", "partition: a number is expected, not 'x'"},
       {"limit=-1", "limit: a number is expected"},
       {"after=5", "requires only=groups or only=consumer_groups"},
