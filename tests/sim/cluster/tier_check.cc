@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "broker/bucket/bucket_parts.h"
+#include "broker/replicas/peer_clocks.h"
 
 namespace kronika::sim {
 
@@ -42,12 +43,25 @@ std::map<std::string_view, std::string_view> Fold(std::span<const KeyedWrite> wr
   return out;
 }
 
+// A broker that starts with a wrong clock uses it until two peers outvote it (raft/agreed_clock.h).
+bool LeadsWithUncheckedClock(SimBroker& broker, const raft::Group& group, std::int64_t now_ms) {
+  return group.status().leader.broker == broker.id() && group.AgreedWallMs() > now_ms &&
+         broker::ClocksAheadMs(broker.broker().groups()).size() < 2;
+}
+
+// Whether the oldest local segment has a record, such as a transaction marker, whose timestamp and
+// append time both lie in the future.
+bool StartsInFuture(const broker::ReplicaLog& log, std::int64_t now_ms) {
+  return log.local()->last_append_time_ms() > now_ms &&
+         log.local()->PlanExpiry({.ms = 0}, now_ms).segments == 0;
+}
+
 // Empty: nothing is left to upload, to drop or to expire.
-std::string_view WorkLeft(const broker::ReplicaLog& log, bool expires) {
+std::string_view WorkLeft(const broker::ReplicaLog& log, bool expires, bool drops) {
   const metadata::TopicSettings& settings = log.settings();
   if (!settings.remote.uploads || log.start_offset() == log.high_watermark()) return "";
   if (!log.catalog() || log.catalog()->end_offset() < log.high_watermark()) return "uploaded";
-  if (settings.compacts) return "";
+  if (settings.compacts || !drops) return "";
   if (expires && settings.retention_ms >= 0 && settings.retention_ms < kShortRetentionMs)
     return "expired";
   return log.local_start_offset() < log.high_watermark() ? "dropped from the disk" : "";
@@ -115,6 +129,8 @@ void TierCheck::LookAtBrokers() {
 }
 
 void TierCheck::LookAtReplica(SimBroker& broker, const broker::ReplicaLog& log) {
+  if (log.group() != nullptr && LeadsWithUncheckedClock(broker, *log.group(), scope_.WallNowMs()))
+    dated_ahead_.insert(log.group_id());
   const wal::CatalogPtr& catalog = log.catalog();
   if (!catalog) return;
   const std::int64_t allowed =
@@ -158,7 +174,9 @@ std::string TierCheck::Unrest() {
   std::string out;
   for (SimBroker* broker : cluster_.Responsive()) {
     ForEachOpenLog(*broker, [&](const broker::ReplicaLog& log) {
-      if (const std::string_view left = WorkLeft(log, !clock_jumped_); !left.empty())
+      const bool drops =
+          !dated_ahead_.contains(log.group_id()) || !StartsInFuture(log, scope_.WallNowMs());
+      if (const std::string_view left = WorkLeft(log, !clock_jumped_, drops); !left.empty())
         out +=
             fmt::format("\n  {} on broker {} is not {}", log.directory(), broker->id().value, left);
     });

@@ -10,6 +10,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "base/scope.h"
@@ -48,6 +49,8 @@ class TierCheck {
   std::uint64_t extents_ = 0;
   std::uint64_t reads_ = 0;
   bool clock_jumped_ = false;  // retention pauses for minutes then
+  // Were led by a broker whose clock was ahead, and that heard too few peers to know.
+  std::set<GroupId> dated_ahead_;
   Scope scope_;
 };
 
