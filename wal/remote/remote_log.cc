@@ -26,6 +26,7 @@ struct ExtentSearch {
   RemoteLog log;
   std::int64_t from = 0;
   RemoteLog::SpanFilter filter = nullptr;
+  DownloadCache* trailers = nullptr;  // set if the caller has passed the offsets below `from`
   bool may_detour = true;
   std::int64_t later_max_timestamp = kNoTimestamp;
 
@@ -39,12 +40,20 @@ struct ExtentSearch {
     if (at == spans.end() || at->base_offset > from)
       return done(Fail(ErrorCode::kCorruption,
                        "an object's index does not cover all of its offsets", "catalog"));
+    if (at != spans.begin()) MarkIfJustPassed(*(at - 1));
     for (; at != spans.end() && filter && !filter(*at); ++at) from = at->end_offset;
     if (at == spans.end()) return Begin(std::move(done));
     for (const Span& later : std::span(at + 1, spans.end()))
       later_max_timestamp = std::max(later_max_timestamp, later.max_timestamp);
     if (at->extents == 1) return done(FoundExtent{*at, later_max_timestamp});
     Open(*at, std::move(done));
+  }
+
+  // Otherwise a scan fills the cache with trailers that it no longer needs, and all downloads wait
+  // for DownloadCache::kKeptMin.
+  void MarkIfJustPassed(const Span& span) const {
+    if (trailers != nullptr && span.end_offset == from && from > log.catalog().start_offset)
+      trailers->MarkPassed({log.catalog().KeyOf(span), span.last.trailer_position});
   }
 
   void Open(const Span& span, Callback<FoundExtent> done) const {
@@ -104,7 +113,7 @@ std::vector<AbortedTransaction> AbortedIn(const Catalog& catalog, const Trailer&
 }  // namespace
 
 void RemoteLog::FindExtent(std::int64_t from, SpanFilter filter, Callback<FoundExtent> done) const {
-  ExtentSearch{*this, from, std::move(filter)}.Begin(std::move(done));
+  ExtentSearch{*this, from, std::move(filter), &caches_->trailers}.Begin(std::move(done));
 }
 
 void RemoteLog::ReadTrailer(const Span& span, Callback<TrailerPtr> done) const {
@@ -185,7 +194,9 @@ void RemoteLog::ReadAhead(const RemoteRange& read, std::int64_t local_start) con
 
 void RemoteLog::Prefetch(std::int64_t from, std::int64_t to, std::size_t chunks) const {
   if (from >= to || chunks == 0) return;
-  FindExtent(from, nullptr, [log = *this, from, to, chunks](const Result<FoundExtent>& found) {
+  // Not FindExtent: the reader still needs the trailers below `from`.
+  ExtentSearch{*this, from}.Begin([log = *this, from, to,
+                                   chunks](const Result<FoundExtent>& found) {
     if (!found || !found->extent) return;
     const Span& span = *found->extent;
     // That is one chunk, so the extents behind it need not wait for its trailer.

@@ -303,6 +303,20 @@ TEST_F(ManyObjects, AComparisonTakesFewRequestsAtABoundedRate) {
   ExpectACheapComparison(count != nullptr ? std::stoi(count) : 1000);
 }
 
+TEST_F(ManyObjects, AScanDoesNotWaitForTrailersThatItHasPassed) {
+  Upload(1000);
+  const auto fail = [](const Error& error) { ADD_FAILURE() << error.Describe(); };
+  wal::RemoteCaches caches{{loop_, objects_, 32 << 10, fail}, {loop_, objects_, 0, fail}};
+  const wal::RemoteLog remote(caches, many_);
+  const Instant began = loop_.Now();
+  for (std::int64_t offset = 0; offset < many_->end_offset(); offset += 10) {
+    bool found = false;
+    remote.FindExtent(offset, nullptr, [&](const auto& extent) { found = extent.has_value(); });
+    ASSERT_TRUE(found || scheduler_.RunUntilTrue([&] { return found; }, 10s));
+  }
+  EXPECT_LT(loop_.Now() - began, wal::DownloadCache::kKeptMin);
+}
+
 TEST_F(ManyObjects, AListingBeginsShortlyBeforeTheOldestObject) {
   Upload(3000);
   bucket_.objects.erase(ObjectAt(0), ObjectAt(1500));
