@@ -63,9 +63,9 @@ Digests::Digests(const ScrubEnvironment& environment, SegmentRepairs& repairs)
       next_number_(static_cast<std::uint64_t>(environment.loop.WallNowMs()) << 16) {
   auto handler = [this, owner = scope_.watch()](BrokerId from, const DigestQuestion& question,
                                                 Callback<DigestAnswer> answer) {
+    if (owner.ended()) return answer(Fail(ErrorCode::kUnavailable, "the broker is stopping"));
     if (environment_.disk_hangs())
       return answer(Fail(ErrorCode::kUnavailable, "the broker's disk hangs"));
-    if (owner.ended()) return answer(Fail(ErrorCode::kUnavailable, "the broker is stopping"));
     Answer({from, question}, std::move(answer));
   };
   rpc::Digest::Serve(environment_.groups.calls(), std::move(handler));
