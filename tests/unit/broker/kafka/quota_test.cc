@@ -1,6 +1,7 @@
 // Quotas through the dispatcher, in simulated time: precedence, pauses, and each type.
 #include <gtest/gtest.h>
 
+#include "broker/kafka/quota/throttle.h"
 #include "proto/kafka/create_partitions.h"
 #include "proto/kafka/create_topics.h"
 #include "proto/kafka/delete_topics.h"
@@ -292,6 +293,50 @@ TEST_F(Quotas, RefusedConnectionsCostNothing) {
   EXPECT_EQ(admitted("::1"), 30);
   cluster_.scheduler.RunFor(2100ms);
   EXPECT_EQ(admitted("10.0.0.1"), 4);
+}
+
+TEST_F(Quotas, OldVersionsOfCreatePartitionsAndDeleteTopicsAreNotRejected) {
+  Set(kMutation, 1);
+  Create(Creating("large", 15));
+  const kafka::CreatePartitionsRequest more{.topics = {{.name = "t", .count = 2}}};
+  EXPECT_NE(cluster_.Call(more, 2).results.at(0).error_code, kExceeded);
+  Reconnect();
+  const auto deleted = cluster_.Call(kafka::DeleteTopicsRequest{.topic_names = {"t"}}, 4);
+  EXPECT_NE(deleted.responses.at(0).error_code, kExceeded);
+}
+
+TEST_F(Quotas, AConnectionFollowsItsPrincipalAndNewQuotas) {
+  Set(kProduce, 1, {.user = "limited"});
+  Throttle throttle(quotas_, cluster_.peer, nullptr);
+  throttle.Identify("User:other", "c");
+  EXPECT_EQ(throttle.budget(kProduce), nullptr);
+  throttle.Identify("User:limited", "c");
+  EXPECT_NE(throttle.budget(kProduce), nullptr);
+  Set(kFetch, 1, {.user = "limited"});
+  throttle.Identify("User:limited", "c");
+  EXPECT_NE(throttle.budget(kFetch), nullptr);
+}
+
+TEST_F(Quotas, NestedWorkIsChargedFromItsOuterBeginning) {
+  Set(kRequest, 10);
+  Throttle throttle(quotas_, cluster_.peer, [this] { return clock_; });
+  throttle.Identify("User:ANONYMOUS", "c");
+  throttle.BeginWork();
+  clock_ = clock_ + 500ms;
+  throttle.BeginWork();
+  throttle.EndWork();
+  const TokenBucket& bucket = throttle.budget(kRequest)->bucket;
+  EXPECT_NEAR(bucket.burst() - bucket.Tokens(cluster_.loop.Now()), 50, 1);
+}
+
+TEST_F(Quotas, AHurriedRequestEndsWithItsConnection) {
+  auto throttle = std::make_shared<Throttle>(quotas_, cluster_.peer, nullptr);
+  bool ran = false;
+  throttle->Hold([&] { ran = true; });
+  throttle->Hurry();
+  throttle.reset();
+  cluster_.scheduler.RunFor(1s);
+  EXPECT_FALSE(ran);
 }
 
 }  // namespace

@@ -73,5 +73,28 @@ TEST_F(FreshnessTest, NobodyIsAskedBeforeVersion3) {
   EXPECT_EQ(questions_, 0);
 }
 
+TEST_F(FreshnessTest, ARegistrationConfirmsTheImageAsOfTheStart) {
+  registered_ = true;
+  EXPECT_EQ(AgeAfter(5), seconds(5));
+}
+
+TEST_F(FreshnessTest, AnImageBeforeVersion3AgesWithoutAController) {
+  image_->format_version = 2;
+  registered_ = true;
+  committed_ = Fail(ErrorCode::kTimedOut, "no controller");
+  freshness_.Start();
+  EXPECT_GE(AgeAfter(30), Freshness::kAgeMax);
+}
+
+TEST_F(FreshnessTest, OneRequestIsOpenAndCountsAsSoonAsItsIndexIsApplied) {
+  delay_ = seconds(3);
+  committed_ = Index{7};
+  freshness_.Start();
+  EXPECT_EQ(AgeAfter(5), Duration::max());
+  EXPECT_EQ(questions_, 1);
+  image_->applied = {7};
+  EXPECT_EQ(freshness_.Age(), seconds(5));
+}
+
 }  // namespace
 }  // namespace kronika::broker

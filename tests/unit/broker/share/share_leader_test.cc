@@ -417,5 +417,50 @@ TEST_F(ShareLeaderTest, ALetterWhoseRecordIsLostHoldsUpNoOther) {
   EXPECT_EQ(Lag(), 1);
 }
 
+TEST_F(ShareLeaderTest, NoUnknownGroupIsServedAndNoneDuringARestore) {
+  EXPECT_EQ(leader_->Find(group_), nullptr);
+  Open();
+  host_.offsets.restoring = true;
+  FailOver();
+  EXPECT_EQ(leader_->Find(group_), nullptr);
+}
+
+TEST_F(ShareLeaderTest, ASecondOpeningWaitsForTheCommitOfTheFirst) {
+  BeginToOpen();
+  const Outcome second = NoOutcome();
+  leader_->Open(group_, [](ShareOpeningDone) { ADD_FAILURE() << "asked again"; }, Into(second));
+  EXPECT_EQ(*second, std::nullopt);
+  Commit();
+  EXPECT_EQ(*second, kNone);
+}
+
+TEST_F(ShareLeaderTest, OnlyTheFirstBatchMayExceedTheByteLimit) {
+  Open();
+  Produce(1);
+  Produce(1);
+  ShareBudget budget{.records_max = 500, .bytes_max = 1};
+  leader_->Find(group_)->Acquire(kAnn, budget);
+  EXPECT_EQ(Fetch(kBob), "1-1*1");
+}
+
+TEST_F(ShareLeaderTest, TheAgeOfAnUnreadableRecordIsUnknown) {
+  Open();
+  Produce(1);
+  host_.lost = {0, 1};
+  std::optional<LagParts> lag;
+  leader_->DescribeLag(group_, [&](LagParts parts) { lag = parts; });
+  EXPECT_EQ(lag.value().oldest_age_ms, -1);
+}
+
+TEST_F(ShareLeaderTest, AConfirmationAfterTheEndOfTheTermDescribesNothing) {
+  Thunk confirm;
+  host_.delay_confirmation = [&](Thunk end) { confirm = std::move(end); };
+  KafkaError error = kNone;
+  leader_->Describe(group_, false, [&](const ShareProgress& progress) { error = progress.error; });
+  FailOver();
+  confirm();
+  EXPECT_EQ(error, kNotLeaderOrFollower);
+}
+
 }  // namespace
 }  // namespace kronika::broker

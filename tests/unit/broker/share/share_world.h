@@ -33,7 +33,10 @@ class FakeShareHost final : public ShareHost {
     uncommitted.push_back(std::move(entry));
     return last_sent();
   }
-  void Confirm(std::move_only_function<void(bool)> done) override { done(true); }
+  void Confirm(std::move_only_function<void(bool)> done) override {
+    if (!delay_confirmation) return done(true);
+    delay_confirmation([done = std::move(done)]() mutable { done(true); });
+  }
   void Read(std::int64_t offset, std::size_t bytes_max, bool read_committed,
             std::move_only_function<void(ShareRead)> done) override {
     if (offset >= lost.first && offset < lost.end) return done({KafkaError::kKafkaStorageError});
@@ -73,6 +76,7 @@ class FakeShareHost final : public ShareHost {
   OffsetRange lost = {};  // by the bucket
   bool store_is_silent = false;
   std::function<void(Thunk end)> delay_read;  // null: reads end inside the call
+  std::function<void(Thunk end)> delay_confirmation;
 
  private:
   const Loop& loop_;

@@ -369,4 +369,78 @@ TEST_F(FollowerConditions, NoneIsTakenByAHeldBroker) {
   EXPECT_FALSE(TakesCatalog([this] { group_->Hold(raft::Silence::kAll); }));
 }
 
+// Repairs that cannot upload, and whose proposals are never committed.
+class RepairConditions : public PartConditions {
+ public:
+  std::int64_t local_start_offset() const override { return local_start_; }
+
+ protected:
+  void RunRepair(std::int64_t lost_from, std::optional<wal::Catalog> draft = std::nullopt) {
+    const auto propose = [this](const wal::Catalog& repaired) {
+      proposed_.push_back(repaired);
+      return Index{1};
+    };
+    repair_ = std::make_unique<CatalogRepair>(
+        CatalogRepair::Environment{parts_, *this, [] { return nullptr; }, propose, nullptr},
+        lost_from, std::move(draft));
+    scheduler_.RunFor(30s);
+  }
+  bool GivesUp(std::int64_t lost_from) {
+    RunRepair(lost_from);
+    return repair_->has_ended() && proposed_.empty();
+  }
+
+  std::int64_t local_start_ = 0;
+  std::vector<wal::Catalog> proposed_;
+  std::unique_ptr<CatalogRepair> repair_;
+};
+
+TEST_F(RepairConditions, AnOfferedLossLiesWithinItsDraft) {
+  for (const std::int64_t lost_from : {-1, 0, 20, 21}) {
+    const std::string offer = CatalogOffer{kGroup, lost_from, 0, own_}.Encode();
+    EXPECT_EQ(CatalogOffer::Decode(AsBytes(offer)).has_value(), lost_from == 0 || lost_from == 20);
+  }
+}
+
+TEST_F(RepairConditions, AReadableObjectEndsWhereTheLossBegins) {
+  Extend(own_, 30, bucket_);
+  remote_.denied_prefix = "";
+  EXPECT_TRUE(GivesUp(5));
+  remote_.denied_prefix = ObjectAt(4)->first;
+  EXPECT_TRUE(GivesUp(5));
+  EXPECT_TRUE(GivesUp(25));
+  EXPECT_TRUE(GivesUp(31));
+  EXPECT_FALSE(GivesUp(6));
+}
+
+TEST_F(RepairConditions, TheLostRecordsAreStillLocal) {
+  local_start_ = 10;
+  EXPECT_TRUE(GivesUp(9));
+  EXPECT_FALSE(GivesUp(10));
+}
+
+TEST_F(RepairConditions, TheCatalogOfABackupIsNotReplaced) {
+  own_.kind = wal::ChainKind::kBackup;
+  EXPECT_TRUE(GivesUp(20));
+}
+
+TEST_F(RepairConditions, ADraftIsProposedOnceAfterItsAuditWithTheCurrentLogStart) {
+  remote_.denied_prefix = "";
+  RunRepair(10, own_);
+  EXPECT_TRUE(proposed_.empty());
+  own_.Trim(5);
+  scheduler_.RunFor(2s);
+  remote_.denied_prefix.reset();
+  scheduler_.RunFor(30s);
+  ASSERT_EQ(proposed_.size(), 1U);
+  EXPECT_EQ(proposed_[0].start_offset, 5);
+}
+
+TEST_F(RepairConditions, ASlowAuditIsNotRestarted) {
+  bucket_.faults.delay_max = bucket_.faults.deadline = 2min;
+  RunRepair(10, own_);
+  scheduler_.RunFor(10min);
+  EXPECT_EQ(proposed_.size(), 1U);
+}
+
 }  // namespace kronika::broker::deletion_conditions_test

@@ -207,5 +207,18 @@ TEST(EarlyRemoval, AnAbandonedInstallLosesItsFilesOnlyIfItsWriteWaitsForRoom) {
   }
 }
 
+TEST(EarlyRemoval, ALogWithoutSegmentsFreesNothing) {
+  LogWorld world;
+  EXPECT_EQ(world.log().RemoveDeletedEarly(INT64_MAX), 0U);
+}
+
+TEST(EarlyRemoval, AScrubSkipsRemovedSegmentsThatACheckpointStillLists) {
+  EarlyWorld world;
+  world.log().Checkpoint({.applied = Index{6}}, [](const Result<Manifest>&) {});
+  world.BeginRemoval(2);
+  EXPECT_EQ(world.log().bounds().first, 2);
+  world.Settle();
+}
+
 }  // namespace
 }  // namespace kronika::wal::early_removal_test

@@ -14,10 +14,12 @@
 #include "proto/kafka/elect_leaders.h"
 #include "proto/kafka/features.h"
 #include "proto/kafka/fetch.h"
+#include "proto/kafka/find_coordinator.h"
 #include "proto/kafka/init_producer_id.h"
 #include "proto/kafka/metadata.h"
 #include "proto/kafka/offset_commit.h"
 #include "proto/kafka/offset_delete.h"
+#include "proto/kafka/offset_fetch.h"
 #include "proto/kafka/produce.h"
 #include "proto/kafka/update_features.h"
 #include "tests/unit/broker/kafka/api/fake_cluster.h"
@@ -349,6 +351,43 @@ TEST_F(RightsTest, ChangesOfGroupsAreTraced) {
                                   R"(change="delete offsets of a partition 0")"),
                    Line("change", R"(api="DeleteGroups" resource_type="GROUP" resource="g" )"
                                   R"(change="delete group")")}));
+}
+
+TEST_F(RightsTest, UndeletingUnderAnotherNameNeedsWriteOnThatName) {
+  cluster.ApplyRecord(metadata::TopicHidden{.topic = a});
+  Allow(Operation::kAll, "a");
+  Allow(Operation::kCreate, "c");
+  const kafka::DeleteTopicsRequest undo{.topics = {{.topic_id = a}}, .intent = 4, .new_name = "c"};
+  EXPECT_EQ(cluster.Call(undo, 6).responses.at(0).error_code, kTopicDenied);
+}
+
+TEST_F(RightsTest, VersionsThatNameASingleGroupAreAuthorizedToo) {
+  cluster.AddOffsetsTopic(1);
+  EXPECT_EQ(cluster.Call(kafka::OffsetFetchRequest{.group_id = "g"}, 7).error_code,
+            KafkaError::kGroupAuthorizationFailed);
+  EXPECT_EQ(cluster.Call(kafka::FindCoordinatorRequest{.key = "g"}, 3).error_code,
+            KafkaError::kGroupAuthorizationFailed);
+}
+
+TEST_F(RightsTest, MetadataByTopicIdNeedsDescribe) {
+  kafka::MetadataRequest request;
+  request.topics.emplace().push_back({.topic_id = a, .name = std::nullopt});
+  EXPECT_EQ(cluster.Call(request, 12).topics.at(0).error_code, kTopicDenied);
+  Allow(Operation::kDescribe, "a");
+  EXPECT_EQ(cluster.Call(request, 12).topics.at(0).error_code, KafkaError::kNone);
+}
+
+TEST_F(RightsTest, MetadataNeedsCreateOnlyToCreateATopic) {
+  Allow(Operation::kDescribe, "new");
+  kafka::MetadataRequest request{.allow_auto_topic_creation = false};
+  request.topics.emplace().push_back({.name = "new"});
+  EXPECT_EQ(cluster.Call(request, 12).topics.at(0).error_code,
+            KafkaError::kUnknownTopicOrPartition);
+  request.allow_auto_topic_creation = true;
+  EXPECT_EQ(cluster.Call(request, 12).topics.at(0).error_code, kTopicDenied);
+  Allow(Operation::kCreate, "new");
+  cluster.Call(request, 12);
+  EXPECT_EQ(cluster.created.size(), 1u);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// The pure parts of SASL. Signed tokens are in tests/clients/security/test_login_tokens.py.
+// The pure parts of SASL. More tokens are in tests/clients/security/test_login_tokens.py.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
@@ -123,6 +123,39 @@ TEST(SigningKeys, UnusableOnesAreLeftOutWhileOneIsUsable) {
   EXPECT_EQ(set.left_out,
             (std::vector<std::string>{"key 1 has fewer than 2048 bits", "key 2 is malformed"}));
   EXPECT_FALSE(ParseSigningKeys(unusable + "]}", rules));
+}
+
+constexpr std::string_view kEcKeySet = R"({"keys":[{"kty":"EC","crv":"P-256",
+    "x":"QrR7B02YJrNfeOVYZXvAuUmv1nDg0Uw7fHfe71TYlbY",
+    "y":"PbqsZsosnEG1YxUIV3Yv7rWpaupLEmX8ZAuEA38VaEk"}]})";
+
+TEST(SigningKeys, AKeyForAnotherAlgorithmIsNotUsable) {
+  EXPECT_TRUE(ParseSigningKeys(kEcKeySet, {.algorithms = {"ES256"}}));
+  EXPECT_FALSE(ParseSigningKeys(kEcKeySet, {.algorithms = {"RS256"}}));
+}
+
+TEST(SignedToken, NeedsItsOwnSignatureAndAConfiguredAlgorithm) {
+  const std::string of_u =
+      "eyJhbGciOiJFUzI1NiJ9.eyJpc3MiOiJpIiwiYXVkIjoiYSIsInN1YiI6InUiLCJleHAiOjIwMH0";
+  const std::string of_v =
+      "eyJhbGciOiJFUzI1NiJ9.eyJpc3MiOiJpIiwiYXVkIjoiYSIsInN1YiI6InYiLCJleHAiOjIwMH0";
+  const std::string signature_of_u =
+      ".WpfqIjbpsnnYfon5LLidfXo8fj0azeVAPPTeeZDLpHFUUQ1QCFt1Hkw7QRIbskNOI_fmwAToJ-KmarFfxkEbNA";
+  TokenRules rules{.issuer = "i", .audience = "a", .algorithms = {"ES256"}};
+  const SigningKeys keys = ParseSigningKeys(kEcKeySet, rules).value().keys;
+  EXPECT_EQ(CheckToken(Secret(of_u + signature_of_u), keys, rules, 0).value().user, "u");
+  EXPECT_FALSE(CheckToken(Secret(of_v + signature_of_u), keys, rules, 0));
+  rules.algorithms = {"RS256"};
+  EXPECT_FALSE(CheckToken(Secret(of_u + signature_of_u), keys, rules, 0));
+}
+
+TEST(Bearer, AnotherSchemeOfTheSameLengthIsRejected) {
+  EXPECT_FALSE(ParseBearer("n,,\1auth=Digest t\1\1"));
+}
+
+TEST(Scram, TheChannelBindingMustBeBase64) {
+  EXPECT_TRUE(ParseScramFinal("c=biws,r=abc,p=AAAA"));
+  EXPECT_FALSE(ParseScramFinal("c=!!!!,r=abc,p=AAAA"));
 }
 
 }  // namespace
