@@ -9,7 +9,7 @@ import os
 from jobs import ROOT, Job
 
 SAMPLE = ["g++", "-std=c++23", "-O1", f"-I{ROOT}", "-c", "build/release/units/kmsgc_1.cc", "-o", os.devnull]
-SAMPLES_IN_RELEASE = 150
+SAMPLES_IN_RELEASE = 165
 # Loads that run for a fixed time get no cheaper on a fast machine, and use more CPU on one with more cores.
 RELEASE_SECONDS_MIN = 720
 CORES_COUNTED = 2

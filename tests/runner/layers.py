@@ -43,14 +43,14 @@ QUICK = (
 # Tests with real brokers mostly wait, so more of them run than there are cores. Three layers have no CPU budget: the cost of tidy
 # and lint depends on the files that changed, and the fuzzers run for a fixed time.
 SHORT = (
-    Layer("clients", "^clients$", targets=CLUSTER, minutes_max=30, cpu_budget=0.6, jobs=7, beside_builds=True),
+    Layer("clients", "^clients$", targets=CLUSTER, minutes_max=30, cpu_budget=0.8, jobs=7, beside_builds=True),
     Layer("chaos", "^chaos$", targets=CLUSTER, minutes_max=30, cpu_budget=0.5, jobs=7, beside_builds=True),
     Layer("tidy", "^tidy$", targets=("all",), minutes_max=25),
     Layer("lint", "^lint$", targets=("all",), minutes_max=32),
     Layer("unit", "^unit$", cpu_budget=0.15, jobs=3),
     Layer("script", "^script$", cpu_budget=0.02),
     Layer("property", "^property$", cpu_budget=0.03),
-    Layer("sim", "^sim$", targets=SIMULATOR, cpu_budget=0.3),
+    Layer("sim", "^sim$", targets=SIMULATOR, cpu_budget=0.25),
     Layer("asan", "^sanitized$", "asan_short", ("sanitized_test",), cpu_budget=0.1, cases=WITHOUT_LAPS),
     Layer("fuzz", "^fuzz$", "asan_short", ("fuzz_programs",)),
     Layer("asan_brokers", "^clients$", targets=CLUSTER, tests="^clients_tls$", cpu_budget=0.05, program="asan_short"),
