@@ -5,12 +5,30 @@
 #include <utility>
 
 #include "broker/tiering/tiering.h"
+#include "wal/tail.h"
 
 namespace kronika::broker {
 namespace {
 
 // More than any fetch waits for, so that each reads again.
 constexpr std::uint64_t kWakesEveryFetch = INT32_MAX;
+
+// A fetch that is woken repeats its read from the cache. After a read this slow, a busy cache may
+// have evicted the first trailers on its path, and would do so in every repetition.
+constexpr Duration kSlowBucketRead = wal::DownloadCache::kKeptMin / 2;
+
+// The part of an earlier read at `offset` that is within `limits`.
+wal::RemoteRange LimitBucketRead(wal::RemoteRange read, std::int64_t offset,
+                                 const wal::ReadLimits& limits) {
+  const wal::BatchRange whole = std::exchange(read.range, wal::BatchRange{.next_offset = offset});
+  for (const Slice& run : whole.batches) {
+    if (!wal::TakeBatches(run, limits, read.range)) break;
+  }
+  const std::int64_t end = read.range.next_offset;
+  if (end < whole.next_offset) read.ended_chunk.reset();
+  std::erase_if(read.aborted, [end](const auto& each) { return each.first_offset >= end; });
+  return read;
+}
 
 // It is no damage of the replica, whatever happened in the bucket.
 std::unexpected<Error> BucketFailed() {
@@ -109,17 +127,32 @@ void LogReader::ReadBucket(const ReadRequest& request, const wal::ReadLimits& li
                            ReadDone done) {
   Tiering* tiering = log_.environment().tiering;
   if (tiering == nullptr) return OnBucketRead(request, BucketFailed(), std::move(done));
+  if (const auto kept = slow_reads_.extract(request.offset)) {
+    return OnBucketRead(request, LimitBucketRead(std::move(*kept.mapped()), request.offset, limits),
+                        std::move(done));
+  }
   const bool waits = request.waits_for_bucket;
   if (!waits && std::ranges::count(downloading_, request.offset) > 0)
     return done(EmptyRead(KafkaError::kNone));
   const auto unanswered = std::make_shared<ReadDone>(std::move(done));
-  auto on_read = [this, owner = log_.watch(), request, unanswered](Result<wal::RemoteRange> read) {
+  auto on_read = [this, owner = log_.watch(), request, unanswered,
+                  began = log_.environment().loop.Now()](Result<wal::RemoteRange> read) {
     ReadDone reader = std::exchange(*unanswered, nullptr);
     if (reader && (owner.ended() || log_.local() == nullptr))
       return reader({.error = KafkaError::kNotLeaderOrFollower});
     if (reader) return OnBucketRead(request, std::move(read), std::move(reader));
     if (owner.ended()) return;
     std::erase(downloading_, request.offset);
+    Loop& loop = log_.environment().loop;
+    if (read && read->range.bytes > 0 && loop.Now() - began >= kSlowBucketRead) {
+      const auto kept = std::make_shared<wal::RemoteRange>(*std::move(read));
+      slow_reads_[request.offset] = kept;
+      // The cache keeps the chunk as long, and the batches are slices of it.
+      loop.RunAfter(wal::DownloadCache::kKeptMin, [this, owner, kept] {
+        if (owner.ended()) return;
+        std::erase_if(slow_reads_, [&](const auto& each) { return each.second == kept; });
+      });
+    }
     waiters_.NotifyAppended(kWakesEveryFetch);
   };
   tiering->Open(log_.catalog()).Read(request.offset, limits, std::move(on_read));

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 
 #include "broker/partition/leader.h"
@@ -46,6 +47,8 @@ class LogReader {
   const std::unique_ptr<Leader>& leader_;
   WaitList& waiters_;
   std::vector<std::int64_t> downloading_;  // the offsets for which waiters will be woken
+  // Results of slow downloads by offset, each kept briefly for the fetch that it has woken.
+  std::map<std::int64_t, std::shared_ptr<wal::RemoteRange>> slow_reads_;
 };
 
 }  // namespace kronika::broker

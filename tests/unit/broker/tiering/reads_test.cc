@@ -100,6 +100,27 @@ TEST_F(TieredReplica, AFetchIsWokenWhenItsDownloadHasEnded) {
       << "the footer before the drop, the trailer and the chunk";
 }
 
+TEST_F(TieredReplica, AWokenFetchGetsItsRecordsAlthoughTheirTrailerWasEvicted) {
+  WriteExtents(1);
+  CountingWaiter fetch;
+  partition_->waiters().Join(fetch);
+  const auto read = [&] {
+    auto bytes = std::make_shared<std::optional<std::size_t>>();
+    partition_->Read({.bytes_max = 1000, .waits_for_bucket = false},
+                     [bytes](const ReadResult& result) { *bytes = TotalSize(result.records); });
+    return *bytes;
+  };
+  bucket_.faults = {.delay_max = 300s, .deadline = 600s};
+  EXPECT_EQ(read(), 0u);
+  scheduler_.RunUntilTrue([&] { return fetch.woken > 0; }, 601s);
+  wal::Span fills_cache = catalog().spans.back();
+  ++fills_cache.last.trailer_position;
+  fills_cache.last.trailer_bytes = 32 << 20;
+  shared_.Open(log().catalog()).ReadTrailer(fills_cache, [](const auto&) {});
+  EXPECT_GT(read(), 0u);
+  EXPECT_EQ(read(), 0u) << "the trailer is still cached";
+}
+
 TEST_F(TieredReplica, AReadGoesOnInTheBucketIfItsSegmentIsDropped) {
   settings_.remote.local_retention_bytes = -1;
   WriteExtents(3);
