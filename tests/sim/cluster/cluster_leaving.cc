@@ -40,6 +40,17 @@ bool AskToChangeState(SimCluster& cluster, BrokerId broker, StateChange change) 
   return cluster.AskController(chosen, broker::CallKind::kChangeState, payload).has_value();
 }
 
+// According to the newest metadata of any running broker.
+bool IsBeingDecommissioned(SimCluster& cluster, BrokerId id) {
+  metadata::ImagePtr newest;
+  for (const auto& broker : cluster.brokers()) {
+    const metadata::ImagePtr image = broker->running() ? broker->broker().Image() : nullptr;
+    if (image && (!newest || newest->applied < image->applied)) newest = image;
+  }
+  const auto* known = newest ? newest->FindBroker(id) : nullptr;
+  return known && known->state == BrokerState::kLeaving;
+}
+
 }  // namespace
 
 bool Drainer::Drain(SimBroker& victim) {
@@ -50,6 +61,8 @@ bool Drainer::Drain(SimBroker& victim) {
 }
 
 void Drainer::Undrain() {
+  // A decommission replaces the drain, and an undrain would cancel it.
+  if (drained_ && IsBeingDecommissioned(cluster_, *drained_)) drained_.reset();
   if (drained_ && AskToChangeState(cluster_, *drained_, StateChange::kUndrain)) drained_.reset();
 }
 
