@@ -59,7 +59,7 @@ class AlertTest(MonitoredTest):
 
     def create(self, *words, partitions=1):
         topic = super().create(*words, partitions=partitions)
-        self.addCleanup(self.cluster.command, "topic", "delete", topic)
+        self.addCleanup(self.cluster.command, "topic", "delete", "--now", topic)  # a recoverable topic's replicas can still raise alerts
         self.addCleanup(self.cluster.start)
         return topic
 
