@@ -75,7 +75,7 @@ class Scratch:
         words[words.index("-o") + 1] = str(output)
         words.insert(1, str(switch))
         words = [re.sub(r"(?<=--dependency-file=).*", os.devnull, word) for word in words]
-        return self.add_step(output, [word for word in words if word.endswith((".o", ".a"))], [*words, "-Wl,-S"])
+        return self.add_step(output, [word for word in words if word.endswith((".o", ".a"))], words)
 
     def make(self, mutants, programs):
         """{program: its copy with mutants}, for those of `programs` that link GoogleTest and a mutated unit."""
