@@ -462,5 +462,29 @@ TEST_F(ShareLeaderTest, AConfirmationAfterTheEndOfTheTermDescribesNothing) {
   EXPECT_EQ(error, kNotLeaderOrFollower);
 }
 
+TEST_F(ShareLeaderTest, AnOpeningWaitsForTheCommitOfAReset) {
+  Open();
+  leader_->Reset(group_, {1, 2}, 0, [](KafkaError) {});
+  const Outcome opened = NoOutcome();
+  leader_->Open(group_, [](ShareOpeningDone) {}, Into(opened));
+  Commit();
+  EXPECT_EQ(*opened, kNone);
+}
+
+TEST_F(ShareLeaderTest, AWaitingFetchIsWokenOnlyForRecords) {
+  struct Waiter final : ShareWaiter {
+    void Wake() override { woken = true; }
+    bool woken = false;
+  } waiter;
+  Open();
+  Produce(2);
+  Fetch(kAnn);
+  leader_->Find(group_)->Join(waiter);
+  Ack(kAnn, {0, 1});
+  EXPECT_FALSE(waiter.woken);
+  Ack(kAnn, {1, 2}, kRelease);
+  EXPECT_TRUE(waiter.woken);
+}
+
 }  // namespace
 }  // namespace kronika::broker

@@ -390,5 +390,11 @@ TEST_F(RightsTest, MetadataNeedsCreateOnlyToCreateATopic) {
   EXPECT_EQ(cluster.created.size(), 1u);
 }
 
+TEST_F(RightsTest, AnAclOnTheClusterAllowsNoWriteToATopic) {
+  AllowOnCluster(Operation::kAll);
+  EXPECT_EQ(cluster.Call(Writing({"a"}), 11).responses.at(0).partition_responses.at(0).error_code,
+            kTopicDenied);
+}
+
 }  // namespace
 }  // namespace kronika::broker

@@ -213,5 +213,15 @@ TEST_F(LoginsTest, ABrokerThatIsBehindAdmitsWhomTheMetadataDoesNotJudge) {
   }
 }
 
+TEST_F(LoginsTest, AllSessionsShareOneReviewTimer) {
+  for (int i = 0; i < 20; ++i) {
+    Connect();
+    ASSERT_EQ(LogIn(), kPassed);
+  }
+  int steps = 0;
+  for (const Instant end = loop.Now() + 3s; loop.Now() < end && scheduler.Step();) ++steps;
+  EXPECT_LT(steps, 20);
+}
+
 }  // namespace
 }  // namespace kronika::broker
