@@ -36,12 +36,13 @@ void DownloadCache::Get(Download download, Callback<ObjectPartPtr> done) {
   done(entry.part);
 }
 
-void DownloadCache::Prefetch(Download download) {
-  if (!queued_.empty() || under_way_ >= kDownloadsWithPrefetchMax || entries_.contains(download.id))
-    return;
+bool DownloadCache::Prefetch(Download download) {
+  if (entries_.contains(download.id)) return true;
+  if (!queued_.empty() || under_way_ >= kDownloadsWithPrefetchMax) return false;
   // A quarter stays free for parts that somebody waits for.
-  if (MakeRoom(ChargeOf(download) + bytes_max_ / 4, kAbandonedAfter))
-    Start(Insert(std::move(download)));
+  if (!MakeRoom(ChargeOf(download) + bytes_max_ / 4, kAbandonedAfter)) return false;
+  Start(Insert(std::move(download)));
+  return true;
 }
 
 void DownloadCache::MarkPassed(const Download::Id& id) {

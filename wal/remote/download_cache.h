@@ -47,10 +47,12 @@ class DownloadCache {
 
   // kBusy: there was no room for kQueuedMax. Other errors are the store's, or those of the check.
   void Get(Download download, Callback<ObjectPartPtr> done);
-  // Only with room and requests to spare.
-  void Prefetch(Download download);
+  // Only with room and requests to spare. Returns whether a Get would need no further download.
+  bool Prefetch(Download download);
   // Its reader needs it no more, so it is the first to go.
   void MarkPassed(const Download::Id& id);
+  // For damage that a reader finds after the download.
+  void ReportFailure(const Error& error) const { on_failure_(error); }
   std::size_t bytes() const { return bytes_; }
 
  private:

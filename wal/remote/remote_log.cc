@@ -24,9 +24,10 @@ auto OnSuccess(Done<T> done, Next next) {
 // One FindExtent under way: from a span to its parts, until it is at a single extent.
 struct ExtentSearch {
   RemoteLog log;
+  DownloadCache* trailers = nullptr;
   std::int64_t from = 0;
   RemoteLog::SpanFilter filter = nullptr;
-  DownloadCache* trailers = nullptr;  // set if the caller has passed the offsets below `from`
+  bool marks_passed = false;  // set if the caller has passed the offsets below `from`
   bool may_detour = true;
   std::int64_t later_max_timestamp = kNoTimestamp;
 
@@ -37,9 +38,7 @@ struct ExtentSearch {
 
   void Choose(std::span<const Span> spans, Callback<FoundExtent> done) {
     auto at = std::ranges::upper_bound(spans, from, {}, &Span::end_offset);
-    if (at == spans.end() || at->base_offset > from)
-      return done(Fail(ErrorCode::kCorruption,
-                       "an object's index does not cover all of its offsets", "catalog"));
+    if (at == spans.end() || at->base_offset > from) return done(ReportUncoveredOffset());
     if (at != spans.begin()) MarkIfJustPassed(*(at - 1));
     for (; at != spans.end() && filter && !filter(*at); ++at) from = at->end_offset;
     if (at == spans.end()) return Begin(std::move(done));
@@ -49,10 +48,20 @@ struct ExtentSearch {
     Open(*at, std::move(done));
   }
 
+  std::unexpected<Error> ReportUncoveredOffset() const {
+    const Catalog& catalog = log.catalog();
+    const auto top = std::ranges::upper_bound(catalog.spans, from, {}, &Span::end_offset);
+    auto failure = Fail(ErrorCode::kCorruption,
+                        "an object's index does not cover offset " + std::to_string(from),
+                        top == catalog.spans.end() ? "catalog" : catalog.KeyOf(*top));
+    if (from >= catalog.start_offset) trailers->ReportFailure(failure.error());
+    return failure;
+  }
+
   // Otherwise a scan fills the cache with trailers that it no longer needs, and all downloads wait
   // for DownloadCache::kKeptMin.
   void MarkIfJustPassed(const Span& span) const {
-    if (trailers != nullptr && span.end_offset == from && from > log.catalog().start_offset)
+    if (marks_passed && span.end_offset == from && from > log.catalog().start_offset)
       trailers->MarkPassed({log.catalog().KeyOf(span), span.last.trailer_position});
   }
 
@@ -78,10 +87,19 @@ struct ExtentSearch {
       if (!next.extent) return done(std::unexpected(why));
       log.ReadTrailer(*next.extent, OnSuccess(std::move(done), choose));
     };
-    ExtentSearch{.log = log, .from = end, .may_detour = false}.Begin(
+    ExtentSearch{.log = log, .trailers = trailers, .from = end, .may_detour = false}.Begin(
         OnSuccess(std::move(done), std::move(open)));
   }
 };
+
+Download TrailerDownload(const Catalog& catalog, const Span& span) {
+  auto check = [span](const Slice& bytes) -> Result<ObjectPart> {
+    KRONIKA_ASSIGN(Trailer trailer, DecodeTrailer(bytes.bytes(), span.last));
+    if (trailer.extent.span.end_offset == span.end_offset) return trailer;
+    return Fail(ErrorCode::kCorruption, "the object's offsets differ from those recorded for it");
+  };
+  return {{catalog.KeyOf(span), span.last.trailer_position}, span.last.trailer_bytes, check};
+}
 
 // The number of the chunk that holds `offset`; their count if the extent has none.
 std::size_t FirstChunkFrom(const Trailer& trailer, std::int64_t offset) {
@@ -113,17 +131,19 @@ std::vector<AbortedTransaction> AbortedIn(const Catalog& catalog, const Trailer&
 }  // namespace
 
 void RemoteLog::FindExtent(std::int64_t from, SpanFilter filter, Callback<FoundExtent> done) const {
-  ExtentSearch{*this, from, std::move(filter), &caches_->trailers}.Begin(std::move(done));
+  ExtentSearch{*this, &caches_->trailers, from, std::move(filter), marks_passed_}.Begin(
+      std::move(done));
+}
+
+RemoteLog RemoteLog::KeepingTrailers() const {
+  RemoteLog out = *this;
+  out.marks_passed_ = false;
+  return out;
 }
 
 void RemoteLog::ReadTrailer(const Span& span, Callback<TrailerPtr> done) const {
-  auto check = [span](const Slice& bytes) -> Result<ObjectPart> {
-    KRONIKA_ASSIGN(Trailer trailer, DecodeTrailer(bytes.bytes(), span.last));
-    if (trailer.extent.span.end_offset == span.end_offset) return trailer;
-    return Fail(ErrorCode::kCorruption, "the object's offsets differ from those recorded for it");
-  };
   caches_->trailers.Get(
-      {{catalog_->KeyOf(span), span.last.trailer_position}, span.last.trailer_bytes, check},
+      TrailerDownload(*catalog_, span),
       OnSuccess(std::move(done), [](const ObjectPartPtr& part, Done<TrailerPtr> done) {
         done(TrailerPtr(part, &std::get<Trailer>(*part)));
       }));
@@ -149,7 +169,8 @@ void RemoteLog::FindChunk(TimeQuery query, Callback<FoundChunk> done) const {
     while (found.number < chunks.size() && chunks[found.number].max_timestamp < query.at_least)
       ++found.number;
     query.from = found.trailer->extent.span.end_offset;
-    if (found.number == chunks.size()) return log.FindChunk(query, std::move(done));
+    if (found.number == chunks.size())
+      return log.KeepingTrailers().FindChunk(query, std::move(done));
     auto give = [found](const ObjectPartPtr& part, Done<FoundChunk> done) mutable {
       found.batches = std::get<Slice>(*part);
       done(std::move(found));
@@ -178,7 +199,8 @@ void RemoteLog::Read(std::int64_t offset, const ReadLimits& limits,
     RemoteRange out{{.next_offset = offset}};
     const std::int64_t end = chunk.trailer->EndOfChunk(chunk.number);
     const bool took_all = TakeBatches(chunk.batches, limits, out.range);
-    if (took_all && out.range.bytes == 0) return log.Read(end, limits, std::move(done));
+    if (took_all && out.range.bytes == 0)
+      return log.KeepingTrailers().Read(end, limits, std::move(done));
     if (out.range.next_offset == end)
       out.ended_chunk = log.DownloadOf(chunk.trailer, chunk.number).id;
     out.aborted = AbortedIn(*log.catalog_, *chunk.trailer, offset, out.range.next_offset);
@@ -195,10 +217,12 @@ void RemoteLog::ReadAhead(const RemoteRange& read, std::int64_t local_start) con
 void RemoteLog::Prefetch(std::int64_t from, std::int64_t to, std::size_t chunks) const {
   if (from >= to || chunks == 0) return;
   // Not FindExtent: the reader still needs the trailers below `from`.
-  ExtentSearch{*this, from}.Begin([log = *this, from, to,
-                                   chunks](const Result<FoundExtent>& found) {
+  ExtentSearch search{*this, &caches_->trailers, from};
+  search.Begin([log = *this, from, to, chunks](const Result<FoundExtent>& found) {
     if (!found || !found->extent) return;
     const Span& span = *found->extent;
+    // ReadTrailer alone would queue the download in front of those that readers wait for.
+    if (!log.caches_->trailers.Prefetch(TrailerDownload(*log.catalog_, span))) return;
     // That is one chunk, so the extents behind it need not wait for its trailer.
     const bool is_small = span.bytes() <= kRemoteChunkBytes;
     log.ReadTrailer(

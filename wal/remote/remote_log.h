@@ -75,9 +75,13 @@ class RemoteLog {
   void FindChunk(TimeQuery query, Callback<FoundChunk> done) const;
   Download DownloadOf(const TrailerPtr& trailer, std::size_t chunk) const;
   void Prefetch(std::int64_t from, std::int64_t to, std::size_t chunks) const;
+  // For a search that goes on behind objects without records. A woken fetch repeats the whole
+  // search, so their trailers must not be marked as passed.
+  RemoteLog KeepingTrailers() const;
 
   RemoteCaches* caches_;
   CatalogPtr catalog_;
+  bool marks_passed_ = true;
 };
 
 }  // namespace kronika::wal

@@ -317,6 +317,43 @@ TEST_F(ManyObjects, AScanDoesNotWaitForTrailersThatItHasPassed) {
   EXPECT_LT(loop_.Now() - began, wal::DownloadCache::kKeptMin);
 }
 
+TEST_F(ManyObjects, ReadAheadLeavesRoomForTheTrailersOfReaders) {
+  Upload(50);
+  const auto fail = [](const Error& error) { ADD_FAILURE() << error.Describe(); };
+  wal::RemoteCaches caches{{loop_, objects_, 16 << 10, fail}, {loop_, objects_, 0, fail}};
+  const wal::RemoteLog remote(caches, many_);
+  remote.ReadAhead({{.next_offset = 0}}, many_->end_offset());
+  scheduler_.RunFor(100ms);
+  EXPECT_GT(caches.trailers.bytes(), 8U << 10);
+  bool read = false;
+  remote.ReadTrailer(many_->spans.back(), [&](const auto& trailer) { read = trailer.has_value(); });
+  scheduler_.RunFor(100ms);
+  EXPECT_TRUE(read);
+}
+
+TEST_F(ManyObjects, AReadAcrossEmptyObjectsCanBeRepeatedFromAFullCache) {
+  Upload(15);
+  const auto fail = [](const Error& error) { ADD_FAILURE() << error.Describe(); };
+  wal::RemoteCaches caches{{loop_, objects_, 12 << 10, fail}, {loop_, objects_, 0, fail}};
+  const wal::RemoteLog remote(caches, many_);
+  for (const wal::Span& span : std::span(many_->spans).first(12))
+    remote.ReadTrailer(span, [](const auto&) {});
+  scheduler_.RunFor(wal::DownloadCache::kQueuedMax);
+  int reads = 0;
+  const auto count = [&](const auto& read) { reads += read ? 1 : 0; };
+  remote.Read(120, {}, count);
+  scheduler_.RunFor(100ms);
+  remote.Read(120, {}, count);
+  EXPECT_EQ(reads, 2);
+}
+
+TEST_F(ManyObjects, AGapInTheIndexIsReportedAsAReadError) {
+  Upload(3);
+  many_->spans.erase(many_->spans.begin() + 1);
+  shared_.Open(many_).Read(10, {}, [](const auto& read) { EXPECT_FALSE(read.has_value()); });
+  EXPECT_EQ(shared_.counters().read_errors, 1U);
+}
+
 TEST_F(ManyObjects, AListingBeginsShortlyBeforeTheOldestObject) {
   Upload(3000);
   bucket_.objects.erase(ObjectAt(0), ObjectAt(1500));
