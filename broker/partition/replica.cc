@@ -125,6 +125,7 @@ void Replica::AdoptInstall(raft::LogStart start, std::string record, Done<void> 
     OpenInstalled(*own_end, std::move(done));
   };
   snapshots_.Adopt(start.index, record, std::move(open));
+  waiters_.NotifyChanged();
 }
 
 void Replica::OpenInstalled(std::optional<std::int64_t> own_end, Callback<void> done) {
@@ -254,6 +255,7 @@ void Replica::FenceUnreadable(const Error& why) {
   shares_.reset();
   if (leader_) leader_->FailUnanswered("this replica is corrupt");
   TellState();
+  waiters_.NotifyChanged();
   Error damage = why;
   damage.code = ErrorCode::kCorruption;  // also where it is of an unknown version
   log_.RepairOrFence(damage);

@@ -46,13 +46,7 @@ void AnswerNews(const Services& services, const RequestContext& context,
   const KafkaError error = session->Change(request, context.version >= kFetchTopicIdsFirstVersion);
   if (error == KafkaError::kFetchSessionIdNotFound || session->empty()) kept.reset();
   if (error != KafkaError::kNone) return Refuse(error, reply);
-  session->ResolveNames(*services.metadata->Image());
-  FetchCall::Start(services, context, session->Whole(request),
-                   [session, reply = std::move(reply)](FetchResponse& response) mutable {
-                     session->KeepNews(response);
-                     response.session_id = session->empty() ? 0 : session->id();
-                     reply(response);
-                   });
+  FetchCall::Start(services, context, request, session, std::move(reply));
 }
 
 // Epochs above 0 continue a session. The others are whole requests: -1 ends the session that is
@@ -67,18 +61,8 @@ void Answer(const Services& services, const RequestContext& context, Allowed<Fet
     session = FetchSession::Open(services.fetch_sessions, *request,
                                  context.version >= kFetchTopicIdsFirstVersion);
   }
-  if (session) {
-    session->ResolveNames(*services.metadata->Image());
-    kept = session;
-  }
-  FetchCall::Start(services, context, *request,
-                   [session, reply = std::move(reply)](FetchResponse& response) mutable {
-                     if (session) {
-                       session->Note(response);
-                       response.session_id = session->id();
-                     }
-                     reply(response);
-                   });
+  if (session) kept = session;
+  FetchCall::Start(services, context, *request, std::move(session), std::move(reply));
 }
 
 }  // namespace

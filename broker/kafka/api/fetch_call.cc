@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/kafka/api/fetch_session.h"
 #include "broker/kafka/api/fetch_turns.h"
 #include "broker/kafka/request/lookup.h"
 #include "broker/kafka/rights/needs.h"
@@ -78,20 +79,30 @@ std::uint64_t RecordsIn(const Slices& batches) {
 }  // namespace
 
 void FetchCall::Start(const Services& services, const RequestContext& context,
-                      const kafka::FetchRequest& request, FetchDone done) {
-  const auto call = std::make_shared<FetchCall>(services, context, request, std::move(done));
+                      const kafka::FetchRequest& request, std::shared_ptr<FetchSession> session,
+                      Reply<kafka::FetchResponse> reply) {
+  const auto call = std::make_shared<FetchCall>(services, context, request, std::move(reply));
   context.connection->waiting.Join(call->connection_place_);
-  call->AddTargets(request);
+  if (session) {
+    session->BeginFetch({.version = context.version,
+                         .isolation = call->isolation_,
+                         .rack_hash = std::hash<std::string>()(call->rack_),
+                         .right = &call->right_,
+                         .caller = context.caller},
+                        rights::Access(services, context, kafka::FetchRequest::kApiKey),
+                        services.loop->Now());
+    call->session_ = {.state = std::move(session), .is_incremental = request.session_epoch > 0};
+  }
+  if (!call->session_.is_incremental) call->SetTargets(request);
   call->ReadAll();
 }
 
 FetchCall::FetchCall(const Services& services, const RequestContext& context,
-                     const kafka::FetchRequest& request, FetchDone done)
+                     const kafka::FetchRequest& request, Reply<kafka::FetchResponse> reply)
     : services_(services),
       context_(context),
       turns_(TurnsOf(*context.connection)),
-      done_(std::move(done)),
-      response_(MakeErrorResponse(request, KafkaError::kNone)),
+      reply_(std::move(reply)),
       isolation_(request.isolation_level == 1 ? Isolation::kReadCommitted
                                               : Isolation::kReadUncommitted),
       rack_(request.rack_id),
@@ -100,13 +111,21 @@ FetchCall::FetchCall(const Services& services, const RequestContext& context,
       deadline_(services.loop->Now() + FetchWaitOf(request, *context.lease)),
       right_(RightOf(request)) {}
 
-void FetchCall::AddTargets(const kafka::FetchRequest& request) {
+void FetchCall::SetTargets(const kafka::FetchRequest& request) {
   const rights::Access access(services_, context_, kafka::FetchRequest::kApiKey);
   const metadata::Image& image = access.image();
   checked_at_ = image.applied;
   const bool by_id = context_.version >= kFetchTopicIdsFirstVersion;
+  targets_.clear();
+  if (!request.topics.empty()) targets_.reserve(request.topics[0].partitions.size());
+  response_ = {};
+  response_.responses.resize(request.topics.size());
   for (std::size_t t = 0; t < request.topics.size(); ++t) {
     const auto& asked = request.topics[t];
+    auto& out_topic = response_.responses[t];
+    if (!by_id) out_topic.topic = asked.topic;
+    out_topic.topic_id = asked.topic_id;
+    out_topic.partitions.resize(asked.partitions.size());
     const auto topic = by_id ? image.FindTopic(asked.topic_id) : image.FindTopic(asked.topic);
     KafkaError error = KafkaError::kNone;
     // An unknown id has no name that an ACL could match, unless a session remembers one.
@@ -131,13 +150,17 @@ void FetchCall::AddTargets(const kafka::FetchRequest& request) {
       target.leader_epoch = partition.current_leader_epoch;
       target.offset = partition.fetch_offset;
       target.bytes_max = NotNegative(partition.partition_max_bytes);
-      target.out = &response_.responses[t].partitions[p];
+      target.out_topic = &out_topic;
+      target.out = &out_topic.partitions[p];
+      target.out->partition_index = partition.partition;
+      target.out->high_watermark = -1;
     }
   }
   turns_->Sort(targets_);
 }
 
 void FetchCall::ReadAll() {
+  if (session_.is_incremental) SetTargets(session_.state->CollectReady());
   for (const Target& target : targets_) target.out->records = Slices{};
   context_.lease->Restart();
   lacks_memory_ = false;
@@ -151,10 +174,16 @@ void FetchCall::ReadAll() {
   unstable_grown_ = false;
   is_parked_ = false;
   // What does not exist is told with the rest: a client that gets it at once asks again at once.
-  const bool nothing_to_read = std::ranges::none_of(
-      targets_, [](const Target& it) { return it.error == KafkaError::kNone; });
+  const bool has_idle = session_.is_incremental && targets_.size() < session_.state->size();
+  const bool nothing_to_read = !has_idle && std::ranges::none_of(targets_, [](const Target& it) {
+    return it.error == KafkaError::kNone;
+  });
   must_answer_ = changed_ || nothing_to_read || services_.loop->Now() >= deadline_;
   places_.clear();
+  if (session_.state) {
+    session_.read_at = session_.state->generation();
+    session_.state->waiters().Join(places_.emplace_back(this));
+  }
   ReadOn();
 }
 
@@ -191,7 +220,11 @@ void FetchCall::ReadOne(Target& target) {
     const BrokerId nearer = FindReplicaInRack(services_, context_, rack_, *replica.partition);
     if (nearer != kNoBroker) return SendElsewhere(target, nearer, status);
   }
-  if (!must_answer_) replica.partition->waiters().Join(places_.emplace_back(this));
+  if (session_.state) {
+    session_.state->Watch(*target.out_topic, target.partition, replica.partition->waiters());
+  } else if (!must_answer_) {
+    replica.partition->waiters().Join(places_.emplace_back(this));
+  }
   replica.partition->Read(ReserveRead(target),
                           [self = shared_from_this(), &target](ReadResult result) {
                             self->OnRead(target, std::move(result));
@@ -286,7 +319,7 @@ void FetchCall::OnAllRead() {
 void FetchCall::Park() {
   if (!connection_place_.waiting()) return Drop();  // the connection ended during a read
   is_parked_ = true;
-  has_waited_ = true;
+  connection_place_.Arm();
   context_.connection->waiting.Join(connection_place_);
   if (timer_.value == 0) {
     timer_ = services_.loop->RunAt(deadline_, [self = shared_from_this()] { self->OnTimeOver(); });
@@ -386,7 +419,9 @@ void FetchCall::Finish() {
   }
   if (const auto throttle = context_.throttle.lock(); throttle && bytes_read_ > 0)
     throttle->Charge(metadata::QuotaType::kFetch, static_cast<double>(bytes_read_));
-  done_(response_);
+  if (session_.state)
+    session_.state->FinishFetch(response_, session_.read_at, session_.is_incremental);
+  reply_(response_);
 }
 
 void FetchCall::Drop() {

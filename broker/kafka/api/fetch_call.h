@@ -7,7 +7,8 @@
 //
 // The broker's loop. Invariants:
 // 1. It joins the partitions' wait lists before it reads, so that nothing that is appended
-//    meanwhile is missed.
+//    meanwhile is missed. With a session it joins only the session's list, and each round of an
+//    incremental fetch reads only the partitions that are ready then (fetch_session.h).
 // 2. Being woken costs a count; the second read is posted once, however many appends a turn brings.
 // 3. At most `max_bytes` are answered (and fetch.max.bytes, and the client's budget), except that
 //    the first batch found is given whole. A round that has records, and has taken seconds, takes
@@ -26,7 +27,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -41,20 +41,19 @@ namespace kronika::broker {
 
 inline constexpr std::int16_t kFetchTopicIdsFirstVersion = 13;
 
-// Gets the answer, which is its own from then on. Not called once the connection is gone.
-using FetchDone = std::move_only_function<void(kafka::FetchResponse&)>;
-
 class FetchCall : public std::enable_shared_from_this<FetchCall> {
  public:
-  // `request` names all that is to be read; it is not needed any more when this returns.
+  // `request` is not needed any more when this returns. `session` is null, or was opened or changed
+  // by it. `reply` is not used once the connection is gone.
   static void Start(const Services& services, const RequestContext& context,
-                    const kafka::FetchRequest& request, FetchDone done);
+                    const kafka::FetchRequest& request, std::shared_ptr<FetchSession> session,
+                    Reply<kafka::FetchResponse> reply);
 
   FetchCall(const Services& services, const RequestContext& context,
-            const kafka::FetchRequest& request, FetchDone done);
+            const kafka::FetchRequest& request, Reply<kafka::FetchResponse> reply);
 
  private:
-  // One place in a partition's wait list, or in the connection's.
+  // One place in a partition's wait list, or in the session's.
   class Place final : public Waiter {
    public:
     explicit Place(FetchCall* call) : call_(call) {}
@@ -71,14 +70,22 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
    public:
     explicit ConnectionPlace(FetchCall* call) : call_(call) {}
     void OnAppended(std::uint64_t) override {
-      if (call_->has_waited_) call_->Hurry();
+      if (is_armed_) call_->Hurry();
     }
     void OnChanged() override {
-      if (call_->has_waited_) call_->Drop();
+      if (is_armed_) call_->Drop();
     }
+    void Arm() { is_armed_ = true; }
 
    private:
     FetchCall* const call_;
+    bool is_armed_ = false;
+  };
+
+  struct SessionUse {
+    std::shared_ptr<FetchSession> state = nullptr;  // null: the fetch has no session
+    bool is_incremental = false;
+    std::uint64_t read_at = 0;  // its generation when this round began
   };
 
   struct Target {
@@ -88,11 +95,12 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
     std::int32_t leader_epoch = -1;  // the client's
     std::int64_t offset = 0;
     std::size_t bytes_max = 0;
+    const kafka::FetchResponse::Topic* out_topic = nullptr;
     kafka::FetchResponse::Partition* out = nullptr;  // in response_
     bool is_behind = false;                          // its last read left records
   };
 
-  void AddTargets(const kafka::FetchRequest& request);
+  void SetTargets(const kafka::FetchRequest& request);
   void ReadAll();
   void ReadOn();
   void ReadOne(Target& target);
@@ -117,7 +125,8 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   const Services& services_;
   const RequestContext context_;
   const std::shared_ptr<FetchTurns> turns_;  // a read may outlast the connection
-  FetchDone done_;
+  SessionUse session_;
+  Reply<kafka::FetchResponse> reply_;
   kafka::FetchResponse response_;
   const Isolation isolation_;
   const std::string rack_;  // of the client; empty: it does not say
@@ -127,7 +136,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   const rights::Right& right_;
   Index checked_at_;  // the image by which the targets were allowed
   std::vector<Target> targets_;
-  std::deque<Place> places_;  // at the targets that can be waited for
+  std::deque<Place> places_;  // at the session, or at the targets that can be waited for
   ConnectionPlace connection_place_{this};
   TimerId timer_;
 
@@ -143,7 +152,6 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   bool lacks_memory_ = false;      // this round reads no more records
   bool waits_for_memory_ = false;
   bool is_parked_ = false;
-  bool has_waited_ = false;
   bool read_is_posted_ = false;
   bool finished_ = false;
 };

@@ -49,6 +49,7 @@ struct FetchSessionTotals {
   std::int32_t last_id = 0;
   std::size_t sessions = 0;
   std::size_t partitions = 0;
+  std::size_t further_topics = 0;  // after the first of each session
 };
 
 // Each returns the pause until its next call, or nothing when it has answered.

@@ -17,6 +17,7 @@ namespace {
 constexpr Duration kFetchRetryPause = milliseconds(50);
 constexpr std::int16_t kFirstVersion = 4;
 constexpr std::int16_t kLogStartFirstVersion = 5;
+constexpr std::int16_t kFetchSessionFirstVersion = 7;
 constexpr std::int16_t kAnyReplicaFirstVersion = 11;
 constexpr std::int16_t kTopicIdsFirstVersion = 13;
 constexpr std::int16_t kLastVersion = 17;
@@ -61,7 +62,8 @@ const kafka::FetchResponsePartition* OnlyPartition(const kafka::FetchResponse& a
 SimReader::SimReader(ClientWorld& world, ReaderPlan plan, std::uint64_t number)
     : client_(world, fmt::format("reader-{}", number)),
       plan_(std::move(plan)),
-      version_(world.Version(FirstVersion(plan_), kLastVersion)) {}
+      version_(world.Version(FirstVersion(plan_), kLastVersion)),
+      uses_session_(version_ >= kFetchSessionFirstVersion && number % 3 != 0) {}
 
 void SimReader::RetryLater() {
   client_.After(kFetchRetryPause, [this] { client_.Refresh(plan_.topic, [this] { Fetch(); }); });
@@ -79,18 +81,43 @@ void SimReader::Fetch() {
   if (from == leader.broker && world.rng.Chance(0.3)) asked.epoch = leader.epoch;
   told_start_ = world.oracle.ToldStart({plan_.topic_id, plan_.partition});
   const std::uint64_t link = client_.Connect(from);
-  client_.Ask(from, MakeFetch(plan_, asked), version_,
-              [this, from, link](Result<kafka::FetchResponse> answer) {
-                Answered(from, link, std::move(answer));
-              });
+  kafka::FetchRequest request = MakeFetch(plan_, asked);
+  if (uses_session_) UseSession(request, link);
+  client_.Ask(from, request, version_, [this, from, link](Result<kafka::FetchResponse> answer) {
+    Answered(from, link, std::move(answer));
+  });
+}
+
+// Like franz-go, it names its partition again only with another offset or leader epoch.
+void SimReader::UseSession(kafka::FetchRequest& request, std::uint64_t link) {
+  if (session_.link != link || session_.id == 0) session_ = {.link = link};
+  request.session_id = session_.id;
+  request.session_epoch = session_.epoch++;
+  const auto before = std::exchange(session_.asked, request.topics[0].partitions[0]);
+  if (session_.id != 0 && before.fetch_offset == session_.asked.fetch_offset &&
+      before.current_leader_epoch == session_.asked.current_leader_epoch)
+    request.topics.clear();
+}
+
+void SimReader::CompleteFromSession(kafka::FetchResponse& answer) {
+  if (session_.id != 0) client_.world().Count("incremental fetches");
+  session_.id = answer.session_id;
+  if (answer.error_code == KafkaError::kNone && answer.responses.empty() && session_.may_omit) {
+    answer.responses.emplace_back().partitions.push_back(
+        {.partition_index = plan_.partition, .high_watermark = high_watermark_});
+  }
+  const auto* partition = OnlyPartition(answer);
+  session_.may_omit = partition != nullptr && partition->error_code == KafkaError::kNone;
 }
 
 void SimReader::Answered(BrokerId from, std::uint64_t link, Result<kafka::FetchResponse> answer) {
   auto& world = client_.world();
   if (!answer) {
     last_failure_ = answer.error().Describe();
+    session_ = {};
     return RetryLater();
   }
+  if (uses_session_) CompleteFromSession(*answer);
   const auto* partition = OnlyPartition(*answer);
   if (partition == nullptr) return world.Violation("a Fetch answer without its partition");
   if (partition->error_code != KafkaError::kNone) {

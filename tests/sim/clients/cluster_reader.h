@@ -3,6 +3,7 @@
 // A reader follows one log by long-poll fetches, from its leader or from one replica: what it is
 // shown is dense, stays as it is for ever, and lies below the high watermark, which never goes back
 // on one connection; an answer is never empty below the high watermark.
+// Most readers use a fetch session, in which an omitted partition counts as an empty answer.
 // A prober asks the leader for the end of the log and then for a record: the end that a leader
 // names lies behind everything that was acknowledged or shown before it was asked.
 #pragma once
@@ -36,7 +37,17 @@ class SimReader {
   std::string Describe() const;
 
  private:
+  struct Session {
+    std::uint64_t link = 0;
+    std::int32_t id = 0;
+    std::int32_t epoch = 0;
+    kafka::FetchRequest::Partition asked = {};
+    bool may_omit = false;  // the last answer had no error
+  };
+
   void Fetch();
+  void UseSession(kafka::FetchRequest& request, std::uint64_t link);
+  void CompleteFromSession(kafka::FetchResponse& answer);
   void Answered(BrokerId from, std::uint64_t link, Result<kafka::FetchResponse> answer);
   std::string Take(const kafka::FetchResponsePartition& partition);
   std::string MoveOn(const kafka::FetchResponsePartition& partition);
@@ -45,6 +56,8 @@ class SimReader {
   SimClient client_;
   ReaderPlan plan_;
   const std::int16_t version_;
+  const bool uses_session_;
+  Session session_;
   std::int64_t next_ = 0;
   std::int64_t told_start_ = 0;  // before the question: its answer may be late
   std::uint64_t high_watermark_link_ = 0;

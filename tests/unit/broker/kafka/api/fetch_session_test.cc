@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <numeric>
+
 #include "tests/unit/broker/kafka/api/fake_cluster.h"
 
 namespace kronika::broker {
@@ -74,6 +76,7 @@ TEST_F(FetchSessionTest, AMovedLogStartIsNews) {
   cluster.Call(onwards, 12);
   EXPECT_EQ(Told(cluster.Call(Ask({}, id, 2), 12)), Numbers{});
   cluster.At(topic, 1).status.log_start_offset = 3;
+  cluster.At(topic, 1).waiters().NotifyChanged();
   EXPECT_EQ(Told(cluster.Call(Ask({}, id, 3), 12)), Numbers{1});
   EXPECT_EQ(Told(cluster.Call(Ask({}, id, 4), 12)), Numbers{});
 }
@@ -81,6 +84,7 @@ TEST_F(FetchSessionTest, AMovedLogStartIsNews) {
 TEST_F(FetchSessionTest, AnErrorIsRepeatedAndItsEndIsTold) {
   const std::int32_t id = cluster.Call(Ask({0, 1}), 12).session_id;
   cluster.At(topic, 1).read_error = KafkaError::kKafkaStorageError;
+  cluster.At(topic, 1).waiters().NotifyChanged();
   for (const std::int32_t epoch : {1, 2}) {
     const auto failed = cluster.Call(Ask({}, id, epoch), 12);
     ASSERT_EQ(Told(failed), Numbers{1});
@@ -192,6 +196,172 @@ TEST_F(FetchSessionTest, ADeletedTopicHasKafkasCodes) {
   EXPECT_EQ(errors(Ask({}, id, 2)),
             (Errors{kInconsistentTopicId, kNotLeaderOrFollower, kUnknownTopicOrPartition}));
   EXPECT_EQ(errors(Ask({0})), Errors{kUnknownTopicId}) << "a new session never knew the name";
+}
+
+// A session whose partitions are all idle.
+class FetchReadinessTest : public FetchSessionTest {
+ protected:
+  void SetUp() override {
+    cluster.SetMetadataVersion(metadata::kFormatVersion);
+    cluster.services.settings.reads_in_rack = true;
+    cluster.dispatcher = std::make_unique<Dispatcher>(cluster.services);
+  }
+  void Open(std::int32_t partitions) {
+    topic = cluster.AddTopic("t", partitions);
+    Numbers all(static_cast<std::size_t>(partitions));
+    std::iota(all.begin(), all.end(), 0);
+    next = Ask(all);
+    next.max_wait_ms = 0;
+    next.session_id = Fetch().session_id;
+    ASSERT_GT(next.session_id, 0);
+    TakeReads();
+  }
+  std::size_t Send() {
+    const std::size_t sent = cluster.Send(next, 12);
+    ++next.session_epoch;
+    next.topics.clear();
+    next.forgotten_topics_data.clear();
+    return sent;
+  }
+  FetchResponse Await(std::size_t sent) {
+    cluster.scheduler.RunUntilTrue([&] { return cluster.outcomes[sent].has_value(); },
+                                   std::chrono::seconds(1));
+    return cluster.Answer<FetchRequest>(sent, 12);
+  }
+  FetchResponse Fetch() { return Await(Send()); }
+  FetchResponse::Partition FetchFirst() { return Fetch().responses.at(0).partitions.at(0); }
+  std::size_t TakeReads() {
+    std::size_t out = 0;
+    for (auto& [key, replica] : cluster.replicas) out += std::exchange(replica->reads, {}).size();
+    return out;
+  }
+
+  FetchRequest next;
+};
+
+TEST_F(FetchReadinessTest, OnlyChangedPartitionsAreReadAndOneResponseHasThemAll) {
+  Open(20'000);
+  cluster.AddTopic("unrelated", 1);
+  next.max_wait_ms = 10'000;
+  const std::size_t parked = Send();
+  EXPECT_FALSE(cluster.outcomes[parked]);
+  for (std::int32_t number = 0; number < 20'000; number += 1000) Commit(number);
+  const Numbers told = Told(Await(parked));
+  EXPECT_EQ(told.size(), 20U);
+  EXPECT_EQ(TakeReads(), 20U);
+  for (const std::int32_t number : told) AddPartition(next, number, 1);
+  next.max_wait_ms = 0;
+  EXPECT_EQ(Told(Fetch()), Numbers{});
+  EXPECT_EQ(TakeReads(), 0U);
+  cluster.scheduler.RunFor(FetchSession::kRecheckPeriod);
+  Fetch();
+  EXPECT_EQ(TakeReads(), std::size_t{FetchSession::kRechecksPerFetchMax});
+}
+
+TEST_F(FetchReadinessTest, ASeekOrAnotherLeaderEpoch) {
+  Open(1);
+  Commit(0);
+  const auto catch_up = [&] {
+    AddPartition(next, 0, 1);
+    Fetch();
+    EXPECT_EQ(Told(Fetch()), Numbers{});
+  };
+  catch_up();
+  AddPartition(next, 0, 0);
+  EXPECT_EQ(TotalSize(FetchFirst().records.value()), 3U);
+  catch_up();
+  AddPartition(next, 0, 2);
+  EXPECT_EQ(FetchFirst().error_code, KafkaError::kOffsetOutOfRange);
+  catch_up();
+  AddPartition(next, 0, 1);
+  next.topics[0].partitions[0].current_leader_epoch = 4;
+  EXPECT_EQ(FetchFirst().error_code, KafkaError::kFencedLeaderEpoch);
+}
+
+TEST_F(FetchReadinessTest, TheLastStableOffsetOrAnotherIsolation) {
+  Open(2);
+  next.isolation_level = 1;
+  Fetch();
+  for (const std::int32_t number : {0, 1}) {
+    cluster.At(topic, number).unstable_from = 0;
+    Commit(number);
+  }
+  EXPECT_EQ(FetchFirst().high_watermark, 1);
+  TakeReads();
+  cluster.At(topic, 1).unstable_from.reset();
+  cluster.At(topic, 1).waiters().NotifyStableMoved();
+  EXPECT_EQ(Told(Fetch()), Numbers{1});
+  EXPECT_EQ(TakeReads(), 1U);
+  next.isolation_level = 0;
+  EXPECT_EQ(Told(Fetch()), (Numbers{0, 1}));
+}
+
+TEST_F(FetchReadinessTest, AReplacedReplicaOrLostLeadership) {
+  Open(2);
+  cluster.replicas[{topic, 1}] = std::make_unique<FakePartition>();
+  EXPECT_EQ(Told(Fetch()), Numbers{});
+  next.max_wait_ms = 10'000;
+  const std::size_t parked = Send();
+  cluster.At(topic, 1).status = {};
+  cluster.At(topic, 1).waiters().NotifyChanged();
+  EXPECT_EQ(Told(Await(parked)), Numbers{1});
+  EXPECT_EQ(FetchFirst().error_code, KafkaError::kNotLeaderOrFollower);
+}
+
+TEST_F(FetchReadinessTest, ARecreatedTopic) {
+  Open(2);
+  cluster.ApplyRecord(metadata::TopicDeleted{.topic = topic, .epoch_floor = Term{21}});
+  topic = cluster.AddTopic("t", 2);
+  Commit(1);
+  EXPECT_EQ(Told(Fetch()), Numbers{1});
+}
+
+TEST_F(FetchReadinessTest, ALostRight) {
+  Open(1);
+  cluster.ApplyRecord(metadata::ConfigSet{.scope = metadata::ConfigScope::kBroker,
+                                          .subject = "",
+                                          .name = std::string(metadata::kRightsConfig),
+                                          .value = "enforce"});
+  EXPECT_EQ(FetchFirst().error_code, KafkaError::kTopicAuthorizationFailed);
+  EXPECT_TRUE(cluster.At(topic, 0).waiters().empty());
+}
+
+TEST_F(FetchReadinessTest, TheRollingRecheckFindsAPreferredReplica) {
+  Open(3);
+  next.rack_id = "rack2";
+  Fetch();
+  for (auto& [key, replica] : cluster.replicas) replica->level = {BrokerId{1}, BrokerId{2}};
+  for (const Numbers& redirected : {Numbers{}, Numbers{0}, Numbers{0, 1}, Numbers{0, 1, 2}}) {
+    EXPECT_EQ(Told(Fetch()), redirected);
+    cluster.scheduler.RunFor(FetchSession::kRecheckPeriod / 3);
+  }
+}
+
+TEST_F(FetchReadinessTest, ChangesDuringASlowReadAreKept) {
+  Open(2);
+  FakePartition& slow = cluster.At(topic, 1);
+  slow.hold_reads = true;
+  cluster.At(topic, 0).waiters().NotifyChanged();
+  Commit(1);
+  const std::size_t first = Send();
+  Forget(next, {1});
+  EXPECT_EQ(Told(Fetch()), Numbers{}) << "a pipelined request";
+  Commit(0);
+  std::exchange(slow.held_reads, {}).at(0).second({.high_watermark = 1});
+  EXPECT_EQ(Told(Await(first)), Numbers{});
+  EXPECT_EQ(Told(Fetch()), Numbers{0});
+  EXPECT_TRUE(slow.waiters().empty());
+}
+
+TEST_F(FetchReadinessTest, FurtherTopicsCountTowardsTheBound) {
+  Open(1);
+  auto& totals = *cluster.services.fetch_sessions;
+  totals.partitions = FetchSession::kPartitionsMax - 3;
+  next.topics.push_back({.topic = "u", .partitions = {{.partition = 0}}});
+  EXPECT_EQ(Fetch().error_code, KafkaError::kNone);
+  next.topics.push_back({.topic = "v", .partitions = {{.partition = 0}}});
+  EXPECT_EQ(Fetch().error_code, KafkaError::kFetchSessionIdNotFound);
+  EXPECT_EQ(totals.further_topics, 0U);
 }
 
 }  // namespace
