@@ -2,11 +2,18 @@
 #include "wal/tail.h"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "base/check.h"
 
 namespace kronika::wal {
+namespace {
+
+// A read parses the headers of a run from its beginning, and holds all of its block.
+constexpr std::size_t kMergedRunBytesMax = 32 << 10;
+
+}  // namespace
 
 bool TakeBatches(const Slice& run, const ReadLimits& limits, BatchRange& range) {
   std::size_t begin = 0, end = 0;
@@ -94,10 +101,34 @@ void Tail::Keep(Runs::iterator before, std::int64_t base_offset, Run run) {
   runs_.emplace_hint(before, base_offset, std::move(run));
 }
 
+Tail::Pinned Tail::PopMerged(std::int64_t offset) {
+  Pinned run{.bytes = {},
+             .base_offset = pinned_.front().base_offset,
+             .next_offset = pinned_.front().base_offset};
+  std::size_t bytes = 0;
+  for (const Pinned& batch : pinned_) {
+    const bool needs_copy = batch.charge > 2 * batch.bytes.size();
+    if (!needs_copy || batch.base_offset != run.next_offset || batch.next_offset > offset ||
+        bytes + batch.bytes.size() > kMergedRunBytesMax)
+      break;
+    batch.bytes.Prefetch();
+    bytes += batch.bytes.size();
+    run.next_offset = batch.next_offset;
+  }
+  if (bytes == 0) return PopPinned();
+  run.bytes = Slice::Allocate(bytes);
+  for (MutableBytes rest = run.bytes.mutable_bytes(); !rest.empty();) {
+    const Slice batch = PopPinned().bytes;
+    std::memcpy(rest.data(), batch.data(), batch.size());
+    rest = rest.subspan(batch.size());
+  }
+  return run;
+}
+
 void Tail::Unpin(std::int64_t offset) {
   while (!pinned_.empty() && pinned_.front().next_offset <= offset) {
-    Pinned batch = PopPinned();
-    Keep(runs_.end(), batch.base_offset, {std::move(batch.bytes), batch.next_offset});
+    Pinned run = PopMerged(offset);
+    Keep(runs_.end(), run.base_offset, {std::move(run.bytes), run.next_offset});
   }
   cache_.Shrink();
 }
@@ -133,7 +164,8 @@ bool Tail::ReadUnpinned(const ReadLimits& limits, BatchRange& range) {
 
 bool Tail::Read(const ReadLimits& limits, BatchRange& range) {
   was_read_ = true;
-  if (!ReadUnpinned(limits, range)) return false;
+  const bool is_pinned = !pinned_.empty() && range.next_offset >= pinned_.front().base_offset;
+  if (!is_pinned && !ReadUnpinned(limits, range)) return false;
   auto batch = std::ranges::upper_bound(pinned_, range.next_offset, {}, &Pinned::next_offset);
   for (; batch != pinned_.end() && batch->base_offset <= range.next_offset; ++batch) {
     if (!TakeBatches(batch->bytes, limits, range)) return false;

@@ -7,7 +7,7 @@
 //    used first, as soon as the cache holds more than its bound. A pinned run counts too, so a
 //    large backlog leaves no room for others.
 // 2. A run charges its whole block (base/buffer.h). A small slice of a large block is copied when
-//    it is unpinned, so that it does not hold the block.
+//    it is unpinned, so that it does not hold the block. Consecutive ones become one run.
 // 3. Runs of one Tail do not overlap. In a compacted log a run covers the offsets up to the next.
 // 4. A Tail is destroyed before its TailCache.
 #pragma once
@@ -115,6 +115,8 @@ class Tail {
   };
   using Runs = std::map<std::int64_t, Run>;
   Pinned PopPinned();
+  // The first pinned batch, or one copy of the first few below `offset` that need a copy.
+  Pinned PopMerged(std::int64_t offset);
   void Keep(Runs::iterator before, std::int64_t base_offset, Run run);
   bool ReadUnpinned(const ReadLimits& limits, BatchRange& range);
   // The run that holds `offset`, or else the next one.

@@ -92,6 +92,24 @@ TEST(Tail, ASmallSliceOfALargeBlockIsCopiedWhenUnpinned) {
   EXPECT_EQ(Offsets(tail, 0), List{0});
 }
 
+TEST(Tail, ConsecutiveCopiesBecomeOneRun) {
+  TailCache cache(1 << 20);
+  Tail tail(cache);
+  const std::size_t size = BatchForTail(0).size();
+  for (const int offset : {0, 1, 2, 5, 6, 7}) {
+    const Slice frame = Flatten(Slices(3, BatchForTail(offset)));
+    tail.Append(frame.Sub(0, size), offset, offset + 1);
+  }
+  tail.Unpin(7);
+  EXPECT_EQ(cache.pinned_bytes(), 3 * size);
+  EXPECT_EQ(cache.bytes(), (5 + 3) * size);
+  EXPECT_EQ(Offsets(tail, 1), (List{1, 2})) << "a run does not span a gap";
+  EXPECT_EQ(Offsets(tail, 6), (List{6, 7}));
+  BatchRange range;
+  tail.Read({}, range);
+  EXPECT_EQ(range.batches.size(), 1U);
+}
+
 TEST(Tail, AReadRunReplacesWhatItCovers) {
   TailCache cache(1 << 20);
   Tail tail(cache);
