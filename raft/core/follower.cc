@@ -117,7 +117,7 @@ void Follower::OnInstalled(LogStart start) {
   KRONIKA_CHECK(matches || start.index > log.commit(), "an install contradicts a committed entry");
   const bool kept = log.Install(start.index, start.term, std::move(start.terms));
   state_.writes.OnInstalled(start.index, kept);
-  state_.membership = std::move(start.membership);
+  state_.SetMembership(std::move(start.membership));
   // The installed state is committed, so it is part of the current leader's log, too.
   matched_ = kept ? std::max(matched_, start.index) : start.index;
   if (state_.leader.valid() && state_.role == Role::kFollower) SendMatch(MessageType::kInstallDone);

@@ -130,6 +130,7 @@ void Leader::MaybeTransfer() {
 // Only entries of its own term are committed by counting; older ones follow with them (§5.4.2).
 void Leader::MaybeCommit() {
   const Log& log = state_.log;
+  if (log.commit() == log.last()) return;
   const Index index =
       QuorumIndex(state_.membership, [&](ReplicaId id) { return replication_.MatchOf(id); });
   if (index <= log.commit()) return;
@@ -147,8 +148,8 @@ void Leader::OnMatchRose() {
 template <class Counts>
 bool Leader::HasQuorumOf(Counts counts) const {
   return HasQuorum(state_.membership, [this, &counts](ReplicaId id) {
-    const auto at = replication_.peers().find(id);
-    return id == state_.self || (at != replication_.peers().end() && counts(at->second));
+    const Progress* peer = replication_.ProgressOf(id);
+    return id == state_.self || (peer != nullptr && counts(*peer));
   });
 }
 
@@ -233,12 +234,11 @@ void Leader::ReadStatus(NodeStatus& out) const {
     ReplicaStatus& replica = out.replicas.emplace_back(
         ReplicaStatus{.id = id, .match = replication_.MatchOf(id), .active = true});
     replica.voter = state_.membership.IsVoter(id);
-    if (const auto at = replication_.peers().find(id); at != replication_.peers().end()) {
-      const Progress& peer = at->second;
-      replica.commit = peer.committed;
-      replica.acknowledged = peer.acknowledged;
-      replica.active = replication_.IsActive(peer);
-      replica.ticks_since_caught_up = static_cast<int>(state_.now_ticks - peer.caught_up_tick);
+    if (const Progress* peer = replication_.ProgressOf(id)) {
+      replica.commit = peer->committed;
+      replica.acknowledged = peer->acknowledged;
+      replica.active = replication_.IsActive(*peer);
+      replica.ticks_since_caught_up = static_cast<int>(state_.now_ticks - peer->caught_up_tick);
     }
   }
 }

@@ -10,6 +10,8 @@ namespace kronika::raft {
 Log::Log(Index start, Term start_term, std::vector<Entry> entries, TermHistory terms)
     : start_(start),
       start_term_(start_term),
+      last_term_(start_term),
+      last_term_from_(start),
       terms_(std::move(terms)),
       commit_(start),
       delivered_(start),
@@ -21,7 +23,7 @@ Log::Log(Index start, Term start_term, std::vector<Entry> entries, TermHistory t
 std::optional<Term> Log::TermAt(Index index) const {
   if (index == start_) return start_term_;
   if (index < start_ || index > last()) return std::nullopt;
-  return At(index).term;
+  return index >= last_term_from_ ? last_term_ : At(index).term;
 }
 
 bool Log::Matches(Index index, Term term) const {
@@ -66,7 +68,11 @@ void Log::Append(Entry entry) {
   KRONIKA_CHECK(entry.index == last() + 1, "a hole in the log");
   KRONIKA_CHECK(entry.term >= last_term(), "terms fall within the log");
   if (entry.type == EntryType::kConfig) configs_.push_back(entry.index);
-  if (entry.term != last_term()) terms_.Add(StartOfTerm(entry));
+  if (entry.term != last_term()) {
+    terms_.Add(StartOfTerm(entry));
+    last_term_ = entry.term;
+    last_term_from_ = entry.index;
+  }
   entries_.push_back(std::move(entry));
 }
 
@@ -88,8 +94,14 @@ Log::Taken Log::TakeFromLeader(std::vector<Entry> entries) {
 void Log::CutFrom(Index index) {
   KRONIKA_CHECK(index > commit_, kCommittedEntryDiffers);
   while (last() >= index) entries_.pop_back();
+  FindLastTerm();
   terms_.CutFrom(index);
   while (!configs_.empty() && configs_.back() >= index) configs_.pop_back();
+}
+
+void Log::FindLastTerm() {
+  last_term_ = entries_.empty() ? start_term_ : entries_.back().term;
+  last_term_from_ = last();
 }
 
 void Log::CommitTo(Index index) {
@@ -125,6 +137,7 @@ bool Log::Install(Index start, Term start_term, TermHistory terms) {
   while (!configs_.empty() && (!keep || configs_.front() <= start)) configs_.pop_front();
   start_ = start;
   start_term_ = start_term;
+  FindLastTerm();
   commit_ = keep ? std::max(commit_, start) : start;
   delivered_ = keep ? std::max(delivered_, start) : start;
   applied_ = keep ? std::max(applied_, start) : start;

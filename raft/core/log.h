@@ -29,7 +29,7 @@ class Log {
 
   Index start() const { return start_; }
   Index last() const { return start_ + entries_.size(); }
-  Term last_term() const { return entries_.empty() ? start_term_ : entries_.back().term; }
+  Term last_term() const { return last_term_; }
   Index commit() const { return commit_; }
   Index delivered() const { return delivered_; }
   Index applied() const { return applied_; }
@@ -77,10 +77,13 @@ class Log {
 
  private:
   void CutFrom(Index index);
+  void FindLastTerm();
 
   Index start_;
   Term start_term_;
-  TermHistory terms_;  // outlives the entries
+  Term last_term_;
+  Index last_term_from_;  // all entries from here on have it, so TermAt() rarely reads one
+  TermHistory terms_;     // outlives the entries
   Queue<Entry> entries_;
   Queue<Index> configs_;  // configuration entries in memory, ascending
   Index commit_;

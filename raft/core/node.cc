@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "raft/core/membership.h"
 #include "raft/core/node_impl.h"
 
@@ -115,7 +116,7 @@ void Node::Impl::StepDown() {
 }
 
 void Node::Impl::Adopt(Membership next) {
-  membership = std::move(next);
+  SetMembership(std::move(next));
   // Votes were asked of another electorate.
   if (!leading) return election.Abandon();
   leading->OnMembershipApplied();
@@ -124,6 +125,14 @@ void Node::Impl::Adopt(Membership next) {
 
 bool Node::Impl::RoleChanged() const {
   return role != reported_role || term() != reported_term || leader != reported_leader;
+}
+
+void Node::Impl::PrefetchState() const {
+  Prefetch(*this);
+  if (!leading) return;
+  Prefetch(*leading);
+  if (!membership.voters.empty()) Prefetch(membership.voters.front());
+  for (const auto& peer : leading->replication().peers()) Prefetch(peer);
 }
 
 Node::Node(ReplicaId self, Options options, Recovered recovered, Rng& rng)
@@ -158,6 +167,7 @@ void Node::Miss(BrokerId broker, int ticks) {
 }
 
 std::optional<Index> Node::DivergenceFrom(const Message& message) const {
+  impl_->PrefetchState();
   return impl_->follower.DivergenceFrom(message);
 }
 
@@ -171,6 +181,7 @@ void Node::Step(Message message, Entries entries) {
 
 Result<Index> Node::Propose(EntryType type, Slice payload, std::int64_t append_time_ms,
                             std::uint32_t crc) {
+  impl_->PrefetchState();
   if (!impl_->leading) return Fail(ErrorCode::kNotLeader, "this replica is not the leader");
   return impl_->leading->Propose(type, std::move(payload), append_time_ms, crc);
 }
@@ -254,6 +265,7 @@ Ready Node::TakeReady() {
 }
 
 void Node::OnWritten(std::uint64_t write_id) {
+  impl_->PrefetchState();
   if (!impl_->writes.OnWritten(write_id, term())) return;
   impl_->election.ReleaseHeld();
   if (impl_->leading) return impl_->leading->OnMatchRose();
@@ -312,7 +324,8 @@ void Node::ReadStatus(NodeStatus& out) const {
   out.applied = node.log.applied();
   out.durable = node.writes.durable_index();
   out.first = node.log.start();
-  out.membership = node.membership;
+  if (out.membership_version != node.membership_version) out.membership = node.membership;
+  out.membership_version = node.membership_version;
   out.leader_epoch = node.log.TermAt(node.log.applied()).value_or(Term{});
   out.lost_quorum = node.lost_quorum;
   out.transfer_to = {};

@@ -104,6 +104,7 @@ struct NodeStatus {
   // Stepped down because no quorum answered, and no newer leader or term is known: role is
   // kFollower, leader is unknown, but this replica stays the one to name to clients (SAFETY C9).
   bool lost_quorum = false;
+  std::uint32_t membership_version = 0;  // rises when this node's membership changes
   std::string Describe() const;
 };
 
@@ -196,7 +197,8 @@ class Node {
   void Compact(Index index, std::size_t tail_bytes = SIZE_MAX);
 
   NodeStatus status() const;
-  // As status(), into `out`: nothing is allocated where `out` held the status of the same members.
+  // As status(), into `out`, which is empty or an earlier status of this node. The membership is
+  // copied only if it has changed.
   void ReadStatus(NodeStatus& out) const;
   Role role() const;
   Term term() const;

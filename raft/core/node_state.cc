@@ -25,6 +25,11 @@ void NodeState::Send(Message message) {
   out.messages.push_back(std::move(message));
 }
 
+void NodeState::SetMembership(Membership next) {
+  if (next != membership) ++membership_version;
+  membership = std::move(next);
+}
+
 void NodeState::SetCommit(Index index) {
   if (index <= log.commit()) return;
   log.CommitTo(index);

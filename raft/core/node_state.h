@@ -20,6 +20,7 @@ struct NodeState {
   // Fills in the sender and the current term. Only an election message brings its own term.
   void Send(Message message);
   void SetCommit(Index index);
+  void SetMembership(Membership next);
 
   const ReplicaId self;
   const Options options;
@@ -28,6 +29,7 @@ struct NodeState {
   HardState hard_state;
   Writes writes;
   Membership membership;  // the applied one
+  std::uint32_t membership_version = 1;
   Role role = Role::kFollower;
   ReplicaId leader;
   std::int64_t now_ticks = 0;

@@ -26,8 +26,9 @@ void Replication::AlignPeers() {
   std::erase_if(peers_, [&](const auto& peer) { return !membership.Contains(peer.first); });
   replicas_ = AllReplicas(membership);
   for (const ReplicaId& id : replicas_) {
-    if (id == state_.self || peers_.contains(id)) continue;
-    Progress& peer = peers_[id];
+    if (id == state_.self || Find(id) != nullptr) continue;
+    const auto place = std::ranges::lower_bound(peers_, id, {}, &Peer::first);
+    Progress& peer = peers_.emplace(place, id, Progress{})->second;
     peer.next = state_.log.last() + 1;
     peer.last_answer_tick = now;
     peer.mark = peer.next;
@@ -38,14 +39,19 @@ void Replication::AlignPeers() {
 }
 
 Progress* Replication::Find(ReplicaId id) {
-  const auto at = peers_.find(id);
+  const auto at = std::ranges::find(peers_, id, &Peer::first);
+  return at == peers_.end() ? nullptr : &at->second;
+}
+
+const Progress* Replication::ProgressOf(ReplicaId id) const {
+  const auto at = std::ranges::find(peers_, id, &Peer::first);
   return at == peers_.end() ? nullptr : &at->second;
 }
 
 Index Replication::MatchOf(ReplicaId id) const {
   if (id == state_.self) return state_.writes.durable_index();
-  const auto at = peers_.find(id);
-  return at == peers_.end() ? Index{} : at->second.match;
+  const Progress* peer = ProgressOf(id);
+  return peer == nullptr ? Index{} : peer->match;
 }
 
 bool Replication::IsActive(const Progress& peer) const {

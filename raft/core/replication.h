@@ -5,7 +5,8 @@
 // changes it.
 #pragma once
 
-#include <map>
+#include <utility>
+#include <vector>
 
 #include "raft/core/node_state.h"
 #include "raft/core/progress.h"
@@ -14,9 +15,14 @@ namespace kronika::raft {
 
 class Replication {
  public:
+  using Peer = std::pair<ReplicaId, Progress>;
+
   Replication(NodeState& state, TermIdentity identity) : state_(state), identity_(identity) {}
 
-  const std::map<ReplicaId, Progress>& peers() const { return peers_; }
+  // Ascending.
+  const std::vector<Peer>& peers() const { return peers_; }
+  // nullptr for this replica and for a stranger.
+  const Progress* ProgressOf(ReplicaId id) const;
   // One Progress for each other replica of the configuration.
   void AlignPeers();
   // Of the leader itself it is the durable index.
@@ -61,7 +67,7 @@ class Replication {
 
   NodeState& state_;
   const TermIdentity identity_;
-  std::map<ReplicaId, Progress> peers_;
+  std::vector<Peer> peers_;
   std::vector<ReplicaId> replicas_;
   bool send_wanted_ = false;
 };

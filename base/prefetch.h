@@ -1,0 +1,21 @@
+// Prefetch: asks for all cache lines of an object at once. Among thousands of partitions each one's
+// state is cold, and code that reads it field by field waits for memory line by line. Any thread.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <span>
+
+namespace kronika {
+
+template <class T>
+void Prefetch(const T& object) {
+  constexpr std::size_t kCacheLineBytes = 64;
+  const auto bytes = std::as_bytes(std::span(&object, 1));
+  for (std::size_t at = 0; at < sizeof(T); at += kCacheLineBytes) __builtin_prefetch(&bytes[at]);
+  __builtin_prefetch(&bytes.back());
+  // Without it g++ may find that the function has no effect, and drop its calls.
+  std::atomic_signal_fence(std::memory_order_seq_cst);
+}
+
+}  // namespace kronika
