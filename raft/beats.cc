@@ -25,6 +25,7 @@ std::optional<Beat> BeatSender::Seal() {
   if (pending_.empty()) return std::nullopt;
   Beat beat{.sequence = next_sequence_++};
   Sent sent{.sequence = beat.sequence};
+  sent.groups.reserve(pending_.size());
   for (const auto& [id, group] : pending_) {
     auto known = confirmed_.find(id);
     const bool unchanged = group.read_context == 0 && known != confirmed_.end() &&

@@ -17,6 +17,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <unordered_map>
 #include <vector>
 
 #include "raft/wire/super_frame.h"
@@ -53,8 +54,8 @@ class BeatSender {
     std::vector<BeatGroup> groups;
   };
   std::map<GroupId, BeatGroup> pending_;
-  std::map<GroupId, BeatGroup> confirmed_;
-  std::map<GroupId, Message> responses_;
+  std::unordered_map<GroupId, BeatGroup> confirmed_;
+  std::unordered_map<GroupId, Message> responses_;
   std::deque<Sent> unanswered_;
   std::size_t unanswered_groups_ = 0;
   std::uint64_t next_sequence_ = 1;
@@ -70,8 +71,8 @@ class BeatReceiver {
   void Reset();
 
  private:
-  std::map<GroupId, BeatGroup> known_;
-  std::map<GroupId, Message> responses_;
+  std::unordered_map<GroupId, BeatGroup> known_;
+  std::unordered_map<GroupId, Message> responses_;
 };
 
 }  // namespace kronika::raft

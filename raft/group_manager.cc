@@ -88,10 +88,10 @@ void GroupManager::RemovePeer(BrokerId peer) {
 
 Group& GroupManager::AddGroup(GroupSpec spec, std::unique_ptr<StateMachine> state_machine) {
   GroupId id = spec.id;
-  KRONIKA_CHECK(!groups_.contains(id), "a broker has one replica of a group");
+  KRONIKA_CHECK(Find(id) == nullptr, "a broker has one replica of a group");
   GroupEnvironment environment{loop_, store_, admission_, *this, rng_, options_.raft};
   auto group = std::make_shared<Group>(environment, std::move(spec), std::move(state_machine));
-  groups_.emplace(id, group);
+  groups_.Add(group);
   quiescence_.Add(*group);
   if (stands_aside_) group->StandAside();
   if (draws_identities_) group->DrawIdentities();
@@ -108,12 +108,12 @@ void GroupManager::RemoveGroup(GroupId id, Done<void> done) {
 }
 
 void GroupManager::CloseGroup(GroupId id) {
-  auto found = groups_.find(id);
-  if (found == groups_.end()) return;
-  auto group = found->second;  // its completions may still be on their way
+  Group* found = Find(id);
+  if (found == nullptr) return;
+  const auto group = found->shared_from_this();  // its completions may still be on their way
   quiescence_.Remove(*group);
   inactive_.erase(id);
-  groups_.erase(found);
+  groups_.Remove(id);
   for (auto& [peer, link] : peers_.links()) {
     link->beats_out.Forget(id);
     link->beats_in.Forget(id);
@@ -122,13 +122,8 @@ void GroupManager::CloseGroup(GroupId id) {
   snapshots_.OnGroupGone(id);
 }
 
-Group* GroupManager::After(std::optional<GroupId> id) {
-  const auto next = id ? groups_.upper_bound(*id) : groups_.begin();
-  return next == groups_.end() ? nullptr : next->second.get();
-}
-
 void GroupManager::ForEach(const std::function<void(Group&)>& visit) {
-  for (auto& [id, group] : groups_) visit(*group);
+  for (const auto& [id, group] : groups_) visit(*group);
 }
 
 void GroupManager::ForEachInSteps(std::string_view name, std::function<void(Group&)> visit) {
@@ -139,12 +134,12 @@ void GroupManager::ForEachInSteps(std::string_view name, std::function<void(Grou
 
 void GroupManager::StandAside() {
   stands_aside_ = true;
-  for (auto& [id, group] : groups_) group->StandAside();
+  for (const auto& [id, group] : groups_) group->StandAside();
 }
 
 void GroupManager::DrawIdentities() {
   if (std::exchange(draws_identities_, true)) return;
-  for (auto& [id, group] : groups_) group->DrawIdentities();
+  for (const auto& [id, group] : groups_) group->DrawIdentities();
 }
 
 Silence GroupManager::SilenceFor(GroupId group) const {
@@ -166,14 +161,14 @@ void GroupManager::ReleaseVotes() {
 
 void GroupManager::Freeze() {
   if (std::exchange(frozen_, true)) return;
-  for (auto& [id, group] : groups_) group->Freeze();
+  for (const auto& [id, group] : groups_) group->Freeze();
   peers_.ResetStreams();
 }
 
 void GroupManager::Thaw() {
   if (!std::exchange(frozen_, false)) return;
   peers_.ResetStreams();  // of one whose hello was taken just before the freeze, frames are missing
-  for (auto& [id, group] : groups_) {
+  for (const auto& [id, group] : groups_) {
     const Silence silence = SilenceFor(id);
     silence == Silence::kNone ? group->Release() : group->Hold(silence);
   }
@@ -235,7 +230,7 @@ bool GroupManager::StepDownWhileDiskHangs() {
       "the journal hangs: a disk write has been pending for {} ms; this broker leads no partitions "
       "until it completes; check the disk",
       std::chrono::duration_cast<std::chrono::milliseconds>(loop_.Now() - *since).count());
-  for (auto& [id, group] : groups_) {
+  for (const auto& [id, group] : groups_) {
     if (!group->active() || group->node().role() != Role::kLeader) continue;
     group->AwakeNode().StepDown();
     MarkDirty(*group);
@@ -266,8 +261,7 @@ void GroupManager::ProcessDirty() {
   }
   // Its elections and commits wait behind no partitions.
   if (left > 0 || stopped_) return;
-  if (const auto found = groups_.find(kMetadataGroup); found != groups_.end())
-    std::shared_ptr(found->second)->Process();
+  if (Group* metadata = Find(kMetadataGroup)) metadata->shared_from_this()->Process();
 }
 
 void GroupManager::EndTurn() {

@@ -56,9 +56,9 @@ class GroupManager final : public GroupHost, public TurnScheduler {
   void RemoveGroup(GroupId id, Done<void> done);
   // Ends the replica, which has to be replaced by a new incarnation; its records stay.
   void CloseGroup(GroupId id);
-  Group* Find(GroupId id) { return FindById(groups_, id); }
+  Group* Find(GroupId id) { return groups_.Find(id); }
   // The one with the least id above `id`, or of all; null behind the last. See group_walk.h.
-  Group* After(std::optional<GroupId> id);
+  Group* After(std::optional<GroupId> id) { return groups_.After(id); }
   // The record that creates some replica is not durable yet.
   bool CreationsPending() const { return !inactive_.empty(); }
   // For good: no replica here, nor one that is added later, leads anything that it does not lead

@@ -3,13 +3,11 @@
 #pragma once
 
 #include <functional>
-#include <map>
-#include <memory>
 #include <optional>
 #include <string>
 
 #include "base/log.h"
-#include "raft/group/group.h"
+#include "raft/groups_by_id.h"
 #include "raft/wire/life.h"
 #include "raft/wire/transport.h"
 
@@ -68,12 +66,5 @@ class TurnScheduler {
   virtual void MarkDirty(Group& group) = 0;
   virtual void ScheduleTurnEnd() = 0;
 };
-
-using GroupsById = std::map<GroupId, std::shared_ptr<Group>>;
-
-inline Group* FindById(const GroupsById& groups, GroupId id) {
-  const auto found = groups.find(id);
-  return found == groups.end() ? nullptr : found->second.get();
-}
 
 }  // namespace kronika::raft

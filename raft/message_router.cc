@@ -81,7 +81,7 @@ void MessageRouter::OnFrame(PeerLink& link, SuperFrame& frame) {
 void MessageRouter::TakeMessage(PeerLink& link, const SuperFrame& frame, GroupMessage& message) {
   const Message& inner = message.message;
   if (inner.type == MessageType::kAppendResponse) link.OnAppendAnswered();
-  Group* group = FindById(groups_, message.group);
+  Group* group = groups_.Find(message.group);
   if (group && group->self().incarnation == inner.to.incarnation &&
       group->generation() == message.generation) {
     if (inner.type == MessageType::kHeartbeatResponse) {
@@ -125,7 +125,7 @@ void MessageRouter::LogTooLarge(const PeerLink& link, const GroupMessage& messag
 }
 
 void MessageRouter::TakeNotYet(PeerLink& link, const NotYet& refusal) {
-  Group* group = FindById(groups_, refusal.group);
+  Group* group = groups_.Find(refusal.group);
   if (!group || group->self().incarnation != refusal.from || refusal.type != MessageType::kAppend)
     return;
   group->Step({.type = MessageType::kAppendResponse,
@@ -140,7 +140,7 @@ void MessageRouter::TakeNotYet(PeerLink& link, const NotYet& refusal) {
 // deposes the sender.
 bool MessageRouter::TakeBeat(PeerLink& link, const BeatGroup& beat,
                              std::uint64_t sender_metadata_index) {
-  Group* group = FindById(groups_, beat.group);
+  Group* group = groups_.Find(beat.group);
   if (!group || !group->active() || group->silent() || group->self().incarnation != beat.to) {
     std::uint64_t needs = std::max({beat.to.value, beat.from.value, sender_metadata_index});
     bool known_here = needs <= peers_.metadata_index();
@@ -159,7 +159,7 @@ bool MessageRouter::TakeBeat(PeerLink& link, const BeatGroup& beat,
 }
 
 void MessageRouter::ConfirmBeat(PeerLink& link, const BeatGroup& beat) {
-  Group* group = FindById(groups_, beat.group);
+  Group* group = groups_.Find(beat.group);
   if (!group || group->self().incarnation != beat.from || group->asleep()) return;
   if (auto response = link.beats_out.ConfirmedResponse(beat)) group->Step(std::move(*response));
 }
@@ -183,7 +183,7 @@ void MessageRouter::AnswerBusy(GroupId group, const Message& append) {
                   .reject = true,
                   .busy = true};
   scope_.Post([this, group, refusal = std::move(refusal)]() mutable {
-    if (Group* found = FindById(groups_, group); found && found->self() == refusal.to)
+    if (Group* found = groups_.Find(group); found && found->self() == refusal.to)
       found->Step(std::move(refusal));
   });
 }

@@ -1,16 +1,19 @@
 #include "raft/quiescence.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace kronika::raft {
 namespace {
 
 // Of election timeouts. A peer needs more than one to wake 100,000 groups.
 constexpr int kGoneAfter = 3;
-// Groups with neighbouring ids beat in the same shift; the others spread over all shifts.
 constexpr std::uint64_t kGroupsThatBeatTogether = 256;
-// A start ends with thousands that fall asleep together: no tick takes them all.
-constexpr int kFallenPerTickMax = 1000;
+
+// Groups with neighbouring ids beat in the same tick; the others spread over all ticks.
+std::uint64_t BeatPhase(const Group& group) {
+  return group.id().value / kGroupsThatBeatTogether;
+}
 
 bool IsOn(const std::vector<ReplicaId>& replicas, BrokerId broker) {
   return std::ranges::find(replicas, broker, &ReplicaId::broker) != replicas.end();
@@ -30,6 +33,13 @@ std::size_t Quiescence::shifts() const {
 }
 
 bool Quiescence::VisitShift(GroupId& from, const std::function<void(Group&)>& visit) {
+  for (const GroupId id : std::exchange(unvisited_, {})) {
+    if (Group* group = groups_.Find(id); group != nullptr && group->asleep()) visit(*group);
+  }
+  return VisitAwake(from, visit);
+}
+
+bool Quiescence::VisitAwake(GroupId& from, const std::function<void(Group&)>& visit) {
   const std::size_t count = shifts();
   auto at = count == 1 ? awake_.begin() : awake_.lower_bound(from);
   for (std::size_t left = (awake_.size() + count - 1) / count; left > 0 && at != awake_.end();
@@ -42,18 +52,13 @@ bool Quiescence::VisitShift(GroupId& from, const std::function<void(Group&)>& vi
 
 void Quiescence::Tick(std::uint64_t ticks) {
   WakeForSilence(ticks);
-  const auto tick = [&](Group& group) {
-    for (std::uint64_t i = 1; i <= ticks; ++i) group.Tick(ticks_ + i);
-  };
   if (shifts() == 1) {
-    for (auto& [id, group] : awake_) tick(*group);
+    for (auto at = awake_.begin(); at != awake_.end();) TickGroup(*(at++)->second, ticks_, ticks);
   } else {
-    if (Group* metadata = FindById(groups_, kMetadataGroup)) tick(*metadata);
+    if (Group* metadata = groups_.Find(kMetadataGroup)) TickGroup(*metadata, ticks_, ticks);
     if (ticks > 0) TickShift(static_cast<int>(shifts() * ticks) - 1);
   }
   ticks_ += ticks;
-  const auto beat = static_cast<std::uint64_t>(options_.raft.heartbeat_ticks);
-  if ((ticks_ + 1) % beat < ticks && shifts() == 1) QuiesceRested();
 }
 
 void Quiescence::TickShift(int missed) {
@@ -62,31 +67,21 @@ void Quiescence::TickShift(int missed) {
   for (const auto& [id, link] : peers_.links()) {
     if (!peers_.HeardWithin(id, patience)) gone.push_back(id);
   }
-  const auto beat = static_cast<std::uint64_t>(options_.raft.heartbeat_ticks);
-  const bool last = VisitShift(next_shift_, [&](Group& group) {
+  const bool last = VisitAwake(next_shift_, [&](Group& group) {
     if (group.id() == kMetadataGroup) return;
     for (const BrokerId broker : gone) group.AwakeNode().Miss(broker, missed);
-    const std::uint64_t number = rounds_ + group.id().value / kGroupsThatBeatTogether;
-    group.Tick(number);
-    if ((number + 1) % beat == 0) QuiesceIfRested(group);
+    TickGroup(group, rounds_, 1);
   });
   if (last) ++rounds_;
 }
 
-// Between two beats, when the answers to the last one are here.
-void Quiescence::QuiesceRested() {
-  int fallen = 0;
-  for (auto at = awake_.begin(); at != awake_.end() && fallen < kFallenPerTickMax;) {
-    if (QuiesceIfRested(*(at++)->second)) ++fallen;
-  }
-  if (fallen > 0) scheduler_.ScheduleTurnEnd();
-}
-
-bool Quiescence::QuiesceIfRested(Group& group) {
-  if (!MayQuiesce(group) || !group.Rested()) return false;
-  awake_.erase(group.id());
-  QuiesceLeader(group);
-  return true;
+// A leader falls asleep in place of a heartbeat, which would cost as much as sleeping and waking.
+void Quiescence::TickGroup(Group& group, std::uint64_t passed, std::uint64_t ticks) {
+  const auto beat = static_cast<std::uint64_t>(options_.raft.heartbeat_ticks);
+  const std::uint64_t number = passed + BeatPhase(group);
+  const bool beats = (number + ticks) % beat < ticks;
+  if (beats && MayQuiesce(group) && group.Rested()) return QuiesceLeader(group);
+  for (std::uint64_t i = 1; i <= ticks; ++i) group.Tick(number + i);
 }
 
 // Clients wait for the metadata everywhere, and it is one group. Who is away is not waited for; its
@@ -96,12 +91,20 @@ bool Quiescence::MayQuiesce(const Group& group) const {
   return std::ranges::all_of(group.status().replicas, [&](const ReplicaStatus& replica) {
     const PeerLink* link = peers_.Link(replica.id.broker);
     if (!link) return replica.id == group.self();
-    return !link->up(Lane::kLiveness) || (link->sleep_out.session() != 0 && replica.active);
+    // Nothing would wake the group to miss a replica that has only just left.
+    if (!link->up(Lane::kLiveness)) return !replica.active;
+    return link->sleep_out.session() != 0 && replica.active;
   });
 }
 
-void Quiescence::QuiesceLeader(Group& group) {
+void Quiescence::Quiesce(Group& group) {
+  awake_.erase(group.id());
+  unvisited_.insert(group.id());
   group.FallAsleep(ticks_);
+}
+
+void Quiescence::QuiesceLeader(Group& group) {
+  Quiesce(group);
   ++fallen_asleep_;
   const NodeStatus& status = group.status();
   for (const ReplicaStatus& replica : status.replicas) {
@@ -117,7 +120,7 @@ void Quiescence::QuiesceLeader(Group& group) {
 
 // Its leader says that all have the same; if that is so here, too, nothing but silence can wake it.
 bool Quiescence::QuiesceFollower(PeerLink& link, const BeatGroup& fallen) {
-  Group* group = FindById(groups_, fallen.group);
+  Group* group = groups_.Find(fallen.group);
   if (!group || group->self().incarnation != fallen.to) return false;
   // What was answered before counts for nobody: both begin anew when it wakes.
   link.beats_in.Forget(fallen.group);
@@ -126,8 +129,7 @@ bool Quiescence::QuiesceFollower(PeerLink& link, const BeatGroup& fallen) {
       node.term() != fallen.term || node.leader() != ReplicaId{link.peer(), fallen.from} ||
       node.commit() != fallen.commit)
     return false;
-  awake_.erase(fallen.group);
-  group->FallAsleep(ticks_);
+  Quiesce(*group);
   link.sleep_in.OnFallen();
   return true;
 }
@@ -151,12 +153,12 @@ void Quiescence::Wake(Group& group, bool by_leader) {
 }
 
 void Quiescence::OnStandstill() {
-  for (auto& [id, group] : groups_) Wake(*group);
+  for (const auto& [id, group] : groups_) Wake(*group);
   for (auto& [id, group] : awake_) group->AwakeNode().ResetLeases();
 }
 
 void Quiescence::WakeWith(BrokerId peer) {
-  for (auto& [id, group] : groups_) {
+  for (const auto& [id, group] : groups_) {
     if (group->asleep() && HasReplicaOn(*group, peer)) Wake(*group);
   }
 }
@@ -205,7 +207,7 @@ void Quiescence::OnFrame(PeerLink& link, const SuperFrame& frame) {
 
 void Quiescence::OnHeartbeat(PeerLink& link, const SleepBeat& beat) {
   for (const GroupId id : beat.woken) {
-    Group* group = FindById(groups_, id);
+    Group* group = groups_.Find(id);
     if (group && group->asleep() && group->node().leader().broker == link.peer())
       Wake(*group, true);
   }
@@ -221,7 +223,7 @@ void Quiescence::OnAnswer(PeerLink& link, const SleepAnswer& answer) {
     return link.sleep_out.Begin(answer.session);
   }
   for (const GroupId id : answer.woken) {
-    Group* group = FindById(groups_, id);
+    Group* group = groups_.Find(id);
     if (group && group->node().role() == Role::kLeader) Wake(*group);
   }
   link.sleep_out.OnAnswer(ticks_);

@@ -1,7 +1,7 @@
 // Quiescence: which groups get a tick. A group at rest is quiesced (it "sleeps") and gets none;
 // sleep.h has what brokers exchange about it. On the manager's loop.
 //
-// 1. A leader's group sleeps once everybody has everything and nothing came for a while; its
+// 1. A leader's group sleeps when a heartbeat is due and everybody has everything; its
 //    followers sleep because they are told so, if they find it true.
 // 2. One beat stands for exactly the groups that sleep here and are led here: whoever stops leading
 //    is awake before that, and named as woken in the next frame (SAFETY B5).
@@ -12,6 +12,8 @@
 //    broker wakes send faster than a peer answers, all timers run out, and the overload persists.
 // 5. The ticks that a group misses count against brokers that are gone, and against nobody else.
 #pragma once
+
+#include <set>
 
 #include "raft/peer_table.h"
 
@@ -33,7 +35,8 @@ class Quiescence {
   // How many ticks it takes until each group that is awake has had one.
   std::size_t shifts() const;
   // Calls `visit` for one shift of the groups that are awake, in order of id, and moves `from` to
-  // the next shift. True after the last one.
+  // the next shift. True after the last one. Before that it visits those that fell asleep since the
+  // last call, so that its one caller misses no group that was awake only briefly.
   bool VisitShift(GroupId& from, const std::function<void(Group&)>& visit);
 
   // The rest is for the manager. A group is awake when it is added, and when it is removed.
@@ -53,10 +56,12 @@ class Quiescence {
   void OnFrame(PeerLink& link, const SuperFrame& frame);
 
  private:
+  bool VisitAwake(GroupId& from, const std::function<void(Group&)>& visit);
   void TickShift(int missed);
-  void QuiesceRested();
-  bool QuiesceIfRested(Group& group);
+  // Gives it `ticks` ticks, which are numbered on from `passed`.
+  void TickGroup(Group& group, std::uint64_t passed, std::uint64_t ticks);
   bool MayQuiesce(const Group& group) const;
+  void Quiesce(Group& group);
   void QuiesceLeader(Group& group);
   bool QuiesceFollower(PeerLink& link, const BeatGroup& fallen);
   void WakeForSilence(std::uint64_t ticks);
@@ -70,6 +75,7 @@ class Quiescence {
   PeerTable& peers_;
   TurnScheduler& scheduler_;
   std::map<GroupId, Group*> awake_;  // all others sleep
+  std::set<GroupId> unvisited_;      // fell asleep since the last VisitShift()
   std::uint64_t fallen_asleep_ = 0;
   std::uint64_t ticks_ = 0;
   std::uint64_t rounds_ = 0;  // through all shifts

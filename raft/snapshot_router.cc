@@ -18,7 +18,7 @@ SnapshotRouter::SnapshotRouter(const ManagerEnvironment& environment, const Grou
       receiver_(counters_, ReceiverHooks(admission)) {}
 
 InstallSender::Hooks SnapshotRouter::SenderHooks(Loop& loop, const WriteAdmission& admission) {
-  return {.find = [this](GroupId id) { return FindById(groups_, id); },
+  return {.find = [this](GroupId id) { return groups_.Find(id); },
           .send = std::bind_front(&SnapshotRouter::SendChunk, this),
           .mark_dirty = [this](Group& group) { scheduler_.MarkDirty(group); },
           .wait =
@@ -38,7 +38,7 @@ InstallReceiver::Hooks SnapshotRouter::ReceiverHooks(const WriteAdmission& admis
     link->Open(Lane::kCatchUp).install_answers.push_back(std::move(answer));
     scheduler_.ScheduleTurnEnd();
   };
-  return {.find = [this](GroupId id) { return FindById(groups_, id); },
+  return {.find = [this](GroupId id) { return groups_.Find(id); },
           .send = send,
           .room =
               [&admission](GroupId group) {
@@ -123,7 +123,7 @@ bool SnapshotRouter::SendChunk(BrokerId to, InstallChunk chunk) {
   PeerLink* link = peers_.Link(to);
   if (!link || !link->up(Lane::kCatchUp)) return false;
   const std::size_t bytes = chunk.payload.size() + chunk.header.size();
-  const Group* group = FindById(groups_, chunk.group);
+  const Group* group = groups_.Find(chunk.group);
   if (group) CountSent(*group, {to, chunk.to}, bytes);
   link->Open(Lane::kCatchUp).install_chunks.push_back(std::move(chunk));
   link->Filled(Lane::kCatchUp, bytes);

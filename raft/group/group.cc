@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 
 namespace kronika::raft {
 namespace {
@@ -11,7 +12,7 @@ namespace {
 // Until the first voter waits like everybody else: within its first election timeout.
 constexpr int kPreVoteRepeatsMax = 10;
 constexpr std::uint64_t kPreVoteRepeatTicks = 2;
-// Heartbeats: a partition that gets a record now and then stays awake.
+// Heartbeats for which a group stays awake if something other than an entry woke it.
 constexpr int kRestedTimes = 4;
 
 bool LeavesOut(Silence silence, MessageType type) {
@@ -54,7 +55,7 @@ Group::Group(const GroupEnvironment& environment, GroupSpec spec,
       account_(environment.admission, spec.id, spec.recovered.entries),
       node_(spec.self, environment.options, std::move(spec.recovered), environment.rng),
       status_(node_.status()),
-      membership_told_(status_.membership),
+      membership_told_(status_.membership_version),
       state_machine_(std::move(state_machine)),
       applied_(status_.applied) {
   account_.CountCommitted(node_.commit());
@@ -149,11 +150,11 @@ bool Group::AtRest() const {
          reads_.empty() && node_.AtRest();
 }
 
+// The ages with which a group wakes are those of its peers' brokers, and it must not sleep again on
+// them alone (SAFETY B6). So its followers answer first: to an entry, or else to heartbeats.
 bool Group::Rested() {
-  const bool rests = !queued_ && status_.last == rested_at_ && AtRest();
-  rested_at_ = status_.last;
-  rested_ = rests ? rested_ + 1 : 0;
-  return rested_ >= kRestedTimes;
+  rested_ = !queued_ && AtRest() ? rested_ + 1 : 0;
+  return rested_ >= (status_.last == slept_at_ ? kRestedTimes : 1);
 }
 
 void Group::Age(std::uint64_t now, const std::function<std::int64_t(BrokerId)>& silence) {
@@ -162,6 +163,7 @@ void Group::Age(std::uint64_t now, const std::function<std::int64_t(BrokerId)>& 
 }
 
 void Group::Step(Message message) {
+  Prefetch(*this);
   if (!active_ || silent() || LeavesOut(silence_, message.type))
     return;  // as if lost: the sender tries again
   if (const auto from = node_.DivergenceFrom(message))
@@ -182,6 +184,7 @@ std::int64_t Group::AppendTime() {
 }
 
 Result<Index> Group::Propose(EntryType type, Slice payload, std::uint32_t crc) {
+  Prefetch(*this);
   if (!active_ || adopting_)
     return Fail(ErrorCode::kNotLeader, "the replica is starting or applying a snapshot; retry");
   const bool metadata = id_ == kMetadataGroup;
@@ -251,6 +254,7 @@ void Group::StandAside() {
 }
 
 void Group::Process() {
+  Prefetch(*this);
   queued_ = false;
   if (!active_) return;
   account_.ReleaseAdmitted();
@@ -275,12 +279,12 @@ void Group::Process() {
     if (ApplyDurable()) ReadStatus();  // 7
   } while (node_.HasReady());
   changed = changed || served != status_.serving || lost != status_.lost_quorum ||
-            epoch != status_.leader_epoch || membership_told_ != status_.membership;
+            epoch != status_.leader_epoch || membership_told_ != status_.membership_version;
   if (status_.role == Role::kLeader && status_.term != std::exchange(led_term_, status_.term)) {
     host_.LeadershipGained(*this);
   }
   if (changed) {  // 8
-    membership_told_ = status_.membership;
+    membership_told_ = status_.membership_version;
     state_machine_->OnStatus(status_);
     host_.StatusChanged(*this);
   }
@@ -303,6 +307,7 @@ void Group::Persist(Write write) {
                   auto group = self.lock();
                   if (!group) return;
                   if (!written) return group->host_.StoreFailed(written.error());
+                  Prefetch(*group);
                   group->node_.OnWritten(id);
                   group->host_.MarkDirty(*group);
                 });

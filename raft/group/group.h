@@ -114,12 +114,13 @@ class Group : public std::enable_shared_from_this<Group> {
   void Tick(std::uint64_t shared);
   // Nothing is under way, here or, if this replica leads, anywhere.
   bool AtRest() const;
-  // Asked once a heartbeat: at rest, and no entry came, for so long that it may sleep.
+  // Asked once a heartbeat: at rest for so long that it may sleep.
   bool Rested();
   bool asleep() const { return asleep_since_.has_value(); }
   // The manager's, at tick `now`. Everybody has everything, so memory keeps no entry.
   void FallAsleep(std::uint64_t now) {
     asleep_since_ = now;
+    slept_at_ = applied_;
     node_.Compact(applied_, 0);
   }
   void Age(std::uint64_t now, const std::function<std::int64_t(BrokerId)>& silence);
@@ -226,7 +227,7 @@ class Group : public std::enable_shared_from_this<Group> {
   WriteAccount account_;
   Node node_;
   NodeStatus status_;
-  Membership membership_told_;  // to the state machine
+  std::uint32_t membership_told_;  // the version that the state machine knows
   std::unique_ptr<StateMachine> state_machine_;
   bool active_ = false;
   Silence silence_ = Silence::kNone;
@@ -234,7 +235,7 @@ class Group : public std::enable_shared_from_this<Group> {
   bool queued_ = false;
   std::optional<std::uint64_t> asleep_since_;  // the tick up to which its ages are told
   int rested_ = 0;                             // times in a row
-  Index rested_at_;
+  Index slept_at_;                             // the last index when it last fell asleep
   bool first_life_ = false;
   int pre_vote_repeats_left_ = 0;
   bool adopting_ = false;   // from the call of AdoptInstall to its end

@@ -26,10 +26,10 @@ class ManagerPartsTest : public testing::Test, public TurnScheduler, public Grou
   Group& AddGroup(GroupId id) {
     GroupSpec spec{.id = id, .self = {kHere, {}}};
     spec.recovered.start.membership.voters = {{kHere, {}}, {kPeer, {}}};
-    groups_[id] = std::make_shared<Group>(
+    groups_.Add(std::make_shared<Group>(
         GroupEnvironment{loop_, store_, admission_, *this, rng_, {}}, std::move(spec),
-        std::make_unique<KeepingMachine>(applied_, chunks_));
-    return *groups_[id];
+        std::make_unique<KeepingMachine>(applied_, chunks_)));
+    return *groups_.Find(id);
   }
 
   SeededRng rng_{1};

@@ -73,6 +73,30 @@ TEST_F(SleepTest, ARecordWakesItsGroupAloneAndForAWhile) {
   EXPECT_EQ(Elections(), elections_);
 }
 
+TEST_F(SleepTest, AfterARecordAGroupSleepsAtItsNextHeartbeatAndIsStillVisitedOnce) {
+  Broker& leader = *Leader();
+  const auto visited = [&] {
+    GroupId from;
+    std::vector<GroupId> out;
+    leader.manager.quiescence().VisitShift(from, [&](Group& group) { out.push_back(group.id()); });
+    return out;
+  };
+  visited();
+  ASSERT_TRUE(leader.group().Propose(EntryType::kData, Slice::CopyOf("one")));
+  ASSERT_TRUE(RunUntil([&] { return AllAsleep(); }, milliseconds(300)));
+  EXPECT_EQ(visited(), std::vector{kGroup});
+  EXPECT_TRUE(visited().empty());
+}
+
+// Their brokers answer for all other groups, which must not count for this one.
+TEST_F(SleepTest, ALeaderDoesNotSleepThroughTheLossOfItsFollowers) {
+  Broker& leader = *Leader();
+  for (auto& broker : brokers_) {
+    if (broker.get() != &leader) broker->manager.CloseGroup(kGroup);
+  }
+  EXPECT_TRUE(RunUntil([&] { return leader.group().status().lost_quorum; }, seconds(2)));
+}
+
 // Its streams stand: nothing but silence says it.
 TEST_F(SleepTest, ALeaderThatStandsStillIsReplacedInAllItsGroups) {
   Broker& former = *Leader();
