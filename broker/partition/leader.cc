@@ -99,8 +99,10 @@ bool Leader::HasMajorityInSync() const {
 
 bool Leader::FollowerHasCaughtUp(const raft::NodeStatus& status) const {
   if (in_sync_.size() >= status.membership.voters.size()) return false;
-  return std::ranges::any_of(status.replicas, [this](const raft::ReplicaStatus& replica) {
-    return replica.voter && replica.acknowledged && replica.ticks_since_caught_up == 0 &&
+  const std::int64_t lag_ticks_max = environment_.replica_lag_max / environment_.tick;
+  return std::ranges::any_of(status.replicas, [&](const raft::ReplicaStatus& replica) {
+    return replica.voter && replica.acknowledged &&
+           replica.ticks_since_caught_up <= lag_ticks_max &&
            !Contains(in_sync_, replica.id.broker) && !environment_.disk_is_full(replica.id.broker);
   });
 }

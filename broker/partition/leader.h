@@ -71,7 +71,7 @@ class Leader final : private AppendQueue::Host {
   const std::vector<BrokerId>& in_sync() const { return in_sync_; }
   // Whether they changed.
   bool RefreshInSync();
-  // Whether a voter that is not among them has all that this leader has. It allocates nothing.
+  // Whether a voter that is not among them is within the allowed lag. It allocates nothing.
   bool FollowerHasCaughtUp(const raft::NodeStatus& status) const;
 
  private:

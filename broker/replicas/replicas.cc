@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/steps.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/moves.h"
 #include "metadata/image/directory_claim.h"
@@ -16,9 +17,15 @@ namespace {
 constexpr Duration kTimerPeriod = std::chrono::milliseconds(250);
 constexpr std::size_t kSweepPeriods = 120;  // 30 s
 constexpr std::size_t kSweptMin = 20;
+constexpr std::size_t kReviewsPerStep = 250;
 
 std::string FolderOf(const metadata::PartitionRef& place) {
   return wal::PartitionDirectory(place.topic->FolderPrefix(), place.partition->number);
+}
+
+std::optional<GroupId> GroupOfPartition(const metadata::TopicPtr& topic, std::int32_t partition) {
+  if (!topic || partition < 0 || partition >= std::ssize(topic->partitions)) return std::nullopt;
+  return topic->partitions[static_cast<std::size_t>(partition)]->group;
 }
 
 // Whether the partition moves only to even the brokers out, and has all its replicas meanwhile.
@@ -46,7 +53,7 @@ Replicas::~Replicas() {
 void Replicas::Stop() {
   environment_.loop.Cancel(timer_);
   // A group that is closed answers its readers, who go on to look for other partitions.
-  for (auto& [group, partition] : std::exchange(partitions_, {})) {
+  for (const auto& [group, partition] : std::exchange(partitions_, {})) {
     partition->Close();
     environment_.groups.CloseGroup(group);
   }
@@ -54,9 +61,10 @@ void Replicas::Stop() {
 
 bool Replicas::StopSome() {
   environment_.loop.Cancel(timer_);
+  reviews_ = {};
   for (std::size_t work = 0; work < LogWalk::kPerStep && !partitions_.empty(); ++work) {
     const auto [group, partition] = *partitions_.begin();
-    partitions_.erase(group);
+    partitions_.Remove(group);
     work += partition->keeps_state() ? LogWalk::kPerStep : partition->log().segment_count();
     partition->Close();
     environment_.groups.CloseGroup(group);
@@ -66,6 +74,7 @@ bool Replicas::StopSome() {
 
 void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) {
   image_ = image;
+  if (!delta.topics.empty() || !delta.groups.empty()) partitions_.ClearCache();
   if (!delta.broker_configs.empty()) TakeConfigs(*image);
   for (const auto& change : delta.groups) {
     const auto& place = change.after;
@@ -95,7 +104,7 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
       Place(id, place);
     }
     PursueWish(place);
-    due_.insert(id);
+    reviews_.MarkDue(id);
   }
   RemoveUnplaced(*image);
   if (image->applied >= metadata_last_ && !std::exchange(replayed_, true))
@@ -108,7 +117,7 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
       if (!replica) continue;
       replica->log().SetSettings(settings);
       if (change.after->hidden || change.before->hidden) replica->waiters().NotifyChanged();
-      if (RaiseEpoch(partition->group, *change.after)) due_.insert(partition->group);
+      if (RaiseEpoch(partition->group, *change.after)) reviews_.MarkDue(partition->group);
     }
   }
 }
@@ -139,7 +148,7 @@ void Replicas::Add(Beginning beginning, const metadata::PartitionRef& place) {
   Replica* partition = machine.get();
   if (beginning.staged) partition->snapshots().SwapBeforeOpening(std::move(beginning.staged));
   partition->ahead().Recover(std::move(beginning.written_ahead));
-  partitions_[id] = partition;
+  partitions_.Add(id, partition);
   partition->Bind(environment_.groups.AddGroup(std::move(beginning.spec), std::move(machine)));
   if (place) Place(id, place);
 }
@@ -186,8 +195,9 @@ void Replicas::PursueWish(const metadata::PartitionRef& place) {
 // Clients may have cached the epochs of another topic under the name of an undeleted one (SAFETY
 // C10). A leader that is elected later is awake, so the timer finds it.
 bool Replicas::RaiseEpoch(GroupId id, const metadata::Topic& topic) {
+  if (topic.hidden || topic.epoch_floor == Term{}) return false;
   raft::Group* group = environment_.groups.Find(id);
-  if (!group || topic.hidden || group->status().role != raft::Role::kLeader) return false;
+  if (group == nullptr || group->status().role != raft::Role::kLeader) return false;
   if (group->status().term > topic.epoch_floor) return false;
   group->Campaign(/*above=*/topic.epoch_floor);
   return true;
@@ -196,30 +206,34 @@ bool Replicas::RaiseEpoch(GroupId id, const metadata::Topic& topic) {
 void Replicas::OnTimer() {
   timer_ = environment_.loop.RunAfterPeriod(kTimerPeriod, [this] { OnTimer(); });
   environment_.groups.quiescence().VisitShift(
-      next_shift_, [this](raft::Group& group) { due_.insert(group.id()); });
+      next_shift_, [this](raft::Group& group) { reviews_.MarkActive(group.id()); });
+  if (!reviews_.period_is_done()) return;
   // Of all others a part: what a reader held, or a disk refused, is tried again some day.
   const std::size_t part = std::max(kSweptMin, partitions_.size() / kSweepPeriods);
   auto next = partitions_.upper_bound(swept_to_);
   for (std::size_t i = 0; i < part && next != partitions_.end(); ++i, ++next) {
     swept_to_ = next->first;
-    due_.insert(swept_to_);
+    reviews_.MarkDue(swept_to_);
   }
   if (next == partitions_.end()) swept_to_ = GroupId{};
-  for (const GroupId id : std::exchange(due_, {})) {
-    if (StaysDue(id)) due_.insert(id);
-  }
+  reviews_.BeginPeriod();
+  RunInSteps(scope_, "the periodic review of replicas", [this] {
+    for (std::size_t i = 0; i < kReviewsPerStep && !reviews_.period_is_done(); ++i)
+      Review(reviews_.TakeNext());
+    return reviews_.period_is_done();
+  });
 }
 
-// Does what is due; whether it is to be looked at again with the next timer.
-bool Replicas::StaysDue(GroupId id) {
+void Replicas::Review(GroupId id) {
   Replica* partition = FindGroup(id);
-  if (!partition) return false;
+  if (partition == nullptr) return;
   partition->OnTimer();
   const auto place = image_ ? image_->FindGroup(id) : metadata::PartitionRef{};
   const bool wished = place && place.partition->members.wish;
   if (wished) PursueWish(place);
   const bool too_low = place && RaiseEpoch(id, *place.topic);
-  return wished || too_low || !partition->log().AllInSegments();
+  if (wished || too_low) reviews_.MarkDue(id);
+  if (!partition->log().AllInSegments()) reviews_.MarkActive(id);
 }
 
 bool Replicas::CreationsPending() const {
@@ -237,24 +251,26 @@ bool Replicas::Expects(GroupId group, Incarnation incarnation) const {
 }
 
 Replica* Replicas::FindGroup(GroupId group) {
-  auto found = partitions_.find(group);
-  return found == partitions_.end() ? nullptr : found->second;
+  return partitions_.Find(group);
 }
 
 Partition* Replicas::Find(const Uuid& topic, std::int32_t partition) {
-  return image_ ? FindIn(image_->FindTopic(topic), partition) : nullptr;
+  const auto number = static_cast<std::size_t>(partition);
+  const ReplicaTable::Entry cached = partitions_.FindCached(topic, number);
+  if (cached.replica != nullptr) return PartitionOf(cached);
+  const auto group = image_ ? GroupOfPartition(image_->FindTopic(topic), partition) : std::nullopt;
+  return group ? PartitionOf(partitions_.FindAndCache(topic, number, *group)) : nullptr;
 }
 
 Partition* Replicas::FindStored(const Uuid& topic, std::int32_t partition) {
-  return image_ ? FindIn(image_->FindStoredTopic(topic), partition) : nullptr;
+  const auto group =
+      image_ ? GroupOfPartition(image_->FindStoredTopic(topic), partition) : std::nullopt;
+  return group ? PartitionOf({*group, FindGroup(*group)}) : nullptr;
 }
 
-Partition* Replicas::FindIn(const metadata::TopicPtr& topic, std::int32_t partition) {
-  if (!topic || partition < 0 || static_cast<std::size_t>(partition) >= topic->partitions.size())
-    return nullptr;
-  GroupId group = topic->partitions[static_cast<std::size_t>(partition)]->group;
-  if (fences_.contains(group)) return &fenced_partition_;
-  return FindGroup(group);
+Partition* Replicas::PartitionOf(ReplicaTable::Entry entry) {
+  if (fences_.contains(entry.group)) return &fenced_partition_;
+  return entry.replica;
 }
 
 PartitionEnvironment Replicas::MakeEnvironment() {
@@ -298,7 +314,7 @@ void Replicas::TakeConfigs(const metadata::Image& image) {
   const auto settings = metadata::SettingsInForce(image, self, environment_.settings);
   compactor_->SetSettings(settings);
   shared_->producer_expiration_ms = settings.producer_id_expiration_ms;
-  for (auto& [group, partition] : partitions_) {
+  for (const auto& [group, partition] : partitions_) {
     if (const auto place = image.FindGroup(group))
       partition->log().SetSettings(topic_settings_.Of(place.topic));
   }

@@ -28,7 +28,9 @@
 #include "broker/replicas/fences.h"
 #include "broker/replicas/folder_table.h"
 #include "broker/replicas/recovery.h"
+#include "broker/replicas/replica_table.h"
 #include "broker/replicas/retention.h"
+#include "broker/replicas/review_schedule.h"
 #include "broker/replicas/settings_cache.h"
 #include "metadata/configs/broker_configs.h"
 #include "metadata/image/observer.h"
@@ -56,7 +58,7 @@ struct ReplicasEnvironment {
   Rng* rng = nullptr;                 // none: compaction hashes keys without a secret
   Workers* workers = nullptr;         // none: the loop checks all batches
   std::size_t tail_cache_bytes = 256 << 20;
-  std::size_t open_files_max = 1000;           // of segments; above it who is idle is closed
+  std::size_t open_files_max = 16'384;         // of segments; above it who is idle is closed
   std::size_t segment_descriptors = SIZE_MAX;  // above it nothing that is written waits for a sync
   std::function<void(GroupId)> repair = nullptr;  // as PartitionEnvironment's
   TakePayloads take_payloads = nullptr;
@@ -148,9 +150,9 @@ class Replicas final : public Partitions, public metadata::Observer {
   void PursueWish(const metadata::PartitionRef& place);
   // Whether the group is led here, in a term that is still too low for its topic's name.
   bool RaiseEpoch(GroupId id, const metadata::Topic& topic);
-  Partition* FindIn(const metadata::TopicPtr& topic, std::int32_t partition);
+  Partition* PartitionOf(ReplicaTable::Entry entry);
   void OnTimer();
-  bool StaysDue(GroupId id);
+  void Review(GroupId id);
   PartitionEnvironment MakeEnvironment();
   // What was set for brokers while the cluster ran counts at once.
   void TakeConfigs(const metadata::Image& image);
@@ -165,7 +167,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   BatchChecker checker_{environment_.loop, environment_.workers};
   std::shared_ptr<PartitionEnvironment> shared_ =
       std::make_shared<PartitionEnvironment>(MakeEnvironment());
-  std::map<GroupId, Replica*> partitions_;  // owned by their groups
+  ReplicaTable partitions_;
   Fences fences_{environment_.kv, environment_.log, environment_.self, environment_.directory};
   Index metadata_last_;    // as recovered
   bool replayed_ = false;  // up to there
@@ -179,8 +181,8 @@ class Replicas final : public Partitions, public metadata::Observer {
   SettingsCache topic_settings_;
   std::unique_ptr<Compactor> compactor_ = MakeCompactor();
   std::unique_ptr<Retention> retention_ = MakeRetention();
-  GroupId next_shift_;     // of the groups that are awake
-  std::set<GroupId> due_;  // something may be to be done: the next timer looks
+  GroupId next_shift_;  // of the groups that are awake
+  ReviewSchedule reviews_;
   GroupId swept_to_;
   TimerId timer_;
   Scope scope_{environment_.loop};

@@ -176,7 +176,7 @@ void Replicas::Fence(GroupId group, const FencedReplica& replica) {
   fences_.AddAndStore(group, replica, DisplayName(*image_, group, directory));
   if (partition != nullptr) {
     partition->Close();
-    partitions_.erase(group);
+    partitions_.Remove(group);
   }
   environment_.groups.CloseGroup(group);
 }
@@ -245,7 +245,7 @@ void Replicas::Remove(GroupId group) {
   if (fences_.contains(group) && fenced().at(group).incarnation <= replica->self().incarnation)
     fences_.Remove(group);
   partition->Close();
-  partitions_.erase(group);
+  partitions_.Remove(group);
   RemoveFromJournal(std::move(left));
 }
 

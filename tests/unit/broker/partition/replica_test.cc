@@ -52,6 +52,19 @@ TEST_F(ReplicaTest, AFollowerIsInSyncAgainWithTheAcknowledgementThatLevelsIt) {
   EXPECT_FALSE(Produce()->has_value()) << "it is appended, and waits for the followers";
 }
 
+TEST_F(ReplicaTest, AFollowerWithinTheLagIsInSyncAgainThoughItIsNotLevel) {
+  Lead(2);
+  for (std::uint64_t tick = 0; tick <= kPresumedTicks; ++tick) {
+    group_->Tick(tick);
+    Acknowledge(kSecond, 1);
+  }
+  partition_->OnTimer();
+  Produce();
+  ASSERT_EQ(leader_states_.Find(kGroup)->isr.size(), 2U);
+  Acknowledge(kThird, 1);
+  EXPECT_EQ(leader_states_.Find(kGroup)->isr.size(), 3U);
+}
+
 TEST_F(ReplicaTest, ARetryOfAnAnsweredBatchIsAnsweredAtOnce) {
   Lead(2);
   const auto first = Produce();

@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include <optional>
+#include <set>
+#include <vector>
 
 #include "raft/group/replica_record.h"
 #include "tests/unit/broker/replicas/replicas_fixture.h"
@@ -12,6 +14,35 @@
 
 namespace kronika::broker::replicas_test {
 namespace {
+
+std::vector<GroupId> ReviewedInPeriod(ReviewSchedule& schedule) {
+  std::vector<GroupId> out;
+  for (schedule.BeginPeriod(); !schedule.period_is_done();) out.push_back(schedule.TakeNext());
+  return out;
+}
+
+TEST(ReviewSchedule, FewReplicasAreReviewedOnceInTheNextPeriod) {
+  ReviewSchedule schedule;
+  for (const std::uint32_t id : {3U, 1U, 3U}) schedule.MarkActive({id});
+  for (const std::uint32_t id : {2U, 1U, 2U}) schedule.MarkDue({id});
+  EXPECT_EQ(ReviewedInPeriod(schedule), (std::vector<GroupId>{{1}, {2}, {3}}));
+  EXPECT_TRUE(ReviewedInPeriod(schedule).empty());
+}
+
+TEST(ReviewSchedule, ManyActiveReplicasTakeTurnsAndDoNotDelayOneThatIsDue) {
+  constexpr std::uint32_t kActive = 5'000;
+  ReviewSchedule schedule;
+  std::set<GroupId> seen;
+  for (std::size_t period = 0; period < ReviewSchedule::kRoundPeriodsMax; ++period) {
+    for (std::uint32_t id = 1; id <= kActive; ++id) schedule.MarkActive({id});
+    schedule.MarkDue({kActive});
+    const auto reviewed = ReviewedInPeriod(schedule);
+    EXPECT_LT(reviewed.size(), kActive / 10);
+    EXPECT_EQ(reviewed.back(), GroupId{kActive});
+    seen.insert(reviewed.begin(), reviewed.end());
+  }
+  EXPECT_EQ(seen.size(), kActive);
+}
 
 TEST_F(ReplicasTest, AStopClosesManyReplicasInSteps) {
   Recover(1, 1, {});
