@@ -15,6 +15,8 @@ namespace {
 constexpr Duration kShortWait = std::chrono::seconds(1);
 constexpr std::size_t kShortWaitBytesMax = std::size_t{16} << 20;
 constexpr Duration kExpiryPeriod = std::chrono::milliseconds(250);
+// While more leaders than this wait, each repeats its check only after kShortWait.
+constexpr std::size_t kFewWaitersMax = 256;
 constexpr std::size_t kRecompressAheadBytes = std::size_t{16} << 20;
 
 AppendResult NoRoomForBatch() {
@@ -191,14 +193,18 @@ void AppendQueue::ExpireWaiting() {
     expired.push_back(std::exchange(checked.done, nullptr));
   }
   waiting_.EraseIf([](const CheckedBatch& checked) { return !checked.done; });
-  if (!waiting_.empty()) expiry_timer_ = loop.RunAfter(kExpiryPeriod, [this] { ExpireWaiting(); });
+  const Duration period =
+      environment_.journal_waiters->size() > kFewWaitersMax ? kShortWait : kExpiryPeriod;
+  if (!waiting_.empty()) expiry_timer_ = loop.RunAfter(period, [this] { ExpireWaiting(); });
   for (AppendDone& done : expired) done(NoRoomForBatch());
   AppendWaiting();
   ConfirmForReserve();
 }
 
 void AppendQueue::Wake() {
-  if (waiting_.empty() || std::exchange(woken_, true)) return;
+  if (waiting_.empty()) return;
+  const bool awaits_offer = among_journal_waiters_ && waiting_.front().connection && !uses_reserve_;
+  if (awaits_offer || std::exchange(woken_, true)) return;
   environment_.loop.Post(lifetime_.Guard([this] {
     woken_ = false;
     AppendWaiting();

@@ -2,7 +2,6 @@
 #include "broker/partition/isr.h"
 
 #include <algorithm>
-#include <functional>
 
 namespace kronika::broker {
 namespace {
@@ -19,6 +18,7 @@ std::vector<BrokerId> InSyncReplicas(const raft::NodeStatus& status, std::int64_
   if (status.lost_quorum) return {status.self.broker};
   if (status.role != raft::Role::kLeader) return {};
   std::vector<BrokerId> out;
+  out.reserve(status.membership.voters.size());
   for (const raft::ReplicaId& voter : status.membership.voters) {
     const auto replica = std::ranges::find(status.replicas, voter, &raft::ReplicaStatus::id);
     const bool caught_up = voter == status.self ||
@@ -29,16 +29,21 @@ std::vector<BrokerId> InSyncReplicas(const raft::NodeStatus& status, std::int64_
 }
 
 Index ReplicatedIndex(const raft::NodeStatus& status, std::size_t replicas_min) {
-  std::vector<Index> matches;
+  const auto match_of = [&](const raft::ReplicaStatus& replica) {
+    return replica.id == status.self ? status.durable : replica.match;
+  };
+  const auto voters_with = [&](Index index) {
+    return static_cast<std::size_t>(std::ranges::count_if(
+        status.replicas, [&](const auto& each) { return each.voter && match_of(each) >= index; }));
+  };
+  const std::size_t wanted = std::max(voters_with(Index{}) / 2 + 1, replicas_min);
+  // Replicas are few, so to count for each is cheaper than to copy and sort them.
+  Index out;
   for (const auto& replica : status.replicas) {
-    if (!replica.voter) continue;
-    matches.push_back(replica.id == status.self ? status.durable : replica.match);
+    const Index match = match_of(replica);
+    if (match > out && voters_with(match) >= wanted) out = match;
   }
-  const std::size_t wanted = std::max(matches.size() / 2 + 1, replicas_min);
-  if (wanted > matches.size()) return Index{};
-  const auto last = matches.begin() + static_cast<std::ptrdiff_t>(wanted - 1);
-  std::ranges::nth_element(matches, last, std::greater{});
-  return *last;
+  return out;
 }
 
 }  // namespace kronika::broker

@@ -31,6 +31,12 @@ void PendingAppends::Advance(const AppendProgress& progress) {
   };
   std::size_t end = 0;
   while (end < pending_.size() && pending_[end].index <= std::max(all, one)) ++end;
+  if (end == 1) {  // the usual case with many partitions, which needs no list
+    if (!ready(pending_.front())) return;
+    Pending only = std::move(pending_.front());
+    pending_.pop_front();
+    return only.done(std::move(only.result));
+  }
   // From there back, so that what must wait moves up and what goes stands at the front.
   std::vector<Pending> answered;
   answered.reserve(end);

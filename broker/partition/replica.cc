@@ -170,6 +170,7 @@ bool Replica::CheckReadable(const kronika::Status& read) {
 void Replica::BeginToApply() {
   if (kept_state_ && !CheckReadable(kept_state_->Soundness())) return;
   log_.set_state(ReplicaState::kOpen);
+  durable_told_ = {};
   for (const auto& entry : std::exchange(committed_not_open_, {})) Apply(entry);
   if (group()) OnAdvance(group()->status());
 }
@@ -335,7 +336,8 @@ void Replica::OnStatus(const raft::NodeStatus& status) {
 
 void Replica::OnAdvance(const raft::NodeStatus& status) {
   if (!log_.is_open()) return;
-  log_.local()->SetDurable(status.durable);
+  if (std::exchange(durable_told_, status.durable) != status.durable)
+    log_.local()->SetDurable(status.durable);
   if (status.serving && !leads_confirmed()) OnStatus(status);
   if (kept_state_) TellState();
   // Not left to the timer, which takes several rounds for the groups that a broker's return wakes.

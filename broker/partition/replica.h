@@ -124,6 +124,7 @@ class Replica final : public Partition, public raft::StateMachine {
   bool leads_confirmed() const { return leader_ && leader_->confirmed(); }
   raft::Group* group() const { return log_.group(); }
 
+  Index durable_told_;  // to the local log, which a heartbeat then need not touch
   ReplicaLog log_;
   AheadWriter ahead_{log_};
   SnapshotInstaller snapshots_{log_};

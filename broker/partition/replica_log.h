@@ -144,9 +144,8 @@ class ReplicaLog {
   void NoteReplaced();
   void RemoveOverdueSegments();
 
+  // What every batch needs comes first, to share cache lines.
   PartitionEnvironmentPtr environment_;
-  wal::Manifest manifest_;  // as opened; only its identity and offsets outlast Load()
-  metadata::TopicSettings settings_;
   raft::Group* group_ = nullptr;
   ReplicaState state_ = ReplicaState::kWaitsForFolder;
   bool fenced_ = false;
@@ -154,9 +153,11 @@ class ReplicaLog {
   bool noting_replaced_ = false;
   bool compaction_is_held_ = false;
   std::unique_ptr<wal::PartitionLog> local_;  // from kReadingState on
-  ProducerState producers_;                   // with the overlay of the leader, while there is one
-  ShareState shares_;
   wal::CatalogPtr catalog_;
+  ProducerState producers_;  // with the overlay of the leader, while there is one
+  wal::Manifest manifest_;   // as opened; only its identity and offsets outlast Load()
+  metadata::TopicSettings settings_;
+  ShareState shares_;
   std::uint32_t catalog_replacements_ = 0;
   std::optional<std::int64_t> unreadable_offset_;
   // On an exhausted disk, segments below that offset have waited long enough at that time.

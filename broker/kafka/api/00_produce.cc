@@ -24,6 +24,7 @@
 #include <memory>
 #include <set>
 #include <tuple>
+#include <vector>
 
 #include "broker/controller/topic_creator.h"
 #include "broker/coordinator/transaction/confirmer.h"
@@ -67,19 +68,28 @@ void TranslateForProducer(AppendResult& result, std::int16_t version) {
   }
 }
 
-// A version has either the topic's name or its id.
-using PartitionName = std::tuple<std::string_view, Uuid, std::int32_t>;
+// A version has either the topic's name or its id. The number is first, as it is quick to compare.
+using PartitionName = std::tuple<std::int32_t, std::string_view, Uuid>;
+
+std::size_t CountPartitions(const ProduceRequest& request) {
+  std::size_t out = 0;
+  for (const auto& topic : request.topic_data) out += topic.partition_data.size();
+  return out;
+}
 
 std::set<PartitionName> RepeatedPartitions(const ProduceRequest& request) {
-  std::set<PartitionName> seen, repeated;
-  const bool single =
-      request.topic_data.size() == 1 && request.topic_data[0].partition_data.size() == 1;
-  if (single) return repeated;
+  const std::size_t count = CountPartitions(request);
+  if (count < 2) return {};
+  std::vector<PartitionName> names;
+  names.reserve(count);
   for (const auto& topic : request.topic_data) {
-    for (const auto& part : topic.partition_data) {
-      const PartitionName name(topic.name, topic.topic_id, part.index);
-      if (!seen.insert(name).second) repeated.insert(name);
-    }
+    for (const auto& part : topic.partition_data)
+      names.emplace_back(part.index, topic.name, topic.topic_id);
+  }
+  std::ranges::sort(names);
+  std::set<PartitionName> repeated;
+  for (std::size_t i = 1; i < count; ++i) {
+    if (names[i] == names[i - 1]) repeated.insert(names[i]);
   }
   return repeated;
 }
@@ -100,12 +110,13 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   void Start(const ProduceRequest& request) {
     const auto image = services_.metadata->Image();
     const auto repeated = RepeatedPartitions(request);
+    started_.reserve(CountPartitions(request));
     for (std::size_t t = 0; t < request.topic_data.size(); ++t) {
       const auto& data = request.topic_data[t];
       const auto topic = by_id() ? image->FindTopic(data.topic_id) : image->FindTopic(data.name);
       for (std::size_t p = 0; p < data.partition_data.size(); ++p) {
         const auto& part = data.partition_data[p];
-        if (!repeated.contains({data.name, data.topic_id, part.index})) {
+        if (!repeated.contains({part.index, data.name, data.topic_id})) {
           StartAppend({t, p}, topic, part, request.transactional_id);
         } else {
           Refuse({t, p}, KafkaError::kInvalidRequest);
@@ -122,6 +133,11 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   struct Place {
     std::size_t topic;
     std::size_t partition;
+  };
+  // Kept here, so that the completion of an append is small enough to need no allocation.
+  struct Started {
+    Place place;
+    SentBatch sent;
   };
   Appended& At(Place place) {
     return response_.responses[place.topic].partition_responses[place.partition];
@@ -153,9 +169,10 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
                          .producer_id = header ? header->producer_id : -1,
                          .first_sequence = header ? header->base_sequence : -1,
                          .producer_epoch = header ? header->producer_epoch : std::int16_t{-1}};
-    AppendDone done = [self = shared_from_this(), place, sent](AppendResult result) {
-      self->OnAppended(place, sent, std::move(result));
+    AppendDone done = [self = shared_from_this(), at = started_.size()](AppendResult result) {
+      self->OnAppended(self->started_[at], std::move(result));
     };
+    started_.push_back({place, sent});
     if (data.restore) {
       if (auto refused = RefuseRestore(*topic, data.restore->mark))
         return done(std::move(*refused));
@@ -230,7 +247,8 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     failed_ = true;
   }
 
-  void OnAppended(Place place, const SentBatch& sent, AppendResult result) {
+  void OnAppended(const Started& started, AppendResult result) {
+    const auto& [place, sent] = started;
     TranslateForProducer(result, context_.version);
     if (result.error != KafkaError::kNone) {
       const KafkaError error = context_.refused_batches->Note(sent, result.error);
@@ -301,6 +319,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   const std::int32_t timeout_ms_;
   Reply<ProduceResponse> reply_;
   ProduceResponse response_;
+  std::vector<Started> started_;
   std::size_t waiting_ = 0;
   bool all_started_ = false;
   bool has_local_write_ = false;

@@ -27,6 +27,7 @@ class JournalWaiters {
 
   // Whether a producer's batch that is appended now would overtake others.
   bool others_are_first() const { return !waiting_.empty() && !offering_; }
+  std::size_t size() const { return waiting_.size(); }
   // `resume` never runs inside this call.
   void Add(Resume resume);
   // Room may have been freed. It is offered in a later turn of the loop.
