@@ -129,6 +129,8 @@ void PosixFile::GrowTo(std::uint64_t size) {
 }
 
 std::size_t PosixFile::ReadableBytes(std::uint64_t position, std::size_t size) const {
+  if (const std::uint64_t known = this->size(); size <= known && position <= known - size)
+    return size;
   struct stat info = {};
   // The read itself will tell what is wrong with the file.
   if (::fstat(descriptor_, &info) != 0) return size;
@@ -248,6 +250,21 @@ Result<Slice> PosixFile::Read(std::uint64_t position, std::size_t size) const {
 Status PosixFile::Sync() {
   KRONIKA_TRY(Condemned());
   return Conclude(SyncData(descriptor_, path_));
+}
+
+bool PosixFile::SyncRange(unsigned flags) {
+  if (::sync_file_range(descriptor_, 0, 0, flags) == 0) return Condemned().has_value();
+  const int error = errno;
+  if (error == ENOSYS || error == EPERM || error == EOPNOTSUPP) return false;
+  return Conclude(std::unexpected(ErrnoError(error, "sync", path_))).has_value();
+}
+
+bool PosixFile::StartWriteBack() {
+  return SyncRange(SYNC_FILE_RANGE_WRITE);
+}
+
+bool PosixFile::AwaitWriteBack() {
+  return SyncRange(SYNC_FILE_RANGE_WAIT_BEFORE);
 }
 
 Status PosixFile::PunchHole(std::uint64_t bytes) const {

@@ -61,6 +61,10 @@ class PosixFile {
   // If it has to ask the disk, the page cache lets go of what lies just before `position`.
   Result<Slice> ReadDroppingBehind(std::uint64_t position, std::size_t size) const;
   Status Sync();
+  // Neither makes anything durable. An I/O error condemns the file, since no later sync would
+  // report it. False if the file is condemned or the system has no such call.
+  bool StartWriteBack();
+  bool AwaitWriteBack();
   Status Truncate(std::uint64_t size);
   Status PunchHole(std::uint64_t bytes) const;
 
@@ -78,6 +82,7 @@ class PosixFile {
   void ExpectReads(bool expected) { expects_reads_ = expected; }
 
  private:
+  bool SyncRange(unsigned flags);
   Status WriteAll(std::uint64_t position, const Slices& slices);
   Result<std::uint64_t> AppendDirect(std::uint64_t position, const Slices& slices);
   void ManageCache(std::uint64_t position, std::uint64_t bytes, Durability durability) const;
@@ -112,6 +117,7 @@ class PosixRoot {
   Result<SpaceInfo> Space() const;
   // Whether files of this root can bypass the page cache.
   bool SupportsDirect() const;
+  int descriptor() const { return descriptor_; }
 
  private:
   PosixRoot(int descriptor, std::shared_ptr<SpaceReclaimer> reclaimer)

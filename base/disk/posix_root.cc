@@ -71,7 +71,7 @@ Result<std::shared_ptr<PosixFile>> PosixRoot::OpenWith(const std::string& path, 
   if (options.direct && (flags & O_CREAT) != 0)
     IgnoreError(DisableCopyOnWrite(descriptor), "the next start tries again, and warns");
   struct stat info = {};
-  if (::fstat(descriptor, &info) != 0) {
+  if ((flags & O_CREAT) == 0 && ::fstat(descriptor, &info) != 0) {
     auto failed = Failed("stat", path);
     ::close(descriptor);
     return failed;
@@ -88,6 +88,8 @@ Result<std::shared_ptr<PosixFile>> PosixRoot::Open(const std::string& path,
 Result<std::shared_ptr<PosixFile>> PosixRoot::Create(const std::string& path,
                                                      OpenOptions options) const {
   if (path.empty()) return Fail(ErrorCode::kAlreadyExists, "the root is a directory");
+  auto file = OpenWith(path, options, O_CREAT | O_EXCL);
+  if (file || file.error().code != ErrorCode::kNotFound) return file;
   KRONIKA_TRY(CreateDir(ParentOf(path)));
   return OpenWith(path, options, O_CREAT | O_EXCL);
 }

@@ -1,5 +1,6 @@
 #include "base/disk/thread_files.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kronika {
@@ -7,37 +8,58 @@ namespace {
 
 constexpr Duration kDescriptorPause = std::chrono::milliseconds(50);
 constexpr Duration kRoomPause = std::chrono::milliseconds(500);
+constexpr std::uint64_t kSmallWriteBytesMax = 128 << 10;
 
 bool IsFull(const Error& error) {
   return error.code == ErrorCode::kNoSpace;
 }
 
-// A write that is done again from its beginning until the disk has room for it.
+// With waits_for_room it is done again from its beginning until the disk has room for it.
 struct PatientWrite {
   Loop& loop;
   std::shared_ptr<WorkerPool> pool;
+  std::shared_ptr<CallBatcher> batcher;
   std::shared_ptr<RealHandle> handle;  // `open` is read on the loop only
   std::uint64_t position = 0;
   Slices slices;
   Durability durability = Durability::kBuffered;
   Done<void> done;
+
+  Status Execute(Durability as) const {
+    return handle->file->Write(position, slices, as, handle->waits_for_room);
+  }
 };
 
-void Begin(std::shared_ptr<PatientWrite> write) {
-  WorkerPool& pool = *write->pool;
-  pool.Submit([write = std::move(write)]() mutable {
-    Status status =
-        write->handle->file->Write(write->position, write->slices, write->durability, true);
-    Loop& loop = write->loop;
-    loop.Post([write = std::move(write), status = std::move(status)]() mutable {
-      if (!write->handle->open) return;
-      if (status || !IsFull(status.error())) return write->done(std::move(status));
-      Loop& again = write->loop;
-      again.RunAfter(kRoomPause, [write = std::move(write)]() mutable {
-        if (write->handle->open) Begin(std::move(write));
+void Begin(std::shared_ptr<PatientWrite> owned) {
+  const PatientWrite& write = *owned;
+  auto finish = [owned = std::move(owned)](Status status) {
+    if (!owned->handle->open) return;
+    if (status || !IsFull(status.error()) || !owned->handle->waits_for_room)
+      return owned->done(std::move(status));
+    owned->loop.RunAfter(kRoomPause, [owned] {
+      if (owned->handle->open) Begin(owned);
+    });
+  };
+  const std::uint64_t bytes = TotalSize(write.slices);
+  const bool synced = write.durability == Durability::kSynced;
+  if (write.batcher && bytes <= kSmallWriteBytesMax) {
+    DiskCall call{.work = [&write] { return write.Execute(Durability::kBuffered); },
+                  .bytes = bytes,
+                  .done = std::move(finish)};
+    if (synced) call.sync.file = write.handle->file;
+    write.batcher->Submit(synced ? DiskLane::kSyncedWrites : DiskLane::kUnsynced, std::move(call));
+  } else if (write.batcher && synced) {
+    write.batcher->Submit(DiskLane::kSyncedWrites,
+                          {.work = [&write] { return write.Execute(Durability::kSynced); },
+                           .bytes = CallBatcher::kBatchBytesMax,  // a batch of its own
+                           .done = std::move(finish)});
+  } else {
+    write.pool->Submit([&write, finish = std::move(finish)]() mutable {
+      write.loop.Post([status = write.Execute(write.durability), finish = std::move(finish)] {
+        finish(status);
       });
     });
-  });
+  }
 }
 
 }  // namespace
@@ -50,19 +72,26 @@ Result<std::unique_ptr<Files>> ThreadFiles::Make(const RealFilesOptions& options
 ThreadFiles::ThreadFiles(std::unique_ptr<PosixRoot> root, const RealFilesOptions& options,
                          Loop& loop)
     : loop_(loop),
-      pool_(std::make_shared<WorkerPool>("files", options.threads)),
+      pool_(std::make_shared<WorkerPool>(
+          "files", options.threads + (options.batching ? CallBatcher::kThreads : 0))),
       pacer_(options.pacer),
       log_(options.log),
       waits_for_room_(options.waits_for_room),
-      root_(std::move(root)) {}
+      root_(std::move(root)) {
+  if (options.batching)
+    batcher_ = std::make_shared<CallBatcher>(loop, pool_, root_, options.batching);
+}
 
 ThreadFiles::~ThreadFiles() {
   scope_.End();
+  if (batcher_) batcher_->Flush();
   pool_->WaitUntilIdle();
 }
 
 std::unique_ptr<File> ThreadFiles::Wrap(std::shared_ptr<PosixFile> file) {
-  return std::make_unique<ThreadFile>(loop_, pool_, std::move(file), pacer_, waits_for_room_);
+  auto wrapped = std::make_unique<ThreadFile>(loop_, pool_, std::move(file), pacer_, batcher_);
+  if (waits_for_room_) wrapped->WaitForRoom();
+  return wrapped;
 }
 
 // Runs `call` on the pool and completes on the loop, unless this object is gone by then.
@@ -79,6 +108,28 @@ void ThreadFiles::Run(Done<T> done, Call call) {
       done(std::move(result));
     });
   });
+}
+
+// The same for a call that is usually short.
+template <class T, class Call>
+void ThreadFiles::RunBatched(Done<T> done, Call call) {
+  if (!batcher_) return Run<T>(std::move(done), std::move(call));
+  struct State {
+    Call call;
+    Result<T> result;
+  };
+  auto state = std::make_shared<State>(State{std::move(call), {}});
+  auto work = [state, root = root_] {
+    state->result = state->call(*root);
+    return Status();
+  };
+  auto finish = [this, state, done = std::move(done)](const Status&) mutable {
+    if (!state->result && MayWait(state->result.error()))
+      return TryAgain<T>(state->result.error(), std::move(done), std::move(state->call));
+    done(std::move(state->result));
+  };
+  batcher_->Submit(DiskLane::kUnsynced,
+                   {.work = std::move(work), .done = scope_.Guard(std::move(finish))});
 }
 
 bool ThreadFiles::MayWait(const Error& error) const {
@@ -104,7 +155,7 @@ void ThreadFiles::TryAgain(const Error& why, Done<T> done, Call call) {
 }
 
 void ThreadFiles::Open(std::string path, OpenOptions options, Done<std::unique_ptr<File>> done) {
-  Run<std::shared_ptr<PosixFile>>(
+  RunBatched<std::shared_ptr<PosixFile>>(
       [this, done = std::move(done)](auto file) mutable {
         Deliver(std::move(file), std::move(done));
       },
@@ -117,7 +168,7 @@ void ThreadFiles::Open(std::string path, OpenOptions options, Done<std::unique_p
 }
 
 void ThreadFiles::Create(std::string path, OpenOptions options, Done<std::unique_ptr<File>> done) {
-  Run<std::shared_ptr<PosixFile>>(
+  RunBatched<std::shared_ptr<PosixFile>>(
       [this, done = std::move(done)](auto file) mutable {
         Deliver(std::move(file), std::move(done));
       },
@@ -135,7 +186,7 @@ void ThreadFiles::Deliver(Result<std::shared_ptr<PosixFile>> file,
 }
 
 void ThreadFiles::CreateDir(std::string path, Done<void> done) {
-  Run(std::move(done), [path = std::move(path)](const PosixRoot& root) -> Status {
+  RunBatched(std::move(done), [path = std::move(path)](const PosixRoot& root) -> Status {
     KRONIKA_TRY(CheckPath(path));
     return root.CreateDir(path);
   });
@@ -173,18 +224,27 @@ void ThreadFiles::RemoveAll(std::string path, Done<void> done) {
 }
 
 void ThreadFiles::List(std::string path, Done<std::vector<DirEntry>> done) {
-  Run(std::move(done),
-      [path = std::move(path)](const PosixRoot& root) -> Result<std::vector<DirEntry>> {
-        KRONIKA_TRY(CheckPath(path));
-        return root.List(path);
-      });
+  RunBatched(std::move(done),
+             [path = std::move(path)](const PosixRoot& root) -> Result<std::vector<DirEntry>> {
+               KRONIKA_TRY(CheckPath(path));
+               return root.List(path);
+             });
 }
 
 void ThreadFiles::SyncDir(std::string path, Done<void> done) {
-  Run(std::move(done), [path = std::move(path)](const PosixRoot& root) -> Status {
+  auto alone = [path](const PosixRoot& root) -> Status {
     KRONIKA_TRY(CheckPath(path));
     return root.SyncDir(path);
-  });
+  };
+  if (!batcher_ || !CheckPath(path)) return Run(std::move(done), std::move(alone));
+  auto finish = [this, alone = std::move(alone), done = std::move(done)](Status status) mutable {
+    if (!status && MayWait(status.error()))
+      return TryAgain<void>(status.error(), std::move(done), std::move(alone));
+    done(std::move(status));
+  };
+  DiskCall call{.bytes = kBlockBytes, .done = scope_.Guard(std::move(finish))};
+  call.sync.directory = std::move(path);
+  batcher_->Submit(DiskLane::kSyncs, std::move(call));
 }
 
 void ThreadFiles::Space(Done<SpaceInfo> done) {
@@ -193,12 +253,12 @@ void ThreadFiles::Space(Done<SpaceInfo> done) {
 
 ThreadFile::ThreadFile(Loop& loop, std::shared_ptr<WorkerPool> pool,
                        std::shared_ptr<PosixFile> file, std::shared_ptr<ReadPacer> pacer,
-                       bool waits_for_room)
+                       std::shared_ptr<CallBatcher> batcher)
     : loop_(loop),
       handle_(std::make_shared<RealHandle>(std::move(file))),
       pool_(std::move(pool)),
       pacer_(std::move(pacer)),
-      waits_for_room_(waits_for_room) {}
+      batcher_(std::move(batcher)) {}
 
 // The same for a file: `open` is read on the loop only.
 template <class T, class Call>
@@ -224,10 +284,13 @@ Done<void> ThreadFile::TellPacer(std::uint64_t bytes, Durability durability, Don
 
 void ThreadFile::Write(std::uint64_t position, Slices slices, Durability durability,
                        Done<void> done) {
-  done = TellPacer(TotalSize(slices), durability, std::move(done));
-  if (waits_for_room_) {
-    return Begin(std::make_shared<PatientWrite>(PatientWrite{
-        loop_, pool_, handle_, position, std::move(slices), durability, std::move(done)}));
+  const std::uint64_t bytes = TotalSize(slices);
+  done = TellPacer(bytes, durability, std::move(done));
+  unsynced_bytes_ = durability == Durability::kSynced ? 0 : unsynced_bytes_ + bytes;
+  if (batcher_ || handle_->waits_for_room) {
+    return Begin(std::make_shared<PatientWrite>(PatientWrite{loop_, pool_, batcher_, handle_,
+                                                             position, std::move(slices),
+                                                             durability, std::move(done)}));
   }
   Run(std::move(done), [position, slices = std::move(slices), durability](PosixFile& file) {
     return file.Write(position, slices, durability);
@@ -273,7 +336,14 @@ void ThreadFile::ReadPaced(std::uint64_t position, std::size_t size, Check check
 }
 
 void ThreadFile::Sync(Done<void> done) {
-  Run(std::move(done), [](PosixFile& file) { return file.Sync(); });
+  if (!batcher_) return Run(std::move(done), [](PosixFile& file) { return file.Sync(); });
+  // Of a longer run of writes, all but the end is on its way to the disk already.
+  DiskCall call{.bytes = std::min(std::exchange(unsynced_bytes_, 0), kSmallWriteBytesMax),
+                .done = [handle = handle_, done = std::move(done)](Status status) mutable {
+                  if (handle->open) done(std::move(status));
+                }};
+  call.sync.file = handle_->file;
+  batcher_->Submit(DiskLane::kSyncs, std::move(call));
 }
 
 void ThreadFile::Truncate(std::uint64_t size, Done<void> done) {

@@ -2,7 +2,7 @@
 // Linux.
 //
 // Called on the loop it was made with.
-// 1. A call is one task on the pool and one completion posted to the loop; nothing blocks the loop.
+// 1. A call runs on the pool, alone or in a batch, and completes on the loop, which never blocks.
 //    One that finds no descriptor left waits for it: that says nothing of the disk.
 //    With waits_for_room the same goes for room on the disk.
 // 2. A File that is destroyed drops its completions; its descriptor is closed when the last call
@@ -15,6 +15,7 @@
 #include <memory>
 #include <string>
 
+#include "base/disk/call_batcher.h"
 #include "base/disk/files.h"
 #include "base/disk/posix_file.h"
 #include "base/disk/read_pacer.h"
@@ -35,12 +36,15 @@ struct RealFilesOptions {
   // Paces reads. It takes direct files for the journal's, and the others for segments.
   std::shared_ptr<ReadPacer> pacer = nullptr;
   std::shared_ptr<SpaceReclaimer> reclaimer = nullptr;
+  // If set, small calls and syncs run in batches on further threads, and are counted here.
+  std::shared_ptr<SyncCounts> batching = nullptr;
 };
 
 // What a real File and its calls under way share. `open` belongs to the loop.
 struct RealHandle {
   std::shared_ptr<PosixFile> file;
   bool open = true;
+  bool waits_for_room = false;
 };
 
 class ThreadFiles : public Files {
@@ -73,6 +77,8 @@ class ThreadFiles : public Files {
  private:
   template <class T, class Call>
   void Run(Done<T> done, Call call);
+  template <class T, class Call>
+  void RunBatched(Done<T> done, Call call);
   bool MayWait(const Error& error) const;
   template <class T, class Call>
   void TryAgain(const Error& why, Done<T> done, Call call);
@@ -82,6 +88,7 @@ class ThreadFiles : public Files {
   const bool waits_for_room_;
   Rarely descriptor_waits_;
   const std::shared_ptr<const PosixRoot> root_;
+  std::shared_ptr<CallBatcher> batcher_;  // may be null
   Scope scope_{loop_};
 };
 
@@ -89,7 +96,7 @@ class ThreadFiles : public Files {
 class ThreadFile : public File {
  public:
   ThreadFile(Loop& loop, std::shared_ptr<WorkerPool> pool, std::shared_ptr<PosixFile> file,
-             std::shared_ptr<ReadPacer> pacer, bool waits_for_room = false);
+             std::shared_ptr<ReadPacer> pacer, std::shared_ptr<CallBatcher> batcher = nullptr);
   ~ThreadFile() override { handle_->open = false; }
 
   void Write(std::uint64_t position, Slices slices, Durability durability,
@@ -101,6 +108,8 @@ class ThreadFile : public File {
   void Truncate(std::uint64_t size, Done<void> done) override;
   std::uint64_t Size() const override { return handle_->file->size(); }
   void ExpectReads(bool expected) override { handle_->file->ExpectReads(expected); }
+  // As RealFilesOptions::waits_for_room; before the first write.
+  void WaitForRoom() { handle_->waits_for_room = true; }
 
  protected:
   // Of a write that begins; returns its completion.
@@ -116,7 +125,8 @@ class ThreadFile : public File {
 
   const std::shared_ptr<WorkerPool> pool_;
   const std::shared_ptr<ReadPacer> pacer_;
-  const bool waits_for_room_;
+  const std::shared_ptr<CallBatcher> batcher_;
+  std::uint64_t unsynced_bytes_ = 0;
 };
 
 }  // namespace kronika

@@ -73,7 +73,8 @@ class FilesWorld {
       files_ = std::make_unique<FakeFiles>(*disk_, world_->loop());
       return;
     }
-    const RealFilesOptions options{.root = folder_->path() + "/data", .threads = 3};
+    RealFilesOptions options{.root = folder_->path() + "/data", .threads = 3};
+    if (kind_ == FilesKind::kThread) options.batching = std::make_shared<SyncCounts>();
     auto made = kind_ == FilesKind::kThread
                     ? ThreadFiles::Make(options, world_->loop())
                     : UringFiles::Make(options, static_cast<AsioWorld&>(*world_).asio());
