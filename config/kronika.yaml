@@ -12,6 +12,10 @@ node_id: 1
 # `kronika format`. (text; a directory)
 data_dir: /var/lib/kronika
 
+# Directory for the journal on a device of its own, which must be as durable as that of data_dir.
+# Empty: the journal is in data_dir. (text; a directory)
+# journal_dir:
+
 # Addresses on which the broker listens for Kafka clients. (list; NAME://HOST:PORT)
 # listeners: PLAINTEXT://127.0.0.1:9092
 

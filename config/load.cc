@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "config/options.h"
 #include "config/security.h"
@@ -192,9 +193,19 @@ Status CheckHeartbeats(const Options& options) {
       "");
 }
 
+Status CheckJournalDir(const Options& options) {
+  const auto normal = [](const std::filesystem::path& path) {
+    return (path / "").lexically_normal().string();
+  };
+  const std::string& dir = options.journal_device.dir;
+  if (dir.empty() || !normal(dir).starts_with(normal(options.data_dir))) return {};
+  return Refuse("journal_dir", "must be outside data_dir; omit it to keep the journal there", "");
+}
+
 Status CheckTogether(Options& options) {
   if (options.node_id == kNoBroker) return Refuse("node_id", "is required", "");
   if (options.data_dir.empty()) return Refuse("data_dir", "is required", "");
+  KRONIKA_TRY(CheckJournalDir(options));
   KRONIKA_TRY(CheckAdvertised(options));
   KRONIKA_TRY(CheckSecurity(options));
   KRONIKA_TRY(CheckPorts(options));

@@ -152,6 +152,10 @@ constexpr OptionDefinition kTable[] = {
      "Directory for the journal (the write-ahead log), log segments and metadata. Initialize it "
      "with `kronika format`.",
      [](Options& o, std::string_view text) { return SetPath(o.data_dir, text); }},
+    {"journal_dir", "text", "", "a directory",
+     "Directory for the journal on a device of its own, which must be as durable as that of "
+     "data_dir. Empty: the journal is in data_dir.",
+     [](Options& o, std::string_view text) { return SetPath(o.journal_device.dir, text); }},
     {"listeners", "list", "PLAINTEXT://127.0.0.1:9092", "NAME://HOST:PORT",
      "Addresses on which the broker listens for Kafka clients.",
      [](Options& o, std::string_view text) { return SetListeners(o.listeners, text); }},
@@ -212,7 +216,7 @@ constexpr OptionDefinition kTable[] = {
      "I/O method for journal writes: io_uring, or a thread that calls pwritev and fdatasync. auto "
      "uses io_uring if it is available.",
      [](Options& o, std::string_view text) {
-       return SetChoice(o.journal_io, text,
+       return SetChoice(o.journal_device.io, text,
                         {{"auto", JournalIo::kAuto},
                          {"uring", JournalIo::kUring},
                          {"thread", JournalIo::kThread}});
@@ -427,7 +431,7 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 62);
+static_assert(std::size(kTable) == 63);
 
 struct ByteUnit {
   std::string_view name;

@@ -45,6 +45,11 @@ struct Peer {
   bool operator==(const Peer&) const = default;
 };
 
+struct JournalDevice {
+  std::string dir;  // empty: the journal is in data_dir
+  JournalIo io = JournalIo::kAuto;
+};
+
 struct Options {
   BrokerId node_id = kNoBroker;
   std::string rack;
@@ -61,7 +66,7 @@ struct Options {
   std::string durability;           // "fsync", the only mode that exists
   std::uint32_t journal_files = 0;
   std::uint64_t journal_file_bytes = 0;
-  JournalIo journal_io = JournalIo::kAuto;
+  JournalDevice journal_device;
   std::uint32_t slow_sync_ms = 0;
   std::uint64_t memory_budget_bytes = 0;  // 0: auto, as for the two caches (memory_budget.h)
   std::uint64_t tail_cache_bytes = 0;

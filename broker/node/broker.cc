@@ -54,6 +54,10 @@ FitnessMonitor::Observe SymptomsOf(Broker& broker, const SegmentSink& segments) 
   };
 }
 
+Files& DataFilesOf(const BrokerSeams& seams) {
+  return seams.data_files != nullptr ? *seams.data_files : seams.journal_files;
+}
+
 }  // namespace
 
 Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
@@ -63,13 +67,13 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
       settings_(metadata::ResolveBrokerSettings(config_.broker_defaults)),
       audit_(std::make_unique<AuditLog>(&seams_.loop, &seams_.log)),
       recent_rights_(std::make_unique<RecentRights>()),
-      lives_(seams_.journal_files, config_.identity),
+      lives_(DataFilesOf(seams_), config_.identity),
       peer_memory_(seams_.loop, seams_.kv, seams_.log),
       lifecycle_(config_.self, seams_.log,
                  [this](BrokerId peer) {
                    return groups_->peers().HeardWithin(peer, Exclusion::kSilence);
                  }),
-      ballast_(seams_.journal_files, seams_.log, config_.ballast_bytes, config_.disk_reserve_bytes),
+      ballast_(DataFilesOf(seams_), seams_.log, config_.ballast_bytes, config_.disk_reserve_bytes),
       disk_(seams_.loop, seams_.segment_files, seams_.log, config_.disk_reserve_bytes) {
   disk_.SetTold([this](std::uint64_t free_bytes) {
     ballast_.OnFree(free_bytes);
@@ -101,6 +105,8 @@ void Broker::Start(Done<void> done) {
 void Broker::OpenJournal(std::shared_ptr<StoredState> stored, Done<void> done) {
   wal::JournalBase base = stored->JournalBase();
   base.on_end = scope_.Guard([this](std::uint64_t sequence, Done<void> noted) {
+    Status checked = hooks_.check_journal_end ? hooks_.check_journal_end(sequence) : Status();
+    if (!checked) return noted(std::move(checked));
     lives_.NoteJournalEnd(sequence, std::move(noted));
   });
   auto on_opened = [this, stored = std::move(stored),
@@ -130,6 +136,7 @@ void Broker::TakeJournal(std::shared_ptr<StoredState> stored, wal::OpenedJournal
   if (Status usable = stored->Replay(opened); !usable) return done(std::move(usable));
   MakeGroups(*stored);
   auto assemble = scope_.Guard([this, stored, done = std::move(done)](Status checked) mutable {
+    if (checked && hooks_.on_disk_accepted) checked = hooks_.on_disk_accepted();
     if (checked) Assemble(*stored);
     done(std::move(checked));
   });
@@ -190,7 +197,8 @@ void Broker::Assemble(StoredState& stored) {
   };
   checkpointer_ = std::make_unique<Checkpointer>(
       Checkpointer::Environment{seams_.loop, seams_.kv, *journal_, *groups_, seams_.log,
-                                std::move(creations_pending), TellLogs(*replicas_)},
+                                std::move(creations_pending), TellLogs(*replicas_),
+                                config_.segment_descriptors},
       stored.mark());
   segment_sink_ =
       std::make_unique<SegmentSink>(seams_.loop, *journal_, *replicas_, *checkpointer_,

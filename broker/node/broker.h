@@ -83,6 +83,7 @@ struct BrokerSeams {
   Workers* workers = nullptr;      // none: the loop gathers group commits itself
   Workers* checkers = nullptr;     // none: it checks producers' batches itself
   ObjectStore* objects = nullptr;  // none: the node file names no bucket
+  Files* data_files = nullptr;     // for identity and ballast; none: journal_files has that root
 };
 
 struct BrokerConfig {
@@ -120,6 +121,10 @@ class Broker final : private metadata::Observer {
     std::function<std::unique_ptr<raft::LogStore>(std::unique_ptr<raft::LogStore>)> watch_log;
     // This broker was taken out of the cluster while it ran: clients are to go elsewhere.
     std::function<void()> on_decommissioned = {};
+    // An error from either ends the start. The first gets the sequence at which the journal ends,
+    // before it grows. The second runs after all checks of the disk, before any peer is contacted.
+    std::function<Status(std::uint64_t)> check_journal_end = {};
+    std::function<Status()> on_disk_accepted = {};
   };
 
   Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks);

@@ -16,6 +16,7 @@
 #include "cmd/cli/command.h"
 #include "cmd/daemon/admin_service.h"
 #include "cmd/daemon/cores.h"
+#include "cmd/daemon/journal_progress.h"
 #include "cmd/daemon/memory.h"
 #include "cmd/daemon/node_file.h"
 #include "cmd/daemon/peer_addresses.h"
@@ -35,6 +36,12 @@ constexpr Duration kHeldInterval = std::chrono::milliseconds(200);
 constexpr broker::admin::MetricFamily kLinesDropped{
     "kronika_log_lines_dropped_total", broker::admin::MetricType::kCounter,
     "Log lines dropped because the log's file or pipe was too slow."};
+constexpr broker::admin::MetricFamily kSegmentSyncs{
+    "kronika_disk_syncs_total", broker::admin::MetricType::kCounter,
+    "Syncs of segment files and their directories."};
+constexpr broker::admin::MetricFamily kSegmentSyncGroups{
+    "kronika_disk_sync_groups_total", broker::admin::MetricType::kCounter,
+    "Groups in which segment files and their directories were synced."};
 constexpr broker::admin::MetricFamily kReadsPaused{
     "kronika_disk_read_pause_seconds_total", broker::admin::MetricType::kCounter,
     "Time that consumers' disk reads were paused to give priority to journal writes."};
@@ -195,6 +202,7 @@ Daemon::~Daemon() {
   relay_.reset();
   // The broker goes before what it stands on, the server's handlers before the broker.
   server_.reset();
+  journal_progress_.reset();
   broker_.reset();
   transport_.reset();
 }
@@ -238,6 +246,8 @@ Status Daemon::Open() {
     out.Single(kLinesDropped, static_cast<double>(log_->dropped()));
     const Duration paused = directory_->pacer ? directory_->pacer->paused() : Duration::zero();
     out.Single(kReadsPaused, std::chrono::duration<double>(paused).count());
+    out.Single(kSegmentSyncs, static_cast<double>(directory_->segment_syncs->syncs));
+    out.Single(kSegmentSyncGroups, static_cast<double>(directory_->segment_syncs->groups));
     services_->Collect(out);
   });
   KRONIKA_ASSIGN(const auto peer_address, OwnPeerAddress(options_, directory_->identity));
@@ -317,6 +327,13 @@ Status Daemon::OpenPeers() {
 }
 
 void Daemon::MakeBroker(const HostPort& peer_address) {
+  const auto check_end = [this](std::uint64_t sequence) {
+    return JournalProgress::Check(options_.data_dir, sequence, options_.node_id);
+  };
+  const auto stamp = [this] {
+    const auto& journal_dir = directory_->journal_dir;
+    return journal_dir ? journal_dir->Stamp(directory_->identity) : Status();
+  };
   broker_ = std::make_unique<broker::Broker>(
       broker::BrokerSeams{.loop = loop_,
                           .journal_files = *directory_->journal.files,
@@ -327,7 +344,8 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
                           .log = *log_,
                           .workers = workers_.get(),
                           .checkers = checkers_.get(),
-                          .objects = objects_.get()},
+                          .objects = objects_.get(),
+                          .data_files = directory_->data.get()},
       WithinBudget(memory_, options_,
                    BrokerConfigOf(options_, directory_->identity, peer_address, process_nonce_,
                                   descriptors_.segment_files)),
@@ -337,7 +355,9 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
                                   transport_->SetPeerAddress(peer, address.Describe(),
                                                              raft::AddressFrom::kCluster);
                                 },
-                            .on_decommissioned = [this] { StopServing(); }});
+                            .on_decommissioned = [this] { StopServing(); },
+                            .check_journal_end = check_end,
+                            .on_disk_accepted = stamp});
   source_.Attach(broker_.get(), directory_->journal.why);
 }
 
@@ -360,6 +380,11 @@ void Daemon::OnStarted(Status started) {
     return GiveUp(error);
   }
   log_->Info("recovered the local state from disk");
+  if (directory_->journal_dir) {
+    journal_progress_ = std::make_unique<JournalProgress>(loop_, *directory_->data, *log_, [this] {
+      return broker_->journal().AcknowledgedSequence();
+    });
+  }
   relay_->ListenToPeers();
   services_->Start();
   ServeWhenReady();

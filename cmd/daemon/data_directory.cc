@@ -10,6 +10,7 @@
 #include <filesystem>
 
 #include "base/disk/copy_on_write.h"
+#include "base/disk/read_file.h"
 #include "base/disk/thread_files.h"
 #include "base/fake/faulty_files.h"
 #include "broker/replicas/ballast.h"
@@ -19,7 +20,7 @@
 namespace kronika::cmd {
 namespace {
 
-constexpr std::size_t kSegmentThreads = 8;  // four may wait for the syncs of the journal's runs
+constexpr std::size_t kSegmentThreads = 8;  // for reads, removals and large unsynced writes
 
 JournalIo IoOf(config::JournalIo io) {
   switch (io) {
@@ -52,11 +53,13 @@ Status CheckFormatted(const std::string& data_dir, BrokerId broker) {
 // A broker that has had a journal finds all three folders, and the first two with something in
 // them. An empty one is where a disk should be mounted: to go on there is to vote with an empty
 // log. For topics, which may be empty, the store knows better (StoredState::CheckSegments).
-Status CheckFolders(const std::string& root, const metadata::Identity& identity) {
+Status CheckFolders(const std::string& root, const std::string& journal_root,
+                    const metadata::Identity& identity) {
   if (!identity.journal_begun) return {};
   for (const char* name : {"journal", "store", "topics"}) {
     std::error_code error;
-    const auto path = std::filesystem::path(root) / name;
+    const auto path =
+        std::filesystem::path(std::string_view(name) == "journal" ? journal_root : root) / name;
     const bool there = std::filesystem::is_directory(path, error);
     const bool may_be_empty = std::string_view(name) == "topics";
     if (there && (may_be_empty || !std::filesystem::is_empty(path, error)) && !error) continue;
@@ -156,6 +159,25 @@ Status DisableCopyOnWriteOfJournal(const std::string& root, Log& log) {
   return {};
 }
 
+// Before the boot epoch is raised, so that a refusal changes nothing.
+Result<std::optional<JournalDirectory>> OpenJournalDir(const config::Options& options, Log& log) {
+  if (options.journal_device.dir.empty()) {
+    KRONIKA_TRY(CheckJournalIsInDataDir(options.data_dir));
+    return std::nullopt;
+  }
+  KRONIKA_ASSIGN(const auto text,
+                 ReadFileBytes(fmt::format("{}/{}", options.data_dir, metadata::kIdentityFile)));
+  KRONIKA_ASSIGN(const auto identity, metadata::DecodeIdentity(text));
+  KRONIKA_TRY(metadata::CheckOwner(identity, options.node_id));
+  KRONIKA_ASSIGN(auto opened, JournalDirectory::Open(options, identity));
+  if (opened.is_new()) KRONIKA_TRY(opened.Stamp(identity));
+  log.Info("the journal is in {}", options.journal_device.dir);
+  if (opened.SharesFileSystemWithData())
+    log.Warn(
+        "journal_dir is on the same file system as data_dir; check that its device is mounted");
+  return std::optional(std::move(opened));
+}
+
 RocksKvOptions StoreOptions(const std::string& root, const metadata::Identity& identity) {
   return {.path = root + "/store",
           .must_exist = identity.journal_begun,
@@ -182,27 +204,36 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
   KRONIKA_ASSIGN(auto lock,
                  LockFile::Acquire(fmt::format("{}/{}", root, metadata::kDirectoryLock)));
   KRONIKA_TRY(CheckRights(root));
+  KRONIKA_ASSIGN(auto journal_dir, OpenJournalDir(options, log));
+  const std::string& journal_root = journal_dir ? options.journal_device.dir : root;
   GiveBallastBack(root, log);
   std::shared_ptr<ReadPacer> pacer;
   if (options.slow_sync_ms > 0)
     pacer = std::make_shared<ReadPacer>(loop, log, std::chrono::milliseconds(options.slow_sync_ms));
-  KRONIKA_ASSIGN(auto journal, MakeFiles(IoOf(options.journal_io),
-                                         {.root = root, .log = &log, .pacer = pacer}, loop));
+  KRONIKA_ASSIGN(auto journal,
+                 MakeFiles(IoOf(options.journal_device.io),
+                           {.root = journal_root, .log = &log, .pacer = pacer}, loop));
+  std::unique_ptr<Files> data;
+  if (journal_dir) {
+    KRONIKA_ASSIGN(data, ThreadFiles::Make({.root = root, .log = &log}, loop));
+  }
   auto identity = Await<metadata::Identity>(loop, [&](auto done) {
-    metadata::OpenIdentity(*journal.files,
+    metadata::OpenIdentity(data ? *data : *journal.files,
                            {.node_id = options.node_id, .process_nonce = process_nonce},
                            std::move(done));
   });
   if (!identity) return std::unexpected(std::move(identity).error());
-  KRONIKA_TRY(CheckFolders(root, *identity));
-  KRONIKA_TRY(DisableCopyOnWriteOfJournal(root, log));
+  KRONIKA_TRY(CheckFolders(root, journal_root, *identity));
+  KRONIKA_TRY(DisableCopyOnWriteOfJournal(journal_root, log));
   KRONIKA_TRY(PlantFaults(journal, root, loop));
+  const auto segment_syncs = std::make_shared<SyncCounts>();
   KRONIKA_ASSIGN(auto segments, ThreadFiles::Make({.root = root + "/topics",
                                                    .threads = kSegmentThreads,
                                                    .log = &log,
                                                    .waits_for_room = true,
                                                    .pacer = pacer,
-                                                   .reclaimer = std::make_shared<SpaceReclaimer>()},
+                                                   .reclaimer = std::make_shared<SpaceReclaimer>(),
+                                                   .batching = segment_syncs},
                                                   loop));
   KRONIKA_ASSIGN(auto store, RocksKv::Open(StoreOptions(root, *identity), loop));
   log.Info("broker {} of cluster {}, directory {}, boot epoch {}; journal through {} ({})",
@@ -210,9 +241,12 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
            identity->boot_epoch, Name(journal.io), journal.why);
   return std::unique_ptr<DataDirectory>(new DataDirectory{.lock = std::move(lock),
                                                           .identity = std::move(*identity),
+                                                          .journal_dir = std::move(journal_dir),
+                                                          .data = std::move(data),
                                                           .journal = std::move(journal),
                                                           .segments = std::move(segments),
                                                           .store = std::move(store),
+                                                          .segment_syncs = segment_syncs,
                                                           .pacer = std::move(pacer)});
 }
 

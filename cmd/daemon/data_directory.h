@@ -3,6 +3,8 @@
 //
 //   data_dir/lock  identity  journal/ (journal_io)  store/ (RocksDB)  topics/ (segments)
 //
+// With journal_dir the journal is elsewhere; see journal_directory.h.
+//
 // Main thread, at start-up; the rest of the broker's life belongs to the loop. Invariants:
 // 1. Nothing is touched before the lock is held, and nothing is made in a directory that was never
 //    formatted.
@@ -10,12 +12,14 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/disk/lock_file.h"
 #include "base/disk/make_files.h"
 #include "base/log.h"
 #include "base/runtime/asio_loop.h"
+#include "cmd/daemon/journal_directory.h"
 #include "config/options.h"
 #include "metadata/identity/identity.h"
 #include "wal/rocks_kv.h"
@@ -25,14 +29,17 @@ namespace kronika::cmd {
 struct DataDirectory {
   LockFile lock;
   metadata::Identity identity;
+  std::optional<JournalDirectory> journal_dir;  // none: the journal is in data_dir
+  std::unique_ptr<Files> data;                  // rooted in data_dir; null: `journal` is
   ChosenFiles journal;
   std::unique_ptr<Files> segments;
   std::unique_ptr<RocksKv> store;
+  std::shared_ptr<const SyncCounts> segment_syncs;
   std::shared_ptr<const ReadPacer> pacer;  // null with slow_sync_ms: 0
 
   // One line for people on failure: kNotFound: never formatted; kBusy: another process has it;
-  // kFenced: it belongs to another broker; kShutdown: the loop was stopped meanwhile; kIo,
-  // kCorruption. `loop` turns inside the call.
+  // kFenced: it belongs to another broker or another journal; kShutdown: the loop was stopped
+  // meanwhile; kIo, kCorruption. `loop` turns inside the call.
   static Result<std::unique_ptr<DataDirectory>> Open(const config::Options& options,
                                                      std::uint64_t process_nonce, AsioLoop& loop,
                                                      Log& log);

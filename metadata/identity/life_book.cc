@@ -17,6 +17,12 @@ constexpr std::ptrdiff_t kLivesForTheAbsent = 16;
 }  // namespace
 
 void LifeBook::NoteJournalEnd(std::uint64_t sequence, Callback<void> done) {
+  if (sequence == 0 && identity_.journal_begun) {
+    return done(
+        Fail(ErrorCode::kFenced,
+             MissingPart("the journal has no writes of this data directory", identity_.broker),
+             "journal"));
+  }
   bool changed = false;
   for (raft::Life& life : identity_.lives) {
     if (life.journal_end.value_or(0) > sequence) {

@@ -42,6 +42,8 @@ struct JournalFileIdentity {
 };
 // None for every name that JournalFileName() cannot have made.
 std::optional<JournalFileIdentity> ParseJournalFileName(std::string_view name);
+// In a journal_dir, this file names the data directory. The journal itself ignores it.
+inline constexpr std::string_view kJournalOwnerFile = "owner";
 // A file under this name was being filled.
 bool IsFillingName(std::string_view name);
 
@@ -73,11 +75,11 @@ class JournalFiles {
   void RecycleOldest();
 
   std::size_t free_count() const { return free_.size(); }
-  std::uint64_t free_bytes() const;  // of the free files
+  std::uint64_t free_bytes() const { return free_bytes_; }  // of the free files
   std::uint64_t largest_free_bytes() const;
-  std::uint64_t smallest_free_bytes() const;  // 0: none is free
-  std::uint64_t total_bytes() const;          // of all
-  std::uint64_t largest_bytes() const;        // of any
+  std::uint64_t smallest_free_bytes() const;                      // 0: none is free
+  std::uint64_t total_bytes() const { return total_bytes_; }      // of all
+  std::uint64_t largest_bytes() const { return largest_bytes_; }  // of any
   std::size_t count() const { return free_.size() + live_.size(); }
   std::uint64_t recycled() const { return recycled_; }
 
@@ -87,6 +89,7 @@ class JournalFiles {
   void FinishFilling(std::shared_ptr<Filling> filling);
   void EndFilling(std::shared_ptr<Filling> filling, Status status);
   void Maintain();
+  void UpdateSizes();  // after each change of free_ or live_
   void RemoveUnwanted();
   bool Unwanted(const JournalFile& file) const;
   std::size_t CountConfigured() const;
@@ -97,6 +100,7 @@ class JournalFiles {
   const JournalOptions& options_;
   std::deque<JournalFile> free_;
   std::deque<JournalFile> live_;  // the last is current once has_current_
+  std::uint64_t free_bytes_ = 0, total_bytes_ = 0, largest_bytes_ = 0;
   bool has_current_ = false;
   std::uint32_t last_number_ = 0;
   std::uint64_t recycled_ = 0;

@@ -149,9 +149,13 @@ Result<Uuid> FormatFrom(const config::Options& options, const Arguments& argumen
   std::error_code ignored;
   const bool formatted_before = std::filesystem::exists(
       std::filesystem::path(options.data_dir) / metadata::kIdentityFile, ignored);
+  std::optional<JournalDirectory> journal_dir;
   if (!formatted_before) {
     KRONIKA_TRY(CheckNodeFile(options, text, identity, purpose));
     KRONIKA_TRY(BecomeOwnerOf(options.data_dir));
+    if (!options.journal_device.dir.empty()) {
+      KRONIKA_ASSIGN(journal_dir, JournalDirectory::Open(options, identity));
+    }
   }
   AsioLoop loop;
   KRONIKA_ASSIGN(auto files, ThreadFiles::Make({.root = options.data_dir}, loop));
@@ -165,6 +169,7 @@ Result<Uuid> FormatFrom(const config::Options& options, const Arguments& argumen
   // A directory that is somebody else's stays as it was.
   if (!formatted && !was_locked_before) std::filesystem::remove(lock_path);
   if (!formatted) return std::unexpected(formatted.error());
+  if (journal_dir) KRONIKA_TRY(journal_dir->Stamp(identity));
   if (formatted_before)
     std::fputs(
         "kronika: note: the directory was already formatted from this founding text; its data is "

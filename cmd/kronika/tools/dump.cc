@@ -15,6 +15,7 @@
 #include "base/disk/read_file.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/printable.h"
+#include "cmd/daemon/journal_directory.h"
 #include "cmd/kronika/tools/journal_batches.h"
 #include "cmd/kronika/topic/record_printer.h"
 #include "wal/journal/journal_files.h"
@@ -184,7 +185,7 @@ std::optional<fs::path> DataDirectoryOf(const fs::path& path) {
   std::error_code ignored;
   const fs::path data = path.parent_path().parent_path();
   const bool ours = path.parent_path().filename() == "topics" &&
-                    fs::is_directory(data / "journal", ignored) &&
+                    fs::exists(data / "journal", ignored) &&
                     fs::exists(data / "store/CURRENT", ignored);
   return ours ? std::optional(data) : std::nullopt;
 }
@@ -269,7 +270,7 @@ int RunDumpLog(const Arguments& arguments) {
 int RunDumpJournal(const Arguments& arguments) {
   auto format = ParseFormat(arguments.Text("--format"));
   if (!format) return UsageError(format.error());
-  const auto files = ReadJournalFiles(arguments.Text("DIR"));
+  const auto files = ReadJournalFiles(ResolveJournalFolder(arguments.Text("DIR")));
   if (!files) return OperationError(files.error());
   const std::vector<wal::NamedJournalFile>& named = *files;
   const bool any = std::ranges::any_of(

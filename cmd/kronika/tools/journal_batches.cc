@@ -8,8 +8,10 @@
 #include "base/disk/read_file.h"
 #include "base/runtime/asio_loop.h"
 #include "broker/model/store_keys.h"
+#include "cmd/daemon/journal_directory.h"
 #include "metadata/store/codec.h"
 #include "metadata/store/state_machine.h"
+#include "wal/journal/journal_files.h"
 #include "wal/log/segment/manifest.h"
 #include "wal/log/segment/names.h"
 #include "wal/rocks_kv.h"
@@ -67,7 +69,7 @@ Result<std::vector<wal::NamedJournalFile>> ReadJournalFiles(const fs::path& fold
   std::error_code error;
   std::vector<wal::NamedJournalFile> out;
   for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
-    if (!at->is_regular_file(error)) continue;
+    if (!at->is_regular_file(error) || at->path().filename() == wal::kJournalOwnerFile) continue;
     KRONIKA_ASSIGN(auto content, ReadJournalFile(at->path()));
     out.push_back({.name = at->path().filename().string(), .content = std::move(content)});
   }
@@ -82,7 +84,7 @@ Result<JournalBatches> ReadJournalBatches(const fs::path& data, const std::strin
                  RocksKv::Open({.path = data / "store", .read_only = true}, loop));
   auto image = ReadStoredImage(*store);
   if (!image) return std::unexpected(std::move(image).error());
-  KRONIKA_ASSIGN(const auto files, ReadJournalFiles(data / "journal"));
+  KRONIKA_ASSIGN(const auto files, ReadJournalFiles(ResolveJournalFolder(data / "journal")));
   for (const wal::JournalEntry& entry : wal::EntriesOf(files, kMetadataGroup)) {
     if (entry.index <= (*image)->applied || !IsData(entry)) continue;
     // An entry that does not apply is void here as everywhere.

@@ -33,6 +33,7 @@ peer_tls_authority: /run/kronika/tls/peer-ca.pem
 {{- $taken := concat (keys (fromYaml $fixed)) (list "node_id" "data_dir" "rack" "advertised_listeners" "cluster_peers") -}}
 {{- $fixed }}
 {{- range $key, $value := .Values.config }}
+{{- if eq $key "journal_dir" }}{{ fail "config.journal_dir: the chart gives each broker only one volume; leave it out" }}{{ end }}
 {{- if has $key $taken }}{{ fail (printf "config.%s: the chart sets this key; leave it out" $key) }}{{ end }}
 {{ $key }}: {{ toJson $value }}
 {{- end }}

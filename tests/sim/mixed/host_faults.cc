@@ -26,6 +26,17 @@ SimBroker* ChooseMetadataFollower(MixedCluster& mixed) {
   return nullptr;
 }
 
+// Everything but the journal stays as it is.
+void PutJournalOf(const SimBroker::Directory& source, SimBroker& broker) {
+  const auto in_journal = [](const auto& file) { return file.first.starts_with("journal/"); };
+  SimBroker::Directory directory = broker.CopyDirectory();
+  std::erase_if(directory.files, in_journal);
+  for (const auto& file : source.files) {
+    if (in_journal(file)) directory.files.insert(file);
+  }
+  broker.PutDirectory(directory);
+}
+
 }  // namespace
 
 bool LagMetadata(MixedCluster& mixed) {
@@ -107,6 +118,35 @@ bool StartWithWrongClock(MixedCluster& mixed) {
     cluster.RunFor(milliseconds(cluster.rng().Below(3000)));
   }
   return true;
+}
+
+bool StartWithWrongJournal(MixedCluster& mixed) {
+  return mixed.WhileSound([&] {
+    SimBroker& victim = *mixed.LeaderOf(kKeptTopic);
+    const auto start = [&] {
+      victim.Start();
+      return mixed.Expect("a broker is ready with its own journal", seconds(30),
+                          [&] { return victim.ready(); });
+    };
+    mixed.cluster.log().Info("broker {} gets a wrong journal", victim.id().value);
+    victim.Kill();
+    SimBroker::Directory wrong;
+    if (mixed.cluster.rng().Chance(0.5)) {
+      wrong = victim.CopyDirectory();
+      for (int starts = 0; starts < 2; ++starts) {
+        if (!start()) return false;
+        victim.Kill();
+      }
+    }
+    const SimBroker::Directory right = victim.CopyDirectory();
+    PutJournalOf(wrong, victim);
+    victim.Start();
+    mixed.Expect("a broker refuses a wrong journal", seconds(10),
+                 [&] { return victim.ended() && victim.end_reason().contains("journal"); });
+    victim.Kill();
+    PutJournalOf(right, victim);
+    return start();
+  });
 }
 
 }  // namespace kronika::sim

@@ -14,6 +14,8 @@ bool KeepDiskSlow(MixedCluster& mixed);
 // A leader's syncs do not end for 22 s. Others lead, and it is not ready.
 bool HangDisk(MixedCluster& mixed);
 bool StartWithWrongClock(MixedCluster& mixed);
+// A broker must refuse a journal that is missing or two starts old, and rejoin with its own.
+bool StartWithWrongJournal(MixedCluster& mixed);
 
 // bucket_faults.cc
 // A leader cannot reach the store until SimCluster::HealFaults. It has to hand over.

@@ -29,6 +29,7 @@ constexpr MixedFault kMixedFaults[] = {
     {"disk stays slow", KeepDiskSlow, Feature::kSlowDisk},
     {"disk hangs", HangDisk, Feature::kHangingDisk},
     {"start with a wrong clock", StartWithWrongClock, Feature::kClockAcrossRestart},
+    {"start with a wrong journal", StartWithWrongJournal, Feature::kOlderDisks},
     {"broker without the bucket", CutBrokerFromBucket, Feature::kBrokerWithoutBucket},
     {"object of local records lost", LoseObjectOfLocalRecords, Feature::kLostObject,
      Feature::kBucket, 0.8},

@@ -63,7 +63,7 @@ TEST(Options, LaterSourcesWin) {
   ASSERT_TRUE(options) << options.error().Describe();
   EXPECT_EQ(options->rack, "override");
   EXPECT_EQ(options->log_level, LogLevel::kDebug);
-  EXPECT_EQ(options->journal_io, JournalIo::kThread);
+  EXPECT_EQ(options->journal_device.io, JournalIo::kThread);
   const metadata::ConfigMap expected = {{"cleanup.policy", "compact,delete"},
                                         {"retention.ms", "2"}};
   EXPECT_EQ(options->topic_defaults, expected);

@@ -136,7 +136,7 @@ void JournalOpening::TakeList(std::vector<DirEntry> entries) {
       leftovers_.push_back(entry.name);
     } else if (const auto identity = ParseJournalFileName(entry.name)) {
       found_.push_back({.identity = *identity, .name = entry.name, .file = nullptr});
-    } else {
+    } else if (entry.name != kJournalOwnerFile && entry.name != "lost+found") {
       log_.Warn("journal: ignoring {}, which is not a journal file", Path(entry.name));
     }
   }

@@ -1,0 +1,73 @@
+// See journal_progress.h.
+#include "cmd/daemon/journal_progress.h"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <utility>
+
+#include "base/disk/read_file.h"
+#include "metadata/image/directory_claim.h"
+
+namespace kronika::cmd {
+namespace {
+
+constexpr const char* kJournalProgressFile = "journal_progress";
+
+// The repetition exposes a torn or damaged note.
+std::string EncodeJournalProgress(std::uint64_t sequence) {
+  return fmt::format("{0:020} {0:020}\n", sequence);
+}
+
+}  // namespace
+
+JournalProgress::JournalProgress(Loop& loop, Files& files, Log& log,
+                                 std::function<std::uint64_t()> sequence)
+    : files_(files), log_(log), sequence_(std::move(sequence)), scope_(loop) {
+  OpenFile();
+}
+
+Status JournalProgress::Check(const std::string& data_dir, std::uint64_t sequence,
+                              BrokerId broker) {
+  const std::string text = ReadFileBytes(data_dir + "/" + kJournalProgressFile).value_or("");
+  const std::uint64_t noted = std::strtoull(text.c_str(), nullptr, 10);
+  if (text != EncodeJournalProgress(noted) || noted <= sequence) return {};
+  return Fail(ErrorCode::kFenced,
+              fmt::format("the journal is older than the data directory {}: it ends at write {}, "
+                          "but had reached write {}. Put the current journal back. If it is "
+                          "permanently lost, move both aside and run `{}`",
+                          data_dir, sequence, noted, metadata::ReplaceCommand(broker)),
+              "journal");
+}
+
+void JournalProgress::OpenFile() {
+  const auto take = [this](Result<std::unique_ptr<File>> file) {
+    if (!file) return ScheduleNext(std::unexpected(file.error()));
+    file_ = std::move(*file);
+    noted_ = 0;
+    WriteNote();
+  };
+  files_.Open(kJournalProgressFile, {},
+              scope_.Guard([this, take](Result<std::unique_ptr<File>> file) {
+                if (file || file.error().code != ErrorCode::kNotFound) return take(std::move(file));
+                files_.Create(kJournalProgressFile, {}, scope_.Guard(take));
+              }));
+}
+
+void JournalProgress::WriteNote() {
+  const std::uint64_t sequence = sequence_();
+  if (std::exchange(noted_, sequence) == sequence) return ScheduleNext({});
+  file_->Write(0, {Slice::CopyOf(EncodeJournalProgress(sequence))}, Durability::kBuffered,
+               scope_.Guard([this](const Status& written) { ScheduleNext(written); }));
+}
+
+void JournalProgress::ScheduleNext(const Status& last) {
+  if (!last && !failing_) {
+    log_.Warn("cannot note the journal's progress in the data directory: {}; retrying",
+              last.error().Describe());
+  }
+  failing_ = !last;
+  scope_.RunAfter(std::chrono::seconds(1), [this] { failing_ ? OpenFile() : WriteNote(); });
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,44 @@
+// JournalProgress: a note in the data directory of how far a journal on another device has been
+// written. It exposes a copy of the journal that is newer than the last start and checkpoint.
+//
+// On the broker's loop. Source: decision 0065.
+// 1. The note is a lower bound of what is durable in the journal. It is never synced; if it is
+//    lost or torn, only the other checks remain.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "base/disk/files.h"
+#include "base/ids.h"
+#include "base/log.h"
+#include "base/scope.h"
+
+namespace kronika::cmd {
+
+class JournalProgress {
+ public:
+  // Notes `sequence` now, and each second in which it has changed. `files` is rooted in the data
+  // directory.
+  JournalProgress(Loop& loop, Files& files, Log& log, std::function<std::uint64_t()> sequence);
+
+  // At startup; blocks. kFenced: the journal, which ends at `sequence`, has been longer.
+  static Status Check(const std::string& data_dir, std::uint64_t sequence, BrokerId broker);
+
+ private:
+  void OpenFile();
+  void WriteNote();
+  void ScheduleNext(const Status& last);
+
+  Files& files_;
+  Log& log_;
+  std::function<std::uint64_t()> sequence_;
+  std::unique_ptr<File> file_;
+  std::uint64_t noted_ = 0;
+  bool failing_ = false;
+  Scope scope_;
+};
+
+}  // namespace kronika::cmd
