@@ -1,4 +1,4 @@
-// CallBatcher: hands many small disk calls to a pool as few jobs (docs/decisions/0063). A *batch* is
+// CallBatcher: hands small disk calls to a pool as few jobs (docs/decisions/0063). A *batch* is
 // what one thread takes at once. A *lane* is a queue with its own share of the pool's threads.
 //
 // Called on the loop.

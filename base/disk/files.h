@@ -35,8 +35,9 @@ enum class Durability { kBuffered, kSynced };
 
 enum class ReadSpeed : std::uint8_t {
   kFull,
-  kPaced,       // may be slowed down in favour of the journal (read_pacer.h)
-  kDropBehind,  // full speed, front to back; what came from the disk leaves the page cache again
+  kPaced,       // may be slowed down in favour of the journal (disk_pacer.h)
+  kBackground,  // the same, but no consumer waits for it
+  kDropBehind,  // slowed least; front to back; what came from the disk leaves the page cache
 };
 
 struct OpenOptions {

@@ -221,13 +221,49 @@ Result<CountedRead> PosixFile::ReadCounted(std::uint64_t position, std::size_t s
 
 Result<Slice> PosixFile::ReadDroppingBehind(std::uint64_t position, std::size_t size) const {
   KRONIKA_ASSIGN(CountedRead read, ReadCounted(position, size));
+  DropBehind(position, read.disk_bytes);
+  return std::move(read.bytes);
+}
+
+void PosixFile::DropBehind(std::uint64_t position, std::uint64_t disk_bytes) const {
   // The disk was last asked one read-ahead window earlier, which is about `disk_bytes`.
   const off_t to = static_cast<off_t>(position) / kDropBytes * kDropBytes;
   const off_t bytes =
-      std::min(to, ((static_cast<off_t>(read.disk_bytes) / kDropBytes) + 2) * kDropBytes);
-  if (read.disk_bytes > 0 && bytes > 0)
+      std::min(to, ((static_cast<off_t>(disk_bytes) / kDropBytes) + 2) * kDropBytes);
+  if (disk_bytes > 0 && bytes > 0)
     ::posix_fadvise(descriptor_, to - bytes, bytes, POSIX_FADV_DONTNEED);
-  return std::move(read.bytes);
+}
+
+// mincore(2) would be exact, but systemd's system call filter for services refuses it. A sample
+// that misses starts a read, so it uses a second descriptor without read-ahead.
+bool PosixFile::NeedsDisk(std::uint64_t position, std::size_t size) const {
+  if (options_.direct) return true;
+  const Descriptor probe(::open(ProcPathOf(descriptor_).c_str(), O_RDONLY | O_CLOEXEC));
+  if (size == 0 || !probe.valid()) return false;
+  ::posix_fadvise(probe.get(), 0, 0, POSIX_FADV_RANDOM);
+  const std::uint64_t before = DiskBytesReadByThisThread();
+  const auto misses = [&](std::uint64_t at) {
+    std::byte sample{};
+    const iovec vector{.iov_base = &sample, .iov_len = 1};
+    return ::preadv2(probe.get(), &vector, 1, static_cast<off_t>(at), RWF_NOWAIT) < 0 &&
+           errno == EAGAIN;
+  };
+  return misses(position + size - 1) || misses(position + (size / 2)) ||
+         DiskBytesReadByThisThread() > before;
+}
+
+void PosixFile::Prefetch(std::uint64_t position, std::uint64_t bytes) const {
+  constexpr std::uint64_t kStepBytes = 128 << 10;  // the kernel may cut a longer request short
+  if (options_.direct) return;
+  for (std::uint64_t at = 0; at < bytes; at += kStepBytes) {
+    ::posix_fadvise(descriptor_, static_cast<off_t>(position + at),
+                    static_cast<off_t>(std::min(kStepBytes, bytes - at)), POSIX_FADV_WILLNEED);
+  }
+}
+
+void PosixFile::Evict(std::uint64_t position, std::uint64_t bytes) const {
+  ::posix_fadvise(descriptor_, static_cast<off_t>(position), static_cast<off_t>(bytes),
+                  POSIX_FADV_DONTNEED);
 }
 
 Result<Slice> PosixFile::Read(std::uint64_t position, std::size_t size) const {

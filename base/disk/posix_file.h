@@ -60,6 +60,12 @@ class PosixFile {
   Result<CountedRead> ReadCounted(std::uint64_t position, std::size_t size) const;
   // If it has to ask the disk, the page cache lets go of what lies just before `position`.
   Result<Slice> ReadDroppingBehind(std::uint64_t position, std::size_t size) const;
+  void DropBehind(std::uint64_t position, std::uint64_t disk_bytes) const;
+  // Whether a read would wait for the disk, judged by samples. False if the system cannot tell.
+  bool NeedsDisk(std::uint64_t position, std::size_t size) const;
+  // Starts reading exactly these bytes into the page cache.
+  void Prefetch(std::uint64_t position, std::uint64_t bytes) const;
+  void Evict(std::uint64_t position, std::uint64_t bytes) const;
   Status Sync();
   // Neither makes anything durable. An I/O error condemns the file, since no later sync would
   // report it. False if the file is condemned or the system has no such call.

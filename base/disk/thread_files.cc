@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/disk/paced_read.h"
+
 namespace kronika {
 namespace {
 
@@ -84,6 +86,7 @@ ThreadFiles::ThreadFiles(std::unique_ptr<PosixRoot> root, const RealFilesOptions
 
 ThreadFiles::~ThreadFiles() {
   scope_.End();
+  if (pacer_) pacer_->ReleaseAll();
   if (batcher_) batcher_->Flush();
   pool_->WaitUntilIdle();
 }
@@ -252,7 +255,7 @@ void ThreadFiles::Space(Done<SpaceInfo> done) {
 }
 
 ThreadFile::ThreadFile(Loop& loop, std::shared_ptr<WorkerPool> pool,
-                       std::shared_ptr<PosixFile> file, std::shared_ptr<ReadPacer> pacer,
+                       std::shared_ptr<PosixFile> file, std::shared_ptr<DiskPacer> pacer,
                        std::shared_ptr<CallBatcher> batcher)
     : loop_(loop),
       handle_(std::make_shared<RealHandle>(std::move(file))),
@@ -303,8 +306,17 @@ void ThreadFile::Read(std::uint64_t position, std::size_t size, Done<Slice> done
 
 void ThreadFile::ReadChecked(std::uint64_t position, std::size_t size, ReadSpeed speed, Check check,
                              Done<Slice> done) {
-  if (speed == ReadSpeed::kPaced && pacer_)
-    return ReadPaced(position, size, std::move(check), std::move(done));
+  if (speed != ReadSpeed::kFull && pacer_) {
+    return StartPacedRead({.loop = loop_,
+                           .pool = pool_,
+                           .pacer = pacer_,
+                           .handle = handle_,
+                           .position = position,
+                           .size = size,
+                           .speed = speed,
+                           .check = std::move(check),
+                           .done = std::move(done)});
+  }
   Run(std::move(done),
       [position, size, speed, check = std::move(check)](PosixFile& file) -> Result<Slice> {
         KRONIKA_ASSIGN(Slice bytes, speed == ReadSpeed::kDropBehind
@@ -312,26 +324,6 @@ void ThreadFile::ReadChecked(std::uint64_t position, std::size_t size, ReadSpeed
                                         : file.Read(position, size));
         KRONIKA_TRY(check(bytes.bytes()));
         return bytes;
-      });
-}
-
-void ThreadFile::ReadPaced(std::uint64_t position, std::size_t size, Check check,
-                           Done<Slice> done) {
-  auto after_pause = [this, done = std::move(done)](Result<CountedRead> read) mutable {
-    if (!read) return done(std::unexpected(std::move(read).error()));
-    const Duration pause = pacer_->PauseAfter(read->disk_bytes);
-    if (pause == Duration::zero()) return done(std::move(read->bytes));
-    loop_.RunAfter(pause, [handle = handle_, bytes = std::move(read->bytes),
-                           done = std::move(done)]() mutable {
-      if (handle->open) done(std::move(bytes));
-    });
-  };
-  Run<CountedRead>(
-      std::move(after_pause),
-      [position, size, check = std::move(check)](PosixFile& file) -> Result<CountedRead> {
-        KRONIKA_ASSIGN(CountedRead read, file.ReadCounted(position, size));
-        KRONIKA_TRY(check(read.bytes.bytes()));
-        return read;
       });
 }
 

@@ -16,9 +16,9 @@
 #include <string>
 
 #include "base/disk/call_batcher.h"
+#include "base/disk/disk_pacer.h"
 #include "base/disk/files.h"
 #include "base/disk/posix_file.h"
-#include "base/disk/read_pacer.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rarely.h"
@@ -34,7 +34,8 @@ struct RealFilesOptions {
   // On a full disk writes and new files wait until there is room, instead of failing.
   bool waits_for_room = false;
   // Paces reads. It takes direct files for the journal's, and the others for segments.
-  std::shared_ptr<ReadPacer> pacer = nullptr;
+  // A journal on another device than the segments gets none, and then no read is throttled.
+  std::shared_ptr<DiskPacer> pacer = nullptr;
   std::shared_ptr<SpaceReclaimer> reclaimer = nullptr;
   // If set, small calls and syncs run in batches on further threads, and are counted here.
   std::shared_ptr<SyncCounts> batching = nullptr;
@@ -72,7 +73,7 @@ class ThreadFiles : public Files {
   Loop& loop_;
   // Shared with the Files that were handed out: they may outlive this object.
   std::shared_ptr<WorkerPool> pool_;
-  const std::shared_ptr<ReadPacer> pacer_;
+  const std::shared_ptr<DiskPacer> pacer_;
 
  private:
   template <class T, class Call>
@@ -96,7 +97,7 @@ class ThreadFiles : public Files {
 class ThreadFile : public File {
  public:
   ThreadFile(Loop& loop, std::shared_ptr<WorkerPool> pool, std::shared_ptr<PosixFile> file,
-             std::shared_ptr<ReadPacer> pacer, std::shared_ptr<CallBatcher> batcher = nullptr);
+             std::shared_ptr<DiskPacer> pacer, std::shared_ptr<CallBatcher> batcher = nullptr);
   ~ThreadFile() override { handle_->open = false; }
 
   void Write(std::uint64_t position, Slices slices, Durability durability,
@@ -121,10 +122,9 @@ class ThreadFile : public File {
  private:
   template <class T, class Call>
   void Run(Done<T> done, Call call);
-  void ReadPaced(std::uint64_t position, std::size_t size, Check check, Done<Slice> done);
 
   const std::shared_ptr<WorkerPool> pool_;
-  const std::shared_ptr<ReadPacer> pacer_;
+  const std::shared_ptr<DiskPacer> pacer_;
   const std::shared_ptr<CallBatcher> batcher_;
   std::uint64_t unsynced_bytes_ = 0;
 };

@@ -11,7 +11,7 @@ namespace {
 class UringFile final : public ThreadFile {
  public:
   UringFile(Loop& loop, std::shared_ptr<WorkerPool> pool, std::shared_ptr<PosixFile> file,
-            std::shared_ptr<ReadPacer> pacer, std::shared_ptr<Uring> ring)
+            std::shared_ptr<DiskPacer> pacer, std::shared_ptr<Uring> ring)
       : ThreadFile(loop, std::move(pool), std::move(file), std::move(pacer)),
         ring_(std::move(ring)) {}
 

@@ -207,12 +207,14 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
   KRONIKA_ASSIGN(auto journal_dir, OpenJournalDir(options, log));
   const std::string& journal_root = journal_dir ? options.journal_device.dir : root;
   GiveBallastBack(root, log);
-  std::shared_ptr<ReadPacer> pacer;
+  std::shared_ptr<DiskPacer> pacer;
   if (options.slow_sync_ms > 0)
-    pacer = std::make_shared<ReadPacer>(loop, log, std::chrono::milliseconds(options.slow_sync_ms));
+    pacer = std::make_shared<DiskPacer>(loop, log, std::chrono::milliseconds(options.slow_sync_ms));
+  const auto journal_pacer =
+      !journal_dir || journal_dir->SharesFileSystemWithData() ? pacer : nullptr;
   KRONIKA_ASSIGN(auto journal,
                  MakeFiles(IoOf(options.journal_device.io),
-                           {.root = journal_root, .log = &log, .pacer = pacer}, loop));
+                           {.root = journal_root, .log = &log, .pacer = journal_pacer}, loop));
   std::unique_ptr<Files> data;
   if (journal_dir) {
     KRONIKA_ASSIGN(data, ThreadFiles::Make({.root = root, .log = &log}, loop));

@@ -141,7 +141,8 @@ void CompactionRun::WithChunk(const std::shared_ptr<Segment>& segment, std::size
           if (self->GoesOn()) (*self.*then)();
         });
   };
-  segment->ReadChunk(core_->environment.open_files, chunk, chunk_end_, std::move(read));
+  segment->ReadChunk(core_->environment.open_files, chunk, chunk_end_, std::move(read),
+                     ReadSpeed::kBackground);
 }
 
 // ---- The keys of the dirty part.

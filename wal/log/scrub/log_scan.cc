@@ -24,7 +24,9 @@ void ReadAligned(std::shared_ptr<File> file, const std::string& path, const Chun
     if (read->size() <= before) return done(Slice());
     done(read->Sub(before, std::min(length, read->size() - before)));
   };
-  opened.Read(part.position - before, size, std::move(cut));
+  opened.ReadChecked(
+      part.position - before, size, ReadSpeed::kBackground, [](Bytes) { return Status(); },
+      std::move(cut));
 }
 
 // A segment that a compaction made has one of two names (segment.h).

@@ -1,0 +1,80 @@
+// DiskPacer: schedules the disk reads of consumers, uploads, compaction, scrubbing and snapshots
+// behind the journal and the writes to segments (docs/decisions/0044).
+//
+// Used on the loop by the Files of the segments, and by those of a journal on the same device.
+// 1. It throttles only while BackgroundRate sets a limit and the journal has synced within kHold.
+// 2. Throttled reads go to the disk in evenly spaced pieces, earliest deadline first.
+// 3. At its deadline a read goes ahead whatever the rate.
+#pragma once
+
+#include <cstdint>
+#include <map>
+
+#include "base/disk/background_rate.h"
+#include "base/disk/files.h"
+#include "base/log.h"
+#include "base/rarely.h"
+#include "base/scope.h"
+
+namespace kronika {
+
+class DiskPacer {
+ public:
+  static constexpr Duration kWindow = std::chrono::milliseconds(200);
+  static constexpr Duration kHold = std::chrono::seconds(1);
+  static constexpr Duration kWaitMax = std::chrono::seconds(5);
+  // A partition lacks a replica until its snapshot has arrived.
+  static constexpr Duration kSnapshotWaitMax = std::chrono::milliseconds(50);
+  static constexpr std::uint64_t kPieceBytesMin = 64 << 10;
+
+  // Lets the bytes [from, to) of a read go to the disk. It must not call the pacer.
+  using Grant = std::move_only_function<void(std::uint64_t from, std::uint64_t to)>;
+
+  DiskPacer(Loop& loop, Log& log, Duration slow_sync)
+      : log_(log),
+        slow_sync_(slow_sync),
+        rate_(slow_sync),
+        window_began_(loop.Now()),
+        scope_(loop) {}
+
+  // The completion for a synced write that begins now. It must not run after this object has ended.
+  Done<void> TimeSync(Done<void> done);
+  void OnSegmentWrite(std::uint64_t bytes) { window_.written_bytes += static_cast<double>(bytes); }
+  // For bytes that were read without a grant.
+  void OnDiskRead(std::uint64_t bytes) { window_.read_bytes += static_cast<double>(bytes); }
+
+  bool IsThrottling() const { return rate_.ReadRate() && scope_.Now() < journal_busy_until_; }
+  // Grants all of `bytes` in order, perhaps beginning inside the call.
+  void Schedule(ReadSpeed speed, std::uint64_t bytes, Grant grant);
+  // Grants everything that waits.
+  void ReleaseAll();
+  Duration paused() const { return paused_; }  // the sum of the waits of kPaced reads
+
+ private:
+  struct WaitingRead {
+    ReadSpeed speed = ReadSpeed::kPaced;
+    Instant since;
+    std::uint64_t bytes = 0;
+    std::uint64_t granted = 0;
+    Grant grant;
+  };
+
+  void GrantDue();
+  // Grants up to `bytes_max` of the first read, and returns how much that was.
+  std::uint64_t GrantFirst(std::uint64_t bytes_max);
+
+  Log& log_;
+  const Duration slow_sync_;
+  BackgroundRate rate_;
+  DiskWindow window_;
+  Instant window_began_;
+  Instant journal_busy_until_;
+  Instant next_grant_;
+  std::multimap<Instant, WaitingRead> waiting_;  // by deadline; callers bound their reads
+  bool timer_set_ = false;
+  Duration paused_{};
+  Rarely logged_{std::chrono::minutes(10)};
+  Scope scope_;
+};
+
+}  // namespace kronika
