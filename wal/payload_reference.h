@@ -24,6 +24,7 @@ struct PayloadRun {
   Index first = {}, last = {};
   Term last_term = {};
   std::size_t bytes = 0;
+  bool small = false;  // not worth storing a manifest for
 };
 
 // Of a group's recovered entries the last one that has a reference; index 0: none.

@@ -180,6 +180,11 @@ void CollectJournal(admin::MetricsText& out, const wal::JournalStatus& journal) 
               "Bytes written directly to segments, with only a reference in the journal.");
   out.Counter("kronika_journal_segment_timeouts_total", journal.run_timeouts,
               "Direct segment writes that took over 1 s and fell back to the journal.");
+  out.Counter("kronika_journal_throttled_seconds_total",
+              std::chrono::duration<double>(journal.throttled).count(),
+              "Time that journal writes were delayed so that a checkpoint could keep up.");
+  out.Gauge("kronika_journal_small_runs", journal.small_runs ? 1 : 0,
+            "1 while small batches are written directly to segments to save disk bandwidth.");
   out.Counter("kronika_journal_files_recycled_total", journal.files_recycled,
               "Journal files freed for reuse.");
   out.Gauge("kronika_journal_files", journal.files, "Number of journal (write-ahead log) files.");

@@ -40,7 +40,7 @@ bool AheadWriter::Write(const wal::PayloadRun& run, Done<wal::RunReferences> don
       request.batches.push_back({std::move(entry.payload), entry.index, entry.append_time_ms});
   }
   const auto answer = log_.local()->ahead().Write(std::move(request), std::move(done));
-  if (answer == wal::AheadAnswer::kNeedsManifest) StoreManifest();
+  if (answer == wal::AheadAnswer::kNeedsManifest && !run.small) StoreManifest();
   return answer == wal::AheadAnswer::kTaken;
 }
 

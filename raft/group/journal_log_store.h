@@ -22,19 +22,20 @@ class JournalLogStore final : public LogStore {
   void Read(GroupId group, Index first, Index last, std::size_t bytes_max,
             Done<std::vector<Entry>> done) override;
   Status Admit(std::size_t bytes) const override { return journal_.Admit(bytes); }
-  std::size_t EntryBytesMax() const override { return journal_.options().EntryBytesMax(); }
+  std::size_t EntryBytesMax() const override { return entry_bytes_max_; }
   std::size_t SmallEntryBytesMax() const override {
     return journal_.options().SmallEntryBytesMax();
   }
   std::size_t CountedBytes(std::size_t entry_bytes) const override {
     return journal_.options().CountedBytes(entry_bytes);
   }
-  std::optional<Instant> WriteSince() const override { return journal_.status().write_since; }
+  std::optional<Instant> WriteSince() const override { return journal_.write_since(); }
   Index FirstReadable(GroupId group) const override { return journal_.FirstReadable(group); }
   void ReleaseTo(GroupId group, Index index) override { journal_.ReleaseTo(group, index); }
 
  private:
   wal::Journal& journal_;
+  const std::size_t entry_bytes_max_ = journal_.options().EntryBytesMax();
 };
 
 // What the journal recovered of one group. kCorruption if a record is whole but not Raft's.

@@ -16,6 +16,14 @@ constexpr std::uint64_t kCounterMax = std::uint64_t{1} << 62;
 
 constexpr std::uint16_t kHasReference = 1;   // among a record's flags
 constexpr std::size_t kReferenceBytes = 12;  // without the path
+constexpr std::size_t kHardStateBodyBytes = 32;
+
+// Stores the values one after the other. Returns their end.
+template <class... Integer>
+std::byte* StoreFields(std::byte* to, Integer... values) {
+  ((StoreLe(to, values), to += sizeof(Integer)), ...);
+  return to;
+}
 
 bool CountersAreSane(std::uint64_t sequence, std::uint64_t open_epoch) {
   return sequence != 0 && sequence <= kCounterMax && open_epoch <= kCounterMax;
@@ -122,26 +130,19 @@ std::string_view Name(RecordKind kind) {
   return "unknown";
 }
 
-std::size_t JournalRecord::size() const {
-  const bool entry_kind = kind == RecordKind::kEntry || kind == RecordKind::kRewritten;
-  return entry_kind ? kEntryHeaderBytes + entry.payload_bytes() : kRecordHeaderBytes + body.size();
-}
-
 std::size_t JournalRecord::stored_size() const {
   if (!entry.reference) return size();
   return kEntryHeaderBytes + kReferenceBytes + entry.reference->path.size();
 }
 
 void EncodeHeader(CommitHeader& header, std::byte* to) {
-  LeWriter out;
-  out.Int(kCommitMagic).Int(kJournalVersion).Int(std::uint16_t{0});
-  out.Int(header.directory_id).Int(header.file_number).Int(header.block).Int(header.blocks);
-  out.Int(header.open_epoch).Int(header.sequence).Int(header.checkpoint_id);
-  out.Int(header.previous_crc).Int(header.record_count).Int(header.record_bytes);
-  out.Int(header.directory_crc).Int(std::uint32_t{0});
-  header.crc = crc32c::Value(AsBytes(out.out()));
-  out.Int(header.crc);
-  std::memcpy(to, out.out().data(), kCommitHeaderBytes);
+  std::byte* at = StoreFields(to, kCommitMagic, kJournalVersion, std::uint16_t{0});
+  at = StoreFields(at, header.directory_id, header.file_number, header.block, header.blocks);
+  at = StoreFields(at, header.open_epoch, header.sequence, header.checkpoint_id);
+  at = StoreFields(at, header.previous_crc, header.record_count, header.record_bytes);
+  at = StoreFields(at, header.directory_crc, std::uint32_t{0});
+  header.crc = crc32c::Value({to, at});
+  StoreLe(at, header.crc);
 }
 
 std::optional<CommitHeader> DecodeHeader(Bytes block) {
@@ -190,13 +191,12 @@ DirectoryEntry DecodeDirectoryEntry(const std::byte* from) {
 }
 
 void EncodeFooter(const CommitFooter& footer, std::byte* end) {
-  LeWriter out;
-  for (GroupId group : footer.groups) out.Int(group.value);
-  out.Int(footer.directory_id).Int(footer.sequence).Int(footer.open_epoch).Int(footer.blocks);
-  out.Int(static_cast<std::uint32_t>(footer.groups.size()));
-  const std::uint32_t crc = crc32c::Value(AsBytes(out.out()));
-  out.Int(crc).Int(kFooterMagic);
-  std::memcpy(end - out.out().size(), out.out().data(), out.out().size());
+  std::byte* const begin = end - kCommitFooterBytes - footer.groups.size() * 4;
+  std::byte* at = begin;
+  for (GroupId group : footer.groups) at = StoreFields(at, group.value);
+  at = StoreFields(at, footer.directory_id, footer.sequence, footer.open_epoch, footer.blocks);
+  at = StoreFields(at, static_cast<std::uint32_t>(footer.groups.size()));
+  StoreFields(at, crc32c::Value({begin, at}), kFooterMagic);
 }
 
 std::optional<CommitFooter> DecodeFooter(Bytes bytes) {
@@ -222,9 +222,10 @@ std::optional<CommitFooter> DecodeFooter(Bytes bytes) {
 }
 
 std::string EncodeBody(const JournalHardState& state) {
-  LeWriter out;
-  out.Int(state.term.value).Int(state.vote_incarnation.value).Int(state.vote_broker.value);
-  return out.Int(std::uint32_t{0}).Int(state.commit.value).Take();
+  std::byte body[kHardStateBodyBytes];
+  StoreFields(body, state.term.value, state.vote_incarnation.value, state.vote_broker.value,
+              std::uint32_t{0}, state.commit.value);
+  return std::string(AsText(Bytes(body)));
 }
 
 std::string EncodeBody(const JournalCreated& created) {

@@ -79,7 +79,11 @@ struct JournalRecord {
   JournalEntry entry = {};
   std::string body = {};
   // What it counts for in the journal's room: a reference as much as its payload.
-  std::size_t size() const;
+  std::size_t size() const {
+    const bool entry_kind = kind == RecordKind::kEntry || kind == RecordKind::kRewritten;
+    return entry_kind ? kEntryHeaderBytes + entry.payload_bytes()
+                      : kRecordHeaderBytes + body.size();
+  }
   std::size_t stored_size() const;
 };
 

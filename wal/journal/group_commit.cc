@@ -36,8 +36,8 @@ std::uint32_t StoreRecord(const JournalRecord& record, std::byte* to) {
     return crc32c::Extend(crc, payload, record.entry.crc);
   }
   EncodeRecordHeader(record.kind, 0, record.group, to);
-  const std::uint32_t crc = crc32c::Value({to, kRecordHeaderBytes});
-  return CopyWithChecksum(crc, AsBytes(record.body), to + kRecordHeaderBytes);
+  CopyBytes(AsBytes(record.body), to + kRecordHeaderBytes);
+  return crc32c::Value({to, record.size()});
 }
 
 }  // namespace

@@ -42,6 +42,7 @@ class CommitSize {
 template <class Record>
 std::vector<GroupId> GroupsOf(const std::vector<Record>& records) {
   std::vector<GroupId> groups;
+  groups.reserve(records.size());
   for (const Record& record : records) {
     const bool repeats = !groups.empty() && groups.back() == record.group;
     if (record.group != kNoGroup && !repeats) groups.push_back(record.group);

@@ -16,8 +16,11 @@ std::size_t CommitBytesOf(std::size_t entry_bytes) {
 std::vector<JournalRecord> RecordsOf(JournalWrite& write) {
   std::vector<JournalRecord> records;
   records.reserve(write.entries.size() + 1);  // most writes say what is committed, too
-  const auto add = [&](RecordKind kind, std::string body) {
-    records.push_back({.kind = kind, .group = write.group, .body = std::move(body)});
+  const auto add = [&](RecordKind kind, std::string&& body) {
+    JournalRecord& record = records.emplace_back();
+    record.kind = kind;
+    record.group = write.group;
+    record.body = std::move(body);
   };
   if (write.removed) add(RecordKind::kRemoved, {});
   if (write.created) add(RecordKind::kCreated, EncodeBody(*write.created));
@@ -49,7 +52,7 @@ bool OnlyAppends(const JournalWrite& write) {
 std::size_t RunBytesOf(const JournalWrite& write, const JournalOptions& options) {
   std::size_t out = 0;
   for (const JournalEntry& entry : write.entries) {
-    if (entry.payload.size() >= options.run_bytes_min / 32) out += entry.payload.size();
+    if (options.CountsForRun(entry.payload.size())) out += entry.payload.size();
   }
   return out;
 }
@@ -107,7 +110,7 @@ void Journal::Append(JournalWrite write, Done<void> done) {
   }
   const JournalOptions& options = parts_->options;
   const std::size_t bytes_max =
-      write.group == kMetadataGroup ? options.SmallEntryBytesMax() : options.EntryBytesMax();
+      write.group == kMetadataGroup ? options.SmallEntryBytesMax() : parts_->entry_bytes_max;
   const auto too_large = [&](const JournalEntry& entry) {
     return entry.payload.size() > bytes_max;
   };
@@ -154,8 +157,13 @@ void Journal::ReleaseTo(GroupId group, Index index) {
 Status Journal::Admit(std::size_t bytes) const {
   if (parts_->writer.failure()) return std::unexpected(*parts_->writer.failure());
   if (parts_->HasRoomFor(bytes, parts_->writer.queue()) && parts_->HasFilesFor(bytes)) return {};
+  ++refusals_;
   return Fail(ErrorCode::kBusy,
               "the journal is full until the next checkpoint, which runs automatically", "journal");
+}
+
+void Journal::LimitRate(std::optional<std::uint64_t> bytes_per_second) {
+  if (!parts_->writer.closing()) parts_->writer.pacer().SetLimit(bytes_per_second);
 }
 
 JournalPosition Journal::CheckpointStart() const {
@@ -232,9 +240,17 @@ JournalStatus Journal::status() const {
           .bytes_unreleased = parts_->index.needed().bytes,
           .bytes_counted = parts_->index.needed().bytes + parts_->index.needed().large_bytes,
           .bytes_moving = parts_->MovingBytes(),
+          .bytes_admissible = parts_->AdmissibleBytes(parts_->writer.queue()),
+          .bytes_used = end.bytes_used,
+          .throttled = parts_->writer.pacer().throttled(),
+          .small_runs = parts_->writer.load().small_runs(),
           .writes_waiting = parts_->writer.queue().size(),
           .write_since = parts_->writer.write_since(),
           .failure = parts_->writer.failure()};
+}
+
+std::optional<Instant> Journal::write_since() const {
+  return parts_->writer.write_since();
 }
 
 std::uint64_t Journal::AcknowledgedSequence() const {

@@ -4,8 +4,8 @@
 // Called on one loop. Nothing here blocks; completions run on that loop, never inside the call.
 // 1. Writes are taken in call order. `done` of a write runs when it and all writes of the same
 //    group before it are durable, and completions come in that order. While one group commit is
-//    being written everything that arrives joins the next one; there is no timer. What a removal
-//    of the group overtakes in the queue is not written, and done when the removal is durable.
+//    being written everything that arrives joins the next one; only LimitRate() sets a timer. What
+//    a removal of the group overtakes in the queue is not written, and done with the removal.
 // 2. A failed write or sync is final: nothing of it is acknowledged, and everything later fails
 //    with its error.
 // 3. No block that holds acknowledged bytes is written again before a checkpoint passed it
@@ -65,6 +65,11 @@ struct JournalStatus {
   std::uint64_t bytes_unreleased = 0;  // of entries above ReleaseTo()
   std::uint64_t bytes_counted = 0;     // the same, large entries twice (options.h)
   std::uint64_t bytes_moving = 0;      // of the free ones: kept to move entries forward (room.h)
+  std::uint64_t bytes_admissible = 0;  // of ordinary entries until Admit() refuses, roughly
+  std::uint64_t bytes_used = 0;  // space consumed since the open; references count as payloads
+  std::uint64_t refusals = 0;    // by Admit(), for lack of space
+  Duration throttled{};          // total time for which LimitRate() held entries back
+  bool small_runs = false;       // run_policy.h
   std::uint64_t writes_waiting = 0;
   // When the write under way was handed to the disk; none: nothing is under way (SAFETY B5).
   std::optional<Instant> write_since;
@@ -121,6 +126,9 @@ class Journal {
   // Whether `bytes` more of entries fit, so that everything that is needed then can still be moved
   // (room.h); kBusy if not.
   Status Admit(std::size_t bytes) const;
+  // Paces ordinary entries so that `bytes_used` grows at about this rate (commit_pacer.h); nullopt
+  // ends the limit at once. Any other write passes, with what its group has queued before it.
+  void LimitRate(std::optional<std::uint64_t> bytes_per_second);
 
   // Everything before the returned position was taken by Append before this call.
   JournalPosition CheckpointStart() const;
@@ -153,6 +161,7 @@ class Journal {
   // Waits for everything taken, seals, and takes nothing more.
   void Close(Done<void> done);
   JournalStatus status() const;
+  std::optional<Instant> write_since() const;  // as in status(), but cheap
   // The newest durable group commit of this life that held something of a group; 0: none yet.
   std::uint64_t AcknowledgedSequence() const;
   // How the journal's disk access is bounded and named; the options it was opened with.
@@ -161,6 +170,7 @@ class Journal {
  private:
   std::shared_ptr<JournalParts> parts_;
   const std::uint64_t checkpoint_id_at_open_;  // the journal's or the store's, whichever is higher
+  mutable std::uint64_t refusals_ = 0;
   std::uint32_t last_ticket_ = 0;
 };
 

@@ -60,11 +60,13 @@ JournalFiles::JournalFiles(Loop& loop, Files& files, Log& log, const JournalOpti
 void JournalFiles::AddFree(JournalFile file) {
   NumberSeen(file.number);
   free_.push_back(std::move(file));
+  UpdateSizes();
 }
 
 void JournalFiles::AddLive(JournalFile file) {
   NumberSeen(file.number);
   live_.push_back(std::move(file));
+  UpdateSizes();
 }
 
 void JournalFiles::NumberSeen(std::uint32_t number) {
@@ -128,6 +130,7 @@ void JournalFiles::EndFilling(std::shared_ptr<Filling> filling, Status status) {
   filling_ = false;
   if (status) {
     free_.push_back(std::move(filling->result));
+    UpdateSizes();
     if (on_new_file_) on_new_file_();
   } else {
     filling->result.file.reset();
@@ -182,6 +185,7 @@ void JournalFiles::RemoveUnwanted() {
     const std::string path = options_.folder + "/" + JournalFileName(it->number, it->bytes);
     on_removed_(it->number);
     it = free_.erase(it);
+    UpdateSizes();
     files_.Remove(path, scope_.Guard([this](Status status) {
       if (!status) return;
       files_.SyncDir(options_.folder, [](Status synced) {
@@ -197,6 +201,7 @@ std::uint32_t JournalFiles::Advance(std::uint64_t bytes) {
   KRONIKA_CHECK(next != free_.end(), "no free journal file");
   live_.push_back(std::move(*next));
   free_.erase(next);
+  UpdateSizes();
   has_current_ = true;
   return live_.back().number;
 }
@@ -215,14 +220,9 @@ void JournalFiles::RecycleOldest() {
   live_.pop_front();
   file.first_sequence = file.last_sequence = file.used_bytes = file.saved_bytes = 0;
   free_.push_back(std::move(file));
+  UpdateSizes();
   ++recycled_;
   Maintain();
-}
-
-std::uint64_t JournalFiles::free_bytes() const {
-  std::uint64_t sum = 0;
-  for (const JournalFile& file : free_) sum += file.bytes;
-  return sum;
 }
 
 std::uint64_t JournalFiles::largest_free_bytes() const {
@@ -233,17 +233,16 @@ std::uint64_t JournalFiles::smallest_free_bytes() const {
   return free_.empty() ? 0 : std::ranges::min(free_ | std::views::transform(&JournalFile::bytes));
 }
 
-std::uint64_t JournalFiles::largest_bytes() const {
-  std::uint64_t most = 0;
-  for (const JournalFile& file : free_) most = std::max(most, file.bytes);
-  for (const JournalFile& file : live_) most = std::max(most, file.bytes);
-  return most;
-}
-
-std::uint64_t JournalFiles::total_bytes() const {
-  std::uint64_t sum = free_bytes();
-  for (const JournalFile& file : live_) sum += file.bytes;
-  return sum;
+void JournalFiles::UpdateSizes() {
+  ++version_;
+  free_bytes_ = total_bytes_ = largest_bytes_ = 0;
+  for (const JournalFile& file : free_) free_bytes_ += file.bytes;
+  for (const auto* files : {&live_, &free_}) {
+    for (const JournalFile& file : *files) {
+      total_bytes_ += file.bytes;
+      largest_bytes_ = std::max(largest_bytes_, file.bytes);
+    }
+  }
 }
 
 }  // namespace kronika::wal

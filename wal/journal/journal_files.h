@@ -82,6 +82,7 @@ class JournalFiles {
   std::uint64_t largest_bytes() const { return largest_bytes_; }  // of any
   std::size_t count() const { return free_.size() + live_.size(); }
   std::uint64_t recycled() const { return recycled_; }
+  std::uint64_t version() const { return version_; }  // grows when the free or live files change
 
  private:
   struct Filling;
@@ -101,6 +102,7 @@ class JournalFiles {
   std::deque<JournalFile> free_;
   std::deque<JournalFile> live_;  // the last is current once has_current_
   std::uint64_t free_bytes_ = 0, total_bytes_ = 0, largest_bytes_ = 0;
+  std::uint64_t version_ = 0;
   bool has_current_ = false;
   std::uint32_t last_number_ = 0;
   std::uint64_t recycled_ = 0;

@@ -2,6 +2,7 @@
 #include "wal/journal/journal_space.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace kronika::wal {
 
@@ -36,8 +37,10 @@ bool JournalSpace::OldestIsPinned() const {
   return files.live().size() > 1 && index.FileIsNeeded(files.live().front().number);
 }
 
-RoomRules JournalSpace::Rules() const {
-  return {options, std::min(options.file_bytes, files.largest_bytes())};
+const RoomRules& JournalSpace::Rules() const {
+  const std::uint64_t file_bytes = std::min(options.file_bytes, files.largest_bytes());
+  if (rules_.file_bytes() != file_bytes) rules_ = {options, file_bytes};
+  return rules_;
 }
 
 std::uint64_t JournalSpace::CurrentRoom() const {
@@ -45,7 +48,7 @@ std::uint64_t JournalSpace::CurrentRoom() const {
 }
 
 std::size_t JournalSpace::CommitRoom(std::uint64_t kept) const {
-  const std::uint64_t limit = options.CommitBytesMax();
+  const std::uint64_t limit = commit_bytes_max_;
   const std::uint64_t current = CurrentRoom();
   const auto beyond = [&](std::uint64_t room) { return room > kept ? room - kept : 0; };
   const std::uint64_t here = std::min({limit, current, beyond(TotalRoom())});
@@ -62,7 +65,7 @@ std::size_t JournalSpace::LargeRoom(std::uint64_t kept) const {
 }
 
 QueueRoom JournalSpace::Room(const WriteQueue& queue) const {
-  const RoomRules rules = Rules();
+  const RoomRules& rules = Rules();
   const std::uint64_t awaited = rules.checkpoint() + MovingBytes();
   const std::uint64_t reserve = awaited + rules.awaited();
   // An admitted entry does not wait because others have written a little since.
@@ -73,20 +76,28 @@ QueueRoom JournalSpace::Room(const WriteQueue& queue) const {
                            CommitRoom(rules.checkpoint())}};
   if (!queue.has_large()) return room;
   // It was admitted with the room that it takes; what waits with it moves nothing yet.
-  const std::uint64_t moving = rules.MovingBytes(LiveFiles(), CurrentRoom());
+  const std::uint64_t moving = ExactMovingBytes();
   room.one_large = LargeRoom(rules.checkpoint() + moving + rules.awaited());
   room.one_large_moved = LargeRoom(rules.checkpoint());
   return room;
 }
 
 std::uint64_t JournalSpace::MovingBytes() const {
-  const RoomRules rules = Rules();
+  const RoomRules& rules = Rules();
   const std::size_t count = files.live().size();
   if (count < 2) return 0;
   const std::uint64_t bound =
       rules.MovingBytesMax({.bytes = files.total_bytes(), .needed = index.needed()}, count);
-  if (bound + rules.reserves() + options.CommitBytesMax() <= files.free_bytes()) return bound;
-  return rules.MovingBytes(LiveFiles(), CurrentRoom());
+  if (bound + rules.reserves() + commit_bytes_max_ <= files.free_bytes()) return bound;
+  return ExactMovingBytes();
+}
+
+// Admit() asks for each entry, and the answer changes about once per group commit.
+std::uint64_t JournalSpace::ExactMovingBytes() const {
+  const std::array inputs{files.version(), index.files_version(), CurrentRoom()};
+  if (std::exchange(moving_inputs_, inputs) != inputs)
+    moving_bytes_ = Rules().MovingBytes(LiveFiles(), CurrentRoom());
+  return moving_bytes_;
 }
 
 std::vector<JournalFileUse> JournalSpace::LiveFiles() const {
@@ -99,19 +110,34 @@ std::vector<JournalFileUse> JournalSpace::LiveFiles() const {
 }
 
 bool JournalSpace::HasRoomFor(std::size_t entry_bytes, const WriteQueue& queue) const {
-  const RoomRules rules = Rules();
+  const RoomRules& rules = Rules();
   // The ends of blocks that stay empty are not counted one by one.
   const std::uint64_t wanted = queue.ordinary_bytes() + entry_bytes;
   const std::uint64_t written = wanted + wanted / 8 + kBlockBytes;
-  if (written + MovingBytes() + rules.reserves() > TotalRoom()) return false;
+  return written + MovingBytes() + rules.reserves() <= TotalRoom() && NeededLeft(entry_bytes) >= 0;
+}
+
+std::uint64_t JournalSpace::AdmissibleBytes(const WriteQueue& queue) const {
+  const RoomRules& rules = Rules();
+  // Not the quick bound of MovingBytes(): the result would jump where that gives way to this sum.
+  const std::uint64_t moving = files.live().size() < 2 ? 0 : ExactMovingBytes();
+  const std::uint64_t kept = moving + rules.reserves() + kBlockBytes;
+  const std::uint64_t room = (std::max(TotalRoom(), kept) - kept) / 9 * 8;
+  return std::min(room - std::min<std::uint64_t>(room, queue.ordinary_bytes()),
+                  static_cast<std::uint64_t>(std::max<std::int64_t>(NeededLeft(0), 0)));
+}
+
+std::int64_t JournalSpace::NeededLeft(std::size_t entry_bytes) const {
+  const RoomRules& rules = Rules();
   // While files are still made, the room that they will be counts.
   const std::uint64_t total =
       std::max(files.total_bytes(), std::uint64_t{options.files} * rules.file_bytes());
   NeededEntries needed = index.needed();
   needed.entries += 1;
   needed.bytes += entry_bytes;
-  return rules.MoveCost(needed, total) <=
-         rules.NeededMax(total, std::max<std::size_t>(files.count(), options.files));
+  const std::size_t count = std::max<std::size_t>(files.count(), options.files);
+  return static_cast<std::int64_t>(rules.NeededMax(total, count)) -
+         static_cast<std::int64_t>(rules.MoveCost(needed, total));
 }
 
 bool JournalSpace::HasFilesFor(std::size_t entry_bytes) const {

@@ -4,6 +4,7 @@
 // Called on the journal's loop. A shared pointer owns it together with those three.
 #pragma once
 
+#include <array>
 #include <memory>
 #include <vector>
 
@@ -23,7 +24,7 @@ class JournalSpace : public std::enable_shared_from_this<JournalSpace> {
   void Recycle(JournalPosition position);
   bool OldestIsPinned() const;
 
-  RoomRules Rules() const;
+  const RoomRules& Rules() const;
   std::uint64_t CurrentRoom() const;
   // How much the next group commit may take of `queue`.
   QueueRoom Room(const WriteQueue& queue) const;
@@ -31,6 +32,8 @@ class JournalSpace : public std::enable_shared_from_this<JournalSpace> {
   std::uint64_t MovingBytes() const;
   std::vector<JournalFileUse> LiveFiles() const;
   bool HasRoomFor(std::size_t entry_bytes, const WriteQueue& queue) const;
+  // About the most for which HasRoomFor() holds.
+  std::uint64_t AdmissibleBytes(const WriteQueue& queue) const;
   // While the first, small files are still there, one of them might be next for a large entry.
   bool HasFilesFor(std::size_t entry_bytes) const;
 
@@ -48,6 +51,7 @@ class JournalSpace : public std::enable_shared_from_this<JournalSpace> {
   Files& segments;
   Workers* const workers;
   const JournalOptions options;
+  const std::size_t entry_bytes_max = options.EntryBytesMax();
   JournalFiles files;
   PositionIndex index;
 
@@ -57,6 +61,14 @@ class JournalSpace : public std::enable_shared_from_this<JournalSpace> {
   std::size_t CommitRoom(std::uint64_t kept) const;
   // The same of one with a large entry alone.
   std::size_t LargeRoom(std::uint64_t kept) const;
+  std::uint64_t ExactMovingBytes() const;
+  // What is left of RoomRules::NeededMax() with one more entry; negative if that is too much.
+  std::int64_t NeededLeft(std::size_t entry_bytes) const;
+
+  const std::size_t commit_bytes_max_ = options.CommitBytesMax();
+  mutable RoomRules rules_{options, 0};                   // made anew when the largest file changes
+  mutable std::array<std::uint64_t, 3> moving_inputs_{};  // for which `moving_bytes_` holds
+  mutable std::uint64_t moving_bytes_ = 0;
 };
 
 }  // namespace kronika::wal

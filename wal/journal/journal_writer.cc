@@ -43,12 +43,15 @@ void JournalWriter::Checkpoint(CheckpointMark mark, Done<void> done) {
 void JournalWriter::Close(Done<void> done) {
   if (failure_) return space_.Answer(std::move(done), std::unexpected(*failure_));
   closing_ = true;
+  pacer_.SetLimit(std::nullopt);
   payloads_.SetSink(nullptr);
   close_done_.push_back(std::move(done));
   Wake();
 }
 
 void JournalWriter::Wake() {
+  pacer_.ResumeDue();
+  load_.SampleIfBacklogged();
   if (wake_posted_ || completing_ || under_way_ || failure_) return;
   wake_posted_ = true;
   // Not at once: everything else of this turn belongs into the same group commit.
@@ -76,6 +79,9 @@ void JournalWriter::BeginCommit() {
     checkpoint_.reset();
     return WriteCommit(std::move(writes), mark);
   }
+  if (queue_.size() == 0 && !closing_) return ArmSeal();
+  load_.EndPeriodIfDue();
+  payloads_.SetSmallRuns(load_.small_runs());
   payloads_.FindRuns();
   ChosenWrites writes = queue_.Choose(space_.Room(queue_));
   if (!writes.records.empty()) return WriteCommit(std::move(writes));
@@ -113,6 +119,8 @@ void JournalWriter::WriteCommit(ChosenWrites writes, std::optional<CheckpointMar
   const std::uint64_t saved = refers ? size.BytesMax() - gathered.bytes.size() : 0;
   file.used_bytes += gathered.bytes.size() + saved;
   file.saved_bytes += saved;
+  // Entries were charged when they were resumed; this is the framing and the padding.
+  pacer_.Charge(size.BytesMax() - size.record_bytes());
   if (KRONIKA_PLANTED("journal-ack-before-sync")) {
     for (Done<void>& done : writes.dones) space_.Answer(std::move(done), {});
     writes.dones.clear();
@@ -131,6 +139,8 @@ void JournalWriter::WriteCommit(ChosenWrites writes, std::optional<CheckpointMar
 
 void JournalWriter::WriteGathered() {
   GatheredCommit& gathered = under_way_->gathered;
+  load_.OnCommitBegan(gathered.bytes.size());
+  load_.SampleIfBacklogged();
   Slices slices;
   slices.push_back(std::move(gathered.bytes));
   space_.files.current()->file->Write(
@@ -141,6 +151,7 @@ void JournalWriter::WriteGathered() {
 void JournalWriter::OnWritten(Status status) {
   CommitUnderWay commit = std::move(*under_way_);
   under_way_.reset();
+  load_.OnCommitEnded();
   if (!status) {
     Error error = status.error();
     error.where =
@@ -168,6 +179,7 @@ void JournalWriter::OnDurable(CommitUnderWay commit) {
   sealed_ = commit.writes.records.front().kind == RecordKind::kSeal;
   ++end_.commits;
   end_.bytes_written += bytes;
+  end_.bytes_used += bytes + commit.saved_bytes;
   end_.bytes_since_checkpoint += bytes + commit.saved_bytes;
   PlaceEntries(commit);
   if (commit.checkpoint) {
@@ -202,6 +214,7 @@ void JournalWriter::PlaceEntries(const CommitUnderWay& commit) {
       space_.index.Move(record.group, record.entry.index, *meaning.moved_from, place);
     } else {
       if (record.entry.reference) end_.bytes_referenced += record.entry.reference->bytes;
+      load_.CountDurable(record.entry);
       space_.index.MarkDurable(record.group, record.entry.index, meaning.ticket, place);
     }
   }

@@ -8,7 +8,9 @@
 #include <optional>
 #include <vector>
 
+#include "wal/journal/commit_pacer.h"
 #include "wal/journal/journal_reader.h"
+#include "wal/journal/load_monitor.h"
 #include "wal/journal/payload_writer.h"
 
 namespace kronika::wal {
@@ -22,6 +24,7 @@ struct ChainEnd {
   std::uint64_t checkpoint_id = 0;
   std::uint64_t bytes_since_checkpoint = 0;
   std::uint64_t commits = 0, bytes_written = 0, bytes_referenced = 0;  // since the open
+  std::uint64_t bytes_used = 0;  // written, or saved by references
 };
 
 class JournalWriter {
@@ -38,6 +41,8 @@ class JournalWriter {
   // Whoever pushes a write calls Wake().
   WriteQueue& queue() { return queue_; }
   PayloadWriter& payloads() { return payloads_; }
+  CommitPacer& pacer() { return pacer_; }
+  const LoadMonitor& load() const { return load_; }
   const ChainEnd& end() const { return end_; }
   const std::optional<Error>& failure() const { return failure_; }
   bool closing() const { return closing_; }
@@ -76,6 +81,8 @@ class JournalWriter {
   Log& log_;
   WriteQueue queue_;
   PayloadWriter payloads_{space_, queue_, [this] { Wake(); }};
+  CommitPacer pacer_{space_, queue_, [this] { Wake(); }};
+  LoadMonitor load_{space_, queue_, log_};
   std::optional<QueuedCheckpoint> checkpoint_;
   std::shared_ptr<CommitUnderWay> under_way_;  // shared with the worker that gathers it
   KeptBlock gathered_bytes_{8 << 20};          // of the group commit that is written

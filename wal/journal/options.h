@@ -23,6 +23,8 @@ struct JournalOptions {
   // Only entries of a 32nd of it or more count.
   std::size_t run_bytes_min = std::size_t{256} << 10;
   Duration run_timeout = std::chrono::seconds(1);
+  // For tests: small runs are on and off for this long in turn. Zero: run_policy.h decides.
+  Duration forced_run_mode_period{};
 
   static constexpr std::uint32_t kFilesMin = 4;
 
@@ -34,6 +36,7 @@ struct JournalOptions {
   // counts twice. Entries of the metadata group and installs are small: room is kept for them.
   std::size_t SmallEntryBytesMax() const;
   std::size_t CountedBytes(std::size_t entry_bytes) const;
+  bool CountsForRun(std::size_t entry_bytes) const { return entry_bytes >= run_bytes_min / 32; }
   // Of one group commit of small entries; one always fits.
   std::size_t CommitBytesMax() const;
   // The largest group commit of one small entry, and of any one.

@@ -6,11 +6,15 @@
 // 2. Only runs and later entries of their groups wait for segments. Any other write of that group,
 //    a refusal, a failure or a timeout ends the wait, and the journal takes the payloads itself.
 // 3. Few runs are written at a time. The others grow while they wait, and so need fewer syncs.
+// 4. With small runs (run_policy.h) one entry is enough, and runs go in waves. The runs of a wave
+//    start in one turn and are released together, so they share one commit of the file system and
+//    one of the journal.
 #pragma once
 
 #include <deque>
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "wal/journal/journal_space.h"
 
@@ -24,6 +28,7 @@ class PayloadWriter {
 
   // Null: every payload goes into the journal, also those that wait now.
   void SetSink(PayloadSink sink);
+  void SetSmallRuns(bool small_runs);
   // Holds back the writes that make a run, before a group commit is chosen.
   void FindRuns();
   // Nothing of the group waits for its segment any more.
@@ -40,7 +45,11 @@ class PayloadWriter {
     Instant since;
   };
   void StartWaiting();
-  void Start(GroupId group);
+  void StartWave();
+  // Returns the bytes of the run; 0 if it was refused.
+  std::size_t StartOldest();
+  void ReleaseOldest();
+  std::size_t started() const { return runs_.size() - waiting_.size(); }
   void OnWritten(GroupId group, std::uint64_t number, const Result<RunReferences>& references);
   void ReleaseAll();
 
@@ -50,6 +59,10 @@ class PayloadWriter {
   PayloadSink sink_;
   std::map<GroupId, std::optional<Writing>> runs_;  // none: it is among waiting_
   std::deque<Waiting> waiting_;
+  bool small_runs_ = false;
+  std::vector<GroupId> wave_;     // the runs that the current wave still waits for
+  std::vector<GroupId> written_;  // released when the wave ends
+  TimerId wave_timer_;
   std::uint64_t last_number_ = 0;
   std::uint64_t timeouts_ = 0;
   Instant paused_until_;

@@ -1,6 +1,7 @@
 #include "wal/journal/position_index.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "wal/journal/format.h"
@@ -77,8 +78,7 @@ void PositionIndex::MarkDurable(GroupId group, Index index, std::uint32_t ticket
   const bool needed = index.value > it->second.released;
   if (needed) Count(current, false);
   current = place;
-  const bool listed =
-      it->second.Has(index.value - 1) && it->second.At(index.value - 1).file == place.file;
+  const bool listed = std::exchange(it->second.listed_in, place.file) == place.file;
   if (!listed) files_[place.file].groups.insert(group);
   if (needed) Count(current, true);
 }
@@ -113,6 +113,7 @@ void PositionIndex::DropFile(std::uint32_t file) {
     const auto found = logs_.find(group.value);
     if (found == logs_.end()) continue;
     Log& log = found->second;
+    log.listed_in = 0;
     std::uint64_t keep_from = log.first;
     const std::uint64_t end = std::min(log.end(), log.released + 1);
     for (std::uint64_t index = log.first; index < end; ++index) {
@@ -173,7 +174,9 @@ void PositionIndex::Count(const EntryPlace& place, bool add) {
     if (place.counted() > small_bytes_max_) needed.large_bytes += bytes;
   };
   count(needed_);
-  if (!place.pending()) count(files_[place.file].needed);
+  if (place.pending()) return;
+  count(files_[place.file].needed);
+  ++files_version_;
 }
 
 void PositionIndex::CutFrom(Log& log, std::uint64_t index) {

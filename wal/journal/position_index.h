@@ -8,11 +8,11 @@
 // 2. FileUse of a file is the sum over its durable places above their group's released index.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
-#include <unordered_map>
 #include <vector>
 
 #include "wal/journal/records.h"
@@ -79,12 +79,15 @@ class PositionIndex {
   NeededEntries NeededOf(std::uint32_t file) const;
   // All entries above the released index, pending ones included.
   const NeededEntries& needed() const { return needed_; }
+  // Grows whenever NeededOf() changes for some file.
+  std::uint64_t files_version() const { return files_version_; }
 
  private:
   struct Log {
     std::uint64_t first = 1;  // of places[head]
     std::uint64_t released = 0;
-    std::size_t head = 0;  // places before it were dropped
+    std::size_t head = 0;         // places before it were dropped
+    std::uint32_t listed_in = 0;  // a file whose FileUse is known to have this group
     std::vector<EntryPlace> places;
     std::uint64_t end() const { return first + (places.size() - head); }
     bool Has(std::uint64_t index) const { return index >= first && index < end(); }
@@ -96,9 +99,10 @@ class PositionIndex {
   static void DropBelow(Log& log, std::uint64_t first);
 
   std::size_t small_bytes_max_;
-  std::unordered_map<std::uint32_t, Log> logs_;  // by group
+  boost::unordered_flat_map<std::uint32_t, Log> logs_;  // by group
   std::map<std::uint32_t, FileUse> files_;
   NeededEntries needed_;
+  std::uint64_t files_version_ = 0;
 };
 
 }  // namespace kronika::wal

@@ -9,14 +9,19 @@
 //    entries in order, so that what is durable is always a prefix of the write.
 // 3. A removal waits for nothing of its group: writes of the group that are still in the queue are
 //    dropped, and done when it is durable.
+// 4. Appends may be set aside by group, where Choose() does not walk them: deferred by a rate limit
+//    (commit_pacer.h), or held for a run (payload_writer.h). A group's oldest writes are ready, the
+//    next ones held and the newest deferred.
 #pragma once
 
 #include <algorithm>
 #include <array>
 #include <deque>
 #include <functional>
+#include <map>
 #include <vector>
 
+#include "base/queue.h"
 #include "base/result.h"
 #include "wal/journal/group_commit.h"
 #include "wal/journal/position_index.h"
@@ -81,29 +86,51 @@ class WriteQueue {
   // `small_bytes_max`: of the record of a small entry (JournalOptions).
   explicit WriteQueue(std::size_t small_bytes_max) : small_bytes_max_(small_bytes_max) {}
 
+  // While the group is held, only appends that may join a run and moved entries are allowed.
   void Push(QueuedWrite write);
-  std::size_t size() const { return writes_.size(); }
-  // Who changes a record keeps its size().
-  std::deque<QueuedWrite>& writes() { return writes_; }
+  std::size_t size() const { return size_; }
+
+  // False resumes all that are deferred.
+  void DeferAppends(bool defer);
+  // Resumes the oldest deferred entries until `bytes` are reached. Returns their size.
+  std::size_t ResumeDeferred(std::size_t bytes);
+  std::size_t deferred_bytes() const { return deferred_bytes_; }
+
+  // Holds each group whose last ready writes make a run of `bytes_min`. Returns them, oldest first.
+  std::vector<GroupId> HoldRuns(std::size_t bytes_min);
+  // The writes of a held group. Who changes a record keeps its size().
+  std::vector<QueuedWrite>& held(GroupId group) { return held_.at(group); }
+  // Makes them ready. Those that were part of the run join no other.
+  void Release(GroupId group);
+
   // Of ordinary writes that wait; large entries count twice.
   std::size_t ordinary_bytes() const { return ordinary_bytes_; }
   bool has_large() const { return large_ > 0; }
   // Takes what fits into one group commit of `room`.
   ChosenWrites Choose(const QueueRoom& room);
-  // Takes everything, for a failure.
+  // Takes everything, for a failure. No group may be held.
   std::vector<Done<void>> TakeAll();
 
  private:
   struct Limit {
     std::size_t of_several = 0, of_one = 0;
   };
+  void Enqueue(QueuedWrite&& write);
+  void ResumeGroup(GroupId group);
   void Supersede(QueuedWrite& removal);
   bool TakeRecords(QueuedWrite& write, Limit limit, CommitSize& size, ChosenWrites& chosen);
   void Count(const QueuedWrite& write, const JournalRecord& record, bool add);
   void CountLeft(const QueuedWrite& write, bool add);
 
   std::size_t small_bytes_max_;
-  std::deque<QueuedWrite> writes_;
+  std::vector<QueuedWrite> ready_;
+  std::map<GroupId, std::vector<QueuedWrite>> held_;
+  std::map<GroupId, Queue<QueuedWrite>> deferred_;  // none is empty
+  std::deque<GroupId> deferred_order_;  // one per deferred write; ResumeGroup() leaves surplus ones
+  bool defers_ = false;
+  bool may_have_runs_ = false;  // a write that counts for a run became ready since HoldRuns()
+  std::size_t size_ = 0;
+  std::size_t deferred_bytes_ = 0;
   std::size_t ordinary_bytes_ = 0;
   std::size_t large_ = 0;          // records that are not small
   std::size_t chosen_before_ = 0;  // records of the last group commit; the next is much like it

@@ -11,6 +11,21 @@
 #include "tests/sim/oracles/cluster_promises.h"
 
 namespace kronika::sim {
+namespace {
+
+// As a checkpoint that is behind does. The timers end with the broker's loop.
+void LimitJournalAtTimes(SimBroker& broker, bool limits) {
+  if (!broker.running()) return;
+  broker.broker().journal().LimitRate(limits ? std::optional<std::uint64_t>(20'000) : std::nullopt);
+  broker.loop().RunAfter(std::chrono::milliseconds(limits ? 300 : 4000),
+                         [&broker, limits] { LimitJournalAtTimes(broker, !limits); });
+}
+
+}  // namespace
+
+Duration ForcedRunModePeriod(std::uint64_t seed) {
+  return std::chrono::seconds(seed % 17 >= 5 && seed % 17 < 10 ? 3 : 0);
+}
 
 std::size_t RunBytesMin(std::uint64_t seed) {
   // A modulus by which no other choice goes.
@@ -157,6 +172,7 @@ void SimBroker::Run(const metadata::Identity& identity) {
   std::ranges::for_each(identity.contacts, learn);
   broker_->Start([this](Status started) {
     if (!started) return End(started.error());
+    if (plan_.journal.forced_run_mode_period > Duration()) LimitJournalAtTimes(*this, false);
     ServeWhenReady();
   });
 }

@@ -51,6 +51,8 @@ struct ClusterPlan {
 ClusterPlan SmallPlan(std::size_t brokers);
 // For JournalOptions: with some seeds all batches are written ahead, with others the larger runs.
 std::size_t RunBytesMin(std::uint64_t seed);
+// For JournalOptions too. Where it is not zero, brokers also limit their journal's rate at times.
+Duration ForcedRunModePeriod(std::uint64_t seed);
 
 // They outlast a restart of the broker.
 struct HostFaults {

@@ -113,7 +113,8 @@ void SimCluster::MakePlan() {
   plan_.journal = {.files = tiny ? 4 : static_cast<std::uint32_t>(4 + rng_.Below(3)),
                    .file_bytes = file_bytes,
                    .first_file_bytes = file_bytes,
-                   .run_bytes_min = RunBytesMin(scenario_.seed)};
+                   .run_bytes_min = RunBytesMin(scenario_.seed),
+                   .forced_run_mode_period = ForcedRunModePeriod(scenario_.seed)};
   plan_.founding_version = scenario_.founding_version;
   plan_.log = &log_;
   plan_.violate = [this](const std::string& what) { Violation(what); };

@@ -24,6 +24,7 @@ OperatorCluster::OperatorCluster(std::uint64_t seed, SeedArguments::Log log)
       model_(plan_.founders) {
   plan_.log = &log_;
   plan_.journal.run_bytes_min = RunBytesMin(seed);
+  plan_.journal.forced_run_mode_period = ForcedRunModePeriod(seed);
   // Nobody puts back an older directory here.
   log_.watch = [this](const std::string& text) {
     if (text.starts_with("closed the connections to") &&

@@ -26,6 +26,7 @@ RecoveryCluster::RecoveryCluster(std::uint64_t seed, SeedArguments::Log log)
       plan_(SmallPlan(rng_.Chance(0.5) ? 3 : 5)) {
   plan_.log = &log_;
   plan_.journal.run_bytes_min = RunBytesMin(seed);
+  plan_.journal.forced_run_mode_period = ForcedRunModePeriod(seed);
   plan_.violate = [this](const std::string& what) { Violation(what); };
   for (std::size_t i = 0; i < plan_.founders.size(); ++i)
     members_.push_back(std::make_unique<SimBroker>(scheduler_, network_, rng_, plan_, i));

@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "base/crc32c.h"
 #include "base/planted.h"
 #include "journal_image.h"
 #include "journal_world.h"
@@ -20,6 +21,7 @@ struct ModelGroup {
       0;  // an acknowledgement of an earlier write means nothing after a cut (SAFETY A2)
   std::uint64_t applied = 0;  // in the durable store
   std::uint64_t votes_in_store = 0;
+  std::map<Index, Slice> payloads;
   std::uint64_t last() const { return terms.empty() ? applied : terms.rbegin()->first; }
 };
 
@@ -33,6 +35,9 @@ class Life {
     world_.options().file_bytes = (laps ? 64 : 128) << 10;
     world_.options().first_file_bytes = 64 << 10;
     world_.options().commit_bytes_max = 16 << 10;
+    world_.options().run_bytes_min = 4096;
+    world_.options().forced_run_mode_period = std::chrono::milliseconds(20);
+    holds_back_ = seed % 5 == 0;
     for (std::uint32_t group = 1; group <= 3; ++group) groups_[group] = {};
   }
 
@@ -50,7 +55,30 @@ class Life {
   std::uint64_t rewrites() const { return rewrites_; }
 
  private:
+  void ChangeLimitAndSink() {
+    world_.journal().LimitRate(rng_.Chance(0.3) ? std::optional(rng_.Below(200'000))
+                                                : std::nullopt);
+    world_.journal().SetPayloadSink([this](const PayloadRun& run, Done<RunReferences> done) {
+      if (rng_.Chance(0.1)) return false;
+      const std::string path = "run-" + std::to_string(++runs_);
+      std::string content;
+      RunReferences references;
+      for (Index index = run.first; index <= run.last; ++index) {
+        const Slice& payload = groups_[run.group.value].payloads[index];
+        references[index] = {path, static_cast<std::uint32_t>(content.size()),
+                             static_cast<std::uint32_t>(payload.size()),
+                             crc32c::Value(payload.bytes())};
+        content += payload.text();
+      }
+      world_.disk().WriteAll(path, content);
+      world_.loop().RunAfter(std::chrono::microseconds(rng_.Below(2000)),
+                             [references, done = std::move(done)]() mutable { done(references); });
+      return true;
+    });
+  }
+
   void Act() {
+    if (holds_back_ && rng_.Chance(0.03)) ChangeLimitAndSink();
     const std::uint64_t roll = rng_.Below(100);
     auto& [id, group] = *std::next(groups_.begin(), static_cast<std::ptrdiff_t>(rng_.Below(3)));
     if (roll < 60) {
@@ -70,6 +98,7 @@ class Life {
   void Send(std::uint32_t id, ModelGroup& group, JournalWrite write) {
     const std::uint64_t last = write.entries.back().index.value;
     const std::uint64_t cuts = group.cuts;
+    for (const JournalEntry& entry : write.entries) group.payloads[entry.index] = entry.payload;
     world_.journal().Append(std::move(write), [&group, last, cuts](Status status) {
       if (status && group.cuts == cuts) group.durable = std::max(group.durable, last);
     });
@@ -213,6 +242,8 @@ class Life {
 
   JournalWorld world_;
   SeededRng rng_;
+  bool holds_back_ = false;  // with rate limits and runs
+  std::uint64_t runs_ = 0;
   std::map<std::uint32_t, ModelGroup> groups_;
   CheckpointMark mark_;     // durable in the store
   CheckpointMark pending_;  // about to be

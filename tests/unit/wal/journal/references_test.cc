@@ -34,7 +34,7 @@ class References : public testing::Test {
   static JournalWrite Entries(std::uint32_t group, std::uint64_t first, std::size_t count = 2) {
     return MakeEntries(group, first, count, 1, kBytes);
   }
-  void WriteOldestRun() {
+  void WriteOldestRun(Duration then = kMoment) {
     ASSERT_FALSE(runs_.empty());
     auto [run, done] = std::move(runs_.front());
     runs_.pop_front();
@@ -48,7 +48,7 @@ class References : public testing::Test {
     }
     world_.disk().WriteAll(path, content);
     done(std::move(references));
-    world_.RunFor(kMoment);
+    world_.RunFor(then);
   }
   static void ExpectPayloads(const std::vector<JournalEntry>& found, std::size_t count) {
     ASSERT_EQ(found.size(), count);
@@ -99,6 +99,38 @@ TEST_F(References, ARunWaitsThreeSecondsForOthersAtMost) {
   }
   EXPECT_EQ(durable_ + std::ssize(runs_), kGroups + 1) << "none waits any more";
   EXPECT_EQ(world_.journal().status().run_timeouts, 0U);
+}
+
+class SmallRuns : public References {
+ protected:
+  void SetUp() override {
+    world_.options().forced_run_mode_period = std::chrono::hours(1);
+    References::SetUp();
+    for (std::uint32_t group = 1; group <= 18; ++group)
+      world_.journal().Append(Entries(group, 1, 1), [this](const Status&) { ++durable_; });
+    world_.RunFor(kTurn);
+    Append(Entries(18, 2, 1));
+    ASSERT_EQ(runs_.size(), 16U);
+    for (int run = 0; run < 15; ++run) WriteOldestRun(kTurn);
+    ASSERT_EQ(durable_, 0);
+    ASSERT_EQ(runs_.size(), 1U);
+  }
+  static constexpr Duration kTurn = std::chrono::milliseconds(1);
+};
+
+TEST_F(SmallRuns, AWaveEndsTogetherAndTheNextHasGrown) {
+  WriteOldestRun();
+  EXPECT_EQ(durable_, 16);
+  ASSERT_EQ(runs_.size(), 2U);
+  EXPECT_TRUE(runs_.front().first.small);
+  EXPECT_EQ(runs_.back().first.bytes, 2 * kBytes);
+}
+
+TEST_F(SmallRuns, AWaveGoesOnWithoutALateRun) {
+  world_.RunFor(5 * kMoment);
+  EXPECT_EQ(durable_, 15);
+  for (int run = 0; run < 3; ++run) WriteOldestRun();
+  EXPECT_EQ(world_.journal().status().bytes_referenced, 19 * kBytes);
 }
 
 TEST_F(References, AVoteWaitsForNoSegment) {
