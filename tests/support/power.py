@@ -4,20 +4,29 @@ Each broker's data lies on ext4 or XFS on a loop device over an image file. What
 the image, so a copy of the image, made while every broker stands still, is what a power cut leaves. What a disk itself
 holds back and forgets is not modelled: what reached the device stays.
 
+That is `Disks`. A `Volume`, which the benchmarks use too, can have the `Limits` of a cloud volume. It loses power by a forced shutdown of
+its file system, which copies nothing and changes no setting of the machine.
+
     if __name__ == "__main__":
         power.in_own_mounts()   # mounts of this process alone, which the kernel removes when it ends, however it ends
         results.main()
 """
 
+import contextlib
+import fcntl
 import functools
 import os
 import shutil
 import signal
+import struct
 import subprocess
 import sys
+import tempfile
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from cluster import BINARY
 from process import run, wait_for
 
 OWN_MOUNTS = "KRONIKA_TEST_OWN_MOUNTS"
@@ -26,6 +35,7 @@ OWN_NAMESPACE = ("--mount", "--propagation", "private")
 # These keep ext4 from writing by itself for the time of a test. With `discard` an image gives up deleted files, and is quick to copy.
 MKFS_OPTIONS = {"ext4": ("-E", "lazy_itable_init=0,lazy_journal_init=0"), "xfs": ()}
 MOUNT_OPTIONS = {"ext4": "loop,discard,commit=600", "xfs": "loop,discard"}
+JOURNAL_VOLUME_MIB = 2048
 
 
 def missing(file_system="ext4"):
@@ -170,3 +180,134 @@ def start_on_own_disks(test, cluster, folder, mib, file_system="ext4"):
     test.addCleanup(cluster.stop)
     cluster.start()
     return disks
+
+
+def clean_up_on_signals():
+    """SIGTERM and SIGHUP unwind the stack as Ctrl-C does. Further signals do not interrupt the cleanup."""
+    numbers = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+
+    def interrupt(*_):
+        for number in numbers:
+            signal.signal(number, signal.SIG_IGN)
+        raise KeyboardInterrupt
+
+    for number in numbers:
+        signal.signal(number, interrupt)
+
+
+def _device_number(point):
+    device = os.stat(point).st_dev
+    return f"{os.major(device)}:{os.minor(device)}"
+
+
+def device_counters(point):
+    """Of the block device that holds `point`; None if its file system has none."""
+    stat = Path("/sys/dev/block", _device_number(point), "stat")
+    if not stat.exists():
+        return None
+    fields = [int(word) for word in stat.read_text().split()]
+    return {"reads": fields[0], "read_bytes": fields[2] * 512, "writes": fields[4], "written_bytes": fields[6] * 512}
+
+
+class Volume:
+    """An empty file system at `point`, on a loop device without a write cache, like a cloud volume. The ExitStack removes it."""
+
+    MKFS_OPTIONS = {"ext4": ("-E", "nodiscard,assume_storage_prezeroed=1"), "xfs": ("-K",)}
+    FS_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
+
+    def __init__(self, stack, point, mib, file_system="ext4", allocate=False):
+        self.point = point
+        point.mkdir(parents=True, exist_ok=True)
+        with tempfile.NamedTemporaryFile(dir=point.parent) as image:
+            image.truncate(mib << 20)
+            if allocate:
+                os.posix_fallocate(image.fileno(), 0, mib << 20)
+            self._device = Path(run(["losetup", "--find", "--show", "--direct-io=on", image.name]).stdout.strip())
+        stack.enter_context(self._device.open("rb"))
+        run(["losetup", "--detach", self._device])  # takes effect when its last user has gone
+        cache = Path("/sys/block", self._device.name, "queue/write_cache")
+        stack.callback(cache.write_text, cache.read_text())
+        cache.write_text("write through")
+        run([f"mkfs.{file_system}", "-q", *self.MKFS_OPTIONS[file_system], self._device])
+        run(["mount", self._device, point])
+        stack.callback(self._unmount)
+        if file_system == "ext4":
+            (point / "lost+found").rmdir()
+
+    def _unmount(self):
+        wait_for(lambda: "busy" not in run(["umount", self.point], check=False, environment={"LC_ALL": "C"}).stderr, 60,
+                 f"{self.point} is unmounted")
+
+    def power_off(self):
+        """Shuts the file system down without writing its log or its dirty pages."""
+        folder = os.open(self.point, os.O_RDONLY)
+        try:
+            if os.fstat(folder).st_dev != self._device.stat().st_rdev:
+                raise AssertionError(f"{self._device} is not mounted at {self.point}")
+            fcntl.ioctl(folder, self.FS_IOC_SHUTDOWN, struct.pack("I", self.NO_LOG_FLUSH))
+        finally:
+            os.close(folder)
+
+    def power_on(self):
+        self._unmount()
+        run(["blockdev", "--flushbufs", self._device])  # the device stays open, so it would keep its cached blocks
+        run(["mount", self._device, self.point])
+
+
+class Limits:
+    """A control group that limits each volume to a quarter of Amazon's gp3. The ExitStack removes it.
+
+    Reads and writes have separate budgets. What kernel threads write (write-back, the file system's log) is not limited."""
+
+    ROOT = Path("/sys/fs/cgroup/blkio")
+    # By the names of device_counters().
+    PER_SECOND = {"written_bytes": ("write_bps", 30_000_000), "writes": ("write_iops", 750),
+                  "read_bytes": ("read_bps", 30_000_000), "reads": ("read_iops", 750)}
+
+    @classmethod
+    def missing(cls):
+        usable = os.access(cls.ROOT / "blkio.throttle.write_bps_device", os.W_OK)
+        return None if usable else "limiting a volume needs root and the blkio controller of cgroup v1"
+
+    def __init__(self, stack, volumes):
+        self._group = Path(tempfile.mkdtemp(prefix="kronika-", dir=self.ROOT))
+        stack.callback(self._remove)
+        for volume in volumes:
+            for name, limit in self.PER_SECOND.values():
+                (self._group / f"blkio.throttle.{name}_device").write_text(f"{_device_number(volume.point)} {limit}")
+
+    def apply_to(self, pids):
+        for pid in pids:
+            (self._group / "cgroup.procs").write_text(str(pid))
+
+    def _remove(self):
+        wait_for(lambda: run(["rmdir", self._group], check=False).returncode == 0, 60, f"{self._group} is removed")
+
+
+def mount_volumes(stack, cluster, mib, journal_volume=False, **options):
+    """Gives each broker of a new cluster a Volume, and optionally a second one as its `journal_dir`. Returns them all."""
+    if journal_volume:
+        cluster.found()  # for the configuration files; the volumes hide the directories that it formats
+    volumes = [Volume(stack, cluster.data(i), mib, **options) for i in range(cluster.brokers)]
+    for i in range(cluster.brokers if journal_volume else 0):
+        volumes.append(Volume(stack, cluster.data(i).with_name("journal"), JOURNAL_VOLUME_MIB, **options))
+        cluster.configure(i, journal_dir=volumes[-1].point)
+        run([BINARY, "format", "--config", cluster.config(i), "--from", cluster.dir / "founding"])
+    return volumes
+
+
+def kill_brokers(cluster):
+    """Faster than a shutdown, which would flush every partition."""
+    for broker in range(cluster.brokers):
+        with contextlib.suppress(AssertionError):  # it is not running
+            cluster.kill(broker)
+
+
+def cut_volumes(cluster, volumes):
+    """A power cut that may interrupt a sync. The brokers are stopped first, so that none of them reacts to a disk error."""
+    for pid in [cluster.pid(i) for i in range(cluster.brokers)]:
+        os.kill(pid, signal.SIGSTOP)
+    with ThreadPoolExecutor(len(volumes)) as pool:
+        list(pool.map(Volume.power_off, volumes))
+        kill_brokers(cluster)
+        list(pool.map(Volume.power_on, volumes))
