@@ -1,0 +1,211 @@
+// The loads of `bench/run.sh everyday`; bench/compare/everyday_measure.py describes how they are driven.
+package main
+
+import (
+	"bufio"
+	"context"
+	"crypto/rand"
+	"encoding/binary"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	// These three match the defaults of Java's producer.
+	everydayBatchBytes = 16 << 10
+	everydayLinger     = 5 * time.Millisecond
+	everydayBuffered   = 30_000
+
+	// With larger fetches, a lagging consumer would prefetch most of its lag.
+	laggingFetchBytes = 64 << 10
+	flushTimeout      = 20 * time.Second
+)
+
+// A tally collects what a producer or a consumer has completed.
+type tally struct {
+	sync.Mutex
+	latencies       []time.Duration
+	errors, batches int
+}
+
+func dueTime(record *kgo.Record) time.Time {
+	return time.Unix(0, int64(binary.BigEndian.Uint64(record.Value)))
+}
+
+func (t *tally) add(record *kgo.Record, err error) {
+	t.Lock()
+	defer t.Unlock()
+	if err != nil {
+		t.errors++
+	} else {
+		t.latencies = append(t.latencies, time.Since(dueTime(record)))
+	}
+}
+
+func (t *tally) OnProduceBatchWritten(kgo.BrokerMetadata, string, int32, kgo.ProduceBatchMetrics) {
+	t.Lock()
+	defer t.Unlock()
+	t.batches++
+}
+
+// Errors are kept.
+func (t *tally) restart() {
+	t.Lock()
+	defer t.Unlock()
+	t.latencies, t.batches = nil, 0
+}
+
+func (t *tally) report(found figures, prefix string) {
+	t.Lock()
+	defer t.Unlock()
+	found["client_errors"] += float64(t.errors)
+	found["batches"] += float64(t.batches)
+	found[prefix+"bytes"] = float64(len(t.latencies) * recordBytes)
+	if len(t.latencies) == 0 {
+		return
+	}
+	slices.Sort(t.latencies)
+	for name, permille := range map[string]int{"p50_ms": 500, "p99_ms": 990, "p999_ms": 999} {
+		found[prefix+name] = t.latencies[(len(t.latencies)-1)*permille/1000].Seconds() * 1000
+	}
+}
+
+// Waits until every partition has a leader that responds.
+func endOffsets(ctx context.Context, o options) map[int32]kgo.Offset {
+	client := o.newClient(kgo.MetadataMinAge(250 * time.Millisecond))
+	defer client.Close()
+	ends := map[int32]kgo.Offset{}
+	for {
+		missing := kmsg.ListOffsetsRequestTopic{Topic: o.topic}
+		for number := range int32(o.partitions) {
+			if _, known := ends[number]; !known {
+				partition := kmsg.NewListOffsetsRequestTopicPartition()
+				partition.Partition, partition.Timestamp = number, -1
+				missing.Partitions = append(missing.Partitions, partition)
+			}
+		}
+		request := kmsg.NewPtrListOffsetsRequest()
+		request.Topics = append(request.Topics, missing)
+		for _, shard := range client.RequestSharded(ctx, request) {
+			if shard.Err != nil {
+				continue
+			}
+			for _, topic := range shard.Resp.(*kmsg.ListOffsetsResponse).Topics {
+				for _, partition := range topic.Partitions {
+					if partition.ErrorCode == 0 {
+						ends[partition.Partition] = kgo.NewOffset().At(partition.Offset)
+					}
+				}
+			}
+		}
+		if len(ends) == o.partitions {
+			return ends
+		}
+		check(ctx.Err(), "waiting for leaders")
+		time.Sleep(500 * time.Millisecond)
+	}
+}
+
+// Returns once the consumer has received a first record from the producer.
+func startConsumer(ctx context.Context, o options, producer *kgo.Client, consumed *tally) {
+	settings := []kgo.Opt{kgo.FetchMaxWait(fetchWait),
+		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{o.topic: endOffsets(ctx, o)})}
+	if o.lag > 0 {
+		settings = append(settings, kgo.FetchMaxPartitionBytes(laggingFetchBytes))
+	}
+	consumer := o.newClient(settings...)
+	check(producer.ProduceSync(ctx, kgo.SliceRecord(make([]byte, recordBytes))).FirstErr(), "producing the first record")
+	check(consumer.PollFetches(ctx).Err(), "consuming the first record")
+	go func() {
+		for ctx.Err() == nil {
+			fetches := consumer.PollFetches(ctx)
+			fetches.EachError(func(_ string, _ int32, err error) { consumed.add(nil, err) })
+			fetches.EachRecord(func(record *kgo.Record) {
+				if o.lag > 0 {
+					time.Sleep(time.Until(dueTime(record).Add(o.lag)))
+				}
+				consumed.add(record, nil)
+			})
+		}
+	}()
+}
+
+// Sends until `sending` ends. Records that are buffered by then are still delivered.
+func sendKeyed(sending context.Context, producer *kgo.Client, rate int, acknowledged *tally) {
+	payload := make([]byte, recordBytes)
+	rand.Read(payload)
+	begin, done := time.Now(), acknowledged.add
+	for number := 0; sending.Err() == nil; number++ {
+		due := time.Now()
+		if rate > 0 {
+			due = begin.Add(time.Duration(number) * time.Second / time.Duration(rate))
+			time.Sleep(time.Until(due))
+		}
+		record := kgo.KeySliceRecord([]byte(strconv.Itoa(number)), slices.Clone(payload))
+		binary.BigEndian.PutUint64(record.Value, uint64(due.UnixNano()))
+		producer.Produce(context.Background(), record, done)
+	}
+}
+
+// An idempotent producer with keys, and a consumer that follows it at a distance of o.lag.
+func runEveryday(ctx context.Context, o options) figures {
+	var acknowledged, consumed tally
+	producer := o.newClient(kgo.DefaultProduceTopic(o.topic), kgo.ProducerBatchMaxBytes(everydayBatchBytes),
+		kgo.ProducerLinger(everydayLinger), kgo.MaxBufferedRecords(everydayBuffered),
+		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.WithHooks(&acknowledged))
+	startConsumer(ctx, o, producer, &consumed)
+	fmt.Println("ready")
+	input := bufio.NewScanner(os.Stdin)
+	input.Scan()
+
+	sending, stop := context.WithCancel(ctx)
+	sent := make(chan struct{})
+	go func() {
+		sendKeyed(sending, producer, o.rate, &acknowledged)
+		close(sent)
+	}()
+	time.Sleep(o.lag)
+	acknowledged.restart()
+	begin, cpu := time.Now(), cpuSeconds()
+	input.Scan()
+	stop()
+
+	flushing, cancel := context.WithTimeout(ctx, flushTimeout)
+	defer cancel()
+	select {
+	case <-sent:
+	case <-flushing.Done():
+	}
+	found := figures{"unacknowledged": 0}
+	if producer.Flush(flushing) != nil {
+		found["unacknowledged"] = float64(producer.BufferedProduceRecords())
+	}
+	found["seconds"], found["load_cpu_s"] = time.Since(begin).Seconds(), cpuSeconds()-cpu
+	acknowledged.report(found, "")
+	consumed.report(found, "consumed_")
+	return found
+}
+
+// Reads o.records from the start of the topic, for at most o.duration.
+func runBacklog(ctx context.Context, o options) figures {
+	reading, cancel := context.WithTimeout(ctx, o.duration)
+	defer cancel()
+	consumer := o.newClient(kgo.ConsumeTopics(o.topic))
+	records := 0
+	for records < o.records {
+		fetches := consumer.PollFetches(reading)
+		if reading.Err() != nil {
+			break
+		}
+		check(fetches.Err(), "reading the backlog")
+		records += fetches.NumRecords()
+	}
+	return figures{"bytes": float64(records * recordBytes)}
+}
