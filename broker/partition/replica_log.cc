@@ -10,6 +10,8 @@
 namespace kronika::broker {
 namespace {
 
+// 64 entries. Fewer are not worth two more disk writes in a checkpoint.
+constexpr std::size_t kIndexWriteBytesMin = 512;
 constexpr std::int64_t kTieredSegmentBytesMin = 16 << 20;
 constexpr std::int64_t kTieredSegmentMsMin = 60'000;
 constexpr std::uint64_t kTieredSegmentsPerDisk = 64;  // at least
@@ -40,7 +42,8 @@ wal::LogOptions ReplicaLog::options() const {
   const wal::LogOptions out{
       .segment_bytes = static_cast<std::uint32_t>(settings_.segment_bytes),
       .segment_ms = segment_ms,
-      .index_interval_bytes = static_cast<std::uint32_t>(settings_.index_interval_bytes)};
+      .index_interval_bytes = static_cast<std::uint32_t>(settings_.index_interval_bytes),
+      .index_bytes_min = kIndexWriteBytesMin};
   const bool drops = settings_.remote.uploads && !settings_.compacts;
   return drops ? FitToLocalRetention(out, settings_.remote, environment_->disk) : out;
 }

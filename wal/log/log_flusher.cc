@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "wal/log/segment/side_by_side.h"
 #include "wal/log/segment/small_file.h"
 
 namespace kronika::wal {
@@ -21,16 +22,17 @@ std::vector<std::vector<Step>> LogFlusher::SegmentSteps(bool last_ends) {
   std::size_t count = 0;
   for (const auto& segment : log_.segments) {
     const bool last = segment == log_.segments.back() && !last_ends;
-    const bool indexes = !last && (segment->indexes_unsynced() || segment->side_files_due());
-    const bool syncs = segment->dirty() || indexes;
-    if (!syncs && !segment->side_files_due()) continue;
+    const std::size_t index_bytes_min = last ? log_.options.index_bytes_min : 0;
+    const bool writes = segment->side_files_due(index_bytes_min);
+    const bool indexes = !last && (segment->indexes_unsynced() || writes);
+    if (!writes && !indexes && !segment->dirty()) continue;
     const std::size_t queue = count++ / kSegmentsPerQueueMin % kSyncQueuesMax;
     if (queue == queues.size()) queues.emplace_back();
-    if (segment->side_files_due()) {
-      queues[queue].emplace_back(
-          [segment, &files](Done<void> next) { segment->WriteSideFiles(files, std::move(next)); });
+    if (writes) {
+      queues[queue].emplace_back([segment, index_bytes_min, &files](Done<void> next) {
+        segment->WriteSideFiles(files, std::move(next), index_bytes_min);
+      });
     }
-    if (!syncs) continue;
     queues[queue].emplace_back([segment, indexes, &files](Done<void> next) {
       segment->Sync(files, indexes, std::move(next));
     });
@@ -38,20 +40,15 @@ std::vector<std::vector<Step>> LogFlusher::SegmentSteps(bool last_ends) {
   return queues;
 }
 
-// `done` runs when all queues have ended, with the first error.
-void LogFlusher::RunSideBySide(std::vector<std::vector<Step>> queues, Done<void> done) {
-  struct Running {
-    std::size_t queues = 0;
-    Status status;
-    Done<void> done;
-  };
-  const auto running = std::make_shared<Running>(Running{queues.size(), {}, std::move(done)});
+void LogFlusher::RunQueues(std::vector<std::vector<Step>> queues, Done<void> done) {
+  std::vector<Step> runs;
+  runs.reserve(queues.size());
   for (std::vector<Step>& queue : queues) {
-    log_.RunSteps(std::move(queue), [running](Status status) {
-      if (running->status) running->status = std::move(status);
-      if (--running->queues == 0) running->done(std::move(running->status));
+    runs.emplace_back([this, steps = std::move(queue)](Done<void> next) mutable {
+      log_.RunSteps(std::move(steps), std::move(next));
     });
   }
+  RunSideBySide(std::move(runs), std::move(done));
 }
 
 void LogFlusher::Sync(Done<Manifest> done) {
@@ -63,15 +60,16 @@ void LogFlusher::Sync(Done<Manifest> done) {
   steps.emplace_back([this](Done<void> next) {
     log_.environment.loop.Post([next = std::move(next)]() mutable { next({}); });
   });
-  if (auto queues = SegmentSteps(ends); !queues.empty()) {
-    steps.emplace_back([this, queues = std::move(queues)](Done<void> next) mutable {
-      RunSideBySide(std::move(queues), std::move(next));
-    });
-  }
+  // Before the segments' syncs, whose commit of the file system then includes the new name.
   bool new_names = log_.names_changed;
   if (epochs_on_disk_ != runs_.front().manifest.epochs && !log_.segments.empty()) {
     steps.emplace_back([this](Done<void> next) { WriteEpochs(std::move(next)); });
     new_names = true;
+  }
+  if (auto queues = SegmentSteps(ends); !queues.empty()) {
+    steps.emplace_back([this, queues = std::move(queues)](Done<void> next) mutable {
+      RunQueues(std::move(queues), std::move(next));
+    });
   }
   if (new_names) {
     steps.emplace_back([this](Done<void> next) {

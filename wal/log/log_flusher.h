@@ -44,7 +44,7 @@ class LogFlusher {
 
  private:
   std::vector<std::vector<Step>> SegmentSteps(bool last_ends);
-  void RunSideBySide(std::vector<std::vector<Step>> queues, Done<void> done);
+  void RunQueues(std::vector<std::vector<Step>> queues, Done<void> done);
   void WriteEpochs(Done<void> done);
 
   LocalLog& log_;

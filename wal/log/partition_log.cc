@@ -294,8 +294,10 @@ Thunk PartitionLog::OnManifestStored() {
   if (base <= core_->stored_last_base && bytes <= segments.back()->removal().stored_bytes)
     return nullptr;
   return [weak = std::weak_ptr(core_), last = std::weak_ptr(segments.back()), base, bytes] {
-    if (const auto segment = last.lock())
+    if (const auto segment = last.lock()) {
+      segment->removal().was_stored = true;
       segment->removal().stored_bytes = std::max(segment->removal().stored_bytes, bytes);
+    }
     if (const auto core = weak.lock())
       core->stored_last_base = std::max(core->stored_last_base, base);
   };

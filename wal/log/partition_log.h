@@ -42,6 +42,8 @@ struct LogOptions {
   std::size_t chunk_bytes_min = 256 << 10;  // less waits for chunk_age or a checkpoint
   std::size_t chunk_bytes_max = 1 << 20;    // more only for one larger batch
   Duration chunk_age = std::chrono::minutes(10);
+  // A checkpoint writes the active segment's indexes only if the .index grows by this much.
+  std::size_t index_bytes_min = 0;
 };
 
 struct LogEnvironment {

@@ -50,7 +50,7 @@ std::uint32_t WriteAhead::bytes() const {
 
 AheadAnswer WriteAhead::Request(AheadRequest request, Done<RunReferences> done) {
   if (answer_ || log_.segments.empty()) return AheadAnswer::kRefused;
-  if (stored_.lock() != log_.segments.back())
+  if (stored_.lock() != log_.segments.back() && !log_.segments.back()->removal().was_stored)
     return MakePlan(request) ? AheadAnswer::kNeedsManifest : AheadAnswer::kRefused;
   if (log_.segments.back()->unsynced_bytes() > kUnsyncedBytesMax) return AheadAnswer::kRefused;
   stored_ = log_.segments.back();
@@ -106,11 +106,15 @@ void WriteAhead::Write(Callback<void> done) {
   const std::uint32_t position = log_.segments.back()->bytes() + bytes();
   Restore(plan->headers);
   applied_ = pending_.batches().size();
-  auto write = [this, position, batches = std::move(plan->batches)](File& file,
-                                                                    Done<void> next) mutable {
+  // A synced write answers for its own bytes only. The last run left nothing unsynced before it.
+  const bool follows_run =
+      synced_.segment.lock() == log_.segments.back() && synced_.end == position;
+  const bool behind = !follows_run && log_.segments.back()->unsynced_bytes() > 0;
+  // If the write fails, so does the log.
+  synced_ = {log_.segments.back(), log_.segments.back()->bytes() + bytes()};
+  auto write = [this, position, behind, batches = std::move(plan->batches)](
+                   File& file, Done<void> next) mutable {
     file.ExpectReads(log_.KeepsPageCache());
-    // A synced write answers for its own bytes only.
-    const bool behind = log_.segments.back()->unsynced_bytes() > 0;
     if (behind) next = ThenSync(file, std::move(next));
     file.Write(position, std::move(batches), behind ? Durability::kBuffered : Durability::kSynced,
                std::move(next));
@@ -131,6 +135,7 @@ void WriteAhead::Refuse(const Error& why) {
 
 void WriteAhead::CutStale(Done<void> done) {
   has_stale_ = false;
+  synced_ = {};
   auto cut = [this, size = log_.segments.back()->bytes() + bytes()](File& file, Done<void> next) {
     file.Truncate(size, ThenSync(file, std::move(next)));
   };

@@ -67,6 +67,10 @@ class WriteAhead {
   std::size_t applied_ = 0;
   bool has_stale_ = false;
   std::weak_ptr<Segment> stored_;
+  struct Synced {
+    std::weak_ptr<Segment> segment;
+    std::uint32_t end = 0;
+  } synced_;  // by the last run
   std::optional<AheadRequest> request_;
   Done<RunReferences> answer_;  // from the request until its write has ended
 };

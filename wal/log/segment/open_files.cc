@@ -5,16 +5,26 @@
 
 namespace kronika::wal {
 
+OpenFiles::Entry& OpenFiles::Touch(const std::string& path) {
+  const auto [entry, fresh] = open_.try_emplace(path);
+  if (fresh) entry->second.place = order_.emplace(order_.end(), entry->first);
+  order_.splice(order_.end(), order_, entry->second.place);
+  return entry->second;
+}
+
+OpenFiles::Entries::iterator OpenFiles::Erase(Entries::iterator entry) {
+  order_.erase(entry->second.place);
+  return open_.erase(entry);
+}
+
 void OpenFiles::Get(const std::string& path, Done<std::shared_ptr<File>> done) {
-  auto [entry, fresh] = open_.try_emplace(path);
-  entry->second.last_use = ++uses_;
-  if (entry->second.file) {
-    loop_.Post(
-        [file = entry->second.file, done = std::move(done)]() mutable { done(std::move(file)); });
+  Entry& entry = Touch(path);
+  if (entry.file) {
+    loop_.Post([file = entry.file, done = std::move(done)]() mutable { done(std::move(file)); });
     return;
   }
-  entry->second.waiting.push_back(std::move(done));
-  if (!fresh) return;
+  entry.waiting.push_back(std::move(done));
+  if (entry.waiting.size() > 1) return;
   files_.Open(path, {}, lifetime_.Guard([this, path](Result<std::unique_ptr<File>> file) {
     Opened(path, std::move(file));
   }));
@@ -26,8 +36,7 @@ void OpenFiles::Create(const std::string& path, Done<std::shared_ptr<File>> done
     if (!file) return done(std::unexpected(std::move(file).error()));
     std::shared_ptr<File> shared = std::move(*file);
     if (!owner.ended()) {
-      open_[path].file = shared;
-      open_[path].last_use = ++uses_;
+      Touch(path).file = shared;
       Shrink();
     }
     done(std::move(shared));
@@ -44,7 +53,7 @@ void OpenFiles::Opened(const std::string& path, Result<std::unique_ptr<File>> fi
     shared = std::move(*file);
     entry->second.file = shared;
   } else {
-    open_.erase(entry);
+    Erase(entry);
   }
   for (auto& done : waiting) {
     if (shared) {
@@ -59,27 +68,29 @@ void OpenFiles::Opened(const std::string& path, Result<std::unique_ptr<File>> fi
 
 void OpenFiles::Forget(const std::string& path) {
   auto entry = open_.find(path);
-  if (entry != open_.end() && entry->second.file) open_.erase(entry);
+  if (entry != open_.end() && entry->second.file) Erase(entry);
 }
 
 void OpenFiles::ForgetFolder(std::string_view folder) {
   const std::string prefix = std::string(folder) + "/";
   for (auto entry = open_.lower_bound(prefix);
        entry != open_.end() && entry->first.starts_with(prefix);) {
-    entry = entry->second.file ? open_.erase(entry) : std::next(entry);
+    entry = entry->second.file ? Erase(entry) : std::next(entry);
   }
 }
 
+// A file that is held counts as used. Passing over a bounded number of them keeps the cost of an
+// open constant, and leaves about one idle file open for each kHeldFilesPassed held ones.
 void OpenFiles::Shrink() {
-  while (open_.size() > open_max_) {
-    auto oldest = open_.end();
-    for (auto entry = open_.begin(); entry != open_.end(); ++entry) {
-      const bool idle = entry->second.file && entry->second.file.use_count() == 1;
-      if (idle && (oldest == open_.end() || entry->second.last_use < oldest->second.last_use))
-        oldest = entry;
+  constexpr int kHeldFilesPassed = 16;
+  for (int passed = 0; open_.size() > open_max_ && passed < kHeldFilesPassed;) {
+    const auto oldest = open_.find(order_.front());
+    if (oldest->second.file.use_count() == 1) {
+      Erase(oldest);
+    } else {
+      order_.splice(order_.end(), order_, order_.begin());
+      ++passed;
     }
-    if (oldest == open_.end()) return;
-    open_.erase(oldest);
   }
 }
 

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <list>
 #include <map>
 #include <memory>
 #include <string>
@@ -26,7 +27,10 @@ class OpenFiles {
  public:
   // Above `open_max` files are closed that nobody holds; `held_max` is the number of descriptors.
   OpenFiles(Loop& loop, Files& files, std::size_t open_max, std::size_t held_max = SIZE_MAX)
-      : loop_(loop), files_(files), open_max_(std::min(open_max, held_max)), held_max_(held_max) {}
+      : loop_(loop),
+        files_(files),
+        open_max_(std::min(open_max, held_max - (held_max / 4))),
+        held_max_(held_max) {}
 
   // kNotFound and what Files::Open says.
   void Get(const std::string& path, Done<std::shared_ptr<File>> done);
@@ -40,11 +44,17 @@ class OpenFiles {
   bool Crowded() const { return open_.size() > held_max_; }
 
  private:
+  // Keys of `open_`; the least recently used is first.
+  using Order = std::list<std::string_view>;
   struct Entry {
     std::shared_ptr<File> file;  // none: being opened
     std::vector<Done<std::shared_ptr<File>>> waiting;
-    std::uint64_t last_use = 0;
+    Order::iterator place;
   };
+  using Entries = std::map<std::string, Entry, std::less<>>;
+  // Adds the entry if it is missing.
+  Entry& Touch(const std::string& path);
+  Entries::iterator Erase(Entries::iterator entry);
   void Opened(const std::string& path, Result<std::unique_ptr<File>> file);
   void Shrink();
 
@@ -52,8 +62,8 @@ class OpenFiles {
   Files& files_;
   const std::size_t open_max_;
   const std::size_t held_max_;
-  std::map<std::string, Entry, std::less<>> open_;
-  std::uint64_t uses_ = 0;
+  Entries open_;
+  Order order_;
   // Callbacks of opens under way outlive this object harmlessly.
   Lifetime lifetime_;
 };

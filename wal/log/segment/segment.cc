@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/crc32c.h"
-#include "wal/log/segment/in_order.h"
+#include "wal/log/segment/side_by_side.h"
 
 namespace kronika::wal {
 namespace {
@@ -111,9 +111,10 @@ void Segment::Abandon(std::int64_t end_offset) {
   log_unsynced_.reset();  // an open file keeps its room
 }
 
-bool Segment::side_files_due() const {
-  return !side_files_exist_ || !sums_.pending.empty() || !offset_index_.pending.empty() ||
-         !time_index_.pending.empty();
+bool Segment::side_files_due(std::size_t index_bytes_min) const {
+  if (!side_files_exist_ || !sums_.pending.empty()) return true;
+  if (offset_index_.pending.size() < index_bytes_min) return false;
+  return !offset_index_.pending.empty() || !time_index_.pending.empty();
 }
 
 SegmentManifest Segment::Describe() const {
@@ -125,7 +126,7 @@ SegmentManifest Segment::Describe() const {
           .time_index = time_index_.written,
           .max_timestamp = position.max_timestamp,
           .offset_of_max_timestamp = position.offset_of_max_timestamp,
-          .last_time_entry = position.last_time_entry,
+          .last_time_entry = last_written_time_entry_,
           .first_append_time_ms = first_append_time_ms_,
           .compaction = compaction_,
           .sparse = sparse_};
@@ -270,6 +271,7 @@ void Segment::ResetIndexes() {
   index_ = IndexBuilder(base_offset_, place_.index_interval_bytes, {});
   offset_index_ = {};
   time_index_ = {};
+  last_written_time_entry_ = kNoTimestamp;
 }
 
 void Segment::IndexAgain(const Slice& chunk_bytes, std::uint32_t position) {
@@ -295,10 +297,12 @@ void Segment::IndexDamaged(const Chunk& chunk) {
   time_index_.pending += out.time_index;
 }
 
-void Segment::WriteSideFile(OpenFiles& files, SegmentFile file, Done<void> done) {
-  auto write = [self = shared_from_this(), file, done = std::move(done)](auto opened) mutable {
+void Segment::WriteSideFile(OpenFiles& files, SegmentFile file, bool appends, Done<void> done) {
+  auto write = [self = shared_from_this(), file, appends,
+                done = std::move(done)](auto opened) mutable {
     if (!opened && (file == SegmentFile::kSums || opened.error().code != ErrorCode::kNotFound))
       return done(std::unexpected(std::move(opened).error()));
+    if (!appends) return done({});
     const Slice bytes = Slice::CopyOf(std::exchange(self->side(file).pending, {}));
     if (!opened) {  // invariant 5
       self->SideFileWritten(file, bytes, nullptr);
@@ -323,6 +327,7 @@ void Segment::SideFileWritten(SegmentFile file, const Slice& bytes, std::shared_
   FilePrefix& prefix = side(file).written;
   prefix.bytes += static_cast<std::uint32_t>(bytes.size());
   prefix.crc = crc32c::Extend(prefix.crc, bytes.bytes());
+  if (file == SegmentFile::kTimeIndex) last_written_time_entry_ = index_.position().last_time_entry;
   if (file == SegmentFile::kSums) {
     sums_unsynced_ = std::move(opened);
   } else {
@@ -330,20 +335,22 @@ void Segment::SideFileWritten(SegmentFile file, const Slice& bytes, std::shared_
   }
 }
 
-void Segment::WriteSideFiles(OpenFiles& files, Done<void> done) {
+void Segment::WriteSideFiles(OpenFiles& files, Done<void> done, std::size_t index_bytes_min) {
   std::vector<Step> steps;
   for (SegmentFile file : kSideFiles) {
-    if (side_files_exist_ && side(file).pending.empty()) continue;
-    steps.push_back([self = shared_from_this(), &files, file](Done<void> next) {
-      self->WriteSideFile(files, file, std::move(next));
+    const bool appends =
+        file == SegmentFile::kSums || offset_index_.pending.size() >= index_bytes_min;
+    if (side_files_exist_ && (!appends || side(file).pending.empty())) continue;
+    steps.emplace_back([self = shared_from_this(), &files, file, appends](Done<void> next) {
+      self->WriteSideFile(files, file, appends, std::move(next));
     });
   }
   KRONIKA_CHECK(!steps.empty(), "only if side_files_due()");
-  InOrder::Run(std::move(steps),
-               [self = shared_from_this(), done = std::move(done)](Status status) mutable {
-                 if (status) self->side_files_exist_ = true;
-                 done(std::move(status));
-               });
+  RunSideBySide(std::move(steps),
+                [self = shared_from_this(), done = std::move(done)](Status status) mutable {
+                  if (status) self->side_files_exist_ = true;
+                  done(std::move(status));
+                });
 }
 
 Status Segment::NoteIfIndexIsLost(const Error& error) {
@@ -393,7 +400,7 @@ void Segment::Sync(OpenFiles& files, bool indexes, Callback<void> done) {
   }
   // Only indexes were made again, and those are not synced while the segment grows.
   if (steps.empty()) return done({});
-  InOrder::Run(std::move(steps), [self, indexes, done = std::move(done)](Status status) mutable {
+  RunSideBySide(std::move(steps), [self, indexes, done = std::move(done)](Status status) mutable {
     if (status && indexes) self->indexes_unsynced_ = false;
     done(std::move(status));
   });

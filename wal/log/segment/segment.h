@@ -4,7 +4,8 @@
 // 1. `bytes` and `chunks` describe what was written (and, after a restart, what the manifest
 //    names); nothing of the file beyond is looked at.
 // 2. Side files (.sums, .index, .timeindex) are kept as bytes to append and written at a checkpoint
-//    or close, because before that no manifest names what they describe.
+//    or close, because before that no manifest names what they describe. A few index entries
+//    may wait for a later checkpoint; a restart forgets them, which leaves the indexes sparser.
 // 3. A file that was written and not synced is held open.
 // 4. A segment that a compaction made is found under the name of that compaction, else under
 //    Kafka's; the rename is atomic and comes when no reader uses the files of Kafka's name any
@@ -95,6 +96,7 @@ class Segment : public std::enable_shared_from_this<Segment> {
   struct RemovalState {
     bool ends_a_manifest = false;
     bool was_written_ahead = false;  // the journal may refer to bytes beyond `stored_bytes`
+    bool was_stored = false;  // a manifest that names it was made durable since the log was opened
     std::uint32_t stored_bytes = 0;  // the stored manifest covers at least so much of the .log
     std::uint32_t hole_bytes = 0;    // punched at the front of the .log by this process
   };
@@ -102,13 +104,14 @@ class Segment : public std::enable_shared_from_this<Segment> {
   const RemovalState& removal() const { return removal_; }
   // As of the last WriteSideFiles(), which nothing was appended since.
   SegmentManifest Describe() const;
-  // Something a manifest would name is not written or not synced.
-  bool dirty() const { return log_unsynced_ || sums_unsynced_ || side_files_due(); }
+  // The .log or the .sums is written and not synced.
+  bool dirty() const { return log_unsynced_ || sums_unsynced_; }
   std::uint32_t unsynced_bytes() const { return log_unsynced_ ? bytes_ - unsynced_from_ : 0; }
   bool indexes_unsynced() const { return indexes_unsynced_; }
   // An earlier life may have left them in the page cache alone.
   void MarkIndexesUnsynced() { indexes_unsynced_ = true; }
-  bool side_files_due() const;
+  // The indexes count only if the .index has `index_bytes_min` pending.
+  bool side_files_due(std::size_t index_bytes_min = 0) const;
 
   // Reads and checks the entries of `.sums`; nothing if they are there. kCorruption.
   void LoadChunks(OpenFiles& files, Done<void> done);
@@ -124,8 +127,8 @@ class Segment : public std::enable_shared_from_this<Segment> {
   void Appended(const Slices& batches, std::shared_ptr<File> file);
   // The segment takes no more: the last entry of its .timeindex.
   void FinishTimeIndex();
-  // Appends what is pending to the side files; creates them if they are new.
-  void WriteSideFiles(OpenFiles& files, Done<void> done);
+  // Appends what is due to the side files; creates them if they are new.
+  void WriteSideFiles(OpenFiles& files, Done<void> done, std::size_t index_bytes_min = 0);
   // `.log` and `.sums`; with `indexes` the indexes, too: once, when the segment takes no more.
   // Completes inside the call if there is nothing to sync.
   void Sync(OpenFiles& files, bool indexes, Callback<void> done);
@@ -145,7 +148,7 @@ class Segment : public std::enable_shared_from_this<Segment> {
   void ReadChunkFrom(const std::shared_ptr<File>& file, std::size_t number,
                      std::int64_t next_offset, Done<Slice> done, ReadSpeed speed);
   Error ChunkFailed(std::size_t number, Error error);
-  void WriteSideFile(OpenFiles& files, SegmentFile file, Done<void> done);
+  void WriteSideFile(OpenFiles& files, SegmentFile file, bool appends, Done<void> done);
   void SyncIndex(OpenFiles& files, SegmentFile index, Done<void> done);
   // Success if `error` of opening an index says that it is gone.
   Status NoteIfIndexIsLost(const Error& error);
@@ -162,6 +165,7 @@ class Segment : public std::enable_shared_from_this<Segment> {
   bool chunks_loaded_ = false;
   SideFile sums_, offset_index_, time_index_;
   IndexBuilder index_;
+  std::int64_t last_written_time_entry_ = index_.position().last_time_entry;
   bool side_files_exist_ = false;
   std::shared_ptr<File> log_unsynced_, sums_unsynced_;
   bool indexes_unsynced_ = false;

@@ -68,6 +68,26 @@ TEST(PartitionLogCrash, AnOlderManifestIsAsGood) {
   ASSERT_TRUE(world.Verify());
 }
 
+TEST(PartitionLogCrash, AFewIndexEntriesWaitAndTheTimeIndexStillEndsAtTheLargestTimestamp) {
+  LogWorld world(6, {.segment_bytes = 1 << 16, .index_interval_bytes = 1, .index_bytes_min = 80});
+  const auto first = [&] { return world.manifest().segments.front(); };
+  const auto append_six = [&](int from) {
+    for (int i = from; i < from + 6; ++i) world.Append(1, 100, i);
+    EXPECT_TRUE(world.Checkpoint());
+    return first().index.bytes;
+  };
+  EXPECT_EQ(append_six(0), 0U);
+  EXPECT_EQ(append_six(6), 11U * 8);
+  EXPECT_EQ(append_six(12), 11U * 8);
+  world.Restart();
+  world.Append(1, 1 << 16, 1);
+  ASSERT_TRUE(world.Checkpoint());
+  EXPECT_EQ(first().time_index.bytes, 12U * 12);
+  EXPECT_EQ(first().last_time_entry, first().max_timestamp);
+  world.ExpectSame();
+  EXPECT_TRUE(world.Verify());
+}
+
 TEST(PartitionLogCrash, DamagedIndexesAreMadeAgain) {
   for (auto file : {SegmentFile::kIndex, SegmentFile::kTimeIndex}) {
     for (bool removed : {false, true}) {

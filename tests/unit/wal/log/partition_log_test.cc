@@ -96,6 +96,23 @@ TEST(PartitionLog, WhereDescriptorsRunShortFilesAreSyncedAndClosedAtOnce) {
     EXPECT_TRUE(world.Wait<void>([&](auto done) { log->Close(std::move(done)); }));
 }
 
+TEST(OpenFiles, ClosesTheLeastRecentlyUsedFileThatNobodyHolds) {
+  LogWorld world(1, SmallOptions());
+  OpenFiles files(world.loop(), world.files(), 3);
+  using Shared = std::shared_ptr<File>;
+  const auto create = [&](const std::string& name) {
+    return world.Wait<Shared>([&](auto done) { files.Create(name, std::move(done)); }).value();
+  };
+  const Shared held = create("held");
+  const std::weak_ptr<File> used = create("used");
+  const std::weak_ptr<File> unused = create("unused");
+  ASSERT_TRUE(world.Wait<Shared>([&](auto done) { files.Get("used", std::move(done)); }));
+  create("new");
+  EXPECT_EQ(held.use_count(), 2);
+  EXPECT_FALSE(used.expired());
+  EXPECT_TRUE(unused.expired());
+}
+
 // SAFETY A6.
 TEST(PartitionLog, SegmentsReceiveOnlyWhatTheJournalHas) {
   LogWorld world(3, SmallOptions());

@@ -155,6 +155,16 @@ TEST_F(WriteAheadTest, ANewSegmentTakesNothingUntilAManifestNamesIt) {
   EXPECT_TRUE(Holds(Write({Batch(12)}).value()));
 }
 
+TEST_F(WriteAheadTest, AnOrdinaryCheckpointsManifestIsEnoughOnceItIsDurable) {
+  for (int offset = 1; offset < 12; ++offset) Commit(Batch(offset));
+  ASSERT_TRUE(world_.Checkpoint());
+  Thunk stored = world_.log().OnManifestStored();
+  ASSERT_TRUE(world_.Checkpoint());
+  ASSERT_EQ(Ask({Batch(12)}), AheadAnswer::kNeedsManifest);
+  stored();
+  EXPECT_TRUE(Holds(Write({Batch(12)}).value()));
+}
+
 TEST_F(WriteAheadTest, RetentionLeavesTheSegment) {
   const auto references = Write({Batch(1)}).value();
   world_.log().SetLogStart(1);
