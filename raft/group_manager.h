@@ -57,6 +57,7 @@ class GroupManager final : public GroupHost, public TurnScheduler {
   // Ends the replica, which has to be replaced by a new incarnation; its records stay.
   void CloseGroup(GroupId id);
   Group* Find(GroupId id) { return groups_.Find(id); }
+  std::size_t size() const { return groups_.size(); }
   // The one with the least id above `id`, or of all; null behind the last. See group_walk.h.
   Group* After(std::optional<GroupId> id) { return groups_.After(id); }
   // The record that creates some replica is not durable yet.

@@ -18,6 +18,11 @@ constexpr Duration kLook = std::chrono::milliseconds(50);
 constexpr Duration kPauseAfterFailure = std::chrono::milliseconds(200);
 constexpr Duration kBusyGroupPause = std::chrono::milliseconds(5);
 constexpr int kBusyGroupTries = 200;
+constexpr Duration kPacePeriod = std::chrono::milliseconds(10);
+constexpr Duration kProgressPatience = std::chrono::seconds(2);
+constexpr std::size_t kGroupsAtOnceMax = 1024;
+// A flush holds two files, which have to fit into the spare descriptors (cmd/daemon/descriptors.h).
+constexpr std::size_t kDescriptorsPerFlush = 12;
 constexpr Duration kRewritePatience = std::chrono::milliseconds(500);
 
 }  // namespace
@@ -25,10 +30,11 @@ constexpr Duration kRewritePatience = std::chrono::milliseconds(500);
 struct Checkpointer::Pass {
   Instant began;
   wal::JournalPosition start;
-  raft::GroupWalk walk;
-  bool walked = false;
-  bool next_posted = false;
-  std::size_t running = 0;
+  wal::JournalStatus journal_at_start;
+  std::vector<GroupId> groups;  // to be flushed
+  std::size_t started = 0;
+  std::size_t ended = 0;
+  TimerId pace_timer;
   Status status;
   bool closing = false;   // the last one of this life: recorded in any case
   bool periodic = false;  // only if some group wrote
@@ -76,6 +82,7 @@ void Checkpointer::Start() {
 
 void Checkpointer::Stop() {
   environment_.loop.Cancel(timer_);
+  environment_.journal.LimitRate(std::nullopt);
   scope_.End();
 }
 
@@ -88,7 +95,8 @@ void Checkpointer::OnTimer() {
   }
   if (running_ || environment_.loop.Now() < not_before_) return;
   const bool wanted = environment_.journal.WantsCheckpoint();
-  const bool due = environment_.loop.Now() >= due_;
+  const bool due =
+      environment_.loop.Now() >= due_ - CheckpointPace::TimeToSpread(environment_.groups.size());
   if (!wanted && !due) return;
   auto pass = std::make_shared<Pass>();
   pass->periodic = !wanted;
@@ -108,7 +116,18 @@ void Checkpointer::Run(Purpose purpose, Done<void> done) {
   auto pass = std::make_shared<Pass>();
   pass->closing = purpose == Purpose::kClosing;
   pass->done = std::move(done);
+  is_urgent_ = true;
+  if (running_ && !waiting_) return BeginAfterRunning(pass);
   Begin(pass);
+}
+
+void Checkpointer::BeginAfterRunning(const std::shared_ptr<Pass>& pass) {
+  waiting_ = pass;
+  scope_.RunAfter(kProgressPatience, [this, pass, flushed = counters_.groups] {
+    if (waiting_ != pass) return;
+    if (counters_.groups > flushed) return BeginAfterRunning(pass);
+    Begin(std::exchange(waiting_, nullptr));
+  });
 }
 
 void Checkpointer::Begin(const std::shared_ptr<Pass>& pass) {
@@ -126,8 +145,9 @@ void Checkpointer::Begin(const std::shared_ptr<Pass>& pass) {
   if (environment_.journal.status().checkpoint_id < last_.id) return RecordAgain(pass);
   pass->start = environment_.journal.CheckpointStart();  // 1
   pass->began = environment_.loop.Now();
+  pass->journal_at_start = environment_.journal.status();
   added_.clear();
-  NextGroup(pass);
+  FindGroups(pass);
 }
 
 // The last life ended between the store's word and the journal's. The journal has to know before
@@ -143,39 +163,47 @@ void Checkpointer::RecordAgain(const std::shared_ptr<Pass>& pass) {
 }
 
 // A group that wrote before the pass's start still says so when the walk comes to it.
-void Checkpointer::NextGroup(const std::shared_ptr<Pass>& pass) {
-  const auto has_more = [&] { return pass->status && !pass->walked; };
-  for (std::size_t left = raft::GroupWalk::kPerStep; left > 0 && has_more(); --left) {
-    if (pass->running == kAtOnce) return;
-    raft::Group* group = pass->walk.Next(environment_.groups);
-    pass->walked = group == nullptr;
-    if (!group || !group->wrote_since_checkpoint() || added_.contains(group->id())) continue;
-    ++pass->running;
-    StartGroup(pass, *group, kBusyGroupTries);
-    break;
-  }
-  if (has_more()) return NextGroupLater(pass);
-  if (pass->running == 0 && !pass->next_posted) Release(pass);
-}
-
-void Checkpointer::NextGroupLater(const std::shared_ptr<Pass>& pass) {
-  if (std::exchange(pass->next_posted, true)) return;
-  scope_.Post([this, pass] {
-    pass->next_posted = false;
-    environment_.loop.NameTurn("capturing a checkpoint");
-    NextGroup(pass);
+void Checkpointer::FindGroups(const std::shared_ptr<Pass>& pass) {
+  RunInSteps(scope_, "starting a checkpoint", [this, pass, walk = raft::GroupWalk()]() mutable {
+    const bool is_last = walk.Step(environment_.groups, [&](const raft::Group& group) {
+      if (group.wrote_since_checkpoint()) pass->groups.push_back(group.id());
+    });
+    if (is_last) StartDueGroups(pass);
+    return is_last;
   });
 }
 
-void Checkpointer::StartGroup(const std::shared_ptr<Pass>& pass, raft::Group& group, int tries) {
-  const GroupId id = group.id();
-  // While a broker catches up some group is always swapping an install in, and no pass would end.
-  if (!group.may_checkpoint() && tries > 0) {
-    scope_.RunAfter(kBusyGroupPause, [this, pass, id, tries] {
-      raft::Group* again = environment_.groups.Find(id);
-      if (again == nullptr || added_.contains(id)) return GroupDone(pass, {});
-      StartGroup(pass, *again, tries - 1);
+// Runs at least every kPacePeriod, until the last group has ended.
+void Checkpointer::StartDueGroups(const std::shared_ptr<Pass>& pass) {
+  if (!pass->status) pass->groups.resize(pass->started);
+  if (pass->ended == pass->groups.size()) return Release(pass);
+  const wal::JournalStatus journal = environment_.journal.status();
+  const CheckpointPace pace{
+      .replicas = pass->groups.size(),
+      .replicas_flushed = pass->ended,
+      .elapsed = environment_.loop.Now() - pass->began,
+      .journal_bytes_used = journal.bytes_used - pass->journal_at_start.bytes_used,
+      .journal_bytes_left = journal.bytes_admissible};
+  environment_.journal.LimitRate(pace.JournalRateLimit());
+  if (journal.refusals > pass->journal_at_start.refusals) is_urgent_ = true;
+  const std::size_t at_once = std::clamp(environment_.segment_descriptors / kDescriptorsPerFlush,
+                                         CheckpointPace::kFirstReplicas, kGroupsAtOnceMax);
+  const std::size_t due = is_urgent_ ? pace.replicas : pace.ReplicasDue();
+  for (; pass->started < std::min(due, pass->ended + at_once); ++pass->started) {
+    scope_.Post([this, pass, id = pass->groups[pass->started]] {
+      environment_.loop.NameTurn("capturing a checkpoint");
+      StartGroup(pass, id, kBusyGroupTries);
     });
+  }
+  pass->pace_timer = scope_.RunAfter(kPacePeriod, [this, pass] { StartDueGroups(pass); });
+}
+
+void Checkpointer::StartGroup(const std::shared_ptr<Pass>& pass, GroupId id, int tries) {
+  raft::Group* group = environment_.groups.Find(id);
+  if (group == nullptr || added_.contains(id)) return GroupDone(pass, {});
+  // While a broker catches up some group is always swapping an install in, and no pass would end.
+  if (!group->may_checkpoint() && tries > 0) {
+    scope_.RunAfter(kBusyGroupPause, [this, pass, id, tries] { StartGroup(pass, id, tries - 1); });
     return;
   }
   auto applied = [this, pass, id](Status status) {
@@ -190,7 +218,7 @@ void Checkpointer::StartGroup(const std::shared_ptr<Pass>& pass, raft::Group& gr
   });
   if (Thunk tell = environment_.on_capture ? environment_.on_capture(id) : Thunk())
     pass->when_durable.push_back(std::move(tell));
-  group.Checkpoint(watchdog_.Watch<raft::Group::Checkpointed>(std::move(store)));
+  group->Checkpoint(watchdog_.Watch<raft::Group::Checkpointed>(std::move(store)));
 }
 
 void Checkpointer::GroupFailed(const std::shared_ptr<Pass>& pass, GroupId id, Error error) {
@@ -199,17 +227,18 @@ void Checkpointer::GroupFailed(const std::shared_ptr<Pass>& pass, GroupId id, Er
 }
 
 void Checkpointer::GroupDone(const std::shared_ptr<Pass>& pass, Status status) {
-  --pass->running;
+  ++pass->ended;
   ++counters_.groups;
   if (!status && pass->status) pass->status = std::move(status);
-  NextGroupLater(pass);
+  if (pass->ended < pass->started || (!is_urgent_ && pass->ended < pass->groups.size())) return;
+  environment_.loop.Cancel(pass->pace_timer);
+  scope_.Post([this, pass] { StartDueGroups(pass); });
 }
 
 void Checkpointer::Release(const std::shared_ptr<Pass>& pass) {
   if (pass->periodic && pass->status && pass->applied.empty()) {
-    running_ = false;
-    due_ = environment_.loop.Now() + kPeriodMax;
-    return;
+    due_ = pass->began + kPeriodMax;
+    return BecomeIdle();
   }
   RunInSteps(scope_, "releasing journal space after a checkpoint", [this, pass] {
     if (!ReleaseSome(*pass)) return false;
@@ -271,10 +300,21 @@ void Checkpointer::Mark(const std::shared_ptr<Pass>& pass) {
   environment_.kv.Apply(std::move(batch), Durability::kSynced, scope_.Guard(on_stored));
 }
 
-void Checkpointer::End(const std::shared_ptr<Pass>& pass, Status status) {
+void Checkpointer::BecomeIdle() {
   running_ = false;
+  environment_.journal.LimitRate(std::nullopt);
+  if (!waiting_) return;
+  is_urgent_ = true;
+  Begin(std::exchange(waiting_, nullptr));
+}
+
+void Checkpointer::End(const std::shared_ptr<Pass>& pass, Status status) {
   const Instant now = environment_.loop.Now();
-  (status ? due_ : not_before_) = now + (status ? kPeriodMax : kPauseAfterFailure);
+  if (status) due_ = pass->began + kPeriodMax;
+  if (!status) not_before_ = now + kPauseAfterFailure;
+  // The longer a pass takes, the likelier it fails again, for example over a topic's deletion.
+  is_urgent_ = !status && pass->started > 0;
+  BecomeIdle();
   ++(status ? counters_.completed : counters_.given_up);
   if (status) {
     const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(now - pass->began);

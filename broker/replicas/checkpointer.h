@@ -8,7 +8,8 @@
 //
 // On the worker's loop. One checkpoint is under way at a time. Nothing in it is undone when a step
 // fails: the checkpoint is given up, and the next one begins anew. A turn captures one group, or
-// passes over or releases a thousand.
+// passes over or releases a thousand. Step 2 keeps to a CheckpointPace, and flushes many groups
+// side by side, so that their syncs share a commit of the file system.
 #pragma once
 
 #include <functional>
@@ -19,6 +20,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/scope.h"
+#include "broker/replicas/checkpoint_pace.h"
 #include "broker/replicas/write_watchdog.h"
 #include "raft/group_manager.h"
 #include "wal/journal/journal.h"
@@ -44,8 +46,8 @@ class Checkpointer {
     std::function<bool()> creations_pending;
     // Asked before a group is captured. The result, unless null, runs once that is durable.
     std::function<Thunk(GroupId)> on_capture = nullptr;
+    std::size_t segment_descriptors = SIZE_MAX;  // bounds the groups that flush at once
   };
-  static constexpr std::size_t kAtOnce = 8;
   // Records reach their segments after this time at the latest, also where too little is written
   // for the journal to want a checkpoint: segment.ms, compaction and tools look at segments only.
   static constexpr Duration kPeriodMax = std::chrono::minutes(5);
@@ -59,6 +61,7 @@ class Checkpointer {
   // take the closed groups for removed ones, and mark a position behind their records.
   void Stop();
   enum class Purpose { kRoom, kClosing };
+  // It first hurries a pass that is under way, and fails with kBusy if that makes no progress.
   void Run(Purpose purpose, Done<void> done);
   const CheckpointerCounters& counters() const { return counters_; }
   // A pass is under way.
@@ -72,9 +75,10 @@ class Checkpointer {
   void Begin(const std::shared_ptr<Pass>& pass);
   void OnOutcome(const Status& status);
   void RecordAgain(const std::shared_ptr<Pass>& pass);
-  void NextGroup(const std::shared_ptr<Pass>& pass);
-  void NextGroupLater(const std::shared_ptr<Pass>& pass);
-  void StartGroup(const std::shared_ptr<Pass>& pass, raft::Group& group, int tries);
+  void BeginAfterRunning(const std::shared_ptr<Pass>& pass);
+  void FindGroups(const std::shared_ptr<Pass>& pass);
+  void StartDueGroups(const std::shared_ptr<Pass>& pass);
+  void StartGroup(const std::shared_ptr<Pass>& pass, GroupId id, int tries);
   void GroupFailed(const std::shared_ptr<Pass>& pass, GroupId id, Error error);
   void GroupDone(const std::shared_ptr<Pass>& pass, Status status);
   void Release(const std::shared_ptr<Pass>& pass);
@@ -82,12 +86,15 @@ class Checkpointer {
   bool ReleaseSome(Pass& pass);
   void Rewrite(const std::shared_ptr<Pass>& pass);
   void Mark(const std::shared_ptr<Pass>& pass);
+  void BecomeIdle();
   void End(const std::shared_ptr<Pass>& pass, Status status);
 
   Environment environment_;
   wal::CheckpointMark last_;
   TimerId timer_;
   bool running_ = false;
+  bool is_urgent_ = false;         // the flushes are not spread out
+  std::shared_ptr<Pass> waiting_;  // for the one that is running
   // Since the pass began. Their logs begin behind its start, and their indexes are their own.
   std::set<GroupId> added_;
   Instant not_before_;

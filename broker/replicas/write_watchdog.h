@@ -25,7 +25,10 @@ class WriteWatchdog {
   // A write begins. It counts until the completion that is returned is destroyed.
   template <class T>
   Done<T> Watch(Done<T> done) {
-    std::erase_if(began_, [](const auto& each) { return each.expired(); });
+    if (began_.size() == began_.capacity()) {
+      std::erase_if(began_, [](const auto& each) { return each.expired(); });
+      began_.reserve(2 * began_.size());
+    }
     const auto began = std::make_shared<const Instant>(loop_.Now());
     began_.emplace_back(began);
     return [began, done = std::move(done)](Result<T> written) mutable { done(std::move(written)); };

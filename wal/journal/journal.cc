@@ -242,6 +242,7 @@ JournalStatus Journal::status() const {
           .bytes_moving = parts_->MovingBytes(),
           .bytes_admissible = parts_->AdmissibleBytes(parts_->writer.queue()),
           .bytes_used = end.bytes_used,
+          .refusals = refusals_,
           .throttled = parts_->writer.pacer().throttled(),
           .small_runs = parts_->writer.load().small_runs(),
           .writes_waiting = parts_->writer.queue().size(),

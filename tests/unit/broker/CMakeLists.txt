@@ -23,7 +23,7 @@ kronika_test(unit_broker UNIT unit_broker_api
   kafka/api/outcomes_test.cc kafka/api/transactional_offsets_test.cc kafka/api/consumer_protocol_test.cc kafka/api/restore_test.cc
   kafka/quota_test.cc kafka/api/fetch_memory_test.cc kafka/api/fetch_property_test.cc model/audit_log_test.cc kafka/login/logins_test.cc
   kafka/login/mechanisms_test.cc admin/metrics/metrics_test.cc)
-kronika_test(unit_broker UNIT unit_broker_replicas
+kronika_test(unit_broker UNIT unit_broker_replicas replicas/checkpoint_pace_test.cc
   partition/wait_list_test.cc partition/pending_appends_test.cc partition/isr_test.cc partition/disk_reserve_test.cc
   replicas/ballast_test.cc replicas/recovery_test.cc replicas/replicas_test.cc replicas/written_ahead_test.cc partition/overload_test.cc
   partition/replica_test.cc coordinator/group/offsets_partition_test.cc partition/staged_installs_test.cc partition/batch_checker_test.cc

@@ -20,6 +20,7 @@ namespace kronika::broker::checkpointer_test {
 namespace {
 
 constexpr BrokerId kSelf{1};
+constexpr std::size_t kAtOnce = 12;
 
 class SomeState final : public raft::NoMachine {
  public:
@@ -55,7 +56,8 @@ class CheckpointerTest : public testing::Test {
     };
     checkpointer_ = std::make_unique<Checkpointer>(
         Checkpointer::Environment{*loop_, *kv_, world_.journal(), *groups_, NullLog(),
-                                  [] { return false; }, on_capture},
+                                  [] { return false; }, on_capture,
+                                  /*segment_descriptors=*/kAtOnce * 12},
         wal::CheckpointMark{});
   }
   void TearDown() override {
@@ -166,10 +168,10 @@ TEST_F(CheckpointerTest, WhatTheJournalIsToldOfIsOnTheDisk) {
 // the mark on.
 TEST_F(CheckpointerTest, APassThatMeetsAStopMarksNothing) {
   const bool never = false;
-  constexpr std::uint32_t kGroups = Checkpointer::kAtOnce + 1;
+  constexpr std::uint32_t kGroups = kAtOnce + 1;
   for (std::uint32_t id = 1; id <= kGroups; ++id) Found(GroupId{id}, never);
   checkpointer_->Run(Checkpointer::Purpose::kRoom, [](const Status&) {});
-  ASSERT_TRUE(world_.RunUntil([&] { return kept_.unsynced_batches() == Checkpointer::kAtOnce; }));
+  ASSERT_TRUE(world_.RunUntil([&] { return kept_.unsynced_batches() == kAtOnce; }));
   ASSERT_TRUE(groups_->Find(GroupId{kGroups})->wrote_since_checkpoint());
   checkpointer_->Stop();
   for (std::uint32_t id = 1; id <= kGroups; ++id) groups_->CloseGroup(GroupId{id});
@@ -216,6 +218,48 @@ class CheckpointerOfMany : public CheckpointerTest {
   CheckpointerOfMany() { world_.options().file_bytes = 16 << 20; }
 };
 
+class SpreadCheckpoint : public CheckpointerOfMany {
+ protected:
+  static constexpr std::uint32_t kGroups = 200;
+
+  void SetUp() override {
+    CheckpointerOfMany::SetUp();
+    for (std::uint32_t id = 1; id <= kGroups; ++id) Found(GroupId{id}, never_);
+    checkpointer_->Start();
+    world_.scheduler().RunFor(Checkpointer::kPeriodMax - std::chrono::seconds(1));
+  }
+
+  const bool never_ = false;
+};
+
+TEST_F(SpreadCheckpoint, BeginsEarlyEnoughToEndInTime) {
+  EXPECT_GT(checkpointer_->counters().groups, kGroups / 3);
+  EXPECT_LT(checkpointer_->counters().groups, kGroups * 2 / 3);
+  world_.scheduler().RunFor(std::chrono::milliseconds(1100));
+  EXPECT_EQ(checkpointer_->counters().completed, 1U);
+}
+
+TEST_F(SpreadCheckpoint, HurriesForTheCheckpointOfAShutdown) {
+  const Instant asked = loop_->Now();
+  EXPECT_TRUE(Run());
+  EXPECT_LT(loop_->Now() - asked, std::chrono::milliseconds(300));
+  EXPECT_EQ(checkpointer_->counters().completed, 2U);
+}
+
+TEST_F(SpreadCheckpoint, HurriesOnceTheJournalRefusesAnEntry) {
+  ASSERT_FALSE(world_.journal().Admit(1 << 30));
+  world_.scheduler().RunFor(std::chrono::milliseconds(300));
+  EXPECT_EQ(checkpointer_->counters().completed, 1U);
+}
+
+TEST_F(SpreadCheckpoint, DoesNotHoldUpAShutdownWhileItHangs) {
+  Done<KvBatch> held;
+  dynamic_cast<SomeState&>(groups_->Find(GroupId{kGroups})->state_machine()).HoldIn(held);
+  const Status closing = Run();
+  ASSERT_FALSE(closing);
+  EXPECT_EQ(closing.error().code, ErrorCode::kBusy);
+}
+
 TEST_F(CheckpointerOfMany, MoreGroupsThanAStepHasAreAllReleased) {
   const bool never = false;
   constexpr std::uint32_t kGroups = raft::GroupWalk::kPerStep + 1;
@@ -232,7 +276,7 @@ TEST_F(CheckpointerOfMany, MoreGroupsThanAStepHasAreAllReleased) {
 // The store may not have forgotten its predecessor yet, and would forget this one's manifest.
 TEST_F(CheckpointerTest, AGroupThatIsAddedAheadOfAPassIsLeftToTheNext) {
   const bool never = false;
-  std::vector<Done<KvBatch>> held(Checkpointer::kAtOnce);
+  std::vector<Done<KvBatch>> held(kAtOnce);
   for (std::uint32_t id = 0; id < held.size(); ++id)
     dynamic_cast<SomeState&>(Found(GroupId{id + 1}, never).state_machine()).HoldIn(held[id]);
   checkpointer_->Run(Checkpointer::Purpose::kClosing, [](const Status&) {});

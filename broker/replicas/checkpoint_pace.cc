@@ -1,0 +1,36 @@
+// See checkpoint_pace.h.
+#include "broker/replicas/checkpoint_pace.h"
+
+#include <algorithm>
+
+namespace kronika::broker {
+
+Duration CheckpointPace::TimeToSpread(std::size_t replicas) {
+  constexpr Duration kPerReplica = std::chrono::milliseconds(10);
+  return std::min<Duration>(kPerReplica * static_cast<std::int64_t>(replicas),
+                            std::chrono::minutes(1));
+}
+
+std::size_t CheckpointPace::ReplicasDue() const {
+  if (journal_bytes_used >= journal_bytes_left || elapsed >= TimeToSpread(replicas))
+    return replicas;
+  const std::size_t by_space =
+      replicas * 2 * journal_bytes_used / (journal_bytes_used + journal_bytes_left);
+  const auto by_time = static_cast<std::size_t>(elapsed * static_cast<std::int64_t>(replicas) /
+                                                TimeToSpread(replicas));
+  return std::min(kFirstReplicas + std::max(by_space, by_time), replicas);
+}
+
+std::optional<std::uint64_t> CheckpointPace::JournalRateLimit() const {
+  // A shorter checkpoint cannot stall a producer for long, and its speed is hard to estimate.
+  constexpr Duration kElapsedMin = std::chrono::seconds(1);
+  constexpr std::uint64_t kLastStepsMs = 500;
+  constexpr std::uint64_t kBytesPerSecondMin = 1 << 20;
+  if (elapsed < kElapsedMin || journal_bytes_used < journal_bytes_left) return std::nullopt;
+  const auto elapsed_ms = static_cast<std::uint64_t>(elapsed / std::chrono::milliseconds(1));
+  const std::uint64_t flushing_ms =
+      elapsed_ms * (replicas - replicas_flushed) / (replicas_flushed + kFirstReplicas);
+  return std::max(journal_bytes_left * 1000 / (flushing_ms + kLastStepsMs), kBytesPerSecondMin);
+}
+
+}  // namespace kronika::broker
