@@ -32,6 +32,7 @@ struct Checkpointer::Pass {
   wal::JournalPosition start;
   wal::JournalStatus journal_at_start;
   std::vector<GroupId> groups;  // to be flushed
+  bool found_all = false;
   std::size_t started = 0;
   std::size_t ended = 0;
   TimerId pace_timer;
@@ -96,7 +97,7 @@ void Checkpointer::OnTimer() {
   if (running_ || environment_.loop.Now() < not_before_) return;
   const bool wanted = environment_.journal.WantsCheckpoint();
   const bool due =
-      environment_.loop.Now() >= due_ - CheckpointPace::TimeToSpread(environment_.groups.size());
+      environment_.loop.Now() + CheckpointPace::TimeToSpread(environment_.groups.size()) >= due_;
   if (!wanted && !due) return;
   auto pass = std::make_shared<Pass>();
   pass->periodic = !wanted;
@@ -147,6 +148,13 @@ void Checkpointer::Begin(const std::shared_ptr<Pass>& pass) {
   pass->began = environment_.loop.Now();
   pass->journal_at_start = environment_.journal.status();
   added_.clear();
+  // In the turn that found no creation pending: a later image may have one (SAFETY A3).
+  const raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
+  if (metadata != nullptr && metadata->wrote_since_checkpoint()) {
+    pass->groups.push_back(kMetadataGroup);
+    ++pass->started;
+    StartGroup(pass, kMetadataGroup, kBusyGroupTries);
+  }
   FindGroups(pass);
 }
 
@@ -166,8 +174,10 @@ void Checkpointer::RecordAgain(const std::shared_ptr<Pass>& pass) {
 void Checkpointer::FindGroups(const std::shared_ptr<Pass>& pass) {
   RunInSteps(scope_, "starting a checkpoint", [this, pass, walk = raft::GroupWalk()]() mutable {
     const bool is_last = walk.Step(environment_.groups, [&](const raft::Group& group) {
-      if (group.wrote_since_checkpoint()) pass->groups.push_back(group.id());
+      if (group.id() != kMetadataGroup && group.wrote_since_checkpoint())
+        pass->groups.push_back(group.id());
     });
+    pass->found_all = is_last;
     if (is_last) StartDueGroups(pass);
     return is_last;
   });
@@ -230,7 +240,8 @@ void Checkpointer::GroupDone(const std::shared_ptr<Pass>& pass, Status status) {
   ++pass->ended;
   ++counters_.groups;
   if (!status && pass->status) pass->status = std::move(status);
-  if (pass->ended < pass->started || (!is_urgent_ && pass->ended < pass->groups.size())) return;
+  if (!pass->found_all || pass->ended < pass->started) return;
+  if (!is_urgent_ && pass->ended < pass->groups.size()) return;
   environment_.loop.Cancel(pass->pace_timer);
   scope_.Post([this, pass] { StartDueGroups(pass); });
 }

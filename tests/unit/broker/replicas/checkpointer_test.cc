@@ -196,6 +196,17 @@ TEST_F(CheckpointerTest, APassReleasesNothingOfASuccessor) {
   EXPECT_GT(world_.journal().status().bytes_unreleased, 0U);
 }
 
+// A turn later the image may place a replica whose creation is not durable (SAFETY A3).
+TEST_F(CheckpointerTest, TheMetadataIsCapturedInTheTurnThatFindsNoCreationPending) {
+  const bool never = false;
+  const raft::Group& metadata = Found(kMetadataGroup, never);
+  Found(GroupId{1}, never);
+  checkpointer_->Run(Checkpointer::Purpose::kClosing, [](const Status&) {});
+  EXPECT_FALSE(metadata.wrote_since_checkpoint());
+  ASSERT_TRUE(world_.RunUntil([&] { return checkpointer_->counters().completed == 1; }));
+  EXPECT_EQ(checkpointer_->counters().groups, 2U);
+}
+
 TEST_F(CheckpointerTest, ATurnCapturesOneGroup) {
   const bool never = false;
   for (std::uint32_t id = 1; id <= 20; ++id) Found(GroupId{id}, never);
