@@ -97,6 +97,21 @@ TEST_F(SleepTest, ALeaderDoesNotSleepThroughTheLossOfItsFollowers) {
   EXPECT_TRUE(RunUntil([&] { return leader.group().status().lost_quorum; }, seconds(2)));
 }
 
+// The follower has everything and has just answered, but it has to leave the ISR in time.
+TEST_F(SleepTest, ALeaderStaysAwakeIfAFollowersConnectionClosesJustAfterARecord) {
+  Broker& leader = *Leader();
+  Group& group = leader.group();
+  const BrokerId away{&leader == brokers_[2].get() ? 2 : 3};
+  ASSERT_TRUE(group.Propose(EntryType::kData, Slice::CopyOf("one")));
+  ASSERT_TRUE(RunUntil([&] { return group.AtRest(); }, milliseconds(300)));
+  ASSERT_FALSE(group.asleep());
+  network_.Cut(group.self().broker, away);
+  // Only this lane: the loss of the data lane resets the follower's progress, which hides the case.
+  leader.transport->Reset(away, Lane::kLiveness);
+  EXPECT_FALSE(RunUntil([&] { return group.asleep(); }, seconds(3)));
+  EXPECT_TRUE(leader.leads());
+}
+
 // Its streams stand: nothing but silence says it.
 TEST_F(SleepTest, ALeaderThatStandsStillIsReplacedInAllItsGroups) {
   Broker& former = *Leader();

@@ -150,7 +150,11 @@ TEST_F(ReplicaRestore, AFullInstallCopiesTheLog) {
     Run();
   }
   sink->Finish([&](Result<std::string> record) {
+    ReadabilityWatch session(*other);
+    EXPECT_TRUE(session.readable());
     other->AdoptInstall(start, record.value(), [](const Status& done) { EXPECT_TRUE(done); });
+    EXPECT_FALSE(session.readable())
+        << "fetch sessions are notified before the folders are swapped";
   });
   scheduler_.RunFor(std::chrono::seconds(1));
   ExpectWhole(*other);

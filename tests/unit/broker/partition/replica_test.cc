@@ -407,6 +407,17 @@ TEST_P(DamagedEntryTest, FencesTheReplica) {
   EXPECT_EQ(fences_.size(), 1U);
 }
 
+TEST_P(DamagedEntryTest, NotifiesFetchSessions) {
+  Lead(2);
+  Produce();
+  ASSERT_TRUE(group_->Propose(raft::EntryType::kData, Damaged(GetParam())));
+  Run();
+  ReadabilityWatch session(*partition_);
+  ASSERT_TRUE(session.readable());
+  Acknowledge(kSecond, 3);
+  EXPECT_FALSE(session.readable());
+}
+
 INSTANTIATE_TEST_SUITE_P(Each, DamagedEntryTest,
                          testing::Values(Damage::kNoBatch, Damage::kNothing, Damage::kCutShort,
                                          Damage::kOtherOffset, Damage::kOtherEpoch));

@@ -27,6 +27,19 @@ inline constexpr raft::ReplicaId kSecond{BrokerId{2}, Incarnation{6}};
 inline constexpr raft::ReplicaId kThird{BrokerId{3}, Incarnation{6}};
 inline constexpr GroupId kGroup{1};
 
+// Like a fetch session, it knows of its replica only what it has been notified of.
+class ReadabilityWatch final : public Waiter {
+ public:
+  explicit ReadabilityWatch(Replica& replica) : replica_(replica) { replica.waiters().Join(*this); }
+  void OnAppended(std::uint64_t) override {}
+  void OnChanged() override { readable_ = replica_.Status().readable; }
+  bool readable() const { return readable_; }
+
+ private:
+  Replica& replica_;
+  bool readable_ = replica_.Status().readable;
+};
+
 class ReplicaTest : public testing::Test, public raft::GroupHost {
  public:
   void Send(raft::Group&, raft::Message message) override {
