@@ -21,9 +21,13 @@ constexpr int kBusyGroupTries = 200;
 constexpr Duration kPacePeriod = std::chrono::milliseconds(10);
 constexpr Duration kProgressPatience = std::chrono::seconds(2);
 constexpr std::size_t kGroupsAtOnceMax = 1024;
-// A flush holds two files, which have to fit into the spare descriptors (cmd/daemon/descriptors.h).
+// A flush holds up to four files, which have to fit beside those that OpenFiles keeps.
 constexpr std::size_t kDescriptorsPerFlush = 12;
 constexpr Duration kRewritePatience = std::chrono::milliseconds(500);
+
+std::unexpected<Error> CreationIsPending() {
+  return Fail(ErrorCode::kUnavailable, "a replica is being created; checkpoint postponed");
+}
 
 }  // namespace
 
@@ -136,9 +140,7 @@ void Checkpointer::Begin(const std::shared_ptr<Pass>& pass) {
   running_ = true;
   if (busy || environment_.creations_pending()) {
     scope_.Post([this, pass, busy] {
-      if (!busy)
-        return End(pass, Fail(ErrorCode::kUnavailable,
-                              "a replica is being created; checkpoint postponed"));
+      if (!busy) return End(pass, CreationIsPending());
       pass->done(Fail(ErrorCode::kBusy, "a checkpoint is already in progress"));
     });
     return;
@@ -216,6 +218,8 @@ void Checkpointer::StartGroup(const std::shared_ptr<Pass>& pass, GroupId id, int
     scope_.RunAfter(kBusyGroupPause, [this, pass, id, tries] { StartGroup(pass, id, tries - 1); });
     return;
   }
+  if (id == kMetadataGroup && environment_.creations_pending())  // since Begin, after a pause
+    return GroupDone(pass, CreationIsPending());
   auto applied = [this, pass, id](Status status) {
     if (!status) return GroupFailed(pass, id, std::move(status).error());
     GroupDone(pass, {});

@@ -15,7 +15,7 @@ namespace {
 struct Closer {
   void operator()(std::FILE* file) const { std::fclose(file); }
 };
-using File = std::unique_ptr<std::FILE, Closer>;
+using StdioFile = std::unique_ptr<std::FILE, Closer>;
 
 }  // namespace
 
@@ -30,7 +30,7 @@ Status WriteSmallFile(const std::string& path, std::string_view text) {
   std::filesystem::create_directories(std::filesystem::path(path).parent_path(), error);
   if (error) return Fail(ErrorCode::kIo, "cannot create its directory: " + error.message(), path);
   const std::string draft = path + "." + std::to_string(getpid());
-  const File file(std::fopen(draft.c_str(), "we"));
+  const StdioFile file(std::fopen(draft.c_str(), "we"));
   if (file && std::fwrite(text.data(), 1, text.size(), file.get()) == text.size() &&
       std::fflush(file.get()) == 0 && fsync(fileno(file.get())) == 0 &&
       std::rename(draft.c_str(), path.c_str()) == 0)
