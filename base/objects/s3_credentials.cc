@@ -29,6 +29,27 @@ Result<S3Keys> ReadKeyFile(const S3Options& options) {
   return keys;
 }
 
+Result<Secret> ReadContainerToken(const ContainerCredentials& agent) {
+  Secret token = agent.token;
+  if (!agent.token_file.empty()) {
+    KRONIKA_ASSIGN(const auto text, ReadSecretFile(agent.token_file));
+    token = Secret(WithoutBlanksAround(text));
+  }
+  if (std::ranges::all_of(token.Reveal(), [](char c) { return c >= ' ' && c <= '~'; }))
+    return token;
+  return Fail(ErrorCode::kDenied,
+              fmt::format("{}: the token must be one line of printable ASCII",
+                          agent.token_file.empty() ? "AWS_CONTAINER_AUTHORIZATION_TOKEN"
+                                                   : agent.token_file));
+}
+
+const char* AdviceForDeniedKeys(const S3Options& options) {
+  if (!options.web_identity_file.empty())
+    return "check the token, and that storage_role_arn trusts its issuer";
+  if (!options.instance_metadata.empty()) return "check that this instance has an IAM role";
+  return "check the ECS task role or the EKS Pod Identity association, and the role's trust policy";
+}
+
 Result<S3Keys> NamingOption(std::string_view option, Result<S3Keys> keys) {
   if (!keys) keys.error().text.insert(0, fmt::format("cannot get credentials from {}: ", option));
   return keys;
@@ -43,6 +64,8 @@ Result<S3Keys> S3Credentials::Current(HttpDeadline deadline) {
     return NamingOption("storage_web_identity_file", FromService(deadline));
   if (!options_.instance_metadata.empty())
     return NamingOption("storage_instance_metadata", FromService(deadline));
+  if (!options_.container.endpoint.empty())
+    return NamingOption("the container credentials service", FromService(deadline));
   if (AreUsable(options_.keys)) return options_.keys;
   return Fail(ErrorCode::kDenied,
               "no credentials for the object store; set storage_credentials_file, "
@@ -75,7 +98,7 @@ Result<S3Keys> S3Credentials::FromService(HttpDeadline deadline) {
 
   renewing_ = true;
   lock.unlock();
-  auto fresh = options_.web_identity_file.empty() ? AskInstance(deadline) : AskSts(deadline);
+  auto fresh = AskService(deadline);
   lock.lock();
   renewing_ = false;
   renewed_.notify_all();
@@ -92,6 +115,22 @@ Result<S3Keys> S3Credentials::FromService(HttpDeadline deadline) {
   renew_at_ = now + life / 2;
   valid_until_ = now + life;
   return keys_;
+}
+
+Result<TemporaryKeys> S3Credentials::AskService(HttpDeadline deadline) {
+  if (!options_.web_identity_file.empty()) return AskSts(deadline);
+  if (!options_.instance_metadata.empty()) return AskInstance(deadline);
+  return AskContainerAgent(deadline);
+}
+
+Result<TemporaryKeys> S3Credentials::AskContainerAgent(HttpDeadline deadline) {
+  const ContainerCredentials& agent = options_.container;
+  KRONIKA_ASSIGN(const auto token, ReadContainerToken(agent));
+  HttpRequest request{.url = fmt::format("{}{}", agent.endpoint, agent.path.Reveal()),
+                      .without_proxy = true};
+  if (!token.empty()) request.headers = {fmt::format("Authorization: {}", token.Reveal())};
+  KRONIKA_ASSIGN(const auto answer, Ask(request, token, deadline));
+  return ParseInstanceKeys(answer);
 }
 
 Result<TemporaryKeys> S3Credentials::AskSts(HttpDeadline deadline) {
@@ -138,13 +177,12 @@ Result<std::string> S3Credentials::Ask(const HttpRequest& request, const Secret&
   KRONIKA_ASSIGN(auto answer, http_.Send(request, deadline));
   if (answer.ok() && !FailedAfterStatus(answer, /*expects_document=*/false))
     return std::move(answer.text);
+  const ContainerCredentials& agent = options_.container;
   const std::string told =
-      fmt::format("{} returned {}", request.url, DescribeAnswer(answer, {token}));
+      fmt::format("{} returned {}", agent.endpoint.empty() ? request.url : agent.endpoint,
+                  DescribeAnswer(answer, {token, agent.path}));
   if (IsPassing(answer)) return Fail(ErrorCode::kUnavailable, told);
-  return Fail(ErrorCode::kDenied,
-              told + (options_.web_identity_file.empty()
-                          ? "; check that this instance has an IAM role"
-                          : "; check the token, and that storage_role_arn trusts its issuer"));
+  return Fail(ErrorCode::kDenied, fmt::format("{}; {}", told, AdviceForDeniedKeys(options_)));
 }
 
 }  // namespace kronika

@@ -27,6 +27,8 @@ class S3Credentials {
  private:
   Result<S3Keys> FromFile();
   Result<S3Keys> FromService(HttpDeadline deadline);
+  Result<TemporaryKeys> AskService(HttpDeadline deadline);
+  Result<TemporaryKeys> AskContainerAgent(HttpDeadline deadline);
   Result<TemporaryKeys> AskSts(HttpDeadline deadline);
   Result<TemporaryKeys> AskInstance(HttpDeadline deadline);
   // The text of a successful answer. `token` is the secret in the request.

@@ -2,6 +2,7 @@
 #include "base/objects/s3_options.h"
 
 #include <fmt/format.h>
+#include <strings.h>
 
 #include <algorithm>
 
@@ -14,6 +15,9 @@ namespace {
 // Of S3's 1,024 bytes for a key, the rest is left to the callers.
 constexpr std::size_t kPrefixBytesMax = 512;
 constexpr std::size_t kRegionBytesMax = 64;
+constexpr std::string_view kEcsAgentHost = "169.254.170.2";
+constexpr std::string_view kEksAgentHost = "169.254.170.23";
+constexpr std::string_view kEksAgentHostIpv6 = "fd00:ec2::23";
 
 using Environment = std::map<std::string, std::string>;
 
@@ -39,6 +43,14 @@ void FillIfEmpty(std::string& field, std::string value) {
   if (field.empty()) field = std::move(value);
 }
 
+// The port is 1 if `endpoint` names none.
+Result<HostPort> AddressOfEndpoint(std::string_view endpoint) {
+  const std::string address(endpoint.substr(endpoint.find('/') + 2));
+  if (!IsAlphanumericOr("_.-:[]", address)) return RefuseOption("invalid host");
+  const bool has_port = address.contains(':') && !address.ends_with(']');
+  return HostPort::Parse(has_port ? address : address + ":1");
+}
+
 Status FillEndpoint(std::string& field, const Environment& environment, const char* variable) {
   for (const char* name : {variable, "AWS_ENDPOINT_URL"}) {
     if (!field.empty()) break;
@@ -49,9 +61,14 @@ Status FillEndpoint(std::string& field, const Environment& environment, const ch
   return {};
 }
 
-std::string AmazonEndpoint(std::string_view service, const S3Options& options) {
-  return fmt::format("https://{}.{}.amazonaws.com{}", service, options.region,
-                     options.region.starts_with("cn-") ? ".cn" : "");
+std::string AmazonEndpoint(std::string_view service, const S3Options& options,
+                           const Environment& environment) {
+  // In GovCloud, the ordinary endpoint of STS is its FIPS endpoint.
+  const bool fips =
+      ::strcasecmp(Variable(environment, "AWS_USE_FIPS_ENDPOINT").c_str(), "true") == 0 &&
+      (service != "sts" || !options.region.starts_with("us-gov-"));
+  return fmt::format("https://{}{}.{}.amazonaws.com{}", service, fips ? "-fips" : "",
+                     options.region, options.region.starts_with("cn-") ? ".cn" : "");
 }
 
 Status CompleteAddress(S3Options& options, const Environment& environment) {
@@ -67,7 +84,7 @@ Status CompleteAddress(S3Options& options, const Environment& environment) {
                          "abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
   const bool path_style = options.path_style.value_or(!options.endpoint.empty() || !label);
   options.path_style = path_style;
-  FillIfEmpty(options.endpoint, AmazonEndpoint("s3", options));
+  FillIfEmpty(options.endpoint, AmazonEndpoint("s3", options, environment));
   const std::string host = options.endpoint.substr(options.endpoint.rfind('/') + 1);
   if (!path_style &&
       (host.starts_with('[') || host.find_first_not_of("0123456789.:") == std::string::npos))
@@ -75,14 +92,54 @@ Status CompleteAddress(S3Options& options, const Environment& environment) {
   return {};
 }
 
-void TakeKeySource(S3Options& options, const Environment& environment) {
+// The rule of AWS's SDKs: without TLS, tokens and keys must not leave this machine.
+bool IsSafeForCredentials(const std::string& endpoint) {
+  if (endpoint.starts_with("https://")) return true;
+  const auto address = AddressOfEndpoint(endpoint);
+  return address && (address->loopback() || address->host == kEcsAgentHost ||
+                     address->host == kEksAgentHost || address->host == kEksAgentHostIpv6);
+}
+
+Result<ContainerCredentials> FindContainerCredentials(const Environment& environment) {
+  std::string variable = "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI";
+  std::string url = Variable(environment, variable);
+  if (url.empty()) {
+    variable = "AWS_CONTAINER_CREDENTIALS_FULL_URI";
+    url = Variable(environment, variable);
+    if (url.empty()) return ContainerCredentials();
+  } else {
+    if (!url.starts_with('/')) return RefuseOption(variable + ": the path must start with /");
+    url = fmt::format("http://{}{}", kEcsAgentHost, url);
+  }
+  const auto path_start =
+      std::min(url.size(), url.find_first_of("/?", std::string_view("https://").size()));
+  const std::string path = url.substr(path_start);
+  const auto endpoint = ParseEndpoint(url.substr(0, path_start));
+  if (!endpoint || !IsAlphanumericOr("/?-._~%!$&'()*+,;=:@", path))
+    return RefuseOption(variable + ": an HTTP(S) URL without spaces or a password is expected");
+  if (!IsSafeForCredentials(*endpoint)) {
+    return RefuseOption(variable +
+                        ": http:// is allowed only for loopback addresses and the agents of ECS "
+                        "and EKS; use https://");
+  }
+  return ContainerCredentials{
+      .endpoint = *endpoint,
+      .path = Secret(path),
+      .token_file = Variable(environment, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"),
+      .token = Secret(Variable(environment, "AWS_CONTAINER_AUTHORIZATION_TOKEN"))};
+}
+
+Status TakeKeySource(S3Options& options, const Environment& environment) {
   options.keys = {.id = Secret(Variable(environment, "AWS_ACCESS_KEY_ID")),
                   .secret = Secret(Variable(environment, "AWS_SECRET_ACCESS_KEY")),
                   .session_token = Secret(Variable(environment, "AWS_SESSION_TOKEN"))};
-  if (!options.keys.id.empty()) return;
+  if (!options.keys.id.empty()) return {};
   options.web_identity_file = Variable(environment, "AWS_WEB_IDENTITY_TOKEN_FILE");
-  if (!options.web_identity_file.empty()) return;
+  if (!options.web_identity_file.empty()) return {};
   options.credentials_file = Variable(environment, "AWS_SHARED_CREDENTIALS_FILE");
+  if (!options.credentials_file.empty()) return {};
+  KRONIKA_ASSIGN(options.container, FindContainerCredentials(environment));
+  return {};
 }
 
 Status CompleteKeySource(S3Options& options, const Environment& environment) {
@@ -93,7 +150,7 @@ Status CompleteKeySource(S3Options& options, const Environment& environment) {
         "set only one of storage_credentials_file, storage_web_identity_file and "
         "storage_instance_metadata");
   }
-  if (sources == 0) TakeKeySource(options, environment);
+  if (sources == 0) KRONIKA_TRY(TakeKeySource(options, environment));
   FillIfEmpty(options.profile, Variable(environment, "AWS_PROFILE"));
   if (options.web_identity_file.empty()) {
     if (options.role_arn.empty()) return {};
@@ -106,7 +163,7 @@ Status CompleteKeySource(S3Options& options, const Environment& environment) {
   // A token for another store is not to be sent to Amazon.
   if (options.sts_endpoint.empty() && !options.endpoint.contains(".amazonaws.com"))
     return RefuseOption("storage_sts_endpoint: is required with a store other than Amazon's");
-  FillIfEmpty(options.sts_endpoint, AmazonEndpoint("sts", options));
+  FillIfEmpty(options.sts_endpoint, AmazonEndpoint("sts", options, environment));
   return {};
 }
 
@@ -160,6 +217,7 @@ std::string S3Options::DescribeKeySource() const {
   if (!credentials_file.empty()) return "the file " + credentials_file;
   if (!web_identity_file.empty()) return "the role " + role_arn;
   if (!instance_metadata.empty()) return "the instance's role";
+  if (!container.endpoint.empty()) return "the container's role";
   return "the AWS_* variables";
 }
 
@@ -174,11 +232,8 @@ Result<std::string> ParseEndpoint(std::string_view text) {
   if (text.empty()) return std::string();
   if (text.ends_with('/')) text.remove_suffix(1);
   if (text.starts_with("http://") || text.starts_with("https://")) {
-    const std::string address(text.substr(text.find('/') + 2));
-    const bool has_port = address.contains(':') && !address.ends_with(']');
-    const auto parsed = HostPort::Parse(has_port ? address : address + ":1");
-    if (IsAlphanumericOr("_.-:[]", address) && parsed && parsed->port != 0)
-      return std::string(text);
+    const auto parsed = AddressOfEndpoint(text);
+    if (parsed && parsed->port != 0) return std::string(text);
   }
   return RefuseOption(
       "https://HOST[:PORT] or http://HOST[:PORT] is expected, without bucket, path or password");

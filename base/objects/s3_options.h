@@ -32,6 +32,14 @@ struct S3Keys {
   bool operator==(const S3Keys&) const = default;
 };
 
+// The credentials service that ECS or EKS Pod Identity provides to a container.
+struct ContainerCredentials {
+  std::string endpoint;    // empty: none
+  Secret path;             // on ECS, whoever knows it can get the task's keys
+  std::string token_file;  // read for each request; takes precedence over `token`
+  Secret token;
+};
+
 struct S3Options {
   S3Location location;
   std::string endpoint;  // this and the other endpoints as ParseEndpoint() gives them
@@ -46,10 +54,11 @@ struct S3Options {
   std::string encryption;
   std::string kms_key;
 
-  // At most one of these four is set.
+  // At most one of these five is set.
   std::string credentials_file;
   std::string web_identity_file;
   std::string instance_metadata;  // the service's endpoint
+  ContainerCredentials container;
   S3Keys keys;
 
   std::string profile;  // of credentials_file

@@ -1,4 +1,4 @@
-// The sources of keys. STS and the instance's service are scripted servers.
+// The sources of keys. Every service is a scripted server on loopback.
 #include <fmt/chrono.h>
 
 #include <filesystem>
@@ -22,6 +22,12 @@ ScriptedAnswer StsKeys(std::string_view id, int seconds = 3600) {
                            "AssumeRoleWithWebIdentity", id, ExpiryIn(seconds))};
 }
 
+ScriptedAnswer ContainerKeys(std::string_view id) {
+  return {200, fmt::format(R"({{"AccessKeyId": "{}", "SecretAccessKey": "s", "Token": "t", )"
+                           R"("AccountId": "1", "Expiration": "{}"}})",
+                           id, ExpiryIn(3600))};
+}
+
 class S3KeySource : public testing::Test {
  protected:
   S3KeySource() { options_.keys = {}; }
@@ -31,6 +37,11 @@ class S3KeySource : public testing::Test {
     options_.web_identity_file = file_;
     options_.role_arn = "arn:role/a";
     options_.sts_endpoint = sts.endpoint();
+  }
+  S3Options WithAgent(const ScriptedServer& agent,
+                      std::map<std::string, std::string> variables) const {
+    variables["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = agent.endpoint() + "/v1/hidden?a=b";
+    return CompleteS3Options(options_, variables).value();
   }
   // The key id with which a request arrives.
   std::string IdOf(S3Client& client) {
@@ -117,6 +128,44 @@ TEST_F(S3KeySource, TheInstanceIsAskedWithASessionToken) {
   EXPECT_TRUE(asked.at(0).starts_with("PUT /latest/api/token "));
   EXPECT_TRUE(asked.at(2).starts_with("GET /latest/meta-data/iam/security-credentials/role "));
   EXPECT_TRUE(asked.at(2).contains("X-aws-ec2-metadata-token: pass\r\n"));
+}
+
+TEST_F(S3KeySource, AContainerAgentIsRetriedAndItsKeysAreCached) {
+  ScriptedServer agent{{429}, ContainerKeys("one")};
+  S3Client client(WithAgent(agent, {}));
+  EXPECT_EQ(IdOf(client), "one");
+  EXPECT_EQ(IdOf(client), "one");
+  ASSERT_EQ(agent.Requests().size(), 2U);
+  EXPECT_TRUE(agent.Requests()[1].starts_with("GET /v1/hidden?a=b "));
+  EXPECT_FALSE(agent.Requests()[1].contains("Authorization"));
+}
+
+TEST_F(S3KeySource, PodIdentityRenewsKeysWithTheRotatedToken) {
+  ScriptedServer agent{ContainerKeys("one"), ContainerKeys("two")};
+  ScriptedServer store{{200}, Refusing(400, "ExpiredToken"), {200}};
+  options_.endpoint = store.endpoint();
+  S3Client client(WithAgent(agent, {{"AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", file_},
+                                    {"AWS_CONTAINER_AUTHORIZATION_TOKEN", "unused"}}));
+  EXPECT_TRUE(FailsWith(client.Delete("k"), ErrorCode::kDenied, file_));
+  std::ofstream(file_) << "two\nlines";
+  EXPECT_TRUE(FailsWith(client.Delete("k"), ErrorCode::kDenied, "one line"));
+  EXPECT_EQ(agent.Connections(), 0U);
+  for (const char* name : {"one", "two"}) {
+    std::ofstream(file_) << name << ".token\n";
+    ASSERT_TRUE(client.Delete("k"));
+    EXPECT_TRUE(agent.Requests().back().contains(fmt::format("Authorization: {}.token\r\n", name)));
+    EXPECT_TRUE(store.Requests().back().contains(fmt::format("Credential={}/", name)));
+  }
+}
+
+TEST_F(S3KeySource, AContainerAgentsRefusalShowsNeitherPathNorToken) {
+  ScriptedServer agent{Refusing(403, "AccessDenied", "Basic hidden")};
+  const Status sent =
+      S3Client(WithAgent(agent, {{"AWS_CONTAINER_AUTHORIZATION_TOKEN", "Basic hidden"}}))
+          .Delete("k");
+  ASSERT_TRUE(FailsWith(sent, ErrorCode::kDenied, "Pod Identity association"));
+  EXPECT_FALSE(sent.error().Describe().contains("hidden"));
+  EXPECT_TRUE(agent.Requests().at(0).contains("Authorization: Basic hidden\r\n"));
 }
 
 }  // namespace

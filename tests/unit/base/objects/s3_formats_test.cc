@@ -77,5 +77,41 @@ TEST(S3Listing, NeverTakesAWrongAnswerForAnEmptyOrWholeOne) {
     EXPECT_FALSE(ParseS3Listing(text, "r/", {.start_after = "a"})) << text;
 }
 
+// These only parse text. Never make a client from their options.
+TEST(S3Variables, TheContainerAgentIsTheLastSource) {
+  std::map<std::string, std::string> variables{
+      {"AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://[::1]:1/full"}};
+  EXPECT_EQ(CompleteS3Options({}, variables).value().container.endpoint, "http://[::1]:1");
+  variables["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"] = "/relative";
+  EXPECT_EQ(CompleteS3Options({}, variables).value().container.path.Reveal(), "/relative");
+  variables["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"] = "relative";
+  EXPECT_FALSE(CompleteS3Options({}, variables));
+  variables["AWS_SHARED_CREDENTIALS_FILE"] = "f";
+  EXPECT_EQ(CompleteS3Options({}, variables).value().container.endpoint, "");
+  EXPECT_EQ(CompleteS3Options({}, {}).value().container.endpoint, "");
+}
+
+TEST(S3Variables, ARemoteContainerAgentNeedsTls) {
+  const auto parse = [](const std::string& url) {
+    return CompleteS3Options({}, {{"AWS_CONTAINER_CREDENTIALS_FULL_URI", url}});
+  };
+  for (const char* url : {"https://agent.invalid/a", "http://localhost", "http://127.0.0.1:1?a"})
+    EXPECT_TRUE(parse(url)) << url;
+  for (const char* url :
+       {"http://agent.invalid/a", "http://127.0.0.1.invalid", "http://a:b@localhost/",
+        "http://localhost/a b", "http://", "/", "localhost"})
+    EXPECT_TRUE(FailsWith(parse(url), ErrorCode::kInvalidArgument, "FULL_URI")) << url;
+}
+
+TEST(S3Variables, FipsChangesOnlyTheDefaultEndpoints) {
+  const std::map<std::string, std::string> fips{{"AWS_USE_FIPS_ENDPOINT", "True"}};
+  S3Options role{.web_identity_file = "t", .role_arn = "r"};
+  EXPECT_TRUE(CompleteS3Options(role, fips).value().endpoint.contains("/s3-fips.us-east-1."));
+  EXPECT_TRUE(CompleteS3Options(role, fips).value().sts_endpoint.contains("/sts-fips.us-east-1."));
+  role.region = "us-gov-west-1";
+  EXPECT_TRUE(CompleteS3Options(role, fips).value().sts_endpoint.contains("/sts.us-gov-west-1."));
+  EXPECT_EQ(CompleteS3Options({.endpoint = "http://s"}, fips).value().endpoint, "http://s");
+}
+
 }  // namespace
 }  // namespace kronika
