@@ -58,13 +58,35 @@ serviceMonitor:
 
 # Maximum time that a terminating pod waits for other brokers, if stopping it would make a partition unavailable.
 stopWaitSeconds: 300
+# How long clients may cache a pod's previous address. No broker is stopped sooner than this after the previous one became ready.
+dnsCacheSeconds: 35
 
 # A broker's memory budget is three quarters of limits.memory, or of the node's memory if there is no limit (docs/operate/operate.md).
 resources:
   requests:
     cpu: 500m
     memory: 2Gi
+
+# Added to the broker's container and its init container, in the format of a pod's env, envFrom, volumes and volumeMounts.
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# For all pods, and the chart's other namespaced objects.
+commonLabels: {}
+# For the brokers' pods.
+podLabels: {}
 podAnnotations: {}
+# For the pods of the hook jobs.
+jobPodLabels: {}
+jobPodAnnotations: {}
+# For the bootstrap Service, and for the brokers' ServiceAccount.
+serviceAnnotations: {}
+serviceAccountAnnotations: {}
+
+# Omits runAsUser, runAsGroup and fsGroup, so that OpenShift assigns ids from the namespace's range.
+openShift: false
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 10001

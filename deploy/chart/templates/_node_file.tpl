@@ -1,11 +1,12 @@
-{{/* The node file of all brokers. deploy/image/pod/prepare.sh adds the keys that differ between them. */}}
+{{/* The node file of all brokers. deploy/image/pod/prepare.sh adds the keys that differ between them,
+and replaces 0.0.0.0 in a pod with an IPv6 address. */}}
 
 {{- define "kronika.fixedKeys" -}}
 listeners: SASL_SSL://0.0.0.0:9094,SSL://0.0.0.0:9093{{ if .Values.external.type }},EXTERNAL://0.0.0.0:9095
 listener_protocols: EXTERNAL:SASL_SSL
 {{- end }}
-peer_listener: 0.0.0.0:9192
-admin_listener: 0.0.0.0:9644
+peer_listener: "0.0.0.0:9192"
+admin_listener: "0.0.0.0:9644"
 admin_tls: true
 admin_login: required
 {{- if .Values.tls.secretName }}
@@ -31,6 +32,11 @@ peer_tls_authority: /run/kronika/tls/peer-ca.pem
 {{- define "kronika.nodeFile" -}}
 {{- $fixed := include "kronika.fixedKeys" . -}}
 {{- $taken := concat (keys (fromYaml $fixed)) (list "node_id" "data_dir" "rack" "advertised_listeners" "cluster_peers") -}}
+{{- range .Values.extraEnv }}
+{{- if and (hasPrefix "KRONIKA_" .name) (has (trimPrefix "KRONIKA_" .name | lower) (append $taken "journal_dir")) }}
+{{- fail (printf "extraEnv: %s overrides a key that the chart controls; leave it out" .name) }}
+{{- end }}
+{{- end }}
 {{- $fixed }}
 {{- range $key, $value := .Values.config }}
 {{- if eq $key "journal_dir" }}{{ fail "config.journal_dir: the chart gives each broker only one volume; leave it out" }}{{ end }}

@@ -33,20 +33,28 @@ app.kubernetes.io/component: broker
 name: {{ include "kronika.name" (first .) }}{{ last . }}
 namespace: {{ (first .).Release.Namespace | quote }}
 labels: {{- include "kronika.labels" (first .) | nindent 2 }}
+  {{- with (first .).Values.commonLabels }}{{ toYaml . | nindent 2 }}{{ end }}
 {{- end -}}
 
-{{/* Ends with the volumes, so that more can follow. */}}
+{{/* Takes a list of the root and whether the pod can start without tls.secretName. Ends with the volumes, so that more can follow. */}}
 {{- define "kronika.pod" -}}
+{{- $tlsOptional := last . -}}
+{{- with first . -}}
 enableServiceLinks: false
+{{- if .Values.openShift }}
+securityContext: {{ omit (.Values.podSecurityContext | default dict) "runAsUser" "runAsGroup" "fsGroup" | toJson }}
+{{- else }}
 securityContext: {{ toJson .Values.podSecurityContext }}
+{{- end }}
 imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
 nodeSelector: {{ toJson .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
 volumes:
   - {name: run, emptyDir: {medium: Memory, sizeLimit: 32Mi}}
   {{- with .Values.tls.secretName }}
-  - {name: tls, secret: {secretName: {{ quote . }}, defaultMode: 288}}
+  - {name: tls, secret: {secretName: {{ quote . }}, defaultMode: 288, optional: {{ $tlsOptional }}}}
   {{- end }}
+{{- end -}}
 {{- end -}}
 
 {{/* Takes a list of the root and a script of deploy/image/pod. Ends with the mounts, so that more can follow. */}}
@@ -59,6 +67,9 @@ terminationMessagePolicy: FallbackToLogsOnError
 securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
 {{- if has (last .) (list "prepare" "start") }}
 resources: {{ toJson $values.resources }}
+{{- with $values.extraEnvFrom }}
+envFrom: {{ toJson . }}
+{{- end }}
 {{- else }}
 resources: {requests: {cpu: 50m, memory: 64Mi}, limits: {cpu: "1", memory: 256Mi}}
 {{- end }}
@@ -66,6 +77,9 @@ volumeMounts:
   - {name: run, mountPath: /run/kronika}
   {{- if $values.tls.secretName }}
   - {name: tls, mountPath: /etc/kronika/tls, readOnly: true}
+  {{- end }}
+  {{- if has (last .) (list "prepare" "start") }}
+  {{- with $values.extraVolumeMounts }}{{ toYaml . | nindent 2 }}{{ end }}
   {{- end }}
 {{- end -}}
 

@@ -1,4 +1,5 @@
 # Runs before Helm changes anything: founds the cluster once, and decommissions the brokers whose pods will go.
+# It must not wait for tls.secretName: a Certificate of the same release is created only after this hook.
 {{- $name := include "kronika.name" . }}
 {{- define "kronika.membersHook" }}
   {{- include "kronika.metadata" (list . "-members") | nindent 2 }}
@@ -33,13 +34,12 @@ metadata: {{- include "kronika.membersHook" . }}
 spec:
   backoffLimit: 1
   template:
-    metadata:
-      labels: {{- include "kronika.labels" . | nindent 8 }}
+    metadata: {{- include "kronika.jobPodMetadata" . | nindent 6 }}
     spec:
       restartPolicy: Never
       serviceAccountName: {{ $name }}-members
       terminationGracePeriodSeconds: 1  # the next one may want the opposite
-      {{- include "kronika.pod" . | nindent 6 }}
+      {{- include "kronika.pod" (list . true) | nindent 6 }}
       {{- range $list, $script := dict "initContainers" "found" "containers" "scale" }}
       {{ $list }}:
         - name: {{ $script }}

@@ -3,8 +3,8 @@
 {{- $name := include "kronika.name" . }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
-metadata: {{- include "kronika.metadata" (list . "") | nindent 2 }}
-    {{- with .Values.serviceMonitor.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+{{- $metadata := include "kronika.metadata" (list . "") | fromYaml }}
+metadata: {{ mergeOverwrite $metadata (dict "labels" (.Values.serviceMonitor.labels | default dict)) | toJson }}
 spec:
   selector:
     matchLabels: {{- include "kronika.brokerLabels" . | nindent 6 }}

@@ -2,6 +2,8 @@
 {{- $name := include "kronika.name" . }}
 {{- $bucket := .Values.tieredStorage | default dict }}
 {{- $bucketFiles := and $bucket.url (or $bucket.secretName $bucket.roleArn $bucket.caSecretName) }}
+{{- $dnsCache := hasKey .Values "dnsCacheSeconds" | ternary .Values.dnsCacheSeconds 35 | int }}
+{{- $stopDelay := min $dnsCache .Values.stopWaitSeconds }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "kronika.metadata" (list . "") | nindent 2 }}
@@ -9,6 +11,7 @@ spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-brokers
   podManagementPolicy: Parallel  # none is ready before a majority runs
+  minReadySeconds: {{ $dnsCache }}
   selector:
     matchLabels: {{- include "kronika.brokerLabels" . | nindent 6 }}
   volumeClaimTemplates:
@@ -22,18 +25,20 @@ spec:
   template:
     metadata:
       labels: {{- include "kronika.brokerLabels" . | nindent 8 }}
+        {{- include "kronika.extraPodLabels" (list . "podLabels") | nindent 8 }}
       annotations: {{ merge (dict "kubectl.kubernetes.io/default-container" "kronika") .Values.podAnnotations | toJson }}
     spec:
       serviceAccountName: {{ $name }}
       automountServiceAccountToken: false  # it reads the authorities' keys, so only `prepare` gets it
-      terminationGracePeriodSeconds: {{ add .Values.stopWaitSeconds 60 }}
-      {{- include "kronika.pod" . | nindent 6 }}
+      terminationGracePeriodSeconds: {{ add $stopDelay .Values.stopWaitSeconds 60 }}
+      {{- include "kronika.pod" (list . false) | nindent 6 }}
         - name: account
           projected:
             sources:
               - serviceAccountToken: {path: token}
               - configMap: {name: kube-root-ca.crt}
         {{- if $bucketFiles }}{{ include "kronika.bucketVolume" $bucket | nindent 8 }}{{ end }}
+        {{- include "kronika.extraVolumes" . | nindent 8 }}
       {{- if .Values.affinity }}
       affinity: {{ toJson .Values.affinity }}
       {{- else }}
@@ -64,6 +69,7 @@ spec:
             - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
           env: {{- include "kronika.environment" . | nindent 12 }}
             - {name: SERVICE_NAMES, value: {{ include "kronika.serviceNames" . | quote }}}
+            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - name: NODE_FILE
               value: | {{- include "kronika.nodeFile" . | nindent 16 }}
             {{- if .Values.zones.enabled }}
@@ -75,6 +81,7 @@ spec:
             - {name: EXTERNAL_PORT, value: {{ quote .Values.external.port }}}
             - {name: EXTERNAL_PORT_STEP, value: {{ eq .Values.external.type "NodePort" | ternary 1 0 | quote }}}
             {{- end }}
+            {{- include "kronika.extraEnv" . | nindent 12 }}
       containers:
         - name: kronika
           {{- include "kronika.container" (list . "start") | nindent 10 }}
@@ -85,6 +92,7 @@ spec:
           env: {{- include "kronika.environment" . | nindent 12 }}
             - {name: KRONIKA_BROKERS, value: "$(POD_NAME).$(DOMAIN):9093"}
             - {name: KRONIKA_ADMIN, value: "$(POD_NAME).$(DOMAIN):9644"}
+            {{- include "kronika.extraEnv" . | nindent 12 }}
           ports:
             - {name: kafka, containerPort: 9094}
             - {name: kafka-mtls, containerPort: 9093}
@@ -108,4 +116,4 @@ spec:
             timeoutSeconds: 5
           lifecycle:
             preStop:
-              exec: {command: [/usr/local/share/kronika/pod/before_stop.sh, {{ quote .Values.stopWaitSeconds }}]}
+              exec: {command: [/usr/local/share/kronika/pod/before_stop.sh, {{ quote .Values.stopWaitSeconds }}, {{ quote $stopDelay }}]}

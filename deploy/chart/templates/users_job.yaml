@@ -14,12 +14,11 @@ metadata: {{- include "kronika.metadata" (list . "-users") | nindent 2 }}
 spec:
   backoffLimit: 3
   template:
-    metadata:
-      labels: {{- include "kronika.labels" . | nindent 8 }}
+    metadata: {{- include "kronika.jobPodMetadata" . | nindent 6 }}
     spec:
       restartPolicy: Never
       serviceAccountName: {{ include "kronika.name" . }}
-      {{- include "kronika.pod" . | nindent 6 }}
+      {{- include "kronika.pod" (list . false) | nindent 6 }}
         {{- range $number, $user := $users }}
         - name: user-{{ $number }}
           secret:

@@ -17,6 +17,14 @@ waiting() {
   sleep 2
 }
 
+# Adds the current CA of tls.secretName to those that the pod's commands trust. Earlier CAs stay, because the other brokers get a
+# renewed Secret at different times.
+trust_mounted_authority() {
+  local mounted trusted file=$run/client-kronika-chart/ca.pem
+  mounted=$(cat /etc/kronika/tls/ca.crt) && trusted=$(<"$file") || return 1
+  [[ $trusted == *"$mounted"* ]] || { printf '%s\n' "$trusted" "$mounted" >"$file.new" && mv "$file.new" "$file"; }
+}
+
 # reach ID...: points the commands at one of these brokers that knows the cluster, and sets $founding and $members from it.
 reach() {
   local each

@@ -59,6 +59,6 @@ issue_certificates() {
   kronika cert create --dir "$run/authorities" --to "$run" --days 3650 --client kronika-chart "$@" >/dev/null
   rm -r "$run/authorities"
   if [[ -e /etc/kronika/tls/tls.crt ]]; then
-    cat /etc/kronika/tls/ca.crt >>"$run/client-kronika-chart/ca.pem" || die "the Secret of tls.secretName needs the key ca.crt"
+    trust_mounted_authority || die "the Secret of tls.secretName needs the key ca.crt"
   fi
 }

@@ -24,5 +24,14 @@ join() {
   say "broker $id has joined the cluster"
 }
 
+# The broker reloads a renewed certificate. The preStop hook and commands run with `kubectl exec` must then trust its CA.
+follow_authority() {
+  while kill -0 $$; do
+    trust_mounted_authority || true
+    sleep 2
+  done 2>/dev/null
+}
+
+if [[ -e /etc/kronika/tls/tls.crt ]]; then follow_authority & fi
 if [[ -e $data.joining ]]; then join & fi
 exec kronika start --config "$run/kronika.yaml"

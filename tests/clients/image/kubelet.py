@@ -27,6 +27,7 @@ class Pod:
         self._path = f"{kubelet.api}/pods/{self.name}"
         subdomain = self._spec.get("subdomain")
         self._host = f"{self.name}.{subdomain}.{kubelet.namespace}.svc.cluster.local" if subdomain else CONTROL
+        description["status"]["podIP"] = self._control.network.addresses[self._host]
         self.containers, self.deleted = [], threading.Event()
         self.ready = self.became_unready = self.stopping = False
 

@@ -33,7 +33,7 @@ HOSTS = [f"kronika-{ordinal}.{DOMAIN}" for ordinal in range(5)]
 BOOTSTRAP = ",".join(f"{host}:9094" for host in HOSTS[:3])
 API = "/api/v1/namespaces/trial"
 STATEFUL_SET = "/apis/apps/v1/namespaces/trial/statefulsets/kronika"
-SMALL = [f"--set=config.{key}={value}" for key, value in SMALL_JOURNAL.items()]
+SMALL = ["--set=dnsCacheSeconds=1", *(f"--set=config.{key}={value}" for key, value in SMALL_JOURNAL.items())]
 # It takes any fields: the Prometheus Operator's own definition is not at hand.
 SERVICE_MONITORS = {"metadata": {"name": "servicemonitors.monitoring.coreos.com"}, "spec": {
     "group": "monitoring.coreos.com", "scope": "Namespaced", "names": {"plural": "servicemonitors", "kind": "ServiceMonitor"},
@@ -298,7 +298,8 @@ class Chart(unittest.TestCase):
         for name, data in given.items():
             self.ask("POST", f"{API}/secrets", {"metadata": {"name": name}, "stringData": data})
         sections = ("Values", "Users and monitoring", "Your own certificate", "Zones", "External clients")
-        self.install(values="".join(manual.under("kubernetes.md", each)[-1] for each in sections))
+        documented = {block.heading: block.text for block in manual.blocks("kubernetes.md") if block.language == "yaml"}
+        self.install(values="".join(documented[each] for each in sections))
         self.authority = certificate
         self.assertEqual({"north"}, {each["rack"] for each in self.brokers().values()})
         self.kronika(0, "topic", "create", "orders")

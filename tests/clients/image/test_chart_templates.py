@@ -1,0 +1,92 @@
+"""What `helm template` makes of the values in docs/operate/kubernetes.md. No cluster is involved."""
+
+import shutil
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+try:
+    import yaml
+except ImportError:
+    yaml = None
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
+import clients
+import manual
+import results
+from process import ROOT, run
+
+CHART = ROOT / "deploy" / "chart"
+BROKERS, MEMBERS, USERS = "StatefulSet/kronika", "Job/kronika-members", "Job/kronika-users"
+
+
+def render(*words, sections=(), chart=CHART):
+    values = "".join(manual.under("kubernetes.md", each)[0] for each in sections)
+    text = run(["helm", "template", "kronika", chart, "-f", "-", *words], stdin=values).stdout
+    return {f"{each['kind']}/{each['metadata']['name']}": each for each in yaml.safe_load_all(text) if each}
+
+
+def pods(objects):
+    return [objects[name]["spec"]["template"] for name in (BROKERS, MEMBERS, USERS)]
+
+
+def by_name(items):
+    return {each["name"]: each for each in items}
+
+
+@unittest.skipIf(yaml is None, "not installed: python3-yaml")
+@clients.needs("helm")
+class Templates(unittest.TestCase):
+    def test_extras_reach_their_objects_and_no_selector(self):
+        objects = render("--set=serviceMonitor.labels.release=watch",
+                         sections=["Users and monitoring", "Variables, volumes, labels and annotations"])
+        broker, *jobs = pods(objects)
+        for each in [*objects.values(), broker, *jobs]:
+            self.assertEqual("platform", each["metadata"]["labels"]["team"])
+        self.assertEqual("watch", objects["ServiceMonitor/kronika"]["metadata"]["labels"]["release"])
+        self.assertEqual({"team", "tier"}, broker["metadata"]["labels"].keys() - objects[BROKERS]["spec"]["selector"]["matchLabels"].keys())
+        self.assertIn("oauth", by_name(broker["spec"]["volumes"]))
+        for container in broker["spec"]["initContainers"] + broker["spec"]["containers"]:
+            self.assertIn("https_proxy", by_name(container["env"]))
+            self.assertIn("oauth", by_name(container["volumeMounts"]))
+            self.assertEqual([{"secretRef": {"name": "bucket-variables"}}], container["envFrom"])
+        for job in jobs:
+            self.assertEqual("false", job["metadata"]["labels"]["sidecar.istio.io/inject"])
+            self.assertEqual({"linkerd.io/inject": "disabled"}, job["metadata"]["annotations"])
+            self.assertNotIn("oauth", str(job))
+        for name in ("Service/kronika", "ServiceAccount/kronika"):
+            self.assertIn("example.com/owner", objects[name]["metadata"]["annotations"])
+
+    def test_extras_cannot_replace_what_the_chart_sets(self):
+        for wrong, cause in ((r"jobPodLabels.app\.kubernetes\.io/component=broker", "selects pods"),
+                             ("extraEnv[0].name=DOMAIN", "uses the variable"), ("extraEnv[0].name=KRONIKA_PEER_TLS", "overrides a key"),
+                             ("extraVolumes[0].name=data", "uses the volume")):
+            self.assertIn(cause, run(["helm", "template", CHART, "--set", wrong], check=False).stderr)
+
+    def test_only_the_first_hook_starts_without_the_certificate(self):
+        found = pods(render(sections=["Users and monitoring", "Your own certificate"]))
+        self.assertEqual([False, True, False], [by_name(pod["spec"]["volumes"])["tls"]["secret"]["optional"] for pod in found])
+
+    def test_openshift_assigns_the_ids(self):
+        for pod in pods(render(sections=["Users and monitoring", "OpenShift"])):
+            self.assertEqual({"runAsNonRoot", "fsGroupChangePolicy", "seccompProfile"}, pod["spec"]["securityContext"].keys())
+
+    def test_an_update_outlasts_cached_addresses_also_with_the_values_of_an_earlier_chart(self):
+        for value, seconds in (("replicas=3", 35), ("dnsCacheSeconds=null", 35), ("dnsCacheSeconds=0", 0)):
+            spec = render("--set", value)[BROKERS]["spec"]
+            pod = spec["template"]["spec"]
+            self.assertEqual((seconds, 360 + seconds), (spec["minReadySeconds"], pod["terminationGracePeriodSeconds"]))
+            self.assertEqual(["300", str(seconds)], pod["containers"][0]["lifecycle"]["preStop"]["exec"]["command"][1:])
+
+    def test_a_parent_chart_enables_it(self):
+        parent = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
+        shutil.copytree(CHART, parent / "charts" / "kronika")
+        (parent / "Chart.yaml").write_text("apiVersion: v2\nname: shop\nversion: 1.0.0\n"
+                                           "dependencies: [{name: kronika, version: 0.0.0, condition: kronika.enabled}]\n")
+        self.assertIn(BROKERS, render("--set=kronika.enabled=true", chart=parent))
+        self.assertEqual({}, render("--set=kronika.enabled=false", chart=parent))
+
+
+if __name__ == "__main__":
+    results.main()
