@@ -4,8 +4,12 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <set>
 
+#include "config/check.h"
+#include "config/environment.h"
 #include "config/options.h"
+#include "config/property_advice.h"
 #include "config/security.h"
 #include "config/server_properties.h"
 #include "config/yaml.h"
@@ -16,16 +20,12 @@ namespace kronika::config {
 namespace {
 
 constexpr std::string_view kRequired = "(required)";
-constexpr std::string_view kEnvironmentPrefix = "KRONIKA_";
+// Keys that refer to listeners by name.
+constexpr std::string_view kListenerKeys[] = {"advertised_listeners", "allow_insecure",
+                                              "listener_protocols", "tls_client_auth"};
 
 std::unexpected<Error> Refuse(std::string_view key, std::string_view why, std::string_view where) {
   return Fail(ErrorCode::kInvalidArgument, fmt::format("{}: {}", key, why), std::string(where));
-}
-
-std::string_view NearestKey(std::string_view name) {
-  std::vector<std::string_view> names;
-  for (const auto& definition : OptionTable()) names.push_back(definition.name);
-  return metadata::NearestName(names, name);
 }
 
 Result<const OptionDefinition*> FindKey(std::string_view name, std::string_view where) {
@@ -45,113 +45,25 @@ Result<const OptionDefinition*> FindKey(std::string_view name, std::string_view 
               std::string(where));
 }
 
-Status SetKey(Options& options, std::string_view name, std::string_view value,
-              std::string_view where) {
-  KRONIKA_ASSIGN(const auto definition, FindKey(name, where));
-  auto set = definition->set(options, value);
-  if (!set) return Refuse(name, set.error().text, where);
-  return {};
-}
-
-Result<RawOptions> ReadFile(const Sources& sources) {
-  if (!IsPropertiesFile(sources.yaml_name)) return ReadYaml(sources.yaml, sources.yaml_name);
-  auto translated = FromServerProperties(ParseProperties(sources.yaml));
-  if (translated) return std::move(translated->options);
-  const Error& error = translated.error();
-  if (error.code != ErrorCode::kInvalidArgument) return std::unexpected(error);
-  return Refuse(error.where, error.text, sources.yaml_name);
-}
-
-Status FromFile(Options& options, const Sources& sources) {
-  KRONIKA_ASSIGN(auto raw, ReadFile(sources));
-  for (const auto& [name, value] : raw.values)
-    KRONIKA_TRY(SetKey(options, name, value, sources.yaml_name));
-  for (const auto& [name, map] : raw.maps) {
-    KRONIKA_ASSIGN(const auto definition, FindKey(name, sources.yaml_name));
-    if (definition->type != "map") return Refuse(name, "must not be a map", sources.yaml_name);
-    for (const auto& [inner, value] : map) {
-      KRONIKA_TRY(SetKey(options, name, fmt::format("{}={}", inner, value), sources.yaml_name));
-    }
-  }
-  return {};
-}
-
-Status FromEnvironment(Options& options, const Sources& sources) {
-  for (const auto& [variable, value] : sources.environment) {
-    if (!variable.starts_with(kEnvironmentPrefix)) continue;
-    std::string name = variable.substr(kEnvironmentPrefix.size());
-    std::ranges::transform(name, name.begin(),
-                           [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; });
-    // Other programs' variables may share the prefix: only what looks like a mistyped key is an
-    // error.
-    const std::string_view nearest = NearestKey(name);
-    if (nearest.empty()) continue;
-    // Any three letters are near enough to "tls", but KRONIKA_ADMIN_URL is no slip.
-    if (nearest.ends_with("_tls") &&
-        name.find_first_not_of("tls", name.size() - 3) != std::string::npos)
-      continue;
-    // Nor is KRONIKA_STORAGE_DIR, or the KRONIKA_STORAGE_PORT that Kubernetes sets for a service.
-    if (nearest == "storage_url" && name.starts_with("storage_") && !name.starts_with("storage_ur"))
-      continue;
-    KRONIKA_TRY(SetKey(options, name, value, variable));
-  }
-  return {};
-}
-
-Status FromOverrides(Options& options, const Sources& sources) {
-  for (const auto& text : sources.overrides) {
-    const std::string_view override = text;
-    const auto equals = override.find('=');
-    if (equals == std::string_view::npos)
-      return Refuse("--set", fmt::format("'{}' is not KEY=VALUE", text), "--set");
-    std::string_view name = override.substr(0, equals);
-    std::string value(override.substr(equals + 1));
-    // topic_defaults.retention.ms=1000: the first dot ends the key.
-    if (const auto dot = name.find('.'); dot != std::string_view::npos) {
-      value = override.substr(dot + 1);
-      name = name.substr(0, dot);
-    }
-    KRONIKA_TRY(SetKey(options, name, value, "--set"));
-  }
-  return {};
-}
-
-Result<Options> FromAllSources(const Sources& sources) {
-  Options options;
-  for (const auto& definition : OptionTable()) {
-    if (definition.default_value != kRequired) {
-      KRONIKA_TRY(SetKey(options, definition.name, definition.default_value, "default"));
-    }
-  }
-  KRONIKA_TRY(FromFile(options, sources));
-  KRONIKA_TRY(FromEnvironment(options, sources));
-  KRONIKA_TRY(FromOverrides(options, sources));
-  if (options.storage.configured()) {
-    KRONIKA_ASSIGN(options.storage, CompleteS3Options(options.storage, sources.environment));
-  }
-  return options;
-}
-
-Status CheckAdvertised(Options& options) {
+void CheckAdvertised(Options& options, Problems& problems) {
   if (options.listeners.empty())
-    return Refuse("listeners", "at least one listener is required", "");
+    problems.Add(Refuse("listeners", "at least one listener is required", ""));
   if (options.advertised_listeners.empty()) options.advertised_listeners = options.listeners;
   for (const auto& advertised : options.advertised_listeners) {
     if (std::ranges::find(options.listeners, advertised.name, &metadata::Listener::name) ==
         options.listeners.end()) {
-      return Refuse("advertised_listeners", fmt::format("there is no listener {}", advertised.name),
-                    "");
+      problems.Add(Refuse("advertised_listeners",
+                          fmt::format("there is no listener {}", advertised.name), ""));
     }
     if (advertised.address.wildcard()) {
-      return Refuse(
+      problems.Add(Refuse(
           "advertised_listeners",
-          fmt::format(
-              "clients cannot connect to {}; set the address that they use to reach this broker",
-              advertised.address.Describe()),
-          "");
+          fmt::format("clients cannot connect to {}; set the address that they use to reach this "
+                      "broker, as {}://HOST:{}",
+                      advertised.address.Describe(), advertised.name, advertised.address.port),
+          ""));
     }
   }
-  return {};
 }
 
 bool Collide(const HostPort& one, const HostPort& other) {
@@ -164,7 +76,7 @@ bool Collide(const HostPort& one, const HostPort& other) {
   return host(one) == host(other) || (one_family && (one.wildcard() || other.wildcard()));
 }
 
-Status CheckPorts(const Options& options) {
+void CheckPorts(const Options& options, Problems& problems) {
   std::vector<std::pair<std::string, HostPort>> all;
   for (const auto& listener : options.listeners)
     all.emplace_back(fmt::format("listeners ({})", listener.name), listener.address);
@@ -173,13 +85,13 @@ Status CheckPorts(const Options& options) {
   for (auto later = all.begin(); later != all.end(); ++later) {
     for (auto earlier = all.begin(); earlier != later; ++earlier) {
       if (!Collide(earlier->second, later->second)) continue;
-      return Refuse(later->first,
-                    fmt::format("port {} is also used by {}; each listener needs its own port",
-                                later->second.port, earlier->first),
-                    "");
+      problems.Add(
+          Refuse(later->first,
+                 fmt::format("port {} is also used by {}; each listener needs its own port",
+                             later->second.port, earlier->first),
+                 ""));
     }
   }
-  return {};
 }
 
 Status CheckHeartbeats(const Options& options) {
@@ -198,19 +110,147 @@ Status CheckJournalDir(const Options& options) {
     return (path / "").lexically_normal().string();
   };
   const std::string& dir = options.journal_device.dir;
-  if (dir.empty() || !normal(dir).starts_with(normal(options.data_dir))) return {};
+  if (dir.empty() || options.data_dir.empty() || !normal(dir).starts_with(normal(options.data_dir)))
+    return {};
   return Refuse("journal_dir", "must be outside data_dir; omit it to keep the journal there", "");
 }
 
-Status CheckTogether(Options& options) {
-  if (options.node_id == kNoBroker) return Refuse("node_id", "is required", "");
-  if (options.data_dir.empty()) return Refuse("data_dir", "is required", "");
-  KRONIKA_TRY(CheckJournalDir(options));
-  KRONIKA_TRY(CheckAdvertised(options));
-  KRONIKA_TRY(CheckSecurity(options));
-  KRONIKA_TRY(CheckPorts(options));
-  return CheckHeartbeats(options);
+void CheckTogether(Options& options, Problems& problems) {
+  if (options.node_id == kNoBroker) problems.Add(Refuse("node_id", "is required", ""));
+  if (options.data_dir.empty()) problems.Add(Refuse("data_dir", "is required", ""));
+  problems.Add(CheckJournalDir(options));
+  CheckAdvertised(options, problems);
+  CheckSecurity(options, problems);
+  CheckPorts(options, problems);
+  problems.Add(CheckHeartbeats(options));
 }
+
+// Applies the sources in order. An invalid value is recorded, and loading continues.
+class SourceLoader {
+ public:
+  explicit SourceLoader(const Sources& sources)
+      : sources_(sources), is_properties_(IsPropertiesFile(sources.yaml_name)) {}
+
+  // False if the file cannot be parsed at all.
+  bool ReadSources() {
+    for (const auto& definition : OptionTable()) {
+      if (definition.default_value != kRequired)
+        Set(definition.name, definition.default_value, "default");
+    }
+    const Result<RawOptions> raw = ParseFile();
+    if (!raw) {
+      report_.problems.push_back(raw.error());
+      return false;
+    }
+    ApplyFile(*raw);
+    ApplyEnvironment();
+    ApplyOverrides();
+    if (!report_.options.storage.configured()) return true;
+    if (auto storage = CompleteS3Options(report_.options.storage, sources_.environment)) {
+      report_.options.storage = *std::move(storage);
+    } else {
+      AddProblem(storage.error());
+    }
+    return true;
+  }
+
+  // Leaves out problems that may only be the consequence of an invalid value.
+  void CheckCombinations() {
+    Problems problems;
+    CheckTogether(report_.options, problems);
+    for (const Error& error : problems.errors) {
+      const std::string key = error.text.substr(0, error.text.find(':'));
+      if (invalid_keys_.contains(key) ||
+          (invalid_keys_.contains("listeners") && std::ranges::count(kListenerKeys, key) > 0))
+        continue;
+      AddProblem(error);
+    }
+    for (auto& warning : MigrationWarnings(properties_, report_.options))
+      report_.warnings.push_back(std::move(warning));
+  }
+
+  CheckReport TakeReport() { return std::move(report_); }
+
+ private:
+  void AddProblem(Error error) {
+    // Variables and --set use the keys of the node file, whatever the form of the file.
+    if (is_properties_ && error.where != "--set" && !sources_.environment.contains(error.where))
+      error.text = InPropertiesForm(error.text, origins_);
+    report_.problems.push_back(std::move(error));
+  }
+
+  // `config` is the entry of a map, if the problem is to be reported under that name.
+  void Set(std::string_view key, std::string_view value, std::string_view where,
+           std::string_view config = {}) {
+    const auto definition = FindKey(key, where);
+    if (!definition) return AddProblem(definition.error());
+    const Status set = (*definition)->set(report_.options, value);
+    if (set) return;
+    invalid_keys_.emplace(key);
+    const std::string name = config.empty() ? std::string(key) : fmt::format("{}.{}", key, config);
+    AddProblem(Refuse(name, set.error().text, where).error());
+  }
+
+  Result<RawOptions> ParseFile() {
+    if (!is_properties_) return ReadYaml(sources_.yaml, sources_.yaml_name);
+    properties_ = ParseProperties(sources_.yaml);
+    ServerProperties translated = FromServerProperties(properties_);
+    for (const Error& error : translated.problems) {
+      invalid_keys_.emplace(KeyOfProperty(error.where));
+      report_.problems.push_back({error.code, error.where + ": " + error.text, sources_.yaml_name});
+    }
+    origins_ = std::move(translated.origins);
+    report_.ignored = std::move(translated.ignored);
+    report_.warnings = std::move(translated.warnings);
+    return std::move(translated.options);
+  }
+
+  void ApplyFile(const RawOptions& raw) {
+    const std::string& file = sources_.yaml_name;
+    for (const auto& [key, value] : raw.values) Set(key, value, file);
+    for (const auto& [key, map] : raw.maps) {
+      const auto definition = FindKey(key, file);
+      if (!definition) {
+        AddProblem(definition.error());
+      } else if ((*definition)->type != "map") {
+        invalid_keys_.insert(key);
+        AddProblem(Refuse(key, "must not be a map", file).error());
+      } else {
+        for (const auto& [config, value] : map)
+          Set(key, fmt::format("{}={}", config, value), file, is_properties_ ? config : "");
+      }
+    }
+  }
+
+  void ApplyEnvironment() {
+    for (const auto& [variable, value] : sources_.environment) {
+      if (const std::string key = KeyOfVariable(variable); !key.empty()) {
+        Set(key, value, variable);
+      } else if (auto warning = UnknownVariableWarning(variable, value); !warning.empty()) {
+        report_.warnings.push_back(std::move(warning));
+      }
+    }
+  }
+
+  void ApplyOverrides() {
+    for (const std::string_view text : sources_.overrides) {
+      if (!text.contains('=')) {
+        AddProblem(Refuse("--set", fmt::format("'{}' is not KEY=VALUE", text), "--set").error());
+        continue;
+      }
+      // topic_defaults.retention.ms=1000: the first dot ends the key.
+      const auto end = text.find_first_of(".=");
+      Set(text.substr(0, end), text.substr(end + 1), "--set");
+    }
+  }
+
+  const Sources& sources_;
+  const bool is_properties_;
+  Properties properties_;
+  PropertyOrigins origins_;
+  std::set<std::string> invalid_keys_;
+  CheckReport report_;
+};
 
 }  // namespace
 
@@ -219,15 +259,24 @@ HostPort Options::PeerAddress() const {
   return own == cluster_peers.end() ? peer_listener : own->address;
 }
 
+CheckReport CheckSources(const Sources& sources) {
+  SourceLoader loader(sources);
+  if (loader.ReadSources()) loader.CheckCombinations();
+  return loader.TakeReport();
+}
+
 Result<Options> Load(const Sources& sources) {
-  KRONIKA_ASSIGN(auto options, FromAllSources(sources));
-  KRONIKA_TRY(CheckTogether(options));
-  return options;
+  CheckReport report = CheckSources(sources);
+  if (!report.problems.empty()) return std::unexpected(report.problems.front());
+  return std::move(report.options);
 }
 
 Result<S3Options> LoadStorage(const Sources& sources) {
-  KRONIKA_ASSIGN(auto options, FromAllSources(sources));
-  if (options.storage.configured()) return std::move(options.storage);
+  SourceLoader loader(sources);
+  loader.ReadSources();
+  CheckReport report = loader.TakeReport();
+  if (!report.problems.empty()) return std::unexpected(report.problems.front());
+  if (report.options.storage.configured()) return std::move(report.options.storage);
   return Refuse("storage_url", "is not set; specify a bucket as s3://BUCKET/PREFIX", "");
 }
 

@@ -25,6 +25,12 @@ kronika config example >kronika.yaml
 kronika config check kronika.yaml
 ```
 
+`kronika config check` lists all problems in one run, and contacts no host.
+
+Kafka configs go into two variables, as in `KRONIKA_TOPIC_DEFAULTS=retention.ms=-1` and
+`KRONIKA_BROKER_DEFAULTS=num.partitions=3,auto.create.topics.enable=false`. A variable that looks
+like a mistyped key is an error. Any other unknown `KRONIKA_*` variable gets a warning.
+
 You can also use an Apache Kafka `server.properties` file. At startup, the broker lists the
 properties that it ignores, and why. Write Kronika's own keys there as `kronika.KEY=VALUE`.
 

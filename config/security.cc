@@ -33,58 +33,58 @@ Status NeedListener(const Options& options, std::string_view key, std::string_vi
 }
 
 // A mistyped name would leave a listener without the protection that was meant for it.
-Status CheckNames(const Options& options) {
+void CheckNames(const Options& options, Problems& problems) {
   for (const auto& [name, protocol] : options.listener_protocols) {
-    if (name != Name(protocol)) KRONIKA_TRY(NeedListener(options, "listener_protocols", name));
+    if (name != Name(protocol)) problems.Add(NeedListener(options, "listener_protocols", name));
   }
   for (const auto& name : options.allow_insecure_on) {
     if (name != "peer" && name != "admin")
-      KRONIKA_TRY(NeedListener(options, "allow_insecure", name));
+      problems.Add(NeedListener(options, "allow_insecure", name));
   }
   for (const auto& listener : options.listeners) {
     const std::string& name = listener.name;
     if (name.starts_with("SASL") && !ParseSecurityProtocol(name) &&
         !options.listener_protocols.contains(name))
-      return RefuseKey(
+      problems.Add(RefuseKey(
           "listener_protocols",
-          fmt::format("specify the protocol of listener {0}, such as {0}:SASL_SSL", name));
+          fmt::format("specify the protocol of listener {0}, such as {0}:SASL_SSL", name)));
   }
   for (const auto& [name, auth] : options.tls_client_auth) {
     if (!name.empty()) {
-      KRONIKA_TRY(NeedListener(options, "tls_client_auth", name));
-      if (!UsesTls(options.ProtocolOf(name)))
-        return RefuseKey("tls_client_auth", fmt::format("listener {} has no TLS", name));
+      problems.Add(NeedListener(options, "tls_client_auth", name));
+      if (NeedListener(options, "tls_client_auth", name) && !UsesTls(options.ProtocolOf(name)))
+        problems.Add(RefuseKey("tls_client_auth", fmt::format("listener {} has no TLS", name)));
     } else if (auth == ClientAuth::kRequired && !Speaks(options, SecurityProtocol::kSsl)) {
-      return RefuseKey("tls_client_auth",
-                       "'required' without a listener name applies to SSL listeners, and there is "
-                       "none; for a SASL_SSL listener write NAME:required");
+      problems.Add(
+          RefuseKey("tls_client_auth",
+                    "'required' without a listener name applies to SSL listeners, and there is "
+                    "none; for a SASL_SSL listener write NAME:required"));
     }
   }
-  return {};
 }
 
-Status NeedPair(const Options& options, std::string_view by) {
-  KRONIKA_TRY(Need("tls_certificate", options.tls_certificate,
-                   fmt::format("{}; `kronika cert create` generates one", by)));
-  return Need("tls_key", options.tls_key, by);
+void NeedPair(const Options& options, std::string_view by, Problems& problems) {
+  problems.Add(Need("tls_certificate", options.tls_certificate,
+                    fmt::format("{}; `kronika cert create` generates one", by)));
+  problems.Add(Need("tls_key", options.tls_key, by));
 }
 
-Status CheckTls(const Options& options) {
+void CheckTls(const Options& options, Problems& problems) {
   for (const auto& listener : options.listeners) {
     if (UsesTls(options.ProtocolOf(listener.name)))
-      KRONIKA_TRY(NeedPair(options, "listener " + listener.name));
+      NeedPair(options, "listener " + listener.name, problems);
     if (options.ClientAuthOf(listener.name) != ClientAuth::kNone)
-      KRONIKA_TRY(Need("tls_client_authority", options.tls_client_authority, "tls_client_auth"));
+      problems.Add(Need("tls_client_authority", options.tls_client_authority, "tls_client_auth"));
   }
-  if (options.admin_tls) KRONIKA_TRY(NeedPair(options, "admin_tls"));
-  if (options.peer_tls == PeerTls::kOff) return {};
-  KRONIKA_TRY(Need("peer_tls_certificate", options.peer_tls_certificate,
-                   "peer_tls; `kronika cert create` generates one"));
-  KRONIKA_TRY(Need("peer_tls_key", options.peer_tls_key, "peer_tls"));
-  return Need("peer_tls_authority", options.peer_tls_authority, "peer_tls");
+  if (options.admin_tls) NeedPair(options, "admin_tls", problems);
+  if (options.peer_tls == PeerTls::kOff) return;
+  problems.Add(Need("peer_tls_certificate", options.peer_tls_certificate,
+                    "peer_tls; `kronika cert create` generates one"));
+  problems.Add(Need("peer_tls_key", options.peer_tls_key, "peer_tls"));
+  problems.Add(Need("peer_tls_authority", options.peer_tls_authority, "peer_tls"));
 }
 
-Status CheckSasl(Options& options) {
+void CheckSasl(Options& options, Problems& problems) {
   auto& mechanisms = options.sasl_mechanisms;
   if (mechanisms.empty()) {
     mechanisms = {"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"};
@@ -92,15 +92,15 @@ Status CheckSasl(Options& options) {
   }
   if (Speaks(options, SecurityProtocol::kSaslPlaintext) && !Has(mechanisms, "SCRAM-SHA-256") &&
       !Has(mechanisms, "SCRAM-SHA-512"))
-    return RefuseKey(
+    problems.Add(RefuseKey(
         "sasl_mechanisms",
-        "a SASL_PLAINTEXT listener needs SCRAM; PLAIN and OAUTHBEARER are offered over TLS only");
-  if (!Has(mechanisms, "OAUTHBEARER")) return {};
-  KRONIKA_TRY(Need("oauth_keys", options.oauth_keys, "OAUTHBEARER"));
-  KRONIKA_TRY(Need("oauth_issuer", options.oauth_issuer, "OAUTHBEARER"));
-  KRONIKA_TRY(Need("oauth_audience", options.oauth_audience, "OAUTHBEARER"));
-  KRONIKA_TRY(Need("oauth_algorithms", options.oauth_algorithms, "OAUTHBEARER"));
-  return Need("oauth_principal_claim", options.oauth_principal_claim, "OAUTHBEARER");
+        "a SASL_PLAINTEXT listener needs SCRAM; PLAIN and OAUTHBEARER are offered over TLS only"));
+  if (!Has(mechanisms, "OAUTHBEARER")) return;
+  problems.Add(Need("oauth_keys", options.oauth_keys, "OAUTHBEARER"));
+  problems.Add(Need("oauth_issuer", options.oauth_issuer, "OAUTHBEARER"));
+  problems.Add(Need("oauth_audience", options.oauth_audience, "OAUTHBEARER"));
+  problems.Add(Need("oauth_algorithms", options.oauth_algorithms, "OAUTHBEARER"));
+  problems.Add(Need("oauth_principal_claim", options.oauth_principal_claim, "OAUTHBEARER"));
 }
 
 struct Port {
@@ -124,40 +124,41 @@ Status CheckExposure(const Options& options, const Port& port) {
                   port.address.Describe(), missing, port.advice, port.name));
 }
 
-Status CheckExposure(const Options& options) {
+void CheckExposure(const Options& options, Problems& problems) {
   for (const auto& listener : options.listeners) {
     const SecurityProtocol protocol = options.ProtocolOf(listener.name);
     const bool certified = options.ClientAuthOf(listener.name) == ClientAuth::kRequired;
-    KRONIKA_TRY(CheckExposure(options,
-                              {.key = "listeners",
-                               .name = listener.name,
-                               .address = listener.address,
-                               .encrypted = UsesTls(protocol),
-                               .login = UsesSasl(protocol) || certified,
-                               .advice = "use SASL_SSL, or SSL with 'tls_client_auth: required'"}));
+    problems.Add(CheckExposure(
+        options, {.key = "listeners",
+                  .name = listener.name,
+                  .address = listener.address,
+                  .encrypted = UsesTls(protocol),
+                  .login = UsesSasl(protocol) || certified,
+                  .advice = "use SASL_SSL, or SSL with 'tls_client_auth: required'"}));
   }
   const bool peers = options.peer_tls == PeerTls::kRequire;
-  KRONIKA_TRY(CheckExposure(options, {.key = "peer_listener",
-                                      .name = "peer",
-                                      .address = options.peer_listener,
-                                      .encrypted = peers,
-                                      .login = peers,
-                                      .advice = "set 'peer_tls: require'"}));
-  return CheckExposure(options, {.key = "admin_listener",
-                                 .name = "admin",
-                                 .address = options.admin_listener,
-                                 .encrypted = options.admin_tls,
-                                 .login = options.admin_login == AdminLogin::kRequired,
-                                 .advice = "set 'admin_tls: true' and 'admin_login: required'"});
+  problems.Add(CheckExposure(options, {.key = "peer_listener",
+                                       .name = "peer",
+                                       .address = options.peer_listener,
+                                       .encrypted = peers,
+                                       .login = peers,
+                                       .advice = "set 'peer_tls: require'"}));
+  problems.Add(
+      CheckExposure(options, {.key = "admin_listener",
+                              .name = "admin",
+                              .address = options.admin_listener,
+                              .encrypted = options.admin_tls,
+                              .login = options.admin_login == AdminLogin::kRequired,
+                              .advice = "set 'admin_tls: true' and 'admin_login: required'"}));
 }
 
 }  // namespace
 
-Status CheckSecurity(Options& options) {
-  KRONIKA_TRY(CheckNames(options));
-  KRONIKA_TRY(CheckTls(options));
-  KRONIKA_TRY(CheckSasl(options));
-  return CheckExposure(options);
+void CheckSecurity(Options& options, Problems& problems) {
+  CheckNames(options, problems);
+  CheckTls(options, problems);
+  CheckSasl(options, problems);
+  CheckExposure(options, problems);
 }
 
 SecurityProtocol Options::ProtocolOf(std::string_view listener) const {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "config/options.h"
+#include "config/problems.h"
 
 namespace kronika::config {
 
@@ -18,6 +19,6 @@ Status SetOauthAlgorithms(Options& options, std::string_view text);
 Status SetSuperUsers(Options& options, std::string_view text);
 
 // Also completes sasl_mechanisms.
-Status CheckSecurity(Options& options);
+void CheckSecurity(Options& options, Problems& problems);
 
 }  // namespace kronika::config

@@ -33,14 +33,20 @@ Result<std::size_t> IndexIn(std::span<const std::string_view> names, std::string
   return RefuseSecurityValue(fmt::format("'{}' is not one of {}", text, all));
 }
 
+// Keeps the valid names in any case, so that their requirements are checked in the same run.
 Status SetNames(std::vector<std::string>& field, std::string_view text,
                 std::span<const std::string_view> names) {
   field.clear();
+  Status status;
   for (const std::string_view part : PartsOf(text)) {
-    KRONIKA_ASSIGN(const auto index, IndexIn(names, part));
-    if (std::ranges::count(field, names[index]) == 0) field.emplace_back(names[index]);
+    const auto index = IndexIn(names, part);
+    if (!index) {
+      status = std::unexpected(index.error());
+    } else if (std::ranges::count(field, names[*index]) == 0) {
+      field.emplace_back(names[*index]);
+    }
   }
-  return {};
+  return status;
 }
 
 // "NAME:CHOICE,..."; a choice without a name is kept under "".
@@ -67,11 +73,11 @@ Status SetByListener(std::map<std::string, Choice, std::less<>>& field, std::str
 
 Status CheckListenerName(std::string_view name) {
   const bool shape = !name.empty() && std::ranges::all_of(name, [](char c) {
-    return (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
+    return (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '-';
   });
   if (shape) return {};
   return RefuseSecurityValue(
-      fmt::format("a listener name may contain only capital letters, digits and _: '{}'", name));
+      fmt::format("a listener name may contain only capital letters, digits, _ and -: '{}'", name));
 }
 
 Status SetAllowInsecure(Options& options, std::string_view text) {

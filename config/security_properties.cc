@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "config/parts.h"
+#include "config/property_advice.h"
 
 namespace kronika::config {
 namespace {
@@ -31,24 +32,49 @@ class SecurityTranslation {
                       ServerProperties& out)
       : left_(properties), listeners_(listeners), out_(out) {}
 
-  Status Run() {
-    if (!Any(UsesTls) && !Any(UsesSasl)) return {};
+  void Run() {
+    for (const auto& [name, protocol] : listeners_) {
+      if (protocol != SecurityProtocol::kPlaintext || name == "SSL" || name.starts_with("SASL"))
+        Add("listener_protocols", fmt::format("{}:{}", name, Name(protocol)));
+    }
+    if (!Any(UsesTls) && !Any(UsesSasl)) return;
     if (const auto builder = Take("principal.builder.class");
         !builder.empty() && !builder.ends_with(kUsualBuilder)) {
-      return Fail(ErrorCode::kUnsupported,
-                  "Java classes are not loaded; use ssl.principal.mapping.rules",
-                  "principal.builder.class");
+      out_.problems.push_back(
+          {ErrorCode::kUnsupported,
+           "Java classes are not loaded; remove this line and use ssl.principal.mapping.rules",
+           "principal.builder.class"});
     }
     Add("super_users", Take("super.users"));
+    PromoteFromSoleListener(UsesSasl, "sasl.enabled.mechanisms");
+    for (const char* setting : {"ssl.principal.mapping.rules", "ssl.truststore.location",
+                                "ssl.truststore.password", "ssl.truststore.type"})
+      PromoteFromSoleListener(UsesTls, setting);
+    if (!left_.contains("ssl.keystore.location")) PromoteFromSoleListener(UsesTls, "ssl.keystore.");
     if (Any(UsesTls)) TakeTls();
     if (Any(UsesSasl)) TakeSasl();
     for (const auto& [name, protocol] : listeners_) {
-      if (protocol != SecurityProtocol::kPlaintext) KRONIKA_TRY(TakeListener(name, protocol));
+      if (protocol != SecurityProtocol::kPlaintext) TakeListener(name, protocol);
     }
-    return {};
   }
 
  private:
+  // If only one listener `uses` TLS or SASL, its own settings can serve as the broker's.
+  void PromoteFromSoleListener(bool (*uses)(SecurityProtocol), std::string_view settings) {
+    const auto protocol = &ListenerProtocols::value_type::second;
+    if (std::ranges::count_if(listeners_, uses, protocol) != 1) return;
+    const std::string prefix = fmt::format("{}{}.", InCapitals(kOfListener),
+                                           std::ranges::find_if(listeners_, uses, protocol)->first);
+    for (const auto& [name, value] : Properties(left_)) {
+      if (!InCapitals(name).starts_with(prefix + InCapitals(settings))) continue;
+      const std::string setting = name.substr(prefix.size());
+      left_.erase(name);
+      left_[setting] = value;
+      if (const auto key = KeyOfProperty(setting); !key.empty())
+        out_.origins[std::string(key)] = name;
+    }
+  }
+
   bool Any(bool (*holds)(SecurityProtocol)) const {
     return std::ranges::any_of(listeners_, holds, &ListenerProtocols::value_type::second);
   }
@@ -68,9 +94,10 @@ class SecurityTranslation {
   std::string TakeStore(const std::string& store) {
     std::string path = Take(store + ".location");
     if (Take(store + ".type") == "PEM" || path.empty()) return path;
-    out_.ignored.push_back({store + ".location",
-                            "only the store type PEM is supported; docs/secure/encryption.md shows "
-                            "how to convert a store"});
+    out_.warnings.push_back(fmt::format(
+        "{0}.location: ignored, because only PEM stores are supported; convert the store "
+        "(docs/secure/encryption.md) and set {0}.type=PEM",
+        store));
     return "";
   }
 
@@ -97,8 +124,7 @@ class SecurityTranslation {
     }
   }
 
-  Status TakeListener(const std::string& listener, SecurityProtocol protocol) {
-    Add("listener_protocols", fmt::format("{}:{}", listener, Name(protocol)));
+  void TakeListener(const std::string& listener, SecurityProtocol protocol) {
     const std::string prefix = fmt::format("{}{}.", InCapitals(kOfListener), listener);
     for (const auto& [name, value] : Properties(left_)) {
       if (!InCapitals(name).starts_with(prefix)) continue;
@@ -106,10 +132,10 @@ class SecurityTranslation {
       if (setting == "ssl.client.auth" && UsesTls(protocol))
         Add("tls_client_auth", fmt::format("{}:{}", listener, Take(name)));
       if (std::ranges::any_of(kNotByListener, [&](auto part) { return setting.contains(part); }))
-        return Fail(ErrorCode::kUnsupported,
-                    "all listeners share this setting; write it without the listener's name", name);
+        out_.problems.push_back(
+            {ErrorCode::kUnsupported,
+             "all listeners share this setting; write it without the listener's name", name});
     }
-    return {};
   }
 
   Properties& left_;
@@ -119,9 +145,9 @@ class SecurityTranslation {
 
 }  // namespace
 
-Result<Properties> TakeSecurityProperties(Properties properties, const ListenerProtocols& listeners,
-                                          ServerProperties& out) {
-  KRONIKA_TRY(SecurityTranslation(properties, listeners, out).Run());
+Properties TakeSecurityProperties(Properties properties, const ListenerProtocols& listeners,
+                                  ServerProperties& out) {
+  SecurityTranslation(properties, listeners, out).Run();
   return properties;
 }
 

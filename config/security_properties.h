@@ -12,9 +12,9 @@ namespace kronika::config {
 
 using ListenerProtocols = std::map<std::string, SecurityProtocol>;
 
-// Adds them to `out`, and gives the properties that are left. kUnsupported: leaving a setting out
-// would let in clients that Kafka refuses, or give them another name.
-Result<Properties> TakeSecurityProperties(Properties properties, const ListenerProtocols& listeners,
-                                          ServerProperties& out);
+// Adds them to `out`, and returns the remaining properties. A setting is a problem if leaving it
+// out would let in clients that Kafka refuses, or give them another name.
+Properties TakeSecurityProperties(Properties properties, const ListenerProtocols& listeners,
+                                  ServerProperties& out);
 
 }  // namespace kronika::config

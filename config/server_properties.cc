@@ -7,6 +7,7 @@
 
 #include "base/text/parse_number.h"
 #include "config/parts.h"
+#include "config/property_advice.h"
 #include "config/security_properties.h"
 #include "metadata/configs/broker_configs.h"
 #include "metadata/configs/refused_configs.h"
@@ -44,8 +45,12 @@ constexpr std::string_view kPeers = "inter-broker traffic uses peer_listener";
 constexpr std::string_view kOtherGroups = "streams groups are not supported";
 constexpr std::string_view kCoordinator = "the coordinator has no such setting";
 constexpr std::string_view kSockets = "the operating system sizes the socket buffers";
+constexpr std::string_view kOldAddress =
+    "Kafka 3.0 removed this setting; use listeners and advertised.listeners";
 // A name, or the beginning of many.
 constexpr std::pair<std::string_view, std::string_view> kReasons[] = {
+    {"advertised.host.name", kOldAddress},
+    {"advertised.port", kOldAddress},
     {"allow.everyone.if.no.acl.found",
      "while ACLs are enforced, anything that no ACL allows is denied"},
     {"authorizer.class.name",
@@ -56,10 +61,13 @@ constexpr std::pair<std::string_view, std::string_view> kReasons[] = {
     {"group.coordinator.", kCoordinator},
     {"group.share.", "share groups have no such setting"},
     {"group.streams.", kOtherGroups},
+    {"host.name", kOldAddress},
     {"inter.broker.listener.name", kPeers},
-    {"listener.name.",
-     "only ssl.client.auth can be set per listener; create users with `kronika user`"},
+    {"listener.name.", "this cannot be set per listener; create users with `kronika user`"},
     {"metadata.log.", "the metadata log is stored in the data directory"},
+    {"num.io.threads", "set kronika.workers"},
+    {"num.network.threads", "set kronika.workers"},
+    {"port", kOldAddress},
     {"process.roles", kOneKind},
     {"quota.", "a quota always allows a burst of 10 s"},
     {"replica.fetch.", "leaders push records to their followers, which do not fetch"},
@@ -73,8 +81,13 @@ constexpr std::pair<std::string_view, std::string_view> kReasons[] = {
     {"zookeeper.", "Kronika does not use ZooKeeper"}};
 
 std::vector<std::string> Split(std::string_view text) {
-  const auto parts = PartsOf(text);
-  return std::vector<std::string>(parts.begin(), parts.end());
+  std::vector<std::string> out;
+  for (const std::string_view part : PartsOf(text)) {
+    const auto first = part.find_first_not_of(" \t");
+    if (first != std::string_view::npos)
+      out.emplace_back(part.substr(first, part.find_last_not_of(" \t") - first + 1));
+  }
+  return out;
 }
 
 std::string_view ValueOf(const Properties& properties, std::string_view name) {
@@ -100,20 +113,47 @@ Status CheckIfNumeric(const ConfigDefinition& config, std::string_view name,
   return {};
 }
 
+// Kafka's ways to write "no limit" or "no delay", as values in the range of the config here.
+std::string EquivalentValue(std::string_view name, const std::string& value) {
+  constexpr std::int64_t kUnlimited = 1LL << 40;
+  const auto whole = ParseWhole<std::int64_t>(value);
+  if (!whole) {
+    const double rate = ParseWhole<double>(value).value_or(0);
+    if (name == "log.cleaner.io.max.bytes.per.second" && rate >= 1)
+      return std::to_string(static_cast<std::int64_t>(std::min(rate, double{kUnlimited})));
+    return value;
+  }
+  if (name == "connections.max.idle.ms" && *whole < 0) return std::to_string(kUnlimited);
+  if (name == "log.retention.ms" && *whole < 0) return "-1";
+  if (name == "log.cleaner.backoff.ms" && *whole == 0) return "1";
+  return value;
+}
+
+// A few configs have the same prefix as the keys of the node file.
+bool IsConfigName(std::string_view name) {
+  return metadata::FindConfig(metadata::BrokerConfigs(), name) != nullptr ||
+         metadata::FindConfig(metadata::TopicConfigs(), name) != nullptr;
+}
+
+// Kafka compares listener names in upper case.
+std::string NameOfListener(std::string_view listener) {
+  return InCapitals(listener.substr(0, listener.find("://")));
+}
+
 class Translation {
  public:
   explicit Translation(const Properties& properties) : properties_(properties) {}
 
-  Result<ServerProperties> Run() {
-    KRONIKA_ASSIGN(const auto protocols, ProtocolsOfClients());
-    KRONIKA_ASSIGN(const auto left, TakeSecurityProperties(properties_, protocols, out_));
+  ServerProperties Run() {
+    const Properties left = TakeSecurityProperties(properties_, ProtocolsOfClients(), out_);
     for (const auto& [name, value] : left) {
       if (name == "listeners" || name == "advertised.listeners") {
         TakeListeners(name, value);
-      } else {
-        KRONIKA_TRY(Take(name, value));
+      } else if (const Status taken = Take(name, EquivalentValue(name, value)); !taken) {
+        out_.problems.push_back(taken.error());
       }
     }
+    RefuseIdZero();
     std::ranges::sort(out_.ignored, {}, &IgnoredProperty::name);
     return std::move(out_);
   }
@@ -123,11 +163,42 @@ class Translation {
     out_.ignored.push_back({std::string(name), std::string(why)});
   }
 
+  void Set(std::string_view key, std::string_view value, std::string_view origin) {
+    out_.options.values[std::string(key)] = value;
+    out_.origins[std::string(key)] = origin;
+  }
+
+  void SetTopicDefault(std::string_view config, std::string value, std::string_view origin) {
+    out_.options.maps["topic_defaults"][std::string(config)] = std::move(value);
+    out_.origins[fmt::format("topic_defaults.{}", config)] = origin;
+  }
+
+  void RefuseIdZero() {
+    for (const char* key : {"node_id", "cluster_peers"}) {
+      const auto given = out_.options.values.find(key);
+      const auto is_zero = [](std::string_view id) { return id == "0" || id.starts_with("0@"); };
+      if (given == out_.options.values.end() ||
+          std::ranges::none_of(PartsOf(given->second), is_zero))
+        continue;
+      out_.problems.push_back({ErrorCode::kInvalidArgument,
+                               "broker ids start at 1; replace 0 with an unused id in the files of "
+                               "all brokers. Clients need no change",
+                               out_.origins[key]});
+      out_.options.values.erase(given);
+    }
+  }
+
   Status Take(const std::string& name, const std::string& value) {
     // Read together with the listeners.
     if (name == "controller.listener.names" || name == "listener.security.protocol.map") return {};
-    if (name.starts_with(kOwn)) {
-      out_.options.values[name.substr(kOwn.size())] = value;
+    if (name.starts_with(kOwn) && !IsConfigName(name)) {
+      const std::string key = name.substr(kOwn.size());
+      if (const auto* topic = metadata::FindConfig(metadata::TopicConfigs(), key);
+          IsConfigName(key))
+        return Fail(ErrorCode::kInvalidArgument,
+                    fmt::format("write it as {}", topic ? topic->synonym : std::string_view(key)),
+                    name);
+      Set(key, value, name);
     } else if (name == "log.dirs" || name == "log.dir") {
       TakeFolder(name, value);
     } else if (const auto* same =
@@ -135,7 +206,7 @@ class Translation {
                same != std::end(kSame)) {
       if (same->second == "node_id" && !ParseWhole<std::int32_t>(value))
         return RefuseNumber(name, value);
-      if (!value.empty()) out_.options.values[std::string(same->second)] = value;
+      if (!value.empty()) Set(same->second, value, name);
     } else if (const auto* unit = std::ranges::find(kUnits, name, &Unit::name);
                unit != std::end(kUnits)) {
       return TakeTime(*unit, value);
@@ -153,13 +224,16 @@ class Translation {
     const Status valid = metadata::CheckConfig(config, metadata::NormalConfigValue(config, value));
     if (!valid && config.name.starts_with("group.consumer."))
       return Ignore(config.name, valid.error().text);
+    if (config.name == "queued.max.request.bytes" && (value == "0" || value.starts_with('-')))
+      return Ignore(config.name, fmt::format("request memory is always limited; the default is {}",
+                                             config.default_value));
     out_.options.maps["broker_defaults"][std::string(config.name)] = value;
   }
 
   void TakeFolder(std::string_view name, std::string_view value) {
     const auto folders = Split(value);
     if (folders.empty()) return;
-    out_.options.values["data_dir"] = folders.front();
+    Set("data_dir", folders.front(), name);
     if (folders.size() > 1)
       Ignore(name, "a broker has one data directory; only " + folders.front() + " is used");
   }
@@ -168,8 +242,7 @@ class Translation {
     const ConfigDefinition& config = *metadata::FindConfig(metadata::TopicConfigs(), unit.config);
     const auto count = ParseWhole<std::int64_t>(metadata::NormalConfigValue(config, value));
     if (!count || *count > INT64_MAX / unit.ms) return RefuseNumber(unit.name, value);
-    out_.options.maps["topic_defaults"][std::string(unit.config)] =
-        std::to_string(*count < 0 ? -1 : *count * unit.ms);
+    SetTopicDefault(unit.config, std::to_string(*count < 0 ? -1 : *count * unit.ms), unit.name);
     return {};
   }
 
@@ -185,70 +258,89 @@ class Translation {
     if (found->effect == metadata::ConfigEffect::kNoOp && !metadata::CheckConfig(*found, normal)) {
       Ignore(name, found->documentation);
     } else {
-      out_.options.maps["topic_defaults"][std::string(found->name)] = normal;
+      SetTopicDefault(found->name, normal, name);
     }
     return {};
   }
 
-  static std::string_view WhyNot(std::string_view name) {
-    if (name.starts_with("ssl.") || name.starts_with("sasl.")) return kUnused;
-    if (const auto* refused = metadata::FindRefusedConfig(name)) return refused->why;
+  static std::string WhyNot(std::string_view name) {
+    if (std::ranges::count(OptionTable(), name, &OptionDefinition::name) > 0)
+      return fmt::format("in this file, write it as {}=VALUE", InPropertiesForm(name, {}));
+    if (const auto* topic = metadata::FindConfig(metadata::TopicConfigs(), name))
+      return fmt::format("this is a topic config; set its default with {}", topic->synonym);
+    if (name.starts_with("ssl.") || name.starts_with("sasl.")) return std::string(kUnused);
     for (const auto& [begin, why] : kReasons) {
-      if (name.starts_with(begin)) return why;
+      if (name == begin) return InPropertiesForm(why, {});
+    }
+    if (const auto* refused = metadata::FindRefusedConfig(name))
+      return InPropertiesForm(refused->why, {});
+    for (const auto& [begin, why] : kReasons) {
+      if (name.starts_with(begin)) return std::string(why);
     }
     return "Kronika has no such config";
   }
 
   // EXTERNAL:SSL,CONTROLLER:PLAINTEXT; a name that is not there is a protocol's.
-  std::string ProtocolOf(std::string_view listener) const {
-    for (const auto& each : Split(ValueOf(properties_, "listener.security.protocol.map"))) {
+  std::optional<SecurityProtocol> ProtocolOf(std::string_view listener) const {
+    const auto entries = Split(InCapitals(ValueOf(properties_, "listener.security.protocol.map")));
+    for (const std::string_view each : entries) {
       const auto colon = each.find(':');
-      if (colon != std::string::npos && each.substr(0, colon) == listener)
-        return each.substr(colon + 1);
+      if (colon != std::string_view::npos && Trimmed(each.substr(0, colon)) == listener)
+        return ParseSecurityProtocol(Trimmed(each.substr(colon + 1)));
     }
-    return std::string(listener);
+    return ParseSecurityProtocol(listener);
   }
 
   bool IsOfControllers(std::string_view listener) const {
-    return std::ranges::count(PartsOf(ValueOf(properties_, "controller.listener.names")),
+    return std::ranges::count(Split(InCapitals(ValueOf(properties_, "controller.listener.names"))),
                               listener) > 0;
   }
 
-  Result<ListenerProtocols> ProtocolsOfClients() const {
+  ListenerProtocols ProtocolsOfClients() {
     ListenerProtocols out;
     for (const std::string key : {"listeners", "advertised.listeners"}) {
       for (const std::string& each : Split(ValueOf(properties_, key))) {
-        const std::string name = each.substr(0, each.find("://"));
-        if (IsOfControllers(name)) continue;
-        const auto protocol = ParseSecurityProtocol(ProtocolOf(name));
-        if (!protocol) {
-          return Fail(ErrorCode::kUnsupported,
-                      fmt::format("listener {} needs one of PLAINTEXT, SSL, SASL_PLAINTEXT, "
-                                  "SASL_SSL in listener.security.protocol.map",
-                                  name),
-                      key);
-        }
-        out[name] = *protocol;
+        const std::string name = NameOfListener(each);
+        // A listener without a name is refused when the list is parsed.
+        if (!each.contains("://") || IsOfControllers(name) || out.contains(name)) continue;
+        const auto protocol = ProtocolOf(name);
+        out[name] = protocol.value_or(SecurityProtocol::kPlaintext);
+        if (protocol) continue;
+        out_.problems.push_back(
+            {ErrorCode::kUnsupported,
+             fmt::format("add {}:PROTOCOL, with one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL",
+                         name),
+             "listener.security.protocol.map"});
       }
     }
     return out;
   }
 
+  void TakeControllerListener(const std::string& name, std::string_view address) {
+    Set("peer_listener", address, fmt::format("listeners ({})", name));
+    if (ProtocolOf(name).value_or(SecurityProtocol::kPlaintext) == SecurityProtocol::kPlaintext ||
+        properties_.contains("kronika.peer_tls"))
+      return;
+    out_.warnings.push_back(fmt::format(
+        "listener.security.protocol.map: the protocol of {} has no effect; to secure connections "
+        "between brokers, set kronika.peer_tls=require (docs/secure/encryption.md)",
+        name));
+  }
+
   void TakeListeners(const std::string& key, std::string_view value) {
     std::string clients;
     for (std::string each : Split(value)) {
-      const std::string name = each.substr(0, each.find("://"));
+      const std::string name = NameOfListener(each);
+      if (each.contains("://")) each.replace(0, name.size(), name);
       if (const auto any = each.find("://:"); any != std::string::npos)
         each.insert(any + 3, "0.0.0.0");
-      if (IsOfControllers(name)) {
-        if (key == "listeners")
-          out_.options.values["peer_listener"] =
-              each.substr(std::min(each.size(), name.size() + 3));
-        continue;
+      if (!IsOfControllers(name)) {
+        clients += (clients.empty() ? "" : ",") + each;
+      } else if (key == "listeners") {
+        TakeControllerListener(name, each.substr(std::min(each.size(), name.size() + 3)));
       }
-      clients += (clients.empty() ? "" : ",") + each;
     }
-    out_.options.values[key == "listeners" ? "listeners" : "advertised_listeners"] = clients;
+    Set(KeyOfProperty(key), clients, key);
   }
 
   const Properties& properties_;
@@ -261,7 +353,7 @@ bool IsPropertiesFile(std::string_view path) {
   return InCapitals(path).ends_with(".PROPERTIES");
 }
 
-Result<ServerProperties> FromServerProperties(const Properties& properties) {
+ServerProperties FromServerProperties(const Properties& properties) {
   // Kafka drops the blanks behind a value, which nobody sees in an editor.
   Properties trimmed = properties;
   for (auto& [name, value] : trimmed) value.erase(value.find_last_not_of(" \t\f") + 1);

@@ -19,14 +19,20 @@ struct IgnoredProperty {
   std::string why;
   bool operator==(const IgnoredProperty&) const = default;
 };
+// For a key of the node file, or "MAP.CONFIG", the property that set it.
+using PropertyOrigins = std::map<std::string, std::string, std::less<>>;
+
 struct ServerProperties {
   RawOptions options;
+  PropertyOrigins origins;
   std::vector<IgnoredProperty> ignored;  // by name
+  std::vector<Error> problems;           // `where` is the property
+  std::vector<std::string> warnings;
 };
 
 // By its name's end.
 bool IsPropertiesFile(std::string_view path);
-// kUnsupported: a listener or a setting for its security cannot be translated.
-Result<ServerProperties> FromServerProperties(const Properties& properties);
+// The options must not be used to start a broker if there are problems.
+ServerProperties FromServerProperties(const Properties& properties);
 
 }  // namespace kronika::config

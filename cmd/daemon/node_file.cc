@@ -10,7 +10,7 @@
 #include "base/disk/read_file.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
-#include "config/server_properties.h"
+#include "config/check.h"
 
 namespace kronika::cmd {
 namespace {
@@ -27,16 +27,14 @@ std::map<std::string, std::string> ReadEnvironment() {
   return out;
 }
 
-// A file of Apache Kafka says much that has no meaning here.
-void TellIgnored(const std::string& path, const std::string& text) {
-  const auto translated = config::FromServerProperties(config::ParseProperties(text));
-  if (!translated || translated->ignored.empty()) return;  // what is wrong is told by Load()
-  std::fprintf(stderr, "kronika: ignoring these settings in %s:\n", path.c_str());
-  for (const auto& [name, why] : translated->ignored)
-    std::fprintf(stderr, "  %s\n", Printable(name + ": " + why).c_str());
-}
-
 }  // namespace
+
+void PrintConfigWarnings(const config::CheckReport& report, const std::string& path) {
+  if (!report.ignored.empty()) PrintMessage(fmt::format("ignoring these settings in {}:", path));
+  for (const auto& [name, why] : report.ignored)
+    std::fprintf(stderr, "  %s\n", Printable(name + ": " + why).c_str());
+  for (const std::string& warning : report.warnings) PrintMessage("warning: " + warning);
+}
 
 std::vector<Option> NodeFileOptions() {
   return {{.name = "--config",
@@ -59,11 +57,17 @@ Result<config::Sources> ReadNodeSources(const Arguments& arguments, std::string_
 
 Result<config::Options> LoadNodeFile(const Arguments& arguments, std::string_view option) {
   KRONIKA_ASSIGN(const auto sources, ReadNodeSources(arguments, option));
-  if (config::IsPropertiesFile(sources.yaml_name)) TellIgnored(sources.yaml_name, sources.yaml);
-  auto options = config::Load(sources);
-  if (!options && !arguments.Has(option))
-    options.error().text += "; without --config FILE, keys come from KRONIKA_<KEY> and --set";
-  return options;
+  config::CheckReport report = config::CheckSources(sources);
+  PrintConfigWarnings(report, sources.yaml_name);
+  if (report.problems.empty()) return std::move(report.options);
+  Error first = report.problems.front();
+  if (!arguments.Has(option)) {
+    first.text += "; without --config FILE, keys come from KRONIKA_<KEY> and --set";
+  } else if (report.problems.size() > 1) {
+    first.text +=
+        fmt::format(" (`kronika config check` lists all {} problems)", report.problems.size());
+  }
+  return std::unexpected(std::move(first));
 }
 
 std::string DescribeListeners(const std::vector<metadata::Listener>& listeners) {

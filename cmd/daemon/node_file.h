@@ -6,6 +6,10 @@
 #include "cmd/cli/command.h"
 #include "config/options.h"
 
+namespace kronika::config {
+struct CheckReport;
+}
+
 namespace kronika::cmd {
 
 // The options that LoadNodeFile() reads.
@@ -16,6 +20,8 @@ Result<config::Options> LoadNodeFile(const Arguments& arguments,
                                      std::string_view path = "--config");
 // What LoadNodeFile() would load.
 Result<config::Sources> ReadNodeSources(const Arguments& arguments, std::string_view option);
+// Prints the ignored properties and the warnings to standard error, as LoadNodeFile() does.
+void PrintConfigWarnings(const config::CheckReport& report, const std::string& path);
 // "PLAINTEXT://HOST:PORT,..."
 std::string DescribeListeners(const std::vector<metadata::Listener>& listeners);
 // Prints the error as one line to the standard error stream.

@@ -6,6 +6,7 @@
 #include "cmd/cli/terminal/output.h"
 #include "cmd/daemon/memory.h"
 #include "cmd/daemon/node_file.h"
+#include "config/check.h"
 #include "config/memory_budget.h"
 
 namespace kronika::cmd {
@@ -24,16 +25,27 @@ Status CheckTlsFiles(const TlsFiles& files) {
   return context->CheckChainValidNow(files.certificate);
 }
 
-Status CheckNodeFile(const Arguments& arguments, std::string_view given) {
-  KRONIKA_ASSIGN(const auto options, LoadNodeFile(arguments, given));
-  if (const auto budget = config::DivideMemory(options, UsableMemory()); !budget.warning.empty())
-    PrintMessage("warning: " + budget.warning);
-  KRONIKA_TRY(CheckTlsFiles({.certificate = options.tls_certificate,
-                             .key = options.tls_key,
-                             .authority = options.tls_client_authority}));
-  return CheckTlsFiles({.certificate = options.peer_tls_certificate,
-                        .key = options.peer_tls_key,
-                        .authority = options.peer_tls_authority});
+std::vector<Error> ProblemsOfNodeFile(const Arguments& arguments, std::string_view given) {
+  const auto sources = ReadNodeSources(arguments, given);
+  if (!sources) return {sources.error()};
+  config::CheckReport report = config::CheckSources(*sources);
+  PrintConfigWarnings(report, sources->yaml_name);
+  const config::Options& options = report.options;
+  if (report.problems.empty()) {
+    const auto budget = config::DivideMemory(options, UsableMemory());
+    if (!budget.warning.empty()) PrintMessage("warning: " + budget.warning);
+  }
+  const TlsFiles clients{.certificate = options.tls_certificate,
+                         .key = options.tls_key,
+                         .authority = options.tls_client_authority};
+  const TlsFiles peers{.certificate = options.peer_tls_certificate,
+                       .key = options.peer_tls_key,
+                       .authority = options.peer_tls_authority};
+  for (const TlsFiles& files : {clients, peers}) {
+    if (const Status checked = CheckTlsFiles(files); !checked)
+      report.problems.push_back(checked.error());
+  }
+  return std::move(report.problems);
 }
 
 int Check(const Arguments& arguments) {
@@ -43,10 +55,9 @@ int Check(const Arguments& arguments) {
                 "expected one node configuration file: kronika config check FILE"});
     return kExitUsage;
   }
-  if (const Status checked = CheckNodeFile(arguments, given); !checked) {
-    PrintError(checked.error());
-    return kExitUsage;
-  }
+  const std::vector<Error> problems = ProblemsOfNodeFile(arguments, given);
+  for (const Error& problem : problems) PrintError(problem);
+  if (!problems.empty()) return kExitUsage;
   std::puts("the node configuration file is valid");
   return kExitOk;
 }

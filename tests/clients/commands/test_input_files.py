@@ -89,6 +89,13 @@ class InputFiles(unittest.TestCase):
         record = json.loads(run([*dump, "--format", "json"]).stdout.splitlines()[-1])
         self.assertEqual(("?\x1b", "/xs="), (record["value"], record["value_base64"]))
 
+    def test_config_check_prints_all_problems_and_warnings(self):
+        file = self.file("all.properties", "broker.id=0\nnum.partitions=x\n")
+        done = run(["env", "KRONIKA_LOG_RETENTION_MS=-1", BINARY, "config", "check", file], check=False)
+        self.assertEqual(2, done.returncode)
+        for part in ("broker.id: ", "num.partitions: ", "log.dirs: is required", "KRONIKA_TOPIC_DEFAULTS=retention.ms=-1"):
+            self.assertIn(part, done.stderr)
+
     def test_a_server_properties_means_the_same_however_it_is_saved(self):
         for name, encoding, end in (("server.properties", "utf-8", "\n"), ("SERVER.PROPERTIES", "utf-8-sig", "\r"),
                                     ("a.properties", "utf-16", "\r\n"), ("b.properties", "utf-16-be", "\n"),

@@ -45,8 +45,8 @@ Result<Options> LoadText(std::string text) {
 std::vector<std::string> Ignored(std::string_view text) {
   std::vector<std::string> out;
   const auto translated = FromServerProperties(ParseProperties(text));
-  EXPECT_TRUE(translated);
-  for (const auto& each : translated->ignored) {
+  EXPECT_TRUE(translated.problems.empty());
+  for (const auto& each : translated.ignored) {
     EXPECT_FALSE(each.why.empty()) << each.name;
     out.push_back(each.name);
   }
@@ -115,7 +115,7 @@ TEST(ServerProperties, MistakesAreRefusedByName) {
             std::string::npos);
   EXPECT_NE(refusal("num.partitions=many").find("num.partitions"), std::string::npos);
   EXPECT_NE(refusal("kronika.journal_fils=3").find("journal_files"), std::string::npos);
-  EXPECT_NE(refusal("node.id=0").find("node_id"), std::string::npos);
+  EXPECT_NE(refusal("node.id=0").find("node.id: broker ids start at 1"), std::string::npos);
   EXPECT_NE(refusal("listeners=PLAINTEXT://:9092").find("0.0.0.0"), std::string::npos);
 }
 
