@@ -14,6 +14,7 @@
 #include "cmd/services/backup/export.h"
 #include "cmd/services/backup/formats/manifest.h"
 #include "cmd/services/backup/import.h"
+#include "config/properties.h"
 
 namespace kronika::cmd {
 namespace {
@@ -112,11 +113,16 @@ int Restore(const Arguments& arguments) {
 int Import(const Arguments& arguments) {
   const auto choices = ReadRestoreChoices(arguments);
   if (!choices) return UsageError(choices.error());
+  Result<config::Properties> properties;
+  if (arguments.Has("--server-properties"))
+    properties = config::ReadProperties(arguments.Text("--server-properties"));
+  if (!properties) return UsageError(properties.error());
   return Run(arguments, "imported",
              [&](Cluster& cluster, Watcher& watcher) -> Result<backup::Outcomes> {
                KRONIKA_ASSIGN(const auto directories,
                               backup::OpenKafkaDirectories(arguments.List("DIRECTORY")));
-               KRONIKA_ASSIGN(auto contents, backup::ReadKafka(directories, *choices, watcher));
+               KRONIKA_ASSIGN(auto contents,
+                              backup::ReadKafka(directories, *choices, watcher, *properties));
                return backup::Restore(cluster, std::move(contents), *choices, watcher);
              });
 }
@@ -135,6 +141,10 @@ constexpr Option kDirectories{.name = "DIRECTORY",
                               .help = "An entry of Kafka's log.dirs; repeatable",
                               .required = true,
                               .repeated = true};
+constexpr Option kKafkaProperties{
+    .name = "--server-properties",
+    .value = "FILE",
+    .help = "Kafka's server.properties, for the defaults that its topics inherited"};
 constexpr Option kStoredTopics{.name = "--topic",
                                .value = "TOPIC[=NEW]",
                                .help = "Only this topic, optionally under a new name; repeatable",
@@ -218,8 +228,8 @@ CommandList BackupCommands() {
       {.noun = "import",
        .help =
            "Import topics from the log directories of a stopped Apache Kafka, preserving offsets",
-       .options = WithClientOptions({kDirectories, kStoredTopics, kConfigs, kReplicas, kNoGroups,
-                                     kAcceptLoss, Rate("0"), kDryRunOption}),
+       .options = WithClientOptions({kDirectories, kKafkaProperties, kStoredTopics, kConfigs,
+                                     kReplicas, kNoGroups, kAcceptLoss, Rate("0"), kDryRunOption}),
        .run = &Import},
       {.noun = "export",
        .help = "Write topics into a stopped Apache Kafka's log directories",

@@ -1,29 +1,13 @@
 // See choose.h.
 #include "cmd/services/backup/choose.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
+#include "cmd/services/backup/migration/carried_configs.h"
 #include "metadata/configs/share_settings.h"
-#include "metadata/configs/topic_configs.h"
 
 namespace kronika::backup {
 namespace {
-
-// A topic of Apache Kafka may have configs that a cluster of ours would refuse.
-void DropForeignConfigs(StoredTopic& topic, Watcher& watcher) {
-  std::erase_if(topic.configs, [&](const auto& config) {
-    const auto& [name, value] = config;
-    const auto* known = metadata::FindTopicConfig(name);
-    if (known != nullptr && (known->effect == metadata::ConfigEffect::kHonoured ||
-                             metadata::CheckConfig(*known, NormalConfigValue(*known, value))))
-      return false;
-    watcher.Warn(
-        fmt::format("topic {}: {}={} has no effect here, and is skipped", topic.name, name, value));
-    return true;
-  });
-}
 
 // Of the topics in `names`, under their new names.
 GroupOffsets Renamed(const GroupOffsets& groups, const std::map<std::string, std::string>& names) {
@@ -53,6 +37,7 @@ Result<Contents> Choose(Contents all, const RestoreChoices& choices, Watcher& wa
     if (choices.topics.empty()) names[topic.name] = topic.name;
   }
   Contents out{.settings = std::move(all.settings)};
+  Differences differences;
   for (const auto& [stored, name] : names) {
     const auto found = std::ranges::find(all.topics, stored, &StoredTopic::name);
     if (found == all.topics.end())
@@ -61,10 +46,15 @@ Result<Contents> Choose(Contents all, const RestoreChoices& choices, Watcher& wa
       return Fail(ErrorCode::kInvalidArgument, "two topics would get this name", "topic " + name);
     StoredTopic& topic = out.topics.emplace_back(*found);
     topic.name = name;
-    DropForeignConfigs(topic, watcher);
+    for (const auto& [overridden, value] : choices.configs) {
+      topic.configs.erase(overridden);
+      topic.inherited.erase(overridden);
+    }
+    AdaptConfigs(topic, differences);
     topic.replication_factor = choices.replication_factor.value_or(topic.replication_factor);
     topic.Reconfigure(choices.configs);
   }
+  KRONIKA_TRY(WarnOrRefuse(differences, watcher));
   if (choices.groups) {
     for (const client::GroupKind kind : kGroupKinds)
       out.GroupsOf(kind) = Renamed(all.GroupsOf(kind), names);

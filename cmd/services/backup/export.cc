@@ -11,6 +11,7 @@
 #include "cmd/services/backup/copy.h"
 #include "cmd/services/backup/formats/kafka_metadata.h"
 #include "cmd/services/backup/formats/sieve.h"
+#include "cmd/services/backup/migration/carried_configs.h"
 #include "cmd/services/backup/survey.h"
 #include "metadata/configs/topic_configs.h"
 #include "wal/log/segment/epochs.h"
@@ -34,7 +35,9 @@ struct Target {
 std::unexpected<Error> NotCreated(StoredTopic topic, std::string_view why) {
   topic.Reconfigure({});
   ConfigMap configs = topic.configs;
-  configs.insert(topic.inherited.begin(), topic.inherited.end());
+  for (const auto& [name, value] : topic.inherited) {
+    if (IsEssentialDefault(name, value)) configs.emplace(name, value);
+  }
   std::string options;
   for (const auto& [name, value] : configs) {
     // Those without an effect here include some that Kafka 4 no longer knows.

@@ -10,7 +10,7 @@
 #include "base/text/name_list.h"
 #include "cmd/services/backup/formats/kafka_metadata.h"
 #include "cmd/services/backup/formats/kafka_offsets.h"
-#include "metadata/configs/topic_configs.h"
+#include "cmd/services/backup/migration/carried_configs.h"
 #include "proto/kafka/constants.h"
 
 namespace kronika::backup {
@@ -55,15 +55,6 @@ Result<KafkaMetadata> MetadataByFolders(Directories directories, const RestoreCh
     }
   }
   return out;
-}
-
-void TakeConfigs(const KafkaTopic& from, const ConfigMap& defaults, StoredTopic& topic) {
-  topic.configs = from.configs;
-  for (const std::string_view name : kKeepingConfigs) {
-    const auto set = defaults.find(metadata::FindTopicConfig(name)->synonym);
-    if (set != defaults.end() && !topic.configs.contains(name))
-      topic.inherited.emplace(name, set->second);
-  }
 }
 
 Result<StoredLog> FindLog(Directories directories, const client::TopicPartition& partition, Uuid id,
@@ -125,16 +116,28 @@ Status ReadGroups(Directories directories, const KafkaTopic& offsets, Contents& 
 
 }  // namespace
 
-Result<Contents> ReadKafka(Directories directories, const RestoreChoices& choices,
-                           Watcher& watcher) {
+Result<Contents> ReadKafka(Directories directories, const RestoreChoices& choices, Watcher& watcher,
+                           const ConfigMap& server_properties) {
   KRONIKA_ASSIGN(auto logged, ReadKafkaMetadata(directories));
+  ConfigMap broker_configs = logged ? logged->broker_defaults : ConfigMap();
+  broker_configs.insert(server_properties.begin(), server_properties.end());
+  KRONIKA_ASSIGN(auto defaults, TopicDefaultsAmong(broker_configs));
+  for (const std::string_view name : kKeepingConfigs) {
+    if (logged || defaults.erase(std::string(name)) == 0 || choices.configs.contains(name))
+      continue;
+    watcher.Warn(
+        fmt::format("the default {} of --server-properties is not applied: without Kafka's "
+                    "metadata log, it is not known which topics overrode it; set it with --config",
+                    name));
+  }
   KRONIKA_ASSIGN(const auto kafka,
                  logged ? std::move(*logged) : MetadataByFolders(directories, choices, watcher));
   Contents out;
   for (const auto& [name, from] : kafka.topics) {
     if (!IsWanted(name, choices) || from.replicas.empty()) continue;
     StoredTopic& topic = out.topics.emplace_back(name);
-    TakeConfigs(from, kafka.broker_defaults, topic);
+    topic.configs = from.configs;
+    InheritDefaults(defaults, topic);
     for (std::int32_t number = 0; number <= from.replicas.rbegin()->first; ++number) {
       KRONIKA_TRY(watcher.Passed(0, 0));
       KRONIKA_ASSIGN(auto log, FindLog(directories, {name, number}, from.id, watcher));

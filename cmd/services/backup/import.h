@@ -11,8 +11,10 @@
 
 namespace kronika::backup {
 
-// Only the topics of `choices`; the groups, if it wants them.
+// Only the topics of `choices`; the groups, if it wants them. The topics inherit Kafka's dynamic
+// cluster-wide defaults, and otherwise those of its `server_properties`.
 Result<Contents> ReadKafka(std::span<const KafkaDirectory> directories,
-                           const RestoreChoices& choices, Watcher& watcher);
+                           const RestoreChoices& choices, Watcher& watcher,
+                           const ConfigMap& server_properties = {});
 
 }  // namespace kronika::backup

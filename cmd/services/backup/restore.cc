@@ -7,16 +7,17 @@
 #include <utility>
 
 #include "base/crc32c.h"
-#include "base/text/name_list.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/admin/features.h"
 #include "cmd/client/admin/topic_changes.h"
 #include "cmd/services/backup/cleanup_forecast.h"
 #include "cmd/services/backup/load.h"
+#include "cmd/services/backup/migration/copy_check.h"
 #include "cmd/services/backup/parallel.h"
 #include "cmd/services/backup/restore_groups.h"
 #include "cmd/services/backup/settings.h"
+#include "cmd/services/backup/survey.h"
 #include "cmd/services/backup/tenants.h"
 #include "metadata/configs/share_settings.h"
 #include "metadata/configs/topic_configs.h"
@@ -43,11 +44,19 @@ Status CheckVersion(Cluster& cluster, std::uint32_t needed, std::string_view oth
                           needed, other_way));
 }
 
+// A restore sets max.message.bytes temporarily, so the inherited value is returned for it.
 Result<ConfigMap> ConfigsInForce(Cluster& cluster, const std::string& topic) {
   KRONIKA_ASSIGN(const auto configs,
                  client::DescribeConfigs(cluster, client::ConfigOwner::Topic(topic)));
   ConfigMap out;
-  for (const auto& config : configs) out[config.name] = config.value;
+  for (const auto& config : configs) {
+    const bool temporary = config.name == kMessageBytes && config.source == "DYNAMIC_TOPIC_CONFIG";
+    if (!temporary) {
+      out[config.name] = config.value;
+    } else if (config.synonyms.size() > 1) {
+      out[config.name] = config.synonyms[1].value.value_or("");
+    }
+  }
   return out;
 }
 
@@ -166,6 +175,10 @@ class TopicRestore {
     return !std::ranges::all_of(losses, &ForecastLoss::requested);
   }
 
+  void CheckBatchSize(const TargetFacts& target, Differences& out) const {
+    CheckLargestBatch(topic_, batch_bytes_max_, target, out);
+  }
+
   const std::string& name() const { return topic_.name; }
 
  private:
@@ -257,18 +270,23 @@ Status CheckLosses(const std::vector<TopicRestore>& topics, const ConfigMap& def
               "specify --accept-loss");
 }
 
-void WarnOfFewReplicas(const Contents& contents, std::size_t brokers, Watcher& watcher) {
-  constexpr std::int16_t kSafeReplicas = 3;
-  std::vector<std::string> names;
-  for (const StoredTopic& topic : contents.topics) {
-    if (topic.replication_factor > 0 && topic.replication_factor < kSafeReplicas)
-      names.push_back(topic.name);
+Status CheckDifferences(Cluster& cluster, const Contents& contents,
+                        const std::vector<TopicRestore>& topics, TargetFacts target,
+                        Watcher& watcher) {
+  if (!contents.settings.acls.empty())
+    target.enforces_acls = client::DescribeRightsMode(cluster).value_or("") == "enforce";
+  // The backup's cluster-wide defaults will apply, unless the cluster has dynamic ones of its own.
+  if (const auto all = contents.settings.configs.find(kAllBrokers);
+      all != contents.settings.configs.end()) {
+    const ConfigMap present = DynamicConfigs(cluster, kAllBrokers).value_or(ConfigMap());
+    for (const auto& [name, value] : all->second) {
+      if (!present.contains(name)) target.defaults[name] = value;
+    }
   }
-  if (names.empty() || std::cmp_less(brokers, kSafeReplicas)) return;
-  watcher.Warn(
-      fmt::format("these topics get fewer than {0} replicas, as in their source, so one broker "
-                  "failure makes them unavailable: {1}; --replication-factor {0} changes that",
-                  kSafeReplicas, FirstNames(names)));
+  Differences differences;
+  CheckCopy(contents, target, differences);
+  for (const TopicRestore& topic : topics) topic.CheckBatchSize(target, differences);
+  return WarnOrRefuse(differences, watcher);
 }
 
 // Step 1. Takes the settings out of `contents` where they are not restored.
@@ -316,7 +334,10 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents,
   }
   watcher.Begin(Stage::kChecking, offsets);
   for (TopicRestore& topic : out) KRONIKA_TRY(topic.CheckLogs(defaults));
-  if (!choices.replication_factor) WarnOfFewReplicas(contents, info.brokers.size(), watcher);
+  const TargetFacts target{.brokers = info.brokers.size(),
+                           .defaults = defaults,
+                           .replication_factor_chosen = choices.replication_factor.has_value()};
+  KRONIKA_TRY(CheckDifferences(cluster, contents, out, target, watcher));
   KRONIKA_TRY(CheckLosses(out, defaults, choices));
   watcher.Begin(Stage::kCopying, offsets);
   return out;

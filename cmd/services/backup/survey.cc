@@ -9,6 +9,7 @@
 #include "cmd/client/share_groups.h"
 #include "cmd/services/backup/formats/files.h"
 #include "cmd/services/backup/leaders.h"
+#include "cmd/services/backup/migration/carried_configs.h"
 #include "cmd/services/backup/tenants.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/configs/topic_configs.h"
@@ -65,13 +66,12 @@ Result<StoredTopic> ReadTopic(Cluster& cluster, const client::TopicInfo& info) {
     out.replication_factor =
         std::min(out.replication_factor, static_cast<std::int16_t>(partition.replicas.size()));
   }
+  ConfigMap defaults;
   for (const auto& config : configs) {
-    if (config.source == "DYNAMIC_TOPIC_CONFIG") {
-      out.configs[config.name] = config.value;
-    } else if (std::ranges::count(kKeepingConfigs, config.name) > 0) {
-      out.inherited[config.name] = config.value;
-    }
+    if (config.is_null) continue;
+    (config.source == "DYNAMIC_TOPIC_CONFIG" ? out.configs : defaults)[config.name] = config.value;
   }
+  InheritDefaults(defaults, out);
   if (out.configs.contains(metadata::kRestoreConfig))
     return Fail(ErrorCode::kBusy, "it is still being restored", where);
   out.partitions.resize(info.partitions.size());
@@ -209,6 +209,13 @@ Result<Survey> SurveyCluster(Cluster& cluster, const SurveyScope& scope, Watcher
     out->LeaveOut(at, watcher);
   }
   return out;
+}
+
+Result<Contents> SurveyTopics(Cluster& cluster, const std::vector<std::string>& topics,
+                              Watcher& watcher) {
+  const SurveyScope scope{.topics = topics, .settings = false};
+  KRONIKA_ASSIGN(auto survey, ReadMetadata(cluster, scope, watcher));
+  return std::move(survey.contents);
 }
 
 void Survey::LeaveOut(std::size_t at, Watcher& watcher) {

@@ -33,6 +33,10 @@ struct Survey {
 
 Result<Survey> SurveyCluster(client::Cluster& cluster, const SurveyScope& scope, Watcher& watcher);
 
+// Only the topics and their configs, read once. It needs no partition leaders.
+Result<Contents> SurveyTopics(client::Cluster& cluster, const std::vector<std::string>& topics,
+                              Watcher& watcher);
+
 // What was set for this broker, or for kAllBrokers, while the cluster ran.
 Result<ConfigMap> DynamicConfigs(client::Cluster& cluster, std::int32_t broker);
 

@@ -5,6 +5,7 @@
 
 #include "base/text/parse_number.h"
 #include "broker/bucket/marks.h"
+#include "cmd/services/backup/migration/carried_configs.h"
 #include "metadata/configs/live_configs.h"
 
 namespace kronika::surveyor {
@@ -27,7 +28,7 @@ backup::StoredTopic StoredTopicOf(const metadata::Topic& topic,
     if (config.source == metadata::ConfigSource::kDynamicTopic ||
         (name == metadata::kRemoteStorageConfig && config.value == "true")) {
       out.configs.emplace(name, config.value);
-    } else if (std::ranges::count(backup::kKeepingConfigs, name) > 0) {
+    } else if (backup::IsEssentialDefault(name, config.value)) {
       out.inherited.emplace(name, config.value);
     }
   }

@@ -44,7 +44,7 @@ struct StoredTopic {
   std::string name;
   std::int16_t replication_factor = -1;  // -1: the cluster's default
   ConfigMap configs = {};                // the topic's own
-  // Its cluster's defaults for kKeepingConfigs, where it has no value of its own.
+  // Its cluster's defaults (migration/carried_configs.h), where it has no value of its own.
   ConfigMap inherited = {};
   std::vector<StoredLog> partitions = {};  // by number
   // Of a topic that brokers uploaded: its kronika.restore and kronika.restore.origins.

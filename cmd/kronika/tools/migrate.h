@@ -1,0 +1,12 @@
+// `kronika migrate check`: its options and output. cmd/services/backup/migration does the work.
+//
+// Main thread.
+#pragma once
+
+#include "cmd/cli/command.h"
+
+namespace kronika::cmd {
+
+CommandList MigrateCommands();
+
+}  // namespace kronika::cmd

@@ -1,0 +1,28 @@
+// SourceFacts: what a migration check needs to know about a running cluster.
+//
+// Reading them blocks, through a Cluster that the caller owns. It changes nothing, and fetches
+// neither records nor credentials.
+#pragma once
+
+#include <set>
+
+#include "cmd/services/backup/formats/contents.h"
+#include "cmd/services/backup/formats/watcher.h"
+
+namespace kronika::backup {
+
+struct SourceFacts {
+  Contents contents = {};  // topics without offsets, and settings without users
+  // By broker: the configs that were set. Null values, as those of secrets are, have no value.
+  std::map<std::int32_t, std::map<std::string, std::optional<std::string>>> broker_configs = {};
+  std::set<std::string> scram_users = {};
+  std::map<client::TopicPartition, std::int64_t> partition_bytes = {};  // of the largest replica
+  std::map<std::string, std::string> unread = {};  // each part that could not be read, and why
+};
+
+// Without `topics`, all but the internal ones. Fails only if the topics cannot be read, or if the
+// watcher interrupts.
+Result<SourceFacts> ReadSourceFacts(client::Cluster& cluster,
+                                    const std::vector<std::string>& topics, Watcher& watcher);
+
+}  // namespace kronika::backup
