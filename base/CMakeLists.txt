@@ -40,6 +40,6 @@ find_package(pugixml REQUIRED)
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 kronika_sources(kronika_base UNIT tls_and_s3
   objects/s3_options.cc objects/s3_documents.cc objects/s3_refusal.cc objects/s3_signature.cc objects/curl_library.cc
-  objects/http_client.cc objects/s3_credentials.cc objects/s3_client.cc objects/s3_store.cc)
+  objects/http_client.cc objects/s3_credentials.cc objects/s3_client.cc objects/s3_store.cc crypto/oauth_provider.cc)
 target_include_directories(kronika_base SYSTEM PRIVATE ${CURL_INCLUDE_DIRS})
 target_link_libraries(kronika_base PRIVATE pugixml::pugixml PkgConfig::JANSSON)

@@ -141,13 +141,19 @@ data_dir: /var/lib/kronika
 # PLAIN, OAUTHBEARER)
 # sasl_mechanisms:
 
-# Public keys used to verify OAuth tokens. (text; a JWKS file)
+# Public keys used to verify OAuth tokens. (text; a JWKS file or an https:// URL)
 # oauth_keys:
+
+# CA certificates for the URL in oauth_keys. Empty: the system's. (text; a PEM file)
+# oauth_keys_ca_file:
+
+# Interval between fetches of the URL in oauth_keys. (integer; 1 to 86400)
+# oauth_keys_refresh_seconds: 3600
 
 # Required value of an OAuth token's iss claim. (text; any text)
 # oauth_issuer:
 
-# Audience that an OAuth token's aud claim must contain. (text; any text)
+# Comma-separated audiences; an OAuth token's aud claim must contain one. (text; any text)
 # oauth_audience:
 
 # Accepted signature algorithms for OAuth tokens, such as RS256. (list; RS, PS or ES with 256, 384

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <optional>
 
+#include "base/crypto/oauth_provider.h"
 #include "base/text/utf8.h"
 #include "config/options.h"
 #include "config/parts.h"
@@ -47,11 +48,21 @@ Status EachPart(std::string_view text, Take&& take) {
 }
 
 // A file of certificates or keys. A key that was pasted in its place is not repeated in the error.
-template <std::string Options::* kField>
-Status SetKeyFile(Options& options, std::string_view text) {
+Status SetKeyPath(std::string& field, std::string_view text) {
   if (text.contains("-----") || text.contains('\n') || text.contains("://"))
     return RefuseValue("the path of a file is expected, not its content or a URL");
-  return SetPath(options.*kField, text);
+  return SetPath(field, text);
+}
+
+template <std::string Options::* kField>
+Status SetKeyFile(Options& options, std::string_view text) {
+  return SetKeyPath(options.*kField, text);
+}
+
+Status SetOauthKeys(Options& options, std::string_view text) {
+  if (!text.contains("://")) return SetKeyPath(options.oauth_keys.location, text);
+  options.oauth_keys.location = text;
+  return CheckProviderUrl(text);
 }
 
 template <std::string Options::* kField>
@@ -308,12 +319,21 @@ constexpr OptionDefinition kTable[] = {
      "Enabled SASL mechanisms. PLAIN and OAUTHBEARER are offered over TLS only. Empty: both SCRAM "
      "mechanisms and PLAIN, plus OAUTHBEARER if oauth_keys is set.",
      &SetSaslMechanisms},
-    {"oauth_keys", "text", "", "a JWKS file", "Public keys used to verify OAuth tokens.",
-     &SetKeyFile<&Options::oauth_keys>},
+    {"oauth_keys", "text", "", "a JWKS file or an https:// URL",
+     "Public keys used to verify OAuth tokens.", &SetOauthKeys},
+    {"oauth_keys_ca_file", "text", "", "a PEM file",
+     "CA certificates for the URL in oauth_keys. Empty: the system's.",
+     [](Options& o, std::string_view text) { return SetKeyPath(o.oauth_keys.ca_file, text); }},
+    {"oauth_keys_refresh_seconds", "integer", "3600", "1 to 86400",
+     "Interval between fetches of the URL in oauth_keys.",
+     [](Options& o, std::string_view text) {
+       return SetCount(o.oauth_keys.refresh_seconds, text, {1, 86400});
+     }},
     {"oauth_issuer", "text", "", "any text", "Required value of an OAuth token's iss claim.",
      &SetText<&Options::oauth_issuer>},
     {"oauth_audience", "text", "", "any text",
-     "Audience that an OAuth token's aud claim must contain.", &SetText<&Options::oauth_audience>},
+     "Comma-separated audiences; an OAuth token's aud claim must contain one.",
+     &SetText<&Options::oauth_audience>},
     {"oauth_algorithms", "list", "", "RS, PS or ES with 256, 384 or 512",
      "Accepted signature algorithms for OAuth tokens, such as RS256.", &SetOauthAlgorithms},
     {"oauth_principal_claim", "text", "sub", "any text",
@@ -431,7 +451,7 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 63);
+static_assert(std::size(kTable) == 65);
 
 struct ByteUnit {
   std::string_view name;

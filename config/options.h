@@ -50,6 +50,15 @@ struct JournalDevice {
   JournalIo io = JournalIo::kAuto;
 };
 
+struct OauthKeys {
+  std::string location;  // path or URL of a JWKS
+  std::string ca_file;
+  std::uint32_t refresh_seconds = 0;
+
+  bool empty() const { return location.empty(); }
+  bool is_url() const { return location.contains("://"); }
+};
+
 struct Options {
   BrokerId node_id = kNoBroker;
   std::string rack;
@@ -87,7 +96,7 @@ struct Options {
   bool admin_tls = false;
   AdminLogin admin_login = AdminLogin::kAuto;
   std::vector<std::string> sasl_mechanisms;  // Kafka's names; complete after Load()
-  std::string oauth_keys;                    // path of a JWKS file
+  OauthKeys oauth_keys;
   std::string oauth_issuer;
   std::string oauth_audience;
   std::vector<std::string> oauth_algorithms;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/crypto/oauth_provider.h"
 #include "config/parts.h"
 #include "config/property_advice.h"
 
@@ -118,9 +119,27 @@ class SecurityTranslation {
     if (url.starts_with("file:")) {
       Add("oauth_keys", url.substr(url.starts_with("file://") ? 7 : 5));
     } else if (!url.empty()) {
-      out_.ignored.push_back({name,
-                              "the broker does not download keys; save the JWKS to a file and "
-                              "specify it as file:PATH"});
+      TakeKeysUrl(name, url);
+    }
+  }
+
+  // Older releases ignored every URL, so one that is not needed must not prevent startup.
+  void TakeKeysUrl(const std::string& name, const std::string& url) {
+    const auto enables_tokens = [](const auto& values, const std::string& key) {
+      return values.contains(key) && InCapitals(values.at(key)).contains("OAUTHBEARER");
+    };
+    if (left_.contains("kronika.oauth_keys")) {
+      out_.ignored.push_back({name, "kronika.oauth_keys takes precedence"});
+    } else if (left_.contains("kronika.sasl_mechanisms")
+                   ? !enables_tokens(left_, "kronika.sasl_mechanisms")
+                   : !enables_tokens(out_.options.values, "sasl_mechanisms")) {
+      out_.ignored.push_back({name, "OAUTHBEARER is not in sasl.enabled.mechanisms"});
+    } else if (const Status valid = CheckProviderUrl(url); !valid) {
+      out_.warnings.push_back(fmt::format("{}: ignored: {}", name, valid.error().text));
+    } else {
+      Add("oauth_keys", url);
+      // Kafka has no setting for this; kronika.oauth_algorithms narrows it.
+      Add("oauth_algorithms", "RS256,RS384,RS512,PS256,PS384,PS512,ES256,ES384,ES512");
     }
   }
 

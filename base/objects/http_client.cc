@@ -56,7 +56,7 @@ class Transfer {
  public:
   Transfer(const CurlLibrary& curl, CURL* easy, const HttpRequest& request,
            const HttpOptions& options)
-      : curl_(curl), easy_(easy), request_(request) {
+      : curl_(curl), easy_(easy), request_(request), options_(options) {
     SetConnection(options);
     SetMessage();
     Set(CURLOPT_HTTPHEADER, headers_);
@@ -113,6 +113,13 @@ class Transfer {
     if (request_.without_proxy) Set(CURLOPT_PROXY, "");
     if (!request_.url.starts_with("https:")) return;
     Set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+    if (!options.ca_pem.empty()) {
+      std::string pem = options.ca_pem;
+      curl_blob blob{.data = pem.data(), .len = pem.size(), .flags = CURL_BLOB_COPY};
+      Set(CURLOPT_CAINFO, static_cast<const char*>(nullptr));
+      Set(CURLOPT_CAINFO_BLOB, &blob);
+      return;
+    }
     Set(CURLOPT_CAINFO, options.ca_file.empty() ? SystemAuthorities() : options.ca_file.c_str());
     if (!options.ca_file.empty()) Set(CURLOPT_CA_CACHE_TIMEOUT, 0L);  // the file may change
   }
@@ -189,15 +196,15 @@ class Transfer {
     switch (code) {
       case CURLE_PEER_FAILED_VERIFICATION:
         return fail(ErrorCode::kInvalidArgument,
-                    "the certificate must match this host name, and a private CA must be in "
-                    "storage_ca_file");
+                    "the certificate must match this host name, and a private CA must be in " +
+                        options_.ca_setting);
       case CURLE_SSL_CACERT_BADFILE:
-        return fail(ErrorCode::kInvalidArgument, "storage_ca_file must be a readable PEM file");
+        return fail(ErrorCode::kInvalidArgument,
+                    options_.ca_setting + " must be a readable PEM file");
       case CURLE_SSL_CONNECT_ERROR:
         return fail(ErrorCode::kUnavailable, "if this port has no TLS, write http://");
       case CURLE_COULDNT_RESOLVE_HOST:
-        return fail(ErrorCode::kUnavailable,
-                    "check storage_endpoint, storage_region and storage_path_style");
+        return fail(ErrorCode::kUnavailable, "check " + options_.address_setting);
       case CURLE_COULDNT_CONNECT:
         return fail(ErrorCode::kUnavailable, "check the address, and that the service is running");
       default:
@@ -209,6 +216,7 @@ class Transfer {
   const CurlLibrary& curl_;
   CURL* const easy_;
   const HttpRequest& request_;
+  const HttpOptions& options_;
   curl_slist* headers_ = nullptr;
   std::array<char, CURL_ERROR_SIZE> reason_{};
   std::size_t slice_ = 0;     // of the body, which is sent next
@@ -258,8 +266,9 @@ class HttpClient::Session {
           std::chrono::ceil<std::chrono::milliseconds>(std::min(deadline, stall_end) - now);
       if (left.count() <= 0) {
         return Fail(ErrorCode::kTimedOut,
-                    fmt::format("{} {}; check it and the network, or raise storage_timeout_seconds",
-                                origin, moved == 0 ? "does not respond" : "is too slow"));
+                    fmt::format("{} {}; check it and the network{}", origin,
+                                moved == 0 ? "does not respond" : "is too slow",
+                                client_.options_.timeout_advice));
       }
       if (curl_.multi_poll(multi_, nullptr, 0, static_cast<int>(left.count()), nullptr) != CURLM_OK)
         return CURLE_OUT_OF_MEMORY;

@@ -49,6 +49,11 @@ struct HttpAnswer {
 struct HttpOptions {
   std::string ca_file;
   std::chrono::milliseconds stall_max{};
+  std::string ca_pem = {};  // certificates to trust, in place of `ca_file`
+  // What errors tell the user to change.
+  std::string ca_setting = "storage_ca_file";
+  std::string address_setting = "storage_endpoint, storage_region and storage_path_style";
+  std::string timeout_advice = ", or raise storage_timeout_seconds";
 };
 
 class HttpClient {

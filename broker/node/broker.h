@@ -110,6 +110,7 @@ struct BrokerConfig {
   std::size_t share_read_bytes = 256 << 20;
   std::size_t fetch_memory_bytes = 1 << 30;
   std::string memory_warning = {};  // why these sizes do not fit into the memory
+  std::function<std::string()> oauth_keys_problem = {};  // KeySource::LastingProblem()
 };
 
 class Broker final : private metadata::Observer {

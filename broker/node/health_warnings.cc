@@ -85,6 +85,13 @@ WarningLines MemoryOvercommitted(Broker& broker) {
   return {NameOfBroker(broker) + " may run out of memory: " + why};
 }
 
+WarningLines OauthKeysFailing(Broker& broker) {
+  const auto& problem = broker.config().oauth_keys_problem;
+  const std::string why = problem ? problem() : "";
+  if (why.empty()) return {};
+  return {NameOfBroker(broker) + " cannot fetch its OAuth keys: " + why};
+}
+
 // The topics of groups and transactions are created on first use, and are blocked as well.
 WarningLines CordonBlocksTopics(Broker& broker) {
   constexpr std::ptrdiff_t kUsualReplicas = 3;
@@ -135,6 +142,7 @@ constexpr std::pair<std::string_view, WarningLines (*)(Broker&)> kWarningKinds[]
     {"dead_letters_stuck", DeadLettersStuck},
     {"cordon_blocks_topics", CordonBlocksTopics},
     {"memory_overcommitted", MemoryOvercommitted},
+    {"oauth_keys_failing", OauthKeysFailing},
     {"deletions_paused", DeletionsPaused}};
 
 }  // namespace

@@ -139,7 +139,7 @@ Status Server::Serve(const Services& services) {
     dispatcher_ = std::make_unique<Dispatcher>(services);
     logins_ = std::make_unique<Logins>(Realm{.services = dispatcher_->services(),
                                              .threads = place_.crypto,
-                                             .key_file = place_.oauth_keys,
+                                             .key_source = place_.oauth_keys,
                                              .mechanisms = options_.sasl_mechanisms,
                                              .super_users = options_.super_users},
                                        *dispatcher_);

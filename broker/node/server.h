@@ -20,7 +20,7 @@
 
 namespace kronika::broker {
 
-class KeyFile;
+class KeySource;
 class Logins;
 
 struct ServerOptions {
@@ -45,7 +45,7 @@ class Server {
     admin::HandshakeFailed admin_handshake_failed = {};
     CryptoPool* crypto = nullptr;      // needed with TLS or login
     const TlsReloader* tls = nullptr;  // of listeners and admin port; none: neither has TLS
-    const KeyFile* oauth_keys = nullptr;
+    KeySource* oauth_keys = nullptr;
   };
 
   // Opens the admin port and takes the listeners' ports. kAlreadyExists: a port is in use;

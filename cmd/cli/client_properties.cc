@@ -9,8 +9,11 @@
 
 #include "base/disk/read_file.h"
 #include "cmd/cli/jaas.h"
+#include "cmd/client/net/key_store.h"
 #include "cmd/client/net/sasl.h"
 #include "cmd/client/net/tls_client.h"
+#include "cmd/client/net/token_endpoint.h"
+#include "config/parts.h"
 
 namespace kronika::cmd {
 namespace {
@@ -131,14 +134,83 @@ Result<std::shared_ptr<const client::TlsClient>> TakeTls(Properties& properties)
   return client::TlsClient::Make(settings);
 }
 
-Result<client::Login> TakeTokenLogin(Properties& properties) {
-  Take(properties, {"sasl.jaas.config", "sasl.login.callback.handler.class"});
-  const std::string url = Take(properties, {"sasl.oauthbearer.token.endpoint.url"});
-  if (!url.starts_with("file:")) {
-    return Invalid(
-        "OAUTHBEARER needs the token in a file: set "
-        "sasl.oauthbearer.token.endpoint.url=file:/PATH");
+// Java has the provider's trust store among the JAAS options; the brokers' store does not apply.
+Result<std::string> TakeProviderCa(Properties& properties, Properties& jaas) {
+  if (const auto place = Take(properties, {"https.ca.location"}); place != "probe")
+    properties["https.ca.location"] = place;
+  client::KeyStore store;
+  KRONIKA_TRY(TakeStore(properties, {"https.ca.pem", "https.ca.location"}, store));
+  KRONIKA_TRY(TakeStore(jaas, {"ssl.truststore.certificates", "ssl.truststore.location"}, store));
+  store.password = Take(jaas, {"ssl.truststore.password"});
+  return client::PemOf(store);
+}
+
+Result<std::string> TakeSaslExtensions(Properties& properties, const Properties& jaas) {
+  constexpr std::string_view kOption = "extension_";
+  const std::string list = Take(properties, {"sasl.oauthbearer.extensions"});
+  std::vector<std::string> pairs;
+  for (const std::string_view pair : config::PartsOf(list)) pairs.emplace_back(pair);
+  for (const auto& [name, value] : jaas) {
+    if (name.starts_with(kOption)) pairs.push_back(name.substr(kOption.size()) + "=" + value);
   }
+  std::string out;
+  for (const std::string& pair : pairs) {
+    if (!pair.contains('=') || pair.starts_with('=') || pair.starts_with("auth=") ||
+        pair.contains('\1'))
+      return Invalid("a SASL extension must have the form NAME=VALUE, with a name other than auth");
+    out += pair + '\1';
+  }
+  return out;
+}
+
+Result<client::Login> TakeProviderLogin(Properties& properties, const std::string& url) {
+  if (const Status valid = CheckProviderUrl(url); !valid)
+    return Invalid("sasl.oauthbearer.token.endpoint.url: " + valid.error().text);
+  Properties jaas;
+  if (const std::string text = Take(properties, {"sasl.jaas.config"}); !text.empty()) {
+    KRONIKA_ASSIGN(jaas, ParseJaas(text));
+  }
+  const auto take = [&](Names names, const char* jaas_name) {
+    const std::string value = Take(properties, names);
+    return value.empty() ? Take(jaas, {jaas_name}) : value;
+  };
+  std::string id = take(
+      {"sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.id"}, "clientId");
+  std::string secret =
+      take({"sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.client.secret"},
+           "clientSecret");
+  if (id.empty() || secret.empty()) {
+    return Invalid(
+        "a token endpoint needs clientId and clientSecret in sasl.jaas.config, or "
+        "sasl.oauthbearer.client.id and sasl.oauthbearer.client.secret; for other grants, save the "
+        "token and specify it as file:/PATH");
+  }
+  if (TakeUpperCase(properties, {"sasl.oauthbearer.header.urlencode"}) == "TRUE") {
+    id = PercentEncoded(id);
+    secret = PercentEncoded(secret);
+  }
+  Take(properties, {"sasl.oauthbearer.method"});
+  client::Login out{.mechanism = "OAUTHBEARER"};
+  KRONIKA_ASSIGN(out.token_extensions, TakeSaslExtensions(properties, jaas));
+  KRONIKA_ASSIGN(auto ca_pem, TakeProviderCa(properties, jaas));
+  out.token_endpoint = std::make_shared<client::TokenEndpoint>(
+      client::TokenEndpointOptions{.url = url,
+                                   .credentials = Secret(id + ":" + secret),
+                                   .scope = take({"sasl.oauthbearer.scope"}, "scope"),
+                                   .ca_pem = std::move(ca_pem)});
+  return out;
+}
+
+Result<client::Login> TakeTokenLogin(Properties& properties) {
+  Take(properties, {"sasl.login.callback.handler.class"});
+  const std::string url = Take(properties, {"sasl.oauthbearer.token.endpoint.url"});
+  if (url.empty()) {
+    return Invalid(
+        "OAUTHBEARER needs a token: set sasl.oauthbearer.token.endpoint.url=file:/PATH, or set it "
+        "to the provider's https:// URL");
+  }
+  if (!url.starts_with("file:")) return TakeProviderLogin(properties, url);
+  Take(properties, {"sasl.jaas.config"});
   const std::string path = url.substr(url.starts_with("file://") ? 7 : 5);
   if (std::error_code ignored; !fs::exists(path, ignored))
     return Invalid("sasl.oauthbearer.token.endpoint.url does not name an existing file");
@@ -171,13 +243,14 @@ Result<client::Login> TakeLogin(Properties& properties) {
   return out;
 }
 
-// Only librdkafka has these two names, and its files know no escapes.
+// Only librdkafka has these names, and its files know no escapes.
 std::string WithLiteralBackslashes(const std::string& text) {
   std::string out;
   std::istringstream lines(text);
   for (std::string line; std::getline(lines, line); out += '\n') {
     const std::string start = Trimmed(line);
-    const bool literal = start.starts_with("sasl.username") || start.starts_with("sasl.password");
+    const bool literal = start.starts_with("sasl.username") || start.starts_with("sasl.password") ||
+                         start.starts_with("sasl.oauthbearer.client.secret");
     for (const char letter : line) out.append(literal && letter == '\\' ? 2 : 1, letter);
   }
   return out;
@@ -190,7 +263,8 @@ Result<Properties> ReadClientProperties(const std::string& path) {
   if (text.starts_with("-----BEGIN")) return Invalid(path + ": this is PEM, not a properties file");
   Properties out = config::ParseProperties(WithLiteralBackslashes(text));
   for (auto& [name, value] : out) {
-    if (!name.starts_with("ssl.") || !name.ends_with(".location") || value.empty()) continue;
+    const bool is_tls = name.starts_with("ssl.") || name.starts_with("https.");
+    if (!is_tls || !name.ends_with(".location") || value.empty()) continue;
     const fs::path beside = fs::path(path).parent_path() / Trimmed(value);
     if (std::error_code ignored; fs::exists(beside, ignored)) value = beside;
   }

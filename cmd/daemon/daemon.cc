@@ -10,6 +10,7 @@
 
 #include "base/objects/s3_store.h"
 #include "base/runtime/thread_workers.h"
+#include "broker/kafka/login/key_download.h"
 #include "broker/kafka/login/key_file.h"
 #include "broker/recovery/survivor.h"
 #include "cmd/cli/build_info.h"
@@ -223,8 +224,9 @@ int Daemon::Run(Signals& signals) {
 // cause.
 Status Daemon::Open() {
   KRONIKA_TRY(OpenClientTls());
-  KRONIKA_TRY(OpenOauthKeys());
+  if (!options_.oauth_keys.is_url()) KRONIKA_TRY(OpenOauthKeys());
   KRONIKA_ASSIGN(directory_, DataDirectory::Open(options_, process_nonce_, loop_, *log_));
+  if (options_.oauth_keys.is_url()) KRONIKA_TRY(OpenOauthKeys());  // caches them in the directory
   // Neither is called before the loop runs.
   const auto answer = [this](const auto& request) { return admin_->Answer(request); };
   const auto failed = [this](const auto& from, const auto& why) {
@@ -287,13 +289,23 @@ Status Daemon::OpenClientTls() {
 }
 
 Status Daemon::OpenOauthKeys() {
-  if (options_.oauth_keys.empty()) return {};
-  KRONIKA_ASSIGN(oauth_keys_,
-                 broker::KeyFile::Open(loop_, *log_, options_.oauth_keys,
-                                       {.issuer = options_.oauth_issuer,
-                                        .audience = options_.oauth_audience,
-                                        .algorithms = options_.oauth_algorithms,
-                                        .principal_claim = options_.oauth_principal_claim}));
+  const config::OauthKeys& keys = options_.oauth_keys;
+  const broker::TokenRules rules{.issuer = options_.oauth_issuer,
+                                 .audience = options_.oauth_audience,
+                                 .algorithms = options_.oauth_algorithms,
+                                 .principal_claim = options_.oauth_principal_claim};
+  if (keys.empty()) return {};
+  if (!keys.is_url()) {
+    KRONIKA_ASSIGN(oauth_keys_, broker::KeyFile::Open(loop_, *log_, keys.location, rules));
+  } else if (std::ranges::count(options_.sasl_mechanisms, std::string_view("OAUTHBEARER")) > 0) {
+    oauth_keys_ =
+        broker::OpenRemoteKeys(loop_, *log_,
+                               {.url = keys.location,
+                                .ca_file = keys.ca_file,
+                                .data_dir = options_.data_dir,
+                                .refresh_interval = std::chrono::seconds(keys.refresh_seconds),
+                                .rules = rules});
+  }
   return {};
 }
 
@@ -334,6 +346,9 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
     const auto& journal_dir = directory_->journal_dir;
     return journal_dir ? journal_dir->Stamp(directory_->identity) : Status();
   };
+  auto config = BrokerConfigOf(options_, directory_->identity, peer_address, process_nonce_,
+                               descriptors_.segment_files);
+  if (oauth_keys_) config.oauth_keys_problem = [this] { return oauth_keys_->LastingProblem(); };
   broker_ = std::make_unique<broker::Broker>(
       broker::BrokerSeams{.loop = loop_,
                           .journal_files = *directory_->journal.files,
@@ -346,9 +361,7 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
                           .checkers = checkers_.get(),
                           .objects = objects_.get(),
                           .data_files = directory_->data.get()},
-      WithinBudget(memory_, options_,
-                   BrokerConfigOf(options_, directory_->identity, peer_address, process_nonce_,
-                                  descriptors_.segment_files)),
+      WithinBudget(memory_, options_, std::move(config)),
       broker::Broker::Hooks{.on_fatal = [this](const Error&) { EndNow(kExitFatal); },
                             .peer_address =
                                 [this](BrokerId peer, const HostPort& address) {

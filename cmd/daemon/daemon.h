@@ -71,7 +71,7 @@ class Daemon {
   // As many again. To decompress a batch may take a second, and no group commit waits for that.
   std::unique_ptr<Workers> checkers_;
   CryptoPool crypto_{loop_};
-  std::shared_ptr<broker::KeyFile> oauth_keys_;
+  std::shared_ptr<broker::KeySource> oauth_keys_;
   std::unique_ptr<TlsReloader> client_tls_;  // none: no listener has TLS, nor has the admin port
   SeededRng rng_;
   const std::uint64_t process_nonce_;

@@ -227,6 +227,14 @@ groups:
           summary: "Broker {{ $labels.instance }} cannot use its new OAuth keys"
           runbook: docs/operate/alerts.md#kronikaoauthkeysrefused
 
+      - alert: KronikaOauthKeysOld
+        expr: kronika_oauth_keys_age_seconds > 86400
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Broker {{ $labels.instance }} has not fetched its OAuth keys for a day"
+          runbook: docs/operate/alerts.md#kronikaoauthkeysold
+
       - alert: KronikaLoginsFailing
         expr: sum by (job, instance) (rate(kronika_audit_events_total{event="login_failed"}[2m])) > 0.05
         for: 5m

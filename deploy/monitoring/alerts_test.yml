@@ -371,6 +371,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'kronika_oauth_keys_age_seconds{job="kronika", instance="a"}', values: '86401+60x30'}
+      - {series: 'kronika_oauth_keys_age_seconds{job="kronika", instance="b"}', values: '3600x30'}
+    alert_rule_test:
+      - {alertname: KronikaOauthKeysOld, eval_time: 4m, exp_alerts: []}
+      - alertname: KronikaOauthKeysOld
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika, instance: a}
+            exp_annotations:
+              summary: Broker a has not fetched its OAuth keys for a day
+              runbook: docs/operate/alerts.md#kronikaoauthkeysold
+
+  - interval: 1m
+    input_series:
       - {series: 'kronika_audit_events_total{job="kronika", instance="a", event="login_failed"}', values: '0+10x30'}
       - {series: 'kronika_audit_events_total{job="kronika", instance="b", event="login_failed"}', values: '0+1x30'}
     alert_rule_test:

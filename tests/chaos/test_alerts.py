@@ -286,6 +286,26 @@ class WithLogin(AlertTest, SecuredTest):
 
 
 @long_form
+class WithProvider(AlertTest):
+    BROKERS = 1
+
+    @classmethod
+    def before_start(cls):
+        super().before_start()
+        cls.provider = cls.enterClassContext(tokens.Provider(cls.folder))
+
+    def test_old_keys_in_the_cache(self):
+        self.cluster.kill(0)
+        self.cluster.configure(0, **self.provider.settings(), oauth_keys_refresh_seconds=1)
+        (self.cluster.data(0) / "oauth_keys.cache").write_text(f"{self.provider.url}/keys\n1\n{self.provider.file.read_text()}")
+        self.provider.fault = (503, b"")
+        self.cluster.start()
+        self.expect("KronikaOauthKeysOld")
+        self.provider.fault = None
+        self.expect_none("KronikaOauthKeysOld")
+
+
+@long_form
 @object_stores.needed
 class Bucket(AlertTest):
     BROKERS = 1

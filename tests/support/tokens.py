@@ -8,9 +8,13 @@
 import base64
 import json
 import secrets
+import ssl
 import subprocess
+import threading
 import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+from urllib.parse import parse_qsl
 
 from certificates import replace
 
@@ -72,3 +76,63 @@ class Issuer:
         claims = {"iss": ISSUER, "aud": AUDIENCE, "sub": user, "iat": now, "exp": now + seconds} | claims
         text = ".".join(encode({name: value for name, value in part.items() if value is not None}) for part in (header, claims))
         return f"{text}.{encode(key.sign(text, header['alg']))}"
+
+
+class _ProviderRequest(BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.respond(lambda provider: (200, provider.file.read_bytes()))
+
+    def do_POST(self):
+        form = dict(parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
+        client, _, secret = base64.b64decode(self.headers["Authorization"].removeprefix("Basic ")).decode().partition(":")
+        self.respond(lambda provider: provider.grant(client, secret, form))
+
+    def respond(self, usual):
+        provider = self.server.provider
+        with provider.lock:
+            provider.paths.append(self.path)
+            status, body = provider.fault or usual(provider)
+        self.send_response(status)
+        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Length", str(len(body)))
+        self.send_header("Location", f"{provider.url}/moved")
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+class Provider(Issuer):
+    """A context manager that serves keys (GET) and tokens (POST) on loopback, over TLS if it has a certificate `pair`."""
+
+    def __init__(self, folder, pair=None):
+        super().__init__(folder)
+        self.secret, self.lifetime, self.lock = secrets.token_hex(12), 3600, threading.Lock()
+        self.fault = None  # (status, body) of every response
+        self.paths, self.grants = [], []
+        self._server = ThreadingHTTPServer(("127.0.0.1", 0), _ProviderRequest)
+        self._server.provider = self
+        if pair:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(pair.certificate, pair.key)
+            self._server.socket = context.wrap_socket(self._server.socket, server_side=True)
+        self.url = f"{'https' if pair else 'http'}://127.0.0.1:{self._server.server_port}"
+
+    def __enter__(self):
+        threading.Thread(target=self._server.serve_forever, daemon=True).start()
+        return self
+
+    def __exit__(self, *_):
+        self._server.shutdown()
+        self._server.server_close()
+
+    def settings(self):
+        return super().settings() | {"oauth_keys": f"{self.url}/keys"}
+
+    def grant(self, client, secret, form):
+        if secret != self.secret or form.get("grant_type") != "client_credentials":
+            return 401, json.dumps({"error": "invalid_client", "error_description": f"wrong secret {secret}"}).encode()
+        self.grants.append((client, form.get("scope")))
+        token = self.token(client, self.lifetime)
+        return 200, json.dumps({"access_token": token, "token_type": "Bearer", "expires_in": self.lifetime}).encode()

@@ -25,8 +25,11 @@ void CollectLogins(admin::MetricsText& out, const Realm& realm) {
   out.Gauge("kronika_logins_suspended", realm.IsBehind() ? 1 : 0,
             "1 if authentication is suspended because this broker's metadata is stale.");
   out.Gauge("kronika_oauth_keys_refused",
-            realm.key_file != nullptr && realm.key_file->refused() ? 1 : 0,
-            "1 if the OAuth key file (oauth_keys) is unreadable or invalid.");
+            realm.key_source != nullptr && realm.key_source->refused() ? 1 : 0,
+            "1 if the last attempt to read or fetch the OAuth keys (oauth_keys) failed.");
+  out.Gauge("kronika_oauth_keys_age_seconds",
+            realm.key_source != nullptr ? realm.key_source->AgeSeconds() : 0,
+            "Time since the OAuth keys were last fetched; 0 unless oauth_keys is a URL.");
 }
 
 }  // namespace kronika::broker

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/lifetime.h"
 #include "broker/kafka/login/password_check.h"
 #include "broker/kafka/login/sasl_messages.h"
 #include "broker/kafka/login/scram_server.h"
@@ -110,40 +111,47 @@ class BearerExchange final : public Exchange {
   void Take(std::string_view message, Then then) override {
     auto bearer = ParseBearer(message);
     if (!bearer) return then(Refused(bearer.error().text));
-    job_ = std::make_shared<const Job>(Job{.message = std::move(*bearer),
-                                           .keys = realm_.key_file->keys(),
-                                           .rules = realm_.key_file->rules(),
-                                           .now_ms = realm_.services.loop->WallNowMs()});
-    const auto step = std::make_shared<ExchangeStep>();
-    // The token of a client that has gone is neither kept nor checked.
-    const bool begun = realm_.threads->Run(
-        host_,
-        [step, weak = std::weak_ptr(job_)] {
-          if (const auto job = weak.lock()) *step = job->Run();
-        },
-        [step, then] { then(std::move(*step)); });
-    if (!begun) then({.kind = Kind::kBusy});
+    message_ = std::make_shared<const BearerMessage>(std::move(*bearer));
+    Verify(then);
   }
 
  private:
-  struct Job {
-    BearerMessage message;
-    std::shared_ptr<const SigningKeys> keys;
-    TokenRules rules;
-    std::int64_t now_ms = 0;
+  void Verify(const Then& then) {
+    const auto keys = realm_.key_source->keys();
+    const auto grant = std::make_shared<Result<TokenGrant>>(Fail(ErrorCode::kDenied, "unchecked"));
+    // The token of a client that has gone is neither kept nor checked.
+    const bool begun = realm_.threads->Run(
+        host_,
+        [grant, keys, weak = std::weak_ptr(message_), rules = realm_.key_source->rules(),
+         now_ms = realm_.services.loop->WallNowMs()] {
+          if (const auto message = weak.lock())
+            *grant = CheckToken(message->token, *keys, rules, now_ms);
+        },
+        lifetime_.Guard([this, grant, keys, then] { OnVerified(*grant, *keys, then); }));
+    if (!begun) then({.kind = Kind::kBusy});
+  }
 
-    ExchangeStep Run() const {
-      const auto grant = CheckToken(message.token, *keys, rules, now_ms);
-      if (grant) return Accepted({.user = grant->user, .token = *grant}, message.act_as);
-      return {.kind = Kind::kRefuseNext,
-              .reply = R"({"status":"invalid_token"})",
-              .reason = "invalid token: " + grant.error().text};
+  void OnVerified(const Result<TokenGrant>& grant, const SigningKeys& used, const Then& then) {
+    if (grant) return then(Accepted({.user = grant->user, .token = *grant}, message_->act_as));
+    if (grant.error().code == ErrorCode::kNotFound && !keys_are_current_) {
+      if (&used != realm_.key_source->keys().get()) return Verify(then);
+      const auto resume = [this, then](KeyRefresh refresh) {
+        if (refresh == KeyRefresh::kFailed) return then({.kind = Kind::kNoKeys});
+        keys_are_current_ = refresh == KeyRefresh::kCurrent;
+        Verify(then);
+      };
+      if (realm_.key_source->AwaitRefresh(lifetime_.Guard(resume))) return;
     }
-  };
+    then({.kind = Kind::kRefuseNext,
+          .reply = R"({"status":"invalid_token"})",
+          .reason = "invalid token: " + grant.error().text});
+  }
 
   const Realm& realm_;
   const std::string host_;
-  std::shared_ptr<const Job> job_;
+  std::shared_ptr<const BearerMessage> message_;
+  bool keys_are_current_ = false;
+  Lifetime lifetime_;
 };
 
 }  // namespace

@@ -21,6 +21,7 @@ struct ExchangeStep {
     kRefused,     // `reply` is the error's text; empty: Kafka's general one
     kRefuseNext,  // `reply` is sent, and is the error's text for whatever follows (RFC 7628, 3.2.3)
     kBusy,        // too many checks wait
+    kNoKeys,      // the token's key is unknown, and the provider could not be asked
     kChallenge,   // `reply` is sent, and another message is expected
     kAccepted,    // `reply` is sent
   };
@@ -39,7 +40,7 @@ class Exchange {
                                         std::string host);
   virtual ~Exchange() = default;
 
-  // `then` is called once, from inside or later, also after the exchange's end.
+  // `then` is called once, from inside or later. After the exchange's end, it may or may not be.
   virtual void Take(std::string_view message, Then then) = 0;
 };
 

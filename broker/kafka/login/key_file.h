@@ -12,23 +12,22 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/result.h"
-#include "broker/kafka/login/token_check.h"
+#include "broker/kafka/login/key_source.h"
 
 namespace kronika::broker {
 
-class KeyFile : public std::enable_shared_from_this<KeyFile> {
+class KeyFile final : public KeySource, public std::enable_shared_from_this<KeyFile> {
  public:
   // `loop` and `log` outlive it. kInvalidArgument.
   static Result<std::shared_ptr<KeyFile>> Open(Loop& loop, Log& log, std::string path,
                                                TokenRules rules);
-  ~KeyFile() { loop_.Cancel(timer_); }
+  ~KeyFile() override { loop_.Cancel(timer_); }
   KeyFile(const KeyFile&) = delete;
   KeyFile& operator=(const KeyFile&) = delete;
 
-  const TokenRules& rules() const { return rules_; }
-  // Another object after each change.
-  const std::shared_ptr<const SigningKeys>& keys() const { return keys_; }
-  bool refused() const { return !refusal_.empty(); }
+  const TokenRules& rules() const override { return rules_; }
+  const std::shared_ptr<const SigningKeys>& keys() const override { return keys_; }
+  bool refused() const override { return !refusal_.empty(); }
 
  private:
   struct Reading;

@@ -61,7 +61,7 @@ void Logins::ReviewLater() {
 void Logins::Review() {
   timer_ = {};
   const metadata::ImagePtr image = realm_.services.metadata->Image();
-  const auto keys = realm_.key_file != nullptr ? realm_.key_file->keys() : nullptr;
+  const auto keys = realm_.key_source != nullptr ? realm_.key_source->keys() : nullptr;
   const bool changed = image != reviewed_image_.lock() || keys != reviewed_keys_;
   reviewed_image_ = image;
   reviewed_keys_ = keys;

@@ -11,7 +11,7 @@ namespace kronika::broker {
 std::vector<std::string> Realm::MechanismsFor(const net::Peer& peer) const {
   std::vector<std::string> offered;
   for (const std::string& name : mechanisms) {
-    const bool sends_secret = name == "PLAIN" || (name == "OAUTHBEARER" && key_file != nullptr);
+    const bool sends_secret = name == "PLAIN" || (name == "OAUTHBEARER" && key_source != nullptr);
     if (ParseScramMechanism(name) || (sends_secret && UsesTls(peer.protocol)))
       offered.push_back(name);
   }
@@ -32,7 +32,7 @@ bool Realm::IsBehind() const {
 
 std::string_view Realm::WhyRevoked(const Credential& credential) const {
   if (credential.token) {
-    const SigningKeys& keys = *key_file->keys();
+    const SigningKeys& keys = *key_source->keys();
     const bool kept =
         std::ranges::find(keys, credential.token->jwk, &SigningKey::jwk) != keys.end();
     return kept ? "" : "the token's key was taken out of oauth_keys";

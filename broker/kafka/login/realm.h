@@ -12,7 +12,7 @@
 
 #include "base/crypto/crypto_pool.h"
 #include "base/crypto/scram.h"
-#include "broker/kafka/login/key_file.h"
+#include "broker/kafka/login/key_source.h"
 #include "broker/kafka/request/services.h"
 #include "broker/model/audit_log.h"
 #include "broker/net/request_sink.h"
@@ -42,7 +42,7 @@ inline constexpr std::string_view kBehindReason =
 struct Realm {
   const Services& services;
   CryptoPool* threads = nullptr;
-  const KeyFile* key_file = nullptr;  // null without OAUTHBEARER
+  KeySource* key_source = nullptr;  // null without OAUTHBEARER
   std::vector<std::string> mechanisms = {};
   std::vector<std::string> super_users = {};
 
@@ -51,7 +51,7 @@ struct Realm {
   CallerPtr CallerOf(std::string principal, const net::Peer& peer) const;
   // Safety rule C12.
   bool IsBehind() const;
-  // Empty while the user still has this password, or the token's key is still in the file.
+  // Empty while the user still has this password, or the token's key is still in the key set.
   std::string_view WhyRevoked(const Credential& credential) const;
   void Trace(AuditEvent event, const net::Peer& peer, const LoginTrace& trace) const;
 };

@@ -138,6 +138,8 @@ void SaslSession::OnStep(ExchangeStep step) {
       return Answer(State::kExchange, Message(step.reply));
     case ExchangeStep::Kind::kBusy:
       return HangUp("too many logins wait for their check");
+    case ExchangeStep::Kind::kNoKeys:  // Java would not retry after an error code.
+      return HangUp("the token's key is unknown, and oauth_keys could not be fetched");
     case ExchangeStep::Kind::kChallenge:
       return Answer(State::kExchange, Message(step.reply));
     case ExchangeStep::Kind::kAccepted:

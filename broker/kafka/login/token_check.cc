@@ -137,14 +137,28 @@ Result<const SigningKey*> FindSigner(const TokenParts& parts, const SigningKeys&
     if (IsSignedBy(parts, key)) return &key;
     tried = true;
   }
-  return Denied(tried ? "its signature is wrong" : "oauth_keys has no key for its kid and alg");
+  if (!tried) return Fail(ErrorCode::kNotFound, "oauth_keys has no key for its kid and alg");
+  return Fail(id.empty() ? ErrorCode::kNotFound : ErrorCode::kDenied, "its signature is wrong");
+}
+
+bool IsExpectedAudience(std::string_view audience, std::string_view expected) {
+  if (audience.empty()) return false;
+  if (audience == expected) return true;  // A single audience may contain commas.
+  while (!expected.empty()) {
+    std::string_view one = expected.substr(0, expected.find(','));
+    expected.remove_prefix(std::min(expected.size(), one.size() + 1));
+    while (one.starts_with(' ')) one.remove_prefix(1);
+    while (one.ends_with(' ')) one.remove_suffix(1);
+    if (one == audience) return true;
+  }
+  return false;
 }
 
 bool NamesAudience(const json_t* audience, const TokenRules& rules) {
   for (std::size_t i = 0; i < json_array_size(audience); ++i) {
-    if (Text(json_array_get(audience, i)) == rules.audience) return true;
+    if (IsExpectedAudience(Text(json_array_get(audience, i)), rules.audience)) return true;
   }
-  return Text(audience) == rules.audience;
+  return IsExpectedAudience(Text(audience), rules.audience);
 }
 
 std::optional<std::int64_t> Milliseconds(const json_t* seconds) {

@@ -20,7 +20,7 @@ namespace kronika::broker {
 
 struct TokenRules {
   std::string issuer = {};
-  std::string audience = {};
+  std::string audience = {};  // one, or several separated by commas
   std::vector<std::string> algorithms = {};
   std::string principal_claim = "sub";
 };
@@ -29,6 +29,7 @@ struct SigningKey {
   std::string id;                       // empty: it has none
   std::vector<std::string> algorithms;  // of the rules', those that it serves
   std::string jwk;                      // its public numbers alone, in one spelling
+  bool operator==(const SigningKey&) const = default;
 };
 using SigningKeys = std::vector<SigningKey>;
 
@@ -47,7 +48,7 @@ struct TokenGrant {
 // kInvalidArgument: not a key set, or none of its keys can be used.
 Result<KeySet> ParseSigningKeys(std::string_view text, const TokenRules& rules);
 
-// kDenied.
+// kNotFound: a newer key set might have its key. kDenied otherwise.
 Result<TokenGrant> CheckToken(const Secret& token, const SigningKeys& keys, const TokenRules& rules,
                               std::int64_t now_ms);
 // The part of CheckToken behind the signature; `claims` is JSON.

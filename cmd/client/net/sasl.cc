@@ -11,6 +11,7 @@
 #include "base/crypto/scram.h"
 #include "base/disk/read_file.h"
 #include "base/text/base64.h"
+#include "cmd/client/net/token_endpoint.h"
 #include "proto/kafka/sasl_authenticate.h"
 #include "proto/kafka/sasl_handshake.h"
 
@@ -59,6 +60,12 @@ class Exchange {
 
  private:
   std::unexpected<Error> Refused(std::string_view why) const {
+    if (login_.token_endpoint) {
+      return Fail(ErrorCode::kDenied,
+                  fmt::format("the broker rejected the provider's token ({}); check the scope, and "
+                              "the issuer and audience that the broker expects",
+                              why));
+    }
     if (!login_.token_file.empty()) {
       return Fail(
           ErrorCode::kDenied,
@@ -83,8 +90,22 @@ class Exchange {
   }
 
   Answer Token() {
-    KRONIKA_ASSIGN(const auto token, ReadToken(login_.token_file));
-    auto answer = Say(fmt::format("n,,{0}auth=Bearer {1}{0}{0}", '\1', token.Reveal()));
+    if (!login_.token_endpoint) {
+      KRONIKA_ASSIGN(const auto token, ReadToken(login_.token_file));
+      return Present(token);
+    }
+    KRONIKA_ASSIGN(const auto token, login_.token_endpoint->Get(deadline_));
+    auto answer = Present(token.value);
+    if (answer || answer.error().code != ErrorCode::kDenied) return answer;
+    login_.token_endpoint->Discard(token.value);
+    // Its key may have been revoked, in which case a new token will pass.
+    if (token.reused) answer.error().code = ErrorCode::kUnavailable;
+    return answer;
+  }
+
+  Answer Present(const Secret& token) {
+    auto answer = Say(fmt::format("n,,{0}auth=Bearer {1}{0}{2}{0}", '\1', token.Reveal(),
+                                  login_.token_extensions));
     if (!answer || answer->auth_bytes.empty()) return answer;
     IgnoreError(Say("\1"), "the RFC's way to acknowledge a refusal");
     return Refused(answer->auth_bytes.text());

@@ -82,6 +82,24 @@ TEST(Security, ASuperUsersSubjectKeepsItsCommas) {
       (Names{R"(User:CN=a\,User:b,O=c\;d)", "User:e", "User:f"}));
 }
 
+TEST(Security, AKeysUrlIsUsedOnlyIfTokensNeedIt) {
+  Expect(Bare("oauth_keys: http://p.invalid/k"), "only on loopback");
+  std::string file = R"(listeners=SASL_SSL://h:1
+ssl.keystore.type=PEM
+ssl.keystore.location=/k
+sasl.oauthbearer.jwks.endpoint.url=https://p.invalid/k
+)";
+  EXPECT_TRUE(Kafkas(file).value().oauth_keys.empty());
+  file += R"(sasl.enabled.mechanisms=OAUTHBEARER
+sasl.oauthbearer.expected.issuer=i
+sasl.oauthbearer.expected.audience=a,b
+)";
+  EXPECT_EQ(Kafkas(file).value().oauth_keys.location, "https://p.invalid/k");
+  file += "kronika.oauth_algorithms=RS256\n";
+  EXPECT_EQ(Kafkas(file).value().oauth_algorithms, Names{"RS256"});
+  EXPECT_EQ(Kafkas(file + "kronika.oauth_keys=/f").value().oauth_keys.location, "/f");
+}
+
 TEST(Security, KafkasNamesAreTranslated) {
   const std::string stores =
       "ssl.keystore.type=PEM\nssl.keystore.location=/"
@@ -104,7 +122,7 @@ kronika.oauth_algorithms=RS256
   EXPECT_EQ(options.ClientAuthOf("IN"), ClientAuth::kNone);
   EXPECT_EQ(options.ClientAuthOf("OUT"), ClientAuth::kRequested);
   EXPECT_EQ((Names{options.tls_certificate, options.tls_key, options.tls_client_authority,
-                   options.oauth_keys}),
+                   options.oauth_keys.location}),
             (Names{"/k", "/k", "/t", "/keys"}));
   EXPECT_EQ(options.tls_principal_rules.PrincipalOf("CN=x").value(), "User:x");
   EXPECT_EQ(options.super_users, (Names{"User:a", "User:CN=b,O=c"}));
