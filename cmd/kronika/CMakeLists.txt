@@ -13,19 +13,19 @@ target_link_libraries(kronika_version PRIVATE kronika_flags)
 # The commands that set up a broker.
 kronika_sources(kronika_cmd
   cluster/admin_port.cc cluster/broker_target.cc cluster/config.cc cluster/first_administrator.cc cluster/format.cc cluster/founding.cc
-  completion.cc)
+  aliases.cc completion.cc)
 kronika_sources(kronika_commands UNIT client_commands
   topic/config_edits.cc topic/format_string.cc topic/partition.cc topic/record_printer.cc topic/topic.cc topic/topic_change.cc
   topic/topic_consume.cc topic/topic_consume_group.cc topic/topic_consume_share.cc topic/topic_describe.cc topic/topic_records.cc
   topic/topic_trim.cc group/group.cc group/group_offsets.cc group/group_report.cc group/txn.cc tools/bench.cc tools/verify.cc
-  tools/verify_queue.cc tools/verify_transactions.cc group/group_config.cc group/group_replay.cc)
+  tools/verify_queue.cc tools/verify_transactions.cc group/group_config.cc group/group_replay.cc topic/input_record.cc)
 kronika_sources(kronika_commands
   cluster/broker.cc cluster/broker_leave.cc cluster/broker_members.cc cluster/cluster.cc cluster/cluster_balance.cc
   cluster/cluster_check.cc cluster/cluster_hold.cc cluster/cluster_recover.cc cluster/cluster_upgrade.cc cluster/held_comparison.cc
   cluster/live_config.cc cluster/recovery_report.cc cluster/survivor_ports.cc security/acl.cc security/acl_choice.cc security/cert.cc
   security/cert_authority.cc security/cert_folder.cc security/rights.cc security/user.cc tools/backup.cc tools/child_process.cc
   tools/copy_report.cc tools/dev.cc tools/dev_folder.cc tools/dump.cc tools/journal_batches.cc cluster/broker_can_stop.cc
-  tools/kubernetes.cc security/quota.cc storage/storage_owner.cc tools/bucket_restore.cc storage/bucket_arguments.cc
+  tools/kubernetes.cc tools/migrate.cc security/quota.cc storage/storage_owner.cc tools/bucket_restore.cc storage/bucket_arguments.cc
   storage/storage_check.cc storage/storage_report.cc commands.cc links.cc profile_commands.cc version.cc)
 
 add_executable(kronika main.cc)

@@ -14,7 +14,9 @@
 #include "cmd/cli/command.h"
 #include "cmd/cli/profiles.h"
 #include "cmd/kafka_tools/tool.h"
+#include "cmd/kronika/aliases.h"
 #include "cmd/kronika/completion.h"
+#include "metadata/configs/config_definition.h"
 
 namespace kronika::cmd {
 namespace {
@@ -91,39 +93,54 @@ Result<Arguments> ArgumentsOf(const Parsed& parsed, std::span<char*> words) {
 
 // A word that is no subcommand, or none where one is needed: CLI11 says neither which word was
 // wrong nor what there is.
-int MissingSubcommand(const CLI::App& app, const CLI::App& at) {
+int MissingSubcommand(const CommandList& commands, const CLI::App& app, const CLI::App& at) {
   const std::string path = (&at == &app ? "" : "kronika ") + at.get_name();
   const auto unknown = app.remaining(true);
-  const std::string what =
-      unknown.empty() ? "needs a subcommand" : "has no subcommand '" + unknown.front() + "'";
+  std::string what = "needs a subcommand";
+  if (!unknown.empty()) {
+    what = "has no subcommand '" + unknown.front() + "'";
+    const auto meant = SuggestCommand(commands, &at == &app ? "" : at.get_name(), unknown.front());
+    if (!meant.empty()) what += "; did you mean 'kronika " + meant + "'?";
+  }
   std::fprintf(stderr, "kronika: '%s' %s\n\n%s", path.c_str(), what.c_str(), app.help().c_str());
   return kExitUsage;
 }
 
+std::string DescribeUnknownOption(const CLI::App& command, const std::string& name) {
+  std::vector<std::string_view> known;
+  for (const CLI::Option* option : command.get_options())
+    known.insert(known.end(), option->get_lnames().begin(), option->get_lnames().end());
+  // A very short name is close to every other short one.
+  const std::string_view meant =
+      name.size() > 4 ? metadata::NearestName(known, name.substr(2)) : "";
+  if (meant.empty()) return fmt::format("unknown option '{}'", name);
+  return fmt::format("unknown option '{}' (did you mean '--{}'?)", name, meant);
+}
+
 // CLI11 takes the value of an unknown option for an argument, and complains of that first.
-std::string CauseOf(const CLI::App& app, const CLI::ParseError& error) {
+std::string CauseOf(const CLI::App& app, const CLI::App& at, const CLI::ParseError& error) {
   if (const auto early = app.remaining(); !early.empty() && early.front().starts_with('-'))
     return "'" + early.front() + "' appears before the command; options must follow it";
   for (const auto& word : app.remaining(true)) {
     if (word == "--") break;
     if (word.size() > 1 && word.starts_with('-'))
-      return "unknown option '" + word.substr(0, word.find('=')) + "'";
+      return DescribeUnknownOption(at, word.substr(0, word.find('=')));
   }
   return error.what();
 }
 
-int WrongUsage(const CLI::App& app, const CLI::ParseError& error) {
+int WrongUsage(const CommandList& commands, const CLI::App& app, const CLI::ParseError& error) {
   const CLI::App* at = &app;
   while (!at->get_subcommands().empty()) at = at->get_subcommands().front();
   const bool has_verbs = !at->get_subcommands(nullptr).empty();
   const bool missing = error.get_exit_code() == static_cast<int>(CLI::ExitCodes::RequiredError);
-  if (missing && has_verbs) return MissingSubcommand(app, *at);
+  if (missing && has_verbs) return MissingSubcommand(commands, app, *at);
   if (error.get_exit_code() == 0) return app.exit(error);  // --help, --version
   std::string path = at->get_name();
   for (const CLI::App* up = at->get_parent(); up != nullptr; up = up->get_parent())
     path = up->get_name() + " " + path;
   std::fprintf(stderr, "kronika: '%s': %s; run '%s --help' for usage\n", path.c_str(),
-               CauseOf(app, error).c_str(), path.c_str());
+               CauseOf(app, *at, error).c_str(), path.c_str());
   return kExitUsage;
 }
 
@@ -152,10 +169,12 @@ int Run(int count, char** words) {
         std::string(command.verb.empty() ? command.noun : command.verb), std::string(command.help));
     AddOptions(parsed);
   }
+  auto expanded = ExpandAliases(commands, {words + std::min(count, 1), words + count});
+  std::ranges::reverse(expanded);  // CLI11 reads from the back
   try {
-    app.parse(count, words);
+    app.parse(std::move(expanded));
   } catch (const CLI::ParseError& error) {
-    return WrongUsage(app, error);
+    return WrongUsage(commands, app, error);
   }
   for (const auto& parsed : all) {
     if (!parsed.app->parsed()) continue;

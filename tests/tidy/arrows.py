@@ -58,7 +58,7 @@ HEAVY = {
                                                "broker/net/acceptor.h", "broker/net/listener.cc",
                                                "broker/admin/http.cc")),
     "CLI11": (r"CLI/", ("cmd/kronika/main.cc", "tests/sim/main.cc", "proto/kmsgc/main.cc")),
-    "nlohmann-json": (r"nlohmann/", ("broker/model/status.cc", "cmd/cli/terminal/output.cc", "cmd/kafka_tools/partition_list.cc")),
+    "nlohmann-json": (r"nlohmann/", ("broker/model/status.cc", "cmd/kronika/topic/input_record.cc", "cmd/kafka_tools/partition_list.cc")),
     "libcurl": (r"curl/|base/objects/curl_library", ("base/objects/curl_library.h", "base/objects/curl_library.cc",
                                                      "base/objects/http_client.cc")),
     "pugixml": (r"pugi", ("base/objects/s3_documents.cc",)),

@@ -20,7 +20,9 @@ Result<Connection> Connection::Open(const HostPort& address, Moment deadline,
   KRONIKA_ASSIGN(auto socket, Socket::Connect(address, deadline));
   Connection made(address, std::move(socket), security);
   if (const Status greeted = made.Greet(deadline); !greeted) {
-    const Error& error = greeted.error();
+    Error error = greeted.error();
+    if (error.code == ErrorCode::kIo)
+      error.text += "; check that this is a Kafka listener, not the admin port or the peer port";
     const bool unclear = error.code == ErrorCode::kIo || error.code == ErrorCode::kCorruption;
     return std::unexpected(
         made.At(unclear ? made.FindWrongEncryption(deadline).value_or(error) : error));

@@ -26,7 +26,7 @@ Result<Table> GroupConfigTable(const Arguments& arguments, Cluster& cluster) {
   for (const std::string& group : groups) {
     KRONIKA_ASSIGN(const auto configs, client::DescribeConfigs(cluster, ConfigOwner::Group(group)));
     for (const client::ConfigInfo& config : configs) {
-      if (named || config.source == client::kGroupConfigSource)
+      if ((named && !arguments.Has("--no-defaults")) || config.source == client::kGroupConfigSource)
         table.Add({group, config.name, config.value, config.source});
     }
   }
@@ -87,19 +87,21 @@ int RunGroupConfig(const Arguments& arguments, Cluster& cluster, Format format) 
 }  // namespace
 
 CommandList GroupConfigCommands() {
-  return {{.noun = "group",
-           .verb = "config",
-           .help = "Show or change a group's configs; the group need not exist yet",
-           .options = WithClientOptions(
-               {{.name = "GROUP",
-                 .help = "The group's id; if omitted, show the configs that are set for any group"},
-                {.name = "SETTING", .help = "KEY=VALUE, one or more", .repeated = true},
-                {.name = "--reset",
-                 .value = "KEY",
-                 .help = "Reset this config to its default; repeatable",
-                 .repeated = true},
-                kDryRunOption}),
-           .run = &WithCluster<RunGroupConfig>}};
+  return {
+      {.noun = "group",
+       .verb = "config",
+       .help = "Show or change a group's configs; the group need not exist yet",
+       .options = WithClientOptions(
+           {{.name = "GROUP",
+             .help = "The group's id; if omitted, show the configs that are set for any group"},
+            {.name = "SETTING", .help = "KEY=VALUE, one or more", .repeated = true},
+            {.name = "--reset",
+             .value = "KEY",
+             .help = "Reset this config to its default; repeatable",
+             .repeated = true},
+            {.name = "--no-defaults", .help = "Show only the configs that are set for the group"},
+            kDryRunOption}),
+       .run = &WithCluster<RunGroupConfig>}};
 }
 
 }  // namespace kronika::cmd

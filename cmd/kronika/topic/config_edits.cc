@@ -5,6 +5,7 @@
 #include <string>
 
 #include "cmd/cli/client_arguments.h"
+#include "cmd/cli/terminal/units.h"
 
 namespace kronika::cmd {
 
@@ -19,7 +20,7 @@ Result<std::vector<client::ConfigEdit>> ReadConfigEdits(const Arguments& argumen
   };
   for (const auto& config : arguments.List(pairs)) {
     KRONIKA_ASSIGN(auto pair, SplitPair(config, '='));
-    KRONIKA_TRY(add({std::move(pair.first), std::move(pair.second)}));
+    KRONIKA_TRY(add({pair.first, ExpandUnits(pair.first, pair.second)}));
   }
   for (const auto& name : arguments.List("--reset")) KRONIKA_TRY(add({name, std::nullopt}));
   if (!out.empty()) return out;

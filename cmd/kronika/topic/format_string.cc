@@ -27,6 +27,7 @@ std::string FillPlaceholder(char placeholder, std::int32_t partition,
     case 'k':
       return std::string(AsText(record.key.value_or(Bytes())));
     case 's':
+    case 'v':  // rpk's spelling
       return std::string(AsText(record.value.value_or(Bytes())));
     case 'K':
       return SizeOrMinusOne(record.key);
@@ -48,7 +49,7 @@ std::string FillPlaceholder(char placeholder, std::int32_t partition,
 }  // namespace
 
 Result<FormatString> FormatString::Parse(std::string_view text, std::string_view topic) {
-  constexpr std::string_view kPlaceholders = "ksKSpoTh";
+  constexpr std::string_view kPlaceholders = "ksvKSpoTh";
   constexpr std::string_view kEscapes = "nrt\\";
   constexpr std::string_view kEscaped = "\n\r\t\\";
   if (text.empty())

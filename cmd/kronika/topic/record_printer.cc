@@ -11,9 +11,11 @@
 namespace kronika::cmd {
 namespace {
 
-void PrintForPrograms(Format format, std::int32_t partition, const wal::RecordView& record) {
+void PrintForPrograms(Format format, const std::string& topic, std::int32_t partition,
+                      const wal::RecordView& record) {
   kafka::JsonText json;
   json.BeginObject();
+  if (!topic.empty()) AddField(json, "topic", topic);
   AddField(json, "partition", partition);
   AddField(json, "offset", record.offset);
   AddField(json, "timestamp", record.timestamp);
@@ -44,22 +46,24 @@ void AddRecordBytes(kafka::JsonText& json, const std::string& name,
   AddField(json, name + "_base64", absl::Base64Escape(absl::string_view(text.data(), text.size())));
 }
 
-Result<RecordPrinter> RecordPrinter::Read(const Arguments& arguments, Format format) {
+Result<RecordPrinter> RecordPrinter::Read(const Arguments& arguments, Format format,
+                                          const std::string& topic) {
   RecordPrinter out{.format = format, .key_separator = arguments.Text("--key-separator")};
+  if (arguments.List("TOPIC").size() > 1) out.topic = topic;
   if (!arguments.Has("--format-string")) return out;
   if (format != Format::kTable || arguments.Has("--key-separator"))
     return Fail(ErrorCode::kInvalidArgument, "cannot be combined with --format or --key-separator",
                 "--format-string");
-  KRONIKA_ASSIGN(out.format_string,
-                 FormatString::Parse(arguments.Text("--format-string"), arguments.Text("TOPIC")));
+  KRONIKA_ASSIGN(out.format_string, FormatString::Parse(arguments.Text("--format-string"), topic));
   return out;
 }
 
 void RecordPrinter::Print(std::int32_t partition, const wal::RecordView& record) const {
   if (format_string) return PrintData(format_string->Render(partition, record));
-  if (!ForPeople(format)) return PrintForPrograms(format, partition, record);
+  if (!ForPeople(format)) return PrintForPrograms(format, topic, partition, record);
   std::string line;
   if (format == Format::kWide) {
+    if (!topic.empty()) line = topic + "\t";
     for (const std::int64_t number : {std::int64_t{partition}, record.offset, record.timestamp})
       line += std::to_string(number) + "\t";
   }

@@ -23,9 +23,11 @@ struct RecordPrinter {
   Format format = Format::kTable;
   std::string key_separator = {};  // empty: keys are not printed
   std::optional<FormatString> format_string = {};
+  std::string topic = {};  // printed only if several topics are read
 
   // From the options of `topic consume`. kInvalidArgument.
-  static Result<RecordPrinter> Read(const Arguments& arguments, Format format);
+  static Result<RecordPrinter> Read(const Arguments& arguments, Format format,
+                                    const std::string& topic);
   void Print(std::int32_t partition, const wal::RecordView& record) const;
   // Nobody reads any more.
   static bool OutputIsGone();

@@ -11,6 +11,7 @@
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/name_filter.h"
 #include "cmd/cli/offsets_deletion.h"
+#include "cmd/cli/terminal/units.h"
 #include "cmd/cli/watch.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/features.h"
@@ -42,7 +43,8 @@ void TellOfTwoReplicas(Cluster& cluster) {
       stderr);
 }
 
-int MakeTopic(Cluster& cluster, const client::NewTopic& topic, bool may_exist, Format format) {
+int MakeTopic(Cluster& cluster, const client::NewTopic& topic, bool may_exist, Format format,
+              Table& table) {
   const Status made = client::CreateTopic(cluster, topic);
   if (!made && (made.error().code != ErrorCode::kAlreadyExists || !may_exist))
     return OperationError(made.error());
@@ -58,9 +60,8 @@ int MakeTopic(Cluster& cluster, const client::NewTopic& topic, bool may_exist, F
                Plural(info->partitions.size(), "partition") + " and replication factor " +
                std::to_string(replicas);
   }
-  Table table = ResultTable();
   table.Add({topic.name, result});
-  PrintOutcome(format, "topic " + topic.name + " " + sentence, table);
+  if (ForPeople(format)) PrintOutcome(format, "topic " + topic.name + " " + sentence, table);
   if (made && replicas == 2) TellOfTwoReplicas(cluster);
   return kExitOk;
 }
@@ -78,7 +79,7 @@ int Create(const Arguments& arguments) {
     return UsageError({ErrorCode::kInvalidArgument,
                        "must be 1 or more, or -1 for the cluster's default", option});
   }
-  client::NewTopic topic{.name = arguments.Text("TOPIC"),
+  client::NewTopic topic{.name = {},
                          .partitions = static_cast<std::int32_t>(*partitions),
                          .replication_factor = static_cast<std::int16_t>(*replicas),
                          .dry_run = arguments.Has("--dry-run")};
@@ -90,11 +91,19 @@ int Create(const Arguments& arguments) {
       return UsageError(
           {ErrorCode::kInvalidArgument, "'" + pair->first + "' is given twice", "--config"});
     }
-    topic.configs.push_back(std::move(*pair));
+    topic.configs.emplace_back(pair->first, ExpandUnits(pair->first, pair->second));
   }
   setup->options.missing_patience = setup->options.request_timeout;  // it is there by then
   Cluster cluster(setup->options);
-  return MakeTopic(cluster, topic, arguments.Has("--if-not-exists"), setup->format);
+  Table table = ResultTable();
+  int code = kExitOk;
+  for (const auto& name : arguments.List("TOPIC")) {
+    topic.name = name;
+    code = std::max(
+        code, MakeTopic(cluster, topic, arguments.Has("--if-not-exists"), setup->format, table));
+  }
+  if (!ForPeople(setup->format) && !table.empty()) Print(setup->format, table);
+  return code;
 }
 
 std::string TimeText(std::int64_t ms) {
@@ -368,6 +377,8 @@ int Undelete(const Arguments& arguments) {
 }
 
 constexpr Option kTopic{.name = "TOPIC", .help = "The topic's name", .required = true};
+constexpr Option kTopicNames{
+    .name = "TOPIC", .help = "The topics' names", .required = true, .repeated = true};
 constexpr Option kDeletedId{
     .name = "--id",
     .value = "ID",
@@ -379,9 +390,9 @@ constexpr Option kDeletedId{
 CommandList TopicCommands() {
   return {{.noun = "topic",
            .verb = "create",
-           .help = "Create a topic and wait until each partition has a leader",
+           .help = "Create topics and wait until each partition has a leader",
            .options = WithClientOptions(
-               {kTopic,
+               {kTopicNames,
                 {.name = "--partitions",
                  .short_name = "-p",
                  .value = "N",
@@ -415,7 +426,7 @@ CommandList TopicCommands() {
            .verb = "delete",
            .help = "Delete topics and their records",
            .options = WithClientOptions(
-               {{.name = "TOPIC", .help = "The topics' names", .required = true, .repeated = true},
+               {kTopicNames,
                 kRegexOption,
                 {.name = "--now",
                  .help = "Delete immediately and permanently; also purges deleted topics that are "
@@ -427,12 +438,11 @@ CommandList TopicCommands() {
           {.noun = "topic",
            .verb = "undelete",
            .help = "Restore deleted topics with their records, configs and group offsets",
-           .options = WithClientOptions(
-               {{.name = "TOPIC", .help = "The topics' names", .required = true, .repeated = true},
-                {.name = "--as",
-                 .value = "NAME",
-                 .help = "Restore under this name, without group offsets"},
-                kDeletedId}),
+           .options = WithClientOptions({kTopicNames,
+                                         {.name = "--as",
+                                          .value = "NAME",
+                                          .help = "Restore under this name, without group offsets"},
+                                         kDeletedId}),
            .run = &Undelete},
           {.noun = "topic",
            .verb = "produce",
@@ -441,8 +451,8 @@ CommandList TopicCommands() {
            .run = &RunTopicProduce},
           {.noun = "topic",
            .verb = "consume",
-           .help = "Consume a topic and print its records",
-           .options = WithClientOptions(ConsumeOptions(kTopic)),
+           .help = "Consume topics and print their records",
+           .options = WithClientOptions(ConsumeOptions(kTopicNames)),
            .run = &RunTopicConsume}};
 }
 

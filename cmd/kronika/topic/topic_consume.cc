@@ -1,12 +1,13 @@
 // `kronika topic consume`; see topic_records.h.
 //
-// 1. Records of one partition are printed in their order; partitions take turns.
+// 1. Records of one partition are printed in their order; partitions and topics take turns.
 // 2. Without -f it ends at the end offsets that it found when it began; with --read-committed
 //    these are the last stable offsets.
 // 3. A partition that nobody leads keeps the others from nothing: they are printed, and the exit
 //    code tells that something is missing.
 #include <algorithm>
 #include <limits>
+#include <set>
 
 #include "base/plural.h"
 #include "cmd/cli/client_arguments.h"
@@ -51,9 +52,10 @@ Result<std::int64_t> ReadSince(const std::string& text) {
               "--since");
 }
 
-Result<ConsumeSetup> ReadConsumeSetup(const Arguments& arguments, Format format) {
-  KRONIKA_ASSIGN(auto printer, RecordPrinter::Read(arguments, format));
-  ConsumeSetup out{.topic = arguments.Text("TOPIC"),
+Result<ConsumeSetup> ReadConsumeSetup(const Arguments& arguments, Format format,
+                                      const std::string& topic) {
+  KRONIKA_ASSIGN(auto printer, RecordPrinter::Read(arguments, format, topic));
+  ConsumeSetup out{.topic = topic,
                    .from = arguments.Text("--offset"),
                    .follow = arguments.Has("--follow"),
                    .committed_only = arguments.Has("--read-committed"),
@@ -124,56 +126,88 @@ bool Ended(const client::TopicReader& reader, const Offsets& ends) {
   return true;
 }
 
+struct ConsumedTopic {
+  ConsumeSetup setup;
+  client::TopicReader reader;
+  Offsets ends;
+  std::optional<Error> missing;
+
+  bool HasMore() const { return setup.follow || !Ended(reader, ends); }
+};
+
 // With -f it waits for a leader as long as it takes, otherwise for `patience`.
-Status Read(client::TopicReader& reader, const ConsumeSetup& setup, const Offsets& ends,
-            client::Milliseconds patience) {
-  std::uint64_t printed = 0;
-  while (printed < setup.records_max && (setup.follow || !Ended(reader, ends))) {
-    KRONIKA_TRY(reader.Round([&](std::int32_t partition, const auto&, const auto& record) {
-      if (printed >= setup.records_max) return;
-      if (!setup.follow && record.offset >= ends.at(partition)) return;
-      ++printed;
-      setup.printer.Print(partition, record);
-    }));
-    if (RecordPrinter::OutputIsGone()) break;
-    if (setup.follow) continue;
-    if (auto stuck = reader.StuckFor(patience)) return std::unexpected(std::move(*stuck));
+Status PrintRound(ConsumedTopic& topic, std::uint64_t& records_left,
+                  client::Milliseconds patience) {
+  const ConsumeSetup& setup = topic.setup;
+  KRONIKA_TRY(topic.reader.Round([&](std::int32_t partition, const auto&, const auto& record) {
+    if (records_left == 0 || (!setup.follow && record.offset >= topic.ends.at(partition))) return;
+    --records_left;
+    setup.printer.Print(partition, record);
+  }));
+  if (RecordPrinter::OutputIsGone()) {
+    records_left = 0;
+  } else if (auto stuck = topic.reader.StuckFor(patience); stuck && !setup.follow) {
+    return std::unexpected(std::move(*stuck));
   }
   return {};
+}
+
+// Returns the exit code.
+int PrintConsumedTopics(std::vector<ConsumedTopic>& topics, const client::ClientOptions& options) {
+  const auto idle_wait = client::FetchCall().wait_max / std::ssize(topics);
+  std::uint64_t records_left = topics.front().setup.records_max;
+  bool busy = false;
+  while (records_left > 0 && std::ranges::any_of(topics, &ConsumedTopic::HasMore)) {
+    const std::uint64_t before = records_left;
+    for (ConsumedTopic& topic : topics) {
+      if (records_left == 0 || !topic.HasMore()) continue;
+      // An idle topic must not slow down a busy one.
+      topic.reader.limits.wait_max = busy ? client::Milliseconds(0) : idle_wait;
+      if (const Status read = PrintRound(topic, records_left, PatienceOf(options)); !read)
+        return TopicError(options, topic.setup.topic, read.error());
+    }
+    busy = topics.size() > 1 && records_left < before;
+  }
+  for (const ConsumedTopic& topic : topics) {
+    if (topic.missing) return TopicError(options, topic.setup.topic, *topic.missing);
+  }
+  return kExitOk;
 }
 
 }  // namespace
 
 int RunTopicConsume(const Arguments& arguments) {
+  const auto& names = arguments.List("TOPIC");
+  if (names.size() > 1 && (arguments.Has("--share") || arguments.Has("--group")))
+    return UsageError({ErrorCode::kInvalidArgument,
+                       "--group and --share read one topic; run a command for each"});
   if (arguments.Has("--share") || arguments.Has("--acknowledge"))
     return RunTopicConsumeShared(arguments);
   if (arguments.Has("--group")) return RunTopicConsumeAsMember(arguments);
   auto setup = ReadClientSetup(arguments);
   if (!setup) return UsageError(setup.error());
-  auto consume = ReadConsumeSetup(arguments, setup->format);
-  if (!consume) return UsageError(consume.error());
   setup->options.waits = WaitNotice();
-  const auto failed = [&](const Error& error) {
-    return TopicError(setup->options, consume->topic, error);
-  };
   Cluster cluster(setup->options);
-  const auto deadline = client::Now() + setup->options.request_timeout;
-  auto extent = FindExtent(cluster, *consume, deadline);
-  const bool is_there =
-      consume->partition ? extent.starts.contains(*consume->partition) : !extent.starts.empty();
-  if (extent.missing && !is_there) return failed(*extent.missing);
-  auto positions = StartingOffsets(*consume, std::move(extent.starts), extent.ends);
-  if (!positions) return UsageError(positions.error());
-  if (consume->partition) extent.missing.reset();
-  if (extent.missing) {
-    PrintMessage("not every partition can be read: " + extent.missing->Describe());
+  std::vector<ConsumedTopic> topics;
+  for (const std::string& name : std::set(names.begin(), names.end())) {
+    const auto consume = ReadConsumeSetup(arguments, setup->format, name);
+    if (!consume) return UsageError(consume.error());
+    auto extent = FindExtent(cluster, *consume, client::Now() + setup->options.request_timeout);
+    const bool is_there =
+        consume->partition ? extent.starts.contains(*consume->partition) : !extent.starts.empty();
+    if (extent.missing && !is_there) return TopicError(setup->options, name, *extent.missing);
+    auto positions = StartingOffsets(*consume, std::move(extent.starts), extent.ends);
+    if (!positions) return UsageError(positions.error());
+    if (consume->partition) extent.missing.reset();
+    if (extent.missing)
+      PrintMessage("not every partition can be read: " + extent.missing->Describe());
+    topics.push_back({.setup = *consume,
+                      .reader = {cluster, name, std::move(*positions)},
+                      .ends = std::move(extent.ends),
+                      .missing = std::move(extent.missing)});
+    topics.back().reader.limits.committed_only = consume->committed_only;
   }
-  client::TopicReader reader(cluster, consume->topic, std::move(*positions));
-  reader.limits.committed_only = consume->committed_only;
-  if (auto read = Read(reader, *consume, extent.ends, PatienceOf(setup->options)); !read) {
-    return failed(read.error());
-  }
-  return extent.missing ? failed(*extent.missing) : kExitOk;
+  return PrintConsumedTopics(topics, setup->options);
 }
 
 std::vector<Option> ConsumeOptions(const Option& topic) {

@@ -41,7 +41,7 @@ struct MemberSetup {
 };
 
 Result<MemberSetup> ReadMemberSetup(const Arguments& arguments, Format format) {
-  KRONIKA_ASSIGN(auto printer, RecordPrinter::Read(arguments, format));
+  KRONIKA_ASSIGN(auto printer, RecordPrinter::Read(arguments, format, arguments.Text("TOPIC")));
   MemberSetup out{.topic = arguments.Text("TOPIC"),
                   .group = arguments.Text("--group"),
                   .follow = arguments.Has("--follow"),

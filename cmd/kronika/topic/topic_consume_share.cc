@@ -60,7 +60,7 @@ Result<ShareSetup> ReadShareSetup(const Arguments& arguments, Format format) {
   if (!arguments.Has("--share"))
     return Fail(ErrorCode::kInvalidArgument, "this option requires --share", "--acknowledge");
   KRONIKA_TRY(RefuseBesideShare(arguments));
-  KRONIKA_ASSIGN(auto printer, RecordPrinter::Read(arguments, format));
+  KRONIKA_ASSIGN(auto printer, RecordPrinter::Read(arguments, format, arguments.Text("TOPIC")));
   ShareSetup out{.topic = arguments.Text("TOPIC"),
                  .group = arguments.Text("--share"),
                  .follow = arguments.Has("--follow"),

@@ -244,8 +244,10 @@ class Description {
 
   Table Configs(const TopicInfo& topic) const {
     Table table({{"KEY", "key"}, {"VALUE", "value"}, {"SOURCE", "source"}});
-    for (const auto& each : configs_.at(topic.name))
-      table.Add({each.name, each.value, each.source});
+    for (const auto& each : configs_.at(topic.name)) {
+      if (!each.is_default() || !arguments_.Has("--no-defaults"))
+        table.Add({each.name, each.value, each.source});
+    }
     return table;
   }
 
@@ -313,6 +315,7 @@ Command TopicDescribeCommand() {
       kRegexOption,
       {.name = "--internal",
        .help = "Include internal topics; the partition filters always include them"},
+      {.name = "--no-defaults", .help = "Omit configs that have their built-in default"},
       kWatchOption};
   for (const auto& filter : kFilters) options.push_back(filter.option);
   return {.noun = "topic",

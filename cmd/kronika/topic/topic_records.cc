@@ -3,8 +3,11 @@
 // 1. produce ends with 0 only if every line was acknowledged. With a separator every line needs a
 //    key: the first one without it ends the command, unless it is blank.
 // 2. Lines with the same key go to the same partition (partitioner.h), lines without one to
-//    the next in turn.
+//    the next in turn. A JSON line keeps its partition, unless an option chooses another.
 #include "cmd/kronika/topic/topic_records.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
 
 #include <cstdio>
 #include <deque>
@@ -21,6 +24,7 @@
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/partitioner.h"
 #include "cmd/client/producer.h"
+#include "cmd/kronika/topic/input_record.h"
 
 namespace kronika::cmd {
 namespace {
@@ -35,20 +39,29 @@ struct ProduceSetup {
   std::string topic;
   std::string key_separator;  // empty: no keys
   bool tombstones = false;    // an empty value is null
-  client::Partitioner partitioner = client::Partitioner::kCrc32c;
+  bool json = false;
+  std::optional<std::string> key = {};  // of every record
+  std::optional<client::Partitioner> partitioner = {};
   std::optional<std::int32_t> partition;
   std::vector<std::pair<std::string, std::string>> headers;
   client::ProducerOptions producer;
+
+  bool HasKeys() const { return json || key || !key_separator.empty(); }
 };
 
 Status ReadKeyOptions(const Arguments& arguments, ProduceSetup& setup) {
   if (arguments.Has("--key-separator") && setup.key_separator.empty()) {
     return Fail(ErrorCode::kInvalidArgument, "the separator must not be empty", "--key-separator");
   }
+  if (arguments.Has("--key")) setup.key = arguments.Text("--key");
+  const bool separated = !setup.key_separator.empty();
+  if (setup.json ? separated || setup.key : separated && setup.key)
+    return Fail(ErrorCode::kInvalidArgument,
+                "specify only one of --key, --key-separator and --input-format json");
   for (const char* option : {"--tombstones", "--partitioner"}) {
-    if (arguments.Has(option) && setup.key_separator.empty())
+    if (arguments.Has(option) && !setup.HasKeys())
       return Fail(ErrorCode::kInvalidArgument,
-                  "this option requires record keys: specify --key-separator", option);
+                  "this option requires record keys: specify --key-separator or --key", option);
   }
   setup.tombstones = arguments.Has("--tombstones");
   if (!arguments.Has("--partitioner")) return {};
@@ -60,13 +73,18 @@ Status ReadKeyOptions(const Arguments& arguments, ProduceSetup& setup) {
   if (!partitioner)
     return Fail(ErrorCode::kInvalidArgument,
                 "'" + name + "' is not one of java, librdkafka or crc32c", "--partitioner");
-  setup.partitioner = *partitioner;
+  setup.partitioner = partitioner;
   return {};
 }
 
 Result<ProduceSetup> ReadProduceSetup(const Arguments& arguments) {
   ProduceSetup out{.topic = arguments.Text("TOPIC"),
                    .key_separator = arguments.Text("--key-separator")};
+  const std::string& input = arguments.Text("--input-format");
+  out.json = input == "json";
+  if (!out.json && input != "text")
+    return Fail(ErrorCode::kInvalidArgument, "'" + input + "' is not text or json",
+                "--input-format");
   KRONIKA_TRY(ReadKeyOptions(arguments, out));
   KRONIKA_ASSIGN(out.producer.codec, ReadCodec(arguments, "--compression"));
   KRONIKA_ASSIGN(auto acks, ReadNumber(arguments, "--acks", {.first = -1, .last = 1}));
@@ -77,29 +95,28 @@ Result<ProduceSetup> ReadProduceSetup(const Arguments& arguments) {
     out.partition = static_cast<std::int32_t>(partition);
   }
   for (const auto& header : arguments.List("--header")) {
-    KRONIKA_ASSIGN(auto pair, SplitPair(header, '='));
+    const bool colon = header.contains(':') && !header.contains('=');
+    KRONIKA_ASSIGN(auto pair, SplitPair(header, colon ? ':' : '='));
+    if (colon) pair.second.erase(0, pair.second.find_first_not_of(' '));
     out.headers.push_back(std::move(pair));
   }
   return out;
 }
 
-wal::NewRecord RecordOf(const ProduceSetup& setup, std::string_view line) {
-  wal::NewRecord record{.timestamp = client::WallMilliseconds(), .value = line};
-  if (!setup.key_separator.empty()) {
-    const auto at = line.find(setup.key_separator);
-    if (at != std::string_view::npos) {
-      record.key = line.substr(0, at);
-      record.value = line.substr(at + setup.key_separator.size());
-      if (setup.tombstones && record.value->empty()) record.value.reset();
-    }
-  }
+// The result views both arguments.
+wal::NewRecord RecordOf(const ProduceSetup& setup, const InputRecord& input) {
+  wal::NewRecord record{.timestamp = input.timestamp.value_or(client::WallMilliseconds()),
+                        .key = input.key,
+                        .value = input.value};
+  if (setup.tombstones && record.value && record.value->empty()) record.value.reset();
+  for (const auto& [key, value] : input.headers) record.headers.emplace_back(key, value);
   for (const auto& [key, value] : setup.headers) record.headers.emplace_back(key, value);
   return record;
 }
 
 // Lines of one partition that will be one batch.
 struct Waiting {
-  std::deque<std::string> lines;  // what the records view; a deque moves none of them
+  std::deque<InputRecord> lines;  // what the records view; a deque moves none of them
   std::vector<wal::NewRecord> records;
   std::size_t bytes = 0;
   std::uint64_t first_line = 0;
@@ -136,36 +153,74 @@ class LineSender {
   }
 
  private:
-  // kInvalidArgument: no key where every line has one.
+  // kInvalidArgument: a line without its key, or invalid JSON.
   Status Add(std::string line) {
     ++line_number_;
-    if (line.find(setup_.key_separator) == std::string::npos) {
-      if (line.find_first_not_of(" \t") == std::string::npos) {
-        if (!std::exchange(told_blank_, true))
-          PrintMessage("note: blank lines have no key, and are skipped");
-        return {};
-      }
-      return Fail(ErrorCode::kInvalidArgument,
-                  "line " + std::to_string(line_number_) + " has no '" + setup_.key_separator +
-                      "' after a key; the preceding lines were produced",
-                  "--key-separator");
+    const bool blank = line.find_first_not_of(" \t") == std::string::npos;
+    if (blank && setup_.json) return {};
+    if (blank && !line.contains(setup_.key_separator)) {
+      if (!std::exchange(told_blank_, true))
+        PrintMessage("note: blank lines have no key, and are skipped");
+      return {};
     }
-    const auto partition = PartitionOf(RecordOf(setup_, line));
+    const std::size_t bytes = line.size() + (setup_.key ? setup_.key->size() : 0);
+    KRONIKA_ASSIGN(auto input, setup_.json ? ParseJson(line) : ParseText(std::move(line)));
+    const auto partition = PartitionOf(input);
     Waiting& waiting = waiting_[partition];
     if (waiting.records.empty()) waiting.first_line = line_number_;
-    waiting.bytes += line.size();
-    waiting.lines.push_back(std::move(line));
+    waiting.bytes += bytes;
+    waiting.lines.push_back(std::move(input));
     waiting.records.push_back(RecordOf(setup_, waiting.lines.back()));
     if (waiting.bytes >= kBatchBytes) SendWaiting(partition, waiting);
     return {};
   }
 
-  std::int32_t PartitionOf(const wal::NewRecord& record) {
+  Result<InputRecord> ParseText(std::string line) const {
+    if (setup_.key_separator.empty())
+      return InputRecord{.key = setup_.key, .value = std::move(line)};
+    const auto at = line.find(setup_.key_separator);
+    if (at == std::string::npos) {
+      return Fail(ErrorCode::kInvalidArgument,
+                  "line " + std::to_string(line_number_) + " has no '" + setup_.key_separator +
+                      "' after a key; the preceding lines were produced",
+                  "--key-separator");
+    }
+    InputRecord out{.key = line.substr(0, at)};
+    line.erase(0, at + setup_.key_separator.size());
+    out.value = std::move(line);
+    return out;
+  }
+
+  Result<InputRecord> ParseJson(std::string_view line) const {
+    const auto refuse = [&](const std::string& why) {
+      return Fail(ErrorCode::kInvalidArgument,
+                  fmt::format("line {}: {}; the preceding lines were produced", line_number_, why),
+                  "--input-format");
+    };
+    auto input = ParseJsonRecord(line);
+    if (!input) return refuse(input.error().text);
+    if (setup_.partition || setup_.partitioner) input->partition.reset();
+    const std::int64_t partition = input->partition.value_or(0);
+    if (partition < std::ssize(producer_.topic().partitions)) return input;
+    return refuse(fmt::format(
+        "the topic has no partition {} (--partitioner java partitions by key instead)", partition));
+  }
+
+  std::int32_t PartitionOf(const InputRecord& input) {
     const auto count = static_cast<std::uint32_t>(producer_.topic().partitions.size());
     if (setup_.partition) return *setup_.partition;
-    const auto hash =
-        record.key ? client::HashOfKey(setup_.partitioner, *record.key) : std::nullopt;
-    return static_cast<std::int32_t>((hash ? *hash : turn_++) % count);
+    if (input.partition) return static_cast<std::int32_t>(*input.partition);
+    const auto partitioner = setup_.partitioner.value_or(client::Partitioner::kCrc32c);
+    const auto hash = input.key ? client::HashOfKey(partitioner, *input.key) : std::nullopt;
+    const std::uint32_t partition = (hash ? *hash : turn_++) % count;
+    if (compare_with_java_ && input.key && client::JavaKeyHash(*input.key) % count != partition) {
+      compare_with_java_ = false;
+      PrintMessage(
+          fmt::format("note: the key of line {} goes to partition {}, but Java producers send it "
+                      "to partition {}; specify --partitioner java to match them",
+                      line_number_, partition, client::JavaKeyHash(*input.key) % count));
+    }
+    return static_cast<std::int32_t>(partition);
   }
 
   void SendWaiting(std::int32_t partition, Waiting& waiting) {
@@ -182,14 +237,15 @@ class LineSender {
   std::uint64_t line_number_ = 0;
   std::uint32_t turn_ = 0;
   bool told_blank_ = false;
+  bool compare_with_java_ = !setup_.partitioner && ::isatty(STDERR_FILENO) == 1;
 };
 
 // Compaction works within a partition: a value or a tombstone that goes to another one replaces
 // nothing. A user who may not read the topic's configs is not warned.
-void WarnOfDefaultPartitioner(const Arguments& arguments, Cluster& cluster,
+void WarnOfDefaultPartitioner(const ProduceSetup& setup, Cluster& cluster,
                               const client::TopicInfo& topic) {
-  if (!arguments.Has("--key-separator") || arguments.Has("--partitioner") ||
-      arguments.Has("--partition") || topic.partitions.size() < 2)
+  if (!setup.HasKeys() || setup.json || setup.partitioner || setup.partition ||
+      topic.partitions.size() < 2)
     return;
   const auto configs = client::DescribeConfigs(cluster, client::ConfigOwner::Topic(topic.name));
   if (!configs) return;
@@ -234,7 +290,7 @@ int RunTopicProduce(const Arguments& arguments) {
          "the topic has only " + Plural(producer.topic().partitions.size(), "partition"),
          "--partition"});
   }
-  WarnOfDefaultPartitioner(arguments, cluster, producer.topic());
+  WarnOfDefaultPartitioner(*produce, cluster, producer.topic());
   const Status sent = LineSender(producer, *produce).SendAll();
   const std::string rest = failed == 0 ? "" : "; " + std::to_string(failed) + " not acknowledged";
   std::fprintf(stderr, "Produced %s%s.\n", Plural(acknowledged, "record").c_str(), rest.c_str());
@@ -253,6 +309,11 @@ int RunTopicProduce(const Arguments& arguments) {
 std::vector<Option> ProduceOptions(const Option& topic) {
   return {topic,
           {.name = "--partition", .value = "N", .help = "Produce all records to this partition"},
+          {.name = "--input-format",
+           .value = "text|json",
+           .help = "json reads the output of `topic consume --format json`",
+           .default_value = "text"},
+          {.name = "--key", .short_name = "-k", .value = "TEXT", .help = "The key of every record"},
           {.name = "--key-separator",
            .short_name = "-K",
            .value = "TEXT",
@@ -262,7 +323,7 @@ std::vector<Option> ProduceOptions(const Option& topic) {
            .help = "Partitioner that maps keys to partitions; defaults to crc32c"},
           {.name = "--tombstones",
            .short_name = "-Z",
-           .help = "Produce a null value (tombstone) if nothing follows the key separator"},
+           .help = "Produce a null value (tombstone) instead of an empty one"},
           {.name = "--header",
            .short_name = "-H",
            .value = "KEY=VALUE",

@@ -1,0 +1,23 @@
+// Aliases: the spellings of Kafka's tools, kcat and rpk, translated before parsing.
+//
+// Pure. A command's own options always win. Their values, and all words after "--", are never read
+// as options.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cmd/cli/command.h"
+
+namespace kronika::cmd {
+
+// `words` are the arguments without the program's name. Values with units become plain numbers.
+std::vector<std::string> ExpandAliases(const CommandList& commands, std::vector<std::string> words);
+
+// The command that an unknown `word` after `noun` (empty at the top level) most likely means, such
+// as "topic list". Empty if none is close.
+std::string SuggestCommand(const CommandList& commands, std::string_view noun,
+                           const std::string& word);
+
+}  // namespace kronika::cmd

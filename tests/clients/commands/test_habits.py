@@ -1,0 +1,98 @@
+"""The command line takes the spellings of other tools, units and its own JSON, and suggests what was meant."""
+
+import json
+import os
+import pty
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
+import results
+from cluster import BINARY, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest
+from process import run
+
+
+class Habits(ClusterTest):
+    BROKERS = 1
+    SETTINGS = SMALL_JOURNAL | {"broker_defaults": "{offsets.topic.num.partitions: 1}"}
+
+    def kronika(self, line, code=0, stdin=None):
+        done = run([BINARY, *line.split(), "--bootstrap-server", self.cluster.bootstrap], check=False, stdin=stdin)
+        self.assertEqual(code, done.returncode, f"{line}: {done.stdout}{done.stderr}")
+        return done.stderr if code else done.stdout
+
+    def test_spellings_and_several_topics(self):
+        self.kronika("topic create one two --replicas=1 -p 1 --timeout-ms 1m")
+        self.kronika("topic create one three", code=1)
+        self.assertIn("three", self.kronika("topic ls"))
+        self.kronika("topic produce --topic one -k k -H a:b -H c:d=e -p 0 --acks all", stdin="1\n2\n")
+        self.kronika("topic produce -t two -k -t", stdin="3\n")
+        self.assertEqual("k/1/a=b,c:d=e", self.kronika("topic consume -t one -o beginning -c 1 -e -f %k/%v/%h"))
+        self.assertEqual("one:k,one:k,two:-t,", self.kronika("topic consume one two --from-beginning -f %t:%k,"))
+        followed = self.kronika("topic consume -f one two --max-messages 3 --format json")
+        self.assertEqual(["one", "one", "two"], [json.loads(line)["topic"] for line in followed.splitlines()])
+        moved = json.loads(self.kronika("group seek --group g --to end --topics one,two --format json"))
+        self.assertEqual([2, 1], [each["new_offset"] for each in moved])
+        self.kronika("cluster info")
+        self.assertIn("Usage", self.kronika("help topic delete one --id"))
+        for line in ("topic delete one --topic --dry-run", "topic consume one two -g g", "topic produce one -k k -K :"):
+            self.kronika(line, code=2, stdin="")
+
+    def test_suggestions(self):
+        for line, meant in (("topics", "kronika topic"), ("topic descrbe", "kronika topic describe"), ("produce", "kronika topic produce"),
+                            ("topic --list", "kronika topic list"), ("topic create t --partitons 1", "--partitions")):
+            self.assertIn(f"did you mean '{meant}'?", self.kronika(line, code=2))
+        self.assertNotIn("did you mean", self.kronika("xylophone", code=2))
+
+    def test_units(self):
+        self.kronika("topic create units -c retention.ms=2d")
+        described = self.kronika("topic describe units --no-defaults")
+        self.assertIn("172800000", described)
+        self.assertNotIn("DEFAULT_CONFIG", described)
+        changed = self.kronika("group config units share.record.lock.duration.ms=20s --no-defaults --format json")
+        self.assertEqual(["20000"], [each["value"] for each in json.loads(changed)])
+        for config, value in (("ms=1h30m", 5_400_000), ("ms=500ms", 500), ("bytes=1GB", 10**9), ("bytes=1.5GiB", 3 << 29)):
+            self.assertEqual(str(value), json.loads(self.kronika(f"topic alter units -c retention.{config} --format json"))[0]["value"])
+        for config in ("ms=1GB", "ms=1M", "ms=ms", "bytes=7d", "bytes=GB", "bytes=99999999999TB"):
+            self.assertIn("retention.", self.kronika(f"topic alter units -c retention.{config}", code=1))
+
+    def test_json_is_copied_exactly(self):
+        self.kronika("topic create source copy -p 3 -c retention.ms=-1")
+        records = [{"partition": 2, "timestamp": 5, "key_base64": "/wA=", "value": None, "headers": [{"key": "h", "value": None}]},
+                   {"partition": 2, "timestamp": 4, "key": None, "value": "é\n\0"}, {"partition": 2, "key": "", "value": ""}]
+        self.kronika("topic produce source --input-format json", stdin="\n\n".join(map(json.dumps, records)))
+        printed = self.kronika("topic consume source --format json")
+        for record, line in zip(records, printed.splitlines(), strict=True):
+            self.assertEqual(record, {name: json.loads(line)[name] for name in record})
+        self.kronika("topic produce copy --input-format json", stdin=printed)
+        for line, cause in (("{", "JSON object"), ('{"key":"k"}', "JSON object"), ('{"value":{}}', "string or null"),
+                            ('{"value":"","kye":""}', "'kye'"), ('{"value_base64":"?"}', "Base64"),
+                            ('{"value":"","headers":[1]}', "'headers'"), ('{"value":"","partition":3}', "--partitioner")):
+            self.assertRegex(self.kronika("topic produce copy --input-format json", code=1, stdin=line), f"line 1: .*{cause}")
+        self.assertEqual(printed, self.kronika("topic consume copy --format json"))
+
+    def test_only_a_terminal_is_told_of_the_partitioner(self):
+        self.kronika("topic create keyed -p 3")
+        command = [BINARY, "topic", "produce", "keyed", "-K", ":", "-b", self.cluster.bootstrap]
+        lines = "".join(f"{key}:v\n" for key in range(20))
+        self.assertNotIn("Java", run(command, stdin=lines).stderr)
+        for more, notices in (([], 1), (["--partitioner", "crc32c"], 0)):
+            ours, theirs = pty.openpty()
+            self.addCleanup(os.close, ours)
+            self.addCleanup(os.close, theirs)
+            subprocess.run(command + more, input=lines, text=True, stderr=theirs, check=True, timeout=60)
+            shown = b""
+            while b"Produced" not in shown:
+                shown += os.read(ours, 4096)
+            self.assertEqual(notices, shown.count(b"--partitioner java"))
+
+    @unittest.skipIf(PEER_IS_KAFKA, "Apache Kafka has no admin port")
+    def test_the_admin_port_is_no_bootstrap_server(self):
+        done = run([BINARY, "topic", "list", "-b", f"127.0.0.1:{self.cluster.base_port + 552}", "--timeout-ms", "2s"], check=False)
+        self.assertIn("admin port", done.stderr)
+
+
+if __name__ == "__main__":
+    results.main()
