@@ -30,6 +30,7 @@ constexpr Route kRoutes[] = {
     {"transactions", &ShowTransactions},
     {"users", &ShowUsers},
     {"acls", &ShowAcls},
+    {"quotas", &ShowQuotas},
     {"visitor", &ShowVisitor},
     {"create-topic", &CreateTopic, Route::Kind::kChange},
     {"alter-topic", &AlterTopic, Route::Kind::kChange},
@@ -39,6 +40,12 @@ constexpr Route kRoutes[] = {
     {"write-record", &WriteRecord, Route::Kind::kChange},
     {"preview-reset", &PreviewReset, Route::Kind::kPreview},
     {"reset-offsets", &ResetOffsets, Route::Kind::kChange},
+    {"resend-record", &ResendRecord, Route::Kind::kChange},
+    {"empty-topic", &EmptyTopic, Route::Kind::kChange},
+    {"delete-group", &DeleteGroup, Route::Kind::kChange},
+    {"add-acl", &AddAcl, Route::Kind::kChange},
+    {"remove-acl", &RemoveAcl, Route::Kind::kChange},
+    {"set-quota", &SetQuota, Route::Kind::kChange},
 };
 
 int StatusOf(const Error& error) {

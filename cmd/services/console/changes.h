@@ -26,5 +26,18 @@ Status WriteRecord(const Question& question, Inquiry& inquiry, Json& out);
 Status PreviewReset(const Question& question, Inquiry& inquiry, Json& out);
 // group, confirm; a pair for each topic of the preview, with "ID:PARTITION.OFFSET_...".
 Status ResetOffsets(const Question& question, Inquiry& inquiry, Json& out);
+// topic, partition or partitioner, confirm for a tombstone. The pairs are in Base64: the values of
+// the first two are the key and the value, and the others are headers.
+Status ResendRecord(const Question& question, Inquiry& inquiry, Json& out);
+// topic, id, confirm.
+Status EmptyTopic(const Question& question, Inquiry& inquiry, Json& out);
+// group, confirm.
+Status DeleteGroup(const Question& question, Inquiry& inquiry, Json& out);
+// The pairs are the fields of a row of ShowAcls().
+Status AddAcl(const Question& question, Inquiry& inquiry, Json& out);
+// The same.
+Status RemoveAcl(const Question& question, Inquiry& inquiry, Json& out);
+// The pairs: user, client-id or ip (empty for the default), quota, and value (none removes it).
+Status SetQuota(const Question& question, Inquiry& inquiry, Json& out);
 
 }  // namespace kronika::web

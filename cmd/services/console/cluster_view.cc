@@ -88,14 +88,16 @@ Status ShowCluster(const Question& question, Inquiry& inquiry, Json& out) {
 Status ShowConfigs(const Question& question, Inquiry& inquiry, Json& out) {
   const Form& form = question.form;
   KRONIKA_TRY(inquiry.DescribeBrokers());
+  const bool of_group = form.topic.empty() && !form.group.empty();
   // The right to describe a topic's configs does not include the topic itself.
-  if (!form.broker && inquiry.DescribeTopic(form.topic)) {
+  if (!form.broker && !of_group && inquiry.DescribeTopic(form.topic)) {
     out.Set("id", inquiry.IdOf(form.topic));
     out.Set("internal", inquiry.info().topics.front().internal);
   }
   const auto owner = form.broker
                          ? client::ConfigOwner::Broker(static_cast<std::int32_t>(*form.broker))
-                         : client::ConfigOwner::Topic(form.topic);
+                     : of_group ? client::ConfigOwner::Group(form.group)
+                                : client::ConfigOwner::Topic(form.topic);
   KRONIKA_ASSIGN(const auto configs, client::DescribeConfigs(inquiry.cluster(), owner));
   out.Objects("configs", configs, [&](const client::ConfigInfo& each) {
     out.Set("name", each.name);

@@ -24,11 +24,12 @@ constexpr std::array kConsoleApis = {
     ApiKey::kDescribeGroups, ApiKey::kOffsetFetch, ApiKey::kConsumerGroupDescribe,
     ApiKey::kListTransactions, ApiKey::kDescribeTransactions, ApiKey::kDescribeAcls,
     ApiKey::kDescribeUserScramCredentials, ApiKey::kShareGroupDescribe,
-    ApiKey::kDescribeShareGroupOffsets,
+    ApiKey::kDescribeShareGroupOffsets, ApiKey::kDescribeClientQuotas,
     // These change the cluster. DeleteTopics also lists the deleted ones.
     ApiKey::kCreateTopics, ApiKey::kCreatePartitions, ApiKey::kIncrementalAlterConfigs,
-    ApiKey::kDeleteTopics, ApiKey::kProduce, ApiKey::kOffsetCommit,
-    ApiKey::kAlterShareGroupOffsets};
+    ApiKey::kDeleteTopics, ApiKey::kProduce, ApiKey::kOffsetCommit, ApiKey::kAlterShareGroupOffsets,
+    ApiKey::kDeleteRecords, ApiKey::kDeleteGroups, ApiKey::kCreateAcls, ApiKey::kDeleteAcls,
+    ApiKey::kAlterClientQuotas};
 constexpr host::ServiceSpec kConsoleSpec{.name = "console", .threads = 4, .apis = kConsoleApis};
 
 constexpr std::size_t kRequestsMax = 16;

@@ -20,6 +20,7 @@ struct TextField {
 constexpr TextField kTexts[] = {{"topic", &Form::topic, kTopicBytesMax},
                                 {"group", &Form::group, INT16_MAX},
                                 {"filter", &Form::filter, 1024},
+                                {"sort", &Form::sort, 16},
                                 {"from", &Form::from, 16},
                                 {"ranges", &Form::ranges, 1 << 20},
                                 {"confirm", &Form::confirm, INT16_MAX},

@@ -32,6 +32,7 @@ struct Form {
   std::string topic;
   std::string group;
   std::string filter;
+  std::string sort;    // of a list: the column whose largest value comes first; empty: by name
   std::string from;    // where records are read: see records_view.cc
   std::string ranges;  // see record_scan.h
   std::optional<std::int64_t> broker;

@@ -140,6 +140,17 @@ std::optional<std::int64_t> LagOf(const Group& group, const TopicPartition& wher
   return *end - std::min(*end, *committed);
 }
 
+void SortByLag(std::vector<Group>& groups, const ByPartition& ends) {
+  std::map<std::string, std::int64_t> lags;
+  for (const Group& group : groups) {
+    for (const auto& [where, members] : group.partitions)
+      lags[group.info.group] += LagOf(group, where, ends).value_or(0);
+  }
+  std::ranges::sort(groups, {}, [&](const Group& group) {
+    return std::pair(-lags[group.info.group], std::string_view(group.info.group));
+  });
+}
+
 void AddSummary(const Group& group, const ByPartition& ends, Json& out) {
   out.Set("group", group.info.group);
   if (group.info.state.empty()) return;  // its coordinator did not answer
@@ -210,7 +221,8 @@ Status ShowGroups(const Question& question, Inquiry& inquiry, Json& out) {
   KRONIKA_ASSIGN(const auto ids, topic.empty() ? GroupIds(inquiry, Filter(question.form.filter))
                                                : GroupIdsOfTopic(inquiry, question.form));
   std::vector<Group> groups;
-  for (const auto& id : out.Page(ids, question.form.page)) {
+  const bool by_lag = question.form.sort == "lag" && inquiry.MaySort(ids.size());
+  for (const auto& id : by_lag ? std::span(ids) : out.Page(ids, question.form.page)) {
     groups.push_back({.info = {.group = id}});
     if (inquiry.OutOfTime()) continue;
     if (auto group = ReadGroup(inquiry, id); group) {
@@ -223,7 +235,9 @@ Status ShowGroups(const Question& question, Inquiry& inquiry, Json& out) {
     }
   }
   const ByPartition ends = EndsOf(inquiry, groups);
-  out.Objects("groups", groups, [&](const Group& group) { AddSummary(group, ends, out); });
+  if (by_lag) SortByLag(groups, ends);
+  const auto page = by_lag ? out.Page(groups, question.form.page) : std::span<const Group>(groups);
+  out.Objects("groups", page, [&](const Group& group) { AddSummary(group, ends, out); });
   return {};
 }
 

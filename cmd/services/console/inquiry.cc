@@ -202,4 +202,12 @@ void Inquiry::GiveUpOn(std::int32_t broker, const Error& why) {
   Note(fmt::format("Broker {} does not respond ({}).", broker, Sentence(why)));
 }
 
+bool Inquiry::MaySort(std::size_t rows) {
+  constexpr std::size_t kSortedRowsMax = 500;
+  if (rows <= kSortedRowsMax) return true;
+  Note("The list is sorted by name. To use this order, filter it down to " +
+       std::to_string(kSortedRowsMax) + " rows.");
+  return false;
+}
+
 }  // namespace kronika::web

@@ -100,6 +100,8 @@ class Inquiry {
   client::Cluster& cluster() { return cluster_; }
   client::Moment CallDeadline() const;
   bool OutOfTime();
+  // Sorting asks the brokers about every row, not only one page. False, with a note: too many.
+  bool MaySort(std::size_t rows);
   // The first few notes are kept.
   void Note(std::string text);
   const std::vector<std::string>& notes() const { return notes_; }

@@ -1,5 +1,5 @@
-// The reset of a group's offsets; see changes.h. It commits the very offsets that the
-// preview showed, so "to the end" skips no record that came while the visitor read it.
+// The reset of a group's offsets, and its deletion; see changes.h. A reset commits the offsets that
+// the preview showed, so "to the end" skips no record that came while the visitor read it.
 #include <fmt/format.h>
 
 #include <ranges>
@@ -125,6 +125,12 @@ Status ResetOffsets(const Question& question, Inquiry& inquiry, Json& out) {
   }
   out.Set("changed", offsets.size() - refused.size());
   return {};
+}
+
+Status DeleteGroup(const Question& question, Inquiry& inquiry, Json&) {
+  KRONIKA_TRY(RequireConfirmed(question.form, question.form.group));
+  client::Coordinator coordinator(inquiry.cluster(), question.form.group);
+  return client::DeleteGroup(coordinator, inquiry.CallDeadline());
 }
 
 }  // namespace kronika::web

@@ -48,6 +48,29 @@ Result<std::map<std::string, TopicSummary>> SummariesOf(std::span<const client::
   return out;
 }
 
+// Largest first; topics whose value is unknown come last.
+Status SortTopicsBy(std::string_view column, std::vector<client::TopicInfo>& topics,
+                    Inquiry& inquiry) {
+  std::map<std::string, std::optional<std::int64_t>> values;
+  if (column == "partitions") {
+    for (const auto& topic : topics) values[topic.name] = std::ssize(topic.partitions);
+  } else if (column == "size" && inquiry.MaySort(topics.size())) {
+    const PartitionSizes sizes = inquiry.Sizes(topics);
+    for (const auto& topic : topics) values[topic.name] = SizeOf(topic, sizes.largest);
+  } else if (column == "records" && inquiry.MaySort(topics.size())) {
+    for (std::size_t at = 0; at < topics.size(); at += kRowsPerPage) {
+      const auto part = std::span(topics).subspan(at, std::min(kRowsPerPage, topics.size() - at));
+      KRONIKA_ASSIGN(const auto summaries, SummariesOf(part, inquiry));
+      for (const auto& [name, summary] : summaries) values[name] = summary.records;
+    }
+  }
+  if (values.empty()) return {};
+  std::ranges::sort(topics, [&](const auto& one, const auto& other) {
+    return std::tie(values[other.name], one.name) < std::tie(values[one.name], other.name);
+  });
+  return {};
+}
+
 }  // namespace
 
 Status ShowTopics(const Question& question, Inquiry& inquiry, Json& out) {
@@ -65,6 +88,7 @@ Status ShowTopics(const Question& question, Inquiry& inquiry, Json& out) {
   });
   std::ranges::sort(topics, {},
                     [](const auto& each) { return std::tie(each.internal, each.name); });
+  KRONIKA_TRY(SortTopicsBy(form.sort, topics, inquiry));
   const auto page = out.Page(topics, form.page);
   const PartitionSizes sizes = inquiry.Sizes(page);
   KRONIKA_ASSIGN(auto summaries, SummariesOf(page, inquiry));

@@ -1,5 +1,6 @@
-// The views of users, of ACLs, and of the visitor; see views.h.
+// The views of users, of ACLs, of quotas, and of the visitor; see views.h.
 #include "cmd/client/admin/access.h"
+#include "cmd/client/admin/quotas.h"
 #include "cmd/services/console/views.h"
 
 namespace kronika::web {
@@ -37,6 +38,24 @@ Status ShowAcls(const Question& question, Inquiry& inquiry, Json& out) {
     out.Set("pattern", NameOf(each->pattern));
     out.Set("name", each->name);
     out.Set("host", each->host);
+  });
+  return {};
+}
+
+Status ShowQuotas(const Question& question, Inquiry& inquiry, Json& out) {
+  KRONIKA_ASSIGN(const auto quotas, client::DescribeQuotas(inquiry.cluster(), {}));
+  const Filter filter(question.form.filter);
+  std::vector<const metadata::QuotaKey*> found;
+  for (const auto& [key, value] : quotas) {
+    if (filter.Matches(metadata::Describe(key.entity))) found.push_back(&key);
+  }
+  out.Objects("quotas", out.Page(found, question.form.page), [&](const metadata::QuotaKey* key) {
+    out.Set("entity", metadata::Describe(key->entity));
+    out.Object("names", [&] {
+      for (const auto& [type, member] : metadata::kEntityTypes) out.Set(type, key->entity.*member);
+    });
+    out.Set("quota", NameOf(key->type));
+    out.Set("value", quotas.at(*key));
   });
   return {};
 }

@@ -46,6 +46,7 @@ Status ShowDeletedTopics(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowTransactions(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowUsers(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowAcls(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowQuotas(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowVisitor(const Question& question, Inquiry& inquiry, Json& out);
 
 }  // namespace kronika::web

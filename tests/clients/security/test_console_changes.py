@@ -18,6 +18,8 @@ CHARTED = "charted"
 
 
 class Visitors(VisitorTest):
+    USERS = (*VisitorTest.USERS, "bob")
+
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -53,9 +55,11 @@ class Visitors(VisitorTest):
             self.view("write-record", topic="life", partition=partition, key="k", tombstone=1, confirm="life")
         self.assertNotIn("value", self.view("record", topic="life", partition=2, at=0))
         self.use("Configs")
-        self.fill("Edit", "86400000", TAB, TAB, "life")
+        self.fill("Edit", "1")
+        self.expect_text("deleted permanently", "dialog")
+        self.press("d")
         self.expect_text("From 2 h to 1 d", "dialog")
-        self.submit("retention.ms is now 86400000")
+        self.submit("retention.ms is now 1d")
         self.until(lambda: self.rows("Configs", "Name", "In units")[0] == ("retention.ms", "1 d"), "what was set comes first")
         self.open("partitions", topic="life")
         self.fill("Delete topic", "li", ENTER)
@@ -180,6 +184,10 @@ class Visitors(VisitorTest):
                 ("write-record", {"topic": "absent"}, 404, "no such topic"),
                 ("write-record", topic | {"partition": 3}, 404, "0 to 2"),
                 ("write-record", topic | {"tombstone": 1}, 400, "to confirm"),
+                ("empty-topic", topic, 400, "to confirm"),
+                ("empty-topic", topic | {"confirm": CHARTED, "id": "earlier"}, 404, "was deleted"),
+                ("delete-group", {"group": CHARTED}, 400, "to confirm"),
+                ("resend-record", topic | {"name": "?"}, 400, "Base64"),
                 ("preview-reset", group | {"from": "offset"}, 400, "'from'"),
                 ("reset-offsets", group | {"value": f"{topic_id}:0.-1"}, 400, "'value'"),
                 ("reset-offsets", group | {"value": "earlier:0.1"}, 404, "was deleted"),
@@ -220,6 +228,73 @@ class Visitors(VisitorTest):
         self.cluster.command("partition", "move", topic, "--cancel")
         self.browser.refresh()
         self.expect_text("No partition is moving")
+
+    def change(self, route, **pairs):
+        return self.ask(route, [part for name, value in pairs.items() for part in (("name", name), ("value", value))], self.login)
+
+    def test_decode_resend_sort_and_empty(self):
+        for topic, policy in (("sorted-a", "compact"), ("sorted-b", "delete")):
+            self.cluster.command("topic", "create", topic, "-p", "1", "-c", f"cleanup.policy={policy}")
+        line = '{"key_base64":"/////g==","value":"again","headers":[{"key":"a","value":null},{"key":"b","value":""}]}'
+        self.cluster.command("topic", "produce", topic, "--input-format", "json", stdin=line)
+        self.open("records", topic=topic, keys="Integer")
+        self.expect_rows(["-2"], "Records", "Key")
+        self.use("again")
+        self.use("Resend")
+        self.expect_text("as User:", "dialog.change")
+        self.submit("offset 1 in partition 0")
+        first, copy = (self.view("record", topic=topic, partition=0, at=at) | {"offset": 0, "timestamp": 0} for at in (0, 1))
+        self.assertEqual(first, copy)
+        self.open("topics", filter="sorted-", sort="records")
+        self.expect_rows(["sorted-b", "sorted-a"], "Topics", "Topic")
+        self.open("partitions", topic=topic)
+        self.fill("Empty topic", topic)
+        self.submit("was emptied")
+        self.expect_rows([("2", "2")], "Partitions", "Start offset", "End offset")
+        compacted = {"topic": "sorted-a", "confirm": "sorted-a", "id": self.view("configs", topic="sorted-a")["id"]}
+        self.assertIn("cleanup.policy", self.ask("empty-topic", compacted, self.login)[1])
+
+    def test_groups_by_lag_their_configs_and_deletion(self):
+        self.cluster.command("group", "reset-offsets", "lagging-a", "--topic", CHARTED, "--to-latest")
+        self.cluster.command("group", "reset-offsets", "lagging-b", "--share", "--topic", CHARTED, "--to-earliest")
+        self.cluster.command("group", "config", "lagging-b", "errors.deadletterqueue.topic.name=dlq.lagging")
+        self.open("groups", filter="lagging-", sort="lag")
+        self.expect_rows(["lagging-b", "lagging-a"], "Groups", "Group")
+        self.open("group-configs", group="lagging-b")
+        self.expect_text("dlq.lagging")
+        self.use("Lag")
+        self.expect_text("Dead letters in dlq.lagging")
+        self.fill("Delete group", "lagging-b")
+        self.submit("lagging-b was deleted")
+        self.assertEqual(["lagging-a"], [each["group"] for each in self.view("groups", filter="lagging-")["groups"]])
+
+    def test_acls_and_quotas_are_edited(self):
+        self.open("acls", filter="carol")
+        self.fill("Add ACL", "User:carol", TAB, TAB, "news")
+        self.submit("The ACL was added")
+        self.expect_rows([("ALLOW", "READ", "news")], "ACLs", "Permission", "Operation", "Name")
+        self.fill("Remove")
+        self.submit("The ACL was removed")
+        self.expect_text("No ACL was found")
+        self.open("quotas")
+        self.fill("Set quota", "carol", TAB, "<default>", TAB, TAB, TAB, "2MiB")
+        self.submit("The quota was set")
+        self.expect_rows([("user=carol,client-id=<default>", "2.0 MiB/s")], "Quotas", "Entity", "Limit per broker")
+        self.fill("Edit", "\ue003")  # Backspace
+        self.submit("The quota was removed")
+        self.expect_text("No quota was found")
+
+    def test_nobody_grants_themselves_rights_or_locks_themselves_out(self):
+        self.open("topics")
+        self.log_in("bob")
+        acl = {"principal": "User:bob", "type": "CLUSTER", "name": "kafka-cluster", "pattern": "LITERAL", "operation": "ALTER"}
+        self.assertEqual(403, self.change("add-acl", **acl | {"type": "TOPIC"}, permission="ALLOW")[0])
+        self.assertEqual(403, self.change("set-quota", user="bob", quota="producer_byte_rate")[0])
+        self.assertEqual(403, self.ask("delete-group", {"group": CHARTED, "confirm": CHARTED}, self.login)[0])
+        self.cluster.allow("User:bob", "alter", "cluster", "kafka-cluster")
+        self.assertIn("lock you out", self.change("add-acl", **acl, permission="DENY")[1])
+        self.assertIn("lock you out", self.change("remove-acl", **acl, permission="ALLOW")[1])
+        self.assertIn("valid permission", self.change("remove-acl", **acl, permission="ANY")[1])
 
     def test_users_and_acls(self):
         self.cluster.allow(f"User:{MARKUP}", "read", "group", MARKUP, deny=True)

@@ -95,6 +95,14 @@ export const Input = ({ label, as: Control = "input", ...attributes }) => (
   </label>
 );
 
+export const Select = ({ of: choices, ...attributes }) => (
+  <Input as="select" {...attributes}>
+    {choices.map((choice) => (
+      <option>{choice}</option>
+    ))}
+  </Input>
+);
+
 export const WholeNumber = (attributes) => (
   <Input inputMode="numeric" pattern="[0-9]+" title="A whole number" {...attributes} />
 );
@@ -105,6 +113,6 @@ export const Warning = ({ children }) => <p class="notice warn">{children}</p>;
 export const Confirm = ({ name, children }) => (
   <>
     <Warning>{children}</Warning>
-    <Input label={`To confirm, type ${name}`} name="confirm" required />
+    <Input label={`To confirm, type ${name}`} name="confirm" required={name !== ""} />
   </>
 );

@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
 import { useView } from "./api.js";
-import { UNKNOWN, duration, rounded, size, time } from "./format.js";
+import { UNKNOWN, duration, rounded, size, time, zone } from "./format.js";
 import { Answer } from "./parts.jsx";
 
 const HEIGHT = 150;
@@ -96,7 +96,7 @@ function Chart({ title, unit, times, lines }) {
     <figure ref={figure} aria-label={title} tabIndex={0} onKeyDown={onKeyDown} onBlur={onBlur}>
       <figcaption>
         <h3>{title}</h3>
-        <time>{clock(times[shown])} UTC</time>
+        <time>{clock(times[shown])} {zone}</time>
         {lines.map(([name, values]) => (
           <p>
             <span class="stroke" /> {name} <b>{text(values[shown])}</b>{" "}

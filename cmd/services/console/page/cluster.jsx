@@ -109,6 +109,7 @@ export function Cluster({ page }) {
 
 const SOURCES = {
   DYNAMIC_TOPIC_CONFIG: "this topic",
+  DYNAMIC_GROUP_CONFIG: "this group",
   DYNAMIC_BROKER_CONFIG: "this broker",
   DYNAMIC_DEFAULT_BROKER_CONFIG: "all brokers",
   STATIC_BROKER_CONFIG: "node file",
@@ -131,8 +132,8 @@ const CONFIG_COLUMNS = [
   ["Meaning", (config) => config.documentation, "quiet"],
 ];
 
-export function Configs({ topic, broker, filter = "", set }) {
-  const answer = useView("configs", { topic, broker });
+export function Configs({ topic, broker, group, filter = "", set }) {
+  const answer = useView("configs", { topic, broker, group });
   const id = idToChange(answer);
   const shown = (config) => config.name.includes(filter.toLowerCase()) && (!set || isSet(config));
   const edit = (config) =>

@@ -5,8 +5,10 @@ import { link, useAddress } from "./address.js";
 import { Changes } from "./change.jsx";
 import { Traffic } from "./charts.jsx";
 import { Cluster, Configs } from "./cluster.jsx";
+import { setZone } from "./format.js";
 import { Group, Groups, Members } from "./groups.jsx";
 import { Moves } from "./moves.jsx";
+import { Quotas } from "./quotas.jsx";
 import { Records } from "./records.jsx";
 import { DeletedTopics, Partitions, Topics } from "./topics.jsx";
 import { Transactions } from "./transactions.jsx";
@@ -24,6 +26,7 @@ const VIEWS = [
   { name: "moves", title: "Moves", View: Moves, beside: "cluster" },
   { name: "deleted", title: "Deleted", View: DeletedTopics, beside: "topics" },
   { name: "acls", title: "ACLs", View: Acls, beside: "users" },
+  { name: "quotas", title: "Quotas", View: Quotas, beside: "users" },
   { name: "broker", title: "Configs", View: Configs, about: "broker" },
   { name: "broker-traffic", title: "Traffic", View: Traffic, about: "broker" },
   { name: "partitions", title: "Partitions", View: Partitions, about: "topic" },
@@ -33,6 +36,7 @@ const VIEWS = [
   { name: "configs", title: "Configs", View: Configs, about: "topic" },
   { name: "group", title: "Lag", View: Group, about: "group" },
   { name: "members", title: "Members", View: Members, about: "group" },
+  { name: "group-configs", title: "Configs", View: Configs, about: "group" },
 ];
 const SECTIONS = VIEWS.filter((view) => !view.about && !view.beside);
 const NOT_FOUND = { title: "Not found", View: () => <p class="empty">The console has no view at this address.</p> };
@@ -93,6 +97,9 @@ function Console() {
   );
   const title = about ? (about === "broker" ? "Broker " : "") + (params[about] ?? "") : section.title;
   const heading = useRef();
+  const [zone, chooseZone] = useState(storage().kronikaZone ?? "UTC");
+  setZone(zone);
+  const onZone = (event) => chooseZone((storage().kronikaZone = event.target.value));
   useLayoutEffect(() => {
     document.title = `${title} · Kronika`;
     heading.current.focus();
@@ -106,7 +113,13 @@ function Console() {
           Kronika
         </span>
         <Tabs label="Sections" views={SECTIONS} current={section} />
-        <Theme />
+        <span>
+          <select aria-label="Time zone" value={zone} onChange={onZone}>
+            <option value="UTC">UTC</option>
+            <option value="local">Local time</option>
+          </select>{" "}
+          <Theme />
+        </span>
       </header>
       <main>
         <h1 ref={heading} tabIndex={-1}>
@@ -122,7 +135,7 @@ function Console() {
           />
         )}
         <Changes>
-          <View key={`${name} ${title}`} {...params} />
+          <View key={`${name} ${title} ${zone}`} {...params} />
         </Changes>
       </main>
       <footer class="quiet">

@@ -40,9 +40,14 @@ export function someOf(names, total) {
   return (names.join(", ") || "none") + (more > 0 ? ` and ${count(more)} more` : "");
 }
 
-// In UTC. A timestamp that is no date stays a number.
+// The time zone in which times are shown: "UTC", or "local" for the browser's.
+export let zone = "UTC";
+export const setZone = (chosen) => (zone = chosen);
+
+// A timestamp that is no date stays a number.
 export function time(milliseconds) {
   const date = new Date(Number(milliseconds));
+  if (zone === "local") date.setTime(date - date.getTimezoneOffset() * 60000);
   return milliseconds < 0 || isNaN(date) ? milliseconds : date.toISOString().replace("T", " ").slice(0, -1);
 }
 

@@ -1,10 +1,11 @@
 // The views of all consumer and share groups, and of one group's lag and members.
+import { useEffect, useState } from "preact/hooks";
 import { link } from "./address.js";
-import { useView } from "./api.js";
-import { Opener } from "./change.jsx";
+import { ask, askToChange, useView } from "./api.js";
+import { Change, Confirm, Opener } from "./change.jsx";
 import { LagCharts } from "./charts.jsx";
 import { UNKNOWN, count, duration, someOf } from "./format.js";
-import { Answer, Badge, Check, Facts, List, Table, TopicLink } from "./parts.jsx";
+import { Answer, Badge, Check, Choice, Facts, List, Table, TopicLink } from "./parts.jsx";
 import { ResetOffsets } from "./reset.jsx";
 
 const STATE_KINDS = { Stable: "good", Empty: "" };
@@ -20,16 +21,18 @@ const GROUP_COLUMNS = [
   ["Lag", lag, "number"],
 ];
 
-export const Groups = ({ topic, filter, page }) => (
+export const Groups = ({ topic, filter, sort, page }) => (
   <List
     view="groups"
-    params={{ topic, filter, page }}
+    params={{ topic, filter, sort, page }}
     by="id"
     label="Groups"
     columns={GROUP_COLUMNS}
     keyOf={(row) => row.group}
     empty="No consumer group was found."
-  />
+  >
+    <Choice name="sort" label="Order" value={sort} titles={{ "": "By id", lag: "Most lag" }} />
+  </List>
 );
 
 // Leads to the records that the group reads next.
@@ -65,6 +68,33 @@ const SHARE_COLUMNS = [
   ["Members", (row) => count(row.member_count), "number"],
 ];
 
+const DeleteGroup = ({ group }) => (
+  <Change
+    title={`Delete ${group}`}
+    action="Delete"
+    destroys
+    send={(fields) => askToChange("delete-group", { group, ...fields })}
+    done={() => ({ text: `${group} was deleted.`, next: link("groups") })}
+  >
+    <Confirm name={group}>The group's offsets are deleted permanently. Its members must stop first.</Confirm>
+  </Change>
+);
+
+// Asks once, so that a visitor who may not read the configs is not denied at each refresh.
+function DeadLetters({ group }) {
+  const [configs, setConfigs] = useState();
+  useEffect(() => void ask("configs", { group }).then(({ data }) => setConfigs(data?.configs)), []);
+  if (!configs) return null;
+  const topic = configs.find(({ name }) => name === "errors.deadletterqueue.topic.name")?.value;
+  if (!topic) return <p class="quiet">The group has no dead-letter topic.</p>;
+  return (
+    <p>
+      <a href={link("records", { topic, filter: group })}>Dead letters in {topic}</a>. <code>kronika group replay</code>{" "}
+      sends them back.
+    </p>
+  );
+}
+
 export function Group({ group, problems, page }) {
   return (
     <Answer of={useView("group", { group, problems, page })}>
@@ -80,12 +110,13 @@ export function Group({ group, problems, page }) {
               ["Coordinator", `Broker ${data.coordinator}`],
             ]}
           />
-          {data.type !== "share" && <LagCharts group={group} />}
+          {data.type === "share" ? <DeadLetters group={group} /> : <LagCharts group={group} />}
           <div class="bar">
             <Check name="problems" value={problems}>
               Only with lag
             </Check>
             <Opener dialog={<ResetOffsets group={group} share={data.type === "share"} />}>Reset offsets</Opener>
+            <Opener dialog={<DeleteGroup group={group} />}>Delete group</Opener>
           </div>
           <Table
             label="Lag"

@@ -185,3 +185,12 @@ export function Check({ name, value, children }) {
     </label>
   );
 }
+
+// A choice for the address's parameter `name`. titles: { value: title }.
+export const Choice = ({ name, label, value = "", titles }) => (
+  <select aria-label={label} value={value} onChange={(event) => change({ [name]: event.target.value })}>
+    {Object.entries(titles).map(([each, title]) => (
+      <option value={each}>{title}</option>
+    ))}
+  </select>
+);

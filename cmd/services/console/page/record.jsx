@@ -1,8 +1,11 @@
 // One record in a dialog, and the bytes of keys, values and headers (cmd/services/console/excerpt.h).
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { ask } from "./api.js";
-import { count, hexDump, indented, size, spaced, time } from "./format.js";
-import { Answer, Badge, Button, Table } from "./parts.jsx";
+import { Input } from "./change.jsx";
+import { DECODERS, decode } from "./decode.js";
+import { count, hexDump, indented, size, spaced, time, zone } from "./format.js";
+import { Answer, Badge, Button, Notices, Table } from "./parts.jsx";
+import { RecordActions } from "./record_actions.jsx";
 
 export function Bytes({ of: bytes }) {
   if (!bytes?.size) return <i class="quiet">{bytes ? "empty" : "null"}</i>;
@@ -16,7 +19,17 @@ export function Bytes({ of: bytes }) {
   );
 }
 
-function Block({ title, bytes }) {
+// How each topic's keys and values were last decoded, until the page is reloaded.
+const decodings = new Map();
+
+function Block({ topic, title, bytes }) {
+  const [{ format = "", schema = "" }, setDecoding] = useState(decodings.get(title + topic) ?? {});
+  function choose({ target: { name, value } }) {
+    const chosen = { format, schema, [name]: value };
+    decodings.set(title + topic, chosen);
+    setDecoding(chosen);
+  }
+  const decoded = decode(format, bytes, schema);
   const [indent, setIndent] = useState(true);
   const json = bytes?.text && indented(bytes.text);
   return (
@@ -31,8 +44,18 @@ function Block({ title, bytes }) {
             Indent JSON
           </label>
         )}
+        <select aria-label={`${title} format`} name="format" value={format} onChange={choose}>
+          <option value="">Text or hex</option>
+          {Object.keys(DECODERS).map((name) => (
+            <option value={name}>{name}</option>
+          ))}
+        </select>
       </div>
-      <pre tabIndex={0}>{bytes?.hex ? hexDump(bytes.hex) : (indent && json) || <Bytes of={bytes} />}</pre>
+      {format.startsWith("Avro") && <Input label="Schema" as="textarea" name="schema" value={schema} onInput={choose} />}
+      <Notices error={decoded.error} />
+      <pre tabIndex={0}>
+        {decoded.text ?? (bytes?.hex ? hexDump(bytes.hex) : (indent && json) || <Bytes of={bytes} />)}
+      </pre>
       {bytes && bytes.shown < bytes.size && (
         <p class="quiet">
           The first {size(bytes.shown)} are shown. <code>kronika topic consume</code> prints all of it.
@@ -60,14 +83,15 @@ export function RecordDialog({ topic, record: { partition, offset, timestamp }, 
         <h2 id="record-title">
           Partition {partition}, offset {offset}
         </h2>
-        <span class="quiet">{time(timestamp)} UTC</span>
+        <span class="quiet">{time(timestamp)} {zone}</span>
         <Button onClick={() => dialog.current.close()}>Close</Button>
       </div>
       <Answer of={answer}>
         {({ key, value, headers, header_count }) => (
           <>
-            <Block title="Key" bytes={key} />
-            <Block title="Value" bytes={value} />
+            <RecordActions topic={topic} record={answer.data} />
+            <Block topic={topic} title="Key" bytes={key} />
+            <Block topic={topic} title="Value" bytes={value} />
             <h3>
               Headers {headers.length < header_count && `(the first ${headers.length} of ${count(header_count)})`}
             </h3>

@@ -3,14 +3,16 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { change, formOf } from "./address.js";
 import { ask, poll } from "./api.js";
 import { Opener } from "./change.jsx";
-import { plural, size, time } from "./format.js";
-import { Badge, Button, Check, Field, Notices, Search, Table } from "./parts.jsx";
+import { decode } from "./decode.js";
+import { plural, size, time, zone } from "./format.js";
+import { Badge, Button, Check, Choice, Field, Notices, Search, Table } from "./parts.jsx";
 import { Bytes, RecordDialog } from "./record.jsx";
 import { WriteRecord } from "./topic_changes.jsx";
 
 const ROWS_MAX = 500;
 const TAIL_MS = 1000;
 const STARTS = { newest: "Newest first", oldest: "Oldest first", offset: "From an offset", time: "From a time (UTC)" };
+const KEY_FORMATS = { "": "Keys as text", Integer: "Keys as integers", Float: "Keys as floats" };
 
 const keyOf = (record) => `${record.partition}:${record.offset}:${record.timestamp}`;
 
@@ -62,14 +64,14 @@ function summary({ records, skipped, stopped_early, rest, unread }) {
   return sentences.join(" ");
 }
 
-function RecordList({ query, live }) {
+function RecordList({ query, live, keys }) {
   const [opened, open] = useState(null);
   const list = useRecords(query, live && !opened);
   const columns = [
-    ["Time (UTC)", (record) => time(record.timestamp), "quiet short"],
+    [`Time (${zone})`, (record) => time(record.timestamp), "quiet short"],
     ["Partition", (record) => record.partition, "number"],
     ["Offset", (record) => record.offset, "number"],
-    ["Key", (record) => <Bytes of={record.key} />, "code key"],
+    ["Key", (record) => decode(keys, record.key).text ?? <Bytes of={record.key} />, "code key"],
     [
       "Value",
       (record) => (
@@ -106,7 +108,7 @@ function RecordList({ query, live }) {
   );
 }
 
-export function Records({ topic, partition, filter, from = "newest", at, live, committed }) {
+export function Records({ topic, partition, filter, from = "newest", at, live, committed, keys }) {
   const start = from === "time" && at ? Math.max(0, Date.parse(`${at}Z`)) : at;
   const query = { topic, partition, filter, from, at: start, committed };
   return (
@@ -129,12 +131,13 @@ export function Records({ topic, partition, filter, from = "newest", at, live, c
             Live tail
           </Check>
         )}
+        <Choice name="keys" label="Key format" value={keys} titles={KEY_FORMATS} />
         <Check name="committed" value={committed}>
           Only committed
         </Check>
         <Opener dialog={<WriteRecord topic={topic} />}>Write record</Opener>
       </div>
-      <RecordList key={String(formOf(query))} query={query} live={from === "newest" && Boolean(live)} />
+      <RecordList key={String(formOf(query))} query={query} keys={keys} live={from === "newest" && Boolean(live)} />
     </>
   );
 }

@@ -1,11 +1,10 @@
-// The dialogs that create, alter, delete and undelete a topic, and that write a record.
+// The dialogs that create, alter, empty, delete and undelete a topic, and that write a record.
 import { useState } from "preact/hooks";
 import { link } from "./address.js";
 import { askToChange } from "./api.js";
 import { Change, Confirm, Input, Warning, WholeNumber } from "./change.jsx";
-import { inUnits, plural, toTheSecond } from "./format.js";
-
-const REMOVES_RECORDS = /retention|cleanup|compaction/;
+import { canRemoveRecords, expandUnits, parseHeaders } from "./entries.js";
+import { inUnits, plural, toTheSecond, zone } from "./format.js";
 
 // Of a view's answer: the id of its topic, if that is there and the console may change it.
 export const idToChange = ({ data, error }) => !error && !data?.internal && data?.id;
@@ -25,7 +24,7 @@ export const CreateTopic = () => (
       askToChange(
         "create-topic",
         fields,
-        pairsOf(configs).map((pair) => pair.map((part) => part?.trim())),
+        pairsOf(configs).map(([name, value = ""]) => [name.trim(), expandUnits(name.trim(), value.trim())]),
       )
     }
     done={(_, { topic }) => ({ text: `${topic} was created.`, next: link("partitions", { topic }) })}
@@ -40,14 +39,15 @@ export const CreateTopic = () => (
 export function EditConfig({ topic, id, config: { name, value, inherited, documentation, source } }) {
   const [typed, setTyped] = useState(value);
   const [reset, setReset] = useState(false);
-  const destroys = REMOVES_RECORDS.test(name);
+  const next = reset ? inherited : expandUnits(name, typed);
+  const destroys = canRemoveRecords(name, value, next);
   const shown = (text) => inUnits(name, text) ?? (text || "empty");
   return (
     <Change
       title={`${name} of ${topic}`}
       action="Save"
       destroys={destroys}
-      send={({ confirm = topic }) => askToChange("alter-topic", { topic, id, confirm }, [[name, reset ? null : typed]])}
+      send={({ confirm = topic }) => askToChange("alter-topic", { topic, id, confirm }, [[name, reset ? null : next]])}
       done={() => ({ text: reset ? `${name} was reset to its default.` : `${name} is now ${typed}.` })}
     >
       <p class="quiet">{documentation}</p>
@@ -60,7 +60,7 @@ export function EditConfig({ topic, id, config: { name, value, inherited, docume
         onInput={(event) => setTyped(event.target.value)}
       />
       <p class="quiet">
-        From {shown(value)} to {shown(reset ? inherited : typed)}
+        From {shown(value)} to {shown(next)}
       </p>
       {source === "DYNAMIC_TOPIC_CONFIG" && (
         <label>
@@ -85,6 +85,18 @@ export const AddPartitions = ({ topic, id }) => (
   </Change>
 );
 
+export const EmptyTopic = ({ topic, id }) => (
+  <Change
+    title={`Empty ${topic}`}
+    action="Delete records"
+    destroys
+    send={(fields) => askToChange("empty-topic", { topic, id, ...fields })}
+    done={() => ({ text: `${topic} was emptied.` })}
+  >
+    <Confirm name={topic}>All records are deleted permanently. The topic and its configs remain.</Confirm>
+  </Change>
+);
+
 export const DeleteTopic = ({ topic, id }) => (
   <Change
     title={`Delete ${topic}`}
@@ -94,7 +106,7 @@ export const DeleteTopic = ({ topic, id }) => (
     done={({ until_ms }) =>
       until_ms
         ? {
-            text: `${topic} was deleted. It can be restored until ${toTheSecond(until_ms)} UTC.`,
+            text: `${topic} was deleted. It can be restored until ${toTheSecond(until_ms)} ${zone}.`,
             next: link("deleted"),
           }
         : { text: `${topic} was deleted permanently.`, next: link("topics") }
@@ -118,6 +130,22 @@ export const UndeleteTopic = ({ name, id }) => (
   </Change>
 );
 
+export const Placement = () => (
+  <>
+    <WholeNumber label="Partition" name="partition" placeholder="by the key, or any" />
+    <Input label="Hash the key as" name="partitioner" as="select">
+      <option value="java">Java's producer does</option>
+      <option value="librdkafka">librdkafka does</option>
+      <option value="crc32c">kronika topic produce does</option>
+    </Input>
+  </>
+);
+
+export const showWritten = (topic, { partition, offset }) => ({
+  text: `The record has offset ${offset} in partition ${partition}.`,
+  next: link("records", { topic, partition, from: "offset", at: offset }),
+});
+
 export function WriteRecord({ topic }) {
   const [tombstone, setTombstone] = useState(false);
   return (
@@ -125,21 +153,16 @@ export function WriteRecord({ topic }) {
       title={`Write a record to ${topic}`}
       action="Write"
       destroys={tombstone}
-      send={({ headers, ...fields }) => askToChange("write-record", { topic, ...fields }, pairsOf(headers))}
-      done={({ partition, offset }) => ({
-        text: `The record has offset ${offset} in partition ${partition}.`,
-        next: link("records", { topic, partition, from: "offset", at: offset }),
-      })}
+      send={({ headers, ...fields }) => {
+        const { pairs, error } = parseHeaders(headers);
+        return error ? { error } : askToChange("write-record", { topic, ...fields }, pairs);
+      }}
+      done={(written) => showWritten(topic, written)}
     >
       <Input label="Key" name="key" placeholder="null" />
       <Input label="Value" name="text" as="textarea" rows={4} disabled={tombstone} />
       <Input label="Headers, one per line" name="headers" as="textarea" placeholder="name=value" />
-      <WholeNumber label="Partition" name="partition" placeholder="by the key, or any" />
-      <Input label="Hash the key as" name="partitioner" as="select">
-        <option value="java">Java's producer does</option>
-        <option value="librdkafka">librdkafka does</option>
-        <option value="crc32c">kronika topic produce does</option>
-      </Input>
+      <Placement />
       <label>
         <input type="checkbox" name="tombstone" checked={tombstone} onChange={() => setTombstone(!tombstone)} />
         Tombstone: the value is null

@@ -2,9 +2,9 @@
 import { link } from "./address.js";
 import { useView } from "./api.js";
 import { Opener } from "./change.jsx";
-import { UNKNOWN, count, plural, size, toTheSecond } from "./format.js";
-import { Answer, Badge, Check, List, Problem, Table, TopicLink } from "./parts.jsx";
-import { AddPartitions, CreateTopic, DeleteTopic, UndeleteTopic, idToChange } from "./topic_changes.jsx";
+import { UNKNOWN, count, plural, size, toTheSecond, zone } from "./format.js";
+import { Answer, Badge, Check, Choice, List, Problem, Table, TopicLink } from "./parts.jsx";
+import { AddPartitions, CreateTopic, DeleteTopic, EmptyTopic, UndeleteTopic, idToChange } from "./topic_changes.jsx";
 
 function TopicHealth({ problems, unwritable }) {
   if (unwritable > 0) return <Problem problem={`${plural(unwritable, "partition")} cannot be written`} />;
@@ -35,7 +35,9 @@ const TOPIC_COLUMNS = [
   ["Health", TopicHealth],
 ];
 
-export function Topics({ filter, problems, page }) {
+const ORDERS = { "": "By name", partitions: "Most partitions", records: "Most records", size: "Largest on disk" };
+
+export function Topics({ filter, problems, sort, page }) {
   const empty =
     filter || problems ? (
       "No topic matches."
@@ -47,13 +49,14 @@ export function Topics({ filter, problems, page }) {
   return (
     <List
       view="topics"
-      params={{ filter, problems, page }}
+      params={{ filter, problems, sort, page }}
       by="name"
       label="Topics"
       columns={TOPIC_COLUMNS}
       keyOf={(topic) => topic.name}
       empty={empty}
     >
+      <Choice name="sort" label="Order" value={sort} titles={ORDERS} />
       <Check name="problems" value={problems}>
         Only with problems
       </Check>
@@ -62,11 +65,11 @@ export function Topics({ filter, problems, page }) {
   );
 }
 
-const DELETED_COLUMNS = [
+const deletedColumns = () => [
   ["Topic", (topic) => topic.name, "name"],
   ["Partitions", (topic) => count(topic.partitions), "number"],
-  ["Deleted (UTC)", (topic) => toTheSecond(topic.from_ms), "short"],
-  ["Kept until (UTC)", (topic) => toTheSecond(topic.until_ms), "short"],
+  [`Deleted (${zone})`, (topic) => toTheSecond(topic.from_ms), "short"],
+  [`Kept until (${zone})`, (topic) => toTheSecond(topic.until_ms), "short"],
   [
     "Change",
     (topic) => (
@@ -85,7 +88,7 @@ export const DeletedTopics = ({ filter, page }) => (
     by="name"
     rows="topics"
     label="Deleted topics"
-    columns={DELETED_COLUMNS}
+    columns={deletedColumns()}
     keyOf={(topic) => topic.id}
     empty="No deleted topic was found."
   />
@@ -113,6 +116,7 @@ export function Partitions({ topic, problems, page }) {
         {id && (
           <>
             <Opener dialog={<AddPartitions topic={topic} id={id} />}>Add partitions</Opener>
+            <Opener dialog={<EmptyTopic topic={topic} id={id} />}>Empty topic</Opener>
             <Opener dialog={<DeleteTopic topic={topic} id={id} />}>Delete topic</Opener>
           </>
         )}

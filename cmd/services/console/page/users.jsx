@@ -1,5 +1,7 @@
 // The views of users and of ACLs.
+import { AddAcl, RemoveAcl } from "./acl_changes.jsx";
 import { link } from "./address.js";
+import { Opener } from "./change.jsx";
 import { count } from "./format.js";
 import { Badge, List } from "./parts.jsx";
 
@@ -29,6 +31,7 @@ const ACL_COLUMNS = [
   ["Name", (acl) => acl.name, "code name"],
   ["Pattern", (acl) => acl.pattern],
   ["Host", (acl) => acl.host, "code short"],
+  ["Change", (acl) => <Opener dialog={<RemoveAcl acl={acl} />}>Remove</Opener>, "number action"],
 ];
 
 const MODES = {
@@ -46,5 +49,8 @@ export const Acls = ({ filter, page }) => (
     columns={ACL_COLUMNS}
     empty="No ACL was found."
     remark={(data) => MODES[data.mode]}
-  />
+    keyOf={JSON.stringify}
+  >
+    <Opener dialog={<AddAcl />}>Add ACL</Opener>
+  </List>
 );

@@ -1,0 +1,52 @@
+// The dialogs that add and remove an ACL.
+import { useState } from "preact/hooks";
+import { askToChange } from "./api.js";
+import { Change, Input, Select, Warning } from "./change.jsx";
+
+const COMMON = ["DESCRIBE", "DESCRIBE_CONFIGS", "ALTER_CONFIGS", "ALL"];
+const OPERATIONS = {
+  TOPIC: ["READ", "WRITE", "CREATE", "DELETE", "ALTER", ...COMMON],
+  GROUP: ["READ", "DELETE", ...COMMON],
+  CLUSTER: [...COMMON, "CREATE", "ALTER", "CLUSTER_ACTION", "IDEMPOTENT_WRITE"],
+  TRANSACTIONAL_ID: ["WRITE", "DESCRIBE", "ALL"],
+};
+const CLUSTER = { name: "kafka-cluster", pattern: "LITERAL" };
+
+export function AddAcl() {
+  const [type, setType] = useState("TOPIC");
+  return (
+    <Change
+      title="Add an ACL"
+      action="Add"
+      send={(fields) => askToChange("add-acl", {}, Object.entries({ ...CLUSTER, ...fields }))}
+      done={() => ({ text: "The ACL was added." })}
+    >
+      <Input label="Principal" name="principal" placeholder="User:alice" pattern="User:.+" title="User:NAME" required />
+      <Select label="Resource" name="type" of={Object.keys(OPERATIONS)} onChange={(event) => setType(event.target.value)} />
+      {type !== "CLUSTER" && (
+        <>
+          <Input label="Name, or * for all" name="name" required />
+          <Select label="Pattern" name="pattern" of={["LITERAL", "PREFIXED"]} />
+        </>
+      )}
+      <Select key={type} label="Operation" name="operation" of={OPERATIONS[type]} />
+      <Select label="Permission" name="permission" of={["ALLOW", "DENY"]} />
+      <Input label="IP address, or * for all" name="host" defaultValue="*" required />
+    </Change>
+  );
+}
+
+export const RemoveAcl = ({ acl }) => (
+  <Change
+    title="Remove an ACL"
+    action="Remove"
+    destroys
+    send={() => askToChange("remove-acl", {}, Object.entries(acl))}
+    done={() => ({ text: "The ACL was removed." })}
+  >
+    <Warning>
+      {acl.permission} {acl.operation} on {acl.type} {acl.name} ({acl.pattern}) for {acl.principal} from {acl.host} is
+      removed at once, also for connected clients.
+    </Warning>
+  </Change>
+);
