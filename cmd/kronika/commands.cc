@@ -4,22 +4,23 @@
 #include "cmd/kronika/storage/storage_check.h"
 #include "cmd/kronika/storage/storage_owner.h"
 #include "cmd/kronika/tools/kubernetes.h"
+#include "cmd/kronika/tools/migrate.h"
 
 namespace kronika::cmd {
 
 CommandList AllCommands() {
   CommandList all;
   for (auto* list :
-       {&DevCommands,          &StartCommands,        &FormatCommands,      &CertCommands,
-        &ConfigCommands,       &LiveConfigCommands,   &TopicCommands,       &TopicChangeCommands,
-        &TopicTrimCommands,    &GroupCommands,        &GroupConfigCommands, &GroupReplayCommands,
-        &TxnCommands,          &ClusterCommands,      &FoundingCommands,    &BalanceCommands,
-        &CheckCommands,        &RecoverCommands,      &HoldCommands,        &PartitionCommands,
-        &BrokerCommands,       &BrokerMemberCommands, &BrokerStateCommands, &BackupCommands,
-        &StorageCheckCommands, &StorageOwnerCommands, &UserCommands,        &AclCommands,
-        &RightsCommands,       &QuotaCommands,        &VerifyCommands,      &BenchCommands,
-        &DumpCommands,         &ProfileCommands,      &CompletionCommands,  &LinkCommands,
-        &CanStopCommands,      &KubernetesCommands,   &VersionCommands}) {
+       {&DevCommands,       &StartCommands,        &FormatCommands,       &CertCommands,
+        &ConfigCommands,    &LiveConfigCommands,   &TopicCommands,        &TopicChangeCommands,
+        &TopicTrimCommands, &GroupCommands,        &GroupConfigCommands,  &GroupReplayCommands,
+        &TxnCommands,       &ClusterCommands,      &FoundingCommands,     &BalanceCommands,
+        &CheckCommands,     &RecoverCommands,      &HoldCommands,         &PartitionCommands,
+        &BrokerCommands,    &BrokerMemberCommands, &BrokerStateCommands,  &BackupCommands,
+        &MigrateCommands,   &StorageCheckCommands, &StorageOwnerCommands, &UserCommands,
+        &AclCommands,       &RightsCommands,       &QuotaCommands,        &VerifyCommands,
+        &BenchCommands,     &DumpCommands,         &ProfileCommands,      &CompletionCommands,
+        &LinkCommands,      &CanStopCommands,      &KubernetesCommands,   &VersionCommands}) {
     for (auto& command : list()) all.push_back(std::move(command));
   }
   return all;
@@ -37,6 +38,7 @@ std::string HelpOfNoun(std::string_view noun) {
       {"cluster", "Show cluster status and health; upgrade, balance and recover the cluster"},
       {"partition", "Reassign partitions to other brokers"},
       {"broker", "Add, replace, drain and decommission brokers"},
+      {"migrate", "Check a Kafka cluster before migrating it to Kronika"},
       {"storage", "Check the tiered storage bucket; show and claim its ownership"},
       {"user", "Create, list and delete users; change their passwords"},
       {"acl", "Manage ACLs for topics, groups and the cluster"},
