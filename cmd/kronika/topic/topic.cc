@@ -1,4 +1,4 @@
-// `kronika topic`: makes, lists, deletes and undeletes topics. Records: topic_records.cc.
+// `kronika topic`: lists, deletes and undeletes topics. Records: topic_records.cc.
 //
 // Main thread.
 #include <fmt/chrono.h>
@@ -7,16 +7,14 @@
 #include <cstdio>
 #include <set>
 
-#include "base/plural.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/name_filter.h"
 #include "cmd/cli/offsets_deletion.h"
-#include "cmd/cli/terminal/units.h"
 #include "cmd/cli/watch.h"
 #include "cmd/client/admin/admin.h"
-#include "cmd/client/admin/features.h"
 #include "cmd/client/admin/topic_changes.h"
 #include "cmd/client/transactions.h"
+#include "cmd/kronika/topic/topic_create.h"
 #include "cmd/kronika/topic/topic_describe.h"
 #include "cmd/kronika/topic/topic_records.h"
 #include "metadata/controller/hidden_topics.h"
@@ -27,84 +25,6 @@ namespace {
 
 using client::Cluster;
 using HiddenTopics = std::vector<client::HiddenTopic>;
-
-Table ResultTable() {
-  return Table({{"NAME", "name"}, {"RESULT", "result"}});
-}
-
-// Kafka goes on with one replica of two; a Raft group does not.
-void TellOfTwoReplicas(Cluster& cluster) {
-  const auto versions = client::DescribeVersions(cluster);
-  const auto ours = [](const client::BrokerVersion& each) { return each.known > 0; };
-  if (versions && std::ranges::none_of(*versions, ours)) return;
-  std::fputs(
-      "kronika: note: replication factor 2 does not tolerate a broker failure, because a Kronika "
-      "partition needs a majority of its replicas; use 3 to tolerate one\n",
-      stderr);
-}
-
-int MakeTopic(Cluster& cluster, const client::NewTopic& topic, bool may_exist, Format format,
-              Table& table) {
-  const Status made = client::CreateTopic(cluster, topic);
-  if (!made && (made.error().code != ErrorCode::kAlreadyExists || !may_exist))
-    return OperationError(made.error());
-  const std::string result = !made ? "exists" : topic.dry_run ? "would be made" : "made";
-  std::string sentence =
-      made ? "would be created; nothing was changed" : "exists; nothing was changed";
-  std::int64_t replicas = topic.replication_factor;
-  if (!topic.dry_run) {
-    const auto info = cluster.AwaitLeaders(topic.name, cluster.RequestDeadline());
-    if (!info) return OperationError(info.error());
-    replicas = std::ssize(info->partitions.front().replicas);
-    sentence = (made ? "created with " : "already exists with ") +
-               Plural(info->partitions.size(), "partition") + " and replication factor " +
-               std::to_string(replicas);
-  }
-  table.Add({topic.name, result});
-  if (ForPeople(format)) PrintOutcome(format, "topic " + topic.name + " " + sentence, table);
-  if (made && replicas == 2) TellOfTwoReplicas(cluster);
-  return kExitOk;
-}
-
-int Create(const Arguments& arguments) {
-  auto setup = ReadClientSetup(arguments);
-  if (!setup) return UsageError(setup.error());
-  auto partitions = ReadNumber(arguments, "--partitions", {.first = -1, .last = 100'000});
-  if (!partitions) return UsageError(partitions.error());
-  auto replicas = ReadNumber(arguments, "--replication-factor", {.first = -1, .last = 100});
-  if (!replicas) return UsageError(replicas.error());
-  for (const auto& [option, number] :
-       {std::pair{"--partitions", *partitions}, {"--replication-factor", *replicas}}) {
-    if (number != 0) continue;
-    return UsageError({ErrorCode::kInvalidArgument,
-                       "must be 1 or more, or -1 for the cluster's default", option});
-  }
-  client::NewTopic topic{.name = {},
-                         .partitions = static_cast<std::int32_t>(*partitions),
-                         .replication_factor = static_cast<std::int16_t>(*replicas),
-                         .dry_run = arguments.Has("--dry-run")};
-  for (const auto& config : arguments.List("--config")) {
-    auto pair = SplitPair(config, '=');
-    if (!pair) return UsageError(pair.error());
-    const auto same = [&](const auto& other) { return other.first == pair->first; };
-    if (std::ranges::any_of(topic.configs, same)) {
-      return UsageError(
-          {ErrorCode::kInvalidArgument, "'" + pair->first + "' is given twice", "--config"});
-    }
-    topic.configs.emplace_back(pair->first, ExpandUnits(pair->first, pair->second));
-  }
-  setup->options.missing_patience = setup->options.request_timeout;  // it is there by then
-  Cluster cluster(setup->options);
-  Table table = ResultTable();
-  int code = kExitOk;
-  for (const auto& name : arguments.List("TOPIC")) {
-    topic.name = name;
-    code = std::max(
-        code, MakeTopic(cluster, topic, arguments.Has("--if-not-exists"), setup->format, table));
-  }
-  if (!ForPeople(setup->format) && !table.empty()) Print(setup->format, table);
-  return code;
-}
 
 std::string TimeText(std::int64_t ms) {
   return fmt::format("{:%FT%TZ}", fmt::gmtime(static_cast<std::time_t>(ms / 1000)));
@@ -359,7 +279,7 @@ int Undelete(const Arguments& arguments) {
   Cluster cluster(setup->options);
   const auto hidden = client::ListHiddenTopics(cluster);
   if (!hidden) return OperationError(hidden.error());
-  Table table = ResultTable();
+  Table table({{"NAME", "name"}, {"RESULT", "result"}});
   int code = kExitOk;
   for (const auto& topic : arguments.List("TOPIC")) {
     const Status done = UndeleteOne(arguments, cluster, topic, *hidden);
@@ -410,7 +330,7 @@ CommandList TopicCommands() {
                  .repeated = true},
                 {.name = "--if-not-exists", .help = "Do not fail if the topic already exists"},
                 kDryRunOption}),
-           .run = &Create},
+           .run = &RunTopicCreate},
           {.noun = "topic",
            .verb = "list",
            .help = "List topics",
