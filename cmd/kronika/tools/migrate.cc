@@ -10,6 +10,7 @@
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/services/backup/migration/source_check.h"
+#include "cmd/services/backup/survey.h"
 
 namespace kronika::cmd {
 namespace {
@@ -83,8 +84,7 @@ int RunMigrateCheck(const Arguments& arguments, client::Cluster& cluster, Format
   const auto& given = arguments.List("--topic");
   const std::set<std::string> topics(given.begin(), given.end());
   SkippedParts skipped;
-  auto source =
-      backup::ReadSourceFacts(cluster, std::vector(topics.begin(), topics.end()), skipped);
+  auto source = backup::SurveySource(cluster, std::vector(topics.begin(), topics.end()), skipped);
   if (!source) return OperationError(source.error());
   backup::MigrationReport report = backup::CheckMigration(std::move(*source), {});
   report.differences.merge(skipped.Take());

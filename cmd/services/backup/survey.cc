@@ -239,4 +239,14 @@ std::int64_t Survey::CountOffsets() const {
   return out;
 }
 
+Result<SourceFacts> SurveySource(client::Cluster& cluster, const std::vector<std::string>& topics,
+                                 Watcher& watcher) {
+  KRONIKA_ASSIGN(auto contents, SurveyTopics(cluster, topics, watcher));
+  KRONIKA_ASSIGN(auto out, ReadSourceFacts(cluster, std::move(contents), watcher));
+  const Status read = ReadTenants(cluster, /*with_groups=*/true, out.contents.settings, watcher);
+  if (!read && read.error().code == ErrorCode::kShutdown) return std::unexpected(read.error());
+  if (!read) out.unread["quotas and group configs"] = read.error().text;
+  return out;
+}
+
 }  // namespace kronika::backup

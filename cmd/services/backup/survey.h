@@ -12,6 +12,7 @@
 
 #include "cmd/services/backup/formats/contents.h"
 #include "cmd/services/backup/formats/watcher.h"
+#include "cmd/services/backup/migration/source_facts.h"
 
 namespace kronika::backup {
 
@@ -36,6 +37,10 @@ Result<Survey> SurveyCluster(client::Cluster& cluster, const SurveyScope& scope,
 // Only the topics and their configs, read once. It needs no partition leaders.
 Result<Contents> SurveyTopics(client::Cluster& cluster, const std::vector<std::string>& topics,
                               Watcher& watcher);
+
+// What a migration check needs. Without `topics`, all but the internal ones.
+Result<SourceFacts> SurveySource(client::Cluster& cluster, const std::vector<std::string>& topics,
+                                 Watcher& watcher);
 
 // What was set for this broker, or for kAllBrokers, while the cluster ran.
 Result<ConfigMap> DynamicConfigs(client::Cluster& cluster, std::int32_t broker);

@@ -6,9 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cmd/client/admin/access.h"
 #include "cmd/client/admin/configs.h"
-#include "cmd/services/backup/survey.h"
-#include "cmd/services/backup/tenants.h"
 #include "proto/kafka/describe_log_dirs.h"
 
 namespace kronika::backup {
@@ -61,10 +60,8 @@ Status ReadSourceUsers(client::Cluster& cluster, SourceFacts& out) {
 
 }  // namespace
 
-Result<SourceFacts> ReadSourceFacts(client::Cluster& cluster,
-                                    const std::vector<std::string>& topics, Watcher& watcher) {
-  SourceFacts out;
-  KRONIKA_ASSIGN(out.contents, SurveyTopics(cluster, topics, watcher));
+Result<SourceFacts> ReadSourceFacts(client::Cluster& cluster, Contents topics, Watcher& watcher) {
+  SourceFacts out{.contents = std::move(topics)};
   KRONIKA_ASSIGN(const auto info, cluster.DescribeBrokers());
   const auto record = [&](const std::string& part, const Status& read) -> Status {
     if (!read && read.error().code == ErrorCode::kShutdown) return read;
@@ -80,8 +77,6 @@ Result<SourceFacts> ReadSourceFacts(client::Cluster& cluster,
   Settings& settings = out.contents.settings;
   KRONIKA_TRY(record("ACLs", ReadSourceAcls(cluster, settings)));
   KRONIKA_TRY(record("SCRAM users", ReadSourceUsers(cluster, out)));
-  KRONIKA_TRY(record("quotas and group configs",
-                     ReadTenants(cluster, /*with_groups=*/true, settings, watcher)));
   return out;
 }
 

@@ -20,9 +20,8 @@ struct SourceFacts {
   std::map<std::string, std::string> unread = {};  // each part that could not be read, and why
 };
 
-// Without `topics`, all but the internal ones. Fails only if the topics cannot be read, or if the
-// watcher interrupts.
-Result<SourceFacts> ReadSourceFacts(client::Cluster& cluster,
-                                    const std::vector<std::string>& topics, Watcher& watcher);
+// Adds to `topics` all but quotas and group configs, which SurveySource() reads. Fails only if the
+// brokers cannot be listed, or if the watcher interrupts.
+Result<SourceFacts> ReadSourceFacts(client::Cluster& cluster, Contents topics, Watcher& watcher);
 
 }  // namespace kronika::backup
