@@ -28,47 +28,16 @@ Status SetWorkers(Options& options, std::string_view text) {
   return RefuseValue(fmt::format("'{}' is not a whole number from 1 to 64, or auto", text));
 }
 
-Result<HostPort> ParseAddress(std::string_view text) {
-  if (!IsUtf8(text))
-    return RefuseValue(fmt::format("'{}' is not UTF-8; write it in that encoding", ToUtf8(text)));
-  auto address = HostPort::Parse(text);
-  if (address && address->port == 0) return RefuseValue(fmt::format("'{}' has no port", text));
-  return address;
-}
-
-Status SetAddress(HostPort& field, std::string_view text) {
-  KRONIKA_ASSIGN(field, ParseAddress(text));
-  return {};
-}
-
 template <class Take>
 Status EachPart(std::string_view text, Take&& take) {
   for (const std::string_view part : PartsOf(text)) KRONIKA_TRY(take(part));
   return {};
 }
 
-// A file of certificates or keys. A key that was pasted in its place is not repeated in the error.
-Status SetKeyPath(std::string& field, std::string_view text) {
-  if (text.contains("-----") || text.contains('\n') || text.contains("://"))
-    return RefuseValue("the path of a file is expected, not its content or a URL");
-  return SetPath(field, text);
-}
-
-template <std::string Options::* kField>
-Status SetKeyFile(Options& options, std::string_view text) {
-  return SetKeyPath(options.*kField, text);
-}
-
 Status SetOauthKeys(Options& options, std::string_view text) {
   if (!text.contains("://")) return SetKeyPath(options.oauth_keys.location, text);
   options.oauth_keys.location = text;
   return CheckProviderUrl(text);
-}
-
-template <std::string Options::* kField>
-Status SetText(Options& options, std::string_view text) {
-  options.*kField = text;
-  return {};
 }
 
 Status SetListeners(std::vector<metadata::Listener>& field, std::string_view text) {

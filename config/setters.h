@@ -1,4 +1,4 @@
-// The text forms that many keys of the node file share: counts, sizes, choices and paths.
+// The text forms that many keys of the node file share: counts, sizes, choices, paths, addresses.
 //
 // Pure. Errors are kInvalidArgument with a sentence.
 #pragma once
@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/text/utf8.h"
 #include "config/options.h"
 
 namespace kronika::config {
@@ -84,6 +85,37 @@ inline Status SetPath(std::string& field, std::string_view text) {
         text));
   }
   field = text;
+  return {};
+}
+
+inline Result<HostPort> ParseAddress(std::string_view text) {
+  if (!IsUtf8(text))
+    return RefuseValue(fmt::format("'{}' is not UTF-8; write it in that encoding", ToUtf8(text)));
+  auto address = HostPort::Parse(text);
+  if (address && address->port == 0) return RefuseValue(fmt::format("'{}' has no port", text));
+  return address;
+}
+
+inline Status SetAddress(HostPort& field, std::string_view text) {
+  KRONIKA_ASSIGN(field, ParseAddress(text));
+  return {};
+}
+
+// A file of certificates or keys. A key that was pasted in its place is not repeated in the error.
+inline Status SetKeyPath(std::string& field, std::string_view text) {
+  if (text.contains("-----") || text.contains('\n') || text.contains("://"))
+    return RefuseValue("the path of a file is expected, not its content or a URL");
+  return SetPath(field, text);
+}
+
+template <std::string Options::* kField>
+Status SetKeyFile(Options& options, std::string_view text) {
+  return SetKeyPath(options.*kField, text);
+}
+
+template <std::string Options::* kField>
+Status SetText(Options& options, std::string_view text) {
+  options.*kField = text;
   return {};
 }
 

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cstring>
-#include <filesystem>
 #include <set>
 
 #include "base/objects/s3_store.h"
@@ -94,27 +93,11 @@ std::vector<BrokerId> FirstContactsOf(const config::Options& options,
   return {out.begin(), out.end()};
 }
 
-std::string DataDirectoryOf(const config::Options& options) {
-  return std::filesystem::absolute(options.data_dir).lexically_normal();
-}
-
 std::unique_ptr<ObjectStore> MakeObjectStore(const S3Options& storage, Loop& loop, Log& log) {
   if (!storage.configured()) return nullptr;
   log.Info("using bucket {} at {}, with credentials from {}", storage.location.Describe(),
            storage.endpoint, storage.DescribeKeySource());
   return std::make_unique<S3Store>(loop, storage);
-}
-
-// Under Kafka's names.
-metadata::ConfigMap NodeConfigsOf(const config::Options& options) {
-  const std::string id = std::to_string(options.node_id.value);
-  return {{"advertised.listeners", DescribeListeners(options.advertised_listeners)},
-          {"broker.id", id},
-          {"broker.rack", options.rack},
-          {"listeners", DescribeListeners(options.listeners)},
-          {"log.dir", DataDirectoryOf(options)},
-          {"log.dirs", DataDirectoryOf(options)},
-          {"node.id", id}};
 }
 
 broker::BrokerConfig BrokerConfigOf(const config::Options& options,
@@ -141,36 +124,7 @@ broker::BrokerConfig BrokerConfigOf(const config::Options& options,
           .disk_reserve_bytes = options.disk_reserve_bytes,
           .ballast_bytes = broker::Ballast::BytesFor(options.disk_reserve_bytes),
           .segment_descriptors = segment_descriptors,
-          .data_directory = DataDirectoryOf(options)};
-}
-
-void CollectMemoryBudget(broker::admin::MetricsText& out, const config::MemoryBudget& budget) {
-  out.Family({"kronika_memory_budget_bytes", broker::admin::MetricType::kGauge,
-              "Memory budget of each component, as assigned at startup."});
-  const std::pair<std::string_view, std::uint64_t> parts[] = {
-      {"fetches", budget.fetches},
-      {"requests", budget.requests},
-      {"tail_cache", budget.tail_cache},
-      {"follower_cache", budget.follower_cache},
-      {"share_reads", budget.share_reads},
-      {"compaction", budget.compaction},
-      {"storage_cache", budget.storage_cache},
-      {"uploads", budget.uploads},
-      {"reserved", budget.reserved}};
-  for (const auto& [name, bytes] : parts) out.Sample({{"part", name}}, static_cast<double>(bytes));
-}
-
-broker::BrokerConfig WithinBudget(const config::MemoryBudget& budget,
-                                  const config::Options& options, broker::BrokerConfig out) {
-  out.broker_defaults = config::BrokerDefaultsWithin(budget, options);
-  out.fetch_memory_bytes = budget.fetches;
-  out.tail_cache_bytes = budget.tail_cache;
-  out.groups.raft.tail_bytes_max = budget.follower_cache / 256;  // see GroupManager::TailBytes()
-  out.share_read_bytes = budget.share_reads;
-  out.storage_cache_bytes = budget.storage_cache;
-  out.upload_bytes = budget.uploads;
-  out.memory_warning = budget.warning;
-  return out;
+          .data_directory = AbsoluteDataDir(options)};
 }
 
 }  // namespace

@@ -6,6 +6,8 @@
 #include <algorithm>
 
 #include "base/text/parse_number.h"
+#include "broker/model/metrics.h"
+#include "broker/node/broker.h"
 
 namespace kronika::cmd {
 
@@ -22,6 +24,35 @@ std::uint64_t ControlGroupMemory(const ControlFileReader& read) {
         read(directory + (is_unified ? "/memory.max" : "/memory.limit_in_bytes"));
     out = std::min(out, ParseWhole<std::uint64_t>(text.substr(0, text.find('\n'))).value_or(out));
   }
+  return out;
+}
+
+void CollectMemoryBudget(broker::admin::MetricsText& out, const config::MemoryBudget& budget) {
+  out.Family({"kronika_memory_budget_bytes", broker::admin::MetricType::kGauge,
+              "Memory budget of each component, as assigned at startup."});
+  const std::pair<std::string_view, std::uint64_t> parts[] = {
+      {"fetches", budget.fetches},
+      {"requests", budget.requests},
+      {"tail_cache", budget.tail_cache},
+      {"follower_cache", budget.follower_cache},
+      {"share_reads", budget.share_reads},
+      {"compaction", budget.compaction},
+      {"storage_cache", budget.storage_cache},
+      {"uploads", budget.uploads},
+      {"reserved", budget.reserved}};
+  for (const auto& [name, bytes] : parts) out.Sample({{"part", name}}, static_cast<double>(bytes));
+}
+
+broker::BrokerConfig WithinBudget(const config::MemoryBudget& budget,
+                                  const config::Options& options, broker::BrokerConfig out) {
+  out.broker_defaults = config::BrokerDefaultsWithin(budget, options);
+  out.fetch_memory_bytes = budget.fetches;
+  out.tail_cache_bytes = budget.tail_cache;
+  out.groups.raft.tail_bytes_max = budget.follower_cache / 256;  // see GroupManager::TailBytes()
+  out.share_read_bytes = budget.share_reads;
+  out.storage_cache_bytes = budget.storage_cache;
+  out.upload_bytes = budget.uploads;
+  out.memory_warning = budget.warning;
   return out;
 }
 

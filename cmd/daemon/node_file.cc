@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <filesystem>
 
 #include "base/disk/read_file.h"
 #include "cmd/cli/terminal/output.h"
@@ -80,6 +81,21 @@ std::string DescribeListeners(const std::vector<metadata::Listener>& listeners) 
 int PrintError(const Error& error) {
   PrintMessage(error.Describe());
   return kExitError;
+}
+
+std::string AbsoluteDataDir(const config::Options& options) {
+  return std::filesystem::absolute(options.data_dir).lexically_normal();
+}
+
+metadata::ConfigMap NodeConfigsOf(const config::Options& options) {
+  const std::string id = std::to_string(options.node_id.value);
+  return {{"advertised.listeners", DescribeListeners(options.advertised_listeners)},
+          {"broker.id", id},
+          {"broker.rack", options.rack},
+          {"listeners", DescribeListeners(options.listeners)},
+          {"log.dir", AbsoluteDataDir(options)},
+          {"log.dirs", AbsoluteDataDir(options)},
+          {"node.id", id}};
 }
 
 }  // namespace kronika::cmd

@@ -24,6 +24,9 @@ Result<config::Sources> ReadNodeSources(const Arguments& arguments, std::string_
 void PrintConfigWarnings(const config::CheckReport& report, const std::string& path);
 // "PLAINTEXT://HOST:PORT,..."
 std::string DescribeListeners(const std::vector<metadata::Listener>& listeners);
+std::string AbsoluteDataDir(const config::Options& options);
+// The keys that identify this broker, under Kafka's names.
+metadata::ConfigMap NodeConfigsOf(const config::Options& options);
 // Prints the error as one line to the standard error stream.
 int PrintError(const Error& error);
 
