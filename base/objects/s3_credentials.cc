@@ -29,18 +29,18 @@ Result<S3Keys> ReadKeyFile(const S3Options& options) {
   return keys;
 }
 
-Result<Secret> ReadContainerToken(const ContainerCredentials& agent) {
-  Secret token = agent.token;
-  if (!agent.token_file.empty()) {
-    KRONIKA_ASSIGN(const auto text, ReadSecretFile(agent.token_file));
+Result<Secret> ReadContainerToken(const ContainerCredentials& service) {
+  Secret token = service.token;
+  if (!service.token_file.empty()) {
+    KRONIKA_ASSIGN(const auto text, ReadSecretFile(service.token_file));
     token = Secret(WithoutBlanksAround(text));
   }
   if (std::ranges::all_of(token.Reveal(), [](char c) { return c >= ' ' && c <= '~'; }))
     return token;
   return Fail(ErrorCode::kDenied,
               fmt::format("{}: the token must be one line of printable ASCII",
-                          agent.token_file.empty() ? "AWS_CONTAINER_AUTHORIZATION_TOKEN"
-                                                   : agent.token_file));
+                          service.token_file.empty() ? "AWS_CONTAINER_AUTHORIZATION_TOKEN"
+                                                     : service.token_file));
 }
 
 const char* AdviceForDeniedKeys(const S3Options& options) {
@@ -124,9 +124,9 @@ Result<TemporaryKeys> S3Credentials::AskService(HttpDeadline deadline) {
 }
 
 Result<TemporaryKeys> S3Credentials::AskContainerAgent(HttpDeadline deadline) {
-  const ContainerCredentials& agent = options_.container;
-  KRONIKA_ASSIGN(const auto token, ReadContainerToken(agent));
-  HttpRequest request{.url = fmt::format("{}{}", agent.endpoint, agent.path.Reveal()),
+  const ContainerCredentials& service = options_.container;
+  KRONIKA_ASSIGN(const auto token, ReadContainerToken(service));
+  HttpRequest request{.url = fmt::format("{}{}", service.endpoint, service.path.Reveal()),
                       .without_proxy = true};
   if (!token.empty()) request.headers = {fmt::format("Authorization: {}", token.Reveal())};
   KRONIKA_ASSIGN(const auto answer, Ask(request, token, deadline));
@@ -177,10 +177,10 @@ Result<std::string> S3Credentials::Ask(const HttpRequest& request, const Secret&
   KRONIKA_ASSIGN(auto answer, http_.Send(request, deadline));
   if (answer.ok() && !FailedAfterStatus(answer, /*expects_document=*/false))
     return std::move(answer.text);
-  const ContainerCredentials& agent = options_.container;
+  const ContainerCredentials& service = options_.container;
   const std::string told =
-      fmt::format("{} returned {}", agent.endpoint.empty() ? request.url : agent.endpoint,
-                  DescribeAnswer(answer, {token, agent.path}));
+      fmt::format("{} returned {}", service.endpoint.empty() ? request.url : service.endpoint,
+                  DescribeAnswer(answer, {token, service.path}));
   if (IsPassing(answer)) return Fail(ErrorCode::kUnavailable, told);
   return Fail(ErrorCode::kDenied, fmt::format("{}; {}", told, AdviceForDeniedKeys(options_)));
 }

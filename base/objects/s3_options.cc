@@ -119,7 +119,7 @@ Result<ContainerCredentials> FindContainerCredentials(const Environment& environ
     return RefuseOption(variable + ": an HTTP(S) URL without spaces or a password is expected");
   if (!IsSafeForCredentials(*endpoint)) {
     return RefuseOption(variable +
-                        ": http:// is allowed only for loopback addresses and the agents of ECS "
+                        ": http:// is allowed only for loopback addresses and the services of ECS "
                         "and EKS; use https://");
   }
   return ContainerCredentials{

@@ -14,7 +14,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 POLL_BACKOFF_MAX_S = 0.3
 
-# If the tests run on ECS or EKS, a broker without keys must not ask the real agent for some.
+# If the tests run on ECS or EKS, a broker without keys must not ask the real service for some.
 os.environ.pop("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", None)
 os.environ.pop("AWS_CONTAINER_CREDENTIALS_FULL_URI", None)
 

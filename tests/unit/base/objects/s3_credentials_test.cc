@@ -38,9 +38,9 @@ class S3KeySource : public testing::Test {
     options_.role_arn = "arn:role/a";
     options_.sts_endpoint = sts.endpoint();
   }
-  S3Options WithAgent(const ScriptedServer& agent,
+  S3Options WithAgent(const ScriptedServer& service,
                       std::map<std::string, std::string> variables) const {
-    variables["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = agent.endpoint() + "/v1/hidden?a=b";
+    variables["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = service.endpoint() + "/v1/hidden?a=b";
     return CompleteS3Options(options_, variables).value();
   }
   // The key id with which a request arrives.
@@ -131,41 +131,42 @@ TEST_F(S3KeySource, TheInstanceIsAskedWithASessionToken) {
 }
 
 TEST_F(S3KeySource, AContainerAgentIsRetriedAndItsKeysAreCached) {
-  ScriptedServer agent{{429}, ContainerKeys("one")};
-  S3Client client(WithAgent(agent, {}));
+  ScriptedServer service{{429}, ContainerKeys("one")};
+  S3Client client(WithAgent(service, {}));
   EXPECT_EQ(IdOf(client), "one");
   EXPECT_EQ(IdOf(client), "one");
-  ASSERT_EQ(agent.Requests().size(), 2U);
-  EXPECT_TRUE(agent.Requests()[1].starts_with("GET /v1/hidden?a=b "));
-  EXPECT_FALSE(agent.Requests()[1].contains("Authorization"));
+  ASSERT_EQ(service.Requests().size(), 2U);
+  EXPECT_TRUE(service.Requests()[1].starts_with("GET /v1/hidden?a=b "));
+  EXPECT_FALSE(service.Requests()[1].contains("Authorization"));
 }
 
 TEST_F(S3KeySource, PodIdentityRenewsKeysWithTheRotatedToken) {
-  ScriptedServer agent{ContainerKeys("one"), ContainerKeys("two")};
+  ScriptedServer service{ContainerKeys("one"), ContainerKeys("two")};
   ScriptedServer store{{200}, Refusing(400, "ExpiredToken"), {200}};
   options_.endpoint = store.endpoint();
-  S3Client client(WithAgent(agent, {{"AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", file_},
-                                    {"AWS_CONTAINER_AUTHORIZATION_TOKEN", "unused"}}));
+  S3Client client(WithAgent(service, {{"AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", file_},
+                                      {"AWS_CONTAINER_AUTHORIZATION_TOKEN", "unused"}}));
   EXPECT_TRUE(FailsWith(client.Delete("k"), ErrorCode::kDenied, file_));
   std::ofstream(file_) << "two\nlines";
   EXPECT_TRUE(FailsWith(client.Delete("k"), ErrorCode::kDenied, "one line"));
-  EXPECT_EQ(agent.Connections(), 0U);
+  EXPECT_EQ(service.Connections(), 0U);
   for (const char* name : {"one", "two"}) {
     std::ofstream(file_) << name << ".token\n";
     ASSERT_TRUE(client.Delete("k"));
-    EXPECT_TRUE(agent.Requests().back().contains(fmt::format("Authorization: {}.token\r\n", name)));
+    EXPECT_TRUE(
+        service.Requests().back().contains(fmt::format("Authorization: {}.token\r\n", name)));
     EXPECT_TRUE(store.Requests().back().contains(fmt::format("Credential={}/", name)));
   }
 }
 
 TEST_F(S3KeySource, AContainerAgentsRefusalShowsNeitherPathNorToken) {
-  ScriptedServer agent{Refusing(403, "AccessDenied", "Basic hidden")};
+  ScriptedServer service{Refusing(403, "AccessDenied", "Basic hidden")};
   const Status sent =
-      S3Client(WithAgent(agent, {{"AWS_CONTAINER_AUTHORIZATION_TOKEN", "Basic hidden"}}))
+      S3Client(WithAgent(service, {{"AWS_CONTAINER_AUTHORIZATION_TOKEN", "Basic hidden"}}))
           .Delete("k");
   ASSERT_TRUE(FailsWith(sent, ErrorCode::kDenied, "Pod Identity association"));
   EXPECT_FALSE(sent.error().Describe().contains("hidden"));
-  EXPECT_TRUE(agent.Requests().at(0).contains("Authorization: Basic hidden\r\n"));
+  EXPECT_TRUE(service.Requests().at(0).contains("Authorization: Basic hidden\r\n"));
 }
 
 }  // namespace

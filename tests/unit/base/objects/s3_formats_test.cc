@@ -95,10 +95,10 @@ TEST(S3Variables, ARemoteContainerAgentNeedsTls) {
   const auto parse = [](const std::string& url) {
     return CompleteS3Options({}, {{"AWS_CONTAINER_CREDENTIALS_FULL_URI", url}});
   };
-  for (const char* url : {"https://agent.invalid/a", "http://localhost", "http://127.0.0.1:1?a"})
+  for (const char* url : {"https://service.invalid/a", "http://localhost", "http://127.0.0.1:1?a"})
     EXPECT_TRUE(parse(url)) << url;
   for (const char* url :
-       {"http://agent.invalid/a", "http://127.0.0.1.invalid", "http://a:b@localhost/",
+       {"http://service.invalid/a", "http://127.0.0.1.invalid", "http://a:b@localhost/",
         "http://localhost/a b", "http://", "/", "localhost"})
     EXPECT_TRUE(FailsWith(parse(url), ErrorCode::kInvalidArgument, "FULL_URI")) << url;
 }
