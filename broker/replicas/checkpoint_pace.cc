@@ -12,13 +12,16 @@ Duration CheckpointPace::TimeToSpread(std::size_t replicas) {
 }
 
 std::size_t CheckpointPace::ReplicasDue() const {
+  constexpr std::size_t kTogetherMax = 16;
   if (journal_bytes_used >= journal_bytes_left || elapsed >= TimeToSpread(replicas))
     return replicas;
   const std::size_t by_space =
       replicas * 2 * journal_bytes_used / (journal_bytes_used + journal_bytes_left);
   const auto by_time = static_cast<std::size_t>(elapsed * static_cast<std::int64_t>(replicas) /
                                                 TimeToSpread(replicas));
-  return std::min(kFirstReplicas + std::max(by_space, by_time), replicas);
+  // The more replicas, the fewer bytes each has, and the more they gain by sharing a sync.
+  const std::size_t together = std::clamp<std::size_t>(replicas / 250, 1, kTogetherMax);
+  return std::min(kFirstReplicas + (std::max(by_space, by_time) / together * together), replicas);
 }
 
 std::optional<std::uint64_t> CheckpointPace::JournalRateLimit() const {

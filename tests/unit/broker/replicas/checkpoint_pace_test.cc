@@ -14,6 +14,8 @@ constexpr std::size_t kFirst = CheckpointPace::kFirstReplicas;
 TEST(CheckpointPace, SpreadsFlushesOverAMinuteAtMost) {
   CheckpointPace pace{.replicas = 100'000, .journal_bytes_left = kFreeBytes};
   EXPECT_EQ(pace.ReplicasDue(), kFirst);
+  pace.elapsed = 9ms;
+  EXPECT_EQ(pace.ReplicasDue(), kFirst) << "15 are due, and wait for one more";
   pace.elapsed = 30s;
   EXPECT_EQ(pace.ReplicasDue(), 50'000 + kFirst);
   pace.elapsed = 60s;
