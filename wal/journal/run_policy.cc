@@ -60,9 +60,12 @@ void RunPolicy::StartTrialIfStalled(const LoadPeriod& period) {
     all.bytes_eligible += each.bytes_eligible;
   }
   if (all.stalled < all.length * kStalledShareOfAll || all.bytes_eligible <= all.bytes / 2) return;
+  // At the start of a burst the journal has the disk to itself, as segments are written later.
+  all.length -= stalled_.front().length;
+  all.bytes -= stalled_.front().bytes;
+  baseline_ = std::max(all.bytes_per_second(), average_weight_ > kBaselinePeriods ? average_ : 0);
   stalled_.clear();
   small_runs_ = true;
-  baseline_ = std::max(all.bytes_per_second(), average_);
   credit_ = kTrialCredit;
   proven_ = false;
   age_ = {};

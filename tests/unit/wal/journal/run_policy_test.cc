@@ -47,6 +47,14 @@ TEST_F(RunPolicyTest, AGainOutlastsASlowStartAndEndsWithTheLoad) {
   EXPECT_EQ(PeriodsUntilSwitch(kDiskBound), 3);
 }
 
+TEST_F(RunPolicyTest, TheFirstSecondOfABurstIsNoBaseline) {
+  LoadPeriod first = kDiskBound;
+  first.bytes = first.bytes_eligible = 200;
+  policy_.Observe(first);
+  ASSERT_EQ(PeriodsUntilSwitch(kDiskBound), 2);
+  EXPECT_EQ(PeriodsUntilSwitch(WrittenOnce(130)), kNever);
+}
+
 TEST_F(RunPolicyTest, FailedTrialsBecomeRarer) {
   for (const int wait : {3, 10, 30, 90}) {
     EXPECT_EQ(PeriodsUntilSwitch(kDiskBound), wait);
