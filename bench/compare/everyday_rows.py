@@ -57,7 +57,7 @@ ROWS = (
     Row("1000", OWN, 1000, 15),
     Row("5000", OWN, 5000, 20),
     Row("5000-steady", SHARED, 5000, 90, rate=3000),
-    Row("limited", LIMITED, 100, 20),
+    Row("limited", LIMITED, 100, 40),
     Row("behind", LIMITED, 100, 15, rate=10000, lag_seconds=30),
     Row("cold", LIMITED, 100, 25, rate=5000, cold_reader=True),
     Row("journal-dir", JOURNAL, 100, 15),

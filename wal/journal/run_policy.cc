@@ -15,8 +15,8 @@ constexpr double kAverageDecay = 0.9;
 constexpr Duration kBaselineGapMax = std::chrono::seconds(2);  // a longer period was idle
 
 // A partition's first run also writes the batches that only the journal had so far.
-constexpr double kTrialCredit = 1.25;
-constexpr double kTrialCreditMax = 3;
+constexpr double kTrialCredit = 2.25;
+constexpr double kTrialCreditMax = 4;
 // The rates, relative to the baseline, at which the credit stays level. A broker whose peers have
 // not switched yet runs at its baseline, and so waits over ten seconds for them.
 constexpr double kGainWithBacklog = 1.1;
@@ -86,7 +86,7 @@ void RunPolicy::JudgeTrial(const LoadPeriod& period) {
   age_ = {};
   if (proven_) {
     backoff_ = {};
-  } else if (backlog) {
+  } else if (period.backlogged > period.length * 0.9) {  // otherwise the load has merely ended
     backoff_ = std::clamp(3 * backoff_, kTrialBackoffMin, kTrialBackoffMax);
   }
 }

@@ -43,7 +43,7 @@ TEST_F(RunPolicyTest, AGainOutlastsASlowStartAndEndsWithTheLoad) {
   policy_.Observe(WrittenOnce(20));
   ASSERT_TRUE(policy_.small_runs());
   EXPECT_EQ(PeriodsUntilSwitch(WrittenOnce(160)), kNever);
-  EXPECT_EQ(PeriodsUntilSwitch(WrittenOnce(30, {})), 6);
+  EXPECT_EQ(PeriodsUntilSwitch(WrittenOnce(30, {})), 8);
   EXPECT_EQ(PeriodsUntilSwitch(kDiskBound), 3);
 }
 
@@ -58,8 +58,14 @@ TEST_F(RunPolicyTest, TheFirstSecondOfABurstIsNoBaseline) {
 TEST_F(RunPolicyTest, FailedTrialsBecomeRarer) {
   for (const int wait : {3, 10, 30, 90}) {
     EXPECT_EQ(PeriodsUntilSwitch(kDiskBound), wait);
-    EXPECT_EQ(PeriodsUntilSwitch(WrittenOnce(60)), 3);
+    EXPECT_EQ(PeriodsUntilSwitch(WrittenOnce(60)), 5);
   }
+}
+
+TEST_F(RunPolicyTest, ATrialThatEndsWithTheLoadHasNotFailed) {
+  ASSERT_EQ(PeriodsUntilSwitch(kDiskBound), 3);
+  ASSERT_LT(PeriodsUntilSwitch(WrittenOnce(30, kSecond * 2 / 3)), kNever);
+  EXPECT_EQ(PeriodsUntilSwitch(kDiskBound), 3);
 }
 
 TEST_F(RunPolicyTest, ABrokerWaitsForItsPeersToSwitch) {
