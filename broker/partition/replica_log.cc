@@ -16,6 +16,13 @@ constexpr std::int64_t kTieredSegmentBytesMin = 16 << 20;
 constexpr std::int64_t kTieredSegmentMsMin = 60'000;
 constexpr std::uint64_t kTieredSegmentsPerDisk = 64;  // at least
 
+// Keys fill a topic's partitions at the same rate. With one threshold all would write at once.
+std::size_t ChunkBytesMinOf(GroupId group) {
+  constexpr std::size_t kSpreadKib = 97;
+  constexpr std::size_t kStrideKib = 60;  // keeps consecutive ids far apart
+  return wal::LogOptions().chunk_bytes_min - ((group.value * kStrideKib % kSpreadKib) << 10);
+}
+
 // Only whole segments leave the disk, so they are no larger than what is to stay there.
 wal::LogOptions FitToLocalRetention(wal::LogOptions options, const metadata::RemoteSettings& remote,
                                     const DiskReserve* disk) {
@@ -43,6 +50,7 @@ wal::LogOptions ReplicaLog::options() const {
       .segment_bytes = static_cast<std::uint32_t>(settings_.segment_bytes),
       .segment_ms = segment_ms,
       .index_interval_bytes = static_cast<std::uint32_t>(settings_.index_interval_bytes),
+      .chunk_bytes_min = ChunkBytesMinOf(manifest_.group),
       .index_bytes_min = kIndexWriteBytesMin};
   const bool drops = settings_.remote.uploads && !settings_.compacts;
   return drops ? FitToLocalRetention(out, settings_.remote, environment_->disk) : out;

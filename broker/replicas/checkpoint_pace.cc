@@ -6,7 +6,7 @@
 namespace kronika::broker {
 
 Duration CheckpointPace::TimeToSpread(std::size_t replicas) {
-  constexpr Duration kPerReplica = std::chrono::milliseconds(10);
+  constexpr Duration kPerReplica = std::chrono::milliseconds(50);
   return std::min<Duration>(kPerReplica * static_cast<std::int64_t>(replicas),
                             std::chrono::minutes(1));
 }
@@ -29,10 +29,15 @@ std::optional<std::uint64_t> CheckpointPace::JournalRateLimit() const {
   constexpr Duration kElapsedMin = std::chrono::seconds(1);
   constexpr std::uint64_t kLastStepsMs = 500;
   constexpr std::uint64_t kBytesPerSecondMin = 1 << 20;
-  if (elapsed < kElapsedMin || journal_bytes_used < journal_bytes_left) return std::nullopt;
+  // Early estimates are too long: many flushes are half done, and throttling speeds them up.
+  constexpr std::uint64_t kFlushingMsMax = 30'000;
+  const bool is_far_behind = 2 * replicas_flushed < ReplicasDue();
+  if (elapsed < kElapsedMin || journal_bytes_used < journal_bytes_left / (is_far_behind ? 3 : 1))
+    return std::nullopt;
   const auto elapsed_ms = static_cast<std::uint64_t>(elapsed / std::chrono::milliseconds(1));
   const std::uint64_t flushing_ms =
-      elapsed_ms * (replicas - replicas_flushed) / (replicas_flushed + kFirstReplicas);
+      std::min(elapsed_ms * (replicas - replicas_flushed) / (replicas_flushed + kFirstReplicas),
+               kFlushingMsMax);
   return std::max(journal_bytes_left * 1000 / (flushing_ms + kLastStepsMs), kBytesPerSecondMin);
 }
 

@@ -20,9 +20,10 @@ constexpr Duration kBusyGroupPause = std::chrono::milliseconds(5);
 constexpr int kBusyGroupTries = 200;
 constexpr Duration kPacePeriod = std::chrono::milliseconds(10);
 constexpr Duration kProgressPatience = std::chrono::seconds(2);
-constexpr std::size_t kGroupsAtOnceMax = 1024;
-// A flush holds up to four files, which have to fit beside those that OpenFiles keeps.
-constexpr std::size_t kDescriptorsPerFlush = 12;
+constexpr std::size_t kGroupsAtOnceMax = 2048;
+// Even if OpenFiles is full, the spare descriptors (cmd/daemon/descriptors.h) suffice for each
+// flush to hold one file while it waits for another.
+constexpr std::size_t kDescriptorsPerFlush = 6;
 constexpr Duration kRewritePatience = std::chrono::milliseconds(500);
 
 std::unexpected<Error> CreationIsPending() {

@@ -341,7 +341,7 @@ TEST_F(ReplicaTransactions, ADeletionUnderAReadShowsNoAbortedRecord) {
   const wal::Manifest manifest = Checkpoint();
   const auto follower = Open(manifest);
   disk_.SetDelays(std::chrono::milliseconds(2), std::chrono::milliseconds(3));
-  loop_.RunAfter(std::chrono::milliseconds(1), [&] {
+  loop_.RunAfter(Duration(1), [&] {
     raft::Entry deletion;
     deletion.index = Index{manifest.applied.value + 1};
     deletion.term = manifest.applied_term;

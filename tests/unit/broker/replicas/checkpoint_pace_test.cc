@@ -46,7 +46,7 @@ TEST(CheckpointPace, MakesTheJournalLastUntilASlowCheckpointEnds) {
   CheckpointPace pace{.replicas = 5'000, .journal_bytes_left = kFreeBytes};
   for (; pace.replicas_flushed < pace.replicas; pace.replicas_flushed += 2, pace.elapsed += 10ms) {
     const std::uint64_t rate = std::min(kOffered, pace.JournalRateLimit().value_or(kOffered));
-    ASSERT_GT(rate, 4'000'000U);
+    ASSERT_GT(rate, 6'000'000U);
     ASSERT_LT(rate / 100, pace.journal_bytes_left);
     pace.journal_bytes_used += rate / 100;
     pace.journal_bytes_left -= rate / 100;

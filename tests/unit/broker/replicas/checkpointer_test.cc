@@ -57,7 +57,7 @@ class CheckpointerTest : public testing::Test {
     checkpointer_ = std::make_unique<Checkpointer>(
         Checkpointer::Environment{*loop_, *kv_, world_.journal(), *groups_, NullLog(),
                                   [] { return false; }, on_capture,
-                                  /*segment_descriptors=*/kAtOnce * 12},
+                                  /*segment_descriptors=*/kAtOnce * 6},
         wal::CheckpointMark{});
   }
   void TearDown() override {
@@ -237,7 +237,7 @@ class SpreadCheckpoint : public CheckpointerOfMany {
     CheckpointerOfMany::SetUp();
     for (std::uint32_t id = 1; id <= kGroups; ++id) Found(GroupId{id}, never_);
     checkpointer_->Start();
-    world_.scheduler().RunFor(Checkpointer::kPeriodMax - std::chrono::seconds(1));
+    world_.scheduler().RunFor(Checkpointer::kPeriodMax - std::chrono::seconds(5));
   }
 
   const bool never_ = false;
@@ -246,7 +246,7 @@ class SpreadCheckpoint : public CheckpointerOfMany {
 TEST_F(SpreadCheckpoint, BeginsEarlyEnoughToEndInTime) {
   EXPECT_GT(checkpointer_->counters().groups, kGroups / 3);
   EXPECT_LT(checkpointer_->counters().groups, kGroups * 2 / 3);
-  world_.scheduler().RunFor(std::chrono::milliseconds(1100));
+  world_.scheduler().RunFor(std::chrono::seconds(5));
   EXPECT_EQ(checkpointer_->counters().completed, 1U);
 }
 
