@@ -65,6 +65,13 @@ int RunTopicCreate(const Arguments& arguments) {
     return UsageError({ErrorCode::kInvalidArgument,
                        "must be 1 or more, or -1 for the cluster's default", option});
   }
+  // A stray config must not leave the topic before it created without that config.
+  const auto& names = arguments.List("TOPIC");
+  for (const std::string& name : names) {
+    if (names.size() == 1 || !name.contains('=')) continue;
+    return UsageError({ErrorCode::kInvalidArgument,
+                       "'" + name + "' is not a topic name; put --config before each config"});
+  }
   client::NewTopic topic{.name = {},
                          .partitions = static_cast<std::int32_t>(*partitions),
                          .replication_factor = static_cast<std::int16_t>(*replicas),
@@ -83,7 +90,7 @@ int RunTopicCreate(const Arguments& arguments) {
   Cluster cluster(setup->options);
   Table table({{"NAME", "name"}, {"RESULT", "result"}});
   int code = kExitOk;
-  for (const auto& name : arguments.List("TOPIC")) {
+  for (const auto& name : names) {
     topic.name = name;
     code = std::max(
         code, MakeTopic(cluster, topic, arguments.Has("--if-not-exists"), setup->format, table));

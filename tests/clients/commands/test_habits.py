@@ -40,6 +40,10 @@ class Habits(ClusterTest):
         for line in ("topic delete one --topic --dry-run", "topic consume one two -g g", "topic produce one -k k -K :"):
             self.kronika(line, code=2, stdin="")
 
+    def test_a_stray_config_creates_no_topic(self):
+        self.assertIn("--config", self.kronika("topic create stray -c segment.ms=1d retention.ms=-1", code=2))
+        self.assertNotIn("stray", self.kronika("topic list"))
+
     def test_suggestions(self):
         for line, meant in (("topics", "kronika topic"), ("topic descrbe", "kronika topic describe"), ("produce", "kronika topic produce"),
                             ("topic --list", "kronika topic list"), ("topic create t --partitons 1", "--partitions")):
