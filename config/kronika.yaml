@@ -153,8 +153,11 @@ data_dir: /var/lib/kronika
 # Required value of an OAuth token's iss claim. (text; any text)
 # oauth_issuer:
 
-# Comma-separated audiences; an OAuth token's aud claim must contain one. (text; any text)
+# Audience that an OAuth token's aud claim must contain. (text; any text)
 # oauth_audience:
+
+# Several accepted audiences. If set, it replaces oauth_audience. (list; texts without commas)
+# oauth_audiences:
 
 # Accepted signature algorithms for OAuth tokens, such as RS256. (list; RS, PS or ES with 256, 384
 # or 512)

@@ -9,6 +9,7 @@
 #include "config/check.h"
 #include "config/environment.h"
 #include "config/options.h"
+#include "config/parts.h"
 #include "config/property_advice.h"
 #include "config/security.h"
 #include "config/server_properties.h"
@@ -148,6 +149,7 @@ class SourceLoader {
     if (!report_.options.storage.configured()) return true;
     if (auto storage = CompleteS3Options(report_.options.storage, sources_.environment)) {
       report_.options.storage = *std::move(storage);
+      WarnOfIgnoredFips();
     } else {
       AddProblem(storage.error());
     }
@@ -172,6 +174,24 @@ class SourceLoader {
   CheckReport TakeReport() { return std::move(report_); }
 
  private:
+  // Obeying the variable could cut off a working broker: most regions have no FIPS endpoints.
+  void WarnOfIgnoredFips() {
+    const auto fips = sources_.environment.find("AWS_USE_FIPS_ENDPOINT");
+    if (fips == sources_.environment.end() || !InCapitals(fips->second).starts_with("TRUE")) return;
+    const S3Options& storage = report_.options.storage;
+    for (const auto& [key, endpoint] : {std::pair{"storage_endpoint", storage.endpoint},
+                                        {"storage_sts_endpoint", storage.sts_endpoint}}) {
+      // In GovCloud, the ordinary endpoint of STS is its FIPS endpoint.
+      if (!endpoint.contains(".amazonaws.com") || endpoint.contains("-fips") ||
+          endpoint.contains("sts.us-gov-"))
+        continue;
+      report_.warnings.push_back(
+          fmt::format("AWS_USE_FIPS_ENDPOINT is ignored, and {} is used; set {}{} to a FIPS "
+                      "endpoint (docs/operate/bucket.md)",
+                      endpoint, is_properties_ ? "kronika." : "", key));
+    }
+  }
+
   void AddProblem(Error error) {
     // Variables and --set use the keys of the node file, whatever the form of the file.
     if (is_properties_ && error.where != "--set" && !sources_.environment.contains(error.where))

@@ -28,6 +28,14 @@ Status SetWorkers(Options& options, std::string_view text) {
   return RefuseValue(fmt::format("'{}' is not a whole number from 1 to 64, or auto", text));
 }
 
+// A single audience may contain commas, so the token check gets several separated by zero bytes.
+Status SetOauthAudiences(Options& options, std::string_view text) {
+  std::string audiences;
+  for (const std::string_view part : PartsOf(text)) audiences.append(part).append(1, '\0');
+  if (!audiences.empty()) options.oauth_audience = std::move(audiences);
+  return {};
+}
+
 template <class Take>
 Status EachPart(std::string_view text, Take&& take) {
   for (const std::string_view part : PartsOf(text)) KRONIKA_TRY(take(part));
@@ -301,8 +309,9 @@ constexpr OptionDefinition kTable[] = {
     {"oauth_issuer", "text", "", "any text", "Required value of an OAuth token's iss claim.",
      &SetText<&Options::oauth_issuer>},
     {"oauth_audience", "text", "", "any text",
-     "Comma-separated audiences; an OAuth token's aud claim must contain one.",
-     &SetText<&Options::oauth_audience>},
+     "Audience that an OAuth token's aud claim must contain.", &SetText<&Options::oauth_audience>},
+    {"oauth_audiences", "list", "", "texts without commas",
+     "Several accepted audiences. If set, it replaces oauth_audience.", &SetOauthAudiences},
     {"oauth_algorithms", "list", "", "RS, PS or ES with 256, 384 or 512",
      "Accepted signature algorithms for OAuth tokens, such as RS256.", &SetOauthAlgorithms},
     {"oauth_principal_claim", "text", "sub", "any text",
@@ -420,7 +429,7 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 65);
+static_assert(std::size(kTable) == 66);
 
 struct ByteUnit {
   std::string_view name;

@@ -17,7 +17,6 @@ constexpr std::string_view kUsualBuilder = "DefaultKafkaPrincipalBuilder";
 
 constexpr std::pair<std::string_view, std::string_view> kOfSasl[] = {
     {"sasl.enabled.mechanisms", "sasl_mechanisms"},
-    {"sasl.oauthbearer.expected.audience", "oauth_audience"},
     {"sasl.oauthbearer.expected.issuer", "oauth_issuer"},
     {"sasl.oauthbearer.sub.claim.name", "oauth_principal_claim"}};
 
@@ -34,10 +33,7 @@ class SecurityTranslation {
       : left_(properties), listeners_(listeners), out_(out) {}
 
   void Run() {
-    for (const auto& [name, protocol] : listeners_) {
-      if (protocol != SecurityProtocol::kPlaintext || name == "SSL" || name.starts_with("SASL"))
-        Add("listener_protocols", fmt::format("{}:{}", name, Name(protocol)));
-    }
+    for (const auto& [name, protocol] : listeners_) TakeProtocol(name, protocol);
     if (!Any(UsesTls) && !Any(UsesSasl)) return;
     if (const auto builder = Take("principal.builder.class");
         !builder.empty() && !builder.ends_with(kUsualBuilder)) {
@@ -60,6 +56,19 @@ class SecurityTranslation {
   }
 
  private:
+  // Older releases never let the map remove the protection that a listener's name implies.
+  void TakeProtocol(const std::string& name, SecurityProtocol protocol) {
+    const bool plain = protocol == SecurityProtocol::kPlaintext;
+    if (plain && ParseSecurityProtocol(name).value_or(protocol) != protocol) {
+      out_.warnings.push_back(
+          fmt::format("listener.security.protocol.map: {0}:PLAINTEXT is ignored, because a "
+                      "listener named {0} always uses {0}; for PLAINTEXT, rename the listener",
+                      name));
+    } else if (!plain || name.starts_with("SASL")) {
+      Add("listener_protocols", fmt::format("{}:{}", name, Name(protocol)));
+    }
+  }
+
   // If only one listener `uses` TLS or SASL, its own settings can serve as the broker's.
   void PromoteFromSoleListener(bool (*uses)(SecurityProtocol), std::string_view settings) {
     const auto protocol = &ListenerProtocols::value_type::second;
@@ -112,7 +121,19 @@ class SecurityTranslation {
       Add("tls_client_auth", Take("ssl.client.auth"));
   }
 
+  // Kafka reads a list. Older releases read one audience, so the whole text is still accepted.
+  // The result has the form that the key oauth_audiences stores.
+  void TakeAudiences() {
+    const std::string text = Take("sasl.oauthbearer.expected.audience");
+    std::string audiences = text;
+    for (const std::string_view part : PartsOf(text)) {
+      if (part != text) audiences.append(1, '\0').append(part);
+    }
+    Add("oauth_audience", audiences);
+  }
+
   void TakeSasl() {
+    TakeAudiences();
     for (const auto& [name, key] : kOfSasl) Add(key, Take(name));
     const std::string name = "sasl.oauthbearer.jwks.endpoint.url";
     const std::string url = Take(name);

@@ -2,7 +2,6 @@
 #include "base/objects/s3_options.h"
 
 #include <fmt/format.h>
-#include <strings.h>
 
 #include <algorithm>
 
@@ -61,14 +60,9 @@ Status FillEndpoint(std::string& field, const Environment& environment, const ch
   return {};
 }
 
-std::string AmazonEndpoint(std::string_view service, const S3Options& options,
-                           const Environment& environment) {
-  // In GovCloud, the ordinary endpoint of STS is its FIPS endpoint.
-  const bool fips =
-      ::strcasecmp(Variable(environment, "AWS_USE_FIPS_ENDPOINT").c_str(), "true") == 0 &&
-      (service != "sts" || !options.region.starts_with("us-gov-"));
-  return fmt::format("https://{}{}.{}.amazonaws.com{}", service, fips ? "-fips" : "",
-                     options.region, options.region.starts_with("cn-") ? ".cn" : "");
+std::string AmazonEndpoint(std::string_view service, const S3Options& options) {
+  return fmt::format("https://{}.{}.amazonaws.com{}", service, options.region,
+                     options.region.starts_with("cn-") ? ".cn" : "");
 }
 
 Status CompleteAddress(S3Options& options, const Environment& environment) {
@@ -84,7 +78,7 @@ Status CompleteAddress(S3Options& options, const Environment& environment) {
                          "abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
   const bool path_style = options.path_style.value_or(!options.endpoint.empty() || !label);
   options.path_style = path_style;
-  FillIfEmpty(options.endpoint, AmazonEndpoint("s3", options, environment));
+  FillIfEmpty(options.endpoint, AmazonEndpoint("s3", options));
   const std::string host = options.endpoint.substr(options.endpoint.rfind('/') + 1);
   if (!path_style &&
       (host.starts_with('[') || host.find_first_not_of("0123456789.:") == std::string::npos))
@@ -163,7 +157,7 @@ Status CompleteKeySource(S3Options& options, const Environment& environment) {
   // A token for another store is not to be sent to Amazon.
   if (options.sts_endpoint.empty() && !options.endpoint.contains(".amazonaws.com"))
     return RefuseOption("storage_sts_endpoint: is required with a store other than Amazon's");
-  FillIfEmpty(options.sts_endpoint, AmazonEndpoint("sts", options, environment));
+  FillIfEmpty(options.sts_endpoint, AmazonEndpoint("sts", options));
   return {};
 }
 

@@ -18,6 +18,8 @@ extern "C" {
 #include <memory>
 #include <optional>
 
+#include "base/text/split.h"
+
 namespace kronika::broker {
 namespace {
 
@@ -141,17 +143,9 @@ Result<const SigningKey*> FindSigner(const TokenParts& parts, const SigningKeys&
   return Fail(id.empty() ? ErrorCode::kNotFound : ErrorCode::kDenied, "its signature is wrong");
 }
 
+// Zero bytes separate the audiences in `expected`; a comma is part of an audience.
 bool IsExpectedAudience(std::string_view audience, std::string_view expected) {
-  if (audience.empty()) return false;
-  if (audience == expected) return true;  // A single audience may contain commas.
-  while (!expected.empty()) {
-    std::string_view one = expected.substr(0, expected.find(','));
-    expected.remove_prefix(std::min(expected.size(), one.size() + 1));
-    while (one.starts_with(' ')) one.remove_prefix(1);
-    while (one.ends_with(' ')) one.remove_suffix(1);
-    if (one == audience) return true;
-  }
-  return false;
+  return !audience.empty() && std::ranges::count(SplitAt(expected, '\0'), audience) > 0;
 }
 
 bool NamesAudience(const json_t* audience, const TokenRules& rules) {

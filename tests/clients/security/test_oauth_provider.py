@@ -28,7 +28,7 @@ class ProviderTest(SecuredTest):
         authority = Authority(cls.folder, "provider")
         cls.ca = authority.certificate
         cls.provider = cls.enterClassContext(tokens.Provider(cls.folder, authority.issue("CN=provider", THIS_MACHINE)))
-        cls.cluster.settings |= cls.provider.settings() | {"oauth_keys_ca_file": cls.ca, "oauth_audience": f"[second, {tokens.AUDIENCE}]"}
+        cls.cluster.settings |= cls.provider.settings() | {"oauth_keys_ca_file": cls.ca, "oauth_audiences": f"[second, {tokens.AUDIENCE}]"}
 
     def setUp(self):
         self.provider.fault = None

@@ -73,6 +73,34 @@ kronika.storage.delete.grace.ms=7)");
   EXPECT_EQ(report.options.broker_defaults.at("kronika.storage.delete.grace.ms"), "7");
 }
 
+TEST(ConfigCheck, AListenerNamedAfterASecureProtocolKeepsIt) {
+  for (const char* name : {"SSL", "SASL_SSL", "SASL_PLAINTEXT"}) {
+    const CheckReport report = CheckProperties(
+        std::string("kronika.tls_certificate=c\nkronika.tls_key=k\nlisteners=") + name +
+        "://localhost:1\nlistener.security.protocol.map=" + name + ":PLAINTEXT");
+    EXPECT_EQ(SubjectsOfProblems(report), "");
+    EXPECT_EQ(Name(report.options.ProtocolOf(name)), name);
+    EXPECT_TRUE(report.warnings.at(0).contains(":PLAINTEXT is ignored"));
+  }
+}
+
+TEST(ConfigCheck, TheFipsVariableWarnsAndChangesNoEndpoint) {
+  Sources sources{.yaml =
+                      "node_id: 1\ndata_dir: /d\nstorage_url: s3://bucket/p\n"
+                      "storage_web_identity_file: t\nstorage_role_arn: r\n"};
+  EXPECT_TRUE(CheckSources(sources).warnings.empty());
+  sources.environment["AWS_USE_FIPS_ENDPOINT"] = "True";
+  const CheckReport report = CheckSources(sources);
+  ASSERT_EQ(SubjectsOfProblems(report), "");
+  EXPECT_TRUE(report.options.storage.endpoint.contains("/s3.us-east-1."));
+  EXPECT_TRUE(report.options.storage.sts_endpoint.contains("/sts.us-east-1."));
+  EXPECT_EQ(report.warnings.size(), 2u);
+  sources.yaml +=
+      "storage_region: us-gov-west-1\n"
+      "storage_endpoint: https://s3-fips.us-gov-west-1.amazonaws.com";
+  EXPECT_TRUE(CheckSources(sources).warnings.empty());
+}
+
 TEST(ConfigCheck, TheOnlyTlsListenerNeverFallsBackToTheGeneralTrustStore) {
   const std::string file =
       "listeners=SSL://localhost:1\nssl.keystore.type=PEM\nssl.keystore.location=/k\n"

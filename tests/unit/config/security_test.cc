@@ -1,6 +1,7 @@
 // The keys for TLS and login, in a node file and in Kafka's server.properties.
 #include <gtest/gtest.h>
 
+#include "base/text/split.h"
 #include "config/options.h"
 
 namespace kronika::config {
@@ -98,6 +99,19 @@ sasl.oauthbearer.expected.audience=a,b
   file += "kronika.oauth_algorithms=RS256\n";
   EXPECT_EQ(Kafkas(file).value().oauth_algorithms, Names{"RS256"});
   EXPECT_EQ(Kafkas(file + "kronika.oauth_keys=/f").value().oauth_keys.location, "/f");
+}
+
+TEST(Security, OnlyListsOfAudiencesAreSplit) {
+  const auto audiences = [](const Result<Options>& loaded) {
+    const auto parts = SplitAt(loaded.value().oauth_audience, '\0');
+    return Names(parts.begin(), parts.end());
+  };
+  EXPECT_EQ(audiences(Bare("oauth_audience: a,b\noauth_audiences:")), Names{"a,b"});
+  EXPECT_EQ(audiences(Bare("oauth_audience: c\noauth_audiences: [a, b]")), (Names{"a", "b"}));
+  const std::string file =
+      "listeners=SASL_PLAINTEXT://localhost:1\nsasl.oauthbearer.expected.audience=a,b\n";
+  EXPECT_EQ(audiences(Kafkas(file)), (Names{"a,b", "a", "b"}));
+  EXPECT_EQ(audiences(Kafkas(file + "kronika.oauth_audience=c,d")), Names{"c,d"});
 }
 
 TEST(Security, KafkasNamesAreTranslated) {

@@ -103,15 +103,5 @@ TEST(S3Variables, ARemoteContainerAgentNeedsTls) {
     EXPECT_TRUE(FailsWith(parse(url), ErrorCode::kInvalidArgument, "FULL_URI")) << url;
 }
 
-TEST(S3Variables, FipsChangesOnlyTheDefaultEndpoints) {
-  const std::map<std::string, std::string> fips{{"AWS_USE_FIPS_ENDPOINT", "True"}};
-  S3Options role{.web_identity_file = "t", .role_arn = "r"};
-  EXPECT_TRUE(CompleteS3Options(role, fips).value().endpoint.contains("/s3-fips.us-east-1."));
-  EXPECT_TRUE(CompleteS3Options(role, fips).value().sts_endpoint.contains("/sts-fips.us-east-1."));
-  role.region = "us-gov-west-1";
-  EXPECT_TRUE(CompleteS3Options(role, fips).value().sts_endpoint.contains("/sts.us-gov-west-1."));
-  EXPECT_EQ(CompleteS3Options({.endpoint = "http://s"}, fips).value().endpoint, "http://s");
-}
-
 }  // namespace
 }  // namespace kronika

@@ -110,6 +110,16 @@ TEST(Claims, UnknownOnesMayHoldLargeIntegersAndZeroBytes) {
   EXPECT_FALSE(CheckClaims(R"({"iss":"i","aud":["a\u0000x"],)" + rest, rules, 0));
 }
 
+TEST(Claims, ACommaIsPartOfAnAudience) {
+  const TokenRules rules{.issuer = "i", .audience = std::string("a,b") + '\0' + "c"};
+  const auto accepts = [&](const std::string& audience) {
+    return CheckClaims(R"({"iss":"i","sub":"s","exp":200,"aud":")" + audience + "\"}", rules, 0)
+        .has_value();
+  };
+  for (const char* audience : {"a,b", "c"}) EXPECT_TRUE(accepts(audience)) << audience;
+  for (const char* audience : {"a", "b", ""}) EXPECT_FALSE(accepts(audience)) << audience;
+}
+
 TEST(SigningKeys, UnusableOnesAreLeftOutWhileOneIsUsable) {
   const auto rsa = [](std::string_view id, std::size_t bits) {
     return fmt::format(R"({{"kty":"RSA","kid":"{}","e":"AQAB","n":"{}"}})", id,
