@@ -150,6 +150,11 @@ Status RefuseUnlessPaired(JournalPairing pairing, const config::Options& options
         ". If the journal or the data directory is permanently lost, move the other aside too and "
         "run `{}`",
         metadata::ReplaceCommand(options.node_id));
+  } else if (pairing == JournalPairing::kMissing) {
+    text += fmt::format(
+        ". If the device was not mounted during `kronika format` and this broker has never run, "
+        "move {} aside and format again",
+        options.data_dir);
   }
   return Fail(ErrorCode::kFenced, std::move(text), dir);
 }
@@ -207,7 +212,8 @@ Result<JournalDirectory> JournalDirectory::Open(const config::Options& options,
     lock.error().text +=
         lock.error().code == ErrorCode::kBusy
             ? "; each broker needs a journal_dir of its own"
-            : "; the broker's user must be able to write to journal_dir (systemd: ReadWritePaths=)";
+            : "; check that the device of journal_dir works, and that the broker's user can write "
+              "to it (systemd: ReadWritePaths=)";
     return std::unexpected(std::move(lock).error());
   }
   KRONIKA_ASSIGN(const bool is_new, InspectJournalDir(options, identity));

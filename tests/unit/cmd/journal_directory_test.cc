@@ -109,6 +109,19 @@ TEST_F(JournalDirectoryTest, ADeviceNeedsSpaceForTheMissingFiles) {
   EXPECT_TRUE(std::filesystem::is_empty(device_.path()));
 }
 
+TEST_F(JournalDirectoryTest, OnlyABrokerThatNeverRanIsToldToFormatAgain) {
+  std::ofstream(data_.path() + "/journal") << JournalStamp::Of(identity_).Encode();
+  EXPECT_TRUE(Refusal().contains("format again"));
+  identity_ = IdentityAfterStarts({11});
+  EXPECT_FALSE(Refusal().contains("format again"));
+  EXPECT_TRUE(Refusal().contains("--replace"));
+}
+
+TEST_F(JournalDirectoryTest, ALockThatCannotBeOpenedMayMeanAFailedDevice) {
+  std::filesystem::create_directory(device_.path() + "/lock");
+  EXPECT_TRUE(Refusal().contains("the device of journal_dir works"));
+}
+
 TEST_F(JournalDirectoryTest, ACorruptStampIsNotTakenForAMissingOne) {
   std::ofstream(data_.path() + "/journal") << "x";
   EXPECT_TRUE(Refusal().contains("is corrupt"));
