@@ -198,7 +198,7 @@ void Broker::Assemble(StoredState& stored) {
   checkpointer_ = std::make_unique<Checkpointer>(
       Checkpointer::Environment{seams_.loop, seams_.kv, *journal_, *groups_, seams_.log,
                                 std::move(creations_pending), TellLogs(*replicas_),
-                                config_.segment_descriptors},
+                                config_.segment_descriptors, config_.tail_cache_bytes},
       stored.mark());
   segment_sink_ =
       std::make_unique<SegmentSink>(seams_.loop, *journal_, *replicas_, *checkpointer_,

@@ -13,10 +13,10 @@ Duration CheckpointPace::TimeToSpread(std::size_t replicas) {
 
 std::size_t CheckpointPace::ReplicasDue() const {
   constexpr std::size_t kTogetherMax = 16;
-  if (journal_bytes_used >= journal_bytes_left || elapsed >= TimeToSpread(replicas))
-    return replicas;
-  const std::size_t by_space =
-      replicas * 2 * journal_bytes_used / (journal_bytes_used + journal_bytes_left);
+  const std::uint64_t spread_bytes =
+      std::min(journal_bytes_used + journal_bytes_left, memory_bytes) / 2;
+  if (journal_bytes_used >= spread_bytes || elapsed >= TimeToSpread(replicas)) return replicas;
+  const std::size_t by_space = replicas * journal_bytes_used / spread_bytes;
   const auto by_time = static_cast<std::size_t>(elapsed * static_cast<std::int64_t>(replicas) /
                                                 TimeToSpread(replicas));
   // The more replicas, the fewer bytes each has, and the more they gain by sharing a sync.

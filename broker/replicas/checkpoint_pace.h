@@ -2,8 +2,8 @@
 // meanwhile (docs/decisions/0062). Pure.
 //
 // 1. The flushes are spread out. The last one starts when half of the journal's free space is used,
-//    or after TimeToSpread(), whichever comes first.
-// 2. If the disk cannot keep up, the journal is throttled so that the other half lasts.
+//    or half of `memory_bytes`, or after TimeToSpread(), whichever comes first.
+// 2. If the disk cannot keep up, the journal is throttled so that its free space lasts.
 #pragma once
 
 #include <cstddef>
@@ -28,6 +28,7 @@ struct CheckpointPace {
   Duration elapsed = {};
   std::uint64_t journal_bytes_used = 0;  // since the checkpoint began
   std::uint64_t journal_bytes_left = 0;
+  std::uint64_t memory_bytes = UINT64_MAX;  // for records, which stay there until they are flushed
 };
 
 }  // namespace kronika::broker

@@ -196,7 +196,8 @@ void Checkpointer::StartDueGroups(const std::shared_ptr<Pass>& pass) {
       .replicas_flushed = pass->ended,
       .elapsed = environment_.loop.Now() - pass->began,
       .journal_bytes_used = journal.bytes_used - pass->journal_at_start.bytes_used,
-      .journal_bytes_left = journal.bytes_admissible};
+      .journal_bytes_left = journal.bytes_admissible,
+      .memory_bytes = environment_.tail_cache_bytes};
   environment_.journal.LimitRate(pace.JournalRateLimit());
   if (journal.refusals > pass->journal_at_start.refusals) is_urgent_ = true;
   const std::size_t at_once = std::clamp(environment_.segment_descriptors / kDescriptorsPerFlush,

@@ -47,6 +47,7 @@ class Checkpointer {
     // Asked before a group is captured. The result, unless null, runs once that is durable.
     std::function<Thunk(GroupId)> on_capture = nullptr;
     std::size_t segment_descriptors = SIZE_MAX;  // bounds the groups that flush at once
+    std::size_t tail_cache_bytes = SIZE_MAX;     // bounds how far the flushes are spread
   };
   // Records reach their segments after this time at the latest, also where too little is written
   // for the journal to want a checkpoint: segment.ms, compaction and tools look at segments only.

@@ -1,7 +1,7 @@
 // Chunks of a segment and their checksums: what a read from a segment is found by and checked
 // against.
 //
-// A chunk is one written-behind run of whole batches, 256 KiB to 1 MiB as a rule. The file
+// A chunk is one written-behind run of whole batches, 160 KiB to 1 MiB as a rule. The file
 // `<base>.sums` has one entry of 32 bytes for each, in order; integers are little-endian:
 //
 //   u32 position in the .log   u32 length     i64 base offset

@@ -33,6 +33,12 @@ TEST(CheckpointPace, StartsAllFlushesWithinHalfOfTheFreeSpace) {
   EXPECT_EQ(due(0, 0), 1'000U);
 }
 
+TEST(CheckpointPace, SpreadsLessWithLittleMemory) {
+  const CheckpointPace pace{
+      .replicas = 1'000, .journal_bytes_used = 10, .journal_bytes_left = 90, .memory_bytes = 40};
+  EXPECT_EQ(pace.ReplicasDue(), 500 + kFirst);
+}
+
 TEST(CheckpointPace, DoesNotThrottleDuringTheFirstSecond) {
   CheckpointPace pace{.replicas = 6, .elapsed = 900ms, .journal_bytes_used = kFreeBytes};
   EXPECT_FALSE(pace.JournalRateLimit());
