@@ -9,7 +9,7 @@ namespace {
 // Segments are written behind in bursts, so a single period says little about the baseline.
 constexpr std::size_t kBaselinePeriods = 3;
 constexpr double kStalledShareOfEach = 0.35;
-constexpr double kStalledShareOfAll = 0.75;
+constexpr double kStalledShareOfAll = 0.55;
 // A trial often begins in a dip, such as a checkpoint. It has to beat the longer average too.
 constexpr double kAverageDecay = 0.9;
 constexpr Duration kBaselineGapMax = std::chrono::seconds(2);  // a longer period was idle
