@@ -215,7 +215,7 @@ class Volume:
     MKFS_OPTIONS = {"ext4": ("-E", "nodiscard,assume_storage_prezeroed=1"), "xfs": ("-K",)}
     FS_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
 
-    def __init__(self, stack, point, mib, file_system="ext4", allocate=False):
+    def __init__(self, stack, point, mib, file_system="ext4", allocate=False, write_cache=False):
         self.point = point
         point.mkdir(parents=True, exist_ok=True)
         with tempfile.NamedTemporaryFile(dir=point.parent) as image:
@@ -227,7 +227,7 @@ class Volume:
         run(["losetup", "--detach", self._device])  # takes effect when its last user has gone
         cache = Path("/sys/block", self._device.name, "queue/write_cache")
         stack.callback(cache.write_text, cache.read_text())
-        cache.write_text("write through")
+        cache.write_text("write back" if write_cache else "write through")
         run([f"mkfs.{file_system}", "-q", *self.MKFS_OPTIONS[file_system], self._device])
         run(["mount", self._device, point])
         stack.callback(self._unmount)

@@ -1,7 +1,8 @@
 """Power cuts of three brokers with 1,000 busy partitions on limited volumes: every acknowledged record is on every replica.
 
 Cuts land in checkpoints: in turn the first one after a start, and a later one. Before every third cut, 100 further partitions are
-saturated with batches of 16 KiB and, without `journal_dir`, the cut waits until these are written once.
+saturated with batches of 16 KiB and, without `journal_dir`, the cut waits until these are written once. The volumes of the
+`journal_dir` cases have a write cache, on which checkpoints use syncfs.
 
 After a cut, two brokers elect all leaders before the third returns, so what those two have lost stays lost. The same producers run
 through all cuts, and `kronika verify` checks their whole history at the end.
@@ -145,7 +146,8 @@ class BusyPowerCut(unittest.TestCase):
     def cuts(self, file_system, journal_volume=False):
         with ExitStack() as stack:  # unlike unittest's cleanups, it also runs after an interrupt
             self.cluster = Kronika(len(BROKERS), SMALL_JOURNAL, stack.enter_context(tempfile.TemporaryDirectory(prefix="kronika-test-")))
-            volumes = power.mount_volumes(stack, self.cluster, VOLUME_MIB, journal_volume, file_system=file_system)
+            volumes = power.mount_volumes(stack, self.cluster, VOLUME_MIB, journal_volume, file_system=file_system,
+                                          write_cache=journal_volume)
             self.assert_a_cut_loses_unsynced_writes(volumes[0])
             limits = power.Limits(stack, volumes)
             stack.callback(power.kill_brokers, self.cluster)
