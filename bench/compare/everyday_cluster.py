@@ -15,6 +15,7 @@ from process import run, wait_for
 
 CLUSTER_MIB = 36 << 10
 PARTITIONS_PER_REQUEST = 10_000
+SCRAPE_SECONDS_MAX = 60  # a saturated broker with 20,000 partitions can take more than 5 s
 METRICS = {"checkpoints": "kronika_checkpoints_total", "journal_commits": "kronika_journal_commits_total",
            "referenced_bytes": "kronika_journal_bytes_referenced_total", "produce_errors": 'kronika_request_errors_total{api="Produce"'}
 
@@ -78,8 +79,12 @@ class Brokers:
             count = min(row.partitions, count + PARTITIONS_PER_REQUEST)
             topic("add-partitions", row.topic, "--partitions", str(count))
 
+    def _metrics(self, broker: int) -> dict[str, int]:
+        lines = self.cluster.get(broker, "/metrics", SCRAPE_SECONDS_MAX).splitlines()
+        return {name: sum(int(float(line.split()[-1])) for line in lines if line.startswith(metric)) for name, metric in METRICS.items()}
+
     def checkpoints(self) -> list[float]:
-        return [] if self.is_kafka else [self.cluster.metric(i, METRICS["checkpoints"]) for i in self.numbers]
+        return [] if self.is_kafka else [self._metrics(i)["checkpoints"] for i in self.numbers]
 
     def counters(self) -> Counter[str]:
         """Totals of all brokers. Kronika has no metric of ISR shrinks, and Kafka's needs JMX, so they are counted in the logs."""
@@ -89,9 +94,7 @@ class Brokers:
                 found["isr_shrinks"] += (self.cluster.data(i).parent / "server.log").read_bytes().count(b"Shrinking ISR")
                 continue
             found["isr_shrinks"] += sum(map(int, re.findall(r"fell behind: it is out of sync in (\d+)", self.cluster.log(i))))
-            lines = self.cluster.get(i, "/metrics").splitlines()
-            for name, metric in METRICS.items():
-                found[name] += sum(int(float(line.split()[-1])) for line in lines if line.startswith(metric))
+            found.update(self._metrics(i))
         return found
 
     def devices(self) -> list[dict[str, int]]:

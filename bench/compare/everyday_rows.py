@@ -66,5 +66,5 @@ ROWS = (
     Row("core-100-flush", PINNED, 100, 10, flush=True),
     Row("core-100-steady-flush", PINNED, 100, 10, rate=5000, flush=True),
     Row("core-1000", PINNED, 1000, 10),
-    Row("20000", LARGE, 20000, 20),
+    Row("20000", LARGE, 20000, 45),
 )

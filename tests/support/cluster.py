@@ -153,9 +153,9 @@ class Kronika:
     def admin_port(self, broker):
         return self.base_port + ports.OFFSETS[2] + broker
 
-    def get(self, broker, path):
+    def get(self, broker, path, seconds=5):
         """The body of an admin HTTP answer."""
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.admin_port(broker)}{path}", timeout=5) as answer:
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.admin_port(broker)}{path}", timeout=seconds) as answer:
             return answer.read().decode()
 
     def status(self, broker):
