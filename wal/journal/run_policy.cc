@@ -21,6 +21,8 @@ constexpr double kTrialCreditMax = 4;
 // not switched yet runs at its baseline, and so waits over ten seconds for them.
 constexpr double kGainWithBacklog = 1.1;
 constexpr double kGainWithoutBacklog = 0.85;
+// The start of a trial, here or on a peer, almost stops the rate for up to three seconds.
+constexpr double kLossMax = 0.25;
 // Writing once cannot gain this much: the baseline was taken during a passing stall.
 constexpr double kGainImplausible = 3;
 
@@ -76,7 +78,8 @@ void RunPolicy::JudgeTrial(const LoadPeriod& period) {
   const bool refused = period.bytes_referenced <= period.bytes / 10;
   if (backlog && refused && age_ < kRefusedTrialMax) return;
   const double gain = period.bytes_per_second() / baseline_;
-  const double surplus = gain - (backlog ? kGainWithBacklog : kGainWithoutBacklog);
+  const double surplus =
+      backlog ? std::max(gain - kGainWithBacklog, -kLossMax) : gain - kGainWithoutBacklog;
   credit_ += surplus * std::chrono::duration<double>(period.length).count();
   proven_ = proven_ || credit_ >= kTrialCreditMax;
   credit_ = std::min(credit_, kTrialCreditMax);

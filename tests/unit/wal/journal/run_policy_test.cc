@@ -40,7 +40,7 @@ TEST_F(RunPolicyTest, ABusyLoopOrTinyBatchesStartNoTrial) {
 TEST_F(RunPolicyTest, AGainOutlastsASlowStartAndEndsWithTheLoad) {
   ASSERT_EQ(PeriodsUntilSwitch(kDiskBound), 3);
   for (int refused = 0; refused < 20; ++refused) policy_.Observe(kDiskBound);
-  policy_.Observe(WrittenOnce(20));
+  for (int starting = 0; starting < 3; ++starting) policy_.Observe(WrittenOnce(20));
   ASSERT_TRUE(policy_.small_runs());
   EXPECT_EQ(PeriodsUntilSwitch(WrittenOnce(160)), kNever);
   EXPECT_EQ(PeriodsUntilSwitch(WrittenOnce(30, {})), 8);
@@ -58,7 +58,7 @@ TEST_F(RunPolicyTest, TheFirstSecondOfABurstIsNoBaseline) {
 TEST_F(RunPolicyTest, FailedTrialsBecomeRarer) {
   for (const int wait : {3, 10, 30, 90}) {
     EXPECT_EQ(PeriodsUntilSwitch(kDiskBound), wait);
-    EXPECT_EQ(PeriodsUntilSwitch(WrittenOnce(60)), 5);
+    EXPECT_EQ(PeriodsUntilSwitch(WrittenOnce(60)), 9);
   }
 }
 
