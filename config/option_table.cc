@@ -5,8 +5,8 @@
 #include <charconv>
 #include <optional>
 
-#include "base/crypto/oauth_provider.h"
 #include "base/text/utf8.h"
+#include "config/oauth_setters.h"
 #include "config/options.h"
 #include "config/parts.h"
 #include "config/security.h"
@@ -28,24 +28,10 @@ Status SetWorkers(Options& options, std::string_view text) {
   return RefuseValue(fmt::format("'{}' is not a whole number from 1 to 64, or auto", text));
 }
 
-// A single audience may contain commas, so the token check gets several separated by zero bytes.
-Status SetOauthAudiences(Options& options, std::string_view text) {
-  std::string audiences;
-  for (const std::string_view part : PartsOf(text)) audiences.append(part).append(1, '\0');
-  if (!audiences.empty()) options.oauth_audience = std::move(audiences);
-  return {};
-}
-
 template <class Take>
 Status EachPart(std::string_view text, Take&& take) {
   for (const std::string_view part : PartsOf(text)) KRONIKA_TRY(take(part));
   return {};
-}
-
-Status SetOauthKeys(Options& options, std::string_view text) {
-  if (!text.contains("://")) return SetKeyPath(options.oauth_keys.location, text);
-  options.oauth_keys.location = text;
-  return CheckProviderUrl(text);
 }
 
 Status SetListeners(std::vector<metadata::Listener>& field, std::string_view text) {
