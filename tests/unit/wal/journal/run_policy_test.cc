@@ -34,6 +34,7 @@ TEST_F(RunPolicyTest, ABusyLoopOrTinyBatchesStartNoTrial) {
   busy_loop.stalled /= 2;
   tiny_batches.bytes_eligible = 0;
   EXPECT_EQ(PeriodsUntilSwitch(busy_loop), kNever);
+  policy_ = {};
   EXPECT_EQ(PeriodsUntilSwitch(tiny_batches), kNever);
 }
 
