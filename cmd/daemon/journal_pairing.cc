@@ -67,6 +67,8 @@ JournalPairing DecideJournalPairing(const metadata::Identity& identity,
   if (found.in_data_dir && stamp.boot_epoch < found.in_data_dir->boot_epoch)
     return JournalPairing::kJournalOlder;
   if (LacksStampedStart(identity, stamp)) return JournalPairing::kDataOlder;
+  // Only a start creates journal files. These are another broker's, and would be overwritten.
+  if (found.has_files && !had_journal && identity.boot_epoch == 0) return JournalPairing::kForeign;
   return had_journal && !found.has_files ? JournalPairing::kMissing : JournalPairing::kAccepted;
 }
 

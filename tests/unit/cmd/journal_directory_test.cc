@@ -72,6 +72,15 @@ TEST(JournalPairingTest, OnlyABrokerThatNeverHadAJournalGetsANewOne) {
   EXPECT_EQ(DecideJournalPairing(identity, {}), JournalPairing::kMissing);
 }
 
+TEST(JournalPairingTest, FilesBesideTheStampOfABrokerThatNeverStartedAreForeign) {
+  metadata::Identity identity = IdentityAfterStarts({});
+  const auto stamp = JournalStamp::Of(identity);
+  EXPECT_EQ(DecideJournalPairing(identity, {stamp, stamp, false}), JournalPairing::kAccepted);
+  EXPECT_EQ(DecideJournalPairing(identity, {stamp, stamp, true}), JournalPairing::kForeign);
+  metadata::BeginLife(identity, 11);  // a first start that crashed after it had created files
+  EXPECT_EQ(DecideJournalPairing(identity, {stamp, stamp, true}), JournalPairing::kAccepted);
+}
+
 class JournalDirectoryTest : public ::testing::Test {
  protected:
   JournalDirectoryTest() {
