@@ -27,6 +27,23 @@ void TellOfTwoReplicas(Cluster& cluster) {
       stderr);
 }
 
+// A value without its option must not leave the topic before it created without that value.
+Status CheckForStrayValues(const std::vector<std::string>& names) {
+  for (const std::string& name : names) {
+    if (names.size() > 1 && name.contains('=')) {
+      return Fail(ErrorCode::kInvalidArgument,
+                  "'" + name + "' is not a topic name; put --config before each config");
+    }
+    const bool is_number = !name.empty() && name.find_first_not_of("0123456789") == name.npos;
+    if (is_number && &name != &names.front()) {
+      return Fail(ErrorCode::kInvalidArgument,
+                  "unexpected number '" + name + "'; did you mean --partitions " + name +
+                      "? To create a topic with this name, use a separate command");
+    }
+  }
+  return {};
+}
+
 int MakeTopic(Cluster& cluster, const client::NewTopic& topic, bool may_exist, Format format,
               Table& table) {
   const Status made = client::CreateTopic(cluster, topic);
@@ -65,13 +82,9 @@ int RunTopicCreate(const Arguments& arguments) {
     return UsageError({ErrorCode::kInvalidArgument,
                        "must be 1 or more, or -1 for the cluster's default", option});
   }
-  // A stray config must not leave the topic before it created without that config.
   const auto& names = arguments.List("TOPIC");
-  for (const std::string& name : names) {
-    if (names.size() == 1 || !name.contains('=')) continue;
-    return UsageError({ErrorCode::kInvalidArgument,
-                       "'" + name + "' is not a topic name; put --config before each config"});
-  }
+  if (const Status checked = CheckForStrayValues(names); !checked)
+    return UsageError(checked.error());
   client::NewTopic topic{.name = {},
                          .partitions = static_cast<std::int32_t>(*partitions),
                          .replication_factor = static_cast<std::int16_t>(*replicas),

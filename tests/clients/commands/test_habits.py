@@ -44,6 +44,11 @@ class Habits(ClusterTest):
         self.assertIn("--config", self.kronika("topic create stray -c segment.ms=1d retention.ms=-1", code=2))
         self.assertNotIn("stray", self.kronika("topic list"))
 
+    def test_a_stray_number_creates_no_topic(self):
+        self.assertIn("--partitions 3", self.kronika("topic create counted 3", code=2))
+        self.assertNotIn("counted", self.kronika("topic list"))
+        self.kronika("topic create 3 3d --dry-run")
+
     def test_suggestions(self):
         for line, meant in (("topics", "kronika topic"), ("topic descrbe", "kronika topic describe"), ("produce", "kronika topic produce"),
                             ("topic --list", "kronika topic list"), ("topic create t --partitons 1", "--partitions")):
