@@ -100,7 +100,11 @@ Result<std::string> PublicNumbers(const json_t* jwk) {
     return Unusable("is private; provide only the public key");
   const Json numbers(json_object());
   for (const char* name : {"kty", "crv", "x", "y", "n", "e"}) {
-    if (!Text(jwk, name).empty()) json_object_set(numbers.get(), name, json_object_get(jwk, name));
+    std::string_view value = Text(jwk, name);
+    // RFC 7515 forbids Base64 padding, but some providers publish it.
+    while (value.ends_with('=')) value.remove_suffix(1);
+    if (!value.empty())
+      json_object_set_new(numbers.get(), name, json_stringn(value.data(), value.size()));
   }
   const std::unique_ptr<EVP_PKEY, Release> key(
       jose_openssl_jwk_to_EVP_PKEY(QuietJose().get(), numbers.get()));

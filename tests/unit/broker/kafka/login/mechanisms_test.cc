@@ -144,6 +144,14 @@ TEST(SigningKeys, AKeyForAnotherAlgorithmIsNotUsable) {
   EXPECT_FALSE(ParseSigningKeys(kEcKeySet, {.algorithms = {"RS256"}}));
 }
 
+TEST(SigningKeys, Base64PaddingIsIgnored) {
+  std::string padded(kEcKeySet);
+  padded.insert(padded.rfind('"'), "=");
+  const TokenRules rules{.algorithms = {"ES256"}};
+  EXPECT_EQ(ParseSigningKeys(padded, rules).value().keys.at(0).jwk,
+            ParseSigningKeys(kEcKeySet, rules).value().keys.at(0).jwk);
+}
+
 TEST(SignedToken, NeedsItsOwnSignatureAndAConfiguredAlgorithm) {
   const std::string of_u =
       "eyJhbGciOiJFUzI1NiJ9.eyJpc3MiOiJpIiwiYXVkIjoiYSIsInN1YiI6InUiLCJleHAiOjIwMH0";
