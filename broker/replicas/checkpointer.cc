@@ -35,7 +35,7 @@ std::unexpected<Error> CreationIsPending() {
 struct Checkpointer::Pass {
   Instant began;
   wal::JournalPosition start;
-  wal::JournalStatus journal_at_start;
+  wal::JournalUsage journal_at_start;
   std::vector<GroupId> groups;  // to be flushed
   bool found_all = false;
   std::size_t started = 0;
@@ -149,7 +149,7 @@ void Checkpointer::Begin(const std::shared_ptr<Pass>& pass) {
   if (environment_.journal.status().checkpoint_id < last_.id) return RecordAgain(pass);
   pass->start = environment_.journal.CheckpointStart();  // 1
   pass->began = environment_.loop.Now();
-  pass->journal_at_start = environment_.journal.status();
+  pass->journal_at_start = environment_.journal.usage();
   added_.clear();
   // In the turn that found no creation pending: a later image may have one (SAFETY A3).
   const raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
@@ -190,7 +190,7 @@ void Checkpointer::FindGroups(const std::shared_ptr<Pass>& pass) {
 void Checkpointer::StartDueGroups(const std::shared_ptr<Pass>& pass) {
   if (!pass->status) pass->groups.resize(pass->started);
   if (pass->ended == pass->groups.size()) return Release(pass);
-  const wal::JournalStatus journal = environment_.journal.status();
+  const wal::JournalUsage journal = environment_.journal.usage();
   const CheckpointPace pace{
       .replicas = pass->groups.size(),
       .replicas_flushed = pass->ended,

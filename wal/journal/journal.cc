@@ -250,6 +250,12 @@ JournalStatus Journal::status() const {
           .failure = parts_->writer.failure()};
 }
 
+JournalUsage Journal::usage() const {
+  return {.bytes_admissible = parts_->AdmissibleBytes(parts_->writer.queue()),
+          .bytes_used = parts_->writer.end().bytes_used,
+          .refusals = refusals_};
+}
+
 std::optional<Instant> Journal::write_since() const {
   return parts_->writer.write_since();
 }

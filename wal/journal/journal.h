@@ -76,6 +76,13 @@ struct JournalStatus {
   std::optional<Error> failure;
 };
 
+// The part of JournalStatus that paces a checkpoint.
+struct JournalUsage {
+  std::uint64_t bytes_admissible = 0;
+  std::uint64_t bytes_used = 0;
+  std::uint64_t refusals = 0;
+};
+
 struct EntryRange {
   Index first, last;  // inclusive
   std::size_t bytes_max = 0;
@@ -161,6 +168,7 @@ class Journal {
   // Waits for everything taken, seals, and takes nothing more.
   void Close(Done<void> done);
   JournalStatus status() const;
+  JournalUsage usage() const;
   std::optional<Instant> write_since() const;  // as in status(), but cheap
   // The newest durable group commit of this life that held something of a group; 0: none yet.
   std::uint64_t AcknowledgedSequence() const;

@@ -19,6 +19,11 @@ std::unexpected<Error> Damaged(std::string text, const std::string& path) {
 constexpr SegmentFile kSideFiles[] = {SegmentFile::kSums, SegmentFile::kIndex,
                                       SegmentFile::kTimeIndex};
 
+// Both indexes wait until the .index has enough pending (invariant 2).
+bool IndexesWait(const SideFile& offset_index, std::size_t index_bytes_min) {
+  return offset_index.pending.size() < index_bytes_min;
+}
+
 // Returns the CRC of all bytes, which follows from those of the batches without a second pass.
 Result<std::uint32_t> VerifyBatches(const Chunk& chunk, std::int64_t next_offset, Density density,
                                     Bytes bytes) {
@@ -113,7 +118,7 @@ void Segment::Abandon(std::int64_t end_offset) {
 
 bool Segment::side_files_due(std::size_t index_bytes_min) const {
   if (!side_files_exist_ || !sums_.pending.empty()) return true;
-  if (offset_index_.pending.size() < index_bytes_min) return false;
+  if (IndexesWait(offset_index_, index_bytes_min)) return false;
   return !offset_index_.pending.empty() || !time_index_.pending.empty();
 }
 
@@ -338,8 +343,7 @@ void Segment::SideFileWritten(SegmentFile file, const Slice& bytes, std::shared_
 void Segment::WriteSideFiles(OpenFiles& files, Done<void> done, std::size_t index_bytes_min) {
   std::vector<Step> steps;
   for (SegmentFile file : kSideFiles) {
-    const bool appends =
-        file == SegmentFile::kSums || offset_index_.pending.size() >= index_bytes_min;
+    const bool appends = file == SegmentFile::kSums || !IndexesWait(offset_index_, index_bytes_min);
     if (side_files_exist_ && (!appends || side(file).pending.empty())) continue;
     steps.emplace_back([self = shared_from_this(), &files, file, appends](Done<void> next) {
       self->WriteSideFile(files, file, appends, std::move(next));
