@@ -244,9 +244,10 @@ std::vector<std::string> Warnings(const WarningView& view) {
   for (const auto& topic : view.info.topics) {
     const std::size_t replicas = FewestReplicas(topic);
     const std::string has = "topic " + topic.name + " has " + Plural(replicas, "replica");
-    const bool unchosen = topic.internal || view.default_replicas.contains(topic.name);
-    if (unchosen && HasFewReplicas(view.info, topic)) {
-      out.push_back(has + (topic.internal ? "" : " by default") +
+    const bool by_default = !topic.internal && view.default_replicas.contains(topic.name);
+    // Whoever chooses two replicas expects them to survive a failure, as they do in Kafka.
+    if ((topic.internal || by_default || replicas == 2) && HasFewReplicas(view.info, topic)) {
+      out.push_back(has + (by_default ? " by default" : "") +
                     ", so the loss of one broker makes it unavailable; " +
                     MoveAdvice(view.info, topic) + " gives it three replicas");
     }

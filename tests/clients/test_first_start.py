@@ -65,10 +65,10 @@ class FirstStart(ClusterTest):
     def test_health_warns_and_stays_healthy(self):
         self.cluster.command("topic", "create", "unchosen")
         self.cluster.command("topic", "create", "chosen", "-r", "1")
-        self.cluster.command("topic", "create", "never", "-r", "2", "-c", "min.insync.replicas=3")
+        self.cluster.command("topic", "create", "never", "-r", "1", "-c", "min.insync.replicas=3")
         self.addCleanup(self.cluster.command, "topic", "delete", "--now", "unchosen", "chosen", "never")
         never, unchosen = self.warnings()
-        self.assertIn("topic never has 2 replicas and min.insync.replicas=3", never)
+        self.assertIn("topic never has 1 replica and min.insync.replicas=3", never)
         self.assertIn("topic unchosen has 1 replica by default", unchosen)
         told = self.cluster.command("cluster", "health")
         self.assertEqual(("healthy, 2 warnings\n", 2), (told.stdout, told.stderr.count("warning: ")))

@@ -57,16 +57,18 @@ TEST(Health, WhatLeadersHaveLeftToSendIsSummedByBroker) {
   EXPECT_EQ(Judge(view).catching_up[1].seconds_left, -1);
 }
 
-TEST(Health, TooFewReplicasAreWarnedOfUnlessSomebodyChoseThem) {
+TEST(Health, TooFewReplicasAreWarnedOfUnlessSomebodyChoseOne) {
   HealthView view = Well();
   EXPECT_TRUE(Warnings({.info = view.info, .default_replicas = {"t"}}).empty());
   First(view).replicas = {3, 1};
   EXPECT_EQ(TopicsWithFewReplicas(view.info), Reasons{"t"});
-  EXPECT_TRUE(Warnings({.info = view.info}).empty());
+  EXPECT_TRUE(Warnings({.info = view.info}).at(0).starts_with("topic t has 2 replicas, so"));
   EXPECT_EQ(
       Warnings({.info = view.info, .default_replicas = {"t"}}),
       Reasons{"topic t has 2 replicas by default, so the loss of one broker makes it unavailable; "
               "`kronika partition move t --to 3,1,2` gives it three replicas"});
+  First(view).replicas = {3};
+  EXPECT_TRUE(Warnings({.info = view.info}).empty());
   view.info.topics[0].internal = true;
   EXPECT_EQ(Warnings({.info = view.info}).size(), 1U);
   view.info.brokers.pop_back();
