@@ -1,0 +1,36 @@
+// The request and response of POST /v1/mirror/promote. Plain values; any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace kronika::broker {
+
+struct PromotionRequest {
+  std::string link = {};
+  std::vector<std::string> topics = {};  // empty: all, and the link ends
+  bool dry_run = false;
+  std::int32_t quiet_ms = 2000;  // for how long the source's ends must not move
+  std::int32_t timeout_ms = 30'000;
+  static void Fields(auto& io, auto& self) {
+    io(self.link, self.topics, self.dry_run, self.quiet_ms, self.timeout_ms);
+    io.IgnoreRest();
+  }
+};
+
+struct PromotionResponse {
+  std::vector<std::string> refusals = {};  // with any, nothing was promoted
+  std::vector<std::string> topics = {};    // that this call promoted, or would promote
+  std::int64_t groups = 0;
+  std::int64_t transactional_ids = 0;
+  std::vector<std::int64_t> forgotten_producers = {};  // this cluster gave out their ids too
+  std::vector<std::string> notes = {};  // what each group repeats, and which ids are fenced
+  static void Fields(auto& io, auto& self) {
+    io(self.refusals, self.topics, self.groups, self.transactional_ids, self.forgotten_producers,
+       self.notes);
+    io.IgnoreRest();
+  }
+};
+
+}  // namespace kronika::broker
