@@ -36,7 +36,8 @@ struct Ordinal {
   }
 };
 
-using BrokerId = StrongId<struct BrokerIdTag, std::int32_t>;  // node id, from 1; -1 = none
+// A node id. The default value is broker 0; kNoBroker stands for none (decision 0069).
+using BrokerId = StrongId<struct BrokerIdTag, std::int32_t>;
 using GroupId =
     StrongId<struct GroupIdTag, std::uint32_t>;  // a Raft group; 0 = metadata; never reused
 using Index = Ordinal<struct IndexTag>;          // Raft log index, from 1; 0 = before the first

@@ -1,7 +1,7 @@
 # A node configuration file with all keys. Commented-out settings show the defaults.
 # KRONIKA_<KEY> environment variables and --set KEY=VALUE override this file.
 
-# ID of this broker. Must be unique in the cluster. (integer; 1 to 2147483647)
+# ID of this broker. Must be unique in the cluster. (integer; 0 to 2147483647)
 node_id: 1
 
 # Rack of this broker, optionally as zone/host. Replicas are spread across racks. Empty: no rack.
@@ -65,8 +65,9 @@ data_dir: /var/lib/kronika
 # io_uring if it is available. (choice; auto, uring, thread)
 # journal_io: auto
 
-# Consumers' disk reads are throttled while journal syncs take longer than this. 0 disables the
-# throttling. (integer; 0 to 60000)
+# Disk reads of consumers, uploads, compaction, scrubbing and snapshots are throttled while journal
+# syncs take longer than both this and twice their usual time. 0 disables throttling. (integer; 0 to
+# 60000)
 # slow_sync_ms: 10
 
 # Total memory for requests, fetches, caches and replication. auto is three quarters of the

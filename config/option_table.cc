@@ -57,7 +57,7 @@ Status SetPeers(std::vector<Peer>& field, std::string_view text) {
     const auto at = part.find('@');
     if (at == std::string_view::npos)
       return RefuseValue(fmt::format("'{}' is not ID@HOST:PORT", part));
-    KRONIKA_ASSIGN(const auto id, ParseCount(part.substr(0, at), {.min = 1, .max = 0x7fffffff}));
+    KRONIKA_ASSIGN(const auto id, ParseCount(part.substr(0, at), {.min = 0, .max = 0x7fffffff}));
     KRONIKA_ASSIGN(auto address, ParseAddress(part.substr(at + 1)));
     const BrokerId broker{static_cast<std::int32_t>(id)};
     if (std::ranges::find(field, broker, &Peer::broker) != field.end()) {
@@ -106,10 +106,10 @@ Status SetConfigs(metadata::ConfigMap& field, std::string_view text,
 }
 
 constexpr OptionDefinition kTable[] = {
-    {"node_id", "integer", "(required)", "1 to 2147483647",
+    {"node_id", "integer", "(required)", "0 to 2147483647",
      "ID of this broker. Must be unique in the cluster.",
      [](Options& o, std::string_view text) {
-       return SetCount(o.node_id.value, text, {1, 0x7fffffff});
+       return SetCount(o.node_id.value, text, {0, 0x7fffffff});
      }},
     {"rack", "text", "", "any text",
      "Rack of this broker, optionally as zone/host. Replicas are spread across racks. Empty: no "
@@ -196,8 +196,8 @@ constexpr OptionDefinition kTable[] = {
                          {"thread", JournalIo::kThread}});
      }},
     {"slow_sync_ms", "integer", "10", "0 to 60000",
-     "Consumers' disk reads are throttled while journal syncs take longer than this. 0 disables "
-     "the throttling.",
+     "Disk reads of consumers, uploads, compaction, scrubbing and snapshots are throttled while "
+     "journal syncs take longer than both this and twice their usual time. 0 disables throttling.",
      [](Options& o, std::string_view text) { return SetCount(o.slow_sync_ms, text, {0, 60000}); }},
     {"memory_budget_bytes", "size", "auto", "auto, or 256MiB to 1024GiB",
      "Total memory for requests, fetches, caches and replication. auto is three quarters of the "

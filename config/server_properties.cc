@@ -153,7 +153,6 @@ class Translation {
         out_.problems.push_back(taken.error());
       }
     }
-    RefuseIdZero();
     std::ranges::sort(out_.ignored, {}, &IgnoredProperty::name);
     return std::move(out_);
   }
@@ -171,21 +170,6 @@ class Translation {
   void SetTopicDefault(std::string_view config, std::string value, std::string_view origin) {
     out_.options.maps["topic_defaults"][std::string(config)] = std::move(value);
     out_.origins[fmt::format("topic_defaults.{}", config)] = origin;
-  }
-
-  void RefuseIdZero() {
-    for (const char* key : {"node_id", "cluster_peers"}) {
-      const auto given = out_.options.values.find(key);
-      const auto is_zero = [](std::string_view id) { return id == "0" || id.starts_with("0@"); };
-      if (given == out_.options.values.end() ||
-          std::ranges::none_of(PartsOf(given->second), is_zero))
-        continue;
-      out_.problems.push_back({ErrorCode::kInvalidArgument,
-                               "broker ids start at 1; replace 0 with an unused id in the files of "
-                               "all brokers. Clients need no change",
-                               out_.origins[key]});
-      out_.options.values.erase(given);
-    }
   }
 
   Status Take(const std::string& name, const std::string& value) {

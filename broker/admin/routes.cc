@@ -77,7 +77,7 @@ class Question {
  public:
   explicit Question(const HttpRequest& request) : request_(request) {
     const std::string_view words = request.path().substr(kBrokers.size());
-    if (!ParseWhole(words.substr(0, words.rfind('/')), broker_.value) || broker_.value < 1)
+    if (!ParseWhole(words.substr(0, words.rfind('/')), broker_.value) || broker_.value < 0)
       broker_ = kNoBroker;
   }
 
@@ -164,7 +164,7 @@ template <HttpAnswer (*kAnswer)(const Question&, const Source&)>
 HttpAnswer AboutOne(const HttpRequest& request, const Source& source) {
   const Question question(request);
   if (question.broker() == kNoBroker)
-    return Refused("expected a broker id of 1 or higher in the path");
+    return Refused("expected a broker id of 0 or higher in the path");
   return kAnswer(question, source);
 }
 

@@ -5,6 +5,7 @@
 
 #include "metadata/controller/controller.h"
 #include "metadata/image/directory_claim.h"
+#include "metadata/image/format_version.h"
 #include "metadata/image/losses.h"
 
 namespace kronika::metadata {
@@ -80,7 +81,7 @@ MembershipWished LearnerPlaced(const Image& image, BrokerId broker) {
 Result<Records> RegisterBroker(const Image& image, const BrokerRegistered& registration) {
   const auto id = registration.broker;
   const Broker* known = image.FindBroker(id);
-  if (known) KRONIKA_TRY(CheckLives(*known, ClaimOf(registration)));
+  KRONIKA_TRY(known ? CheckLives(*known, ClaimOf(registration)) : CheckIdSupported(image, id));
   std::optional<BrokerId> owner;
   image.brokers.ForEach([&](BrokerId other, const Broker& broker) {
     if (other != id && broker.directory == registration.directory) owner = other;

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/crc32c.h"
 #include "metadata/image/directory_claim.h"
+#include "raft/wire/founding_nonce.h"
 
 namespace kronika::metadata {
 namespace {
@@ -50,7 +51,7 @@ bool ParseUuid(std::string_view text, Uuid& uuid) {
 }
 
 bool ParseBroker(std::string_view text, BrokerId& broker) {
-  return ParseNumber(text, broker.value) && broker.value >= 1;
+  return ParseNumber(text, broker.value) && broker.value >= 0;
 }
 
 bool ParseContact(std::string_view line, FoundingBroker& contact) {
@@ -107,9 +108,9 @@ Status CheckVoters(const FoundingText& text) {
     const bool fresh = ids.insert(voter.broker).second &&
                        addresses.insert(voter.peer.Describe()).second &&
                        directories.insert(voter.directory).second;
-    if (fresh && voter.broker.value >= 1) continue;
+    if (fresh && voter.broker.value >= 0) continue;
     return Fail(ErrorCode::kInvalidArgument,
-                fmt::format("broker {} at {}: ids must be 1 or greater, and each id, address and "
+                fmt::format("broker {} at {}: ids must be 0 or greater, and each id, address and "
                             "directory must be unique",
                             voter.broker.value, voter.peer.Describe()),
                 "founding text");
@@ -242,6 +243,8 @@ Result<Identity> IdentityFrom(const FoundingText& text, BrokerId broker) {
 }
 
 Identity JoinerIdentity(const FoundingText& text, BrokerId broker, Uuid directory) {
+  for (const auto& voter : text.voters)
+    directory = raft::WithFoundingNonce(directory, raft::FoundingNonceOf(voter.directory));
   Identity out{.cluster = text.cluster,
                .broker = broker,
                .directory = directory,

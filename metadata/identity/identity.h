@@ -78,7 +78,7 @@ std::uint64_t DrawNonce(Rng& rng);
 // One open more, by the process of that nonce.
 void BeginLife(Identity& identity, std::uint64_t process_nonce);
 
-// A new cluster of these brokers. kInvalidArgument: none, an id twice or not positive, an address
+// A new cluster of these brokers. kInvalidArgument: none, an id twice or negative, an address
 // twice.
 Result<FoundingText> Found(std::vector<FoundingBroker> brokers, Rng& rng);
 std::string PrintFoundingText(const FoundingText& text);
@@ -88,7 +88,8 @@ Result<FoundingText> ParseFoundingText(std::string_view text);
 // The identity of a fresh directory by the text; kNotFound if it does not name the broker.
 Result<Identity> IdentityFrom(const FoundingText& text, BrokerId broker);
 // Of a directory that joins the cluster of the text: a broker beyond the voters, one that lost its
-// disk (`format --replace`), or a new one (`format --add`).
+// disk (`format --replace`), or a new one (`format --add`). `directory` gets the voters' founding
+// nonce, if they have one.
 Identity JoinerIdentity(const FoundingText& text, BrokerId broker, Uuid directory);
 
 std::string EncodeIdentity(const Identity& identity);

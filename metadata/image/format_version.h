@@ -81,6 +81,11 @@ inline constexpr std::uint32_t kVersionOfCordons = 13;
 // Leaders can be asked for the parts of a share group's lag.
 inline constexpr std::uint32_t kVersionOfLagParts = 13;
 
+// A broker may have the id 0 (decision 0069).
+inline constexpr std::uint32_t kVersionOfBrokerZero = 14;
+// Topics can be mirrored from another cluster.
+inline constexpr std::uint32_t kVersionOfMirrors = 14;
+
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);
 
@@ -89,5 +94,8 @@ Status CheckKnownVersion(const Image& image, BrokerId broker, std::uint32_t know
 
 // Whether what came with `needed` may be decided. kUnsupported with the way out.
 Status NeedsFormatVersion(const Image& image, std::uint32_t needed);
+
+// Whether the cluster's version allows a new broker this id. kUnsupported with the way out.
+Status CheckIdSupported(const Image& image, BrokerId broker);
 
 }  // namespace kronika::metadata

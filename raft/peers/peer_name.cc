@@ -30,7 +30,7 @@ Result<BrokerId> BrokerNamedBy(const Certificate& certificate, std::string_view 
   const std::string& uri = *std::ranges::find_if(certificate.uris, ours);
   BrokerId broker = kNoBroker;
   std::from_chars(uri.data() + uri.rfind(':') + 1, uri.data() + uri.size(), broker.value);
-  if (broker.value < 1 || uri != PeerUri(cluster, broker)) return wrong(fmt::format("{:?}", uri));
+  if (broker.value < 0 || uri != PeerUri(cluster, broker)) return wrong(fmt::format("{:?}", uri));
   return broker;
 }
 

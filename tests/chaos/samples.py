@@ -13,6 +13,7 @@ from process import Process, run, wait_for
 class SampleTest(unittest.TestCase):
     """A subclass names its SAMPLE, the number of its BROKERS, and their DEFAULTS."""
 
+    FIRST_ID = 1
     MORE_KEYS = ()  # lines of the node files
 
     def setUp(self):
@@ -28,11 +29,11 @@ class SampleTest(unittest.TestCase):
         (self.founded,) = self.folder.iterdir()
 
     def start(self, until="ok", program=(BINARY,)):
-        peers = ",".join(f"{i + 1}@127.0.0.1:{self.port + 100 + i}" for i in range(self.BROKERS))
+        peers = ",".join(f"{i + self.FIRST_ID}@127.0.0.1:{self.port + 100 + i}" for i in range(self.BROKERS))
         for i in range(self.BROKERS):
             file = self.founded / f"node{i}" / "kronika.yaml"
             file.write_text("\n".join((
-                f"node_id: {i + 1}", f"data_dir: {file.parent}/data", f"listeners: PLAINTEXT://127.0.0.1:{self.port + i}",
+                f"node_id: {i + self.FIRST_ID}", f"data_dir: {file.parent}/data", f"listeners: PLAINTEXT://127.0.0.1:{self.port + i}",
                 f"peer_listener: 127.0.0.1:{self.port + 100 + i}", f"admin_listener: 127.0.0.1:{self.port + 552 + i}",
                 f"cluster_peers: {peers}", "journal_files: 4", "journal_file_bytes: 16MiB",
                 f"broker_defaults: {self.DEFAULTS}", *self.MORE_KEYS, "")))

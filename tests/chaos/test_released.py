@@ -1,8 +1,4 @@
-"""Data directories of a released version open whole: every record and committed offset is there, through a raised metadata
-version, retention and restarts; only the topic with a limit of its own empties.
-
-tests/released/046486f.tar.xz: three brokers' directories as commit 046486f left them, with records of 2023 and defaults that
-would delete them; 046486f.json is what they hold. REWRITE=1 writes the latter, from what is read before anything is raised.
+"""Data directories of each metadata version open whole. test_first_release.py covers version 1.
 
 tests/released/metadata-4.tar.xz: one broker's directory with committed, aborted and open transactions, their offsets, and a group of
 KIP-848. metadata-5.tar.xz has the same, in a topic that is deleted and kept for 34 years. metadata-6.tar.xz has that
@@ -13,10 +9,10 @@ metadata-9.tar.xz has the first, pinned, in the balance mode `repair`. metadata-
 metadata-11.tar.xz has the first, and a share group with accepted records and a dead letter that is due.
 metadata-12.tar.xz has the first, a tiered topic with its objects, owner marks of a claim, and a released folder.
 metadata-13.tar.xz has the same, the clock's record, and a repaired catalog that only the journal has.
+metadata-14.tar.xz has the first on a broker with id 0, and a paused mirror link with a mirroring topic and a failed-over one.
 The test makes each only where the file is missing and REWRITE=1 is set.
 """
 
-import hashlib
 import json
 import os
 import re
@@ -33,68 +29,17 @@ import results
 import stepped
 import wire
 from cluster import BINARY, ROOT, SMALL_JOURNAL, Kronika
+from from_zero import FromZero
 from process import run, wait_for
 from samples import SampleTest
 
 SAMPLES = ROOT / "tests" / "released"
-LIMITED = "limited"
-COMPACTED = "keys"
 LARGE = "x" * 300_000
 REFERENCED = "kronika_journal_bytes_referenced_total"
 
 
 def produce(port, topic, values):
     run([BINARY, "topic", "produce", topic, "-b", f"127.0.0.1:{port}"], stdin="".join(f"{value}\n" for value in values))
-
-
-@clients.needs("kcat")
-class Released(SampleTest):
-    SAMPLE = SAMPLES / "046486f.tar.xz"
-    BROKERS = 3
-    DEFAULTS = "{log.retention.check.interval.ms: 200}"
-
-    def records(self, topic):
-        """Of all partitions, a line each: partition, key, offset, time, size, value."""
-        return clients.kcat(self.bootstrap, "-C", "-t", topic, "-o", "beginning", "-e", "-q", "-f",
-                            r"%p %k %o %T %S %s\n").splitlines()
-
-    def content(self):
-        """By topic and partition: how many records, and a sum of all their offsets, times, keys and values (where it is
-        compacted, of the last ones); by group, the committed offsets."""
-        topics = {}
-        for topic in clients.kcat_metadata(self.bootstrap)["topics"]:
-            name = topic["topic"]
-            if name.startswith("__"):
-                continue
-            found = self.records(name)
-            if name == COMPACTED:
-                found = sorted({record.split(" ", 2)[1]: record for record in found}.values())
-            for partition in topic["partitions"]:
-                records = [record for record in found if record.startswith(f"{partition['partition']} ")]
-                digest = hashlib.sha256("\n".join(records).encode()).hexdigest()
-                topics[f"{name}-{partition['partition']}"] = [len(records), digest]
-        groups = {}
-        for group in json.loads(self.kronika("group", "list", "--format", "json")):
-            told = json.loads(self.kronika("group", "describe", group["group"], "--format", "json"))
-            groups[group["group"]] = {f"{one['topic']}-{one['partition']}": one["committed_offset"] for one in told["partitions"]}
-        return {"topics": topics, "groups": groups}
-
-    def test_everything_is_there(self):
-        self.start()
-        found = self.content()
-        expected_file = self.SAMPLE.with_name("046486f.json")
-        if "REWRITE" in os.environ:
-            expected_file.write_text(json.dumps(found, indent=1, sort_keys=True) + "\n")
-        expected = json.loads(expected_file.read_text())
-        self.assertEqual(expected, found)
-        self.kronika("cluster", "upgrade")
-        self.assertIn("mode off\n", self.get(0, "/v1/balance"))
-        expected["topics"][f"{LIMITED}-0"] = [0, hashlib.sha256(b"").hexdigest()]
-        wait_for(lambda: not self.records(LIMITED), 20, "the topic with a limit of its own empties")
-        self.assertEqual(expected, self.content())
-        self.stop()
-        self.start()
-        self.assertEqual(expected, self.content())
 
 
 class MetadataVersion4(SampleTest):
@@ -108,7 +53,7 @@ class MetadataVersion4(SampleTest):
         if "REWRITE" not in os.environ or cls.SAMPLE.exists():
             return
         with tempfile.TemporaryDirectory(prefix="kronika-test-") as folder:
-            cluster = Kronika(1, SMALL_JOURNAL | {"broker_defaults": cls.DEFAULTS}, folder)
+            cluster = (Kronika if cls.FIRST_ID else FromZero)(1, SMALL_JOURNAL | {"broker_defaults": cls.DEFAULTS}, folder)
             cluster.start()
             try:
                 cls.fill(cluster)
@@ -427,6 +372,44 @@ class MetadataVersion13(MetadataVersion12):
         store.delete(max(key for key in store.list() if "/topics/" in key))
         check = [BINARY, "cluster", "check", "--admin", f"127.0.0.1:{cluster.admin_port(0)}"]
         wait_for(lambda: run(check, check=False).returncode == 0, 30, "the lost object is uploaded again", 1)
+
+
+class MetadataVersion14(MetadataVersion4):
+    SAMPLE = SAMPLES / "metadata-14.tar.xz"
+    FIRST_ID = 0
+
+    @staticmethod
+    def fill(cluster):
+        """The manifests have the state of both mirror topics. The failover is only in the journal."""
+        def mirror(*words):
+            run([BINARY, "mirror", *words, "--admin", f"127.0.0.1:{cluster.admin_port(0)}"])
+        MetadataVersion4.fill(cluster)
+        topics = ("mirroring", "failed-over")
+        source = Kronika(1, SMALL_JOURNAL, cluster.dir / "source")
+        try:
+            source.start()
+            for topic in topics:
+                source.command("topic", "create", topic, "-p", "1", "-c", "retention.ms=-1")
+                produce(source.port(0), topic, ["copied"])
+            mirror("create", "standby", "--source", f"127.0.0.1:{source.port(0)}")
+            wait_for(lambda: all(cluster.command("topic", "consume", topic, check=False).stdout for topic in topics), 30, "both are copied")
+            mirror("pause", "standby")
+        finally:
+            source.stop()
+        cluster.stop()
+        cluster.start()
+        mirror("failover", "standby", "--topic", "failed-over", "--yes")
+        cluster.kill(0)
+
+    def assert_all_there(self):
+        super().assert_all_there()
+        described = json.loads(self.kronika("group", "describe", "billing", "--format", "json"))
+        self.assertEqual([1], [each["committed_offset"] for each in described["partitions"]])
+        status = run([BINARY, "mirror", "status", "--format", "json", "--admin", f"127.0.0.1:{self.port + 552}"], check=False)
+        self.assertEqual([("standby", "paused")], [(link["name"], link["state"]) for link in json.loads(status.stdout)["links"]])
+        produce(self.port, "failed-over", ["own"])
+        self.assertEqual(["copied", "own"], stepped.values(self.port, "failed-over"))
+        self.assertEqual(["copied"], stepped.values(self.port, "mirroring"))
 
 
 class Generation2(MetadataVersion4):

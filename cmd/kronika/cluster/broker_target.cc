@@ -33,7 +33,7 @@ Result<AdminAccess> ReadAdmin(const Arguments& arguments) {
 }
 
 Result<Target> ReadTarget(const Arguments& arguments) {
-  KRONIKA_ASSIGN(auto id, ReadNumber(arguments, "BROKER", {.first = 1, .last = INT32_MAX}));
+  KRONIKA_ASSIGN(auto id, ReadNumber(arguments, "BROKER", {.first = 0, .last = INT32_MAX}));
   KRONIKA_ASSIGN(const auto admin, ReadAdmin(arguments));
   return Target{std::to_string(id), admin};
 }

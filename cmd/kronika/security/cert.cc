@@ -59,7 +59,7 @@ void AddHost(std::vector<std::string>& hosts, const std::string& host) {
 Status AddNamed(HostsByBroker& brokers, const std::string& text) {
   const auto parts = SplitPair(text, '=');
   const auto id = parts ? ParseWhole<std::int32_t>(parts->first) : std::nullopt;
-  if (!id || *id < 1 || parts->second.empty())
+  if (!id || *id < 0 || parts->second.empty())
     return Fail(ErrorCode::kInvalidArgument, fmt::format("{:?} is not ID=HOST,...", text),
                 "--broker");
   for (std::string_view host : SplitAt(parts->second, ',')) {

@@ -90,7 +90,7 @@ class InputFiles(unittest.TestCase):
         self.assertEqual(("?\x1b", "/xs="), (record["value"], record["value_base64"]))
 
     def test_config_check_prints_all_problems_and_warnings(self):
-        file = self.file("all.properties", "broker.id=0\nnum.partitions=x\n")
+        file = self.file("all.properties", "broker.id=x\nnum.partitions=x\n")
         done = run(["env", "KRONIKA_LOG_RETENTION_MS=-1", BINARY, "config", "check", file], check=False)
         self.assertEqual(2, done.returncode)
         for part in ("broker.id: ", "num.partitions: ", "log.dirs: is required", "KRONIKA_TOPIC_DEFAULTS=retention.ms=-1"):

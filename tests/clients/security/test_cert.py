@@ -119,7 +119,7 @@ class Files(unittest.TestCase):
                 ("create --dir fresh --founding founding --to founding/below", 1, "Not a directory"),
                 ("create --dir certs", 2, "--founding"), ("create --dir certs --founding missing", 2, "missing"),
                 ("create --dir certs --client ../x", 2, "letters"), ("create --dir certs --client a,O=b", 2, "letters"),
-                ("create --dir certs --broker host3", 2, "ID=HOST"), ("create --dir certs --broker 0=host", 2, "ID=HOST"),
+                ("create --dir certs --broker host3", 2, "ID=HOST"), ("create --dir certs --broker x=host", 2, "ID=HOST"),
                 ("create --dir certs --broker 3=host3:9092", 2, "without a port"),
                 ("create --dir certs --broker 3=0.0.0.0", 2, "that clients can connect to"),
                 ("create --dir certs --broker 3=10.0.0.256", 2, "not a host name"), ("create --dir certs --client a --days 0", 2, "--days"),

@@ -27,7 +27,7 @@ log.retention.hours=
 log.roll.hours=0
 num.partitions=0
 kronika.workers=0)")),
-            "log.retention.hours;broker.id;controller.quorum.voters;sasl.enabled.mechanisms;"
+            "log.retention.hours;sasl.enabled.mechanisms;"
             "kronika.workers;num.partitions;log.roll.hours;advertised.listeners;listeners;"
             "listeners (C);");
 }

@@ -115,7 +115,8 @@ TEST(ServerProperties, MistakesAreRefusedByName) {
             std::string::npos);
   EXPECT_NE(refusal("num.partitions=many").find("num.partitions"), std::string::npos);
   EXPECT_NE(refusal("kronika.journal_fils=3").find("journal_files"), std::string::npos);
-  EXPECT_NE(refusal("node.id=0").find("node.id: broker ids start at 1"), std::string::npos);
+  EXPECT_EQ(refusal("node.id=0"), "taken");
+  EXPECT_NE(refusal("node.id=-2").find("from 0 to"), std::string::npos);
   EXPECT_NE(refusal("listeners=PLAINTEXT://:9092").find("0.0.0.0"), std::string::npos);
 }
 

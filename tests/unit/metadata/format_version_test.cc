@@ -93,6 +93,14 @@ TEST(FormatVersion, AnImageOfALaterVersionIsRefusedWithTheWayOut) {
   EXPECT_NE(loaded.error().text.find("upgrade this broker"), std::string::npos);
 }
 
+// Protobuf omits zeros, so both this state and the founding replica of broker 0 are empty messages.
+TEST(FormatVersion, BrokerZeroSurvivesEncoding) {
+  const Records records{BrokerStateSet{.broker = {0}, .state = BrokerState{}},
+                        MembershipWished{.group = kMetadataGroup, .voters = {{.broker = {0}}}}};
+  const std::string bytes = EncodeRecords(records);
+  EXPECT_EQ(DecodeRecords(AsBytes(bytes)).value(), records);
+}
+
 TEST(FormatVersion, WhoSaysNothingOfWhatHeKnowsKnowsTheFirst) {
   const Records hello{Registration(1)};
   const std::string released = EncodeRecords(hello);

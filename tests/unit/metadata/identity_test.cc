@@ -42,7 +42,9 @@ TEST(FoundingText, RefusesWhatCannotFound) {
   EXPECT_FALSE(Found({}, rng));
   EXPECT_FALSE(Found({{.broker = {1}, .peer = one}, {.broker = {1}, .peer = two}}, rng));
   EXPECT_FALSE(Found({{.broker = {1}, .peer = one}, {.broker = {2}, .peer = one}}, rng));
-  EXPECT_FALSE(Found({{.broker = {0}, .peer = one}}, rng));
+  EXPECT_FALSE(Found({{.broker = kNoBroker, .peer = one}}, rng));
+  const FoundingText zero = Found({{.broker = {0}, .peer = one}}, rng).value();
+  EXPECT_EQ(ParseFoundingText(PrintFoundingText(zero)).value(), zero);
   const std::string good = PrintFoundingText(Cluster(1));
   EXPECT_TRUE(ParseFoundingText("\n# note\n" + good));
   const auto bad = ParseFoundingText(good + "voter x h:1 y\n");

@@ -65,6 +65,18 @@ class NodeRules : public testing::Test {
   std::vector<ReplicaId> installs_;
 };
 
+TEST_F(NodeRules, AVoteForBrokerZeroIsNotMistakenForNoVote) {
+  const auto grants_after = [this](ReplicaId vote) {
+    Start({.hard_state = {.term = Term{5}, .vote = vote}});
+    Step({.type = MessageType::kVote, .term = Term{5}, .transfer = true});
+    return std::ranges::any_of(Serve(), [](const Message& message) {
+      return message.type == MessageType::kVoteResponse && !message.reject;
+    });
+  };
+  EXPECT_TRUE(grants_after({}));
+  EXPECT_FALSE(grants_after({BrokerId{0}, Incarnation{0}}));
+}
+
 // SAFETY C10.
 TEST_F(NodeRules, OnlyALeaderThatIsNotAboveAFloorCampaignsAboveIt) {
   node_->CampaignAbove(Term{20});

@@ -223,7 +223,8 @@ TEST(AdminRoutes, ABrokerThatIsAddedIsPassedOn) {
   EXPECT_EQ(Answer({"POST", named, true}, source).body, "4 AgEAAAAAAAAAAAAAAAAAAA");
   EXPECT_EQ(Answer({"POST", named}, source).status, 403) << "from another machine";
   EXPECT_EQ(Answer({.method = "POST", .target = named, .authorized = true}, source).status, 200);
-  for (const char* wrong : {"/v1/brokers/0/add", "/v1/brokers/x/add", "/v1/brokers//add",
+  EXPECT_EQ(Answer({"POST", "/v1/brokers/0/add", true}, source).body, "0 AAAAAAAAAAAAAAAAAAAAAA");
+  for (const char* wrong : {"/v1/brokers/-2/add", "/v1/brokers/x/add", "/v1/brokers//add",
                             "/v1/brokers/4/add?uuid=short"})
     EXPECT_EQ(Answer({"POST", wrong, true}, source).status, 400) << wrong;
   EXPECT_EQ(Answer({"POST", "/v1/brokers/4/adds", true}, source).status, 405);
