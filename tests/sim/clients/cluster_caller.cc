@@ -19,7 +19,7 @@ void SimCaller::Find(const Target& target, const std::function<void(BrokerId)>& 
   if (target.kind == Target::kBroker) return found(BrokerId{target.number});
   if (const BrokerId known = BrokerOf(target); known != kNoBroker) return found(known);
   const auto learn = [this, target, found](BrokerId broker) {
-    found(routes_[target] = broker.value < 1 ? kNoBroker : broker);
+    found(routes_[target] = broker.value < 0 ? kNoBroker : broker);
   };
   if (target.kind == Target::kLeader) {
     return client_.Refresh(target.name, [this, learn, partition = target.number] {

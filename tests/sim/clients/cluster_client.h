@@ -31,6 +31,7 @@ struct ClientWorld {
   SeedReport& report;
   std::size_t batch_bytes_max;  // that the brokers' journals take
   std::int32_t brokers = 3;
+  std::int32_t first_id = 1;  // of the brokers
   bool keyed = false;         // there is a compacted topic
   bool trims = false;         // there is a topic whose oldest records are deleted
   bool expires = false;       // there are topics with retention
@@ -57,7 +58,7 @@ struct ClientWorld {
                                      rng.Below(static_cast<std::uint64_t>(last - first + 1)));
   }
   BrokerId AnyBroker() const {
-    return BrokerId{static_cast<std::int32_t>(1 + rng.Below(static_cast<std::uint64_t>(brokers)))};
+    return {first_id + static_cast<std::int32_t>(rng.Below(static_cast<std::uint64_t>(brokers)))};
   }
 };
 

@@ -131,7 +131,7 @@ void SimKeyed::AddRareWrite() {
 
 void SimKeyed::Send() {
   const BrokerId leader = client_.Leader(0).broker;
-  if (leader.value < 1 || client_.topic_id() != topic_id_)
+  if (leader.value < 0 || client_.topic_id() != topic_id_)
     return Later(kKeyedPause, &SimKeyed::Next);
   wal::RecordBuilder builder(
       {.producer_id = producer_, .producer_epoch = epoch_, .base_sequence = sequence_});

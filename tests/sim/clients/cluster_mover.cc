@@ -87,7 +87,7 @@ void SimMover::Looked(Result<kafka::ListPartitionReassignmentsResponse> answer) 
 
 std::vector<std::int32_t> SimMover::AnyBrokers(std::size_t count, std::int32_t among) {
   std::vector<std::int32_t> out(static_cast<std::size_t>(among));
-  std::iota(out.begin(), out.end(), 1);
+  std::iota(out.begin(), out.end(), world_.first_id);
   for (std::size_t i = out.size() - 1; i > 0; --i) std::swap(out[i], out[world_.rng.Below(i + 1)]);
   out.resize(count);
   return out;

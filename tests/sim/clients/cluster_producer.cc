@@ -139,7 +139,7 @@ Slice SimProducer::Build(const Batch& batch) {
 
 bool SimProducer::Send(const BatchPtr& batch) {
   const BrokerId leader = client_.Leader(plan_.partition).broker;
-  if (leader.value < 1) return false;
+  if (leader.value < 0) return false;
   kafka::ProduceRequest request;
   request.transactional_id = std::nullopt;
   request.acks = plan_.idempotent ? -1 : 1;

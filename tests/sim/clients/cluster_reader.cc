@@ -73,7 +73,7 @@ void SimReader::Fetch() {
   auto& world = client_.world();
   const KnownLeader leader = client_.Leader(plan_.partition);
   const BrokerId from = plan_.replica == kNoBroker ? leader.broker : plan_.replica;
-  if (from.value < 1) return RetryLater();
+  if (from.value < 0) return RetryLater();
   FetchAsked asked{.offset = next_,
                    .wait_ms = static_cast<std::int32_t>(world.rng.Below(600)),
                    .bytes_min = world.rng.Chance(0.3) ? 2000 : 1,
@@ -207,7 +207,7 @@ void SimProber::AskEnd() {
   // Sometimes somebody who may have been the leader once.
   const BrokerId named = client_.Leader(plan_.partition).broker;
   const BrokerId leader = world.rng.Chance(0.2) ? world.AnyBroker() : named;
-  if (leader.value < 1) return AskLater();
+  if (leader.value < 0) return AskLater();
   kafka::ListOffsetsRequest request;
   request.replica_id = -1;
   request.timeout_ms = 1000;

@@ -41,7 +41,7 @@ void SimSeeker::Seek() {
 
 void SimSeeker::AskTime(std::int64_t at_least) {
   broker_ = client_.Leader(plan_.partition).broker;
-  if (broker_.value < 1) return SeekLater();
+  if (broker_.value < 0) return SeekLater();
   kafka::ListOffsetsRequest request;
   request.replica_id = -1;
   request.timeout_ms = 1000;

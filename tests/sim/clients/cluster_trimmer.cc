@@ -20,7 +20,7 @@ void SimTrimmer::Later() {
 void SimTrimmer::Trim() {
   const BrokerId leader = client_.Leader(log_.partition).broker;
   const std::int64_t end = world_.oracle.End(log_);
-  if (leader.value < 1 || end == 0) return Later();
+  if (leader.value < 0 || end == 0) return Later();
   const auto part =
       static_cast<std::int64_t>(world_.rng.Below(static_cast<std::uint64_t>(end) + 1));
   const std::int64_t asked = world_.rng.Chance(0.2) ? end : part;

@@ -199,12 +199,12 @@ void TransactionLoad::Finish() {
   for (auto& reader : readers_) reader.Finish();
   for (auto& reader : offset_readers_) reader.Finish();
   for (auto& consumer : consumers_) consumer.Finish();
-  AwaitCoordinator(1);
+  AwaitCoordinator(world_.first_id);
 }
 
 // Asks one broker after the other, until it lists no transaction that has yet to end.
 void TransactionLoad::AwaitCoordinator(std::int32_t broker) {
-  coordinators_rest_ = broker > world_.brokers;
+  coordinators_rest_ = broker >= world_.first_id + world_.brokers;
   if (coordinators_rest_) return;
   const auto again = [this, broker] { AwaitCoordinator(broker); };
   if (!std::ranges::all_of(writers_, &TransactionWriter::settled))

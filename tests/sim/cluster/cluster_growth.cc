@@ -32,7 +32,8 @@ bool Expansion::AskToAdd(const SimBroker& joiner) {
   asked_for_joiner_ = true;
   broker::AdditionRequest request{.broker = joiner.id()};
   if (cluster_.rng().Chance(0.5))
-    request.directory.bytes[0] = static_cast<std::uint8_t>(request.broker.value);
+    request.directory.bytes[0] =
+        static_cast<std::uint8_t>(cluster_.scenario().IndexOf(joiner.id()) + 1);
   SimBroker& chosen = *asked[cluster_.rng().Below(asked.size())];
   return cluster_
       .AskController(chosen, broker::CallKind::kAddBroker, broker::EncodePayload(request))

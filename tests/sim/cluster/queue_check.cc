@@ -54,7 +54,7 @@ QueueCheck::QueueCheck(SimCluster& cluster) : cluster_(cluster), load_(*cluster.
 }
 
 BrokerInsight::Leadership QueueCheck::LeadershipOf(BrokerId id, const Queue& queue) {
-  if (id.value > std::ssize(cluster_.brokers())) return {};
+  if (cluster_.scenario().IndexOf(id) >= cluster_.brokers().size()) return {};
   SimBroker& broker = cluster_.BrokerOf(id);
   const broker::Partition* replica = broker.FindReplica(queue.log.topic, queue.log.partition);
   if (!replica) return {};

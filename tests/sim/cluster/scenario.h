@@ -32,15 +32,16 @@ struct Scenario {
   bool has_long_catalogs = false;
   std::size_t founders = kBrokersThatStay;  // a fourth one leaves
   std::size_t newcomers = 0;                // brokers that join
+  std::int32_t first_id = 1;                // the brokers have consecutive ids
   std::uint32_t founding_version = metadata::kFormatVersion;
   // The operator of that feature raises the metadata version.
   bool upgrades_to_queues = false;
   bool upgrades_to_tiering = false;
 
   // The broker that comes back at other addresses.
-  BrokerId mover() const {
-    return BrokerId{static_cast<std::int32_t>(1 + seed % kBrokersThatStay)};
-  }
+  BrokerId mover() const { return IdAt(seed % kBrokersThatStay); }
+  BrokerId IdAt(std::size_t index) const { return {first_id + static_cast<std::int32_t>(index)}; }
+  std::size_t IndexOf(BrokerId id) const { return static_cast<std::size_t>(id.value - first_id); }
 };
 
 // Takes a scenario with its first four fields, and sets the others by the number of the seed.

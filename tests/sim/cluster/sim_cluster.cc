@@ -75,6 +75,7 @@ SimCluster::SimCluster(const Scenario& scenario, SeedArguments::Log log)
                   .report = report_,
                   .batch_bytes_max = plan_.journal.EntryBytesMax(),
                   .brokers = static_cast<std::int32_t>(scenario_.founders),
+                  .first_id = scenario_.first_id,
                   .keyed = scenario_.keyed,
                   .trims = scenario_.trims,
                   .expires = scenario_.expires,
@@ -100,6 +101,7 @@ SimCluster::~SimCluster() {
 
 void SimCluster::MakePlan() {
   plan_ = SmallPlan(scenario_.founders);
+  for (std::size_t i = 0; i < scenario_.founders; ++i) plan_.founders[i].broker = scenario_.IdAt(i);
   plan_.broker_defaults = {
       {"delete.topic.grace.ms", "0"},
       {"group.initial.rebalance.delay.ms", "50"},
@@ -116,6 +118,7 @@ void SimCluster::MakePlan() {
                    .run_bytes_min = RunBytesMin(scenario_.seed),
                    .forced_run_mode_period = ForcedRunModePeriod(scenario_.seed)};
   plan_.founding_version = scenario_.founding_version;
+  plan_.groups_syncs = GroupsSyncs(scenario_.seed);
   plan_.log = &log_;
   plan_.violate = [this](const std::string& what) { Violation(what); };
   if (scenario_.keyed) plan_.broker_defaults["log.cleaner.backoff.ms"] = "150";
@@ -151,18 +154,18 @@ void SimCluster::PlanTiering() {
 }
 
 void SimCluster::StartJoiner() {
-  const auto number = static_cast<std::int32_t>(brokers_.size() + 1);
+  const BrokerId id = scenario_.IdAt(brokers_.size());
   Uuid directory;
-  directory.bytes[0] = static_cast<std::uint8_t>(number);
-  joiner_ = std::make_unique<SimBroker>(
-      scheduler_, network_, rng_, plan_,
-      metadata::JoinerIdentity(plan_.FoundingText(), BrokerId{number}, directory));
+  directory.bytes[0] = static_cast<std::uint8_t>(brokers_.size() + 1);
+  joiner_ =
+      std::make_unique<SimBroker>(scheduler_, network_, rng_, plan_,
+                                  metadata::JoinerIdentity(plan_.FoundingText(), id, directory));
   joiner_->Start();
 }
 
 // One that was let in may lead before the operator hears that it was.
 SimPort* SimCluster::PortOf(BrokerId id) {
-  if (id.value <= std::ssize(brokers_)) return BrokerOf(id).port();
+  if (scenario_.IndexOf(id) < brokers_.size()) return BrokerOf(id).port();
   return joiner_ && joiner_->id() == id ? joiner_->port() : nullptr;
 }
 

@@ -42,7 +42,7 @@ class SimCluster : public SimEnvironment {
   }
 
   const SimBrokers& brokers() const { return brokers_; }
-  SimBroker& BrokerOf(BrokerId id) { return *brokers_[static_cast<std::size_t>(id.value - 1)]; }
+  SimBroker& BrokerOf(BrokerId id) { return *brokers_[scenario_.IndexOf(id)]; }
   SimBroker& AnyBroker() { return *brokers_[rng_.Below(brokers_.size())]; }
   // Null: nobody listens there.
   SimPort* PortOf(BrokerId id);

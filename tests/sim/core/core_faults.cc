@@ -167,8 +167,7 @@ void CoreFaults::AddLearners(raft::Membership& target) {
   const Incarnation incarnation{target.metadata_index + 1};
   const auto first = static_cast<std::int32_t>(rng_.Below(6));
   for (std::uint64_t i = 0; i < count && group_.hosts().size() + i < 10; ++i) {
-    target.learners.push_back(
-        {BrokerId{1 + (first + static_cast<std::int32_t>(i)) % 6}, incarnation});
+    target.learners.push_back({BrokerId{(first + static_cast<std::int32_t>(i)) % 6}, incarnation});
   }
 }
 

@@ -5,7 +5,7 @@ namespace kronika::sim {
 SeedReport CoreWorld::Run() {
   raft::Membership founding;
   const std::int32_t founders = group_.rng().Chance(0.7) ? 3 : 5;
-  for (std::int32_t broker = 1; broker <= founders; ++broker) {
+  for (std::int32_t broker = 0; broker < founders; ++broker) {
     founding.voters.push_back({BrokerId{broker}, Incarnation{1}});
   }
   for (const Id& id : std::vector<Id>(founding.voters)) group_.AddReplica(id, founding);

@@ -27,6 +27,7 @@ AuditedLoad::AuditedLoad(SimCluster& cluster)
              .oracle = cluster.oracle(),
              .report = cluster.load().world().report,
              .batch_bytes_max = cluster.load().world().batch_bytes_max,
+             .first_id = cluster.scenario().first_id,
              .log = &cluster.log()} {}
 
 AuditedLoad::~AuditedLoad() {
@@ -56,10 +57,11 @@ void AuditedLoad::CreateTopic(const char* topic, const ConfigTexts& configs) {
   kafka::CreateTopicsRequest request;
   request.timeout_ms = kAuditedRequestMs;
   const std::int32_t first = world_.AnyBroker().value;
+  const auto after = [&](int n) { return world_.first_id + (first - world_.first_id + n) % 3; };
   request.topics.push_back({.name = topic,
                             .num_partitions = -1,
                             .replication_factor = -1,
-                            .assignments = {{0, {first, 1 + first % 3, 1 + (first + 1) % 3}}}});
+                            .assignments = {{0, {first, after(1), after(2)}}}});
   for (const auto& [name, value] : configs)
     request.topics[0].configs.push_back({.name = name, .value = value});
   AwaitRequest(topic, [&](const Then& then) {

@@ -73,7 +73,9 @@ void DeletionCheck::WatchReplicas() {
 }
 
 void DeletionCheck::ReadOn(BrokerId broker, std::string_view topic, std::int64_t from) {
-  if (broker.value > std::ssize(cluster_.brokers()) || cluster_.BrokerOf(broker).paused()) return;
+  if (cluster_.scenario().IndexOf(broker) >= cluster_.brokers().size() ||
+      cluster_.BrokerOf(broker).paused())
+    return;
   broker::Partition* replica = cluster_.BrokerOf(broker).FindReplica(topic, 0);
   if (!replica || !replica->Status().readable) return;
   from = std::max(from, LocalStartOf(*replica));

@@ -81,11 +81,12 @@ void Features::MakeScenario(Rng& rng) {
   if (Has(Feature::kResizing) && !grows) ++scenario_.founders;
   if (Has(Feature::kUpgrade))
     scenario_.founding_version =
-        rng.Chance(0.5) ? metadata::kVersionOfTiering - 1 : metadata::kFormatVersion - 1;
+        rng.Chance(0.5) ? metadata::kVersionOfTiering - 1 : metadata::kVersionOfTiering;
+  if (!Has(Feature::kUpgrade) && scenario_.seed % 13 < 4) scenario_.first_id = 0;
 }
 
 std::string Features::Describe() const {
-  std::string out;
+  std::string out = scenario_.first_id == 0 ? "ids from 0" : "";
   for (const FeatureSpec& spec : kFeatureSpecs) {
     if (Has(spec.feature)) out.append(out.empty() ? "" : ", ").append(spec.name);
   }

@@ -107,7 +107,7 @@ void SimShareConsumer::OpenSessions() {
   if (!group_.fetches) return;
   for (const LogId& log : life_.assigned) {
     const auto route = life_.routes.find(log);
-    if (route == life_.routes.end() || route->second.leader.value < 1) {
+    if (route == life_.routes.end() || route->second.leader.value < 0) {
       life_.routes_in_doubt = true;
       continue;
     }

@@ -31,7 +31,7 @@ class SimShareConsumer {
  private:
   struct Route {
     Queue* queue = nullptr;
-    BrokerId leader;
+    BrokerId leader = kNoBroker;
   };
   struct Life {
     std::int32_t epoch = 0;
