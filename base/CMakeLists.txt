@@ -10,14 +10,19 @@ kronika_sources(kronika_base
 
 # Certificates and TLS contexts.
 kronika_sources(kronika_base UNIT tls_and_s3
-  crypto/certificate.cc crypto/principal_rules.cc crypto/tls_context.cc crypto/tls_records.cc)
+  crypto/certificate.cc crypto/principal_rules.cc crypto/tls_context.cc crypto/tls_records.cc text/regex_replace.cc)
+
+# Kerberos. Only the headers are needed: the library is loaded when GSSAPI is used.
+pkg_check_modules(GSSAPI REQUIRED mit-krb5-gssapi)
+kronika_sources(kronika_base UNIT tls_and_s3 crypto/gss_library.cc crypto/kerberos.cc crypto/kerberos_rules.cc)
+target_include_directories(kronika_base SYSTEM PRIVATE ${GSSAPI_INCLUDE_DIRS})
 
 # Deterministic stand-ins for the loop, the disk and the store; for tests and the simulator, never in the daemon.
 kronika_library(kronika_fakes DEPS kronika_base)
 set_target_properties(kronika_fakes PROPERTIES EXCLUDE_FROM_ALL ON)
 kronika_sources(kronika_fakes
   fake/sim_loop.cc fake/fake_content.cc fake/fake_disk.cc fake/fake_disk_names.cc fake/fake_files.cc fake/fake_kv.cc
-  fake/fake_object_store.cc)
+  fake/fake_object_store.cc fake/fake_sync_groups.cc)
 
 # The real loop and the real disk.
 kronika_sources(kronika_base UNIT runtime

@@ -13,7 +13,7 @@
 #include <cstring>
 #include <utility>
 
-#include "base/descriptor.h"
+#include "base/disk/read_file.h"
 
 namespace kronika {
 namespace {
@@ -21,14 +21,9 @@ namespace {
 constexpr std::size_t kSyncfsTargetsMin = 6;
 constexpr std::int64_t kSyncfsDirtyKibMax = 32 << 10;
 
-// The beginning of a file in /proc or /sys; empty if it cannot be read.
+// Empty if it cannot be read.
 std::string ReadKernelText(const std::string& path) {
-  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file.valid()) return {};
-  std::string text(kBlockBytes, '\0');
-  const ssize_t count = ::read(file.get(), text.data(), text.size());
-  text.resize(count > 0 ? static_cast<std::size_t>(count) : 0);
-  return text;
+  return ReadFileBytes(path).value_or("");
 }
 
 bool DeviceHasWriteCache(dev_t device) {
@@ -59,12 +54,13 @@ bool HasFewDirtyPages() {
 
 }  // namespace
 
-GroupSync::GroupSync(std::shared_ptr<const PosixRoot> root) : root_(std::move(root)) {
+GroupSync::GroupSync(std::shared_ptr<const PosixRoot> root, Syncfs use)
+    : root_(std::move(root)), ignores_host_(use == Syncfs::kOnAnyHost) {
   struct stat info = {};
   if (::fstat(root_->descriptor(), &info) != 0) return;
   device_ = info.st_dev;
-  has_write_cache_ = DeviceHasWriteCache(info.st_dev);
-  trusts_syncfs_ = HasReliableSyncfs(root_->descriptor());
+  has_write_cache_ = ignores_host_ || DeviceHasWriteCache(info.st_dev);
+  trusts_syncfs_ = ignores_host_ || HasReliableSyncfs(root_->descriptor());
 }
 
 Status GroupSync::SyncOne(const SyncTarget& target) const {
@@ -94,7 +90,7 @@ bool GroupSync::IsOnRootDevice(const SyncTarget& target) const {
 // An error may belong to any file, also to one of a later group. So it ends the use of syncfs.
 bool GroupSync::SyncFileSystem() {
   const std::lock_guard lock(mutex_);
-  if (!trusts_syncfs_ || !HasFewDirtyPages()) return false;
+  if (!trusts_syncfs_ || !(ignores_host_ || HasFewDirtyPages())) return false;
   trusts_syncfs_ = ::syncfs(root_->descriptor()) == 0;
   return trusts_syncfs_;
 }

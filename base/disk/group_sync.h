@@ -23,7 +23,10 @@ class GroupSync {
  public:
   using Targets = std::span<SyncTarget* const>;
 
-  explicit GroupSync(std::shared_ptr<const PosixRoot> root);
+  // kOnAnyHost is for tests: it ignores the kernel, the device and the amount of dirty pages.
+  enum class Syncfs : std::uint8_t { kWhereSuitable, kOnAnyHost };
+
+  explicit GroupSync(std::shared_ptr<const PosixRoot> root, Syncfs use = Syncfs::kWhereSuitable);
 
   // Writes all files back and then syncs each, so that the file system commits once.
   void SyncEach(Targets targets) const;
@@ -38,6 +41,7 @@ class GroupSync {
   bool SyncFileSystem();
 
   const std::shared_ptr<const PosixRoot> root_;
+  const bool ignores_host_;
   std::uint64_t device_ = 0;
   bool has_write_cache_ = false;
   std::mutex mutex_;  // held during syncfs, which reports an error to only one caller

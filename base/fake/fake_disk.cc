@@ -86,6 +86,8 @@ std::optional<Error> FakeDisk::TakeFault(DiskFault::Call call, const std::string
       continue;
     }
     Error error{at->code, "injected fault", path};
+    if (call == DiskFault::Call::kSync || call == DiskFault::Call::kSyncDir)
+      ++counters_.sync_faults;
     if (!at->persistent) faults_.erase(at);
     return error;
   }

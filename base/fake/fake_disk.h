@@ -41,6 +41,7 @@ struct DiskCounters {
   std::uint64_t bytes_written = 0;
   std::uint64_t syncs = 0;  // Sync() and kSynced writes
   std::uint64_t directory_syncs = 0;
+  std::uint64_t sync_faults = 0;  // injected into syncs of files and folders
 };
 
 class FakeDisk {
@@ -78,6 +79,7 @@ class FakeDisk {
  private:
   friend class FakeFiles;
   friend class FakeFile;
+  friend class FakeSyncGroups;
   friend struct FakeHandle;
   using InodeId = std::uint64_t;
   static constexpr InodeId kRoot = 1;

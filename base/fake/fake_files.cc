@@ -5,6 +5,8 @@
 #include <ranges>
 #include <utility>
 
+#include "base/fake/fake_sync_groups.h"
+
 namespace kronika {
 
 // What a File and its calls under way share. The inode stays counted as long as one of them needs
@@ -55,8 +57,8 @@ struct FakeHandle {
 
 class FakeFile final : public File {
  public:
-  FakeFile(Loop& loop, std::shared_ptr<FakeHandle> handle)
-      : loop_(loop), handle_(std::move(handle)) {}
+  FakeFile(Loop& loop, FakeSyncGroups* groups, std::shared_ptr<FakeHandle> handle)
+      : loop_(loop), groups_(groups), handle_(std::move(handle)) {}
   ~FakeFile() override { handle_->open = false; }
 
   void Write(std::uint64_t position, Slices slices, Durability durability,
@@ -68,15 +70,16 @@ class FakeFile final : public File {
     if (aligned && !handle_->condemned) {
       disk.pending_writes_[number] = {handle_->inode, position, std::move(slices)};
     }
-    const Duration extra = durability == Durability::kSynced ? disk.sync_delay_ : Duration{};
-    Later(extra, std::move(done), [number, durability, aligned](FakeHandle& handle) -> Status {
+    const auto effect = [number, durability, aligned](FakeHandle& handle) -> Status {
       auto write = handle.disk.pending_writes_.extract(number);
       if (handle.condemned) return std::unexpected(*handle.condemned);
       if (!aligned) return handle.Concluded(aligned);
       Status written = handle.disk.ApplyWrite(write.mapped(), durability, handle.path);
       if (written && durability == Durability::kSynced) written = handle.CheckNamed();
       return handle.Concluded(std::move(written));
-    });
+    };
+    if (durability == Durability::kBuffered) return Later(Duration{}, std::move(done), effect);
+    SyncLater(FakeSyncGroups::Kind::kSyncedWrite, std::move(done), effect);
   }
 
   void Read(std::uint64_t position, std::size_t size, Done<Slice> done) override {
@@ -101,16 +104,17 @@ class FakeFile final : public File {
     auto& disk = handle_->disk;
     // Only what was written when the sync began is covered by it.
     const std::uint64_t covered = disk.write_sequence_;
-    Later(disk.sync_delay_, std::move(done), [covered](FakeHandle& handle) -> Status {
-      if (handle.condemned) return std::unexpected(*handle.condemned);
-      ++handle.disk.counters_.syncs;
-      if (auto fault = handle.disk.TakeFault(DiskFault::Call::kSync, handle.path)) {
-        handle.content().DropUnsynced();
-        return handle.Concluded(std::unexpected(*fault));
-      }
-      handle.content().MakeDurable(covered);
-      return handle.Concluded(handle.CheckNamed());
-    });
+    SyncLater(FakeSyncGroups::Kind::kSync, std::move(done),
+              [covered](FakeHandle& handle) -> Status {
+                if (handle.condemned) return std::unexpected(*handle.condemned);
+                ++handle.disk.counters_.syncs;
+                if (auto fault = handle.disk.TakeFault(DiskFault::Call::kSync, handle.path)) {
+                  handle.content().DropUnsynced();
+                  return handle.Concluded(std::unexpected(*fault));
+                }
+                handle.content().MakeDurable(covered);
+                return handle.Concluded(handle.CheckNamed());
+              });
   }
 
   void Truncate(std::uint64_t size, Done<void> done) override {
@@ -140,12 +144,32 @@ class FakeFile final : public File {
                    });
   }
 
+  template <class Effect>
+  void SyncLater(FakeSyncGroups::Kind kind, Done<void> done, Effect effect) {
+    if (groups_ == nullptr) return Later(handle_->disk.sync_delay_, std::move(done), effect);
+    const auto apply = [handle = handle_, effect] { return effect(*handle); };
+    const auto fail = [handle = handle_, apply](const Error& error) {
+      handle->content().DropUnsynced();
+      if (!handle->condemned) handle->condemned = error;
+      IgnoreError(apply(), "on a condemned file this only ends a write that is under way");
+    };
+    auto complete = [handle = handle_, done = std::move(done)](Status status) mutable {
+      if (handle->open) done(std::move(status));
+    };
+    groups_->Join(kind, {.apply = apply, .fail = fail, .done = std::move(complete)});
+  }
+
   Loop& loop_;
+  FakeSyncGroups* const groups_;  // may be null; valid while the process lives
   std::shared_ptr<FakeHandle> handle_;
 };
 
 FakeFiles::~FakeFiles() {
   if (life_->alive) disk_.Kill();
+}
+
+void FakeFiles::GroupSyncs() {
+  groups_ = std::make_shared<FakeSyncGroups>(disk_, loop_);
 }
 
 template <class T, class Effect>
@@ -171,7 +195,7 @@ void FakeFiles::Open(std::string path, OpenOptions options, Done<std::unique_ptr
     if (disk_.At(*inode).is_directory) {
       return Fail(ErrorCode::kInvalidArgument, "a folder, not a file", path);
     }
-    return std::make_unique<FakeFile>(loop_,
+    return std::make_unique<FakeFile>(loop_, groups_.get(),
                                       std::make_shared<FakeHandle>(disk_, *inode, path, options));
   });
 }
@@ -183,7 +207,7 @@ void FakeFiles::Create(std::string path, OpenOptions options, Done<std::unique_p
       return Fail(ErrorCode::kNoSpace, "the disk is full", path);
     }
     KRONIKA_ASSIGN(auto inode, disk_.CreateFile(path));
-    return std::make_unique<FakeFile>(loop_,
+    return std::make_unique<FakeFile>(loop_, groups_.get(),
                                       std::make_shared<FakeHandle>(disk_, inode, path, options));
   });
 }
@@ -239,10 +263,14 @@ void FakeFiles::List(std::string path, Done<std::vector<DirEntry>> done) {
 }
 
 void FakeFiles::SyncDir(std::string path, Done<void> done) {
-  Later(disk_.sync_delay_, std::move(done), [=, this]() -> Status {
+  const auto effect = [=, this]() -> Status {
     KRONIKA_TRY(CheckPath(path));
     return disk_.SyncFolder(path);
-  });
+  };
+  if (!groups_) return Later(disk_.sync_delay_, std::move(done), effect);
+  if (!life_->alive) return;
+  groups_->Join(FakeSyncGroups::Kind::kSync,
+                {.apply = effect, .fail = [](const Error&) {}, .done = std::move(done)});
 }
 
 void FakeFiles::Space(Done<SpaceInfo> done) {

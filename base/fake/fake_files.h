@@ -17,11 +17,16 @@
 
 namespace kronika {
 
+class FakeSyncGroups;
+
 class FakeFiles final : public Files {
  public:
   // Both outlive the object. One FakeFiles at a time uses a disk.
   FakeFiles(FakeDisk& disk, Loop& loop) : disk_(disk), loop_(loop), life_(disk.life_) {}
   ~FakeFiles() override;
+
+  // Models RealFilesOptions::batching (fake_sync_groups.h). Call it once, before any other call.
+  void GroupSyncs();
 
   void Open(std::string path, OpenOptions options, Done<std::unique_ptr<File>> done) override;
   void Create(std::string path, OpenOptions options, Done<std::unique_ptr<File>> done) override;
@@ -42,6 +47,7 @@ class FakeFiles final : public Files {
   FakeDisk& disk_;
   Loop& loop_;
   std::shared_ptr<FakeDisk::Life> life_;
+  std::shared_ptr<FakeSyncGroups> groups_;  // null: each sync runs by itself
 };
 
 }  // namespace kronika

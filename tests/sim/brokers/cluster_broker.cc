@@ -27,6 +27,10 @@ Duration ForcedRunModePeriod(std::uint64_t seed) {
   return std::chrono::seconds(seed % 17 >= 5 && seed % 17 < 10 ? 3 : 0);
 }
 
+bool GroupsSyncs(std::uint64_t seed) {
+  return seed % 19 == 3 || (seed % 19 >= 12 && seed % 19 <= 14);
+}
+
 std::size_t RunBytesMin(std::uint64_t seed) {
   // A modulus by which no other choice goes.
   if (seed % 17 >= 10) return wal::JournalOptions().run_bytes_min;
@@ -91,6 +95,7 @@ void SimBroker::Start() {
     workers_ = std::make_unique<BackgroundWorkers>(*loop_, plan_.job_bytes_min);
   journal_files_ = std::make_unique<FakeFiles>(disk_, *loop_);
   segment_files_ = std::make_unique<FakeFiles>(disk_, *loop_);
+  if (plan_.groups_syncs) segment_files_->GroupSyncs();
   kv_ = std::make_unique<FakeKv>(store_, *loop_);
   if (plan_.bucket) objects_ = plan_.bucket->Connect(*loop_, faults_.lacks_bucket);
   metadata::OpenIdentity(

@@ -39,6 +39,7 @@ struct ClusterPlan {
   SimBucket* bucket = nullptr;    // null: the brokers have none
   std::size_t storage_cache_bytes = 0;
   std::size_t fetch_memory_bytes = 1 << 30;
+  bool groups_syncs = false;  // of segments
   Log* log = nullptr;
   std::function<void(const std::string&)> violate;
 
@@ -53,6 +54,8 @@ ClusterPlan SmallPlan(std::size_t brokers);
 std::size_t RunBytesMin(std::uint64_t seed);
 // For JournalOptions too. Where it is not zero, brokers also limit their journal's rate at times.
 Duration ForcedRunModePeriod(std::uint64_t seed);
+// For ClusterPlan. Only a minority of seeds, because syncfs can hide a missing sync.
+bool GroupsSyncs(std::uint64_t seed);
 
 // They outlast a restart of the broker.
 struct HostFaults {

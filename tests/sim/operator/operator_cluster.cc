@@ -23,6 +23,7 @@ OperatorCluster::OperatorCluster(std::uint64_t seed, SeedArguments::Log log)
       plan_(SmallPlan(rng_.Chance(0.5) ? 3 : 5)),
       model_(plan_.founders) {
   plan_.log = &log_;
+  plan_.groups_syncs = GroupsSyncs(seed);
   plan_.journal.run_bytes_min = RunBytesMin(seed);
   plan_.journal.forced_run_mode_period = ForcedRunModePeriod(seed);
   // Nobody puts back an older directory here.

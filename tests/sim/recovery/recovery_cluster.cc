@@ -25,6 +25,7 @@ RecoveryCluster::RecoveryCluster(std::uint64_t seed, SeedArguments::Log log)
     : SimEnvironment(seed, log, /*with_clients=*/false),
       plan_(SmallPlan(rng_.Chance(0.5) ? 3 : 5)) {
   plan_.log = &log_;
+  plan_.groups_syncs = GroupsSyncs(seed);
   plan_.journal.run_bytes_min = RunBytesMin(seed);
   plan_.journal.forced_run_mode_period = ForcedRunModePeriod(seed);
   plan_.violate = [this](const std::string& what) { Violation(what); };
