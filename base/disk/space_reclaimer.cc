@@ -1,7 +1,9 @@
 #include "base/disk/space_reclaimer.h"
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -22,6 +24,13 @@ constexpr std::int64_t kStepsPerBacklog = 4096;
 bool HasAmpleSpace(int descriptor) {
   struct statvfs disk = {};
   return ::fstatvfs(descriptor, &disk) == 0 && disk.f_bavail >= disk.f_blocks / 5;
+}
+
+// These only rename a removed file while it is open, so its folder could not be removed.
+bool KeepsNamesOfOpenFiles(int descriptor) {
+  struct statfs disk = {};
+  return ::fstatfs(descriptor, &disk) == 0 &&
+         (disk.f_type == FUSE_SUPER_MAGIC || disk.f_type == NFS_SUPER_MAGIC);
 }
 
 // A write lease is granted only to a file's sole opener. Breaking one sends SIGIO, which would end
@@ -46,7 +55,8 @@ int SpaceReclaimer::Unlink(int folder, const char* path) {
   struct stat info = {};
   const bool in_steps = ::fstatat(folder, path, &info, AT_SYMLINK_NOFOLLOW) == 0 &&
                         S_ISREG(info.st_mode) && info.st_size >= kFileBytesMin &&
-                        files_ < kFilesMax && HasAmpleSpace(folder);
+                        files_ < kFilesMax && HasAmpleSpace(folder) &&
+                        !KeepsNamesOfOpenFiles(folder);
   Descriptor file(in_steps ? ::openat(folder, path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC) : -1);
   if (::unlinkat(folder, path, 0) != 0) return errno;
   if (!file.valid()) return 0;

@@ -3,7 +3,8 @@
 //
 // May be used by several threads at once; it truncates on a thread of its own.
 // 1. A file is truncated only if it has no name left, and nobody else has it open.
-// 2. With less than a fifth of the disk free, and when this object ends, space is freed at once.
+// 2. With less than a fifth of the disk free, on FUSE and NFS, and when this object ends, space is
+//    freed at once.
 // 3. Steps grow with the backlog, so that they keep up with any rate of removals.
 #pragma once
 

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <filesystem>
 
 #include "tests/unit/base/files_world.h"
@@ -44,6 +45,17 @@ TEST_F(Reclaimer, NamesGoAtOnceAndLargeFilesAreTruncatedLater) {
   reclaimer_->WaitUntilIdle();
   EXPECT_EQ(reclaimer_->truncated_bytes(), 2 * kLarge);
   EXPECT_EQ(fs::file_size(path_ / "large"), kLarge) << "the name's next file";
+}
+
+TEST_F(Reclaimer, OnFuseAFolderGoesWithItsLargeFiles) {
+  Make("folder/large", kLarge);
+  const TemporaryFolder mount;
+  const std::string target = " '" + mount.path() + "'";
+  if (std::system(("bindfs --no-allow-other '" + folder_.path() + "'" + target).c_str()) != 0)
+    GTEST_SKIP() << "needs bindfs and permission to mount with FUSE";
+  EXPECT_TRUE(PosixRoot::Make(mount.path(), reclaimer_).value()->RemoveAll("folder"));
+  EXPECT_TRUE(fs::is_empty(path_));
+  EXPECT_EQ(std::system(("fusermount -uz" + target).c_str()), 0);
 }
 
 TEST_F(Reclaimer, AFileWithAReaderOrAnotherNameStaysWhole) {
