@@ -15,23 +15,25 @@ struct KafkaName {
   std::string_view property;
 };
 // Advice uses the first row of a key.
-constexpr KafkaName kKafkaNames[] = {{"advertised_listeners", "advertised.listeners"},
-                                     {"cluster_peers", "controller.quorum.voters"},
-                                     {"data_dir", "log.dirs"},
-                                     {"data_dir", "log.dir"},
-                                     {"listener_protocols", "listener.security.protocol.map"},
-                                     {"listeners", "listeners"},
-                                     {"node_id", "node.id"},
-                                     {"node_id", "broker.id"},
-                                     {"oauth_audience", "sasl.oauthbearer.expected.audience"},
-                                     {"oauth_issuer", "sasl.oauthbearer.expected.issuer"},
-                                     {"oauth_keys", "sasl.oauthbearer.jwks.endpoint.url"},
-                                     {"oauth_principal_claim", "sasl.oauthbearer.sub.claim.name"},
-                                     {"rack", "broker.rack"},
-                                     {"sasl_mechanisms", "sasl.enabled.mechanisms"},
-                                     {"super_users", "super.users"},
-                                     {"tls_client_auth", "ssl.client.auth"},
-                                     {"tls_principal_rules", "ssl.principal.mapping.rules"}};
+constexpr KafkaName kKafkaNames[] = {
+    {"advertised_listeners", "advertised.listeners"},
+    {"cluster_peers", "controller.quorum.voters"},
+    {"data_dir", "log.dirs"},
+    {"data_dir", "log.dir"},
+    {"kerberos_principal_rules", "sasl.kerberos.principal.to.local.rules"},
+    {"listener_protocols", "listener.security.protocol.map"},
+    {"listeners", "listeners"},
+    {"node_id", "node.id"},
+    {"node_id", "broker.id"},
+    {"oauth_audience", "sasl.oauthbearer.expected.audience"},
+    {"oauth_issuer", "sasl.oauthbearer.expected.issuer"},
+    {"oauth_keys", "sasl.oauthbearer.jwks.endpoint.url"},
+    {"oauth_principal_claim", "sasl.oauthbearer.sub.claim.name"},
+    {"rack", "broker.rack"},
+    {"sasl_mechanisms", "sasl.enabled.mechanisms"},
+    {"super_users", "super.users"},
+    {"tls_client_auth", "ssl.client.auth"},
+    {"tls_principal_rules", "ssl.principal.mapping.rules"}};
 
 // Empty if `word` is no key.
 std::string PropertyOfKey(std::string_view word, const PropertyOrigins& origins) {
@@ -47,7 +49,8 @@ std::string PropertyOfKey(std::string_view word, const PropertyOrigins& origins)
 // Empty if the property needs no action.
 std::string_view ActionFor(std::string_view name, std::string_view value, const Options& options) {
   if (name == "controller.quorum.voters" && PartsOf(value).size() > 1)
-    return "the voters do not form a cluster by themselves; before the first start, run `kronika "
+    return "the voters form a cluster only with `kronika start --bootstrap`; otherwise run "
+           "`kronika "
            "format --brokers ID@HOST:PORT,... >founding` once, then `kronika format --config FILE "
            "--from founding` on each broker";
   if (name == "zookeeper.connect" ||
@@ -65,8 +68,10 @@ std::string_view ActionFor(std::string_view name, std::string_view value, const 
                                 name.ends_with("sasl.server.callback.handler.class")))
     return "JAAS users and Java classes are not loaded; create users with `kronika user`, or "
            "verify OAuth tokens with a JWKS (docs/secure/login.md)";
-  if (options.HasSecurity() && name == "sasl.kerberos.service.name")
-    return "Kerberos is not supported; give these clients SCRAM users or OAuth tokens";
+  if (options.HasSecurity() && options.kerberos.keytab.empty() &&
+      (name == "sasl.kerberos.service.name" || name.ends_with(".gssapi.sasl.jaas.config")))
+    return "Kerberos is off; to enable it, list GSSAPI in sasl.enabled.mechanisms "
+           "(docs/secure/kerberos.md)";
   if (options.HasSecurity() &&
       (name.ends_with("ssl.keystore.key") || name.ends_with("ssl.truststore.certificates")))
     return "inline PEM is not read; save it to a file, and set the location of the store";

@@ -14,7 +14,7 @@ kronika_sources(kronika_metadata
   controller/hidden_topics.cc controller/candidates.cc controller/create_partitions.cc controller/broker_changes.cc controller/voters.cc
   controller/liveness.cc controller/raise_version.cc controller/moves.cc controller/alter_configs.cc controller/batch_limits.cc
   controller/broker_states.cc controller/departures.cc controller/access_changes.cc identity/additions.cc identity/founding_access.cc
-  identity/identity.cc identity/identity_file.cc identity/life_book.cc identity/founding_advice.cc balance/commands.cc
+  identity/bootstrap.cc identity/identity.cc identity/identity_file.cc identity/life_book.cc identity/founding_advice.cc balance/commands.cc
   balance/even_bytes.cc balance/even_counts.cc balance/layout.cc balance/plan.cc balance/safety_goals.cc balance/schedule.cc
   balance/throttled_repairs.cc configs/group_configs.cc controller/alter_quotas.cc controller/group_config_planner.cc
   configs/broker_config_table.cc configs/share_settings.cc controller/tiering_rules.cc)

@@ -83,6 +83,13 @@ Status PeerGuard::Check(const raft::PeerHello& peer) {
                             "{}; check the peer addresses and data directories",
                             peer.broker.value, peer.cluster_id, self_.cluster_id));
   }
+  if (!raft::OfSameCluster(peer, self_)) {
+    return Fail(ErrorCode::kFenced,
+                fmt::format("brokers {} and {} belong to different clusters that were both created "
+                            "with the id {}; check the peer addresses, and mount the right data "
+                            "directory or an empty one",
+                            peer.broker.value, self_.broker.value, self_.cluster_id));
+  }
   if (peer.broker == self_.broker) {
     return Fail(
         ErrorCode::kFenced,

@@ -22,7 +22,7 @@ raft::PeerHello PeerHandshake::Hello() const {
 
 raft::HelloVerdict PeerHandshake::CheckHello(const raft::PeerHello& peer) {
   if (!parts_) return Fail(ErrorCode::kUnavailable, "starting");
-  if (peer.cluster_id != environment_.cluster.ToString())
+  if (!raft::OfSameCluster(peer, HelloOf(environment_.self, environment_.cluster)))
     return parts_->peer_admission.guard().Check(peer);
   raft::HelloVerdict verdict = parts_->survivor.CheckHello(peer);
   const metadata::Broker* known = environment_.image()->FindBroker(peer.broker);

@@ -59,6 +59,8 @@ Result<config::Sources> ReadNodeSources(const Arguments& arguments, std::string_
 Result<config::Options> LoadNodeFile(const Arguments& arguments, std::string_view option) {
   KRONIKA_ASSIGN(const auto sources, ReadNodeSources(arguments, option));
   config::CheckReport report = config::CheckSources(sources);
+  if (arguments.Has("--bootstrap"))  // that advice has been followed
+    std::erase_if(report.warnings, [](const auto& text) { return text.contains("--bootstrap"); });
   PrintConfigWarnings(report, sources.yaml_name);
   if (report.problems.empty()) return std::move(report.options);
   Error first = report.problems.front();

@@ -28,6 +28,12 @@ Signals::Signals() {
   for (const int ignored : {SIGPIPE, SIGXFSZ, SIGUSR1, SIGUSR2}) signal(ignored, SIG_IGN);
 }
 
+bool Signals::IsStopPending() {
+  sigset_t pending;
+  sigpending(&pending);
+  return sigismember(&pending, SIGTERM) == 1 || sigismember(&pending, SIGINT) == 1;
+}
+
 void Signals::Watch(Loop& loop, Handlers handlers) {
   waiter_ = std::thread([this, &loop, handlers = std::move(handlers)] {
     const sigset_t set = WatchedSignals();

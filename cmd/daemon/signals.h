@@ -20,6 +20,8 @@ class Signals {
     std::function<void()> stop;        // the process is asked to end, perhaps again
     std::function<void()> reopen_log;  // SIGHUP, as logrotate's postrotate sends it
   };
+  // Before Watch(): whether SIGTERM or SIGINT has arrived.
+  static bool IsStopPending();
   // From now on the handlers run on `loop`. Called once.
   void Watch(Loop& loop, Handlers handlers);
   // After this nothing is posted any more; to be called before the loop goes.

@@ -8,6 +8,8 @@
 
 #include "cmd/cli/build_info.h"
 #include "cmd/cli/command.h"
+#include "cmd/daemon/bootstrap_plan.h"
+#include "cmd/daemon/bootstrap_runner.h"
 #include "cmd/daemon/daemon.h"
 #include "cmd/daemon/descriptors.h"
 #include "cmd/daemon/node_file.h"
@@ -63,7 +65,18 @@ DescriptorShares TakeDescriptors(Log& log, const config::Options& options) {
   return shares;
 }
 
-int RunDaemon(const config::Options& options, Signals& signals, bool dev) {
+int ReportUnfinishedBootstrap(const Error& error, const config::Options& options, SpdlogLog& log) {
+  if (error.code == ErrorCode::kShutdown) {
+    log.Info("stopped; the next start continues the bootstrap");
+    return kExitOk;
+  }
+  if (!options.log_file.empty()) log.Error("{}", error.Describe());
+  log.Flush();
+  PrintError(error);
+  return error.code == ErrorCode::kInvalidArgument ? kExitUsage : kExitError;
+}
+
+int RunDaemon(const config::Options& options, Signals& signals, const Arguments& arguments) {
   auto log = SpdlogLog::Make({.path = options.log_file,
                               .level = options.log_level,
                               .format = options.log_format == config::LogFormat::kJson
@@ -76,6 +89,11 @@ int RunDaemon(const config::Options& options, Signals& signals, bool dev) {
     (*log)->Warn("the console is open: anyone who can connect to {} can read all records",
                  options.admin_listener.Describe());
   }
+  if (arguments.Has("--bootstrap")) {
+    const Status formatted = BootstrapDataDirectory(arguments, options, **log);
+    if (!formatted) return ReportUnfinishedBootstrap(formatted.error(), options, **log);
+  }
+  const bool dev = arguments.Has("--dev");
   host::ServiceThreads service_threads;
   const int exit_code =
       Daemon(options, descriptors, std::move(*log), service_threads, dev).Run(signals);
@@ -87,12 +105,17 @@ int RunDaemon(const config::Options& options, Signals& signals, bool dev) {
 int Start(const Arguments& arguments) {
   // Before any thread exists, so that all of them inherit the blocked signals.
   Signals signals;
+  for (const Option& option : BootstrapOptions()) {
+    if (!arguments.Has(option.name) || arguments.Has("--bootstrap")) continue;
+    PrintError({ErrorCode::kInvalidArgument, fmt::format("{} requires --bootstrap", option.name)});
+    return kExitUsage;
+  }
   const auto options = LoadNodeFile(arguments);
   if (!options) {
     PrintError(options.error());
     return kExitUsage;
   }
-  return RunDaemon(*options, signals, arguments.Has("--dev"));
+  return RunDaemon(*options, signals, arguments);
 }
 
 }  // namespace
@@ -102,6 +125,7 @@ CommandList StartCommands() {
   options.push_back({.name = "--dev",
                      .help = "Allow changes from the console without authentication on loopback, "
                              "as `kronika dev` does"});
+  for (const Option& option : BootstrapOptions()) options.push_back(option);
   options.front().required = false;  // --config
   return {{.noun = "start",
            .help = "Run a broker until SIGTERM or SIGINT, configured by a file or by KRONIKA_<KEY> "

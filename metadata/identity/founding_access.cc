@@ -14,7 +14,7 @@ namespace kronika::metadata {
 namespace {
 
 std::optional<VerifierSet> ParseAdministrator(std::span<const std::string_view> words) {
-  if (words.size() != 7 || words[0] != "administrator") return std::nullopt;
+  if (words.size() != 7 || (words[0] != "administrator" && words[0] != "user")) return std::nullopt;
   const auto mechanism = ParseScramMechanism(words[2]);
   std::int32_t iterations = 0;
   const bool number =
@@ -49,12 +49,15 @@ Result<std::vector<VerifierSet>> NewAdministrator(const std::string& name, const
 
 std::string AccessLines(const FoundingAccess& access) {
   std::string out;
-  for (const auto& [user, verifier] : access.administrators) {
+  const auto add = [&](std::string_view kind, const VerifierSet& set) {
+    const auto& [user, verifier] = set;
     out +=
-        fmt::format("administrator {} {} {} {} {} {}\n", user, Name(verifier.mechanism),
+        fmt::format("{} {} {} {} {} {} {}\n", kind, user, Name(verifier.mechanism),
                     verifier.iterations, ToBase64(verifier.salt),
                     ToBase64(verifier.stored_key.Reveal()), ToBase64(verifier.server_key.Reveal()));
-  }
+  };
+  for (const VerifierSet& set : access.administrators) add("administrator", set);
+  for (const VerifierSet& set : access.users) add("user", set);
   if (access.rights != RightsMode::kOff) out += fmt::format("rights {}\n", NameOf(access.rights));
   return out;
 }
@@ -66,12 +69,13 @@ bool ParseAccessLine(std::span<const std::string_view> words, FoundingAccess& ac
     return mode.has_value();
   }
   const auto administrator = ParseAdministrator(words);
-  if (administrator) access.administrators.push_back(*administrator);
+  if (administrator)
+    (words[0] == "user" ? access.users : access.administrators).push_back(*administrator);
   return administrator.has_value();
 }
 
 Records RecordsOf(const FoundingAccess& access) {
-  Records out;
+  Records out(access.users.begin(), access.users.end());
   std::set<std::string> users;
   for (const VerifierSet& administrator : access.administrators) {
     out.emplace_back(administrator);

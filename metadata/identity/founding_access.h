@@ -2,6 +2,7 @@
 // of identity files:
 //
 //   administrator <name> <mechanism> <iterations> <salt> <StoredKey> <ServerKey>      (in Base64)
+//   user <the same fields>
 //   rights <report or enforce>
 //
 // Any thread. The lines count once, in the batch that founds the cluster. From then on the
@@ -21,6 +22,7 @@ namespace kronika::metadata {
 struct FoundingAccess {
   std::vector<VerifierSet> administrators = {};
   RightsMode rights = RightsMode::kOff;
+  std::vector<VerifierSet> users = {};  // without ACLs
   bool operator==(const FoundingAccess&) const = default;
 };
 

@@ -11,8 +11,8 @@ constexpr std::size_t kIdentityBytesMax = 256 << 10;
 
 // One replacement of the file: remove a leftover, create, write, rename, sync the folder.
 struct Replacement : std::enable_shared_from_this<Replacement> {
-  Replacement(Files& files, std::string text, Done<void> done)
-      : files(files), text(std::move(text)), done(std::move(done)) {}
+  Replacement(Files& files, std::string_view name, std::string text, Done<void> done)
+      : files(files), name(name), text(std::move(text)), done(std::move(done)) {}
 
   void Start() {
     files.Remove(std::string(kIdentityTemporary), [self = shared_from_this()](Status removed) {
@@ -41,31 +41,26 @@ struct Replacement : std::enable_shared_from_this<Replacement> {
   }
 
   void Rename() {
-    files.Rename(std::string(kIdentityTemporary), std::string(kIdentityFile),
-                 [self = shared_from_this()](Status renamed) {
-                   if (!renamed) return self->done(std::move(renamed));
-                   self->files.SyncDir("",
-                                       [self](Status synced) { self->done(std::move(synced)); });
-                 });
+    files.Rename(
+        std::string(kIdentityTemporary), name, [self = shared_from_this()](Status renamed) {
+          if (!renamed) return self->done(std::move(renamed));
+          self->files.SyncDir("", [self](Status synced) { self->done(std::move(synced)); });
+        });
   }
 
   Files& files;
+  const std::string name;
   const std::string text;
   Done<void> done;
   std::unique_ptr<File> file;
 };
-
-// Files that may lie in a directory that is to be formatted.
-bool Harmless(std::string_view name) {
-  return name == kIdentityTemporary || name == kDirectoryLock || name == "lost+found";
-}
 
 void FormatIfEmpty(Files& files, Identity identity, Done<void> done) {
   files.List("", [&files, identity = std::move(identity),
                   done = std::move(done)](Result<std::vector<DirEntry>> entries) mutable {
     if (!entries) return done(std::unexpected(std::move(entries).error()));
     for (const auto& entry : *entries) {
-      if (Harmless(entry.name)) continue;
+      if (MayPrecedeFormat(entry.name)) continue;
       return done(Fail(
           ErrorCode::kAlreadyExists,
           fmt::format(
@@ -98,8 +93,18 @@ Status SameIdentity(const Identity& found, const Identity& wanted) {
 
 }  // namespace
 
+bool MayPrecedeFormat(std::string_view name) {
+  return name == kIdentityTemporary || name == kDirectoryLock || name == kBootstrapFile ||
+         name == "lost+found";
+}
+
+void WriteBootstrapFile(Files& files, std::string text, Done<void> done) {
+  std::make_shared<Replacement>(files, kBootstrapFile, std::move(text), std::move(done))->Start();
+}
+
 void WriteIdentity(Files& files, const Identity& identity, Done<void> done) {
-  std::make_shared<Replacement>(files, EncodeIdentity(identity), std::move(done))->Start();
+  std::make_shared<Replacement>(files, kIdentityFile, EncodeIdentity(identity), std::move(done))
+      ->Start();
 }
 
 void ReadIdentity(Files& files, Done<Identity> done) {

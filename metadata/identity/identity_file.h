@@ -15,6 +15,10 @@ namespace kronika::metadata {
 inline constexpr std::string_view kIdentityFile = "identity";
 inline constexpr std::string_view kIdentityTemporary = "identity.tmp";
 inline constexpr std::string_view kDirectoryLock = "lock";
+inline constexpr std::string_view kBootstrapFile = "bootstrap";  // see bootstrap.h
+
+// Whether a directory that contains this name still counts as empty.
+bool MayPrecedeFormat(std::string_view name);
 
 // Makes an empty directory this one. kAlreadyExists, and nothing changed: it holds data or another
 // identity; the same identity is success.
@@ -33,5 +37,7 @@ void OpenIdentity(Files& files, Opener opener, Done<Identity> done);
 
 // Replaces the file.
 void WriteIdentity(Files& files, const Identity& identity, Done<void> done);
+// Replaces kBootstrapFile in the same way.
+void WriteBootstrapFile(Files& files, std::string text, Done<void> done);
 
 }  // namespace kronika::metadata

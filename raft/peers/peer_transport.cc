@@ -157,6 +157,7 @@ void PeerTransportImpl::DialPeer(BrokerId peer) {
   for (Lane lane : {Lane::kLiveness, Lane::kData, Lane::kCatchUp}) {
     lanes_.try_emplace({peer, lane}, LaneState{.alone_since = loop_.Now()});
     DialAfter({peer, lane}, Duration{});
+    if (greeting_.polled) return;  // answers on several lanes could overtake each other
   }
 }
 
@@ -305,11 +306,27 @@ void PeerTransportImpl::Refuse(const StreamPtr& stream, const DecodedHello& hell
   GiveUp(stream, "rejected by this broker: " + why.error.text);
 }
 
-// An address led back to this process: it says who it is, and means nothing by it.
-void PeerTransportImpl::OnOwnHello(const StreamPtr& stream, Lane lane) {
-  if (stream->dialled) return GiveUp(stream, "this address is this broker's own peer_listener");
-  stream->SendHello(EncodeHello(greeting_.hello(), lane));
-  loop_.RunAfter(kRefusalReadWithin, [stream] { stream->Close(); });
+// An address led back to this process (`own`), or one side is not formatted yet. Both only say who
+// they are.
+void PeerTransportImpl::EndAfterHellos(const StreamPtr& stream, const DecodedHello& hello,
+                                       bool own) {
+  if (!stream->dialled) {
+    stream->SendHello(EncodeHello(greeting_.hello(), hello.lane));
+    // The loop may outlive this transport, but its streams must not.
+    scope_.RunAfter(kRefusalReadWithin, [answered = std::weak_ptr<PeerStream>(stream)] {
+      if (const auto open = answered.lock()) open->Close();
+    });
+    return;
+  }
+  if (own) return GiveUp(stream, "this address is this broker's own peer_listener");
+  if (hello.peer.broker != stream->peer)
+    return GiveUp(stream, fmt::format("this is the address of broker {}", hello.peer.broker.value));
+  if (!greeting_.polled) return GiveUp(stream, "its data directory is not formatted yet");
+  LaneState& lane = lanes_[{stream->peer, stream->lane}];
+  lane.dialling.reset();
+  lane.alone_since = loop_.Now();
+  stream->Close();
+  greeting_.polled(hello.peer);
 }
 
 void PeerTransportImpl::OnHello(const StreamPtr& stream, Slice message) {
@@ -330,12 +347,14 @@ void PeerTransportImpl::OnHello(const StreamPtr& stream, Slice message) {
     return stream->dialled ? GiveUp(stream, why) : stream->Close();
   }
   const BrokerId peer = hello->peer.broker;
-  if (peer == options_.self && hello->peer.process_nonce == greeting_.hello().process_nonce)
-    return OnOwnHello(stream, hello->lane);
+  const bool own =
+      peer == options_.self && hello->peer.process_nonce == greeting_.hello().process_nonce;
+  if (own || greeting_.polled || !hello->peer.bootstrap.empty())
+    return EndAfterHellos(stream, *hello, own);
   if (hello->refusal) {
     const std::string& why = hello->refusal->error.text;
     LogRefusal(peer, "the remote broker reports: " + why);
-    if (greeting_.refused && hello->peer.cluster_id == greeting_.hello().cluster_id)
+    if (greeting_.refused && OfSameCluster(hello->peer, greeting_.hello()))
       greeting_.refused(peer, *hello->refusal);
     if (stream->dialled) return GiveUp(stream, "rejected by the remote broker: " + why);
     return stream->Close();

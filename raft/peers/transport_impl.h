@@ -59,7 +59,7 @@ class PeerTransportImpl final : public PeerTransport {
   SocketPlace Place() const { return {loop_.context(), loop_, options_.workers}; }
   void OnFrame(const StreamPtr& stream, Result<Frame> frame);
   void OnHello(const StreamPtr& stream, Slice message);
-  void OnOwnHello(const StreamPtr& stream, Lane lane);
+  void EndAfterHellos(const StreamPtr& stream, const DecodedHello& hello, bool own);
   void OnEnd(const StreamPtr& stream);
   void DialPeer(BrokerId peer);
   void DialAfter(Key key, Duration pause);

@@ -8,6 +8,7 @@
 #include "base/crc32c.h"
 #include "base/text/utf8.h"
 #include "proto/raft.pb.h"
+#include "raft/wire/founding_nonce.h"
 #include "raft/wire/life_bytes.h"
 
 namespace kronika::raft {
@@ -58,6 +59,10 @@ Refusal GetRefusal(const wire::Hello& hello) {
 
 }  // namespace
 
+bool OfSameCluster(const PeerHello& one, const PeerHello& other) {
+  return one.cluster_id == other.cluster_id && !OfDifferentFoundings(one.uuid, other.uuid);
+}
+
 std::string EncodeHello(const PeerHello& self, Lane lane, const std::optional<Refusal>& refusal) {
   wire::Hello hello;
   hello.set_protocol(kProtocol);
@@ -81,6 +86,7 @@ std::string EncodeHello(const PeerHello& self, Lane lane, const std::optional<Re
   }
   hello.set_held(self.held);
   hello.set_held_as_copy(self.held_as_copy);
+  hello.set_bootstrap(self.bootstrap);
   hello.set_checksum(ChecksumOf(hello));
   return hello.SerializeAsString();
 }
@@ -122,6 +128,7 @@ Result<DecodedHello> DecodeHello(const Slice& bytes) {
   }
   out.peer.held = hello.held();
   out.peer.held_as_copy = hello.held_as_copy();
+  out.peer.bootstrap = hello.bootstrap();
   if (!hello.refusal().empty()) out.refusal = GetRefusal(hello);
   return out;
 }

@@ -43,7 +43,12 @@ struct PeerHello {
   std::vector<AdmittedDirectory> admitted{};  // safety rule A18
   bool held = false;          // it has another history than the cluster, and takes no stream
   bool held_as_copy = false;  // by `kronika cluster hold`
+  // The record of a broker that is not formatted yet. It is answered, but gets no stream.
+  std::string bootstrap{};
 };
+
+// By cluster id and founding nonce.
+bool OfSameCluster(const PeerHello& one, const PeerHello& other);
 
 // What a transport asks of its broker whenever a stream opens, on the loop: what this life says of
 // itself, and whether a peer is who it claims to be.
@@ -52,6 +57,9 @@ struct Greeting {
   std::function<HelloVerdict(const PeerHello& peer)> check;
   // A broker of the same cluster did not take this one's hello; at every attempt. May be null.
   std::function<void(BrokerId by, const Refusal& why)> refused = nullptr;
+  // If set, no stream comes up. Each peer is asked for its hello again and again, one question at a
+  // time, so that its answers arrive here in order.
+  std::function<void(const PeerHello& answer)> polled = nullptr;
 };
 
 struct DecodedHello {

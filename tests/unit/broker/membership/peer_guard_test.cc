@@ -5,6 +5,7 @@
 
 #include "base/fake/fake_kv.h"
 #include "base/fake/sim_loop.h"
+#include "raft/wire/founding_nonce.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::broker {
@@ -51,6 +52,15 @@ TEST_F(PeerGuardTest, APeerIsAcceptedOnEveryStreamOfItsLife) {
   for (int stream = 0; stream < 3; ++stream) EXPECT_TRUE(guard.Check(Hello(2, 5, 77)));
   EXPECT_TRUE(guard.Check(Hello(2, 6, 78))) << "its next life";
   EXPECT_TRUE(guard.Check(Hello(3, 1, 77))) << "another broker";
+}
+
+TEST_F(PeerGuardTest, AnotherFoundingWithTheSameClusterIdIsRefused) {
+  self_.uuid = raft::WithFoundingNonce({}, 7);
+  raft::PeerHello peer = Hello(2, 5, 77);
+  for (const std::uint64_t nonce : {0, 7, 8}) {
+    peer.uuid = raft::WithFoundingNonce({}, nonce);
+    EXPECT_EQ(Guard().Check(peer).has_value(), nonce != 8);
+  }
 }
 
 TEST_F(PeerGuardTest, WhatARegisteredLifeWroteIsRememberedBeyondItsSuccessor) {
