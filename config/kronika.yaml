@@ -138,8 +138,8 @@ data_dir: /var/lib/kronika
 # admin_login: auto
 
 # Enabled SASL mechanisms. PLAIN and OAUTHBEARER are offered over TLS only. Empty: both SCRAM
-# mechanisms and PLAIN, plus OAUTHBEARER if oauth_keys is set. (list; SCRAM-SHA-256, SCRAM-SHA-512,
-# PLAIN, OAUTHBEARER)
+# mechanisms and PLAIN, plus OAUTHBEARER if oauth_keys is set, and GSSAPI if kerberos_keytab is.
+# (list; SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER, GSSAPI)
 # sasl_mechanisms:
 
 # Public keys used to verify OAuth tokens. (text; a JWKS file or an https:// URL)
@@ -166,6 +166,20 @@ data_dir: /var/lib/kronika
 
 # OAuth token claim that contains the user name. (text; any text)
 # oauth_principal_claim: sub
+
+# Keys used to verify Kerberos tickets. The file is read for each login. (text; a keytab file)
+# kerberos_keytab:
+
+# Service principal of this broker. Empty: any principal in kerberos_keytab. (text;
+# SERVICE/HOST@REALM)
+# kerberos_principal:
+
+# Realm whose principals the rule DEFAULT maps. Empty: default_realm in krb5.conf. (text; a realm)
+# kerberos_default_realm:
+
+# Rules that map a Kerberos principal to a user name. (list; Kafka's
+# sasl.kerberos.principal.to.local.rules)
+# kerberos_principal_rules: DEFAULT
 
 # Principals that are authorized for all operations on this broker, regardless of ACLs. (list;
 # User:NAME)

@@ -219,6 +219,7 @@ class SourceLoader {
       invalid_keys_.emplace(KeyOfProperty(error.where));
       report_.problems.push_back({error.code, error.where + ": " + error.text, sources_.yaml_name});
     }
+    report_.options.oauth_expected.audiences = std::move(translated.oauth_audiences);
     origins_ = std::move(translated.origins);
     report_.ignored = std::move(translated.ignored);
     report_.warnings = std::move(translated.warnings);

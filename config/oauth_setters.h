@@ -9,11 +9,21 @@
 
 namespace kronika::config {
 
-// A single audience may contain commas, so the token check gets several separated by zero bytes.
+inline Status SetOauthIssuer(Options& options, std::string_view text) {
+  options.oauth_expected.issuer = text;
+  return {};
+}
+
+// A single audience may contain commas.
+inline Status SetOauthAudience(Options& options, std::string_view text) {
+  options.oauth_expected.audiences.clear();
+  if (!text.empty()) options.oauth_expected.audiences.emplace_back(text);
+  return {};
+}
+
 inline Status SetOauthAudiences(Options& options, std::string_view text) {
-  std::string audiences;
-  for (const std::string_view part : PartsOf(text)) audiences.append(part).append(1, '\0');
-  if (!audiences.empty()) options.oauth_audience = std::move(audiences);
+  const auto parts = PartsOf(text);
+  if (!parts.empty()) options.oauth_expected.audiences.assign(parts.begin(), parts.end());
   return {};
 }
 

@@ -2,10 +2,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 
 #include "base/text/utf8.h"
+#include "config/kerberos_setters.h"
 #include "config/oauth_setters.h"
 #include "config/options.h"
 #include "config/parts.h"
@@ -278,9 +278,10 @@ constexpr OptionDefinition kTable[] = {
        return SetChoice(o.admin_login, text,
                         {{"auto", AdminLogin::kAuto}, {"required", AdminLogin::kRequired}});
      }},
-    {"sasl_mechanisms", "list", "", "SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER",
+    {"sasl_mechanisms", "list", "", "SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER, GSSAPI",
      "Enabled SASL mechanisms. PLAIN and OAUTHBEARER are offered over TLS only. Empty: both SCRAM "
-     "mechanisms and PLAIN, plus OAUTHBEARER if oauth_keys is set.",
+     "mechanisms and PLAIN, plus OAUTHBEARER if oauth_keys is set, and GSSAPI if kerberos_keytab "
+     "is.",
      &SetSaslMechanisms},
     {"oauth_keys", "text", "", "a JWKS file or an https:// URL",
      "Public keys used to verify OAuth tokens.", &SetOauthKeys},
@@ -293,15 +294,26 @@ constexpr OptionDefinition kTable[] = {
        return SetCount(o.oauth_keys.refresh_seconds, text, {1, 86400});
      }},
     {"oauth_issuer", "text", "", "any text", "Required value of an OAuth token's iss claim.",
-     &SetText<&Options::oauth_issuer>},
+     &SetOauthIssuer},
     {"oauth_audience", "text", "", "any text",
-     "Audience that an OAuth token's aud claim must contain.", &SetText<&Options::oauth_audience>},
+     "Audience that an OAuth token's aud claim must contain.", &SetOauthAudience},
     {"oauth_audiences", "list", "", "texts without commas",
      "Several accepted audiences. If set, it replaces oauth_audience.", &SetOauthAudiences},
     {"oauth_algorithms", "list", "", "RS, PS or ES with 256, 384 or 512",
      "Accepted signature algorithms for OAuth tokens, such as RS256.", &SetOauthAlgorithms},
     {"oauth_principal_claim", "text", "sub", "any text",
      "OAuth token claim that contains the user name.", &SetText<&Options::oauth_principal_claim>},
+    {"kerberos_keytab", "text", "", "a keytab file",
+     "Keys used to verify Kerberos tickets. The file is read for each login.", &SetKerberosKeytab},
+    {"kerberos_principal", "text", "", "SERVICE/HOST@REALM",
+     "Service principal of this broker. Empty: any principal in kerberos_keytab.",
+     &SetKerberosText<&KerberosOptions::principal>},
+    {"kerberos_default_realm", "text", "", "a realm",
+     "Realm whose principals the rule DEFAULT maps. Empty: default_realm in krb5.conf.",
+     &SetKerberosText<&KerberosOptions::default_realm>},
+    {"kerberos_principal_rules", "list", "DEFAULT",
+     "Kafka's sasl.kerberos.principal.to.local.rules",
+     "Rules that map a Kerberos principal to a user name.", &SetKerberosRules},
     {"super_users", "list", "", "User:NAME",
      "Principals that are authorized for all operations on this broker, regardless of ACLs.",
      &SetSuperUsers},
@@ -415,43 +427,12 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 66);
-
-struct ByteUnit {
-  std::string_view name;
-  std::uint64_t bytes;
-};
-constexpr ByteUnit kByteUnits[] = {{"GiB", kGiB}, {"MiB", kMiB}, {"KiB", kKiB}};
+static_assert(std::size(kTable) == 70);
 
 }  // namespace
 
 std::span<const OptionDefinition> OptionTable() {
   return kTable;
-}
-
-Result<std::uint64_t> ParseSize(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  std::string_view suffix(end, static_cast<std::size_t>(text.data() + text.size() - end));
-  std::uint64_t unit_bytes = suffix.empty() || suffix == "B" ? 1 : 0;
-  for (const auto& unit : kByteUnits) {
-    if (suffix == unit.name || suffix == unit.name.substr(0, 2)) unit_bytes = unit.bytes;
-  }
-  std::uint64_t bytes = 0;
-  if (error != std::errc{} || unit_bytes == 0 ||
-      __builtin_mul_overflow(value, unit_bytes, &bytes)) {
-    return Fail(ErrorCode::kInvalidArgument,
-                fmt::format("'{}' is not a size such as 4096, 64KiB, 64MiB or 1GiB", text));
-  }
-  return bytes;
-}
-
-std::string FormatSize(std::uint64_t bytes) {
-  for (const auto& unit : kByteUnits) {
-    if (bytes != 0 && bytes % unit.bytes == 0)
-      return fmt::format("{}{}", bytes / unit.bytes, unit.name);
-  }
-  return fmt::format("{}", bytes);
 }
 
 }  // namespace kronika::config

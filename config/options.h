@@ -19,6 +19,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/crypto/kerberos_rules.h"
 #include "base/crypto/principal_rules.h"
 #include "base/crypto/security_protocol.h"
 #include "base/ids.h"
@@ -48,6 +49,18 @@ struct Peer {
 struct JournalDevice {
   std::string dir;  // empty: the journal is in data_dir
   JournalIo io = JournalIo::kAuto;
+};
+
+struct KerberosOptions {
+  std::string keytab;
+  std::string principal;      // empty: any in the keytab
+  std::string default_realm;  // empty: that of krb5.conf
+  KerberosRules rules;
+};
+
+struct OauthClaims {
+  std::string issuer;
+  std::vector<std::string> audiences;
 };
 
 struct OauthKeys {
@@ -97,10 +110,10 @@ struct Options {
   AdminLogin admin_login = AdminLogin::kAuto;
   std::vector<std::string> sasl_mechanisms;  // Kafka's names; complete after Load()
   OauthKeys oauth_keys;
-  std::string oauth_issuer;
-  std::string oauth_audience;
+  OauthClaims oauth_expected;
   std::vector<std::string> oauth_algorithms;
   std::string oauth_principal_claim;
+  KerberosOptions kerberos;
   std::vector<std::string> super_users;  // "User:NAME"
   std::uint32_t login_timeout_seconds = 0;
   std::uint32_t logins_per_address = 0;

@@ -89,16 +89,23 @@ void CheckSasl(Options& options, Problems& problems) {
   if (mechanisms.empty()) {
     mechanisms = {"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"};
     if (!options.oauth_keys.empty()) mechanisms.emplace_back("OAUTHBEARER");
+    if (!options.kerberos.keytab.empty()) mechanisms.emplace_back("GSSAPI");
+  }
+  if (Has(mechanisms, "GSSAPI")) {
+    problems.Add(Need("kerberos_keytab", options.kerberos.keytab,
+                      "GSSAPI; set it to the keytab with the broker's service principal"));
+    // A ticket from Active Directory lists the user's groups, and can itself reach 64 KiB.
+    options.broker_defaults.emplace("sasl.server.max.receive.size", "131072");
   }
   if (Speaks(options, SecurityProtocol::kSaslPlaintext) && !Has(mechanisms, "SCRAM-SHA-256") &&
-      !Has(mechanisms, "SCRAM-SHA-512"))
-    problems.Add(RefuseKey(
-        "sasl_mechanisms",
-        "a SASL_PLAINTEXT listener needs SCRAM; PLAIN and OAUTHBEARER are offered over TLS only"));
+      !Has(mechanisms, "SCRAM-SHA-512") && !Has(mechanisms, "GSSAPI"))
+    problems.Add(RefuseKey("sasl_mechanisms",
+                           "a SASL_PLAINTEXT listener needs SCRAM or GSSAPI; PLAIN and OAUTHBEARER "
+                           "are offered over TLS only"));
   if (!Has(mechanisms, "OAUTHBEARER")) return;
   problems.Add(Need("oauth_keys", options.oauth_keys, "OAUTHBEARER"));
-  problems.Add(Need("oauth_issuer", options.oauth_issuer, "OAUTHBEARER"));
-  problems.Add(Need("oauth_audience", options.oauth_audience, "OAUTHBEARER"));
+  problems.Add(Need("oauth_issuer", options.oauth_expected.issuer, "OAUTHBEARER"));
+  problems.Add(Need("oauth_audience", options.oauth_expected.audiences, "OAUTHBEARER"));
   problems.Add(Need("oauth_algorithms", options.oauth_algorithms, "OAUTHBEARER"));
   problems.Add(Need("oauth_principal_claim", options.oauth_principal_claim, "OAUTHBEARER"));
 }

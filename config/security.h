@@ -18,7 +18,7 @@ Status SetSaslMechanisms(Options& options, std::string_view text);
 Status SetOauthAlgorithms(Options& options, std::string_view text);
 Status SetSuperUsers(Options& options, std::string_view text);
 
-// Also completes sasl_mechanisms.
+// Also completes sasl_mechanisms, and with GSSAPI raises the default size limit before login.
 void CheckSecurity(Options& options, Problems& problems);
 
 }  // namespace kronika::config

@@ -14,7 +14,7 @@ namespace {
 constexpr std::string_view kClientAuths[] = {"none", "requested", "required"};
 constexpr std::string_view kBooleans[] = {"false", "true"};
 constexpr std::string_view kMechanisms[] = {"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN",
-                                            "OAUTHBEARER"};
+                                            "OAUTHBEARER", "GSSAPI"};
 constexpr std::string_view kAlgorithms[] = {"RS256", "RS384", "RS512", "PS256", "PS384",
                                             "PS512", "ES256", "ES384", "ES512"};
 constexpr std::string_view kUser = "User:";

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/crypto/oauth_provider.h"
+#include "config/jaas.h"
 #include "config/parts.h"
 #include "config/property_advice.h"
 
@@ -122,19 +123,82 @@ class SecurityTranslation {
   }
 
   // Kafka reads a list. Older releases read one audience, so the whole text is still accepted.
-  // The result has the form that the key oauth_audiences stores.
   void TakeAudiences() {
     const std::string text = Take("sasl.oauthbearer.expected.audience");
-    std::string audiences = text;
+    if (!text.empty()) out_.oauth_audiences.push_back(text);
     for (const std::string_view part : PartsOf(text)) {
-      if (part != text) audiences.append(1, '\0').append(part);
+      if (part != text) out_.oauth_audiences.emplace_back(part);
     }
-    Add("oauth_audience", audiences);
+  }
+
+  // In capitals; empty if the file lists none.
+  std::string ListedMechanisms() const {
+    if (const auto own = left_.find("kronika.sasl_mechanisms"); own != left_.end())
+      return InCapitals(own->second);
+    const auto listed = out_.options.values.find("sasl_mechanisms");
+    return listed == out_.options.values.end() ? "" : InCapitals(listed->second);
+  }
+
+  // Older releases ignored these properties, so they must neither enable Kerberos nor prevent
+  // startup without it. Valid rules are kept, because a variable or --set may still enable it.
+  void TakeKerberos() {
+    const std::string rules = "sasl.kerberos.principal.to.local.rules";
+    const bool has_own_keytab = left_.contains("kronika.kerberos_keytab");
+    const bool enabled = has_own_keytab || ListedMechanisms().contains("GSSAPI");
+    PromoteFromSoleListener(UsesSasl, rules);
+    if (left_.contains(rules) && (enabled || KerberosRules::Parse(left_.at(rules))))
+      Add("kerberos_principal_rules", Take(rules));
+    if (!enabled) return;
+    std::vector<KerberosJaas> logins;
+    for (const auto& [name, value] : Properties(left_)) {
+      const std::string setting = SettingOfSaslListener(name);
+      if (setting.ends_with(rules)) {
+        RefuseByListener(name);
+      } else if (setting == "gssapi.sasl.jaas.config" && !has_own_keytab) {
+        const auto login = ParseKerberosJaas(Take(name));
+        if (login) logins.push_back(*login);
+        if (!login) out_.problems.push_back({login.error().code, login.error().text, name});
+      } else if (name.starts_with("sasl.kerberos.")) {
+        Take(name);
+        out_.ignored.push_back({name, "the broker verifies tickets, and never requests one"});
+      }
+    }
+    if (!logins.empty()) AddServiceKeys(logins);
+  }
+
+  // Listeners with different principals are all served by the whole keytab.
+  void AddServiceKeys(const std::vector<KerberosJaas>& logins) {
+    const auto all_share = [&logins](std::string KerberosJaas::* field) {
+      return std::ranges::count(logins, logins.front().*field, field) == std::ssize(logins);
+    };
+    Add("kerberos_keytab", logins.front().keytab);
+    if (all_share(&KerberosJaas::principal)) Add("kerberos_principal", logins.front().principal);
+    if (all_share(&KerberosJaas::keytab)) return;
+    out_.problems.push_back({ErrorCode::kUnsupported,
+                             "all listeners share one keytab; merge the files with ktutil",
+                             "gssapi.sasl.jaas.config"});
+  }
+
+  // What follows "listener.name.NAME."; empty unless NAME is a SASL listener for clients.
+  std::string SettingOfSaslListener(const std::string& name) const {
+    for (const auto& [listener, protocol] : listeners_) {
+      const std::string prefix = fmt::format("{}{}.", InCapitals(kOfListener), listener);
+      if (UsesSasl(protocol) && InCapitals(name).starts_with(prefix))
+        return name.substr(prefix.size());
+    }
+    return "";
+  }
+
+  void RefuseByListener(const std::string& name) {
+    out_.problems.push_back(
+        {ErrorCode::kUnsupported,
+         "all listeners share this setting; write it without the listener's name", name});
   }
 
   void TakeSasl() {
     TakeAudiences();
     for (const auto& [name, key] : kOfSasl) Add(key, Take(name));
+    TakeKerberos();
     const std::string name = "sasl.oauthbearer.jwks.endpoint.url";
     const std::string url = Take(name);
     if (url.starts_with("file:")) {
@@ -146,14 +210,9 @@ class SecurityTranslation {
 
   // Older releases ignored every URL, so one that is not needed must not prevent startup.
   void TakeKeysUrl(const std::string& name, const std::string& url) {
-    const auto enables_tokens = [](const auto& values, const std::string& key) {
-      return values.contains(key) && InCapitals(values.at(key)).contains("OAUTHBEARER");
-    };
     if (left_.contains("kronika.oauth_keys")) {
       out_.ignored.push_back({name, "kronika.oauth_keys takes precedence"});
-    } else if (left_.contains("kronika.sasl_mechanisms")
-                   ? !enables_tokens(left_, "kronika.sasl_mechanisms")
-                   : !enables_tokens(out_.options.values, "sasl_mechanisms")) {
+    } else if (!ListedMechanisms().contains("OAUTHBEARER")) {
       out_.ignored.push_back({name, "OAUTHBEARER is not in sasl.enabled.mechanisms"});
     } else if (const Status valid = CheckProviderUrl(url); !valid) {
       out_.warnings.push_back(fmt::format("{}: ignored: {}", name, valid.error().text));
@@ -172,9 +231,7 @@ class SecurityTranslation {
       if (setting == "ssl.client.auth" && UsesTls(protocol))
         Add("tls_client_auth", fmt::format("{}:{}", listener, Take(name)));
       if (std::ranges::any_of(kNotByListener, [&](auto part) { return setting.contains(part); }))
-        out_.problems.push_back(
-            {ErrorCode::kUnsupported,
-             "all listeners share this setting; write it without the listener's name", name});
+        RefuseByListener(name);
     }
   }
 

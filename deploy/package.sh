@@ -2,24 +2,25 @@
 # Makes a Debian package and a tarball that runs from any folder, and prints their paths. Both bring their libraries, and need a
 # glibc that is as new as this machine's: 2.36 on Debian 12.
 #
-#   package.sh [--out DIR] [--from BUILD]
+#   package.sh [--out DIR] [--from BUILD | --arch arm64]
 #
 # --out: where the two files go (build/packages). --from: a build tree that is taken as it is; without it, missing packages are
 # installed and build/package is built twice: a load on the first program guides the compiler for the second.
+# --arch arm64: on another architecture, cross-builds build/arm64, once and without a profile.
 # Exit codes: 0 done, 1 failed, 2 usage.
 set -euo pipefail
 umask 022
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
-parts="$root/deploy/package" out="$root/build/packages" build=""
+parts="$root/deploy/package" out="$root/build/packages" build="" architecture=""
 
 # glibc belongs to the machine, with its loader.
 glibc='^(ld-linux.*|lib(c|m|dl|rt|pthread|resolv))\.so'
-# The .deb takes libcurl and these from the distribution, too, and so gets their security updates. `control` names their packages.
+# The .deb takes libcurl, Kerberos and these from the distribution, and so gets their security updates. `control` names their packages.
 distribution='^lib(ssl|crypto|z|stdc\+\+|gcc_s)\.so'
 
 say() { echo "package: $*" >&2; }
 die() { say "$@"; exit 1; }
-help() { sed -n '2,9s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
+help() { sed -n '2,10s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
 usage() { say "$@"; help >&2; exit 2; }
 
 while (($#)); do
@@ -27,9 +28,11 @@ while (($#)); do
     -h | --help) help; exit 0 ;;
     --out) [[ -n ${2:-} ]] || usage "--out needs a folder"; out=$2; shift 2 ;;
     --from) [[ -n ${2:-} ]] || usage "--from needs a folder"; build=$2; shift 2 ;;
+    --arch) [[ ${2:-} == arm64 ]] || usage "--arch needs arm64; leave it out for this machine's architecture"; architecture=$2; shift 2 ;;
     *) usage "unknown word '$1'" ;;
   esac
 done
+[[ -z $build || -z $architecture ]] || usage "--from takes the architecture of its build tree; leave --arch out"
 
 # build_with PHASE: see deploy/cmake/pgo.cmake.
 build_with() {
@@ -51,46 +54,53 @@ build_optimized() {
   build_with use
 }
 
+# Sets what depends on the build tree's architecture. A cross-built tree has a sysroot; see deploy/arm64/sysroot.sh.
+describe_target() {
+  sysroot="$(sed -n 's/^CMAKE_SYSROOT:PATH=//p' "$build/CMakeCache.txt")"
+  if [[ -n $sysroot ]]; then
+    architecture=arm64 machine=aarch64 emulator=("$sysroot/run")
+  else
+    architecture="$(dpkg --print-architecture)" machine="$(uname -m)" emulator=()
+  fi
+}
+
 # The project's version and the time of the commit, so that apt takes a later commit for an upgrade.
 version_of_source() {
   local release commit=""
-  release="$("$build/kronika" version | awk 'NR == 1 {print $2}')"
+  release="$("${emulator[@]}" "$build/kronika" version | awk 'NR == 1 {print $2}')"
   [[ ! -e $root/.git ]] || commit="$(TZ=UTC git -C "$root" log -1 --date=format-local:%Y%m%d%H%M%S --format=+git%cd.%h)"
   echo "$release$commit"
 }
 
-# libraries [NAME]: those that the program links, and one that it loads later with its own, as ldd prints them.
+# libraries [NAME...]: those that the program links, and those that it loads later with their own, as ldd prints them.
 libraries() {
-  local loaded=()
-  if (($#)); then
-    loaded=("$(g++ -print-file-name="$1")")
-    echo "$1 => ${loaded[0]}"
-  fi
-  ldd "$build/kronika" "${loaded[@]}" | grep ' => '
+  "${emulator[@]}" "$sysroot$(readelf -p .interp "$build/kronika" | grep -o '/.*')" --preload "$*" --list "$build/kronika" | grep ' => '
 }
 
-# install_into PREFIX LEFT_OUT [LOADED]: the program with each library whose name does not match, and that library's licence.
+# install_into PREFIX LEFT_OUT [LOADED...]: the program with each library whose name does not match, and that library's licence.
 install_into() {
-  local prefix=$1 left_out=$2 name path owners packages="" package
+  local prefix=$1 left_out=$2 name path owners listed packages="" package
   # One question for all: dpkg compares each pattern with every file of the machine.
-  owners="$(dpkg-query --search '*/lib*.so*' | sed '/^diversion /d')"
+  if [[ -n $sysroot ]]; then owners="$(<"$sysroot/owners")"; else owners="$(dpkg-query --search '*/lib*.so*' | sed '/^diversion /d')"; fi
   cmake --install "$build" --strip --prefix "$prefix" >/dev/null
+  listed="$(libraries "${@:3}")"
+  for name in "${@:3}"; do [[ $listed == *"$name => "* ]] || die "$name is not installed; deploy/setup.sh installs it"; done
   while read -r name _ path _; do
-    [[ ! $name =~ $left_out ]] || continue
-    install -D -m 644 "$path" "$prefix/lib/kronika/$name"
+    [[ ! ${name##*/} =~ $left_out ]] || continue
+    install -D -m 644 "$sysroot$path" "$prefix/lib/kronika/$name"
     packages+="$(awk -F / -v name="$name" '$NF == name {sub(/[:,].*/, ""); print; found = 1} END {exit !found}' <<<"$owners") " ||
       die "$path belongs to no package of the distribution, so its licence is unknown"
-  done < <(libraries "${@:3}")
+  done <<<"$listed"
   for package in $packages; do
-    install -D -m 644 "/usr/share/doc/$package/copyright" "$prefix/share/doc/kronika/licences/$package"
+    install -D -m 644 "$sysroot/usr/share/doc/$package/copyright" "$prefix/share/doc/kronika/licences/$package"
   done
 }
 
 make_tarball() {
   local name="kronika-$version"
-  install_into "$stage/$name" "$glibc" libcurl.so.4
+  install_into "$stage/$name" "$glibc" libcurl.so.4 libgssapi_krb5.so.2
   install -m 644 "$parts/kronika.service" "$stage/$name/share/kronika/"
-  tar -C "$stage" --owner=0 --group=0 --sort=name -czf "$stage/$name-linux-$(uname -m).tar.gz" "$name"
+  tar -C "$stage" --owner=0 --group=0 --sort=name -czf "$stage/$name-linux-$machine.tar.gz" "$name"
 }
 
 make_deb() {
@@ -102,14 +112,18 @@ make_deb() {
   install -m 644 "$parts/copyright" "$tree/usr/share/doc/kronika/"
   install -D -m 755 -t "$tree/DEBIAN" "$parts"/{postinst,prerm,postrm}
   (cd "$tree" && find etc -type f -printf '/%p\n' >DEBIAN/conffiles && find usr -type f -exec md5sum {} + >DEBIAN/md5sums)
-  sed -e "s/@VERSION@/$version/" -e "s/@ARCHITECTURE@/$(dpkg --print-architecture)/" -e "s/@KIB@/$(du -sk "$tree" | cut -f 1)/" \
+  sed -e "s/@VERSION@/$version/" -e "s/@ARCHITECTURE@/$architecture/" -e "s/@KIB@/$(du -sk "$tree" | cut -f 1)/" \
     -e "s/@GLIBC@/$(getconf GNU_LIBC_VERSION | cut -d ' ' -f 2)/" -e "s/@GCC@/$(g++ -dumpversion)/" \
     "$parts/control" >"$tree/DEBIAN/control"
   dpkg-deb --root-owner-group -Zzstd -z9 --build "$tree" "$stage" >/dev/null
 }
 
 mkdir -p "$out" || die "the folder $out cannot be made"
-if [[ -z $build ]]; then
+if [[ -n $architecture && $architecture != "$(dpkg --print-architecture)" ]]; then
+  build="$root/build/arm64"
+  "$root/deploy/arm64/sysroot.sh"
+  (cd "$root" && cmake --preset arm64 >/dev/null && cmake --build --preset arm64 --target kronika >&2)
+elif [[ -z $build ]]; then
   say "this builds the program twice, for profile-guided optimisation: up to about 40 minutes on two cores"
   say "the quick way, after deploy/quickstart.sh: deploy/package.sh --from build/release packs that program without compiling"
   build="$root/build/package"
@@ -119,6 +133,7 @@ fi
 [[ -x $build/kronika ]] || die "$build has no program kronika; leave --from out to build it"
 [[ -e $build/cmd/services/console/node_modules/preact ]] ||
   say "this build lacks the console's page; docs/operate/console.md says how to get it"
+describe_target
 version="$(version_of_source)"
 stage="$(mktemp -d)"
 trap 'rm -rf "$stage"' EXIT

@@ -2,8 +2,9 @@
 # Installs what building Kronika needs, and with --tests also what its tests need, from the distribution's
 # own packages (Debian 12, Debian 13, Ubuntu 24.04). With --client also kcat, a stock client to try it with.
 # With --tests it ends with tests/fetch.sh, which gets what no distribution has.
+# With --cross also the compiler and emulator for arm64. --list-libraries only prints the libraries' packages.
 #
-#   deploy/setup.sh [--client] [--tests]
+#   deploy/setup.sh [--client] [--tests] [--cross] | --list-libraries
 #
 # Safe to repeat: what is there is left alone, and when nothing is missing it takes a fraction of a second and
 # neither needs root nor the network. Missing packages are installed with apt-get, through sudo unless root.
@@ -19,21 +20,23 @@ build_needs="
   libgrpc++-dev libabsl-dev libprotobuf-dev protobuf-compiler=protoc protobuf-compiler-grpc
   librocksdb-dev liburing-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libcli11-dev nlohmann-json3-dev
   libisal-dev libzstd-dev liblz4-dev libsnappy-dev zlib1g-dev libssl-dev libjose-dev libjansson-dev libre2-dev libjemalloc-dev
-  libcurl4-openssl-dev libpugixml-dev ca-certificates
+  libcurl4-openssl-dev libpugixml-dev libkrb5-dev ca-certificates
 "
 test_needs="
   libgtest-dev librapidcheck-dev libbenchmark-dev librdkafka-dev
   clang-19=clang++-19 libclang-rt-19-dev clang-tidy-19=clang-tidy-19 clang-format-19=clang-format-19 llvm-19 python3-cryptography
 "
+cross_needs="g++-aarch64-linux-gnu qemu-user-static"
 # The console's page is built with these; without them the program has no page.
 page_needs="nodejs=node npm=npm"
 client_needs="kcat|kafkacat=kcat"
 # Tests that miss one of these skip, and say so. Without mold they are linked more slowly.
 optional_needs="
   $client_needs python3-kafka openjdk-21-jre-headless|openjdk-17-jre-headless|default-jre-headless=java
-  haproxy xfsprogs btrfs-progs maven=mvn strace=strace curl=curl jq=jq binutils=strings
+  haproxy xfsprogs btrfs-progs bindfs maven=mvn strace=strace curl=curl jq=jq binutils=strings
   iproute2=ip nftables=nft vde-switch|vde2=vde_switch vde-wirefilter|vde2=wirefilter
   debootstrap buildah umoci runc=runc
+  krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit python3-gssapi
   python3-snappy python3-lz4 python3-zstandard python3-venv golang-go=go shellcheck=shellcheck
   chromium=chromium chromium-driver=chromedriver python3-selenium python3-yaml zsh=zsh fish=fish mold=mold
 "
@@ -41,13 +44,20 @@ optional_needs="
 say() { echo "setup: $*"; }
 die() { echo "setup: $*" >&2; exit 1; }
 
-with_tests=false with_client=false
+list_libraries() {
+  local need
+  for need in $build_needs $test_needs; do [[ $need != *-dev || $need == libclang* ]] || echo "$need"; done
+}
+
+with_tests=false with_client=false with_cross=false
 for argument in "$@"; do
   case $argument in
     --tests) with_tests=true ;;
     --client) with_client=true ;;
-    -h | --help) sed -n '2,11s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; exit 0 ;;
-    *) echo "setup: unknown argument '$argument'; usage: deploy/setup.sh [--client] [--tests]" >&2; exit 2 ;;
+    --cross) with_cross=true ;;
+    --list-libraries) list_libraries; exit 0 ;;
+    -h | --help) sed -n '2,12s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; exit 0 ;;
+    *) echo "setup: unknown argument '$argument'; usage: deploy/setup.sh [--client] [--tests] [--cross]" >&2; exit 2 ;;
   esac
 done
 
@@ -73,6 +83,7 @@ collect() {
 }
 collect "$build_needs" required
 collect "$page_needs" optional
+if $with_cross; then collect "$cross_needs" required; fi
 if $with_client && ! $with_tests; then collect "$client_needs" optional; fi
 if $with_tests; then
   collect "$test_needs" required

@@ -67,7 +67,7 @@ go_program() {  # folder
     go build -modfile="$pins" -tags="$tags" -o "$clients/go/$1" .) &&
     sums "${made_from[@]}" >"$clients/go/$1.made-from"
 }
-for program in franz_go sarama; do
+for program in franz_go franz_go_kerberos sarama; do
   go_program "$program" || { rm -f "$clients/go/$program"; echo "fetch: no $program; its rows of the matrix skip"; }
 done
 

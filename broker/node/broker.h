@@ -61,6 +61,7 @@ class BucketOwner;
 struct BucketParts;
 class DeletionGuard;
 class Discards;
+class Mirrors;
 class RecentRights;
 class Freshness;
 struct ControllerParts;
@@ -111,6 +112,7 @@ struct BrokerConfig {
   std::size_t fetch_memory_bytes = 1 << 30;
   std::string memory_warning = {};  // why these sizes do not fit into the memory
   std::function<std::string()> oauth_keys_problem = {};  // KeySource::LastingProblem()
+  std::function<std::string()> kerberos_problem = {};    // KerberosAcceptor::problem
 };
 
 class Broker final : private metadata::Observer {
@@ -177,6 +179,8 @@ class Broker final : private metadata::Observer {
   // Null once it stops.
   ScrubParts* scrub() const { return scrub_.get(); }
   const Balancer* balancer() const { return balancer_.get(); }
+  // Null before the start.
+  Mirrors* mirrors() const;
   BucketParts& bucket_parts() const { return *bucket_parts_; }
   // Null without a store.
   const BucketOwner* bucket_owner() const;

@@ -92,6 +92,13 @@ WarningLines OauthKeysFailing(Broker& broker) {
   return {NameOfBroker(broker) + " cannot fetch its OAuth keys: " + why};
 }
 
+WarningLines KerberosFailing(Broker& broker) {
+  const auto& problem = broker.config().kerberos_problem;
+  const std::string why = problem ? problem() : "";
+  if (why.empty()) return {};
+  return {NameOfBroker(broker) + " cannot verify Kerberos tickets: " + why};
+}
+
 // The topics of groups and transactions are created on first use, and are blocked as well.
 WarningLines CordonBlocksTopics(Broker& broker) {
   constexpr std::ptrdiff_t kUsualReplicas = 3;
@@ -143,6 +150,7 @@ constexpr std::pair<std::string_view, WarningLines (*)(Broker&)> kWarningKinds[]
     {"cordon_blocks_topics", CordonBlocksTopics},
     {"memory_overcommitted", MemoryOvercommitted},
     {"oauth_keys_failing", OauthKeysFailing},
+    {"kerberos_failing", KerberosFailing},
     {"deletions_paused", DeletionsPaused}};
 
 }  // namespace

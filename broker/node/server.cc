@@ -140,6 +140,7 @@ Status Server::Serve(const Services& services) {
     logins_ = std::make_unique<Logins>(Realm{.services = dispatcher_->services(),
                                              .threads = place_.crypto,
                                              .key_source = place_.oauth_keys,
+                                             .kerberos = place_.kerberos,
                                              .mechanisms = options_.sasl_mechanisms,
                                              .super_users = options_.super_users},
                                        *dispatcher_);

@@ -21,6 +21,7 @@
 namespace kronika::broker {
 
 class KeySource;
+struct KerberosAcceptor;
 class Logins;
 
 struct ServerOptions {
@@ -46,6 +47,7 @@ class Server {
     CryptoPool* crypto = nullptr;      // needed with TLS or login
     const TlsReloader* tls = nullptr;  // of listeners and admin port; none: neither has TLS
     KeySource* oauth_keys = nullptr;
+    KerberosAcceptor* kerberos = nullptr;
   };
 
   // Opens the admin port and takes the listeners' ports. kAlreadyExists: a port is in use;

@@ -4,15 +4,17 @@
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <sstream>
 
+#include "base/crypto/kerberos.h"
 #include "base/disk/read_file.h"
-#include "cmd/cli/jaas.h"
 #include "cmd/client/net/key_store.h"
 #include "cmd/client/net/sasl.h"
 #include "cmd/client/net/tls_client.h"
 #include "cmd/client/net/token_endpoint.h"
+#include "config/jaas.h"
 #include "config/parts.h"
 
 namespace kronika::cmd {
@@ -168,7 +170,7 @@ Result<client::Login> TakeProviderLogin(Properties& properties, const std::strin
     return Invalid("sasl.oauthbearer.token.endpoint.url: " + valid.error().text);
   Properties jaas;
   if (const std::string text = Take(properties, {"sasl.jaas.config"}); !text.empty()) {
-    KRONIKA_ASSIGN(jaas, ParseJaas(text));
+    KRONIKA_ASSIGN(jaas, config::ParseJaas(text));
   }
   const auto take = [&](Names names, const char* jaas_name) {
     const std::string value = Take(properties, names);
@@ -218,18 +220,49 @@ Result<client::Login> TakeTokenLogin(Properties& properties) {
   return client::Login{.mechanism = "OAUTHBEARER", .token_file = path};
 }
 
+Result<client::Login> TakeKerberosLogin(Properties& properties) {
+  KerberosClientOptions options{.service_name = Take(properties, {"sasl.kerberos.service.name"}),
+                                .principal = Take(properties, {"sasl.kerberos.principal"}),
+                                .keytab = Take(properties, {"sasl.kerberos.keytab"})};
+  if (const std::string text = Take(properties, {"sasl.jaas.config"}); !text.empty()) {
+    KRONIKA_ASSIGN(const auto jaas, config::ParseKerberosJaas(text));
+    if (options.service_name.empty()) options.service_name = jaas.service_name;
+    if (!jaas.service_name.empty() && jaas.service_name != options.service_name)
+      return Invalid("serviceName and sasl.kerberos.service.name differ; keep one of them");
+    options.principal = jaas.principal;
+    options.keytab = jaas.keytab;
+    options.ticket_cache = jaas.ticket_cache;
+  }
+  if (options.service_name.empty()) options.service_name = "kafka";
+  if (std::error_code ignored; !options.keytab.empty() && !fs::exists(options.keytab, ignored))
+    return Invalid("the keytab must be an existing file" + InsteadOf(options.keytab));
+  return client::Login{.mechanism = "GSSAPI",
+                       .kerberos = std::make_shared<KerberosClient>(std::move(options))};
+}
+
+// GSSAPI is the default mechanism of Kafka's clients, so their files often do not name it.
+bool HasKerberosSettings(const Properties& properties) {
+  return std::ranges::any_of(properties, [](const auto& property) {
+    return property.first.starts_with("sasl.kerberos.") ||
+           property.second.contains("Krb5LoginModule");
+  });
+}
+
 Result<client::Login> TakeLogin(Properties& properties) {
   client::Login out{.mechanism = TakeUpperCase(properties, {"sasl.mechanism", "sasl.mechanisms"})};
   if (out.mechanism == "OAUTHBEARER") return TakeTokenLogin(properties);
+  if (out.mechanism == "GSSAPI" || (out.mechanism.empty() && HasKerberosSettings(properties)))
+    return TakeKerberosLogin(properties);
   if (out.mechanism != "SCRAM-SHA-256" && out.mechanism != "SCRAM-SHA-512" &&
       out.mechanism != "PLAIN") {
-    return Invalid("sasl.mechanism must be SCRAM-SHA-256, SCRAM-SHA-512, PLAIN or OAUTHBEARER" +
-                   InsteadOf(out.mechanism));
+    return Invalid(
+        "sasl.mechanism must be SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER or GSSAPI" +
+        InsteadOf(out.mechanism));
   }
   out.user = Take(properties, {"sasl.username"});
   out.password = Secret(Take(properties, {"sasl.password"}));
   if (const std::string jaas = Take(properties, {"sasl.jaas.config"}); !jaas.empty()) {
-    KRONIKA_ASSIGN(auto options, ParseJaas(jaas));
+    KRONIKA_ASSIGN(auto options, config::ParseJaas(jaas));
     if (!out.user.empty() && out.user != options["username"])
       return Invalid("sasl.jaas.config and sasl.username name different users; keep one of them");
     out.user = options["username"];

@@ -178,6 +178,7 @@ int Daemon::Run(Signals& signals) {
 // cause.
 Status Daemon::Open() {
   KRONIKA_TRY(OpenClientTls());
+  KRONIKA_ASSIGN(kerberos_, OpenKerberos(options_));
   if (!options_.oauth_keys.is_url()) KRONIKA_TRY(OpenOauthKeys());
   KRONIKA_ASSIGN(directory_, DataDirectory::Open(options_, process_nonce_, loop_, *log_));
   if (options_.oauth_keys.is_url()) KRONIKA_TRY(OpenOauthKeys());  // caches them in the directory
@@ -194,7 +195,8 @@ Status Daemon::Open() {
                                        .admin_handshake_failed = failed,
                                        .crypto = &crypto_,
                                        .tls = client_tls_.get(),
-                                       .oauth_keys = oauth_keys_.get()},
+                                       .oauth_keys = oauth_keys_.get(),
+                                       .kerberos = kerberos_.get()},
                                       ServerOptionsOf(options_, settings_, descriptors_.clients)));
   source_.Attach(server_.get());
   server_->AlsoCollect([this](auto& out) {
@@ -244,10 +246,7 @@ Status Daemon::OpenClientTls() {
 
 Status Daemon::OpenOauthKeys() {
   const config::OauthKeys& keys = options_.oauth_keys;
-  const broker::TokenRules rules{.issuer = options_.oauth_issuer,
-                                 .audience = options_.oauth_audience,
-                                 .algorithms = options_.oauth_algorithms,
-                                 .principal_claim = options_.oauth_principal_claim};
+  const broker::TokenRules rules = TokenRulesOf(options_);
   if (keys.empty()) return {};
   if (!keys.is_url()) {
     KRONIKA_ASSIGN(oauth_keys_, broker::KeyFile::Open(loop_, *log_, keys.location, rules));
@@ -303,6 +302,7 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
   auto config = BrokerConfigOf(options_, directory_->identity, peer_address, process_nonce_,
                                descriptors_.segment_files);
   if (oauth_keys_) config.oauth_keys_problem = [this] { return oauth_keys_->LastingProblem(); };
+  if (kerberos_) config.kerberos_problem = [this] { return kerberos_->problem; };
   broker_ = std::make_unique<broker::Broker>(
       broker::BrokerSeams{.loop = loop_,
                           .journal_files = *directory_->journal.files,

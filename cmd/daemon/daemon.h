@@ -23,6 +23,7 @@
 #include "broker/node/server.h"
 #include "cmd/daemon/data_directory.h"
 #include "cmd/daemon/descriptors.h"
+#include "cmd/daemon/login_setup.h"
 #include "cmd/daemon/signals.h"
 #include "cmd/services/host/service_host.h"
 #include "config/memory_budget.h"
@@ -70,6 +71,7 @@ class Daemon {
   std::unique_ptr<Workers> workers_;  // null: the loop is the only one
   // As many again. To decompress a batch may take a second, and no group commit waits for that.
   std::unique_ptr<Workers> checkers_;
+  std::unique_ptr<broker::KerberosAcceptor> kerberos_;  // outlives the threads of crypto_
   CryptoPool crypto_{loop_};
   std::shared_ptr<broker::KeySource> oauth_keys_;
   std::unique_ptr<TlsReloader> client_tls_;  // none: no listener has TLS, nor has the admin port

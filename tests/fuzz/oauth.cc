@@ -43,7 +43,7 @@ std::vector<std::string> Seeds() {
 
 void Run(std::string_view input) {
   static const broker::TokenRules rules{
-      .issuer = "i", .audience = "a", .algorithms = {"RS256", "PS256", "ES256"}};
+      .issuer = "i", .audiences = {"a"}, .algorithms = {"RS256", "PS256", "ES256"}};
   static const broker::SigningKeys keys = broker::ParseSigningKeys(KeySet(), rules).value().keys;
   if (input.empty()) return;
   const std::string_view text = input.substr(1);

@@ -23,10 +23,10 @@ MAY_INCLUDE = {
 }
 # The order inside a folder, from the top down: a subfolder includes only those behind it. No folders include each other in a circle.
 ORDER = {
-    "broker": ("node", "admin", "recovery", "kafka", "bucket", "balance", "scrub", "replicas", "membership", "coordinator", "controller",
-               "leadership", "partition", "tiering", "share", "rpc", "net", "model"),
+    "broker": ("node", "admin", "recovery", "kafka", "mirror", "bucket", "balance", "scrub", "replicas", "membership", "coordinator",
+               "controller", "leadership", "partition", "tiering", "share", "rpc", "net", "model"),
     "cmd": ("kronika", "kafka_tools", "daemon", "services", "verify", "cli", "client"),
-    "cmd/services": ("console", "surveyor", "backup", "host"),
+    "cmd/services": ("console", "mirror", "surveyor", "backup", "host"),
     "metadata": ("identity", "balance", "controller", "store", "configs", "image", "acl"),
 }
 
@@ -61,6 +61,8 @@ HEAVY = {
     "nlohmann-json": (r"nlohmann/", ("broker/model/status.cc", "cmd/kronika/topic/input_record.cc", "cmd/kafka_tools/partition_list.cc")),
     "libcurl": (r"curl/|base/objects/curl_library", ("base/objects/curl_library.h", "base/objects/curl_library.cc",
                                                      "base/objects/http_client.cc")),
+    "MIT Kerberos": (r"gssapi/|krb5/|base/crypto/gss_library", ("base/crypto/gss_library.h", "base/crypto/gss_library.cc",
+                                                                "base/crypto/kerberos.cc")),
     "pugixml": (r"pugi", ("base/objects/s3_documents.cc",)),
     "liburing": (r"liburing", ("base/disk/uring.h",)),
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/lifetime.h"
+#include "broker/kafka/login/kerberos_exchange.h"
 #include "broker/kafka/login/password_check.h"
 #include "broker/kafka/login/sasl_messages.h"
 #include "broker/kafka/login/scram_server.h"
@@ -161,6 +162,7 @@ std::unique_ptr<Exchange> Exchange::Make(std::string_view mechanism, const Realm
   if (const auto scram = ParseScramMechanism(mechanism))
     return std::make_unique<ScramExchange>(*scram, realm);
   if (mechanism == "PLAIN") return std::make_unique<PlainExchange>(realm, std::move(host));
+  if (mechanism == "GSSAPI") return MakeKerberosExchange(realm, std::move(host));
   return std::make_unique<BearerExchange>(realm, std::move(host));
 }
 

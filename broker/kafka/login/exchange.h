@@ -4,7 +4,7 @@
 // are not worth the way there.
 // 1. A client cannot tell an unknown user from a wrong password: both fail at the same step, with
 //    the same text.
-// 2. An authorization id is empty or the user's own name.
+// 2. An authorization id is empty or the user's own name. GSSAPI ignores it, as Kafka does.
 #pragma once
 
 #include <functional>
@@ -18,12 +18,13 @@ namespace kronika::broker {
 
 struct ExchangeStep {
   enum class Kind {
-    kRefused,     // `reply` is the error's text; empty: Kafka's general one
-    kRefuseNext,  // `reply` is sent, and is the error's text for whatever follows (RFC 7628, 3.2.3)
-    kBusy,        // too many checks wait
-    kNoKeys,      // the token's key is unknown, and the provider could not be asked
-    kChallenge,   // `reply` is sent, and another message is expected
-    kAccepted,    // `reply` is sent
+    kRefused,      // `reply` is the error's text; empty: Kafka's general one
+    kRefuseNext,   // `reply` is sent, and is the error's text for what follows (RFC 7628, 3.2.3)
+    kBusy,         // too many checks wait
+    kNoKeys,       // the token's key is unknown, and the provider could not be asked
+    kBrokerFault,  // the broker cannot verify the login, for `reason`
+    kChallenge,    // `reply` is sent, and another message is expected
+    kAccepted,     // `reply` is sent
   };
   Kind kind = Kind::kRefused;
   std::string reply = {};

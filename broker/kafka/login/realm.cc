@@ -12,7 +12,8 @@ std::vector<std::string> Realm::MechanismsFor(const net::Peer& peer) const {
   std::vector<std::string> offered;
   for (const std::string& name : mechanisms) {
     const bool sends_secret = name == "PLAIN" || (name == "OAUTHBEARER" && key_source != nullptr);
-    if (ParseScramMechanism(name) || (sends_secret && UsesTls(peer.protocol)))
+    if (ParseScramMechanism(name) || (name == "GSSAPI" && kerberos != nullptr) ||
+        (sends_secret && UsesTls(peer.protocol)))
       offered.push_back(name);
   }
   return offered;
@@ -37,6 +38,7 @@ std::string_view Realm::WhyRevoked(const Credential& credential) const {
         std::ranges::find(keys, credential.token->jwk, &SigningKey::jwk) != keys.end();
     return kept ? "" : "the token's key was taken out of oauth_keys";
   }
+  if (!credential.verifier) return "";
   const metadata::ImagePtr image = services.metadata->Image();
   const ScramVerifier* now = image->FindVerifier(credential.user, credential.verifier->mechanism);
   if (now == nullptr) return "the user was deleted";

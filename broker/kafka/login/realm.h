@@ -20,9 +20,11 @@
 
 namespace kronika::broker {
 
+struct KerberosAcceptor;  // kerberos_exchange.h
+
 using CallerPtr = std::shared_ptr<const metadata::Caller>;
 
-// What a login rests on: a verifier or a token.
+// What a login rests on: a verifier or a token. A Kerberos login has neither, and is never revoked.
 struct Credential {
   std::string user = {};
   std::optional<ScramVerifier> verifier = {};
@@ -42,7 +44,8 @@ inline constexpr std::string_view kBehindReason =
 struct Realm {
   const Services& services;
   CryptoPool* threads = nullptr;
-  KeySource* key_source = nullptr;  // null without OAUTHBEARER
+  KeySource* key_source = nullptr;       // null without OAUTHBEARER
+  KerberosAcceptor* kerberos = nullptr;  // null without GSSAPI
   std::vector<std::string> mechanisms = {};
   std::vector<std::string> super_users = {};
 

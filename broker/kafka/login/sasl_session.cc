@@ -18,6 +18,8 @@ using std::chrono::milliseconds;
 constexpr Duration kRenewalIntervalMin = std::chrono::seconds(1);
 // Clients and this broker count a lifetime in nanoseconds, which must not overflow.
 constexpr std::int64_t kLifetimeMsMax = milliseconds(std::chrono::days(365)).count();
+// The first byte of a GSSAPI token (RFC 2743, 3.1). No API key begins with it.
+constexpr char kGssTokenTag = 0x60;
 
 bool Is(const Slice& frame, ApiKey key) {
   return frame.size() >= 2 && LoadBe<std::int16_t>(frame.data()) == std::to_underlying(key);
@@ -43,6 +45,8 @@ void SaslSession::Handle(Slice frame, net::Completion done) {
         return dispatcher_.HandleBeforeLogin(peer_, std::move(frame), std::move(done));
       }
       path_.done = std::move(done);
+      if (realm_.kerberos != nullptr && frame.text().starts_with(kGssTokenTag))
+        return AuthenticateWithoutHandshake(std::move(frame));
       return Handshake(std::move(frame));
     case State::kExchange:
       path_.done = std::move(done);
@@ -107,6 +111,14 @@ void SaslSession::Handshake(Slice frame) {
          net::Outcome::Reply(kafka::EncodeResponse(response, path_.correlation_id, path_.version)));
 }
 
+// Kerberos is older than SaslHandshake, and some Go clients still begin with their ticket.
+void SaslSession::AuthenticateWithoutHandshake(Slice frame) {
+  mechanism_ = "GSSAPI";
+  bare_messages_ = true;
+  exchange_ = Exchange::Make(mechanism_, realm_, peer_.host);
+  Authenticate(std::move(frame));
+}
+
 void SaslSession::Authenticate(Slice frame) {
   // The connection applies this limit only until the first login.
   if (std::cmp_greater(frame.size(), realm_.services.settings.login_bytes_max))
@@ -140,6 +152,8 @@ void SaslSession::OnStep(ExchangeStep step) {
       return HangUp("too many logins wait for their check");
     case ExchangeStep::Kind::kNoKeys:  // Java would not retry after an error code.
       return HangUp("the token's key is unknown, and oauth_keys could not be fetched");
+    case ExchangeStep::Kind::kBrokerFault:
+      return HangUp(step.reason);
     case ExchangeStep::Kind::kChallenge:
       return Answer(State::kExchange, Message(step.reply));
     case ExchangeStep::Kind::kAccepted:
@@ -166,6 +180,8 @@ void SaslSession::Accept(ExchangeStep step) {
   realm_.Trace(AuditEvent::kLogin, peer_,
                {.principal = caller_->principal, .mechanism = mechanism_});
   net::Outcome outcome = Message(step.reply, lifetime_ms);
+  // The client speaks last in GSSAPI, and would take an empty frame for its next response.
+  if (bare_messages_ && mechanism_ == "GSSAPI") outcome = {.bare = true};
   outcome.logged_in = true;
   Answer(State::kOpen, std::move(outcome));
 }

@@ -47,6 +47,7 @@ class SaslSession : public std::enable_shared_from_this<SaslSession> {
   template <class Request>
   std::optional<Request> Read(Slice frame);
   void Handshake(Slice frame);
+  void AuthenticateWithoutHandshake(Slice frame);
   void Authenticate(Slice frame);
   void OnStep(ExchangeStep step);
   void Accept(ExchangeStep step);

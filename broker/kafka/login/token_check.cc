@@ -18,8 +18,6 @@ extern "C" {
 #include <memory>
 #include <optional>
 
-#include "base/text/split.h"
-
 namespace kronika::broker {
 namespace {
 
@@ -147,16 +145,11 @@ Result<const SigningKey*> FindSigner(const TokenParts& parts, const SigningKeys&
   return Fail(id.empty() ? ErrorCode::kNotFound : ErrorCode::kDenied, "its signature is wrong");
 }
 
-// Zero bytes separate the audiences in `expected`; a comma is part of an audience.
-bool IsExpectedAudience(std::string_view audience, std::string_view expected) {
-  return !audience.empty() && std::ranges::count(SplitAt(expected, '\0'), audience) > 0;
-}
-
 bool NamesAudience(const json_t* audience, const TokenRules& rules) {
   for (std::size_t i = 0; i < json_array_size(audience); ++i) {
-    if (IsExpectedAudience(Text(json_array_get(audience, i)), rules.audience)) return true;
+    if (Has(rules.audiences, Text(json_array_get(audience, i)))) return true;
   }
-  return IsExpectedAudience(Text(audience), rules.audience);
+  return Has(rules.audiences, Text(audience));
 }
 
 std::optional<std::int64_t> Milliseconds(const json_t* seconds) {
@@ -219,7 +212,7 @@ Result<TokenGrant> CheckClaims(std::string_view claims, const TokenRules& rules,
   if (!json_is_object(json.get())) return Denied("its claims are malformed");
   if (rules.issuer.empty() || Text(json.get(), "iss") != rules.issuer)
     return Denied("its iss is not oauth_issuer");
-  if (rules.audience.empty() || !NamesAudience(json_object_get(json.get(), "aud"), rules))
+  if (!NamesAudience(json_object_get(json.get(), "aud"), rules))
     return Denied("its aud does not name oauth_audience");
   const auto expires_ms = Milliseconds(json_object_get(json.get(), "exp"));
   if (!expires_ms) return Denied("it has no exp");

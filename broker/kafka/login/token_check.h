@@ -20,7 +20,7 @@ namespace kronika::broker {
 
 struct TokenRules {
   std::string issuer = {};
-  std::string audience = {};  // one, or several separated by zero bytes
+  std::vector<std::string> audiences = {};  // none is empty
   std::vector<std::string> algorithms = {};
   std::string principal_claim = "sub";
 };

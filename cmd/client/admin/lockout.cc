@@ -16,10 +16,9 @@ using metadata::AclStore;
 
 constexpr std::size_t kCallersNamedMax = 5;
 
-// None: the broker makes it of a token or a certificate, by rules of its own.
+// None: the broker makes it of a token, a ticket or a certificate, by rules of its own.
 std::optional<std::string> OwnPrincipal(const Security& security) {
-  if (security.login && security.login->mechanism != "OAUTHBEARER")
-    return "User:" + security.login->user;
+  if (security.login && !security.login->user.empty()) return "User:" + security.login->user;
   if (security.login || security.tls) return std::nullopt;
   return std::string(metadata::kAnonymous);
 }

@@ -8,6 +8,7 @@
 #include <charconv>
 #include <sstream>
 
+#include "base/crypto/kerberos.h"
 #include "base/crypto/scram.h"
 #include "base/disk/read_file.h"
 #include "base/text/base64.h"
@@ -55,11 +56,19 @@ class Exchange {
   Answer Run() {
     if (const auto scram = ParseScramMechanism(login_.mechanism)) return Scram(*scram);
     if (login_.mechanism == "OAUTHBEARER") return Token();
+    if (login_.kerberos) return Kerberos();
     return Say(fmt::format("{0}{1}{0}{2}", '\0', login_.user, login_.password.Reveal()));
   }
 
  private:
   std::unexpected<Error> Refused(std::string_view why) const {
+    if (login_.kerberos) {
+      return Fail(
+          ErrorCode::kDenied,
+          fmt::format(
+              "the broker rejected the Kerberos ticket ({}); the broker's log has the reason",
+              why));
+    }
     if (login_.token_endpoint) {
       return Fail(ErrorCode::kDenied,
                   fmt::format("the broker rejected the provider's token ({}); check the scope, and "
@@ -87,6 +96,17 @@ class Exchange {
         answer->error_message.value_or(std::string(kafka::Text(answer->error_code)));
     if (kafka::IsRetriable(answer->error_code)) return Fail(ErrorCode::kUnavailable, why);
     return Refused(why);
+  }
+
+  Answer Kerberos() {
+    KerberosContext context;
+    KRONIKA_ASSIGN(const auto ticket,
+                   context.Initiate(*login_.kerberos, connection_.address().host));
+    KRONIKA_ASSIGN(const auto proof, Say(ticket));
+    KRONIKA_TRY(context.CheckProof(proof.auth_bytes.text()));
+    KRONIKA_ASSIGN(const auto offer, Say(""));
+    KRONIKA_ASSIGN(const auto choice, context.AnswerOffer(offer.auth_bytes.text()));
+    return Say(choice);
   }
 
   Answer Token() {

@@ -1,4 +1,5 @@
-// The client's side of a login: SCRAM (RFC 5802), PLAIN (RFC 4616) and OAUTHBEARER (RFC 7628).
+// The client's side of a login: SCRAM (RFC 5802), PLAIN (RFC 4616), OAUTHBEARER (RFC 7628) and
+// GSSAPI (RFC 4752).
 //
 // Blocking, on the connection's thread. No error holds a password or a token.
 #pragma once

@@ -9,18 +9,23 @@
 
 #include "base/crypto/secret.h"
 
+namespace kronika {
+class KerberosClient;  // base/crypto/kerberos.h
+}
+
 namespace kronika::client {
 
 class TokenEndpoint;  // token_endpoint.h
 class TlsClient;      // tls_client.h
 
 struct Login {
-  std::string mechanism;  // SCRAM-SHA-256, SCRAM-SHA-512, PLAIN or OAUTHBEARER
+  std::string mechanism;  // SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER or GSSAPI
   std::string user = {};
   Secret password = {};
   std::string token_file = {};  // OAUTHBEARER; read at each login, so a new token is picked up
   std::shared_ptr<TokenEndpoint> token_endpoint = {};  // in place of `token_file`
   std::string token_extensions = {};                   // each as "NAME=VALUE\1"
+  std::shared_ptr<KerberosClient> kerberos = {};       // GSSAPI
 };
 
 struct Security {

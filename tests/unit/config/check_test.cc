@@ -22,7 +22,7 @@ TEST(ConfigCheck, ListsAllProblemsUnderTheirPropertyNames) {
 controller.quorum.voters=0@a:3,1@b:3
 controller.listener.names=C
 listeners=SASL_PLAINTEXT://:2,C://:3
-sasl.enabled.mechanisms=GSSAPI
+sasl.enabled.mechanisms=NTLM
 log.retention.hours=
 log.roll.hours=0
 num.partitions=0
@@ -30,6 +30,16 @@ kronika.workers=0)")),
             "log.retention.hours;sasl.enabled.mechanisms;"
             "kronika.workers;num.partitions;log.roll.hours;advertised.listeners;listeners;"
             "listeners (C);");
+}
+
+TEST(ConfigCheck, NamesQuotesAroundListenersAsTheOnlyProblem) {
+  for (const char* lines :
+       {"listeners=\"PLAINTEXT://localhost:1\"", "advertised.listeners='PLAINTEXT://a:1'",
+        "listeners=A://localhost:1\nlistener.security.protocol.map='A:SSL'"}) {
+    const auto problems = CheckProperties(lines).problems;
+    ASSERT_EQ(problems.size(), 1u) << lines;
+    EXPECT_TRUE(problems.front().text.contains("quotes")) << problems.front().text;
+  }
 }
 
 TEST(ConfigCheck, AnInvalidValueIsReportedOnce) {

@@ -1,7 +1,6 @@
 // The keys for TLS and login, in a node file and in Kafka's server.properties.
 #include <gtest/gtest.h>
 
-#include "base/text/split.h"
 #include "config/options.h"
 
 namespace kronika::config {
@@ -57,7 +56,8 @@ TEST(Security, MistakesAreRefusedByName) {
   Expect(Bare("peer_tls: accept"), "peer_tls_certificate: is required");
   Expect(Bare("tls_key: '-----BEGIN'"), "the path of a file");
   Expect(Bare("tls_principal_rules: RULE:a"), "tls_principal_rules");
-  Expect(Bare("sasl_mechanisms: GSSAPI"), "not one of SCRAM");
+  Expect(Bare("sasl_mechanisms: NTLM"), "not one of SCRAM");
+  Expect(Bare("sasl_mechanisms: GSSAPI"), "kerberos_keytab: is required");
   Expect(Bare("listeners: SASL_PLAINTEXT://localhost:1\nsasl_mechanisms: PLAIN"), "over TLS only");
   Expect(Bare("oauth_keys: k"), "oauth_issuer: is required");
   Expect(Bare("oauth_keys: k\noauth_issuer: i"), "oauth_audience: is required");
@@ -103,8 +103,7 @@ sasl.oauthbearer.expected.audience=a,b
 
 TEST(Security, OnlyListsOfAudiencesAreSplit) {
   const auto audiences = [](const Result<Options>& loaded) {
-    const auto parts = SplitAt(loaded.value().oauth_audience, '\0');
-    return Names(parts.begin(), parts.end());
+    return loaded.value().oauth_expected.audiences;
   };
   EXPECT_EQ(audiences(Bare("oauth_audience: a,b\noauth_audiences:")), Names{"a,b"});
   EXPECT_EQ(audiences(Bare("oauth_audience: c\noauth_audiences: [a, b]")), (Names{"a", "b"}));

@@ -29,8 +29,6 @@ constexpr FeatureSign kFeatureSigns[] = {
     {"sasl.enabled.mechanisms", "PLAIN", "users",
      "PLAIN users cannot be listed or copied; create each user of the JAAS configuration with "
      "`kronika user create`"},
-    {"sasl.enabled.mechanisms", "GSSAPI", "unsupported",
-     "Kerberos is not supported; use SCRAM, OAuth or client certificates"},
     {"delegation.token.secret.key", "", "unsupported",
      "delegation tokens are not supported; use SCRAM or OAuth"},
     {"policy.class.name", "", "unsupported",

@@ -90,7 +90,7 @@ TEST(Bearer, NeedsOneToken) {
 TEST(Claims, TimesAndNamesAtTheirBounds) {
   const auto check = [](const std::string& more) {
     return CheckClaims(R"({"iss":"i","aud":"a","sub":"s",)" + more + "}",
-                       {.issuer = "i", .audience = "a", .principal_claim = "azp"}, 100'000);
+                       {.issuer = "i", .audiences = {"a"}, .principal_claim = "azp"}, 100'000);
   };
   EXPECT_EQ(check(R"("azp":"u","exp":100.5,"nbf":130)").value().expires_ms, 100'500);
   EXPECT_EQ(check(R"("azp":"u","exp":1e300)").value().user, "u");
@@ -103,7 +103,7 @@ TEST(Claims, TimesAndNamesAtTheirBounds) {
 }
 
 TEST(Claims, UnknownOnesMayHoldLargeIntegersAndZeroBytes) {
-  const TokenRules rules{.issuer = "i", .audience = "a"};
+  const TokenRules rules{.issuer = "i", .audiences = {"a"}};
   const std::string rest = R"("sub":"s","exp":200,"id":18446744073709551616,"note":"\u0000"})";
   EXPECT_EQ(CheckClaims(R"({"iss":"i","aud":"a",)" + rest, rules, 0).value().expires_ms, 200'000);
   EXPECT_FALSE(CheckClaims(R"({"iss":"i\u0000x","aud":"a",)" + rest, rules, 0));
@@ -111,7 +111,7 @@ TEST(Claims, UnknownOnesMayHoldLargeIntegersAndZeroBytes) {
 }
 
 TEST(Claims, ACommaIsPartOfAnAudience) {
-  const TokenRules rules{.issuer = "i", .audience = std::string("a,b") + '\0' + "c"};
+  const TokenRules rules{.issuer = "i", .audiences = {"a,b", "c"}};
   const auto accepts = [&](const std::string& audience) {
     return CheckClaims(R"({"iss":"i","sub":"s","exp":200,"aud":")" + audience + "\"}", rules, 0)
         .has_value();
@@ -159,7 +159,7 @@ TEST(SignedToken, NeedsItsOwnSignatureAndAConfiguredAlgorithm) {
       "eyJhbGciOiJFUzI1NiJ9.eyJpc3MiOiJpIiwiYXVkIjoiYSIsInN1YiI6InYiLCJleHAiOjIwMH0";
   const std::string signature_of_u =
       ".WpfqIjbpsnnYfon5LLidfXo8fj0azeVAPPTeeZDLpHFUUQ1QCFt1Hkw7QRIbskNOI_fmwAToJ-KmarFfxkEbNA";
-  TokenRules rules{.issuer = "i", .audience = "a", .algorithms = {"ES256"}};
+  TokenRules rules{.issuer = "i", .audiences = {"a"}, .algorithms = {"ES256"}};
   const SigningKeys keys = ParseSigningKeys(kEcKeySet, rules).value().keys;
   EXPECT_EQ(CheckToken(Secret(of_u + signature_of_u), keys, rules, 0).value().user, "u");
   EXPECT_FALSE(CheckToken(Secret(of_v + signature_of_u), keys, rules, 0));

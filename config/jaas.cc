@@ -1,11 +1,13 @@
 // See jaas.h. Quotes, escapes and comments are those of Java's StreamTokenizer, which Kafka uses.
-#include "cmd/cli/jaas.h"
+#include "config/jaas.h"
 
 #include <algorithm>
 #include <charconv>
 #include <optional>
 
-namespace kronika::cmd {
+#include "config/parts.h"
+
+namespace kronika::config {
 namespace {
 
 void SkipBlanks(std::string_view& text) {
@@ -65,11 +67,11 @@ std::unexpected<Error> Malformed() {
 
 }  // namespace
 
-Result<config::Properties> ParseJaas(std::string_view text) {
+Result<Properties> ParseJaas(std::string_view text) {
   const auto module_name = TakeWord(text);
   const auto control_flag = TakeWord(text);
   if (!module_name || !control_flag) return Malformed();
-  config::Properties out;
+  Properties out;
   while (!TakeSign(text, ';') && !text.empty()) {
     const auto name = TakeWord(text);
     if (!name || !TakeSign(text, '=')) return Malformed();
@@ -82,4 +84,19 @@ Result<config::Properties> ParseJaas(std::string_view text) {
   return out;
 }
 
-}  // namespace kronika::cmd
+Result<KerberosJaas> ParseKerberosJaas(std::string_view text) {
+  Properties options = ParseJaas(text).value_or(Properties());
+  const auto is_on = [&options](const char* name) { return InCapitals(options[name]) == "TRUE"; };
+  KerberosJaas out{.principal = options["principal"] == "*" ? "" : options["principal"],
+                   .keytab = is_on("useKeyTab") ? options["keyTab"] : "",
+                   .ticket_cache = is_on("useTicketCache") ? options["ticketCache"] : "",
+                   .service_name = options["serviceName"]};
+  if (InCapitals(out.keytab).starts_with("FILE:")) out.keytab.erase(0, 5);
+  if (!out.keytab.empty() || is_on("useTicketCache")) return out;
+  return Fail(ErrorCode::kInvalidArgument,
+              "for GSSAPI, sasl.jaas.config must read "
+              "`com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true "
+              "keyTab=\"...\" principal=\"...\";`, or for a client have useTicketCache=true");
+}
+
+}  // namespace kronika::config
