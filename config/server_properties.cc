@@ -280,16 +280,27 @@ class Translation {
                               listener) > 0;
   }
 
+  // Whether the value has quotes, which are then reported once.
+  bool RefuseQuotes(const std::string& name) {
+    const std::string_view value = ValueOf(properties_, name);
+    if (!value.contains('"') && !value.contains('\'') && !value.contains("\u201c")) return false;
+    const Error problem{ErrorCode::kInvalidArgument,
+                        "the quotes are part of the value, as in Kafka; remove them", name};
+    if (std::ranges::count(out_.problems, problem) == 0) out_.problems.push_back(problem);
+    return true;
+  }
+
   ListenerProtocols ProtocolsOfClients() {
     ListenerProtocols out;
     for (const std::string key : {"listeners", "advertised.listeners"}) {
+      if (RefuseQuotes(key)) continue;
       for (const std::string& each : Split(ValueOf(properties_, key))) {
         const std::string name = NameOfListener(each);
         // A listener without a name is refused when the list is parsed.
         if (!each.contains("://") || IsOfControllers(name) || out.contains(name)) continue;
         const auto protocol = ProtocolOf(name);
         out[name] = protocol.value_or(SecurityProtocol::kPlaintext);
-        if (protocol) continue;
+        if (protocol || RefuseQuotes("listener.security.protocol.map")) continue;
         out_.problems.push_back(
             {ErrorCode::kUnsupported,
              fmt::format("add {}:PROTOCOL, with one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL",
@@ -312,6 +323,7 @@ class Translation {
   }
 
   void TakeListeners(const std::string& key, std::string_view value) {
+    if (RefuseQuotes(key)) return;
     std::string clients;
     for (std::string each : Split(value)) {
       const std::string name = NameOfListener(each);
