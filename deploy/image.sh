@@ -1,20 +1,22 @@
 #!/usr/bin/env bash
 # Makes a container image from the tarball of deploy/package.sh, and prints its name; see docs/start/containers.md.
 #
-#   image.sh [--tag NAME] [--from BUILD] [--base IMAGE] [--builder docker|podman|buildah] [--chart DIR]
+#   image.sh [--tag NAME] [--from BUILD] [--base IMAGE] [--builder docker|podman|buildah] [--chart DIR] [--save FILE]
 #
 # --tag: the image's name (kronika:local). --from: a build tree to use without rebuilding, as in package.sh.
 # --base: an image with bash and a glibc as new as this machine's (default: the image of this machine's distribution).
+#   {arch} in its name stands for amd64 or arm64.
 # --builder: by default the first of the three that works. --chart: also packs the Helm chart, for that image, into this directory.
+# --save: also writes the image to an archive for `docker load`. The image has the architecture of the build tree.
 # Exit codes: 0 done, 1 failed, 2 usage.
 set -euo pipefail
 umask 022
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
-parts="$root/deploy/image" tag=kronika:local base="" builders=(docker podman buildah) from=() chart=""
+parts="$root/deploy/image" tag=kronika:local base="" builders=(docker podman buildah) from=() chart="" archive=""
 
 say() { echo "image: $*" >&2; }
 die() { say "$@"; exit 1; }
-help() { sed -n '2,9s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
+help() { sed -n '2,11s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
 usage() { say "$@"; help >&2; exit 2; }
 
 while (($#)); do
@@ -23,6 +25,7 @@ while (($#)); do
     --tag) [[ -n ${2:-} ]] || usage "--tag needs a name"; tag=$2 ;;
     --from) [[ -n ${2:-} ]] || usage "--from needs a directory"; from=(--from "$2") ;;
     --chart) [[ -n ${2:-} ]] || usage "--chart needs a directory"; chart=$2 ;;
+    --save) [[ -n ${2:-} ]] || usage "--save needs a file"; archive=$2 ;;
     --base) [[ -n ${2:-} ]] || usage "--base needs an image"; base=$2 ;;
     --builder) [[ ${2:-} =~ ^(docker|podman|buildah)$ ]] || usage "--builder needs docker, podman or buildah"; builders=("$2") ;;
     *) usage "unknown argument '$1'" ;;
@@ -48,6 +51,12 @@ base_of_this_machine() {
   esac
 }
 
+save_image() {
+  if [[ $builder == buildah ]]; then buildah push --quiet "$tag" "docker-archive:$stage/image.tar:$tag"
+  else "$builder" save --output "$stage/image.tar" "$tag"; fi
+  install -m 644 "$stage/image.tar" "$archive"
+}
+
 pack_chart() {
   cp -r "$root/deploy/chart" "$stage/chart"
   sed -i "s|^image: .*|image: $tag|" "$stage/chart/values.yaml"
@@ -64,16 +73,21 @@ trap 'rm -rf "$stage"' EXIT
 context="$stage/context"
 mkdir -p "$context/local"
 tar -C "$context/local" --strip-components=1 -xzf "$stage"/*.tar.gz
-install -m 755 -t "$context/local/bin" "$parts"/kronika-{entrypoint,found}
-install -D -m 644 -t "$context/local/share/kronika/image" "$parts"/{kronika,trial}.yaml
+install -m 755 -t "$context/local/bin" "$parts"/kronika-*
+install -D -m 644 -t "$context/local/share/kronika/image" "$parts"/{kronika.yaml,trial.yaml,layout.sh}
 install -D -m 755 -t "$context/local/share/kronika/pod" "$parts"/pod/*.sh
 # For buckets, since a slim base trusts nobody. Mozilla's alone: this machine's own list may have private authorities.
 awk 1 /usr/share/ca-certificates/mozilla/*.crt >"$context/local/share/kronika/image/ca-certificates.crt"
 install -m 644 /usr/share/doc/ca-certificates/copyright "$context/local/share/doc/kronika/licences/ca-certificates"
 install -m 644 "$parts/Dockerfile" "$context/"
-version="$("$context/local/bin/kronika" version | awk 'NR == 1 {print $2}')"
+version="$(dpkg-deb --field "$stage"/*.deb Version | sed 's/+git.*//')"
+architecture="$(dpkg-deb --field "$stage"/*.deb Architecture)"
+[[ $architecture == "$(dpkg --print-architecture)" ]] ||
+  say "the builder must be able to run $architecture programs; if it reports 'exec format error', see docs/internals/releasing.md"
 say "building $tag on $base with $builder"
-"$builder" build --build-arg "BASE=$base" --label "org.opencontainers.image.version=$version" --tag "$tag" "$context" >&2 ||
+"$builder" build --platform "linux/$architecture" --build-arg "BASE=${base//\{arch\}/$architecture}" \
+  --label "org.opencontainers.image.version=$version" --tag "$tag" "$context" >&2 ||
   die "$builder failed, see above; ${from[*]:---from build/package} tries again without compiling"
+[[ -z $archive ]] || save_image
 [[ -z $chart ]] || pack_chart
 echo "$tag"

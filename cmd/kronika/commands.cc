@@ -1,6 +1,7 @@
 // The list of subcommands; see command.h.
 #include "cmd/cli/command.h"
 #include "cmd/kronika/cluster/broker_can_stop.h"
+#include "cmd/kronika/image/entrypoint.h"
 #include "cmd/kronika/storage/storage_check.h"
 #include "cmd/kronika/storage/storage_owner.h"
 #include "cmd/kronika/tools/kubernetes.h"
@@ -20,7 +21,8 @@ CommandList AllCommands() {
         &MigrateCommands,   &StorageCheckCommands, &StorageOwnerCommands, &UserCommands,
         &AclCommands,       &RightsCommands,       &QuotaCommands,        &VerifyCommands,
         &BenchCommands,     &DumpCommands,         &ProfileCommands,      &CompletionCommands,
-        &LinkCommands,      &CanStopCommands,      &KubernetesCommands,   &VersionCommands}) {
+        &LinkCommands,      &CanStopCommands,      &KubernetesCommands,   &EntrypointCommands,
+        &VersionCommands}) {
     for (auto& command : list()) all.push_back(std::move(command));
   }
   return all;

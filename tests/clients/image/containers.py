@@ -7,6 +7,7 @@ import itertools
 import json
 import os
 import platform
+import re
 import shutil
 from pathlib import Path
 
@@ -55,6 +56,29 @@ class Image:
         return json.loads((self.root.parent / "config.json").read_text())
 
 
+class UnpackedImage:
+    """The same scripts and layout around the tests' binary, without packaging it. Needs no build tree, and takes seconds."""
+
+    name = "kronika:local"
+
+    def __init__(self, folder):
+        self.root = Path(folder) / "rootfs"
+        local, parts = self.root / "usr/local", ROOT / "deploy/image"
+        run(["cp", "-a", BASE, self.root], 600)
+        shutil.copytree(parts, local / "share/kronika/image")
+        shutil.copy(BINARY, local / "bin/kronika")
+        run(["install", "-t", local / "bin", *parts.glob("kronika-*")])
+        libraries = re.findall(r"=> (/\S+)", run(["ldd", BINARY]).stdout)
+        run(["install", "-D", "-t", local / "lib/kronika", *(each for each in libraries if not re.search(r"/lib[cm]\.so", each))])
+        run(["unshare", "--pid", "--fork", "--mount-proc", "--root", self.root, "/bin/bash", "/usr/local/share/kronika/image/layout.sh"])
+        run(["runc", "spec", "--bundle", folder])
+
+    def specification(self):
+        specification = json.loads((self.root.parent / "config.json").read_text())
+        specification["process"] |= {"args": ["kronika-entrypoint"], "user": {"uid": 10001, "gid": 10001}}
+        return specification
+
+
 class Container:
     """Runs in the network `namespace` of a hosts.Network. `service` has a compose file's keys; `mounts` is {path inside: folder}."""
 
@@ -66,7 +90,8 @@ class Container:
         self._runc = ["runc", "--root", self._bundle / "state"]
         self._process = None
         specification = image.specification()
-        specification["root"] = {"path": str(image.root), "readonly": True}
+        specification["root"] = {"path": str(image.root), "readonly": service.get("read_only", True)}
+        specification["hostname"] = service.get("hostname", specification["hostname"])
         process, linux = specification["process"], specification["linux"]
         process |= {"terminal": False, "capabilities": {}, "noNewPrivileges": True, "rlimits": [],
                     "args": service.get("entrypoint", process["args"]) + service.get("command", [])}

@@ -126,6 +126,10 @@ class Image(unittest.TestCase):
             self.assertEqual(run([BINARY, "version"]).stdout, stage.create("kronika", command=words).run().stdout)
         self.assertEqual([], list(stage.volume("kronika").iterdir()))
 
+    def test_shells_and_kafka_tools_run(self):
+        container = self.compose(without_arguments()).create("kronika", command=["sh", "-c", "id -u && kafka-topics --version"])
+        self.assertEqual("10001", container.run().stdout.split()[0])
+
     def test_a_wrong_start_names_the_way_out_and_founds_nothing(self):
         stage = self.compose(without_arguments())
         self.assert_refused(stage, "start --config", environment={"KRONIKA_PEER_LISTENER": "0.0.0.0:9192"})

@@ -1,0 +1,88 @@
+// See volume.h.
+#include "cmd/kronika/image/volume.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "base/descriptor.h"
+#include "cmd/cli/small_files.h"
+
+namespace kronika::cmd::container {
+namespace {
+
+// deploy/image/kronika-found writes it too.
+constexpr const char* kVolumeMarker = ".kronika-image";
+
+bool HasEntry(const std::filesystem::path& directory, const char* name) {
+  std::error_code absent;
+  return std::filesystem::exists(directory / name, absent);
+}
+
+// Empty on the root file system.
+std::string MountPointOf(std::filesystem::path path, const std::string& mounts) {
+  for (; path.has_relative_path(); path = path.parent_path()) {
+    if (mounts.contains(" " + path.string() + " ")) return path;
+  }
+  return "";
+}
+
+Status RefuseKafkaData(const std::string& directory) {
+  for (const char* name :
+       {"meta.properties", "__cluster_metadata-0", "recovery-point-offset-checkpoint"}) {
+    if (!HasEntry(directory, name)) continue;
+    return Fail(ErrorCode::kAlreadyExists,
+                fmt::format("{} contains data of Apache Kafka, and was left untouched; start "
+                            "Kronika on an empty volume, then copy the topics with `kronika "
+                            "import` (docs/start/from-kafka.md)",
+                            directory));
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<std::string> ChooseVolume(const VolumeCandidates& candidates) {
+  std::vector<std::string> all = {candidates.own};
+  all.insert(all.end(), candidates.log_dirs.begin(), candidates.log_dirs.end());
+  all.insert(all.end(), candidates.vendors.begin(), candidates.vendors.end());
+  for (const char* name : {"identity", "bootstrap"}) {
+    for (const std::string& directory : all) {
+      if (HasEntry(directory, name)) return directory;
+    }
+  }
+  for (const std::string& directory : all) KRONIKA_TRY(RefuseKafkaData(directory));
+  for (const std::string& directory : candidates.log_dirs) {
+    if (!MountPointOf(directory, candidates.mounts).empty()) return directory;
+  }
+  for (const std::string& directory : candidates.vendors) {
+    const std::string mount = MountPointOf(directory, candidates.mounts);
+    if (mount.empty() || mount == "/tmp" || mount == "/var") continue;
+    KRONIKA_TRY(RefuseKafkaData(mount));
+    return directory;
+  }
+  return candidates.own;
+}
+
+bool IgnoresVendorSettings(const std::string& directory) {
+  return HasEntry(directory, "identity") && !HasEntry(directory, kVolumeMarker);
+}
+
+Status MarkVolume(const std::string& directory) {
+  if (HasEntry(directory, kVolumeMarker)) return {};
+  if (const Status written = WriteSmallFile(directory + "/" + kVolumeMarker, ""); !written)
+    return Fail(ErrorCode::kIo,
+                fmt::format("user {0} cannot write to {1} ({2}); run 'chown -R {0}' on the volume, "
+                            "or run the container as its owner",
+                            geteuid(), directory, written.error().text));
+  // The directory itself may be new.
+  for (const std::string& path : {directory, directory + "/.."}) {
+    const Descriptor folder(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (fsync(folder.get()) != 0 && path == directory) return FileFailure(path);
+  }
+  return {};
+}
+
+}  // namespace kronika::cmd::container

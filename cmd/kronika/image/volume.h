@@ -1,0 +1,26 @@
+// Chooses the data directory among a container's volumes. Main thread; blocks.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+
+namespace kronika::cmd::container {
+
+struct VolumeCandidates {
+  std::string own;                         // the image's volume, or KRONIKA_DATA_DIR
+  std::vector<std::string> log_dirs = {};  // of the settings
+  std::vector<std::string> vendors = {};   // the vendors' defaults
+  std::string mounts = {};                 // the text of /proc/self/mounts
+};
+
+// The first that has Kronika's data, else the first of `log_dirs` and `vendors` that is on a
+// mount, else `own`. Writes nothing. kAlreadyExists: there is Kafka's data, and none of Kronika.
+Result<std::string> ChooseVolume(const VolumeCandidates& candidates);
+// Whether it was formatted by hand, or by an image that did not read the vendors' variables.
+bool IgnoresVendorSettings(const std::string& directory);
+// Creates the directory and records durably that the vendors' variables apply to it.
+Status MarkVolume(const std::string& directory);
+
+}  // namespace kronika::cmd::container

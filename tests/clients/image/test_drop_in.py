@@ -1,0 +1,256 @@
+"""The image in place of a Kafka image (docs/start/drop-in.md). The short form runs only its entrypoint, without a container."""
+
+import json
+import os
+import re
+import shutil
+import sys
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
+import clients
+import containers
+import results
+from cluster import BINARY, LONG_FORM, Kronika
+from compose import HOST, Compose
+from kafka_setups import MODULES, PASSWORD, PLAIN_MODULE, apache, bitnami, confluent, variables
+from ports import free_port
+from process import ROOT, Process, run, wait_for
+
+READY = "Kafka Server started"
+SERVING = "listening for clients"
+MISSING = (not LONG_FORM and "only in the long form") or Kronika.missing() or containers.missing()
+KEY_STORE = {"ssl_keystore_filename": "kafka.keystore.jks", "ssl_keystore_credentials": "password", "ssl_key_credentials": "password"}
+
+
+def wait_for_log(process, pattern):
+    try:
+        wait_for(lambda: re.search(pattern, process.output()) or not process.running(), 60, f"the log has '{pattern}'", 0.02)
+    finally:
+        assert re.search(pattern, process.output()), process.output()
+
+
+@unittest.skipIf(Kronika.missing(), Kronika.missing())
+class Entrypoint(unittest.TestCase):
+    def test_variables_apply_except_on_the_volume_of_an_earlier_image(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
+        data, trial, own = folder / "data", free_port(), free_port()
+        changes = {r"/usr/local/share/kronika/image|/etc/kronika|/dev/shm": folder, r"/var/lib/kronika|\{/(var|mnt)/\S+\}": data,
+                   r"0\.0\.0\.0": "127.0.0.1", ":9092": f":{trial}", ":9192": f":{free_port()}", ":9644": f":{free_port()}"}
+        for part in filter(Path.is_file, (ROOT / "deploy/image").iterdir()):
+            text = part.read_text() + ("peer_listener: 127.0.0.1:9192\n" if part.name == "trial.yaml" else "")
+            for old, new in changes.items():
+                text = re.sub(old, str(new), text)
+            Path(shutil.copy(part, folder)).write_text(text)
+        (folder / "kronika").symlink_to(BINARY.resolve())
+        environment = variables(listeners=f"PLAINTEXT://127.0.0.1:{own}", heap_opts="-Xmx1g", port="tcp://127.0.0.1:1")
+        environment |= variables("KRONIKA_", journal_files="4", journal_file_bytes="16MiB") | {"PATH": f"{folder}:{os.environ['PATH']}"}
+        with Process([folder / "kronika-entrypoint"], folder / "new.log", environment) as broker:
+            wait_for_log(broker, READY)
+            run([BINARY, "topic", "create", "first", "-b", f"127.0.0.1:{own}"])
+            self.assertRegex(broker.output(), "using KAFKA_LISTENERS\n.*KAFKA_HEAP_OPTS has no effect")
+        (data / ".kronika-image").unlink()
+        with Process([folder / "kronika-entrypoint"], folder / "earlier.log", environment) as broker:
+            wait_for_log(broker, SERVING)
+            self.assertIn("ignoring KAFKA_LISTENERS", broker.output())
+            self.assertIn("first", run([BINARY, "topic", "list", "-b", f"127.0.0.1:{trial}"]).stdout)
+
+
+def make_secrets(folder):
+    """One self-signed certificate serves as the broker's, the client's and the CA's."""
+    folder.mkdir()
+    key, certificate = folder / "kafka.keystore.key", folder / "kafka.keystore.pem"
+    run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=kafka",
+         "-addext", "subjectAltName=DNS:localhost,DNS:kafka-0,DNS:kafka-1", "-keyout", key, "-out", certificate])
+    for name, words in (("kafka.keystore.jks", ["-inkey", key]), ("kafka.truststore.jks", ["-nokeys"])):
+        run(["openssl", "pkcs12", "-export", "-in", certificate, *words, "-passout", f"pass:{PASSWORD}", "-out", folder / name])
+    (folder / "password").write_text(PASSWORD + "\n")
+    (folder / "jaas.conf").write_text(f"KafkaServer {{\n  {PLAIN_MODULE}\n}};\n")
+    run(["chmod", "-R", "a+rX", folder])
+
+
+def login(protocol, mechanism, user="alice", password=PASSWORD):
+    return [f"security.protocol={protocol}", f"sasl.mechanism={mechanism}", f"sasl.username={user}", f"sasl.password={password}"]
+
+
+@clients.needs("kcat", "haproxy", "openssl")
+@unittest.skipIf(MISSING, MISSING)
+class DropIn(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
+        cls.image, cls.secrets = containers.UnpackedImage(folder), folder / "secrets"
+        make_secrets(cls.secrets)
+
+    def compose(self, services, secrets="/etc/kafka/secrets"):
+        self.brokers = list(services)
+        complete = {name: each | {"image": self.image.name, "hostname": name,
+                                  "volumes": [f"own-{name}:/var/lib/kronika", f"secrets:{secrets}", *each.get("volumes", [])]}
+                    for name, each in (services | {"application": {}}).items()}
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-"))
+        self.stage = self.enterContext(Compose(self.image, folder, complete))
+        shutil.copytree(self.secrets, self.stage.volume("secrets"))
+        self.stage.publish_ports()
+
+    def up(self):
+        self.stage.up(*self.brokers)
+        for name in self.brokers:
+            wait_for_log(self.stage.containers[name], READY)
+            self.assertNotIn(PASSWORD, self.stage.containers[name].output())
+        self.stage.wait_until_healthy(*self.brokers)
+
+    def kcat(self, where, settings, *words, stdin=None):
+        address = "localhost:29092" if where == HOST else f"{self.brokers[0]}:19092"
+        settings = [*settings, f"ssl.ca.location={self.secrets}/kafka.keystore.pem"]
+        return self.stage.call(where, "kcat", "-b", address, *(f"-X{each}" for each in settings), *words, stdin=stdin)
+
+    def assert_round_trip(self, settings=(), reader="application"):
+        self.kcat(HOST, settings, "-P", "-t", "first", stdin="hello\n")
+        self.assertEqual("hello\n", self.kcat(reader, settings, "-C", "-t", "first", "-e"))
+
+    def assert_works(self, services, settings=(), **mounts):
+        self.compose(services, **mounts)
+        self.up()
+        wait_for(lambda: len(json.loads(self.kcat(HOST, settings, "-LJ"))["brokers"]) == len(services), 60, "one cluster of all brokers")
+        self.assert_round_trip(settings)
+        for name in services:
+            self.assertTrue(any(self.stage.volume(name).rglob("identity")), "the data is not on the vendor's volume")
+
+    def assert_denied(self, settings, why):
+        with self.assertRaisesRegex(AssertionError, why):
+            self.kcat(HOST, settings, "-C", "-t", "first", "-e", "-m", "2")
+
+    def assert_stops(self, way_out):
+        for name in self.brokers:
+            container = self.stage.create(name)
+            before = sorted(self.stage.volume(name).rglob("*"))
+            refused = container.run(check=False)
+            self.assertNotEqual(0, refused.returncode)
+            self.assertIn(way_out, refused.stderr)
+            self.assertEqual(before, sorted(self.stage.volume(name).rglob("*")))
+
+    def assert_small(self, volume):
+        self.assertLess(sum(each.stat().st_blocks * 512 for each in self.stage.volume(volume).rglob("*")), 100_000_000)
+
+    def test_apache_one_broker_restarts(self):
+        self.assert_works(apache())
+        self.assert_small("kafka-1")
+        self.assertEqual(0, self.stage.containers["kafka-1"].stop())
+        self.up()
+        self.assertEqual("hello\n", self.kcat(HOST, (), "-C", "-t", "first", "-e"))
+
+    def test_apache_three_brokers_and_two_emptied_volumes(self):
+        self.assert_works(apache((1, 2, 3)))
+        emptied, running = self.brokers[:2], self.stage.containers
+        for name in self.brokers:
+            running[name].stop("KILL")
+        for name in emptied:
+            shutil.rmtree(self.stage.volume(name))
+        for started, reason in ((emptied, "waiting for voter 3 to answer"), (["kafka-3"], "broker 3 already belongs to a cluster")):
+            self.stage.up(*started)
+            for name in emptied:
+                wait_for_log(running[name], reason)
+            for name in emptied:
+                self.assertNotIn(SERVING, running[name].output())
+                identity = self.stage.volume(name) / "identity"
+                self.assertFalse(identity.exists() and "\nvoter " in identity.read_text(), "it has founded a cluster")
+
+    def test_apache_tls_with_client_certificates(self):
+        own = [f"ssl.certificate.location={self.secrets}/kafka.keystore.pem", f"ssl.key.location={self.secrets}/kafka.keystore.key"]
+        self.assert_works(apache(protocol="SSL", ssl_client_auth="required", ssl_truststore_filename="kafka.truststore.jks",
+                                 ssl_truststore_credentials="password", **KEY_STORE), ["security.protocol=SSL", *own])
+        self.assert_denied(["security.protocol=SSL"], "SSL|transport")
+        self.assertEqual(1, self.stage.create("application", command=["nc", "-z", "kafka-1", "9644"]).run(check=False).returncode)
+
+    def test_apache_dedicated_controller_is_refused(self):
+        voters = {"controller_quorum_voters": "1@kafka-1:9093"}
+        services = apache((1, 2), process_roles="broker", **voters) | apache(process_roles="controller", advertised_listeners=None)
+        self.compose(services)
+        self.assert_stops("KAFKA_PROCESS_ROLES=broker,controller")
+
+    def test_confluent_with_an_init_container(self):
+        self.assert_works(confluent())
+        script = "cub kafka-ready -b kafka-1:19092 1 30 && kafka-topics --bootstrap-server kafka-1:19092 --create --topic made"
+        self.stage.create("application", command=["bash", "-c", script], environment=variables(broker_id="ignored")).run()
+        self.assertIn('"made"', self.kcat(HOST, (), "-L"))
+
+    def test_confluent_one_broker_with_zookeeper(self):
+        self.assert_works(confluent(zookeeper_connect="application:2181"))
+
+    def test_confluent_three_brokers_with_zookeeper_are_refused(self):
+        self.compose(confluent((1, 2, 3), zookeeper_connect="application:2181"))
+        self.assert_stops("KAFKA_CONTROLLER_QUORUM_VOTERS")
+
+    def test_confluent_sasl_with_a_jaas_file_and_acls(self):
+        self.assert_works(confluent(protocol="SASL_SSL", sasl_enabled_mechanisms="PLAIN", sasl_mechanism_inter_broker_protocol="PLAIN",
+                                    opts="-Djava.security.auth.login.config=/etc/kafka/secrets/jaas.conf", super_users="User:alice",
+                                    authorizer_class_name="org.apache.kafka.metadata.authorizer.StandardAuthorizer", **KEY_STORE),
+                          login("SASL_SSL", "PLAIN"))
+        self.assert_denied(login("SASL_SSL", "PLAIN", "bob"), "uthorization failed")
+
+    def test_bitnami_one_broker(self):
+        self.assert_works(bitnami())
+
+    def test_bitnami_three_brokers(self):
+        self.assert_works(bitnami((0, 1, 2)))
+
+    def test_bitnami_sasl_users(self):
+        self.assert_works(bitnami(protocol="SASL_PLAINTEXT", client_users="bob,alice", client_passwords=f"other,{PASSWORD}"),
+                          login("SASL_PLAINTEXT", "SCRAM-SHA-512"))
+        self.assert_denied(login("SASL_PLAINTEXT", "SCRAM-SHA-512", "bob"), "uthentication")
+        self.stage.containers["kafka-0"].stop()
+        self.up()
+        self.stage.containers["kafka-0"].stop()
+        self.stage.services["kafka-0"]["environment"] |= variables(client_passwords="other,changed")
+        self.assert_stops("kronika user")
+
+    def test_bitnami_tls_with_pem_files(self):
+        self.assert_works(bitnami(protocol="SSL", tls_type="PEM", tls_client_auth="none"), ["security.protocol=SSL"],
+                          secrets="/opt/bitnami/kafka/config/certs")
+
+    def test_kafka_data_stops_the_start_unless_the_own_volume_has_a_cluster(self):
+        self.compose(confluent())
+        self.stage.create("kafka-1")
+        (self.stage.volume("kafka-1") / "meta.properties").write_text("version=1\n")
+        self.assert_stops("kronika import")
+        trial = self.stage.create("kafka-1", environment={}, volumes=["own-kafka-1:/var/lib/kronika"]).start()
+        wait_for_log(trial, SERVING)
+        self.assert_small("own-kafka-1")
+        trial.stop()
+        self.up()
+        self.assert_round_trip()
+        self.assertEqual(["meta.properties"], [each.name for each in self.stage.volume("kafka-1").iterdir()])
+
+    def test_testcontainers(self):
+        for name, module in MODULES.items():
+            with self.subTest(name):
+                self.replay(name, module)
+            self.doCleanups()
+
+    def replay(self, name, module):
+        command = ["-c", f"while [ ! -f {module.path} ]; do sleep 0.1; done; {module.interpreter} {module.path}"]
+        service = {"entrypoint": ["sh"], "command": command} if module.replaces_entrypoint else {"command": ["sh", *command]}
+        self.compose({"kafka": service | {"environment": module.environment, "read_only": False,
+                                          "ports": [f"127.0.0.1:29092:{module.ports[0]}"]}})
+        configure, draft = self.image.root / "etc/confluent/docker/configure", self.image.root / "draft"
+        self.addCleanup(configure.write_text, configure.read_text())
+        container = self.stage.create("kafka").start()
+        draft.write_text("\n".join(["#!/bin/bash", *module.lines]))
+        draft.chmod(0o755)
+        begin = time.monotonic()
+        self.addCleanup(draft.rename(self.image.root / module.path[1:]).unlink)
+        if module.log:
+            wait_for_log(container, module.log)
+        else:
+            probe = " && ".join(f"</dev/tcp/localhost/{port}" for port in module.ports)
+            wait_for(lambda: container.execute("bash", "-c", probe, check=False).returncode == 0, 60, "the ports are open")
+        print(f"{name}: ready after {time.monotonic() - begin:.2f} s")
+        self.assertNotRegex(container.output(), "Permission denied|not found")
+        self.assert_round_trip(reader=HOST)
+
+
+if __name__ == "__main__":
+    results.main()
