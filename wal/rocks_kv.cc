@@ -89,6 +89,7 @@ rocksdb::Options MakeOptions(const RocksKvOptions& options) {
   // Batches survive as a prefix (kv.h rule 1).
   out.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
   rocksdb::BlockBasedTableOptions table;
+  table.format_version = 5;  // RocksDB 9 would write 6, which a build with 7.8 cannot read.
   table.block_cache = rocksdb::NewLRUCache(options.cache_bytes);
   out.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   return out;

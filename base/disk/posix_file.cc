@@ -156,20 +156,21 @@ void PosixFile::ManageCache(std::uint64_t position, std::uint64_t bytes,
     ::posix_fadvise(descriptor_, drop_from, drop_to - drop_from, POSIX_FADV_DONTNEED);
 }
 
-// Whole blocks go straight to the disk, through a second descriptor. The two blocks that are shared
-// with other appends stay in the page cache, so no block is ever written both ways. Returns how
+// Whole pages go straight to the disk, through a second descriptor. The two pages that are shared
+// with other appends stay in the page cache, so no page is ever written both ways. Returns how
 // much was written: less than all where the system has no such writes.
 Result<std::uint64_t> PosixFile::AppendDirect(std::uint64_t position, const Slices& slices) {
   const Descriptor direct(::open(ProcPathOf(descriptor_).c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC));
   if (!direct.valid()) return 0;
   const std::uint64_t total = TotalSize(slices);
+  const auto page = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));  // up to 64 KiB on arm64
   Slice buffer = buffers_->Take();
   std::uint64_t written = 0;
   while (written < total) {
     const std::uint64_t at = position + written, left = total - written;
-    const bool whole = at % kBlockBytes == 0 && left >= kBlockBytes;
-    const std::size_t size = whole ? std::min(left - (left % kBlockBytes), buffer.size())
-                                   : std::min(left, kBlockBytes - (at % kBlockBytes));
+    const bool whole = at % page == 0 && left >= page;
+    const std::size_t size =
+        whole ? std::min(left, buffer.size()) / page * page : std::min(left, page - (at % page));
     CopyPart(slices, written, buffer.mutable_bytes().first(size));
     const ssize_t count =
         ::pwrite(whole ? direct.get() : descriptor_, buffer.data(), size, static_cast<off_t>(at));
