@@ -48,7 +48,7 @@ if(CMAKE_CXX_COMPILER_AR AND CMAKE_CXX_COMPILER_RANLIB)
 endif()
 # mold links the programs of a test build in less than half the time. A release always has the distribution's linker.
 find_program(MOLD mold)
-if(MOLD AND KRONIKA_TEST_BUILD AND NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION)
+if(MOLD AND KRONIKA_TEST_BUILD AND NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION AND NOT CMAKE_CROSSCOMPILING)
   add_link_options(-fuse-ld=mold)
 endif()
 
@@ -61,6 +61,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # g++ collects its garbage from 128 MB on, which slows a large unit. And it takes a file that a unit includes for a header, whose
   # private types it warns of.
   target_compile_options(kronika_flags INTERFACE --param=ggc-min-heapsize=800000 --param=ggc-min-expand=50 -Wno-subobject-linkage)
+endif()
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
+  # The brokers of a mixed cluster must compute the same results. The last flag silences notes about the ABI of g++ before version 10.
+  target_compile_options(kronika_flags INTERFACE -fsigned-char -ffp-contract=off -Wno-psabi)
 endif()
 if(KRONIKA_WERROR)
   target_compile_options(kronika_flags INTERFACE -Werror)
@@ -116,11 +120,16 @@ function(kronika_protobuf name file)
   target_link_libraries(${name} PUBLIC protobuf::libprotobuf-lite)
 endfunction()
 
+if(POLICY CMP0167)
+  cmake_policy(SET CMP0167 NEW)  # Boost's own configuration; CMake 3.30 warns otherwise.
+endif()
 find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
 find_package(Protobuf REQUIRED)
-# Only its libraries are used: its compile flag -pthread would not match the precompiled headers.
-pkg_check_modules(RE2 REQUIRED re2)
+# Not through pkg-config, which takes minutes over RE2's dependencies on Abseil in Debian 13. gRPC uses this target, too.
+find_library(RE2_LIBRARY re2 REQUIRED)
+add_library(re2::re2 INTERFACE IMPORTED)
+target_link_libraries(re2::re2 INTERFACE ${RE2_LIBRARY})
 if(KRONIKA_TEST_BUILD)
   enable_testing()
   find_package(GTest REQUIRED)

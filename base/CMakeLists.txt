@@ -2,7 +2,7 @@ pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(URING REQUIRED IMPORTED_TARGET liburing)
 find_package(OpenSSL 3 REQUIRED)
 kronika_library(kronika_base
-  DEPS PkgConfig::ISAL PkgConfig::URING OpenSSL::SSL OpenSSL::Crypto Threads::Threads ${RE2_LINK_LIBRARIES} ${CMAKE_DL_LIBS})
+  DEPS PkgConfig::ISAL PkgConfig::URING OpenSSL::SSL OpenSSL::Crypto Threads::Threads re2::re2 ${CMAKE_DL_LIBS})
 kronika_sources(kronika_base
   error.cc check.cc scope.cc ids.cc buffer.cc rng.cc log.cc crc32c.cc planted.cc crypto/siphash.cc crypto/scram.cc crypto/secret.cc
   disk/lock_file.cc disk/files.cc disk/read_file.cc net/host_port.cc net/frame_reader.cc net/kept_block.cc text/utf8.cc text/base64.cc
@@ -15,7 +15,8 @@ kronika_sources(kronika_base UNIT tls_and_s3
 # Kerberos. Only the headers are needed: the library is loaded when GSSAPI is used.
 pkg_check_modules(GSSAPI REQUIRED mit-krb5-gssapi)
 kronika_sources(kronika_base UNIT tls_and_s3 crypto/gss_library.cc crypto/kerberos.cc crypto/kerberos_rules.cc)
-target_include_directories(kronika_base SYSTEM PRIVATE ${GSSAPI_INCLUDE_DIRS})
+# Not GSSAPI_INCLUDE_DIRS: CMake 3.25 has an -isystem path there only in its first run, so a second run would recompile base.
+target_include_directories(kronika_base SYSTEM PRIVATE ${GSSAPI_INCLUDEDIR})
 
 # Deterministic stand-ins for the loop, the disk and the store; for tests and the simulator, never in the daemon.
 kronika_library(kronika_fakes DEPS kronika_base)

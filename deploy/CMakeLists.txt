@@ -20,7 +20,10 @@ install(DIRECTORY monitoring DESTINATION share/kronika)
 
 function(kronika_install_completion shell folder name)
   set(script ${CMAKE_CURRENT_BINARY_DIR}/completion.${shell})
-  install(CODE "execute_process(COMMAND \"$<TARGET_FILE:kronika>\" completion ${shell} OUTPUT_FILE \"${script}\"
+  if(CMAKE_CROSSCOMPILING)
+    set(emulator "\"${CMAKE_CROSSCOMPILING_EMULATOR}\"")
+  endif()
+  install(CODE "execute_process(COMMAND ${emulator} \"$<TARGET_FILE:kronika>\" completion ${shell} OUTPUT_FILE \"${script}\"
                                 COMMAND_ERROR_IS_FATAL ANY)")
   install(FILES ${script} DESTINATION ${folder} RENAME ${name})
 endfunction()

@@ -84,8 +84,9 @@ version="$(dpkg-deb --field "$stage"/*.deb Version | sed 's/+git.*//')"
 architecture="$(dpkg-deb --field "$stage"/*.deb Architecture)"
 [[ $architecture == "$(dpkg --print-architecture)" ]] ||
   say "the builder must be able to run $architecture programs; if it reports 'exec format error', see docs/internals/releasing.md"
+base=${base//\{arch\}/$architecture}
 say "building $tag on $base with $builder"
-"$builder" build --platform "linux/$architecture" --build-arg "BASE=${base//\{arch\}/$architecture}" \
+"$builder" build --platform "linux/$architecture" --build-arg "BASE=$base" \
   --label "org.opencontainers.image.version=$version" --tag "$tag" "$context" >&2 ||
   die "$builder failed, see above; ${from[*]:---from build/package} tries again without compiling"
 [[ -z $archive ]] || save_image

@@ -3,16 +3,20 @@
 # clone of this repository's last commit. Root only, otherwise it says so and skips. Ends with each step's minutes, CPU minutes and
 # goal on two cores. After the quickstart tests/run.sh finds the release built; with --only tests it begins with nothing.
 #
-#   fresh.sh [--only quickstart|tests] [--dir DIR] [--keep] [--ccache DIR] [LAYER...]
+#   fresh.sh [--only quickstart|tests] [--suite NAME] [--dir DIR] [--keep] [--reuse DIR] [--ccache DIR] [LAYER...]
 #
-# LAYER: only these layers of tests/run.sh.
+# LAYER: only these layers of tests/run.sh. --suite: another release than this machine's, such as trixie for Debian 13.
+# --reuse: a folder that --keep has left; its packages and compiler cache stay, and the clone is new.
 # --dir: where a new folder for the chroot is made (/var/tmp); its file system must allow devices and programs. --keep: do not
 # delete that. --ccache: share that directory of ccache with the chroot; not what a newcomer has, for trying this script.
 # Packages come from where this machine's apt gets them. Proc and dev are mounted in a mount namespace of the script's own, whose
 # process namespace ends everything that was started in it. Exit codes: 0 passed, 1 failed, 2 usage, 77 skipped.
 set -euo pipefail
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
-only="" dir=/var/tmp keep=false ccache="" layers=()
+only="" dir=/var/tmp keep=false ccache="" reuse="" layers=()
+# shellcheck source=/dev/null
+own_suite="$(. /etc/os-release && echo "$VERSION_CODENAME")"
+suite=$own_suite
 
 say() { echo "fresh: $*"; }
 skip() { say "skipped: $*"; exit 77; }
@@ -24,6 +28,8 @@ while (($#)); do
     --only) [[ ${2:-} == quickstart || ${2:-} == tests ]] || usage; only=$2; shift ;;
     --dir) [[ ${2:-} == /* ]] || usage; dir=$2; shift ;;
     --ccache) [[ -d ${2:-} ]] || usage; ccache=$2; shift ;;
+    --suite) [[ ${2:-} =~ ^[a-z]+$ ]] || usage; suite=$2; shift ;;
+    --reuse) [[ ${2:-} == /* && -e $2/root/etc/os-release ]] || usage; reuse=$2 keep=true; shift ;;
     --keep) keep=true ;;
     -*) usage ;;
     *) layers+=("$1") ;;
@@ -36,7 +42,7 @@ command -v unshare >/dev/null || skip "not installed: unshare"
 
 # From here on in namespaces of its own: whatever ends this script ends its mounts and its processes.
 if [[ -z ${KRONIKA_FRESH_INSIDE:-} ]]; then
-  dir="$(mktemp -d -p "$dir" kronika-fresh.XXXXXX)"
+  dir="${reuse:-$(mktemp -d -p "$dir" kronika-fresh.XXXXXX)}"
   code=0
   KRONIKA_FRESH_INSIDE="$dir" unshare --mount --pid --fork --kill-child --propagation private --mount-proc \
     "${BASH_SOURCE[0]}" "${arguments[@]}" || code=$?
@@ -46,14 +52,16 @@ if [[ -z ${KRONIKA_FRESH_INSIDE:-} ]]; then
 fi
 dir=$KRONIKA_FRESH_INSIDE
 chroot="$dir/root"
-# shellcheck source=/dev/null
-suite="$(. /etc/os-release && echo "$VERSION_CODENAME")"
 
 # What lets apt, Maven and npm reach their servers from here works in the chroot, too.
 copy_settings() {
-  local path
-  rm -rf "$chroot/etc/apt/sources.list"
-  for path in /etc/apt /usr/share/keyrings /usr/local/share/ca-certificates /etc/resolv.conf /etc/hosts "$HOME/.npmrc" \
+  local path apt=(/etc/apt/apt.conf{,.d})
+  # Another release keeps the source and the keys that debootstrap gave it.
+  if [[ $suite == "$own_suite" ]]; then
+    rm -rf "$chroot/etc/apt/sources.list"
+    apt=(/etc/apt /usr/share/keyrings)
+  fi
+  for path in "${apt[@]}" /usr/local/share/ca-certificates /etc/resolv.conf /etc/hosts "$HOME/.npmrc" \
     "$HOME/.m2/settings.xml"; do
     [[ ! -e $path ]] || (cd / && cp -rL --parents ".$path" "$chroot")
   done
@@ -61,7 +69,12 @@ copy_settings() {
 
 make_chroot() {
   say "the base system of $suite"
-  "$root/tests/base_system.sh" "$suite" "$chroot" ca-certificates || { say "debootstrap failed"; exit 1; }
+  if [[ -n $reuse ]]; then
+    grep -qx "VERSION_CODENAME=$suite" "$chroot/etc/os-release" || { say "$reuse is not $suite; name its release with --suite"; exit 2; }
+    rm -rf "$chroot/kronika"
+  else
+    "$root/tests/base_system.sh" "$suite" "$chroot" ca-certificates || { say "debootstrap failed"; exit 1; }
+  fi
   copy_settings
   git clone -q --no-hardlinks "$root" "$chroot/kronika"
   # The root of a mount, as on a machine: the test of power cuts makes mounts of its own from there.
@@ -105,7 +118,9 @@ print_rows() {
 
 make_chroot
 trap print_rows EXIT
-[[ $only == tests ]] || step "deploy/quickstart.sh" 600 "./deploy/quickstart.sh && ./deploy/cluster.sh stop"
+# After a compile error the other units are still compiled, so that one run shows all that another compiler refuses.
+[[ $only == tests ]] || step "deploy/quickstart.sh" 600 "./deploy/quickstart.sh && ./deploy/cluster.sh stop ||
+  { test ! -e build/release/build.ninja || ninja -C build/release -k 0 kronika; false; }"
 if [[ $only != quickstart ]]; then
   step "tests/run.sh" 2700 "./tests/run.sh ${layers[*]}"
   step "a changed line" 90 "echo 'static_assert(true);' >>broker/partition/leader_append.cc &&

@@ -76,6 +76,8 @@ LONG = (
     Layer("asan_workers", "^chaos$", targets=CLUSTER, minutes_max=100, jobs=5, program="asan", workers=4),
     Layer("tsan_brokers", REAL_BROKERS, targets=CLUSTER, minutes_max=200, jobs=5, program="tsan", workers=1),
     Layer("tsan_workers", REAL_BROKERS, targets=CLUSTER, minutes_max=200, jobs=5, program="tsan", workers=4),
+    Layer("arm64", "^arm64$", targets=CLUSTER, minutes_max=300, jobs=1),
+    Layer("debian13", "^debian13$", targets=CLUSTER, minutes_max=150, jobs=1),
 )
 
 FORMS = {"quick": QUICK, "short": SHORT, "long": LONG}
