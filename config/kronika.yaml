@@ -251,6 +251,10 @@ data_dir: /var/lib/kronika
 # is small. (size; auto, or 32MiB to 1024GiB)
 # storage_cache_bytes: auto
 
+# Directory of source profiles for mirrors: one client properties file NAME.properties each. (text;
+# a directory)
+# mirror_profiles_dir:
+
 # File to which the broker appends log messages. SIGHUP reopens it, for log rotation. Empty:
 # standard error. (text; a file)
 # log_file:

@@ -395,10 +395,13 @@ constexpr OptionDefinition kTable[] = {
      [](Options& o, std::string_view text) {
        return SetSizeOrAuto(o.storage_cache_bytes, text, {32 * kMiB, 1024 * kGiB});
      }},
+    {"mirror_profiles_dir", "text", "", "a directory",
+     "Directory of source profiles for mirrors: one client properties file NAME.properties each.",
+     [](Options& o, std::string_view text) { return SetPath(o.mirror_profiles_dir, text); }},
     {"log_file", "text", "", "a file",
      "File to which the broker appends log messages. SIGHUP reopens it, for log rotation. Empty: "
      "standard error.",
-     [](Options& o, std::string_view text) { return SetPath(o.log_file, text); }},
+     [](Options& o, std::string_view text) { return SetPath(o.log_output.file, text); }},
     {"log_level", "choice", "info", "trace, debug, info, warn, error, off",
      "Minimum severity of the messages that are logged.",
      [](Options& o, std::string_view text) {
@@ -413,7 +416,7 @@ constexpr OptionDefinition kTable[] = {
     {"log_format", "choice", "text", "text, json",
      "Format of log messages: plain text, or one JSON object per line.",
      [](Options& o, std::string_view text) {
-       return SetChoice(o.log_format, text,
+       return SetChoice(o.log_output.format, text,
                         {{"text", LogFormat::kText}, {"json", LogFormat::kJson}});
      }},
     {"topic_defaults", "map", "", "Kafka's topic config names",
@@ -427,7 +430,7 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 70);
+static_assert(std::size(kTable) == 71);
 
 }  // namespace
 

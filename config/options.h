@@ -72,6 +72,11 @@ struct OauthKeys {
   bool is_url() const { return location.contains("://"); }
 };
 
+struct LogOutput {
+  std::string file;  // empty: standard error
+  LogFormat format = LogFormat::kText;
+};
+
 struct Options {
   BrokerId node_id = kNoBroker;
   std::string rack;
@@ -120,9 +125,9 @@ struct Options {
   std::uint32_t login_rate_per_address = 0;
   S3Options storage;  // the storage_* keys; complete after Load() if it is configured
   std::uint64_t storage_cache_bytes = 0;
-  std::string log_file;  // empty: standard error
+  std::string mirror_profiles_dir;
+  LogOutput log_output;
   LogLevel log_level = LogLevel::kInfo;
-  LogFormat log_format = LogFormat::kText;
   metadata::ConfigMap topic_defaults;
   metadata::ConfigMap broker_defaults;
 

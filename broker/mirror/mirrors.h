@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/result.h"
+#include "broker/mirror/link_summary.h"
 #include "broker/mirror/report.h"
 #include "broker/mirror/source.h"
 
@@ -25,6 +26,8 @@ class Mirrors {
   virtual void SetProgress(const Uuid& link, LinkProgress progress) = 0;
   // Whether a partition that is copied here has a backlog and has not caught up yet.
   virtual bool InFirstCopy() const = 0;
+  // This broker's part in each link, for metrics and health.
+  virtual std::vector<LinkSummary> Summaries() const = 0;
 };
 
 }  // namespace kronika::broker

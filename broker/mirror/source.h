@@ -58,8 +58,8 @@ class MirrorSource {
     std::size_t query = 0;                 // its position in the call
     KafkaError error = KafkaError::kNone;  // kUnsupportedForMessageFormat: magic 0 or 1
     std::int64_t log_start = -1;
-    std::int64_t high_watermark = -1;
-    std::vector<Slice> batches = {};  // whole, with checked CRCs, each in a block of its own
+    std::int64_t high_watermark = -1;  // -1 without an error: the source throttles
+    std::vector<Slice> batches = {};   // whole, with checked CRCs, each in a block of its own
   };
 
   virtual ~MirrorSource() = default;

@@ -54,6 +54,19 @@ FitnessMonitor::Observe SymptomsOf(Broker& broker, const SegmentSink& segments) 
   };
 }
 
+BrokerMirrors::Environment MirrorEnvironmentOf(Broker& broker, Loop& loop, Log& log) {
+  const BrokerId self = broker.config().self.broker;
+  return {.loop = loop,
+          .log = log,
+          .calls = broker.groups().calls(),
+          .partitions = broker.replicas(),
+          .self = self,
+          .image = [&broker] { return broker.Image(); },
+          .is_controller = [&broker, self] { return broker.ControllerId() == self; },
+          .topic_defaults = broker.config().topic_defaults,
+          .memory_bytes = broker.config().mirror_memory_bytes};
+}
+
 Files& DataFilesOf(const BrokerSeams& seams) {
   return seams.data_files != nullptr ? *seams.data_files : seams.journal_files;
 }
@@ -190,6 +203,7 @@ void Broker::Assemble(StoredState& stored) {
   groups_->hooks().placed_here = [this](GroupId group, Incarnation incarnation) {
     return replicas_->Expects(group, incarnation);
   };
+  leader_parts_->mirrors.emplace(MirrorEnvironmentOf(*this, running_, seams_.log));
   machine_->AddObserver(this);
   auto creations_pending = [this] {
     auto* group = groups_->Find(kMetadataGroup);
@@ -258,6 +272,7 @@ void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& del
   if (!delta.brokers.empty()) OnBrokersChanged(*image);
   if (membership_->registered()) groups_->ReleasePartitions();
   bucket_parts_->OnImage(*image);
+  leader_parts_->mirrors->OnImage(delta);
   service_->OnImage();
   admin_->OnNews();
 }

@@ -57,7 +57,6 @@ namespace kronika::broker {
 
 class AuditLog;
 class Balancer;
-class BucketOwner;
 struct BucketParts;
 class DeletionGuard;
 class Discards;
@@ -110,6 +109,7 @@ struct BrokerConfig {
   std::size_t upload_bytes = 256 << 20;
   std::size_t share_read_bytes = 256 << 20;
   std::size_t fetch_memory_bytes = 1 << 30;
+  std::size_t mirror_memory_bytes = 128 << 20;
   std::string memory_warning = {};  // why these sizes do not fit into the memory
   std::function<std::string()> oauth_keys_problem = {};  // KeySource::LastingProblem()
   std::function<std::string()> kerberos_problem = {};    // KerberosAcceptor::problem
@@ -182,8 +182,6 @@ class Broker final : private metadata::Observer {
   // Null before the start.
   Mirrors* mirrors() const;
   BucketParts& bucket_parts() const { return *bucket_parts_; }
-  // Null without a store.
-  const BucketOwner* bucket_owner() const;
   const BrokerConfig& config() const { return config_; }
   BrokerId ControllerId() const;
 

@@ -13,6 +13,7 @@
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transactions.h"
 #include "broker/leadership/replica_walk.h"
+#include "broker/mirror/mirrors.h"
 #include "broker/node/broker_source.h"
 #include "broker/node/health_warnings.h"
 #include "metadata/configs/live_configs.h"
@@ -237,6 +238,8 @@ void CollectReplicas(admin::MetricsText& out, Broker& broker) {
   out.Counter("kronika_replicas_repaired_total", broker.repairs().completed(),
               "Corrupt replicas that were rebuilt from other replicas.");
   if (const ScrubParts* scrub = broker.scrub()) CollectScrubber(out, *scrub);
+  if (const Mirrors* mirrors = broker.mirrors())
+    CollectMirrors(out, mirrors->Summaries(), broker.loop().WallNowMs());
   out.Counter("kronika_produce_duplicates_total", broker.replicas().counters().duplicates,
               "Duplicate batches from idempotent producers that were not appended again.");
   out.Gauge("kronika_disk_low", broker.replicas().disk_low() ? 1 : 0,

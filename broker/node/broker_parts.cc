@@ -10,6 +10,7 @@
 #include "broker/coordinator/transaction/transaction_parts.h"
 #include "broker/membership/freshness.h"
 #include "broker/membership/peer_batch_limits.h"
+#include "broker/mirror/mirrors.h"
 #include "broker/node/broker.h"
 #include "broker/node/controller_parts.h"
 #include "broker/node/leader_parts.h"
@@ -292,8 +293,8 @@ void Broker::MakeBucketParts() {
                           .upload_bytes = config_.upload_bytes});
 }
 
-const BucketOwner* Broker::bucket_owner() const {
-  return bucket_parts_ && bucket_parts_->owner ? &*bucket_parts_->owner : nullptr;
+Mirrors* Broker::mirrors() const {
+  return leader_parts_ && leader_parts_->mirrors ? &*leader_parts_->mirrors : nullptr;
 }
 
 metadata::BrokerAbilities Broker::Abilities() const {
@@ -361,7 +362,8 @@ void Broker::MakeRepairs() {
           [this](BrokerId peer) { return survivor_->AwaitsOperator(peer); }, config_.self.broker,
           std::chrono::milliseconds(settings_.replica_lag_max_ms) / groups_->options().tick,
           [this] { return scrub_.get(); },
-          [this] { return bucket_owner() && bucket_owner()->MayUpload(); }},
+          [this] { return bucket_parts_->owner && bucket_parts_->owner->MayUpload(); },
+          [this] { return mirrors() && mirrors()->InFirstCopy(); }},
       *service_, seams_.log);
   controller_parts_->calls.SetBalancer(std::bind_front(&Balancer::Describe, balancer_.get()));
 }

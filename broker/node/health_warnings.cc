@@ -10,6 +10,7 @@
 #include "broker/balance/balancer.h"
 #include "broker/bucket/bucket_parts.h"
 #include "broker/coordinator/share/share_parts.h"
+#include "broker/mirror/mirrors.h"
 #include "broker/node/broker.h"
 #include "broker/replicas/deletion_guard.h"
 #include "metadata/configs/live_configs.h"
@@ -137,6 +138,14 @@ WarningLines BalancerObstacles(Broker& broker) {
   return out;
 }
 
+template <MirrorWarning kKind>
+WarningLines MirrorWarnings(Broker& broker) {
+  if (broker.mirrors() == nullptr) return {};
+  WarningLines out = DescribeMirrorWarnings(broker.mirrors()->Summaries(), kKind);
+  for (std::string& line : out) line.insert(0, NameOfBroker(broker) + ": ");
+  return out;
+}
+
 // The names are an interface: they stay.
 constexpr std::pair<std::string_view, WarningLines (*)(Broker&)> kWarningKinds[] = {
     {"objects_lost", ObjectsLost},
@@ -151,6 +160,10 @@ constexpr std::pair<std::string_view, WarningLines (*)(Broker&)> kWarningKinds[]
     {"memory_overcommitted", MemoryOvercommitted},
     {"oauth_keys_failing", OauthKeysFailing},
     {"kerberos_failing", KerberosFailing},
+    {"mirror_stopped", MirrorWarnings<MirrorWarning::kStopped>},
+    {"mirror_failing", MirrorWarnings<MirrorWarning::kFailing>},
+    {"mirror_lost_records", MirrorWarnings<MirrorWarning::kLostRecords>},
+    {"mirror_late_records", MirrorWarnings<MirrorWarning::kLateRecords>},
     {"deletions_paused", DeletionsPaused}};
 
 }  // namespace

@@ -1,5 +1,6 @@
 // LeaderParts: everything that transfers the leadership of partitions to other brokers: on request,
-// to the preferred replica, away from an unfit broker, and before a shutdown.
+// to the preferred replica, away from an unfit broker, and before a shutdown. It also holds what
+// the leaders of mirrored partitions do.
 #pragma once
 
 #include <functional>
@@ -11,6 +12,7 @@
 #include "broker/leadership/leadership.h"
 #include "broker/leadership/preferred_returns.h"
 #include "broker/leadership/relief.h"
+#include "broker/mirror/broker_mirrors.h"
 #include "metadata/configs/live_configs.h"
 
 namespace kronika::broker {
@@ -35,7 +37,8 @@ struct LeaderParts {
   LeaderTransfers transfers;
   Elections elections;
   PreferredReturns returns;
-  std::optional<HandOver> hand_over;  // during a shutdown
+  std::optional<HandOver> hand_over;     // during a shutdown
+  std::optional<BrokerMirrors> mirrors;  // once the replicas are recovered
   Relief relief;
 };
 

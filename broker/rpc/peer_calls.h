@@ -76,12 +76,17 @@ using ClockDoubt = PeerCall<70, Nothing, ClockDoubtResponse>;
 // A follower sends its leader a CatalogOffer (tiering/catalog_repair.h).
 using OfferCatalog = PeerCall<71, Slice, Nothing>;
 
+// From metadata version 14: a link's name, or nothing → MirrorShare (mirror/report_gatherer.cc).
+using ReportMirrors = PeerCall<80, Slice, Slice>;
+// A caller and its PromotionRequest, to the controller's broker → PromotionResponse.
+using PromoteMirror = PeerCall<81, Slice, Slice>;
+
 // operations.cc checks that no kind is used twice.
-using All =
-    std::tuple<AnnounceLive, WhoAmI, HighWatermarks, ElectPreferred, Stopping, Testify, Introduce,
-               LedWithout, Relay, ConfirmTransactions, WriteMarkers, Digest, FetchRange, Check,
-               ConfirmVoter, DigestState, OpenShare, ChangeShares, DescribeShares, WriteDeadLetters,
-               FitnessReport, LoadReport, StorageReport, ClockDoubt, OfferCatalog>;
+using All = std::tuple<AnnounceLive, WhoAmI, HighWatermarks, ElectPreferred, Stopping, Testify,
+                       Introduce, LedWithout, Relay, ConfirmTransactions, WriteMarkers, Digest,
+                       FetchRange, Check, ConfirmVoter, DigestState, OpenShare, ChangeShares,
+                       DescribeShares, WriteDeadLetters, FitnessReport, LoadReport, StorageReport,
+                       ClockDoubt, PromoteMirror, ReportMirrors, OfferCatalog>;
 
 }  // namespace rpc
 }  // namespace kronika::broker

@@ -22,6 +22,7 @@
 #include "cmd/daemon/peer_addresses.h"
 #include "cmd/daemon/peer_security.h"
 #include "cmd/services/console/console.h"
+#include "cmd/services/mirror/mirror_services.h"
 #include "cmd/services/surveyor/surveyor.h"
 
 namespace kronika::cmd {
@@ -335,6 +336,7 @@ void Daemon::HostServices() {
       loop_, service_threads_, std::bind_front(&broker::ConsoleRelay::Ask, relay_.get())});
   services_->Add<web::Console>({*broker_, source_, options_, ThisBuild().version, dev_});
   services_->Add<surveyor::Surveyor>({*broker_, objects_.get(), *log_});
+  mirror::AddServices(*services_, {*broker_, *log_, options_.mirror_profiles_dir});
 }
 
 void Daemon::OnStarted(Status started) {
@@ -399,7 +401,7 @@ void Daemon::GiveUp(const Error& error) {
 
 // The reason is the last that is read of this broker.
 void Daemon::Tell(const Error& error) {
-  if (!options_.log_file.empty()) log_->Error("{}", error.Describe());
+  if (!options_.log_output.file.empty()) log_->Error("{}", error.Describe());
   log_->Flush();
   exit_code_ = PrintError(error);
 }

@@ -70,16 +70,16 @@ int ReportUnfinishedBootstrap(const Error& error, const config::Options& options
     log.Info("stopped; the next start continues the bootstrap");
     return kExitOk;
   }
-  if (!options.log_file.empty()) log.Error("{}", error.Describe());
+  if (!options.log_output.file.empty()) log.Error("{}", error.Describe());
   log.Flush();
   PrintError(error);
   return error.code == ErrorCode::kInvalidArgument ? kExitUsage : kExitError;
 }
 
 int RunDaemon(const config::Options& options, Signals& signals, const Arguments& arguments) {
-  auto log = SpdlogLog::Make({.path = options.log_file,
+  auto log = SpdlogLog::Make({.path = options.log_output.file,
                               .level = options.log_level,
-                              .format = options.log_format == config::LogFormat::kJson
+                              .format = options.log_output.format == config::LogFormat::kJson
                                             ? LogFormat::kJson
                                             : LogFormat::kText});
   if (!log) return PrintError(log.error());

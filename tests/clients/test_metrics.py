@@ -71,6 +71,8 @@ class Metrics(MonitoredTest):
         for line in "".join(self.pages()).splitlines():
             if line.startswith("# TYPE"):
                 name, kind = line.split()[2:]
+                if name.startswith("kronika_mirror_"):  # they have no samples without a link
+                    served.add((name + "{link}", kind))
             elif not line.startswith("#"):
                 labels = ",".join(label for label in re.findall(r'[{,](\w+)="', line) if label != "le")
                 served.add((f"{name}{{{labels}}}" if labels else name, kind))

@@ -19,5 +19,6 @@ Result<client::ClientOptions> SourceOptions(const std::string& profiles_dir,
 
 // kFenced, with both ids: another cluster answers at the link's addresses (safety rule M2).
 Status CheckSourceCluster(client::Cluster& source, const metadata::MirrorLink& link);
+Status CheckSourceClusterId(std::string_view id, const metadata::MirrorLink& link);
 
 }  // namespace kronika::mirror

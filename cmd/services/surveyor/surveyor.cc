@@ -55,8 +55,8 @@ bool IsController(const broker::Broker& broker) {
 }
 
 bool MaySurvey(broker::Broker& broker) {
-  return IsController(broker) && broker.MetadataIsFresh() && broker.bucket_owner() != nullptr &&
-         broker.bucket_owner()->MayUpload();
+  return IsController(broker) && broker.MetadataIsFresh() && broker.bucket_parts().owner &&
+         broker.bucket_parts().owner->MayUpload();
 }
 
 // The broker's store, for the surveyor's thread. kFenced: its owner forbids the change.
@@ -79,7 +79,7 @@ class OwnedBucket final : public backup::Bucket {
   }
   Status Delete(const std::string& key) override {
     return bridge_.Call<void>([this, key](Done<void> done) {
-      if (!MaySurvey(broker_) || !broker_.bucket_owner()->MayDelete(broker_.config().cluster))
+      if (!MaySurvey(broker_) || !broker_.bucket_parts().owner->MayDelete(broker_.config().cluster))
         return done(Fail(
             ErrorCode::kFenced,
             "this broker may not delete objects from the bucket; see `kronika storage status`"));
@@ -251,7 +251,8 @@ void Surveyor::Collect(broker::admin::MetricsText& out) const {
 
 void Surveyor::PreviewClaim(Callback<std::string> done) {
   const metadata::ImagePtr image = parts_.broker.Image();
-  if (parts_.broker.bucket_owner()->MayUpload() && image->ownership.generation == image->generation)
+  if (parts_.broker.bucket_parts().owner->MayUpload() &&
+      image->ownership.generation == image->generation)
     return done(std::string());
   if (previewed_)
     return done(Fail(ErrorCode::kBusy,

@@ -20,7 +20,8 @@ SAMPLES = {"string": TOPIC, "bytes": b"x", "records": b"x"}
 # Kafka's configs that name a file, a URL or a class, and the node file's keys for files.
 PLACES = ("ssl.keystore.location", "listener.name.ssl.ssl.keystore.location", "ssl.truststore.location", "sasl.jaas.config",
           "sasl.oauthbearer.jwks.endpoint.url", "sasl.oauthbearer.token.endpoint.url", "config.providers", "metric.reporters", "log.dirs",
-          "data_dir", "log_file", "tls_certificate", "tls_key", "tls_client_authority", "peer_tls_authority", "oauth_keys")
+          "data_dir", "log_file", "tls_certificate", "tls_key", "tls_client_authority", "peer_tls_authority", "oauth_keys",
+          "mirror_profiles_dir")
 # These take any text, and the broker never uses it.
 WITHOUT_EFFECT = {"leader.replication.throttled.replicas", "follower.replication.throttled.replicas", "message.format.version",
                   "log.message.format.version"}

@@ -10,6 +10,7 @@ kronika_test(unit_broker
   membership/peer_admission_test.cc rpc/calls_test.cc bucket/owner_test.cc bucket/deletion_conditions_test.cc recovery/plan_test.cc
   coordinator/group/group_rig.cc coordinator/group/consumer_group_test.cc coordinator/group/consumer_migration_test.cc
   coordinator/group/consumer_random_test.cc coordinator/group/proposal_batch_test.cc coordinator/group/topic_changes_test.cc
+  coordinator/group/mirror_groups_test.cc
   coordinator/group/offset_sweeps_test.cc coordinator/group/group_parts_test.cc coordinator/group/share_group_test.cc
   coordinator/group/expiry_conditions_test.cc net/before_login_test.cc net/frame_test.cc net/connection_test.cc net/request_memory_test.cc
   net/listener_test.cc net/principals_test.cc membership/admitted_copies_test.cc membership/peer_guard_test.cc
@@ -29,10 +30,12 @@ kronika_test(unit_broker UNIT unit_broker_replicas replicas/checkpoint_pace_test
   partition/replica_test.cc coordinator/group/offsets_partition_test.cc partition/staged_installs_test.cc partition/batch_checker_test.cc
   replicas/retention_test.cc replicas/deletion_guard_test.cc replicas/clock_watch_test.cc replicas/deletion_conditions_test.cc
   partition/replica_transactions_test.cc partition/replica_restore_test.cc partition/replica_log_test.cc partition/replica_shares_test.cc
+  partition/mirror_log_test.cc
   replicas/folders_and_fences_test.cc tiering/full_follower_test.cc tiering/lost_objects_test.cc tiering/parts_test.cc
   tiering/reads_test.cc tiering/upkeep_test.cc tiering/deletion_conditions_test.cc replicas/checkpointer_test.cc node/stored_state_test.cc
   scrub/fence_check_test.cc scrub/messages_test.cc scrub/replica_comparison_test.cc scrub/state_comparison_test.cc
   share/share_leader_test.cc share/share_state_test.cc share/deletion_conditions_test.cc scrub/segment_repairs_test.cc)
+kronika_test(unit_broker mirror/mirror_pull_test.cc)
 if(KRONIKA_TEST_BUILD)
   kronika_protobuf(kronika_example_wire tests/unit/broker/controller/example_operation.proto)
 endif()

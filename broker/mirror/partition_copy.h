@@ -1,0 +1,117 @@
+// PartitionCopy decides what one leader, in one term, may copy into a mirrored partition.
+//
+//   describe ──▶ locate ──▶ fetch ◀──▶ offer        any error leads back to describe
+//
+// It keeps no timers and sends nothing: LinkPuller gives it the source's responses.
+// 1. It fetches only from a source leader that was shown to have all that is copied (M2).
+// 2. Only a later batch or the source's log start proves a gap (M3).
+// 3. The copy is *level* at a time if it has all that the source had then.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/loop.h"
+#include "broker/mirror/report.h"
+#include "broker/mirror/source.h"
+#include "broker/model/partition_id.h"
+
+namespace kronika::broker {
+
+class PartitionCopy {
+ public:
+  enum class Phase : std::uint8_t { kDescribe, kLocate, kFetch, kOffer, kOver };
+
+  struct Environment {
+    Loop& loop;
+    // As Partition::mirror().
+    std::function<PartitionMirror*(const PartitionId&)> find_log;
+    // The topic's delete.retention.ms. None: it is not compacted.
+    std::function<std::optional<std::int64_t>(const Uuid&)> tombstone_retention_ms;
+  };
+  struct Taken {
+    std::size_t batches = 0;
+    std::size_t bytes = 0;
+    std::int64_t records = 0;
+  };
+
+  // `environment` outlives it.
+  PartitionCopy(const Environment& environment, PartitionId id, std::string topic,
+                const metadata::TopicMirror& mirror, const MirrorPosition& position);
+
+  Phase phase() const { return phase_; }
+  Term term() const { return term_; }
+  const MirrorSource::Query& query() const { return query_; }
+  std::int32_t source_broker() const { return source_broker_; }
+  Instant retry_at() const { return retry_at_; }
+  std::size_t held_bytes() const { return held_bytes_; }
+  bool InFirstCopy() const { return phase_ != Phase::kOver && !was_level_ && HasBacklog(); }
+  // The source has more than was fetched.
+  bool HasBacklog() const { return source_end_ > query_.offset; }
+  bool HasFailedFor(Duration time) const;
+  // Adds what is known of the source.
+  void AddTo(MirrorPartitionReport& report) const;
+
+  // Each does nothing outside its phase. `asked_at` is when the request was made.
+  void OnDescribed(const MirrorSource::Topic& topic);
+  void OnLocated(const MirrorSource::Located& located, Instant asked_at);
+  void OnFetched(MirrorSource::Fetched fetched, Instant asked_at);
+  // A fetch's response left the partition out.
+  void OnUnchanged(Instant asked_at);
+  // Gives the log some of the fetched batches.
+  Taken Offer();
+
+  // Drops what was fetched, and begins again: after a pause, unless `problem` is empty.
+  void Restart(std::string problem);
+  // Proposes a stop that the log could not take before.
+  void RetryStop();
+  void Retire();
+
+ private:
+  // Null if the log takes no batches of this term. The copy has then restarted, or is over.
+  PartitionMirror* FindLog();
+  bool CheckHistory(const MirrorSource::Located& located);
+  std::optional<std::size_t> Append(std::span<Slice> batches);
+  void NoteSourceEnd(std::int64_t end, Instant at);
+  void NoteProgress();
+  void Stop(MirrorStop cause, std::string text);
+  void DropBatches();
+
+  const Environment& environment_;
+  const PartitionId id_;
+  const std::uint32_t period_;
+  const Term epoch_floor_;
+  const Term term_;
+  Phase phase_ = Phase::kDescribe;
+  MirrorSource::Query query_;
+  std::int32_t source_broker_ = -1;
+  std::int64_t copied_end_;
+  bool saw_other_id_ = false;
+  bool out_of_range_ = false;  // the last fetch from this source leader
+
+  std::vector<Slice> batches_;
+  std::size_t next_batch_ = 0;
+  std::size_t held_bytes_ = 0;
+  Instant taken_at_;
+
+  std::int64_t source_start_ = 0;
+  std::int64_t source_end_ = -1;
+  Instant source_seen_at_;
+  // An earlier end of the source, and its time. A copy that stays a little behind reaches these.
+  std::optional<std::pair<std::int64_t, Instant>> milestone_;
+  Instant level_at_;
+  Instant first_fetch_at_;
+  bool was_level_ = false;
+
+  std::string problem_;
+  Instant problem_since_;
+  bool batches_fail_ = false;  // then a response without batches does not end the problem
+  Instant retry_at_;
+  MirrorStop due_stop_ = MirrorStop::kNone;
+};
+using PartitionCopyPtr = std::shared_ptr<PartitionCopy>;
+
+}  // namespace kronika::broker

@@ -1,0 +1,207 @@
+// See report_gatherer.h.
+#include "broker/mirror/report_gatherer.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "base/contains.h"
+#include "base/steps.h"
+#include "broker/rpc/payload_fields.h"
+#include "broker/rpc/peer_calls.h"
+#include "metadata/image/mirror_lookup.h"
+
+namespace kronika::broker {
+
+// What one broker responds with.
+struct MirrorShare {
+  struct Link {
+    std::string name = {};
+    std::int64_t bytes_per_second = 0;
+    std::int64_t time_left_ms = -1;
+    std::optional<LinkProgress> progress = {};
+    static void Fields(auto& io, auto& self) {
+      io(self.name, self.bytes_per_second, self.time_left_ms, self.progress);
+    }
+  };
+  struct Led {
+    PartitionId id = {};
+    std::uint32_t period = 0;
+    MirrorPartitionReport report = {};
+    static void Fields(auto& io, auto& self) { io(self.id, self.period, self.report); }
+  };
+  std::vector<Link> links;
+  std::vector<Led> partitions;
+  static void Fields(auto& io, auto& self) {
+    io(self.links, self.partitions);
+    io.IgnoreRest();
+  }
+};
+
+namespace {
+
+constexpr Duration kMirrorReportTimeout = std::chrono::seconds(2);
+constexpr int kMirrorReportsPerTurn = 512;
+
+// A report that the brokers' shares fill in.
+class JoinedMirrorReport {
+ public:
+  JoinedMirrorReport(const metadata::Image& image, std::string_view name) {
+    report_.cluster = image.cluster.ToString();
+    image.mirror_links.ForEach([&](const Uuid&, const auto& link) {
+      if (name.empty() || link->name == name)
+        report_.links.push_back({.link = *link, .time_left_ms = 0});
+    });
+    std::ranges::sort(report_.links, {}, [](const auto& each) { return each.link.name; });
+    for (MirrorLinkReport& link : report_.links) {
+      for (const metadata::TopicPtr& topic : metadata::TopicsOfLink(image, link.link.id)) {
+        link.topics.push_back({.name = topic->name, .id = topic->id, .mirror = *topic->mirror});
+        link.topics.back().partitions.resize(topic->partitions.size());
+      }
+      for (MirrorTopicReport& topic : link.topics) topics_[topic.id] = &topic;
+    }
+  }
+
+  void Add(MirrorShare share) {
+    for (MirrorLinkReport& link : report_.links) {
+      const auto found = std::ranges::find(share.links, link.link.name, &MirrorShare::Link::name);
+      if (found == share.links.end()) continue;
+      link.bytes_per_second += found->bytes_per_second;
+      link.time_left_ms = MaxIfKnown(link.time_left_ms, found->time_left_ms);
+      if (found->progress && found->progress->synced_at_ms >= link.progress.synced_at_ms)
+        link.progress = std::move(*found->progress);
+    }
+    for (MirrorShare::Led& led : share.partitions) {
+      const auto topic = topics_.find(led.id.topic);
+      if (topic == topics_.end() || topic->second->mirror.period != led.period) continue;
+      auto& partitions = topic->second->partitions;
+      const auto number = static_cast<std::size_t>(led.id.number);
+      // A deposed leader may not know it yet.
+      if (number < partitions.size() && led.report.leader_epoch >= partitions[number].leader_epoch)
+        partitions[number] = std::move(led.report);
+    }
+  }
+
+  MirrorReport Finish(std::int64_t now_ms) {
+    report_.now_ms = now_ms;
+    for (MirrorLinkReport& link : report_.links) SumLag(link);
+    return std::move(report_);
+  }
+
+ private:
+  static std::int64_t MaxIfKnown(std::int64_t one, std::int64_t other) {
+    return one < 0 || other < 0 ? -1 : std::max(one, other);
+  }
+
+  static void SumLag(MirrorLinkReport& link) {
+    link.lag_records = link.lag_ms = 0;
+    for (const MirrorTopicReport& topic : link.topics) {
+      if (topic.mirror.state != metadata::MirrorState::kMirroring) continue;
+      for (const MirrorPartitionReport& each : topic.partitions) {
+        link.lag_ms = MaxIfKnown(link.lag_ms, each.lag_ms);
+        if (each.source_end < 0) link.lag_records = -1;
+        if (link.lag_records >= 0)
+          link.lag_records += std::max<std::int64_t>(each.source_end - each.copied_end, 0);
+      }
+    }
+    if (link.lag_records <= 0) link.time_left_ms = link.lag_records;
+  }
+
+  MirrorReport report_;
+  std::map<Uuid, MirrorTopicReport*> topics_;
+};
+
+}  // namespace
+
+std::string_view NameOf(MirrorStop stop) {
+  switch (stop) {
+    case MirrorStop::kNone:
+      return "";
+    case MirrorStop::kDiverged:
+      return "diverged";
+    case MirrorStop::kTopicRecreated:
+      return "topic_recreated";
+    case MirrorStop::kTombstonesMissed:
+      return "tombstones_missed";
+    case MirrorStop::kEpochTooHigh:
+      return "epoch_too_high";
+    case MirrorStop::kInvalidBatch:
+      return "invalid_batch";
+    case MirrorStop::kLocalTail:
+      return "local_tail";
+  }
+  return "unknown";  // from a later release
+}
+
+ReportGatherer::ReportGatherer(Environment environment) : environment_(std::move(environment)) {
+  rpc::ReportMirrors::Serve(environment_.calls,
+                            scope_.Guard([this](BrokerId, const Slice& link, Callback<Slice> done) {
+                              ReportOwn(link.text(), std::move(done));
+                            }));
+}
+
+void ReportGatherer::ReportOwn(std::string_view link, Callback<Slice> done) {
+  const metadata::ImagePtr image = environment_.image();
+  MirrorShare share;
+  for (LinkSummary& each : environment_.summaries()) {
+    if (!link.empty() && each.name != link) continue;
+    share.links.push_back(
+        {each.name, each.bytes_per_second, each.time_left_ms, std::move(each.progress)});
+  }
+  const metadata::MirrorLink* only = metadata::FindMirrorLink(*image, link);
+  std::vector<Uuid> topics;
+  image->mirrored_topics.ForEach([&](const Uuid& topic, const Uuid& its_link) {
+    if (link.empty() || (only != nullptr && only->id == its_link)) topics.push_back(topic);
+  });
+  auto step = [this, image, share = std::move(share), topics = std::move(topics), number = 0,
+               done = std::move(done)]() mutable {
+    for (int left = kMirrorReportsPerTurn; !topics.empty(); --left) {
+      if (left == 0) return false;
+      const metadata::TopicPtr topic = image->FindTopic(topics.back());
+      if (!topic || !topic->mirror || number >= std::ssize(topic->partitions)) {
+        topics.pop_back();
+        number = 0;
+        continue;
+      }
+      if (auto report = environment_.report(*topic, number))
+        share.partitions.push_back(
+            {{topic->id, number}, topic->mirror->period, std::move(*report)});
+      ++number;
+    }
+    done(Slice::CopyOf(WritePayload(share)));
+    return true;
+  };
+  RunInSteps(scope_, "a report of mirrors", std::move(step));
+}
+
+void ReportGatherer::Gather(const std::string& link, Callback<MirrorReport> done) {
+  if (scope_.ended()) return done(Fail(ErrorCode::kShutdown, "the broker is stopping"));
+  const metadata::ImagePtr image = environment_.image();
+  if (!link.empty() && metadata::FindMirrorLink(*image, link) == nullptr) {
+    return done(Fail(ErrorCode::kNotFound,
+                     "there is no mirror named " + link + "; `kronika mirror status` lists them"));
+  }
+  const auto joined = std::make_shared<JoinedMirrorReport>(*image, link);
+  // Before the first link, other brokers may not know the call.
+  if (image->mirror_links.empty()) return done(joined->Finish(scope_.WallNowMs()));
+  auto brokers = image->RegisteredBrokers();
+  if (!Contains(brokers, environment_.self)) brokers.push_back(environment_.self);
+  const auto add = std::make_shared<Callback<Slice>>(scope_.Guard(
+      [this, joined, left = brokers.size(), done = std::move(done)](Result<Slice> bytes) mutable {
+        if (bytes) {
+          auto share = ReadPayload<MirrorShare>(bytes->bytes(), "a malformed report of mirrors");
+          if (share) joined->Add(std::move(*share));
+        }
+        if (--left == 0) done(joined->Finish(scope_.WallNowMs()));
+      }));
+  const auto take = [add](Result<Slice> bytes) { (*add)(std::move(bytes)); };
+  for (const BrokerId id : brokers) {
+    if (id == environment_.self) continue;
+    rpc::ReportMirrors::Send(environment_.calls, id, link.empty() ? Slice() : Slice::CopyOf(link),
+                             kMirrorReportTimeout, take);
+  }
+  ReportOwn(link, take);
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,41 @@
+// ReportGatherer asks all brokers about the mirrored partitions that they lead, and joins their
+// responses into one MirrorReport. On the broker's loop.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/scope.h"
+#include "broker/mirror/link_summary.h"
+#include "metadata/image/image.h"
+#include "raft/calls.h"
+
+namespace kronika::broker {
+
+class ReportGatherer {
+ public:
+  struct Environment {
+    Loop& loop;
+    raft::Calls& calls;
+    BrokerId self;
+    std::function<metadata::ImagePtr()> image;
+    std::function<std::vector<LinkSummary>()> summaries;
+    // None: this broker does not lead the partition.
+    std::function<std::optional<MirrorPartitionReport>(const metadata::Topic&, std::int32_t)>
+        report;
+  };
+  explicit ReportGatherer(Environment environment);
+
+  // As Mirrors::Gather().
+  void Gather(const std::string& link, Callback<MirrorReport> done);
+
+ private:
+  void ReportOwn(std::string_view link, Callback<Slice> done);
+
+  Environment environment_;
+  Scope scope_{environment_.loop};
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,254 @@
+// What a partition's leader copies from a mirror's source, and when it stops.
+#include "tests/unit/broker/mirror/pull_rig.h"
+
+namespace kronika::broker::pull_test {
+namespace {
+
+using MirrorPull = PullRig;
+
+TEST_F(MirrorPull, SetsNoTimerWithoutAMirror) {
+  EXPECT_FALSE(scheduler.Step());
+}
+
+TEST_F(MirrorPull, CopiesManyPartitionsAndReportsWhatIsCommitted) {
+  source.Write(2);
+  Publish(600);
+  logs[599].uncommitted = 1;
+  Wait();
+  EXPECT_EQ(Gather().lag_records, 1);
+  EXPECT_EQ(mirrors.Summaries().at(0).copied_records, 1200);
+  logs[3].leads = false;
+  EXPECT_EQ(Gather().lag_records, -1);
+}
+
+TEST_F(MirrorPull, M1BatchesOfAnEarlierTermAreFetchedAgain) {
+  CopyTen();
+  logs[0].has_room = false;
+  source.Write(5);
+  Wait();
+  position = {.term = Term{102}, .copied_end = 8, .source_epoch = 5};
+  logs[0].has_room = true;
+  Wait();
+  EXPECT_EQ(position.copied_end, 15);
+  EXPECT_EQ(mirrors.Summaries().at(0).copied_records, 17);
+}
+
+TEST_F(MirrorPull, M2StopsWhenANewSourceLeaderHasReplacedTheTail) {
+  CopyTen();
+  source.epoch = 6;
+  source.epoch_end = source.end = 9;
+  source.Write(5);
+  Wait();
+  EXPECT_EQ(position.stop, MirrorStop::kDiverged);
+  EXPECT_EQ(position.copied_end, 10);
+  EXPECT_TRUE(Warning(MirrorWarning::kStopped).contains("orders-0: the source has lost"));
+}
+
+TEST_F(MirrorPull, M2ANewLeaderHereChecksTheSourceTooAndRepeatsItsStop) {
+  CopyTen();
+  source.found_epoch = 4;
+  position.term = Term{102};
+  logs[0].has_room = false;
+  Wait();
+  logs[0].has_room = true;
+  Wait();
+  EXPECT_EQ(position.stop, MirrorStop::kDiverged);
+}
+
+TEST_F(MirrorPull, M2ALowHighWatermarkCountsOnlyAfterOutOfRange) {
+  CopyTen();
+  source.epoch = 6;
+  source.epoch_end = 10;
+  source.unreplicated = 3;
+  Wait();
+  EXPECT_EQ(position.stop, MirrorStop::kNone);
+  source.end = 8;
+  Wait();
+  EXPECT_EQ(position.stop, MirrorStop::kDiverged);
+}
+
+TEST_F(MirrorPull, M2WaitsForASourceLeaderThatKnowsTheCopiedEpoch) {
+  CopyTen();
+  source.Write(1);
+  source.epoch = 4;
+  Wait();
+  source.epoch = 6;
+  source.found_epoch = -1;
+  Wait(3);
+  EXPECT_EQ(position.copied_end, 10);
+  source.found_epoch.reset();
+  Wait(3);
+  EXPECT_EQ(position.copied_end, 11);
+}
+
+TEST_F(MirrorPull, M2AnotherTopicIdStopsOnlyWhenItIsConfirmed) {
+  source.other_id_once = true;
+  CopyTen();
+  source.id = IdOf(3);
+  Wait();
+  EXPECT_EQ(position.stop, MirrorStop::kTopicRecreated);
+}
+
+TEST_F(MirrorPull, M3OnlyABatchOrTheLogStartProvesAGap) {
+  CopyTen();
+  source.end = 20;
+  Wait();
+  EXPECT_EQ(position.copied_end, 10);
+  source.start = 15;
+  Wait();
+  EXPECT_EQ(position.copied_end, 10);
+  source.Write(1);
+  Wait();
+  EXPECT_EQ(position.copied_end, 21);
+  EXPECT_TRUE(Warning(MirrorWarning::kLostRecords).contains("lacks 5 records"));
+  source.start = source.end = 30;
+  logs[0].has_room = false;
+  Wait();
+  logs[0].has_room = true;
+  Wait();
+  EXPECT_EQ(position.copied_end, 30);
+  source.epoch = 6;
+  source.epoch_end = 25;  // among the lost offsets
+  Wait();
+  EXPECT_EQ(position.stop, MirrorStop::kNone);
+}
+
+TEST_F(MirrorPull, M3StopsOnlyForCompactedOffsetsAfterALongLag) {
+  const auto stops_after = [&](int outage_seconds, int removed) {
+    source.reachable = false;
+    source.end += removed;
+    source.Write(1);
+    Wait(outage_seconds);
+    source.reachable = true;
+    Wait(12);
+    return position.stop == MirrorStop::kTombstonesMissed;
+  };
+  topic.configs = {{"cleanup.policy", "delete"}, {"delete.retention.ms", "10000"}};
+  CopyTen();
+  EXPECT_FALSE(stops_after(11, 1));
+  topic.configs[0].value = "compact";
+  Publish();
+  EXPECT_FALSE(stops_after(11, 0));
+  EXPECT_FALSE(stops_after(1, 1));
+  EXPECT_TRUE(stops_after(11, 1));
+}
+
+TEST_F(MirrorPull, M4PromotionForgetsOwnProducersAlsoUnderALaterLeader) {
+  logs[0].leads = false;
+  topic.mirror->state = metadata::MirrorState::kPromoted;
+  Publish();
+  Wait();
+  logs[0].leads = true;
+  Wait();
+  EXPECT_TRUE((logs[0].forgotten == std::vector<metadata::ProducerIdRange>{{0, 7}}));
+  EXPECT_FALSE(scheduler.Step());
+}
+
+TEST_F(MirrorPull, M4FailoverForgetsAllProducersAndNeedsNoSource) {
+  mirrors.SetSource(nullptr);
+  topic.mirror->state = metadata::MirrorState::kFailedOver;
+  Publish(5000);
+  scheduler.RunFor(std::chrono::milliseconds(500));
+  EXPECT_TRUE((logs[4999].forgotten == std::vector<metadata::ProducerIdRange>{{0, INT64_MAX}}));
+  EXPECT_TRUE(Gather().topics.at(0).partitions.at(4999).ended);
+}
+
+TEST_F(MirrorPull, M7StopsWhenTheSourceReachesTheEpochFloor) {
+  source.epoch = 99;
+  CopyTen();
+  source.epoch = 100;
+  Wait();
+  EXPECT_EQ(position.stop, MirrorStop::kEpochTooHigh);
+}
+
+TEST_F(MirrorPull, APausedLinkAndAHiddenTopicCopyNothing) {
+  CopyTen();
+  link.state = metadata::LinkState::kPaused;
+  Publish();
+  source.Write(1);
+  Wait();
+  EXPECT_EQ(position.copied_end, 10);
+  EXPECT_TRUE(source.released);
+  link.state = metadata::LinkState::kActive;
+  Publish();
+  Wait();
+  topic.hidden.emplace(metadata::Grace());
+  Publish();
+  source.Write(1);
+  Wait();
+  EXPECT_EQ(position.copied_end, 11);
+}
+
+TEST_F(MirrorPull, SharesItsRateAmongPartitionsAndEstimatesTheTimeLeft) {
+  link.bytes_per_second = 20'000;
+  source.Write(200);
+  Publish(2);
+  Wait(10);
+  for (const int number : {0, 1})
+    EXPECT_NEAR(static_cast<double>(logs[number].position.copied_end), 100, 10);
+  EXPECT_NEAR(static_cast<double>(Gather().time_left_ms), 11'000, 3000);
+  EXPECT_TRUE(mirrors.InFirstCopy());
+  Wait(12);
+  EXPECT_FALSE(mirrors.InFirstCopy());
+}
+
+TEST_F(MirrorPull, HoldsBoundedMemoryAndAStuckPartitionBlocksNoOther) {
+  source.Write(5);
+  logs[0].has_room = false;
+  Publish(50);
+  Wait();
+  EXPECT_EQ(logs[49].position.copied_end, 5);
+  for (auto& [number, each] : logs) each.has_room = false;
+  source.sent_bytes = 0;
+  source.Write(100);
+  Wait(3);
+  EXPECT_LE(source.sent_bytes, kMemoryBytes);
+}
+
+TEST_F(MirrorPull, PausesBetweenFetchesOnlyWithoutABacklog) {
+  source.Write(2000);
+  Publish();
+  Wait();
+  EXPECT_EQ(position.copied_end, 2000);
+  source.fetches = 0;
+  Wait();
+  EXPECT_LE(source.fetches, 41);
+}
+
+TEST_F(MirrorPull, AnUnreachableSourceShowsInLagAndHealth) {
+  CopyTen();
+  EXPECT_EQ(Gather().lag_ms, 0);
+  source.reachable = false;
+  Wait(29);
+  EXPECT_EQ(Warning(MirrorWarning::kFailing), "");
+  Wait(2);
+  EXPECT_TRUE(Warning(MirrorWarning::kFailing).contains("connection refused"));
+  EXPECT_GE(Gather().lag_ms, 31'000);
+  source.reachable = true;
+  source.end += 5;  // a backlog that has not had its turn yet is no failure
+  Wait(3);
+  EXPECT_EQ(Warning(MirrorWarning::kFailing), "");
+}
+
+TEST_F(MirrorPull, ALogThatTakesNothingShowsInHealth) {
+  logs[0].has_room = false;
+  source.Write(1);
+  Publish();
+  Wait(36);
+  EXPECT_TRUE(Warning(MirrorWarning::kFailing).contains("does not accept the records"));
+}
+
+TEST_F(MirrorPull, ProgressCountsOnlyOnTheController) {
+  Publish();
+  mirrors.SetProgress(link.id, {.late = {{"orders", 0, 10, 13}}});
+  EXPECT_TRUE(Warning(MirrorWarning::kLateRecords).contains("orders-0: offsets 10 to 12"));
+  EXPECT_EQ(Gather().progress.late.size(), 1U);
+  admin::MetricsText metrics;
+  CollectMirrors(metrics, mirrors.Summaries(), 0);
+  EXPECT_TRUE(metrics.Take().contains("kronika_mirror_late_records{link=\"old\"} 3\n"));
+  is_controller = false;
+  EXPECT_EQ(Warning(MirrorWarning::kLateRecords), "");
+}
+
+}  // namespace
+}  // namespace kronika::broker::pull_test

@@ -1,0 +1,227 @@
+// PullRig: one broker's mirrors, between a scripted source and logs that only count offsets.
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <map>
+
+#include "base/fake/sim_loop.h"
+#include "base/rng.h"
+#include "broker/mirror/broker_mirrors.h"
+#include "tests/support/cpp/log_lines.h"
+#include "wal/record_builder.h"
+
+namespace kronika::broker::pull_test {
+
+inline Uuid IdOf(int number) {
+  Uuid out;
+  out.bytes[0] = static_cast<decltype(out.bytes)::value_type>(number);
+  return out;
+}
+
+class CountingLog final : public Partition, private PartitionMirror {
+ public:
+  PartitionStatus Status() const override {
+    return {.leads = leads,
+            .leader_epoch = static_cast<std::int32_t>(position.term.value),
+            .high_watermark = position.copied_end - uncommitted,
+            .ended_mirror_period = position.ended ? 1U : 0U};
+  }
+  PartitionMirror* mirror() override { return leads ? this : nullptr; }
+
+  bool leads = true;
+  bool has_room = true;
+  std::int64_t uncommitted = 0;
+  MirrorPosition position{.term = Term{101}};
+  std::vector<metadata::ProducerIdRange> forgotten;
+  Loop* loop = nullptr;
+
+ private:
+  MirrorPosition Position(std::uint32_t) const override { return position; }
+  std::vector<MirrorTransaction> Transactions(std::uint32_t) const override { return {}; }
+  Result<std::size_t> Append(const MirrorAppend& append) override {
+    EXPECT_EQ(append.from, position.copied_end);
+    EXPECT_EQ(append.term.value, position.term.value);
+    if (!has_room) return 0;
+    if (append.source_log_start > position.copied_end) {
+      position.lost_records += append.source_log_start - position.copied_end;
+      position.copied_end = append.source_log_start;
+    }
+    for (const Slice& batch : append.batches) {
+      const wal::BatchHeader header = wal::ParseBatchHeader(batch.bytes()).value();
+      position.copied_end = header.next_offset();
+      position.source_epoch = header.leader_epoch;
+      position.copied_at_ms = loop->WallNowMs();
+    }
+    return append.batches.size();
+  }
+  kronika::Status Stop(std::uint32_t, MirrorStop cause, std::string text) override {
+    if (!has_room) return Fail(ErrorCode::kBusy, "no room");
+    position.stop = cause;
+    position.stop_text = std::move(text);
+    return {};
+  }
+  void End(std::uint32_t, std::span<const metadata::ProducerIdRange> ranges) override {
+    forgotten.assign(ranges.begin(), ranges.end());
+    position.ended = true;
+  }
+
+  std::uint64_t LogBytes() const override { return 0; }
+  std::vector<ActiveProducer> Producers() const override { return {}; }
+  std::vector<BrokerId> LevelReplicas() const override { return {}; }
+  void Append(AppendRequest, AppendDone) override {}
+  void ConfirmTransaction(ProducerAndEpoch, const AskCoordinator&, AppendDone) override {}
+  void AppendMarker(const TransactionMarker&, AppendDone) override {}
+  void Read(ReadRequest, ReadDone) override {}
+  void FindOffset(OffsetQuery, OffsetDone) override {}
+  void DeleteRecords(std::int64_t, AppendDone) override {}
+  void Restore(const RestoreRequest&, AppendDone) override {}
+  WaitList& waiters() override { return waiters_; }
+
+  WaitList waiters_;
+};
+
+// All partitions have the same batches, of one record and about 1 KB each.
+class ScriptedSource final : public MirrorSource {
+ public:
+  explicit ScriptedSource(Loop& loop) : loop_(loop) {}
+
+  void Write(int count) {
+    for (const std::string value(930, 'v'); count > 0; --count, ++end) {
+      batches[end] = wal::RecordBuilder({.base_offset = end, .leader_epoch = epoch})
+                         .Add({0, std::nullopt, value, {}})
+                         .Build();
+    }
+  }
+  void Describe(const metadata::MirrorLink&, std::vector<std::string>,
+                Callback<std::vector<Topic>> done) override {
+    Topic out{.id = std::exchange(other_id_once, false) ? IdOf(9) : id};
+    out.partitions.assign(1000, {.broker = 1, .epoch = epoch});
+    Respond(std::move(done), std::vector{out});
+  }
+  void Locate(const metadata::MirrorLink&, std::int32_t, std::vector<Query> queries,
+              Callback<std::vector<Located>> done) override {
+    std::vector<Located> out;
+    for (const Query& query : queries) {
+      out.push_back({ErrorOf(query), found_epoch.value_or(query.copied_epoch),
+                     epoch_end.value_or(end), start, end - unreplicated});
+    }
+    Respond(std::move(done), std::move(out));
+  }
+  void Fetch(const metadata::MirrorLink&, std::int32_t, std::vector<Query> queries,
+             FetchLimits limits, Callback<std::vector<Fetched>> done) override {
+    ++fetches;
+    std::vector<Fetched> out;
+    std::size_t bytes = 0;
+    for (const Query& query : queries) {
+      out.push_back({out.size(), ErrorOf(query), start, end - unreplicated});
+      KafkaError& error = out.back().error;
+      if (error == KafkaError::kNone && (query.offset < start || query.offset > end))
+        error = KafkaError::kOffsetOutOfRange;
+      if (error != KafkaError::kNone) continue;
+      for (auto at = batches.lower_bound(query.offset); at != batches.end(); ++at) {
+        if (bytes > 0 && bytes + at->second.size() > limits.bytes) break;
+        bytes += at->second.size();
+        out.back().batches.push_back(at->second);
+      }
+    }
+    sent_bytes += bytes;
+    Respond(std::move(done), std::move(out));
+  }
+  void Release(const Uuid&) override { released = true; }
+
+  Uuid id = IdOf(2);
+  bool other_id_once = false;
+  bool reachable = true;
+  std::int32_t epoch = 5;
+  std::optional<std::int32_t> found_epoch;
+  std::optional<std::int64_t> epoch_end;
+  std::int64_t start = 0;
+  std::int64_t end = 0;
+  std::int64_t unreplicated = 0;
+  std::map<std::int64_t, Slice> batches;
+  int fetches = 0;
+  std::size_t sent_bytes = 0;
+  bool released = false;
+
+ private:
+  KafkaError ErrorOf(const Query& query) const {
+    if (query.topic_id != id) return KafkaError::kUnknownTopicId;
+    return query.leader_epoch == epoch ? KafkaError::kNone : KafkaError::kFencedLeaderEpoch;
+  }
+  void Respond(auto done, auto response) {
+    loop_.RunAfter(std::chrono::milliseconds(1),
+                   [this, done = std::move(done), response]() mutable {
+                     if (!reachable) return done(Fail(ErrorCode::kIo, "connection refused"));
+                     done(std::move(response));
+                   });
+  }
+
+  Loop& loop_;
+};
+
+class PullRig : public ::testing::Test, private Partitions {
+ protected:
+  static constexpr std::size_t kMemoryBytes = 60'000;
+
+  PullRig() {
+    topic.name = "orders";
+    topic.id = IdOf(2);
+    topic.mirror = {.link = link.id, .source_topic = topic.id, .epoch_floor = Term{100}};
+    mirrors.SetSource(&source);
+  }
+
+  // Makes `link` and `topic` part of the metadata.
+  void Publish(std::size_t partitions = 1) {
+    topic.partitions.resize(partitions, std::make_shared<metadata::Partition>());
+    const auto stored = std::make_shared<metadata::Topic>(topic);
+    const auto next = std::make_shared<metadata::Image>(*image);
+    next->next_producer_id = 7;
+    next->topics.Set(topic.id, stored);
+    next->mirrored_topics.Set(topic.id, link.id);
+    next->mirror_links.Set(link.id, std::make_shared<metadata::MirrorLink>(link));
+    image = next;
+    metadata::Delta delta;
+    delta.topics.push_back({nullptr, stored});
+    mirrors.OnImage(delta);
+  }
+  void Wait(int seconds = 1) { scheduler.RunFor(std::chrono::seconds(seconds)); }
+  void CopyTen() {
+    source.Write(10);
+    Publish();
+    Wait();
+    ASSERT_EQ(position.copied_end, 10);
+  }
+  MirrorLinkReport Gather() {
+    std::optional<MirrorLinkReport> out;
+    mirrors.Gather("old", [&](Result<MirrorReport> report) { out = report.value().links.at(0); });
+    scheduler.RunFor(std::chrono::milliseconds(1));
+    return out.value();
+  }
+  std::string Warning(MirrorWarning kind) const {
+    const auto lines = DescribeMirrorWarnings(mirrors.Summaries(), kind);
+    return lines.empty() ? "" : lines.front();
+  }
+  Partition* Find(const Uuid&, std::int32_t number) override {
+    logs[number].loop = &loop;
+    return &logs[number];
+  }
+
+  SeededRng rng{1};
+  SimScheduler scheduler{rng};
+  SimLoop loop{scheduler};
+  LogLines lines{LogLevel::kWarn};
+  raft::Calls calls{loop, 1, [](auto&&...) { return false; }};
+  ScriptedSource source{loop};
+  std::map<std::int32_t, CountingLog> logs;
+  MirrorPosition& position = logs[0].position;
+  metadata::MirrorLink link{.name = "old", .id = IdOf(1)};
+  metadata::Topic topic;
+  metadata::ImagePtr image = std::make_shared<metadata::Image>();
+  bool is_controller = true;
+  BrokerMirrors mirrors{{loop, lines, calls, *this, BrokerId{1}, [this] { return image; },
+                         [this] { return is_controller; }, metadata::ConfigMap(), kMemoryBytes}};
+};
+
+}  // namespace kronika::broker::pull_test
