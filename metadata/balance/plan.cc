@@ -118,10 +118,13 @@ BalancePlan PlanBalance(const BalanceFacts& facts) {
   ReplaceAbsent(layout, plan.replaced);
   plan.ready = plan.moves.size();
   if (plan.waits.empty()) {
-    PursueLaterGoals(layout, facts.image->balance_mode);
+    const BalanceMode mode = facts.image->balance_mode;
+    PursueLaterGoals(layout, facts.first_copy ? BalanceMode::kRepair : mode);
     plan.waits = WhyUnsettled(facts);
     if (plan.waits.empty()) plan.ready = plan.moves.size();
     if (plan.waits.empty() && layout.GivesWay()) PauseEvening(plan);
+    if (plan.waits.empty() && facts.first_copy && mode == BalanceMode::kFull)
+      plan.waits = "only repairs run during a mirror's first copy; see `kronika mirror status`";
   }
   if (facts.image->balance_mode == BalanceMode::kOff) {
     plan.ready = 0;

@@ -47,6 +47,7 @@ struct BalanceFacts {
   std::set<GroupId> differing = {};
   std::set<GroupId> damaged = {};
   std::map<GroupId, std::string> failing = {};  // moves under way, with the reasons
+  bool first_copy = false;                      // a mirror has not caught up yet
 };
 
 struct PlannedMove {

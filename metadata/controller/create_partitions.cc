@@ -13,6 +13,7 @@
 #include "metadata/controller/placement.h"
 #include "metadata/controller/refuse.h"
 #include "metadata/image/format_version.h"
+#include "metadata/image/mirror_lookup.h"
 #include "metadata/image/rights.h"
 
 namespace kronika::metadata {
@@ -65,6 +66,11 @@ class PartitionPlanner {
       return Refuse(RefusalCode::kInvalidRequest,
                     "The partition count of an internal topic cannot change, because it determines "
                     "where each key is stored.");
+    }
+    if (IsMirroring(topic) && view_.caller != TheCluster()) {
+      return Refuse(
+          RefusalCode::kInvalidRequest,
+          "The topic is a mirror: add the partitions at its source, or promote it first.");
     }
     const auto now = static_cast<std::int32_t>(topic.partitions.size());
     if (request.partitions <= now) {

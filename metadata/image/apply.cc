@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 
 #include "metadata/image/apply_bucket.h"
+#include "metadata/image/apply_mirror.h"
 #include "metadata/image/apply_tenants.h"
 #include "metadata/image/directory_claim.h"
 #include "metadata/image/format_version.h"
@@ -38,11 +39,13 @@ class Applier {
   Status operator()(const ConfigSet& record);
   Status operator()(const MembershipWished& record);
   Status operator()(const MembershipDone& record);
-  Status operator()(const ProducerIdsAllocated& record);
   Status operator()(const BrokerAdded& record);
   Status operator()(const BrokerStateSet& record);
   Status operator()(const BalanceModeSet& record);
   Status operator()(const PinSet& record);
+  Status operator()(const MirrorLinkDeleted& record) { return ApplyRecord(*next_, record, open_); }
+  Status operator()(const MirrorBegun& record) { return ApplyRecord(*next_, record, open_); }
+  Status operator()(const MirrorEnded& record) { return ApplyRecord(*next_, record, open_); }
   Status operator()(const auto& record) { return ApplyRecord(*next_, record); }
 
   // The finished image; the object is used up.
@@ -76,6 +79,7 @@ class Applier {
   std::shared_ptr<Image> next_;
   const Index index_;
   std::map<Uuid, std::shared_ptr<Topic>> open_topics_;
+  const TopicOpener open_ = [this](const Uuid& id) { return OpenTopic(id); };
 };
 
 Status Applier::operator()(const ClusterFounded& record) {
@@ -200,7 +204,7 @@ void Applier::AddPartitions(Topic& topic, const std::vector<PartitionPlaced>& pa
     Partition partition{.group = placed.group,
                         .number = static_cast<std::int32_t>(topic.partitions.size()),
                         .created_at = index_,
-                        .epoch_floor = next_->EpochFloorOf(topic.name)};
+                        .epoch_floor = FloorOfNewPartition(*next_, topic)};
     for (const auto& replica : placed.replicas) {
       partition.members.founding.push_back(
           {.broker = replica.broker, .incarnation = {index_.value}});
@@ -260,6 +264,7 @@ Status Applier::operator()(const TopicDeleted& record) {
   next_->folders.Erase(topic->FolderPrefix());
   next_->RaiseEpochFloor(topic->name, record.epoch_floor);
   ReleaseFolders(*next_, *topic);
+  RetireTopicId(*next_, record.topic);
   next_->topics.Erase(record.topic);
   open_topics_.erase(record.topic);
   return {};
@@ -288,6 +293,7 @@ Status Applier::operator()(const TopicUndeleted& record) {
   next_->RemoveName(*topic);
   topic->hidden.reset();
   if (name != topic->name && topic->folder.empty()) topic->folder = topic->name;
+  if (name != topic->name) DetachMirror(*next_, *topic);
   topic->name = name;
   next_->AddName(*topic);
   if (next_->format_version >= kVersionOfNameFloors)
@@ -416,13 +422,6 @@ Status Applier::operator()(const PinSet& record) {
     partition->pinned = record.pinned;
     slot = std::move(partition);
   }
-  return {};
-}
-
-Status Applier::operator()(const ProducerIdsAllocated& record) {
-  if (record.first != next_->next_producer_id || record.count <= 0)
-    return Void("the producer ids are out of sequence");
-  next_->next_producer_id += record.count;
   return {};
 }
 

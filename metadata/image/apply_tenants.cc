@@ -38,16 +38,25 @@ Status ApplyRecord(Image& next, const AclAdded& record) {
 
 Status ApplyRecord(Image& next, const AclRemoved& record) {
   if (!next.acls.Remove(record.acl)) return Void("removes an unknown ACL");
+  next.mirrored_acls.Erase(record.acl);
   return {};
 }
 
 Status ApplyRecord(Image& next, const QuotaSet& record) {
   KRONIKA_TRY(VoidBefore(next, kVersionOfQuotas));
+  next.mirrored_quotas.Erase(record.key);
   if (record.value) {
     next.quotas.Set(record.key, *record.value);
   } else {
     next.quotas.Erase(record.key);
   }
+  return {};
+}
+
+Status ApplyRecord(Image& next, const ProducerIdsAllocated& record) {
+  if (record.first != next.next_producer_id || record.count <= 0)
+    return Void("the producer ids are out of sequence");
+  next.next_producer_id += record.count;
   return {};
 }
 

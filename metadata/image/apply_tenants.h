@@ -1,4 +1,4 @@
-// Applying the records about a cluster's tenants: users, ACLs, quotas and the configs of groups.
+// Applying the records about a cluster's tenants: users, ACLs, quotas, producer ids, group configs.
 // Private to Apply() of image.h, whose rules hold here.
 #pragma once
 
@@ -17,6 +17,7 @@ Status ApplyRecord(Image& next, const VerifierRemoved& record);
 Status ApplyRecord(Image& next, const AclAdded& record);
 Status ApplyRecord(Image& next, const AclRemoved& record);
 Status ApplyRecord(Image& next, const QuotaSet& record);
+Status ApplyRecord(Image& next, const ProducerIdsAllocated& record);
 Status ApplyGroupConfig(Image& next, const ConfigSet& record);
 
 }  // namespace kronika::metadata

@@ -60,7 +60,7 @@ bool Topic::operator==(const Topic& other) const {
          configs == other.configs && keeps_all == other.keeps_all && hidden == other.hidden &&
          default_replicas == other.default_replicas && folder == other.folder &&
          epoch_floor == other.epoch_floor && floor_when_hidden == other.floor_when_hidden &&
-         origins == other.origins &&
+         origins == other.origins && mirror == other.mirror &&
          std::ranges::equal(partitions, other.partitions, [](const auto& left, const auto& right) {
            return SameValue(left, right);
          });
@@ -222,7 +222,11 @@ bool Image::SameContent(const Image& other) const {
          broker_configs == other.broker_configs && users == other.users && acls == other.acls &&
          rights == other.rights && balance_mode == other.balance_mode &&
          group_configs == other.group_configs && quotas == other.quotas &&
-         ownership == other.ownership && released == other.released;
+         ownership == other.ownership && released == other.released &&
+         mirror_links == other.mirror_links && mirrored_topics == other.mirrored_topics &&
+         mirrored_acls == other.mirrored_acls && mirrored_quotas == other.mirrored_quotas &&
+         spent_topic_ids == other.spent_topic_ids &&
+         skipped_producer_ids == other.skipped_producer_ids;
 }
 
 ImagePtr WithApplied(const Image& image, Index index) {

@@ -118,6 +118,7 @@ struct Topic {
   Term floor_when_hidden = {};
   // Folders of other clusters, whose objects a restore has adopted for it.
   std::vector<TopicFolder> origins = {};
+  std::optional<TopicMirror> mirror = {};  // it is a mirror, or was one
   bool operator==(const Topic& other) const;
 
   // What the folders of its partitions are named after. It never changes, whatever its name does.
@@ -172,6 +173,14 @@ class Image {
   PersistentMap<std::pair<std::string, ScramMechanism>, std::shared_ptr<const ScramVerifier>> users;
   // Of topics that are deleted for good, with the index of the deletion, until they are empty.
   PersistentMap<TopicFolder, Index> released;
+  PersistentMap<Uuid, std::shared_ptr<const MirrorLink>> mirror_links;
+  // These three give the link's id. The first has every topic with a TopicMirror.
+  PersistentMap<Uuid, Uuid> mirrored_topics;
+  PersistentMap<Acl, Uuid> mirrored_acls;
+  PersistentMap<QuotaKey, Uuid> mirrored_quotas;
+  // Ids of deleted topics, which no mirror may adopt (safety rule M8), with the deletion's index.
+  PersistentMap<Uuid, Index> spent_topic_ids;
+  std::vector<ProducerIdRange> skipped_producer_ids;  // by links; ascending
   AclStore acls;
   RightsMode rights = RightsMode::kOff;  // ConfiguredRights(), at hand for every request
 

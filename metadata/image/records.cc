@@ -6,6 +6,8 @@
 #include <array>
 #include <utility>
 
+#include "base/plural.h"
+
 namespace kronika::metadata {
 namespace {
 
@@ -138,6 +140,44 @@ struct Describer {
   }
 };
 
+struct DescriberWithMirrors : Describer {
+  using Describer::operator();
+  std::string operator()(const MirrorLinkCreated& record) const {
+    const MirrorLink& link = record.link;
+    std::string out = fmt::format("mirror link {} created, id {}, source cluster {} at", link.name,
+                                  link.id.ToString(), link.source_cluster);
+    for (const std::string& address : link.bootstrap) out += " " + address;
+    return link.profile.empty() ? out : out + ", profile " + link.profile;
+  }
+  std::string operator()(const MirrorLinkPaused& record) const {
+    return fmt::format("mirror link {} {}", record.link.ToString(),
+                       record.paused ? "paused" : "resumed");
+  }
+  std::string operator()(const MirrorLinkDeleted& record) const {
+    return fmt::format("mirror link {} deleted", record.link.ToString());
+  }
+  std::string operator()(const MirrorBegun& record) const {
+    return fmt::format("mirror link {} copies source topic {} into topic {}, epoch floor {}",
+                       record.mirror.link.ToString(), record.mirror.source_topic.ToString(),
+                       record.topic.ToString(), record.mirror.epoch_floor.value);
+  }
+  std::string operator()(const MirrorEnded& record) const {
+    std::string out = fmt::format(
+        "mirror link {} {} {}", record.link.ToString(),
+        record.state == MirrorState::kPromoted ? "promoted" : "failed over",
+        record.topics.empty() ? "all topics" : Plural(record.topics.size(), "topic") + ":");
+    for (const Uuid& topic : record.topics) out += " " + topic.ToString();
+    return out;
+  }
+  std::string operator()(const MirrorAclSet& record) const {
+    return fmt::format("mirror link {}: ACL {}: {}", record.link.ToString(),
+                       record.present ? "added" : "removed", Words(record.acl));
+  }
+  std::string operator()(const MirrorQuotaSet& record) const {
+    return fmt::format("mirror link {}: {}", record.link.ToString(), (*this)(record.quota));
+  }
+};
+
 }  // namespace
 
 std::string_view NameOf(MoveReason reason) {
@@ -172,7 +212,7 @@ void SetConfig(ConfigValues& configs, const std::string& name,
 }
 
 std::string Describe(const Record& record) {
-  return std::visit(Describer{}, record);
+  return std::visit(DescriberWithMirrors{}, record);
 }
 
 }  // namespace kronika::metadata

@@ -23,6 +23,7 @@
 #include "base/net/host_port.h"
 #include "metadata/acl/acl.h"
 #include "metadata/image/bucket.h"
+#include "metadata/image/mirror.h"
 #include "metadata/image/quota.h"
 #include "raft/core/types.h"
 #include "raft/wire/life.h"
@@ -37,7 +38,7 @@ inline constexpr Incarnation kPlacedHere{std::numeric_limits<std::uint64_t>::max
 // The highest metadata version that this program knows: it covers all that is written to a
 // metadata log, and how that is applied. A record of a version above the image's own may not be
 // written (format_version.h); decision 0013 says what each version brought.
-inline constexpr std::uint32_t kFormatVersion = 13;
+inline constexpr std::uint32_t kFormatVersion = 14;
 
 // One Kafka listener as clients are told to reach it.
 struct Listener {
@@ -285,7 +286,9 @@ using Record =
                  TopicDeleted, ConfigSet, MembershipWished, MembershipDone, ProducerIdsAllocated,
                  BrokerAdded, BrokerStateSet, PartitionsAdded, AskedBy, VerifierSet,
                  VerifierRemoved, AclAdded, AclRemoved, TopicHidden, TopicUndeleted, BalanceModeSet,
-                 PinSet, QuotaSet, BucketMarked, BucketClaimed, FolderEmptied, ClaimEnded>;
+                 PinSet, QuotaSet, BucketMarked, BucketClaimed, FolderEmptied, ClaimEnded,
+                 MirrorLinkCreated, MirrorLinkPaused, MirrorLinkDeleted, MirrorBegun, MirrorEnded,
+                 MirrorAclSet, MirrorQuotaSet>;
 using Records = std::vector<Record>;
 
 // "serving", "drained", "leaving", "gone".

@@ -274,10 +274,37 @@ struct RecordEncoder {
   void operator()(const ClaimEnded& record) { Put(*out.mutable_claim_ended(), record.cluster); }
 };
 
+struct EncoderWithMirrors : RecordEncoder {
+  using RecordEncoder::operator();
+  void operator()(const MirrorLinkCreated& record) {
+    Put(*out.mutable_mirror_link_created(), record);
+  }
+  void operator()(const MirrorLinkPaused& record) {
+    Put(*out.mutable_mirror_link_paused(), record);
+  }
+  void operator()(const MirrorLinkDeleted& record) {
+    Put(*out.mutable_mirror_link_deleted(), record);
+  }
+  void operator()(const MirrorBegun& record) { Put(*out.mutable_mirror_begun(), record); }
+  void operator()(const MirrorEnded& record) { Put(*out.mutable_mirror_ended(), record); }
+  void operator()(const MirrorAclSet& record) { Put(*out.mutable_mirror_acl_set(), record); }
+  void operator()(const MirrorQuotaSet& record) { Put(*out.mutable_mirror_quota_set(), record); }
+};
+
 template <class Fact, class Wire>
 Status TakeAs(const Wire& in, Records& records) {
   if (!Take(in, std::get<Fact>(records.emplace_back(Fact{})))) return Corrupt("a metadata record");
   return {};
+}
+
+Status TakeMirrorRecord(const wire::Record& in, Records& out) {
+  if (in.has_mirror_link_created()) return TakeAs<MirrorLinkCreated>(in.mirror_link_created(), out);
+  if (in.has_mirror_link_paused()) return TakeAs<MirrorLinkPaused>(in.mirror_link_paused(), out);
+  if (in.has_mirror_link_deleted()) return TakeAs<MirrorLinkDeleted>(in.mirror_link_deleted(), out);
+  if (in.has_mirror_begun()) return TakeAs<MirrorBegun>(in.mirror_begun(), out);
+  if (in.has_mirror_ended()) return TakeAs<MirrorEnded>(in.mirror_ended(), out);
+  if (in.has_mirror_acl_set()) return TakeAs<MirrorAclSet>(in.mirror_acl_set(), out);
+  return TakeAs<MirrorQuotaSet>(in.mirror_quota_set(), out);
 }
 
 Status TakeRecord(const wire::Record& in, Records& out) {
@@ -336,6 +363,14 @@ Status TakeRecord(const wire::Record& in, Records& out) {
       return TakeAs<FolderEmptied>(in.folder_emptied(), out);
     case wire::Record::kClaimEnded:
       return TakeAs<ClaimEnded>(in.claim_ended(), out);
+    case wire::Record::kMirrorLinkCreated:
+    case wire::Record::kMirrorLinkPaused:
+    case wire::Record::kMirrorLinkDeleted:
+    case wire::Record::kMirrorBegun:
+    case wire::Record::kMirrorEnded:
+    case wire::Record::kMirrorAclSet:
+    case wire::Record::kMirrorQuotaSet:
+      return TakeMirrorRecord(in, out);
     case wire::Record::KIND_NOT_SET:
       break;
   }
@@ -347,7 +382,7 @@ Status TakeRecord(const wire::Record& in, Records& out) {
 
 std::string EncodeRecords(const Records& records) {
   wire::Batch batch;
-  for (const auto& record : records) std::visit(RecordEncoder{*batch.add_records()}, record);
+  for (const auto& record : records) std::visit(EncoderWithMirrors{{*batch.add_records()}}, record);
   return batch.SerializeAsString();
 }
 
@@ -359,7 +394,7 @@ Result<Records> DecodeRecords(Bytes bytes) {
 std::string EncodeStatement(const Statement& statement) {
   wire::Batch batch;
   for (const auto& record : statement.records)
-    std::visit(RecordEncoder{*batch.add_records()}, record);
+    std::visit(EncoderWithMirrors{{*batch.add_records()}}, record);
   batch.set_known_version(statement.abilities.metadata_version);
   batch.set_batch_bytes_max(statement.abilities.batch_bytes_max);
   return batch.SerializeAsString();

@@ -58,6 +58,24 @@ bool Take(const wire::BucketClaimed& in, BucketClaimed& record);
 void Put(wire::Ownership& out, const Ownership& ownership);
 bool Take(const wire::Ownership& in, Ownership& ownership);
 
+// In mirror_codec.cc.
+void Put(wire::TopicMirror& out, const TopicMirror& mirror);
+bool Take(const wire::TopicMirror& in, TopicMirror& mirror);
+void Put(wire::MirrorLinkCreated& out, const MirrorLinkCreated& record);
+bool Take(const wire::MirrorLinkCreated& in, MirrorLinkCreated& record);
+void Put(wire::MirrorLinkPaused& out, const MirrorLinkPaused& record);
+bool Take(const wire::MirrorLinkPaused& in, MirrorLinkPaused& record);
+void Put(std::string& out, const MirrorLinkDeleted& record);
+bool Take(const std::string& in, MirrorLinkDeleted& record);
+void Put(wire::MirrorBegun& out, const MirrorBegun& record);
+bool Take(const wire::MirrorBegun& in, MirrorBegun& record);
+void Put(wire::MirrorEnded& out, const MirrorEnded& record);
+bool Take(const wire::MirrorEnded& in, MirrorEnded& record);
+void Put(wire::MirrorAclSet& out, const MirrorAclSet& record);
+bool Take(const wire::MirrorAclSet& in, MirrorAclSet& record);
+void Put(wire::MirrorQuotaSet& out, const MirrorQuotaSet& record);
+bool Take(const wire::MirrorQuotaSet& in, MirrorQuotaSet& record);
+
 template <class Message>
 bool Parse(Message& message, Bytes bytes) {
   return bytes.size() <= std::numeric_limits<int>::max() &&

@@ -27,6 +27,8 @@ constexpr std::string_view kUsedName = "used-name/";
 constexpr std::string_view kTenantGroup = "tenant-group/";
 constexpr std::string_view kTenantQuota = "tenant-quota/";
 constexpr std::string_view kReleased = "topic-released/";
+constexpr std::string_view kSpentId = "topic-spent/";
+constexpr std::string_view kOfMirror = "topic-mirror/";
 
 std::unexpected<Error> CorruptStore(std::string text) {
   return Fail(ErrorCode::kCorruption, std::move(text), "metadata store");
@@ -120,6 +122,33 @@ void AddReleasedChanges(const Image& before, const Image& after, KvBatch& batch)
                                  });
 }
 
+// A link, and its ownership of an ACL or a quota, are each stored as a batch of one record.
+void AddMirrorChanges(const Image& before, const Image& after, KvBatch& batch) {
+  decltype(after.mirror_links)::Diff(
+      before.mirror_links, after.mirror_links, [&](const Uuid& id, const auto*, const auto* link) {
+        const std::string key = Key(kOfMirror, "link/" + id.ToString());
+        link ? batch.Put(key, EncodeRecords({MirrorLinkCreated{**link}})) : batch.Delete(key);
+      });
+  decltype(after.mirrored_acls)::Diff(
+      before.mirrored_acls, after.mirrored_acls,
+      [&](const Acl& acl, const Uuid*, const Uuid* link) {
+        const std::string key = Key(kOfMirror, AclKey(acl).substr(kStorePrefix.size()));
+        link ? batch.Put(key, EncodeRecords({MirrorAclSet{*link, acl}})) : batch.Delete(key);
+      });
+  decltype(after.mirrored_quotas)::Diff(
+      before.mirrored_quotas, after.mirrored_quotas,
+      [&](const QuotaKey& quota, const Uuid*, const Uuid* link) {
+        const std::string key = Key(kOfMirror, KeyOfQuota(quota).substr(kStorePrefix.size()));
+        link ? batch.Put(key, EncodeRecords({MirrorQuotaSet{*link, {quota}}})) : batch.Delete(key);
+      });
+  decltype(after.spent_topic_ids)::Diff(before.spent_topic_ids, after.spent_topic_ids,
+                                        [&](const Uuid& id, const Index*, const Index* at) {
+                                          const std::string key = Key(
+                                              kSpentId, AsText(std::as_bytes(std::span(id.bytes))));
+                                          at ? batch.Put(key, EncodeIndex(*at)) : batch.Delete(key);
+                                        });
+}
+
 // Gathers the parts of an image until they can be put together.
 class Loader {
  public:
@@ -142,6 +171,8 @@ class Loader {
     if (key.starts_with(kTenantQuota)) return TakeQuota(bytes);
     if (key.starts_with(kUsedName)) return TakeNameFloor(key.substr(kUsedName.size()), bytes);
     if (key.starts_with(kReleased)) return TakeReleased(key.substr(kReleased.size()), bytes);
+    if (key.starts_with(kSpentId)) return TakeSpentId(key.substr(kSpentId.size()), bytes);
+    if (key.starts_with(kOfMirror)) return TakeOfMirror(bytes);
     return CorruptStore(fmt::format("an unknown key of {} bytes", key.size()));
   }
 
@@ -158,6 +189,7 @@ class Loader {
         return CorruptStore(fmt::format("topic {} is stored twice", topic->name));
       image_->AddName(*topic);
       image_->folders.Set(topic->FolderPrefix(), id);
+      if (topic->mirror) image_->mirrored_topics.Set(id, topic->mirror->link);
       image_->topics.Set(id, std::move(topic));
     }
     image_->rights = image_->ConfiguredRights();
@@ -264,6 +296,30 @@ class Loader {
     return {};
   }
 
+  Status TakeSpentId(std::string_view key, Bytes bytes) {
+    Uuid id;
+    if (key.size() != id.bytes.size() || bytes.size() != sizeof(std::uint64_t))
+      return CorruptStore("invalid entry for the id of a deleted topic");
+    std::memcpy(id.bytes.data(), key.data(), key.size());
+    image_->spent_topic_ids.Set(id, DecodeIndex(bytes));
+    return {};
+  }
+
+  Status TakeOfMirror(Bytes bytes) {
+    KRONIKA_ASSIGN(const auto records, DecodeRecords(bytes));
+    const Record* record = records.size() == 1 ? &records.front() : nullptr;
+    if (const auto* created = std::get_if<MirrorLinkCreated>(record)) {
+      image_->mirror_links.Set(created->link.id, std::make_shared<const MirrorLink>(created->link));
+    } else if (const auto* acl = std::get_if<MirrorAclSet>(record)) {
+      image_->mirrored_acls.Set(acl->acl, acl->link);
+    } else if (const auto* quota = std::get_if<MirrorQuotaSet>(record)) {
+      image_->mirrored_quotas.Set(quota->quota.key, quota->link);
+    } else {
+      return CorruptStore("invalid entry for a mirror link");
+    }
+    return {};
+  }
+
   static constexpr std::size_t kPartitionsMax = 1'000'000;
   std::shared_ptr<Image> image_ = std::make_shared<Image>();
   std::map<Uuid, std::shared_ptr<Topic>> topics_;
@@ -301,6 +357,7 @@ ChangeSteps::ChangeSteps(const Image& before, const Image& after, KvBatch& batch
   AddTenantChanges(before, after, batch);
   AddNameFloorChanges(before, after, batch);
   AddReleasedChanges(before, after, batch);
+  AddMirrorChanges(before, after, batch);
   batch.ops.reserve(batch.ops.size() + delta_.topics.size() + delta_.groups.size());
 }
 

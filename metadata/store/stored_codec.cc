@@ -68,6 +68,10 @@ std::string EncodeState(const Image& image) {
   state.set_balance_mode(std::to_underlying(image.balance_mode));
   Put(*state.mutable_metadata_group(), image.metadata_group);
   if (!image.ownership.marks.empty()) Put(*state.mutable_ownership(), image.ownership);
+  for (const ProducerIdRange& range : image.skipped_producer_ids) {
+    state.add_skipped_producer_ids(range.first);
+    state.add_skipped_producer_ids(range.end);
+  }
   return state.SerializeAsString();
 }
 
@@ -89,7 +93,11 @@ Status DecodeState(Bytes bytes, Image& image) {
   image.epoch_floor = {state.epoch_floor()};
   image.next_producer_id = state.next_producer_id();
   image.next_group = {state.next_group()};
-  if (!Take(state.metadata_group(), image.metadata_group) ||
+  const auto& skipped = state.skipped_producer_ids();
+  image.skipped_producer_ids.clear();
+  for (int i = 0; i + 1 < skipped.size(); i += 2)
+    image.skipped_producer_ids.push_back({.first = skipped[i], .end = skipped[i + 1]});
+  if (skipped.size() % 2 != 0 || !Take(state.metadata_group(), image.metadata_group) ||
       !Take(state.ownership(), image.ownership) ||
       !TakeUpTo(state.balance_mode(), BalanceMode::kFull, image.balance_mode))
     return Corrupt("the metadata state");
@@ -143,6 +151,7 @@ std::string EncodeTopic(const Topic& topic) {
   stored.set_epoch_floor(topic.epoch_floor.value);
   stored.set_floor_when_hidden(topic.floor_when_hidden.value);
   Put(*stored.mutable_origins(), topic.origins);
+  if (topic.mirror) Put(*stored.mutable_mirror(), *topic.mirror);
   if (topic.hidden) {
     stored.mutable_hidden()->set_from_ms(topic.hidden->from_ms);
     stored.mutable_hidden()->set_until_ms(topic.hidden->until_ms);
@@ -155,6 +164,8 @@ Result<DecodedTopic> DecodeTopic(Bytes bytes) {
   DecodedTopic out;
   if (!Parse(stored, bytes) || !Take(stored.origins(), out.topic.origins))
     return Corrupt("a topic");
+  if (stored.has_mirror() && !Take(stored.mirror(), out.topic.mirror.emplace()))
+    return Corrupt("a mirrored topic");
   out.topic.name = stored.name();
   out.topic.created_at = {stored.created_at()};
   Take(stored.configs(), out.topic.configs);

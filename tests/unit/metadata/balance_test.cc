@@ -58,6 +58,16 @@ TEST_F(BalanceTest, NewBrokersGetTheirShareAndNothingMoreIsCopied) {
   }
 }
 
+TEST_F(BalanceTest, OnlyRepairsRunDuringAMirrorsFirstCopy) {
+  BalanceFacts facts = Facts();
+  facts.first_copy = true;
+  ExpectWaits(facts, "first copy");
+  silent = {BrokerId{3}};
+  facts = Facts();
+  facts.first_copy = true;
+  EXPECT_EQ(PlanBalance(facts).ready, 20u);
+}
+
 TEST_F(BalanceTest, AFailingMoveIsCancelledAndTheOthersGoOn) {
   const Records begun = Schedule().Next(View());
   const GroupId group = std::get<MembershipWished>(begun.at(0)).group;

@@ -1,0 +1,158 @@
+// See apply_mirror.h.
+#include "metadata/image/apply_mirror.h"
+
+#include <algorithm>
+
+#include "metadata/image/apply_tenants.h"
+#include "metadata/image/format_version.h"
+#include "metadata/image/mirror_lookup.h"
+
+namespace kronika::metadata {
+namespace {
+
+Result<const MirrorLink*> UnendedLink(const Image& image, const Uuid& id) {
+  const MirrorLink* link = FindMirrorLink(image, id);
+  if (!link || link->state == LinkState::kEnded)
+    return Void("the mirror link is unknown or has ended");
+  return link;
+}
+
+void StoreLink(Image& next, MirrorLink link) {
+  const Uuid id = link.id;
+  next.mirror_links.Set(id, std::make_shared<const MirrorLink>(std::move(link)));
+}
+
+template <class Owned>
+std::vector<Owned> OwnedBy(const PersistentMap<Owned, Uuid>& owners, const Uuid& link) {
+  std::vector<Owned> out;
+  owners.ForEach([&](const Owned& owned, const Uuid& owner) {
+    if (owner == link) out.push_back(owned);
+  });
+  return out;
+}
+
+}  // namespace
+
+Status ApplyRecord(Image& next, const MirrorLinkCreated& record) {
+  if (next.format_version < kVersionOfMirrors) return Void("a record of a later metadata version");
+  const MirrorLink& link = record.link;
+  if (link.name.empty() || link.id.IsZero()) return Void("incomplete mirror link");
+  if (FindMirrorLink(next, link.name) || FindMirrorLink(next, link.id))
+    return Void("the mirror link's name or id is taken");
+  const std::int64_t first = next.next_producer_id;
+  const std::int64_t count = record.skipped_producer_ids;
+  if (count < 0 || first > INT64_MAX / 2 - count) return Void("the producer ids are exhausted");
+  next.next_producer_id += count;
+  if (count > 0) next.skipped_producer_ids.push_back({.first = first, .end = first + count});
+  StoreLink(next, link);
+  return {};
+}
+
+Status ApplyRecord(Image& next, const MirrorLinkPaused& record) {
+  KRONIKA_ASSIGN(const auto* known, UnendedLink(next, record.link));
+  MirrorLink link = *known;
+  link.state = record.paused ? LinkState::kPaused : LinkState::kActive;
+  StoreLink(next, std::move(link));
+  return {};
+}
+
+Status ApplyRecord(Image& next, const MirrorLinkDeleted& record, const TopicOpener& open) {
+  if (!next.mirror_links.Erase(record.link)) return Void("deletes an unknown mirror link");
+  for (const Uuid& id : OwnedBy(next.mirrored_topics, record.link)) {
+    Topic& topic = *open(id);
+    if (!IsMirroring(topic)) continue;
+    if (!topic.hidden) return Void("deletes a mirror link that still mirrors " + topic.name);
+    topic.mirror->state = MirrorState::kFailedOver;
+  }
+  for (const Acl& acl : OwnedBy(next.mirrored_acls, record.link)) next.mirrored_acls.Erase(acl);
+  for (const QuotaKey& key : OwnedBy(next.mirrored_quotas, record.link))
+    next.mirrored_quotas.Erase(key);
+  return {};
+}
+
+Status ApplyRecord(Image& next, const MirrorBegun& record, const TopicOpener& open) {
+  KRONIKA_ASSIGN(const auto* known, UnendedLink(next, record.mirror.link));
+  Topic* topic = open(record.topic);
+  if (!topic || topic->hidden) return Void("mirrors into an unknown topic");
+  if (IsMirroring(*topic) || record.mirror.state != MirrorState::kMirroring ||
+      record.mirror.period != NextMirrorPeriod(*topic))
+    return Void("the topic's mirror period is out of sequence");
+  const Term floor = std::max(record.mirror.epoch_floor, next.EpochFloorOf(topic->name));
+  topic->mirror = record.mirror;
+  topic->mirror->epoch_floor = floor;
+  topic->epoch_floor = std::max(topic->epoch_floor, floor);
+  // All founding replicas of a partition must boot with one term, so older ones keep theirs.
+  for (PartitionPtr& slot : topic->partitions) {
+    if (slot->created_at != next.applied) continue;
+    auto partition = std::make_shared<Partition>(*slot);
+    partition->epoch_floor = floor;
+    slot = std::move(partition);
+  }
+  next.mirrored_topics.Set(topic->id, known->id);
+  if (!std::ranges::binary_search(known->ended_topics, topic->name)) return {};
+  MirrorLink link = *known;
+  std::erase(link.ended_topics, topic->name);
+  StoreLink(next, std::move(link));
+  return {};
+}
+
+Status ApplyRecord(Image& next, const MirrorEnded& record, const TopicOpener& open) {
+  KRONIKA_ASSIGN(const auto* known, UnendedLink(next, record.link));
+  if (record.state == MirrorState::kMirroring) return Void("ends a mirror without a final state");
+  MirrorLink link = *known;
+  const bool all = record.topics.empty();
+  for (const Uuid& id : all ? OwnedBy(next.mirrored_topics, link.id) : record.topics) {
+    Topic* topic = open(id);
+    if (!topic || !topic->mirror || topic->mirror->link != link.id)
+      return Void("ends the mirror of a topic that the link does not have");
+    if (!IsMirroring(*topic)) continue;
+    // A hidden topic is not fetched, so its producers' sequences may have gaps (safety rule M4).
+    topic->mirror->state = topic->hidden ? MirrorState::kFailedOver : record.state;
+    if (!all && !topic->hidden) link.ended_topics.push_back(topic->name);
+  }
+  std::ranges::sort(link.ended_topics);
+  if (all) link.state = LinkState::kEnded;
+  StoreLink(next, std::move(link));
+  return {};
+}
+
+Status ApplyRecord(Image& next, const MirrorAclSet& record) {
+  KRONIKA_TRY(UnendedLink(next, record.link));
+  if (record.present) {
+    KRONIKA_TRY(ApplyRecord(next, AclAdded{record.acl}));
+    next.mirrored_acls.Set(record.acl, record.link);
+    return {};
+  }
+  if (!LinkOwns(next, record.link, record.acl))
+    return Void("removes an ACL that the mirror link does not own");
+  return ApplyRecord(next, AclRemoved{record.acl});
+}
+
+Status ApplyRecord(Image& next, const MirrorQuotaSet& record) {
+  KRONIKA_TRY(UnendedLink(next, record.link));
+  const QuotaKey& key = record.quota.key;
+  if (next.quotas.Find(key) && !LinkOwns(next, record.link, key))
+    return Void("changes a quota that the mirror link does not own");
+  KRONIKA_TRY(ApplyRecord(next, record.quota));
+  if (record.quota.value) next.mirrored_quotas.Set(key, record.link);
+  return {};
+}
+
+void RetireTopicId(Image& next, const Uuid& deleted) {
+  if (next.format_version < kVersionOfMirrors) return;
+  next.mirrored_topics.Erase(deleted);
+  next.spent_topic_ids.Set(deleted, next.applied);
+}
+
+void DetachMirror(Image& next, Topic& renamed) {
+  if (!IsMirroring(renamed)) return;
+  renamed.mirror->state = MirrorState::kFailedOver;
+  renamed.mirror->link = {};
+  next.mirrored_topics.Set(renamed.id, Uuid{});
+}
+
+Term FloorOfNewPartition(const Image& next, const Topic& topic) {
+  return std::max(next.EpochFloorOf(topic.name), topic.mirror ? topic.mirror->epoch_floor : Term{});
+}
+
+}  // namespace kronika::metadata
