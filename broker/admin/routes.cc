@@ -242,6 +242,10 @@ HttpAnswer AnswerClaim(const HttpRequest& request, const Source& source) {
   return source.Storage({.step = Step, .without_marks = !query.empty()}, request.caller);
 }
 
+HttpAnswer AnswerMirrorChange(const HttpRequest& request, const Source& source) {
+  return source.ChangeMirrors(request.body, request.caller);
+}
+
 HttpAnswer AnswerSurvey(const HttpRequest& request, const Source& source) {
   return source.Recover({.step = RecoveryRequest::Step::kSurvey}, request.caller);
 }
@@ -295,6 +299,10 @@ constexpr Route kRoutes[] = {
     {"GET", "/v1/storage/losses", Need::kAlter, &AnswerClaimPreview},
     {"POST", "/v1/storage/claim", Need::kAlter, &AnswerClaim<StorageRequest::Step::kClaim>},
     {"POST", "/v1/storage/claim/own", Need::kAlter, &AnswerClaim<StorageRequest::Step::kClaimOwn>},
+    {"GET", "/v1/mirror/status", Need::kDescribe, kService},
+    {"POST", "/v1/mirror/change", Need::kAlter, &AnswerMirrorChange},
+    {"POST", "/v1/mirror/promote", Need::kAlter, kService},
+    {"POST", "/v1/mirror/inspect/*", Need::kAlter, kService},
     {"POST", "/v1/recovery/survey", Need::kRecover, &AnswerSurvey},
     {"POST", "/v1/recovery/hold/*", Need::kRecover, &AnswerHold},
     {"POST", "/v1/recovery/plan/*", Need::kRecover, &AnswerPlan},
@@ -357,12 +365,14 @@ Need NeedOf(const HttpRequest& request) {
 
 HttpAnswer Answer(const HttpRequest& request, const Source& source, const Handler& services) {
   const Route* route = RouteOf(request);
-  if (route != nullptr && route->answer == kService && services) return services(request);
+  const bool served = route != nullptr && route->answer == kService && services;
+  // The console has its own checks for requests from web pages and from other machines.
+  if (served && !route->path.starts_with("/v1/")) return services(request);
   // Any web site can make a browser on this machine send a POST. Browsers add this header to it.
   if (request.method == "POST" && request.Header("Origin")) {
     return {.status = 403, .body = "a web page may not change the cluster; use `kronika broker`\n"};
   }
-  if (route == nullptr || route->answer == kService) {
+  if (route == nullptr || (route->answer == kService && !served)) {
     if (MethodOf(request) != "GET")
       return {.status = 405, .body = "this HTTP method is not supported for this path\n"};
     return {.status = 404, .body = "try /console/, /livez, /readyz, /v1/status or /metrics\n"};
@@ -373,7 +383,7 @@ HttpAnswer Answer(const HttpRequest& request, const Source& source, const Handle
                 "this request is accepted only from the broker's own machine, unless ACLs are "
                 "enforced or you authenticate as a super user\n"};
   }
-  return route->answer(request, source);
+  return served ? services(request) : route->answer(request, source);
 }
 
 }  // namespace kronika::broker::admin

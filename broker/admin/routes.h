@@ -34,6 +34,11 @@
 //   GET  /v1/storage          what each broker may do to the bucket
 //   GET  /v1/storage/losses   the records that a claim would hide from a restore
 //   POST /v1/storage/claim[/own][?without-marks]
+// For `kronika mirror`; the bodies are binary, and cmd/services/mirror answers all but the first:
+//   POST /v1/mirror/change    the body is a batch of the records of metadata/image/mirror.h
+//   GET  /v1/mirror/status[?link=NAME]
+//   POST /v1/mirror/promote
+//   POST /v1/mirror/inspect/STEP
 // For `kronika cluster recover`, in this order. All are POST: a survey holds users' verifiers.
 //   /v1/recovery/survey     what the broker holds (broker/recovery/survey.h)
 //   /v1/recovery/hold/G     it takes part in nothing until generation G begins
@@ -43,6 +48,7 @@
 // The console, at / and /console/, is answered by cmd/services/console.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -82,7 +88,8 @@ struct HttpAnswer {
   std::string body = {};
   // Set: the answer is not known yet; called once with whom to tell.
   std::function<void(Tell)> later = {};
-  std::vector<HttpHeader> headers = {};  // of texts that last as long as the program
+  std::vector<HttpHeader> headers = {};      // of texts that last as long as the program
+  std::chrono::nanoseconds extra_time = {};  // for `later`, beyond the time limit of any request
 };
 
 // Any thread.
@@ -146,6 +153,7 @@ class Source {
   virtual HttpAnswer Check(const CheckRequest&) const = 0;
   virtual HttpAnswer Balance(const BalanceRequest&, const metadata::Caller&) const = 0;
   virtual HttpAnswer Storage(const StorageRequest&, const metadata::Caller&) const = 0;
+  virtual HttpAnswer ChangeMirrors(std::string_view records, const metadata::Caller&) const = 0;
   virtual HttpAnswer Recover(const RecoveryRequest&, const metadata::Caller&) const = 0;
 };
 

@@ -84,6 +84,7 @@ void LoadReports::Make(Callback<Slice> done) {
   report.set_total_bytes(space->total_bytes - std::min(space->total_bytes, space->reserved_bytes));
   report.set_used_bytes(report.total_bytes() - std::min(report.total_bytes(), space->free_bytes));
   report.set_usable_bytes(environment_.disk.usable_bytes());
+  report.set_first_copy(environment_.in_first_copy());
   for (const BrokerId id : metadata::BalancedBrokers(*environment_.image())) {
     if (environment_.is_held(id)) report.add_held(id.value);
   }
@@ -153,6 +154,7 @@ CopyProgress LoadReports::Decode(const Encoded& reports, metadata::BalanceFacts&
           fmt::format("replication from broker {} to broker {} keeps failing: {}", id.value,
                       move.to(), move.error());
     }
+    facts.first_copy = facts.first_copy || report->first_copy();
     progress.bytes_left += report->copy_bytes_left();
     progress.bytes_per_second += report->copy_bytes_per_second();
   }

@@ -37,6 +37,7 @@ class LoadReports {
     std::int64_t in_sync_ticks = 0;            // replica.lag.time.max.ms
     std::function<const ScrubParts*()> scrub;  // null once the broker stops
     std::function<bool()> can_use_bucket;
+    std::function<bool()> in_first_copy;  // of a mirror
   };
   using Encoded = std::map<BrokerId, Slice>;
 

@@ -72,6 +72,9 @@ void Admin::AllocateProducerId(std::move_only_function<void(ProducerIdentity)> d
 }
 
 void Admin::Refill() {
+  const metadata::ImagePtr image = environment_.metadata.Image();
+  const auto& skipped = image->skipped_producer_ids;
+  if (!skipped.empty() && next_producer_id_ < skipped.back().end) producer_ids_left_ = 0;
   while (producer_ids_left_ > 0 && !id_waiters_.empty()) {
     auto done = std::move(id_waiters_.front());
     id_waiters_.pop_front();

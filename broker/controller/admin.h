@@ -5,7 +5,8 @@
 // 1. A call that the controller has answered succeeds at its deadline, even if this broker does
 //    not show the outcome yet.
 // 2. Producer ids come from blocks that the metadata log gave to this broker; a block is never
-//    handed out twice, an unfinished one is dropped at a restart.
+//    handed out twice, an unfinished one is dropped at a restart. So is one that is older than a
+//    mirror link, because the source may use the same ids (safety rule M4).
 #pragma once
 
 #include <deque>

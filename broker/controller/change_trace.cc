@@ -19,6 +19,8 @@ metadata::TopicPtr TopicOf(const metadata::Image& image, const metadata::Record&
   if (const auto* pin = std::get_if<metadata::PinSet>(&record)) return image.FindTopic(pin->topic);
   if (const auto* moved = std::get_if<metadata::MembershipWished>(&record))
     return image.FindGroup(moved->group).topic;
+  if (const auto* begun = std::get_if<metadata::MirrorBegun>(&record))
+    return image.FindTopic(begun->topic);
   return nullptr;
 }
 

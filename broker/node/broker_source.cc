@@ -9,6 +9,7 @@
 #include "broker/admin/metrics/partition_walk.h"
 #include "broker/admin/state_report.h"
 #include "broker/bucket/bucket_parts.h"
+#include "broker/mirror/changes.h"
 #include "broker/model/audit_log.h"
 #include "broker/node/status_lists.h"
 #include "broker/node/stop_check.h"
@@ -355,6 +356,26 @@ admin::HttpAnswer BrokerSource::Storage(const admin::StorageRequest& request,
           RunClaim(broker, request, caller, tell);
         });
   }};
+}
+
+admin::HttpAnswer BrokerSource::ChangeMirrors(std::string_view records,
+                                              const metadata::Caller& caller) const {
+  auto decoded = metadata::DecodeRecords(AsBytes(records));
+  if (!decoded || decoded->empty())
+    return {.status = 400, .body = "invalid request: use `kronika mirror` of this release\n"};
+  if (!running() || stopping_ || broker_->decommissioned())
+    return {.status = 503, .body = "this broker is starting, stopping or decommissioned\n"};
+  return {
+      .later = [&self = *broker_, wanted = std::move(*decoded), caller](const admin::Tell& tell) {
+        auto respond = [tell](const Status& changed) {
+          if (changed) return tell({});
+          admin::HttpAnswer refusal = Refusal(changed.error());
+          if (changed.error().code == ErrorCode::kNotFound) refusal.status = 404;
+          if (changed.error().code == ErrorCode::kAlreadyExists) refusal.status = 409;
+          tell(std::move(refusal));
+        };
+        broker::ChangeMirrors(self.admin(), caller, wanted, self.loop().Now() + kPatience, respond);
+      }};
 }
 
 admin::HttpAnswer BrokerSource::Recover(const admin::RecoveryRequest& request,

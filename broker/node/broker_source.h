@@ -54,6 +54,8 @@ class BrokerSource final : public admin::Source {
                             const metadata::Caller& caller) const override;
   admin::HttpAnswer Storage(const admin::StorageRequest& request,
                             const metadata::Caller& caller) const override;
+  admin::HttpAnswer ChangeMirrors(std::string_view records,
+                                  const metadata::Caller& caller) const override;
   admin::HttpAnswer Recover(const admin::RecoveryRequest& request,
                             const metadata::Caller& caller) const override;
 

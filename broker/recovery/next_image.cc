@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "metadata/identity/identity.h"
+#include "metadata/image/format_version.h"
 #include "metadata/image/wish.h"
 
 namespace kronika::broker {
@@ -25,6 +26,9 @@ void GoAboveAllSeen(Image& next, const Survivors& survivors) {
     next.epoch_floor = std::max({next.epoch_floor, own.epoch_floor, survivor->term_max});
     own.name_floors.ForEach(
         [&](std::uint32_t, Term floor) { next.epoch_floor = std::max(next.epoch_floor, floor); });
+    own.mirrored_topics.ForEach([&](const Uuid& topic, const Uuid&) {
+      next.epoch_floor = std::max(next.epoch_floor, own.FindStoredTopic(topic)->epoch_floor);
+    });
     next.next_producer_id = std::max(next.next_producer_id, own.next_producer_id);
     next.next_group = std::max(next.next_group, own.next_group);
     for (const SurveyedReplica& replica : survivor->replicas) {
@@ -36,6 +40,19 @@ void GoAboveAllSeen(Image& next, const Survivors& survivors) {
   next.epoch_floor = next.epoch_floor + kTermMargin;
   next.name_floors = {};  // all lie below that
   next.next_producer_id += kProducerIdMargin;
+}
+
+// Safety rule M8 also covers topics that only a discarded history had.
+void RetireDiscardedIds(Image& next, const Survivors& survivors) {
+  if (next.format_version < metadata::kVersionOfMirrors) return;
+  const auto retire = [&](const Uuid& id, const auto&) {
+    if (!next.topics.Find(id) && !next.spent_topic_ids.Find(id))
+      next.spent_topic_ids.Set(id, RecoveredAt(next));
+  };
+  for (const Survey* survivor : survivors) {
+    survivor->image->topics.ForEach(retire);
+    survivor->image->spent_topic_ids.ForEach(retire);
+  }
 }
 
 // As they are now, whatever later state of them the metadata knew.
@@ -125,6 +142,7 @@ metadata::ImagePtr NextImage(const Image& best, const RecoveryPlan& plan,
   auto next = std::make_shared<Image>(best);
   next->generation = generation;
   GoAboveAllSeen(*next, survivors);
+  RetireDiscardedIds(*next, survivors);
   next->metadata_group = {.founding = best.metadata_group.founding,
                           .metadata_index = RecoveredAt(*next).value};
   TakeSurvivors(*next, survivors, !plan.doubt.empty());

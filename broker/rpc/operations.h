@@ -26,9 +26,12 @@
 namespace kronika::broker::wire {
 class AlterQuotas;
 class BalanceText;
+class ChangeMirrors;
 class ClaimBucket;
+class FollowTopics;
 class ReleasePins;
 class SetBalanceMode;
+class TopicsFollowed;
 }  // namespace kronika::broker::wire
 
 namespace kronika::broker::op {
@@ -241,6 +244,29 @@ struct ClaimBucket {
   static Result<metadata::Records> Decide(const View& view, const Request& request);
 };
 
+// broker/mirror/changes.h calls and describes these two.
+struct ChangeMirrors {
+  static constexpr OperationSpec kSpec{.kind = CallKind{106},
+                                       .rights = OnCluster(metadata::Operation::kAlter),
+                                       .repeatable = true,
+                                       .request_bytes_max = ChangeAccess::kSpec.request_bytes_max};
+  using Request = wire::ChangeMirrors;
+  using Response = Nothing;
+  static void DrawIds(Rng& rng, Request& request);
+  static Result<metadata::Records> Decide(const View& view, const Request& request);
+};
+
+struct FollowTopics {
+  static constexpr OperationSpec kSpec{.kind = CallKind{107},
+                                       .rights = OnCluster(metadata::Operation::kAlter),
+                                       .repeatable = true,
+                                       .request_bytes_max = ChangeAccess::kSpec.request_bytes_max};
+  using Request = wire::FollowTopics;
+  using Response = wire::TopicsFollowed;
+  static void DrawIds(Rng& rng, Request& request);
+  static Result<Plan<Response>> Decide(const View& view, const Request& request);
+};
+
 // What a broker says of itself, as the one record that it would become.
 template <CallKind Kind>
 struct Statement {
@@ -255,8 +281,8 @@ using All = std::tuple<CreateTopics, CreatePartitions, DeleteTopics, MovePartiti
                        ChangeAccess, RaiseVersion, DescribeQuorum, AddBroker, ReplaceLostBroker,
                        ChangeState, AllocateProducerIds, ReplaceReplica, ConfirmedIndex,
                        SetBalanceMode, ReleasePins, DescribeBalance, AlterQuotas, ClaimBucket,
-                       Statement<CallKind::kRegister>, Statement<CallKind::kReplaceBroker>,
-                       Statement<CallKind::kReportMembership>>;
+                       ChangeMirrors, FollowTopics, Statement<CallKind::kRegister>,
+                       Statement<CallKind::kReplaceBroker>, Statement<CallKind::kReportMembership>>;
 
 // `kind` is that of one of All.
 const OperationSpec& SpecOf(CallKind kind);

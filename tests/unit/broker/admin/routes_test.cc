@@ -48,6 +48,7 @@ struct FakeSource : Source {
   HttpAnswer Recover(const RecoveryRequest&, const metadata::Caller&) const override {
     return {.status = 503};
   }
+  HttpAnswer ChangeMirrors(std::string_view, const metadata::Caller&) const override { return {}; }
   HttpAnswer storage;
   Readiness readiness;
   BrokerStatus status;
@@ -278,6 +279,17 @@ TEST(AdminRoutes, RefusesWhatItDoesNotKnow) {
       400);
   EXPECT_EQ(Answer({"POST", "/v1/brokers/3/replace?uuid=short", true}, source).status, 400);
   EXPECT_EQ(Answer({"HEAD", "/livez"}, source).status, 200);
+}
+
+TEST(AdminRoutes, MirrorsAreChangedNeitherByWebPagesNorByStrangers) {
+  const FakeSource source;
+  const Handler services = [](const HttpRequest&) { return HttpAnswer{}; };
+  for (const char* path : {"/v1/mirror/change", "/v1/mirror/promote", "/v1/mirror/inspect/hide"}) {
+    EXPECT_EQ(Answer({"POST", path, true}, source, services).status, 200) << path;
+    EXPECT_EQ(Answer({"POST", path, false}, source, services).status, 403) << path;
+    EXPECT_EQ(Answer({"POST", path, true, {{"Origin", "null"}}}, source, services).status, 403);
+  }
+  EXPECT_EQ(Answer({"GET", "/v1/mirror/status?link=a"}, source, services).status, 200);
 }
 
 TEST(AdminRoutes, TheStorageReportIsJsonOnRequest) {

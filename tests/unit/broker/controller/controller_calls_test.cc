@@ -9,6 +9,8 @@
 #include "base/fake/sim_loop.h"
 #include "broker/controller/admin.h"
 #include "broker/leadership/leadership.h"
+#include "broker/mirror/changes.h"
+#include "metadata/image/mirror_lookup.h"
 #include "metadata/store/codec.h"
 #include "raft/fake/fake_log_store.h"
 #include "tests/unit/broker/controller/example_operation.pb.h"
@@ -404,6 +406,30 @@ TEST_F(DeclaredOperationTest, ARepeatableOneIsSentAgainWhenItsAnswerIsLost) {
   lose_answer_ = true;
   EXPECT_TRUE(SetAs(metadata::TheCluster(), "t"));
   EXPECT_EQ(sent_, 2);
+}
+
+TEST_F(DeclaredOperationTest, AMirrorLinkVoidsBlocksOfProducerIdsAndFollowsTopics) {
+  RegisterAndServe();
+  const Instant deadline = loop_.Now() + std::chrono::seconds(5);
+  std::int64_t id = -1;
+  admin_.AllocateProducerId([&](ProducerIdentity given) { id = given.id; });
+  ASSERT_TRUE(scheduler_.RunUntilTrue([&] { return id == 0; }, std::chrono::seconds(1)));
+  const metadata::MirrorLinkCreated link{
+      {.name = "l", .bootstrap = {"h:1"}, .source_cluster = "c"}};
+  ChangeMirrors(admin_, alice_, {link}, deadline, [](auto done) { EXPECT_FALSE(done); });
+  ChangeMirrors(admin_, metadata::TheCluster(), {link}, deadline, [](auto) {});
+  scheduler_.RunFor(std::chrono::seconds(1));
+  const auto* created = metadata::FindMirrorLink(*machine_->image(), "l");
+  ASSERT_TRUE(created);
+  admin_.AllocateProducerId([&](ProducerIdentity given) { id = given.id; });
+  const FollowedTopic topic{"m", metadata::TestUuid(9), 2, 0, {{"retention.ms", "5"}}};
+  std::vector<std::string> refusals;
+  service_->Heard(kSelf.broker);
+  FollowTopics(admin_, created->id, {topic}, deadline, [&](auto got) { refusals = got.value(); });
+  scheduler_.RunFor(std::chrono::seconds(1));
+  EXPECT_GT(id, std::int64_t{1} << 40);
+  ASSERT_EQ(refusals, std::vector<std::string>(1));
+  EXPECT_EQ(machine_->image()->FindTopic(topic.source_topic)->configs, topic.configs);
 }
 
 TEST_F(DeclaredOperationTest, AControllerThatDoesNotKnowItSaysSo) {

@@ -95,6 +95,18 @@ TEST_F(PlanTest, TheNewGenerationBeginsAboveTheFloorsOfAllNames) {
   EXPECT_GE(Plan({survivor}).image->epoch_floor.value, 51'000U);
 }
 
+// Safety rules M7 and M8.
+TEST_F(PlanTest, AMirrorOfADiscardedHistoryLeavesItsFloorAndItsId) {
+  const metadata::ImagePtr best = world_.image;
+  const Uuid id = world_.Create({.name = "m", .partitions = 1}).id;
+  world_.Must({metadata::MirrorLinkCreated{{.name = "l", .id = TestUuid(9)}},
+               metadata::MirrorBegun{id, {.link = TestUuid(9), .epoch_floor = {50'000}}}});
+  const Survey survivor = Survivor(3, At(7, 10));
+  const auto first = NextImage(*best, RecoveryPlan{}, {&survivor}, Generation{2}, rng_);
+  EXPECT_GT(first->epoch_floor.value, 50'000U);
+  EXPECT_TRUE(first->spent_topic_ids.Find(id));
+}
+
 TEST_F(PlanTest, AMajorityNeedsNoRecoveryAndIsLeftAsItIs) {
   const RecoveryPlan plan = Plan({Survivor(1, At(2, 10)), Survivor(3, At(2, 8))});
   EXPECT_FALSE(plan.needed);
