@@ -17,6 +17,7 @@ Result<bool> MoveLogStart(ReplicaLog& log, std::int64_t start, bool leads) {
                 "the entry moves the log start offset beyond the log end offset");
   if (KRONIKA_PLANTED("log-start-ignored")) return false;
   TrimShares(log, start, leads);
+  log.mirror().Trim(start);
   log.SetStart(start);
   return true;
 }
@@ -70,6 +71,15 @@ void DisableCatalog(ReplicaLog& log) {
   log.SetCatalog(std::move(catalog));
 }
 
+Result<bool> ApplyMirrorControl(ReplicaLog& log, const ControlEntry& control, bool leads) {
+  KRONIKA_ASSIGN(const MirrorEntry entry, DecodeMirrorEntry(control));
+  KRONIKA_TRY(log.mirror().Apply(entry, log.producers()));
+  if (entry.kind != ControlKind::kMirrorBegins || entry.offset == log.local()->end_offset())
+    return entry.kind == ControlKind::kMirrorEnds;
+  KRONIKA_TRY(SkipEmptyLog(log, entry.offset));
+  return MoveLogStart(log, entry.offset, leads);
+}
+
 }  // namespace
 
 Result<bool> ApplyControlEntry(ReplicaLog& log, const raft::Entry& entry, bool leads) {
@@ -95,6 +105,13 @@ Result<bool> ApplyControlEntry(ReplicaLog& log, const raft::Entry& entry, bool l
     case ControlKind::kTieringDisabled:
       DisableCatalog(log);
       return MoveLogStart(log, control.offset, leads);
+    case ControlKind::kMirrorBegins:
+    case ControlKind::kMirrorEpoch:
+    case ControlKind::kMirrorLost:
+    case ControlKind::kMirrorStops:
+    case ControlKind::kMirrorSealed:
+    case ControlKind::kMirrorEnds:
+      return ApplyMirrorControl(log, control, leads);
   }
   std::unreachable();
 }

@@ -7,7 +7,8 @@
 
 namespace kronika::broker {
 
-// Whether it set the log's start. An error: the entry is none that a leader of this log proposed.
+// Whether it set the log's start or ended a mirror, which waiters must learn. An error: the entry
+// is none that a leader of this log proposed.
 Result<bool> ApplyControlEntry(ReplicaLog& log, const raft::Entry& entry, bool leads);
 
 }  // namespace kronika::broker

@@ -1,5 +1,5 @@
 // A leader from its beginning to its end: its answers, its in-sync replicas, where the log
-// starts, transactions and restores. Producing is in leader_append.cc.
+// starts, transactions, restores and mirrors. Producing is in leader_append.cc.
 #include "broker/partition/leader.h"
 
 #include <fmt/format.h>
@@ -12,6 +12,7 @@
 #include "broker/partition/batch_validation.h"
 #include "broker/partition/confirmations.h"
 #include "broker/partition/isr.h"
+#include "broker/partition/mirror/mirror_writer.h"
 #include "broker/partition/state/control_entry.h"
 #include "wal/record_builder.h"
 
@@ -138,6 +139,7 @@ ProducerStanding Leader::StandingOf(std::int64_t producer_id) const {
 void Leader::ConfirmTransaction(ProducerAndEpoch producer, std::int32_t sequence,
                                 const AskCoordinator& ask, AppendDone done) {
   if (!Serves()) return done(NotLeading(&group_, Acks::kAll));
+  if (IsOpenMirror(log_)) return done(*Refuse(Acks::kAll, /*despite_low_disk=*/true));
   const ProducerStanding standing = StandingOf(producer.id);
   if (standing.HasOpen(producer.epoch)) return done({});
   if (producer.epoch < standing.epoch) return done({.error = KafkaError::kInvalidProducerEpoch});
@@ -177,6 +179,7 @@ void Leader::AppendMarker(const TransactionMarker& marker, AppendDone done) {
     return done({.error = KafkaError::kInvalidRequest,
                  .text = "a transaction marker needs a producer id and epoch"});
   }
+  if (IsOpenMirror(log_) && Serves()) return SkipMarker(std::move(done));
   if (auto refused = Refuse(Acks::kAll, /*despite_low_disk=*/true))
     return done(std::move(*refused));
   Slice batch = wal::BuildTransactionMarker(
@@ -287,6 +290,48 @@ Status Leader::ProposeRestored(const RestoreRequest& request, std::span<const Sl
 Status Leader::ProposeRestored(raft::EntryType type, Slice payload) {
   KRONIKA_ASSIGN(last_restored_, group_.Propose(type, std::move(payload)));
   return {};
+}
+
+PartitionMirror* Leader::mirror() {
+  if (settings_.mirror.period == 0 || term_ <= settings_.mirror.epoch_floor) return nullptr;
+  if (mirror_) return mirror_.get();
+  mirror_ = std::make_unique<MirrorWriter>(MirrorWriter::Parts{
+      .group = group_,
+      .term = term_,
+      .settings = settings_.mirror,
+      .history = log_.mirror(),
+      .producers = log_.producers(),
+      .appended_end = appended_end_,
+      .applied_end = [this] { return log_.high_watermark(); },
+      .admit = [this](const wal::BatchHeader& header) { return AdmitCopied(header); }});
+  return mirror_.get();
+}
+
+Status Leader::AdmitCopied(const wal::BatchHeader& header) const {
+  if (auto refused = RefuseAnyEntry(Acks::kLeader, /*despite_low_disk=*/false))
+    return Fail(Serves() ? ErrorCode::kNoSpace : ErrorCode::kNotLeader, std::move(refused->text));
+  if (auto refused = RefuseLarge(header.total_bytes))
+    return Fail(ErrorCode::kInvalidArgument, std::move(refused->text));
+  const bool is_full =
+      log_.local()->aborted().size() >= kAbortedMax || !log_.producers().HasRoomForTransaction();
+  if (is_full && header.transactional() && !header.control()) {
+    return Fail(ErrorCode::kUnavailable,
+                "the partition has reached its limit of aborted or open transactions; delete old "
+                "records, or lower the topic's retention");
+  }
+  if (environment_.journal_waiters->size() > 0)
+    return Fail(ErrorCode::kBusy, "producers are waiting for journal space");
+  return {};
+}
+
+// A local marker would take one of the source's offsets, and its coordinator retries until it
+// succeeds. A deposed leader must not say so: its successor may have the transaction (SAFETY C1).
+void Leader::SkipMarker(AppendDone done) {
+  group_.ReadIndex([this, owner = lifetime_.watch(),
+                    done = std::move(done)](const Result<Index>& confirmed) mutable {
+    const bool skipped = confirmed && !owner.ended() && Serves() && IsOpenMirror(log_);
+    done(skipped ? AppendResult{} : NotLeading(nullptr, Acks::kAll));
+  });
 }
 
 }  // namespace kronika::broker

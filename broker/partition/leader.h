@@ -61,6 +61,8 @@ class Leader final : private AppendQueue::Host {
   // As Partition's, by a leader that serves.
   void DeleteRecords(std::int64_t before, AppendDone done);
   void Restore(const RestoreRequest& request, AppendDone done);
+  // As Partition's, by a leader that serves.
+  PartitionMirror* mirror();
   // Answers whose batch is durable or committed.
   void Advance(const raft::NodeStatus& status);
   // What is appended is not this leader's to answer any more, for the reason `why`.
@@ -104,6 +106,9 @@ class Leader final : private AppendQueue::Host {
   Status ProposeRestored(const RestoreRequest& request, std::span<const Slice> batches);
   Status ProposeRestored(raft::EntryType type, Slice payload);
 
+  Status AdmitCopied(const wal::BatchHeader& header) const;
+  void SkipMarker(AppendDone done);
+
   ReplicaLog& log_;
   const PartitionEnvironment& environment_ = log_.environment();
   const metadata::TopicSettings& settings_ = log_.settings();
@@ -116,6 +121,7 @@ class Leader final : private AppendQueue::Host {
   PendingAppends unanswered_;
   AppendQueue queue_{log_, *this};
   std::shared_ptr<Confirmations> confirmations_;  // from the first transaction on
+  std::unique_ptr<PartitionMirror> mirror_;       // from its first use on
   std::vector<BrokerId> in_sync_;
   Lifetime lifetime_;
 };

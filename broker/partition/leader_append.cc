@@ -45,6 +45,9 @@ std::optional<AppendResult> Leader::Refuse(Acks acks, bool despite_low_disk) con
   if (Serves() && settings_.restoring)
     return Refused(KafkaError::kNotEnoughReplicas,
                    "the topic is being restored; wait until that finishes");
+  if (IsOpenMirror(log_) && Serves())
+    return Refused(KafkaError::kNotEnoughReplicas,
+                   "the topic is a read-only mirror until `kronika mirror promote` or `failover`");
   return RefuseAnyEntry(acks, despite_low_disk);
 }
 

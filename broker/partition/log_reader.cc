@@ -258,9 +258,11 @@ void LogReader::FindConfirmedOffset(OffsetQuery query, OffsetAnswer answer, Offs
       answer.leader_epoch = static_cast<std::int32_t>(leader_->term().value);
       return done(answer);
     case OffsetQuery::Kind::kEndOfEpoch: {
-      const wal::EpochEnd found = log_.local()->EndOfEpoch(query.leader_epoch);
-      answer.offset = found.end_offset;
-      answer.leader_epoch = found.epoch;
+      const auto found = log_.mirror().EndOfEpoch(query.leader_epoch, log_.local()->epochs(),
+                                                  log_.high_watermark(), log_.settings().mirror);
+      if (!found) return done({.error = KafkaError::kOffsetNotAvailable});
+      answer.offset = found->end_offset;
+      answer.leader_epoch = found->epoch;
       return done(answer);
     }
     case OffsetQuery::Kind::kMaxTimestamp:

@@ -31,6 +31,7 @@
 
 namespace kronika::broker {
 
+class PartitionMirror;
 class ShareLeader;
 
 // Acknowledge never (0), when the leader's own journal has it (1), or when it is committed and
@@ -149,6 +150,7 @@ struct PartitionStatus {
   std::int64_t high_watermark = -1;
   bool begins_to_lead = false;  // elected, and does not serve everything yet
   std::int64_t last_stable_offset = -1;
+  std::uint32_t ended_mirror_period = 0;  // the last one whose end this replica has applied
 };
 
 class Partition {
@@ -198,6 +200,9 @@ class Partition {
   virtual WaitList& waiters() = 0;
   // Hands out records to share groups; good for this turn. Null unless this replica leads.
   virtual ShareLeader* shares() { return nullptr; }
+  // Good for this turn. Null unless the topic is or was a mirror, and this replica leads in a term
+  // above the mirror's epoch floor.
+  virtual PartitionMirror* mirror() { return nullptr; }
 };
 
 // The replicas of this broker. A Partition pointer is good for the current turn of the loop only.

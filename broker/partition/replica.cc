@@ -183,6 +183,7 @@ PartitionStatus Replica::Status() const {
   out.log_start_offset = log_.start_offset();
   out.high_watermark = log_.high_watermark();
   out.last_stable_offset = log_.last_stable_offset();
+  out.ended_mirror_period = log_.mirror().ended_period();
   out.begins_to_lead =
       group() && group()->status().role == raft::Role::kLeader && (!out.leads || StateIsBehind());
   return out;
@@ -202,11 +203,11 @@ void Replica::Apply(const raft::Entry& entry) {
   log_.local()->BeginEpoch(static_cast<std::int32_t>(entry.term.value));
   if (entry.type == raft::EntryType::kData) ApplyBatch(entry);
   if (entry.type == raft::EntryType::kControl || entry.type == raft::EntryType::kBackup) {
-    const auto moved_start = ApplyControlEntry(log_, entry, leader_ != nullptr);
-    if (!moved_start) return FenceUnreadable(DamageOf(entry, moved_start.error()));
+    const auto changed = ApplyControlEntry(log_, entry, leader_ != nullptr);
+    if (!changed) return FenceUnreadable(DamageOf(entry, changed.error()));
     if (tiers_) tiers_->OnControlApplied();
-    if (*moved_start) waiters_.NotifyChanged();
-    if (*moved_start && leads_confirmed()) PublishLeadership();
+    if (*changed) waiters_.NotifyChanged();
+    if (*changed && leads_confirmed()) PublishLeadership();
   }
   if (entry.type == raft::EntryType::kShare) {
     if (const auto applied = ApplyShareEntry(log_, entry); !applied)
@@ -225,6 +226,10 @@ void Replica::ApplyBatch(const raft::Entry& entry) {
   const kronika::Status appended =
       log_.local()->Append(entry.payload, entry.index, entry.append_time_ms);
   if (!appended) return FenceUnreadable(DamageOf(entry, appended.error()));
+  if (const auto start = log_.mirror().ApplyBatch(*header, entry.append_time_ms)) {
+    log_.shares().Trim(*start);
+    log_.SetStart(*start);
+  }
   if (header->control()) return ApplyMarker(entry, *header);
   log_.producers().Apply(entry.index, *header, entry.append_time_ms);
   TellApplied(entry.payload, *header);
@@ -405,8 +410,7 @@ void Replica::Checkpoint(raft::CheckpointPoint point, Done<KvBatch> done) {
   }
   wal::CheckpointState state{point.applied, point.applied_term, point.append_time_ms,
                              std::move(point.replica), log_.producers().Encode()};
-  state.shares = log_.shares().Encode();
-  state.catalog = log_.EncodeCatalog();
+  EncodeOptionalState(log_, state);
   if (kept_state_) {
     done = WithStateChanges(*kept_state_, kept_state_prefix_, log_.environment(), open_.watch(),
                             std::move(done));

@@ -45,7 +45,6 @@ class Replica final : public Partition, public raft::StateMachine {
   std::vector<std::string> StateKeys() const;
   // The folder is free now (its former owner is gone): the log may be written.
   void OpenLog();
-  bool waits_for_folder() const { return log_.state() <= ReplicaState::kWaitsToSwap; }
   // Ages what depends on time alone: the ISR, and the log.
   void OnTimer();
   // What retention lets go now; none where this replica does not lead.
@@ -73,6 +72,9 @@ class Replica final : public Partition, public raft::StateMachine {
   void Restore(const RestoreRequest& request, AppendDone done) override;
   WaitList& waiters() override { return waiters_; }
   ShareLeader* shares() override;
+  PartitionMirror* mirror() override {
+    return leads() && !open_.ended() ? leader_->mirror() : nullptr;
+  }
 
   // raft::StateMachine
   void Apply(const raft::Entry& entry) override;
@@ -87,7 +89,7 @@ class Replica final : public Partition, public raft::StateMachine {
   std::unique_ptr<raft::InstallSink> OpenInstallSink(raft::LogStart start) override {
     return snapshots_.OpenSink(start);
   }
-  bool HoldsPayloads() const override { return log_.HasWrittenAhead(); }
+  bool HoldsPayloads() const override { return log_.local() && log_.local()->HasWrittenAhead(); }
   bool PrepareTransfer() override;
   void AdoptInstall(raft::LogStart start, std::string record, Done<void> done) override;
 

@@ -69,6 +69,7 @@ Status ReplicaLog::Load() {
   if (!producers) return std::unexpected(std::move(producers).error());
   producers_ = std::move(*producers);
   KRONIKA_ASSIGN(shares_, ShareState::Decode(AsBytes(manifest_.shares)));
+  KRONIKA_ASSIGN(mirror_, MirrorHistory::Decode(AsBytes(manifest_.mirror)));
   catalog_.reset();
   if (!manifest_.catalog.empty()) {
     KRONIKA_ASSIGN(auto catalog, wal::Catalog::Decode(AsBytes(manifest_.catalog)));
@@ -85,6 +86,12 @@ Status ReplicaLog::Load() {
                           environment_->tail_cache},
       options(), std::exchange(manifest_, std::move(kept)));
   return {};
+}
+
+void EncodeOptionalState(const ReplicaLog& log, wal::CheckpointState& state) {
+  state.shares = log.shares().Encode();
+  if (log.catalog()) state.catalog = log.catalog()->Encode();
+  state.mirror = log.mirror().Encode();
 }
 
 wal::Catalog ReplicaLog::CopyCatalog() const {

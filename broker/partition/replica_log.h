@@ -19,6 +19,7 @@
 
 #include "base/lifetime.h"
 #include "broker/model/deletion_gate.h"
+#include "broker/partition/mirror/mirror_history.h"
 #include "broker/partition/partition_environment.h"
 #include "broker/partition/state/producer_state.h"
 #include "broker/share/share_state.h"
@@ -37,6 +38,10 @@ enum class ReplicaState : std::uint8_t {
   kOpen,
   kDamaged,  // an entry or the manifest was: nothing more is applied, served or checkpointed
 };
+
+inline bool WaitsForFolder(ReplicaState state) {
+  return state <= ReplicaState::kWaitsToSwap;
+}
 
 inline std::unexpected<Error> PartitionClosed() {
   return Fail(ErrorCode::kShutdown, "the partition was closed");
@@ -79,10 +84,11 @@ class ReplicaLog {
   const ProducerState& producers() const { return producers_; }
   ShareState& shares() { return shares_; }
   const ShareState& shares() const { return shares_; }
+  MirrorHistory& mirror() { return mirror_; }
+  const MirrorHistory& mirror() const { return mirror_; }
   // Null until an extent is committed or adopted.
   const wal::CatalogPtr& catalog() const { return catalog_; }
   wal::Catalog CopyCatalog() const;
-  std::string EncodeCatalog() const { return catalog_ ? catalog_->Encode() : ""; }
   bool reads_bucket() const { return catalog_ && catalog_->serves_reads(); }
   bool is_tiered() const {
     return settings_.remote.uploads || (catalog_ && !catalog_->spans.empty());
@@ -100,7 +106,6 @@ class ReplicaLog {
   std::int64_t last_stable_offset() const;
   std::uint64_t bytes() const;
   std::size_t segment_count() const { return local_ ? local_->segment_count() : 0; }
-  bool HasWrittenAhead() const { return local() != nullptr && local()->HasWrittenAhead(); }
   // Nothing that was applied waits to be written.
   bool AllInSegments() const { return local_ && local_->pending_bytes() == 0; }
 
@@ -154,6 +159,7 @@ class ReplicaLog {
   bool compaction_is_held_ = false;
   std::unique_ptr<wal::PartitionLog> local_;  // from kReadingState on
   wal::CatalogPtr catalog_;
+  MirrorHistory mirror_;
   ProducerState producers_;  // with the overlay of the leader, while there is one
   wal::Manifest manifest_;   // as opened; only its identity and offsets outlast Load()
   metadata::TopicSettings settings_;
@@ -165,5 +171,13 @@ class ReplicaLog {
   Instant overdue_at_;
   Lifetime lifetime_;
 };
+
+// Whether only its mirror may write to the log (safety rule M1).
+inline bool IsOpenMirror(const ReplicaLog& log) {
+  return log.mirror().IsOpen(log.settings().mirror);
+}
+
+// Adds what a checkpoint or a snapshot needs of share groups, the catalog and mirrors.
+void EncodeOptionalState(const ReplicaLog& log, wal::CheckpointState& state);
 
 }  // namespace kronika::broker

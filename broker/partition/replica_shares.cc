@@ -44,7 +44,7 @@ ShareLog ReplicaShares::log() const {
           .last_stable_offset = log_.last_stable_offset(),
           .high_watermark = log_.high_watermark(),
           .delivery_headers = log_.settings().delivery_headers,
-          .restoring = log_.settings().restoring,
+          .restoring = log_.settings().restoring || IsOpenMirror(log_),
           .local_start = log_.local_start_offset()};
 }
 

@@ -127,8 +127,7 @@ void SnapshotInstaller::OpenSource(raft::LogStart start,
   }
   wal::CheckpointState state{
       .applied = start.index, .applied_term = start.term, .producers = log_.producers().Encode()};
-  state.shares = log_.shares().Encode();
-  state.catalog = log_.EncodeCatalog();
+  EncodeOptionalState(log_, state);
   auto open = [this, owner = log_.watch(), start,
                done = std::move(done)](Result<wal::Manifest> manifest) mutable {
     if (owner.ended()) return done(PartitionClosed());

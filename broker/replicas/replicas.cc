@@ -111,11 +111,10 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
     ForgetFencesOfOthers(*image);
   for (const auto& change : delta.topics) {
     if (!change.after || !change.before) continue;
-    const metadata::TopicSettings settings = topic_settings_.Of(change.after);
     for (const auto& partition : change.after->partitions) {
       Replica* replica = FindGroup(partition->group);
       if (!replica) continue;
-      replica->log().SetSettings(settings);
+      replica->log().SetSettings(topic_settings_.Of(change.after, partition->number));
       if (change.after->hidden || change.before->hidden) replica->waiters().NotifyChanged();
       if (RaiseEpoch(partition->group, *change.after)) reviews_.MarkDue(partition->group);
     }
@@ -143,7 +142,7 @@ void Replicas::Create(const metadata::PartitionRef& place, raft::ReplicaId self,
 void Replicas::Add(Beginning beginning, const metadata::PartitionRef& place) {
   GroupId id = beginning.spec.id;
   metadata::TopicSettings settings;
-  if (place) settings = topic_settings_.Of(place.topic);
+  if (place) settings = topic_settings_.Of(place.topic, place.partition->number);
   auto machine = std::make_unique<Replica>(shared_, std::move(beginning.manifest), settings);
   Replica* partition = machine.get();
   if (beginning.staged) partition->snapshots().SwapBeforeOpening(std::move(beginning.staged));
@@ -156,16 +155,16 @@ void Replicas::Add(Beginning beginning, const metadata::PartitionRef& place) {
 // A replica learns its name: from its creation, or from the image some time after its recovery.
 void Replicas::Place(GroupId group, const metadata::PartitionRef& place) {
   Replica* partition = FindGroup(group);
-  if (!partition || !partition->waits_for_folder()) return;
+  if (!partition || !WaitsForFolder(partition->log().state())) return;
   if (partition->directory().empty()) partition->log().SetDirectory(FolderOf(place));
-  partition->log().SetSettings(topic_settings_.Of(place.topic));
+  partition->log().SetSettings(topic_settings_.Of(place.topic, place.partition->number));
   KeepState(*partition, place);
   if (folders_.Acquire(partition->directory(), group)) partition->OpenLog();
 }
 
 void Replicas::OnFolderFree(const std::string& folder) {
   for (const auto& [id, partition] : partitions_) {
-    if (partition->directory() != folder || !partition->waits_for_folder()) continue;
+    if (partition->directory() != folder || !WaitsForFolder(partition->log().state())) continue;
     if (folders_.Acquire(folder, id)) partition->OpenLog();
   }
 }
@@ -316,7 +315,7 @@ void Replicas::TakeConfigs(const metadata::Image& image) {
   shared_->producer_expiration_ms = settings.producer_id_expiration_ms;
   for (const auto& [group, partition] : partitions_) {
     if (const auto place = image.FindGroup(group))
-      partition->log().SetSettings(topic_settings_.Of(place.topic));
+      partition->log().SetSettings(topic_settings_.Of(place.topic, place.partition->number));
   }
 }
 

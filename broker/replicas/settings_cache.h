@@ -18,12 +18,15 @@ class SettingsCache {
     topic_ = nullptr;
   }
 
-  metadata::TopicSettings Of(const metadata::TopicPtr& topic) {
+  metadata::TopicSettings Of(const metadata::TopicPtr& topic, std::int32_t partition) {
     if (topic != topic_) {
       settings_ = metadata::ResolveSettings(*topic, defaults_);
       topic_ = topic;
     }
-    return settings_;
+    metadata::TopicSettings out = settings_;
+    if (topic->mirror && std::cmp_less(partition, topic->mirror->begins_at.size()))
+      out.mirror.begins_at = topic->mirror->begins_at[static_cast<std::size_t>(partition)];
+    return out;
   }
 
  private:

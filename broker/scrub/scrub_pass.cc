@@ -63,7 +63,8 @@ void ScrubPass::Compare(GroupId group, const PartitionId& partition) {
 // A replica that wrongly has no state is found by the peer that compares itself with it.
 void ScrubPass::CompareState(GroupId group, BrokerId peer, ReplicaComparison::Outcome outcome) {
   const ReplicaLog* log = environment_.FindOpen(group);
-  const bool has_state = log != nullptr && (log->catalog() || !log->shares().groups().empty());
+  const bool has_state =
+      log != nullptr && (log->catalog() || log->mirror().last() || !log->shares().groups().empty());
   if (!has_state || peer == kNoBroker || outcome.differs_from || !outcome.not_compared.empty())
     return EndReplica(group, peer, std::move(outcome));
   auto compared = [this, group, peer, outcome,

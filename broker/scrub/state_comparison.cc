@@ -32,6 +32,7 @@ std::uint32_t CrcOfState(const ReplicaLog& log) {
   const wal::Catalog catalog = log.CopyCatalog();
   for (const wal::Span& span : catalog.spans)
     out.Blob(catalog.KeyOf(span)).Int(span.last.trailer_crc);
+  out.Raw(AsBytes(log.mirror().Encode()));
   return crc32c::Value(AsBytes(out.out()));
 }
 

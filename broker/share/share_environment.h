@@ -62,7 +62,7 @@ struct ShareLog {
   std::int64_t last_stable_offset = 0;
   std::int64_t high_watermark = 0;
   bool delivery_headers = false;
-  bool restoring = false;
+  bool restoring = false;        // or it is a mirror that has not ended
   std::int64_t local_start = 0;  // records below it are read from the bucket
   std::int64_t ReadableEnd(bool read_committed) const {
     return read_committed ? last_stable_offset : high_watermark;

@@ -52,7 +52,11 @@ SharePartition* ShareLeader::Find(const std::string& group) {
     return found->second.get();
   if (topic_is_hidden_) return nullptr;
   const ShareGroupState* state = host_.state().Find(group);
-  if (state == nullptr || replacing_.contains(group) || host_.log().restoring) return nullptr;
+  if (state == nullptr || replacing_.contains(group)) return nullptr;
+  if (host_.log().restoring) {
+    awaits_whole_log_ = true;
+    return nullptr;
+  }
   auto made = std::make_unique<SharePartition>(context_, group, *state);
   SharePartition* out = partitions_.emplace(group, std::move(made)).first->second.get();
   CountUnfinished();
@@ -219,7 +223,7 @@ void ShareLeader::OnChanged() {
   const bool was_hidden =
       std::exchange(topic_is_hidden_, IsOfHiddenTopic(*broker_.image(), host_.group_id()));
   if (topic_is_hidden_) return SuspendGroups();
-  if (was_hidden) ResumeDeadLetters();
+  if (std::exchange(awaits_whole_log_, false) || was_hidden) ResumeDeadLetters();
   for (const auto& [group, partition] : partitions_) partition->OnLogStart();
   CountUnfinished();
   WakeFetches();

@@ -94,7 +94,8 @@ class ShareLeader final : public ShareOffsets {
   std::uint64_t openings_begun_ = 0;
   std::map<std::string, std::unique_ptr<SharePartition>, std::less<>> partitions_;
   bool topic_is_hidden_ = false;
-  Instant transfer_at_;  // the end of the last wait for acknowledgements
+  bool awaits_whole_log_ = false;  // a group was not served during a restore or a mirror
+  Instant transfer_at_;            // the end of the last wait for acknowledgements
   Scope scope_{broker_.loop};
 };
 

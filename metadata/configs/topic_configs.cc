@@ -47,6 +47,13 @@ bool KeepsAll(const Topic& topic, std::string_view name) {
   return topic.keeps_all && limit && !topic.Config(name);
 }
 
+MirrorSettings ResolveMirror(const Topic& topic) {
+  if (!topic.mirror) return {};
+  return {.period = topic.mirror->period,
+          .mirroring = topic.mirror->state == MirrorState::kMirroring,
+          .epoch_floor = topic.mirror->epoch_floor};
+}
+
 RemoteSettings ResolveRemote(const Topic& topic, const ConfigMap& defaults, bool restoring) {
   if (topic.internal()) return {};
   const auto value = [&](std::string_view name) { return ValueInForce(name, topic, defaults); };
@@ -122,7 +129,8 @@ TopicSettings ResolveSettings(const Topic& topic, const ConfigMap& defaults) {
       .restoring = restoring,
       .delivery_headers = delivery_headers,
       .takes_dead_letters = takes_dead_letters,
-      .remote = ResolveRemote(topic, defaults, restoring)};
+      .remote = ResolveRemote(topic, defaults, restoring),
+      .mirror = ResolveMirror(topic)};
 }
 
 std::vector<DescribedConfig> DescribeTopicConfigs(const Topic& topic, const ConfigMap& node_file,

@@ -41,6 +41,15 @@ struct RemoteSettings {
   bool operator==(const RemoteSettings&) const = default;
 };
 
+// What a partition needs of Topic::mirror.
+struct MirrorSettings {
+  std::uint32_t period = 0;  // 0: the topic has never been a mirror
+  bool mirroring = false;
+  Term epoch_floor = {};
+  std::int64_t begins_at = 0;  // differs by partition, so ResolveSettings leaves it 0
+  bool operator==(const MirrorSettings&) const = default;
+};
+
 // What a partition needs of its topic's configs, resolved.
 struct TopicSettings {
   std::int32_t min_insync_replicas = 1;
@@ -65,6 +74,7 @@ struct TopicSettings {
   bool delivery_headers = false;  // records may say when share groups get them
   bool takes_dead_letters = false;
   RemoteSettings remote = {};
+  MirrorSettings mirror = {};
   bool operator==(const TopicSettings&) const = default;
 };
 

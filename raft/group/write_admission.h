@@ -70,6 +70,7 @@ class WriteAccount {
   bool HasToCommitFirst(std::size_t bytes) const;
   // Whether a proposal would reach into the last quarter.
   bool NeedsReserve(std::size_t bytes) const;
+  std::size_t uncommitted_bytes() const { return uncommitted_bytes_ + admitted_; }
   void CountAdmitted(std::size_t bytes);
   // Whether a follower takes the append, which is then counted. It may lose its last entries.
   bool AdmitAppend(Message& append);

@@ -17,6 +17,11 @@ std::int64_t YoungestOf(const SegmentFacts& segment, std::int64_t appended_ms) {
   return segment.max_timestamp == kNoTimestamp ? latest : std::min(segment.max_timestamp, latest);
 }
 
+// Such a segment only fills a gap of a mirror or a restore, and has no age of its own.
+bool IsOneEmptyBatch(const SegmentFacts& segment) {
+  return segment.bytes == kBatchHeaderBytes && segment.max_timestamp == kNoTimestamp;
+}
+
 }  // namespace
 
 Expiry PlanExpiry(const std::vector<SegmentFacts>& segments, std::int64_t last_append_time_ms,
@@ -25,13 +30,20 @@ Expiry PlanExpiry(const std::vector<SegmentFacts>& segments, std::int64_t last_a
   std::uint64_t stays = 0;
   for (const SegmentFacts& segment : segments) stays += segment.bytes;
   const auto limit = static_cast<std::uint64_t>(std::max<std::int64_t>(rules.bytes, 0));
-  for (std::size_t i = 0; i < segments.size(); ++i) {
+  const auto is_old = [&](std::size_t i) {
     const SegmentFacts& segment = segments[i];
     const std::int64_t appended =
         i + 1 < segments.size()
             ? segment.last_append_time_ms.value_or(segments[i + 1].first_append_time_ms)
             : last_append_time_ms;
-    const bool old = rules.ms >= 0 && now_ms - YoungestOf(segment, appended) > rules.ms;
+    return rules.ms >= 0 && now_ms - YoungestOf(segment, appended) > rules.ms;
+  };
+  for (std::size_t i = 0, with_records = 0; i < segments.size(); ++i) {
+    const SegmentFacts& segment = segments[i];
+    with_records = std::max(with_records, i);
+    while (with_records + 1 < segments.size() && IsOneEmptyBatch(segments[with_records]))
+      ++with_records;
+    const bool old = is_old(i) || is_old(with_records);
     const bool too_much = rules.bytes >= 0 && stays - segment.bytes >= limit;
     if (!old && !too_much) break;
     stays -= segment.bytes;

@@ -38,7 +38,7 @@ LogCore::LogCore(LogEnvironment e, LogOptions o, Manifest manifest)
   }
   // Each checkpoint makes these anew. As opened they would take memory, and be copied by each.
   FreeAll(identity.segments, identity.epochs, identity.replica, identity.producers, identity.shares,
-          identity.catalog);
+          identity.catalog, identity.mirror);
 }
 
 void LogCore::Fail(Error error) {
@@ -213,6 +213,7 @@ void LogCore::Checkpoint(CheckpointState state, LastSegment last, Done<Manifest>
   run.manifest.producers = std::move(state.producers);
   run.manifest.shares = std::move(state.shares);
   run.manifest.catalog = std::move(state.catalog);
+  run.manifest.mirror = std::move(state.mirror);
   run.done = std::move(done);
   flusher.Add(std::move(run));
   pending.FlushTo(end_offset);

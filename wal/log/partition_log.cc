@@ -99,9 +99,6 @@ std::int64_t PartitionLog::written_offset() const {
 const LeaderEpochs& PartitionLog::epochs() const {
   return core_->epochs;
 }
-EpochEnd PartitionLog::EndOfEpoch(std::int32_t epoch) const {
-  return core_->epochs.EndOf(epoch, core_->end_offset);
-}
 const AbortedIndex& PartitionLog::aborted() const {
   return core_->identity.aborted;
 }

@@ -63,6 +63,7 @@ struct CheckpointState {
   std::string producers;
   std::string shares = {};
   std::string catalog = {};
+  std::string mirror = {};
 };
 
 struct LogBounds {
@@ -154,7 +155,6 @@ class PartitionLog {
   // Everything below is in segments, if not yet synced.
   std::int64_t written_offset() const;
   const LeaderEpochs& epochs() const;
-  EpochEnd EndOfEpoch(std::int32_t epoch) const;
   const AbortedIndex& aborted() const;
   // Grows when entries leave aborted(). Batches that were read before then do not fit it any more.
   std::uint32_t aborted_removals() const;

@@ -17,9 +17,9 @@ Result<ControlEntry> DecodeControl(Bytes payload) {
   LeReader in(payload);
   const ControlKind kind{in.Int<std::uint8_t>()};
   const auto offset = in.Int<std::int64_t>();
-  const bool known = kind >= ControlKind::kLogStart && kind <= ControlKind::kCatalogRepaired;
+  const bool known = kind >= ControlKind::kLogStart && kind <= ControlKind::kMirrorEnds;
   const bool has_body = kind == ControlKind::kExtent || kind == ControlKind::kAdopted ||
-                        kind == ControlKind::kCatalogRepaired;
+                        kind >= ControlKind::kCatalogRepaired;
   if (in.ok() && (in.left() > 0) == has_body && known && offset >= 0)
     return ControlEntry{kind, offset, in.Take(in.left())};
   return Fail(ErrorCode::kCorruption,

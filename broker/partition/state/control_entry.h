@@ -25,6 +25,13 @@ enum class ControlKind : std::uint8_t {
   // The body is a wal::Catalog that ends at the offset, and takes the place of one that names lost
   // objects; metadata::kVersionOfCatalogRepairs.
   kCatalogRepaired = 7,
+  // The rest: metadata::kVersionOfMirrors. The body is a MirrorEntry, which has a value.
+  kMirrorBegins = 8,   // the copy begins at the offset; an empty log skips there, to start at value
+  kMirrorEpoch = 9,    // the source's leader epoch `value` begins at the offset
+  kMirrorLost = 10,    // the source deleted the records from value to the offset too early
+  kMirrorStops = 11,   // the value is a MirrorStop
+  kMirrorSealed = 12,  // the copy ends at the offset, and abort markers follow
+  kMirrorEnds = 13,    // producers may write
 };
 
 struct ControlEntry {

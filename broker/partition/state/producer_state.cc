@@ -179,6 +179,15 @@ void ProducerState::ForgetIdle() {
   std::erase_if(applied_, [](const auto& each) { return !each.second.in_transaction(); });
 }
 
+void ProducerState::ForgetIdleBetween(std::int64_t first, std::int64_t end) {
+  for (auto it = applied_.lower_bound(first); it != applied_.end() && it->first < end;)
+    it = it->second.in_transaction() ? std::next(it) : applied_.erase(it);
+}
+
+void ProducerState::ForgetCoordinatorEpochs() {
+  for (auto& [id, producer] : applied_) producer.coordinator_epoch = -1;
+}
+
 void ProducerState::Shrink() {
   const std::size_t limit = options_.producers_max;
   if (applied_.size() <= limit) return;

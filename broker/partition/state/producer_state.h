@@ -89,6 +89,10 @@ class ProducerState {
 
   // Forgets every producer without an open transaction.
   void ForgetIdle();
+  // The same for the ids in [first, end).
+  void ForgetIdleBetween(std::int64_t first, std::int64_t end);
+  // Each producer's next marker may come from a coordinator of any epoch.
+  void ForgetCoordinatorEpochs();
 
   // Where the oldest open transaction begins.
   std::optional<std::int64_t> first_unstable_offset() const {

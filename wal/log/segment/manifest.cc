@@ -12,6 +12,7 @@ constexpr std::uint32_t kMagic = 0x324d504b;             // "KPM2"
 constexpr std::uint32_t kMagicWithAborted = 0x334d504b;  // "KPM3"
 constexpr std::uint32_t kMagicWithShares = 0x344d504b;   // "KPM4"
 constexpr std::uint32_t kMagicWithCatalog = 0x354d504b;  // "KPM5"
+constexpr std::uint32_t kMagicWithMirror = 0x364d504b;   // "KPM6"
 // Smallest encodings, so that a declared count is believed only as far as bytes are there.
 constexpr std::size_t kEpochBytes = 12;
 constexpr std::size_t kSegmentBytes = 73;
@@ -113,9 +114,11 @@ std::string EncodeManifest(const Manifest& manifest) {
   std::uint32_t magic = with_aborted ? kMagicWithAborted : kMagic;
   if (!manifest.shares.empty()) magic = kMagicWithShares;
   if (!manifest.catalog.empty()) magic = kMagicWithCatalog;
+  if (!manifest.mirror.empty()) magic = kMagicWithMirror;
   if (magic != kMagic) manifest.aborted.Encode(body);
   if (magic >= kMagicWithShares) body.Blob(manifest.shares);
-  if (magic == kMagicWithCatalog) body.Blob(manifest.catalog);
+  if (magic >= kMagicWithCatalog) body.Blob(manifest.catalog);
+  if (magic >= kMagicWithMirror) body.Blob(manifest.mirror);
   LeWriter out;
   out.Int(magic);
   out.Int(crc32c::Value(AsBytes(body.out()))).Raw(AsBytes(body.out()));
@@ -128,7 +131,7 @@ Result<Manifest> DecodeManifest(Bytes bytes) {
   const auto crc = in.Int<std::uint32_t>();
   if (!in.ok()) return Corrupt("truncated");
   if (magic != kMagic && magic != kMagicWithAborted && magic != kMagicWithShares &&
-      magic != kMagicWithCatalog)
+      magic != kMagicWithCatalog && magic != kMagicWithMirror)
     return Fail(ErrorCode::kUnsupported, "unknown version", "manifest");
   if (crc32c::Value(bytes.subspan(8)) != crc) return Corrupt("checksum does not match");
   Manifest out;
@@ -151,7 +154,8 @@ Result<Manifest> DecodeManifest(Bytes bytes) {
     KRONIKA_ASSIGN(out.aborted, AbortedIndex::Decode(in, out.end_offset));
   }
   if (magic >= kMagicWithShares) out.shares = AsText(in.Blob());
-  if (magic == kMagicWithCatalog) out.catalog = AsText(in.Blob());
+  if (magic >= kMagicWithCatalog) out.catalog = AsText(in.Blob());
+  if (magic >= kMagicWithMirror) out.mirror = AsText(in.Blob());
   if (!in.ok() || in.left() != 0) return Corrupt("the fields do not match the size of the data");
   KRONIKA_TRY(CheckOffsets(out));
   return out;

@@ -9,7 +9,8 @@
 //
 // A log with aborted transactions has 'KPM3', and their index at the end. One that share groups
 // read has 'KPM4': that index, which may be empty, and behind it a blob with their state. A
-// tiered one has 'KPM5': both, and a blob with its catalog.
+// tiered one has 'KPM5': both, and a blob with its catalog. One that is or was a mirror has 'KPM6':
+// all three, and a blob with the mirror's state.
 // 1. Everything in it is of the same applied index: state, offsets, lengths.
 // 2. A segment's bytes beyond `bytes` do not exist for us; its side files likewise.
 #pragma once
@@ -72,6 +73,7 @@ struct Manifest {
   AbortedIndex aborted = {};
   std::string shares = {};   // encoded by broker/share
   std::string catalog = {};  // encoded by wal/remote
+  std::string mirror = {};   // encoded by broker/partition
   bool operator==(const Manifest&) const = default;
 };
 

@@ -240,6 +240,7 @@ void InstallWriter::Run::KeepProgress(Done<void> done) {
   progress.manifest.producers.clear();
   progress.manifest.shares.clear();
   progress.manifest.catalog.clear();
+  progress.manifest.mirror.clear();
   folder_->KeepProgress(std::move(progress), std::move(done));
 }
 

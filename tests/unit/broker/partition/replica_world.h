@@ -90,6 +90,7 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
                                  [this](BrokerId broker) {
                                    return journals_.try_emplace(broker, SIZE_MAX).first->second;
                                  },
+                             .shares = share_environment_,
                              .tiering = tiering_});
   }
   wal::Manifest Checkpoint() {
@@ -186,6 +187,7 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
   std::map<BrokerId, std::optional<std::size_t>> journals_;  // the largest batch of each
   std::int8_t codec_ = -1;                                   // compression.type
   bool disks_are_full_ = false;                              // by what the leader hears
+  ShareEnvironment* share_environment_ = nullptr;
   Tiering* tiering_ = nullptr;
   Replica* partition_ = nullptr;
   std::shared_ptr<raft::Group> group_;

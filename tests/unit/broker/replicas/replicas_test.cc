@@ -434,7 +434,7 @@ TEST_F(ReplicasTest, ATopicIsMadeAgainInTheFolderOfAFencedReplica) {
                .partitions = {{.group = kNext, .replicas = {{{1}, metadata::kPlacedHere}}}}});
   ASSERT_NE(replicas_->FindGroup(kNext), nullptr);
   EXPECT_EQ(replicas_->FindGroup(kNext)->directory(), "t-0");
-  EXPECT_FALSE(replicas_->FindGroup(kNext)->waits_for_folder());
+  EXPECT_FALSE(WaitsForFolder(replicas_->FindGroup(kNext)->log().state()));
 }
 
 }  // namespace
