@@ -132,7 +132,15 @@ void TierCheck::LookAtReplica(SimBroker& broker, const broker::ReplicaLog& log) 
   if (log.group() != nullptr && LeadsWithUncheckedClock(broker, *log.group(), scope_.WallNowMs()))
     dated_ahead_.insert(log.group_id());
   const wal::CatalogPtr& catalog = log.catalog();
-  if (!catalog) return;
+  if (!catalog) {
+    // Before the first upload is committed, the log's start releases the objects of failed ones.
+    const metadata::ImagePtr image = broker.broker().Image();
+    if (const auto place = image->FindGroup(log.group_id()); place && log.start_offset() > 0) {
+      oracle_.OnRelease({image->cluster, place.topic->id, place.partition->number}, 0,
+                        log.start_offset());
+    }
+    return;
+  }
   const std::int64_t allowed =
       catalog->serves_reads() ? catalog->end_offset() : catalog->start_offset;
   if (log.local_start_offset() > allowed) {

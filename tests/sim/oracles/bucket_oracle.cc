@@ -24,14 +24,19 @@ std::string KeyBefore(const wal::Trailer& trailer) {
 
 }  // namespace
 
+void BucketOracle::OnRelease(const wal::RemoteFolder& folder, std::uint32_t oldest_chain,
+                             std::int64_t start_offset) {
+  std::vector<Release>& releases = releases_[folder.Prefix()];
+  const Release last = releases.empty() ? Release{} : releases.back();
+  if (oldest_chain > last.oldest_chain || start_offset > last.start_offset) {
+    releases.push_back({std::max(last.oldest_chain, oldest_chain),
+                        std::max(last.start_offset, start_offset), bucket_.loop.Now()});
+  }
+}
+
 void BucketOracle::OnCatalog(const wal::Catalog& catalog) {
   if (catalog.folders.empty()) return;
-  std::vector<Release>& releases = releases_[catalog.folders.back().folder.Prefix()];
-  const Release last = releases.empty() ? Release{} : releases.back();
-  if (catalog.oldest_chain > last.oldest_chain || catalog.start_offset > last.start_offset) {
-    releases.push_back({std::max(last.oldest_chain, catalog.oldest_chain),
-                        std::max(last.start_offset, catalog.start_offset), bucket_.loop.Now()});
-  }
+  OnRelease(catalog.folders.back().folder, catalog.oldest_chain, catalog.start_offset);
   std::string key = catalog.spans.empty() ? "" : catalog.KeyOf(catalog.spans.back());
   while (!key.empty() && committed_.insert(key).second && !ReleasedAt(key)) {
     const auto trailer = ReadTrailer(key);

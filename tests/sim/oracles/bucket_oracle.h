@@ -24,6 +24,8 @@ class BucketOracle {
                std::function<void(const std::string&)> violate)
       : bucket_(bucket), grace_(grace), violate_(std::move(violate)) {}
 
+  void OnRelease(const wal::RemoteFolder& folder, std::uint32_t oldest_chain,
+                 std::int64_t start_offset);
   void OnCatalog(const wal::Catalog& catalog);
   void OnTopicDeleted(const std::string& prefix);
   void OnPut(const std::string& key);
