@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/check.h"
+#include "broker/mirror/mirrors.h"
 #include "broker/model/store_keys.h"
 #include "metadata/identity/identity_file.h"
 #include "tests/sim/brokers/metadata_filter.h"
@@ -98,6 +99,7 @@ void SimBroker::Start() {
   if (plan_.groups_syncs) segment_files_->GroupSyncs();
   kv_ = std::make_unique<FakeKv>(store_, *loop_);
   if (plan_.bucket) objects_ = plan_.bucket->Connect(*loop_, faults_.lacks_bucket);
+  if (plan_.connect_to_source) source_ = plan_.connect_to_source(*loop_);
   metadata::OpenIdentity(
       *journal_files_, {.node_id = id_, .process_nonce = metadata::DrawNonce(*rng_)},
       [this](Result<metadata::Identity> opened) { opened ? Run(*opened) : End(opened.error()); });
@@ -177,6 +179,7 @@ void SimBroker::Run(const metadata::Identity& identity) {
   std::ranges::for_each(identity.contacts, learn);
   broker_->Start([this](Status started) {
     if (!started) return End(started.error());
+    if (source_) broker_->mirrors()->SetSource(source_.get());
     if (plan_.journal.forced_run_mode_period > Duration()) LimitJournalAtTimes(*this, false);
     ServeWhenReady();
   });
@@ -242,6 +245,7 @@ void SimBroker::EndLife() {
   transport_.reset();
   broker_.reset();
   port_.reset();
+  source_.reset();
   objects_.reset();
   kv_.reset();
   segment_files_.reset();

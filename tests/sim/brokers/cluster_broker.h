@@ -16,6 +16,7 @@
 #include "base/fake/fake_files.h"
 #include "base/fake/fake_kv.h"
 #include "base/fake/sim_loop.h"
+#include "broker/mirror/source.h"
 #include "broker/node/broker.h"
 #include "metadata/identity/identity.h"
 #include "raft/fake/fake_transport.h"
@@ -40,6 +41,8 @@ struct ClusterPlan {
   std::size_t storage_cache_bytes = 0;
   std::size_t fetch_memory_bytes = 1 << 30;
   bool groups_syncs = false;  // of segments
+  // Null: there is no cluster to mirror.
+  std::function<std::unique_ptr<broker::MirrorSource>(Loop&)> connect_to_source;
   Log* log = nullptr;
   std::function<void(const std::string&)> violate;
 
@@ -158,6 +161,7 @@ class SimBroker {
   std::unique_ptr<FakeFiles> segment_files_;
   std::unique_ptr<FakeKv> kv_;
   std::unique_ptr<ObjectStore> objects_;
+  std::unique_ptr<broker::MirrorSource> source_;
   std::unique_ptr<raft::Transport> transport_;
   std::unique_ptr<broker::Broker> broker_;
   std::unique_ptr<SimPort> port_;

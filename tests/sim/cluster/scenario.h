@@ -3,8 +3,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <memory>
 
 #include "base/ids.h"
+#include "base/loop.h"
+#include "broker/mirror/source.h"
 #include "metadata/image/format_version.h"
 
 namespace kronika::sim {
@@ -37,6 +41,7 @@ struct Scenario {
   // The operator of that feature raises the metadata version.
   bool upgrades_to_queues = false;
   bool upgrades_to_tiering = false;
+  std::function<std::unique_ptr<broker::MirrorSource>(Loop&)> connect_to_source = nullptr;
 
   // The broker that comes back at other addresses.
   BrokerId mover() const { return IdAt(seed % kBrokersThatStay); }

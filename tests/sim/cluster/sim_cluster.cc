@@ -119,6 +119,7 @@ void SimCluster::MakePlan() {
                    .forced_run_mode_period = ForcedRunModePeriod(scenario_.seed)};
   plan_.founding_version = scenario_.founding_version;
   plan_.groups_syncs = GroupsSyncs(scenario_.seed);
+  plan_.connect_to_source = scenario_.connect_to_source;
   plan_.log = &log_;
   plan_.violate = [this](const std::string& what) { Violation(what); };
   if (scenario_.keyed) plan_.broker_defaults["log.cleaner.backoff.ms"] = "150";

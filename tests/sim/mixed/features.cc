@@ -53,17 +53,20 @@ constexpr FeatureSpec kFeatureSpecs[] = {
      {"object of local records lost", "only copy of records lost"},
      Feature::kBucket},
     {Feature::kOlderDisks, "older disks", 0.25, {"older disks put back"}},
-    {Feature::kRecovery, "recovery", 0.25, {"recoveries"}}};
+    {Feature::kRecovery, "recovery", 0.25, {"recoveries"}},
+    {Feature::kMirror, "mirror", 0.35, {"mirrored records compared"}}};
 static_assert(std::size(kFeatureSpecs) == std::to_underlying(Feature::kCount));
 
 }  // namespace
 
 Features::Features(std::uint64_t seed) : scenario_{.seed = seed} {
   SeededRng rng(~seed);  // the cluster draws from the seed itself
-  for (const FeatureSpec& spec : kFeatureSpecs)
+  for (const FeatureSpec& spec : kFeatureSpecs) {
     drawn_[std::to_underlying(spec.feature)] =
         rng.Chance(spec.chance) && (!spec.needs || Has(*spec.needs));
-  MakeScenario(rng);
+    // Later features are drawn after the scenario, so that a new one changes no earlier draw.
+    if (spec.feature == Feature::kRecovery) MakeScenario(rng);
+  }
 }
 
 void Features::MakeScenario(Rng& rng) {

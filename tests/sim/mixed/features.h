@@ -33,6 +33,7 @@ enum class Feature : std::uint8_t {
   kLostObject,
   kOlderDisks,
   kRecovery,
+  kMirror,
   kCount,
 };
 

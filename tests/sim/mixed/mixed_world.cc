@@ -8,6 +8,7 @@
 
 #include "broker/replicas/deletion_guard.h"
 #include "tests/sim/cluster/cluster_world.h"
+#include "tests/sim/mixed/audited_mirror.h"
 #include "tests/sim/mixed/features.h"
 #include "tests/sim/mixed/full_restarts.h"
 #include "tests/sim/mixed/mixed_faults.h"
@@ -39,7 +40,7 @@ constexpr MixedFault kMixedFaults[] = {
 class MixedWorld {
  public:
   MixedWorld(std::uint64_t seed, SeedArguments::Log log)
-      : features_(seed), world_(features_.scenario(), log) {}
+      : features_(seed), source_(seed << 32), world_(MakeScenario(), log) {}
 
   SeedReport Run() {
     cluster_.log().Info("features: {}", features_.Describe());
@@ -51,10 +52,18 @@ class MixedWorld {
     report.features = Features::InEffect(report.counts);
     report.required = {"deletions audited", "dead letters audited", "long stalls of clients"};
     for (const MixedFault& fault : kMixedFaults) report.required.insert(fault.name);
+    for (const char* name : kRequiredMirrorCounts) report.required.insert(name);
     return report;
   }
 
  private:
+  Scenario MakeScenario() {
+    Scenario out = features_.scenario();
+    if (features_.Has(Feature::kMirror))
+      out.connect_to_source = [this](Loop& loop) { return source_.Connect(loop); };
+    return out;
+  }
+
   // One for each drawn fault of this world, and a few for those of every cluster, in any order.
   std::vector<std::function<void()>> DrawRounds() {
     Rng& rng = cluster_.rng();
@@ -84,6 +93,7 @@ class MixedWorld {
 
   void RunFaults() {
     mixed_.Start();
+    if (features_.Has(Feature::kMirror)) mirror_.emplace(mixed_, source_).Start();
     if (features_.Has(Feature::kConfigChanges))
       mixed_.configs.set_mode(ConfigChanges::Mode::kRandom);
     if (features_.Has(Feature::kUpgrade))
@@ -101,15 +111,18 @@ class MixedWorld {
       const metadata::ImagePtr image = FindNewestImage(cluster_);
       return image && image->format_version == metadata::kFormatVersion;
     });
+    if (mirror_) mirror_->Settle();
     FullRestarts restarts(mixed_);
     if (features_.Has(Feature::kOlderDisks)) restarts.CopyDisks();
     mixed_.StopWriters();
     world_.SettleAndCheck();
     if (mixed_.queue) mixed_.queue->Finish();
     mixed_.deletions.CheckEverything();
+    if (mirror_) mirror_->Check();
 
     world_.StopClientsAndOracles();
     restarts.Restart(features_.Has(Feature::kRecovery));
+    if (mirror_) mirror_->Finish();
     if (features_.Has(Feature::kClockAcrossRestart)) restarts.JumpAllClocks();
     CheckNoDeletionWithoutQuorum();
   }
@@ -130,9 +143,11 @@ class MixedWorld {
   }
 
   const Features features_;
+  SourceCluster source_;
   ClusterWorld world_;
   SimCluster& cluster_ = world_.cluster();
   MixedCluster mixed_{cluster_};
+  std::optional<AuditedMirror> mirror_;
 };
 
 }  // namespace
