@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "broker/coordinator/group/consumer_migration.h"
+#include "broker/coordinator/group/mirrored_groups.h"
 
 namespace kronika::broker {
 namespace {
@@ -162,6 +163,8 @@ void Group::OnDeadline(GroupTime now) {
 }
 
 void Group::Join(ClassicGroup& group, Ticket ticket, JoinCall call, GroupTime now) {
+  if (group.members().empty() && AwaitsMirrorEnd(context_, queue_.name()))
+    return queue_.RefuseJoin(ticket, call.member, KafkaError::kCoordinatorLoadInProgress);
   if (const KafkaError error = group.Admit(call); error != KafkaError::kNone)
     return queue_.RefuseJoin(ticket, call.member, error);
   if (!call.member.empty() || !stored_consumers()) return group.Join(ticket, std::move(call), now);
@@ -175,6 +178,8 @@ void Group::Join(ClassicGroup& group, Ticket ticket, JoinCall call, GroupTime no
 // The group has no members under the consumer protocol.
 void Group::FirstHeartbeat(const ClassicGroup& group, Ticket ticket,
                            const ConsumerHeartbeatCall& call, GroupTime now) {
+  if (call.epoch == kJoinEpoch && group.members().empty() && AwaitsMirrorEnd(context_, call.group))
+    return queue_.Answer({ticket, RefuseUntilMirrorEnds()});
   const StoredConsumerGroup* stored = stored_consumers();
   if (!stored && call.epoch != kJoinEpoch) {
     auto refusal =
@@ -182,6 +187,7 @@ void Group::FirstHeartbeat(const ClassicGroup& group, Ticket ticket,
                                 : fmt::format("Group {} is not a consumer group.", call.group));
     // The member's own expiry may have made the group classic. Clients join again after this code,
     // but give up after the other.
+    if (call.epoch > 0) refusal.error = ErrorForArrivingMember(context_);
     if (call.epoch > 0 && !group.members().empty()) refusal.error = KafkaError::kUnknownMemberId;
     return queue_.Answer({ticket, std::move(refusal)});
   }
@@ -207,9 +213,10 @@ void Group::FirstShareCall(GroupRequest request, GroupTime now) {
   }
   if (!std::holds_alternative<ShareHeartbeatCall>(request.call))
     return queue_.Refuse(request, KafkaError::kGroupIdNotFound);
-  queue_.Answer({request.ticket,
-                 NotFound(absent ? fmt::format("Share group {} not found.", queue_.name())
-                                 : fmt::format("Group {} is not a share group.", queue_.name()))});
+  auto refusal = NotFound(absent ? fmt::format("Share group {} not found.", queue_.name())
+                                 : fmt::format("Group {} is not a share group.", queue_.name()));
+  if (absent) refusal.error = ErrorForArrivingMember(context_);
+  queue_.Answer({request.ticket, std::move(refusal)});
 }
 
 // A group that was deleted, or whose first records were refused, leaves its name free.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/planted.h"
+#include "broker/coordinator/group/mirrored_groups.h"
 
 namespace kronika::broker {
 namespace {
@@ -42,10 +43,22 @@ std::vector<OffsetKey> KeysWhere(const GroupMap& map, const std::string& group, 
   return out;
 }
 
+KafkaError CheckCommitter(const GroupContext& context, ClassicGroup* classic,
+                          const CommitCall& call, GroupTime now) {
+  KafkaError error = CheckCommitAgainstMirrors(context, classic, call);
+  if (error != KafkaError::kNone) return error;
+  if (const auto* consumers = context.applied.consumers().Find(call.from.group))
+    return CheckConsumerCommit(*consumers, call);
+  if (!classic) return KafkaError::kGroupIdNotFound;
+  error = classic->CheckCommit(call, now);
+  return error == KafkaError::kGroupIdNotFound ? ErrorForArrivingMember(context) : error;
+}
+
 }  // namespace
 
 OffsetManager::OffsetManager(GroupContext& context, Groups& groups, GroupTime now)
-    : applied_(context.applied),
+    : context_(context),
+      applied_(context.applied),
       options_(context.options),
       counters_(context.counters),
       groups_(groups),
@@ -70,7 +83,6 @@ std::vector<GroupRecord> OffsetManager::ToTombstones(const std::string& name,
 // at once: the producers of a group do not wait for each other's syncs.
 void OffsetManager::Commit(GroupQueue& queue, ClassicGroup* classic, Commits commits,
                            GroupTime now) {
-  const auto* consumers = applied_.consumers().Find(queue.name());
   InFlight flight;
   std::vector<GroupRecord> records;
   std::optional<ProducerAndEpoch> transaction;
@@ -81,9 +93,7 @@ void OffsetManager::Commit(GroupQueue& queue, ClassicGroup* classic, Commits com
     queue.Propose(std::exchange(flight, {}), std::exchange(records, {}), transaction);
   };
   for (auto& [ticket, call] : commits) {
-    const KafkaError error = consumers ? CheckConsumerCommit(*consumers, call)
-                             : classic ? classic->CheckCommit(call, now)
-                                       : KafkaError::kGroupIdNotFound;
+    const KafkaError error = CheckCommitter(context_, classic, call, now);
     if (error != KafkaError::kNone || call.offsets.empty()) {
       queue.Answer({ticket, error});
       continue;
@@ -94,6 +104,7 @@ void OffsetManager::Commit(GroupQueue& queue, ClassicGroup* classic, Commits com
     transaction = call.transaction;
     ++counters_.commits;
     for (auto& item : call.offsets) {
+      item.offset.mirrored = call.mirrored;
       item.offset.commit_timestamp_ms = now.wall_ms;
       item.offset.expire_timestamp_ms = ExpireTimestamp(call, now);
       records.push_back({EncodeKey(OffsetKey{queue.name(), item.topic, item.partition}),
@@ -167,6 +178,7 @@ void OffsetManager::ForgetTopics(const std::set<Uuid>& topics, GroupTime now) {
 // fit into one batch expires later.
 void OffsetManager::Forget(GroupQueue& queue, const ForgetOffsetsCall& call, GroupTime now) {
   const Removal found = Find(call.group, call.topics, now);
+  if (!found.restamped.empty()) return queue.Propose({}, found.restamped);
   auto records = ToTombstones(call.group, found);
   counters_.expired_offsets += std::min(found.keys.size(), options_.removals_per_proposal);
   if (!records.empty()) queue.Propose({}, std::move(records));
@@ -199,7 +211,7 @@ void OffsetManager::StepSweep(GroupTime now) {
                           return sweep.topics.contains(item.first);
                         });
     if (share) looked_at += share->topics.size();
-    if (found.keys.empty() && !found.group_too && !shared) continue;
+    if (found.keys.empty() && !found.group_too && found.restamped.empty() && !shared) continue;
     looked_at += kProposalAsOffsets;
     groups_.Submit(0, ForgetOffsetsCall{*name, sweep.topics}, now);
   }
@@ -217,7 +229,8 @@ OffsetManager::Removal OffsetManager::Find(const std::string& name, const std::s
 // to. A commit in an old version may name the time itself. Under the consumer protocol the time
 // always counts from the commit. An offset that a transaction is about to replace stays.
 OffsetManager::Removal OffsetManager::FindExpired(const std::string& name, GroupTime now) const {
-  Removal out;
+  Removal out{.restamped = StartRetentionOfCopies(context_, name, now)};
+  if (!out.restamped.empty() || AwaitsMirrorEnd(context_, name)) return out;
   const StoredGroup* stored = applied_.FindGroup(name);
   const auto* consumers = applied_.consumers().Find(name);
   const bool has_members =
@@ -240,9 +253,10 @@ OffsetManager::Removal OffsetManager::FindExpired(const std::string& name, Group
       const std::int64_t since = was_group && !has_members && stored->state_timestamp_ms >= 0
                                      ? stored->state_timestamp_ms
                                      : offset.commit_timestamp_ms;
-      const bool over = offset.expire_timestamp_ms >= 0
-                            ? now.wall_ms >= offset.expire_timestamp_ms
-                            : now.wall_ms - since >= options_.offsets_retention_ms;
+      const bool aged = now.wall_ms - since >= options_.offsets_retention_ms;
+      if (offset.mirrored && (!aged || offset.expire_timestamp_ms < 0)) continue;
+      const bool over =
+          offset.expire_timestamp_ms >= 0 ? now.wall_ms >= offset.expire_timestamp_ms : aged;
       if (over && !applied_.pending().Has({name, topic, partition}))
         out.keys.push_back({name, topic, partition});
     }

@@ -51,7 +51,8 @@ class OffsetManager {
 
   struct Removal {
     std::vector<OffsetKey> keys;
-    bool group_too = false;  // if nothing of it is left then
+    bool group_too = false;                   // if nothing of it is left then
+    std::vector<GroupRecord> restamped = {};  // copied offsets whose retention period starts
   };
 
   void StartSweep(std::set<Uuid> topics, GroupTime now);
@@ -61,6 +62,7 @@ class OffsetManager {
   Removal FindExpired(const std::string& name, GroupTime now) const;
   std::vector<GroupRecord> ToTombstones(const std::string& name, const Removal& removal) const;
 
+  const GroupContext& context_;
   const GroupMap& applied_;
   const GroupOptions& options_;
   CoordinatorCounters& counters_;

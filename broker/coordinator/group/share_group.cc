@@ -7,6 +7,8 @@
 #include <iterator>
 #include <utility>
 
+#include "broker/coordinator/group/mirrored_groups.h"
+
 namespace kronika::broker {
 namespace {
 
@@ -114,6 +116,8 @@ ConsumerHeartbeatAnswer ShareGroup::Heartbeat(const ShareHeartbeatCall& call) {
             "The group's offsets are being reset or deleted. Members can join once all partitions "
             "have applied the change."};
   }
+  if (call.epoch == kJoinEpoch && members_.empty() && SharesOnlyMirrors(context_, call.group))
+    return RefuseUntilMirrorEnds();
   return members_.Heartbeat(call);
 }
 

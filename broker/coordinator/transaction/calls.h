@@ -18,6 +18,8 @@ struct InitProducerCall {
   std::int32_t timeout_ms = 0;
   // A producer that recovers from an error says who it was (KIP-360); a new one does not.
   std::optional<ProducerAndEpoch> was = {};
+  // A mirror's promotion: the id takes `was` as its producer, which had this state at the source.
+  std::optional<TransactionState> mirrored = {};
 };
 
 struct PartitionsCall {

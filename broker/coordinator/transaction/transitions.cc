@@ -61,9 +61,43 @@ Transition Prepare(const StoredTransaction& now, TransactionState decision, bool
   return {.next = std::move(next)};
 }
 
+// Whether the last transaction ended at a mirror's source. An end that raised the epoch here has
+// a last_epoch.
+bool EndedAtSource(const StoredTransaction& now) {
+  const bool complete = now.state == kCompleteCommit || now.state == kCompleteAbort;
+  return complete && now.second_version && now.last_epoch < 0;
+}
+
+// An open transaction is aborted as by a timeout, but its markers are written by the mirror's end.
+// An id that is in use here keeps its producer, and no epoch is lowered.
+Transition AdoptProducer(const StoredTransaction& now, const InitProducerCall& call,
+                         const TransitionInputs& inputs) {
+  StoredTransaction next{.producer = *call.was,
+                         .previous_producer_id = call.was->id,
+                         .timeout_ms = call.timeout_ms,
+                         .state = *call.mirrored,
+                         .updated_ms = inputs.wall_ms,
+                         .second_version = true};
+  if (next.ongoing()) {
+    Transition fenced = Fence(next, inputs);
+    if (!fenced.next) return fenced;
+    next = Completed(*fenced.next, inputs.wall_ms);
+  }
+  const bool replaceable =
+      now.producer.id == call.was->id
+          ? next.producer.id != now.producer.id || now.producer.epoch <= next.producer.epoch
+          : !now.known() || EndedAtSource(now);
+  if (now.ongoing() || !replaceable) return Refuse(KafkaError::kProducerFenced);
+  const TransactionAnswer answer{.producer = next.producer};
+  const bool ended_here = now.state != kEmpty && !EndedAtSource(now);
+  if (ended_here && now.producer == next.producer) return {.answer = answer};
+  return {.next = std::move(next), .answer = answer};
+}
+
 Transition Step(const StoredTransaction& now, const InitProducerCall& call,
                 const TransitionInputs& inputs) {
   if (!now.known() && !inputs.room_for_id) return Refuse(KafkaError::kPolicyViolation);
+  if (call.mirrored) return AdoptProducer(now, call, inputs);
   const bool behind = now.known() && call.was && *call.was != now.producer;
   if (behind && (now.ongoing() || !MissedLastRaise(*call.was, now)))
     return Refuse(KafkaError::kProducerFenced);
@@ -149,6 +183,10 @@ StoredTransaction Completed(const StoredTransaction& decided, std::int64_t wall_
 bool Repeats(const EndTransactionCall& call, const StoredTransaction& complete) {
   if (complete.state != (call.commit ? kCompleteCommit : kCompleteAbort)) return false;
   if (!call.second_version && call.producer == complete.producer) return true;
+  // The source does not say whether its end raised the epoch; one of the second version did.
+  if (call.second_version && EndedAtSource(complete))
+    return call.producer.id == complete.producer.id &&
+           call.producer.epoch + 1 == complete.producer.epoch;
   // A client that resumes a transaction, as Flink does, may repeat a commit in the first version.
   // An abort in that version must fail here: its producer would go on with the old epoch.
   return (call.second_version || call.commit) && EndRaised(call.producer, complete);

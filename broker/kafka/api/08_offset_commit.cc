@@ -12,6 +12,7 @@
 
 #include "base/text/utf8.h"
 #include "broker/kafka/api/group_answer.h"
+#include "broker/kafka/api/mirrored_request.h"
 #include "broker/kafka/api/offsets_to_commit.h"
 #include "broker/kafka/api/serve.h"
 
@@ -25,11 +26,16 @@ constexpr std::int16_t kMemberEpochsFirstVersion = 9;
 constexpr std::int16_t kCommitTopicIdsFirstVersion = 10;
 constexpr std::int64_t kRetentionOfTheBroker = -1;
 
-void Answer(const Services& services, const RequestContext&, Allowed<OffsetCommitRequest> request,
-            Reply<OffsetCommitResponse> reply) {
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<OffsetCommitRequest> request, Reply<OffsetCommitResponse> reply) {
   if (!IsUtf8(request->group_id))
     return reply(MakeErrorResponse(*request, KafkaError::kInvalidGroupId));
   CommitCall call{.from = ToMember(*request, request->generation_id_or_member_epoch)};
+  if (request->mirrored) {
+    const KafkaError error = CheckMirroredRequest(services, *context.caller);
+    if (error != KafkaError::kNone) return reply(MakeErrorResponse(*request, error));
+    call.mirrored = true;
+  }
   if (request->retention_time_ms != kRetentionOfTheBroker)
     call.retention_ms = request->retention_time_ms;
   call.knows_member_epochs = reply.version() >= kMemberEpochsFirstVersion;

@@ -10,6 +10,7 @@
 
 #include "base/text/utf8.h"
 #include "broker/coordinator/transaction/transactions.h"
+#include "broker/kafka/api/mirrored_request.h"
 #include "broker/kafka/api/serve.h"
 
 namespace kronika::broker {
@@ -34,13 +35,30 @@ KafkaError CheckTransactional(const Services& services, const InitProducerIdRequ
   if (half_named || request.transactional_id->empty() || !IsUtf8(*request.transactional_id))
     return KafkaError::kInvalidRequest;
   if (request.transaction_timeout_ms <= 0 ||
-      request.transaction_timeout_ms > services.settings.transaction_timeout_max_ms)
+      (!request.mirrored &&
+       request.transaction_timeout_ms > services.settings.transaction_timeout_max_ms))
     return KafkaError::kInvalidTransactionTimeout;
   return KafkaError::kNone;
 }
 
+KafkaError CheckAdoption(const Services& services, const RequestContext& context,
+                         const InitProducerIdRequest& request) {
+  if (const auto error = CheckMirroredRequest(services, *context.caller);
+      error != KafkaError::kNone)
+    return error;
+  const StoredTransaction given{.state = TransactionState{request.mirrored_state}};
+  const bool valid = request.transactional_id && request.producer_id >= 0 &&
+                     request.producer_epoch >= 0 && given.state >= TransactionState::kEmpty &&
+                     given.state <= TransactionState::kCompleteAbort && !given.decided();
+  return valid ? KafkaError::kNone : KafkaError::kInvalidRequest;
+}
+
 void Answer(const Services& services, const RequestContext& context,
             Allowed<InitProducerIdRequest> request, Reply<InitProducerIdResponse> reply) {
+  if (request->mirrored) {
+    const KafkaError error = CheckAdoption(services, context, *request);
+    if (error != KafkaError::kNone) return reply(ToResponse(error));
+  }
   if (!request->transactional_id) {
     return services.admin->AllocateProducerId(
         [reply = std::move(reply)](ProducerIdentity given) mutable {
@@ -51,6 +69,7 @@ void Answer(const Services& services, const RequestContext& context,
     return reply(ToResponse(error));
   InitProducerCall call{.timeout_ms = request->transaction_timeout_ms};
   if (request->producer_id != -1) call.was = {request->producer_id, request->producer_epoch};
+  if (request->mirrored) call.mirrored = TransactionState{request->mirrored_state};
   services.transactions->Call(
       *request->transactional_id, call,
       [version = context.version,

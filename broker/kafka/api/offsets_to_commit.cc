@@ -1,5 +1,7 @@
 #include "broker/kafka/api/offsets_to_commit.h"
 
+#include <utility>
+
 #include "broker/kafka/request/lookup.h"
 
 namespace kronika::broker {
@@ -37,6 +39,10 @@ std::size_t Letters(std::string_view text) {
 KafkaError TakeOffset(const Services& services, const metadata::Image& image,
                       const metadata::Topic* topic, OffsetToCommit asked, CommitCall& call) {
   if (!topic || !HasPartition(*topic, asked.partition)) return KafkaError::kUnknownTopicOrPartition;
+  // A member that came from a mirror's source still has that cluster's epochs.
+  if (topic->mirror &&
+      std::cmp_less_equal(asked.offset.leader_epoch, topic->mirror->epoch_floor.value))
+    asked.offset.leader_epoch = -1;
   if (IsOfAnother(services, *topic, asked)) {
     const bool member = call.from.generation >= 0 || !call.from.member.empty();
     if (member) return KafkaError::kUnknownTopicOrPartition;

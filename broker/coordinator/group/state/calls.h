@@ -107,6 +107,7 @@ struct CommitCall {
   std::vector<OffsetToCommit> offsets;       // none of it refused already
   std::optional<ProducerAndEpoch> transaction = {};
   bool knows_member_epochs = false;  // OffsetCommit from version 9
+  bool mirrored = false;             // of a mirror link
 };
 
 struct DeleteOffsetsCall {

@@ -73,6 +73,7 @@ std::string EncodeValue(const StoredOffset& offset) {
   out.commit_timestamp = offset.commit_timestamp_ms;
   out.expires_at = offset.expire_timestamp_ms;
   out.topic_id = offset.topic;
+  out.mirrored = offset.mirrored;
   out.metadata_index = static_cast<std::int64_t>(offset.metadata_index.value);
   return std::string(kafka::EncodeVersioned(out, kOffsetVersion).text());
 }
@@ -123,7 +124,8 @@ Result<StoredOffset> DecodeOffset(Bytes value) {
                       .commit_timestamp_ms = in.commit_timestamp,
                       .expire_timestamp_ms = std::max(in.expires_at, in.expire_timestamp),
                       .topic = in.topic_id,
-                      .metadata_index = Index{static_cast<std::uint64_t>(in.metadata_index)}};
+                      .metadata_index = Index{static_cast<std::uint64_t>(in.metadata_index)},
+                      .mirrored = in.mirrored};
 }
 
 std::string Describe(const StoredGroup& group) {

@@ -53,6 +53,31 @@ class Transitions : public testing::Test {
   std::int64_t next_id_ = 7;
 };
 
+TEST_F(Transitions, AMirroredProducerGoesOnAndMayRepeatItsLastCommit) {
+  const InitProducerCall adopt{1000, Producer{90, 4}, kCompleteCommit};
+  EXPECT_EQ(Ask(adopt).error, kProducerFenced) << "the id is in use here";
+  now_ = {};
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(Ask(adopt).error, kNone);
+  EXPECT_EQ(EndFirst({90, 4}, kCommit).error, kNone);
+  EXPECT_EQ(EndSecond({90, 3}, kCommit).producer, (Producer{90, 4}));
+  EXPECT_EQ(EndFirst({90, 3}, kCommit).error, kProducerFenced);
+  EXPECT_EQ(Init(Producer{90, 3}).error, kProducerFenced);
+  EXPECT_EQ(Add({90, 4}).error, kNone);
+  EXPECT_EQ(Ask(adopt).error, kProducerFenced);
+  EXPECT_EQ(EndSecond({90, 4}, kCommit).error, kNone);
+  EXPECT_EQ(Ask(adopt).error, kProducerFenced) << "no epoch is lowered";
+}
+
+TEST_F(Transitions, AMirroredOpenTransactionEndsAsByATimeout) {
+  now_ = {};
+  for (int i = 0; i < 2; ++i)
+    EXPECT_EQ(Ask(InitProducerCall{1000, Producer{90, 4}, kOngoing}).producer, (Producer{90, 5}));
+  EXPECT_EQ(Add({90, 4}).error, kProducerFenced);
+  EXPECT_EQ(EndFirst({90, 4}, kCommit).error, kProducerFenced);
+  EXPECT_EQ(EndSecond({90, 4}, kCommit).error, kInvalidTxnState);
+  EXPECT_EQ(Init(Producer{90, 4}).producer, (Producer{90, 5}));
+}
+
 TEST_F(Transitions, TheFirstVersionKeepsItsEpochAndRepeatsOnlyTheSameEnd) {
   for (const bool commit : {kCommit, kAbort})
     EXPECT_EQ(EndFirst({7, 0}, commit).error, kInvalidTxnState);

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "metadata/image/format_version.h"
+#include "proto/kafka/init_producer_id.h"
 #include "tests/unit/broker/kafka/api/groups_fixture.h"
 
 namespace kronika::broker {
@@ -53,6 +54,26 @@ TEST_F(GroupsTest, ACommitForASuccessorThatIsNotKnownYetIsRefused) {
   EXPECT_EQ(commit(7, 5 + 16), KafkaError::kNone) << "some elections later";
   cluster_.led.clear();  // never heard of its leader
   EXPECT_EQ(commit(8, 99), KafkaError::kNone);
+}
+
+TEST_F(GroupsTest, AMemberFromAMirrorsSourceCommitsWithItsOldEpoch) {
+  cluster_.SetMetadataVersion(metadata::kVersionOfMirrors);
+  const metadata::MirrorLink link{.name = "l", .id = Uuid{{99}}, .source_cluster = "source"};
+  cluster_.ApplyRecord(metadata::MirrorLinkCreated{link, 1000});
+  cluster_.ApplyRecord(metadata::MirrorBegun{
+      topic_, {.link = link.id, .source_topic = topic_, .epoch_floor = Term{2000}}});
+  const std::string member = Stable();
+  EXPECT_EQ(Commit(OfMember(member, CommitRequest("t", 7, 2000))), KafkaError::kNone);
+  EXPECT_EQ(Commit(OfMember(member, CommitRequest("t", 8, 3000))),
+            KafkaError::kUnknownTopicOrPartition);
+}
+
+TEST_F(GroupsTest, ClientsCannotSendAMirrorsRequests) {
+  auto commit = CommitRequest("t", 7);
+  kafka::InitProducerIdRequest init;
+  commit.mirrored = init.mirrored = true;
+  EXPECT_EQ(Commit(commit), KafkaError::kClusterAuthorizationFailed);
+  EXPECT_EQ(cluster_.Call(init, 4).error_code, KafkaError::kClusterAuthorizationFailed);
 }
 
 // As a script copies them: with the epochs of the other cluster's leaders.

@@ -1,0 +1,97 @@
+// Groups whose offsets a mirror link copies (safety rule M5).
+#include <gtest/gtest.h>
+
+#include "tests/unit/broker/coordinator/group/group_rig.h"
+
+namespace kronika::broker::mirror_groups_test {
+namespace {
+
+using enum KafkaError;
+using metadata::MirrorState;
+
+class MirrorGroups : public testing::Test, public GroupRig {
+ protected:
+  MirrorGroups() {
+    options.offsets_retention_ms = 5'000;
+    options.offsets_check_interval_ms = 1'000;
+    FailOver();
+    SetState(MirrorState::kMirroring);
+  }
+  void SetState(MirrorState next) {
+    metadata::Topic topic = *image.FindTopic("t");
+    topic.mirror = metadata::TopicMirror{.state = next};
+    image.topics.Set(topic.id, std::make_shared<metadata::Topic>(topic));
+    image.mirrored_topics.Set(topic.id, Uuid{});
+    PublishImage();
+  }
+  KafkaError Copy() {
+    CommitCall call = Committing("", -1, {0});
+    call.mirrored = true;
+    return Ask<KafkaError>(call);
+  }
+  KafkaError ShareBeat(std::int32_t epoch) {
+    return Ask<ConsumerHeartbeatAnswer>(
+               ShareHeartbeatCall{
+                   .group = "g", .member = "a", .epoch = epoch, .topics = SubscribedNames{"t"}})
+        .error;
+  }
+  std::size_t OffsetsAfter(std::int64_t ms) {
+    Pass(ms);
+    Finish();
+    return map.CountOffsets("g");
+  }
+};
+
+TEST_F(MirrorGroups, ACopiedGroupIsClosedUntilTheEndAndTakesNoCopyAfterIt) {
+  ASSERT_EQ(Copy(), kNone);
+  FailOver();
+  EXPECT_EQ(Ask(Joining("a")).error, kCoordinatorLoadInProgress);
+  EXPECT_EQ(Ask<JoinAnswer>(ClassicJoining("b")).error, kCoordinatorLoadInProgress);
+  EXPECT_EQ(Commit("", -1, {1}), kCoordinatorLoadInProgress);
+  EXPECT_EQ(Copy(), kNone);
+  SetState(MirrorState::kPromoted);
+  EXPECT_EQ(Copy(), kPolicyViolation);
+  EXPECT_EQ(Commit("", -1, {1}), kNone);
+  EXPECT_EQ(Ask(Joining("a")).error, kNone);
+}
+
+TEST_F(MirrorGroups, ALocalGroupMayReadAMirrorAndIsNotOverwritten) {
+  EXPECT_EQ(Commit("", -1, {1}), kNone);
+  EXPECT_EQ(Ask(Joining("a")).error, kNone);
+  EXPECT_EQ(Copy(), kNonEmptyGroup);
+}
+
+TEST_F(MirrorGroups, RetentionStartsWhenTheMirrorEnds) {
+  ASSERT_EQ(Copy(), kNone);
+  EXPECT_EQ(OffsetsAfter(60'000), 1U);
+  EXPECT_EQ(OffsetsAfter(60'000), 1U);
+  SetState(MirrorState::kFailedOver);
+  EXPECT_EQ(OffsetsAfter(1'000), 1U);
+  FailOver();
+  EXPECT_EQ(OffsetsAfter(4'000), 1U);
+  EXPECT_EQ(OffsetsAfter(1'000), 0U);
+}
+
+TEST_F(MirrorGroups, MembersFromTheSourceAreToldToJoinAgain) {
+  SetState(MirrorState::kPromoted);
+  for (const KafkaError expected : {kUnknownMemberId, kGroupIdNotFound}) {
+    EXPECT_EQ(Ask(ConsumerHeartbeatCall{.group = "g", .member = "a", .epoch = 5}).error, expected);
+    EXPECT_EQ(ShareBeat(5), expected);
+    EXPECT_EQ(Commit("a", 5, {0}), expected);
+    image.mirrored_topics = {};
+    PublishImage();
+  }
+}
+
+TEST_F(MirrorGroups, AShareGroupStaysEmptyForItsLastStartOffsets) {
+  Send(ResetSharesCall{"g", {{"t", 0, 7}}});
+  Finish();
+  Confirm();
+  Finish();
+  EXPECT_EQ(ShareBeat(kJoinEpoch), kCoordinatorLoadInProgress);
+  SetState(MirrorState::kPromoted);
+  EXPECT_EQ(ShareBeat(kJoinEpoch), kNone);
+}
+
+}  // namespace
+}  // namespace kronika::broker::mirror_groups_test
