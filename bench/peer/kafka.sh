@@ -49,7 +49,10 @@ log_settings() {  # file, level, appender
 }
 
 pom() {
-  sed "${KAFKA_VERSION:+/<artifactId>kafka/,/<version>/s|<version>.*<|<version>$KAFKA_VERSION<|}" "$here/pom.xml"
+  local artifacts=kafka
+  # A newer MirrorMaker would bring jars of Kafka 4 along.
+  [[ ${KAFKA_VERSION:-} != 3.* ]] || artifacts='\(kafka\|connect\)'
+  sed "${KAFKA_VERSION:+/<artifactId>$artifacts/,/<version>/s|<version>.*<|<version>$KAFKA_VERSION<|}" "$here/pom.xml"
 }
 
 fetch() {

@@ -159,6 +159,8 @@ func main() {
 		transact(words[0], words[1])
 	case "copy":
 		copyRecords(words[0], words[1], words[2], words[3])
+	case "run":
+		keepRunning(words[0], words[1], words[2])
 	case "calls":
 		serve()
 	case "admin":

@@ -1,0 +1,93 @@
+"""A mirror between two Kronika clusters, and the way back. KRONIKA_MIRROR_REVERSE_MIB is the size of the large topic."""
+
+import shutil
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
+import backups
+import members
+import results
+from cluster import Kronika, long_form
+from mirroring import SECONDS, Link, MirrorTest, admin_of, end_of, fill, parameter, produce
+
+REVERSE_MIB = parameter("REVERSE_MIB", 10 * 1024)
+
+
+class SecondSite(MirrorTest):
+    SOURCE = Kronika
+
+    def setUp(self):
+        super().setUp()
+        self.back = Link(self.source, self.name)
+        self.addCleanup(self.remove_link, self.back)
+
+    def reverse(self, *options):
+        return self.link("reverse", "--old-admin", admin_of(self.source), "--source", self.cluster.bootstrap, "--yes", *options)
+
+    def test_copy_promote_and_reverse(self):
+        topic, group = self.source_topic("orders", "retention.ms=86400000", partitions=2, records=10), f"{self.name}-billing"
+        self.source.command("topic", "trim", f"{topic}:1", "--before=end")
+        backups.commit(self.source, group, topic, {0: 7})
+        self.assertEqual([topic], self.create_link()["topics"])
+        self.link.await_copy(self.source, topic)
+        produce(self.source, topic, range(10), "-z", "zstd", partition=1)
+        self.assert_copied(topic)
+        self.assert_read_only(self.cluster, topic)
+        self.assertTrue(self.link.topics()[topic]["id_adopted"])
+        self.assertEqual(20, self.link("verify")["records"])
+
+        self.link("promote", "--quiet-ms=100")
+        self.assertEqual({(topic, 0): 7}, members.committed(self.cluster.bootstrap, group))
+        self.assertEqual("86400000", backups.own_configs(self.cluster, topic)["retention.ms"])
+        produce(self.cluster, topic, ["afterwards"])
+        self.assertEqual(11, end_of(self.cluster, topic))
+
+        self.assertEqual([topic], self.reverse()["continued"])
+        self.back.await_copy(self.cluster, topic)
+        self.assert_same_records(topic)
+        self.assert_read_only(self.source, topic)
+
+    @long_form
+    def test_reverse_after_failover_keeps_the_tail(self):
+        level, ahead = self.source_topic("level", records=10), self.mirrored_topic()
+        self.link.await_copy(self.source, level)
+        self.link("failover", "--yes")
+        produce(self.source, ahead, ["never-copied"])
+        with_tail = backups.records(self.source, ahead)
+        for topic in (level, ahead):
+            produce(self.cluster, topic, range(5))
+        planned = self.reverse("--dry-run")
+        self.assertEqual(with_tail, backups.records(self.source, ahead))
+        report = self.reverse()
+        self.assertEqual(planned["copied_anew"], report["copied_anew"])
+        self.assertEqual(([level], [ahead]), (report["continued"], [each["topic"] for each in report["copied_anew"]]))
+        self.assertFalse(self.reverse()["changed"])
+        self.back.await_copy(self.cluster, level, ahead)
+        self.assertEqual(with_tail, backups.records(self.source, report["copied_anew"][0]["kept_as"]))
+        self.assertFalse(self.back.topics()[ahead]["id_adopted"], "the kept topic has that id")
+        self.back("promote", "--quiet-ms=100")
+        for topic in (level, ahead):
+            self.assert_same_records(topic)
+            produce(self.source, topic, ["home"])
+
+    @long_form
+    def test_reverse_copies_only_what_is_new(self):
+        if shutil.disk_usage(self.folder).free < 2.5 * REVERSE_MIB * 2**20:
+            self.skipTest(f"needs {2.5 * REVERSE_MIB:.0f} MiB of free disk space")
+        topic = self.source_topic("large")
+        fill(self.source, topic, REVERSE_MIB)
+        self.create_link()
+        self.link.await_copy(self.source, topic, seconds=SECONDS + REVERSE_MIB / 10)
+        self.link("promote", "--quiet-ms=100")
+        produce(self.cluster, topic, range(1000))
+        self.assertEqual([topic], self.reverse()["continued"])
+        self.back.await_copy(self.cluster, topic)
+        self.assertEqual(1000, self.source.metric(0, "kronika_mirror_copied_records_total"))
+        self.assertLess(self.source.metric(0, "kronika_mirror_copied_bytes_total"), 200_000)
+        end = end_of(self.cluster, topic)
+        self.assertEqual(backups.digest(self.cluster, topic, 0, end), backups.digest(self.source, topic, 0, end))
+
+
+if __name__ == "__main__":
+    results.main()
