@@ -13,6 +13,7 @@ console|console.py|kronika|cost of the web console on a large broker
 everyday|everyday.py|kronika|keys, default batches, many busy partitions and a cloud volume, compared with Apache Kafka
 idle|idle.sh|kronika|CPU and memory cost of idle partitions, and their failover time
 journal||bench_journal|the journal compared with one synced file per log; takes DIR [SECONDS] [auto|uring|thread]
+mirror|mirror.py|kronika|rate, CPU cost and lag of a mirror of Apache Kafka, compared with MirrorMaker 2
 plan||bench_plan|time that the balancer needs to plan for 100 brokers; takes no arguments
 scale|scale.py|kronika|catch-up of a broker that was offline, compared with Apache Kafka
 scrub|scrub.py|kronika|producer latency while the scrubber verifies replicas
