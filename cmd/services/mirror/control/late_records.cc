@@ -1,0 +1,94 @@
+// See late_records.h.
+#include "cmd/services/mirror/control/late_records.h"
+
+#include "proto/kafka/fetch.h"
+#include "wal/marker.h"
+
+namespace kronika::mirror::control {
+
+namespace {
+
+constexpr std::size_t kLatePartitionsMax = 1000;  // that are reported
+constexpr std::int32_t kTailBytesMax = 16 << 10;
+
+// A reversal raises the old source's epochs this far above ours.
+bool MirrorsUs(const client::TopicInfo& original, const metadata::TopicMirror& mirror) {
+  return std::ranges::any_of(original.partitions, [&](const auto& each) {
+    return std::cmp_greater_equal(each.leader_epoch,
+                                  mirror.epoch_floor.value + metadata::kMirrorEpochDistance);
+  });
+}
+
+// The offset behind the abort markers that `batches` has from `offset` on.
+std::int64_t SkipAbortMarkers(Bytes batches, std::int64_t offset) {
+  for (;; ++offset) {
+    const auto header = wal::ParseBatchHeader(batches);
+    if (!header || header->total_bytes > batches.size() || header->base_offset != offset ||
+        !header->control())
+      return offset;
+    const auto marker = wal::ParseMarker(batches.first(header->total_bytes), *header);
+    if (!marker || marker->commit) return offset;
+    batches = batches.subspan(header->total_bytes);
+  }
+}
+
+}  // namespace
+
+bool LateRecordWatch::IsLate(Session& session, const client::TopicInfo& original,
+                             const broker::LateRecords& tail) {
+  Examined& known =
+      examined_.try_emplace({tail.topic, tail.partition}, Examined{tail.from}).first->second;
+  const client::PartitionInfo* partition = original.Find(tail.partition);
+  while (!known.late && known.markers_end < tail.to && partition != nullptr) {
+    kafka::FetchRequest request;
+    request.topics.emplace_back().topic = tail.topic;
+    request.topics.back().partitions.push_back({.partition = tail.partition,
+                                                .fetch_offset = known.markers_end,
+                                                .partition_max_bytes = kTailBytesMax});
+    const auto response = session.source.CallAt(partition->leader, request, {11, 12});
+    if (!response || response->responses.empty() || response->responses.front().partitions.empty())
+      break;
+    const auto& records = response->responses.front().partitions.front().records;
+    const Slice batches = records ? Flatten(*records) : Slice();
+    if (batches.empty()) break;
+    const std::int64_t end = SkipAbortMarkers(batches.bytes(), known.markers_end);
+    known = {.markers_end = end, .late = end == known.markers_end};
+  }
+  return known.markers_end < tail.to;
+}
+
+Status LateRecordWatch::Update(Session& session, const metadata::Image& image,
+                               std::vector<broker::LateRecords>& late) {
+  auto topics = TopicsOfLink(image, session.link.id);
+  std::erase_if(topics, [](const auto& topic) { return IsMirroring(*topic); });
+  if (topics.empty()) {
+    late.clear();
+    return {};
+  }
+  KRONIKA_ASSIGN(const auto source, DescribeSource(session));
+  const Ends ends = ReadEnds(session, source, topics);
+  KRONIKA_ASSIGN(const auto report, session.target.Gather(session.link.name));
+  std::map<client::TopicPartition, broker::LateRecords> before;
+  for (const broker::LateRecords& each : std::exchange(late, {}))
+    before[{each.topic, each.partition}] = each;
+  for (const broker::MirrorTopicReport& topic : report.topics) {
+    const auto found = ends.find(topic.name);
+    if (found == ends.end()) continue;
+    const client::TopicInfo& original = *FindOriginal(source, *image.FindTopic(topic.name));
+    if (MirrorsUs(original, topic.mirror)) continue;
+    for (std::size_t at = 0; at < found->second.size() && late.size() < kLatePartitionsMax; ++at) {
+      broker::LateRecords tail{topic.name, static_cast<std::int32_t>(at), 0, found->second[at]};
+      if (at < topic.partitions.size())
+        tail.from = topic.partitions[at].ended ? topic.partitions[at].copied_end : -1;
+      if (tail.from < 0 || tail.to < 0) {
+        const auto last = before.find({tail.topic, tail.partition});
+        if (last != before.end()) late.push_back(last->second);
+      } else if (tail.to > tail.from && IsLate(session, original, tail)) {
+        late.push_back(std::move(tail));
+      }
+    }
+  }
+  return {};
+}
+
+}  // namespace kronika::mirror::control

@@ -1,0 +1,189 @@
+// See offsets.h.
+#include "cmd/services/mirror/control/offsets.h"
+
+#include <set>
+
+#include "base/text/name_list.h"
+#include "cmd/client/share_groups.h"
+#include "proto/kafka/offset_commit.h"
+
+namespace kronika::mirror::control {
+
+namespace {
+
+using client::CommittedOffsets;
+using kafka::KafkaError;
+
+constexpr std::size_t kCommitBytesMax = 128 << 10;
+constexpr std::size_t kOffsetRecordOverhead = 96;
+constexpr kafka::VersionRange kMirroredCommitVersions{8, 9};
+
+// The groups of a partition that is between two leaders would be missing without an error.
+Result<std::vector<client::ListedGroup>> ListEveryGroup(client::Cluster& source) {
+  const std::string topic = "__consumer_offsets";
+  const auto before = source.DescribeTopic(topic);
+  auto groups = client::ListGroups(source, {});
+  if (!groups || !before) return groups;  // the topic is missing, or the link may not describe it
+  KRONIKA_ASSIGN(const auto after, source.DescribeTopic(topic));
+  const auto steady = [](const auto& one, const auto& other) {
+    return one.leader >= 0 && one.leader == other.leader && one.leader_epoch == other.leader_epoch;
+  };
+  if (std::ranges::equal(before->partitions, after.partitions, steady)) return groups;
+  return Fail(ErrorCode::kUnavailable, "some groups have no coordinator at the source");
+}
+
+KafkaError FirstCommitError(const kafka::OffsetCommitResponse& response) {
+  for (const auto& topic : response.topics) {
+    for (const auto& each : topic.partitions) {
+      if (each.error_code != KafkaError::kNone) return each.error_code;
+    }
+  }
+  return KafkaError::kNone;
+}
+
+Status CommitAsMirror(client::Coordinator& coordinator, const CommittedOffsets& offsets) {
+  for (auto next = offsets.begin(); next != offsets.end();) {
+    kafka::OffsetCommitRequest request;
+    request.group_id = coordinator.group();
+    request.generation_id_or_member_epoch = -1;
+    request.mirrored = true;
+    for (std::size_t bytes = 0; next != offsets.end() && bytes < kCommitBytesMax; ++next) {
+      const auto& [where, committed] = *next;
+      if (request.topics.empty() || request.topics.back().name != where.topic)
+        request.topics.emplace_back().name = where.topic;
+      auto& partition = request.topics.back().partitions.emplace_back();
+      partition.partition_index = where.partition;
+      partition.committed_offset = committed.offset;
+      partition.committed_metadata = committed.metadata;
+      bytes += kOffsetRecordOverhead + coordinator.group().size() + where.topic.size() +
+               committed.metadata.size();
+    }
+    KRONIKA_ASSIGN(const auto response,
+                   coordinator.Call(request, coordinator.cluster().RequestDeadline(),
+                                    &FirstCommitError, kMirroredCommitVersions));
+    if (const KafkaError error = FirstCommitError(response); error != KafkaError::kNone)
+      return std::unexpected(client::FromKafka(error, coordinator.Describe()));
+  }
+  return {};
+}
+
+Status WriteChanges(Session& session, const SourceGroup& group, CommittedOffsets changed,
+                    CommittedOffsets& written) {
+  std::erase_if(changed, [&](const auto& each) {
+    const auto last = written.find(each.first);
+    return last != written.end() && last->second.offset == each.second.offset &&
+           last->second.metadata == each.second.metadata;
+  });
+  if (changed.empty()) return {};
+  KRONIKA_ASSIGN(const auto image, session.target.Image());
+  std::erase_if(changed, [&](const auto& each) {
+    const metadata::TopicPtr topic = image->FindTopic(each.first.topic);
+    return !topic || !IsMirroring(*topic);
+  });
+  if (changed.empty()) return {};
+  for (const auto& [where, offset] : changed)
+    written.erase(where);  // a failure leaves them unknown
+  client::Coordinator coordinator(session.local, group.first);
+  if (group.second == client::GroupKind::kShare) {
+    KRONIKA_ASSIGN(const auto refused, SetGroupOffsets(coordinator, group.second, changed,
+                                                       session.local.RequestDeadline()));
+    if (!refused.empty())
+      return std::unexpected(
+          client::FromKafka(refused.begin()->second, NameOfGroup(group.second, group.first)));
+  } else {
+    KRONIKA_TRY(CommitAsMirror(coordinator, changed));
+  }
+  written.merge(changed);
+  return {};
+}
+
+}  // namespace
+
+Result<GroupOffsets> ReadGroupOffsets(Session& session) {
+  GroupOffsets out;
+  if (!session.link.copies_offsets) return out;
+  client::Cluster& source = session.source;
+  KRONIKA_ASSIGN(const auto selects, CompileMirrorFilter(session.link.groups));
+  KRONIKA_ASSIGN(const auto selects_topic, CompileMirrorFilter(session.link.topics));
+  KRONIKA_ASSIGN(const auto groups, ListEveryGroup(source));
+  const auto is_needed = [&](const client::TopicPartition& where) {
+    return selects_topic(where.topic);
+  };
+  for (const client::ListedGroup& each : groups) {
+    if (!selects(each.group)) continue;
+    client::Coordinator coordinator(source, each.group);
+    auto offsets = FetchGroupOffsets(coordinator, each.kind(), source.RequestDeadline(), is_needed);
+    if (offsets) {
+      out[{each.group, each.kind()}] = std::move(*offsets);
+    } else if (client::IsDenied(offsets)) {
+      session.NoteFailure("read group offsets at the source", std::unexpected(offsets.error()));
+    } else if (client::KafkaErrorOf(offsets.error()) != KafkaError::kGroupIdNotFound) {
+      return std::unexpected(offsets.error());
+    }
+  }
+  return out;
+}
+
+void KeepOffsetsOf(const Ends& ends, GroupOffsets& groups) {
+  for (auto& [group, offsets] : groups) {
+    std::erase_if(offsets, [&](const auto& each) {
+      const auto topic = ends.find(each.first.topic);
+      return each.second.offset < 0 || topic == ends.end() || each.first.partition < 0 ||
+             each.first.partition >= std::ssize(topic->second);
+    });
+    if (group.second != client::GroupKind::kShare) continue;
+    // A share group reads a partition that was added to its topic from the beginning.
+    std::set<std::string> topics;
+    for (const auto& [where, offset] : offsets) topics.insert(where.topic);
+    for (const std::string& topic : topics) {
+      for (std::size_t at = 0; at < ends.at(topic).size(); ++at)
+        offsets.try_emplace({topic, static_cast<std::int32_t>(at)},
+                            client::CommittedOffset{.offset = 0});
+    }
+  }
+  std::erase_if(groups, [](const auto& each) { return each.second.empty(); });
+}
+
+Result<std::int64_t> WriteGroupOffsets(Session& session, const GroupOffsets& groups,
+                                       GroupOffsets& written) {
+  std::erase_if(written, [&](const auto& each) { return !groups.contains(each.first); });
+  std::vector<std::string> in_use;
+  Status all;
+  for (const auto& [group, offsets] : groups) {
+    const Status done = WriteChanges(session, group, offsets, written[group]);
+    if (done) continue;
+    const KafkaError error = client::KafkaErrorOf(done.error());
+    if (error == KafkaError::kNonEmptyGroup || error == KafkaError::kGroupIdNotFound) {
+      in_use.push_back(group.first);
+      continue;
+    }
+    all = done;
+    // One group's refusal does not hold up the others, but each would wait for a missing broker.
+    if (done.error().code != ErrorCode::kInvalidArgument) break;
+  }
+  if (!in_use.empty())
+    session.notes.push_back(
+        "offsets are not copied to groups that have members or another type here: " +
+        FirstNames(in_use));
+  if (!all) return std::unexpected(all.error());
+  return std::ssize(groups) - std::ssize(in_use);
+}
+
+std::vector<std::string> FindPartitionsBehind(
+    const broker::MirrorLinkReport& report, const Ends& ends,
+    std::int64_t broker::MirrorPartitionReport::* position) {
+  std::vector<std::string> out;
+  for (const broker::MirrorTopicReport& topic : report.topics) {
+    const auto found = ends.find(topic.name);
+    if (found == ends.end() || topic.mirror.state != metadata::MirrorState::kMirroring) continue;
+    for (std::size_t at = 0; at < found->second.size(); ++at) {
+      // A stopped partition may have other records at these offsets.
+      if (at >= topic.partitions.size() || topic.partitions[at].*position < found->second[at] ||
+          topic.partitions[at].stop != broker::MirrorStop::kNone)
+        out.push_back(fmt::format("{}-{}", topic.name, at));
+    }
+  }
+  return out;
+}
+
+}  // namespace kronika::mirror::control

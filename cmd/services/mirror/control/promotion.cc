@@ -1,0 +1,268 @@
+// See promotion.h.
+#include "cmd/services/mirror/control/promotion.h"
+
+#include "base/plural.h"
+#include "base/text/name_list.h"
+#include "cmd/services/mirror/control/producers.h"
+#include "cmd/services/mirror/control/topics.h"
+
+namespace kronika::mirror::control {
+
+namespace {
+
+constexpr client::Milliseconds kPromotionPoll{100};
+
+Status Refuse(std::string why) {
+  return Fail(ErrorCode::kBusy, std::move(why));
+}
+
+// Every step before the deciding record. Their errors are refusals.
+class Preparation {
+ public:
+  Preparation(Session& session, const broker::PromotionRequest& request, client::Moment deadline)
+      : session_(session), request_(request), deadline_(deadline) {}
+
+  const std::vector<metadata::TopicPtr>& topics() const { return topics_; }
+  bool has_work() const {
+    return whole_link() ? session_.link.state != metadata::LinkState::kEnded : !topics_.empty();
+  }
+
+  Status Run(Rounds& rounds, broker::PromotionResponse& out) {
+    KRONIKA_TRY(SelectTopics());
+    if (!has_work()) return {};
+    if (session_.link.state == metadata::LinkState::kPaused)
+      return Refuse("the link is paused; run `kronika mirror resume` first");
+    KRONIKA_ASSIGN(const auto source, Describe());
+    if (!request_.dry_run) {
+      KRONIKA_TRY(FollowSourceTopics(session_, source));
+      KRONIKA_TRY(SelectTopics());
+    }
+    KRONIKA_ASSIGN(ends_, ReadAllEnds());
+    const client::Moment quiet_until = client::Now() + client::Milliseconds(request_.quiet_ms);
+    if (!request_.dry_run) {
+      session_.NoteFailure("copy topic configs", CopyTopicConfigs(session_, source, topics_));
+      CopySettings(session_, rounds.group_configs());
+    }
+    if (const auto colliding = FindCollidingProducers(session_, source, topics_)) {
+      out.forgotten_producers.assign(colliding->begin(), colliding->end());
+    } else {
+      session_.NoteFailure("list the producers that are forgotten",
+                           std::unexpected(colliding.error()));
+    }
+    while (client::Now() < quiet_until) KRONIKA_TRY(Pause());
+    KRONIKA_TRY(CheckEndsUnchanged());
+    KRONIKA_TRY(AwaitCopy());
+    return MoveClients(rounds, out);
+  }
+
+ private:
+  bool whole_link() const { return request_.topics.empty(); }
+
+  Status Pause() {
+    client::Pause(kPromotionPoll);
+    KRONIKA_TRY(session_.target.Image());
+    return {};
+  }
+
+  Status SelectTopics() {
+    KRONIKA_ASSIGN(const auto image, session_.target.Image());
+    const std::set<std::string> named(request_.topics.begin(), request_.topics.end());
+    for (const std::string& name : named) {
+      const metadata::TopicPtr topic = image->FindTopic(name);
+      if (!topic || !topic->mirror || topic->mirror->link != session_.link.id)
+        return Refuse("the link has no topic " + name +
+                      "; `kronika mirror status` lists its topics");
+    }
+    topics_ = MirroringTopics(*image, session_.link.id);
+    if (!whole_link())
+      std::erase_if(topics_, [&](const auto& each) { return !named.contains(each->name); });
+    return {};
+  }
+
+  Result<client::ClusterInfo> Describe() {
+    auto source = DescribeSource(session_);
+    if (source) return source;
+    return Fail(ErrorCode::kUnavailable, "cannot reach the source (" + source.error().Describe() +
+                                             "); if it is lost, run `kronika mirror failover`");
+  }
+
+  Status CheckSameTopics(const client::ClusterInfo& source) {
+    std::vector<std::string> names;
+    for (const metadata::TopicPtr& topic : topics_) {
+      if (FindOriginal(source, *topic) == nullptr) names.push_back(topic->name);
+    }
+    if (!names.empty())
+      return Refuse("the source has deleted or recreated " + FirstNames(names) +
+                    "; end these mirrors with `kronika mirror failover --topic`");
+    if (!whole_link()) return {};
+    KRONIKA_ASSIGN(const auto image, session_.target.Image());
+    KRONIKA_ASSIGN(const auto missing, FindMissingTopics(session_.link, source, *image));
+    for (const broker::FollowedTopic& topic : missing) names.push_back(topic.name);
+    if (names.empty()) return {};
+    return Refuse(
+        "not all partitions of " + FirstNames(names) +
+        " are mirrored; see `kronika mirror status`, or name the other topics with --topic");
+  }
+
+  // An election at the source is waited for.
+  Result<Ends> ReadAllEnds() {
+    for (;;) {
+      KRONIKA_ASSIGN(const auto source, Describe());
+      KRONIKA_TRY(CheckSameTopics(source));
+      Ends ends = ReadEnds(session_, source, topics_);
+      const Status known = CheckAllKnown(ends);
+      if (known) return ends;
+      if (client::Now() >= deadline_) return std::unexpected(known.error());
+      KRONIKA_TRY(Pause());
+    }
+  }
+
+  Status CheckEndsUnchanged() {
+    KRONIKA_ASSIGN(const auto now, ReadAllEnds());
+    if (now == ends_) return {};
+    std::vector<std::string> moved;
+    for (const auto& [topic, after] : now) {
+      const auto& before = ends_.at(topic);
+      for (std::size_t at = 0; at < after.size(); ++at) {
+        if (at >= before.size() || before[at] != after[at])
+          moved.push_back(fmt::format("{}-{}", topic, at));
+      }
+    }
+    return Refuse("producers still write to " + FirstNames(moved) +
+                  " at the source; stop them or close its client listener, then retry");
+  }
+
+  Status CheckCopyIsSound(const broker::MirrorLinkReport& report) const {
+    for (const broker::MirrorTopicReport& topic : report.topics) {
+      const auto ends = ends_.find(topic.name);
+      if (ends == ends_.end()) continue;
+      for (std::size_t at = 0; at < std::min(topic.partitions.size(), ends->second.size()); ++at) {
+        const broker::MirrorPartitionReport& each = topic.partitions[at];
+        if (each.stop != broker::MirrorStop::kNone) {
+          return Refuse(
+              fmt::format("the mirror of {}-{} has stopped ({}); end it with `kronika mirror "
+                          "failover --topic`, or delete the topic here to copy it again",
+                          topic.name, at, each.problem));
+        }
+        if (each.copied_end > ends->second[at]) {
+          return Refuse(
+              fmt::format("the copy of {}-{} ends at {}, beyond the source's end {}; producers "
+                          "still write there, or the source has lost records",
+                          topic.name, at, each.copied_end, ends->second[at]));
+        }
+      }
+    }
+    return {};
+  }
+
+  // Stable offsets do not count here: the end aborts what is open.
+  Status AwaitCopy() {
+    for (;;) {
+      KRONIKA_ASSIGN(const auto report, session_.target.Gather(session_.link.name));
+      KRONIKA_TRY(CheckCopyIsSound(report));
+      const auto behind =
+          FindPartitionsBehind(report, ends_, &broker::MirrorPartitionReport::copied_end);
+      if (behind.empty()) return {};
+      if (client::Now() >= deadline_)
+        return Refuse(
+            "the copy of " + FirstNames(behind) +
+            " has not caught up in time; retry when `kronika mirror status` shows no lag");
+      KRONIKA_TRY(Pause());
+    }
+  }
+
+  Status MoveClients(Rounds& rounds, broker::PromotionResponse& out) {
+    // In this order, the offsets include those of every transaction that is listed as committed.
+    KRONIKA_ASSIGN(const auto ids, ReadTransactionalIds(session_, ends_, whole_link()));
+    const std::size_t problems = session_.problems.size();
+    KRONIKA_ASSIGN(auto groups, ReadGroupOffsets(session_));
+    if (session_.problems.size() > problems)
+      return Refuse(
+          "some groups would lose their offsets; allow the link to DESCRIBE them at the source");
+    KRONIKA_TRY(CheckEndsUnchanged());
+    KRONIKA_TRY(NoteWaitingGroups(groups));
+    KeepOffsetsOf(ends_, groups);
+    out.groups = std::ssize(groups);
+    if (!request_.dry_run) {
+      rounds.ForgetOffsets();
+      GroupOffsets written;
+      KRONIKA_ASSIGN(out.groups, WriteGroupOffsets(session_, groups, written));
+    }
+    KRONIKA_TRY(AdoptTransactionalIds(session_, ids, request_.dry_run, out));
+    KRONIKA_TRY(CheckEndsUnchanged());
+    // The operator has been told of a timeout by now, and may have reopened the source.
+    if (client::Now() >= deadline_)
+      return Refuse("the promotion took too long; retry with a higher --wait-ms");
+    NoteRepeats(groups);
+    return {};
+  }
+
+  Status NoteWaitingGroups(const GroupOffsets& groups) {
+    KRONIKA_ASSIGN(const auto image, session_.target.Image());
+    const auto is_promoted = [&](const auto& each) { return ends_.contains(each.first.topic); };
+    const auto stays = [&](const auto& each) {
+      const metadata::TopicPtr topic = image->FindTopic(each.first.topic);
+      return topic && IsMirroring(*topic) && !is_promoted(each);
+    };
+    std::vector<std::string> names;
+    for (const auto& [group, offsets] : groups) {
+      if (std::ranges::any_of(offsets, is_promoted) && std::ranges::any_of(offsets, stays))
+        names.push_back(group.first);
+    }
+    if (!names.empty())
+      session_.notes.push_back(
+          "these groups cannot move until their other topics are promoted too: " +
+          FirstNames(names));
+    return {};
+  }
+
+  void NoteRepeats(const GroupOffsets& groups) {
+    for (const auto& [group, offsets] : groups) {
+      std::uint64_t records = 0;
+      for (const auto& [where, committed] : offsets) {
+        const std::int64_t end = ends_.at(where.topic)[static_cast<std::size_t>(where.partition)];
+        if (end > committed.offset) records += static_cast<std::uint64_t>(end - committed.offset);
+      }
+      if (records == 0) continue;
+      session_.notes.push_back(fmt::format(
+          "{} resumes {} before the end, and repeats those that it has read but not committed",
+          NameOfGroup(group.second, group.first), Plural(records, "record")));
+    }
+  }
+
+  Session& session_;
+  const broker::PromotionRequest& request_;
+  const client::Moment deadline_;
+  std::vector<metadata::TopicPtr> topics_;
+  Ends ends_;
+};
+
+}  // namespace
+
+Result<broker::PromotionResponse> Promote(Session& session, Rounds& rounds,
+                                          const metadata::Caller& caller,
+                                          const broker::PromotionRequest& request,
+                                          client::Moment deadline) {
+  Preparation preparation(session, request, deadline);
+  broker::PromotionResponse out;
+  const Status ready = preparation.Run(rounds, out);
+  KRONIKA_TRY(session.target.Image());
+  if (!ready)
+    return broker::PromotionResponse{.refusals = {ready.error().Describe()},
+                                     .notes = session.problems};
+  metadata::MirrorEnded ended{.link = session.link.id, .state = metadata::MirrorState::kPromoted};
+  for (const metadata::TopicPtr& topic : preparation.topics()) {
+    out.topics.push_back(topic->name);
+    if (!request.topics.empty()) ended.topics.push_back(topic->id);
+  }
+  if (preparation.has_work() && !request.dry_run)
+    KRONIKA_TRY(session.target.Change(caller, {ended}));
+  const std::set<std::int64_t> forgotten(out.forgotten_producers.begin(),
+                                         out.forgotten_producers.end());
+  out.forgotten_producers.assign(forgotten.begin(), forgotten.end());
+  out.notes = session.problems;
+  out.notes.insert(out.notes.end(), session.notes.begin(), session.notes.end());
+  return out;
+}
+
+}  // namespace kronika::mirror::control

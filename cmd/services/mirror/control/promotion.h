@@ -1,0 +1,22 @@
+// Promotion: ends mirrors without losing a record.
+//
+//   follow topics ─▶ ends ─▶ quiet time ─▶ ends ─▶ wait for the copy ─▶ read ids and offsets
+//     ─▶ ends ─▶ write offsets and ids ─▶ ends ─▶ MirrorEnded
+//
+// All readings of the source's ends must agree. Only the last step decides: after a crash or a
+// refusal before it, the topics are still mirrors. A dry run writes nothing.
+#pragma once
+
+#include "broker/mirror/promotion.h"
+#include "cmd/services/mirror/control/rounds.h"
+
+namespace kronika::mirror::control {
+
+// An error means that the outcome is unknown, or that another broker has become the controller.
+// The request may be repeated.
+Result<broker::PromotionResponse> Promote(Session& session, Rounds& rounds,
+                                          const metadata::Caller& caller,
+                                          const broker::PromotionRequest& request,
+                                          client::Moment deadline);
+
+}  // namespace kronika::mirror::control

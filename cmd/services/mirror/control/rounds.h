@@ -1,0 +1,50 @@
+// Rounds: the periodic work for one link, and what it remembers from one round to the next.
+//
+// Safety rule M5: group offsets are read before the source's ends, and are written once the stable
+// offsets of all partitions have reached those ends. So the copy has whatever a group had read or
+// produced before it committed. A waiting snapshot is never replaced by a newer one, which a copy
+// with a steady lag would never reach.
+#pragma once
+
+#include "cmd/services/mirror/control/late_records.h"
+#include "cmd/services/mirror/control/offsets.h"
+#include "cmd/services/mirror/control/settings.h"
+
+namespace kronika::mirror::control {
+
+class Rounds {
+ public:
+  // An error means that the source could not be described. Other failures are the session's
+  // problems.
+  Status Run(Session& session);
+  // Without problems and notes.
+  const broker::LinkProgress& progress() const { return progress_; }
+  // Before a promotion writes newer offsets.
+  void ForgetOffsets() {
+    waiting_.reset();
+    written_.clear();
+  }
+  CopiedGroupConfigs& group_configs() { return group_configs_; }
+
+ private:
+  struct Snapshot {
+    std::int64_t read_at_ms = 0;
+    GroupOffsets groups = {};
+    Ends ends = {};
+  };
+
+  Status Copy(Session& session, const metadata::Image& image);
+  Status WriteSnapshotIfCovered(Session& session);
+  Status CompleteSnapshot(Session& session, const client::ClusterInfo& source, Snapshot snapshot);
+
+  broker::LinkProgress progress_;
+  std::optional<Snapshot> waiting_;
+  GroupOffsets written_;
+  std::int64_t rewrite_at_ms_ = 0;
+  std::map<std::string, Uuid> topic_ids_;  // of the topics here that those offsets are meant for
+  std::size_t configs_from_ = 0;           // the first topic whose configs the next round compares
+  CopiedGroupConfigs group_configs_;
+  LateRecordWatch late_;
+};
+
+}  // namespace kronika::mirror::control

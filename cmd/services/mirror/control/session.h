@@ -1,0 +1,54 @@
+// Session: what one round or one promotion of a link works with. The source is the cluster that is
+// copied, and the target is this one.
+//
+// On a thread of the link service, as is everything in this folder; calls block.
+#pragma once
+
+#include <algorithm>
+#include <span>
+
+#include "broker/mirror/changes.h"
+#include "broker/mirror/report.h"
+#include "cmd/client/net/cluster.h"
+#include "metadata/image/mirror_lookup.h"
+
+namespace kronika::mirror::control {
+
+// What the target offers besides the Kafka protocol; see broker/mirror/changes.h and mirrors.h.
+class Target {
+ public:
+  virtual ~Target() = default;
+  // Fails once this broker is no longer the controller.
+  virtual Result<metadata::ImagePtr> Image() = 0;
+  virtual Result<broker::MirrorLinkReport> Gather(const std::string& link) = 0;
+  virtual Status Change(const metadata::Caller& caller, const metadata::Records& records) = 0;
+  virtual Result<std::vector<std::string>> Follow(
+      const Uuid& link, const std::vector<broker::FollowedTopic>& topics) = 0;
+};
+
+struct Session {
+  const metadata::MirrorLink& link;
+  client::Cluster& source;
+  client::Cluster& local;  // the target, asked in the cluster's own name
+  Target& target;
+  std::vector<std::string> problems = {};
+  std::vector<std::string> notes = {};
+
+  // Records a failure that does not keep the other steps from running.
+  void NoteFailure(std::string_view step, const Status& done) {
+    if (!done) problems.push_back("cannot " + std::string(step) + ": " + done.error().Describe());
+  }
+};
+
+// Calls `send` with one request's worth of `items` at a time, and stops at the first failure.
+template <class T>
+Status InChunks(const std::vector<T>& items, std::size_t size, const auto& send) {
+  for (std::span left(items); !left.empty();) {
+    const auto chunk = left.first(std::min(size, left.size()));
+    KRONIKA_TRY(send(std::vector<T>(chunk.begin(), chunk.end())));
+    left = left.subspan(chunk.size());
+  }
+  return {};
+}
+
+}  // namespace kronika::mirror::control

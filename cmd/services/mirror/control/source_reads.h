@@ -1,0 +1,35 @@
+// Reads of a link's source that cover many topics with few requests.
+#pragma once
+
+#include <map>
+
+#include "cmd/services/mirror/control/session.h"
+#include "metadata/configs/config_definition.h"
+
+namespace kronika::mirror::control {
+
+// All topics, or those named. kFenced: another cluster has answered (safety rule M2).
+Result<client::ClusterInfo> DescribeSource(
+    Session& session, const std::optional<std::vector<std::string>>& topics = std::nullopt);
+// Null: the source has no topic of this name, or one that `topic` does not mirror.
+const client::TopicInfo* FindOriginal(const client::ClusterInfo& source,
+                                      const metadata::Topic& topic);
+
+// High watermarks by topic and partition; -1 where no leader has answered.
+using Ends = std::map<std::string, std::vector<std::int64_t>>;
+// Topics without an original are left out.
+Ends ReadEnds(Session& session, const client::ClusterInfo& source,
+              const std::vector<metadata::TopicPtr>& topics);
+// kUnavailable names the partitions whose end is unknown.
+Status CheckAllKnown(const Ends& ends);
+
+struct SourceConfigs {
+  metadata::ConfigMap own = {};
+  metadata::ConfigMap defaults = {};
+};
+// Of topics or groups, in one request. Those that cannot be read are left out, as problems.
+Result<std::map<std::string, SourceConfigs>> ReadConfigs(Session& session,
+                                                         std::int8_t resource_type,
+                                                         const std::vector<std::string>& names);
+
+}  // namespace kronika::mirror::control

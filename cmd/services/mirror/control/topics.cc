@@ -1,0 +1,151 @@
+// See topics.h.
+#include "cmd/services/mirror/control/topics.h"
+
+#include <fmt/core.h>
+
+#include "cmd/services/backup/migration/carried_configs.h"
+#include "metadata/configs/topic_configs.h"
+#include "proto/kafka/constants.h"
+
+namespace kronika::mirror::control {
+
+namespace {
+
+constexpr std::size_t kTopicsPerRequest = 100;
+constexpr std::int64_t kFollowedPartitionsMax = 2000;  // in a request with several topics
+
+bool StaysLocal(std::string_view name) {
+  return name == "min.insync.replicas" || name == "unclean.leader.election.enable" ||
+         name.ends_with(".throttled.replicas") || name.starts_with("remote.") ||
+         name.starts_with("local.") || name.starts_with("kronika.remote.") ||
+         name.starts_with(metadata::kRestoreConfig);
+}
+
+// The source's defaults become the topic's own, so that ours cannot delete what the source keeps.
+metadata::ConfigMap CarriedConfigs(const std::string& name, const SourceConfigs& configs) {
+  backup::StoredTopic topic{.name = name, .configs = configs.own};
+  std::erase_if(topic.configs, [](const auto& each) { return StaysLocal(each.first); });
+  InheritDefaults(configs.defaults, topic);
+  backup::Differences differences;  // `create` prints them, and the controller refuses the errors
+  AdaptConfigs(topic, differences);
+  topic.configs.merge(topic.inherited);
+  for (auto& [config, value] : topic.configs) {
+    if (const auto* known = metadata::FindTopicConfig(config))
+      value = NormalConfigValue(*known, value);
+  }
+  return std::move(topic.configs);
+}
+
+std::vector<client::ConfigEdit> EditsFor(const metadata::Topic& topic,
+                                         const metadata::ConfigMap& wanted) {
+  std::vector<client::ConfigEdit> out;
+  for (const auto& [name, value] : wanted) {
+    const std::string* present = topic.Config(name);
+    if (present == nullptr || *present != value) out.push_back({name, value});
+  }
+  for (const auto& [name, value] : topic.configs) {
+    if (!StaysLocal(name) && !wanted.contains(name)) out.push_back({name, std::nullopt});
+  }
+  return out;
+}
+
+Status CreateMirrors(Session& session, const std::vector<broker::FollowedTopic>& topics) {
+  if (topics.empty()) return {};
+  KRONIKA_ASSIGN(const auto refusals, session.target.Follow(session.link.id, topics));
+  for (std::size_t at = 0; at < std::min(topics.size(), refusals.size()); ++at) {
+    if (!refusals[at].empty())
+      session.problems.push_back(
+          fmt::format("cannot mirror topic {}: {}", topics[at].name, refusals[at]));
+  }
+  return {};
+}
+
+Status FollowChunk(Session& session, std::vector<broker::FollowedTopic> topics) {
+  std::vector<std::string> names;
+  for (const auto& topic : topics) names.push_back(topic.name);
+  KRONIKA_ASSIGN(const auto configs, ReadConfigs(session, kafka::kTopicResource, names));
+  std::vector<broker::FollowedTopic> ready;
+  std::int64_t partitions = 0;
+  for (broker::FollowedTopic& topic : topics) {
+    const auto found = configs.find(topic.name);
+    if (found == configs.end() || found->second.own.contains(metadata::kRestoreConfig)) continue;
+    for (const auto& [name, value] : CarriedConfigs(topic.name, found->second))
+      topic.configs.push_back({name, value});
+    partitions += topic.partitions;
+    if (partitions > kFollowedPartitionsMax) {
+      KRONIKA_TRY(CreateMirrors(session, std::exchange(ready, {})));
+      partitions = topic.partitions;
+    }
+    ready.push_back(std::move(topic));
+  }
+  return CreateMirrors(session, ready);
+}
+
+Status CopyConfigsOfChunk(Session& session, const std::vector<std::string>& names) {
+  KRONIKA_ASSIGN(const auto configs, ReadConfigs(session, kafka::kTopicResource, names));
+  // Configs go by name, and those of a recreated topic must not shorten the copy's retention.
+  KRONIKA_ASSIGN(const auto source, DescribeSource(session, names));
+  KRONIKA_ASSIGN(const auto image, session.target.Image());
+  std::vector<client::ConfigChange> changes;
+  for (const auto& [name, read] : configs) {
+    const metadata::TopicPtr topic = image->FindTopic(name);
+    if (!topic || !IsMirroring(*topic) || FindOriginal(source, *topic) == nullptr) continue;
+    auto edits = EditsFor(*topic, CarriedConfigs(name, read));
+    if (!edits.empty()) changes.push_back({client::ConfigOwner::Topic(name), std::move(edits)});
+  }
+  if (!changes.empty())
+    session.NoteFailure("copy topic configs",
+                        AlterConfigs(session.local, changes, /*dry_run=*/false));
+  return {};
+}
+
+}  // namespace
+
+std::vector<metadata::TopicPtr> MirroringTopics(const metadata::Image& image, const Uuid& link) {
+  auto out = TopicsOfLink(image, link);
+  std::erase_if(out, [](const auto& topic) { return !IsMirroring(*topic); });
+  return out;
+}
+
+Result<std::vector<broker::FollowedTopic>> FindMissingTopics(const metadata::MirrorLink& link,
+                                                             const client::ClusterInfo& source,
+                                                             const metadata::Image& image) {
+  KRONIKA_ASSIGN(const auto selects, CompileMirrorFilter(link.topics));
+  std::vector<broker::FollowedTopic> out;
+  for (const client::TopicInfo& each : source.topics) {
+    if (each.internal || each.name.starts_with("__") || each.partitions.empty() ||
+        std::ranges::binary_search(link.ended_topics, each.name) || !selects(each.name))
+      continue;
+    const metadata::TopicPtr here = image.FindTopic(each.name);
+    // The partitions of a topic that the source has recreated report that themselves.
+    if (here && here->mirror && here->mirror->link == link.id &&
+        (!IsMirroring(*here) || here->mirror->source_topic != each.id ||
+         here->partitions.size() >= each.partitions.size()))
+      continue;
+    broker::FollowedTopic topic{each.name, each.id,
+                                static_cast<std::int32_t>(each.partitions.size())};
+    for (const auto& partition : each.partitions)
+      topic.source_epoch = std::max(topic.source_epoch, partition.leader_epoch);
+    out.push_back(std::move(topic));
+  }
+  return out;
+}
+
+Status FollowSourceTopics(Session& session, const client::ClusterInfo& source) {
+  KRONIKA_ASSIGN(const auto image, session.target.Image());
+  KRONIKA_ASSIGN(const auto missing, FindMissingTopics(session.link, source, *image));
+  return InChunks(missing, kTopicsPerRequest,
+                  [&](auto chunk) { return FollowChunk(session, std::move(chunk)); });
+}
+
+Status CopyTopicConfigs(Session& session, const client::ClusterInfo& source,
+                        const std::vector<metadata::TopicPtr>& topics) {
+  std::vector<std::string> names;
+  for (const metadata::TopicPtr& topic : topics) {
+    if (FindOriginal(source, *topic) != nullptr) names.push_back(topic->name);
+  }
+  return InChunks(names, kTopicsPerRequest,
+                  [&](const auto& chunk) { return CopyConfigsOfChunk(session, chunk); });
+}
+
+}  // namespace kronika::mirror::control
