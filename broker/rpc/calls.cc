@@ -40,9 +40,9 @@ static void Fields(auto& io, MaybeConst<metadata::DeleteRequest> auto& topic) {
 static void Intents(auto& io, MaybeConst<op::DeleteTopics::Request> auto& request) {
   for (auto& topic : request) {
     io(topic.intent);
-    io.Require(topic.intent <= metadata::DeleteIntent::kUndoAs,
+    io.Require(topic.intent <= metadata::DeleteIntent::kRename,
                "malformed inter-broker message: an unknown intent");
-    if (topic.intent == metadata::DeleteIntent::kUndoAs) io(topic.new_name);
+    if (metadata::Renames(topic.intent)) io(topic.new_name);
   }
 }
 

@@ -114,7 +114,11 @@ enum class DeleteIntent : std::uint8_t {
   kDiscard = 2,  // for good, but only a topic that is hidden
   kUndo = 3,
   kUndoAs = 4,  // under another name
+  kRename = 5,  // kDelete and kUndoAs in one entry, so the topic cannot be discarded in between
 };
+inline bool Renames(DeleteIntent intent) {
+  return intent == DeleteIntent::kUndoAs || intent == DeleteIntent::kRename;
+}
 inline bool Undoes(DeleteIntent intent) {
   return intent == DeleteIntent::kUndo || intent == DeleteIntent::kUndoAs;
 }
@@ -125,7 +129,7 @@ struct DeleteRequest {
   // The highest that the caller has heard of for any of its partitions (safety rule C10).
   Term highest_leader_epoch;
   DeleteIntent intent = DeleteIntent::kDelete;
-  std::string new_name = {};  // with kUndoAs
+  std::string new_name = {};  // with kUndoAs and kRename
 };
 
 TopicPlan DeleteTopics(const ControllerView& view, std::span<const DeleteRequest> requests);

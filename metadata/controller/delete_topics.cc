@@ -32,6 +32,7 @@ TopicPtr TopicOf(const Image& image, const DeleteRequest& request) {
     if (!topic) topic = image.FindHiddenTopic(request.name);
   }
   if (!topic) return nullptr;
+  if (request.intent == DeleteIntent::kRename) return topic->hidden ? nullptr : topic;
   if (topic->hidden) return request.intent == DeleteIntent::kDelete ? nullptr : topic;
   // It is this very topic, and the request came twice.
   if (request.intent == DeleteIntent::kUndo) return topic;
@@ -45,18 +46,18 @@ bool MayRename(const ControllerView& view, const Topic& topic, std::string_view 
   const auto may = [&](Operation operation, std::string_view on) {
     return IsAllowed(view.image, view.caller, operation, {ResourceType::kTopic, on});
   };
+  const bool repeated = !topic.hidden && topic.name == name;
   return IsAllowedOnTopic(view.image, view.caller, Operation::kCreate, name) &&
-         may(Operation::kWrite, name) && (!topic.hidden || may(Operation::kRead, topic.name));
+         may(Operation::kWrite, name) &&
+         (repeated || (may(Operation::kRead, topic.name) &&
+                       IsAllowedOnTopic(view.image, view.caller, Operation::kDelete, topic.name)));
 }
 
 bool IsPermitted(const ControllerView& view, const DeleteRequest& request, const Topic* topic) {
   const auto may = [&](Operation operation, std::string_view name) {
     return IsAllowedOnTopic(view.image, view.caller, operation, name);
   };
-  if (topic && request.intent == DeleteIntent::kUndoAs) {
-    return MayRename(view, *topic, request.new_name) &&
-           (!topic->hidden || may(Operation::kDelete, topic->name));
-  }
+  if (topic && Renames(request.intent)) return MayRename(view, *topic, request.new_name);
   if (topic) {
     const bool creates = request.intent == DeleteIntent::kUndo;
     return may(Operation::kDelete, topic->name) &&
@@ -78,7 +79,8 @@ Record Deletion(const ControllerView& view, const DeleteRequest& request, const 
   const bool kept = request.intent == DeleteIntent::kDelete && grace_ms > 0 && !topic.internal() &&
                     view.image.format_version >= kVersionOfUndelete &&
                     WhyNotKept(view, topic).empty();
-  if (!kept) return TopicDeleted{.topic = topic.id, .epoch_floor = floor};
+  if (!kept && request.intent != DeleteIntent::kRename)
+    return TopicDeleted{.topic = topic.id, .epoch_floor = floor};
   return TopicHidden{.topic = topic.id,
                      .epoch_floor = floor,
                      .grace = {.from_ms = view.wall_ms, .until_ms = view.wall_ms + grace_ms}};
@@ -93,11 +95,12 @@ class DeletionPlanner {
     if (auto refusal = Check(request, topic.get()))
       return {.name = request.name, .id = request.id, .refusal = std::move(refusal)};
     planned_.insert(topic->id);
-    const bool renames = request.intent == DeleteIntent::kUndoAs;
+    const bool renames = Renames(request.intent);
     const std::string& name = renames ? request.new_name : topic->name;
-    if (!Undoes(request.intent)) {
+    if (!Undoes(request.intent) && !renames) {
       records.push_back(Deletion(view_, request, *topic));
-    } else if (topic->hidden) {
+    } else if (topic->hidden || topic->name != name) {
+      if (!topic->hidden) records.push_back(Deletion(view_, request, *topic));
       names_.topic_names.Set(name, topic->id);
       records.emplace_back(TopicUndeleted{.topic = topic->id, .name = renames ? name : ""});
     }
@@ -117,6 +120,12 @@ class DeletionPlanner {
                      .text = "The topic appears twice in the request."};
     if (request.intent == DeleteIntent::kUndoAs)
       return topic->hidden ? CheckNewName(request.new_name) : std::nullopt;
+    if (request.intent == DeleteIntent::kRename) {
+      if (topic->internal())
+        return Refusal{.code = RefusalCode::kInvalidRequest,
+                       .text = "An internal topic cannot be renamed."};
+      return topic->name != request.new_name ? CheckNewName(request.new_name) : std::nullopt;
+    }
     // Its name may have been taken while it was hidden, or "a_b" made beside "a.b".
     if (request.intent == DeleteIntent::kUndo)
       return topic->hidden ? CheckTopicName(names_, topic->name) : std::nullopt;

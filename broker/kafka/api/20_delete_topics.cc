@@ -83,6 +83,8 @@ op::DeleteTopics::Request ReadTopics(const DeleteTopicsRequest& request, std::in
 
 // A controller with an earlier program would refuse the call as malformed.
 Status CheckIntent(const metadata::Image& image, metadata::DeleteIntent intent) {
+  if (intent == metadata::DeleteIntent::kRename)
+    return metadata::NeedsFormatVersion(image, metadata::kVersionOfMirrors);
   if (intent != metadata::DeleteIntent::kUndoAs) return {};
   return metadata::NeedsFormatVersion(image, metadata::kVersionOfUndeleteAs);
 }
@@ -108,7 +110,7 @@ void Add(DeleteCall& call, const metadata::Image& image, const metadata::DeleteR
   } else if (topic.name.empty() == topic.id.IsZero()) {
     out.error_code = KafkaError::kInvalidRequest;
     out.error_message = "specify either a topic name or a topic id";
-  } else if (topic.intent > metadata::DeleteIntent::kUndoAs) {
+  } else if (topic.intent > metadata::DeleteIntent::kRename) {
     out.error_code = KafkaError::kInvalidRequest;
     out.error_message = "this broker does not support the requested deletion mode: upgrade it";
   } else if (const Status known = CheckIntent(image, topic.intent); !known) {

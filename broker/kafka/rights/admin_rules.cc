@@ -39,7 +39,7 @@ DeleteIntent IntentOf(const DeleteTopicsRequest& request) {
 
 bool AllowsIntent(const Access& access, const DeleteTopicsRequest& request, std::string_view name) {
   using Needs = DeleteTopicsNeeds;
-  if (IntentOf(request) != DeleteIntent::kUndoAs) {
+  if (!metadata::Renames(IntentOf(request))) {
     return access.Allows(Needs::kDeletion, name) &&
            (IntentOf(request) != DeleteIntent::kUndo || access.Allows(Needs::kUndoing, name));
   }

@@ -13,6 +13,7 @@ constexpr std::int8_t kForGood = 1;
 constexpr std::int8_t kDiscard = 2;
 constexpr std::int8_t kUndo = 3;
 constexpr std::int8_t kUndoAs = 4;
+constexpr std::int8_t kRename = 5;
 
 struct HiddenAfterwards {
   Uuid changed;  // the topic that the request named
@@ -108,6 +109,15 @@ Status UndeleteTopic(Cluster& cluster, const HiddenTopic& topic, const std::stri
   request.topics.emplace_back().topic_id = topic.id;
   request.intent = name == topic.name ? kUndo : kUndoAs;
   if (name != topic.name) request.new_name = name;
+  KRONIKA_TRY(Ask(cluster, std::move(request), topic.name));
+  return {};
+}
+
+Status RenameTopic(Cluster& cluster, const TopicInfo& topic, const std::string& name) {
+  kafka::DeleteTopicsRequest request;
+  request.topics.emplace_back().topic_id = topic.id;
+  request.intent = kRename;
+  request.new_name = name;
   KRONIKA_TRY(Ask(cluster, std::move(request), topic.name));
   return {};
 }

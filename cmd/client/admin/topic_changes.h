@@ -40,4 +40,8 @@ Status DiscardTopic(Cluster& cluster, const HiddenTopic& topic);
 // Brings it back as `name`.
 Status UndeleteTopic(Cluster& cluster, const HiddenTopic& topic, const std::string& name);
 
+// Only for a cluster that is known to be Kronika with mirrors: Kafka would ignore the intent, and
+// delete the topic.
+Status RenameTopic(Cluster& cluster, const TopicInfo& topic, const std::string& name);
+
 }  // namespace kronika::client

@@ -70,6 +70,22 @@ TEST_F(HiddenTopicsTest, ItIsGoneForClientsAndComesBackTheSame) {
   EXPECT_TRUE(HiddenTopics(image()).empty());
 }
 
+TEST_F(HiddenTopicsTest, ARenameKeepsATopicThatADeletionWouldDiscard) {
+  const auto rename = [&](const std::string& name) {
+    ControllerView view = View();
+    view.settings.delete_topic_grace_ms = 0;
+    return Ask(view, {.id = id_, .intent = DeleteIntent::kRename, .new_name = name});
+  };
+  EXPECT_EQ(rename("no spaces"), RefusalCode::kInvalidTopicName);
+  EXPECT_TRUE(image().FindTopic("a.b"));
+  EXPECT_FALSE(rename("kept"));
+  EXPECT_FALSE(rename("kept")) << "the request came twice";
+  EXPECT_FALSE(image().FindTopic("a.b") || image().FindHiddenTopic("a.b"));
+  ASSERT_TRUE(image().FindTopic("kept"));
+  EXPECT_EQ(image().FindTopic("kept")->id, id_);
+  EXPECT_EQ(image().FindTopic("kept")->FolderPrefix(), "a.b");
+}
+
 // Safety rule C10.
 TEST_F(HiddenTopicsTest, ANewTopicOfItsNameHasOtherFoldersAndBeginsAboveItsEpochs) {
   Ask(kDelete);
