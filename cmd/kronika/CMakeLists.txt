@@ -31,6 +31,9 @@ kronika_sources(kronika_commands
 kronika_sources(kronika_commands
   image/access.cc image/entrypoint.cc image/jaas_file.cc image/layout.cc image/settings.cc image/stores.cc image/translation.cc
   image/volume.cc)
+kronika_sources(kronika_commands
+  mirror/cutover.cc mirror/invocation.cc mirror/link_commands.cc mirror/mirror_admin.cc mirror/mirror_commands.cc mirror/report_view.cc
+  mirror/reversal.cc mirror/reversal_plan.cc mirror/verification.cc)
 
 add_executable(kronika main.cc)
 target_compile_options(kronika PRIVATE ${KRONIKA_COLD_FLAGS})

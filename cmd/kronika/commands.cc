@@ -2,6 +2,7 @@
 #include "cmd/cli/command.h"
 #include "cmd/kronika/cluster/broker_can_stop.h"
 #include "cmd/kronika/image/entrypoint.h"
+#include "cmd/kronika/mirror/mirror_commands.h"
 #include "cmd/kronika/storage/storage_check.h"
 #include "cmd/kronika/storage/storage_owner.h"
 #include "cmd/kronika/tools/kubernetes.h"
@@ -12,17 +13,17 @@ namespace kronika::cmd {
 CommandList AllCommands() {
   CommandList all;
   for (auto* list :
-       {&DevCommands,       &StartCommands,        &FormatCommands,       &CertCommands,
-        &ConfigCommands,    &LiveConfigCommands,   &TopicCommands,        &TopicChangeCommands,
-        &TopicTrimCommands, &GroupCommands,        &GroupConfigCommands,  &GroupReplayCommands,
-        &TxnCommands,       &ClusterCommands,      &FoundingCommands,     &BalanceCommands,
-        &CheckCommands,     &RecoverCommands,      &HoldCommands,         &PartitionCommands,
-        &BrokerCommands,    &BrokerMemberCommands, &BrokerStateCommands,  &BackupCommands,
-        &MigrateCommands,   &StorageCheckCommands, &StorageOwnerCommands, &UserCommands,
-        &AclCommands,       &RightsCommands,       &QuotaCommands,        &VerifyCommands,
-        &BenchCommands,     &DumpCommands,         &ProfileCommands,      &CompletionCommands,
-        &LinkCommands,      &CanStopCommands,      &KubernetesCommands,   &EntrypointCommands,
-        &VersionCommands}) {
+       {&DevCommands,        &StartCommands,        &FormatCommands,       &CertCommands,
+        &ConfigCommands,     &LiveConfigCommands,   &TopicCommands,        &TopicChangeCommands,
+        &TopicTrimCommands,  &GroupCommands,        &GroupConfigCommands,  &GroupReplayCommands,
+        &TxnCommands,        &ClusterCommands,      &FoundingCommands,     &BalanceCommands,
+        &CheckCommands,      &RecoverCommands,      &HoldCommands,         &PartitionCommands,
+        &BrokerCommands,     &BrokerMemberCommands, &BrokerStateCommands,  &BackupCommands,
+        &MigrateCommands,    &MirrorCommands,       &StorageCheckCommands, &StorageOwnerCommands,
+        &UserCommands,       &AclCommands,          &RightsCommands,       &QuotaCommands,
+        &VerifyCommands,     &BenchCommands,        &DumpCommands,         &ProfileCommands,
+        &CompletionCommands, &LinkCommands,         &CanStopCommands,      &KubernetesCommands,
+        &EntrypointCommands, &VersionCommands}) {
     for (auto& command : list()) all.push_back(std::move(command));
   }
   return all;
@@ -41,6 +42,7 @@ std::string HelpOfNoun(std::string_view noun) {
       {"partition", "Reassign partitions to other brokers"},
       {"broker", "Add, replace, drain and decommission brokers"},
       {"migrate", "Check a Kafka cluster before migrating it to Kronika"},
+      {"mirror", "Mirror another cluster at the same offsets; promote, fail over and reverse"},
       {"storage", "Check the tiered storage bucket; show and claim its ownership"},
       {"user", "Create, list and delete users; change their passwords"},
       {"acl", "Manage ACLs for topics, groups and the cluster"},

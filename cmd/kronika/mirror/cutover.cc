@@ -1,0 +1,211 @@
+// `kronika mirror promote` and `failover`; see invocation.h.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/plural.h"
+#include "base/text/name_list.h"
+#include "broker/mirror/promotion.h"
+#include "cmd/cli/terminal/printable.h"
+#include "cmd/cli/terminal/question.h"
+#include "cmd/kronika/mirror/invocation.h"
+#include "cmd/kronika/mirror/report_view.h"
+
+namespace kronika::cmd::mirrors {
+namespace {
+
+struct Cutover {
+  std::string_view done;   // "Promoted"
+  std::string_view would;  // "Would promote"
+  bool changed = false;
+  std::vector<std::string> topics = {};  // whose mirror this command ends
+  std::vector<std::string> refusals = {};
+  std::vector<std::string> notes = {};
+};
+
+// The selected topics that the link has now.
+std::vector<const broker::MirrorTopicReport*> AffectedTopics(const Invocation& call,
+                                                             const broker::MirrorLinkReport& link) {
+  const auto& names = call.arguments.List("--topic");
+  std::vector<const broker::MirrorTopicReport*> out;
+  for (const auto& topic : link.topics) {
+    if (names.empty() || Contains(names, topic.name)) out.push_back(&topic);
+  }
+  return out;
+}
+
+std::vector<std::string> UnwritablePartitions(const Invocation& call,
+                                              const broker::MirrorLinkReport& link) {
+  std::vector<std::string> out;
+  for (const auto* topic : AffectedTopics(call, link)) {
+    for (std::size_t number = 0; number < topic->partitions.size(); ++number) {
+      if (!topic->partitions[number].ended)
+        out.push_back(fmt::format("{}-{}", topic->name, number));
+    }
+  }
+  return out;
+}
+
+// Updates `link`. The error says that the cut-over is decided all the same.
+Status AwaitWritable(const Invocation& call, broker::MirrorLinkReport& link) {
+  const auto writable = [&](const auto& now) { return UnwritablePartitions(call, now).empty(); };
+  auto last = call.admin.Await(call.name, client::Now() + call.admin.wait(), writable);
+  if (last) link = std::move(*last);
+  if (last && writable(link)) return {};
+  const std::string cause = last ? "these partitions do not accept writes yet: " +
+                                       FirstNames(UnwritablePartitions(call, link))
+                                 : "its progress is unknown: " + last.error().Describe();
+  return Fail(ErrorCode::kTimedOut,
+              "the change is committed, but " + cause +
+                  "; check `kronika cluster health`, and repeat this command to wait longer");
+}
+
+Table TransactionsTable(const Invocation& call, const broker::MirrorLinkReport& link) {
+  Table table({{"TOPIC", "topic"},
+               {"PARTITION", "partition", CellKind::kNumber},
+               {"PRODUCER-ID", "producer_id", CellKind::kNumber},
+               {"FIRST-OFFSET", "first_offset", CellKind::kNumber}});
+  for (const auto* topic : AffectedTopics(call, link)) {
+    if (call.dry_run && !StillMirrors(*topic)) continue;
+    for (std::size_t number = 0; number < topic->partitions.size(); ++number) {
+      for (const auto& each : topic->partitions[number].transactions)
+        table.Add({topic->name, std::to_string(number), std::to_string(each.producer_id),
+                   std::to_string(each.first_offset)});
+    }
+  }
+  return table;
+}
+
+void PrintCutoverText(const Invocation& call, const Cutover& cutover, const Table& aborted) {
+  for (const std::string& note : cutover.notes) PrintLine("note: " + Printable(note));
+  if (!cutover.refusals.empty()) return;
+  if (!aborted.empty()) {
+    PrintLine(call.dry_run ? "Open transactions that would be aborted:" : "Aborted transactions:");
+    Print(call.format, aborted);
+  }
+  if (cutover.topics.empty()) return PrintLine("No selected topic is still being mirrored.");
+  PrintLine(fmt::format("{} {}: {}.", call.dry_run ? cutover.would : cutover.done,
+                        Plural(cutover.topics.size(), "topic"), FirstNames(cutover.topics)));
+}
+
+// Waits for the partitions and prints the outcome. `link` is the report from before the change.
+Result<int> FinishCutover(const Invocation& call, const Cutover& cutover,
+                          broker::MirrorLinkReport link,
+                          const std::function<void(kafka::JsonText&)>& add_fields) {
+  const bool refused = !cutover.refusals.empty();
+  if (refused) link.topics.clear();  // no transaction is aborted
+  const Status writable = call.dry_run || refused ? Status() : AwaitWritable(call, link);
+  const Table aborted = TransactionsTable(call, link);
+  if (ForPeople(call.format)) {
+    PrintCutoverText(call, cutover, aborted);
+  } else {
+    kafka::JsonText json = BeginOutcome(call, cutover.changed && !call.dry_run && !refused);
+    AddList(json, "topics", cutover.topics);
+    AddList(json, "refusals", cutover.refusals);
+    AddList(json, "notes", cutover.notes);
+    AddField(json, "aborted_transactions", aborted);
+    add_fields(json);
+    json.EndObject();
+    PrintDocument(call.format, json.Take());
+  }
+  PrintRefusals(cutover.refusals);
+  KRONIKA_TRY(writable);
+  return refused ? kExitError : kExitOk;
+}
+
+bool EndsLink(const Invocation& call, const broker::MirrorLinkReport& link) {
+  return !call.arguments.Has("--topic") && link.link.state != metadata::LinkState::kEnded;
+}
+
+std::vector<std::string> FailoverNotes(KnownLag lag, std::int64_t offsets_age_ms) {
+  return {lag.records < 0 ? "the lag is unknown, because some leaders have not reached the source"
+                          : fmt::format("the last known lag is {}, as of {} ago",
+                                        Plural(lag.records, "record"), SecondsText(lag.age_ms)),
+          offsets_age_ms < 0
+              ? "the age of the group offsets is unknown; groups without offsets follow "
+                "auto.offset.reset"
+              : fmt::format("group offsets are {} old; consumers repeat what they have read since",
+                            SecondsText(offsets_age_ms)),
+          "open transactions are aborted, even if they are committed in other partitions; retried "
+          "records may be duplicated, and transactional producers must restart"};
+}
+
+}  // namespace
+
+Result<int> PromoteLink(const Invocation& call) {
+  const std::int64_t wait_ms = call.admin.wait().count();
+  const auto quiet_ms = ReadNumber(call.arguments, "--quiet-ms", {});
+  if (!quiet_ms) return UsageError(quiet_ms.error());
+  if (*quiet_ms >= wait_ms)
+    return UsageError({ErrorCode::kInvalidArgument, "--wait-ms must be longer than --quiet-ms"});
+  KRONIKA_ASSIGN(auto link, call.admin.Link(call.name));
+  const broker::PromotionRequest request{.link = call.name,
+                                         .topics = call.arguments.List("--topic"),
+                                         .dry_run = call.dry_run,
+                                         .quiet_ms = static_cast<std::int32_t>(*quiet_ms),
+                                         .timeout_ms = static_cast<std::int32_t>(wait_ms)};
+  KRONIKA_ASSIGN(const auto response,
+                 call.admin.Call<broker::PromotionResponse>("POST /v1/mirror/promote",
+                                                            broker::WritePayload(request)));
+  Cutover cutover{.done = "Promoted",
+                  .would = "Would promote",
+                  .changed = !response.topics.empty() || EndsLink(call, link),
+                  .topics = response.topics,
+                  .refusals = response.refusals,
+                  .notes = response.notes};
+  if (response.refusals.empty() && !response.topics.empty()) {
+    cutover.notes.push_back(fmt::format("the promotion includes {} and {}",
+                                        Plural(response.groups, "group"),
+                                        Plural(response.transactional_ids, "transactional id")));
+  }
+  std::vector<std::string> ids;
+  for (const std::int64_t id : response.forgotten_producers) ids.push_back(std::to_string(id));
+  if (!ids.empty()) {
+    cutover.notes.push_back(
+        "this cluster has also assigned these producer ids, so restart their producers: " +
+        FirstNames(ids));
+  }
+  if (call.dry_run) {
+    KRONIKA_ASSIGN(link, call.admin.Link(call.name));  // the copy has advanced meanwhile
+  }
+  return FinishCutover(call, cutover, std::move(link), [&](kafka::JsonText& json) {
+    AddField(json, "groups", response.groups);
+    AddField(json, "transactional_ids", response.transactional_ids);
+    AddList(json, "forgotten_producers", response.forgotten_producers);
+  });
+}
+
+Result<int> FailOverLink(const Invocation& call) {
+  KRONIKA_ASSIGN(auto report, call.admin.Report(call.name));
+  if (report.links.empty()) return std::unexpected(NoSuchLink(call.name));
+  broker::MirrorLinkReport& link = report.links.front();
+  KRONIKA_ASSIGN(const auto selected, SelectTopics(link, call.arguments.List("--topic")));
+  Cutover cutover{.done = "Failed over", .would = "Would fail over"};
+  metadata::MirrorEnded record{.link = link.link.id, .state = metadata::MirrorState::kFailedOver};
+  for (const auto& topic : selected) {
+    if (!StillMirrors(topic)) continue;
+    cutover.topics.push_back(topic.name);
+    if (call.arguments.Has("--topic")) record.topics.push_back(topic.id);
+  }
+  // A record without topics ends the whole link, so it is not sent for topics that have ended.
+  cutover.changed = !cutover.topics.empty() || EndsLink(call, link);
+  const KnownLag lag = cutover.changed ? LagOf(selected) : KnownLag{.records = -1, .age_ms = -1};
+  const std::int64_t offsets_age_ms = OffsetsAgeMs(link, report.now_ms);
+  if (cutover.changed) cutover.notes = FailoverNotes(lag, offsets_age_ms);
+  if (cutover.changed && !call.dry_run) {
+    const std::string warning = fmt::format(
+        "the failover of {} cannot be undone, and records that were not copied stay only in the "
+        "source; {}",
+        Plural(cutover.topics.size(), "topic"), cutover.notes.front());
+    if (!WarnAndAsk(warning, call.arguments.Has("--yes")))
+      return Fail(ErrorCode::kInvalidArgument, "nothing was changed");
+    KRONIKA_TRY(call.admin.Change({record}));
+  }
+  return FinishCutover(call, cutover, std::move(link), [&](kafka::JsonText& json) {
+    AddKnown(json, "lag_records", lag.records);
+    AddSeconds(json, "lag_age_seconds", lag.age_ms);
+    AddSeconds(json, "offsets_age_seconds", offsets_age_ms);
+  });
+}
+
+}  // namespace kronika::cmd::mirrors

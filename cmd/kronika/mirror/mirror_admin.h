@@ -1,0 +1,59 @@
+// MirrorAdmin: the mirror routes of one cluster's admin port. Main thread; blocks.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "broker/mirror/report.h"
+#include "broker/rpc/payload_fields.h"
+#include "cmd/client/net/clock.h"
+#include "cmd/kronika/cluster/broker_target.h"
+#include "metadata/image/records.h"
+
+namespace kronika::cmd::mirrors {
+
+class MirrorAdmin {
+ public:
+  static constexpr client::Milliseconds kDefaultWait{30'000};
+  static constexpr client::Milliseconds kResponseTime{600'000};
+
+  // `wait`: for how long a request that gets status 503 is repeated.
+  explicit MirrorAdmin(AdminAccess access, client::Milliseconds wait = kDefaultWait)
+      : access_(std::move(access)), wait_(wait) {}
+
+  client::Milliseconds wait() const { return wait_; }
+
+  // Only the named link, or no link if it does not exist. An empty name stands for all.
+  Result<broker::MirrorReport> Report(const std::string& name) const;
+  // kNotFound.
+  Result<broker::MirrorLinkReport> Link(const std::string& name) const;
+  // Polls until `reached` or the deadline, and returns the last report either way.
+  Result<broker::MirrorLinkReport> Await(
+      const std::string& name, client::Moment deadline,
+      const std::function<bool(const broker::MirrorLinkReport&)>& reached) const;
+  Status Change(const metadata::Records& records) const;
+
+  template <class Response>
+  Result<Response> Call(const std::string& request, std::string_view body = {}) const {
+    KRONIKA_ASSIGN(const auto bytes, Send(request, body));
+    return broker::ReadPayload<Response>(
+        AsBytes(bytes), "malformed response; use `kronika mirror` of the broker's release");
+  }
+  template <class Request>
+  Result<typename Request::Response> Inspect(const Request& request) const {
+    return Call<typename Request::Response>("POST " + std::string(Request::kPath),
+                                            broker::WritePayload(request));
+  }
+
+ private:
+  Result<std::string> Send(const std::string& request, std::string_view body) const;
+
+  AdminAccess access_;
+  client::Milliseconds wait_;
+};
+
+Error NoSuchLink(const std::string& name);
+
+}  // namespace kronika::cmd::mirrors

@@ -1,0 +1,10 @@
+// `kronika mirror`: its commands and their options.
+#pragma once
+
+#include "cmd/cli/command.h"
+
+namespace kronika::cmd {
+
+CommandList MirrorCommands();
+
+}  // namespace kronika::cmd

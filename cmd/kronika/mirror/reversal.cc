@@ -1,0 +1,157 @@
+// `kronika mirror reverse`: gathers the facts for reversal_plan.h, and carries out its plan.
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/plural.h"
+#include "base/text/name_list.h"
+#include "cmd/cli/terminal/question.h"
+#include "cmd/kronika/mirror/invocation.h"
+#include "cmd/kronika/mirror/report_view.h"
+#include "cmd/kronika/mirror/reversal_plan.h"
+
+namespace kronika::cmd::mirrors {
+namespace {
+
+// These keep a request below the admin port's limit of 1 MiB.
+constexpr std::size_t kRequestTopicsMax = 500;
+constexpr std::size_t kRequestPartitionsMax = 10'000;
+
+// One cluster's credentials are never sent to the other.
+Result<MirrorAdmin> ReadOldAdmin(const Arguments& arguments) {
+  auto address = HostPort::Parse(arguments.Text("--old-admin"));
+  if (!address) return Fail(address.error().code, address.error().text, "--old-admin");
+  Arguments old;
+  old.Add(kCommandConfigOption.name, arguments.Text("--old-command-config"));
+  KRONIKA_ASSIGN(auto security, ReadSecurity(old));
+  return MirrorAdmin(AdminAccess{std::move(*address), std::move(security)});
+}
+
+Status ReadOldEnds(const MirrorAdmin& old, const broker::MirrorLinkReport& link,
+                   ReversalFacts& facts) {
+  mirror::inspect::EndsRequest request;
+  for (const auto& topic : link.topics) {
+    if (!StillMirrors(topic)) request.topics.push_back(topic.name);
+    if (request.topics.size() < kRequestTopicsMax && &topic != &link.topics.back()) continue;
+    KRONIKA_ASSIGN(const auto found, old.Inspect(std::exchange(request, {})));
+    for (const auto& each : found) facts.old_topics[each.name] = each;
+  }
+  return {};
+}
+
+Status CheckWayBack(const MirrorAdmin& old, const metadata::MirrorLink& link) {
+  KRONIKA_ASSIGN(auto check,
+                 old.Inspect(mirror::inspect::CheckRequest{.link = link, .access_only = true}));
+  if (!check.missing_rights.empty())
+    check.refusals.push_back("the new source must grant " + FirstNames(check.missing_rights));
+  if (check.refusals.empty()) return {};
+  return Fail(ErrorCode::kInvalidArgument, "nothing was changed: " + check.refusals.front());
+}
+
+// Returns the id of the link back. It is paused, so that it does not touch the topics meanwhile.
+Result<Uuid> PrepareLinkBack(const MirrorAdmin& old, const ReversalPlan& plan) {
+  if (!plan.link.id.IsZero()) {
+    KRONIKA_TRY(old.Change({metadata::MirrorLinkPaused{.link = plan.link.id, .paused = true}}));
+    return plan.link.id;
+  }
+  if (plan.obsolete_link)
+    KRONIKA_TRY(old.Change({metadata::MirrorLinkDeleted{*plan.obsolete_link}}));
+  KRONIKA_TRY(old.Change({metadata::MirrorLinkCreated{.link = plan.link}}));
+  const auto is_new = [&](const auto& report) { return report.link.id != plan.obsolete_link; };
+  KRONIKA_ASSIGN(const auto created, old.Await(plan.link.name, client::Now() + old.wait(), is_new));
+  if (!is_new(created))
+    return Fail(ErrorCode::kTimedOut, "the old source does not show the new link");
+  return created.link.id;
+}
+
+Status CarryOutReversal(const MirrorAdmin& old, const ReversalPlan& plan) {
+  KRONIKA_ASSIGN(const Uuid link, PrepareLinkBack(old, plan));
+  metadata::Records records;
+  std::size_t partitions = 0;
+  for (metadata::MirrorBegun begun : plan.begun) {
+    begun.mirror.link = link;
+    partitions += begun.mirror.begins_at.size();
+    records.emplace_back(std::move(begun));
+    if (records.size() < kRequestTopicsMax && partitions < kRequestPartitionsMax) continue;
+    KRONIKA_TRY(old.Change(std::exchange(records, {})));
+    partitions = 0;
+  }
+  if (!records.empty()) KRONIKA_TRY(old.Change(records));
+  for (const auto& keep : plan.kept) KRONIKA_TRY(old.Inspect(keep));
+  return old.Change({metadata::MirrorLinkPaused{.link = link, .paused = false}});
+}
+
+std::string ReversalWarning(const ReversalFacts& facts, const ReversalPlan& plan) {
+  std::string out = fmt::format("cluster {} will refuse producers of {}", facts.old.cluster,
+                                Plural(plan.continued.size() + plan.copied_anew.size(), "topic"));
+  std::vector<std::string> names;
+  for (const auto& keep : plan.kept) names.push_back(keep.new_name);
+  if (names.empty()) return out;
+  return out +
+         "; those that differ from their copy are copied again, and their present records are kept "
+         "as " +
+         FirstNames(names);
+}
+
+void PrintReversal(const Invocation& call, const ReversalPlan& plan, bool changed) {
+  if (ForPeople(call.format)) {
+    Table table({{"TOPIC"}, {"COPY"}, {"KEPT-AS"}});
+    for (const std::string& name : plan.continued) table.Add({name, "new records", ""});
+    for (const auto& [name, kept_as] : plan.copied_anew) table.Add({name, "all records", kept_as});
+    Print(call.format, table);
+    if (!changed) return PrintLine(fmt::format("Link {} is already reversed.", call.name));
+    if (call.dry_run) return PrintLine(fmt::format("Would reverse link {}.", call.name));
+    return PrintLine(
+        fmt::format("Reversed link {}; follow it with `kronika mirror status {} --admin {}`.",
+                    call.name, plan.link.name, call.arguments.Text("--old-admin")));
+  }
+  kafka::JsonText json = BeginOutcome(call, changed && !call.dry_run);
+  AddList(json, "continued", plan.continued);
+  json.Key("copied_anew");
+  json.BeginArray();
+  for (const auto& [name, kept_as] : plan.copied_anew) {
+    json.BeginObject();
+    AddField(json, "topic", name);
+    json.Key("kept_as");
+    kept_as.empty() ? json.Null() : json.Value(kept_as);
+    json.EndObject();
+  }
+  json.EndArray();
+  json.EndObject();
+  PrintDocument(call.format, json.Take());
+}
+
+}  // namespace
+
+Result<int> ReverseLink(const Invocation& call) {
+  const auto old = ReadOldAdmin(call.arguments);
+  if (!old) return UsageError(old.error());
+  const auto wanted = ReadLinkSettings(call.arguments);
+  if (!wanted) return UsageError(wanted.error());
+  ReversalFacts facts{.wanted = *wanted};
+  if (call.arguments.Has("--old-link")) facts.wanted.name = call.arguments.Text("--old-link");
+  KRONIKA_ASSIGN(facts.current, call.admin.Report(call.name));
+  KRONIKA_ASSIGN(facts.old, old->Report(""));
+  const auto* forward = facts.current.links.empty() ? nullptr : &facts.current.links.front();
+  if (forward != nullptr) KRONIKA_TRY(ReadOldEnds(*old, *forward, facts));
+  KRONIKA_ASSIGN(const auto plan, PlanReversal(facts));
+  const bool changes_old =
+      plan.link.state == metadata::LinkState::kPaused || !plan.begun.empty() || !plan.kept.empty();
+  const bool deletes = forward != nullptr && forward->link.state == metadata::LinkState::kEnded;
+  if (changes_old) KRONIKA_TRY(CheckWayBack(*old, plan.link));
+  Status done;
+  if (changes_old && !call.dry_run) {
+    if (!WarnAndAsk(ReversalWarning(facts, plan), call.arguments.Has("--yes")))
+      return Fail(ErrorCode::kInvalidArgument, "nothing was changed");
+    done = CarryOutReversal(*old, plan);
+  }
+  if (done && deletes && !call.dry_run)
+    done = call.admin.Change({metadata::MirrorLinkDeleted{forward->link.id}});
+  if (!done)
+    return Fail(done.error().code,
+                done.error().Describe() + "; repeat the command to complete the reversal");
+  PrintReversal(call, plan, changes_old || deletes);
+  return kExitOk;
+}
+
+}  // namespace kronika::cmd::mirrors

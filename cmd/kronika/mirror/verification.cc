@@ -1,0 +1,133 @@
+// `kronika mirror verify`; see verification.h.
+#include "cmd/kronika/mirror/verification.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/plural.h"
+#include "cmd/kronika/mirror/invocation.h"
+#include "cmd/kronika/mirror/report_view.h"
+#include "cmd/services/mirror/inspect_compare.h"
+
+namespace kronika::cmd::mirrors {
+namespace {
+
+namespace inspect = mirror::inspect;
+
+constexpr std::size_t kStepRangesMax = 1000;
+constexpr client::Milliseconds kProgressInterval{10'000};
+
+Result<std::vector<inspect::VerifyRange>> CopiedRanges(const broker::MirrorTopicReport& topic) {
+  std::vector<inspect::VerifyRange> out;
+  for (std::int32_t number = 0; const auto& partition : topic.partitions) {
+    if (partition.copied_end < 0) {
+      return Fail(ErrorCode::kUnavailable,
+                  "the partition has no leader; see `kronika cluster health`",
+                  fmt::format("{}-{}", topic.name, number));
+    }
+    std::int64_t stable = std::min(partition.copied_end, partition.stable_offset);
+    // The source may have committed a transaction that the end of the mirror aborted.
+    for (const auto& open : partition.transactions) stable = std::min(stable, open.first_offset);
+    out.push_back({.partition = number++, .to = partition.copied_end, .stable_to = stable});
+  }
+  return out;
+}
+
+Result<inspect::VerifyRequest::Response> TakeStep(const VerifyCall& step,
+                                                  const inspect::VerifyRequest& request) {
+  auto results = step(request);
+  if (results && (results->empty() || results->size() > request.ranges.size()))
+    return Fail(ErrorCode::kCorruption, "the broker responded for other partitions than requested");
+  return results;
+}
+
+// Either log may have compacted a record away because of one that came after the compared range.
+Status SupersedeByLaterKeys(const VerifyCall& step, const Uuid& topic,
+                            const inspect::VerifyRange& compared, inspect::KeyFold& fold) {
+  for (const inspect::Side side : {inspect::Side::kSource, inspect::Side::kMirror}) {
+    inspect::VerifyRange rest{compared.partition, compared.from, INT64_MAX, INT64_MAX};
+    while (fold.FirstDifference()) {
+      KRONIKA_ASSIGN(const auto results, TakeStep(step, {topic, side, {rest}}));
+      const inspect::VerifiedRange& read = results.front();
+      fold.Supersede(read.keys);
+      if (read.finished()) break;
+      rest = {compared.partition, read.next, read.to, read.to};
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<TopicVerdict> VerifyTopic(const broker::MirrorTopicReport& topic, const VerifyCall& step) {
+  KRONIKA_ASSIGN(auto ranges, CopiedRanges(topic));
+  TopicVerdict out;
+  inspect::KeyFold fold;
+  for (std::span left(ranges); !left.empty();) {
+    const auto asked = left.first(std::min(left.size(), kStepRangesMax));
+    KRONIKA_ASSIGN(const auto results,
+                   TakeStep(step, {.topic = topic.id, .ranges = {asked.begin(), asked.end()}}));
+    for (const inspect::VerifiedRange& result : results) {
+      inspect::VerifyRange& range = left.front();
+      if (result.from > range.from) fold = {};  // retention has overtaken the comparison
+      fold.Apply(result.keys);
+      out.records += result.records;
+      range.from = result.next;
+      if (!result.finished()) break;
+      if (!result.difference) KRONIKA_TRY(SupersedeByLaterKeys(step, topic.id, range, fold));
+      if (const auto first = result.difference ? result.difference : fold.FirstDifference())
+        out.differences[range.partition] = *first;
+      fold = {};
+      left = left.subspan(1);
+    }
+  }
+  return out;
+}
+
+Result<int> VerifyLink(const Invocation& call) {
+  KRONIKA_ASSIGN(const auto link, call.admin.Link(call.name));
+  KRONIKA_ASSIGN(const auto topics, SelectTopics(link, call.arguments.List("--topic")));
+  Table differences({{"TOPIC", "topic"},
+                     {"PARTITION", "partition", CellKind::kNumber},
+                     {"OFFSET", "offset", CellKind::kNumber},
+                     {"FIRST-DIFFERENCE", "text"}});
+  std::size_t partitions = 0;
+  std::int64_t records = 0;
+  client::Moment next_notice = client::Now() + kProgressInterval;
+  for (const auto& topic : topics) {
+    const auto step = [&](const inspect::VerifyRequest& request) {
+      if (client::Now() >= next_notice) {
+        const inspect::VerifyRange& range = request.ranges.front();
+        PrintMessage(
+            fmt::format("comparing {}-{} at offset {}", topic.name, range.partition, range.from));
+        next_notice = client::Now() + kProgressInterval;
+      }
+      return call.admin.Inspect(request);
+    };
+    KRONIKA_ASSIGN(const auto verdict, VerifyTopic(topic, step));
+    partitions += topic.partitions.size();
+    records += verdict.records;
+    for (const auto& [number, first] : verdict.differences)
+      differences.Add(
+          {topic.name, std::to_string(number), std::to_string(first.offset), first.text});
+  }
+  if (ForPeople(call.format)) {
+    if (!differences.empty()) Print(call.format, differences);
+    PrintLine(fmt::format("Compared {} in {}: {}.", Plural(records, "record"),
+                          Plural(partitions, "partition"),
+                          differences.empty() ? "no differences" : "the mirror differs"));
+  } else {
+    kafka::JsonText json;
+    json.BeginObject();
+    AddField(json, "link", call.name);
+    AddField(json, "partitions", partitions);
+    AddField(json, "records", records);
+    AddField(json, "differences", differences);
+    json.EndObject();
+    PrintDocument(call.format, json.Take());
+  }
+  return differences.empty() ? kExitOk : kExitUnhealthy;
+}
+
+}  // namespace kronika::cmd::mirrors

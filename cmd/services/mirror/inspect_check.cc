@@ -1,0 +1,216 @@
+// The check of a source before a link is created; see inspect_jobs.h.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "base/text/name_list.h"
+#include "cmd/client/consumer_groups.h"
+#include "cmd/services/backup/migration/source_check.h"
+#include "cmd/services/backup/survey.h"
+#include "cmd/services/mirror/inspect_jobs.h"
+#include "cmd/services/mirror/source_profile.h"
+#include "metadata/image/format_version.h"
+#include "metadata/image/mirror_lookup.h"
+#include "proto/kafka/describe_cluster.h"
+#include "proto/kafka/describe_groups.h"
+#include "proto/kafka/metadata.h"
+
+namespace kronika::mirror::inspect {
+namespace {
+
+class WarningsAsNotes final : public backup::Watcher {
+ public:
+  explicit WarningsAsNotes(std::vector<std::string>& notes) : notes_(notes) {}
+  void Begin(backup::Stage /*stage*/, std::int64_t /*offsets*/) override {}
+  Status Passed(std::uint64_t /*bytes*/, std::int64_t /*offsets*/) override { return {}; }
+  void Warn(const std::string& text) override { notes_.push_back(text); }
+
+ private:
+  std::vector<std::string>& notes_;
+};
+
+// `authorized` is the bit field of KIP-430, or INT32_MIN if the broker omitted it.
+bool LacksOperation(std::int32_t authorized, metadata::Operation operation) {
+  return authorized != INT32_MIN && (authorized & (1 << std::to_underlying(operation))) == 0;
+}
+
+// Returns the selected topics whose configs can be read.
+Result<std::vector<std::string>> CheckTopics(client::Cluster& source,
+                                             const metadata::MirrorLink& link, CheckResponse& out) {
+  KRONIKA_ASSIGN(const auto selects, metadata::CompileMirrorFilter(link.topics));
+  kafka::MetadataRequest request;
+  request.topics = std::nullopt;
+  request.allow_auto_topic_creation = false;
+  request.include_topic_authorized_operations = true;
+  KRONIKA_ASSIGN(const auto response, source.CallAny(request));
+  std::vector<std::string> readable;
+  std::vector<std::string> without_id;
+  for (const auto& topic : response.topics) {
+    const std::string name = topic.name.value_or("");
+    if (topic.is_internal || name.starts_with("__") || !selects(name)) continue;
+    out.topics.push_back(name);
+    if (topic.topic_id.IsZero()) without_id.push_back(name);
+    if (LacksOperation(topic.topic_authorized_operations, metadata::Operation::kRead))
+      out.missing_rights.push_back("READ on topic " + name);
+    if (LacksOperation(topic.topic_authorized_operations, metadata::Operation::kDescribeConfigs)) {
+      out.missing_rights.push_back("DESCRIBE_CONFIGS on topic " + name);
+    } else {
+      readable.push_back(name);
+    }
+  }
+  std::ranges::sort(out.topics);
+  if (!without_id.empty()) {
+    out.refusals.push_back(fmt::format(
+        "the source reports no topic id for {}; upgrade it, and its inter.broker.protocol.version, "
+        "to Kafka 3 or later",
+        FirstNames(without_id)));
+  }
+  if (out.topics.empty()) {
+    out.notes.emplace_back(
+        "no topic is selected yet; check --topic, and that the source grants DESCRIBE on the "
+        "topics, since it hides the others");
+  }
+  return readable;
+}
+
+Status CheckClusterRights(client::Cluster& source, const metadata::MirrorLink& link,
+                          CheckResponse& out) {
+  kafka::DescribeClusterRequest request;
+  request.include_cluster_authorized_operations = true;
+  KRONIKA_ASSIGN(const auto response, source.CallAny(request));
+  const std::int32_t authorized = response.cluster_authorized_operations;
+  if (LacksOperation(authorized, metadata::Operation::kDescribe)) {
+    if (link.copies_acls) out.missing_rights.emplace_back("DESCRIBE on the cluster");
+    if (link.copies_offsets) {
+      out.notes.emplace_back(
+          "without DESCRIBE on the source cluster, groups that the link may not describe are "
+          "hidden, and their offsets are not copied");
+    }
+  }
+  // Kafka reports no operations at all without DESCRIBE, so this one is tried.
+  if (link.copies_quotas && LacksOperation(authorized, metadata::Operation::kDescribeConfigs) &&
+      client::IsDenied(backup::DynamicConfigs(source, backup::kAllBrokers)))
+    out.missing_rights.emplace_back("DESCRIBE_CONFIGS on the cluster");
+  return {};
+}
+
+Status CheckGroupRights(client::Cluster& source, const metadata::MirrorLink& link,
+                        CheckResponse& out) {
+  KRONIKA_ASSIGN(const auto selects, metadata::CompileMirrorFilter(link.groups));
+  KRONIKA_ASSIGN(const auto groups, client::ListGroups(source, {}));
+  std::map<std::int32_t, kafka::DescribeGroupsRequest> requests;
+  for (const client::ListedGroup& listed : groups) {
+    if (selects(listed.group)) requests[listed.coordinator].groups.emplace_back(listed.group);
+  }
+  for (const auto& [coordinator, request] : requests) {
+    KRONIKA_ASSIGN(const auto response, source.CallAt(coordinator, request));
+    for (const auto& group : response.groups) {
+      if (group.error_code == kafka::KafkaError::kGroupAuthorizationFailed)
+        out.missing_rights.push_back("DESCRIBE on group " + group.group_id);
+    }
+  }
+  return {};
+}
+
+Status CheckCompatibility(client::Cluster& source, const metadata::Image& image,
+                          const metadata::MirrorLink& link, const std::vector<std::string>& topics,
+                          CheckResponse& out) {
+  WarningsAsNotes watcher(out.notes);
+  // To SurveySource(), no topics means all.
+  KRONIKA_ASSIGN(auto facts, topics.empty() ? backup::ReadSourceFacts(source, {}, watcher)
+                                            : backup::SurveySource(source, topics, watcher));
+  backup::Settings& settings = facts.contents.settings;
+  if (!link.copies_acls) settings.acls.clear();
+  if (!link.copies_quotas) settings.quotas.clear();
+  // Unlike a restore, a link copies neither the authorization mode nor replication factors.
+  settings.configs.clear();
+  const backup::TargetFacts target{.enforces_acls = image.rights == metadata::RightsMode::kEnforce,
+                                   .replication_factor_chosen = true};
+  const backup::MigrationReport report = backup::CheckMigration(std::move(facts), target);
+  for (const auto& [difference, subjects] : report.differences) {
+    if (difference.severity == backup::Severity::kNote) continue;
+    (difference.severity == backup::Severity::kError ? out.blockers : out.notes)
+        .push_back(backup::DescribeDifference(difference, subjects));
+  }
+  return {};
+}
+
+}  // namespace
+
+std::vector<std::string> FindNameConflicts(const metadata::Image& image,
+                                           const metadata::MirrorLink& link,
+                                           const std::vector<std::string>& topics) {
+  std::map<std::string, std::vector<std::string>> by_cause;
+  std::vector<std::string> unused;
+  for (const std::string& name : topics) {
+    const metadata::TopicPtr topic = image.FindTopic(name);
+    const auto* owner = topic && metadata::IsMirroring(*topic)
+                            ? metadata::FindMirrorLink(image, topic->mirror->link)
+                            : nullptr;
+    if (!topic) {
+      unused.push_back(name);
+    } else if (owner == nullptr) {
+      by_cause["already exist in this cluster"].push_back(name);
+    } else if (owner->name != link.name) {
+      by_cause["are already mirrored by link " + owner->name].push_back(name);
+    }
+  }
+  image.mirror_links.ForEach([&](const Uuid&, const auto& other) {
+    if (other->name == link.name || other->source_cluster != link.source_cluster ||
+        other->state == metadata::LinkState::kEnded)
+      return;
+    const auto selects = metadata::CompileMirrorFilter(other->topics);
+    for (const std::string& name : unused) {
+      if (selects && (*selects)(name) && !std::ranges::binary_search(other->ended_topics, name))
+        by_cause["are already selected by link " + other->name].push_back(name);
+    }
+  });
+  std::vector<std::string> out;
+  for (const auto& [cause, names] : by_cause) {
+    out.push_back(fmt::format("these topics {}: {}; leave them out with --exclude-topic", cause,
+                              FirstNames(names)));
+  }
+  return out;
+}
+
+Result<CheckResponse> RunJob(const JobContext& context, const CheckRequest& request) {
+  metadata::MirrorLink link = request.link;
+  // The controller checks these two as well, but a dry run does not reach it.
+  KRONIKA_TRY(metadata::NeedsFormatVersion(*context.image, metadata::kVersionOfMirrors));
+  if (link.replication_factor > std::ssize(context.image->ExpectedBrokers()))
+    return Fail(ErrorCode::kInvalidArgument, "--replication-factor exceeds the number of brokers");
+  KRONIKA_ASSIGN(auto options, SourceOptions(context.profiles_dir, link));
+  options.metadata_timeout = options.request_timeout;  // it describes all selected topics at once
+  client::Cluster source(std::move(options));
+  const auto info = source.DescribeBrokers();
+  if (!info) {
+    return Fail(ErrorCode::kIo, fmt::format("the broker cannot connect to the source ({}); check "
+                                            "--source and --source-profile",
+                                            info.error().Describe()));
+  }
+  CheckResponse out{.source_cluster = info->cluster_id};
+  if (out.source_cluster == context.image->cluster.ToString()) {
+    out.refusals.emplace_back(
+        "the source has this cluster's id, and a cluster cannot mirror itself; check --source");
+  } else if (!link.source_cluster.empty() && link.source_cluster != out.source_cluster) {
+    out.refusals.push_back(fmt::format("the source is cluster {}, not {}; check --source",
+                                       out.source_cluster, link.source_cluster));
+  }
+  if (!out.refusals.empty()) return out;
+  link.source_cluster = out.source_cluster;
+  KRONIKA_ASSIGN(const auto readable, CheckTopics(source, link, out));
+  if (!out.refusals.empty()) return out;
+  KRONIKA_TRY(CheckClusterRights(source, link, out));
+  if (const Status read = link.copies_offsets ? CheckGroupRights(source, link, out) : Status();
+      !read)
+    out.notes.push_back("permissions on groups were not checked: " + read.error().Describe());
+  if (request.access_only) return out;
+  out.refusals = FindNameConflicts(*context.image, link, out.topics);
+  if (const Status read = CheckCompatibility(source, *context.image, link, readable, out); !read)
+    out.blockers.push_back("the migration check failed: " + read.error().Describe());
+  return out;
+}
+
+}  // namespace kronika::mirror::inspect

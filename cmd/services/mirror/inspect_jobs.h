@@ -1,0 +1,33 @@
+// The work behind each request of inspect_messages.h.
+//
+// On a thread of InspectService; blocks. Nothing is written to a source.
+#pragma once
+
+#include <string>
+
+#include "cmd/client/net/cluster.h"
+#include "cmd/services/mirror/inspect_messages.h"
+#include "metadata/configs/topic_configs.h"
+#include "metadata/image/image.h"
+
+namespace kronika::mirror::inspect {
+
+struct JobContext {
+  metadata::ImagePtr image;
+  metadata::ConfigMap topic_defaults;
+  std::string profiles_dir;
+  client::ClientOptions local;  // reaches this cluster with the caller's permissions
+};
+
+// After kUnavailable or kNotLeader, the request is worth repeating.
+Result<CheckResponse> RunJob(const JobContext& context, const CheckRequest& request);
+Result<VerifyRequest::Response> RunJob(const JobContext& context, const VerifyRequest& request);
+Result<EndsRequest::Response> RunJob(const JobContext& context, const EndsRequest& request);
+Result<bool> RunJob(const JobContext& context, const KeepRequest& request);
+
+// Why `link` cannot mirror these topics into the cluster of `image`. Pure.
+std::vector<std::string> FindNameConflicts(const metadata::Image& image,
+                                           const metadata::MirrorLink& link,
+                                           const std::vector<std::string>& topics);
+
+}  // namespace kronika::mirror::inspect

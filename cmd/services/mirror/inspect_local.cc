@@ -1,0 +1,37 @@
+// What `kronika mirror reverse` needs of the old source's topics; see inspect_jobs.h.
+#include "cmd/client/admin/admin.h"
+#include "cmd/client/admin/configs.h"
+#include "cmd/client/admin/topic_changes.h"
+#include "cmd/services/mirror/inspect_jobs.h"
+
+namespace kronika::mirror::inspect {
+
+Result<EndsRequest::Response> RunJob(const JobContext& context, const EndsRequest& request) {
+  client::Cluster local(context.local);
+  std::vector<LocalTopic> out;
+  for (const std::string& name : request.topics) {
+    const metadata::TopicPtr topic = context.image->FindTopic(name);
+    if (!topic) continue;
+    KRONIKA_ASSIGN(const auto ends,
+                   client::ListOffsets(local, name, client::kEndOfLog, local.RequestDeadline()));
+    out.push_back({.name = name, .id = topic->id});
+    for (const auto& [partition, end] : ends) out.back().ends.push_back(end);
+  }
+  return out;
+}
+
+Result<bool> RunJob(const JobContext& context, const KeepRequest& request) {
+  const metadata::TopicPtr topic = context.image->FindTopic(request.topic);
+  if (!topic) return Fail(ErrorCode::kNotFound, "the topic was deleted; run the command again");
+  if (topic->name == request.new_name) return false;
+  client::Cluster local(context.local);
+  // The configs come first, because a repeated command does not look at a renamed topic.
+  KRONIKA_TRY(client::AlterConfigs(
+      local, client::ConfigOwner::Topic(topic->name),
+      {{"retention.ms", "-1"}, {"retention.bytes", "-1"}, {"cleanup.policy", "delete"}},
+      /*dry_run=*/false));
+  KRONIKA_TRY(client::RenameTopic(local, {.name = topic->name, .id = topic->id}, request.new_name));
+  return true;
+}
+
+}  // namespace kronika::mirror::inspect

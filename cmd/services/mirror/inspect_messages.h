@@ -1,0 +1,129 @@
+// The requests that `kronika mirror` posts to /v1/mirror/inspect/*, and their responses.
+//
+// Plain values; any thread. Fields() is their layout (broker/rpc/payload_fields.h). Every request
+// may be repeated.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "metadata/image/mirror.h"
+
+namespace kronika::mirror::inspect {
+
+struct CheckResponse {
+  std::string source_cluster = {};
+  std::vector<std::string> topics = {};  // that the link selects; sorted
+  std::vector<std::string> refusals = {};
+  // --force overrides these two.
+  std::vector<std::string> missing_rights = {};
+  std::vector<std::string> blockers = {};
+  std::vector<std::string> notes = {};
+  static void Fields(auto& io, auto& self) {
+    io(self.source_cluster, self.topics, self.refusals, self.missing_rights, self.blockers,
+       self.notes);
+    io.IgnoreRest();
+  }
+};
+
+// Checks the source of a link before it is created.
+struct CheckRequest {
+  using Response = CheckResponse;
+  static constexpr std::string_view kPath = "/v1/mirror/inspect/check";
+  metadata::MirrorLink link = {};  // an empty source_cluster accepts any other cluster
+  bool access_only = false;        // only the source's identity and the permissions there
+  static void Fields(auto& io, auto& self) {
+    io(self.link, self.access_only);
+    io.IgnoreRest();
+  }
+};
+
+enum class Side : std::uint8_t { kBoth = 0, kSource = 1, kMirror = 2 };
+
+// A committed record of a compacted partition.
+struct KeyUpdate {
+  std::uint64_t key = 0;  // a hash
+  std::int64_t offset = 0;
+  Side side = Side::kBoth;  // which logs have it
+  bool tombstone = false;
+  static void Fields(auto& io, auto& self) { io(self.key, self.offset, self.side, self.tombstone); }
+};
+
+struct Difference {
+  std::int64_t offset = 0;
+  std::string text = {};
+  static void Fields(auto& io, auto& self) { io(self.offset, self.text); }
+};
+
+struct VerifyRange {
+  std::int32_t partition = 0;
+  std::int64_t from = 0;
+  std::int64_t to = 0;
+  std::int64_t stable_to = 0;  // replaces `to` in a compacted topic
+  static void Fields(auto& io, auto& self) {
+    io(self.partition, self.from, self.to, self.stable_to);
+  }
+};
+
+// The offsets [from, next) were read, and [next, to) remain.
+struct VerifiedRange {
+  std::int64_t from = 0;
+  std::int64_t next = 0;
+  std::int64_t to = 0;
+  std::int64_t records = 0;  // equal in both logs, without transaction markers
+  std::optional<Difference> difference = {};
+  std::vector<KeyUpdate> keys = {};
+  bool finished() const { return difference || next >= to; }
+  static void Fields(auto& io, auto& self) {
+    io(self.from, self.next, self.to, self.records, self.difference, self.keys);
+  }
+};
+
+// One bounded step of a comparison. The response covers the first ranges, and at least one. Only
+// its last range may be unfinished.
+struct VerifyRequest {
+  using Response = std::vector<VerifiedRange>;
+  static constexpr std::string_view kPath = "/v1/mirror/inspect/verify";
+  Uuid topic = {};
+  Side side = Side::kBoth;  // one side: only list its keys, at most up to its end
+  std::vector<VerifyRange> ranges = {};
+  static void Fields(auto& io, auto& self) {
+    io(self.topic, self.side, self.ranges);
+    io.IgnoreRest();
+  }
+};
+
+struct LocalTopic {
+  std::string name = {};
+  Uuid id = {};
+  std::vector<std::int64_t> ends = {};  // by partition
+  static void Fields(auto& io, auto& self) { io(self.name, self.id, self.ends); }
+};
+
+// Asks for the end offsets of this cluster's topics. The response omits unknown names.
+struct EndsRequest {
+  using Response = std::vector<LocalTopic>;
+  static constexpr std::string_view kPath = "/v1/mirror/inspect/ends";
+  std::vector<std::string> topics = {};
+  static void Fields(auto& io, auto& self) {
+    io(self.topics);
+    io.IgnoreRest();
+  }
+};
+
+// Disables a topic's retention and compaction, and renames it.
+struct KeepRequest {
+  using Response = bool;  // false: it had that name already
+  static constexpr std::string_view kPath = "/v1/mirror/inspect/keep";
+  Uuid topic = {};
+  std::string new_name = {};
+  static void Fields(auto& io, auto& self) {
+    io(self.topic, self.new_name);
+    io.IgnoreRest();
+  }
+};
+
+}  // namespace kronika::mirror::inspect

@@ -1,0 +1,87 @@
+// See inspect_service.h.
+#include "cmd/services/mirror/inspect_service.h"
+
+#include <array>
+#include <utility>
+
+#include "broker/node/broker.h"
+#include "broker/rpc/payload_fields.h"
+#include "cmd/services/mirror/inspect_jobs.h"
+#include "metadata/configs/live_configs.h"
+
+namespace kronika::mirror {
+namespace inspect {
+namespace {
+
+constexpr std::array kApis = {
+    kafka::ApiKey::kApiVersions,  kafka::ApiKey::kMetadata,
+    kafka::ApiKey::kListOffsets,  kafka::ApiKey::kFetch,
+    kafka::ApiKey::kDeleteTopics, kafka::ApiKey::kIncrementalAlterConfigs};
+constexpr host::ServiceSpec kSpec{.name = "mirror-inspect", .threads = 2, .apis = kApis};
+constexpr std::size_t kJobsMax = 8;
+
+template <class Request>
+broker::admin::HttpAnswer Respond(const JobContext& context, const std::string& body) {
+  const auto request = broker::ReadPayload<Request>(
+      AsBytes(body), "malformed request; use `kronika mirror` of the broker's release");
+  if (!request) return {.status = 400, .body = request.error().text + "\n"};
+  const auto response = RunJob(context, *request);
+  if (response)
+    return {.content_type = "application/octet-stream", .body = broker::WritePayload(*response)};
+  const Error& error = response.error();
+  const bool retriable =
+      error.code == ErrorCode::kUnavailable || error.code == ErrorCode::kNotLeader;
+  return {.status = retriable ? 503 : 409, .body = error.Describe() + "\n"};
+}
+
+}  // namespace
+}  // namespace inspect
+
+InspectService::InspectService(const host::Environment& environment, Parts parts)
+    : Service(inspect::kSpec, environment), parts_(std::move(parts)) {}
+
+void InspectService::Stop() {
+  running_ = false;
+  bridge().Close();
+  for (auto& [job, tell] : std::exchange(waiting_, {}))
+    tell({.status = 503, .body = "the broker is stopping\n"});
+}
+
+template <class Request>
+broker::admin::HttpAnswer InspectService::StartJob(const broker::admin::HttpRequest& request) {
+  auto start = [this, caller = request.caller,
+                body = std::string(request.body)](broker::admin::Tell tell) {
+    if (!running_) return tell({.status = 503, .body = "the broker is starting or stopping\n"});
+    if (waiting_.size() >= inspect::kJobsMax)
+      return tell({.status = 503, .body = "too many mirror commands are running\n"});
+    const auto& config = parts_.broker.config();
+    const metadata::Listener& listener = config.self.listeners.front();
+    const metadata::ImagePtr image = parts_.broker.Image();
+    inspect::JobContext context{
+        .image = image,
+        .topic_defaults =
+            metadata::TopicDefaultsInForce(*image, config.self.broker, config.topic_defaults),
+        .profiles_dir = parts_.profiles_dir,
+        .local = {.brokers = {listener.address}, .relay = RelayAs(caller, listener.name)}};
+    waiting_[++last_job_] = std::move(tell);
+    Submit(
+        [context = std::move(context), body] { return inspect::Respond<Request>(context, body); },
+        [this, job = last_job_](broker::admin::HttpAnswer answer) {
+          waiting_.extract(job).mapped()(std::move(answer));
+        });
+  };
+  return {.later = std::move(start)};
+}
+
+std::optional<broker::admin::HttpAnswer> InspectService::Answer(
+    const broker::admin::HttpRequest& request) {
+  if (request.method != "POST") return std::nullopt;
+  const std::string_view path = request.target;
+  if (path == inspect::CheckRequest::kPath) return StartJob<inspect::CheckRequest>(request);
+  if (path == inspect::VerifyRequest::kPath) return StartJob<inspect::VerifyRequest>(request);
+  if (path == inspect::EndsRequest::kPath) return StartJob<inspect::EndsRequest>(request);
+  if (path == inspect::KeepRequest::kPath) return StartJob<inspect::KeepRequest>(request);
+  return std::nullopt;
+}
+
+}  // namespace kronika::mirror
