@@ -17,15 +17,19 @@ constexpr Duration kCopyRetryMax = std::chrono::seconds(2);
 constexpr Duration kCopyHoldMax = std::chrono::seconds(5);
 // An idle source responds more often than this.
 constexpr Duration kSourceSilence = std::chrono::seconds(2);
+// Reports leave out a younger problem, such as a leader change at the source.
+constexpr Duration kPassingProblemMax = std::chrono::seconds(10);
+constexpr std::int64_t kNotedLagStepMs = 2000;
 constexpr std::size_t kBatchesPerOffer = 512;
+constexpr const char* kSourceDeniesTopic =
+    "the source responds with TOPIC_AUTHORIZATION_FAILED; grant READ on the topic there";
 
 std::int64_t WholeMilliseconds(Duration time) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(time).count();
 }
 
 std::string SourceErrorText(KafkaError error) {
-  if (error == KafkaError::kTopicAuthorizationFailed)
-    return "the source responds with TOPIC_AUTHORIZATION_FAILED; grant READ on the topic there";
+  if (error == KafkaError::kTopicAuthorizationFailed) return kSourceDeniesTopic;
   return fmt::format("the source responds with {}: {}", kafka::Name(error), kafka::Text(error));
 }
 
@@ -56,10 +60,14 @@ PartitionCopy::PartitionCopy(const Environment& environment, PartitionId id, std
       copied_end_(position.copied_end),
       level_at_(environment.loop.Now()) {
   if (position.copied_at_ms >= 0) {
-    const std::int64_t age_ms = environment.loop.WallNowMs() - position.copied_at_ms;
+    const std::int64_t level_at_ms =
+        position.behind_since_ms >= 0 ? position.behind_since_ms : position.copied_at_ms;
+    const std::int64_t age_ms = position.now_ms - level_at_ms;
     level_at_ = level_at_ + -std::chrono::milliseconds(std::max<std::int64_t>(age_ms, 0));
   }
   first_fetch_at_ = level_at_;
+  // This lasts only if a recovery has lost the metadata record that ended the mirror.
+  if (position.ended) Restart("its mirror has already ended; repeat `kronika mirror failover`");
   if (position.stop != MirrorStop::kNone || position.ended) phase_ = Phase::kOver;
 }
 
@@ -69,7 +77,8 @@ bool PartitionCopy::HasFailedFor(Duration time) const {
 
 void PartitionCopy::AddTo(MirrorPartitionReport& report) const {
   const Instant now = environment_.loop.Now();
-  if (report.problem.empty()) report.problem = problem_;
+  const bool lasts = HasFailedFor(kPassingProblemMax) || problem_ == kSourceDeniesTopic;
+  if (lasts && report.problem.empty()) report.problem = problem_;
   report.lag_ms = WholeMilliseconds(now - level_at_);
   if (source_end_ < 0) return;
   report.source_end = source_end_;
@@ -239,11 +248,13 @@ PartitionCopy::Taken PartitionCopy::Offer() {
 std::optional<std::size_t> PartitionCopy::Append(std::span<Slice> batches) {
   PartitionMirror* log = FindLog();
   if (log == nullptr) return std::nullopt;
+  const std::int64_t behind_since_ms = BehindSinceMs(log->Position(period_));
   const auto taken = log->Append({.period = period_,
                                   .term = term_,
                                   .from = copied_end_,
                                   .batches = batches,
-                                  .source_log_start = source_start_});
+                                  .source_log_start = source_start_,
+                                  .behind_since_ms = behind_since_ms});
   if (!taken) {
     Restart(taken.error().text);
     return std::nullopt;
@@ -253,6 +264,15 @@ std::optional<std::size_t> PartitionCopy::Append(std::span<Slice> batches) {
   query_.copied_epoch = position.source_epoch;
   NoteProgress();
   return *taken;
+}
+
+std::int64_t PartitionCopy::BehindSinceMs(const MirrorPosition& position) const {
+  const std::int64_t lag_ms =
+      WholeMilliseconds(environment_.loop.Now() - std::max(level_at_, first_fetch_at_));
+  if (lag_ms < kNotedLagStepMs) return -1;
+  const std::int64_t since_ms = position.now_ms - lag_ms;
+  const std::int64_t noted_ms = position.behind_since_ms;
+  return noted_ms >= 0 && since_ms - noted_ms < kNotedLagStepMs ? noted_ms : since_ms;
 }
 
 void PartitionCopy::NoteSourceEnd(std::int64_t end, Instant at) {

@@ -75,6 +75,8 @@ class PartitionCopy {
   PartitionMirror* FindLog();
   bool CheckHistory(const MirrorSource::Located& located);
   std::optional<std::size_t> Append(std::span<Slice> batches);
+  // For MirrorAppend. It repeats the time that the log has while that is nearly right.
+  std::int64_t BehindSinceMs(const MirrorPosition& position) const;
   void NoteSourceEnd(std::int64_t end, Instant at);
   void NoteProgress();
   void Stop(MirrorStop cause, std::string text);

@@ -24,7 +24,7 @@ struct MirrorPartitionReport {
   std::int64_t lost_records = 0;
   bool ended = false;  // producers may write
   MirrorStop stop = MirrorStop::kNone;
-  std::string problem = {};                          // of the stop, or of a passing obstacle
+  std::string problem = {};                          // of the stop, or of a lasting obstacle
   std::vector<MirrorTransaction> transactions = {};  // open; after the end: aborted by it
   static void Fields(auto& io, auto& self) {
     io(self.leader, self.leader_epoch, self.copied_end, self.stable_offset, self.source_end,

@@ -46,7 +46,9 @@ struct MirrorPosition {
   std::int64_t lost_records = 0;   // offsets that the source deleted before they were copied
   MirrorStop stop = MirrorStop::kNone;
   std::string stop_text = {};
-  bool ended = false;  // the end entry is applied, so producers may write
+  bool ended = false;                 // the end entry is applied, so producers may write
+  std::int64_t behind_since_ms = -1;  // as in the last MirrorAppend
+  std::int64_t now_ms = 0;  // all of these times go by the clock that most brokers agree on
 };
 
 struct MirrorAppend {
@@ -60,6 +62,9 @@ struct MirrorAppend {
   // it are filled and count as lost. Both also happen without batches, so the caller passes none
   // only if the source has no batch at or above this offset.
   std::int64_t source_log_start = 0;
+  // When the copy last had all of the source's records, for the next leader (M3). -1: just now.
+  // Each change takes a log entry.
+  std::int64_t behind_since_ms = -1;
 };
 
 class PartitionMirror {

@@ -111,6 +111,7 @@ Result<bool> ApplyControlEntry(ReplicaLog& log, const raft::Entry& entry, bool l
     case ControlKind::kMirrorStops:
     case ControlKind::kMirrorSealed:
     case ControlKind::kMirrorEnds:
+    case ControlKind::kMirrorBehind:
       return ApplyMirrorControl(log, control, leads);
   }
   std::unreachable();

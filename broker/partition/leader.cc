@@ -293,7 +293,8 @@ Status Leader::ProposeRestored(raft::EntryType type, Slice payload) {
 }
 
 PartitionMirror* Leader::mirror() {
-  if (settings_.mirror.period == 0 || term_ <= settings_.mirror.epoch_floor) return nullptr;
+  if (settings_.mirror.period == 0 && log_.mirror().last() == nullptr) return nullptr;
+  if (term_ <= settings_.mirror.epoch_floor) return nullptr;
   if (mirror_) return mirror_.get();
   mirror_ = std::make_unique<MirrorWriter>(MirrorWriter::Parts{
       .group = group_,

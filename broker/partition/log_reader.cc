@@ -190,7 +190,8 @@ void LogReader::OnBucketRead(ReadRequest request, Result<wal::RemoteRange> read,
 // does not lead hears of what is committed a moment later, and after a restart only from a leader.
 void LogReader::RefuseOffset(bool beyond_end, ReadResult out, ReadDone done) {
   if (!beyond_end) return done(std::move(out));
-  if (!leads()) {
+  // A consumer that comes from a mirror's source may be ahead of the copy.
+  if (!leads() || IsOpenMirror(log_)) {
     out.error = KafkaError::kOffsetNotAvailable;
     return done(std::move(out));
   }

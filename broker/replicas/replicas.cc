@@ -38,6 +38,15 @@ bool IsLowPriority(const metadata::GroupMembers& members, const ReplicasEnvironm
   });
 }
 
+// Ends it as a failover does. Returns whether that is still to be done, here or by another leader.
+bool EndOrphanedMirror(Replica& replica, const metadata::Image& image) {
+  const MirrorHistory& history = replica.log().mirror();
+  if (!history.IsOrphaned(replica.log().settings().mirror, image.epoch_floor)) return false;
+  const metadata::ProducerIdRange all_producers[] = {{.first = 0, .end = INT64_MAX}};
+  if (PartitionMirror* log = replica.mirror()) log->End(history.last()->number, all_producers);
+  return true;
+}
+
 }  // namespace
 
 Replicas::Replicas(ReplicasEnvironment environment)
@@ -231,7 +240,8 @@ void Replicas::Review(GroupId id) {
   const bool wished = place && place.partition->members.wish;
   if (wished) PursueWish(place);
   const bool too_low = place && RaiseEpoch(id, *place.topic);
-  if (wished || too_low) reviews_.MarkDue(id);
+  const bool orphaned = place && EndOrphanedMirror(*partition, *image_);
+  if (wished || too_low || orphaned) reviews_.MarkDue(id);
   if (!partition->log().AllInSegments()) reviews_.MarkActive(id);
 }
 

@@ -117,7 +117,7 @@ class MirrorChangeCheck {
       return refuse("an offset to begin at is negative");
     if (mirror.epoch_floor > kMirrorFloorMax)
       return refuse("the source's leader epochs are too high");
-    mirror.period = NextMirrorPeriod(*topic);
+    mirror.period = NextMirrorPeriod(image_, *topic);
     mirror.state = MirrorState::kMirroring;
     return true;
   }

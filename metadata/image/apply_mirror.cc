@@ -74,8 +74,9 @@ Status ApplyRecord(Image& next, const MirrorBegun& record, const TopicOpener& op
   KRONIKA_ASSIGN(const auto* known, UnendedLink(next, record.mirror.link));
   Topic* topic = open(record.topic);
   if (!topic || topic->hidden) return Void("mirrors into an unknown topic");
+  const bool is_new = topic->created_at == next.applied && !topic->mirror;
   if (IsMirroring(*topic) || record.mirror.state != MirrorState::kMirroring ||
-      record.mirror.period != NextMirrorPeriod(*topic))
+      record.mirror.period != (is_new ? 1 : NextMirrorPeriod(next, *topic)))
     return Void("the topic's mirror period is out of sequence");
   const Term floor = std::max(record.mirror.epoch_floor, next.EpochFloorOf(topic->name));
   topic->mirror = record.mirror;

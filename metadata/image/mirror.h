@@ -61,7 +61,7 @@ enum class MirrorState : std::uint8_t { kMirroring = 0, kPromoted = 1, kFailedOv
 struct TopicMirror {
   Uuid link = {};
   Uuid source_topic = {};    // differs from the topic's id if that could not be adopted (M8)
-  std::uint32_t period = 1;  // counts how often the topic has become a mirror
+  std::uint32_t period = 1;  // grows each time the topic becomes a mirror
   MirrorState state = MirrorState::kMirroring;
   Term epoch_floor = {};  // the source's epochs stay below it, and this cluster's terms above
   // After a reversal: where each log must end for the copy to begin. Missing partitions: 0.

@@ -57,6 +57,12 @@ std::vector<TopicPtr> TopicsOfLink(const Image& image, const Uuid& link) {
   return out;
 }
 
+std::uint32_t NextMirrorPeriod(const Image& image, const Topic& topic) {
+  constexpr std::uint32_t kPeriodsPerGeneration = 1000;
+  const std::uint32_t skipped = (image.generation.value - 1) * kPeriodsPerGeneration;
+  return std::max(topic.mirror ? topic.mirror->period : 0, skipped) + 1;
+}
+
 bool LinkOwns(const Image& image, const Uuid& link, const Acl& acl) {
   const Uuid* owner = image.mirrored_acls.Find(acl);
   return owner != nullptr && *owner == link;

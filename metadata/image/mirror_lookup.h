@@ -19,9 +19,8 @@ inline bool IsMirroring(const Topic& topic) {
   return topic.mirror && topic.mirror->state == MirrorState::kMirroring;
 }
 
-inline std::uint32_t NextMirrorPeriod(const Topic& topic) {
-  return topic.mirror ? topic.mirror->period + 1 : 1;
-}
+// For a topic that exists. It skips the periods that only its logs may know of after a recovery.
+std::uint32_t NextMirrorPeriod(const Image& image, const Topic& topic);
 
 // Whether the link copied it, and nobody has changed it since (safety rule M6).
 bool LinkOwns(const Image& image, const Uuid& link, const Acl& acl);

@@ -14,7 +14,7 @@ constexpr std::uint8_t kMirrorHistoryVersion = 1;
 void PutMirrorPeriod(LeWriter& out, const MirrorPeriod& period) {
   out.Int(period.number).Int(period.epoch_floor.value).Int(std::to_underlying(period.phase));
   out.Int(period.log_start).Int(period.sealed_at).Int(period.copied_at_ms);
-  out.Int(period.lost_records).Int(period.lost_to);
+  out.Int(period.behind_since_ms).Int(period.lost_records).Int(period.lost_to);
   out.Int(std::to_underlying(period.stop)).Blob(period.stop_text);
   out.Int(period.next_epoch.epoch).Int(period.next_epoch.start_offset);
   out.Int(static_cast<std::uint32_t>(period.epochs.starts().size()));
@@ -28,8 +28,8 @@ MirrorPeriod GetMirrorPeriod(LeReader& in) {
   out.number = in.Int<std::uint32_t>();
   out.epoch_floor.value = in.Int<std::uint64_t>();
   out.phase = MirrorPhase{in.Int<std::uint8_t>()};
-  for (std::int64_t* field :
-       {&out.log_start, &out.sealed_at, &out.copied_at_ms, &out.lost_records, &out.lost_to})
+  for (std::int64_t* field : {&out.log_start, &out.sealed_at, &out.copied_at_ms,
+                              &out.behind_since_ms, &out.lost_records, &out.lost_to})
     *field = in.Int<std::int64_t>();
   out.stop = MirrorStop{in.Int<std::uint8_t>()};
   out.stop_text = AsText(in.Blob());
@@ -97,6 +97,8 @@ void MirrorPeriod::Apply(const MirrorEntry& entry) {
   } else if (entry.kind == ControlKind::kMirrorLost) {
     lost_records += entry.offset - std::max(entry.value, lost_to);
     lost_to = entry.offset;
+  } else if (entry.kind == ControlKind::kMirrorBehind) {
+    behind_since_ms = entry.value;
   } else if (entry.kind == ControlKind::kMirrorStops) {
     stop = static_cast<MirrorStop>(entry.value);
     stop_text = entry.text;
@@ -161,6 +163,14 @@ const MirrorPeriod* MirrorHistory::Find(std::uint32_t period) const {
 std::uint32_t MirrorHistory::ended_period() const {
   if (periods_.empty()) return 0;
   return periods_.back().number - (periods_.back().phase == MirrorPhase::kEnded ? 0 : 1);
+}
+
+// A period that an outdated image lacks has at least that image's floor. A recovery raises the
+// floor above all terms that survive.
+bool MirrorHistory::IsOrphaned(const metadata::MirrorSettings& settings, Term cluster_floor) const {
+  const MirrorPeriod* period = last();
+  return period != nullptr && period->phase != MirrorPhase::kEnded &&
+         period->number > settings.period && period->epoch_floor < cluster_floor;
 }
 
 std::optional<wal::EpochEnd> MirrorHistory::EndOfEpoch(

@@ -47,6 +47,7 @@ struct MirrorPeriod {
   std::int64_t log_start = 0;  // takes effect when the copy reaches it
   std::int64_t sealed_at = 0;
   std::int64_t copied_at_ms = -1;
+  std::int64_t behind_since_ms = -1;
   std::int64_t lost_records = 0;
   std::int64_t lost_to = 0;  // losses below it are counted
   MirrorStop stop = MirrorStop::kNone;
@@ -83,6 +84,9 @@ class MirrorHistory {
     if (periods_.empty()) return settings.period > 0;
     return periods_.back().phase != MirrorPhase::kEnded || periods_.back().number < settings.period;
   }
+  // Whether the last period is open, and a recovery has lost the metadata record that began it.
+  // `cluster_floor` is Image::epoch_floor, of the image that `settings` come from.
+  bool IsOrphaned(const metadata::MirrorSettings& settings, Term cluster_floor) const;
   // Where an epoch ends, be it a source's or one of `own` (safety rule M7). None: the copy may not
   // have reached that end yet.
   std::optional<wal::EpochEnd> EndOfEpoch(std::int32_t epoch, const wal::LeaderEpochs& own,

@@ -53,13 +53,15 @@ MirrorWriter::MirrorWriter(Parts parts) : parts_(std::move(parts)) {
 MirrorPosition MirrorWriter::Position(std::uint32_t period) const {
   MirrorPosition out{.term = parts_.term,
                      .copied_end = parts_.appended_end,
-                     .ended = parts_.history.ended_period() >= period};
+                     .ended = parts_.history.ended_period() >= period,
+                     .now_ms = parts_.group.AgreedWallMs()};
   const MirrorPeriod* applied = parts_.history.Find(period);
   if (applied != nullptr) out.copied_at_ms = applied->copied_at_ms;
   const MirrorPeriod* known = proposed_.number == period ? &proposed_ : applied;
   if (known == nullptr) return out;
   if (known->phase != MirrorPhase::kCopying) out.copied_end = known->sealed_at;
   out.source_epoch = known->epochs.latest();
+  out.behind_since_ms = known->behind_since_ms;
   out.lost_records = known->lost_records;
   out.stop = known->stop;
   out.stop_text = known->stop_text;
@@ -86,6 +88,10 @@ Result<std::size_t> MirrorWriter::Append(const MirrorAppend& append) {
       append.term != parts_.term || append.from != parts_.appended_end)
     return MirrorCallIsOutdated();
   Status status = AdvanceToSourceStart(append);
+  if (status && append.behind_since_ms != proposed_.behind_since_ms) {
+    status =
+        ProposeEntry({ControlKind::kMirrorBehind, parts_.appended_end, append.behind_since_ms});
+  }
   std::size_t taken = 0;
   while (status && taken < std::min(append.batches.size(), kCopiedBatchesPerCallMax)) {
     status = CopyBatch(append.batches[taken]);
@@ -196,7 +202,9 @@ Status MirrorWriter::StopCopy(MirrorStop cause, std::string text) {
 }
 
 void MirrorWriter::End(std::uint32_t period, std::span<const metadata::ProducerIdRange> forgotten) {
-  if (IsCurrent(period)) IgnoreError(ProposeEnd(forgotten), "the caller repeats the call");
+  // Only the log knows of an orphaned period.
+  if (period == std::max(parts_.settings.period, proposed_.number))
+    IgnoreError(ProposeEnd(forgotten), "the caller repeats the call");
 }
 
 Status MirrorWriter::ProposeEnd(std::span<const metadata::ProducerIdRange> forgotten) {
@@ -235,10 +243,11 @@ Status MirrorWriter::ProposeBatch(Slice batch, const wal::BatchHeader& header) {
 }
 
 Status MirrorWriter::ProposeEntry(MirrorEntry entry) {
-  entry.period = parts_.settings.period;
-  entry.epoch_floor = parts_.settings.epoch_floor;
+  entry.period = std::max(parts_.settings.period, proposed_.number);
+  entry.epoch_floor = HasBegun() ? proposed_.epoch_floor : parts_.settings.epoch_floor;
   // Followers with nearly full disks take a kControl and all before it. Only the end may ask that.
-  const bool ends = entry.kind >= ControlKind::kMirrorSealed;
+  const bool ends =
+      entry.kind == ControlKind::kMirrorSealed || entry.kind == ControlKind::kMirrorEnds;
   KRONIKA_TRY(parts_.group.Propose(ends ? raft::EntryType::kControl : raft::EntryType::kBackup,
                                    EncodeMirrorEntry(entry)));
   proposed_.Apply(entry);

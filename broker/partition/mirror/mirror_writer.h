@@ -44,7 +44,7 @@ class MirrorWriter final : public PartitionMirror {
  private:
   // Whether it is the metadata's period, and the log has no later one.
   bool IsCurrent(std::uint32_t period) const;
-  bool HasBegun() const { return proposed_.number == parts_.settings.period; }
+  bool HasBegun() const { return proposed_.number >= parts_.settings.period; }
   bool TakesBatches() const;
   // Always an error: kFenced, or why the stop could not be proposed.
   Status StopCopy(MirrorStop cause, std::string text);

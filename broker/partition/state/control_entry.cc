@@ -17,7 +17,7 @@ Result<ControlEntry> DecodeControl(Bytes payload) {
   LeReader in(payload);
   const ControlKind kind{in.Int<std::uint8_t>()};
   const auto offset = in.Int<std::int64_t>();
-  const bool known = kind >= ControlKind::kLogStart && kind <= ControlKind::kMirrorEnds;
+  const bool known = kind >= ControlKind::kLogStart && kind <= ControlKind::kMirrorBehind;
   const bool has_body = kind == ControlKind::kExtent || kind == ControlKind::kAdopted ||
                         kind >= ControlKind::kCatalogRepaired;
   if (in.ok() && (in.left() > 0) == has_body && known && offset >= 0)

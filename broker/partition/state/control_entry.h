@@ -32,6 +32,7 @@ enum class ControlKind : std::uint8_t {
   kMirrorStops = 11,   // the value is a MirrorStop
   kMirrorSealed = 12,  // the copy ends at the offset, and abort markers follow
   kMirrorEnds = 13,    // producers may write
+  kMirrorBehind = 14,  // the copy has been behind since the time `value`; -1: it has caught up
 };
 
 struct ControlEntry {

@@ -133,6 +133,35 @@ TEST_F(MirrorPull, M3StopsOnlyForCompactedOffsetsAfterALongLag) {
   EXPECT_TRUE(stops_after(11, 1));
 }
 
+TEST_F(MirrorPull, M3ANewLeaderKnowsTheLagOfASlowCopy) {
+  topic.configs = {{"cleanup.policy", "compact"}, {"delete.retention.ms", "10000"}};
+  link.bytes_per_second = 10'000;
+  source.Write(200);
+  source.batches.erase(150);
+  Publish();
+  Wait(9);
+  EXPECT_EQ(position.stop, MirrorStop::kNone);
+  position.term = Term{102};
+  Wait(9);
+  EXPECT_EQ(position.stop, MirrorStop::kTombstonesMissed);
+}
+
+TEST_F(MirrorPull, AProblemIsReportedOnlyIfItLasts) {
+  CopyTen();
+  source.reachable = false;
+  Wait(9);
+  EXPECT_EQ(Gather().topics.at(0).partitions.at(0).problem, "");
+  Wait(2);
+  EXPECT_TRUE(Gather().topics.at(0).partitions.at(0).problem.contains("connection refused"));
+}
+
+TEST_F(MirrorPull, AnEndThatTheMetadataHasLostShowsInHealth) {
+  position.ended = true;
+  Publish();
+  Wait(31);
+  EXPECT_TRUE(Warning(MirrorWarning::kFailing).contains("has already ended"));
+}
+
 TEST_F(MirrorPull, M4PromotionForgetsOwnProducersAlsoUnderALaterLeader) {
   logs[0].leads = false;
   topic.mirror->state = metadata::MirrorState::kPromoted;

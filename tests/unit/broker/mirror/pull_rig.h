@@ -38,12 +38,17 @@ class CountingLog final : public Partition, private PartitionMirror {
   Loop* loop = nullptr;
 
  private:
-  MirrorPosition Position(std::uint32_t) const override { return position; }
+  MirrorPosition Position(std::uint32_t) const override {
+    MirrorPosition out = position;
+    out.now_ms = loop->WallNowMs();
+    return out;
+  }
   std::vector<MirrorTransaction> Transactions(std::uint32_t) const override { return {}; }
   Result<std::size_t> Append(const MirrorAppend& append) override {
     EXPECT_EQ(append.from, position.copied_end);
     EXPECT_EQ(append.term.value, position.term.value);
     if (!has_room) return 0;
+    position.behind_since_ms = append.behind_since_ms;
     if (append.source_log_start > position.copied_end) {
       position.lost_records += append.source_log_start - position.copied_end;
       position.copied_end = append.source_log_start;

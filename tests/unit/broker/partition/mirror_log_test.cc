@@ -319,6 +319,34 @@ TEST_F(MirrorLog, AReversedLogWithATailStops) {
   EXPECT_EQ(Position().stop, MirrorStop::kLocalTail);
 }
 
+TEST_F(MirrorLog, AConsumerAheadOfTheCopyRetriesUntilTheEnd) {
+  Copy({At(0)});
+  EXPECT_EQ(Read(5).error, KafkaError::kOffsetNotAvailable);
+  End();
+  EXPECT_EQ(Read(5).error, KafkaError::kOffsetOutOfRange);
+}
+
+TEST_F(MirrorLog, TheLagOutlastsALeaderAndARestart) {
+  EXPECT_TRUE(partition_->mirror()->Append({.period = 1, .term = Term{101}, .behind_since_ms = 7}));
+  Run();
+  Elect();
+  EXPECT_EQ(Position().behind_since_ms, 7);
+  EXPECT_EQ(Open(Checkpoint())->log().mirror().last()->behind_since_ms, 7);
+}
+
+TEST_F(MirrorLog, APeriodThatARecoveryHasLostCanEnd) {
+  Copy({At(0)});
+  const MirrorHistory& history = partition_->log().mirror();
+  EXPECT_FALSE(history.IsOrphaned(settings_.mirror, Term{200}));
+  Configure({});
+  EXPECT_FALSE(history.IsOrphaned({}, Term{100})) << "the image may be outdated";
+  EXPECT_TRUE(history.IsOrphaned({}, Term{200}));
+  partition_->mirror()->End(1, {});
+  Run();
+  EXPECT_FALSE(history.IsOrphaned({}, Term{200}));
+  EXPECT_EQ(Produce()->value().base_offset, 1);
+}
+
 TEST_F(MirrorLog, ASegmentThatOnlyFillsAGapAgesWithTheNext) {
   const std::vector<wal::SegmentFacts> segments{{.end_offset = 9,
                                                  .bytes = wal::kBatchHeaderBytes,
