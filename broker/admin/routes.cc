@@ -310,6 +310,7 @@ constexpr Route kRoutes[] = {
     {"GET", "/", Need::kLogin, kService},
     {"GET", "/console", Need::kLogin, kService},
     {kAnyMethod, "/console/api/cluster", Need::kDescribe, kService},
+    {kAnyMethod, "/console/api/mirrors", Need::kDescribe, kService},
     {kAnyMethod, "/console/*", Need::kLogin, kService},
 };
 

@@ -3,6 +3,7 @@
 
 #include <array>
 
+#include "broker/mirror/mirrors.h"
 #include "broker/model/audit_log.h"
 #include "broker/node/broker.h"
 #include "cmd/services/console/access.h"
@@ -117,6 +118,7 @@ HttpAnswer Console::AnswerRoute(std::string_view name, const HttpRequest& reques
           .local = std::move(local),
           .visitor = std::move(visitor)};
   return {.later = [this, job = std::move(job)](Tell tell) mutable {
+    if (job.route->view == &ShowMirrors) return StartMirrorsJob(std::move(job), std::move(tell));
     // The list takes the loop a walk through all partitions, so it is made only where it is used.
     const bool lists = job.route->view == &ShowCluster || !job.local.ready;
     auto start = [this, job = std::move(job), tell = std::move(tell)](
@@ -147,6 +149,20 @@ Visitor Console::VisitorOf(const HttpRequest& request, const metadata::Image* im
           .sees_all_topics = sees({metadata::ResourceType::kTopic, metadata::kWildcard}),
           .sees_offsets_topic =
               sees({metadata::ResourceType::kTopic, std::string(kafka::kOffsetsTopic)})};
+}
+
+// The admin port has checked DESCRIBE on the cluster (broker/admin/routes.cc).
+void Console::StartMirrorsJob(Job job, Tell tell) {
+  broker::Mirrors* mirrors = parts_.broker.mirrors();
+  if (mirrors == nullptr) return tell(Refusal(503, "The broker is starting."));
+  auto start = [this, job = std::move(job),
+                tell = std::move(tell)](Result<broker::MirrorReport> report) mutable {
+    if (!report) return tell(Refusal(503, Sentence(report.error())));
+    if (waiting_.size() >= kRequestsMax) return tell(TooBusy());
+    job.local.mirrors = std::move(*report);
+    StartJob(std::move(job), std::move(tell));
+  };
+  mirrors->Gather("", std::move(start));
 }
 
 void Console::StartJob(Job job, Tell tell) {

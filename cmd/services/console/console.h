@@ -65,6 +65,7 @@ class Console final : public host::Service {
   HttpAnswer AnswerRoute(std::string_view name, const HttpRequest& request,
                          const metadata::Image* image);
   Visitor VisitorOf(const HttpRequest& request, const metadata::Image* image);
+  void StartMirrorsJob(Job job, Tell tell);
   void StartJob(Job job, Tell tell);
   void Audit(const Waiting& request, const JobResult& result) const;
 

@@ -6,6 +6,7 @@
 
 #include <vector>
 
+#include "broker/mirror/report.h"
 #include "broker/model/broker_entry.h"
 #include "cmd/services/console/form.h"
 #include "cmd/services/console/inquiry.h"
@@ -21,6 +22,7 @@ struct LocalFacts {
   std::string reason;       // as /readyz tells it
   std::string_view rights;  // the mode; empty while the broker starts
   std::vector<broker::admin::BrokerEntry> brokers;
+  broker::MirrorReport mirrors = {};  // only for ShowMirrors
 };
 
 struct Question {
@@ -42,6 +44,7 @@ Status ShowMembers(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowTraffic(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowLag(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowMoves(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowMirrors(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowDeletedTopics(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowTransactions(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowUsers(const Question& question, Inquiry& inquiry, Json& out);

@@ -56,6 +56,7 @@ ROUTES = {
     "/": ("GET /", ANY_LOGIN, 302),
     "/console": ("GET /console", ANY_LOGIN, 302),
     "/console/api/cluster": ("POST /console/api/cluster?x", DESCRIBE, 200),
+    "/console/api/mirrors": ("POST /console/api/mirrors", DESCRIBE, 200),
     "/console/*": ("GET /console/", ANY_LOGIN, 200),
 }
 NO_PAGE = 501

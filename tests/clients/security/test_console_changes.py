@@ -327,7 +327,7 @@ class Visitors(VisitorTest):
             self.until(lambda chart=chart: re.search(r"peak [0.]*[1-9]", self.text(f"[aria-label='{chart}']")), chart)
             self.expect_readable(view)
         self.element("figure canvas")
-        self.tab_to("Moves")
+        self.tab_to("Mirrors")
         self.press(TAB, "\ue012", "\ue012")  # the left arrow
         self.until(lambda: self.text("figure:focus time") not in ("", self.text("figure + figure time")), "an earlier sample is shown")
 

@@ -19,6 +19,7 @@ DENIED, NO_GROUP = "kronika acl add", "no such consumer group that you may descr
 VIEWS = (
     ("1", [], "[aria-label=Brokers]", "serving", "DESCRIBE"),
     ("1", ["Moves"], "main", "No partition is moving", DENIED),
+    ("1", ["Mirrors"], "main", "There are no mirror links", "DESCRIBE"),
     ("1", ["Broker 1"], "[aria-label=Configs]", "node.id", DENIED),
     ("1", ["Broker 1", "Traffic"], ".charts", "Produce latency", DENIED),
     ("2", [], "[aria-label=Topics]", TOPIC, "There are no topics"),

@@ -7,6 +7,7 @@ import { Traffic } from "./charts.jsx";
 import { Cluster, Configs } from "./cluster.jsx";
 import { setZone } from "./format.js";
 import { Group, Groups, Members } from "./groups.jsx";
+import { Mirrors } from "./mirrors.jsx";
 import { Moves } from "./moves.jsx";
 import { Quotas } from "./quotas.jsx";
 import { Records } from "./records.jsx";
@@ -24,6 +25,7 @@ const VIEWS = [
   { name: "transactions", title: "Transactions", View: Transactions },
   { name: "users", title: "Access", tab: "Users", View: Users },
   { name: "moves", title: "Moves", View: Moves, beside: "cluster" },
+  { name: "mirrors", title: "Mirrors", View: Mirrors, beside: "cluster" },
   { name: "deleted", title: "Deleted", View: DeletedTopics, beside: "topics" },
   { name: "acls", title: "ACLs", View: Acls, beside: "users" },
   { name: "quotas", title: "Quotas", View: Quotas, beside: "users" },
