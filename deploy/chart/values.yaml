@@ -26,6 +26,10 @@ tieredStorage:
   # A Secret with ca.crt, for an object store with a private CA.
   caSecretName: ""
 
+mirror:
+  # A Secret with a key NAME.properties for each source profile, and the files that they name. It is mounted at /etc/kronika/mirror.
+  profilesSecret: ""
+
 # Additional keys for the node configuration file, such as log_format or topic_defaults.
 config: {}
 

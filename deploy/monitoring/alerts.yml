@@ -268,7 +268,7 @@ groups:
           runbook: docs/operate/alerts.md#kronikaobjectslost
 
       - alert: KronikaHealthWarning
-        expr: kronika_health_warning{kind=~"broker_unfit|repair_blocked|move_set_aside"} == 1
+        expr: kronika_health_warning{kind=~"broker_unfit|repair_blocked|move_set_aside|mirror_failing"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -306,3 +306,35 @@ groups:
         annotations:
           summary: "Broker {{ $labels.instance }} has not uploaded a complete metadata backup (survey) recently"
           runbook: docs/operate/alerts.md#kronikasurveyold
+
+      - alert: KronikaMirrorLag
+        expr: kronika_mirror_lag_seconds > 60 and kronika_mirror_paused == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirror {{ $labels.link }} is more than a minute behind its source on broker {{ $labels.instance }}"
+          runbook: docs/operate/alerts.md#kronikamirrorlag
+
+      - alert: KronikaMirrorStopped
+        expr: kronika_mirror_stopped_partitions > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Mirror {{ $labels.link }} has stopped copying partitions on broker {{ $labels.instance }}"
+          runbook: docs/operate/alerts.md#kronikamirrorstopped
+
+      - alert: KronikaMirrorLostRecords
+        expr: kronika_mirror_lost_records > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Mirror {{ $labels.link }} lacks records that its source has deleted"
+          runbook: docs/operate/alerts.md#kronikamirrorlostrecords
+
+      - alert: KronikaMirrorLateRecords
+        expr: kronika_mirror_late_records > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Mirror {{ $labels.link }} has ended without records that its source has"
+          runbook: docs/operate/alerts.md#kronikamirrorlaterecords

@@ -548,3 +548,63 @@ tests:
             exp_annotations:
               summary: Broker a reports repair_blocked
               runbook: docs/operate/alerts.md#kronikahealthwarning
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_mirror_lag_seconds{job="kronika", instance="a", link="east"}', values: '61x30'}
+      - {series: 'kronika_mirror_paused{job="kronika", instance="a", link="east"}', values: '0x30'}
+      - {series: 'kronika_mirror_lag_seconds{job="kronika", instance="b", link="east"}', values: '60x30'}
+      - {series: 'kronika_mirror_paused{job="kronika", instance="b", link="east"}', values: '0x30'}
+      - {series: 'kronika_mirror_lag_seconds{job="kronika", instance="c", link="east"}', values: '61x30'}
+      - {series: 'kronika_mirror_paused{job="kronika", instance="c", link="east"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: KronikaMirrorLag, eval_time: 4m, exp_alerts: []}
+      - alertname: KronikaMirrorLag
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a, link: east}
+            exp_annotations:
+              summary: Mirror east is more than a minute behind its source on broker a
+              runbook: docs/operate/alerts.md#kronikamirrorlag
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_mirror_stopped_partitions{job="kronika", instance="a", link="east"}', values: '1x30'}
+      - {series: 'kronika_mirror_stopped_partitions{job="kronika", instance="b", link="east"}', values: '0x30'}
+    alert_rule_test:
+      - {alertname: KronikaMirrorStopped, eval_time: 0m, exp_alerts: []}
+      - alertname: KronikaMirrorStopped
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika, instance: a, link: east}
+            exp_annotations:
+              summary: Mirror east has stopped copying partitions on broker a
+              runbook: docs/operate/alerts.md#kronikamirrorstopped
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_mirror_lost_records{job="kronika", instance="a", link="east"}', values: '1x30'}
+      - {series: 'kronika_mirror_lost_records{job="kronika", instance="b", link="east"}', values: '0x30'}
+    alert_rule_test:
+      - {alertname: KronikaMirrorLostRecords, eval_time: 0m, exp_alerts: []}
+      - alertname: KronikaMirrorLostRecords
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika, instance: a, link: east}
+            exp_annotations:
+              summary: Mirror east lacks records that its source has deleted
+              runbook: docs/operate/alerts.md#kronikamirrorlostrecords
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_mirror_late_records{job="kronika", instance="a", link="east"}', values: '1x30'}
+      - {series: 'kronika_mirror_late_records{job="kronika", instance="b", link="east"}', values: '0x30'}
+    alert_rule_test:
+      - {alertname: KronikaMirrorLateRecords, eval_time: 0m, exp_alerts: []}
+      - alertname: KronikaMirrorLateRecords
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika, instance: a, link: east}
+            exp_annotations:
+              summary: Mirror east has ended without records that its source has
+              runbook: docs/operate/alerts.md#kronikamirrorlaterecords

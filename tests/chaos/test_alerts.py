@@ -19,7 +19,7 @@ import stepped
 import tokens
 import wire
 from certificates import THIS_MACHINE, replace
-from cluster import BINARY, SMALL_JOURNAL, long_form
+from cluster import BINARY, SMALL_JOURNAL, Kronika, long_form
 from damage import alter_under_right_sums
 from process import ROOT, run, wait_for
 from prometheus import MONITORING, MonitoredTest, needs_prometheus, promtool
@@ -349,6 +349,45 @@ class Bucket(AlertTest):
         self.expect("KronikaDeletionsPaused")
         run([BINARY, "storage", "claim", "--yes", "--admin", f"127.0.0.1:{self.cluster.admin_port(0)}"])
         self.expect_none("KronikaBucketDisputed")
+
+
+@long_form
+class Mirror(AlertTest):
+    def mirror(self, verb, *options):
+        run([BINARY, "mirror", verb, "east", *options, "--admin", f"127.0.0.1:{self.cluster.admin_port(0)}"])
+
+    def await_sample(self, query):
+        wait_for(lambda: self.prometheus.query(query), 120, query, 0.5)
+
+    def test_a_source_that_deletes_fails_and_returns(self):
+        source = Kronika(1, SMALL_JOURNAL, self.folder / "source")
+        self.addCleanup(source.stop)
+        source.start()
+        for topic in ("trimmed", "remade"):
+            source.command("topic", "create", topic, "-p", "1")
+            source.command("topic", "produce", topic, stdin="copied\n")
+        self.mirror("create", "--source", f"127.0.0.1:{source.port(0)}")
+        self.await_sample("sum(kronika_mirror_copied_records_total) >= 2")
+        self.mirror("pause")
+        self.await_sample("min(kronika_mirror_paused) == 1")
+        source.command("topic", "produce", "trimmed", stdin="lost\n")
+        source.command("topic", "trim", "trimmed:0", "--before=end")
+        source.command("topic", "delete", "--now", "remade")
+        source.command("topic", "create", "remade", "-p", "1")
+        self.mirror("resume")
+        self.expect("KronikaMirrorLostRecords", 1)
+        self.expect("KronikaMirrorStopped", 1)
+        source.stop()
+        self.await_sample("kronika_mirror_lag_seconds > 50")
+        self.await_sample('ALERTS{kind="mirror_failing"}')
+        self.expect("KronikaMirrorLag")
+        self.mirror("failover", "--yes")
+        self.expect_none("KronikaMirrorLag")
+        source.start()
+        source.command("topic", "produce", "trimmed", stdin="late\n")
+        self.expect("KronikaMirrorLateRecords", 1)
+        self.mirror("delete")
+        self.expect_none("KronikaMirrorLateRecords")
 
 
 if __name__ == "__main__":

@@ -22,7 +22,7 @@ annotations: {{ .Values.jobPodAnnotations | default dict | toJson }}
 
 {{- define "kronika.extraVolumes" -}}
 {{- range .Values.extraVolumes -}}
-{{- if has .name (list "data" "run" "tls" "account" "bucket") -}}
+{{- if has .name (list "data" "run" "tls" "account" "bucket" "mirror-profiles") -}}
 {{- fail (printf "extraVolumes: the chart uses the volume %s; choose another name" .name) -}}
 {{- end -}}
 {{- end -}}

@@ -24,6 +24,9 @@ peer_tls: require
 peer_tls_certificate: /run/kronika/tls/peer.pem
 peer_tls_key: /run/kronika/tls/peer.key
 peer_tls_authority: /run/kronika/tls/peer-ca.pem
+{{- if (.Values.mirror).profilesSecret }}
+mirror_profiles_dir: /etc/kronika/mirror
+{{- end }}
 {{- if (.Values.tieredStorage).url }}
 {{ include "kronika.bucketKeys" .Values.tieredStorage }}
 {{- end }}

@@ -38,6 +38,10 @@ spec:
               - serviceAccountToken: {path: token}
               - configMap: {name: kube-root-ca.crt}
         {{- if $bucketFiles }}{{ include "kronika.bucketVolume" $bucket | nindent 8 }}{{ end }}
+        {{- with (.Values.mirror).profilesSecret }}
+        - name: mirror-profiles  # optional, so that brokers still start once a migration's Secret is deleted
+          secret: {secretName: {{ quote . }}, defaultMode: 288, optional: true}
+        {{- end }}
         {{- include "kronika.extraVolumes" . | nindent 8 }}
       {{- if .Values.affinity }}
       affinity: {{ toJson .Values.affinity }}
@@ -86,6 +90,9 @@ spec:
         - name: kronika
           {{- include "kronika.container" (list . "start") | nindent 10 }}
             - {name: data, mountPath: /var/lib/kronika}
+            {{- if (.Values.mirror).profilesSecret }}
+            - {name: mirror-profiles, mountPath: /etc/kronika/mirror, readOnly: true}
+            {{- end }}
             {{- if $bucketFiles }}
             - {name: bucket, mountPath: /etc/kronika/bucket, readOnly: true}
             {{- end }}

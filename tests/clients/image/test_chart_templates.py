@@ -68,6 +68,13 @@ class Templates(unittest.TestCase):
         found = pods(render(sections=["Users and monitoring", "Your own certificate"]))
         self.assertEqual([False, True, False], [by_name(pod["spec"]["volumes"])["tls"]["secret"]["optional"] for pod in found])
 
+    def test_mirror_profiles_reach_only_the_brokers(self):
+        broker, *jobs = (pod["spec"] for pod in pods(render(sections=["Users and monitoring", "Mirror profiles"])))
+        self.assertEqual("mirror-sources", by_name(broker["volumes"])["mirror-profiles"]["secret"]["secretName"])
+        node_file = yaml.safe_load(by_name(broker["initContainers"][0]["env"])["NODE_FILE"]["value"])
+        self.assertEqual(node_file["mirror_profiles_dir"], by_name(broker["containers"][0]["volumeMounts"])["mirror-profiles"]["mountPath"])
+        self.assertNotIn("mirror", str([jobs, render(), render("--set=mirror=null")]))
+
     def test_openshift_assigns_the_ids(self):
         for pod in pods(render(sections=["Users and monitoring", "OpenShift"])):
             self.assertEqual({"runAsNonRoot", "fsGroupChangePolicy", "seccompProfile"}, pod["spec"]["securityContext"].keys())
