@@ -85,7 +85,7 @@ class Pages(unittest.TestCase):
     @clients.needs("curl", "kcat", "jq")
     def test_shell_blocks(self):
         for page, secured in itertools.product(PAGES, (False, True)):
-            script = "".join(block.text for block in manual.blocks(page)
+            script = "".join(block.text for block in manual.blocks(page) if not manual.needs_two_clusters(block)
                              if block.language == "sh" and secured == (page in SECURED or "admin.properties" in block.text))
             if page in STAGED or not script:
                 continue

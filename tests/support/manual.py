@@ -45,6 +45,11 @@ def under(page, heading):
     return found
 
 
+def needs_two_clusters(block):
+    """Such shell blocks run in clients/mirror/test_mirror_manual.py."""
+    return "kronika mirror " in block.text
+
+
 def headings(page):
     """The headings that have a shell block, in the page's order."""
     return list(dict.fromkeys(block.heading for block in blocks(page) if block.language == "sh"))
