@@ -79,7 +79,11 @@ void ClusterMembership::OnImage(const metadata::ImagePtr& image, const metadata:
                           environment_.self.broker.value, environment_.self.boot_epoch);
   }
   registered_ = shown;
-  if (!delta.brokers.empty()) LearnPeers(*image);
+  if (delta.brokers.empty()) return;
+  LearnPeers(*image);
+  // Readiness needs the live brokers, and a single broker need not wait for the timer to know them.
+  if (registered_ && environment_.service.leads() && environment_.groups.peers().All().empty())
+    environment_.leadership.SetLive({environment_.self.broker});
 }
 
 bool ClusterMembership::KnowsLeaders() {
