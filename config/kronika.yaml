@@ -142,6 +142,10 @@ data_dir: /var/lib/kronika
 # (list; SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER, GSSAPI)
 # sasl_mechanisms:
 
+# Whether SASL_PLAINTEXT listeners offer PLAIN too, which sends passwords unencrypted. (boolean;
+# true, false)
+# sasl_plain_without_tls: false
+
 # Public keys used to verify OAuth tokens. (text; a JWKS file or an https:// URL)
 # oauth_keys:
 

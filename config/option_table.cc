@@ -283,6 +283,11 @@ constexpr OptionDefinition kTable[] = {
      "mechanisms and PLAIN, plus OAUTHBEARER if oauth_keys is set, and GSSAPI if kerberos_keytab "
      "is.",
      &SetSaslMechanisms},
+    {"sasl_plain_without_tls", "boolean", "false", "true, false",
+     "Whether SASL_PLAINTEXT listeners offer PLAIN too, which sends passwords unencrypted.",
+     [](Options& o, std::string_view text) {
+       return SetChoice(o.sasl_plain_without_tls, text, {{"true", true}, {"false", false}});
+     }},
     {"oauth_keys", "text", "", "a JWKS file or an https:// URL",
      "Public keys used to verify OAuth tokens.", &SetOauthKeys},
     {"oauth_keys_ca_file", "text", "", "a PEM file",
@@ -320,19 +325,19 @@ constexpr OptionDefinition kTable[] = {
     {"login_timeout_seconds", "integer", "30", "1 to 3600",
      "Time allowed for the TLS handshake and authentication before a connection is closed.",
      [](Options& o, std::string_view text) {
-       return SetCount(o.login_timeout_seconds, text, {1, 3600});
+       return SetCount(o.login_limits.timeout_seconds, text, {1, 3600});
      }},
     {"logins_per_address", "integer", "1000", "1 to 10000",
      "Maximum number of connections from one IP address that have not yet completed the TLS "
      "handshake and authentication.",
      [](Options& o, std::string_view text) {
-       return SetCount(o.logins_per_address, text, {1, 10'000});
+       return SetCount(o.login_limits.per_address, text, {1, 10'000});
      }},
     {"login_rate_per_address", "integer", "1000", "1 to 1000000",
      "Maximum number of new connections per second from one IP address to listeners with TLS or "
      "SASL.",
      [](Options& o, std::string_view text) {
-       return SetCount(o.login_rate_per_address, text, {1, 1'000'000});
+       return SetCount(o.login_limits.rate_per_address, text, {1, 1'000'000});
      }},
     {"storage_url", "text", "", "s3://BUCKET/PREFIX",
      "Bucket and prefix for tiered storage. Must be the same on all brokers. Empty: no tiered "
@@ -430,7 +435,7 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 71);
+static_assert(std::size(kTable) == 72);
 
 }  // namespace
 

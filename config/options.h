@@ -72,6 +72,12 @@ struct OauthKeys {
   bool is_url() const { return location.contains("://"); }
 };
 
+struct LoginLimits {
+  std::uint32_t timeout_seconds = 0;
+  std::uint32_t per_address = 0;
+  std::uint32_t rate_per_address = 0;
+};
+
 struct LogOutput {
   std::string file;  // empty: standard error
   LogFormat format = LogFormat::kText;
@@ -114,15 +120,14 @@ struct Options {
   bool admin_tls = false;
   AdminLogin admin_login = AdminLogin::kAuto;
   std::vector<std::string> sasl_mechanisms;  // Kafka's names; complete after Load()
+  bool sasl_plain_without_tls = false;
   OauthKeys oauth_keys;
   OauthClaims oauth_expected;
   std::vector<std::string> oauth_algorithms;
   std::string oauth_principal_claim;
   KerberosOptions kerberos;
   std::vector<std::string> super_users;  // "User:NAME"
-  std::uint32_t login_timeout_seconds = 0;
-  std::uint32_t logins_per_address = 0;
-  std::uint32_t login_rate_per_address = 0;
+  LoginLimits login_limits;
   S3Options storage;  // the storage_* keys; complete after Load() if it is configured
   std::uint64_t storage_cache_bytes = 0;
   std::string mirror_profiles_dir;

@@ -98,10 +98,12 @@ void CheckSasl(Options& options, Problems& problems) {
     options.broker_defaults.emplace("sasl.server.max.receive.size", "131072");
   }
   if (Speaks(options, SecurityProtocol::kSaslPlaintext) && !Has(mechanisms, "SCRAM-SHA-256") &&
-      !Has(mechanisms, "SCRAM-SHA-512") && !Has(mechanisms, "GSSAPI"))
+      !Has(mechanisms, "SCRAM-SHA-512") && !Has(mechanisms, "GSSAPI") &&
+      !(options.sasl_plain_without_tls && Has(mechanisms, "PLAIN")))
     problems.Add(RefuseKey("sasl_mechanisms",
                            "a SASL_PLAINTEXT listener needs SCRAM or GSSAPI; PLAIN and OAUTHBEARER "
-                           "are offered over TLS only"));
+                           "are offered over TLS only. To accept unencrypted PLAIN passwords, set "
+                           "'sasl_plain_without_tls: true'"));
   if (!Has(mechanisms, "OAUTHBEARER")) return;
   problems.Add(Need("oauth_keys", options.oauth_keys, "OAUTHBEARER"));
   problems.Add(Need("oauth_issuer", options.oauth_expected.issuer, "OAUTHBEARER"));

@@ -142,6 +142,7 @@ Status Server::Serve(const Services& services) {
                                              .key_source = place_.oauth_keys,
                                              .kerberos = place_.kerberos,
                                              .mechanisms = options_.sasl_mechanisms,
+                                             .plain_without_tls = options_.plain_without_tls,
                                              .super_users = options_.super_users},
                                        *dispatcher_);
   }

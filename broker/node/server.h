@@ -32,6 +32,7 @@ struct ServerOptions {
   admin::HttpServerOptions admin;
   net::NewcomerLimits newcomers = {};
   std::vector<std::string> sasl_mechanisms = {};
+  bool plain_without_tls = false;
   std::vector<std::string> super_users = {};
 };
 

@@ -57,10 +57,11 @@ broker::ServerOptions ServerOptionsOf(const config::Options& options,
       .admin = {.host = options.admin_listener.host, .port = options.admin_listener.port}};
   out.produce_delay_max = std::chrono::milliseconds(settings.fair_produce_delay_ms);
   out.sasl_mechanisms = options.sasl_mechanisms;
+  out.plain_without_tls = options.sasl_plain_without_tls;
   out.super_users = options.super_users;
-  out.newcomers = {.time_max = std::chrono::seconds(options.login_timeout_seconds),
-                   .per_host_max = options.logins_per_address,
-                   .rate_per_host_max = options.login_rate_per_address};
+  out.newcomers = {.time_max = std::chrono::seconds(options.login_limits.timeout_seconds),
+                   .per_host_max = options.login_limits.per_address,
+                   .rate_per_host_max = options.login_limits.rate_per_address};
   out.admin.encrypted = options.admin_tls;
   if (!options.tls_client_authority.empty()) out.admin.client_auth = ClientAuth::kRequested;
   for (const auto& listener : options.listeners) {

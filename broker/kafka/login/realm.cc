@@ -13,7 +13,7 @@ std::vector<std::string> Realm::MechanismsFor(const net::Peer& peer) const {
   for (const std::string& name : mechanisms) {
     const bool sends_secret = name == "PLAIN" || (name == "OAUTHBEARER" && key_source != nullptr);
     if (ParseScramMechanism(name) || (name == "GSSAPI" && kerberos != nullptr) ||
-        (sends_secret && UsesTls(peer.protocol)))
+        (sends_secret && UsesTls(peer.protocol)) || (name == "PLAIN" && plain_without_tls))
       offered.push_back(name);
   }
   return offered;

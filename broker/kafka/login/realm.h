@@ -47,9 +47,10 @@ struct Realm {
   KeySource* key_source = nullptr;       // null without OAUTHBEARER
   KerberosAcceptor* kerberos = nullptr;  // null without GSSAPI
   std::vector<std::string> mechanisms = {};
+  bool plain_without_tls = false;
   std::vector<std::string> super_users = {};
 
-  // PLAIN and OAUTHBEARER send the secret itself, so they need TLS.
+  // PLAIN and OAUTHBEARER send the secret itself, so by default they need TLS.
   std::vector<std::string> MechanismsFor(const net::Peer& peer) const;
   CallerPtr CallerOf(std::string principal, const net::Peer& peer) const;
   // Safety rule C12.

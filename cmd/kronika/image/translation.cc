@@ -133,6 +133,15 @@ config::CheckReport CheckAsBroker(const Settings& settings, const Surroundings& 
                                .environment = surroundings.environment});
 }
 
+// PLAIN is among Bitnami's default mechanisms, but not among Kafka's.
+void OfferPlainAsKafkaWould(Settings& settings) {
+  const std::string mechanisms = config::InCapitals(settings.Get("sasl.enabled.mechanisms"));
+  const bool enabled = mechanisms.empty() ? settings.for_bitnami : mechanisms.contains("PLAIN");
+  if (enabled && std::ranges::count(settings.ClientListeners(UsesSasl),
+                                    SecurityProtocol::kSaslPlaintext, &KafkaListener::protocol) > 0)
+    settings.SetDefault("kronika.sasl_plain_without_tls", "true");
+}
+
 // The admin port and the console are opened only to those who can read all records anyway.
 void AddImageDefaults(Settings& settings, const Surroundings& surroundings, bool enforces_acls) {
   const config::Options options = CheckAsBroker(settings, surroundings).options;
@@ -150,6 +159,8 @@ void AddImageDefaults(Settings& settings, const Surroundings& surroundings, bool
     return;
   settings.SetDefault("kronika.journal_files", "4");
   settings.SetDefault("kronika.journal_file_bytes", "16MiB");
+  // An eighth of the reserve is held as a file, which by default is as large as this journal.
+  if (options.cluster_peers.empty()) settings.SetDefault("kronika.disk_reserve_bytes", "64MiB");
 }
 
 }  // namespace
@@ -170,11 +181,8 @@ StartPlan PlanStart(Settings settings, const Surroundings& surroundings) {
   plan.files = ConvertStores(settings, surroundings);
   plan.access = TakeAccess(settings, surroundings);
   ReportVariables(settings);
+  OfferPlainAsKafkaWould(settings);
   AddImageDefaults(settings, surroundings, plan.access.enforces_acls);
-  if (std::ranges::count(settings.Listeners(), SecurityProtocol::kSaslPlaintext,
-                         &KafkaListener::protocol) > 0)
-    settings.notes.emplace_back(
-        "SASL_PLAINTEXT listeners do not offer PLAIN; the same users log in with SCRAM");
 
   config::CheckReport report = CheckAsBroker(settings, surroundings);
   for (const Error& error : report.problems) {

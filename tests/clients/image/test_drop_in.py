@@ -133,6 +133,7 @@ class DropIn(unittest.TestCase):
             self.assertEqual(before, sorted(self.stage.volume(name).rglob("*")))
 
     def assert_small(self, volume):
+        wait_for((self.stage.volume(volume) / "room.reserved").exists, 60, "the broker has allocated its disk reserve")
         self.assertLess(sum(each.stat().st_blocks * 512 for each in self.stage.volume(volume).rglob("*")), 100_000_000)
 
     def test_apache_one_broker_restarts(self):
@@ -199,8 +200,9 @@ class DropIn(unittest.TestCase):
 
     def test_bitnami_sasl_users(self):
         self.assert_works(bitnami(protocol="SASL_PLAINTEXT", client_users="bob,alice", client_passwords=f"other,{PASSWORD}"),
-                          login("SASL_PLAINTEXT", "SCRAM-SHA-512"))
-        self.assert_denied(login("SASL_PLAINTEXT", "SCRAM-SHA-512", "bob"), "uthentication")
+                          login("SASL_PLAINTEXT", "PLAIN"))
+        self.kcat(HOST, login("SASL_PLAINTEXT", "SCRAM-SHA-512"), "-L")
+        self.assert_denied(login("SASL_PLAINTEXT", "PLAIN", "bob"), "uthentication")
         self.stage.containers["kafka-0"].stop()
         self.up()
         self.stage.containers["kafka-0"].stop()

@@ -60,6 +60,7 @@ TEST(ContainerSettings, CompletesASingleBrokerAndLetsOwnVariablesWin) {
   EXPECT_EQ(plan.options.PeerAddress().Describe(), "127.0.0.1:2");
   EXPECT_EQ(plan.options.console, config::ConsoleMode::kOpen);
   EXPECT_EQ(plan.options.journal_files, 4u);
+  EXPECT_EQ(plan.options.disk_reserve_bytes, 64u << 20);
   EXPECT_EQ(plan.cluster_id, "mine");
   EXPECT_TRUE(AsLines(plan.notes).contains("KAFKA_HEAP_OPTS has no effect"));
   EXPECT_EQ(PlanOf("KAFKA_MESSAGE_MAX_BYTES=10000000").options.journal_files, 8u);
@@ -109,6 +110,19 @@ TEST(ContainerSettings, BitnamiRequiresClientCertificatesByDefault) {
   EXPECT_EQ(plan.options.ClientAuthOf("SSL"), ClientAuth::kRequired);
   EXPECT_EQ(plan.files.at(plan.options.tls_client_authority), kSomePem);
   EXPECT_TRUE(plan.options.admin_listener.loopback());
+}
+
+TEST(ContainerSettings, OffersPlainWithoutTlsOnlyWhereKafkaWould) {
+  const auto offers = [](const std::string& more) {
+    const StartPlan plan = PlanOf("KAFKA_LISTENERS=SASL_PLAINTEXT://:1\n" + more);
+    EXPECT_EQ(AsLines(plan.problems), "") << more;
+    return plan.options.sasl_plain_without_tls;
+  };
+  EXPECT_TRUE(offers("KAFKA_SASL_ENABLED_MECHANISMS=PLAIN"));
+  EXPECT_TRUE(offers("KAFKA_CFG_NODE_ID=0"));
+  EXPECT_FALSE(offers(""));
+  EXPECT_FALSE(offers("KAFKA_CFG_SASL_ENABLED_MECHANISMS=SCRAM-SHA-512"));
+  EXPECT_FALSE(offers("KAFKA_CFG_NODE_ID=0\nKRONIKA_SASL_PLAIN_WITHOUT_TLS=false"));
 }
 
 TEST(ContainerSettings, CollectsUsersWithoutShowingPasswords) {

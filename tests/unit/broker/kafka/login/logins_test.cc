@@ -130,6 +130,14 @@ TEST_F(LoginsTest, OnlyApiVersionsComesBeforeTheLogin) {
   EXPECT_TRUE(IsServed());
 }
 
+TEST_F(LoginsTest, PlainWithoutTlsMustBeEnabled) {
+  Realm realm{.services = services, .mechanisms = {"PLAIN"}};
+  peer.protocol = SecurityProtocol::kSaslPlaintext;
+  EXPECT_TRUE(realm.MechanismsFor(peer).empty());
+  realm.plain_without_tls = true;
+  EXPECT_EQ(realm.MechanismsFor(peer), realm.mechanisms);
+}
+
 TEST_F(LoginsTest, ARefusalComesLateAndCloses) {
   const Instant began = loop.Now();
   EXPECT_EQ(LogIn("nobody"), kFailed);
