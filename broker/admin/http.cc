@@ -62,7 +62,7 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
   void Refuse(int status, std::string text);
   void Send(http::response<http::empty_body> response, HttpAnswer answer, bool with_body);
   void Linger();
-  void SetDeadline(Duration extra = {});
+  void SetDeadline();
 
   Server* server_;  // null after the end
   const std::uint64_t id_;
@@ -206,7 +206,6 @@ void HttpSession::OnRequest() {
 }
 
 void HttpSession::Respond(HttpAnswer answer) {
-  if (server_ != nullptr && answer.extra_time.count() > 0) SetDeadline(answer.extra_time);
   if (answer.later)
     return answer.later(
         [self = shared_from_this()](HttpAnswer known) { self->Respond(std::move(known)); });
@@ -251,10 +250,10 @@ void HttpSession::Send(http::response<http::empty_body> response, HttpAnswer ans
   stream_->Send(sending_, shared_from_this());
 }
 
-void HttpSession::SetDeadline(Duration extra) {
+void HttpSession::SetDeadline() {
   Loop& loop = *server_->place().loop;
   loop.Cancel(deadline_);
-  deadline_ = loop.RunAfter(server_->options().request_time_max + extra, [this] { End(); });
+  deadline_ = loop.RunAfter(server_->options().request_time_max, [this] { End(); });
 }
 
 void HttpSession::End() {

@@ -48,7 +48,6 @@
 // The console, at / and /console/, is answered by cmd/services/console.
 #pragma once
 
-#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -88,8 +87,7 @@ struct HttpAnswer {
   std::string body = {};
   // Set: the answer is not known yet; called once with whom to tell.
   std::function<void(Tell)> later = {};
-  std::vector<HttpHeader> headers = {};      // of texts that last as long as the program
-  std::chrono::nanoseconds extra_time = {};  // for `later`, beyond the time limit of any request
+  std::vector<HttpHeader> headers = {};  // of texts that last as long as the program
 };
 
 // Any thread.

@@ -52,6 +52,8 @@ class CoordinatorPartitions {
     return state;
   }
 
+  metadata::ImagePtr CurrentImage() const { return environment_.image(); }
+
   // Nothing: the topic is not there.
   std::optional<PartitionId> PlaceOf(std::string_view key) const {
     const auto topic = environment_.image()->FindTopic(topic_);

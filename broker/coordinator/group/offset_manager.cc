@@ -104,6 +104,11 @@ void OffsetManager::Commit(GroupQueue& queue, ClassicGroup* classic, Commits com
     transaction = call.transaction;
     ++counters_.commits;
     for (auto& item : call.offsets) {
+      // With offset -1, a mirror link only closes the group.
+      if (call.mirrored && item.offset.offset < 0) {
+        const auto* kept = applied_.FindOffset({queue.name(), item.topic, item.partition});
+        if (kept && kept->topic == item.offset.topic) item.offset = *kept;
+      }
       item.offset.mirrored = call.mirrored;
       item.offset.commit_timestamp_ms = now.wall_ms;
       item.offset.expire_timestamp_ms = ExpireTimestamp(call, now);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/controller/topic_creator.h"
+#include "metadata/image/mirror_lookup.h"
 
 namespace kronika::broker {
 namespace {
@@ -10,7 +11,31 @@ namespace {
 // For a record that does not reach enough replicas. Clients wait 30 s for an answer.
 constexpr Duration kCallTimeMax = std::chrono::seconds(15);
 
+// InitProducerId for an unknown transactional id succeeds with any producer.
+std::optional<ProducerAndEpoch> ProducerToMatch(const StoredTransaction& stored,
+                                                const TransactionCall& call) {
+  if (const auto* init = std::get_if<InitProducerCall>(&call))
+    return init->mirrored || !stored.known() ? std::nullopt : init->was;
+  if (const auto* add = std::get_if<PartitionsCall>(&call)) return add->producer;
+  return std::get<EndTransactionCall>(call).producer;
+}
+
 }  // namespace
+
+bool AwaitsPromotion(const metadata::Image& image, const StoredTransaction& stored,
+                     const TransactionCall& call) {
+  bool promotable = false;
+  image.mirror_links.ForEach([&](const Uuid&, const auto& link) {
+    promotable = promotable || link->state != metadata::LinkState::kEnded;
+  });
+  const auto producer = ProducerToMatch(stored, call);
+  if (!promotable || !producer || producer->id < 0) return false;
+  // An earlier promotion, partial or refused, may have left an older epoch or producer id.
+  if (producer->id == stored.producer.id && producer->epoch <= stored.producer.epoch) return false;
+  return std::ranges::none_of(metadata::OwnProducerIds(image), [&](const auto& own) {
+    return own.Contains(producer->id) || own.Contains(stored.producer.id);
+  });
+}
 
 Transactions::Transactions(Environment environment, TransactionContext context)
     : CoordinatorPartitions(kTransactionTopic, std::move(environment)),
@@ -23,6 +48,11 @@ std::unique_ptr<PartitionState> Transactions::MakeState(const metadata::Partitio
 void Transactions::Call(std::string_view id, TransactionCall call,
                         TransactionPartition::Answered done) {
   if (id.empty()) return done({0, KafkaError::kInvalidRequest});
+  if (const metadata::ImagePtr image = CurrentImage(); !image->mirror_links.empty()) {
+    const TransactionPartition* state = Find(id);
+    if (state && state->coordinator() && AwaitsPromotion(*image, state->map().Find(id), call))
+      return done({0, KafkaError::kCoordinatorLoadInProgress});
+  }
   auto ask = [&](TransactionCoordinator& coordinator, Ticket ticket, CoordinatorTime now) {
     coordinator.Call(ticket, std::string(id), std::move(call), now);
   };

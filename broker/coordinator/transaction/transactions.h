@@ -33,6 +33,11 @@ class Transactions : private CoordinatorPartitions<TransactionPartition> {
   TransactionContext context_;
 };
 
+// Whether the caller has come from a mirror's source before a promotion has copied its producer id
+// and epoch. It must retry, because clients treat the usual errors as fatal.
+bool AwaitsPromotion(const metadata::Image& image, const StoredTransaction& stored,
+                     const TransactionCall& call);
+
 // PRODUCER_FENCED came with KIP-588; requests before `first_version` get the code that they know.
 inline KafkaError FencedAsKnown(KafkaError error, std::int16_t version,
                                 std::int16_t first_version) {

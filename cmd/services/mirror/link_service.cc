@@ -56,7 +56,7 @@ broker::admin::HttpAnswer PromotionAnswer(const Result<Slice>& response) {
   return {.status = status, .body = response.error().Describe() + "\n"};
 }
 
-// The broker, for a job's thread. What runs on the loop owns its arguments, as it may outlive a call.
+// The broker, for a job's thread. Code on the loop owns its arguments, as it may outlive a call.
 class LinkTarget final : public control::Target {
  public:
   LinkTarget(broker::Broker& broker, host::LoopBridge bridge)
@@ -260,13 +260,12 @@ std::optional<broker::admin::HttpAnswer> LinkService::Answer(
   if (!running_)
     return PromotionAnswer(
         Fail(ErrorCode::kUnavailable, "the broker is starting or stopping; retry"));
-  const Duration time_max = std::chrono::milliseconds(asked->timeout_ms) + kPromotionGrace;
   auto later = [this, order = Order{request.caller, std::move(*asked)}](broker::admin::Tell tell) {
     Forward(order, [tell = std::move(tell)](const Result<Slice>& response) {
       tell(PromotionAnswer(response));
     });
   };
-  return broker::admin::HttpAnswer{.later = scope_.Guard(std::move(later)), .extra_time = time_max};
+  return broker::admin::HttpAnswer{.later = scope_.Guard(std::move(later))};
 }
 
 void LinkService::Forward(Order order, Callback<Slice> done) {

@@ -132,6 +132,7 @@ class CutOver(MirrorTest):
                 self.await_rounds(app, role)
             for role in CONSUMERS:
                 self.await_commit(app, role, self.source, {})
+                self.await_commit(app, role, self.cluster, {})  # A group that the link has not seen yet could join too early.
         for role in PRODUCERS:
             self.hold(role)
 

@@ -1,6 +1,8 @@
 // A link's rounds and promotions (safety rules M2, M4, M5 and M6), between two fake clusters.
 #include <gtest/gtest.h>
 
+#include <mutex>
+
 #include "cmd/services/mirror/control/promotion.h"
 #include "proto/kafka/describe_acls.h"
 #include "proto/kafka/describe_configs.h"
@@ -101,7 +103,12 @@ class MirrorLinkWork : public testing::Test, public Target {
       const auto& partition = in.topics.at(0).partitions.at(0);
       EXPECT_TRUE(in.mirrored);
       EXPECT_EQ(partition.committed_leader_epoch, -1);
-      writes_.push_back("commit " + std::to_string(partition.committed_offset));
+      const std::lock_guard lock(writes_mutex_);
+      if (partition.committed_offset < 0) {
+        ++reservations_;
+      } else {
+        writes_.push_back("commit " + std::to_string(partition.committed_offset));
+      }
     });
     local_.Serve<kafka::InitProducerIdRequest>([this](const auto& in, auto&) {
       EXPECT_TRUE(in.mirrored);
@@ -170,7 +177,9 @@ class MirrorLinkWork : public testing::Test, public Target {
   metadata::Image image_;
   broker::MirrorPartitionReport copy_{.leader = 1, .copied_end = 10, .stable_offset = 5};
   Rounds rounds_;
+  std::mutex writes_mutex_;
   Lines writes_;
+  int reservations_ = 0;
   bool healthy_ = false;
 };
 
@@ -186,6 +195,29 @@ TEST_F(MirrorLinkWork, OffsetsWaitForTheEndsThatWereReadAfterThem) {
   EXPECT_EQ(Round(), Lines{"commit 30"});
   EXPECT_EQ(Round(), Lines{});
   EXPECT_TRUE(healthy_);
+}
+
+TEST_F(MirrorLinkWork, AGroupIsClosedOnceWhileItsFirstOffsetsWait) {
+  for (int round = 0; round < 3; ++round) EXPECT_EQ(Round(), Lines{});
+  EXPECT_EQ(reservations_, 1);
+}
+
+TEST_F(MirrorLinkWork, ManyGroupsAreReadInBatchesAndAllAreWritten) {
+  source_.Serve<kafka::ListGroupsRequest>([](const auto&, auto& out) {
+    for (int i = 0; i < 100; ++i) out.groups.push_back({.group_id = std::to_string(i)});
+  });
+  int fetches = 0;
+  source_.Serve<kafka::OffsetFetchRequest>([&](const auto& in, auto& out) {
+    ++fetches;
+    for (const auto& each : in.groups) {
+      out.groups.emplace_back().group_id = each.group_id;
+      out.groups.back().topics.push_back({.name = "t", .partitions = {{.committed_offset = 7}}});
+    }
+    if (fetches == 1) out.groups.front().error_code = KafkaError::kNotCoordinator;
+  });
+  EXPECT_EQ(Promotion().groups, 100);
+  EXPECT_EQ(std::ranges::count(writes_, "commit 7"), 100);
+  EXPECT_EQ(fetches, 3) << "two batches, and the group that has moved";
 }
 
 TEST_F(MirrorLinkWork, DenyRulesComeFirstAndGoLastAndOnlyAfterAListing) {

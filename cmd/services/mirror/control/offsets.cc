@@ -6,6 +6,7 @@
 #include "base/text/name_list.h"
 #include "cmd/client/share_groups.h"
 #include "proto/kafka/offset_commit.h"
+#include "proto/kafka/offset_fetch.h"
 
 namespace kronika::mirror::control {
 
@@ -30,6 +31,50 @@ Result<std::vector<client::ListedGroup>> ListEveryGroup(client::Cluster& source)
   };
   if (std::ranges::equal(before->partitions, after.partitions, steady)) return groups;
   return Fail(ErrorCode::kUnavailable, "some groups have no coordinator at the source");
+}
+
+void AddFetchedGroups(const kafka::OffsetFetchResponse& response, GroupOffsets& out) {
+  for (const auto& group : response.groups) {
+    bool complete = group.error_code == KafkaError::kNone;
+    CommittedOffsets offsets;
+    for (const auto& topic : group.topics) {
+      for (const auto& each : topic.partitions) {
+        complete = complete && each.error_code == KafkaError::kNone;
+        offsets[{std::string(topic.name), each.partition_index}] = {
+            .offset = each.committed_offset, .metadata = std::string(each.metadata.value_or(""))};
+      }
+    }
+    if (complete)
+      out[{std::string(group.group_id), client::GroupKind::kConsumer}] = std::move(offsets);
+  }
+}
+
+// Reads many consumer groups with each request. Those with any error are left out.
+GroupOffsets FetchInBatches(client::Cluster& source,
+                            const std::vector<client::ListedGroup>& groups) {
+  constexpr std::size_t kGroupsPerFetch = 50;
+  constexpr kafka::VersionRange kManyGroupsVersions{8, 9};
+  std::map<std::int32_t, std::vector<std::string>> by_coordinator;
+  for (const client::ListedGroup& each : groups) {
+    if (each.kind() != client::GroupKind::kShare)
+      by_coordinator[each.coordinator].push_back(each.group);
+  }
+  GroupOffsets out;
+  for (const auto& each : by_coordinator) {
+    const auto fetch = [&](const std::vector<std::string>& names) -> Status {
+      kafka::OffsetFetchRequest request;
+      for (const std::string& name : names) {
+        request.groups.emplace_back().group_id = name;
+        request.groups.back().topics.reset();
+      }
+      KRONIKA_ASSIGN(const auto response, source.CallAt(each.first, request, kManyGroupsVersions));
+      AddFetchedGroups(response, out);
+      return {};
+    };
+    IgnoreError(InChunks(each.second, kGroupsPerFetch, fetch),
+                "the caller asks for each missing group");
+  }
+  return out;
 }
 
 KafkaError FirstCommitError(const kafka::OffsetCommitResponse& response) {
@@ -67,15 +112,23 @@ Status CommitAsMirror(client::Coordinator& coordinator, const CommittedOffsets& 
   return {};
 }
 
-Status WriteChanges(Session& session, const SourceGroup& group, CommittedOffsets changed,
-                    CommittedOffsets& written) {
+CommittedOffsets WithoutWritten(CommittedOffsets changed, const CommittedOffsets& written) {
   std::erase_if(changed, [&](const auto& each) {
     const auto last = written.find(each.first);
     return last != written.end() && last->second.offset == each.second.offset &&
            last->second.metadata == each.second.metadata;
   });
-  if (changed.empty()) return {};
-  KRONIKA_ASSIGN(const auto image, session.target.Image());
+  return changed;
+}
+
+bool IsInUseHere(const Error& refusal) {
+  const KafkaError error = client::KafkaErrorOf(refusal);
+  return error == KafkaError::kNonEmptyGroup || error == KafkaError::kGroupIdNotFound;
+}
+
+Status WriteChanges(Target& target, client::Cluster& local, const SourceGroup& group,
+                    CommittedOffsets changed, CommittedOffsets& written) {
+  KRONIKA_ASSIGN(const auto image, target.Image());
   std::erase_if(changed, [&](const auto& each) {
     const metadata::TopicPtr topic = image->FindTopic(each.first.topic);
     return !topic || !IsMirroring(*topic);
@@ -83,10 +136,10 @@ Status WriteChanges(Session& session, const SourceGroup& group, CommittedOffsets
   if (changed.empty()) return {};
   for (const auto& [where, offset] : changed)
     written.erase(where);  // a failure leaves them unknown
-  client::Coordinator coordinator(session.local, group.first);
+  client::Coordinator coordinator(local, group.first);
   if (group.second == client::GroupKind::kShare) {
-    KRONIKA_ASSIGN(const auto refused, SetGroupOffsets(coordinator, group.second, changed,
-                                                       session.local.RequestDeadline()));
+    KRONIKA_ASSIGN(const auto refused,
+                   SetGroupOffsets(coordinator, group.second, changed, local.RequestDeadline()));
     if (!refused.empty())
       return std::unexpected(
           client::FromKafka(refused.begin()->second, NameOfGroup(group.second, group.first)));
@@ -105,12 +158,14 @@ Result<GroupOffsets> ReadGroupOffsets(Session& session) {
   client::Cluster& source = session.source;
   KRONIKA_ASSIGN(const auto selects, CompileMirrorFilter(session.link.groups));
   KRONIKA_ASSIGN(const auto selects_topic, CompileMirrorFilter(session.link.topics));
-  KRONIKA_ASSIGN(const auto groups, ListEveryGroup(source));
+  KRONIKA_ASSIGN(auto groups, ListEveryGroup(source));
+  std::erase_if(groups, [&](const auto& each) { return !selects(each.group); });
+  GroupOffsets fetched = FetchInBatches(source, groups);
   const auto is_needed = [&](const client::TopicPartition& where) {
     return selects_topic(where.topic);
   };
   for (const client::ListedGroup& each : groups) {
-    if (!selects(each.group)) continue;
+    if (out.insert(fetched.extract({each.group, each.kind()})).inserted) continue;
     client::Coordinator coordinator(source, each.group);
     auto offsets = FetchGroupOffsets(coordinator, each.kind(), source.RequestDeadline(), is_needed);
     if (offsets) {
@@ -147,19 +202,28 @@ void KeepOffsetsOf(const Ends& ends, GroupOffsets& groups) {
 Result<std::int64_t> WriteGroupOffsets(Session& session, const GroupOffsets& groups,
                                        GroupOffsets& written) {
   std::erase_if(written, [&](const auto& each) { return !groups.contains(each.first); });
+  std::vector<std::pair<SourceGroup, CommittedOffsets>> changes;
+  for (const auto& [group, offsets] : groups) {
+    CommittedOffsets changed = WithoutWritten(offsets, written[group]);
+    if (!changed.empty()) changes.emplace_back(group, std::move(changed));
+  }
+  std::vector<Status> results(changes.size());
+  WriteConcurrently(session.local, changes.size(), [&](client::Cluster& local, std::size_t at) {
+    auto& [group, changed] = changes[at];
+    Status& done = results[at];
+    done = WriteChanges(session.target, local, group, std::move(changed), written.at(group));
+    // One group's refusal does not hold up the others, but each would wait for a missing broker.
+    return done || IsInUseHere(done.error()) || done.error().code == ErrorCode::kInvalidArgument;
+  });
   std::vector<std::string> in_use;
   Status all;
-  for (const auto& [group, offsets] : groups) {
-    const Status done = WriteChanges(session, group, offsets, written[group]);
-    if (done) continue;
-    const KafkaError error = client::KafkaErrorOf(done.error());
-    if (error == KafkaError::kNonEmptyGroup || error == KafkaError::kGroupIdNotFound) {
-      in_use.push_back(group.first);
-      continue;
+  for (std::size_t at = 0; at < results.size(); ++at) {
+    if (results[at]) continue;
+    if (IsInUseHere(results[at].error())) {
+      in_use.push_back(changes[at].first.first);
+    } else {
+      all = results[at];
     }
-    all = done;
-    // One group's refusal does not hold up the others, but each would wait for a missing broker.
-    if (done.error().code != ErrorCode::kInvalidArgument) break;
   }
   if (!in_use.empty())
     session.notes.push_back(
@@ -167,6 +231,16 @@ Result<std::int64_t> WriteGroupOffsets(Session& session, const GroupOffsets& gro
         FirstNames(in_use));
   if (!all) return std::unexpected(all.error());
   return std::ssize(groups) - std::ssize(in_use);
+}
+
+Status ReserveGroups(Session& session, GroupOffsets groups, GroupOffsets& written) {
+  for (auto& [group, offsets] : groups) {
+    if (group.second == client::GroupKind::kShare) offsets.clear();
+    for (const auto& [where, offset] : written[group]) offsets.erase(where);
+    for (auto& [where, offset] : offsets) offset = {.offset = -1};
+  }
+  KRONIKA_TRY(WriteGroupOffsets(session, groups, written));
+  return {};
 }
 
 std::vector<std::string> FindPartitionsBehind(

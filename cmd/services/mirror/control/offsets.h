@@ -20,6 +20,10 @@ void KeepOffsetsOf(const Ends& ends, GroupOffsets& groups);
 Result<std::int64_t> WriteGroupOffsets(Session& session, const GroupOffsets& groups,
                                        GroupOffsets& written);
 
+// Closes consumer groups whose offsets do not count yet, or an early member would follow
+// auto.offset.reset. It commits offset -1, which never replaces an offset that the group has here.
+Status ReserveGroups(Session& session, GroupOffsets groups, GroupOffsets& written);
+
 // The mirroring partitions whose `position` has not reached their end.
 std::vector<std::string> FindPartitionsBehind(
     const broker::MirrorLinkReport& report, const Ends& ends,

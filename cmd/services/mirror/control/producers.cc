@@ -79,7 +79,14 @@ Status AdoptTransactionalIds(Session& session, const SourceTransactions& ids, bo
   KRONIKA_ASSIGN(const auto image, session.target.Image());
   const auto own = OwnProducerIds(*image);
   std::map<std::string, std::vector<std::string>> by_note;
-  for (const client::TransactionInfo& each : ids) {
+  std::vector<Result<bool>> results(ids.size(), true);
+  WriteConcurrently(session.local, dry_run ? 0 : ids.size(),
+                    [&](client::Cluster& local, std::size_t at) {
+                      if (!IsAmong(own, ids[at].producer.id)) results[at] = Adopt(local, ids[at]);
+                      return results[at].has_value();
+                    });
+  for (std::size_t at = 0; at < ids.size(); ++at) {
+    const client::TransactionInfo& each = ids[at];
     if (IsAmong(own, each.producer.id)) {
       out.forgotten_producers.push_back(each.producer.id);
       by_note
@@ -88,8 +95,8 @@ Status AdoptTransactionalIds(Session& session, const SourceTransactions& ids, bo
               .push_back(each.id);
       continue;
     }
-    KRONIKA_ASSIGN(const bool adopted, dry_run ? true : Adopt(session.local, each));
-    if (!adopted) {
+    if (!results[at]) return std::unexpected(results[at].error());
+    if (!*results[at]) {
       by_note["these transactional ids are in use here, and are not copied: "].push_back(each.id);
       continue;
     }

@@ -82,7 +82,7 @@ Status Rounds::WriteSnapshotIfCovered(Session& session) {
     }
     if (!FindPartitionsBehind(report, waiting_->ends, &broker::MirrorPartitionReport::stable_offset)
              .empty())
-      return {};
+      return ReserveGroups(session, waiting_->groups, written_);
   }
   const Snapshot covered = *std::exchange(waiting_, std::nullopt);
   KRONIKA_ASSIGN(progress_.groups, WriteGroupOffsets(session, covered.groups, written_));

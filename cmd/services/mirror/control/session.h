@@ -5,10 +5,12 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <span>
 
 #include "broker/mirror/changes.h"
 #include "broker/mirror/report.h"
+#include "cmd/client/crew.h"
 #include "cmd/client/net/cluster.h"
 #include "metadata/image/mirror_lookup.h"
 
@@ -18,7 +20,7 @@ namespace kronika::mirror::control {
 class Target {
  public:
   virtual ~Target() = default;
-  // Fails once this broker is no longer the controller.
+  // Fails once this broker is no longer the controller. Several threads may call it at once.
   virtual Result<metadata::ImagePtr> Image() = 0;
   virtual Result<broker::MirrorLinkReport> Gather(const std::string& link) = 0;
   virtual Status Change(const metadata::Caller& caller, const metadata::Records& records) = 0;
@@ -49,6 +51,25 @@ Status InChunks(const std::vector<T>& items, std::size_t size, const auto& send)
     left = left.subspan(chunk.size());
   }
   return {};
+}
+
+// Calls `write(cluster, index)` for each index below `count`, and starts no more calls once one has
+// returned false. Many writes run on several threads, so that they share the target's syncs.
+void WriteConcurrently(client::Cluster& local, std::size_t count, const auto& write) {
+  constexpr std::size_t kThreadsMax = 16;
+  constexpr std::size_t kWritesPerThreadMin = 8;
+  std::atomic<std::size_t> next = 0;
+  const auto work = [&](client::Cluster& cluster) {
+    for (std::size_t at = next++; at < count; at = next++) {
+      if (!write(cluster, at)) next = count;
+    }
+  };
+  const std::size_t threads = std::min(kThreadsMax, count / kWritesPerThreadMin);
+  if (threads < 2) return work(local);
+  const client::Crew crew(threads, [&](std::size_t) {
+    client::Cluster own(local.options());
+    work(own);
+  });
 }
 
 }  // namespace kronika::mirror::control

@@ -55,6 +55,17 @@ TEST_F(MirrorGroups, ACopiedGroupIsClosedUntilTheEndAndTakesNoCopyAfterIt) {
   EXPECT_EQ(Ask(Joining("a")).error, kNone);
 }
 
+TEST_F(MirrorGroups, AReservationClosesTheGroupAndKeepsItsOffset) {
+  CommitCall call = Committing("", -1, {0});
+  call.mirrored = true;
+  for (const std::int64_t offset : {-1, 7, -1}) {
+    call.offsets.front().offset.offset = offset;
+    ASSERT_EQ(Ask<KafkaError>(call), kNone);
+    EXPECT_EQ(Ask(Joining("a")).error, kCoordinatorLoadInProgress);
+  }
+  EXPECT_EQ(map.FindOffset({"g", "t", 0})->offset, 7);
+}
+
 TEST_F(MirrorGroups, ALocalGroupMayReadAMirrorAndIsNotOverwritten) {
   EXPECT_EQ(Commit("", -1, {1}), kNone);
   EXPECT_EQ(Ask(Joining("a")).error, kNone);

@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/coordinator/transaction/transactions.h"
+
 namespace kronika::broker::transitions_test {
 namespace {
 
@@ -193,6 +195,23 @@ TEST_F(Transitions, EveryWayPastTheLastEpochGivesANewIdOnce) {
   now_ = ongoing;
   EXPECT_EQ(Init().producer, (Producer{11, 1}));
   EXPECT_EQ(Init(last).error, kProducerFenced);
+}
+
+TEST_F(Transitions, AMirroredProducerWaitsForThePromotion) {
+  metadata::Image image;
+  const EndTransactionCall end{.producer = {7, 0}};
+  EXPECT_FALSE(AwaitsPromotion(image, {}, end));
+  const auto link = std::make_shared<metadata::MirrorLink>();
+  image.mirror_links.Set(Uuid{{1}}, link);
+  EXPECT_TRUE(AwaitsPromotion(image, {}, end));
+  EXPECT_FALSE(AwaitsPromotion(image, now_, end));
+  EXPECT_TRUE(AwaitsPromotion(image, now_, PartitionsCall{.producer = {7, 1}}));
+  EXPECT_FALSE(AwaitsPromotion(image, now_, InitProducerCall{1000, Producer{7, 1}, kEmpty}));
+  link->state = metadata::LinkState::kEnded;
+  EXPECT_FALSE(AwaitsPromotion(image, {}, end));
+  link->state = metadata::LinkState::kActive;
+  image.next_producer_id = 8;
+  EXPECT_FALSE(AwaitsPromotion(image, {}, end)) << "this cluster has assigned the id";
 }
 
 TEST_F(Transitions, OnlyPartitionsOfTheOngoingTransactionAreVerified) {
