@@ -115,14 +115,17 @@ void ObjectWatch::Note(const Version& version, const CatalogAudit::Outcome& outc
     return range.first >= outcome.from && std::min(range.end, catalog_end) <= outcome.to;
   });
   for (const LostRange& found : outcome.lost) {
-    const auto at = std::ranges::upper_bound(lost_, found.first, {}, &LostRange::end);
+    auto at = std::ranges::upper_bound(lost_, found.first, {}, &LostRange::end);
     if (at == lost_.end() || at->first >= found.end) {
       lost_.insert(at, found);
       continue;
     }
     at->first = std::min(at->first, found.first);
-    at->end =
-        std::max(at->end, std::min(found.end, at + 1 == lost_.end() ? INT64_MAX : at[1].first));
+    // A lost trailer hides many objects, so its range may span several known ones.
+    for (; at != lost_.end() && at->first < found.end; ++at) {
+      const std::int64_t next = at + 1 == lost_.end() ? INT64_MAX : at[1].first;
+      at->end = std::max(at->end, std::min(found.end, next));
+    }
   }
   FollowCatalog();
   const auto is_new = [&](const LostRange& range) {

@@ -208,6 +208,12 @@ TEST_F(PartConditions, OnlyACurrentAnswerAboutAllOfALossEndsIt) {
   EXPECT_TRUE(watch_.lost().empty());
 }
 
+TEST_F(PartConditions, ALossThatSpansKnownLossesIsRecordedWhole) {
+  watch_.Note(watch_.CurrentVersion(), {0, 20, {{2, 4}, {6, 8}, {18, 19}}});
+  watch_.Note(watch_.CurrentVersion(), {12, 16, {{0, 16}}});
+  EXPECT_EQ(watch_.lost(), (std::vector<LostRange>{{0, 6}, {6, 16}, {18, 19}}));
+}
+
 TEST_F(PartConditions, WhatRetentionLookedUpCountsForOneLimitAndChain) {
   WriteExtents(20);
   own_ = catalog();
