@@ -217,6 +217,7 @@ class Kerberos(SecuredTest):
         plain, address = f"127.0.0.1:{kafka.base_port}", f"localhost:{ports.free_port()}"
         listeners = f"PLAINTEXT://{plain},CONTROLLER://127.0.0.1:{kafka.base_port + 100},{LISTENER}://{address}"
         kafka.PROPERTIES += (f"listeners={listeners}", f"advertised.listeners={listeners}", "sasl.kerberos.service.name=kafka",
+                             f"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,{LISTENER}:{LISTENER}",
                              f"listener.name.sasl_plaintext.gssapi.sasl.jaas.config={self.kdc.jaas(SERVICES[0])}")
         self.addCleanup(kafka.stop)
         kafka.start()
