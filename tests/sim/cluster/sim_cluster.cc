@@ -101,7 +101,11 @@ SimCluster::~SimCluster() {
 
 void SimCluster::MakePlan() {
   plan_ = SmallPlan(scenario_.founders);
-  for (std::size_t i = 0; i < scenario_.founders; ++i) plan_.founders[i].broker = scenario_.IdAt(i);
+  for (std::size_t i = 0; i < scenario_.founders; ++i) {
+    auto& [id, address, directory] = plan_.founders[i];
+    id = scenario_.IdAt(i);
+    address.port = static_cast<std::uint16_t>(9191 + id.value);
+  }
   plan_.broker_defaults = {
       {"delete.topic.grace.ms", "0"},
       {"group.initial.rebalance.delay.ms", "50"},
