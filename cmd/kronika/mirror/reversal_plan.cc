@@ -64,6 +64,14 @@ Result<bool> NeedsReversal(const ReversalFacts& facts, const MirrorTopicReport& 
                       topic.name));
     }
   }
+  // A mirror takes no local transaction marker, so a commit would be acknowledged and then lost.
+  if (const auto old = facts.old_topics.find(topic.name);
+      old != facts.old_topics.end() && old->second.open_transaction) {
+    return RefuseReversal(fmt::format(
+        "topic {} has an open transaction in the old source; wait until it ends or times "
+        "out, or use `kronika txn list` and `kronika txn abort` there",
+        topic.name));
+  }
   if (std::ranges::all_of(topic.partitions, &MirrorPartitionReport::ended)) return true;
   return RefuseReversal(
       fmt::format("some partitions of topic {} do not accept writes yet; see `kronika mirror "

@@ -14,8 +14,14 @@ Result<EndsRequest::Response> RunJob(const JobContext& context, const EndsReques
     if (!topic) continue;
     KRONIKA_ASSIGN(const auto ends,
                    client::ListOffsets(local, name, client::kEndOfLog, local.RequestDeadline()));
+    // Read second, so that new records do not look like an open transaction.
+    KRONIKA_ASSIGN(auto stable, client::ListOffsets(local, name, client::kStableEndOfLog,
+                                                    local.RequestDeadline()));
     out.push_back({.name = name, .id = topic->id});
-    for (const auto& [partition, end] : ends) out.back().ends.push_back(end);
+    for (const auto& [partition, end] : ends) {
+      out.back().ends.push_back(end);
+      if (stable[partition] < end) out.back().open_transaction = true;
+    }
   }
   return out;
 }

@@ -100,7 +100,10 @@ struct LocalTopic {
   std::string name = {};
   Uuid id = {};
   std::vector<std::int64_t> ends = {};  // by partition
-  static void Fields(auto& io, auto& self) { io(self.name, self.id, self.ends); }
+  bool open_transaction = false;
+  static void Fields(auto& io, auto& self) {
+    io(self.name, self.id, self.ends, self.open_transaction);
+  }
 };
 
 // Asks for the end offsets of this cluster's topics. The response omits unknown names.

@@ -1,4 +1,4 @@
-"""A mirror between two Kronika clusters, and the way back. KRONIKA_MIRROR_REVERSE_MIB is the size of the large topic."""
+"""A mirror between two Kronika clusters, and the way back. KRONIKA_TEST_MIRROR_REVERSE_MIB is the size of the large topic."""
 
 import shutil
 import sys
@@ -6,6 +6,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import backups
+import clients
 import members
 import results
 from cluster import Kronika, long_form
@@ -70,6 +71,19 @@ class SecondSite(MirrorTest):
         for topic in (level, ahead):
             self.assert_same_records(topic)
             produce(self.source, topic, ["home"])
+
+    @long_form
+    def test_reverse_refuses_an_open_transaction(self):
+        topic = self.mirrored_topic()
+        clients.python(backups.TRANSACTIONS, self.source.bootstrap, topic, "open")
+        self.link.await_copy(self.source, topic)
+        self.link("failover", "--yes")
+        refusal = self.link.refusal("reverse", "--old-admin", admin_of(self.source), "--source", self.cluster.bootstrap, "--yes")
+        self.assertIn(f"{topic} has an open transaction", refusal)
+        end = end_of(self.source, topic)
+        self.source.command("txn", "abort", topic)
+        self.wait(lambda: end_of(self.source, topic) > end, "the marker is written")
+        self.assertEqual([topic], [each["topic"] for each in self.reverse()["copied_anew"]])
 
     @long_form
     def test_reverse_copies_only_what_is_new(self):

@@ -215,6 +215,14 @@ TEST_F(MirrorReversal, AnyOtherTopicIsKeptUnderANewName) {
   }
 }
 
+TEST_F(MirrorReversal, AnOpenTransactionIsRefusedUnlessItWasCopied) {
+  Reverse();
+  facts_.old_topics["a.b"].open_transaction = true;
+  EXPECT_EQ(Plan().continued, Texts{"a.b"});
+  facts_.old.links.clear();
+  EXPECT_TRUE(IsRefusedFor("a.b has an open transaction"));
+}
+
 TEST_F(MirrorReversal, EqualEndsDoNotCountAfterADivergence) {
   forward().topics[0].partitions[0].stop = MirrorStop::kDiverged;
   EXPECT_EQ(Plan().kept.size(), 1U);
