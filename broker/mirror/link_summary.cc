@@ -27,7 +27,8 @@ std::string MirrorWarningText(const LinkSummary& link, MirrorWarning kind) {
     case MirrorWarning::kStopped:
       if (totals.stopped.count == 0) return "";
       return fmt::format(
-          "has stopped copying {} ({}); fail over, or delete the topic here to copy it again",
+          "has stopped copying {} ({}); fail over, or save the records that the source lacks and "
+          "delete the topic here to copy it again",
           Plural(totals.stopped.count, "partition"), totals.stopped.example);
     case MirrorWarning::kFailing:
       if (totals.failing.count > 0) {

@@ -120,7 +120,10 @@ Result<AdminAnswer> AskAdminPort(const HostPort& admin, std::string_view request
           std::errc{}) {
     const std::string hint =
         security.tls ? "" : ", or it has `admin_tls` and needs a --command-config with TLS";
-    return Fail(ErrorCode::kInvalidArgument, "this is not a broker's admin port" + hint,
+    const std::string closed =
+        answer.empty() ? "the connection closed without a response: the broker has stopped, or "
+                       : "";
+    return Fail(ErrorCode::kInvalidArgument, closed + "this is not a broker's admin port" + hint,
                 admin.Describe());
   }
   out.body = answer.substr(body + 4);

@@ -118,7 +118,8 @@ bool EndsLink(const Invocation& call, const broker::MirrorLinkReport& link) {
 }
 
 std::vector<std::string> FailoverNotes(KnownLag lag, std::int64_t offsets_age_ms) {
-  return {lag.records < 0 ? "the lag is unknown, because some leaders have not reached the source"
+  return {lag.records < 0 ? "the lag is unknown, because some partitions have stopped or have not "
+                            "reached the source"
                           : fmt::format("the last known lag is {}, as of {} ago",
                                         Plural(lag.records, "record"), SecondsText(lag.age_ms)),
           offsets_age_ms < 0

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text/name_list.h"
+#include "cmd/client/admin/configs.h"
 #include "cmd/client/consumer_groups.h"
 #include "cmd/services/backup/migration/source_check.h"
 #include "cmd/services/backup/survey.h"
@@ -96,6 +97,28 @@ Status CheckClusterRights(client::Cluster& source, const metadata::MirrorLink& l
   return {};
 }
 
+// The link reads the configs only of groups that have some.
+Status CheckGroupConfigRights(client::Cluster& source, const metadata::MirrorLink& link,
+                              CheckResponse& out) {
+  const auto groups = client::ListGroupsWithConfigs(source);
+  if (client::IsDenied(groups)) {
+    const std::string right = "DESCRIBE_CONFIGS on the cluster";
+    if (std::ranges::count(out.missing_rights, right) == 0) out.missing_rights.push_back(right);
+    return {};
+  }
+  if (!groups && groups.error().code == ErrorCode::kUnsupported) return {};
+  if (!groups) return std::unexpected(groups.error());
+  KRONIKA_ASSIGN(const auto selects, metadata::CompileMirrorFilter(link.groups));
+  for (const std::string& group : *groups) {
+    if (!selects(group)) continue;
+    const auto configs = client::DescribeConfigs(source, client::ConfigOwner::Group(group));
+    if (configs) continue;
+    if (!client::IsDenied(configs)) return std::unexpected(configs.error());
+    out.missing_rights.push_back("DESCRIBE_CONFIGS on group " + group);
+  }
+  return {};
+}
+
 Status CheckGroupRights(client::Cluster& source, const metadata::MirrorLink& link,
                         CheckResponse& out) {
   KRONIKA_ASSIGN(const auto selects, metadata::CompileMirrorFilter(link.groups));
@@ -111,7 +134,7 @@ Status CheckGroupRights(client::Cluster& source, const metadata::MirrorLink& lin
         out.missing_rights.push_back("DESCRIBE on group " + group.group_id);
     }
   }
-  return {};
+  return CheckGroupConfigRights(source, link, out);
 }
 
 Status CheckCompatibility(client::Cluster& source, const metadata::Image& image,
@@ -127,10 +150,13 @@ Status CheckCompatibility(client::Cluster& source, const metadata::Image& image,
   // Unlike a restore, a link copies neither the authorization mode nor replication factors.
   settings.configs.clear();
   const backup::TargetFacts target{.enforces_acls = image.rights == metadata::RightsMode::kEnforce,
-                                   .replication_factor_chosen = true};
+                                   .replication_factor_chosen = true,
+                                   .mirrors = true};
   const backup::MigrationReport report = backup::CheckMigration(std::move(facts), target);
   for (const auto& [difference, subjects] : report.differences) {
     if (difference.severity == backup::Severity::kNote) continue;
+    // This one qualifies a disk estimate, which is not shown here.
+    if (difference.kind == "disk" && difference.resource == "topic") continue;
     (difference.severity == backup::Severity::kError ? out.blockers : out.notes)
         .push_back(backup::DescribeDifference(difference, subjects));
   }

@@ -1,6 +1,7 @@
 """A mirror of Apache Kafka 3 or 4 has equal records at equal offsets, and what surrounds them.
 
-KRONIKA_MIRROR_KILLS is the number of kills on each side, and KRONIKA_MIRROR_SOURCE_BROKERS the size of the Kafka 4 that is killed.
+KRONIKA_TEST_MIRROR_KILLS is the number of kills on each side.
+KRONIKA_TEST_MIRROR_SOURCE_BROKERS is the size of the Kafka 4 that is killed.
 """
 
 import json
@@ -255,10 +256,13 @@ class SaslOverTls(MirrorTest):
 
     def test_each_missing_right_is_named(self):
         topic = self.source_topic("guarded")
+        group = f"{self.name}-tuned"
+        self.source.command("group", "config", group, "consumer.session.timeout.ms=50000")
+        self.source.command("acl", "add", "--user=*", "--group", group, "--operation=describe", "--force")
         self.source.command("acl", "add", "--user=*", "--topic", topic, "--operation=describe", "--force")
         self.wait(lambda: topic in self.source.command("acl", "list").stdout, "the source has the ACL")
         missing = json.dumps(self.link("create", *self.options("plain"), exit_codes=(REFUSED,))["missing_rights"])
-        for word in (topic, "READ", "DESCRIBE_CONFIGS"):
+        for word in (topic, "READ", "DESCRIBE_CONFIGS on topic", f"DESCRIBE_CONFIGS on group {group}"):
             self.assertIn(word, missing)
         self.assertNotIn(topic, topics_of(self.cluster))
 

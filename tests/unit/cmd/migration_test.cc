@@ -45,6 +45,10 @@ TEST_F(MigrationCheck, NamesUnenforcedAndRefusedAcls) {
   contents.settings.configs[kAllBrokers]["kronika.rights"] = "enforce";
   contents.settings.acls.insert({.name = "a", .principal = "User:b", .host = "127.0.0.0/8"});
   EXPECT_EQ(OutlineOfCopy(contents), "error refused-acl User:b;");
+  Differences of_link;
+  CheckCopy(contents, {.mirrors = true}, of_link);
+  ASSERT_EQ(of_link.size(), 1U);
+  EXPECT_TRUE(of_link.begin()->first.text.ends_with("--no-acls"));
 }
 
 TEST_F(MigrationCheck, AnEmptyCleanupPolicyKeepsEveryRecord) {

@@ -107,19 +107,18 @@ void CheckCopiedAcls(const Settings& settings, const TargetFacts& target, Differ
     const auto refusal = metadata::CheckAccessChange(added);
     if (!refusal) continue;
     out[{Severity::kError, "refused-acl", "principal",
-         fmt::format("an ACL for host {} is refused. {}; replace it in the source, or restore with "
-                     "--no-access",
-                     acl.host, refusal->text)}]
+         fmt::format("an ACL for host {} is refused. {}; replace it in the source, or {}", acl.host,
+                     refusal->text,
+                     target.mirrors ? "pass --no-acls" : "restore with --no-access")}]
         .insert(acl.principal);
   }
   if (settings.acls.empty() || OnlyOfFirstAdministrator(settings.acls)) return;
   if (target.enforces_acls || CarriesEnforcement(settings)) return;
   out.try_emplace(
       {Severity::kWarning, "authorization", "cluster",
-       fmt::format(
-           "{} will be restored but not enforced, so every client has full access; run `kronika "
-           "rights report` to log what would be denied, then `kronika rights enforce`",
-           Plural(settings.acls.size(), "ACL"))});
+       fmt::format("{} will be {} but not enforced, so every client has full access; run `kronika "
+                   "rights report` to log what would be denied, then `kronika rights enforce`",
+                   Plural(settings.acls.size(), "ACL"), target.mirrors ? "copied" : "restored")});
 }
 
 }  // namespace

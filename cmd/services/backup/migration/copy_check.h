@@ -18,6 +18,7 @@ struct TargetFacts {
   ConfigMap defaults = {};  // by the names of broker configs; missing ones are the built-in ones
   bool enforces_acls = false;
   bool replication_factor_chosen = false;  // by the user, who then needs no advice on it
+  bool mirrors = false;                    // the advice is for `kronika mirror create`
 };
 
 // The topics have passed AdaptConfigs().

@@ -141,7 +141,8 @@ class Preparation {
         if (each.stop != broker::MirrorStop::kNone) {
           return Refuse(
               fmt::format("the mirror of {}-{} has stopped ({}); end it with `kronika mirror "
-                          "failover --topic`, or delete the topic here to copy it again",
+                          "failover --topic`, or save the records that the source lacks and "
+                          "delete the topic here to copy it again",
                           topic.name, at, each.problem));
         }
         if (each.copied_end > ends->second[at]) {
