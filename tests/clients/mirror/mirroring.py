@@ -1,8 +1,8 @@
 """What the tests of mirrors share: a source, a Kronika target, and a link for each case.
 
 A class shares its two clusters. Each case's link selects only the topics and groups that begin with its name.
-KRONIKA_MIRROR_SOURCE=kronika replaces Apache Kafka, which saves CPU while debugging; cases that need Kafka are then skipped.
-KRONIKA_MIRROR_WAIT_SECONDS limits each wait. The test files name further variables.
+KRONIKA_TEST_MIRROR_SOURCE=kronika replaces Apache Kafka, which saves CPU while debugging; cases that need Kafka are then skipped.
+KRONIKA_TEST_MIRROR_WAIT_SECONDS limits each wait. The test files name further variables.
 """
 
 import json
@@ -21,7 +21,7 @@ from process import run, wait_for
 
 
 def parameter(name, default):
-    return type(default)(os.environ.get(f"KRONIKA_MIRROR_{name}", default))
+    return type(default)(os.environ.get(f"KRONIKA_TEST_MIRROR_{name}", default))
 
 
 SECONDS = parameter("WAIT_SECONDS", 90)
@@ -35,7 +35,7 @@ needs_kafka = unittest.skipUnless(SOURCE_IS_KAFKA, "needs Apache Kafka as the so
 
 
 class Kafka4(Kafka):
-    """It enforces ACLs on the resources that have some."""
+    """With one broker, it enforces ACLs on the resources that have some."""
 
     PROPERTIES = (*(f"{key}={value}" for key, value in BROKER_CONFIGS.items()), "auto.create.topics.enable=false",
                   "log.cleaner.dedupe.buffer.size=4000000", "allow.everyone.if.no.acl.found=true",
@@ -45,6 +45,8 @@ class Kafka4(Kafka):
     def __init__(self, *arguments):
         super().__init__(*arguments)
         self._environment["JDK_JAVA_OPTIONS"] = "-XX:TieredStopAtLevel=1"  # The optimizing compiler does not pay off in a test.
+        if self.brokers > 1:  # Until the quorum has formed, the authorizer lets only super users vote.
+            self.PROPERTIES += ("super.users=User:ANONYMOUS",)
 
     def add_listener(self, protocol, port, advertised_port):
         """Gives the only broker a second listener, EXTERNAL."""
@@ -224,8 +226,9 @@ class MirrorTest(ClusterTest):
             self.source.command("topic", "alter", topic, "-c", f"retention.ms={value}")
             self.wait(lambda value=value: backups.own_configs(self.cluster, topic).get("retention.ms") == value, "the config is copied")
 
-    def await_health(self, kind):
-        self.wait(lambda: kind in self.cluster.command("cluster", "health", "--format=json", check=False).stdout, f"health has {kind}")
+    def await_health(self, text):
+        text = f"mirror {self.name} {text}"
+        self.wait(lambda: text in self.cluster.command("cluster", "health", "--format=json", check=False).stdout, f"health says: {text}")
 
     def assert_same_records(self, topic):
         for isolation in ("read_uncommitted", "read_committed"):

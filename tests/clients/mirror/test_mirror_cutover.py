@@ -8,7 +8,7 @@ a file with the name of its role exists, and after an error it goes on with the 
     interrupted         has a transaction open then, which is aborted; only this role may get an error
     classic, consumer   read committed records in a group of that protocol
 
-KRONIKA_MIRROR_CLIENTS selects clients, such as "java,franz".
+KRONIKA_TEST_MIRROR_CLIENTS selects clients, such as "java,franz".
 """
 
 import re

@@ -1,6 +1,6 @@
 """`failover` from Apache Kafka: beneath an exactly-once application, and of many partitions without a controller.
 
-KRONIKA_MIRROR_PARTITIONS and KRONIKA_MIRROR_FAILOVER_SECONDS are the size and the time limit of the latter.
+KRONIKA_TEST_MIRROR_PARTITIONS and KRONIKA_TEST_MIRROR_FAILOVER_SECONDS are the size and the time limit of the latter.
 """
 
 import sys

@@ -20,7 +20,7 @@ class Mistakes(MirrorTest):
         late = [{"topic": topic, "partition": 0, "from": first, "to": end}]
         self.wait(lambda: self.link.status()["late_records"] == late, f"the status has {late}")
         self.link.run("status", exit_codes=(NEEDS_ATTENTION,))
-        self.await_health("mirror_late_records")
+        self.await_health(f"ended without {end - first} records")
 
     def test_the_wrong_source(self):
         topic = self.source_topic("orders", records=10)
@@ -136,7 +136,7 @@ class Accidents(MirrorTest):
         self.link("resume")
         self.assertEqual(cause, self.wait(lambda: self.link.column(topic, "stopped")[0], "the partition stops"))
         self.assertIn(self.link.column(topic, "problem")[0], self.link.run("status", exit_codes=(NEEDS_ATTENTION,)).stdout)
-        self.await_health("mirror_stopped")
+        self.await_health("has stopped copying")
         self.assertIn(topic, self.link.refusal("promote", "--topic", topic, "--quiet-ms=200"))
         self.assertEqual(records, backups.records(self.cluster, topic))
 
@@ -184,7 +184,7 @@ class Accidents(MirrorTest):
         self.link("resume")
         self.link.await_copy(self.source, topic)
         self.assertEqual([10], self.link.column(topic, "lost_records"))
-        self.await_health("mirror_lost_records")
+        self.await_health("lacks 10 records")
         self.assertEqual(backups.records(self.source, topic), backups.records(self.cluster, topic)[-10:])
 
 
