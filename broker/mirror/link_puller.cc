@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/mirror/checked_copy.h"
+
 namespace kronika::broker {
 namespace {
 
@@ -33,16 +35,17 @@ PartitionCopyPtr TakeFirstCopy(std::deque<PartitionCopyPtr>& copies) {
   return out;
 }
 
-// Moves at most `count` copies that are not over, and returns their queries.
+// Moves at most `count` copies that are ready, and returns their queries.
 std::vector<MirrorSource::Query> TakeQueries(std::deque<PartitionCopyPtr>& from, std::size_t count,
                                              std::deque<PartitionCopyPtr>& to) {
   std::vector<MirrorSource::Query> out;
   out.reserve(std::min(count, from.size()));
-  while (!from.empty() && out.size() < count) {
+  for (std::size_t left = from.size(); left > 0 && out.size() < count; --left) {
     PartitionCopyPtr copy = TakeFirstCopy(from);
     if (copy->phase() == CopyPhase::kOver) continue;
-    out.push_back(copy->query());
-    to.push_back(std::move(copy));
+    auto query = CheckedCopy::Of(*copy).NextQuery();
+    (query ? to : from).push_back(std::move(copy));
+    if (query) out.push_back(std::move(*query));
   }
   return out;
 }
@@ -164,7 +167,7 @@ void LinkPuller::Locate(std::int32_t broker, Lane& lane) {
     if (!Accept(located, lane.asked)) return;
     std::size_t position = 0;
     for (PartitionCopyPtr& copy : std::exchange(lane.asked, {})) {
-      copy->OnLocated(located->at(position++), lane.asked_at);
+      CheckedCopy::Of(*copy).TakeLocated(located->at(position++), lane.asked_at);
       Enqueue(std::move(copy));
     }
   };
@@ -183,7 +186,10 @@ void LinkPuller::Fetch(std::int32_t broker, Lane& lane) {
   if (const std::uint64_t rate = link_->bytes_per_second; rate > 0)
     bytes = std::clamp<std::size_t>(rate / lanes_.size() / 4, kPullBytesMin, bytes);
   auto queries = TakeQueries(lane.to_fetch, SIZE_MAX, lane.asked);
-  if (queries.empty()) return;
+  if (queries.empty()) {
+    if (!lane.to_fetch.empty()) Schedule(now + PauseAfterPull(lane.to_fetch.size()));
+    return;
+  }
   lane.asked_at = now;
   auto take = [this, &lane](Result<std::vector<MirrorSource::Fetched>> fetched) {
     if (Accept(fetched, lane.asked)) OnFetched(lane, std::move(*fetched));
@@ -205,7 +211,7 @@ void LinkPuller::OnFetched(Lane& lane, std::vector<MirrorSource::Fetched> respon
     PartitionCopy& copy = *asked.at(fetched.query);
     answered[fetched.query] = true;
     bytes += TotalSize(fetched.batches);
-    copy.OnFetched(std::move(fetched), lane.asked_at);
+    CheckedCopy::Of(copy).TakeFetched(std::move(fetched), lane.asked_at);
   }
   bool has_backlog = false;
   for (std::size_t i = 0; i < asked.size(); ++i) {

@@ -1,5 +1,6 @@
 // `kronika config`: looks at a node file without starting anything.
 #include <cstdio>
+#include <filesystem>
 
 #include "base/crypto/tls_context.h"
 #include "cmd/cli/command.h"
@@ -45,6 +46,9 @@ std::vector<Error> ProblemsOfNodeFile(const Arguments& arguments, std::string_vi
     if (const Status checked = CheckTlsFiles(files); !checked)
       report.problems.push_back(checked.error());
   }
+  const std::string& keytab = options.kerberos.keytab;
+  if (std::error_code error; !keytab.empty() && !std::filesystem::exists(keytab, error) && !error)
+    PrintMessage("warning: kerberos_keytab: " + keytab + " does not exist on this machine");
   return std::move(report.problems);
 }
 

@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <functional>
 
 #include "cmd/kronika/mirror/report_view.h"
 #include "metadata/image/mirror_lookup.h"
@@ -151,6 +152,12 @@ metadata::MirrorLink NewLinkBack(const ReversalFacts& facts,
   } else if (!others.empty()) {
     link.topics.exclude.push_back(pattern(others));
   }
+  // Kept tails stay in their cluster, unless the forward link has mirrored one.
+  const std::string tails = R"(.*\.tail-[\w-]{8})";
+  const auto is_tail = metadata::CompileMirrorFilter({.include = {tails}});
+  if (ended && is_tail && std::ranges::none_of(names, std::cref(*is_tail)) &&
+      std::ranges::count(link.topics.exclude, tails) == 0)
+    link.topics.exclude.push_back(tails);
   return link;
 }
 

@@ -166,6 +166,27 @@ class Accidents(MirrorTest):
         produce(self.cluster, longer, ["afterwards"])
         self.assertEqual(21, end_of(self.cluster, longer))
 
+    @needs_kafka
+    def test_a_source_that_replaced_its_tail_within_an_epoch(self):
+        """A lone Kafka usually keeps its leader epoch after a kill. The restart here leaves only the log to compare with."""
+        topic, sound = self.source_topic("orders", records=10), self.source_topic("sound", records=10)
+        sizes = {log: log.stat().st_size for log in self.source.data(0).glob(f"{topic}-0/*.log")}
+        produce(self.source, topic, ["lost"] * 10)
+        self.create_link()
+        self.link.await_copy(self.source, topic, sound)
+        self.link("pause")
+        self.cluster.stop()
+        self.cluster.start()
+        self.source.kill(0)
+        for log, size in sizes.items():
+            os.truncate(log, size)
+        self.source.start()
+        for each in (topic, topic, sound):
+            produce(self.source, each, ["other"] * 10)
+        self.assertEqual(30, end_of(self.source, topic))
+        self.assert_stops(topic, "diverged")
+        self.wait(lambda: end_of(self.cluster, sound) == 20, "the sound topic is still copied")
+
     def test_a_source_that_recreated_a_topic(self):
         topic = self.paused_topic()
         self.source.command("topic", "delete", topic)

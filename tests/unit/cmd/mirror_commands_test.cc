@@ -9,6 +9,7 @@
 #include "cmd/kronika/mirror/verification.h"
 #include "cmd/services/mirror/inspect_compare.h"
 #include "cmd/services/mirror/inspect_jobs.h"
+#include "metadata/image/mirror_lookup.h"
 
 namespace kronika::cmd::mirrors {
 namespace {
@@ -243,6 +244,12 @@ TEST_F(MirrorReversal, ARepetitionSparesATopicThatHasMovedBack) {
   back.link.state = LinkState::kEnded;
   back.topics[0].mirror.state = MirrorState::kPromoted;
   EXPECT_TRUE(IsRefusedFor("swap --admin and --old-admin"));
+}
+
+TEST_F(MirrorReversal, KeptTailsAreNotMirroredBack) {
+  const auto selects = metadata::CompileMirrorFilter(Plan().link.topics).value();
+  EXPECT_FALSE(selects("a.b.tail-Ab3_x-9Z"));
+  EXPECT_TRUE(selects("a.b.tail-lights"));
 }
 
 TEST_F(MirrorReversal, APartialReversalSelectsOnlyEndedTopics) {

@@ -130,7 +130,7 @@ MigrationReport CheckMigration(SourceFacts source, const TargetFacts& target) {
   }
   if (!source.scram_users.empty()) {
     out[{Severity::kWarning, "users", "user",
-         "Kafka does not export SCRAM credentials; create each user with `kronika user create`"}] =
+         "SCRAM credentials are not copied; create each user with `kronika user create`"}] =
         std::move(source.scram_users);
   }
   for (const auto& [part, why] : source.unread) {

@@ -1,5 +1,6 @@
 // What a partition's leader copies from a mirror's source, and when it stops.
 #include "tests/unit/broker/mirror/pull_rig.h"
+#include "wal/recompress.h"
 
 namespace kronika::broker::pull_test {
 namespace {
@@ -53,6 +54,62 @@ TEST_F(MirrorPull, M2ANewLeaderHereChecksTheSourceTooAndRepeatsItsStop) {
   logs[0].has_room = true;
   Wait();
   EXPECT_EQ(position.stop, MirrorStop::kDiverged);
+}
+
+TEST_F(MirrorPull, M2StopsWhenTheTailIsReplacedWithinAnEpoch) {
+  CopyTen();
+  source.reachable = false;
+  Wait();
+  source.end = 8;
+  source.Write(5, 'x');
+  source.reachable = true;
+  Wait(3);
+  EXPECT_EQ(position.stop, MirrorStop::kDiverged);
+  EXPECT_EQ(position.copied_end, 10);
+}
+
+TEST_F(MirrorPull, M2ANewLeaderComparesOnceBothSidesHaveCommitted) {
+  CopyTen();
+  position.term = Term{102};
+  logs[0].uncommitted = 1;
+  source.end = 8;
+  source.Write(5, 'x');
+  source.unreplicated = 5;
+  Wait();
+  logs[0].uncommitted = 0;
+  Wait();
+  EXPECT_EQ(position.stop, MirrorStop::kNone);
+  source.unreplicated = 0;
+  Wait();
+  EXPECT_EQ(position.stop, MirrorStop::kDiverged);
+  EXPECT_EQ(position.copied_end, 10);
+}
+
+TEST_F(MirrorPull, M2GoesOnWhereNothingCanBeCompared) {
+  const auto goes_on = [&](int seconds = 1) {
+    ++source.epoch;
+    source.Write(1);
+    Wait(seconds);
+    return position.stop == MirrorStop::kNone && position.copied_end == source.end;
+  };
+  CopyTen();
+  for (auto* batches : {&source.batches, &logs[0].batches}) {
+    batches->erase(source.end - 1);
+    EXPECT_TRUE(goes_on());
+    for (wal::BatchHeader compacted :
+         std::vector<wal::BatchHeader>{{.producer_id = 3, .record_count = 0},
+                                       {.last_offset_delta = 1, .record_count = 1},
+                                       {.attributes = wal::kDeleteHorizonBit, .record_count = 1}}) {
+      compacted.base_offset = source.end - 1 - compacted.last_offset_delta;
+      (*batches)[source.end - 1] = wal::MakeBatch(compacted, {});
+      EXPECT_TRUE(goes_on());
+    }
+  }
+  source.start = source.end;
+  EXPECT_TRUE(goes_on());
+  logs[0].reads_hang = true;
+  EXPECT_TRUE(goes_on(32));
+  EXPECT_EQ(mirrors.Summaries().at(0).copied_records, source.end);
 }
 
 TEST_F(MirrorPull, M2ALowHighWatermarkCountsOnlyAfterOutOfRange) {

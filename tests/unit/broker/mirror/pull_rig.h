@@ -1,4 +1,4 @@
-// PullRig: one broker's mirrors, between a scripted source and logs that only count offsets.
+// PullRig: one broker's mirrors, between a scripted source and logs in memory.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -35,6 +35,8 @@ class CountingLog final : public Partition, private PartitionMirror {
   std::int64_t uncommitted = 0;
   MirrorPosition position{.term = Term{101}};
   std::vector<metadata::ProducerIdRange> forgotten;
+  std::map<std::int64_t, Slice> batches;  // by last offset
+  bool reads_hang = false;
   Loop* loop = nullptr;
 
  private:
@@ -56,6 +58,7 @@ class CountingLog final : public Partition, private PartitionMirror {
     for (const Slice& batch : append.batches) {
       const wal::BatchHeader header = wal::ParseBatchHeader(batch.bytes()).value();
       position.copied_end = header.next_offset();
+      batches[header.last_offset()] = batch;
       position.source_epoch = header.leader_epoch;
       position.copied_at_ms = loop->WallNowMs();
     }
@@ -78,7 +81,12 @@ class CountingLog final : public Partition, private PartitionMirror {
   void Append(AppendRequest, AppendDone) override {}
   void ConfirmTransaction(ProducerAndEpoch, const AskCoordinator&, AppendDone) override {}
   void AppendMarker(const TransactionMarker&, AppendDone) override {}
-  void Read(ReadRequest, ReadDone) override {}
+  void Read(ReadRequest request, ReadDone done) override {
+    ReadResult out;
+    if (const auto at = batches.lower_bound(request.offset); at != batches.end())
+      out.records.push_back(at->second);
+    if (!reads_hang) done(std::move(out));
+  }
   void FindOffset(OffsetQuery, OffsetDone) override {}
   void DeleteRecords(std::int64_t, AppendDone) override {}
   void Restore(const RestoreRequest&, AppendDone) override {}
@@ -92,8 +100,8 @@ class ScriptedSource final : public MirrorSource {
  public:
   explicit ScriptedSource(Loop& loop) : loop_(loop) {}
 
-  void Write(int count) {
-    for (const std::string value(930, 'v'); count > 0; --count, ++end) {
+  void Write(int count, char letter = 'v') {
+    for (const std::string value(930, letter); count > 0; --count, ++end) {
       batches[end] = wal::RecordBuilder({.base_offset = end, .leader_epoch = epoch})
                          .Add({0, std::nullopt, value, {}})
                          .Build();
