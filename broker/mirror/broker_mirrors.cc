@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/steps.h"
-#include "broker/mirror/checked_copy.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/configs/topic_configs.h"
 #include "metadata/image/mirror_lookup.h"
@@ -177,8 +176,9 @@ void BrokerMirrors::Copy(Watched& watched, std::int32_t number, const PartitionS
   PartitionCopyPtr& copy = watched.copies[static_cast<std::size_t>(number)];
   if (!copy || copy->term() != position.term) {
     RetireCopy(copy);
-    copy = std::make_shared<CheckedCopy>(for_copies_, environment_.partitions,
-                                         PartitionId{topic.id, number}, topic, position);
+    copy = std::make_shared<PartitionCopy>(for_copies_, environment_.partitions,
+                                           PartitionId{topic.id, number}, topic.name, *topic.mirror,
+                                           position);
     if (link.puller) link.puller->Add(copy);
   }
   copy->RetryStop();

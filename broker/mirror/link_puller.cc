@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/mirror/checked_copy.h"
-
 namespace kronika::broker {
 namespace {
 
@@ -43,7 +41,7 @@ std::vector<MirrorSource::Query> TakeQueries(std::deque<PartitionCopyPtr>& from,
   for (std::size_t left = from.size(); left > 0 && out.size() < count; --left) {
     PartitionCopyPtr copy = TakeFirstCopy(from);
     if (copy->phase() == CopyPhase::kOver) continue;
-    auto query = CheckedCopy::Of(*copy).NextQuery();
+    auto query = copy->NextQuery();
     (query ? to : from).push_back(std::move(copy));
     if (query) out.push_back(std::move(*query));
   }
@@ -167,7 +165,7 @@ void LinkPuller::Locate(std::int32_t broker, Lane& lane) {
     if (!Accept(located, lane.asked)) return;
     std::size_t position = 0;
     for (PartitionCopyPtr& copy : std::exchange(lane.asked, {})) {
-      CheckedCopy::Of(*copy).TakeLocated(located->at(position++), lane.asked_at);
+      copy->OnLocated(located->at(position++), lane.asked_at);
       Enqueue(std::move(copy));
     }
   };
@@ -177,7 +175,8 @@ void LinkPuller::Locate(std::int32_t broker, Lane& lane) {
 void LinkPuller::Fetch(std::int32_t broker, Lane& lane) {
   const Instant now = scope_.Now();
   if (lane.to_fetch.empty() || (!lane.to_offer.empty() && now < lane.offer_until)) return;
-  if (const Instant due = std::max(lane.fetch_at, rate_allows_at_); now < due) return Schedule(due);
+  const Instant due = lane.keeps_turn ? lane.fetch_at : std::max(lane.fetch_at, rate_allows_at_);
+  if (now < due) return Schedule(due);
   // A response, its batches, and those of earlier responses take a third each.
   std::size_t bytes = std::clamp(memory_bytes_ / lanes_.size() / 3, kPullBytesMin, kPullBytesMax);
   std::size_t held = 0;
@@ -207,12 +206,17 @@ void LinkPuller::OnFetched(Lane& lane, std::vector<MirrorSource::Fetched> respon
   Copies asked = std::exchange(lane.asked, {});
   std::vector<bool> answered(asked.size());
   std::size_t bytes = 0;
+  std::size_t new_bytes = 0;
   for (MirrorSource::Fetched& fetched : response) {
     PartitionCopy& copy = *asked.at(fetched.query);
     answered[fetched.query] = true;
     bytes += TotalSize(fetched.batches);
-    CheckedCopy::Of(copy).TakeFetched(std::move(fetched), lane.asked_at);
+    if (fetched.error == KafkaError::kFetchSessionIdNotFound) lane.keeps_turn = true;
+    copy.OnFetched(std::move(fetched), lane.asked_at);
+    new_bytes += copy.held_bytes();
   }
+  const std::size_t charged = lane.keeps_turn ? new_bytes : bytes;
+  if (new_bytes > 0) lane.keeps_turn = false;
   bool has_backlog = false;
   for (std::size_t i = 0; i < asked.size(); ++i) {
     if (!answered[i]) asked[i]->OnUnchanged(lane.asked_at);
@@ -221,7 +225,7 @@ void LinkPuller::OnFetched(Lane& lane, std::vector<MirrorSource::Fetched> respon
   }
   if (bytes == 0 || !has_backlog) lane.fetch_at = lane.asked_at + PauseAfterPull(asked.size());
   if (const std::uint64_t rate = link_->bytes_per_second; rate > 0) {
-    const Duration cost(static_cast<std::int64_t>(bytes * 1'000'000'000 / rate));
+    const Duration cost(static_cast<std::int64_t>(charged * 1'000'000'000 / rate));
     rate_allows_at_ = std::max(rate_allows_at_, lane.asked_at) + cost;
   }
 }

@@ -5,6 +5,8 @@
 // 1. Each copy waits in the queue of its phase, or is part of one request.
 // 2. The lanes share the link's rate and memory. Only a fetch's first batch may exceed them.
 // 3. A lane without a backlog pauses between fetches, so that it gets many batches with each.
+// 4. After a new connection, a lane keeps its turn until it gets new records, and pays only for
+//    those. Otherwise a low rate could let each connection expire before it has copied anything.
 #pragma once
 
 #include <deque>
@@ -38,6 +40,7 @@ class LinkPuller {
     Instant asked_at;
     Instant fetch_at;
     Instant offer_until;  // the next fetch waits so long for `to_offer`, to include them
+    bool keeps_turn = false;
   };
 
   bool active() const { return link_->state == metadata::LinkState::kActive; }

@@ -49,8 +49,9 @@ bool LacksOffsets(const std::vector<Slice>& batches, std::int64_t from) {
 
 }  // namespace
 
-PartitionCopy::PartitionCopy(const Environment& environment, PartitionId id, std::string topic,
-                             const metadata::TopicMirror& mirror, const MirrorPosition& position)
+PartitionCopy::PartitionCopy(const Environment& environment, Partitions& partitions, PartitionId id,
+                             std::string topic, const metadata::TopicMirror& mirror,
+                             const MirrorPosition& position)
     : environment_(environment),
       id_(id),
       period_(mirror.period),
@@ -58,6 +59,7 @@ PartitionCopy::PartitionCopy(const Environment& environment, PartitionId id, std
       term_(position.term),
       query_{.topic = std::move(topic), .topic_id = mirror.source_topic, .partition = id.number},
       copied_end_(position.copied_end),
+      last_batch_(environment.loop, partitions, id),
       level_at_(environment.loop.Now()) {
   if (position.copied_at_ms >= 0) {
     const std::int64_t level_at_ms =
@@ -84,6 +86,11 @@ void PartitionCopy::AddTo(MirrorPartitionReport& report) const {
   report.source_end = source_end_;
   report.source_end_age_ms = WholeMilliseconds(now - source_seen_at_);
   if (report.copied_end >= source_end_ && now - source_seen_at_ < kSourceSilence) report.lag_ms = 0;
+}
+
+std::optional<MirrorSource::Query> PartitionCopy::NextQuery() {
+  if (phase_ != Phase::kFetch) return query_;
+  return last_batch_.NextFetch(query_);
 }
 
 void PartitionCopy::OnDescribed(const MirrorSource::Topic& topic) {
@@ -161,10 +168,24 @@ void PartitionCopy::OnLocated(const MirrorSource::Located& located, Instant aske
   if (needs_no_batch && !Append({})) return;
   query_.offset = std::max(copied_end_, source_start_);
   phase_ = Phase::kFetch;
+  last_batch_.Begin(query_, located);
 }
 
 void PartitionCopy::OnFetched(MirrorSource::Fetched fetched, Instant asked_at) {
   if (phase_ != Phase::kFetch) return;
+  // The connection is newer than the last Locate, so the source may have restarted.
+  if (fetched.error == KafkaError::kFetchSessionIdNotFound) {
+    phase_ = Phase::kLocate;
+    return;
+  }
+  const LastBatchCheck::Verdict verdict = last_batch_.OnFetched(fetched);
+  if (verdict == LastBatchCheck::Verdict::kIgnoreResponse) return;
+  if (verdict == LastBatchCheck::Verdict::kDiverged) {
+    return Stop(MirrorStop::kDiverged,
+                fmt::format("the source has lost records that were copied: it now has another "
+                            "batch at offset {}",
+                            query_.offset - 1));
+  }
   if (fetched.error == KafkaError::kUnsupportedForMessageFormat) {
     return Stop(MirrorStop::kInvalidBatch,
                 fmt::format("the source's records at offset {} have a message format from before "

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/loop.h"
+#include "broker/mirror/last_batch_check.h"
 #include "broker/mirror/report.h"
 #include "broker/mirror/source.h"
 #include "broker/model/partition_id.h"
@@ -38,9 +39,10 @@ class PartitionCopy {
     std::int64_t records = 0;
   };
 
-  // `environment` outlives it.
-  PartitionCopy(const Environment& environment, PartitionId id, std::string topic,
-                const metadata::TopicMirror& mirror, const MirrorPosition& position);
+  // `environment` and `partitions` outlive it.
+  PartitionCopy(const Environment& environment, Partitions& partitions, PartitionId id,
+                std::string topic, const metadata::TopicMirror& mirror,
+                const MirrorPosition& position);
 
   Phase phase() const { return phase_; }
   Term term() const { return term_; }
@@ -55,6 +57,8 @@ class PartitionCopy {
   // Adds what is known of the source.
   void AddTo(MirrorPartitionReport& report) const;
 
+  // For the next Locate or Fetch. None: it has to sit this one out.
+  std::optional<MirrorSource::Query> NextQuery();
   // Each does nothing outside its phase. `asked_at` is when the request was made.
   void OnDescribed(const MirrorSource::Topic& topic);
   void OnLocated(const MirrorSource::Located& located, Instant asked_at);
@@ -93,6 +97,7 @@ class PartitionCopy {
   std::int64_t copied_end_;
   bool saw_other_id_ = false;
   bool out_of_range_ = false;  // the last fetch from this source leader
+  LastBatchCheck last_batch_;
 
   std::vector<Slice> batches_;
   std::size_t next_batch_ = 0;

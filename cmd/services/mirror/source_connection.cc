@@ -68,6 +68,7 @@ Status SourceConnection::Connect(const HostPort& address) {
     return {};
   connection_.reset();
   session_ = {};
+  located_.clear();
   KRONIKA_ASSIGN(const auto options, read_options_());
   connected_at_ = client::Now();
   const client::Moment deadline = connected_at_ + options.metadata_timeout;
@@ -208,6 +209,7 @@ Result<std::vector<broker::MirrorSource::Located>> SourceConnection::Locate(
   for (std::size_t i = 0; i < queries.size(); ++i) {
     if (out[i].error == KafkaError::kNone && !ids.contains(queries[i].topic_id))
       out[i] = {.error = KafkaError::kUnknownTopicId};
+    located_.emplace(queries[i].topic_id, queries[i].partition);
   }
   return out;
 }
@@ -215,6 +217,18 @@ Result<std::vector<broker::MirrorSource::Located>> SourceConnection::Locate(
 Result<std::vector<broker::MirrorSource::Fetched>> SourceConnection::Fetch(
     const HostPort& address, const Queries& queries, const Source::FetchLimits& limits) {
   KRONIKA_TRY(Connect(address));
+  const auto is_located = [this](const Source::Query& query) {
+    return located_.contains({query.topic_id, query.partition});
+  };
+  if (!std::ranges::all_of(queries, is_located)) {
+    // The others learn nothing, as from a throttled response.
+    std::vector<Source::Fetched> refused(queries.size());
+    for (std::size_t i = 0; i < queries.size(); ++i) {
+      refused[i].query = i;
+      if (!is_located(queries[i])) refused[i].error = KafkaError::kFetchSessionIdNotFound;
+    }
+    return refused;
+  }
   KRONIKA_ASSIGN(auto response, Call(session_.MakeRequest(queries, limits), kSourceFetchVersions));
   if (response.error_code != KafkaError::kNone) {
     session_ = {};  // the source may evict a session at any time

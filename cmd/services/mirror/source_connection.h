@@ -5,6 +5,8 @@
 // 2. A response that names topics without their ids counts only if the same broker still has those
 //    ids afterwards.
 // 3. It waits for as long as the source's last response asked it to (KIP-219).
+// 4. A partition is fetched only over the connection that located it, since the source may have
+//    restarted (M2). Otherwise its error is kFetchSessionIdNotFound, which asks for a new Locate().
 #pragma once
 
 #include <functional>
@@ -12,6 +14,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cmd/client/net/cluster.h"
@@ -56,6 +59,7 @@ class SourceConnection {
   client::Moment connected_at_;
   client::Moment throttled_until_;
   SourceSession session_;
+  std::set<std::pair<Uuid, std::int32_t>> located_;  // over `connection_`
   std::map<std::int32_t, HostPort> brokers_;
   std::size_t candidate_ = 0;  // for Describe()
 };

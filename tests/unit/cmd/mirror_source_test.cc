@@ -37,6 +37,8 @@ class MirrorSourceCalls : public ::testing::Test {
       topic.name = "orders";
       topic.topic_id = id;
     });
+    fake.Serve<kafka::OffsetForLeaderEpochRequest>([](const auto&, auto&) {});
+    fake.Serve<kafka::ListOffsetsRequest>([](const auto&, auto&) {});
     fake.Serve<kafka::FetchRequest>([this](const auto& request, auto& response) {
       requests.push_back(request);
       response.session_id = 7;
@@ -49,6 +51,10 @@ class MirrorSourceCalls : public ::testing::Test {
   }
 
   Result<std::vector<broker::MirrorSource::Fetched>> Fetch() {
+    KRONIKA_TRY(source.Locate(fake.address(), queries));
+    return FetchWithoutLocate();
+  }
+  Result<std::vector<broker::MirrorSource::Fetched>> FetchWithoutLocate() {
     return source.Fetch(fake.address(), queries, {.bytes = 1000, .partition_bytes = 100});
   }
 
@@ -73,6 +79,7 @@ TEST_F(MirrorSourceCalls, M2NothingIsFetchedFromAnotherCluster) {
   ASSERT_FALSE(described);
   EXPECT_EQ(described.error().code, ErrorCode::kFenced);
   EXPECT_FALSE(Fetch());
+  EXPECT_FALSE(FetchWithoutLocate());
   EXPECT_TRUE(requests.empty());
   cluster = "old";
   const auto topics = source.Describe({"gone", "orders"}).value().topics;
@@ -107,6 +114,21 @@ TEST_F(MirrorSourceCalls, M2LocateNamesBothEpochsAndChecksTheTopicId) {
   id.bytes[1] = id.bytes[0];
   EXPECT_EQ(source.Locate(fake.address(), queries).value().at(0).error,
             KafkaError::kUnknownTopicId);
+}
+
+TEST_F(MirrorSourceCalls, M2ANewConnectionFetchesOnlyWhatItHasLocated) {
+  ASSERT_TRUE(Fetch());
+  cluster = "other";
+  ASSERT_FALSE(source.Describe({}));  // closes the connection
+  cluster = "old";
+  ASSERT_TRUE(source.Locate(fake.address(), {queries[0]}));
+  const auto refused = FetchWithoutLocate().value();
+  EXPECT_EQ(refused.at(0).error, KafkaError::kNone);
+  EXPECT_EQ(refused.at(1).error, KafkaError::kFetchSessionIdNotFound);
+  EXPECT_EQ(requests.size(), 1U);
+  ASSERT_TRUE(source.Locate(fake.address(), {queries[1]}));
+  ASSERT_TRUE(FetchWithoutLocate());
+  EXPECT_EQ(requests.size(), 2U);
 }
 
 TEST_F(MirrorSourceCalls, ASessionNamesOnlyChangesAndSurvivesItsEviction) {

@@ -77,7 +77,7 @@ struct Logs {
   std::vector<Place> matching;                                    // as they were written
 };
 
-auto ByPartition(const std::vector<Place>& places) {
+auto PlacesPerPartition(const std::vector<Place>& places) {
   std::map<std::int32_t, std::vector<std::int64_t>> out;
   for (const auto& [partition, offset] : places) out[partition].push_back(offset);
   return out;
@@ -93,7 +93,7 @@ TEST(RecordScan, PagesAreMergedByTime) {
 TEST(RecordScan, EarlyStopsAndWildTimesLoseAndRepeatNothing) {
   for (std::uint64_t seed = 0; seed < 100; ++seed) {
     Logs logs(seed, false);
-    ASSERT_EQ(ByPartition(logs.Read(seed % 2 == 0, 3)), ByPartition(logs.matching))
+    ASSERT_EQ(PlacesPerPartition(logs.Read(seed % 2 == 0, 3)), PlacesPerPartition(logs.matching))
         << "seed " << seed;
   }
 }

@@ -68,6 +68,26 @@ TEST_F(MirrorPull, M2StopsWhenTheTailIsReplacedWithinAnEpoch) {
   EXPECT_EQ(position.copied_end, 10);
 }
 
+TEST_F(MirrorPull, M2ChecksASourceThatRestartedBetweenTwoFetches) {
+  CopyTen();
+  source.located.clear();
+  source.end = 8;
+  source.Write(5, 'x');
+  Wait();
+  EXPECT_EQ(position.stop, MirrorStop::kDiverged);
+  EXPECT_EQ(position.copied_end, 10);
+}
+
+TEST_F(MirrorPull, KeepsARateSoLowThatEveryConnectionExpires) {
+  link.bytes_per_second = 100;
+  source.idle_max = std::chrono::seconds(5);
+  source.Write(20);
+  Publish(2);
+  Wait(100);
+  for (const int number : {0, 1})
+    EXPECT_NEAR(static_cast<double>(logs[number].position.copied_end), 5, 1);
+}
+
 TEST_F(MirrorPull, M2ANewLeaderComparesOnceBothSidesHaveCommitted) {
   CopyTen();
   position.term = Term{102};

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include <algorithm>
 #include <map>
 
@@ -117,6 +119,7 @@ class ScriptedSource final : public MirrorSource {
               Callback<std::vector<Located>> done) override {
     std::vector<Located> out;
     for (const Query& query : queries) {
+      located.insert(query.partition);
       out.push_back({ErrorOf(query), found_epoch.value_or(query.copied_epoch),
                      epoch_end.value_or(end), start, end - unreplicated});
     }
@@ -125,11 +128,14 @@ class ScriptedSource final : public MirrorSource {
   void Fetch(const metadata::MirrorLink&, std::int32_t, std::vector<Query> queries,
              FetchLimits limits, Callback<std::vector<Fetched>> done) override {
     ++fetches;
+    const Duration idle = loop_.Now() - std::exchange(fetched_at_, loop_.Now());
+    if (idle_max && idle > *idle_max) located.clear();
     std::vector<Fetched> out;
     std::size_t bytes = 0;
     for (const Query& query : queries) {
       out.push_back({out.size(), ErrorOf(query), start, end - unreplicated});
       KafkaError& error = out.back().error;
+      if (!located.contains(query.partition)) error = KafkaError::kFetchSessionIdNotFound;
       if (error == KafkaError::kNone && (query.offset < start || query.offset > end))
         error = KafkaError::kOffsetOutOfRange;
       if (error != KafkaError::kNone) continue;
@@ -154,6 +160,8 @@ class ScriptedSource final : public MirrorSource {
   std::int64_t end = 0;
   std::int64_t unreplicated = 0;
   std::map<std::int64_t, Slice> batches;
+  std::set<std::int32_t> located;  // over the current connection
+  std::optional<Duration> idle_max;
   int fetches = 0;
   std::size_t sent_bytes = 0;
   bool released = false;
@@ -172,6 +180,7 @@ class ScriptedSource final : public MirrorSource {
   }
 
   Loop& loop_;
+  Instant fetched_at_;
 };
 
 class PullRig : public ::testing::Test, private Partitions {
