@@ -10,7 +10,8 @@ from tree import blank
 
 CALLERS = {
     r"[.>]DeleteRecords\(": ("kafka/api/21_delete_records.cc", "partition/replica.cc", "replicas/retention.cc"),
-    r"\bSet(Log|Local)?Start\(": ("partition/apply_control.cc", "partition/replica.cc", "partition/replica_log.cc", "partition/replica_tiers.cc"),
+    r"\bSet(Log|Local)?Start\(": ("partition/apply_control.cc", "partition/replica.cc", "partition/replica_log.cc",
+                                  "partition/replica_tiers.cc"),
     r"\bCompactionTask\b": ("partition/replica_log.cc",),
     r"\bstore_?(\.|->)Delete\(": ("bucket/folder_sweeper.cc", "bucket/mark_writer.cc", "tiering/extent_remover.cc"),
     r"\bRemovalOf\(|\.intent = \S*(kDiscard|kForGood)": ("controller/controller_service.cc", "replicas/discards.cc"),
