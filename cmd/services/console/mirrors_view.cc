@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
 
 #include "base/plural.h"
 #include "cmd/services/console/views.h"
@@ -96,7 +97,9 @@ Status ShowMirrors(const Question& question, Inquiry& /*inquiry*/, Json& out) {
   const Filter filter(question.form.filter);
   std::vector<MirrorRow> rows;
   for (const auto& link : report.links) AppendMirrorRows(link, filter, rows);
-  std::ranges::stable_partition(rows, [](const MirrorRow& row) { return !row.problems.empty(); });
+  std::ranges::sort(rows, {}, [](const MirrorRow& row) {
+    return std::tuple(row.problems.empty(), row.link, row.topic, row.number);
+  });
   out.Objects("partitions", out.Page(rows, question.form.page),
               [&](const MirrorRow& row) { AddMirrorRow(row, out); });
   return {};
