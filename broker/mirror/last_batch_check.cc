@@ -36,7 +36,10 @@ bool BatchesContradict(const wal::BatchHeader& ours, const wal::BatchHeader& the
     return header.record_count <= header.last_offset_delta || header.has_delete_horizon();
   };
   if (is_rewritten(ours) || is_rewritten(theirs)) return false;
-  return ours.base_offset != theirs.base_offset || ours.crc != theirs.crc;
+  if (ours.base_offset != theirs.base_offset) return true;
+  // A source may store the same records again with another codec.
+  return ours.attributes == theirs.attributes ? ours.crc != theirs.crc
+                                              : ours.max_timestamp != theirs.max_timestamp;
 }
 
 }  // namespace
