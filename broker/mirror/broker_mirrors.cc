@@ -177,8 +177,7 @@ void BrokerMirrors::Copy(Watched& watched, std::int32_t number, const PartitionS
   if (!copy || copy->term() != position.term) {
     RetireCopy(copy);
     copy = std::make_shared<PartitionCopy>(for_copies_, environment_.partitions,
-                                           PartitionId{topic.id, number}, topic.name, *topic.mirror,
-                                           position);
+                                           PartitionId{topic.id, number}, topic, position);
     if (link.puller) link.puller->Add(copy);
   }
   copy->RetryStop();

@@ -50,14 +50,13 @@ bool LacksOffsets(const std::vector<Slice>& batches, std::int64_t from) {
 }  // namespace
 
 PartitionCopy::PartitionCopy(const Environment& environment, Partitions& partitions, PartitionId id,
-                             std::string topic, const metadata::TopicMirror& mirror,
-                             const MirrorPosition& position)
+                             const metadata::Topic& topic, const MirrorPosition& position)
     : environment_(environment),
       id_(id),
-      period_(mirror.period),
-      epoch_floor_(mirror.epoch_floor),
+      period_(topic.mirror->period),
+      epoch_floor_(topic.mirror->epoch_floor),
       term_(position.term),
-      query_{.topic = std::move(topic), .topic_id = mirror.source_topic, .partition = id.number},
+      query_{.topic = topic.name, .topic_id = topic.mirror->source_topic, .partition = id.number},
       copied_end_(position.copied_end),
       last_batch_(environment.loop, partitions, id),
       level_at_(environment.loop.Now()) {

@@ -19,6 +19,7 @@
 #include "broker/mirror/report.h"
 #include "broker/mirror/source.h"
 #include "broker/model/partition_id.h"
+#include "metadata/image/image.h"
 
 namespace kronika::broker {
 
@@ -39,10 +40,9 @@ class PartitionCopy {
     std::int64_t records = 0;
   };
 
-  // `environment` and `partitions` outlive it.
+  // `environment` and `partitions` outlive it. `topic` is a mirror.
   PartitionCopy(const Environment& environment, Partitions& partitions, PartitionId id,
-                std::string topic, const metadata::TopicMirror& mirror,
-                const MirrorPosition& position);
+                const metadata::Topic& topic, const MirrorPosition& position);
 
   Phase phase() const { return phase_; }
   Term term() const { return term_; }
