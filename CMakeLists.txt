@@ -27,6 +27,10 @@ include(deploy/cmake/units.cmake)
 set(KRONIKA_HOT_UNITS base runtime record_messages wal partition_log raft_core raft net requests partitions coordinators fakes)
 if(CMAKE_CXX_FLAGS MATCHES -O2 AND NOT KRONIKA_PGO)
   set(KRONIKA_COLD_FLAGS -O1 -g0)
+  # From g++ 13 on, -O2 implies these options, and a unit without them cannot use the precompiled headers.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13 AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+    list(APPEND KRONIKA_COLD_FLAGS -munroll-only-small-loops -mvzeroupper)
+  endif()
 endif()
 
 find_program(CCACHE ccache)
