@@ -200,6 +200,10 @@ data_dir: /var/lib/kronika
 # sasl.kerberos.principal.to.local.rules)
 # kerberos_principal_rules: DEFAULT
 
+# Secret from which the passwords of delegation tokens are derived; the same on all brokers. Empty:
+# delegation tokens are disabled. (text; a file with at least 32 characters)
+# delegation_token_secret_file:
+
 # Principals that are authorized for all operations on this broker, regardless of ACLs. (list;
 # User:NAME)
 # super_users:
@@ -383,6 +387,10 @@ data_dir: /var/lib/kronika
 #   # Default replication factor of new topics. 0 means three, or the number of registered brokers
 #   # if there are fewer.
 #   default.replication.factor: 0
+#   # Time for which a delegation token is valid after its creation or renewal.
+#   delegation.token.expiry.time.ms: 86400000
+#   # Time after its creation beyond which a delegation token cannot be renewed.
+#   delegation.token.max.lifetime.ms: 604800000
 #   # How long `kronika topic undelete` can restore a deleted topic, disk space permitting. 0
 #   # removes it immediately. The controller's value at the time of deletion applies. Not in Kafka.
 #   # Can be changed while the cluster runs.

@@ -22,12 +22,6 @@ constexpr std::uint64_t kKiB = 1024;
 constexpr std::uint64_t kMiB = 1024 * kKiB;
 constexpr std::uint64_t kGiB = 1024 * kMiB;
 
-Status SetWorkers(Options& options, std::string_view text) {
-  options.workers.reset();
-  if (text == "auto" || SetCount(options.workers.emplace(), text, {1, 64})) return {};
-  return RefuseValue(fmt::format("'{}' is not a whole number from 1 to 64, or auto", text));
-}
-
 template <class Take>
 Status EachPart(std::string_view text, Take&& take) {
   for (const std::string_view part : PartsOf(text)) KRONIKA_TRY(take(part));
@@ -331,6 +325,10 @@ constexpr OptionDefinition kTable[] = {
     {"kerberos_principal_rules", "list", "DEFAULT",
      "Kafka's sasl.kerberos.principal.to.local.rules",
      "Rules that map a Kerberos principal to a user name.", &SetKerberosRules},
+    {"delegation_token_secret_file", "text", "", "a file with at least 32 characters",
+     "Secret from which the passwords of delegation tokens are derived; the same on all brokers. "
+     "Empty: delegation tokens are disabled.",
+     &SetKeyFile<&Options::delegation_token_secret_file>},
     {"super_users", "list", "", "User:NAME",
      "Principals that are authorized for all operations on this broker, regardless of ACLs.",
      &SetSuperUsers},
@@ -447,7 +445,7 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 76);
+static_assert(std::size(kTable) == 77);
 
 }  // namespace
 

@@ -136,6 +136,7 @@ struct Options {
   std::vector<std::string> oauth_algorithms;
   std::string oauth_principal_claim;
   KerberosOptions kerberos;
+  std::string delegation_token_secret_file;
   std::vector<std::string> super_users;  // "User:NAME"
   LoginLimits login_limits;
   S3Options storage;  // the storage_* keys; complete after Load() if it is configured

@@ -76,7 +76,8 @@ std::string_view ActionFor(std::string_view name, std::string_view value, const 
       (name.ends_with("ssl.keystore.key") || name.ends_with("ssl.truststore.certificates")))
     return "inline PEM is not read; save it to a file, and set the location of the store";
   if (name.starts_with("delegation.token.") && name.ends_with(".key"))
-    return "delegation tokens are not supported; give these clients SCRAM users or OAuth tokens";
+    return "an inline secret is not read; save it to a file, and set "
+           "kronika.delegation_token_secret_file (docs/secure/delegation-tokens.md)";
   if (name != "log.dirs" && name != "log.dir" && name != "broker.rack") return "";
   if (value.contains(" #") || value.contains("\t#"))
     return "the text after # is part of the value, as in Kafka; put the comment on its own line";

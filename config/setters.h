@@ -38,6 +38,12 @@ Status SetCount(Field& field, std::string_view text, Range range) {
   return {};
 }
 
+inline Status SetWorkers(Options& options, std::string_view text) {
+  options.workers.reset();
+  if (text == "auto" || SetCount(options.workers.emplace(), text, {1, 64})) return {};
+  return RefuseValue(fmt::format("'{}' is not a whole number from 1 to 64, or auto", text));
+}
+
 inline Status SetSize(std::uint64_t& field, std::string_view text, Range range) {
   KRONIKA_ASSIGN(const auto value, ParseSize(text));
   if (value < range.min || value > range.max) {

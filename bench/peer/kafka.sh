@@ -122,6 +122,8 @@ class_of() {
     transactions) echo org.apache.kafka.tools.TransactionsCommand ;;
     verifiable-producer) echo org.apache.kafka.tools.VerifiableProducer ;;
     verifiable-consumer) echo org.apache.kafka.tools.VerifiableConsumer ;;
+    client-metrics) echo org.apache.kafka.tools.ClientMetricsCommand ;;
+    delegation-tokens) echo org.apache.kafka.tools.DelegationTokenCommand ;;
     storage) echo kafka.tools.StorageTool ;;
     *) fail "no tool named $1" 2 ;;
   esac

@@ -33,6 +33,10 @@ HttpAnswer Metrics(const HttpRequest&, const Source& source) {
   return source.Metrics();
 }
 
+HttpAnswer ClientMetrics(const HttpRequest&, const Source& source) {
+  return source.ClientMetrics();
+}
+
 HttpAnswer Founding(const HttpRequest&, const Source& source) {
   return source.FoundingText();
 }
@@ -278,6 +282,7 @@ constexpr Route kRoutes[] = {
     {"GET", "/readyz", Need::kNothing, &Probe<&Source::Ready>},
     {"GET", "/readyz/replicas", Need::kNothing, &Probe<&Source::CaughtUp>},
     {"GET", "/metrics", Need::kDescribe, &Metrics},
+    {"GET", "/metrics/clients", Need::kDescribe, &ClientMetrics},
     {"GET", "/v1/status", Need::kDescribe, &Describe},
     {"GET", "/v1/founding", Need::kAlter, &Founding},
     {"GET", "/v1/brokers", Need::kDescribe, &AnswerBrokers},

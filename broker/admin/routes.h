@@ -7,6 +7,7 @@
 //   GET /readyz/replicas   200 once it was ready and its replicas have caught up, until it stops
 //   GET /v1/status     JSON (status.h), all or a part (status_query.h)
 //   GET /metrics       Prometheus text (metrics.h)
+//   GET /metrics/clients   the same for the metrics that clients pushed
 //   GET /v1/founding   the founding text of the cluster as it is now
 // For `kronika broker`:
 //   GET  /v1/brokers               one line a broker, by id, with a word for each, "-" for none:
@@ -139,6 +140,7 @@ class Source {
   // StatusAnswer() and MetricsAnswer(), now or later.
   virtual HttpAnswer Describe(const StatusQuery& query) const = 0;
   virtual HttpAnswer Metrics() const = 0;
+  virtual HttpAnswer ClientMetrics() const = 0;
   virtual HttpAnswer FoundingText() const = 0;
   // Now or later; not at all if the broker stops meanwhile. The error is for people.
   virtual void Brokers(Callback<std::vector<BrokerEntry>> done) const = 0;

@@ -7,7 +7,7 @@
 #include <algorithm>
 
 #include "metadata/controller/broker_states.h"
-#include "metadata/controller/departures.h"
+#include "metadata/controller/brokers/departures.h"
 #include "metadata/controller/moves.h"
 #include "metadata/image/losses.h"
 

@@ -4,8 +4,9 @@
 #include <utility>
 
 #include "metadata/configs/live_configs.h"
-#include "metadata/controller/departures.h"
+#include "metadata/controller/brokers/departures.h"
 #include "metadata/controller/hidden_topics.h"
+#include "metadata/controller/tokens/token_changes.h"
 #include "metadata/controller/voters.h"
 #include "metadata/image/wish.h"
 #include "metadata/store/codec.h"
@@ -16,6 +17,7 @@ namespace {
 constexpr std::size_t kReplacementsPerDecision = 200;
 constexpr std::size_t kDeparturesAtOnce = 20;
 constexpr std::size_t kRemovalsPerDecision = 200;
+constexpr Duration kTokenSweepInterval = std::chrono::minutes(1);
 // A broker that is started again is there sooner.
 constexpr Duration kAwayAfter = std::chrono::seconds(30);
 
@@ -207,7 +209,12 @@ metadata::Records ControllerService::RemoveHiddenTopics(
 
 void ControllerService::ProposeNextStep() {
   if (!leads() || in_flight_ || !jobs_.empty()) return;
-  auto records = NextStep(View());
+  const metadata::ControllerView view = View();
+  auto records = NextStep(view);
+  if (const Instant now = environment_.loop.Now(); records.empty() && now >= next_token_sweep_) {
+    records = metadata::RemoveExpiredTokens(view, kRemovalsPerDecision);
+    if (records.empty()) next_token_sweep_ = now + kTokenSweepInterval;
+  }
   if (records.empty()) return;
   Submit(
       [records](const metadata::ControllerView&) -> Result<metadata::Records> { return records; },

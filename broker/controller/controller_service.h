@@ -24,8 +24,8 @@
 #include "base/scope.h"
 #include "broker/model/deletion_gate.h"
 #include "broker/model/quorum.h"
+#include "metadata/controller/brokers/liveness.h"
 #include "metadata/controller/controller.h"
-#include "metadata/controller/liveness.h"
 #include "metadata/image/format_version.h"
 #include "metadata/store/state_machine.h"
 #include "raft/group/group.h"
@@ -115,6 +115,7 @@ class ControllerService {
   std::map<std::uint64_t, Done<Index>> unconfirmed_;  // by number
   std::uint64_t last_unconfirmed_ = 0;
   Term led_term_;
+  Instant next_token_sweep_;
   Scope scope_{environment_.loop};
 };
 

@@ -1,6 +1,10 @@
 # The Kafka protocol. The unit `requests` has the handlers that producers and consumers call all the time.
 kronika_sources(kronika_broker UNIT requests
   request/lookup.cc request/refused_batches.cc quota/client_quotas.cc quota/mutation_quota.cc quota/throttle.cc)
+kronika_sources(kronika_broker UNIT requests clients/client_activity.cc)
+kronika_sources(kronika_broker UNIT admin_requests
+  clients/client_telemetry.cc clients/instance_table.cc clients/pushed_metrics.cc clients/subscription_matcher.cc api/71_telemetry.cc
+  api/38_delegation_tokens.cc api/41_describe_delegation_token.cc)
 add_subdirectory(rights)
 kronika_sources(kronika_broker UNIT requests
   dispatcher.cc api/00_produce.cc api/01_fetch.cc api/02_list_offsets.cc api/03_metadata.cc api/08_offset_commit.cc api/09_offset_fetch.cc

@@ -76,6 +76,7 @@ void Dispatcher::HandleAs(std::shared_ptr<const metadata::Caller> caller, const 
   // The console's requests come through no connection.
   if (!peer.set_paused) return Run(peer, *request);
   ConnectionState& state = *request->context.connection;
+  CountActivity(peer, *request);
   if (!std::exchange(state.principal_told, true))
     peer.set_principal(request->context.caller->principal);
   if (state.throttle == nullptr) {
@@ -89,6 +90,15 @@ void Dispatcher::HandleBeforeLogin(const net::Peer& peer, Slice frame, net::Comp
   auto request = ReadHeader(std::make_shared<const metadata::Caller>(), peer, std::move(frame),
                             std::move(done));
   if (request) Run(peer, *request);
+}
+
+void Dispatcher::CountActivity(const net::Peer& peer, Accepted& request) const {
+  const RequestContext& context = request.context;
+  const Instant now = services_.loop->Now();
+  auto& activity = context.connection->activity;
+  if (!activity) activity = std::make_shared<ClientActivity>(peer, context.caller->principal, now);
+  activity->CountRequest(context.client_id, context.request_bytes, now);
+  request.path.activity = activity;
 }
 
 void Dispatcher::RunWithinQuotas(const net::Peer& peer, Accepted& request) {
@@ -170,6 +180,8 @@ std::optional<Dispatcher::Accepted> Dispatcher::ReadHeader(
       .connection = &connections_[peer.id],
       .traffic = &traffic_,
       .refused_batches = &refused_batches_,
+      .telemetry = &telemetry_,
+      .all_connections = &connections_,
       .caller = std::move(caller),
       .encrypted = UsesTls(peer.protocol)};
   return Accepted{api->key, std::move(context), std::move(request->body), std::move(path)};

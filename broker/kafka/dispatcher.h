@@ -18,13 +18,13 @@
 
 #include <array>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <set>
 #include <string>
 #include <tuple>
 
 #include "base/rarely.h"
+#include "broker/kafka/clients/client_telemetry.h"
 #include "broker/kafka/request/refused_batches.h"
 #include "broker/kafka/request/request.h"
 #include "broker/kafka/request/services.h"
@@ -68,6 +68,7 @@ class Dispatcher final : public net::RequestSink {
   net::FetchMemoryStats fetch_memory() const { return fetch_memory_->stats(); }
   const ErrorCounts& errors() const { return *errors_; }
   const ClientQuotas& quotas() const { return quotas_; }
+  const ClientTelemetry& telemetry() const { return telemetry_; }
   TopicTraffic& traffic() { return traffic_; }
   const Services& services() const { return services_; }
 
@@ -83,6 +84,7 @@ class Dispatcher final : public net::RequestSink {
   std::optional<Accepted> ReadHeader(std::shared_ptr<const metadata::Caller> caller,
                                      const net::Peer& peer, Slice frame, net::Completion done);
   void RunWithinQuotas(const net::Peer& peer, Accepted& request);
+  void CountActivity(const net::Peer& peer, Accepted& request) const;
   void Run(const net::Peer& peer, Accepted& request);
   void Refuse(const net::Peer& peer, std::int16_t key, ReplyPath path);
   void CloseMalformed(const net::Peer& peer, const std::string& why, ReplyPath& path);
@@ -91,7 +93,7 @@ class Dispatcher final : public net::RequestSink {
   ClientQuotas quotas_{*services_.loop, *services_.metadata};
   const std::shared_ptr<net::FetchMemory> fetch_memory_ =
       std::make_shared<net::FetchMemory>(*services_.loop, services_.fetch_memory_bytes);
-  std::map<std::uint64_t, ConnectionState> connections_;
+  ConnectionStates connections_;
   std::set<std::tuple<std::string, std::int16_t, std::int16_t>> refusals_logged_;
   Rarely malformed_told_;
   Rarely quota_waits_told_;
@@ -99,6 +101,7 @@ class Dispatcher final : public net::RequestSink {
   const std::shared_ptr<ErrorCounts> errors_ = std::make_shared<ErrorCounts>();
   TopicTraffic traffic_;
   RefusedBatches refused_batches_;
+  ClientTelemetry telemetry_{*services_.loop, services_.telemetry_memory_bytes};
 };
 
 }  // namespace kronika::broker

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/planted.h"
-#include "metadata/controller/liveness.h"
+#include "metadata/controller/brokers/liveness.h"
 
 namespace kronika::broker {
 namespace {

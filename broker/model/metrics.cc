@@ -10,17 +10,6 @@
 namespace kronika::broker::admin {
 namespace {
 
-void AppendEscaped(std::string& out, std::string_view text) {
-  for (const char c : text) {
-    if (c == '\n') {
-      out += "\\n";
-      continue;
-    }
-    if (c == '\\' || c == '"') out += '\\';
-    out += c;
-  }
-}
-
 std::string_view Name(MetricType type) {
   switch (type) {
     case MetricType::kCounter:
@@ -34,6 +23,17 @@ std::string_view Name(MetricType type) {
 }
 
 }  // namespace
+
+void AppendLabelValue(std::string& out, std::string_view text) {
+  for (const char c : text) {
+    if (c == '\n') {
+      out += "\\n";
+      continue;
+    }
+    if (c == '\\' || c == '"') out += '\\';
+    out += c;
+  }
+}
 
 void MetricsText::Family(const MetricFamily& family) {
   name_ = family.name;
@@ -68,7 +68,7 @@ void MetricsText::Line(std::string_view suffix, std::span<const MetricLabel> lab
     out_ += before;
     out_ += label.name;
     out_ += "=\"";
-    AppendEscaped(out_, label.value);
+    AppendLabelValue(out_, label.value);
     out_ += '"';
     before = ',';
   }

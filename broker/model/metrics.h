@@ -32,12 +32,17 @@ struct HistogramValue {
   double sum = 0;
 };
 
+// Escaped, and without the quotes around it.
+void AppendLabelValue(std::string& out, std::string_view text);
+
 class MetricsText {
  public:
   void Family(const MetricFamily& family);
   void Sample(std::initializer_list<MetricLabel> labels, double value);
   void Sample(double value) { Sample({}, value); }
   void Histogram(std::initializer_list<MetricLabel> labels, const HistogramValue& value);
+  // Samples of the current family that are in the text format already.
+  void Lines(std::string_view lines) { out_ += lines; }
   // A family with one sample.
   void Single(const MetricFamily& family, double value);
   void Gauge(std::string_view name, auto value, std::string_view help) {

@@ -112,11 +112,13 @@ struct BrokerConfig {
   std::size_t share_read_bytes = 256 << 20;
   std::size_t fetch_memory_bytes = 1 << 30;
   std::size_t mirror_memory_bytes = 128 << 20;
+  std::size_t telemetry_memory_bytes = 32 << 20;
   std::string memory_warning = {};  // why these sizes do not fit into the memory
   std::function<std::string()> oauth_keys_problem = {};  // KeySource::LastingProblem()
   std::function<std::string()> kerberos_problem = {};    // KerberosAcceptor::problem
   std::function<SchemaSource*()> schema_source = {};     // it returns null while no registry runs
   std::function<std::string()> schema_registry_problem = {};
+  Secret token_secret = {};  // empty: delegation tokens are disabled
 };
 
 class Broker final : private metadata::Observer {

@@ -375,7 +375,29 @@ class GrowingMetrics final : public admin::LongAnswer {
   ConsumerGroups groups_;
 };
 
+class ClientMetricsAnswer final : public admin::LongAnswer {
+ public:
+  explicit ClientMetricsAnswer(const InstanceTable& table)
+      : metrics_(table.AllMetrics()), series_(table.totals().series) {}
+
+  bool Gather() override { return true; }
+  std::size_t items() const override { return series_; }
+  admin::HttpAnswer Write() override { return admin::MetricsAnswer(FormatClientMetrics(metrics_)); }
+
+ private:
+  const std::vector<PushedMetricsPtr> metrics_;
+  const std::size_t series_;
+};
+
 }  // namespace
+
+admin::HttpAnswer BrokerSource::ClientMetrics() const {
+  const Dispatcher* dispatcher = server_ != nullptr ? server_->dispatcher() : nullptr;
+  if (dispatcher == nullptr || !running()) return admin::MetricsAnswer(FormatClientMetrics({}));
+  return admin::AnswerInSteps(
+      broker_->loop(), answering_.watch(), "the metrics of clients",
+      std::make_shared<ClientMetricsAnswer>(dispatcher->telemetry().table()));
+}
 
 admin::HttpAnswer BrokerSource::Metrics() const {
   admin::MetricsText out;

@@ -40,6 +40,7 @@ class BrokerSource final : public admin::Source {
                             const metadata::Caller& caller) const override;
   admin::HttpAnswer Describe(const admin::StatusQuery& query) const override;
   admin::HttpAnswer Metrics() const override;
+  admin::HttpAnswer ClientMetrics() const override;
   admin::HttpAnswer FoundingText() const override;
   admin::HttpAnswer ReplaceBroker(const ReplacementRequest& request,
                                   const metadata::Caller& caller) const override;

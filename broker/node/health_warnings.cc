@@ -7,10 +7,12 @@
 #include <ranges>
 #include <utility>
 
+#include "base/plural.h"
 #include "broker/balance/balancer.h"
 #include "broker/bucket/bucket_parts.h"
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/mirror/mirrors.h"
+#include "broker/model/delegation_secret.h"
 #include "broker/node/broker.h"
 #include "broker/partition/schemas/schema_counters.h"
 #include "broker/replicas/deletion_guard.h"
@@ -101,6 +103,17 @@ WarningLines KerberosFailing(Broker& broker) {
   return {NameOfBroker(broker) + " cannot verify Kerberos tickets: " + why};
 }
 
+WarningLines TokenSecretDiffers(Broker& broker) {
+  const std::size_t tokens = CountForeignTokens(*broker.Image(), broker.config().token_secret,
+                                                broker.groups().AgreedWallMs());
+  if (tokens == 0) return {};
+  return {
+      fmt::format("{} cannot verify {} of another secret; give all brokers the same "
+                  "delegation_token_secret_file, or wait for the tokens to expire if the "
+                  "secret was changed on purpose",
+                  NameOfBroker(broker), Plural(tokens, "delegation token"))};
+}
+
 WarningLines SchemaRegistryFailing(Broker& broker) {
   const auto& problem = broker.config().schema_registry_problem;
   const std::string why = problem ? problem() : "";
@@ -177,6 +190,7 @@ constexpr std::pair<std::string_view, WarningLines (*)(Broker&)> kWarningKinds[]
     {"memory_overcommitted", MemoryOvercommitted},
     {"oauth_keys_failing", OauthKeysFailing},
     {"kerberos_failing", KerberosFailing},
+    {"token_secret_differs", TokenSecretDiffers},
     {"schema_registry", SchemaRegistryFailing},
     {"schema_validation_failing", SchemaValidationFailing},
     {"mirror_stopped", MirrorWarnings<MirrorWarning::kStopped>},

@@ -226,6 +226,7 @@ void Server::Collect(admin::MetricsText& out) const {
   if (dispatcher_ == nullptr) return;
   CollectLogins(out, logins_->realm());
   CollectQuotas(out, dispatcher_->quotas());
+  dispatcher_->telemetry().Collect(out);
   CollectRequestTimes(out, times_);
   CollectRequestErrors(out, dispatcher_->errors());
   CollectTopicTraffic(out, dispatcher_->traffic(), *dispatcher_->services().metadata->Image());

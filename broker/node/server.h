@@ -71,6 +71,7 @@ class Server {
   const net::RequestTimes& request_times() const { return times_; }
   // None before Serve().
   Dispatcher* dispatcher() { return dispatcher_.get(); }
+  const Dispatcher* dispatcher() const { return dispatcher_.get(); }
 
   void Collect(admin::MetricsText& out) const;
   // Adds to what Collect() says. Both arguments stay usable as long as the server lives.

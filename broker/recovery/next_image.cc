@@ -143,6 +143,7 @@ metadata::ImagePtr NextImage(const Image& best, const RecoveryPlan& plan,
   next->generation = generation;
   GoAboveAllSeen(*next, survivors);
   RetireDiscardedIds(*next, survivors);
+  next->delegation_tokens = {};  // the lost history may have revoked any of them
   next->metadata_group = {.founding = best.metadata_group.founding,
                           .metadata_index = RecoveredAt(*next).value};
   TakeSurvivors(*next, survivors, !plan.doubt.empty());

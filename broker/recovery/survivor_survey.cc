@@ -3,7 +3,7 @@
 
 #include "broker/recovery/survivor.h"
 #include "broker/replicas/replicas.h"
-#include "metadata/controller/liveness.h"
+#include "metadata/controller/brokers/liveness.h"
 #include "metadata/store/codec.h"
 #include "metadata/store/state_machine.h"
 #include "raft/group_manager.h"

@@ -77,7 +77,7 @@ static void Fields(auto& io, MaybeConst<metadata::ConfigChange> auto& change) {
 
 static void Fields(auto& io, MaybeConst<metadata::AlterRequest> auto& resource) {
   io(resource.scope, resource.subject, resource.replaces_all, resource.changes);
-  io.Require(resource.scope <= metadata::ConfigScope::kGroup, kUnknownConfigChange);
+  io.Require(resource.scope <= metadata::ConfigScope::kClientMetrics, kUnknownConfigChange);
 }
 
 static void Fields(auto& io, MaybeConst<op::AlterConfigs::Request> auto& request) {

@@ -9,6 +9,7 @@
 #include "broker/rpc/peer_calls.h"
 #include "metadata/balance/commands.h"
 #include "metadata/controller/alter_quotas.h"
+#include "metadata/controller/tokens/token_changes.h"
 #include "metadata/identity/additions.h"
 #include "metadata/identity/identity.h"
 #include "metadata/image/format_version.h"
@@ -185,6 +186,34 @@ Result<metadata::Records> AlterQuotas::Decide(const View& view, const Request& r
   auto records = metadata::AlterQuotas(view, changes);
   if (records && request.validate_only()) records->clear();
   return records;
+}
+
+Result<Plan<ChangeToken::Response>> ChangeToken::Decide(const View& view, const Request& request) {
+  KRONIKA_TRY(metadata::NeedsFormatVersion(view.image, metadata::kVersionOfDelegationTokens));
+  metadata::TokenDecision decision;
+  if (request.has_renew()) {
+    decision = metadata::RenewToken(view, request.hmac_digest(), request.period_ms());
+  } else if (request.has_expire()) {
+    decision = metadata::ExpireToken(view, request.hmac_digest(), request.period_ms());
+  } else {
+    const auto& draft = request.create();
+    if (draft.id().empty() || view.image.delegation_tokens.Find(draft.id()) != nullptr)
+      return Fail(ErrorCode::kInvalidArgument, "a new delegation token needs an unused id");
+    decision =
+        metadata::CreateToken(view,
+                              {.id = draft.id(),
+                               .owner = draft.owner(),
+                               .renewers = {draft.renewers().begin(), draft.renewers().end()},
+                               .secret_fingerprint = draft.secret_fingerprint(),
+                               .hmac_digest = request.hmac_digest()},
+                              request.period_ms());
+  }
+  Plan<Response> plan{std::move(decision.records), Response()};
+  plan.response.set_outcome(std::to_underlying(decision.outcome));
+  plan.response.set_issued_ms(decision.token.issued_ms);
+  plan.response.set_expires_ms(decision.token.expires_ms);
+  plan.response.set_max_ms(decision.token.max_ms);
+  return plan;
 }
 
 }  // namespace kronika::broker::op

@@ -27,10 +27,12 @@ namespace kronika::broker::wire {
 class AlterQuotas;
 class BalanceText;
 class ChangeMirrors;
+class ChangeToken;
 class ClaimBucket;
 class FollowTopics;
 class ReleasePins;
 class SetBalanceMode;
+class TokenChanged;
 class TopicsFollowed;
 }  // namespace kronika::broker::wire
 
@@ -267,6 +269,16 @@ struct FollowTopics {
   static Result<Plan<Response>> Decide(const View& view, const Request& request);
 };
 
+// It creates, renews or expires a delegation token. A repeated removal would report that there is
+// no such token, so it is not sent again.
+struct ChangeToken {
+  static constexpr OperationSpec kSpec{
+      .kind = CallKind{108}, .rights = kCheckedByDecision, .needs_caller = true};
+  using Request = wire::ChangeToken;
+  using Response = wire::TokenChanged;
+  static Result<Plan<Response>> Decide(const View& view, const Request& request);
+};
+
 // What a broker says of itself, as the one record that it would become.
 template <CallKind Kind>
 struct Statement {
@@ -281,7 +293,7 @@ using All = std::tuple<CreateTopics, CreatePartitions, DeleteTopics, MovePartiti
                        ChangeAccess, RaiseVersion, DescribeQuorum, AddBroker, ReplaceLostBroker,
                        ChangeState, AllocateProducerIds, ReplaceReplica, ConfirmedIndex,
                        SetBalanceMode, ReleasePins, DescribeBalance, AlterQuotas, ClaimBucket,
-                       ChangeMirrors, FollowTopics, Statement<CallKind::kRegister>,
+                       ChangeMirrors, FollowTopics, ChangeToken, Statement<CallKind::kRegister>,
                        Statement<CallKind::kReplaceBroker>, Statement<CallKind::kReportMembership>>;
 
 // `kind` is that of one of All.

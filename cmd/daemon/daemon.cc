@@ -150,7 +150,7 @@ int Daemon::Run(Signals& signals) {
 // cause.
 Status Daemon::Open() {
   KRONIKA_TRY(OpenClientTls());
-  KRONIKA_ASSIGN(kerberos_, OpenKerberos(options_));
+  KRONIKA_ASSIGN(login_keys_, OpenLoginKeys(options_));
   if (!options_.oauth_keys.is_url()) KRONIKA_TRY(OpenOauthKeys());
   KRONIKA_ASSIGN(directory_, DataDirectory::Open(options_, process_nonce_, loop_, *log_));
   if (options_.oauth_keys.is_url()) KRONIKA_TRY(OpenOauthKeys());  // caches them in the directory
@@ -167,7 +167,7 @@ Status Daemon::Open() {
                                                 .crypto = &crypto_,
                                                 .tls = client_tls_.get(),
                                                 .oauth_keys = oauth_keys_.get(),
-                                                .kerberos = kerberos_.get()},
+                                                .kerberos = login_keys_.kerberos.get()},
                                                ServerOptionsOf(options_, settings_, descriptors_)));
   source_.Attach(server_.get());
   server_->AlsoCollect([this](auto& out) {
@@ -273,7 +273,9 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
   auto config = BrokerConfigOf(options_, directory_->identity, peer_address, process_nonce_,
                                descriptors_.segment_files);
   if (oauth_keys_) config.oauth_keys_problem = [this] { return oauth_keys_->LastingProblem(); };
-  if (kerberos_) config.kerberos_problem = [this] { return kerberos_->problem; };
+  if (login_keys_.kerberos)
+    config.kerberos_problem = [this] { return login_keys_.kerberos->problem; };
+  config.token_secret = login_keys_.token_secret;
   config.schema_source = [this] { return registry_ && registry_->is_on() ? registry_ : nullptr; };
   config.schema_registry_problem = [this] { return registry_ ? registry_->Problem() : ""; };
   broker_ = std::make_unique<broker::Broker>(

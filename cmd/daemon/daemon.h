@@ -76,7 +76,7 @@ class Daemon {
   // As many again. To decompress a batch may take a second, and no group commit waits for that.
   std::unique_ptr<Workers> checkers_;
   std::unique_ptr<Workers> validators_;  // only with the schema registry, and with workers
-  std::unique_ptr<broker::KerberosAcceptor> kerberos_;  // outlives the threads of crypto_
+  LoginKeys login_keys_;                 // outlives the threads of crypto_
   CryptoPool crypto_{loop_};
   std::shared_ptr<broker::KeySource> oauth_keys_;
   std::unique_ptr<TlsReloader> client_tls_;  // none: no listener has TLS, nor has the admin port

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "base/disk/read_file.h"
+
 namespace kronika::cmd {
 
 broker::TokenRules TokenRulesOf(const config::Options& options) {
@@ -29,6 +31,28 @@ Result<std::unique_ptr<broker::KerberosAcceptor>> OpenKerberos(const config::Opt
   }
   return std::make_unique<broker::KerberosAcceptor>(
       broker::KerberosAcceptor{.service = service, .rules = keys.rules, .default_realm = realm});
+}
+
+// The holder of one token can test guesses of the secret offline, so it has to be long.
+Result<Secret> ReadTokenSecret(const config::Options& options) {
+  constexpr std::size_t kSecretBytesMin = 32;
+  const std::string& path = options.delegation_token_secret_file;
+  if (path.empty()) return Secret();
+  const auto refuse = [&](const std::string& why) {
+    return Fail(ErrorCode::kInvalidArgument, "delegation_token_secret_file: " + path + ": " + why);
+  };
+  const auto bytes = ReadFileBytes(path, {.bytes_max = 4096, .regular_file_only = true});
+  if (!bytes) return refuse(bytes.error().text);
+  const Secret secret(std::string_view(*bytes).substr(0, bytes->find_last_not_of("\r\n") + 1));
+  if (secret.size() >= kSecretBytesMin) return secret;
+  return refuse("the secret has fewer than 32 characters; make one with `openssl rand -base64 32`");
+}
+
+Result<LoginKeys> OpenLoginKeys(const config::Options& options) {
+  LoginKeys keys;
+  KRONIKA_ASSIGN(keys.kerberos, OpenKerberos(options));
+  KRONIKA_ASSIGN(keys.token_secret, ReadTokenSecret(options));
+  return keys;
 }
 
 }  // namespace kronika::cmd

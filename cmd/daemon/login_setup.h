@@ -1,4 +1,5 @@
-// Turns the node file's OAuth and Kerberos keys into what logins are verified with.
+// Turns the node file's keys for OAuth, Kerberos and delegation tokens into what logins are
+// verified with.
 //
 // Main thread, before the loop runs.
 #pragma once
@@ -15,5 +16,15 @@ broker::TokenRules TokenRulesOf(const config::Options& options);
 
 // Null if GSSAPI is not enabled. kInvalidArgument: no library, usable keytab or default realm.
 Result<std::unique_ptr<broker::KerberosAcceptor>> OpenKerberos(const config::Options& options);
+
+// Empty if delegation tokens are disabled. kInvalidArgument: the file is unreadable or too short.
+Result<Secret> ReadTokenSecret(const config::Options& options);
+
+struct LoginKeys {
+  std::unique_ptr<broker::KerberosAcceptor> kerberos;
+  Secret token_secret;
+};
+// Both of the above.
+Result<LoginKeys> OpenLoginKeys(const config::Options& options);
 
 }  // namespace kronika::cmd

@@ -53,6 +53,7 @@ broker::BrokerConfig WithinBudget(const config::MemoryBudget& budget,
   out.storage_cache_bytes = budget.storage_cache;
   out.upload_bytes = budget.uploads;
   out.mirror_memory_bytes = std::clamp<std::uint64_t>(budget.reserved / 4, 8 << 20, 128 << 20);
+  out.telemetry_memory_bytes = std::clamp<std::uint64_t>(budget.reserved / 8, 4 << 20, 128 << 20);
   out.memory_warning = budget.warning;
   return out;
 }

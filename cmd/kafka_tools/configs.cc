@@ -22,7 +22,6 @@ namespace {
 
 using client::ConfigOwner;
 
-constexpr std::string_view kNoClientMetrics = "brokers do not collect the metrics of clients";
 // Options that stand for a type and a name, in the order in which Kafka's tool takes them.
 constexpr auto kEntityOptions = std::to_array<std::pair<std::string_view, std::string_view>>(
     {{"--topic", "topics"},
@@ -32,6 +31,7 @@ constexpr auto kEntityOptions = std::to_array<std::pair<std::string_view, std::s
      {"--broker-logger", "broker-loggers"},
      {"--ip", "ips"},
      {"--group", "groups"},
+     {"--client-metrics", "client-metrics"},
      {"--client-defaults", "clients"},
      {"--user-defaults", "users"},
      {"--broker-defaults", "brokers"},
@@ -45,6 +45,7 @@ struct Entity : NamedEntities {
   ConfigOwner Owner(const std::string& named) const {
     if (type() == "topics") return ConfigOwner::Topic(named);
     if (type() == "groups") return ConfigOwner::Group(named);
+    if (type() == "client-metrics") return ConfigOwner::Subscription(named);
     const auto id = ParseWhole<std::int32_t>(named);
     if (!id) return {};
     return {
@@ -54,8 +55,6 @@ struct Entity : NamedEntities {
 
 Status CheckTypes(const std::vector<std::string>& types) {
   for (const std::string& type : types) {
-    if (type == "client-metrics")
-      return BadInput(fmt::format("--entity-type {} is not supported: {}", type, kNoClientMetrics));
     if (std::ranges::count(types, type) > 1)
       return BadInput("Duplicate entity type(s) specified: " + type);
     if (Contains(std::views::values(kEntityOptions), type)) continue;
@@ -219,6 +218,7 @@ Status DescribeOne(client::Cluster& cluster, const Entity& entity, const std::st
   KRONIKA_ASSIGN(const auto configs, client::DescribeConfigs(cluster, entity.Owner(name)));
   std::string_view own = name.empty() ? "DYNAMIC_DEFAULT_BROKER_CONFIG" : "DYNAMIC_BROKER_CONFIG";
   if (entity.type() == "groups") own = client::kGroupConfigSource;
+  if (entity.type() == "client-metrics") own = client::kSubscriptionConfigSource;
   if (entity.type() == "topics") own = "DYNAMIC_TOPIC_CONFIG";
   if (entity.type() == "broker-loggers") own = "DYNAMIC_BROKER_LOGGER_CONFIG";
   for (const client::ConfigInfo& config : configs) {
@@ -252,6 +252,7 @@ Result<std::vector<std::string>> KnownGroups(client::Cluster& cluster, const Ent
 
 Result<std::vector<std::string>> KnownNames(client::Cluster& cluster, const Entity& entity) {
   if (entity.type() == "groups") return KnownGroups(cluster, entity);
+  if (entity.type() == "client-metrics") return client::ListSubscriptions(cluster);
   const bool of_topics = entity.type() == "topics";
   KRONIKA_ASSIGN(const auto info,
                  of_topics ? cluster.Describe(std::nullopt) : cluster.DescribeBrokers());
@@ -318,7 +319,7 @@ Tool ConfigsTool() {
           {.name = "--alter", .help = "Set or delete configs"},
           {.name = "--entity-type",
            .value = "type",
-           .help = "topics, clients, users, brokers, broker-loggers, ips or groups",
+           .help = "topics, clients, users, brokers, broker-loggers, ips, groups or client-metrics",
            .repeated = true},
           {.name = "--entity-name",
            .value = "name",
@@ -334,6 +335,9 @@ Tool ConfigsTool() {
            .help = "Short for type and name of a broker's log level"},
           {.name = "--broker-defaults", .help = "Short for --entity-type brokers --entity-default"},
           {.name = "--group", .value = "id", .help = "Short for type and name of a group"},
+          {.name = "--client-metrics",
+           .value = "name",
+           .help = "Short for type and name of a telemetry subscription"},
           {.name = "--client", .value = "id", .help = "Short for type and name of a client"},
           {.name = "--ip", .value = "address", .help = "Short for type and name of an address"},
           {.name = "--client-defaults", .help = "Short for --entity-type clients --entity-default"},
@@ -349,10 +353,7 @@ Tool ConfigsTool() {
            .repeated = true},
       }),
       .run = &RunConfigs,
-      .refused = {
-          kBootstrapController,
-          {.name = "--client-metrics", .help = kNoClientMetrics},
-      }};
+      .refused = {kBootstrapController}};
 }
 
 }  // namespace kronika::cmd

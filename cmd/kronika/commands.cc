@@ -1,5 +1,6 @@
 // The list of subcommands; see command.h.
 #include "cmd/cli/command.h"
+#include "cmd/kronika/clients/client_commands.h"
 #include "cmd/kronika/cluster/broker_can_stop.h"
 #include "cmd/kronika/image/entrypoint.h"
 #include "cmd/kronika/mirror/mirror_commands.h"
@@ -22,10 +23,10 @@ CommandList AllCommands() {
         &RecoverCommands,      &HoldCommands,         &PartitionCommands,    &BrokerCommands,
         &BrokerMemberCommands, &BrokerStateCommands,  &BackupCommands,       &MigrateCommands,
         &MirrorCommands,       &StorageCheckCommands, &StorageOwnerCommands, &UserCommands,
-        &AclCommands,          &RightsCommands,       &QuotaCommands,        &VerifyCommands,
-        &BenchCommands,        &DumpCommands,         &ProfileCommands,      &CompletionCommands,
-        &LinkCommands,         &CanStopCommands,      &KubernetesCommands,   &EntrypointCommands,
-        &VersionCommands}) {
+        &AclCommands,          &RightsCommands,       &QuotaCommands,        &ClientListCommands,
+        &SubscriptionCommands, &VerifyCommands,       &BenchCommands,        &DumpCommands,
+        &ProfileCommands,      &CompletionCommands,   &LinkCommands,         &CanStopCommands,
+        &KubernetesCommands,   &EntrypointCommands,   &VersionCommands}) {
     for (auto& command : list()) all.push_back(std::move(command));
   }
   return all;
@@ -51,6 +52,7 @@ std::string HelpOfNoun(std::string_view noun) {
       {"acl", "Manage ACLs for topics, groups and the cluster"},
       {"rights", "Show or set the authorization mode: off, report or enforce"},
       {"quota", "Manage per-broker quotas for users, client ids and IP addresses"},
+      {"client", "List the connected clients; subscribe to their metrics"},
       {"verify", "Produce test records, then verify on every replica that none was lost"},
       {"bench", "Measure the throughput and latency of a cluster"},
       {"profile", "Manage named connection profiles"},

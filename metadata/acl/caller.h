@@ -14,6 +14,7 @@ struct Caller {
   std::string principal{kAnonymous};  // "User:alice"
   std::string address = {};           // as NormalAddress gives it; empty: not known
   bool super_user = false;            // named in the node file of the broker that was asked
+  bool delegated = false;  // it logged in with a delegation token; not told to other brokers
   bool operator==(const Caller&) const = default;
 };
 

@@ -83,6 +83,8 @@ BrokerSettings ResolveBrokerSettings(const ConfigMap& configs) {
       .connections_per_address_max = small("max.connections.per.ip"),
       .connection_rate_max = small("max.connection.creation.rate"),
       .login_bytes_max = small("sasl.server.max.receive.size"),
+      .token_lifetimes = {.renewal_ms = number("delegation.token.expiry.time.ms"),
+                          .total_ms = number("delegation.token.max.lifetime.ms")},
       .reauth_ms_max = number("connections.max.reauth.ms"),
       .failed_login_delay_ms = small("connection.failed.authentication.delay.ms"),
       .transaction_partitions = small("transaction.state.log.num.partitions"),

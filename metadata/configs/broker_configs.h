@@ -23,6 +23,13 @@ inline constexpr std::string_view kLeaderSelector =
 // Sorted by name.
 std::span<const ConfigDefinition> BrokerConfigs();
 
+// The longest periods of a delegation token.
+struct TokenLifetimes {
+  std::int64_t renewal_ms = 86'400'000;
+  std::int64_t total_ms = 604'800'000;
+  bool operator==(const TokenLifetimes&) const = default;
+};
+
 struct BrokerSettings {
   bool auto_create_topics = true;
   bool leader_rebalance = true;
@@ -65,6 +72,7 @@ struct BrokerSettings {
   std::int32_t connections_per_address_max = 20'000;
   std::int32_t connection_rate_max = 2'147'483'647;
   std::int32_t login_bytes_max = 65'536;
+  TokenLifetimes token_lifetimes = {};
   std::int64_t reauth_ms_max = 0;  // 0 = no limit
   std::int32_t failed_login_delay_ms = 100;
   std::int32_t transaction_partitions = 50;

@@ -96,6 +96,7 @@ enum class ConfigSource : std::uint8_t {
   kDynamicDefaultBroker = 3,
   kStaticBroker = 4,
   kDefault = 5,
+  kDynamicClientMetrics = 7,
   kDynamicGroup = 8,
 };
 

@@ -19,6 +19,7 @@
 #include "metadata/controller/group_config_planner.h"
 #include "metadata/controller/moves.h"
 #include "metadata/controller/refuse.h"
+#include "metadata/controller/subscription_planner.h"
 #include "metadata/controller/tiering_rules.h"
 #include "metadata/controller/topic_rules.h"
 #include "metadata/image/format_version.h"
@@ -64,24 +65,6 @@ std::string ChangedList(std::string_view now, const ConfigChange& change) {
     }
   }
   return fmt::format("{}", fmt::join(items, ","));
-}
-
-// The value to check and keep, where the config is `now`; none: it goes back to its default.
-std::optional<Refusal> Change(const ConfigDefinition& known, const ConfigChange& change,
-                              std::string_view now, std::optional<std::string>& value) {
-  const bool edits = change.operation == ConfigOperation::kAppend ||
-                     change.operation == ConfigOperation::kSubtract;
-  if (change.operation == ConfigOperation::kDelete) return std::nullopt;
-  if (!change.value) {
-    return Refuse(RefusalCode::kInvalidConfig,
-                  fmt::format("Null value not supported for configs: {}", change.name));
-  }
-  if (edits && known.type != ConfigType::kList) {
-    return Refuse(RefusalCode::kInvalidConfig,
-                  fmt::format("{} is not a list: it can only be set or deleted", change.name));
-  }
-  value = edits ? ChangedList(now, change) : *change.value;
-  return std::nullopt;
 }
 
 // An internal topic is read by the last record of each key, so it has to stay compacted.
@@ -130,7 +113,7 @@ std::optional<Refusal> PlanTopic(const ControllerView& view, const Topic& topic,
     if (!known) return Refuse(RefusalCode::kInvalidConfig, WhyNoTopicConfig(change.name));
     const auto now = own.find(change.name);
     const std::string_view current = now == own.end() ? known->default_value : now->second;
-    if (auto wrong = Change(*known, change, current, value)) return wrong;
+    if (auto wrong = ChangeValue(*known, change, current, value)) return wrong;
     wanted.erase(change.name);
     if (value) given.emplace_back(change.name, std::move(value));
   }
@@ -252,7 +235,7 @@ class BrokerPlanner {
     const std::string* now = Now(change.name);
     std::optional<std::string> value;
     const std::string_view current = now ? std::string_view(*now) : known->default_value;
-    if (auto wrong = Change(*known, change, current, value)) return wrong;
+    if (auto wrong = ChangeValue(*known, change, current, value)) return wrong;
     if (auto wrong = CheckBrokerValue(view_, *known, value)) return wrong;
     if (change.name == kCordonConfig && value && request_.subject.empty()) {
       return Refuse(RefusalCode::kInvalidRequest,
@@ -273,6 +256,23 @@ class BrokerPlanner {
 
 }  // namespace
 
+std::optional<Refusal> ChangeValue(const ConfigDefinition& known, const ConfigChange& change,
+                                   std::string_view now, std::optional<std::string>& value) {
+  const bool edits = change.operation == ConfigOperation::kAppend ||
+                     change.operation == ConfigOperation::kSubtract;
+  if (change.operation == ConfigOperation::kDelete) return std::nullopt;
+  if (!change.value) {
+    return Refuse(RefusalCode::kInvalidConfig,
+                  fmt::format("Null value not supported for configs: {}", change.name));
+  }
+  if (edits && known.type != ConfigType::kList) {
+    return Refuse(RefusalCode::kInvalidConfig,
+                  fmt::format("{} is not a list: it can only be set or deleted", change.name));
+  }
+  value = edits ? ChangedList(now, change) : *change.value;
+  return std::nullopt;
+}
+
 std::optional<Refusal> CheckNamedOnce(const AlterRequest& request) {
   std::set<std::string_view> named;
   for (const auto& change : request.changes) {
@@ -287,7 +287,12 @@ std::optional<Refusal> CheckNamedOnce(const AlterRequest& request) {
 AlterPlan AlterConfigs(const ControllerView& view, std::span<const AlterRequest> requests) {
   AlterPlan plan;
   GroupConfigPlanner groups(view);
+  SubscriptionPlanner subscriptions(view);
   for (const auto& request : requests) {
+    if (request.scope == ConfigScope::kClientMetrics) {
+      plan.refusals.push_back(subscriptions.Plan(request, plan.records));
+      continue;
+    }
     if (request.scope == ConfigScope::kGroup) {
       plan.refusals.push_back(groups.Plan(request, plan.records));
       continue;

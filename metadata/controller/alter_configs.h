@@ -36,6 +36,10 @@ struct AlterPlan {
   std::vector<std::optional<Refusal>> refusals;  // one a request, in order; it is whole or nothing
 };
 
+// The value to check and keep, where the config is `now`; none: it goes back to its default.
+std::optional<Refusal> ChangeValue(const ConfigDefinition& known, const ConfigChange& change,
+                                   std::string_view now, std::optional<std::string>& value);
+
 // Refuses a request that names a config twice.
 std::optional<Refusal> CheckNamedOnce(const AlterRequest& request);
 

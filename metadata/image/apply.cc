@@ -303,7 +303,7 @@ Status Applier::operator()(const TopicUndeleted& record) {
 
 Status Applier::operator()(const ConfigSet& record) {
   if (record.scope == ConfigScope::kTopic) return SetTopicConfig(record);
-  if (record.scope == ConfigScope::kGroup) return ApplyGroupConfig(*next_, record);
+  if (record.scope != ConfigScope::kBroker) return ApplyNamedConfig(*next_, record);
   const auto key = std::pair(record.subject, record.name);
   if (record.value) {
     next_->broker_configs.Set(key, *record.value);

@@ -60,16 +60,29 @@ Status ApplyRecord(Image& next, const ProducerIdsAllocated& record) {
   return {};
 }
 
-Status ApplyGroupConfig(Image& next, const ConfigSet& record) {
-  KRONIKA_TRY(VoidBefore(next, kVersionOfGroupConfigs));
-  const auto* before = next.group_configs.Find(record.subject);
+Status ApplyRecord(Image& next, const DelegationTokenSet& record) {
+  KRONIKA_TRY(VoidBefore(next, kVersionOfDelegationTokens));
+  next.delegation_tokens.Set(record.token.id,
+                             std::make_shared<const DelegationToken>(record.token));
+  return {};
+}
+
+Status ApplyRecord(Image& next, const DelegationTokenRemoved& record) {
+  if (!next.delegation_tokens.Erase(record.id)) return Void("removes an unknown delegation token");
+  return {};
+}
+
+Status ApplyNamedConfig(Image& next, const ConfigSet& record) {
+  const bool of_group = record.scope == ConfigScope::kGroup;
+  KRONIKA_TRY(VoidBefore(next, of_group ? kVersionOfGroupConfigs : kVersionOfTelemetry));
+  NamedConfigs& all = of_group ? next.group_configs : next.telemetry_subscriptions;
+  const auto* before = all.Find(record.subject);
   ConfigValues configs = before != nullptr ? **before : ConfigValues();
   SetConfig(configs, record.name, record.value);
   if (configs.empty()) {
-    next.group_configs.Erase(record.subject);
+    all.Erase(record.subject);
   } else {
-    next.group_configs.Set(record.subject,
-                           std::make_shared<const ConfigValues>(std::move(configs)));
+    all.Set(record.subject, std::make_shared<const ConfigValues>(std::move(configs)));
   }
   return {};
 }

@@ -1,5 +1,5 @@
-// Applying the records about a cluster's tenants: users, ACLs, quotas, producer ids, group configs.
-// Private to Apply() of image.h, whose rules hold here.
+// Applying the records about a cluster's tenants: users, tokens, ACLs, quotas, producer ids, and
+// the configs of groups and subscriptions. Private to Apply() of image.h, whose rules hold here.
 #pragma once
 
 #include "metadata/image/image.h"
@@ -18,6 +18,9 @@ Status ApplyRecord(Image& next, const AclAdded& record);
 Status ApplyRecord(Image& next, const AclRemoved& record);
 Status ApplyRecord(Image& next, const QuotaSet& record);
 Status ApplyRecord(Image& next, const ProducerIdsAllocated& record);
-Status ApplyGroupConfig(Image& next, const ConfigSet& record);
+Status ApplyRecord(Image& next, const DelegationTokenSet& record);
+Status ApplyRecord(Image& next, const DelegationTokenRemoved& record);
+// Of a group or a telemetry subscription.
+Status ApplyNamedConfig(Image& next, const ConfigSet& record);
 
 }  // namespace kronika::metadata

@@ -92,6 +92,11 @@ inline constexpr std::uint32_t kVersionOfSchemas = 15;
 // Deleted topics whose ids are marked as this cluster's are not remembered.
 inline constexpr std::uint32_t kVersionOfMarkedTopicIds = 15;
 
+// There are subscriptions to the metrics of clients (decision 0078).
+inline constexpr std::uint32_t kVersionOfTelemetry = 16;
+// There are delegation tokens (decision 0079).
+inline constexpr std::uint32_t kVersionOfDelegationTokens = 16;
+
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);
 

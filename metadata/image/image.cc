@@ -226,7 +226,9 @@ bool Image::SameContent(const Image& other) const {
          mirror_links == other.mirror_links && mirrored_topics == other.mirrored_topics &&
          mirrored_acls == other.mirrored_acls && mirrored_quotas == other.mirrored_quotas &&
          spent_topic_ids == other.spent_topic_ids &&
-         skipped_producer_ids == other.skipped_producer_ids;
+         skipped_producer_ids == other.skipped_producer_ids &&
+         telemetry_subscriptions == other.telemetry_subscriptions &&
+         delegation_tokens == other.delegation_tokens;
 }
 
 ImagePtr WithApplied(const Image& image, Index index) {

@@ -142,6 +142,9 @@ struct PartitionRef {
   explicit operator bool() const { return partition != nullptr; }
 };
 
+// No entry is empty.
+using NamedConfigs = PersistentMap<std::string, std::shared_ptr<const ConfigValues>>;
+
 class Image;
 using ImagePtr = std::shared_ptr<const Image>;
 
@@ -168,7 +171,9 @@ class Image {
   PersistentMap<GroupId, GroupPlace> groups;
   // Broker configs: (broker id in decimal, or empty for all brokers; name) → value.
   PersistentMap<std::pair<std::string, std::string>, std::string> broker_configs;
-  PersistentMap<std::string, std::shared_ptr<const ConfigValues>> group_configs;  // none is empty
+  NamedConfigs group_configs;
+  NamedConfigs telemetry_subscriptions;
+  PersistentMap<std::string, std::shared_ptr<const DelegationToken>> delegation_tokens;  // by id
   PersistentMap<QuotaKey, double> quotas;
   PersistentMap<std::pair<std::string, ScramMechanism>, std::shared_ptr<const ScramVerifier>> users;
   // Of topics that are deleted for good, with the index of the deletion, until they are empty.

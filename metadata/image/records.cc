@@ -75,7 +75,7 @@ struct Describer {
                        record.name.empty() ? "" : " as ", record.name);
   }
   std::string operator()(const ConfigSet& record) const {
-    constexpr std::array kScopes = {"topic", "broker", "group"};
+    constexpr std::array kScopes = {"topic", "broker", "group", "telemetry subscription"};
     const char* scope = kScopes.at(std::to_underlying(record.scope));
     return fmt::format("config of {} '{}': {} {}", scope, record.subject, record.name,
                        record.value ? "= " + *record.value : "removed");
@@ -133,6 +133,13 @@ struct Describer {
   }
   std::string operator()(const VerifierRemoved& record) const {
     return fmt::format("{} password removed for user {}", Name(record.mechanism), record.user);
+  }
+  std::string operator()(const DelegationTokenSet& record) const {
+    return fmt::format("delegation token {} of {} expires at {}", record.token.id,
+                       record.token.owner, record.token.expires_ms);
+  }
+  std::string operator()(const DelegationTokenRemoved& record) const {
+    return fmt::format("delegation token {} removed", record.id);
   }
   std::string operator()(const AclAdded& record) const { return "ACL added: " + Words(record.acl); }
   std::string operator()(const AclRemoved& record) const {

@@ -23,6 +23,7 @@
 #include "base/net/host_port.h"
 #include "metadata/acl/acl.h"
 #include "metadata/image/bucket.h"
+#include "metadata/image/delegation_token.h"
 #include "metadata/image/mirror.h"
 #include "metadata/image/quota.h"
 #include "raft/core/types.h"
@@ -38,7 +39,7 @@ inline constexpr Incarnation kPlacedHere{std::numeric_limits<std::uint64_t>::max
 // The highest metadata version that this program knows: it covers all that is written to a
 // metadata log, and how that is applied. A record of a version above the image's own may not be
 // written (format_version.h); decision 0013 says what each version brought.
-inline constexpr std::uint32_t kFormatVersion = 15;
+inline constexpr std::uint32_t kFormatVersion = 16;
 
 // One Kafka listener as clients are told to reach it.
 struct Listener {
@@ -180,9 +181,10 @@ struct TopicUndeleted {
 };
 
 enum class ConfigScope : std::uint8_t {
-  kTopic,   // subject: topic name
-  kBroker,  // subject: broker id in decimal; empty = the default of all brokers
-  kGroup,   // subject: group id
+  kTopic,          // subject: topic name
+  kBroker,         // subject: broker id in decimal; empty = the default of all brokers
+  kGroup,          // subject: group id
+  kClientMetrics,  // subject: the name of a telemetry subscription
 };
 
 struct ConfigSet {
@@ -288,7 +290,7 @@ using Record =
                  VerifierRemoved, AclAdded, AclRemoved, TopicHidden, TopicUndeleted, BalanceModeSet,
                  PinSet, QuotaSet, BucketMarked, BucketClaimed, FolderEmptied, ClaimEnded,
                  MirrorLinkCreated, MirrorLinkPaused, MirrorLinkDeleted, MirrorBegun, MirrorEnded,
-                 MirrorAclSet, MirrorQuotaSet>;
+                 MirrorAclSet, MirrorQuotaSet, DelegationTokenSet, DelegationTokenRemoved>;
 using Records = std::vector<Record>;
 
 // "serving", "drained", "leaving", "gone".

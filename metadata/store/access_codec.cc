@@ -61,6 +61,32 @@ bool Take(const wire::VerifierRemoved& in, VerifierRemoved& record) {
   return TakeMechanism(in.mechanism(), record.mechanism);
 }
 
+void Put(wire::DelegationToken& out, const DelegationTokenSet& record) {
+  const DelegationToken& token = record.token;
+  out.set_id(token.id);
+  out.set_owner(token.owner);
+  out.set_requester(token.requester);
+  for (const std::string& renewer : token.renewers) out.add_renewers(renewer);
+  out.set_issued_ms(token.issued_ms);
+  out.set_expires_ms(token.expires_ms);
+  out.set_max_ms(token.max_ms);
+  out.set_secret_fingerprint(token.secret_fingerprint);
+  out.set_hmac_digest(token.hmac_digest);
+}
+
+bool Take(const wire::DelegationToken& in, DelegationTokenSet& record) {
+  record.token = {.id = in.id(),
+                  .owner = in.owner(),
+                  .requester = in.requester(),
+                  .renewers = {in.renewers().begin(), in.renewers().end()},
+                  .issued_ms = in.issued_ms(),
+                  .expires_ms = in.expires_ms(),
+                  .max_ms = in.max_ms(),
+                  .secret_fingerprint = in.secret_fingerprint(),
+                  .hmac_digest = in.hmac_digest()};
+  return !in.id().empty();
+}
+
 void Put(wire::Acl& out, const Acl& acl) {
   out.set_resource_type(static_cast<std::uint8_t>(acl.type));
   out.set_pattern_type(static_cast<std::uint8_t>(acl.pattern));

@@ -142,7 +142,7 @@ bool Take(const wire::ConfigSet& in, ConfigSet& record) {
   record.subject = in.subject();
   record.name = in.name();
   if (in.has_value()) record.value = in.value();
-  return in.scope() <= std::to_underlying(ConfigScope::kGroup);
+  return in.scope() <= std::to_underlying(ConfigScope::kClientMetrics);
 }
 
 void Put(wire::MembershipWished& out, const MembershipWished& record) {
@@ -259,6 +259,12 @@ struct RecordEncoder {
   void operator()(const AskedBy& record) { Put(*out.mutable_asked_by(), record); }
   void operator()(const VerifierSet& record) { Put(*out.mutable_verifier_set(), record); }
   void operator()(const VerifierRemoved& record) { Put(*out.mutable_verifier_removed(), record); }
+  void operator()(const DelegationTokenSet& record) {
+    Put(*out.mutable_delegation_token_set(), record);
+  }
+  void operator()(const DelegationTokenRemoved& record) {
+    out.set_delegation_token_removed(record.id);
+  }
   void operator()(const AclAdded& record) { Put(*out.mutable_acl_added(), record.acl); }
   void operator()(const AclRemoved& record) { Put(*out.mutable_acl_removed(), record.acl); }
   void operator()(const BalanceModeSet& record) {
@@ -305,6 +311,13 @@ Status TakeMirrorRecord(const wire::Record& in, Records& out) {
   if (in.has_mirror_ended()) return TakeAs<MirrorEnded>(in.mirror_ended(), out);
   if (in.has_mirror_acl_set()) return TakeAs<MirrorAclSet>(in.mirror_acl_set(), out);
   return TakeAs<MirrorQuotaSet>(in.mirror_quota_set(), out);
+}
+
+Status TakeTokenRecord(const wire::Record& in, Records& out) {
+  if (in.has_delegation_token_set())
+    return TakeAs<DelegationTokenSet>(in.delegation_token_set(), out);
+  out.emplace_back(DelegationTokenRemoved{in.delegation_token_removed()});
+  return {};
 }
 
 Status TakeRecord(const wire::Record& in, Records& out) {
@@ -371,6 +384,9 @@ Status TakeRecord(const wire::Record& in, Records& out) {
     case wire::Record::kMirrorAclSet:
     case wire::Record::kMirrorQuotaSet:
       return TakeMirrorRecord(in, out);
+    case wire::Record::kDelegationTokenSet:
+    case wire::Record::kDelegationTokenRemoved:
+      return TakeTokenRecord(in, out);
     case wire::Record::KIND_NOT_SET:
       break;
   }

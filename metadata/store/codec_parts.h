@@ -41,6 +41,8 @@ void Put(wire::VerifierRemoved& out, const VerifierRemoved& record);
 bool Take(const wire::VerifierRemoved& in, VerifierRemoved& record);
 void Put(wire::Acl& out, const Acl& acl);
 bool Take(const wire::Acl& in, Acl& acl);
+void Put(wire::DelegationToken& out, const DelegationTokenSet& record);
+bool Take(const wire::DelegationToken& in, DelegationTokenSet& record);
 
 // In tenant_codec.cc.
 void Put(wire::QuotaSet& out, const QuotaSet& record);

@@ -23,9 +23,11 @@ constexpr std::string_view kConfig = "config/";
 // its upgrade instead of reporting damage.
 constexpr std::string_view kUser = "user/";
 constexpr std::string_view kAcl = "user-acl/";
+constexpr std::string_view kToken = "user-token/";
 constexpr std::string_view kUsedName = "used-name/";
 constexpr std::string_view kTenantGroup = "tenant-group/";
 constexpr std::string_view kTenantQuota = "tenant-quota/";
+constexpr std::string_view kTenantTelemetry = "tenant-telemetry/";
 constexpr std::string_view kReleased = "topic-released/";
 constexpr std::string_view kSpentId = "topic-spent/";
 constexpr std::string_view kOfMirror = "topic-mirror/";
@@ -79,6 +81,12 @@ void AddAccessChanges(const Image& before, const Image& after, KvBatch& batch) {
   AclStore::Diff(before.acls, after.acls, [&](const Acl& acl, bool added) {
     added ? batch.Put(AclKey(acl), EncodeAcl(acl)) : batch.Delete(AclKey(acl));
   });
+  decltype(after.delegation_tokens)::Diff(
+      before.delegation_tokens, after.delegation_tokens,
+      [&](const std::string& id, const auto*, const auto* token) {
+        const std::string key = Key(kToken, id);
+        token ? batch.Put(key, EncodeRecords({DelegationTokenSet{**token}})) : batch.Delete(key);
+      });
 }
 
 std::string KeyOfQuota(const QuotaKey& quota) {
@@ -91,13 +99,18 @@ std::string KeyOfQuota(const QuotaKey& quota) {
   return Key(kTenantQuota, out.Take());
 }
 
+void AddNamedConfigChanges(std::string_view kind, const NamedConfigs& before,
+                           const NamedConfigs& after, KvBatch& batch) {
+  NamedConfigs::Diff(before, after, [&](const std::string& name, const auto*, const auto* configs) {
+    const std::string key = Key(kind, name);
+    configs ? batch.Put(key, EncodeGroupConfigs(**configs)) : batch.Delete(key);
+  });
+}
+
 void AddTenantChanges(const Image& before, const Image& after, KvBatch& batch) {
-  decltype(after.group_configs)::Diff(
-      before.group_configs, after.group_configs,
-      [&](const std::string& group, const auto*, const auto* configs) {
-        const std::string key = Key(kTenantGroup, group);
-        configs ? batch.Put(key, EncodeGroupConfigs(**configs)) : batch.Delete(key);
-      });
+  AddNamedConfigChanges(kTenantGroup, before.group_configs, after.group_configs, batch);
+  AddNamedConfigChanges(kTenantTelemetry, before.telemetry_subscriptions,
+                        after.telemetry_subscriptions, batch);
   decltype(after.quotas)::Diff(
       before.quotas, after.quotas, [&](const QuotaKey& quota, const double*, const double* value) {
         const std::string key = KeyOfQuota(quota);
@@ -167,7 +180,11 @@ class Loader {
     if (key.starts_with(kConfig)) return TakeConfig(key.substr(kConfig.size()), value);
     if (key.starts_with(kUser)) return TakeUser(bytes);
     if (key.starts_with(kAcl)) return TakeAcl(bytes);
-    if (key.starts_with(kTenantGroup)) return TakeGroup(key.substr(kTenantGroup.size()), bytes);
+    if (key.starts_with(kToken)) return TakeToken(bytes);
+    if (key.starts_with(kTenantGroup))
+      return TakeNamed(key.substr(kTenantGroup.size()), bytes, image_->group_configs);
+    if (key.starts_with(kTenantTelemetry))
+      return TakeNamed(key.substr(kTenantTelemetry.size()), bytes, image_->telemetry_subscriptions);
     if (key.starts_with(kTenantQuota)) return TakeQuota(bytes);
     if (key.starts_with(kUsedName)) return TakeNameFloor(key.substr(kUsedName.size()), bytes);
     if (key.starts_with(kReleased)) return TakeReleased(key.substr(kReleased.size()), bytes);
@@ -266,10 +283,18 @@ class Loader {
     return {};
   }
 
-  Status TakeGroup(std::string_view group, Bytes bytes) {
+  Status TakeToken(Bytes bytes) {
+    KRONIKA_ASSIGN(const auto records, DecodeRecords(bytes));
+    const auto* set = records.size() == 1 ? std::get_if<DelegationTokenSet>(&records[0]) : nullptr;
+    if (set == nullptr) return CorruptStore("invalid entry for a delegation token");
+    image_->delegation_tokens.Set(set->token.id,
+                                  std::make_shared<const DelegationToken>(set->token));
+    return {};
+  }
+
+  static Status TakeNamed(std::string_view name, Bytes bytes, NamedConfigs& into) {
     KRONIKA_ASSIGN(auto configs, DecodeGroupConfigs(bytes));
-    image_->group_configs.Set(std::string(group),
-                              std::make_shared<const ConfigValues>(std::move(configs)));
+    into.Set(std::string(name), std::make_shared<const ConfigValues>(std::move(configs)));
     return {};
   }
 

@@ -17,6 +17,7 @@ constexpr bool IsInternalTopic(std::string_view name) {
 
 inline constexpr std::int8_t kTopicResource = 2;
 inline constexpr std::int8_t kBrokerResource = 4;
+inline constexpr std::int8_t kClientMetricsResource = 16;
 inline constexpr std::int8_t kGroupResource = 32;
 
 }  // namespace kronika::kafka

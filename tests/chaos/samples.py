@@ -15,6 +15,7 @@ class SampleTest(unittest.TestCase):
 
     FIRST_ID = 1
     MORE_KEYS = ()  # lines of the node files
+    MORE_LISTENERS = ""  # with a comma in front
 
     def setUp(self):
         folder = tempfile.TemporaryDirectory(prefix="kronika-test-")
@@ -33,7 +34,8 @@ class SampleTest(unittest.TestCase):
         for i in range(self.BROKERS):
             file = self.founded / f"node{i}" / "kronika.yaml"
             file.write_text("\n".join((
-                f"node_id: {i + self.FIRST_ID}", f"data_dir: {file.parent}/data", f"listeners: PLAINTEXT://127.0.0.1:{self.port + i}",
+                f"node_id: {i + self.FIRST_ID}", f"data_dir: {file.parent}/data",
+                f"listeners: PLAINTEXT://127.0.0.1:{self.port + i}{self.MORE_LISTENERS}",
                 f"peer_listener: 127.0.0.1:{self.port + 100 + i}", f"admin_listener: 127.0.0.1:{self.port + 552 + i}",
                 f"cluster_peers: {peers}", "journal_files: 4", "journal_file_bytes: 16MiB",
                 f"broker_defaults: {self.DEFAULTS}", *self.MORE_KEYS, "")))

@@ -16,7 +16,8 @@ from cluster import LONG_FORM
 from schemas import APIS, empty_success
 
 SLOW = {"AlterConfigs", "AlterPartitionReassignments", "CreatePartitions", "CreateTopics", "DeleteTopics", "ElectLeaders",
-        "Heartbeat", "IncrementalAlterConfigs", "ListConfigResources", "ListPartitionReassignments", "OffsetForLeaderEpoch"}
+        "Heartbeat", "IncrementalAlterConfigs", "ListConfigResources", "ListPartitionReassignments", "OffsetForLeaderEpoch",
+        "PushTelemetry"}
 
 
 @clients.needs("kcat")

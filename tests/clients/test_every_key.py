@@ -12,7 +12,7 @@ import time
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "support"), str(HERE / "matrix")]
+sys.path[:0] = [str(HERE.parent / "support"), str(HERE / "matrix"), str(HERE / "monitoring")]
 import clients
 import coordinated
 import descriptions
@@ -28,6 +28,7 @@ from process import wait_for
 from relay import Relay
 from schemas import APIS
 from speaker import Speaker
+from telemetry_and_token_keys import TelemetryAndTokens
 
 ILLEGAL_SASL_STATE, ILLEGAL_SEQUENCE = 34, 45
 ELECTION_NOT_NEEDED, OFFSETS_PARTITIONS = 84, 50
@@ -46,7 +47,7 @@ def java_hash(text):
 @clients.needs("kcat")
 @clients.needs_kafka_python()
 class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, coordinated.Transactions, coordinated.ConsumerGroups,
-               coordinated.ShareGroups, replica_dirs.ReplicaDirs, quota_keys.Quotas, ClusterTest):
+               coordinated.ShareGroups, replica_dirs.ReplicaDirs, quota_keys.Quotas, TelemetryAndTokens, ClusterTest):
     SETTINGS = {"broker_defaults": "{group.initial.rebalance.delay.ms: 100, transaction.state.log.num.partitions: 3}"}  # noqa: RUF012
 
     @classmethod
@@ -98,6 +99,7 @@ class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, coordinated.Trans
         self.assertEqual(wanted, page.read_table("APIs")[1:])
 
     def test_api_versions(self):
+        self.subscribe()
         schema = {api.key: (api.advertised[0], api.advertised[-1]) for api in APIS.values()}
         for broker in range(self.BROKERS):
             self.assertEqual(schema, self.connect(broker).api_versions())

@@ -10,7 +10,8 @@
 namespace kronika::fuzz {
 
 std::vector<std::string> Seeds() {
-  return {"n,,n=alice,r=abc\nc=biws,r=abcOWN", "y,,n=a=2Cb=3D,r=abc,x=1\nc=eSws,r=abcabcOWN,y=2",
+  return {"n,,n=alice,r=abc\nc=biws,r=abcOWN",
+          "y,,n=a=2Cb=3D,r=abc,tokenauth=true,x=1\nc=eSws,r=abcabcOWN,y=2",
           "n,a=bob,n=bob,r=abc\nc=bixhPWJvYiw=,r=abcOWN,p=" + ToBase64(std::string(32, 'p'))};
 }
 

@@ -21,10 +21,10 @@ def salted(mechanism, password, salt, iterations):
 
 
 class Scram:
-    def __init__(self, user, password, mechanism="SCRAM-SHA-256", header="n,,"):
+    def __init__(self, user, password, mechanism="SCRAM-SHA-256", header="n,,", extensions=""):
         self.password, self.mechanism, self.header = password, mechanism, header
         self.nonce = secrets.token_hex(12)
-        self._bare = f"n={user.replace('=', '=3D').replace(',', '=2C')},r={self.nonce}"
+        self._bare = f"n={user.replace('=', '=3D').replace(',', '=2C')},r={self.nonce}{extensions}"
         self.server_final = None  # as a server that knows the verifier says it
 
     def first(self):

@@ -35,6 +35,7 @@ DESCRIBE_ACLS, CREATE_ACLS, ALTER_CONFIGS, DESCRIBE_USERS, ALTER_USERS = 29, 30,
 RESOURCES = ("unknown", "any", "topic", "group", "cluster", "transactional_id", "delegation_token", "user")
 OPERATIONS = ("unknown", "any", "all", "read", "write", "create", "delete", "alter", "describe", "cluster_action",
               "describe_configs", "alter_configs", "idempotent_write")
+TOKEN_OPERATIONS = ("create_tokens", "describe_tokens")  # they follow the others
 LITERAL, PREFIXED, DENY, ALLOW, BROKER_CONFIGS = 3, 4, 2, 3, 4
 ITERATIONS = 4096
 
@@ -172,7 +173,7 @@ class Secured(Kronika):
 
     def allow(self, principal, operation, resource, name="kafka-cluster", *, prefixed=False, deny=False, host="*"):
         acl = bytes([RESOURCES.index(resource)]) + string(name) + bytes([PREFIXED if prefixed else LITERAL])
-        acl += string(principal) + string(host) + bytes([OPERATIONS.index(operation), DENY if deny else ALLOW])
+        acl += string(principal) + string(host) + bytes([(OPERATIONS + TOKEN_OPERATIONS).index(operation), DENY if deny else ALLOW])
         reader = self._change(CREATE_ACLS, 1, array([acl]))
         error, message = reader.take("h"), reader.string()
         assert error == 0, f"CreateAcls: error {error}: {message}"

@@ -157,7 +157,7 @@ class Connection:
         reader = self.request(SASL_AUTHENTICATE, 1, blob(message))
         return reader.take("h"), reader.string(), reader.bytes(reader.take("i")), reader.take("q")
 
-    def log_in(self, user, secret, mechanism="SCRAM-SHA-256", version=1):
+    def log_in(self, user, secret, mechanism="SCRAM-SHA-256", version=1, extensions=""):
         """The session's lifetime in ms. After a handshake of `version` 0 a refusal is a ConnectionError."""
         def say(message):
             if version == 0:
@@ -172,7 +172,7 @@ class Connection:
         if error:
             raise LoginFailed(error, f"the broker offers {offered}")
         if mechanism in sasl.HASHES:
-            scram = sasl.Scram(user, secret, mechanism)
+            scram = sasl.Scram(user, secret, mechanism, extensions=extensions)
             answer, lifetime = say(scram.final(say(scram.first())[0]))
             assert answer == scram.server_final, "the broker's signature is wrong"
             return lifetime

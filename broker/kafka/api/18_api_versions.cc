@@ -14,6 +14,7 @@
 #include <algorithm>
 
 #include "broker/kafka/api/serve.h"
+#include "metadata/image/format_version.h"
 #include "proto/kafka/features.h"
 
 namespace kronika::broker {
@@ -69,11 +70,21 @@ bool IsShownToBeRefused(kafka::ApiKey api, std::string_view software) {
          IsLibrdkafka(software);
 }
 
+// Clients use telemetry as soon as they see its keys, so those wait for a subscription.
+bool IsOffered(const metadata::Image& image, kafka::ApiKey api) {
+  using enum kafka::ApiKey;
+  if (api == kGetTelemetrySubscriptions || api == kPushTelemetry)
+    return !image.telemetry_subscriptions.empty();
+  if (api >= kCreateDelegationToken && api <= kDescribeDelegationToken)
+    return image.format_version >= metadata::kVersionOfDelegationTokens;
+  const auto feature = FeatureOf(api);
+  return !feature || HasFeature(image, *feature);
+}
+
 void AddApis(const metadata::Image& image, std::string_view software,
              ApiVersionsResponse& response) {
   for (const auto& api : kafka::ApiTable()) {
-    const auto feature = FeatureOf(api.key);
-    const bool is_served = api.advertise && (!feature || HasFeature(image, *feature));
+    const bool is_served = api.advertise && IsOffered(image, api.key);
     if (is_served || IsShownToBeRefused(api.key, software)) AddRow(response, api);
   }
 }

@@ -1,4 +1,5 @@
-// DescribeConfigs (key 32), versions 1-4: configs of topics, groups, this broker and its logger.
+// DescribeConfigs (key 32), versions 1-4: configs of topics, groups, telemetry subscriptions, this
+// broker and its logger.
 //
 //   v3   types and documentation
 //
@@ -16,6 +17,7 @@
 #include "broker/kafka/request/lookup.h"
 #include "metadata/configs/group_configs.h"
 #include "metadata/configs/live_configs.h"
+#include "metadata/configs/telemetry_subscription.h"
 #include "metadata/configs/topic_configs.h"
 
 namespace kronika::broker {
@@ -162,6 +164,15 @@ void DescribeGroup(const Services& services, const DescribeConfigsRequest& reque
   AddDescribed(metadata::DescribeGroupConfigs(own, services.broker_configs), request, asked, out);
 }
 
+void DescribeSubscription(const Services& services, const DescribeConfigsRequest& request,
+                          const Asked& asked, Described& out) {
+  if (asked.resource_name.empty()) return Refuse(out, "a subscription needs a name");
+  const auto image = services.metadata->Image();
+  std::span<const metadata::ConfigValue> own;
+  if (const auto* found = image->telemetry_subscriptions.Find(asked.resource_name)) own = **found;
+  AddDescribed(metadata::DescribeSubscriptionConfigs(own), request, asked, out);
+}
+
 void Answer(const Services& services, const RequestContext&,
             Allowed<DescribeConfigsRequest> request, Reply<DescribeConfigsResponse> reply) {
   DescribeConfigsResponse response;
@@ -178,6 +189,8 @@ void Answer(const Services& services, const RequestContext&,
       DescribeTopic(services, *request, asked, out);
     } else if (asked.resource_type == kGroupResource) {
       DescribeGroup(services, *request, asked, out);
+    } else if (asked.resource_type == kClientMetricsResource) {
+      DescribeSubscription(services, *request, asked, out);
     } else if (asked.resource_type == kLoggerResource && is_this_broker) {
       DescribeLogger(services, *request, asked, out);
     } else if (asked.resource_type == kLoggerResource) {
@@ -185,8 +198,8 @@ void Answer(const Services& services, const RequestContext&,
                       std::to_string(services.broker.value));
     } else if (asked.resource_type != kBrokerResource) {
       Refuse(out,
-             "unsupported resource type: only topics, groups, brokers and broker loggers have "
-             "configs");
+             "unsupported resource type: only topics, groups, brokers, broker loggers and "
+             "client metrics have configs");
     } else if (is_this_broker) {
       DescribeThisBroker(services, *request, asked, out);
       DescribeNode(services, *request, asked, out);

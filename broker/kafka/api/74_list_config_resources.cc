@@ -1,10 +1,9 @@
 // ListConfigResources (key 74), versions 0-1: the topics, brokers and loggers whose configs can be
-// described, and the groups that have configs of their own.
+// described, the groups that have configs of their own, and the telemetry subscriptions.
 //
-//   v0   asks for subscriptions to clients' metrics, of which there are none
+//   v0   asks for the subscriptions
 //   v1   may name types; none are all
 //
-// Clients' metrics are a type that Kafka knows, too: there are none here.
 // Source: Kafka protocol guide; KIP-1142.
 #include "proto/kafka/list_config_resources.h"
 
@@ -20,8 +19,8 @@ namespace {
 using kafka::ListConfigResourcesRequest;
 using kafka::ListConfigResourcesResponse;
 
-constexpr std::int8_t kKnownTypes[] = {kTopicResource, kBrokerResource, kLoggerResource, 16,
-                                       kGroupResource};
+constexpr std::int8_t kKnownTypes[] = {kTopicResource, kBrokerResource, kLoggerResource,
+                                       kClientMetricsResource, kGroupResource};
 
 void Answer(const Services& services, const RequestContext& context,
             Allowed<ListConfigResourcesRequest> request, Reply<ListConfigResourcesResponse> reply) {
@@ -32,7 +31,8 @@ void Answer(const Services& services, const RequestContext& context,
   if (!std::ranges::all_of(types, is_known))
     return reply(MakeErrorResponse(*request, KafkaError::kUnsupportedVersion));
   const auto wants = [&](std::int8_t type) {
-    return context.version > 0 && (types.empty() || std::ranges::find(types, type) != types.end());
+    if (context.version == 0) return type == kClientMetricsResource;
+    return types.empty() || std::ranges::find(types, type) != types.end();
   };
   ListConfigResourcesResponse response;
   const auto add = [&](std::int8_t type, std::string name) {
@@ -53,6 +53,10 @@ void Answer(const Services& services, const RequestContext& context,
   if (wants(kGroupResource)) {
     image->group_configs.ForEach(
         [&](const std::string& id, const auto&) { add(kGroupResource, id); });
+  }
+  if (wants(kClientMetricsResource)) {
+    image->telemetry_subscriptions.ForEach(
+        [&](const std::string& name, const auto&) { add(kClientMetricsResource, name); });
   }
   reply(response);
 }

@@ -15,15 +15,19 @@
 
 namespace kronika::broker {
 
-// A controller with an earlier program would refuse a call about a group as malformed.
+// A controller with an earlier program would refuse a call about a newer scope as malformed.
 inline Result<metadata::ConfigScope> ScopeOf(const metadata::Image& image,
                                              std::int8_t resource_type) {
   if (resource_type == kTopicResource) return metadata::ConfigScope::kTopic;
   if (resource_type == kBrokerResource) return metadata::ConfigScope::kBroker;
+  if (resource_type == kClientMetricsResource) {
+    KRONIKA_TRY(metadata::NeedsFormatVersion(image, metadata::kVersionOfTelemetry));
+    return metadata::ConfigScope::kClientMetrics;
+  }
   if (resource_type != kGroupResource) {
     return Fail(ErrorCode::kInvalidArgument,
-                "unsupported resource type: only topic, group and broker configs can be altered; "
-                "use IncrementalAlterConfigs for a broker logger");
+                "unsupported resource type: only the configs of topics, groups, brokers and client "
+                "metrics can be altered; use IncrementalAlterConfigs for a broker logger");
   }
   KRONIKA_TRY(metadata::NeedsFormatVersion(image, metadata::kVersionOfGroupConfigs));
   return metadata::ConfigScope::kGroup;

@@ -16,6 +16,7 @@
 namespace kronika::broker {
 
 using kafka::kBrokerResource;
+using kafka::kClientMetricsResource;
 using kafka::kGroupResource;
 using kafka::kTopicResource;
 

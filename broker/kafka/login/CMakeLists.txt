@@ -4,4 +4,4 @@ kronika_library(kronika_sasl
   SOURCES sasl_messages.cc scram_server.cc token_check.cc
   DEPS kronika_base PkgConfig::JOSE)
 kronika_sources(kronika_broker UNIT admin_requests password_check.cc exchange.cc key_file.cc logins.cc realm.cc sasl_session.cc
-  remote_keys.cc key_download.cc kerberos_exchange.cc)
+  remote_keys.cc key_download.cc kerberos_exchange.cc delegation_login.cc)

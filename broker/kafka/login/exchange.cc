@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/lifetime.h"
+#include "broker/kafka/login/delegation_login.h"
 #include "broker/kafka/login/kerberos_exchange.h"
 #include "broker/kafka/login/password_check.h"
 #include "broker/kafka/login/sasl_messages.h"
@@ -14,8 +15,6 @@ namespace kronika::broker {
 namespace {
 
 using Kind = ExchangeStep::Kind;
-
-constexpr std::size_t kNonceLetters = 32;
 
 ExchangeStep Refused(std::string reason, std::string user = {}, std::string reply = {}) {
   return {.reply = std::move(reply),
@@ -45,16 +44,21 @@ Secret DecoyKey(const metadata::Image& image) {
 
 class ScramExchange final : public Exchange {
  public:
-  ScramExchange(ScramMechanism mechanism, const Realm& realm)
-      : mechanism_(mechanism), realm_(realm) {}
+  ScramExchange(ScramMechanism mechanism, const Realm& realm, std::string host)
+      : mechanism_(mechanism), realm_(realm), host_(std::move(host)) {}
 
   void Take(std::string_view message, Then then) override {
-    then(server_ ? Finish(message) : Begin(message));
+    if (server_) return then(Finish(message));
+    if (!with_token_) {
+      auto first = ParseScramFirst(message);
+      if (!first || !first->names_token) return then(Begin(std::move(first)));
+      with_token_ = MakeDelegationExchange(mechanism_, realm_, host_);
+    }
+    with_token_->Take(message, std::move(then));
   }
 
  private:
-  ExchangeStep Begin(std::string_view message) {
-    auto first = ParseScramFirst(message);
+  ExchangeStep Begin(Result<ScramFirst> first) {
     if (!first) return Refused(first.error().text);
     const metadata::ImagePtr image = realm_.services.metadata->Image();
     // Made for known users too, so that both take the same time.
@@ -62,7 +66,7 @@ class ScramExchange final : public Exchange {
     const ScramVerifier* stored = image->FindVerifier(first->user, mechanism_);
     known_ = stored != nullptr;
     server_.emplace(std::move(*first), known_ ? *stored : decoy,
-                    RandomLettersAndDigits(kNonceLetters));
+                    RandomLettersAndDigits(kScramNonceLetters));
     return {.kind = Kind::kChallenge, .reply = server_->Challenge()};
   }
 
@@ -77,8 +81,10 @@ class ScramExchange final : public Exchange {
 
   const ScramMechanism mechanism_;
   const Realm& realm_;
+  const std::string host_;
   std::optional<ScramServer> server_;
   bool known_ = false;
+  std::unique_ptr<Exchange> with_token_;  // takes over if the first message names a token
 };
 
 class PlainExchange final : public Exchange {
@@ -160,7 +166,7 @@ class BearerExchange final : public Exchange {
 std::unique_ptr<Exchange> Exchange::Make(std::string_view mechanism, const Realm& realm,
                                          std::string host) {
   if (const auto scram = ParseScramMechanism(mechanism))
-    return std::make_unique<ScramExchange>(*scram, realm);
+    return std::make_unique<ScramExchange>(*scram, realm, std::move(host));
   if (mechanism == "PLAIN") return std::make_unique<PlainExchange>(realm, std::move(host));
   if (mechanism == "GSSAPI") return MakeKerberosExchange(realm, std::move(host));
   return std::make_unique<BearerExchange>(realm, std::move(host));

@@ -19,12 +19,19 @@ std::vector<std::string> Realm::MechanismsFor(const net::Peer& peer) const {
   return offered;
 }
 
-CallerPtr Realm::CallerOf(std::string principal, const net::Peer& peer) const {
+CallerPtr Realm::CallerOf(std::string principal, const net::Peer& peer, bool delegated) const {
   const bool super_user = std::ranges::find(super_users, principal) != super_users.end();
   return std::make_shared<const metadata::Caller>(
       metadata::Caller{.principal = std::move(principal),
                        .address = metadata::NormalAddress(peer.host),
-                       .super_user = super_user});
+                       .super_user = super_user,
+                       .delegated = delegated});
+}
+
+DelegationTokenPtr Realm::FindDelegationToken(std::string_view id) const {
+  const metadata::ImagePtr image = services.metadata->Image();
+  const DelegationTokenPtr* token = image->delegation_tokens.Find(id);
+  return token != nullptr && !(*token)->IsExpiredAt(services.agreed_wall_ms()) ? *token : nullptr;
 }
 
 bool Realm::IsBehind() const {
@@ -32,6 +39,11 @@ bool Realm::IsBehind() const {
 }
 
 std::string_view Realm::WhyRevoked(const Credential& credential) const {
+  if (credential.delegation) {
+    return FindDelegationToken(credential.delegation->id)
+               ? ""
+               : "the delegation token has expired or was revoked";
+  }
   if (credential.token) {
     const SigningKeys& keys = *key_source->keys();
     const bool kept =
@@ -50,6 +62,7 @@ void Realm::Trace(AuditEvent event, const net::Peer& peer, const LoginTrace& tra
                                 {"address", peer.host},
                                 {"listener", peer.listener},
                                 {"mechanism", trace.mechanism},
+                                {"token", trace.token},
                                 {"reason", trace.reason}});
 }
 

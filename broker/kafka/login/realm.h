@@ -24,11 +24,15 @@ struct KerberosAcceptor;  // kerberos_exchange.h
 
 using CallerPtr = std::shared_ptr<const metadata::Caller>;
 
-// What a login rests on: a verifier or a token. A Kerberos login has neither, and is never revoked.
+using DelegationTokenPtr = std::shared_ptr<const metadata::DelegationToken>;
+
+// What a login rests on: a verifier, an OAuth token or a delegation token. A Kerberos login has
+// none of them, and is never revoked.
 struct Credential {
   std::string user = {};
   std::optional<ScramVerifier> verifier = {};
   std::optional<TokenGrant> token = {};
+  DelegationTokenPtr delegation = nullptr;  // as it was at the login
 };
 
 // One line about a connection; what is empty is left out.
@@ -36,6 +40,7 @@ struct LoginTrace {
   std::string_view principal = {};
   std::string_view mechanism = {};
   std::string_view reason = {};
+  std::string_view token = {};  // the id of a delegation token
 };
 
 inline constexpr std::string_view kBehindReason =
@@ -52,10 +57,13 @@ struct Realm {
 
   // PLAIN and OAUTHBEARER send the secret itself, so by default they need TLS.
   std::vector<std::string> MechanismsFor(const net::Peer& peer) const;
-  CallerPtr CallerOf(std::string principal, const net::Peer& peer) const;
+  CallerPtr CallerOf(std::string principal, const net::Peer& peer, bool delegated = false) const;
+  // Null: there is none with this id, or it has expired.
+  DelegationTokenPtr FindDelegationToken(std::string_view id) const;
   // Safety rule C12.
   bool IsBehind() const;
-  // Empty while the user still has this password, or the token's key is still in the key set.
+  // Empty while the user still has this password, the OAuth token's key is still in the key set,
+  // or the delegation token is valid.
   std::string_view WhyRevoked(const Credential& credential) const;
   void Trace(AuditEvent event, const net::Peer& peer, const LoginTrace& trace) const;
 };

@@ -79,9 +79,14 @@ Status CheckExtensions(std::span<const std::string_view> extensions) {
   for (const std::string_view extension : extensions) {
     if (!IsAttribute(extension)) return Malformed("an extension is malformed");
     if (extension.starts_with("m=")) return Malformed("a mandatory extension is not known");
-    if (extension == "tokenauth=true") return Malformed("delegation tokens are not offered");
   }
   return {};
+}
+
+// Kafka reads the value in any case.
+bool IsTokenExtension(std::string_view extension) {
+  const auto small = [](char c) { return static_cast<char>(c | 0x20); };
+  return std::ranges::equal(After("tokenauth=", extension), std::string_view("true"), {}, small);
 }
 
 // What follows "Bearer", in any case, and spaces; else empty.
@@ -108,7 +113,8 @@ Result<ScramFirst> ParseScramFirst(std::string_view message) {
                     .act_as = header.act_as,
                     .nonce = std::string(After("r=", parts[1])),
                     .header = std::string(message.substr(0, header.size)),
-                    .bare = std::string(bare)};
+                    .bare = std::string(bare),
+                    .names_token = std::ranges::any_of(parts, IsTokenExtension)};
 }
 
 Result<ScramFinal> ParseScramFinal(std::string_view message) {

@@ -18,8 +18,9 @@ struct ScramFirst {
   std::string user;
   std::string act_as;
   std::string nonce;
-  std::string header;  // "n,,": the final message repeats it
-  std::string bare;    // all behind the header
+  std::string header;        // "n,,": the final message repeats it
+  std::string bare;          // all behind the header
+  bool names_token = false;  // `user` is the id of a delegation token
 };
 
 struct ScramFinal {

@@ -29,6 +29,10 @@ std::string PrincipalOf(const std::string& user) {
   return user.empty() ? "" : "User:" + user;
 }
 
+std::string_view TokenIdOf(const Credential& credential) {
+  return credential.delegation ? credential.delegation->id : std::string_view();
+}
+
 }  // namespace
 
 SaslSession::SaslSession(const Realm& realm, Dispatcher& dispatcher, const net::Peer& peer)
@@ -172,13 +176,16 @@ void SaslSession::Accept(ExchangeStep step) {
     return Refuse("Cannot change principals during re-authentication");
   }
   credential_ = std::move(step.credential);
-  caller_ = realm_.CallerOf(PrincipalOf(credential_.user), peer_);
+  caller_ =
+      realm_.CallerOf(PrincipalOf(credential_.user), peer_, credential_.delegation != nullptr);
   why_revoked_ = {};
   exchange_.reset();
   const std::int64_t lifetime_ms = LifetimeMs(credential_);
+  expires_.reset();
   if (lifetime_ms > 0) expires_ = Now() + milliseconds(lifetime_ms);
-  realm_.Trace(AuditEvent::kLogin, peer_,
-               {.principal = caller_->principal, .mechanism = mechanism_});
+  realm_.Trace(
+      AuditEvent::kLogin, peer_,
+      {.principal = caller_->principal, .mechanism = mechanism_, .token = TokenIdOf(credential_)});
   net::Outcome outcome = Message(step.reply, lifetime_ms);
   // The client speaks last in GSSAPI, and would take an empty frame for its next response.
   if (bare_messages_ && mechanism_ == "GSSAPI") outcome = {.bare = true};
@@ -189,8 +196,10 @@ void SaslSession::Accept(ExchangeStep step) {
 // 0: without an end.
 std::int64_t SaslSession::LifetimeMs(const Credential& credential) const {
   const std::int64_t setting = std::min(realm_.services.settings.reauth_ms_max, kLifetimeMsMax);
-  if (!credential.token) return setting;
-  const std::int64_t left = credential.token->expires_ms - realm_.services.loop->WallNowMs();
+  if (!credential.token && !credential.delegation) return setting;
+  const std::int64_t left =
+      credential.token ? credential.token->expires_ms - realm_.services.loop->WallNowMs()
+                       : credential.delegation->expires_ms - realm_.services.agreed_wall_ms();
   return std::clamp<std::int64_t>(left, 1, setting > 0 ? setting : kLifetimeMsMax);
 }
 
@@ -251,7 +260,8 @@ void SaslSession::Answer(State next, net::Outcome outcome) {
 
 void SaslSession::Review(bool changed) {
   if (caller_ == nullptr) return;
-  if (changed && why_revoked_.empty()) {
+  // A delegation token also ends with time: its expiry may have been moved forward.
+  if ((changed || credential_.delegation) && why_revoked_.empty()) {
     why_revoked_ = realm_.WhyRevoked(credential_);
     revoked_ = Now();
   }
@@ -264,7 +274,10 @@ void SaslSession::Review(bool changed) {
 std::string SaslSession::End(std::string_view reason) {
   state_ = State::kEnded;
   realm_.Trace(AuditEvent::kSessionEnded, peer_,
-               {.principal = caller_->principal, .mechanism = mechanism_, .reason = reason});
+               {.principal = caller_->principal,
+                .mechanism = mechanism_,
+                .reason = reason,
+                .token = TokenIdOf(credential_)});
   return std::string(reason);
 }
 

@@ -17,6 +17,8 @@
 
 namespace kronika::broker {
 
+inline constexpr std::size_t kScramNonceLetters = 32;
+
 // Stands in for a user who does not exist: the same name always gets the same salt, and no proof
 // matches.
 ScramVerifier DecoyVerifier(ScramMechanism mechanism, const Secret& key, std::string_view user);

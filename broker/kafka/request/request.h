@@ -9,12 +9,14 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/loop.h"
+#include "broker/kafka/clients/client_activity.h"
 #include "broker/kafka/quota/throttle.h"
 #include "broker/model/error_counts.h"
 #include "broker/net/fetch_memory.h"
@@ -28,6 +30,7 @@ struct Caller;
 
 namespace kronika::broker {
 
+class ClientTelemetry;
 class FetchSession;
 class FetchTurns;
 class RefusedBatches;
@@ -47,7 +50,9 @@ struct ConnectionState {
   std::shared_ptr<const metadata::Caller> caller;  // null: not known yet
   bool principal_told = false;                     // to the connection
   std::shared_ptr<Throttle> throttle;              // null: the cluster has had no quota yet
+  std::shared_ptr<ClientActivity> activity;        // null: no client has logged in on it
 };
+using ConnectionStates = std::map<std::uint64_t, ConnectionState>;  // by connection id
 
 struct RequestContext {
   std::string client_host;
@@ -60,6 +65,8 @@ struct RequestContext {
   ConnectionState* connection = nullptr;      // good until `waiting` is woken with OnChanged
   TopicTraffic* traffic = nullptr;            // good as long as the Services
   RefusedBatches* refused_batches = nullptr;  // the same
+  ClientTelemetry* telemetry = nullptr;       // the same
+  const ConnectionStates* all_connections = nullptr;         // the same
   std::shared_ptr<const metadata::Caller> caller = nullptr;  // never null for a handler
   bool encrypted = false;                                    // the connection has TLS
   std::weak_ptr<Throttle> throttle = {};
@@ -74,6 +81,7 @@ struct ReplyPath {
   std::shared_ptr<ErrorCounts> errors = nullptr;  // shared: a reply may outlive the dispatcher
   std::weak_ptr<Throttle> throttle = {};
   std::shared_ptr<net::FetchLease> lease = {};  // of Fetch and ShareFetch
+  std::shared_ptr<ClientActivity> activity = {};
 };
 
 // The response header: the correlation id, and an empty tag section in version 1.
@@ -175,12 +183,15 @@ class Reply {
     if (encoded.too_large)
       return Close("the response would exceed 128 MiB; request less data at a time");
     CountErrors(encoded.errors);
+    if (path_.activity) path_.activity->CountResponse(encoded.bytes);
     net::Outcome outcome = net::Outcome::Reply(std::move(encoded.bytes));
     outcome.lease = std::move(path_.lease);
     std::exchange(path_.done, {})(std::move(outcome));
   }
   void CountErrors(const Errors& errors) {
     for (const kafka::KafkaError error : errors) ++(*path_.errors)[{Response::kApiKey, error}];
+    if (path_.activity && !errors.empty())
+      path_.activity->CountError(Response::kApiKey, errors.front());
   }
 
   ReplyPath path_;

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "base/crypto/secret.h"
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/loop.h"
@@ -94,6 +95,9 @@ struct Services {
   std::function<void(LogLevel)> set_log_level = [](LogLevel) {};  // of `log`
   std::function<Instant()> precise_now = &PreciseNow;  // read only under a request_percentage
   std::size_t fetch_memory_bytes = SIZE_MAX;           // see net/fetch_memory.h
+  std::size_t telemetry_memory_bytes = 32 << 20;       // see clients/client_telemetry.h
+  Secret token_secret = {};                            // empty: delegation tokens are disabled
+  std::function<std::int64_t()> agreed_wall_ms = [] { return 0; };  // of the brokers
 };
 
 }  // namespace kronika::broker

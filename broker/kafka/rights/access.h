@@ -37,6 +37,7 @@ class Access {
         api_(api) {}
 
   const metadata::Image& image() const { return *image_; }
+  const metadata::Caller& caller() const { return *caller_; }
   // False: there is nothing to refuse or report.
   bool is_checked() const {
     return image_->rights != metadata::RightsMode::kOff && !caller_->super_user;

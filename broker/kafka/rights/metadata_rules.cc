@@ -128,6 +128,9 @@ void ApplyRule(Check<DescribeTopicPartitionsRequest>& check) {
 }
 
 void ApplyRule(Check<kafka::DescribeClusterRequest>& check) {
+  if (check.request().connections_from >= 0)
+    check.Demand(DescribeClusterNeeds::kConnections, metadata::kClusterResource.name);
+  if (check.is_answered()) return;
   LimitClusterOperations(check, DescribeClusterNeeds::kOperations);
 }
 

@@ -28,7 +28,7 @@ std::string SourceName(std::int8_t source) {
                                                       "STATIC_BROKER_CONFIG",
                                                       "DEFAULT_CONFIG",
                                                       "DYNAMIC_BROKER_LOGGER_CONFIG",
-                                                      "DYNAMIC_CLIENT_METRICS_CONFIG",
+                                                      kSubscriptionConfigSource,
                                                       kGroupConfigSource};
   const auto index = static_cast<std::size_t>(source);
   return std::string(source >= 0 && index < kNames.size() ? kNames[index] : kNames[0]);
@@ -40,6 +40,8 @@ void SetOwner(Resource& resource, const ConfigOwner& owner, const std::string& n
   const bool topic = owner.kind == ConfigOwner::Kind::kTopic;
   resource.resource_type = topic ? kafka::kTopicResource : kafka::kBrokerResource;
   if (owner.kind == ConfigOwner::Kind::kGroup) resource.resource_type = kafka::kGroupResource;
+  if (owner.kind == ConfigOwner::Kind::kSubscription)
+    resource.resource_type = kafka::kClientMetricsResource;
   if (owner.loggers) resource.resource_type = kLoggerResource;
   resource.resource_name = name;
 }
@@ -56,11 +58,27 @@ Result<typename Request::Response> Ask(Cluster& cluster, const ConfigOwner& owne
   return cluster.CallAny(request);
 }
 
+Result<std::vector<std::string>> ListConfigResources(Cluster& cluster, std::int8_t type,
+                                                     const char* what) {
+  kafka::ListConfigResourcesRequest request;
+  request.resource_types = {type};
+  KRONIKA_ASSIGN(const auto answer,
+                 cluster.CallAny(request, cluster.options().request_timeout, {1, 1}));
+  if (answer.error_code != KafkaError::kNone)
+    return std::unexpected(FromKafka(answer.error_code, what));
+  std::vector<std::string> out;
+  out.reserve(answer.config_resources.size());
+  for (const auto& resource : answer.config_resources) out.push_back(resource.resource_name);
+  std::ranges::sort(out);
+  return out;
+}
+
 }  // namespace
 
 std::string ConfigOwner::Name() const {
   if (kind == Kind::kTopic) return "topic " + name;
   if (kind == Kind::kGroup) return "group " + name;
+  if (kind == Kind::kSubscription) return "subscription " + name;
   return kind == Kind::kBroker ? "broker " + std::to_string(broker) : "all brokers";
 }
 
@@ -94,17 +112,11 @@ Result<std::vector<ConfigInfo>> DescribeConfigs(Cluster& cluster, const ConfigOw
 }
 
 Result<std::vector<std::string>> ListGroupsWithConfigs(Cluster& cluster) {
-  kafka::ListConfigResourcesRequest request;
-  request.resource_types = {kafka::kGroupResource};
-  KRONIKA_ASSIGN(const auto answer,
-                 cluster.CallAny(request, cluster.options().request_timeout, {1, 1}));
-  if (answer.error_code != KafkaError::kNone)
-    return std::unexpected(FromKafka(answer.error_code, "the list of groups with configs"));
-  std::vector<std::string> out;
-  out.reserve(answer.config_resources.size());
-  for (const auto& resource : answer.config_resources) out.push_back(resource.resource_name);
-  std::ranges::sort(out);
-  return out;
+  return ListConfigResources(cluster, kafka::kGroupResource, "the list of groups with configs");
+}
+
+Result<std::vector<std::string>> ListSubscriptions(Cluster& cluster) {
+  return ListConfigResources(cluster, kafka::kClientMetricsResource, "the list of subscriptions");
 }
 
 Status AlterConfigs(Cluster& cluster, const ConfigOwner& owner,

@@ -15,9 +15,9 @@ namespace kronika::client {
 
 // Whose configs: a topic's, a group's, one broker's, or what was set for all brokers.
 struct ConfigOwner {
-  enum class Kind : std::uint8_t { kTopic, kGroup, kBroker, kAllBrokers };
+  enum class Kind : std::uint8_t { kTopic, kGroup, kBroker, kAllBrokers, kSubscription };
   Kind kind = Kind::kAllBrokers;
-  std::string name = {};  // of a topic or group
+  std::string name = {};  // of a topic, group or telemetry subscription
   std::int32_t broker = -1;
   bool loggers = false;  // of kBroker: its log levels in the place of its configs
 
@@ -25,11 +25,15 @@ struct ConfigOwner {
     return {.kind = Kind::kTopic, .name = std::move(name)};
   }
   static ConfigOwner Group(std::string id) { return {.kind = Kind::kGroup, .name = std::move(id)}; }
+  static ConfigOwner Subscription(std::string name) {
+    return {.kind = Kind::kSubscription, .name = std::move(name)};
+  }
   static ConfigOwner Broker(std::int32_t id) { return {.kind = Kind::kBroker, .broker = id}; }
   std::string Name() const;  // "topic orders", "broker 2", "all brokers"
 };
 
 inline constexpr std::string_view kGroupConfigSource = "DYNAMIC_GROUP_CONFIG";
+inline constexpr std::string_view kSubscriptionConfigSource = "DYNAMIC_CLIENT_METRICS_CONFIG";
 
 // A place that has a value for a config; the first one counts.
 struct ConfigSynonym {
@@ -52,6 +56,8 @@ struct ConfigInfo {
 Result<std::vector<ConfigInfo>> DescribeConfigs(Cluster& cluster, const ConfigOwner& owner);
 // Their ids, sorted. kUnsupported: the brokers are too old to list them.
 Result<std::vector<std::string>> ListGroupsWithConfigs(Cluster& cluster);
+// The same for the names of the telemetry subscriptions.
+Result<std::vector<std::string>> ListSubscriptions(Cluster& cluster);
 
 struct ConfigEdit {
   std::string name;

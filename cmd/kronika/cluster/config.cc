@@ -5,6 +5,7 @@
 #include "base/crypto/tls_context.h"
 #include "cmd/cli/command.h"
 #include "cmd/cli/terminal/output.h"
+#include "cmd/daemon/login_setup.h"
 #include "cmd/daemon/memory.h"
 #include "cmd/daemon/node_file.h"
 #include "config/check.h"
@@ -46,6 +47,8 @@ std::vector<Error> ProblemsOfNodeFile(const Arguments& arguments, std::string_vi
     if (const Status checked = CheckTlsFiles(files); !checked)
       report.problems.push_back(checked.error());
   }
+  if (const auto secret = ReadTokenSecret(options); !secret)
+    report.problems.push_back(secret.error());
   const std::string& keytab = options.kerberos.keytab;
   if (std::error_code error; !keytab.empty() && !std::filesystem::exists(keytab, error) && !error)
     PrintMessage("warning: kerberos_keytab: " + keytab + " does not exist on this machine");

@@ -32,6 +32,7 @@ constexpr Route kRoutes[] = {
     {"users", &ShowUsers},
     {"acls", &ShowAcls},
     {"quotas", &ShowQuotas},
+    {"clients", &ShowClients},
     {"subjects", &ShowSubjects},
     {"schema", &ShowSchema},
     {"check-schema", &CheckSchema},

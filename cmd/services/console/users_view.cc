@@ -1,5 +1,6 @@
-// The views of users, of ACLs, of quotas, and of the visitor; see views.h.
+// The views of users, of ACLs, of quotas, of connected clients, and of the visitor; see views.h.
 #include "cmd/client/admin/access.h"
+#include "cmd/client/admin/clients.h"
 #include "cmd/client/admin/quotas.h"
 #include "cmd/services/console/views.h"
 
@@ -56,6 +57,35 @@ Status ShowQuotas(const Question& question, Inquiry& inquiry, Json& out) {
     });
     out.Set("quota", NameOf(key->type));
     out.Set("value", quotas.at(*key));
+  });
+  return {};
+}
+
+Status ShowClients(const Question& question, Inquiry& inquiry, Json& out) {
+  KRONIKA_TRY(inquiry.DescribeBrokers());
+  client::ClientQuery query{.brokers = {}, .connections_per_broker_max = 20'000};
+  for (const auto& broker : inquiry.info().brokers) query.brokers.push_back(broker.id);
+  KRONIKA_ASSIGN(auto listed, client::ListClients(inquiry.cluster(), query));
+  for (const Error& gap : listed.gaps) inquiry.Note(Sentence(gap));
+  const Filter filter(question.form.filter);
+  std::erase_if(listed.clients, [&](const client::ConnectedClient& each) {
+    return !filter.Matches(each.user) && !filter.Matches(each.client_id) &&
+           !filter.Matches(each.library + " " + each.version) && !filter.Matches(each.address);
+  });
+  if (!question.form.sort.empty() && !client::SortClients(listed.clients, question.form.sort))
+    return Fail(ErrorCode::kInvalidArgument, "clients cannot be sorted by this column", "sort");
+  out.Objects("clients", out.Page(listed.clients, question.form.page), [&](const auto& each) {
+    out.Set("user", each.user);
+    out.Set("client_id", each.client_id);
+    out.Set("library", each.library);
+    out.Set("version", each.version);
+    out.Set("address", each.address);
+    out.Set("connections", each.connections);
+    out.Set("request_rate", each.request_rate);
+    out.Set("bytes_in_rate", each.bytes_in_rate);
+    out.Set("bytes_out_rate", each.bytes_out_rate);
+    out.Set("errors", each.errors);
+    out.Set("last_error", each.last_error);
   });
   return {};
 }

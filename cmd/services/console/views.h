@@ -50,6 +50,7 @@ Status ShowTransactions(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowUsers(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowAcls(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowQuotas(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowClients(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowSubjects(const Question& question, Inquiry& inquiry, Json& out);
 // One version of `subject`; with `base`, as its differences from that version.
 Status ShowSchema(const Question& question, Inquiry& inquiry, Json& out);

@@ -47,7 +47,6 @@ class LinksAtWork(ClusterTest):
         for words, reason in (
                 ("configs --alter --entity-type brokers --entity-name= --add-config log.retention.ms=1", "name is empty"),
                 ("topics --delete --topic t \u2013if-exists", "typographic dash"),
-                ("configs --describe --entity-type client-metrics", "metrics of clients"),
                 ("configs --alter --user= --add-config producer_byte_rate=1", "name is empty"),
                 ("configs --describe --bootstrap-controller host:1", "use --bootstrap-server"),
                 ("consumer-groups --delete --group g --dry-run", "can't be used"),

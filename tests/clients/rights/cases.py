@@ -12,6 +12,7 @@ from schemas import APIS
 from stage import BROKER, GROUP, OTHER, TOPIC, TRANSACTIONAL, Stage
 
 NO_SUCH_ID = b"\7" * 16
+SUBSCRIPTION = 16  # as an owner of configs
 
 
 @dataclass
@@ -254,4 +255,18 @@ CLUSTER = [
     Case("AlterClientQuotas", (1,), lambda s: {"entries": [Stage.quota(s.mine)]}, prepare=nothing, state=Stage.quotas),
 ]
 
-CASES = RECORDS + TOPICS + GROUPS + SHARE_GROUPS + TRANSACTIONS + CONFIGS + CLUSTER
+# The brokers have no secret for tokens. test_delegation_tokens.py compares the rights on users and tokens with Kafka's.
+CLIENTS = [
+    Case("CreateDelegationToken", (3,), lambda _: {}),
+    Case("CreateDelegationToken", (3,), lambda _: {"owner_principal_type": "User", "owner_principal_name": "bob"}, "for another owner"),
+    Case("RenewDelegationToken", (2,), lambda _: {}),
+    Case("ExpireDelegationToken", (2,), lambda _: {}),
+    Case("DescribeDelegationToken", (3,), lambda _: {"owners": None}),
+    Case("GetTelemetrySubscriptions", (0,), lambda _: {}),
+    Case("PushTelemetry", (0,), lambda _: {}),
+    Case("DescribeConfigs", (4,), lambda _: resources(["s"], SUBSCRIPTION, configuration_keys=["match"]), "of a subscription"),
+    Case("IncrementalAlterConfigs", (1,), lambda _: resources(["s"], SUBSCRIPTION, configs=[{"name": "match", "config_operation": 1}]),
+         "of a subscription"),
+]
+
+CASES = RECORDS + TOPICS + GROUPS + SHARE_GROUPS + TRANSACTIONS + CONFIGS + CLUSTER + CLIENTS

@@ -25,6 +25,7 @@ ANY_LOGIN, DESCRIBE, ALTER = {*OPERATIONS, "none"}, {"describe", "read", "write"
 # A route of the table: a request, the rights on the cluster that admit it, and its status then. There is no broker 9.
 ROUTES = {
     "/metrics": ("GET /metrics", DESCRIBE, 200),
+    "/metrics/clients": ("GET /metrics/clients", DESCRIBE, 200),
     "/v1/status": ("GET /v1/status?only=brokers", DESCRIBE, 200),
     "/v1/founding": ("GET /v1/founding", ALTER, 200),
     "/v1/brokers": ("GET /v1/brokers", DESCRIBE, 200),

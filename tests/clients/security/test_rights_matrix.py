@@ -34,6 +34,8 @@ PAIRS = ["group:read+topic:read", "group:describe+topic:describe", "group:delete
          "topic:describe+transactional_id:describe"]
 CALLERS = ["nothing", "everything", *SINGLE, *PAIRS, *(f"-{right}" for right in SINGLE)]
 RUNS = {f"{case.api} v{version}{case.note and ', '}{case.note}": (case, version) for case in CASES for version in case.versions}
+# These leave out what the caller may not see, which is not reported.
+LISTS = {"ListGroups", "ListTransactions", "DescribeDelegationToken"}
 BROKER_DEFAULTS = {"group.initial.rebalance.delay.ms": 0, "offsets.topic.num.partitions": 1, "auto.create.topics.enable": "true",
                    "transaction.state.log.num.partitions": 1}
 
@@ -155,7 +157,7 @@ class Matrix(ClusterTest):
             self.cluster.set_rights(mode)
             told[mode] = {title: self.answers(*run, ["nothing"]) for title, run in runs.items()}
         self.assertEqual(told["off"], told["report"])
-        wanted = {case.api for case, _ in runs.values() if needs_of(case.api)} - {"ListGroups", "ListTransactions"}
+        wanted = {case.api for case, _ in runs.values() if needs_of(case.api)} - LISTS
         wait_for(lambda: set(re.findall(r'event=would_deny .* api="(\w+)"', self.cluster.log(0))) == wanted, 30, "each API is reported")
 
     def test_expression_matches_only_topics_that_the_member_may_describe(self):
@@ -209,7 +211,8 @@ class Tables(unittest.TestCase):
         # Not in Kafka; see rights_test.cc.
         undelete = {("DeleteTopics", right) for right in ("topic:create", "cluster:create", "topic:read", "topic:write")}
         restore = {("Produce", "cluster:alter"), ("DescribeUserScramCredentials", "cluster:alter")}  # nor these; see restore_test.cc
-        self.assertEqual(set(), needed - matter - undelete - restore)
+        tokens = {need for need in needed if need[0].endswith("DelegationToken")}  # see test_delegation_tokens.py
+        self.assertEqual(set(), needed - matter - undelete - restore - tokens)
 
     def test_the_page_has_the_rights_of_the_schemas(self):
         file = ROOT / "docs/secure/rights.md"

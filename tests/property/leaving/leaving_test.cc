@@ -12,7 +12,7 @@
 #include <set>
 
 #include "broker/controller/absence_check.h"
-#include "metadata/controller/departures.h"
+#include "metadata/controller/brokers/departures.h"
 #include "metadata/controller/moves.h"
 #include "metadata/controller/voters.h"
 #include "tests/unit/metadata/world.h"

@@ -68,6 +68,8 @@ Records OneOfEachKind() {
       PinSet{.topic = TestUuid(5), .pinned = true},
       QuotaSet{{{.user = "a", .client_id = ""}, QuotaType::kRequest}, 0.5},
       MembershipDone{.group = {9}, .metadata_index = 77},
+      DelegationTokenSet{{"id", "User:a", "User:b", {"User:c"}, 1, 2, 3, "secret", "digest"}},
+      DelegationTokenRemoved{"id"},
       AskedBy{"User:a", "::1"},
       VerifierSet{"a",
                   {.salt = "s",

@@ -5,7 +5,7 @@
 
 #include "metadata/configs/broker_configs.h"
 #include "metadata/configs/topic_configs.h"
-#include "metadata/controller/liveness.h"
+#include "metadata/controller/brokers/liveness.h"
 
 namespace kronika::metadata {
 namespace {

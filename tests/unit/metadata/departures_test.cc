@@ -1,5 +1,5 @@
 // A broker that leaves gets rid of its partitions: who moves when, where to, and when it is gone.
-#include "metadata/controller/departures.h"
+#include "metadata/controller/brokers/departures.h"
 
 #include <gtest/gtest.h>
 

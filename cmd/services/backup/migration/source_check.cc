@@ -29,8 +29,9 @@ constexpr FeatureSign kFeatureSigns[] = {
     {"sasl.enabled.mechanisms", "PLAIN", "users",
      "PLAIN users cannot be listed or copied; create each user of the JAAS configuration with "
      "`kronika user create`"},
-    {"delegation.token.secret.key", "", "unsupported",
-     "delegation tokens are not supported; use SCRAM or OAuth"},
+    {"delegation.token.secret.key", "", "users",
+     "delegation tokens are not copied; set delegation_token_secret_file, and have applications "
+     "create new tokens"},
     {"policy.class.name", "", "unsupported",
      "policy plug-ins are not loaded; restrict changes with ACLs"},
     {"principal.builder.class", "", "unsupported",

@@ -4,6 +4,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { link, useAddress } from "./address.js";
 import { Changes } from "./change.jsx";
 import { Traffic } from "./charts.jsx";
+import { Clients } from "./clients.jsx";
 import { Cluster, Configs } from "./cluster.jsx";
 import { setZone } from "./format.js";
 import { Group, Groups, Members } from "./groups.jsx";
@@ -31,6 +32,7 @@ const VIEWS = [
   { name: "deleted", title: "Deleted", View: DeletedTopics, beside: "topics" },
   { name: "acls", title: "ACLs", View: Acls, beside: "users" },
   { name: "quotas", title: "Quotas", View: Quotas, beside: "users" },
+  { name: "clients", title: "Clients", View: Clients, beside: "users" },
   { name: "broker", title: "Configs", View: Configs, about: "broker" },
   { name: "broker-traffic", title: "Traffic", View: Traffic, about: "broker" },
   { name: "partitions", title: "Partitions", View: Partitions, about: "topic" },

@@ -24,6 +24,7 @@ struct FakeSource : Source {
     out.Single({"kronika_up", MetricType::kGauge, "Up."}, 1);
     return MetricsAnswer(std::move(out));
   }
+  HttpAnswer ClientMetrics() const override { return MetricsAnswer({}); }
   HttpAnswer FoundingText() const override { return {.status = 503}; }
   void Brokers(Done<std::vector<BrokerEntry>> done) const override {
     done(Fail(ErrorCode::kUnavailable, "not while starting"));

@@ -107,6 +107,14 @@ TEST_F(PlanTest, AMirrorOfADiscardedHistoryLeavesItsFloorAndItsId) {
   EXPECT_TRUE(first->spent_topic_ids.Find(id));
 }
 
+TEST_F(PlanTest, ARecoveryEndsAllDelegationTokens) {
+  world_.Must({metadata::DelegationTokenSet{{.id = "id"}},
+               metadata::ConfigSet{metadata::ConfigScope::kClientMetrics, "s", "metrics", "*"}});
+  const metadata::ImagePtr first = Plan({Survivor(3, At(7, 10))}).image;
+  EXPECT_TRUE(first->delegation_tokens.empty());
+  EXPECT_EQ(first->telemetry_subscriptions.size(), 1U);
+}
+
 TEST_F(PlanTest, AMajorityNeedsNoRecoveryAndIsLeftAsItIs) {
   const RecoveryPlan plan = Plan({Survivor(1, At(2, 10)), Survivor(3, At(2, 8))});
   EXPECT_FALSE(plan.needed);

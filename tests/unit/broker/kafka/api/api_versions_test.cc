@@ -20,6 +20,8 @@ kafka::ApiVersionsRequest Request(std::string_view name = "librdkafka",
 TEST(ApiVersions, TellsTheTableInEveryVersion) {
   FakeCluster cluster;
   cluster.SetMetadataVersion(metadata::kFormatVersion);
+  cluster.ApplyRecord(
+      metadata::ConfigSet{metadata::ConfigScope::kClientMetrics, "s", "metrics", "*"});
   for (std::int16_t version = 0; version <= 5; ++version) {
     const auto response = cluster.Call(Request("kgo"), version);
     EXPECT_EQ(response.error_code, KafkaError::kNone) << version;

@@ -138,6 +138,17 @@ TEST_F(LoginsTest, PlainWithoutTlsMustBeEnabled) {
   EXPECT_EQ(realm.MechanismsFor(peer), realm.mechanisms);
 }
 
+TEST_F(LoginsTest, ADelegationTokenExpiresByTheAgreedClock) {
+  const std::int64_t expires_ms = loop.WallNowMs() + 3'600'000;
+  const auto token = std::make_shared<const metadata::DelegationToken>(
+      metadata::DelegationToken{.id = "id", .expires_ms = expires_ms});
+  image->delegation_tokens.Set("id", token);
+  services.agreed_wall_ms = [&] { return expires_ms; };
+  EXPECT_EQ(logins.realm().WhyRevoked({.delegation = token}), "");
+  services.agreed_wall_ms = [&] { return expires_ms + 1; };
+  EXPECT_NE(logins.realm().WhyRevoked({.delegation = token}), "");
+}
+
 TEST_F(LoginsTest, ARefusalComesLateAndCloses) {
   const Instant began = loop.Now();
   EXPECT_EQ(LogIn("nobody"), kFailed);

@@ -60,7 +60,7 @@ TEST(Scram, FirstMessages) {
   for (const auto bad :
        {""sv, "n,"sv, "n,,"sv, "p=tls-unique,,n=u,r=x"sv, "n,a=,n=u,r=x"sv, "n,,m=1,n=u,r=x"sv,
         "n,,n=,r=x"sv, "n,,n=u=,r=x"sv, "n,,n=u\0,r=x"sv, "n,,n=\xff,r=x"sv, "n,,n=u"sv,
-        "n,,n=u,r="sv, "n,,n=u,r=x y"sv, "n,,n=u,r=x,"sv, "n,,n=u,r=x,tokenauth=true"sv}) {
+        "n,,n=u,r="sv, "n,,n=u,r=x y"sv, "n,,n=u,r=x,"sv}) {
     EXPECT_FALSE(ParseScramFirst(bad)) << bad;
   }
 }

@@ -1,4 +1,4 @@
-#include "metadata/controller/liveness.h"
+#include "metadata/controller/brokers/liveness.h"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // Which partition moves next, and where to; see departures.h.
-#include "metadata/controller/departures.h"
+#include "metadata/controller/brokers/departures.h"
 
 #include <algorithm>
 #include <optional>

@@ -1,0 +1,103 @@
+"""Data directories of the metadata versions 15 and 16 open whole; test_released.py says how the samples are made.
+
+tests/released/metadata-15.tar.xz has what metadata-4.tar.xz has, a schema in the registry's topic, and a topic that validates records.
+metadata-16.tar.xz has the first, and two pairs of a telemetry subscription and a delegation token: one in the store, and one only in
+the journal. The tokens belong to User:CN=alice, and do not expire.
+"""
+
+import json
+import sys
+import tempfile
+import urllib.request
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+import ports
+import results
+import test_released
+import wire
+from certificates import THIS_MACHINE, Authority
+from schemas import APIS
+from test_released import SAMPLES, produce
+
+FOR_EVER = 1 << 50
+
+
+class MetadataVersion15(test_released.MetadataVersion4):
+    SAMPLE = SAMPLES / "metadata-15.tar.xz"
+
+    @staticmethod
+    def register(port, subject, schema):
+        request = urllib.request.Request(f"http://127.0.0.1:{port}/subjects/{subject}/versions", json.dumps({"schema": schema}).encode(),
+                                         {"Content-Type": "application/json"})
+        with urllib.request.urlopen(request, timeout=60) as response:
+            return json.load(response)["id"]
+
+    @classmethod
+    def fill(cls, cluster):
+        port = ports.free_port()
+        cluster.stop()
+        cluster.configure(0, schema_registry_listener=f"127.0.0.1:{port}")
+        cluster.start()
+        test_released.MetadataVersion4.fill(cluster)
+        cls.register(port, "checked-value", '"long"')
+        cluster.command("topic", "create", "checked", "-p", "1", "-c", "confluent.value.schema.validation=true")
+
+    def setUp(self):
+        super().setUp()
+        self.registry_port = ports.free_port()
+        self.MORE_KEYS = [f"schema_registry_listener: 127.0.0.1:{self.registry_port}"]
+
+    def assert_all_there(self):
+        super().assert_all_there()
+        self.assertEqual(2, self.register(self.registry_port, "other", '"string"'), "the stored lineage still matches")
+        produce(self.port, "checked", ["\0\0\0\0\1\2"])
+        self.assertRaisesRegex(AssertionError, "has no schema id", produce, self.port, "checked", ["plain"])
+
+
+def secure(folder):
+    """(the node keys of a listener with client certificates, a function that connects alice to it)."""
+    authority, port, secret = Authority(folder), ports.free_port(), Path(folder) / "token.secret"
+    server = authority.issue("CN=broker", THIS_MACHINE)
+    secret.write_text("the secret of the sample of metadata version 16")
+    keys = {"listeners": f"SSL://127.0.0.1:{port}", "tls_certificate": server.certificate, "tls_key": server.key,
+            "tls_client_authority": authority.certificate, "tls_client_auth": "required", "delegation_token_secret_file": secret}
+    return keys, lambda: wire.Connection(port, 30, tls=authority.context(authority.issue("CN=alice")))
+
+
+class MetadataVersion16(test_released.MetadataVersion4):
+    SAMPLE = SAMPLES / "metadata-16.tar.xz"
+    DEFAULTS = (test_released.MetadataVersion4.DEFAULTS[:-1]
+                + f", delegation.token.expiry.time.ms: {FOR_EVER}, delegation.token.max.lifetime.ms: {FOR_EVER}}}")
+
+    @classmethod
+    def fill(cls, cluster):
+        test_released.MetadataVersion4.fill(cluster)
+        with tempfile.TemporaryDirectory(prefix="kronika-test-") as folder:
+            keys, connect = secure(folder)
+            cluster.configure(0, **keys | {"listeners": f"PLAINTEXT://127.0.0.1:{cluster.port(0)},{keys['listeners']}"})
+            for name in ("stored", "journalled"):
+                cluster.stop()
+                cluster.start()
+                cluster.command("client", "subscribe", name, "--metrics", f"{name}.")
+                with connect() as connection:
+                    APIS["CreateDelegationToken"].ask(connection, renewers=[{"principal_type": "User", "principal_name": name}])
+            cluster.kill(0)
+
+    def setUp(self):
+        super().setUp()
+        keys, self.connect = secure(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
+        self.MORE_LISTENERS = "," + keys.pop("listeners")
+        self.MORE_KEYS = [f"{key}: {value}" for key, value in keys.items()]
+
+    def assert_all_there(self):
+        super().assert_all_there()
+        with self.connect() as connection:
+            self.assertEqual(["journalled.", "stored."], APIS["GetTelemetrySubscriptions"].ask(connection)["requested_metrics"])
+            tokens = APIS["DescribeDelegationToken"].ask(connection, owners=None)["tokens"]
+            self.assertEqual(["journalled", "stored"], sorted(each["renewers"][0]["principal_name"] for each in tokens))
+            self.assertEqual([0, 0], [APIS["RenewDelegationToken"].ask(connection, hmac=each["hmac"])["error_code"] for each in tokens])
+
+
+if __name__ == "__main__":
+    results.main()
