@@ -39,7 +39,8 @@ KafkaError CheckPush(const TelemetryPush& push, const ClientSubscription& wanted
 TelemetrySession& ClientTelemetry::SessionOf(const InstanceKey& key,
                                              const ClientSubscription& wanted) {
   ExpireLater();
-  if (wanted.metric_prefixes.empty()) table_.SetMetrics(key, nullptr);
+  if (const auto* known = table_.Find(key); known && known->subscription_id != wanted.id)
+    table_.SetMetrics(key, nullptr);
   const Duration kept =
       std::max<Duration>(kInstanceKeptMin, 2 * std::chrono::milliseconds(wanted.interval_ms));
   TelemetrySession& session = table_.Use(key, scope_.Now() + kept);
@@ -115,9 +116,10 @@ void ClientTelemetry::DecodeNext() {
   scope_.Background(
       [decoded, payload = std::move(push.payload),
        codec = static_cast<wal::Codec>(push.compression), origin = std::move(origin),
-       room = table_.RoomFor(push.key)] {
+       room = table_.RoomFor(push.key), previous = table_.MetricsOf(push.key)] {
         const Instant start = PreciseNow();
         decoded->metrics = DecodePush(payload.bytes(), codec, origin, room);
+        if (decoded->metrics && previous) KeepOmittedCounters(*previous, room, *decoded->metrics);
         decoded->took = PreciseNow() - start;
       },
       [this, decoded, key = push.key, payer = push.throttle] {

@@ -55,6 +55,11 @@ SeriesLimits InstanceTable::RoomFor(const InstanceKey& key) const {
           .bytes = left(bytes_max_ / 2, others.bytes)};
 }
 
+PushedMetricsPtr InstanceTable::MetricsOf(const InstanceKey& key) const {
+  const Instance* instance = FindInstance(key);
+  return instance != nullptr ? instance->metrics : nullptr;
+}
+
 void InstanceTable::SetMetrics(const InstanceKey& key, PushedMetricsPtr metrics) {
   if (FindInstance(key) == nullptr) return;
   Instance& instance = users_.at(key.principal).instances.at(key.id);

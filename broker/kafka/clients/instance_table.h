@@ -61,6 +61,7 @@ class InstanceTable {
   TelemetrySession* Find(const InstanceKey& key);
   // What the instance may hold in place of its present metrics.
   SeriesLimits RoomFor(const InstanceKey& key) const;
+  PushedMetricsPtr MetricsOf(const InstanceKey& key) const;  // null: it has none
   // Null removes them. Nothing happens if the instance is gone.
   void SetMetrics(const InstanceKey& key, PushedMetricsPtr metrics);
   void RemoveExpired(Instant now);

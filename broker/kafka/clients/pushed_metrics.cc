@@ -232,4 +232,27 @@ Result<PushedMetrics> DecodePush(Bytes payload, wal::Codec codec, const PushOrig
   return PushDecoder(origin, limits).Decode(plain);
 }
 
+void KeepOmittedCounters(const PushedMetrics& previous, SeriesLimits limits,
+                         PushedMetrics& newest) {
+  const auto for_each_line = [](std::string_view lines, const auto& visit) {
+    while (!lines.empty()) {
+      const std::string_view line = lines.substr(0, lines.find('\n') + 1);
+      visit(line, line.substr(0, line.rfind(' ')));
+      lines.remove_prefix(line.size());
+    }
+  };
+  std::set<std::string_view> pushed;
+  for_each_line(newest.counters, [&](auto, std::string_view series) { pushed.insert(series); });
+  std::string kept;
+  for_each_line(previous.counters, [&](std::string_view line, std::string_view series) {
+    if (pushed.contains(series) || newest.series >= limits.series ||
+        newest.bytes() + kept.size() + line.size() > limits.bytes)
+      return;
+    kept += line;
+    ++newest.series;
+  });
+  newest.counters += kept;
+  newest.counters.shrink_to_fit();
+}
+
 }  // namespace kronika::broker

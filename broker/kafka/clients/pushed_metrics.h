@@ -55,4 +55,8 @@ struct PushedMetrics {
 Result<PushedMetrics> DecodePush(Bytes payload, wal::Codec codec, const PushOrigin& origin,
                                  SeriesLimits limits);
 
+// Adds the counters of `previous` that `newest` lacks, as far as the limits allow. Some clients,
+// such as franz-go, push a counter only when it has changed.
+void KeepOmittedCounters(const PushedMetrics& previous, SeriesLimits limits, PushedMetrics& newest);
+
 }  // namespace kronika::broker

@@ -100,6 +100,17 @@ TEST_F(Telemetry, RequestsKeepTheIntervalButForTheLastPush) {
   EXPECT_EQ(SeriesAfter(11s), 0U);
 }
 
+TEST_F(Telemetry, CountersOutlastAPushThatOmitsThem) {
+  SubscribeToAll();
+  Push(CumulativeSum("idle", Point(1)) + CumulativeSum("busy", Point(1)) + Gauge("g", Point(1)));
+  EXPECT_EQ(SeriesAfter(1s), 3U);
+  Push(CumulativeSum("busy", Point(2)));
+  EXPECT_EQ(SeriesAfter(1s), 2U);
+  Set("all", "metrics", "other.");
+  Get();
+  EXPECT_EQ(SeriesAfter(1s), 0U);
+}
+
 TEST_F(Telemetry, BadPushesGetTheirCodes) {
   SubscribeToAll();
   EXPECT_EQ(Push(Field(9, std::string(kPushBytesMax, 'x'))), KafkaError::kTelemetryTooLarge);
