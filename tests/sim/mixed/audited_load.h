@@ -27,7 +27,7 @@ inline constexpr const char* kLimitsTopic = "limits";  // its limits of retentio
 
 // An empty value removes the config. Requests view these texts, so they are literals.
 using ConfigTexts = std::map<std::string_view, std::string_view>;
-enum class ConfigOwner : std::int8_t { kTopic = 2, kGroup = 32, kBrokers = 4 };
+enum class ConfigOwner : std::int8_t { kTopic = 2, kGroup = 32, kBrokers = 4, kSubscription = 16 };
 
 class AuditedLoad {
  public:

@@ -55,7 +55,8 @@ constexpr FeatureSpec kFeatureSpecs[] = {
     {Feature::kOlderDisks, "older disks", 0.25, {"older disks put back"}},
     {Feature::kRecovery, "recovery", 0.25, {"recoveries"}},
     {Feature::kMirror, "mirror", 0.35, {"mirrored records compared"}},
-    {Feature::kConditionalAppends, "conditional appends", 0.4, {"conditional appends audited"}}};
+    {Feature::kConditionalAppends, "conditional appends", 0.4, {"conditional appends audited"}},
+    {Feature::kTelemetry, "telemetry", 0.3, {"telemetry pushes"}}};
 static_assert(std::size(kFeatureSpecs) == std::to_underlying(Feature::kCount));
 
 }  // namespace
@@ -70,6 +71,7 @@ Features::Features(std::uint64_t seed) : scenario_{.seed = seed} {
   }
   // The other seeds that CMakeLists.txt names are multiples of 3, and must keep their histories.
   if (seed % 3 == 0) drawn_.reset(std::to_underlying(Feature::kConditionalAppends));
+  if (seed % 3 == 0) drawn_.reset(std::to_underlying(Feature::kTelemetry));
 }
 
 void Features::MakeScenario(Rng& rng) {

@@ -13,6 +13,7 @@
 #include "tests/sim/mixed/features.h"
 #include "tests/sim/mixed/full_restarts.h"
 #include "tests/sim/mixed/mixed_faults.h"
+#include "tests/sim/mixed/telemetry_clients.h"
 
 namespace kronika::sim {
 
@@ -96,6 +97,7 @@ class MixedWorld {
     mixed_.Start();
     if (features_.Has(Feature::kMirror)) mirror_.emplace(mixed_, source_).Start();
     if (features_.Has(Feature::kConditionalAppends)) conditional_.emplace(mixed_).Start();
+    if (features_.Has(Feature::kTelemetry)) telemetry_.emplace(mixed_).Start();
     if (features_.Has(Feature::kConfigChanges))
       mixed_.configs.set_mode(ConfigChanges::Mode::kRandom);
     if (features_.Has(Feature::kUpgrade))
@@ -117,6 +119,7 @@ class MixedWorld {
     FullRestarts restarts(mixed_);
     if (features_.Has(Feature::kOlderDisks)) restarts.CopyDisks();
     if (conditional_) conditional_->Stop();
+    if (telemetry_) telemetry_->Stop();
     mixed_.StopWriters();
     world_.SettleAndCheck();
     if (mixed_.queue) mixed_.queue->Finish();
@@ -153,6 +156,7 @@ class MixedWorld {
   MixedCluster mixed_{cluster_};
   std::optional<AuditedMirror> mirror_;
   std::optional<ConditionalWriters> conditional_;
+  std::optional<TelemetryClients> telemetry_;
 };
 
 }  // namespace
