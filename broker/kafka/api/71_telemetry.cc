@@ -48,6 +48,10 @@ void AnswerSubscriptions(const Services& services, const RequestContext& context
   response.telemetry_max_bytes = static_cast<std::int32_t>(kPushBytesMax);
   response.delta_temporality = false;  // a client may send its next push to another broker
   response.requested_metrics = std::move(wanted.metric_prefixes);
+  // franz-go takes "*" for an ordinary prefix, and would push nothing.
+  if (context.connection->software_name == "kgo") {
+    std::ranges::replace(response.requested_metrics, metadata::kAllClientMetrics, "");
+  }
   reply(response);
 }
 

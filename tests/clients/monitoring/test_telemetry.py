@@ -100,9 +100,10 @@ class Telemetry(ClusterTest):
             wait_for(lambda p=pushes, n=number: sum(each.request["compression_type"] == n for each in p) >= 2, 30, f"pushes in {codec}")
             self.assertEqual({0}, {each.response["error_code"] for each in pushes})
             instance = base64.urlsafe_b64encode(pushes[0].request["client_instance_id"]).decode().rstrip("=")
-            # A changed subscription has removed what the client pushed before.
+            # A changed subscription has removed the earlier values. franz-go pushes only what changes, so it has to reconnect.
+            relay.cut()
             wait_for(lambda i=instance: any(each["client_instance_id"] == i and each["name"].startswith("org.apache.kafka.consumer.")
-                                            and each["value"] > 0 for each in telemetry.series(self.cluster)), 10, "its values are served")
+                                            and each["value"] > 0 for each in telemetry.series(self.cluster)), 20, "its values are served")
         if (prometheus.PROGRAMS / "promtool").exists():
             self.assertEqual("", prometheus.promtool("check", "metrics", stdin=self.cluster.get(0, "/metrics/clients")))
         for result in ("invalid", "shed"):
