@@ -17,7 +17,6 @@ void TelemetryClients::Start() {
     Subscribe(clients_.emplace_back(world_, fmt::format("telemetry-{}", i)), Uuid{{i}});
 }
 
-// This is repeated until the metadata version allows it.
 void TelemetryClients::ChangeSubscription() {
   if (stopped_) return;
   constexpr std::array<std::string_view, 3> kMetrics = {"*", "a.,b.", ""};
