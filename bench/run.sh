@@ -19,6 +19,7 @@ plan||bench_plan|time that the balancer needs to plan for 100 brokers; takes no 
 registry|registry.py|kronika|startup, memory and latency of the schema registry with up to 100,000 schemas
 scale|scale.py|kronika|catch-up of a broker that was offline, compared with Apache Kafka
 scrub|scrub.py|kronika|producer latency while the scrubber verifies replicas
+streams|streams.py|kronika|time that a streams group takes to settle after a member ends, compared with Apache Kafka
 tenants|tenants.py|kronika bench_load|latency beside a client that floods the cluster, and the CPU cost of quotas
 tiering|tiering.py|kronika bench_load bench_catalog|uploads, reads and large catalogs of tiered storage
 tls|tls.sh|kronika bench_load|CPU cost of TLS

@@ -443,6 +443,20 @@ data_dir: /var/lib/kronika
 #   group.share.record.lock.duration.ms: 30000
 #   # A share group member is removed after this time without a heartbeat.
 #   group.share.session.timeout.ms: 45000
+#   # Heartbeat interval for streams group members.
+#   group.streams.heartbeat.interval.ms: 5000
+#   # How long the first assignment of an empty streams group waits for more members to join.
+#   group.streams.initial.rebalance.delay.ms: 3000
+#   # Maximum number of members in a streams group.
+#   group.streams.max.size: 2147483647
+#   # Number of standby copies of each stateful task in a streams group.
+#   group.streams.num.standby.replicas: 0
+#   # Keys of the client.tag.* values in which a task's active and standby copies should differ.
+#   group.streams.rack.aware.assignment.tags: 
+#   # A streams group member is removed after this time without a heartbeat.
+#   group.streams.session.timeout.ms: 45000
+#   # How often streams group members report the offsets of their local state.
+#   group.streams.task.offset.interval.ms: 60000
 #   # How long an object stays in the bucket once it is no longer needed. A broker also deletes no
 #   # objects for this long after it starts, or after the bucket is claimed.
 #   kronika.storage.delete.grace.ms: 3600000

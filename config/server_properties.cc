@@ -42,7 +42,6 @@ constexpr std::string_view kUnused = "no listener uses it, or Kronika has no suc
 constexpr std::string_view kOneKind =
     "there are no dedicated controllers; any broker can be in the metadata quorum";
 constexpr std::string_view kPeers = "inter-broker traffic uses peer_listener";
-constexpr std::string_view kOtherGroups = "streams groups are not supported";
 constexpr std::string_view kCoordinator = "the coordinator has no such setting";
 constexpr std::string_view kSockets = "the operating system sizes the socket buffers";
 constexpr std::string_view kOldAddress =
@@ -60,7 +59,7 @@ constexpr std::pair<std::string_view, std::string_view> kReasons[] = {
     {"group.consumer.", kCoordinator},
     {"group.coordinator.", kCoordinator},
     {"group.share.", "share groups have no such setting"},
-    {"group.streams.", kOtherGroups},
+    {"group.streams.", kCoordinator},
     {"host.name", kOldAddress},
     {"inter.broker.listener.name", kPeers},
     {"listener.name.", "this cannot be set per listener; create users with `kronika user`"},

@@ -113,6 +113,7 @@ class_of() {
     consumer-perf-test) echo org.apache.kafka.tools.ConsumerPerformance ;;
     consumer-groups) echo org.apache.kafka.tools.consumer.group.ConsumerGroupCommand ;;
     share-groups) echo org.apache.kafka.tools.consumer.group.ShareGroupCommand ;;
+    streams-groups) echo org.apache.kafka.tools.streams.StreamsGroupCommand ;;
     log-dirs) echo org.apache.kafka.tools.LogDirsCommand ;;
     delete-records) echo org.apache.kafka.tools.DeleteRecordsCommand ;;
     leader-election) echo org.apache.kafka.tools.LeaderElectionCommand ;;

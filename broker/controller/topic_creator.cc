@@ -7,6 +7,7 @@ namespace kronika::broker {
 namespace {
 constexpr std::size_t kTopicNameBytesMax = 249;
 constexpr Duration kCreationTimeMax = std::chrono::seconds(30);
+constexpr Duration kRefusalsKept = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -51,6 +52,38 @@ void TopicCreator::Want(std::string_view name, std::size_t registered,
   admin_.Call<op::CreateTopics>(kafka::IsInternalTopic(name) ? metadata::TheCluster() : caller,
                                 {.topics = {SpecOf(name, registered)}},
                                 loop_.Now() + kCreationTimeMax, std::move(done));
+}
+
+void TopicCreator::WantAll(std::vector<metadata::TopicRequest> specs,
+                           const metadata::Caller& caller, Ended ended) {
+  std::vector<std::string> names;
+  for (const auto& spec : specs) names.push_back(spec.name);
+  pending_.insert(names.begin(), names.end());
+  auto done = [this, names, ended = std::move(ended)](const Result<op::TopicResults>& results) {
+    ended(results);
+    for (std::size_t i = 0; i < names.size(); ++i) {
+      pending_.erase(names[i]);
+      const ChangeOutcome outcome = OutcomeAt(results, i);
+      if (outcome.error == KafkaError::kNone || outcome.error == KafkaError::kTopicAlreadyExists)
+        continue;
+      if (refusals_.empty()) {
+        refusals_end_ = loop_.Now() + kRefusalsKept;
+        log_.Warn("creation of internal topic {} of a streams group failed: {} {}", names[i],
+                  Name(outcome.error), outcome.text);
+      }
+      if (refusals_.size() < kPendingMax)
+        refusals_[names[i]] =
+            outcome.text.empty() ? std::string(Name(outcome.error)) : outcome.text;
+    }
+  };
+  admin_.Call<op::CreateTopics>(caller, {.topics = std::move(specs)},
+                                loop_.Now() + kCreationTimeMax, std::move(done));
+}
+
+std::string_view TopicCreator::RecentRefusal(std::string_view name) {
+  if (loop_.Now() >= refusals_end_) refusals_.clear();
+  const auto found = refusals_.find(name);
+  return found == refusals_.end() ? std::string_view() : found->second;
 }
 
 }  // namespace kronika::broker

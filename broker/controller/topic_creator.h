@@ -1,5 +1,5 @@
 // TopicCreator: topics that come into being because somebody asked for them: auto-creation from
-// Metadata, and the internal topics of the coordinators.
+// Metadata, the internal topics of the coordinators, and those of Kafka Streams applications.
 //
 // One loop. Invariants:
 // 1. One creation per name is under way, at most `kPendingMax` in all; what is above that is not
@@ -9,9 +9,11 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/log.h"
 #include "base/loop.h"
@@ -41,6 +43,13 @@ class TopicCreator {
   // call starts the creation.
   void Want(std::string_view name, std::size_t registered, const metadata::Caller& caller,
             Ended ended = nullptr);
+  // Starts the creation of all `specs` in one call, with the caller's rights. WouldStart holds for
+  // each, and their number is within room(). Refusals are kept for a few seconds.
+  void WantAll(std::vector<metadata::TopicRequest> specs, const metadata::Caller& caller,
+               Ended ended);
+  // Why WantAll has failed for the topic a moment ago; empty if it has not.
+  std::string_view RecentRefusal(std::string_view name);
+  std::size_t room() const { return kPendingMax - pending_.size(); }
   bool WouldStart(std::string_view name) const {
     return pending_.size() < kPendingMax && !pending_.contains(name);
   }
@@ -54,6 +63,8 @@ class TopicCreator {
   AdminForwarder& admin_;
   const metadata::BrokerSettings settings_;
   std::set<std::string, std::less<>> pending_;
+  std::map<std::string, std::string, std::less<>> refusals_;  // by topic, kPendingMax at most
+  Instant refusals_end_ = {};                                 // when all of them are forgotten
 };
 
 }  // namespace kronika::broker

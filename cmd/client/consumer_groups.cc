@@ -8,6 +8,7 @@
 
 #include "cmd/client/assignors.h"
 #include "cmd/client/share_groups.h"
+#include "cmd/client/streams_groups.h"
 #include "proto/kafka/consumer_group_describe.h"
 #include "proto/kafka/consumer_protocol_assignment.h"
 #include "proto/kafka/delete_groups.h"
@@ -239,7 +240,9 @@ Result<GroupInfo> DescribeGroup(Coordinator& coordinator, Moment deadline) {
     KRONIKA_TRY(DescribeAsConsumerType(coordinator, deadline, info));
     if (info.epoch) return info;
     KRONIKA_ASSIGN(const auto share, DescribeShareGroup(coordinator, deadline));
-    return share.value_or(info);
+    if (share) return *share;
+    KRONIKA_TRY(DescribeAsStreamsType(coordinator, deadline, info));
+    return info;
   }
   KRONIKA_TRY(CheckPart(found, coordinator.Describe()));
   info.state = found.group_state;

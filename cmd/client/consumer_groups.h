@@ -54,9 +54,14 @@ struct GroupMemberInfo {
   std::string host;
   std::vector<TopicPartition> assigned;  // sorted
   std::optional<std::int32_t> epoch;     // none in a classic group
-  // Only in a group of the type "consumer":
+  // Only in groups of the types "consumer" and "streams":
   std::vector<TopicPartition> target;  // what it will have when the group is stable; sorted
   std::optional<bool> upgraded;        // false: it still speaks the classic protocol
+  // Only in a streams group, whose `assigned` and `target` are the inputs of active tasks:
+  std::string process = {};
+  std::string endpoint = {};                   // host:port for interactive queries, or empty
+  std::vector<std::string> active_tasks = {};  // SUBTOPOLOGY_PARTITION
+  std::vector<std::string> standby_tasks = {};
 };
 struct GroupInfo {
   std::string group;
@@ -65,11 +70,12 @@ struct GroupInfo {
   std::string protocol;
   std::int32_t coordinator = -1;
   std::vector<GroupMemberInfo> members;  // by member id
-  // Only of the types "consumer" and "share", whose `protocol` is the broker's assignor:
+  // Not of classic groups. In the others `protocol` is the broker's assignor:
   std::optional<std::int32_t> epoch;
   std::optional<std::int32_t> target_epoch;
   GroupKind kind = GroupKind::kConsumer;
-  std::string type() const { return epoch ? std::string(NameOf(kind)) : "classic"; }
+  std::string type() const { return epoch ? protocol_type : "classic"; }
+  bool is_streams() const { return type() == "streams"; }
 };
 // Of any type.
 Result<GroupInfo> DescribeGroup(Coordinator& coordinator, Moment deadline);

@@ -37,7 +37,29 @@ void SetShareDefaults(const ConfigMap& configs, BrokerSettings& out) {
       ConfigAsBool(ValueInForce("errors.deadletterqueue.auto.create.topics.enable", configs));
 }
 
+void SetStreamsDefaults(const ConfigMap& configs, BrokerSettings& out) {
+  for (const auto& [name, value] : configs) {
+    if (name.starts_with("group.streams.")) out.streams.Set(name.substr(name.find('.') + 1), value);
+  }
+}
+
 }  // namespace
+
+void StreamsSettings::Set(std::string_view name, std::string_view value) {
+  const auto small = [&] { return static_cast<std::int32_t>(ConfigAsInt(value)); };
+  if (name == "streams.session.timeout.ms") session_timeout_ms = small();
+  if (name == "streams.heartbeat.interval.ms") heartbeat_interval_ms = small();
+  if (name == "streams.max.size") members_max = small();
+  if (name == "streams.num.standby.replicas") standby_replicas = small();
+  if (name == "streams.initial.rebalance.delay.ms") initial_delay_ms = small();
+  if (name == "streams.task.offset.interval.ms") task_offset_interval_ms = small();
+  if (name == "streams.acceptable.recovery.lag") acceptable_recovery_lag = ConfigAsInt(value);
+  if (name != "streams.rack.aware.assignment.tags") return;
+  rack_aware_tags.clear();
+  for (const auto tag : std::views::split(value, ',')) {
+    if (!tag.empty()) rack_aware_tags.emplace_back(tag.begin(), tag.end());
+  }
+}
 
 BrokerSettings ResolveBrokerSettings(const ConfigMap& configs) {
   auto number = [&](std::string_view name) { return ConfigAsInt(ValueInForce(name, configs)); };
@@ -106,6 +128,7 @@ BrokerSettings ResolveBrokerSettings(const ConfigMap& configs) {
       .storage_interval_ms = number("kronika.storage.interval.ms")};
   out.balance_repair_throttled = ConfigAsBool(ValueInForce("balance.repair.throttled", configs));
   SetShareDefaults(configs, out);
+  SetStreamsDefaults(configs, out);
   return out;
 }
 

@@ -30,6 +30,24 @@ struct TokenLifetimes {
   bool operator==(const TokenLifetimes&) const = default;
 };
 
+// group.streams.*, or what they come to with a group's own streams.* configs.
+struct StreamsSettings {
+  std::int32_t session_timeout_ms = 45'000;
+  std::int32_t heartbeat_interval_ms = 5'000;
+  std::int32_t members_max = 2'147'483'647;
+  std::int32_t standby_replicas = 0;
+  std::int32_t initial_delay_ms = 3'000;
+  std::int32_t task_offset_interval_ms = 60'000;
+  std::int64_t acceptable_recovery_lag = 10'000;
+  std::vector<std::string> rack_aware_tags = {};
+  bool operator==(const StreamsSettings&) const = default;
+
+  // `name` is that of a group config, and `value` has been checked. Other names are ignored.
+  void Set(std::string_view name, std::string_view value);
+};
+// A topology's tasks and their standbys have to fit into one batch (safety rule K9).
+inline constexpr std::int64_t kStandbyReplicasMax = 5;
+
 struct BrokerSettings {
   bool auto_create_topics = true;
   bool leader_rebalance = true;
@@ -95,6 +113,7 @@ struct BrokerSettings {
   std::int32_t share_lock_duration_ms = 30'000;
   std::int32_t share_delivery_count_limit = 5;
   std::int32_t share_record_locks_max = 2'000;
+  StreamsSettings streams = {};
   std::string dead_letter_topic_prefix = "dlq.";
   bool creates_dead_letter_topics = false;
   std::int64_t storage_grace_ms = 3'600'000;

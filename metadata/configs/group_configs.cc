@@ -150,6 +150,80 @@ constexpr auto kGroupConfigs = std::to_array<ConfigDefinition>({
      .max = kIntMax,
      .synonym = "group.share.session.timeout.ms",
      .documentation = "A share group member is removed after this time without a heartbeat."},
+    {.name = "streams.acceptable.recovery.lag",
+     .type = ConfigType::kLong,
+     .default_value = "10000",
+     .min = 0,
+     .max = kLongMax,
+     .documentation = "Passed on to the members of a streams group. Kafka Streams uses it only for "
+                      "warm-up tasks, which are never assigned."},
+    {.name = "streams.assignment.interval.ms",
+     .type = ConfigType::kInt,
+     .default_value = "1000",
+     .effect = ConfigEffect::kNoOp,
+     .min = 0,
+     .max = kIntMax,
+     .synonym = "group.streams.assignment.interval.ms",
+     .documentation = "The next assignment is computed as soon as the previous one has finished."},
+    {.name = "streams.assignor.name",
+     .default_value = "sticky",
+     .one_of = "sticky",
+     .documentation = "The assignor of a streams group; there is one."},
+    {.name = "streams.assignor.offload.enable",
+     .type = ConfigType::kBoolean,
+     .default_value = "true",
+     .effect = ConfigEffect::kNoOp,
+     .synonym = "group.streams.assignor.offload.enable",
+     .documentation = "The assignor always runs in the background."},
+    {.name = "streams.heartbeat.interval.ms",
+     .type = ConfigType::kInt,
+     .default_value = "5000",
+     .min = 1,
+     .max = kIntMax,
+     .synonym = "group.streams.heartbeat.interval.ms",
+     .documentation = "Heartbeat interval for streams group members."},
+    {.name = "streams.initial.rebalance.delay.ms",
+     .type = ConfigType::kInt,
+     .default_value = "3000",
+     .min = 0,
+     .max = kIntMax,
+     .synonym = "group.streams.initial.rebalance.delay.ms",
+     .documentation =
+         "How long the first assignment of an empty streams group waits for more members to join."},
+    {.name = "streams.num.standby.replicas",
+     .type = ConfigType::kInt,
+     .default_value = "0",
+     .min = 0,
+     .max = kStandbyReplicasMax,
+     .synonym = "group.streams.num.standby.replicas",
+     .documentation = "Number of standby copies of each stateful task in a streams group."},
+    {.name = "streams.num.warmup.replicas",
+     .type = ConfigType::kInt,
+     .default_value = "2",
+     .effect = ConfigEffect::kNoOp,
+     .min = 0,
+     .max = kIntMax,
+     .synonym = "group.streams.num.warmup.replicas",
+     .documentation = "Warm-up tasks are never assigned."},
+    {.name = "streams.rack.aware.assignment.tags",
+     .type = ConfigType::kList,
+     .synonym = "group.streams.rack.aware.assignment.tags",
+     .documentation = "Keys of the client.tag.* values in which a task's active and standby copies "
+                      "should differ."},
+    {.name = "streams.session.timeout.ms",
+     .type = ConfigType::kInt,
+     .default_value = "45000",
+     .min = 1,
+     .max = kIntMax,
+     .synonym = "group.streams.session.timeout.ms",
+     .documentation = "A streams group member is removed after this time without a heartbeat."},
+    {.name = "streams.task.offset.interval.ms",
+     .type = ConfigType::kInt,
+     .default_value = "60000",
+     .min = 1,
+     .max = kIntMax,
+     .synonym = "group.streams.task.offset.interval.ms",
+     .documentation = "How often streams group members report the offsets of their local state."},
 });
 
 }  // namespace
@@ -173,6 +247,11 @@ SessionTimes ConsumerTimesOf(std::span<const ConfigValue> own, SessionTimes defa
       out.heartbeat_interval_ms = static_cast<std::int32_t>(ConfigAsInt(value));
   }
   return out;
+}
+
+StreamsSettings StreamsSettingsOf(std::span<const ConfigValue> own, StreamsSettings defaults) {
+  for (const auto& [name, value] : own) defaults.Set(name, value);
+  return defaults;
 }
 
 std::vector<DescribedConfig> DescribeGroupConfigs(std::span<const ConfigValue> own,

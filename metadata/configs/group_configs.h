@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "metadata/configs/broker_configs.h"
 #include "metadata/configs/topic_configs.h"
 #include "metadata/image/image.h"
 
@@ -27,6 +28,7 @@ struct SessionTimes {
 
 // The times of a group with the configs `own`, on a broker with `defaults`.
 SessionTimes ConsumerTimesOf(std::span<const ConfigValue> own, SessionTimes defaults);
+StreamsSettings StreamsSettingsOf(std::span<const ConfigValue> own, StreamsSettings defaults);
 
 // Every config of the table. `node_file` has the broker's configs.
 std::vector<DescribedConfig> DescribeGroupConfigs(std::span<const ConfigValue> own,

@@ -26,12 +26,14 @@ Status ApplyGroupChange(const Image& image, const ConfigChange& change, ConfigVa
   if (known == nullptr) {
     if (FindTopicConfig(change.name) != nullptr)
       return Refused(change.name + " is a topic config, not a group config");
-    if (!change.name.starts_with("streams."))
-      return CheckConfigs(GroupConfigs(), {{change.name, ""}});
-    return Refused(change.name + " cannot be set: Kronika has no streams groups");
+    return CheckConfigs(GroupConfigs(), {{change.name, ""}});
   }
+  if (change.name.starts_with("streams."))
+    KRONIKA_TRY(NeedsFormatVersion(image, kVersionOfStreamsGroups));
   if (!change.name.starts_with("consumer."))
     KRONIKA_TRY(NeedsFormatVersion(image, kVersionOfShareGroups));
+  if (change.operation != ConfigOperation::kSet && known->type == ConfigType::kList)
+    return Refused(change.name + " can only be set or deleted as a whole");
   if (change.operation != ConfigOperation::kSet)
     return Refused(change.name + " is not a list: it can only be set or deleted");
   if (!change.value) return Refused("Null value not supported for configs: " + change.name);
@@ -95,14 +97,20 @@ std::optional<Refusal> GroupConfigPlanner::CheckSubject(const std::string& group
 }
 
 std::optional<Refusal> GroupConfigPlanner::CheckTimes(const ConfigValues& wanted) const {
-  const auto [session_ms, heartbeat_ms] = ConsumerTimesOf(
-      wanted, {.session_timeout_ms = view_.settings.consumer_session_timeout_ms,
-               .heartbeat_interval_ms = view_.settings.consumer_heartbeat_interval_ms});
-  if (session_ms > heartbeat_ms) return std::nullopt;
-  return Refuse(RefusalCode::kInvalidConfig,
-                fmt::format("consumer.session.timeout.ms ({}) must be greater than "
-                            "consumer.heartbeat.interval.ms ({})",
-                            session_ms, heartbeat_ms));
+  const auto check = [](std::string_view type, SessionTimes times) -> std::optional<Refusal> {
+    if (times.session_timeout_ms > times.heartbeat_interval_ms) return std::nullopt;
+    return Refuse(RefusalCode::kInvalidConfig,
+                  fmt::format("{0}.session.timeout.ms ({1}) must be greater than "
+                              "{0}.heartbeat.interval.ms ({2})",
+                              type, times.session_timeout_ms, times.heartbeat_interval_ms));
+  };
+  const BrokerSettings& defaults = view_.settings;
+  const SessionTimes consumer = ConsumerTimesOf(
+      wanted, {defaults.consumer_session_timeout_ms, defaults.consumer_heartbeat_interval_ms});
+  if (auto wrong = check("consumer", consumer)) return wrong;
+  const StreamsSettings streams = StreamsSettingsOf(wanted, defaults.streams);
+  if (streams == defaults.streams) return std::nullopt;
+  return check("streams", {streams.session_timeout_ms, streams.heartbeat_interval_ms});
 }
 
 std::optional<Refusal> GroupConfigPlanner::Plan(const AlterRequest& request, Records& records) {

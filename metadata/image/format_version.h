@@ -92,6 +92,8 @@ inline constexpr std::uint32_t kVersionOfSchemas = 15;
 // Deleted topics whose ids are marked as this cluster's are not remembered.
 inline constexpr std::uint32_t kVersionOfMarkedTopicIds = 15;
 
+// Coordinators know the records of streams groups, and groups can have streams.* configs.
+inline constexpr std::uint32_t kVersionOfStreamsGroups = 16;
 // There are subscriptions to the metrics of clients (decision 0078).
 inline constexpr std::uint32_t kVersionOfTelemetry = 16;
 // There are delegation tokens (decision 0079).

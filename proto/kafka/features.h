@@ -12,10 +12,11 @@ namespace kronika::kafka {
 inline constexpr std::string_view kMetadataVersionFeature = "kronika.metadata.version";
 
 // Kafka's features, by which clients choose their protocols: the second version of transactions
-// (KIP-890), consumer groups (KIP-848), and share groups (KIP-932; level 2 has the dead letters of
-// KIP-1191). Their levels follow from the metadata version.
+// (KIP-890), consumer groups (KIP-848), share groups (KIP-932; level 2 has the dead letters of
+// KIP-1191) and streams groups (KIP-1071). Their levels follow from the metadata version.
 inline constexpr std::string_view kTransactionVersionFeature = "transaction.version";
 inline constexpr std::string_view kGroupVersionFeature = "group.version";
 inline constexpr std::string_view kShareVersionFeature = "share.version";
+inline constexpr std::string_view kStreamsVersionFeature = "streams.version";
 
 }  // namespace kronika::kafka

@@ -47,7 +47,8 @@ def java_hash(text):
 @clients.needs("kcat")
 @clients.needs_kafka_python()
 class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, coordinated.Transactions, coordinated.ConsumerGroups,
-               coordinated.ShareGroups, replica_dirs.ReplicaDirs, quota_keys.Quotas, TelemetryAndTokens, ClusterTest):
+               coordinated.StreamsGroups, coordinated.ShareGroups, replica_dirs.ReplicaDirs, quota_keys.Quotas, TelemetryAndTokens,
+               ClusterTest):
     SETTINGS = {"broker_defaults": "{group.initial.rebalance.delay.ms: 100, transaction.state.log.num.partitions: 3}"}  # noqa: RUF012
 
     @classmethod

@@ -1,7 +1,7 @@
 """A client that asks for something which the cluster lacks ends with a message, and does not wait for ever.
 
 The broker starts from tests/released/one-broker-version-3.tar.xz: a data directory of metadata version 3, with the topic "orders".
-Transactions, the groups of KIP-848 and share groups are missing until Kafka's tool raises the version; streams groups always are.
+Transactions, the groups of KIP-848, share groups and streams groups are missing until Kafka's tool raises the version.
 Seen to fail: with the planted bug transactions-before-upgrade (KRONIKA_BIN=build/dev/kronika, KRONIKA_PLANTED=...).
 """
 
@@ -120,28 +120,6 @@ class Refused(Version3):
         self.assertIn("does not support the share group protocol",
                       self.java("org.apache.kafka.tools.consumer.ConsoleShareConsumer", "--topic", "orders", "--timeout-ms", "15000"))
 
-
-class Raised(Version3):
-    def levels(self):
-        return dict(re.findall(r"Feature: (\S+) .*FinalizedVersionLevel: (\d+)", self.java("features", "describe")))
-
-    def test_kafkas_tool_raises_all_features_and_lowers_none(self):
-        if LONG_FORM:
-            self.assertIn("can be upgraded", self.java("features", "upgrade", "--feature", "group.version=1", "--dry-run"))
-            self.assertEqual({"kronika.metadata.version": "3", "transaction.version": "0", "group.version": "0", "share.version": "0"},
-                             self.levels())
-        self.assertIn("was upgraded to 2", self.java("features", "upgrade", "--feature", "transaction.version=2"))
-        if LONG_FORM:
-            self.assertIn("cannot be downgraded", self.java("features", "disable", "--feature", "group.version"))
-        self.assertEqual({"kronika.metadata.version": "4", "transaction.version": "2", "group.version": "1", "share.version": "0"},
-                         self.levels())
-        self.assertEqual(0, self.transact().returncode)
-        self.assertEqual(["one", "two", "three"], self.python(CONSUMER).stdout.split())
-        self.assertRegex(self.python(SHARE_CONSUMER).stderr, NO_SHARE_GROUPS)
-        self.assertIn("was upgraded to 2", self.java("features", "upgrade", "--feature", "share.version=2"))
-        self.cluster.command("group", "config", "sharers", "share.auto.offset.reset=earliest")
-        self.assertEqual(["one"], self.python(SHARE_CONSUMER).stdout.split())
-
     @long_form
     def test_streams_group(self):
         jars = run([ROOT / "tests" / "clients" / "exactly_once" / "build.sh", "streams"], 1200, check=False)
@@ -151,6 +129,28 @@ class Raised(Version3):
         source.write_text(STREAMS)
         done = run(["java", "-cp", jars.stdout.strip(), source, self.cluster.bootstrap, self.folder / "state"], 120, check=False)
         self.assertIn("does not support the STREAMS group protocol", done.stderr)
+
+
+class Raised(Version3):
+    def levels(self):
+        return dict(re.findall(r"Feature: (\S+) .*FinalizedVersionLevel: (\d+)", self.java("features", "describe")))
+
+    def test_kafkas_tool_raises_all_features_and_lowers_none(self):
+        if LONG_FORM:
+            self.assertIn("can be upgraded", self.java("features", "upgrade", "--feature", "group.version=1", "--dry-run"))
+            self.assertEqual({"kronika.metadata.version": "3", "transaction.version": "0", "group.version": "0", "share.version": "0",
+                              "streams.version": "0"}, self.levels())
+        self.assertIn("was upgraded to 2", self.java("features", "upgrade", "--feature", "transaction.version=2"))
+        if LONG_FORM:
+            self.assertIn("cannot be downgraded", self.java("features", "disable", "--feature", "group.version"))
+        self.assertEqual({"kronika.metadata.version": "4", "transaction.version": "2", "group.version": "1", "share.version": "0",
+                          "streams.version": "0"}, self.levels())
+        self.assertEqual(0, self.transact().returncode)
+        self.assertEqual(["one", "two", "three"], self.python(CONSUMER).stdout.split())
+        self.assertRegex(self.python(SHARE_CONSUMER).stderr, NO_SHARE_GROUPS)
+        self.assertIn("was upgraded to 2", self.java("features", "upgrade", "--feature", "share.version=2"))
+        self.cluster.command("group", "config", "sharers", "share.auto.offset.reset=earliest")
+        self.assertEqual(["one"], self.python(SHARE_CONSUMER).stdout.split())
 
 
 if __name__ == "__main__":

@@ -21,7 +21,7 @@ kronika_sources(kronika-sim
   brokers/sim_bucket.cc clients/cluster_seeker.cc cluster/tier_check.cc cluster/tier_faults.cc cluster/tier_outage.cc oracles/bucket_oracle.cc
   cluster/scenario.cc mixed/audited_load.cc mixed/audited_queue.cc mixed/bucket_faults.cc mixed/config_changes.cc mixed/deletion_check.cc
   mixed/features.cc mixed/full_restarts.cc mixed/health_check.cc mixed/host_faults.cc mixed/ledger.cc mixed/mixed_cluster.cc
-  mixed/conditional_writers.cc mixed/telemetry_clients.cc
+  mixed/conditional_writers.cc mixed/streams_application.cc mixed/telemetry_clients.cc
   mixed/mixed_world.cc mixed/audited_mirror.cc mixed/mirror_operator.cc mixed/mirror_reversal.cc
   source/copy_oracle.cc source/source_cluster.cc source/source_log.cc)
 target_link_libraries(kronika-sim PRIVATE kronika_fakes kronika_broker kronika_kafka_layouts)
@@ -58,11 +58,13 @@ if(KRONIKA_TEST_BUILD)
   kronika_sim_world(balance 1..1 1..200 20)
   kronika_sim_world(operator 1..100 1..1000 400)
   kronika_sim_world(recovery 1..40 1..3000 200)
-  # Compaction by lagging metadata; older disks beside a newer bucket; dead letters by lagging metadata; a mirror; conditional appends.
-  foreach(seed 6 9 30 27 7)
+  # Compaction by lagging metadata; older disks beside a newer bucket; dead letters by lagging metadata; a mirror; conditional appends;
+  # a streams group.
+  foreach(seed 6 9 30 27 7 16)
     kronika_sim_test(mixed_seed_${seed} sim kronika-sim mixed --seed ${seed})
   endforeach()
   kronika_sim_test(mixed_seeds_long "sim;long" kronika-sim mixed --seeds 1..500)
+  kronika_sim_test(mixed_planted sim ${CMAKE_CURRENT_SOURCE_DIR}/hunt.sh ${CMAKE_BINARY_DIR} mixed 60)
 
   set(repeatable ${CMAKE_CURRENT_SOURCE_DIR}/repeatable.sh ${CMAKE_BINARY_DIR})
   kronika_sim_test(core_repeatable sim ${repeatable} core 1 40)

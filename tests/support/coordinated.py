@@ -1,10 +1,11 @@
-"""The cases of test_every_key.py for transactions, consumer groups and share groups. kcat reads only committed records."""
+"""The cases of test_every_key.py for transactions, consumer, streams and share groups. kcat reads only committed records."""
 
 import time
 
 import wire
 from process import wait_for
 from schemas import APIS, ERRORS
+from members import LEAVE, counting, joining
 
 GROUP_KEY, TRANSACTION_KEY = 0, 1
 TRANSACTIONAL = 0x10
@@ -137,6 +138,29 @@ class ConsumerGroups:
         name = self.create("described-consumers")
         told, = APIS["ConsumerGroupDescribe"].ask(self.join_consumer_group(name), group_ids=[name])["groups"]
         self.assertEqual([("first", [name])], [(each["member_id"], each["subscribed_topic_names"]) for each in told["members"]])
+
+
+class StreamsGroups:
+    def join_streams_group(self, name):
+        """Of the topic of that name; returns the connection to the coordinator."""
+        return first_answer(self, GROUP_KEY, name, "StreamsGroupHeartbeat", **joining(name, counting(name)))[0]
+
+    def test_streams_group_heartbeat(self):
+        """A group can be deleted once its member has left."""
+        name = self.create("streams")
+        coordinator = self.join_streams_group(name)
+
+        def delete():
+            return APIS["DeleteGroups"].ask(coordinator, groups_names=[name])["results"][0]["error_code"]
+        self.assertEqual(ERRORS["NON_EMPTY_GROUP"], delete())
+        APIS["StreamsGroupHeartbeat"].ask(coordinator, group_id=name, member_id="first", member_epoch=LEAVE)
+        self.assertEqual(0, delete())
+
+    def test_streams_group_describe(self):
+        name = self.create("described-streams")
+        told, = APIS["StreamsGroupDescribe"].ask(self.join_streams_group(name), group_ids=[name])["groups"]
+        self.assertEqual((["first"], [[name]]), ([each["member_id"] for each in told["members"]],
+                                                 [each["source_topics"] for each in told["topology"]["subtopologies"]]))
 
 
 class SharedTopic:

@@ -7,7 +7,7 @@ import wire
 from process import wait_for
 from schemas import APIS, ERRORS
 
-LEAVE, ACCEPT = -1, 1
+LEAVE, ACCEPT, MISSING_INTERNAL_TOPICS = -1, 1, 3
 NOT_YET = {ERRORS[name] for name in ("COORDINATOR_NOT_AVAILABLE", "COORDINATOR_LOAD_IN_PROGRESS", "NOT_COORDINATOR")}
 
 
@@ -238,3 +238,51 @@ class ShareWorker:
             batches = [{"first_offset": each, "last_offset": each, "acknowledge_types": [ACCEPT]} for each in offsets]
             told = ask("ShareAcknowledge", LEAVE, {"acknowledgement_batches": batches})
             assert [each["error_code"] for each in told] == [0], told
+
+
+def counting(source, changelog=None, **topic):
+    """A streams group's topology that reads `source`, with a store if there is a `changelog`; `topic` has more fields of that."""
+    changelogs = [{"name": changelog, **topic}] if changelog else []
+    return {"subtopologies": [{"subtopology_id": "0", "source_topics": [source], "state_changelog_topics": changelogs}]}
+
+
+def joining(group, topology, member="first"):
+    """The fields of a first heartbeat."""
+    return {"group_id": group, "member_id": member, "process_id": member, "rebalance_timeout_ms": 300_000, "topology": topology,
+            "active_tasks": [], "standby_tasks": [], "warmup_tasks": []}
+
+
+def tasks_in(lists):
+    return {(each["subtopology_id"], number) for each in lists for number in each["partitions"]}
+
+
+class StreamsMember:
+    """Speaks StreamsGroupHeartbeat by hand. It takes and releases tasks at once, and reports them only when they have changed."""
+
+    def __init__(self, connection, group, topology, member="first", **more):
+        self.connection, self.names = connection, {"group_id": group, "member_id": member}
+        self.next, self.active, self.told = joining(group, topology, member) | more, set(), None
+        self._owned = {"active_tasks": [], "standby_tasks": [], "warmup_tasks": []}
+
+    def beat(self):
+        """Returns the answer. After an error the same heartbeat is sent again."""
+        self.told = told = APIS["StreamsGroupHeartbeat"].ask(self.connection, **self.next)
+        if told["error_code"]:
+            return told
+        self.next = self.names | {"member_epoch": told["member_epoch"], "endpoint_information_epoch": told["endpoint_information_epoch"]}
+        given = {role: told[role] for role in self._owned}
+        if told["active_tasks"] is not None and given != self._owned:
+            self._owned, self.active = given, tasks_in(told["active_tasks"])
+            self.next |= given
+        return told
+
+    def has_news(self):
+        return "active_tasks" in self.next
+
+    def status(self, code):
+        """Sends a heartbeat, and returns the text of that status, or an empty one."""
+        return "".join(each["status_detail"] for each in self.beat()["status"] or [] if each["status_code"] == code)
+
+    def leave(self):
+        self.next, self.active = self.names | {"member_epoch": LEAVE}, set()
+        return self.beat()

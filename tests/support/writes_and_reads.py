@@ -10,6 +10,7 @@ from typing import NamedTuple
 import wire
 from schemas import APIS
 from secured import ALLOW, ITERATIONS, OPERATIONS, RESOURCES
+from members import counting, joining
 
 TOPIC, READ = RESOURCES.index("topic"), OPERATIONS.index("read")
 SCRAM_SHA_256, TRANSACTIONAL, READ_COMMITTED, ACCEPT = 1, 0x10, 1, 1
@@ -86,6 +87,7 @@ def reads(s):
         "classic group": (request("DescribeGroups", groups=[s.name]), only("group_state", "members")),
         "membership": (request("Heartbeat", group_id=s.name, member_id="other", group_instance_id="static"), only("error_code")),
         "consumer group": (request("ConsumerGroupDescribe", group_ids=[s.name]), only("error_code", "subscribed_topic_names")),
+        "streams group": (request("StreamsGroupDescribe", group_ids=[s.name]), only("error_code", "process_id")),
         "share group": (request("ShareGroupDescribe", group_ids=[s.name]), only("error_code", "subscribed_topic_names")),
         "share offsets": (request("DescribeShareGroupOffsets", groups=[{"group_id": s.name, "topics": None}]), only("start_offset")),
         "transaction": (request("DescribeTransactions", transactional_ids=[s.name]), until_it_ends),
@@ -177,6 +179,11 @@ def consumer_group(s):
     yield [request("ConsumerGroupHeartbeat", **member, member_epoch=LEAVE)]
 
 
+def streams_group(s):
+    yield [request("StreamsGroupHeartbeat", **joining(s.name, counting(s.topic)))]
+    yield [request("StreamsGroupHeartbeat", group_id=s.name, member_id="first", member_epoch=LEAVE)]
+
+
 def share_group(s):
     member = {"group_id": s.name, "member_id": "first"}
 
@@ -218,7 +225,8 @@ WRITES = [
     (records, [COORDINATOR, CONTROLLER]),
     (records_with_acks_1, [COORDINATOR]),  # with more replicas, the answer comes before the record can be read
     *((story, [broker]) for story in (topics, deletion, rights) for broker in (CONTROLLER, COORDINATOR)),
-    *((story, [COORDINATOR]) for story in (offsets, classic_group, consumer_group, share_group, open_transaction, ended_transaction)),
+    *((story, [COORDINATOR]) for story in (offsets, classic_group, consumer_group, streams_group, share_group, open_transaction,
+                                           ended_transaction)),
 ]
 
 NEITHER = {

@@ -1,4 +1,4 @@
-// Steps, time limits and jobs of a consumer group; see consumer_group.h.
+// Steps and jobs of a consumer group; see consumer_group.h.
 #include "broker/coordinator/group/consumer_group.h"
 
 #include <algorithm>
@@ -8,21 +8,8 @@
 namespace kronika::broker {
 namespace {
 
-// A heartbeat that is due sooner will probably come before the targets that are computed now.
-constexpr std::int64_t kAssigningMs = 20;
 // Changes that are kept while a job runs; beyond them all topics are tried.
 constexpr std::size_t kUnmatchedMax = 1'000;
-
-std::size_t RequestBytes(const GroupRequest& request) {
-  if (const auto* call = std::get_if<ConsumerHeartbeatCall>(&request.call))
-    return RecordBytes(*call);
-  std::size_t out = kRecordOverheadBytes;
-  if (const auto* call = std::get_if<JoinCall>(&request.call)) {
-    // The topics are stored once more beside the metadata.
-    for (const auto& protocol : call->protocols) out += 2 * protocol.metadata.size();
-  }
-  return out;
-}
 
 bool SubscribesToAny(const ConsumerDraft& draft, const TopicChanges& changes) {
   return HasAnyOf(draft.named_topics(), changes) ||
@@ -35,84 +22,20 @@ bool SubscribesToAny(const ConsumerDraft& draft, const TopicChanges& changes) {
 
 ConsumerGroup::ConsumerGroup(std::string name, ConsumerDraft draft, const GroupOptions& options,
                              const metadata::ImagePtr& image, GroupTime now)
-    : name_(std::move(name)),
-      draft_(std::move(draft)),
-      options_(options),
-      image_(image),
-      now_(now) {
+    : ReconcilingGroup(std::move(name), std::move(draft), options, image, now) {
   StartSessions();
 }
 
-metadata::SessionTimes ConsumerGroup::Times() const {
-  auto times =
+ReconcilingGroup::Limits ConsumerGroup::CurrentLimits() const {
+  return {
       metadata::ConsumerTimesOf(metadata::OwnGroupConfigs(*image_, name_),
                                 {.session_timeout_ms = options_.consumer_session_timeout_ms,
-                                 .heartbeat_interval_ms = options_.consumer_heartbeat_interval_ms});
-  // The group's configs were checked against another node file, or an earlier one.
-  if (times.heartbeat_interval_ms >= times.session_timeout_ms)
-    times.heartbeat_interval_ms = std::max(times.session_timeout_ms / 3, 1);
-  return times;
-}
-
-// Makes the sessions agree with the records. Time limits that run already go on.
-void ConsumerGroup::StartSessions() {
-  std::erase_if(sessions_, [&](const auto& item) { return !stored().Find(item.first); });
-  for (const auto& [id, member] : stored().members) {
-    Session& session = sessions_.contains(id) ? sessions_.at(id) : Renew(id);
-    session.knows_assignment = false;
-    if (stored().ProgressOf(id).revoking.empty()) {
-      session.rebalance_deadline_ms = kNever;
-    } else {
-      StartRebalanceTimer(id);
-    }
-    earliest_deadline_ms_ = std::min(earliest_deadline_ms_, session.deadline_ms);
-  }
-}
-
-ConsumerGroup::Session& ConsumerGroup::Renew(const std::string& member) {
-  const auto& classic = stored().Find(member)->classic;
-  Session& session = sessions_[member];
-  session.deadline_ms =
-      now_.steady_ms + (classic ? classic->session_timeout_ms : Times().session_timeout_ms);
-  earliest_deadline_ms_ = std::min(earliest_deadline_ms_, session.deadline_ms);
-  return session;
-}
-
-// A timer that runs already goes on.
-void ConsumerGroup::StartRebalanceTimer(const std::string& member) {
-  std::int64_t& deadline = sessions_.at(member).rebalance_deadline_ms;
-  deadline = std::min(deadline, now_.steady_ms + stored().Find(member)->rebalance_timeout_ms);
-  earliest_deadline_ms_ = std::min(earliest_deadline_ms_, deadline);
-}
-
-void ConsumerGroup::Remove(const std::string& member) {
-  draft_.Remove(member);
-  removed_.insert(sessions_.extract(member));
-  subscribers_changed_ = true;
-}
-
-std::size_t ConsumerGroup::RemoveExpired() {
-  if (now_.steady_ms < earliest_deadline_ms_) return 0;
-  earliest_deadline_ms_ = kNever;
-  std::vector<std::string> expired;
-  for (const auto& [id, session] : sessions_) {
-    const std::int64_t deadline = std::min(session.deadline_ms, session.rebalance_deadline_ms);
-    if (deadline <= now_.steady_ms) {
-      expired.push_back(id);
-    } else {
-      earliest_deadline_ms_ = std::min(earliest_deadline_ms_, deadline);
-    }
-  }
-  for (const auto& id : expired) Remove(id);
-  return expired.size();
+                                 .heartbeat_interval_ms = options_.consumer_heartbeat_interval_ms}),
+      options_.consumer_members_max};
 }
 
 void ConsumerGroup::Begin(GroupTime now) {
-  now_ = now;
-  removed_.clear();
-  if (!job_ || !job_->done) return;
-  const RunningJob job = *std::exchange(job_, std::nullopt);
-  if (job.outdated) return;
+  const RunningJob job = BeginStep(now);
   if (job.match) {
     for (auto& [pattern, matched] : job.match->matches) {
       matched.timestamp_ms = now.wall_ms;
@@ -121,49 +44,13 @@ void ConsumerGroup::Begin(GroupTime now) {
     matched_for_ = std::move(job.match->subscribers);
     return;
   }
-  if (job.assign->epoch != stored().epoch()) return;
+  if (!job.assign || job.assign->epoch != stored().epoch()) return;
   for (auto& member : job.assign->members) draft_.SetTarget(member.id, std::move(member.target));
   draft_.SealTargets(now.wall_ms);
 }
 
-// Heartbeats also pass the commits of other members; otherwise a queue in which both alternate
-// would cost a batch for each.
-std::vector<GroupAnswer> ConsumerGroup::Serve(std::deque<GroupRequest>& waiting) {
-  using What = decltype(GroupAnswer::what);
-  const Overloaded serve{
-      [&](const ConsumerHeartbeatCall& call) -> What { return Heartbeat(call); },
-      [&](const JoinCall& call) -> What { return Join(call); },
-      [&](const SyncCall& call) -> What { return Sync(call); },
-      [&](const MemberRef& from) -> What { return Heartbeat(from); },
-      [&](const LeaveCall& call) -> What { return Leave(call); },
-      [](const auto&) -> What { return KafkaError::kUnknownServerError; },
-  };
-  std::vector<GroupAnswer> answers;
-  std::vector<GroupRequest> commits, heartbeats;  // left for later
-  std::set<std::string> committers;
-  for (std::size_t bytes = 0; !waiting.empty(); waiting.pop_front()) {
-    GroupRequest& request = waiting.front();
-    const auto* heartbeat = std::get_if<ConsumerHeartbeatCall>(&request.call);
-    if (const auto* commit = std::get_if<CommitCall>(&request.call)) {
-      committers.insert(commit->from.member);
-      commits.push_back(std::move(request));
-    } else if (heartbeat && committers.contains(heartbeat->member)) {
-      heartbeats.push_back(std::move(request));
-    } else {
-      if (!heartbeat && (!request.IsOfMembers() || !commits.empty())) break;
-      bytes += RequestBytes(request);
-      if (bytes > options_.commit_bytes_per_proposal && !answers.empty()) break;
-      answers.push_back({request.ticket, std::visit(serve, std::as_const(request.call))});
-    }
-  }
-  for (auto* left : {&heartbeats, &commits}) {
-    for (; !left->empty(); left->pop_back()) waiting.push_front(std::move(left->back()));
-  }
-  return answers;
-}
-
 std::size_t ConsumerGroup::End() {
-  const std::size_t expired = Pausing() ? 0 : RemoveExpired();
+  const std::size_t expired = RemoveExpired();
   reviewed_ = !Pausing() && std::exchange(review_due_, false);
   if (!Pausing()) step_due_ = false;
   if (reviewed_ || draft_.epoch_raised()) {
@@ -173,7 +60,6 @@ std::size_t ConsumerGroup::End() {
       names.insert(matched.topics.begin(), matched.topics.end());
     draft_.SetTopicsHash(TopicsHash(names, *image_));
   }
-  if (draft_.changed()) changed_ms_ = now_.steady_ms;
   return expired;
 }
 
@@ -216,11 +102,8 @@ std::shared_ptr<AssignJob> ConsumerGroup::MakeAssignJob() const {
                 .assignor = AssignorOf(stored(), options_.consumer_assignors),
                 .matches = stored().patterns});
   job->members.reserve(stored().members.size());
-  for (const auto& [id, member] : stored().members) {
-    const std::int64_t in_ms = sessions_.at(id).next_heartbeat_ms - now_.steady_ms;
-    job->members.push_back(
-        {id, member, in_ms < kAssigningMs ? kNever : in_ms, stored().TargetOf(id)});
-  }
+  for (const auto& [id, member] : stored().members)
+    job->members.push_back({id, member, NextHeartbeatInMs(id), stored().TargetOf(id)});
   return job;
 }
 
@@ -240,7 +123,7 @@ void ConsumerGroup::AssignIfAlone() {
 // Null: none is needed now. New subscribers are matched before anything is assigned to them. New
 // topics wait for an assignment that is due, so that a stream of them cannot hold it up.
 std::shared_ptr<MatchJob> ConsumerGroup::MakeMatchJob(bool assign_due) {
-  const bool subscribers_changed = std::exchange(subscribers_changed_, false);
+  const bool subscribers_changed = std::exchange(members_changed_, false);
   const std::size_t patterns = draft_.named_patterns().size();
   const bool anew = patterns != stored().patterns.size() ||
                     (subscribers_changed && Subscribers() != matched_for_);
@@ -267,18 +150,8 @@ std::optional<GroupJob> ConsumerGroup::StartJob(std::uint64_t id) {
 }
 
 void ConsumerGroup::RollBack(const StoredConsumerGroup& applied, GroupTime now) {
-  now_ = now;
-  draft_ = ConsumerDraft(applied);
-  sessions_.merge(removed_);
-  StartSessions();
-  if (job_) job_->outdated = true;
+  ReconcilingGroup::RollBack(applied, now);
   matched_for_.clear();
-  review_due_ = subscribers_changed_ = true;
-  pause_until_ms_ = now.steady_ms + options_.retry_ms;
-}
-
-void ConsumerGroup::OnJobDone(std::uint64_t id) {
-  if (job_ && job_->id == id) job_->done = true;
 }
 
 void ConsumerGroup::OnTopicsChanged(const TopicChangesPtr& changes) {
@@ -311,8 +184,7 @@ void ConsumerGroup::OnRightsChanged(const std::optional<Principals>& principals)
 }
 
 std::int64_t ConsumerGroup::NextStepMs() const {
-  if (review_due_ || step_due_ || (job_ && job_->done)) return pause_until_ms_;
-  return std::max(earliest_deadline_ms_, pause_until_ms_);
+  return step_due_ ? pause_until_ms_ : ReconcilingGroup::NextStepMs();
 }
 
 }  // namespace kronika::broker

@@ -8,7 +8,7 @@
 #include <expected>
 
 #include "broker/coordinator/group/classic_group.h"
-#include "broker/coordinator/group/consumer_draft.h"
+#include "broker/coordinator/group/state/consumer_draft.h"
 #include "metadata/image/image.h"
 
 namespace kronika::broker {

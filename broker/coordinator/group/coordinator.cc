@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "broker/coordinator/group/consumer_group.h"
+#include "broker/coordinator/group/streams_group.h"
+
 namespace kronika::broker {
 namespace {
 
@@ -25,6 +28,7 @@ Coordinator::Coordinator(const GroupMap& applied, const GroupOptions& options, G
   };
   take_over(applied.groups());
   take_over(applied.consumers().groups());
+  take_over(applied.streams().groups());
   for (const auto& [name, stored] : applied.shares().groups()) {
     if (stored.Changing() || !stored.membership.members.empty())
       Get(name, now.steady_ms).TakeOver(now);
@@ -59,8 +63,9 @@ void Coordinator::Submit(Ticket ticket, GroupCall call, GroupTime now) {
       return answers.push_back(
           {ticket, JoinAnswer{KafkaError::kInvalidSessionTimeout, join->member}});
   } else if (const auto* heartbeat = std::get_if<ConsumerHeartbeatCall>(&call)) {
-    if (auto refusal = CheckHeartbeat(*heartbeat, options))
-      return answers.push_back({ticket, *std::move(refusal)});
+    auto refusal = heartbeat->streams ? CheckStreamsHeartbeat(*heartbeat, options)
+                                      : CheckHeartbeat(*heartbeat, options);
+    if (refusal) return answers.push_back({ticket, *std::move(refusal)});
   } else if (const auto* shared = std::get_if<ShareHeartbeatCall>(&call)) {
     if (auto refusal = CheckHeartbeat(*shared, options))
       return answers.push_back({ticket, *std::move(refusal)});
@@ -122,7 +127,7 @@ void Coordinator::TellSomeGroups(GroupTime now) {
       for (const News& news : telling_) share->OnTopicsChanged(*news.changes);
       next->second.queue().Arm(std::max(share->NextStepMs(), now.steady_ms));
     }
-    ConsumerGroup* group = next->second.consumer();
+    ReconcilingGroup* group = next->second.reconciling();
     if (!group) continue;
     for (const News& news : telling_) {
       if (news.other_mode) group->OnRightsChanged(std::nullopt);
@@ -158,10 +163,13 @@ void Coordinator::Tick(GroupTime now) {
 }
 
 std::optional<DescribedGroup> Coordinator::Facts(std::string_view name) const {
-  if (const StoredConsumerGroup* group = context_.applied.consumers().Find(name)) {
+  if (const StoredConsumerGroup* group = context_.applied.FindReconciling(name)) {
+    const bool streams = group->topology != nullptr;
     return DescribedGroup{.generation = group->epoch(),
-                          .protocol_type = std::string(kConsumerType),
-                          .protocol = AssignorOf(*group, context_.options.consumer_assignors),
+                          .protocol_type = std::string(streams ? kStreamsType : kConsumerType),
+                          .protocol = streams
+                                          ? std::string(kStickyAssignor)
+                                          : AssignorOf(*group, context_.options.consumer_assignors),
                           .member_count = group->members.size(),
                           .consumer_state = StateOf(*group)};
   }
@@ -170,8 +178,7 @@ std::optional<DescribedGroup> Coordinator::Facts(std::string_view name) const {
                           .protocol_type = std::string(kShareType),
                           .protocol = std::string(kShareAssignor),
                           .member_count = group->membership.members.size(),
-                          .consumer_state = group->state(),
-                          .share = true};
+                          .consumer_state = group->state()};
   }
   const ClassicGroup* group = FindClassic(name);
   if (!group || group->Absent()) {
@@ -198,6 +205,12 @@ std::optional<DescribedGroup> Coordinator::Describe(std::string_view name) const
     out->members.back().subscription = stable ? MetadataFor(member, out->protocol) : "";
   }
   return out;
+}
+
+LocalState Coordinator::LocalStateOf(std::string_view group, std::string_view member) const {
+  const auto found = groups_.find(group);
+  const ReconcilingGroup* members = found == groups_.end() ? nullptr : found->second.reconciling();
+  return members ? members->LocalStateOf(member) : LocalState{};
 }
 
 std::optional<std::string> Coordinator::FirstGroupFrom(std::string_view from) const {

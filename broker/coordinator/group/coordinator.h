@@ -25,14 +25,13 @@ struct DescribedGroup {
   std::string protocol;  // empty while none is agreed on
   std::vector<StoredMember> members;
   std::size_t member_count = 0;
-  // Of a group of the consumer protocol, in place of `state`. Its generation is then its epoch, its
-  // protocol its assignor, and its members are in the map.
+  // Of a group that is not classic, in place of `state`. Its generation is then its epoch, its
+  // protocol its assignor, its protocol type its type, and its members are in the map.
   std::optional<std::string_view> consumer_state = {};
-  bool share = false;  // a share group is told of in the same way
 
   std::string_view state_name() const { return consumer_state.value_or(Name(state)); }
   std::string_view type() const {
-    return share ? kShareType : consumer_state ? "consumer" : "classic";
+    return consumer_state ? std::string_view(protocol_type) : "classic";
   }
 };
 
@@ -71,10 +70,12 @@ class Coordinator final : private OffsetManager::Groups {
   std::optional<std::string> FirstGroupFrom(std::string_view from) const;
   // All that are known, by name, each with the number of its members and not the members.
   std::vector<std::pair<std::string, DescribedGroup>> List() const;
+  // What a member of a streams group has reported to this leader.
+  LocalState LocalStateOf(std::string_view group, std::string_view member) const;
   const CoordinatorCounters& counters() const { return context_.counters; }
 
  private:
-  // What an image means to groups of the consumer protocol.
+  // What an image means to groups that are not classic.
   struct News {
     TopicChangesPtr changes;
     bool other_mode = false;  // of rights

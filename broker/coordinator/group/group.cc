@@ -2,8 +2,13 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <iterator>
+
+#include "broker/coordinator/group/consumer_group.h"
 #include "broker/coordinator/group/consumer_migration.h"
 #include "broker/coordinator/group/mirrored_groups.h"
+#include "broker/coordinator/group/streams_group.h"
 
 namespace kronika::broker {
 namespace {
@@ -15,6 +20,20 @@ ConsumerHeartbeatAnswer NotFound(std::string text) {
 ConsumerHeartbeatAnswer CannotUpgrade(std::string_view group, std::string_view reason) {
   return NotFound(
       fmt::format("Cannot upgrade classic group {} to consumer group because {}.", group, reason));
+}
+
+// For a heartbeat that is no join, to a group that has no records of the heartbeat's type.
+ConsumerHeartbeatAnswer RefuseStranger(const GroupContext& context, const ClassicGroup& group,
+                                       const ConsumerHeartbeatCall& call) {
+  ConsumerHeartbeatAnswer out = RefuseOtherType(call);
+  if (group.Absent())
+    out.text =
+        fmt::format("{} group {} not found.", call.streams ? "Streams" : "Consumer", call.group);
+  // The member's own expiry may have made the group classic. Clients join again after this code,
+  // but give up after the other.
+  if (call.epoch > 0) out.error = ErrorForArrivingMember(context);
+  if (call.epoch > 0 && !group.members().empty()) out.error = KafkaError::kUnknownMemberId;
+  return out;
 }
 
 StoredGroup StoredOrNew(const GroupMap& map, std::string_view name) {
@@ -35,10 +54,18 @@ Group::Group(const std::string& name, GroupContext& context, GroupEffects& effec
     protocol_.emplace<ShareGroup>(context, queue_, GroupTime{.steady_ms = now_ms});
 }
 
+Group::ReconcilingPtr Group::MakeReconciling(ConsumerDraft draft, GroupTime now) const {
+  const GroupOptions& options = context_.options;
+  if (draft.stored().topology)
+    return std::make_unique<StreamsGroup>(queue_.name(), std::move(draft), options, context_.image,
+                                          now);
+  return std::make_unique<ConsumerGroup>(queue_.name(), std::move(draft), options, context_.image,
+                                         now);
+}
+
 void Group::TakeOver(GroupTime now) {
-  if (const auto* stored = stored_consumers(); stored && !stored->members.empty())
-    protocol_.emplace<ConsumerGroup>(queue_.name(), ConsumerDraft(*stored), context_.options,
-                                     context_.image, now);
+  if (const auto* stored = stored_members(); stored && !stored->members.empty())
+    protocol_.emplace<ReconcilingPtr>(MakeReconciling(ConsumerDraft(*stored), now));
   queue_.Arm(classic() ? classic()->EarliestDeadline() : now.steady_ms);
 }
 
@@ -49,7 +76,7 @@ bool Group::Idle() {
 }
 
 void Group::Submit(GroupRequest request, GroupTime now) {
-  if (queue_.busy() || consumer() || share()) {
+  if (queue_.busy() || reconciling() || share()) {
     queue_.Push(std::move(request));
   } else {
     Handle(std::move(request), now);
@@ -111,8 +138,7 @@ void Group::OnApplied(std::uint64_t proposal, GroupTime now) {
       old->FailSyncs(KafkaError::kRebalanceInProgress);
       old->FailJoins(KafkaError::kRebalanceInProgress);
     }
-    protocol_.emplace<ConsumerGroup>(std::move(*upgrade_));
-    upgrade_.reset();
+    protocol_.emplace<ReconcilingPtr>(std::exchange(upgrade_, nullptr));
   } else if (done.kind == InFlight::Kind::kDowngrade) {
     const auto& next = protocol_.emplace<ClassicGroup>(context_, queue_, done.next, now.steady_ms);
     queue_.Arm(next.EarliestDeadline());
@@ -151,7 +177,7 @@ void Group::OnRefused(std::uint64_t proposal, KafkaError error, GroupTime now) {
 }
 
 void Group::OnJobDone(std::uint64_t job, GroupTime now) {
-  if (consumer()) consumer()->OnJobDone(job);
+  if (reconciling()) reconciling()->OnJobDone(job);
   if (share()) share()->OnJobDone(job);
   Drain(now);
 }
@@ -167,7 +193,7 @@ void Group::Join(ClassicGroup& group, Ticket ticket, JoinCall call, GroupTime no
     return queue_.RefuseJoin(ticket, call.member, KafkaError::kCoordinatorLoadInProgress);
   if (const KafkaError error = group.Admit(call); error != KafkaError::kNone)
     return queue_.RefuseJoin(ticket, call.member, error);
-  if (!call.member.empty() || !stored_consumers()) return group.Join(ticket, std::move(call), now);
+  if (!call.member.empty() || !stored_members()) return group.Join(ticket, std::move(call), now);
   // The join is served when the group has become an empty classic one.
   InFlight step{.next = {.protocol_type = call.protocol_type, .state_timestamp_ms = now.wall_ms}};
   step.answers.push_back({ticket, JoinAnswer{}});
@@ -175,34 +201,33 @@ void Group::Join(ClassicGroup& group, Ticket ticket, JoinCall call, GroupTime no
   ProposeDowngrade(std::move(step));
 }
 
-// The group has no members under the consumer protocol.
+// The group has no members under the consumer or streams protocol.
 void Group::FirstHeartbeat(const ClassicGroup& group, Ticket ticket,
                            const ConsumerHeartbeatCall& call, GroupTime now) {
   if (call.epoch == kJoinEpoch && group.members().empty() && AwaitsMirrorEnd(context_, call.group))
     return queue_.Answer({ticket, RefuseUntilMirrorEnds()});
-  const StoredConsumerGroup* stored = stored_consumers();
-  if (!stored && call.epoch != kJoinEpoch) {
-    auto refusal =
-        NotFound(group.Absent() ? fmt::format("Consumer group {} not found.", call.group)
-                                : fmt::format("Group {} is not a consumer group.", call.group));
-    // The member's own expiry may have made the group classic. Clients join again after this code,
-    // but give up after the other.
-    if (call.epoch > 0) refusal.error = ErrorForArrivingMember(context_);
-    if (call.epoch > 0 && !group.members().empty()) refusal.error = KafkaError::kUnknownMemberId;
-    return queue_.Answer({ticket, std::move(refusal)});
-  }
+  const GroupMap& map = context_.applied;
+  const auto* stored = (call.streams ? map.streams() : map.consumers()).Find(call.group);
+  if (!stored && call.epoch != kJoinEpoch)
+    return queue_.Answer({ticket, RefuseStranger(context_, group, call)});
+  if (call.streams && !group.members().empty())
+    return queue_.Answer({ticket, RefuseOtherType(call)});
   auto draft = stored ? ConsumerDraft(*stored) : Upgrade(group, context_.options, *context_.image);
   if (!draft) return queue_.Answer({ticket, CannotUpgrade(call.group, draft.error())});
-  ConsumerGroup next(queue_.name(), std::move(*draft), context_.options, context_.image, now);
-  const std::int32_t target_epoch = next.stored().target_epoch();
-  ConsumerHeartbeatAnswer answer = next.Heartbeat(call);
-  if (next.stored().target_epoch() != target_epoch) ++context_.counters.generations;
+  if (call.streams && !stored) draft->SetTopology(call.streams->topology);
+  ReconcilingPtr next = MakeReconciling(std::move(*draft), now);
+  const std::int32_t target_epoch = next->stored().target_epoch();
+  ConsumerHeartbeatAnswer answer = next->Heartbeat(call);
+  if (next->stored().target_epoch() != target_epoch) ++context_.counters.generations;
   if (answer.error != KafkaError::kNone) return queue_.Answer({ticket, std::move(answer)});
   InFlight step{.kind = stored ? InFlight::Kind::kConsumerStep : InFlight::Kind::kUpgrade};
   step.answers.push_back({ticket, std::move(answer)});
-  if (stored) return EndStep(protocol_.emplace<ConsumerGroup>(std::move(next)), std::move(step));
-  upgrade_ = std::make_unique<ConsumerGroup>(std::move(next));
-  EndStep(*upgrade_, std::move(step));
+  if (stored) {
+    protocol_.emplace<ReconcilingPtr>(std::move(next));
+  } else {
+    upgrade_ = std::move(next);
+  }
+  EndStep(*reconciling(), std::move(step));
 }
 
 void Group::FirstShareCall(GroupRequest request, GroupTime now) {
@@ -227,7 +252,7 @@ void Group::AfterShareStep(GroupTime now) {
 }
 
 bool Group::Step(GroupTime now) {
-  ConsumerGroup* group = consumer();
+  ReconcilingGroup* group = reconciling();
   if (!group) return false;
   if (group->stored().members.empty()) {
     protocol_.emplace<ClassicGroup>(context_, queue_, StoredGroup{}, now.steady_ms);
@@ -248,15 +273,15 @@ bool Group::Step(GroupTime now) {
   return true;
 }
 
-void Group::EndStep(ConsumerGroup& group, InFlight step) {
+void Group::EndStep(ReconcilingGroup& group, InFlight step) {
   context_.counters.expired_members += group.End();
   if (step.kind != InFlight::Kind::kUpgrade && group.ShouldDowngrade()) {
     step.next = Downgrade(group.stored(), *context_.image);
     return ProposeDowngrade(std::move(step));
   }
-  std::vector<GroupRecord> records = group.TakeRecords();
-  if (step.kind == InFlight::Kind::kUpgrade && context_.applied.FindGroup(queue_.name()))
-    records.insert(records.begin(), {EncodeKey(GroupKey{queue_.name()}), std::nullopt});
+  std::vector<GroupRecord> records;
+  if (step.kind == InFlight::Kind::kUpgrade) records = context_.applied.TombstonesOf(queue_.name());
+  std::ranges::move(group.TakeRecords(), std::back_inserter(records));
   // The job runs while the records are written.
   if (auto job = group.StartJob(queue_.next_job())) queue_.StartJob(std::move(*job));
   if (records.empty()) return queue_.AnswerAll(step);
@@ -265,7 +290,7 @@ void Group::EndStep(ConsumerGroup& group, InFlight step) {
 
 void Group::ProposeDowngrade(InFlight step) {
   step.kind = InFlight::Kind::kDowngrade;
-  auto records = Tombstones(queue_.name(), *stored_consumers());
+  auto records = context_.applied.TombstonesOf(queue_.name());
   records.push_back({EncodeKey(GroupKey{queue_.name()}), EncodeValue(step.next)});
   queue_.Propose(std::move(step), std::move(records));
 }
@@ -273,8 +298,15 @@ void Group::ProposeDowngrade(InFlight step) {
 void Group::StepRefused(const InFlight& refused, KafkaError error, GroupTime now) {
   const bool upgrade = refused.kind == InFlight::Kind::kUpgrade;
   const bool too_large = error == KafkaError::kInvalidCommitOffsetSize;
+  const bool of_streams = reconciling() && reconciling()->stored().topology;
   if (upgrade) upgrade_.reset();
-  if (consumer()) consumer()->RollBack(*stored_consumers(), now);
+  if (reconciling()) reconciling()->RollBack(*stored_members(), now);
+  if (upgrade && too_large && of_streams) {
+    return queue_.Answer(
+        {refused.answers.front().ticket,
+         RefuseHeartbeat(KafkaError::kStreamsInvalidTopology,
+                         "The topology exceeds max.message.bytes of __consumer_offsets.")});
+  }
   if (upgrade && too_large) {
     return queue_.Answer(
         {refused.answers.front().ticket,

@@ -35,6 +35,7 @@ GroupOptions ToGroupOptions(const metadata::BrokerSettings& settings) {
   out.consumer_assignors = settings.consumer_assignors;
   out.consumer_upgrade = settings.consumer_upgrade;
   out.consumer_downgrade = settings.consumer_downgrade;
+  out.streams = settings.streams;
   out.share_defaults = settings;
   return out;
 }

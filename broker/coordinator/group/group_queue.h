@@ -78,10 +78,10 @@ struct InFlight {
     kRemoval,      // of members
     kReplacement,  // of a static member by its successor
     kOffsets,
-    kDeletion,  // of the group
-    kConsumerStep,
-    kUpgrade,    // to the consumer protocol
-    kDowngrade,  // to the classic protocol
+    kDeletion,      // of the group
+    kConsumerStep,  // of a ReconcilingGroup
+    kUpgrade,       // to the consumer or streams protocol
+    kDowngrade,     // to the classic protocol
     kShareStep,
   };
   Kind kind = Kind::kOffsets;

@@ -47,7 +47,7 @@ KafkaError CheckCommitter(const GroupContext& context, ClassicGroup* classic,
                           const CommitCall& call, GroupTime now) {
   KafkaError error = CheckCommitAgainstMirrors(context, classic, call);
   if (error != KafkaError::kNone) return error;
-  if (const auto* consumers = context.applied.consumers().Find(call.from.group))
+  if (const auto* consumers = context.applied.FindReconciling(call.from.group))
     return CheckConsumerCommit(*consumers, call);
   if (!classic) return KafkaError::kGroupIdNotFound;
   error = classic->CheckCommit(call, now);
@@ -73,9 +73,7 @@ std::vector<GroupRecord> OffsetManager::ToTombstones(const std::string& name,
     out.push_back({EncodeKey(key), std::nullopt});
   }
   if (!removal.group_too) return out;
-  if (applied_.FindGroup(name)) out.push_back({EncodeKey(GroupKey{name}), std::nullopt});
-  if (const auto* consumers = applied_.consumers().Find(name))
-    std::ranges::move(Tombstones(name, *consumers), std::back_inserter(out));
+  std::ranges::move(applied_.TombstonesOf(name), std::back_inserter(out));
   return out;
 }
 
@@ -130,7 +128,7 @@ void OffsetManager::DeleteOffsets(GroupQueue& queue, const ClassicGroup* classic
   std::optional<std::vector<std::string>> subscribed = std::vector<std::string>{};
   if (classic && classic->Absent()) {
     out.error = KafkaError::kGroupIdNotFound;
-  } else if (const auto* consumers = applied_.consumers().Find(queue.name())) {
+  } else if (const auto* consumers = applied_.FindReconciling(queue.name())) {
     subscribed = SubscribedTopics(*consumers);
   } else if (classic && !classic->members().empty()) {
     subscribed = classic->SubscribedTopics();
@@ -154,7 +152,7 @@ void OffsetManager::DeleteOffsets(GroupQueue& queue, const ClassicGroup* classic
 
 void OffsetManager::DeleteGroup(GroupQueue& queue, const ClassicGroup* classic, Ticket ticket) {
   if (classic && classic->Absent()) return queue.Answer({ticket, KafkaError::kGroupIdNotFound});
-  const auto* consumers = applied_.consumers().Find(queue.name());
+  const auto* consumers = applied_.FindReconciling(queue.name());
   if ((classic && !classic->Empty()) || (consumers && !consumers->members.empty()))
     return queue.Answer({ticket, KafkaError::kNonEmptyGroup});
   GoOnDeleting(queue, {GroupAnswer{ticket, KafkaError::kNone}});
@@ -237,7 +235,7 @@ OffsetManager::Removal OffsetManager::FindExpired(const std::string& name, Group
   Removal out{.restamped = StartRetentionOfCopies(context_, name, now)};
   if (!out.restamped.empty() || AwaitsMirrorEnd(context_, name)) return out;
   const StoredGroup* stored = applied_.FindGroup(name);
-  const auto* consumers = applied_.consumers().Find(name);
+  const auto* consumers = applied_.FindReconciling(name);
   const bool has_members =
       consumers ? !consumers->members.empty() : stored && !stored->members.empty();
   std::optional<std::vector<std::string>> subscribed = std::vector<std::string>{};

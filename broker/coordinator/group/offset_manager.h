@@ -3,7 +3,7 @@
 //
 // Pure; owned by a Coordinator, on the partition's loop. Requests come from a group whose queue is
 // not busy. `classic` is that group's protocol if it is the classic one, and otherwise null: what
-// matters of the consumer protocol is in the applied map.
+// matters of the consumer and streams protocols is in the applied map.
 // 1. One sweep through all groups is under way at a time, and each step of it is bounded.
 //
 // Source: Kafka's group coordinator; KIP-211, KIP-447, KIP-496.

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "broker/coordinator/coordinator_partition_impl.h"
-#include "broker/coordinator/group/proposal_batch.h"
+#include "broker/coordinator/group/state/proposal_batch.h"
 #include "wal/marker.h"
 #include "wal/record_reader.h"
 

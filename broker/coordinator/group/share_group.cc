@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "broker/coordinator/group/mirrored_groups.h"
+#include "broker/coordinator/group/reconciling_group.h"
 
 namespace kronika::broker {
 namespace {
@@ -84,11 +85,7 @@ void ShareGroup::Serve(InFlight& step) {
   using What = decltype(GroupAnswer::what);
   const Overloaded serve{
       [&](const ShareHeartbeatCall& call) -> What { return Heartbeat(call); },
-      [](const ConsumerHeartbeatCall& call) -> What {
-        return ConsumerHeartbeatAnswer{
-            KafkaError::kGroupIdNotFound,
-            fmt::format("Group {} is not a consumer group.", call.group)};
-      },
+      [](const ConsumerHeartbeatCall& call) -> What { return RefuseOtherType(call); },
       [](const JoinCall&) -> What { return JoinAnswer{KafkaError::kInconsistentGroupProtocol}; },
       [](const SyncCall&) -> What { return SyncAnswer{KafkaError::kUnknownMemberId}; },
       [](const MemberRef&) -> What { return KafkaError::kUnknownMemberId; },

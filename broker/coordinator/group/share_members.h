@@ -12,9 +12,9 @@
 // Source: KIP-932 and Kafka's group coordinator.
 #pragma once
 
-#include "broker/coordinator/group/consumer_draft.h"
 #include "broker/coordinator/group/consumer_jobs.h"
 #include "broker/coordinator/group/group_queue.h"
+#include "broker/coordinator/group/state/consumer_draft.h"
 #include "metadata/configs/group_configs.h"
 
 namespace kronika::broker {

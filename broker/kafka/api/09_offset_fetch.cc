@@ -166,7 +166,7 @@ class FetchOffsets : public std::enable_shared_from_this<FetchOffsets> {
     const auto& asked = request_.groups[i];
     auto& out = response_.groups[i];
     out.group_id = asked.group_id;
-    const auto* consumers = map ? map->consumers().Find(asked.group_id) : nullptr;
+    const auto* consumers = map ? map->FindReconciling(asked.group_id) : nullptr;
     if (consumers) error = CheckConsumerFetch(*consumers, asked.member_id, asked.member_epoch);
     if (error == KafkaError::kNone) error = Read(*map, asked.group_id, asked.topics, out.topics);
     out.error_code = error;

@@ -4,7 +4,7 @@
 //   v3      what the client may do with the group; everything here, and the gate clears bits
 //   v6      an unknown group is GROUP_ID_NOT_FOUND
 //
-// Groups of other types count as unknown here, as in Kafka: keys 69 and 77 describe them.
+// Groups of other types count as unknown here, as in Kafka: keys 69, 77 and 89 describe them.
 #include "proto/kafka/describe_groups.h"
 
 #include <fmt/core.h>

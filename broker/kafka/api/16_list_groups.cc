@@ -1,7 +1,7 @@
 // ListGroups (key 16), versions 0-5: the groups that this broker coordinates.
 //
 //   v4   only those in some states, by name in any case
-//   v5   only those of some types: "classic", "consumer" or "share"
+//   v5   only those of some types: "classic", "consumer", "share" or "streams"
 //
 // Clients ask every broker, and some give up at the first error. So a partition whose leader begins
 // is waited for, and only one that is not ready in time is COORDINATOR_LOAD_IN_PROGRESS; each

@@ -24,7 +24,11 @@ constexpr FeatureLevel kLevels[] = {{.name = kafka::kTransactionVersionFeature,
                                     {.name = kafka::kShareVersionFeature,
                                      .level = 2,
                                      .metadata_version = metadata::kVersionOfShareGroups,
-                                     .words = "share groups"}};
+                                     .words = "share groups"},
+                                    {.name = kafka::kStreamsVersionFeature,
+                                     .level = 1,
+                                     .metadata_version = metadata::kVersionOfStreamsGroups,
+                                     .words = "groups with group.protocol=streams"}};
 
 // A broker that reaches its controller has its image confirmed every second
 // (membership/freshness.h).

@@ -17,7 +17,7 @@
 
 namespace kronika::broker {
 
-enum class Feature : std::uint8_t { kTransactions, kConsumerGroups, kShareGroups };
+enum class Feature : std::uint8_t { kTransactions, kConsumerGroups, kShareGroups, kStreamsGroups };
 
 // A feature as Kafka's clients know it (KIP-584): level 0, and `level` from `metadata_version` on.
 struct FeatureLevel {
@@ -36,6 +36,7 @@ constexpr std::optional<Feature> FeatureOf(kafka::ApiKey api) {
   if ((api >= kShareGroupHeartbeat && api <= kShareAcknowledge) ||
       (api >= kDescribeShareGroupOffsets && api <= kDeleteShareGroupOffsets))
     return Feature::kShareGroups;
+  if (api == kStreamsGroupHeartbeat || api == kStreamsGroupDescribe) return Feature::kStreamsGroups;
   if ((api >= kAddPartitionsToTxn && api <= kTxnOffsetCommit) || api == kDescribeTransactions ||
       api == kListTransactions)
     return Feature::kTransactions;

@@ -96,6 +96,8 @@ KRONIKA_HANDLES(ShareGroupHeartbeat);
 KRONIKA_HANDLES(ShareGroupDescribe);
 KRONIKA_HANDLES(ShareFetch);
 KRONIKA_HANDLES(ShareAcknowledge);
+KRONIKA_HANDLES(StreamsGroupHeartbeat);
+KRONIKA_HANDLES(StreamsGroupDescribe);
 KRONIKA_HANDLES(DescribeShareGroupOffsets);
 KRONIKA_HANDLES(AlterShareGroupOffsets);
 KRONIKA_HANDLES(DeleteShareGroupOffsets);

@@ -142,7 +142,7 @@ Result<std::vector<client::GroupInfo>> DescribeChosenGroups(client::Cluster& clu
   for (const std::string& name : names) {
     client::Coordinator coordinator(cluster, name);
     KRONIKA_ASSIGN(auto group, client::DescribeGroup(coordinator, cluster.RequestDeadline()));
-    if (group.state == "Dead" || group.kind != kind) {
+    if (group.state == "Dead" || group.kind != kind || group.is_streams()) {
       return std::unexpected(client::FromKafka(
           kafka::KafkaError::kGroupIdNotFound, NameOfGroup(kind, name),
           group.state == "Dead" ? fmt::format("Group {} not found.", name)

@@ -1,6 +1,8 @@
 // A group's report: gathered and printed; see group_report.h.
 #include "cmd/kronika/group/group_report.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdio>
 #include <set>
@@ -96,7 +98,32 @@ std::string Joined(const std::vector<TopicPartition>& partitions) {
   return out;
 }
 
+Table StreamsMemberTable(const GroupInfo& info) {
+  Table table({{"MEMBER", "member"},
+               {"INSTANCE", "instance"},
+               {"CLIENT", "client"},
+               {"HOST", "host"},
+               {"PARTITIONS", "partitions", CellKind::kNumber},
+               {"ASSIGNED", "assigned", CellKind::kText, ShownIn::kWide},
+               {"TARGET", "target", CellKind::kText, ShownIn::kWide},
+               {"EPOCH", "epoch", CellKind::kNumber},
+               {"TYPE", "type", CellKind::kText, ShownIn::kWide},
+               {"PROCESS", "process", CellKind::kText, ShownIn::kWide},
+               {"ENDPOINT", "endpoint"},
+               {"ACTIVE-TASKS", "active_tasks"},
+               {"STANDBY-TASKS", "standby_tasks"}});
+  for (const auto& each : info.members) {
+    table.Add({each.member_id, each.instance_id.value_or(""), each.client_id, each.host,
+               std::to_string(each.assigned.size()), Joined(each.assigned), Joined(each.target),
+               Text(each.epoch), info.type(), each.process, each.endpoint,
+               fmt::to_string(fmt::join(each.active_tasks, ",")),
+               fmt::to_string(fmt::join(each.standby_tasks, ","))});
+  }
+  return table;
+}
+
 Table MemberTable(const GroupInfo& info) {
+  if (info.is_streams()) return StreamsMemberTable(info);
   const auto shown = [](bool in_table) { return in_table ? ShownIn::kAll : ShownIn::kWide; };
   const bool has_targets = info.type() == "consumer";
   Table table({{"MEMBER", "member"},
@@ -124,7 +151,9 @@ void PrintText(const GroupReport& report) {
       report.partitions, [](const PartitionReport& each) { return !each.committed; });
   const std::string lacking = info.kind == GroupKind::kShare ? ", no start offset is known for "
                                                              : ", no committed offset for ";
-  PrintLine(Printable(client::NameOfGroup(info.kind, info.group)) + " is " + info.state +
+  const std::string name = info.is_streams() ? "streams group " + info.group
+                                             : client::NameOfGroup(info.kind, info.group);
+  PrintLine(Printable(name) + " is " + info.state +
             (protocol.empty() ? "" : ", protocol " + protocol) + ", coordinated by broker " +
             std::to_string(info.coordinator) + ": " + Plural(info.members.size(), "member") +
             ", lag " + std::to_string(report.Lag()) +

@@ -26,7 +26,8 @@ constexpr std::array kConsoleApis = {
     ApiKey::kDescribeGroups, ApiKey::kOffsetFetch, ApiKey::kConsumerGroupDescribe,
     ApiKey::kListTransactions, ApiKey::kDescribeTransactions, ApiKey::kDescribeAcls,
     ApiKey::kDescribeUserScramCredentials, ApiKey::kShareGroupDescribe,
-    ApiKey::kDescribeShareGroupOffsets, ApiKey::kDescribeClientQuotas,
+    ApiKey::kDescribeShareGroupOffsets, ApiKey::kStreamsGroupDescribe,
+    ApiKey::kDescribeClientQuotas,
     // These change the cluster. DeleteTopics also lists the deleted ones.
     ApiKey::kCreateTopics, ApiKey::kCreatePartitions, ApiKey::kIncrementalAlterConfigs,
     ApiKey::kDeleteTopics, ApiKey::kProduce, ApiKey::kOffsetCommit, ApiKey::kAlterShareGroupOffsets,

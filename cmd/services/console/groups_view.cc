@@ -286,6 +286,11 @@ Status ShowMembers(const Question& question, Inquiry& inquiry, Json& out) {
     if (!each.epoch) return;
     out.Set("epoch", each.epoch);
     if (group.is_share()) return;
+    if (group.info.is_streams()) {
+      out.Set("endpoint", each.endpoint);
+      out.Set("active_tasks", each.active_tasks.size());
+      out.Set("standby_tasks", each.standby_tasks.size());
+    }
     out.Set("classic", !each.upgraded.value_or(true));
     out.Set("target_count", each.target.size());
     out.Set("target", FirstNames(each.target));

@@ -13,9 +13,9 @@ if ! cmp -s "$source/pom.xml" "$built/pom.xml"; then
     { echo "Maven could not fetch the jars of $1" >&2; exit 77; }
   cp "$source/pom.xml" "$built"
 fi
-if ! cmp -s "$source/Count.java" "$built/Count.java"; then
+if ! cmp -s <(cat "$source"/*.java) "$built/compiled"; then
   java -XX:TieredStopAtLevel=1 -m jdk.compiler/com.sun.tools.javac.Main -proc:none -cp "$(printf '%s:' "$built"/libs/*.jar)" \
-    -d "$built/classes" "$source/Count.java"
-  cp "$source/Count.java" "$built"
+    -d "$built/classes" "$source"/*.java
+  cat "$source"/*.java >"$built/compiled"
 fi
 echo "$built/classes:$built/libs/*"

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 import wire
 from schemas import APIS
 from stage import BROKER, GROUP, OTHER, TOPIC, TRANSACTIONAL, Stage
+from members import counting, joining
 
 NO_SUCH_ID = b"\7" * 16
 SUBSCRIPTION = 16  # as an owner of configs
@@ -145,6 +146,10 @@ GROUPS = [
     Case("ConsumerGroupHeartbeat", (1,), lambda s: Stage.subscribing(s.mine, subscribed_topic_regex=OTHER),
          "by expression", nothing, Stage.consumers),
     Case("ConsumerGroupDescribe", (1,), lambda s: {"group_ids": names(s), "include_authorized_operations": True}, prepare=Stage.subscribe),
+    Case("StreamsGroupHeartbeat", (0,), lambda s: joining(s.mine, counting("mine-absent")), prepare=nothing, state=Stage.streamers),
+    Case("StreamsGroupHeartbeat", (0,), lambda s: joining(s.mine, counting("mine-absent", "other-absent")), "denied in part", nothing,
+         Stage.streamers),
+    Case("StreamsGroupDescribe", (0,), lambda s: {"group_ids": names(s), "include_authorized_operations": True}, prepare=Stage.stream),
 ]
 
 

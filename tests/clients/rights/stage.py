@@ -8,6 +8,7 @@ import wire
 from cluster import PEER_IS_KAFKA
 from process import wait_for
 from schemas import APIS, ERRORS
+from members import counting, joining
 
 OTHER = "other"
 TOPIC, BROKER, GROUP = 2, 4, 32  # as owners of configs
@@ -84,6 +85,13 @@ class Stage:
 
     def consumers(self, group):
         return len(self.ask("ConsumerGroupDescribe", group_ids=[group])["groups"][0]["members"])
+
+    def stream(self, group):
+        """A member of a streams group reads the topic "mine"."""
+        assert self.ask("StreamsGroupHeartbeat", 0, **joining(group, counting("mine")))["error_code"] == 0
+
+    def streamers(self, group):
+        return len(self.ask("StreamsGroupDescribe", 0, group_ids=[group])["groups"][0]["members"])
 
     @staticmethod
     def sharing(group, *topics):

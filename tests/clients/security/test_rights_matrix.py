@@ -212,7 +212,9 @@ class Tables(unittest.TestCase):
         undelete = {("DeleteTopics", right) for right in ("topic:create", "cluster:create", "topic:read", "topic:write")}
         restore = {("Produce", "cluster:alter"), ("DescribeUserScramCredentials", "cluster:alter")}  # nor these; see restore_test.cc
         tokens = {need for need in needed if need[0].endswith("DelegationToken")}  # see test_delegation_tokens.py
-        self.assertEqual(set(), needed - matter - undelete - restore - tokens)
+        # The answer does not wait for these topics; see test_streams_groups.py.
+        internal = {("StreamsGroupHeartbeat", right) for right in ("topic:create", "cluster:create")}
+        self.assertEqual(set(), needed - matter - undelete - restore - tokens - internal)
 
     def test_the_page_has_the_rights_of_the_schemas(self):
         file = ROOT / "docs/secure/rights.md"

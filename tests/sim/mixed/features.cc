@@ -56,6 +56,7 @@ constexpr FeatureSpec kFeatureSpecs[] = {
     {Feature::kRecovery, "recovery", 0.25, {"recoveries"}},
     {Feature::kMirror, "mirror", 0.35, {"mirrored records compared"}},
     {Feature::kConditionalAppends, "conditional appends", 0.4, {"conditional appends audited"}},
+    {Feature::kStreamsGroup, "streams group", 0.4, {"standby tasks checked"}},
     {Feature::kTelemetry, "telemetry", 0.3, {"telemetry pushes"}}};
 static_assert(std::size(kFeatureSpecs) == std::to_underlying(Feature::kCount));
 
@@ -71,6 +72,7 @@ Features::Features(std::uint64_t seed) : scenario_{.seed = seed} {
   }
   // The other seeds that CMakeLists.txt names are multiples of 3, and must keep their histories.
   if (seed % 3 == 0) drawn_.reset(std::to_underlying(Feature::kConditionalAppends));
+  if (seed % 3 == 0 || seed == 7) drawn_.reset(std::to_underlying(Feature::kStreamsGroup));
   // None of the named seeds leaves 2. Before an upgrade a subscription is an invalid request, which
   // the simulated clients take for a violation.
   if (seed % 3 != 2 || Has(Feature::kUpgrade))

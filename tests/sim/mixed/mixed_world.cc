@@ -13,6 +13,7 @@
 #include "tests/sim/mixed/features.h"
 #include "tests/sim/mixed/full_restarts.h"
 #include "tests/sim/mixed/mixed_faults.h"
+#include "tests/sim/mixed/streams_application.h"
 #include "tests/sim/mixed/telemetry_clients.h"
 
 namespace kronika::sim {
@@ -97,6 +98,7 @@ class MixedWorld {
     mixed_.Start();
     if (features_.Has(Feature::kMirror)) mirror_.emplace(mixed_, source_).Start();
     if (features_.Has(Feature::kConditionalAppends)) conditional_.emplace(mixed_).Start();
+    if (features_.Has(Feature::kStreamsGroup)) streams_.emplace(mixed_).Start();
     if (features_.Has(Feature::kTelemetry)) telemetry_.emplace(mixed_).Start();
     if (features_.Has(Feature::kConfigChanges))
       mixed_.configs.set_mode(ConfigChanges::Mode::kRandom);
@@ -116,6 +118,7 @@ class MixedWorld {
       return image && image->format_version == metadata::kFormatVersion;
     });
     if (mirror_) mirror_->Settle();
+    if (streams_) streams_->Finish();
     FullRestarts restarts(mixed_);
     if (features_.Has(Feature::kOlderDisks)) restarts.CopyDisks();
     if (conditional_) conditional_->Stop();
@@ -156,6 +159,7 @@ class MixedWorld {
   MixedCluster mixed_{cluster_};
   std::optional<AuditedMirror> mirror_;
   std::optional<ConditionalWriters> conditional_;
+  std::optional<StreamsApplication> streams_;
   std::optional<TelemetryClients> telemetry_;
 };
 

@@ -10,7 +10,7 @@ kronika_test(unit_broker
   membership/peer_admission_test.cc rpc/calls_test.cc bucket/owner_test.cc bucket/deletion_conditions_test.cc recovery/plan_test.cc
   coordinator/group/group_rig.cc coordinator/group/consumer_group_test.cc coordinator/group/consumer_migration_test.cc
   coordinator/group/consumer_random_test.cc coordinator/group/proposal_batch_test.cc coordinator/group/topic_changes_test.cc
-  coordinator/group/mirror_groups_test.cc
+  coordinator/group/mirror_groups_test.cc coordinator/group/streams_group_test.cc coordinator/group/task_assignor_test.cc
   coordinator/group/offset_sweeps_test.cc coordinator/group/group_parts_test.cc coordinator/group/share_group_test.cc
   coordinator/group/expiry_conditions_test.cc net/before_login_test.cc net/frame_test.cc net/connection_test.cc net/request_memory_test.cc
   net/listener_test.cc net/principals_test.cc membership/admitted_copies_test.cc membership/peer_guard_test.cc

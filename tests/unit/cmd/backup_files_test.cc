@@ -59,7 +59,10 @@ TEST_F(BackupFiles, OnlyWhatCameWithShareGroupsNeedsFormat3) {
   for (const auto& config : metadata::GroupConfigs()) {
     Contents contents;
     contents.settings.group_configs["g"].emplace(config.name, "1");
-    EXPECT_EQ(format(contents), config.name.starts_with("consumer.") ? '2' : '3') << config.name;
+    // Programs that do not know streams.* skip them with a warning, and lose no records by that.
+    const bool of_members =
+        config.name.starts_with("consumer.") || config.name.starts_with("streams.");
+    EXPECT_EQ(format(contents), of_members ? '2' : '3') << config.name;
   }
   for (const char* name : {"errors.deadletterqueue.group.enable", "kronika.delivery.headers"})
     EXPECT_EQ(format({.topics = {{.name = "t", .configs = {{name, "true"}}}}}), '3') << name;

@@ -64,8 +64,8 @@ TEST_F(Tenants, AGroupsConfigsAreSetReplacedAndDeleted) {
 TEST_F(Tenants, AWrongChangeOfAGroupChangesNothing) {
   for (const ConfigChange& wrong :
        {Set(kSession, "soon"), Set(kSession, "500"), Set("retention.ms", "1"),
-        Set("streams.num.standby.replicas", "1"), ConfigChange{kSession},
-        ConfigChange{kSession, ConfigOperation::kAppend, "9000"}})
+        Set("streams.num.standby.replicas", "6"), Set("streams.session.timeout.ms", "5000"),
+        ConfigChange{kSession}, ConfigChange{kSession, ConfigOperation::kAppend, "9000"}})
     EXPECT_EQ(Configure("g", {Set(kHeartbeat, "500"), wrong}), RefusalCode::kInvalidConfig);
   for (const std::string& id : {std::string(), std::string("\xff"), std::string(1025, 'g')})
     EXPECT_EQ(Configure(id, {Set(kHeartbeat, "500")}), RefusalCode::kInvalidRequest);

@@ -1,5 +1,5 @@
-// The heartbeat of the consumer protocol and its answer, as they pass between the Kafka handler and
-// the coordinator.
+// The heartbeat of the consumer and streams protocols and its answer, as they pass between the
+// Kafka handler and the coordinator.
 //
 // Plain values. Source: KIP-848.
 #pragma once
@@ -10,6 +10,7 @@
 #include <string>
 
 #include "broker/coordinator/group/state/assignor.h"
+#include "broker/coordinator/group/state/streams_calls.h"
 #include "broker/model/kafka_error.h"
 #include "metadata/acl/caller.h"
 
@@ -36,6 +37,10 @@ struct ConsumerHeartbeatCall {
   std::string client_id = {};
   std::string client_host = {};
   metadata::Caller caller = {};  // its pattern matches only topics that it may describe
+  std::shared_ptr<const StreamsHeartbeat> streams = {};  // null under the consumer protocol
+
+  // Of the group that it is meant for.
+  std::string_view type() const { return streams ? kStreamsType : "consumer"; }
 };
 
 struct ConsumerHeartbeatAnswer {
@@ -44,7 +49,8 @@ struct ConsumerHeartbeatAnswer {
   std::string member = {};
   std::int32_t epoch = 0;
   std::int32_t interval_ms = 0;
-  std::optional<Assignment> assignment = {};  // nothing: as before
+  std::optional<Assignment> assignment = {};          // nothing: as before
+  std::shared_ptr<const StreamsAnswer> streams = {};  // for a member that stays in a streams group
 };
 
 }  // namespace kronika::broker

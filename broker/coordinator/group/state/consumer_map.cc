@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/coordinator/group/state/member_records.h"
 #include "proto/kafka/consumer_group_current_member_assignment_key.h"
 #include "proto/kafka/consumer_group_current_member_assignment_value.h"
 #include "proto/kafka/consumer_group_member_metadata_key.h"
@@ -18,7 +19,6 @@
 #include "proto/kafka/consumer_group_target_assignment_member_value.h"
 #include "proto/kafka/consumer_group_target_assignment_metadata_key.h"
 #include "proto/kafka/consumer_group_target_assignment_metadata_value.h"
-#include "proto/kafka/versioned.h"
 
 namespace kronika::broker {
 namespace {
@@ -36,8 +36,6 @@ using TargetKey = kafka::ConsumerGroupTargetAssignmentMemberKey;
 using TargetValue = kafka::ConsumerGroupTargetAssignmentMemberValue;
 using ProgressKey = kafka::ConsumerGroupCurrentMemberAssignmentKey;
 using ProgressValue = kafka::ConsumerGroupCurrentMemberAssignmentValue;
-
-constexpr std::int16_t kValueVersion = 0;
 
 HeadValue ToKafka(const StoredConsumerGroup::Head& head) {
   return {.epoch = head.epoch, .metadata_hash = head.topics_hash};
@@ -131,11 +129,8 @@ std::vector<ProgressValue::TopicPartitions> ToKafka(const HeldPartitions& held) 
 HeldPartitions FromKafka(const std::vector<ProgressValue::TopicPartitions>& in,
                          std::int32_t member_epoch) {
   HeldPartitions out;
-  for (const auto& [topic, numbers, epochs] : in) {
-    const bool has_epochs = epochs && epochs->size() == numbers.size();
-    for (std::size_t i = 0; i < numbers.size(); ++i)
-      out[{topic, numbers[i]}] = has_epochs ? (*epochs)[i] : std::max(member_epoch, 0);
-  }
+  for (const auto& [topic, numbers, epochs] : in)
+    AddHeld(out, topic, numbers, epochs, member_epoch);
   return out;
 }
 
@@ -157,79 +152,32 @@ MemberProgress FromKafka(const ProgressValue& in) {
 
 template <class Key, class Value>
 GroupRecord Encode(const Key& key, const Value* value) {
-  GroupRecord out{std::string(kafka::EncodeKey(key).text()), std::nullopt};
-  if (value) out.value = kafka::EncodeVersioned(ToKafka(*value), kValueVersion).text();
-  return out;
+  return MemberRecord(key, value, [](const Value& each) { return ToKafka(each); });
 }
 
-template <class Value>
-const Value* At(const ByText<Value>& values, std::string_view name) {
-  const auto found = values.find(name);
-  return found == values.end() ? nullptr : &found->second;
-}
+struct ConsumerReader {
+  static auto Read(const auto& value) { return FromKafka(value); }
+};
 
-std::string NameIn(const PatternKey& key) {
-  return std::string(key.regular_expression);
-}
-
-std::string NameIn(const auto& key) {
-  return std::string(key.member_id);
-}
-
-template <class Value>
-void Store(std::optional<Value>& field, const auto& /*key*/, std::optional<Value> value) {
-  field = std::move(value);
-}
-
-template <class Value>
-void Store(ByText<Value>& field, const auto& key, std::optional<Value> value) {
-  if (value) {
-    field.insert_or_assign(NameIn(key), std::move(*value));
-  } else {
-    field.erase(NameIn(key));
-  }
-}
-
-bool HasRecords(const StoredConsumerGroup& group) {
-  return group.head || group.target_head || !group.members.empty() || !group.targets.empty() ||
-         !group.progress.empty() || !group.patterns.empty();
-}
-
-template <class Key, class Value, auto kField>
-bool ApplyTo(ByText<StoredConsumerGroup>& groups, Bytes key_bytes,
-             std::optional<Bytes> value_bytes) {
-  const auto key = kafka::DecodeKey<Key>(Slice::CopyOf(key_bytes));
-  if (!key) return false;
-  std::optional<decltype(FromKafka(Value{}))> value;
-  if (value_bytes) {
-    const auto decoded = kafka::DecodeVersioned<Value>(Slice::CopyOf(*value_bytes));
-    if (!decoded) return false;
-    value = FromKafka(*decoded);
-  }
-  const auto group = groups.try_emplace(std::string(key->group_id)).first;
-  Store(group->second.*kField, *key, std::move(value));
-  if (!HasRecords(group->second)) groups.erase(group);
-  return true;
-}
-
-using Applier = bool (*)(ByText<StoredConsumerGroup>&, Bytes, std::optional<Bytes>);
-
-// Null: the key is of another record type.
-Applier ApplierOf(Bytes key) {
-  if (key.size() < 2) return nullptr;
-  switch (LoadBe<std::int16_t>(key.data())) {
+RecordApplier ConsumerApplierOf(std::int16_t record_type) {
+  switch (record_type) {
     case HeadKey::kRecordType:
-      return ApplyTo<HeadKey, HeadValue, &StoredConsumerGroup::head>;
+      return ApplyMemberRecord<ConsumerReader, HeadKey, HeadValue, &StoredConsumerGroup::head>;
     case PatternKey::kRecordType:
-      return ApplyTo<PatternKey, PatternValue, &StoredConsumerGroup::patterns>;
+      return ApplyMemberRecord<ConsumerReader, PatternKey, PatternValue,
+                               &StoredConsumerGroup::patterns>;
     case DetailsKey::kRecordType:
-      return ApplyTo<DetailsKey, DetailsValue, &StoredConsumerGroup::members>;
+      return ApplyMemberRecord<ConsumerReader, DetailsKey, DetailsValue,
+                               &StoredConsumerGroup::members>;
     case TargetHeadKey::kRecordType:
-      return ApplyTo<TargetHeadKey, TargetHeadValue, &StoredConsumerGroup::target_head>;
+      return ApplyMemberRecord<ConsumerReader, TargetHeadKey, TargetHeadValue,
+                               &StoredConsumerGroup::target_head>;
     case TargetKey::kRecordType:
-      return ApplyTo<TargetKey, TargetValue, &StoredConsumerGroup::targets>;
+      return ApplyMemberRecord<ConsumerReader, TargetKey, TargetValue,
+                               &StoredConsumerGroup::targets>;
     case ProgressKey::kRecordType:
-      return ApplyTo<ProgressKey, ProgressValue, &StoredConsumerGroup::progress>;
+      return ApplyMemberRecord<ConsumerReader, ProgressKey, ProgressValue,
+                               &StoredConsumerGroup::progress>;
     default:
       return nullptr;
   }
@@ -249,16 +197,16 @@ GroupRecord RecordOf(std::string_view name, const StoredConsumerGroup& group,
   switch (key.kind) {
     case Kind::kHead:
       return Encode(HeadKey{name}, group.head ? &*group.head : nullptr);
-    case Kind::kPattern:
-      return Encode(PatternKey{name, key.name}, At(group.patterns, key.name));
+    case Kind::kSources:
+      return Encode(PatternKey{name, key.name}, FindByText(group.patterns, key.name));
     case Kind::kDetails:
-      return Encode(DetailsKey{name, key.name}, At(group.members, key.name));
+      return Encode(DetailsKey{name, key.name}, FindByText(group.members, key.name));
     case Kind::kTargetHead:
       return Encode(TargetHeadKey{name}, group.target_head ? &*group.target_head : nullptr);
     case Kind::kTarget:
-      return Encode(TargetKey{name, key.name}, At(group.targets, key.name));
+      return Encode(TargetKey{name, key.name}, FindByText(group.targets, key.name));
     case Kind::kProgress:
-      return Encode(ProgressKey{name, key.name}, At(group.progress, key.name));
+      return Encode(ProgressKey{name, key.name}, FindByText(group.progress, key.name));
   }
   std::unreachable();
 }
@@ -271,28 +219,38 @@ std::vector<GroupRecord> Tombstones(std::string_view name, const StoredConsumerG
   for (const auto& [id, target] : group.targets) add({Kind::kTarget, id});
   if (group.target_head) add({Kind::kTargetHead});
   for (const auto& [id, member] : group.members) add({Kind::kDetails, id});
-  for (const auto& [pattern, matched] : group.patterns) add({Kind::kPattern, pattern});
+  for (const auto& [pattern, matched] : group.patterns) add({Kind::kSources, pattern});
+  if (group.topology) add({Kind::kSources});
   if (group.head) add({Kind::kHead});
   return out;
 }
 
-bool ConsumerMap::Takes(Bytes key) {
-  return ApplierOf(key) != nullptr;
+RecordFormat ConsumerFormat() {
+  return {"consumer", &RecordOf, &ConsumerApplierOf};
+}
+
+RecordApplier ConsumerMap::ApplierOf(Bytes key) const {
+  return key.size() < 2 ? nullptr : format_.applier_of(LoadBe<std::int16_t>(key.data()));
 }
 
 bool ConsumerMap::Apply(Bytes key, std::optional<Bytes> value) {
-  const Applier apply = ApplierOf(key);
+  const RecordApplier apply = ApplierOf(key);
   return apply && apply(groups_, key, value);
 }
 
 const StoredConsumerGroup* ConsumerMap::Find(std::string_view group) const {
-  return At(groups_, group);
+  return FindByText(groups_, group);
+}
+
+std::vector<GroupRecord> ConsumerMap::TombstonesOf(std::string_view group) const {
+  const StoredConsumerGroup* stored = Find(group);
+  return stored ? Tombstones(group, *stored, format_.make) : std::vector<GroupRecord>();
 }
 
 std::vector<std::string> ConsumerMap::Keys() const {
   std::vector<std::string> out;
   for (const auto& [name, group] : groups_) {
-    for (auto& record : Tombstones(name, group)) out.push_back(std::move(record.key));
+    for (auto& record : TombstonesOf(name)) out.push_back(std::move(record.key));
   }
   return out;
 }
@@ -300,8 +258,8 @@ std::vector<std::string> ConsumerMap::Keys() const {
 std::string ConsumerMap::Describe() const {
   std::string out;
   for (const auto& [name, group] : groups_) {
-    out += fmt::format("consumer group {}: {} epoch={} target={}\n", name, StateOf(group),
-                       group.epoch(), group.target_epoch());
+    out += fmt::format("{} group {}: {} epoch={} target={}\n", format_.group_type, name,
+                       StateOf(group), group.epoch(), group.target_epoch());
     for (const auto& [id, member] : group.members) {
       const MemberProgress& progress = group.ProgressOf(id);
       out += fmt::format("  member {}: epoch={} topics=[{}] assigned={} revoking={} target={}\n",

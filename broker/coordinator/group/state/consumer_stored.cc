@@ -19,9 +19,16 @@ KafkaError WrongEpoch(const MemberDetails& member) {
   return member.classic ? KafkaError::kIllegalGeneration : KafkaError::kStaleMemberEpoch;
 }
 
-bool HeldSince(const HeldPartitions& held, const OffsetToCommit& item, std::int32_t epoch) {
-  const auto found = held.find({item.offset.topic, item.partition});
+bool HeldSince(const HeldPartitions& held, const HeldPartitions::key_type& key,
+               std::int32_t epoch) {
+  const auto found = held.find(key);
   return found != held.end() && found->second <= epoch;
+}
+
+// What a member has to hold in order to commit the offset: its partition, or the active task.
+HeldPartitions::key_type OwnerKeyOf(const StoredConsumerGroup& group, const OffsetToCommit& item) {
+  if (!group.topology) return {item.offset.topic, item.partition};
+  return {FindOrEmpty(group.topology->readers(), item.topic), item.partition};
 }
 
 }  // namespace
@@ -30,6 +37,11 @@ Assignment WithoutEpochs(const HeldPartitions& held) {
   Assignment out;
   for (const auto& [partition, epoch] : held) out[partition.first].insert(partition.second);
   return out;
+}
+
+bool StoredConsumerGroup::HasRecords() const {
+  return head || target_head || topology || !members.empty() || !targets.empty() ||
+         !progress.empty() || !patterns.empty();
 }
 
 const MemberDetails* StoredConsumerGroup::Find(std::string_view member) const {
@@ -50,6 +62,7 @@ const SubscribedNames& StoredConsumerGroup::MatchesOf(std::string_view pattern) 
 
 std::string_view StateOf(const StoredConsumerGroup& group) {
   if (group.members.empty()) return "Empty";
+  if (group.topology && !(group.head && group.head->ready)) return "NotReady";
   if (group.epoch() > group.target_epoch()) return "Assigning";
   const bool reached = std::ranges::all_of(
       group.progress, [&](const auto& item) { return item.second.Reached(group.target_epoch()); });
@@ -65,6 +78,9 @@ std::string AssignorOf(const StoredConsumerGroup& group, const std::vector<std::
 
 std::optional<std::vector<std::string>> SubscribedTopics(const StoredConsumerGroup& group) {
   std::set<std::string_view> names;
+  if (group.topology && !group.members.empty()) {
+    for (const auto& [topic, tasks] : group.topology->readers()) names.insert(topic);
+  }
   for (const auto& [id, member] : group.members) {
     if (!member->pattern.empty() && !group.patterns.contains(member->pattern)) return std::nullopt;
     names.insert(member->topics.begin(), member->topics.end());
@@ -89,8 +105,9 @@ KafkaError CheckConsumerCommit(const StoredConsumerGroup& group, const CommitCal
   if (from.generation > progress.epoch || KRONIKA_PLANTED("older-epoch-commit-refused"))
     return WrongEpoch(*member);
   const bool held = std::ranges::all_of(call.offsets, [&](const OffsetToCommit& item) {
-    return HeldSince(progress.assigned, item, from.generation) ||
-           HeldSince(progress.revoking, item, from.generation);
+    const auto key = OwnerKeyOf(group, item);
+    return HeldSince(progress.assigned, key, from.generation) ||
+           HeldSince(progress.revoking, key, from.generation);
   });
   return held ? KafkaError::kNone : WrongEpoch(*member);
 }

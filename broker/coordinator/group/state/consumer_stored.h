@@ -1,4 +1,5 @@
-// A group of the consumer protocol as its records have it, and what follows from those alone.
+// A group of the consumer protocol as its records have it, and what follows from those alone. A
+// streams group is the same with a topology, and with tasks in place of partitions.
 //
 // Plain values and pure functions; any thread. Each field of StoredConsumerGroup is one of Kafka's
 // record types. Source: KIP-848; KIP-1251 for the epoch of each partition.
@@ -24,6 +25,13 @@ struct MemberDetails {
     std::vector<GroupProtocol> protocols;  // at least one
     bool operator==(const Classic&) const = default;
   };
+  struct Streams {
+    std::int32_t topology_epoch = 0;
+    std::string process;
+    std::optional<UserEndpoint> endpoint = {};
+    TextPairs tags = {};
+    bool operator==(const Streams&) const = default;
+  };
   std::optional<std::string> instance;
   std::optional<std::string> rack;
   std::string client_id;
@@ -33,6 +41,7 @@ struct MemberDetails {
   std::int32_t rebalance_timeout_ms = -1;
   std::optional<std::string> assignor;
   std::optional<Classic> classic;  // of a member that speaks the classic protocol
+  std::optional<Streams> streams;  // of every member of a streams group
   bool operator==(const MemberDetails&) const = default;
 };
 
@@ -71,6 +80,7 @@ struct StoredConsumerGroup {
   struct Head {
     std::int32_t epoch = kFirstEpoch;  // grows whenever a new target is needed
     std::int64_t topics_hash = 0;      // of the ids and partition counts of subscribed topics
+    bool ready = false;  // of a streams group: its topics are as its topology needs them
   };
   struct TargetHead {
     std::int32_t epoch = kFirstEpoch;  // the group's, when the targets were computed
@@ -82,7 +92,9 @@ struct StoredConsumerGroup {
   ByText<Assignment> targets;
   ByText<MemberProgress> progress;
   ByText<MatchedTopics> patterns;
+  std::shared_ptr<const StreamsTopology> topology;  // null unless it is a streams group
 
+  bool HasRecords() const;
   std::int32_t epoch() const { return head ? head->epoch : kFirstEpoch; }
   std::int32_t target_epoch() const { return target_head ? target_head->epoch : kFirstEpoch; }
   // Null: it is no member.
@@ -93,11 +105,11 @@ struct StoredConsumerGroup {
   const SubscribedNames& MatchesOf(std::string_view pattern) const;
 };
 
-// As clients are told: Empty, Assigning, Reconciling or Stable.
+// As clients are told: Empty, NotReady, Assigning, Reconciling or Stable.
 std::string_view StateOf(const StoredConsumerGroup& group);
 // The one of `offered` that most members ask for, or else the first. `offered` is not empty.
 std::string AssignorOf(const StoredConsumerGroup& group, const std::vector<std::string>& offered);
-// By name and by pattern, sorted. Nothing: a pattern has not been matched yet.
+// By name, pattern or topology, sorted. Nothing: a pattern has not been matched yet.
 std::optional<std::vector<std::string>> SubscribedTopics(const StoredConsumerGroup& group);
 
 // kNone, kUnknownMemberId, kUnsupportedVersion, or kStaleMemberEpoch (kIllegalGeneration for a

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/planted.h"
@@ -65,8 +67,9 @@ bool GroupMap::ApplyRecord(Bytes key, const std::optional<Bytes>& value, std::in
     if (kept) changes_[std::move(kept->key)] = std::move(kept->value);
     return kept.has_value();
   }
-  if (ConsumerMap::Takes(key)) {
-    if (!consumers_.Apply(key, value)) return false;
+  for (ConsumerMap* map : {&consumers_, &streams_}) {
+    if (!map->Takes(key)) continue;
+    if (!map->Apply(key, value)) return false;
     changes_[std::string(AsText(key))] =
         value ? std::optional<std::string>(AsText(*value)) : std::nullopt;
     return true;
@@ -136,6 +139,19 @@ const StoredGroup* GroupMap::FindGroup(std::string_view group) const {
   return found == groups_.end() ? nullptr : &found->second;
 }
 
+const StoredConsumerGroup* GroupMap::FindReconciling(std::string_view group) const {
+  const StoredConsumerGroup* found = consumers_.Find(group);
+  return found ? found : streams_.Find(group);
+}
+
+std::vector<GroupRecord> GroupMap::TombstonesOf(std::string_view group) const {
+  std::vector<GroupRecord> out;
+  if (FindGroup(group)) out.push_back({EncodeKey(GroupKey{std::string(group)}), std::nullopt});
+  for (const ConsumerMap* map : {&consumers_, &streams_})
+    std::ranges::move(map->TombstonesOf(group), std::back_inserter(out));
+  return out;
+}
+
 const GroupMap::Offsets& GroupMap::OffsetsOf(std::string_view group) const {
   static const Offsets kNone;
   const auto found = offsets_.find(group);
@@ -157,7 +173,7 @@ const StoredOffset* GroupMap::FindOffset(const OffsetKey& key) const {
 }
 
 bool GroupMap::Knows(std::string_view group) const {
-  return groups_.contains(group) || offsets_.contains(group) || consumers_.Find(group) ||
+  return groups_.contains(group) || offsets_.contains(group) || FindReconciling(group) ||
          shares_.Find(group) || pending_.groups().contains(group);
 }
 
@@ -170,6 +186,7 @@ std::optional<std::string> GroupMap::FirstGroupFrom(std::string_view from) const
   look_in(groups_);
   look_in(offsets_);
   look_in(consumers_.groups());
+  look_in(streams_.groups());
   look_in(shares_.groups());
   look_in(pending_.groups());
   return out;
@@ -190,6 +207,7 @@ template <class Visit>
 void GroupMap::ForEachKey(Visit visit) const {
   for (const auto& [name, group] : groups_) visit(EncodeKey(GroupKey{name}));
   for (auto& key : consumers_.Keys()) visit(std::move(key));
+  for (auto& key : streams_.Keys()) visit(std::move(key));
   for (auto& key : shares_.Keys()) visit(std::move(key));
   for (auto& key : pending_.StoreKeys()) visit(std::move(key));
   for (const auto& [name, topics] : offsets_) {
@@ -207,7 +225,8 @@ void GroupMap::Clear() {
   groups_.clear();
   offsets_.clear();
   committed_.clear();
-  consumers_ = {};
+  consumers_.Clear();
+  streams_.Clear();
   shares_ = {};
   pending_ = {};
 }
@@ -234,7 +253,8 @@ std::string GroupMap::Describe() const {
             fmt::format("offset {} {}-{}: {}\n", name, topic, partition, broker::Describe(offset));
     }
   }
-  return out + pending_.Describe() + consumers_.Describe() + shares_.Describe();
+  return out + pending_.Describe() + consumers_.Describe() + streams_.Describe() +
+         shares_.Describe();
 }
 
 }  // namespace kronika::broker

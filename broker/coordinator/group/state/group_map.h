@@ -23,6 +23,7 @@
 #include "broker/coordinator/group/state/pending_offsets.h"
 #include "broker/coordinator/group/state/records.h"
 #include "broker/coordinator/group/state/share_map.h"
+#include "broker/coordinator/group/state/streams_records.h"
 #include "broker/model/partition_id.h"
 #include "broker/model/taken_changes.h"
 
@@ -61,6 +62,11 @@ class GroupMap {
   // topics had ids are of no partition.
   const CommittedCounts& committed() const { return committed_; }
   const ConsumerMap& consumers() const { return consumers_; }
+  const ConsumerMap& streams() const { return streams_; }
+  // The consumer group or the streams group of that name; null if it is neither.
+  const StoredConsumerGroup* FindReconciling(std::string_view group) const;
+  // Records that remove its members and epochs, unless it is a share group. Its offsets stay.
+  std::vector<GroupRecord> TombstonesOf(std::string_view group) const;
   const ShareMap& shares() const { return shares_; }
   const PendingOffsets& pending() const { return pending_; }
   // Whether anything is known of it.
@@ -97,6 +103,7 @@ class GroupMap {
 
   Groups groups_;
   ConsumerMap consumers_;
+  ConsumerMap streams_{StreamsFormat()};
   ShareMap shares_;
   AllOffsets offsets_;
   CommittedCounts committed_;  // of offsets_

@@ -37,6 +37,8 @@ struct GroupOptions {
   bool consumer_upgrade = true;  // of a classic group that has members
   bool consumer_downgrade = true;
 
+  metadata::StreamsSettings streams = {};  // group.streams.*
+
   // Share groups read group.share.* here, and resolve their own configs against it.
   metadata::BrokerSettings share_defaults = {};
 };

@@ -237,7 +237,7 @@ GroupRecord ShareRecordOf(std::string_view name, const StoredConsumerGroup& grou
       return ToRecord(ShareTargetKey{name, key.name}, ValueAt(group.targets, key.name));
     case ConsumerKey::Kind::kProgress:
       return ToRecord(ShareProgressKey{name, key.name}, ValueAt(group.progress, key.name));
-    case ConsumerKey::Kind::kPattern:
+    case ConsumerKey::Kind::kSources:
       break;  // no member has one
   }
   std::unreachable();

@@ -146,13 +146,26 @@ const TARGET_COLUMNS = [
   ["Type", (row) => (row.classic ? "classic" : "consumer"), "short"],
 ];
 
+// The partitions of a streams group's member are the inputs of its active tasks.
+const TASK_COLUMNS = [
+  ["Active tasks", (row) => count(row.active_tasks), "number"],
+  ["Standby tasks", (row) => count(row.standby_tasks), "number"],
+  ["Query endpoint", (row) => row.endpoint || UNKNOWN, "code short"],
+  ["Epoch", (row) => row.epoch, "number"],
+];
+
+function memberColumns(first) {
+  if (first?.active_tasks != null) return [...MEMBER_COLUMNS, ...TASK_COLUMNS];
+  return first?.target ? [...MEMBER_COLUMNS, ...TARGET_COLUMNS] : MEMBER_COLUMNS;
+}
+
 export function Members({ group, page }) {
   return (
     <Answer of={useView("members", { group, page })}>
       {(data) => (
         <Table
           label="Members"
-          columns={data.members[0]?.target ? [...MEMBER_COLUMNS, ...TARGET_COLUMNS] : MEMBER_COLUMNS}
+          columns={memberColumns(data.members[0])}
           rows={data.members}
           paging={data.paging}
           empty="The group has no members."

@@ -75,7 +75,7 @@ TEST_F(GroupParts, AGroupStaysClassicUntilItsUpgradeIsApplied) {
   EXPECT_NE(group.classic(), nullptr);
   group.OnApplied(Write(), now);
   EXPECT_EQ(group.classic(), nullptr);
-  EXPECT_NE(group.consumer(), nullptr);
+  EXPECT_NE(group.reconciling(), nullptr);
 }
 
 TEST(ClassicStaticMember, AnUnwrittenSuccessorThatGoesLastEmptiesTheRecord) {

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "broker/coordinator/group/proposal_batch.h"
+#include "broker/coordinator/group/state/proposal_batch.h"
 #include "tests/unit/broker/partition/replica_world.h"
 
 namespace kronika::broker {

@@ -1,5 +1,5 @@
 // The batches of __consumer_offsets stay below max.message.bytes where they can.
-#include "broker/coordinator/group/proposal_batch.h"
+#include "broker/coordinator/group/state/proposal_batch.h"
 
 #include <gtest/gtest.h>
 

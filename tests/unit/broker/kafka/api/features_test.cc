@@ -1,4 +1,4 @@
-// Transactions, consumer groups and share groups before and after their metadata versions.
+// Transactions, consumer, share and streams groups before and after their metadata versions.
 #include "broker/kafka/api/features.h"
 
 #include <gtest/gtest.h>
@@ -13,6 +13,7 @@
 #include "proto/kafka/init_producer_id.h"
 #include "proto/kafka/produce.h"
 #include "proto/kafka/share_group_heartbeat.h"
+#include "proto/kafka/streams_group_heartbeat.h"
 #include "proto/kafka/txn_offset_commit.h"
 #include "proto/kafka/update_features.h"
 #include "proto/kafka/write_txn_markers.h"
@@ -93,6 +94,15 @@ TEST_F(FeaturesTest, ShareGroupsComeWithVersion11) {
   EXPECT_EQ(added, (std::set{76, 77, 78, 79, 90, 91, 92}));
   EXPECT_FALSE(LevelsOf(before).contains("share.version"));
   EXPECT_EQ(LevelsOf(after)["share.version"], 2);
+}
+
+TEST_F(FeaturesTest, StreamsGroupsComeWithVersion16) {
+  cluster.AddOffsetsTopic(1);
+  cluster.SetMetadataVersion(15);
+  ExpectRefused(kafka::StreamsGroupHeartbeatRequest{.group_id = "g", .member_id = "m"});
+  EXPECT_FALSE(LevelsOf(Versions()).contains("streams.version"));
+  cluster.SetMetadataVersion(16);
+  EXPECT_EQ(LevelsOf(Versions())["streams.version"], 1);
 }
 
 TEST_F(FeaturesTest, NoCoordinatorIsNamedBeforeTheRaise) {

@@ -1,7 +1,7 @@
 // ConsumerDraft: the leader's working copy of a consumer group's records, with the indexes that
 // spare a heartbeat any walk over the members.
 //
-// Pure; owned by a ConsumerGroup, or by the ShareMembers of a share group.
+// Pure; owned by a ReconcilingGroup, or by the ShareMembers of a share group.
 // 1. The group that it began with, plus the records taken from it, equals stored().
 // 2. A value that changes several times in one step becomes one record.
 #pragma once
@@ -22,6 +22,8 @@ class ConsumerDraft {
   }
   // The member id of a static member; null if there is none.
   const std::string* MemberOf(std::string_view instance) const;
+  // Of a streams group: the ids of the members in the process of `member`, which is one of them.
+  const std::set<std::string>& SiblingsOf(std::string_view member) const;
   // Each with the number of members that name it.
   const ByText<int>& named_topics() const { return named_topics_; }
   const ByText<int>& named_patterns() const { return named_patterns_; }
@@ -34,8 +36,11 @@ class ConsumerDraft {
   void Remove(const std::string& member);
   void SetMatches(const std::string& pattern, MatchedTopics matched);
   void SetTopicsHash(std::int64_t hash);
+  void SetReady(bool ready);
   void RaiseEpoch();
 
+  // Of a new streams group.
+  void SetTopology(std::shared_ptr<const StreamsTopology> topology);
   void SetProgress(const std::string& member, MemberProgress progress);
   void SetTarget(const std::string& member, Assignment target);
   // Says that the targets are those of the group's present epoch.
@@ -62,6 +67,7 @@ class ConsumerDraft {
   // A classic leader may have given one partition to several members.
   std::map<HeldPartitions::key_type, int> holders_;
   ByText<std::string> instances_;
+  ByText<std::set<std::string>> processes_;
   ByText<int> named_topics_;
   ByText<int> named_patterns_;
   std::ptrdiff_t classic_ = 0;  // members

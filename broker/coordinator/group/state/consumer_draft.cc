@@ -1,5 +1,5 @@
 // Changes of a consumer group's records; see consumer_draft.h.
-#include "broker/coordinator/group/consumer_draft.h"
+#include "broker/coordinator/group/state/consumer_draft.h"
 
 #include <algorithm>
 #include <iterator>
@@ -14,6 +14,12 @@ void Add(auto& counts, const auto& key, int by) {
   const auto at = counts.try_emplace(key, 0).first;
   at->second += by;
   if (at->second == 0) counts.erase(at);
+}
+
+bool AssignedAlike(const MemberDetails& a, const MemberDetails& b) {
+  if (a.topics != b.topics || a.assignor != b.assignor) return false;
+  if (!a.streams || !b.streams) return !a.streams && !b.streams;
+  return a.streams->process == b.streams->process && a.streams->tags == b.streams->tags;
 }
 
 }  // namespace
@@ -32,6 +38,11 @@ void ConsumerDraft::Count(const std::string& member, const MemberDetails& detail
   if (details.classic) classic_ += by;
   if (details.instance && by > 0) instances_[*details.instance] = member;
   if (details.instance && by < 0) instances_.erase(*details.instance);
+  if (!details.streams) return;
+  auto& siblings = processes_[details.streams->process];
+  if (by > 0) siblings.insert(member);
+  if (by < 0) siblings.erase(member);
+  if (siblings.empty()) processes_.erase(details.streams->process);
 }
 
 void ConsumerDraft::Count(const MemberProgress& progress, int by) {
@@ -43,6 +54,10 @@ void ConsumerDraft::Count(const MemberProgress& progress, int by) {
 const std::string* ConsumerDraft::MemberOf(std::string_view instance) const {
   const auto found = instances_.find(instance);
   return found == instances_.end() ? nullptr : &found->second;
+}
+
+const std::set<std::string>& ConsumerDraft::SiblingsOf(std::string_view member) const {
+  return processes_.at(stored_.Find(member)->streams->process);
 }
 
 bool ConsumerDraft::Settled() const {
@@ -61,14 +76,12 @@ void ConsumerDraft::SetDetails(const std::string& member, MemberDetails details)
   DropIfUnused(old->pattern);
   // A pattern that is new to the group raises the epoch when it has been matched.
   const bool matched = slot->pattern.empty() || stored_.patterns.contains(slot->pattern);
-  if (old->topics != slot->topics || old->assignor != slot->assignor ||
-      (old->pattern != slot->pattern && matched))
-    RaiseEpoch();
+  if (!AssignedAlike(*old, *slot) || (old->pattern != slot->pattern && matched)) RaiseEpoch();
 }
 
 void ConsumerDraft::DropIfUnused(const std::string& pattern) {
   if (!named_patterns_.contains(pattern) && stored_.patterns.erase(pattern) > 0)
-    changed_.insert({Kind::kPattern, pattern});
+    changed_.insert({Kind::kSources, pattern});
 }
 
 void ConsumerDraft::Erase(const std::string& member) {
@@ -102,12 +115,21 @@ void ConsumerDraft::SetMatches(const std::string& pattern, MatchedTopics matched
   if (!named_patterns_.contains(pattern)) return;
   if (stored_.patterns.contains(pattern) && stored_.MatchesOf(pattern) == matched.topics) return;
   stored_.patterns[pattern] = std::move(matched);
-  changed_.insert({Kind::kPattern, pattern});
+  changed_.insert({Kind::kSources, pattern});
   if (!epoch_raised_) RaiseEpoch();
 }
 
 void ConsumerDraft::SetTopicsHash(std::int64_t hash) {
   if (std::exchange(stored_.head->topics_hash, hash) != hash && !epoch_raised_) RaiseEpoch();
+}
+
+void ConsumerDraft::SetReady(bool ready) {
+  if (std::exchange(stored_.head->ready, ready) != ready && !epoch_raised_) RaiseEpoch();
+}
+
+void ConsumerDraft::SetTopology(std::shared_ptr<const StreamsTopology> topology) {
+  stored_.topology = std::move(topology);
+  changed_.insert({Kind::kSources});
 }
 
 void ConsumerDraft::RaiseEpoch() {
@@ -140,7 +162,7 @@ void ConsumerDraft::SealTargets(std::int64_t wall_ms) {
 void ConsumerDraft::TouchAll() {
   for (const Kind kind : {Kind::kHead, Kind::kTargetHead}) changed_.insert({kind});
   for (const auto& [pattern, matched] : stored_.patterns)
-    changed_.insert({Kind::kPattern, pattern});
+    changed_.insert({Kind::kSources, pattern});
   for (const auto& [id, member] : stored_.members) {
     for (const Kind kind : {Kind::kDetails, Kind::kTarget, Kind::kProgress})
       changed_.insert({kind, id});

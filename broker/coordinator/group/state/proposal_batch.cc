@@ -1,5 +1,5 @@
 // See proposal_batch.h.
-#include "broker/coordinator/group/proposal_batch.h"
+#include "broker/coordinator/group/state/proposal_batch.h"
 
 #include "wal/record_builder.h"
 
