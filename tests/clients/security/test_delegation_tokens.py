@@ -122,12 +122,13 @@ class SameAsKafka:
         def tool(*words):
             return clients.java("delegation-tokens", "--bootstrap-server", self.cluster.addresses("SSL"),
                                 "--command-config", self.cluster.properties("SSL", "tool"), *words)
+        describe = ("--describe", "--owner-principal", "User:CN=tool")  # without an owner, the tool asks for no token
         created = tool("--create", "--max-life-time-period", "-1", "--renewer-principal", "User:yarn")
         row = re.search(r"(?m)^(\S{22}) +(\S{88}) +User:CN=tool +User:CN=tool +\[User:yarn\] .*", created)
-        self.assertRegex(tool("--describe"), rf"{row[1]} .* User:CN=tool +User:CN=tool +\[User:yarn\]")
+        self.assertRegex(tool(*describe), rf"{row[1]} .* User:CN=tool +User:CN=tool +\[User:yarn\]")
         self.assertIn("Completed renew operation", tool("--renew", "--hmac", row[2], "--renew-time-period", "60000"))
         self.assertIn("Completed expire operation", tool("--expire", "--hmac", row[2], "--expiry-time-period", "-1"))
-        self.assertIn("Total number of tokens : 0", tool("--describe"))
+        self.assertIn("Total number of tokens : 0", tool(*describe))
 
 
 class Tokens(SameAsKafka, SecuredTest):
