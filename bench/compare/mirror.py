@@ -164,7 +164,7 @@ def compare_copies(source: systems.System, options: argparse.Namespace) -> None:
 
 
 def measure_local_producers(source: systems.System, options: argparse.Namespace) -> None:
-    """In windows of two seconds, since the copy's duration is not known in advance. The window in which it ends does not count."""
+    """In windows of two seconds, since the copy's duration is not known in advance. The last window does not count."""
     total, windows = count_records(source, "backlog"), range(max(1, options.seconds // 4))
     with new_target() as target, EndOffsets(target, "backlog") as ends:
         def p99() -> float:
@@ -175,10 +175,11 @@ def measure_local_producers(source: systems.System, options: argparse.Namespace)
         with start_copier(MIRROR, source, target, "backlog", *([f"--rate={options.rate}"] if options.rate else [])) as copier:
             copied = first = await_records(copier, ends, 1, 300)
             begin = time.monotonic()
-            while copied < total:
+            while copied < total and time.monotonic() - begin < options.seconds:
                 during.append(p99())
                 copied = await_records(copier, ends, copied + 1, 60)
-            rate = (total - first) * RECORD_BYTES / 1e6 / (time.monotonic() - begin)
+            rate = (copied - first) * RECORD_BYTES / 1e6 / (time.monotonic() - begin)
+            await_records(copier, ends, total)
         os.sync()
         after = [p99() for _ in windows]
     if not (during := during[:-1]):

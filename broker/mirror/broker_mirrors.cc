@@ -17,6 +17,18 @@ constexpr Duration kMirrorPassPause = std::chrono::milliseconds(100);
 constexpr Duration kMirrorPassPausePerVisit = std::chrono::microseconds(50);
 constexpr Duration kMirrorFailingAfter = std::chrono::seconds(30);
 constexpr Duration kMirrorRateWindow = std::chrono::seconds(2);
+constexpr std::string_view kFirstCopyRateMinConfig = "mirror.first.copy.min.bytes.per.second";
+
+std::uint64_t FirstCopyRateMin(const BrokerMirrors::Environment& broker) {
+  const auto set = broker.broker_defaults.find(kFirstCopyRateMinConfig);
+  const std::int64_t node_file = metadata::ConfigAsInt(
+      set != broker.broker_defaults.end()
+          ? std::string_view(set->second)
+          : metadata::FindConfig(metadata::BrokerConfigs(), kFirstCopyRateMinConfig)
+                ->default_value);
+  return static_cast<std::uint64_t>(
+      metadata::NumberInForce(*broker.image(), broker.self, kFirstCopyRateMinConfig, node_file));
+}
 
 PartitionCopy::Environment EnvironmentOfCopies(const BrokerMirrors::Environment& broker) {
   auto find_log = [&broker](const PartitionId& id) {
@@ -129,6 +141,24 @@ void BrokerMirrors::SchedulePass(Duration delay) {
   });
 }
 
+void BrokerMirrors::ThrottleFirstCopies() {
+  std::uint64_t copied_bytes = 0;
+  std::uint64_t throttled_links = 0;
+  for (const auto& [id, link] : links_) {
+    copied_bytes += link.summary.copied_bytes;
+    if (link.summary.totals.yields) ++throttled_links;
+  }
+  throttle_.Update(scope_.Now(), environment_.local_load(), copied_bytes,
+                   FirstCopyRateMin(environment_));
+  std::optional<std::uint64_t> share = throttle_.rate();
+  if (share) *share /= std::max<std::uint64_t>(throttled_links, 1);
+  for (auto& [id, link] : links_) {
+    if (!link.puller) continue;
+    link.puller->SetFirstCopyRate(link.summary.totals.yields ? share : std::nullopt);
+    link.summary.throttled = link.puller->ThrottlesFirstCopy();
+  }
+}
+
 bool BrokerMirrors::ContinuePass() {
   for (auto at = watched_.lower_bound(next_visit_.topic); at != watched_.end();) {
     Watched& watched = at->second;
@@ -141,6 +171,7 @@ bool BrokerMirrors::ContinuePass() {
     at = watched.unfinished ? std::next(at) : watched_.erase(at);
   }
   for (auto& [id, link] : links_) Summarize(link);
+  ThrottleFirstCopies();
   pass_scheduled_ = false;
   if (!watched_.empty()) SchedulePass(kMirrorPassPause + kMirrorPassPausePerVisit * visits_);
   return true;
@@ -185,8 +216,9 @@ void BrokerMirrors::Copy(Watched& watched, std::int32_t number, const PartitionS
   copy->AddTo(report);
   const bool keeps_failing = copy->HasFailedFor(kMirrorFailingAfter);
   link.counting.Add(topic.name, number, report, keeps_failing);
-  if (copy->InFirstCopy() && !keeps_failing && !link.summary.paused)
-    link.counting.first_copy = true;
+  if (keeps_failing || link.summary.paused || copy->phase() == PartitionCopy::Phase::kOver) return;
+  if (copy->InFirstCopy()) link.counting.first_copy = true;
+  if (!copy->credit().caught_up()) link.counting.yields = true;
 }
 
 void BrokerMirrors::Summarize(Link& link) {

@@ -13,6 +13,7 @@
 
 #include "base/log.h"
 #include "base/scope.h"
+#include "broker/mirror/first_copy_throttle.h"
 #include "broker/mirror/link_puller.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/mirror/report_gatherer.h"
@@ -34,6 +35,8 @@ class BrokerMirrors final : public Mirrors {
     std::function<bool()> is_controller;
     metadata::ConfigMap topic_defaults;  // of the node file
     std::size_t memory_bytes;            // for the fetched batches of all links
+    std::function<LocalLoad()> local_load;
+    metadata::ConfigMap broker_defaults;  // of the node file
   };
   explicit BrokerMirrors(Environment environment);
 
@@ -64,6 +67,7 @@ class BrokerMirrors final : public Mirrors {
   void UpdateLinks();
   void Watch(const Uuid& id);
   void SchedulePass(Duration delay);
+  void ThrottleFirstCopies();
   bool ContinuePass();
   void Visit(Watched& watched, std::int32_t number);
   void Copy(Watched& watched, std::int32_t number, const PartitionStatus& status,
@@ -79,6 +83,7 @@ class BrokerMirrors final : public Mirrors {
   bool pass_scheduled_ = false;  // or under way
   PartitionId next_visit_;
   std::int64_t visits_ = 0;  // in this pass
+  FirstCopyThrottle throttle_;
   ReportGatherer gatherer_;
   Scope scope_{environment_.loop};
 };

@@ -115,6 +115,7 @@ void LastBatchCheck::ReadLastBatch() {
   Partition* partition = partitions_.Find(id_.topic, id_.number);
   if (partition == nullptr || partition->Status().high_watermark <= check_->offset) return;
   check_->reading = true;
+  check_->since = loop_.Now();
   partition->Read({.offset = check_->offset, .bytes_max = 1, .first_batch_whole = true},
                   [check = check_](const ReadResult& result) {
                     check->read = true;

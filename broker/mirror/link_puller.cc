@@ -38,11 +38,13 @@ PartitionCopyPtr TakeFirstCopy(std::deque<PartitionCopyPtr>& copies) {
 
 // Looks at the first `count` copies, moves those that are ready, and adds their queries to `out`.
 void TakeQueries(std::deque<PartitionCopyPtr>& from, std::size_t count,
-                 std::deque<PartitionCopyPtr>& to, std::vector<MirrorSource::Query>& out) {
+                 std::deque<PartitionCopyPtr>& to, std::vector<MirrorSource::Query>& out,
+                 bool only_free = false) {
   for (std::size_t left = std::min(count, from.size()); left > 0; --left) {
     PartitionCopyPtr copy = TakeFirstCopy(from);
     if (copy->phase() == CopyPhase::kOver) continue;
-    auto query = copy->NextQuery();
+    const bool is_free = copy->credit().caught_up() || copy->FreeBytes() > 0;
+    auto query = only_free && !is_free ? std::nullopt : copy->NextQuery();
     (query ? to : from).push_back(std::move(copy));
     if (query) out.push_back(std::move(*query));
   }
@@ -54,10 +56,12 @@ void TakeQueries(std::deque<PartitionCopyPtr>& from, std::size_t count,
 struct LinkPuller::Response {
   std::vector<MirrorSource::Fetched> partitions;
   std::vector<bool> answered;  // by query
-  std::size_t bytes_max = 0;   // of the fetch
-  std::size_t next = 0;        // in `partitions`
+  FetchPlan plan;
+  std::size_t next = 0;  // in `partitions`
   std::size_t bytes = 0;
   std::size_t new_bytes = 0;
+  std::size_t bytes_without_credit = 0;
+  std::size_t free_bytes = 0;
   bool has_backlog = false;
 };
 
@@ -81,6 +85,14 @@ void LinkPuller::Configure(std::shared_ptr<const metadata::MirrorLink> link,
   link_ = std::move(link);
   to_reset_ = to_describe_.size();
   Schedule(scope_.Now());
+}
+
+void LinkPuller::SetFirstCopyRate(std::optional<std::uint64_t> rate) {
+  if (!rate && ThrottlesFirstCopy()) {
+    rate_allows_at_ = {};
+    Schedule(scope_.Now());
+  }
+  first_copy_rate_ = rate;
 }
 
 void LinkPuller::Add(PartitionCopyPtr copy) {
@@ -218,43 +230,62 @@ void LinkPuller::Locate(std::int32_t broker, Lane& lane) {
   source_.Locate(*link_, broker, std::move(queries), scope_.Guard(take));
 }
 
-void LinkPuller::Fetch(std::int32_t broker, Lane& lane) {
+std::optional<LinkPuller::FetchPlan> LinkPuller::PlanFetch(const Lane& lane) {
   const Instant now = scope_.Now();
-  if (lane.to_fetch.empty() || (!lane.to_offer.empty() && now < lane.offer_until)) return;
-  const Instant due = lane.keeps_turn ? lane.fetch_at : std::max(lane.fetch_at, rate_allows_at_);
-  if (now < due) return Schedule(due);
-  // A response, its batches, and those of earlier responses take a third each.
-  std::size_t bytes = std::clamp(memory_bytes_ / lanes_.size() / 3, kPullBytesMin, kPullBytesMax);
-  if (lane.to_offer.held_bytes() >= bytes) return;
-  if (const std::uint64_t rate = link_->bytes_per_second; rate > 0) {
-    // Local producers wait behind each response, so it is as small as the round trip allows.
-    const Duration span = std::max(PauseAfterPull(lane.to_fetch.size()), 2 * lane.round_trip);
-    const auto pieces =
-        static_cast<std::size_t>(std::chrono::seconds(1) / std::min(span, kPullSpanMax));
-    bytes = std::clamp<std::size_t>(rate / lanes_.size() / pieces, kPullBytesMin, bytes);
+  if (lane.to_fetch.empty() || (!lane.to_offer.empty() && now < lane.offer_until))
+    return std::nullopt;
+  FetchPlan plan{.throttled = ThrottlesFirstCopy()};
+  plan.rate = plan.throttled ? first_copy_rate_.value_or(0) : link_->bytes_per_second;
+  const bool waits_for_rate = plan.rate > 0 && !lane.keeps_turn;
+  const Instant due = waits_for_rate ? std::max(lane.fetch_at, rate_allows_at_) : lane.fetch_at;
+  const bool is_turn_of_credits =
+      plan.throttled && lane.free_bytes > 0 && !lane.last_was_free && now >= lane.free_fetch_at;
+  plan.only_free = now < due || is_turn_of_credits;
+  if (now < due && (!plan.throttled || now < lane.free_fetch_at)) {
+    Schedule(plan.throttled ? std::min(due, lane.free_fetch_at) : due);
+    return std::nullopt;
   }
+  // A response, its batches, and those of earlier responses take a third each.
+  plan.bytes = std::clamp(memory_bytes_ / lanes_.size() / 3, kPullBytesMin, kPullBytesMax);
+  if (lane.to_offer.held_bytes() >= plan.bytes) return std::nullopt;
+  if (plan.rate == 0) return plan;
+  // Local producers wait behind each response, so it is as small as the round trip allows.
+  const Duration span = std::max(PauseAfterPull(lane.to_fetch.size()), 2 * lane.round_trip);
+  const auto pieces =
+      static_cast<std::size_t>(std::chrono::seconds(1) / std::min(span, kPullSpanMax));
+  const std::size_t piece = plan.rate / lanes_.size() / pieces;
+  plan.bytes =
+      std::clamp(piece + (plan.only_free ? lane.free_bytes : 0), kPullBytesMin, plan.bytes);
+  return plan;
+}
+
+void LinkPuller::Fetch(std::int32_t broker, Lane& lane) {
+  const auto plan = PlanFetch(lane);
+  if (!plan) return;
   lane.fetching = true;
+  lane.last_was_free = plan->only_free;
   std::vector<MirrorSource::Query> queries;
   queries.reserve(lane.to_fetch.size());
-  auto step = [this, broker, &lane, bytes, left = lane.to_fetch.size(),
+  auto step = [this, broker, &lane, plan = *plan, left = lane.to_fetch.size(),
                queries = std::move(queries)]() mutable {
     const std::size_t count = std::min(left, kCopiesPerTurn);
-    TakeQueries(lane.to_fetch, count, lane.asked, queries);
+    TakeQueries(lane.to_fetch, count, lane.asked, queries, plan.only_free);
     left -= count;
-    if (left == 0) SendFetch(broker, lane, std::move(queries), bytes);
+    if (left == 0) SendFetch(broker, lane, std::move(queries), plan);
     return left == 0;
   };
   RunInSteps(scope_, "a fetch from a mirror's source", std::move(step));
 }
 
 void LinkPuller::SendFetch(std::int32_t broker, Lane& lane,
-                           std::vector<MirrorSource::Query> queries, std::size_t bytes) {
+                           std::vector<MirrorSource::Query> queries, FetchPlan plan) {
   lane.asked_at = scope_.Now();
   if (queries.empty()) {
-    lane.fetch_at = lane.asked_at + PauseAfterPull(lane.to_fetch.size());
+    lane.free_fetch_at = lane.asked_at + PauseAfterPull(lane.to_fetch.size());
+    if (!plan.only_free) lane.fetch_at = lane.free_fetch_at;
     return EndFetch(lane);
   }
-  auto take = [this, &lane, bytes](Result<std::vector<MirrorSource::Fetched>> fetched) {
+  auto take = [this, &lane, plan](Result<std::vector<MirrorSource::Fetched>> fetched) {
     constexpr std::string_view kName = "a response of a mirror's source";
     if (const auto problem = ProblemOf(fetched))
       return RunInSteps(scope_, kName,
@@ -262,15 +293,15 @@ void LinkPuller::SendFetch(std::int32_t broker, Lane& lane,
     // A partition that has outlasted the patience once does not delay the others again.
     if (lane.to_offer.empty()) lane.offer_until = scope_.Now() + kOfferPatience;
     lane.round_trip = scope_.Now() - lane.asked_at;
-    Response response{std::move(*fetched), std::vector<bool>(lane.asked.size()), bytes};
+    Response response{std::move(*fetched), std::vector<bool>(lane.asked.size()), plan};
     RunInSteps(scope_, kName, [this, &lane, response = std::move(response)]() mutable {
       return ReadResponse(lane, response);
     });
   };
   source_.Fetch(*link_, broker, std::move(queries),
-                {.bytes = bytes,
-                 .partition_bytes = std::min(bytes, kPullPartitionBytesMax),
-                 .wait_ms = lane.to_offer.empty() ? kPullWaitMs : 0},
+                {.bytes = plan.bytes,
+                 .partition_bytes = std::min(plan.bytes, kPullPartitionBytesMax),
+                 .wait_ms = lane.to_offer.empty() && !plan.only_free ? kPullWaitMs : 0},
                 scope_.Guard(take));
 }
 
@@ -291,26 +322,42 @@ bool LinkPuller::ReadResponse(Lane& lane, Response& response) {
     if (fetched.error == KafkaError::kFetchSessionIdNotFound) lane.keeps_turn = true;
     copy.OnFetched(std::move(fetched), lane.asked_at);
     response.new_bytes += copy.held_bytes();
+    response.bytes_without_credit += copy.credit().Spend(copy.held_bytes());
   }
   for (std::size_t left = kCopiesPerTurn; !lane.asked.empty(); --left) {
     if (left == 0) return false;
     const bool answered = response.answered[response.answered.size() - lane.asked.size()];
     PartitionCopyPtr copy = TakeFirstCopy(lane.asked);
     if (!answered) copy->OnUnchanged(lane.asked_at);
-    copy->OnResponse(/*had_room=*/response.bytes < response.bytes_max / 2);
+    copy->OnResponse(/*had_room=*/response.bytes < response.plan.bytes / 2);
     response.has_backlog = response.has_backlog || copy->HasBacklog();
+    response.free_bytes += copy->FreeBytes();
     Enqueue(std::move(copy));
   }
-  const std::size_t charged = lane.keeps_turn ? response.new_bytes : response.bytes;
-  if (response.new_bytes > 0) lane.keeps_turn = false;
-  if (response.bytes == 0 || !response.has_backlog)
-    lane.fetch_at = lane.asked_at + PauseAfterPull(response.answered.size());
-  if (const std::uint64_t rate = link_->bytes_per_second; rate > 0) {
-    const Duration cost(static_cast<std::int64_t>(charged * 1'000'000'000 / rate));
-    rate_allows_at_ = std::max(rate_allows_at_, lane.asked_at) + cost;
-  }
+  PlanPause(lane, response);
   EndFetch(lane);
   return true;
+}
+
+void LinkPuller::PlanPause(Lane& lane, const Response& response) {
+  const FetchPlan& plan = response.plan;
+  std::size_t charged = lane.keeps_turn ? response.new_bytes : response.bytes;
+  if (plan.throttled) charged = response.bytes_without_credit;
+  if (plan.rate > 0 && charged > 0) {
+    const Duration cost(static_cast<std::int64_t>(charged * 1'000'000'000 / plan.rate));
+    rate_allows_at_ = std::max(rate_allows_at_, lane.asked_at) + cost;
+  }
+  if (response.new_bytes > 0) lane.keeps_turn = false;
+  const Instant after_pause = lane.asked_at + PauseAfterPull(response.answered.size());
+  if (!plan.only_free && (response.bytes == 0 || !response.has_backlog))
+    lane.fetch_at = after_pause;
+  lane.free_bytes = response.free_bytes;
+  const bool free_backlog = response.bytes > 0 && response.free_bytes > plan.bytes / 2;
+  if (free_backlog) {
+    lane.free_fetch_at = lane.asked_at;
+  } else if (plan.only_free) {
+    lane.free_fetch_at = after_pause;
+  }
 }
 
 void LinkPuller::EndFetch(Lane& lane) {

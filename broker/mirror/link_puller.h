@@ -8,6 +8,8 @@
 // 4. After a new connection, a lane keeps its turn until it gets new records, and pays only for
 //    those. Otherwise a low rate could let each connection expire before it has copied anything.
 // 5. A fetch names all partitions of its lane, so it is built and its response is read in steps.
+// 6. A link without a rate of its own obeys the first-copy rate. Fetches in between name only the
+//    partitions that have a credit (first_copy_credit.h).
 #pragma once
 
 #include <deque>
@@ -31,6 +33,9 @@ class LinkPuller {
 
   // Before the first Add(), and whenever one of them changes.
   void Configure(std::shared_ptr<const metadata::MirrorLink> link, std::size_t memory_bytes);
+  // In bytes per second; empty for no limit.
+  void SetFirstCopyRate(std::optional<std::uint64_t> rate);
+  bool ThrottlesFirstCopy() const { return first_copy_rate_ && link_->bytes_per_second == 0; }
   // It keeps the copy until that is over.
   void Add(PartitionCopyPtr copy);
   const PartitionCopy::Taken& copied() const { return copied_; }
@@ -61,8 +66,17 @@ class LinkPuller {
     Instant fetch_at;
     Instant offer_until;  // the next fetch waits so long for `to_offer`, to include them
     bool keeps_turn = false;
+    std::size_t free_bytes = 0;  // the credits of the partitions in the last response
+    Instant free_fetch_at;
+    bool last_was_free = false;
 
     bool busy() const { return fetching || !asked.empty(); }
+  };
+  struct FetchPlan {
+    std::size_t bytes = 0;
+    std::uint64_t rate = 0;  // that it is charged at; 0: none
+    bool throttled = false;  // by the first-copy rate
+    bool only_free = false;  // it names only partitions with a credit
   };
   struct Response;
 
@@ -79,12 +93,15 @@ class LinkPuller {
   bool Accept(const auto& response, Copies& asked);
   void Describe();
   void Locate(std::int32_t broker, Lane& lane);
+  // None: the lane has to wait.
+  std::optional<FetchPlan> PlanFetch(const Lane& lane);
   void Fetch(std::int32_t broker, Lane& lane);
   void SendFetch(std::int32_t broker, Lane& lane, std::vector<MirrorSource::Query> queries,
-                 std::size_t bytes);
+                 FetchPlan plan);
   // One step each. True: it was the last.
   bool ReadResponse(Lane& lane, Response& response);
   bool RestartFetch(Lane& lane, const std::string& problem);
+  void PlanPause(Lane& lane, const Response& response);
   void EndFetch(Lane& lane);
   void Offer(Lane& lane);
 
@@ -96,6 +113,7 @@ class LinkPuller {
   Copies described_;          // in the request that is under way
   Instant describe_at_;
   std::map<std::int32_t, Lane> lanes_;
+  std::optional<std::uint64_t> first_copy_rate_;
   Instant rate_allows_at_;
   PartitionCopy::Taken copied_;
   bool uses_source_ = false;

@@ -122,6 +122,9 @@ void CollectMirrors(admin::MetricsText& out, const std::vector<LinkSummary>& lin
       [](const LinkSummary& link) { return link.totals.failing.count; });
   add({"kronika_mirror_paused", kGauge, "1 while the link is paused."},
       [](const LinkSummary& link) { return link.paused ? 1 : 0; });
+  add({"kronika_mirror_throttled", kGauge,
+       "1 while this broker slows the link's first copy down for local producers."},
+      [](const LinkSummary& link) { return link.throttled ? 1 : 0; });
   std::erase_if(shown, [](const LinkSummary* link) { return !link->progress; });
   add({"kronika_mirror_late_records", kGauge,
        "On the controller: offsets at the source that an ended mirror never received."},

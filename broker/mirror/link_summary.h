@@ -23,6 +23,7 @@ struct CopyTotals {
   Finding failing = {};
   Finding lost = {};  // counts records
   bool first_copy = false;
+  bool yields = false;  // some copy is subject to the first-copy rate
 
   void Add(std::string_view topic, std::int32_t number, const MirrorPartitionReport& partition,
            bool keeps_failing);
@@ -31,6 +32,7 @@ struct CopyTotals {
 struct LinkSummary {
   std::string name = {};
   bool paused = false;
+  bool throttled = false;  // its first copy yields to local producers
   CopyTotals totals = {};
   std::uint64_t copied_bytes = 0;
   std::int64_t copied_records = 0;

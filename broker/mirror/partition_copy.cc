@@ -61,6 +61,7 @@ PartitionCopy::PartitionCopy(const Environment& environment, Partitions& partiti
       last_batch_(environment.loop, partitions, id),
       level_at_(environment.loop.Now()) {
   if (position.copied_at_ms >= 0) {
+    if (position.behind_since_ms < 0) credit_.OnCaughtUp();
     const std::int64_t level_at_ms =
         position.behind_since_ms >= 0 ? position.behind_since_ms : position.copied_at_ms;
     const std::int64_t age_ms = position.now_ms - level_at_ms;
@@ -255,6 +256,7 @@ PartitionCopy::Taken PartitionCopy::Offer() {
   }
   next_batch_ += *count;
   held_bytes_ -= taken.bytes;
+  credit_.OnCopied(taken.bytes, taken.records);
   taken_at_ = now;
   problem_.clear();
   if (next_batch_ == batches_.size()) {
@@ -295,7 +297,14 @@ std::int64_t PartitionCopy::BehindSinceMs(const MirrorPosition& position) const 
   return noted_ms >= 0 && since_ms - noted_ms < kNotedLagStepMs ? noted_ms : since_ms;
 }
 
+std::size_t PartitionCopy::FreeBytes() const {
+  const std::int64_t fetched_end =
+      batches_.empty() ? query_.offset : HeaderOfFetched(batches_.back()).next_offset();
+  return credit_.FreeBytes(source_end_ - fetched_end);
+}
+
 void PartitionCopy::NoteSourceEnd(std::int64_t end, Instant at) {
+  if (source_end_ >= 0 && end > source_end_) credit_.OnSourceGrowth(end - source_end_);
   source_end_ = end;
   source_seen_at_ = at;
   NoteProgress();
@@ -306,6 +315,8 @@ void PartitionCopy::NoteProgress() {
   if (milestone_ && copied_end_ >= milestone_->first) {
     level_at_ = std::max(level_at_, milestone_->second);
     was_level_ = true;
+    if (WholeMilliseconds(environment_.loop.Now() - level_at_) < kNotedLagStepMs)
+      credit_.OnCaughtUp();
     milestone_.reset();
   }
   if (!milestone_ && copied_end_ < source_end_) milestone_.emplace(source_end_, source_seen_at_);

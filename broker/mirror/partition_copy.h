@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/loop.h"
+#include "broker/mirror/first_copy_credit.h"
 #include "broker/mirror/last_batch_check.h"
 #include "broker/mirror/report.h"
 #include "broker/mirror/source.h"
@@ -53,6 +54,9 @@ class PartitionCopy {
   bool InFirstCopy() const { return phase_ != Phase::kOver && !was_level_ && HasBacklog(); }
   // The source has more than was fetched.
   bool HasBacklog() const { return source_end_ > query_.offset; }
+  FirstCopyCredit& credit() { return credit_; }
+  // What may be fetched next regardless of the first-copy rate.
+  std::size_t FreeBytes() const;
   bool HasFailedFor(Duration time) const;
   // Adds what is known of the source.
   void AddTo(MirrorPartitionReport& report) const;
@@ -114,6 +118,7 @@ class PartitionCopy {
   Instant level_at_;
   Instant first_fetch_at_;
   bool was_level_ = false;
+  FirstCopyCredit credit_;
 
   std::string problem_;
   Instant problem_since_;

@@ -71,9 +71,10 @@ struct MirrorLinkReport {
   std::int64_t bytes_per_second = 0;
   std::int64_t time_left_ms = -1;              // -1 also while the lag does not shrink
   std::vector<MirrorTopicReport> topics = {};  // sorted by name
+  bool throttled = false;                      // some broker's first copy yields to local producers
   static void Fields(auto& io, auto& self) {
     io(self.link, self.progress, self.lag_records, self.lag_ms, self.bytes_per_second,
-       self.time_left_ms, self.topics);
+       self.time_left_ms, self.topics, self.throttled);
   }
 };
 

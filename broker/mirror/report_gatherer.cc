@@ -21,8 +21,9 @@ struct MirrorShare {
     std::int64_t bytes_per_second = 0;
     std::int64_t time_left_ms = -1;
     std::optional<LinkProgress> progress = {};
+    bool throttled = false;
     static void Fields(auto& io, auto& self) {
-      io(self.name, self.bytes_per_second, self.time_left_ms, self.progress);
+      io(self.name, self.bytes_per_second, self.time_left_ms, self.progress, self.throttled);
     }
   };
   struct Led {
@@ -77,6 +78,7 @@ class JoinedMirrorReport {
       const auto found = std::ranges::find(share.links, link.link.name, &MirrorShare::Link::name);
       if (found == share.links.end()) continue;
       link.bytes_per_second += found->bytes_per_second;
+      link.throttled = link.throttled || found->throttled;
       link.time_left_ms = MaxIfKnown(link.time_left_ms, found->time_left_ms);
       if (found->progress && found->progress->synced_at_ms >= link.progress.synced_at_ms)
         link.progress = std::move(*found->progress);
@@ -166,8 +168,8 @@ void ReportGatherer::ReportOwn(std::string_view link, Callback<Slice> done) {
   MirrorShare share;
   for (LinkSummary& each : environment_.summaries()) {
     if (!link.empty() && each.name != link) continue;
-    share.links.push_back(
-        {each.name, each.bytes_per_second, each.time_left_ms, std::move(each.progress)});
+    share.links.push_back({each.name, each.bytes_per_second, each.time_left_ms,
+                           std::move(each.progress), each.throttled});
   }
   const metadata::MirrorLink* only = metadata::FindMirrorLink(*image, link);
   std::vector<Uuid> topics;

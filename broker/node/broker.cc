@@ -56,6 +56,12 @@ FitnessMonitor::Observe SymptomsOf(Broker& broker, const SegmentSink& segments) 
 
 BrokerMirrors::Environment MirrorEnvironmentOf(Broker& broker, Loop& loop, Log& log) {
   const BrokerId self = broker.config().self.broker;
+  const auto local_load = [&broker] {
+    const wal::JournalStatus journal = broker.journal().status();
+    return LocalLoad{.produced_at = broker.replicas().counters().produced_at,
+                     .write_seconds = journal.write_seconds,
+                     .write_seconds_squared = journal.write_seconds_squared};
+  };
   return {.loop = loop,
           .log = log,
           .calls = broker.groups().calls(),
@@ -64,7 +70,9 @@ BrokerMirrors::Environment MirrorEnvironmentOf(Broker& broker, Loop& loop, Log& 
           .image = [&broker] { return broker.Image(); },
           .is_controller = [&broker, self] { return broker.ControllerId() == self; },
           .topic_defaults = broker.config().topic_defaults,
-          .memory_bytes = broker.config().mirror_memory_bytes};
+          .memory_bytes = broker.config().mirror_memory_bytes,
+          .local_load = local_load,
+          .broker_defaults = broker.config().broker_defaults};
 }
 
 Files& DataFilesOf(const BrokerSeams& seams) {

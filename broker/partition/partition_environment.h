@@ -27,6 +27,8 @@ class Tiering;
 struct PartitionCounters {
   std::uint64_t duplicates = 0;  // retried batches answered from producer state
   const SchemaCounters* schemas = nullptr;
+  // When a batch was last applied, other than to a mirror or an internal topic.
+  std::optional<Instant> produced_at;
 };
 
 // As wal::Journal::TakePayloads.

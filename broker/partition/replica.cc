@@ -231,6 +231,8 @@ void Replica::ApplyBatch(const raft::Entry& entry) {
     log_.SetStart(*start);
   }
   if (header->control()) return ApplyMarker(entry, *header);
+  if (!kept_state_ && !log_.settings().mirror.mirroring)
+    log_.environment().counters.produced_at = log_.environment().loop.Now();
   log_.producers().Apply(entry.index, *header, entry.append_time_ms);
   TellApplied(entry.payload, *header);
 }

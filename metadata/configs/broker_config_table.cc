@@ -338,6 +338,15 @@ constexpr ConfigDefinition kBrokerConfigs[] = {
      .min = 1,
      .max = kIntMax,
      .documentation = "Maximum number of connections per listener from one IP address."},
+    {.name = "mirror.first.copy.min.bytes.per.second",
+     .type = ConfigType::kLong,
+     .default_value = "1048576",
+     .min = 65'536,
+     .max = 1'099'511'627'776,
+     .documentation =
+         "Bytes per second that this broker's mirrors keep for first copies while they yield to "
+         "local producers, in addition to twice the source's write rate. Links with their own rate "
+         "do not yield. Not in Kafka. Can be changed while the cluster runs."},
     {.name = "num.partitions",
      .type = ConfigType::kInt,
      .default_value = "1",

@@ -229,6 +229,8 @@ JournalStatus Journal::status() const {
           .sequence = end.sequence,
           .checkpoint_id = end.checkpoint_id,
           .commits = end.commits,
+          .write_seconds = end.write_seconds,
+          .write_seconds_squared = end.write_seconds_squared,
           .bytes_written = end.bytes_written,
           .bytes_referenced = end.bytes_referenced,
           .run_timeouts = parts_->writer.payloads().timeouts(),

@@ -55,7 +55,8 @@ struct JournalStatus {
   std::uint64_t open_epoch = 0;
   std::uint64_t sequence = 0;  // of the last durable group commit
   std::uint64_t checkpoint_id = 0;
-  std::uint64_t commits = 0;  // since open; as many syncs
+  std::uint64_t commits = 0;                            // since open; as many syncs
+  double write_seconds = 0, write_seconds_squared = 0;  // sums of their durations
   std::uint64_t bytes_written = 0;
   std::uint64_t bytes_referenced = 0;  // of payloads that were written to segments alone
   std::uint64_t run_timeouts = 0;

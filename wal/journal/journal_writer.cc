@@ -178,6 +178,9 @@ void JournalWriter::OnDurable(CommitUnderWay commit) {
   end_.checkpoint_id = commit.gathered.header.checkpoint_id;
   sealed_ = commit.writes.records.front().kind == RecordKind::kSeal;
   ++end_.commits;
+  const double seconds = std::chrono::duration<double>(space_.loop.Now() - commit.since).count();
+  end_.write_seconds += seconds;
+  end_.write_seconds_squared += seconds * seconds;
   end_.bytes_written += bytes;
   end_.bytes_used += bytes + commit.saved_bytes;
   end_.bytes_since_checkpoint += bytes + commit.saved_bytes;

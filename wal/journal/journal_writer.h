@@ -24,7 +24,8 @@ struct ChainEnd {
   std::uint64_t checkpoint_id = 0;
   std::uint64_t bytes_since_checkpoint = 0;
   std::uint64_t commits = 0, bytes_written = 0, bytes_referenced = 0;  // since the open
-  std::uint64_t bytes_used = 0;  // written, or saved by references
+  std::uint64_t bytes_used = 0;                         // written, or saved by references
+  double write_seconds = 0, write_seconds_squared = 0;  // sums over the group commits
 };
 
 class JournalWriter {

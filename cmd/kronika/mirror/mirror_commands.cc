@@ -65,7 +65,8 @@ std::vector<Option> OptionsOfCreate() {
           pattern("--exclude-group", "Do not copy the offsets of matching groups; repeatable"),
           {.name = "--rate",
            .value = "BYTES",
-           .help = "Maximum bytes per second for each broker, such as 50MB; unlimited by default"},
+           .help = "Maximum bytes per second for each broker, such as 50MB; by default a first "
+                   "copy yields to local producers"},
           {.name = "--replication-factor",
            .value = "N",
            .help = "Replicas of each mirrored partition; defaults to this cluster's default"},

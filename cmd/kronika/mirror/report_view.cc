@@ -73,6 +73,7 @@ void WriteLink(kafka::JsonText& json, const MirrorLinkReport& link, std::int64_t
   AddKnown(json, "lag_records", link.lag_records);
   AddSeconds(json, "lag_seconds", link.lag_ms);
   AddField(json, "bytes_per_second", link.bytes_per_second);
+  AddField(json, "throttled", link.throttled);
   AddSeconds(json, "seconds_left", link.time_left_ms);
   AddField(json, "groups", link.progress.groups);
   AddSeconds(json, "offsets_age_seconds", OffsetsAgeMs(link, now_ms));
@@ -147,6 +148,11 @@ std::string LinkHeading(const MirrorLinkReport& report, std::int64_t now_ms) {
                      KnownText(report.lag_records), SecondsText(report.lag_ms),
                      WithUnit(std::to_string(report.bytes_per_second)),
                      SecondsText(report.time_left_ms));
+  if (report.throttled) {
+    out +=
+        "The first copy yields to this cluster's producers; to speed it up, raise the broker "
+        "config mirror.first.copy.min.bytes.per.second.\n";
+  }
   if (!link.copies_offsets) return out;
   return out + fmt::format("Offsets: {}; age: {}\n", Plural(report.progress.groups, "group"),
                            SecondsText(OffsetsAgeMs(report, now_ms)));

@@ -229,6 +229,15 @@ class PullRig : public ::testing::Test, private Partitions {
     const auto lines = DescribeMirrorWarnings(mirrors.Summaries(), kind);
     return lines.empty() ? "" : lines.front();
   }
+  // The journal is always writing, and each write takes `write_seconds()`.
+  LocalLoad SampleLoad() {
+    const Duration passed = loop.Now() - std::exchange(load_sampled_at, loop.Now());
+    const double seconds = std::chrono::duration<double>(passed).count();
+    load.write_seconds += seconds;
+    if (seconds > 0) load.write_seconds_squared += seconds * write_seconds(seconds);
+    if (has_producers) load.produced_at = loop.Now();
+    return load;
+  }
   Partition* Find(const Uuid&, std::int32_t number) override {
     ++lookups;
     logs[number].loop = &loop;
@@ -247,9 +256,15 @@ class PullRig : public ::testing::Test, private Partitions {
   metadata::Topic topic;
   metadata::ImagePtr image = std::make_shared<metadata::Image>();
   bool is_controller = true;
+  bool has_producers = false;
+  // Gets the seconds since its last call.
+  std::function<double(double)> write_seconds = [](double) { return 0.001; };
+  LocalLoad load;
+  Instant load_sampled_at = loop.Now();
   int lookups = 0;  // of partitions
   BrokerMirrors mirrors{{loop, lines, calls, *this, BrokerId{1}, [this] { return image; },
-                         [this] { return is_controller; }, metadata::ConfigMap(), kMemoryBytes}};
+                         [this] { return is_controller; }, metadata::ConfigMap(), kMemoryBytes,
+                         [this] { return SampleLoad(); }, metadata::ConfigMap()}};
 };
 
 }  // namespace kronika::broker::pull_test
