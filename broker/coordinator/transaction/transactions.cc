@@ -28,7 +28,50 @@ bool CommitsWhatNeverBeganHere(const StoredTransaction& stored, const Transactio
          (stored.state == TransactionState::kEmpty || EndedAtSource(stored));
 }
 
+bool AnyLink(const metadata::Image& image, const auto& predicate) {
+  bool out = false;
+  image.mirror_links.ForEach([&](const Uuid&, const auto& link) { out = out || predicate(*link); });
+  return out;
+}
+
+bool IsPromotable(const metadata::MirrorLink& link) {
+  return link.state != metadata::LinkState::kEnded;
+}
+
+bool IsPartlyEnded(const metadata::MirrorLink& link) {
+  return IsPromotable(link) && !link.ended_topics.empty();
+}
+
+// The id was copied and not used here since, so the call may continue a transaction at the source.
+bool MayContinueAtSource(const StoredTransaction& stored, const TransactionCall& call) {
+  const auto* add = std::get_if<PartitionsCall>(&call);
+  return EndedAtSource(stored) &&
+         (add ? add->producer == stored.producer : CommitsWhatNeverBeganHere(stored, call));
+}
+
+// Then the producer has come too early: its part of the link is not promoted yet.
+bool AddsToMirror(const metadata::Image& image, const TransactionCall& call) {
+  const auto* add = std::get_if<PartitionsCall>(&call);
+  if (add == nullptr) return false;
+  const auto is_mirror = [&](const PartitionId& partition) {
+    const metadata::TopicPtr topic = image.FindTopic(partition.topic);
+    return topic && metadata::IsMirroring(*topic);
+  };
+  return !AnyLink(image, IsPartlyEnded) || std::ranges::any_of(add->partitions.Ids(), is_mirror);
+}
+
 }  // namespace
+
+bool HasFailedOverLink(const metadata::Image& image) {
+  return AnyLink(image, [&](const metadata::MirrorLink& link) {
+    const auto ended_with_link = [&](const metadata::TopicPtr& topic) {
+      return topic->mirror->state == metadata::MirrorState::kFailedOver &&
+             !std::ranges::binary_search(link.ended_topics, topic->name);
+    };
+    return !IsPromotable(link) &&
+           std::ranges::any_of(metadata::TopicsOfLink(image, link.id), ended_with_link);
+  });
+}
 
 bool KeepsFenceOfPromotion(const metadata::Image& image, const StoredTransaction& stored,
                            const TransactionCall& call) {
@@ -36,25 +79,17 @@ bool KeepsFenceOfPromotion(const metadata::Image& image, const StoredTransaction
   if (!init || !init->mirrored || init->mirrored == TransactionState::kOngoing ||
       !FencedByPromotion(stored) || init->was->epoch > stored.producer.epoch)
     return false;
-  bool partly_ended = false;
-  image.mirror_links.ForEach([&](const Uuid&, const auto& link) {
-    if (link->state != metadata::LinkState::kEnded && !link->ended_topics.empty())
-      partly_ended = true;
-  });
-  return partly_ended;
+  return AnyLink(image, IsPartlyEnded);
 }
 
 bool AwaitsPromotion(const metadata::Image& image, const StoredTransaction& stored,
                      const TransactionCall& call) {
-  bool promotable = false;
-  image.mirror_links.ForEach([&](const Uuid&, const auto& link) {
-    promotable = promotable || link->state != metadata::LinkState::kEnded;
-  });
   const auto producer = ProducerToMatch(stored, call);
-  if (!promotable || !producer || producer->id < 0) return false;
+  if (!producer || producer->id < 0 || !AnyLink(image, IsPromotable)) return false;
   // An earlier promotion, partial or refused, may have left an older epoch or producer id.
   if (producer->id == stored.producer.id && producer->epoch <= stored.producer.epoch &&
-      !CommitsWhatNeverBeganHere(stored, call))
+      !CommitsWhatNeverBeganHere(stored, call) &&
+      !(MayContinueAtSource(stored, call) && AddsToMirror(image, call)))
     return false;
   return std::ranges::none_of(metadata::OwnProducerIds(image), [&](const auto& own) {
     return own.Contains(producer->id) || own.Contains(stored.producer.id);
@@ -78,7 +113,8 @@ void Transactions::Call(std::string_view id, TransactionCall call,
       const StoredTransaction& stored = state->map().Find(id);
       if (AwaitsPromotion(*image, stored, call))
         return done({0, KafkaError::kCoordinatorLoadInProgress});
-      if (KeepsFenceOfPromotion(*image, stored, call))
+      if (KeepsFenceOfPromotion(*image, stored, call) ||
+          (MayContinueAtSource(stored, call) && FollowsFailover(image)))
         return done({0, KafkaError::kProducerFenced});
     }
   }
@@ -86,6 +122,13 @@ void Transactions::Call(std::string_view id, TransactionCall call,
     coordinator.Call(ticket, std::string(id), std::move(call), now);
   };
   CoordinatorPartitions::Call(id, ask, kCallTimeMax, std::move(done));
+}
+
+// The answer is kept, since each copied id asks once, and a link can have many topics.
+bool Transactions::FollowsFailover(const metadata::ImagePtr& image) {
+  if (failover_checked_in_.lock() != image) follows_failover_ = HasFailedOverLink(*image);
+  failover_checked_in_ = image;
+  return follows_failover_;
 }
 
 TransactionGauges Transactions::Gauges() const {

@@ -30,13 +30,21 @@ class Transactions : private CoordinatorPartitions<TransactionPartition> {
   TransactionGauges Gauges() const;
 
  private:
+  bool FollowsFailover(const metadata::ImagePtr& image);
+
   TransactionContext context_;
+  std::weak_ptr<const metadata::Image> failover_checked_in_;
+  bool follows_failover_ = false;
 };
 
 // Whether the caller has come from a mirror's source before a promotion has copied its producer id
 // and epoch. It must retry, because clients treat the usual errors as fatal.
 bool AwaitsPromotion(const metadata::Image& image, const StoredTransaction& stored,
                      const TransactionCall& call);
+
+// Whether some link ended by a failover. Ids that an earlier promotion copied are then outdated,
+// and their producers may have had transactions open at the source.
+bool HasFailedOverLink(const metadata::Image& image);
 
 // Whether a promotion must leave the id as an earlier one fenced it. That one may have succeeded
 // for some topics, and aborted the transaction's records in them.

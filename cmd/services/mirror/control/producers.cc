@@ -97,7 +97,10 @@ Status AdoptTransactionalIds(Session& session, const SourceTransactions& ids, bo
     }
     if (!results[at]) return std::unexpected(results[at].error());
     if (!*results[at]) {
-      by_note["these transactional ids are in use here, and are not copied: "].push_back(each.id);
+      by_note
+          ["these transactional ids are in use here, or were fenced by an earlier promotion, "
+           "and are not copied; restart their producers when they move: "]
+              .push_back(each.id);
       continue;
     }
     ++out.transactional_ids;

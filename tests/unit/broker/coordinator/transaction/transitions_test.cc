@@ -120,11 +120,32 @@ TEST_F(Transitions, AfterAPartialPromotionNoCommitIsConfirmedThatMayBeAborted) {
   Ask(committed);
   EXPECT_TRUE(AwaitsPromotion(image, now_, EndTransactionCall{{90, 4}, kCommit, false}));
   EXPECT_FALSE(AwaitsPromotion(image, now_, EndTransactionCall{{90, 3}, kCommit, true}));
+  EXPECT_TRUE(AwaitsPromotion(image, now_, PartitionsCall{.producer = {90, 4}}));
+  link->ended_topics = {"promoted"};
   EXPECT_FALSE(AwaitsPromotion(image, now_, PartitionsCall{.producer = {90, 4}}));
+  link->ended_topics = {};
   Ask(InitProducerCall{1000, Producer{90, 4}, kOngoing});
   EXPECT_FALSE(KeepsFenceOfPromotion(image, now_, committed));
   link->ended_topics = {"promoted"};
   EXPECT_TRUE(KeepsFenceOfPromotion(image, now_, committed));
+}
+
+TEST_F(Transitions, OnlyTheFailoverOfAWholeLinkOutdatesCopiedIds) {
+  metadata::Image image;
+  const auto link = std::make_shared<metadata::MirrorLink>();
+  const auto topic = std::make_shared<metadata::Topic>();
+  link->id = Uuid{{1}};
+  topic->id = Uuid{{2}};
+  topic->name = "orders";
+  topic->mirror = {.link = link->id, .state = metadata::MirrorState::kFailedOver};
+  image.mirror_links.Set(link->id, link);
+  image.topics.Set(topic->id, topic);
+  image.mirrored_topics.Set(topic->id, link->id);
+  EXPECT_FALSE(HasFailedOverLink(image));
+  link->state = metadata::LinkState::kEnded;
+  EXPECT_TRUE(HasFailedOverLink(image));
+  link->ended_topics = {"orders"};
+  EXPECT_FALSE(HasFailedOverLink(image));
 }
 
 TEST_F(Transitions, TheFirstVersionKeepsItsEpochAndRepeatsOnlyTheSameEnd) {
