@@ -44,7 +44,9 @@ class Schema {
   virtual Format format() const = 0;
   // The text that a registry stores for a new schema, and by which it recognizes the schema again.
   virtual const std::string& canonical_text() const = 0;
-  // The same, without differences that have no meaning, such as the order of options.
+  // The size of its text, and of all that it has copied from other schemas.
+  virtual std::size_t LoadedBytes() const { return canonical_text().size(); }
+  // The canonical text without differences that have no meaning, such as the order of options.
   virtual std::string NormalizedText() const = 0;
   // What a registry answers for `format=serialized`: a Protobuf schema's FileDescriptorProto in
   // Base64. The other formats have no second form, and return nothing.

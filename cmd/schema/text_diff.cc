@@ -71,12 +71,23 @@ class LineMatcher {
   std::vector<std::vector<int>> reach_;
 };
 
+constexpr std::size_t kIndentationBytesMax = 4 * kSchemaBytesMax;
+
+std::size_t IndentationBytes(const Json& json, std::size_t depth) {
+  std::size_t bytes = 2 * depth;
+  for (const Json& item : json.items()) bytes += IndentationBytes(item, depth + 1);
+  for (const JsonMember& member : json.members())
+    bytes += IndentationBytes(member.value, depth + 1);
+  return bytes;
+}
+
 }  // namespace
 
 std::string DisplayText(Format format, std::string_view text) {
   if (format == Format::kProtobuf) return std::string(text);
   const auto json = ParseJson(text);
-  return json ? IndentedJson(*json) : std::string(text);
+  return json && IndentationBytes(*json, 0) <= kIndentationBytesMax ? IndentedJson(*json)
+                                                                    : std::string(text);
 }
 
 std::vector<DiffLine> DiffLines(TextVersions texts) {

@@ -38,7 +38,11 @@ Result<DecodedData> SchemaCache::Decode(Bytes data, std::optional<Bytes> header)
                 fmt::format("the data does not match schema {}: {}", schema::Describe(framed.id),
                             json.error().Describe()));
   }
-  return DecodedData{.id = framed.id, .format = parsed->format(), .json = std::move(*json)};
+  DecodedData out{.id = framed.id, .format = parsed->format(), .json = std::move(*json)};
+  if (out.format == schema::Format::kProtobuf) {
+    KRONIKA_ASSIGN(out.message, parsed->RecordName(framed.Payload(scratch)));
+  }
+  return out;
 }
 
 Result<SchemaCache::Parsed> SchemaCache::Resolve(const SchemaText& text, schema::Origin origin,
@@ -48,9 +52,12 @@ Result<SchemaCache::Parsed> SchemaCache::Resolve(const SchemaText& text, schema:
     KRONIKA_ASSIGN(Parsed parsed, Resolve(reference, walk));
     references.push_back({.name = reference.name, .schema = std::move(parsed)});
   }
-  text_bytes_ += text.text.size();
-  return schema::Parse(
-      {.format = text.format, .text = text.text, .references = references, .origin = origin});
+  KRONIKA_ASSIGN(
+      Parsed parsed,
+      schema::Parse(
+          {.format = text.format, .text = text.text, .references = references, .origin = origin}));
+  text_bytes_ += parsed->LoadedBytes();
+  return parsed;
 }
 
 Result<SchemaCache::Parsed> SchemaCache::Resolve(const SchemaReference& reference, Walk& walk) {

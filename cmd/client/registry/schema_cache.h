@@ -21,6 +21,7 @@ struct DecodedData {
   schema::SchemaId id;
   schema::Format format = schema::Format::kAvro;
   std::string json;
+  std::string message = {};  // the full name of its Protobuf type
 };
 
 class SchemaCache {

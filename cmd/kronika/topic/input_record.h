@@ -20,6 +20,9 @@ struct InputRecord {
   std::optional<std::string> key = {};
   std::optional<std::string> value = {};
   std::vector<std::pair<std::string, std::optional<std::string>>> headers = {};
+  // Protobuf message types, for parts that have a schema.
+  std::string key_message = {};
+  std::string value_message = {};
 };
 
 // Reads a line of `topic consume --format json`. Only the value is required. kInvalidArgument.

@@ -24,6 +24,7 @@ void AddPart(kafka::JsonText& json, const std::string& name, const std::optional
     AddRecordBytes(json, name, bytes);
   }
   if (!decoded) return;
+  if (!decoded->message.empty()) AddField(json, name + "_message", decoded->message);
   if (const auto* guid = std::get_if<schema::Guid>(&decoded->id)) {
     AddField(json, name + "_schema_guid", schema::FormatGuid(*guid));
   } else {

@@ -181,21 +181,29 @@ Result<InputRecord> RecordEncoder::ParseJsonLine(std::string_view line) const {
   for (const auto& [name, value] : object.members()) {
     const std::string part = name.substr(0, name.find('_'));
     const bool encoded = (part == "key" && key_) || (part == "value" && value_);
-    if (encoded && (name == part + "_schema_id" || name == part + "_schema_guid")) continue;
+    if (encoded &&
+        (name == part + "_schema_id" || name == part + "_schema_guid" || name == part + "_message"))
+      continue;
     if (encoded && name != part) {
       return Fail(
           ErrorCode::kInvalidArgument,
           fmt::format("the field '{:.40}' cannot be combined with --{}-schema", name, part));
     }
-    const bool as_text = encoded && !value.is_null();
+    // A null that was decoded by a schema is a value, and not a tombstone.
+    const bool as_text = encoded && (!value.is_null() || !object[part + "_schema_id"].is_null() ||
+                                     !object[part + "_schema_guid"].is_null());
     members.push_back({name, as_text ? schema::Json::String(CompactJson(value)) : value});
   }
-  return ParseJsonRecord(CompactJson(schema::Json::Object(std::move(members))));
+  KRONIKA_ASSIGN(auto record,
+                 ParseJsonRecord(CompactJson(schema::Json::Object(std::move(members)))));
+  record.key_message = object["key_message"].text();
+  record.value_message = object["value_message"].text();
+  return record;
 }
 
 Status RecordEncoder::Encode(InputRecord& record) const {
-  if (key_) KRONIKA_TRY(EncodePart(*key_, record.key));
-  if (value_) KRONIKA_TRY(EncodePart(*value_, record.value));
+  if (key_) KRONIKA_TRY(EncodePart(*key_, record.key_message, record.key));
+  if (value_) KRONIKA_TRY(EncodePart(*value_, record.value_message, record.value));
   // A copied header would override the id in the data.
   std::erase_if(record.headers, [&](const auto& header) {
     return (key_ && header.first == schema::kKeySchemaIdHeader) ||
@@ -204,9 +212,11 @@ Status RecordEncoder::Encode(InputRecord& record) const {
   return {};
 }
 
-Status RecordEncoder::EncodePart(const Target& target, std::optional<std::string>& data) {
+Status RecordEncoder::EncodePart(const Target& target, std::string_view message,
+                                 std::optional<std::string>& data) {
   if (!data) return {};
-  const auto payload = target.schema->JsonToPayload(*data, target.message);
+  const auto payload =
+      target.schema->JsonToPayload(*data, target.message.empty() ? message : target.message);
   if (!payload) {
     return Fail(ErrorCode::kInvalidArgument,
                 fmt::format("the {} does not match schema {}: {}", target.name,

@@ -75,7 +75,8 @@ class RecordEncoder {
 
   static Result<std::optional<Target>> ReadTarget(const Arguments& arguments, std::string name);
   static Status Fetch(client::SchemaCache& schemas, Target& target);
-  static Status EncodePart(const Target& target, std::optional<std::string>& data);
+  static Status EncodePart(const Target& target, std::string_view message,
+                           std::optional<std::string>& data);
 
   std::optional<client::RegistryClient> registry_;
   std::optional<Target> key_;

@@ -27,6 +27,15 @@ class AvroSchema final : public Schema {
 
   Format format() const override { return Format::kAvro; }
   const std::string& canonical_text() const override { return canonical_text_; }
+
+  // The parser has listed the names of all references.
+  std::size_t LoadedBytes() const override {
+    constexpr std::size_t kBytesPerName = 8;
+    std::size_t bytes = canonical_text_.size();
+    for (const avro::TypeGraph* reference : graph_->AllReferences())
+      bytes += kBytesPerName * reference->named.size();
+    return bytes;
+  }
   std::string NormalizedText() const override {
     return avro::SchemaText(*graph_, avro::TextForm::kNormalized);
   }

@@ -16,13 +16,21 @@ namespace kronika::schema::json {
 namespace {
 
 constexpr std::size_t kNodesMax = 50'000;
+// A $ref can lead into a value of `const` or `enum`, whose parts then count again.
+constexpr std::size_t kLiteralBytesMax = 4 * kSchemaBytesMax;
 
 Number NumberOf(const Json& number) {
   return std::strtold(std::string(number.text()).c_str(), nullptr);
 }
 
 std::string KeyOf(const Json& value) {
-  if (value.is_number()) return fmt::format("{}", NumberOf(value) + 0);  // the sum has no -0
+  if (value.is_number()) {
+    const Number number = NumberOf(value) + 0;  // the sum has no -0
+    // The decimal digits of extreme numbers take long to compute.
+    const bool is_extreme =
+        std::isnormal(number) ? std::abs(std::ilogb(number)) > 100 : number != 0;
+    return is_extreme ? fmt::format("{:a}", number) : fmt::format("{}", number);
+  }
   if (!value.is_array() && !value.is_object()) return CompactJson(value);
   std::vector<std::string> parts;
   for (const Json& item : value.items()) parts.push_back(KeyOf(item));
@@ -243,6 +251,7 @@ class NodeBuilder {
     if (const Json* list = Expect("enum", Json::Kind::kArray)) {
       auto& literals = node_->literals.emplace();
       for (const Json& item : list->items()) literals.push_back(LiteralOf(item));
+      for (const Literal& literal : literals) literal_bytes_ += literal.key.size();
       std::ranges::sort(literals, {}, &Literal::key);
     }
     if (const Json* value = Find("const", Draft::k6)) {
@@ -250,7 +259,11 @@ class NodeBuilder {
       const bool possible = !node_->literals || std::ranges::binary_search(
                                                     *node_->literals, only.key, {}, &Literal::key);
       node_->literals.emplace(possible ? 1 : 0, only);
+      literal_bytes_ += only.key.size();
     }
+    if (literal_bytes_ > kLiteralBytesMax)
+      problem_ =
+          fmt::format("the values of const and enum have more than {} bytes", kLiteralBytesMax);
   }
 
   void ReadNumbers() {
@@ -370,6 +383,7 @@ class NodeBuilder {
   std::deque<std::pair<Node*, Located>> queue_;
   Node* node_ = nullptr;  // the one that is being filled, from at_
   Located at_;
+  std::size_t literal_bytes_ = 0;
   std::string problem_;  // the first one
 };
 

@@ -103,6 +103,10 @@ Result<Located> RefResolver::AddDocument(const Json& document, std::string_view 
       .draft = DraftOf(document, Draft::kUnnamed),
       .root = &document,
   });
+  if (resource.uri.size() > kUriBytesMax) {
+    return Fail(ErrorCode::kInvalidArgument,
+                fmt::format("a reference's name has more than {} characters", kUriBytesMax));
+  }
   KRONIKA_TRY(Index(document, resource));
   const Located root = Enter(document, resource);
   by_uri_.emplace(resource.uri, root.resource);

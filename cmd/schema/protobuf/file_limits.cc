@@ -6,6 +6,7 @@
 #include <google/protobuf/io/tokenizer.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
+#include <algorithm>
 #include <string>
 
 #include "cmd/schema/schema.h"
@@ -22,6 +23,10 @@ constexpr int kMessageFieldsMax = 5000;
 constexpr std::size_t kOptionBytesMax = std::size_t{16} << 10;
 // The library compares each reserved or extension range with all others, and with all fields.
 constexpr std::size_t kRangeComparisonsMax = 1'000'000;
+// Of the messages that options make: for one declaration at a time, and for all in turn.
+constexpr std::size_t kOptionMemoryBytesMax = std::size_t{32} << 20;
+constexpr std::size_t kOptionWorkBytesMax = std::size_t{512} << 20;
+constexpr std::size_t kOptionBytesPerField = 24;
 
 // The parser reads the text again, and reports these errors then.
 class IgnoredTokenErrors final : public pb::io::ErrorCollector {
@@ -53,6 +58,21 @@ std::vector<const pb::Message*> ChildrenOf(const pb::Message& parent) {
 
 bool IsOptions(const pb::Message& message) {
   return message.GetDescriptor()->name().ends_with("Options");
+}
+
+struct FileShape {
+  std::size_t fields_max = 0;
+  bool declares_options = false;
+};
+
+void AddToShape(const pb::Message& declaration, FileShape& shape) {
+  if (const auto* message = pb::DynamicCastToGenerated<pb::DescriptorProto>(&declaration))
+    shape.fields_max = std::max<std::size_t>(shape.fields_max, message->field_size());
+  if (const auto* field = pb::DynamicCastToGenerated<pb::FieldDescriptorProto>(&declaration))
+    shape.declares_options = shape.declares_options || field->has_extendee();
+  for (const pb::Message* child : ChildrenOf(declaration)) {
+    if (!IsOptions(*child)) AddToShape(*child, shape);
+  }
 }
 
 class DeclarationCounter {
@@ -142,6 +162,36 @@ Status CheckProtoText(std::string_view text) {
 
 Status CheckProtoFile(const pb::FileDescriptorProto& file) {
   return DeclarationCounter().Add(file, file.package().size());
+}
+
+Status OptionCosts::Add(pb::FileDescriptorProto& file) {
+  FileShape shape;
+  AddToShape(file, shape);
+  Reach reach{
+      .fields_max = shape.fields_max,
+      .has_any = file.package() == "google.protobuf" &&
+                 std::ranges::count(file.message_type(), "Any", &pb::DescriptorProto::name) > 0};
+  const auto join = [](Reach& into, const Reach& other) {
+    into = {std::max(into.fields_max, other.fields_max), into.has_any || other.has_any};
+  };
+  for (const std::string& import : file.dependency()) join(reach, files_[import]);
+  files_[file.name()] = reach;
+  if (shape.declares_options) join(options_, reach);
+  fields_max_ = std::max(fields_max_, shape.fields_max);
+  // The value of an Any can be of every type in the pool.
+  const std::size_t fields = options_.has_any ? fields_max_ : options_.fields_max;
+  std::size_t largest = 0;
+  ForEachOptions(file, [&](const pb::Message& options) {
+    const std::size_t bytes = options.ByteSizeLong() / 2 * kOptionBytesPerField * fields;
+    largest = std::max(largest, bytes);
+    total_bytes_ += bytes;
+  });
+  if (largest <= kOptionMemoryBytesMax && total_bytes_ <= kOptionWorkBytesMax) return {};
+  return Fail(ErrorCode::kInvalidArgument,
+              fmt::format("the options could take too much memory, since they can hold messages "
+                          "with {} fields; shorten them, or declare extensions in a file that "
+                          "has no such message",
+                          fields));
 }
 
 void ForEachOptions(pb::Message& declaration, const std::function<void(pb::Message&)>& visit) {

@@ -6,6 +6,8 @@
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/reflection.h>
 
+#include <set>
+
 #include "base/contains.h"
 #include "base/text/utf8.h"
 #include "cmd/schema/protobuf/builtin_files.h"
@@ -65,6 +67,29 @@ void DropOptions(pb::FileDescriptorProto& file) {
   });
 }
 
+// In text, a group declares its type in place. A descriptor can name any, even its own parent.
+Status CheckGroups(const pb::FileDescriptor& file) {
+  std::vector<const pb::FieldDescriptor*> fields;
+  fields.reserve(file.extension_count());
+  for (int i = 0; i < file.extension_count(); ++i) fields.push_back(file.extension(i));
+  for (const pb::Descriptor* message : MessagesOf(file)) {
+    for (int i = 0; i < message->field_count(); ++i) fields.push_back(message->field(i));
+    for (int i = 0; i < message->extension_count(); ++i) fields.push_back(message->extension(i));
+  }
+  std::set<std::string_view> types;
+  for (const pb::FieldDescriptor* field : fields) {
+    if (field->type() != pb::FieldDescriptor::TYPE_GROUP) continue;
+    const pb::Descriptor& type = *field->message_type();
+    const auto* scope = field->is_extension() ? field->extension_scope() : field->containing_type();
+    if (type.file() == &file && type.containing_type() == scope &&
+        types.insert(type.full_name()).second)
+      continue;
+    return Fail(ErrorCode::kInvalidArgument,
+                field->full_name() + ": a group needs a type of its own, declared beside it");
+  }
+  return {};
+}
+
 }  // namespace
 
 class FilePool::Loader {
@@ -73,8 +98,8 @@ class FilePool::Loader {
       : out_(out), imports_(imports), origin_(origin) {}
 
   Status Add(pb::FileDescriptorProto file, const std::string& path) {
-    bytes_ += file.ByteSizeLong();
-    if (bytes_ > kPoolBytesMax) {
+    out_.bytes_ += file.ByteSizeLong();
+    if (out_.bytes_ > kPoolBytesMax) {
       return Fail(ErrorCode::kInvalidArgument,
                   fmt::format("the schema and its imports have more than {} bytes", kPoolBytesMax));
     }
@@ -84,6 +109,13 @@ class FilePool::Loader {
     if (file.package() != "google.protobuf" && MayUseNewerOptions(file))
       KRONIKA_TRY(Import(std::string(kDescriptorFile)));
     importers_.pop_back();
+    if (const Status affordable = option_costs_.Add(file); !affordable) {
+      if (origin_ == Origin::kNew) return affordable;
+      DropOptions(file);
+      ForEachOptions(file, [](pb::Message& options) {
+        options.GetReflection()->MutableUnknownFields(&options)->Clear();
+      });
+    }
     Status built = Build(file);
     if (built || origin_ == Origin::kNew) return built;
     DropOptions(file);
@@ -109,6 +141,7 @@ class FilePool::Loader {
     FirstBuildError error;
     const pb::FileDescriptor* built = out_.pool_->BuildFileCollectingErrors(file, &error);
     if (built == nullptr) return Fail(ErrorCode::kInvalidArgument, error.text());
+    KRONIKA_TRY(CheckGroups(*built));
     out_.files_.push_back(built);
     return {};
   }
@@ -122,7 +155,7 @@ class FilePool::Loader {
   const Imports& imports_;
   const Origin origin_;
   std::vector<std::string> importers_;  // the files that wait for their imports
-  std::size_t bytes_ = 0;
+  OptionCosts option_costs_;
 };
 
 FilePool::FilePool() : pool_(std::make_unique<pb::DescriptorPool>()) {}

@@ -32,6 +32,8 @@ class FilePool {
   const pb::FileDescriptor& file() const { return *files_.back(); }
   // Each follows the files that it imports.
   const std::vector<const pb::FileDescriptor*>& files() const { return files_; }
+  // Of their serialized descriptors.
+  std::size_t bytes() const { return bytes_; }
 
  private:
   class Loader;
@@ -39,6 +41,7 @@ class FilePool {
 
   std::unique_ptr<pb::DescriptorPool> pool_;
   std::vector<const pb::FileDescriptor*> files_;
+  std::size_t bytes_ = 0;
 };
 
 // The messages of a file, each before those that are nested in it.

@@ -3,10 +3,12 @@
 
 #include <fmt/format.h>
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/wire_format.h>
 
 #include <algorithm>
 #include <string>
+#include <tuple>
 
 #include "base/text/utf8.h"
 
@@ -29,6 +31,23 @@ constexpr std::size_t kBytesPerValue = 32;
 
 constexpr int kAnyTypeUrl = 1;
 constexpr int kAnyValue = 2;
+
+// The converter to JSON knows the well-known types by their names, and relies on their fields.
+bool ImitatesWellKnownType(const pb::Descriptor& type) {
+  if (!type.full_name().starts_with("google.protobuf.")) return false;
+  const auto* real = pb::DescriptorPool::generated_pool()->FindMessageTypeByName(type.full_name());
+  if (real == nullptr || real->file() == pb::FileDescriptorProto::descriptor()->file())
+    return false;
+  const auto shape = [](const pb::FieldDescriptor& field) {
+    return std::tuple(field.number(), field.type(), field.is_repeated(), field.is_map(),
+                      field.message_type() ? field.message_type()->full_name() : "");
+  };
+  if (real->field_count() != type.field_count()) return true;
+  for (int i = 0; i < type.field_count(); ++i) {
+    if (shape(*real->field(i)) != shape(*type.field(i))) return true;
+  }
+  return false;
+}
 
 }  // namespace
 
@@ -54,6 +73,8 @@ class PayloadChecker::Walk {
   // Takes fields from `bytes` up to their end, or up to the end of the group with this number.
   bool TakeMessage(const Message& message, std::string_view& bytes, int group = 0) {
     if (++depth_ > kDepthMax) return Refuse(fmt::format("more than {} nested messages", kDepthMax));
+    if (any_values_ == AnyValues::kMessages && !message.has_json_form)
+      return Refuse("a MessageSet or a redefined well-known type has no JSON form");
     cost += kBytesPerMessage + kBytesPerDeclaredField * message.fields.size();
     std::vector<bool> seen(message.required_count);
     std::string_view any_parts[kAnyValue + 1];
@@ -106,6 +127,9 @@ class PayloadChecker::Walk {
       return Refuse(fmt::format("the wire type is {}, but a {} has the wire type {}", tag.wire_type,
                                 field->descriptor->type_name(), field->wire_type));
     }
+    if (any_values_ == AnyValues::kMessages && field != nullptr &&
+        (field->wire_type == kWireStartGroup || field->descriptor->is_extension()))
+      return Refuse("a group or an extension has no JSON form");
     cost += kBytesPerValue + (field != nullptr ? field->descriptor->name().size() : 0);
     if (tag.wire_type == kWireStartGroup)
       return TakeMessage(field ? checker_.messages_[field->message] : unknown_, bytes, tag.number);
@@ -192,6 +216,7 @@ void PayloadChecker::AddFields(const pb::Descriptor& type) {
   std::ranges::sort(declared, {}, &pb::FieldDescriptor::number);
   Message& message = messages_.emplace_back();
   message.is_any = type.full_name() == "google.protobuf.Any";
+  message.has_json_form = !type.options().message_set_wire_format() && !ImitatesWellKnownType(type);
   for (const pb::FieldDescriptor* field : declared) {
     const pb::Descriptor* nested = field->message_type();
     message.fields.push_back({

@@ -23,6 +23,7 @@ namespace kronika::schema {
 class PayloadChecker {
  public:
   // To a parser, the value of a google.protobuf.Any is bytes. Its JSON form shows the message.
+  // kMessages also refuses what Google's converter to JSON drops, misreads or never finishes.
   enum class AnyValues : std::uint8_t { kBytes, kMessages };
 
   // `pool` outlives the checker.
@@ -48,6 +49,7 @@ class PayloadChecker {
     std::vector<Field> fields;  // by number, with extensions
     int required_count = 0;
     bool is_any = false;
+    bool has_json_form = true;
   };
 
   void AddFields(const pb::Descriptor& type);

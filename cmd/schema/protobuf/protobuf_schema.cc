@@ -74,6 +74,8 @@ class ProtobufSchema final : public Schema {
   Format format() const override { return Format::kProtobuf; }
   const std::string& canonical_text() const override { return canonical_text_; }
 
+  std::size_t LoadedBytes() const override { return canonical_text_.size() + pool_.bytes(); }
+
   std::string NormalizedText() const override {
     const pb::LogSilencer silencer;
     return PrintProtoFile(pool_.file(), DeclarationOrder::kSorted);
@@ -111,6 +113,7 @@ class ProtobufSchema final : public Schema {
     KRONIKA_ASSIGN(const pb::Descriptor* type, TakeMessageType(bytes));
     pb::DynamicMessageFactory factory;
     KRONIKA_ASSIGN(const auto message, Decode(*type, bytes, factory));
+    message->DiscardUnknownFields();  // the converter would take a group's fields for its parent's
     // Serializing merges repeated occurrences of a field, which the converter would print twice.
     pb::util::JsonPrintOptions options;
     options.preserve_proto_field_names = true;

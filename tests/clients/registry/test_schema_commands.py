@@ -119,6 +119,19 @@ class Commands(CommandTest):
         self.kronika(f"topic produce {target} --input-format json --key-schema {source}-key:1 --value-schema latest", lines)
         self.assertEqual(f'1={value[:-1]},"note":null}}\n2=\n', self.kronika(f"topic consume {target} --decode --decode-keys -K =").stdout)
 
+    def test_a_pipe_keeps_message_types_and_null_values(self):
+        events = 'syntax = "proto3"; message Created { string id = 1; } message Deleted { string id = 1; }'
+        for schema, schema_type, options, line in ((events, "PROTOBUF", "--value-message Deleted", '{"id":"a"}'),
+                                                   ('["null", "string"]', "AVRO", "", "null")):
+            source, target = (f"{self.topic()}-{schema_type}-{side}" for side in ("source", "target"))
+            schema_id = self.registry.register(f"{source}-value", schema, schema_type)
+            for topic in (source, target):
+                self.kronika(f"topic create {topic} -p 1")
+            self.kronika(f"topic produce {source} --value-schema id:{schema_id} {options}", line + "\n")
+            decoded = self.kronika(f"topic consume {source} --decode --format json").stdout
+            self.kronika(f"topic produce {target} --input-format json --value-schema id:{schema_id}", decoded)
+            self.assertEqual(*(self.json(f"topic consume {topic} -n 1")["value"] for topic in (source, target)))
+
     def test_bad_lines_stop_and_bad_records_are_printed(self):
         topic, schema_id = self.new_topic(record("count"))
         refused = self.kronika(f"topic produce {topic} --value-schema latest", '{"count":1}\n{"count":"x"}\n{"count":3}\n', 1)

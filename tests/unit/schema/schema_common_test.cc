@@ -93,5 +93,12 @@ TEST(SchemaDiff, ContainsBothTexts) {
   }
 }
 
+TEST(SchemaDiff, DoesNotIndentATextThatWouldGrowTooMuch) {
+  std::string text(90, '[');
+  for (int i = 0; i < 50'000; ++i) text += "0,";
+  text += "0" + std::string(90, ']');
+  EXPECT_EQ(DisplayText(Format::kJson, text).size(), text.size());
+}
+
 }  // namespace
 }  // namespace kronika::schema::common_test

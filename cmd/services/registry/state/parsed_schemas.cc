@@ -24,17 +24,22 @@ class ParsedSchemas::Resolution {
 
   Result<SchemaPtr> Run(const Content& content, schema::Origin origin) {
     KRONIKA_TRY(Collect(content, 1));
+    std::size_t loaded_bytes = 0;
     for (const std::int32_t id : order_) {
       const ContentPtr& stored = state_.FindId(id)->content;
       SchemaPtr& parsed = nodes_[id].parsed;
-      if ((parsed = cache_.Cached(id, stored))) continue;
-      auto fresh = ParseOne(*stored, schema::Origin::kStored);
-      if (!fresh) {
-        return BadReferences(
-            fmt::format("the referenced schema with id {} is invalid: {}", id, fresh.error().text));
+      if (parsed = cache_.Cached(id, stored); !parsed) {
+        auto fresh = ParseOne(*stored, schema::Origin::kStored);
+        if (!fresh) {
+          return BadReferences(fmt::format("the referenced schema with id {} is invalid: {}", id,
+                                           fresh.error().text));
+        }
+        parsed = std::move(*fresh);
+        cache_.Cache({id, stored, parsed, parsed->LoadedBytes()});
       }
-      parsed = std::move(*fresh);
-      cache_.Cache({id, stored, parsed, stored->text.size()});
+      // A schema that copies what it imports counts with those copies.
+      loaded_bytes += parsed->LoadedBytes();
+      if (loaded_bytes > kReferencedBytesMax) return TooMany();
     }
     return ParseOne(content, origin);
   }
@@ -109,7 +114,7 @@ Result<SchemaPtr> ParsedSchemas::Stored(const State& state, std::int32_t id) {
   if (SchemaPtr cached = Cached(id, content)) return cached;
   Resolution resolution(*this, state);
   KRONIKA_ASSIGN(SchemaPtr parsed, resolution.Run(*content, schema::Origin::kStored));
-  Cache({id, content, parsed, content->text.size() + resolution.referenced_bytes()});
+  Cache({id, content, parsed, parsed->LoadedBytes() + resolution.referenced_bytes()});
   return parsed;
 }
 

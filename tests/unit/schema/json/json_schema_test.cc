@@ -237,5 +237,19 @@ TEST(JsonSchemaTest, WorkIsBounded) {
   EXPECT_EQ(Problem(Read(many + "{}]}")), "the schema has more than 50000 subschemas");
 }
 
+TEST(JsonSchemaTest, NestedConstantsAndLongReferenceNamesAreBounded) {
+  std::string nested = "'" + std::string(500'000, 'x') + "'";
+  std::string pointer = "#/const";
+  std::string refs = "{}";
+  for (int level = 0; level < 20; ++level, pointer += "/const") {
+    nested = fmt::format("{{'const':{}}}", nested);
+    if (level < 18) refs += fmt::format(",{{'$ref':'{}'}}", pointer);
+  }
+  EXPECT_TRUE(Problem(Read(fmt::format("{{'anyOf':[{}],'const':{}}}", refs, nested)))
+                  .contains("const and enum"));
+  const Reference reference{std::string(2000, '/'), Read("{}").value()};
+  EXPECT_TRUE(Problem(Read("{}", {reference})).contains("a reference's name"));
+}
+
 }  // namespace
 }  // namespace kronika::schema::json_schema_test

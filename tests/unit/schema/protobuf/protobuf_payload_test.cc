@@ -110,6 +110,21 @@ TEST_F(ProtobufPayloadTest, ARequiredFieldMustBePresent) {
   EXPECT_EQ(Problem("\0\x0b\x0c"s), "A.g.id: this required field is missing");
 }
 
+TEST_F(ProtobufPayloadTest, WhatTheConverterWouldMisreadHasNoJsonForm) {
+  const std::pair<const char*, std::string> cases[] = {
+      {"message A { optional int32 id = 1; optional group G = 2 { optional int32 x = 1; } }",
+       "\0\x13\x08\7\x14"s},
+      {"message A { extensions 1 to 9; } extend A { optional int32 x = 1; }", "\0\x08\7"s},
+      {"message A { option message_set_wire_format = true; extensions 4 to max; }", "\0"s},
+      {R"(syntax = "proto3"; package google.protobuf; message Struct { int32 a = 1; })",
+       "\0\x08\1"s}};
+  for (const auto& [text, payload] : cases) {
+    schema_ = Read(text);
+    EXPECT_EQ(Problem(payload), "") << text;
+    EXPECT_TRUE(ToJson(payload).contains("has no JSON form")) << text;
+  }
+}
+
 TEST_F(ProtobufPayloadTest, NestingIsBoundedAlsoThroughAny) {
   std::string parents;
   std::string anys;

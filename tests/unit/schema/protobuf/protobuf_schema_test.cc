@@ -233,5 +233,24 @@ TEST(ProtobufSchemaTest, RequiredFieldsPackagesAndImportedTypesAreCompared) {
       "FIELD_SCALAR_KIND_CHANGED B.x;");
 }
 
+TEST(ProtobufSchemaTest, AGroupOfItsOwnMessageIsRefused) {
+  for (const Origin origin : {Origin::kNew, Origin::kStored})
+    EXPECT_TRUE(Refused(Read("IhIKAU0SDQoBbRgBIAEoCjICLk0=", {}, origin), "a type of its own"));
+}
+
+TEST(ProtobufSchemaTest, OptionsCannotMakeManyWideMessages) {
+  const std::string text = fmt::format(
+      R"(import "google/protobuf/descriptor.proto"; message W {{ repeated W r = 1; {} }}
+         extend google.protobuf.FileOptions {{ optional W w = 50000; }} option (w) = {{ {} }};)",
+      Times(4000, "repeated int32 f{0} = {0};"), Times(2000, "r{{}}"));
+  EXPECT_TRUE(Refused(Read(text), "too much memory"));
+  EXPECT_FALSE(TextOf(Read(text, {}, Origin::kStored)).contains("option"));
+}
+
+TEST(ProtobufSchemaTest, AnImportCountsTowardsTheLoadedBytes) {
+  const auto large = Proto3(Times(1000, "message M{} {{}}")).value();
+  EXPECT_GT(Proto3(R"(import "large";)", {{"large", large}}).value()->LoadedBytes(), 8000U);
+}
+
 }  // namespace
 }  // namespace kronika::schema::protobuf_schema_test
