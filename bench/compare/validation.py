@@ -5,6 +5,7 @@ replica is the worst case, since followers validate nothing. The producers repea
 """
 
 import argparse
+import contextlib
 import json
 import statistics
 import struct
@@ -59,6 +60,11 @@ def cpu_for(cluster: Kronika, topic: str, batch: bytes, batches: int) -> float:
     return cpu_seconds(cluster.pid(0)) - before
 
 
+def describe(percentages: list[float]) -> str:
+    error = statistics.stdev(percentages) / len(percentages) ** 0.5
+    return f"{statistics.mean(percentages):+.1f} % of CPU (standard error {error:.1f}, median {statistics.median(percentages):+.1f})"
+
+
 def measure(cluster: Kronika, schema_id: int, records: int, words: argparse.Namespace) -> None:
     batch = wire.batch([order(schema_id, number) for number in range(records)], int(time.time() * 1000))
     batches = max(1, words.megabytes * 10**6 // len(batch) // PRODUCERS) * PRODUCERS
@@ -73,9 +79,18 @@ def measure(cluster: Kronika, schema_id: int, records: int, words: argparse.Name
           f"without validation {statistics.median(each['none'] for each in rounds) / megabytes * 1000:.2f} ms of CPU per MB")
     for topic in ("ids", "payloads"):
         added = [(each[topic] / each["none"] - 1) * 100 for each in rounds]
-        print(f"  {topic} add {statistics.mean(added):+.1f} % of CPU (standard error {statistics.stdev(added) / len(added) ** 0.5:.1f}, "
-              f"median {statistics.median(added):+.1f})" + (f"; the bar is {BAR_PERCENT} %" if topic == "ids" else ""))
+        print(f"  {topic} add {describe(added)}" + (f"; the bar is {BAR_PERCENT} %" if topic == "ids" else ""))
     print(f"  payloads are decoded at {words.rounds * megabytes / (cluster.metric(0, DECODING_SECONDS) - decoding_before):.0f} MB/s a core")
+
+
+def compare_programs(cluster: Kronika, earlier: Kronika, records: int, words: argparse.Namespace) -> None:
+    batch = wire.batch([order(1, number) for number in range(records)], int(time.time() * 1000))
+    batches = max(1, words.megabytes * 10**6 // len(batch) // PRODUCERS) * PRODUCERS
+    added = []
+    for number in range(words.rounds + 1):
+        cpu = {each: cpu_for(each, "none", batch, batches) for each in ((cluster, earlier) if number % 2 else (earlier, cluster))}
+        added.append((cpu[cluster] / cpu[earlier] - 1) * 100)
+    print(f"  without validation, compared with the earlier program: {describe(added[1:])}")  # the first round warms up
 
 
 def main() -> None:
@@ -83,20 +98,26 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=30)
     parser.add_argument("--megabytes", type=int, default=30, help="for each topic in each round")
     parser.add_argument("--records", type=int, nargs="+", default=[100, 1000], help="in a batch")
+    parser.add_argument("--earlier", help="a kronika program without validation, to compare the other topics with")
     words = parser.parse_args()
     if words.rounds < 2 or words.megabytes < 1 or not all(1 <= records <= 5000 for records in words.records):
         parser.error("give at least 2 rounds and 1 megabyte, and 1 to 5000 records")
-    with tempfile.TemporaryDirectory(prefix="kronika-bench-") as folder:
-        cluster = add_registries(Kronika(1, USUAL_JOURNAL, folder))
+    with tempfile.TemporaryDirectory(prefix="kronika-bench-") as folder, contextlib.ExitStack() as running:
+        cluster, earlier = add_registries(Kronika(1, USUAL_JOURNAL, folder)), None
+        running.callback(cluster.stop)
         cluster.start()
-        try:
-            for topic, configs in TOPICS.items():
-                cluster.command("topic", "create", topic, "-p", "1", *(f"--config={config}" for config in configs))
-                schema_id = cluster.registries[0].register(f"{topic}-value", json.dumps(SCHEMA))
-            for records in words.records:
-                measure(cluster, schema_id, records, words)
-        finally:
-            cluster.stop()
+        for topic, configs in TOPICS.items():
+            cluster.command("topic", "create", topic, "-p", "1", *(f"--config={config}" for config in configs))
+            schema_id = cluster.registries[0].register(f"{topic}-value", json.dumps(SCHEMA))
+        if words.earlier:
+            earlier = Kronika(1, USUAL_JOURNAL, tempfile.mkdtemp(dir=folder), {"KRONIKA_BIN": words.earlier})
+            running.callback(earlier.stop)
+            earlier.start()
+            earlier.command("topic", "create", "none", "-p", "1")
+        for records in words.records:
+            measure(cluster, schema_id, records, words)
+            if earlier:
+                compare_programs(cluster, earlier, records, words)
 
 
 if __name__ == "__main__":

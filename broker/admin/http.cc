@@ -37,6 +37,19 @@ constexpr std::size_t kReadBytes = 16 * 1024;
 constexpr Duration kAcceptPause = std::chrono::milliseconds(100);
 constexpr Duration kLinger = std::chrono::seconds(2);
 
+// Beast's string_body allocates the announced length at once. This one grows as the bytes arrive.
+struct GrowingBody {
+  using value_type = std::string;
+  class reader : public http::string_body::reader {  // NOLINT(readability-identifier-naming)
+   public:
+    using http::string_body::reader::reader;
+    // NOLINTNEXTLINE(readability-identifier-naming): Beast calls it
+    static void init(const boost::optional<std::uint64_t>& /*length*/, error_code& error) {
+      error = {};
+    }
+  };
+};
+
 class Server;
 
 struct Client {
@@ -77,7 +90,7 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
   std::shared_ptr<const Login> login_;
   std::array<std::byte, kReadBytes> received_{};
   std::string unparsed_;
-  std::optional<http::request_parser<http::string_body>> parser_;
+  std::optional<http::request_parser<GrowingBody>> parser_;
   std::string head_;
   std::string body_;
   std::array<Bytes, 2> sending_;
@@ -187,7 +200,6 @@ void HttpSession::Parse() {
   error_code error;
   while (rest.size() > 0 && !error && !parser_->is_done()) {
     rest += parser_->put(rest, error);
-    // The parser stops behind the header, and allocates the body only with the next call.
     if (!error && !ReserveBody())
       return Refuse(503, "too many large requests are in progress; retry later\n");
   }
@@ -207,8 +219,7 @@ void HttpSession::Parse() {
 }
 
 bool HttpSession::ReserveBody() {
-  if (!parser_->is_header_done()) return true;
-  const std::uint64_t bytes = parser_->content_length().value_or(parser_->get().body().size());
+  const std::uint64_t bytes = parser_->get().body().size();
   if (bytes <= kSmallBodyBytesMax) return true;
   ReleaseBody();
   if (server_->large_bodies_bytes() + bytes > server_->options().large_bodies_bytes_max)
@@ -267,6 +278,8 @@ void HttpSession::Respond(HttpAnswer answer) {
 
 void HttpSession::Refuse(int status, std::string text) {
   refused_ = true;
+  std::string().swap(parser_->get().body());
+  ReleaseBody();
   http::response<http::empty_body> response;
   response.keep_alive(false);
   Send(std::move(response), {.status = status, .body = std::move(text)}, true);

@@ -43,6 +43,10 @@ void CollectMemoryBudget(broker::admin::MetricsText& out, const config::MemoryBu
   for (const auto& [name, bytes] : parts) out.Sample({{"part", name}}, static_cast<double>(bytes));
 }
 
+std::size_t SchemaBytesWithin(const config::MemoryBudget& budget) {
+  return std::clamp<std::uint64_t>(budget.reserved / 4, 16 << 20, 256 << 20);
+}
+
 broker::BrokerConfig WithinBudget(const config::MemoryBudget& budget,
                                   const config::Options& options, broker::BrokerConfig out) {
   out.broker_defaults = config::BrokerDefaultsWithin(budget, options);

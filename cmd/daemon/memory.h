@@ -25,6 +25,8 @@ std::uint64_t ControlGroupMemory(const ControlFileReader& read);
 // Sets the sizes of caches and buffers in `out`.
 broker::BrokerConfig WithinBudget(const config::MemoryBudget& budget,
                                   const config::Options& options, broker::BrokerConfig out);
+// How much the schema registry may store.
+std::size_t SchemaBytesWithin(const config::MemoryBudget& budget);
 void CollectMemoryBudget(broker::admin::MetricsText& out, const config::MemoryBudget& budget);
 
 }  // namespace kronika::cmd

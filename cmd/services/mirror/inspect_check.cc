@@ -8,10 +8,12 @@
 #include "base/text/name_list.h"
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/consumer_groups.h"
+#include "cmd/services/backup/migration/carried_configs.h"
 #include "cmd/services/backup/migration/source_check.h"
 #include "cmd/services/backup/survey.h"
 #include "cmd/services/mirror/inspect_jobs.h"
 #include "cmd/services/mirror/source_profile.h"
+#include "metadata/configs/schemas_topic.h"
 #include "metadata/image/format_version.h"
 #include "metadata/image/mirror_lookup.h"
 #include "proto/kafka/describe_cluster.h"
@@ -50,6 +52,8 @@ Result<std::vector<std::string>> CheckTopics(client::Cluster& source,
   std::vector<std::string> without_id;
   for (const auto& topic : response.topics) {
     const std::string name = topic.name.value_or("");
+    if (name == metadata::kSchemasTopic && !selects(name))
+      out.notes.push_back(backup::SchemasLeftOutText());
     if (topic.is_internal || name.starts_with("__") || !selects(name)) continue;
     out.topics.push_back(name);
     if (topic.topic_id.IsZero()) without_id.push_back(name);

@@ -36,6 +36,7 @@ class Follower {
     std::function<metadata::ImagePtr()> image;
     // An index of the metadata log that covers all that was committed before the call.
     std::function<void(Instant deadline, Callback<Index>)> confirmed_index;
+    std::size_t parsed_text_bytes_max = 0;
   };
 
   explicit Follower(Environment environment);
@@ -77,7 +78,8 @@ class Follower {
   void WatchDeadlines();
 
   const Environment environment_;
-  const std::shared_ptr<ParsedSchemas> parsed_ = std::make_shared<ParsedSchemas>();
+  const std::shared_ptr<ParsedSchemas> parsed_ =
+      std::make_shared<ParsedSchemas>(environment_.parsed_text_bytes_max);
   const std::shared_ptr<TopicReader> reader_;
   const std::shared_ptr<TopicClient> asker_;
   ViewPtr view_;

@@ -23,6 +23,9 @@ constexpr std::array kRegistryApis = {ApiKey::kApiVersions,
 constexpr host::ServiceSpec kRegistrySpec{
     .name = "registry", .threads = Follower::kThreads + Scheduler::kThreads, .apis = kRegistryApis};
 
+// A parsed schema takes many times the memory of its text, by which their cache is measured.
+constexpr std::size_t kParsedSchemasShare = 16;
+
 // Until a registry that cannot read its topic shows in the health report.
 constexpr Duration kStaleViewAge = std::chrono::seconds(30);
 
@@ -60,9 +63,10 @@ Registry::Registry(const host::Environment& environment, Parts parts)
   const auto image = [&broker] { return broker.Image(); };
   follower_ = std::make_unique<Follower>(
       Follower::Environment{broker.loop(), parts_.log, jobs, client, broker.config().topic_defaults,
-                            image, std::bind_front(&AskConfirmedIndex, std::ref(broker))});
-  scheduler_ = std::make_unique<Scheduler>(
-      Scheduler::Environment{broker.loop(), broker.audit(), *follower_, jobs, client, image});
+                            image, std::bind_front(&AskConfirmedIndex, std::ref(broker)),
+                            parts_.schema_bytes_max / kParsedSchemasShare});
+  scheduler_ = std::make_unique<Scheduler>(Scheduler::Environment{
+      broker.loop(), broker.audit(), *follower_, jobs, client, image, parts_.schema_bytes_max});
   port_ = std::make_unique<HttpPort>(*parts_.port, broker.audit(),
                                      std::bind_front(&Registry::Serve, this));
 }

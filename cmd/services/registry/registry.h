@@ -29,6 +29,7 @@ class Registry final : public host::Service, public broker::SchemaSource {
     broker::Broker& broker;
     Log& log;
     std::optional<HttpPort::Setup> port;  // none: the registry is off
+    std::size_t schema_bytes_max = 0;     // of all stored schemas
   };
 
   Registry(const host::Environment& environment, Parts parts);

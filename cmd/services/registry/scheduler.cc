@@ -93,10 +93,12 @@ void Scheduler::Execute(Id id) {
   const ViewPtr view = environment_.follower.view();
   if (pending.request->lane == Lane::kWrites && view->history() != HistoryOf(*image))
     return Confirm(id);
-  const auto execute = [request = pending.request, image, view, end = MomentOf(pending.deadline)] {
+  const auto execute = [request = pending.request, image, view, end = MomentOf(pending.deadline),
+                        bytes_max = environment_.schema_bytes_max] {
     const auto out_of_time = [end] { return client::Now() >= end; };
     if (view)
-      return registry::Execute(*request, {view->state(), view->parsed(), *image, out_of_time});
+      return registry::Execute(*request,
+                               {view->state(), view->parsed(), *image, out_of_time, bytes_max});
     ParsedSchemas none;
     return registry::Execute(*request, {State(), none, *image, out_of_time});
   };

@@ -36,6 +36,7 @@ class Scheduler {
     Jobs jobs;
     client::ClientOptions client;
     std::function<metadata::ImagePtr()> image;
+    std::size_t schema_bytes_max = 0;
   };
   using Respond = std::move_only_function<void(Reply)>;
 

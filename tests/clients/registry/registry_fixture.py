@@ -11,13 +11,14 @@ Any other cluster gets registries from `add_registries(cluster)` before its star
 
 import http.client
 import json
+import resource
 import sys
 from pathlib import Path
 from urllib.parse import quote
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import ports
-from cluster import PEER_IS_KAFKA, ClusterTest
+from cluster import PEER_IS_KAFKA, SANITIZED, ClusterTest
 
 MEDIA_TYPE = "application/vnd.schemaregistry.v1+json"
 
@@ -95,3 +96,12 @@ class RegistryTest(ClusterTest):
     @classmethod
     def before_start(cls):
         cls.registry = add_registries(cls.cluster).registries[0]
+
+    def limit_memory(self):
+        """As `ulimit -v`: until the case ends, the first broker can map only 512 MiB more."""
+        if SANITIZED:
+            return
+        pid = self.cluster.pid(0)
+        in_use = int(Path(f"/proc/{pid}/statm").read_text(encoding="ascii").split()[0]) * resource.getpagesize()
+        resource.prlimit(pid, resource.RLIMIT_AS, (in_use + (512 << 20), resource.RLIM_INFINITY))
+        self.addCleanup(resource.prlimit, pid, resource.RLIMIT_AS, (resource.RLIM_INFINITY,) * 2)

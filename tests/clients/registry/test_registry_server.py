@@ -1,7 +1,7 @@
 """The schema registry of one real broker: HTTP, limits, its topic, and taking over another registry's."""
 
 import json
-import resource
+import select
 import socket
 import time
 from typing import ClassVar
@@ -13,7 +13,6 @@ import bounds
 import clients
 import manual
 import results
-from cluster import SANITIZED
 from process import run, wait_for
 
 MIB = 1 << 20
@@ -78,26 +77,27 @@ class Server(RegistryTest):
         connection.sendall(f"POST /subjects/large/versions HTTP/1.1\r\nContent-Length: {length}\r\nExpect: 100-continue\r\n\r\n".encode())
         return connection, int(connection.recv(4096).split()[1])
 
-    def test_large_bodies_share_a_bound_and_small_ones_pass(self):
+    def test_announced_bodies_take_no_room(self):
         self.assertEqual(413, self.announce(4 * MIB + 1)[1])
-        waiting = [self.announce(4 * MIB) for _ in range(17)]
-        self.assertEqual([100] * 16 + [503], [status for _, status in waiting])
+        self.assertEqual([100] * 20, [self.announce(4 * MIB)[1] for _ in range(20)])
+        self.registry.register("announced", record({"name": "a", "type": "int", "doc": "x" * 900_000}))
+
+    def test_large_bodies_share_a_bound_and_small_ones_pass(self):
+        waiting = [self.announce(4 * MIB)[0] for _ in range(17)]
+        for connection in waiting:
+            connection.sendall(bytes(4 * MIB - 1))
+        refused = select.select(waiting, [], [], 20)[0]
+        self.assertIn(b" 503 ", refused[0].recv(100))
         self.registry.register("small", '"int"')
-        for connection, _ in waiting:
+        for connection in waiting:
             connection.close()
-        body = json.dumps({"schema": record({"name": "a", "type": "int", "doc": "x" * 900_000})}).encode()
-        connection, _ = wait_for(lambda: (told := self.announce(len(body)))[1] == 100 and told, 20, "the room is free again")
-        connection.sendall(body)
-        self.assertIn(b" 200 ", connection.recv(100))
+        body = {"schema": record({"name": "a", "type": "int", "doc": "x" * 900_000})}
+        wait_for(lambda: self.registry.ask("POST", "/subjects/large/versions", body)[0] == 200, 20, "the room is free again")
 
     @bounds.three_tries
     def test_input_past_a_limit_is_refused_at_once_with_little_memory(self):
         self.registry.register("warm", '"int"')
-        if not SANITIZED:
-            with open(f"/proc/{self.cluster.pid(0)}/statm", encoding="ascii") as sizes:
-                in_use = int(sizes.read().split()[0]) * resource.getpagesize()
-            resource.prlimit(self.cluster.pid(0), resource.RLIMIT_AS, (in_use + 512 * MIB, resource.RLIM_INFINITY))
-            self.addCleanup(resource.prlimit, self.cluster.pid(0), resource.RLIMIT_AS, (resource.RLIM_INFINITY,) * 2)
+        self.limit_memory()
         reference = {"name": "n", "subject": "warm", "version": 1}
         slowest = 0
         for what, body, code in (

@@ -9,6 +9,7 @@ from typing import ClassVar
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import backups
+import bounds
 import results
 import stepped
 import wire
@@ -83,10 +84,29 @@ class OneBroker(ValidationTest):
                 self.assertIn("cannot be decoded", causes[1])
                 self.assertEqual({}, self.rejected(topic, framed(schema_id, good)))
 
-    def test_a_payload_that_declares_a_huge_array_is_rejected(self):
+    @bounds.three_tries
+    def test_payloads_past_a_limit_are_rejected_at_once_with_little_memory(self):
         topic = self.create(VALUES, PAYLOADS)
-        schema_id = self.registry.register(f"{topic}-value", '{"type": "array", "items": "long"}')
-        self.assertEqual([0], list(self.rejected(topic, framed(schema_id, wire.put_varint(1 << 60)))))
+        self.registry.call("PUT", f"/config/{topic}-value", {"compatibility": "NONE"})
+        nested_messages = b""
+        for _ in range(20_000):
+            nested_messages = b"\x0a" + wire.uvarint(len(nested_messages)) + nested_messages
+        payloads = [framed(self.registry.register(f"{topic}-value", schema, schema_type), payload) for schema_type, schema, payload in (
+            ("AVRO", '{"type": "array", "items": "long"}', wire.put_varint(1 << 60)),
+            ("AVRO", '{"type": "array", "items": "null"}', wire.put_varint(1 << 60) + b"\0"),
+            ("AVRO", '"bytes"', wire.put_varint(1 << 40)),
+            ("AVRO", record({"name": "next", "type": ["null", "Order"]}, name="Order"), b"\2" * 500_000 + b"\0"),
+            ("PROTOBUF", 'syntax = "proto3"; message M { M next = 1; }', b"\0" + nested_messages),
+            ("JSON", "{}", b"[" * 250_000 + b"]" * 250_000))]
+        self.assertEqual({}, self.rejected(topic, framed(self.registry.register(f"{topic}-value", record("id")))))
+        leader = self.enterContext(backups.leader_of(self.cluster, topic, 0))
+        epochs = leader.leader_epochs(topic)
+        self.limit_memory()
+        began = time.monotonic()
+        for payload in payloads:
+            self.assertEqual([0], list(self.rejected(topic, payload)), payload[:20])
+        self.assertEqual(epochs, leader.leader_epochs(topic))
+        bounds.within(2, time.monotonic() - began, "seconds for all refusals")
 
     def test_counting_accepts_invalid_records(self):
         topic = self.create(VALUES, PAYLOADS, "kronika.schema.validation.action=count")

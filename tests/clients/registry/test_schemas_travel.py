@@ -1,4 +1,4 @@
-"""Schemas keep their ids through a backup, a restore from the bucket, and a mirror."""
+"""Schemas keep their ids through a backup, a restore from the bucket, an import and a mirror."""
 
 import json
 import sys
@@ -8,9 +8,10 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import backups
+import clients
 import object_stores
 import results
-from cluster import BINARY, PEER_IS_KAFKA, Kronika
+from cluster import BINARY, PEER_IS_KAFKA, Kafka, Kronika, long_form
 from process import run, wait_for
 from registry_fixture import add_registries, record
 
@@ -81,11 +82,36 @@ class SchemasTravel(unittest.TestCase):
         new.command(*restore)
         self.assert_taken_over(new, schemas)
 
+    @long_form
+    @clients.needs("java")
+    def test_an_import_of_kafkas_directories(self):
+        kafka = Kafka(1, {}, self.folder)
+        self.addCleanup(kafka.stop)
+        kafka.start()
+        at_kafka = ("-b", backups.bootstrap_of(kafka))
+        key = {"keytype": "SCHEMA", "subject": "orders-value", "version": 1, "magic": 1}
+        value = {"subject": "orders-value", "version": 1, "id": 7, "schema": record("id"), "deleted": False}
+        for topic, policy, line in (("_schemas", "compact", f"{json.dumps(key)}\t{json.dumps(value)}\n"),
+                                    ("orders", "delete", "key\t\0\0\0\0\7\2\n")):
+            run([BINARY, "topic", "create", topic, "-p", "1", "-c", f"cleanup.policy={policy}", *at_kafka])
+            run([BINARY, "topic", "produce", topic, "-K", "\t", *at_kafka], stdin=line)
+        kafka.stop()
+
+        new = self.start()
+        registry = ("--registry", new.registries[0].url)
+        self.assertIn("_schemas is left out", new.command("import", kafka.data(0), "--topic=orders", "--dry-run").stderr)
+        new.command("import", kafka.data(0))
+        self.assertEqual('{"id":1}\n', new.command("topic", "consume", "orders", "--decode", *registry).stdout)
+        run([BINARY, "schema", "adopt", *registry])
+        self.assertGreater(new.registries[0].register("users", record("name")), 7)
+
     def test_a_mirror_is_read_only_until_its_failover(self):
         source, standby = self.start(), self.start()
         schemas = self.fill(source)
         admin = ("--admin", f"127.0.0.1:{standby.admin_port(0)}")
-        run([BINARY, "mirror", "create", "standby", "--source", backups.bootstrap_of(source), *admin])
+        create = [BINARY, "mirror", "create", "standby", "--source", backups.bootstrap_of(source), *admin]
+        self.assertIn("add --topic _schemas", run([*create, "--topic", "orders", "--dry-run"]).stdout)
+        self.assertNotIn("add --topic _schemas", run(create).stdout)
         last = f"/schemas/ids/{max(schemas)}"
         wait_for(lambda: standby.registries[0].refusal("GET", last) is None, 60, "the schemas are copied")
         wait_for(lambda: standby.command("topic", "consume", "orders", check=False).stdout, 60, "the record is copied")

@@ -69,7 +69,10 @@ class RegistryWorld : public testing::Test {
       request->body = std::move(body);
       request->caller = caller;
     }
-    outcome = request ? Execute(*request, {state, parsed, image})
+    outcome = request ? Execute(*request, {.state = state,
+                                           .parsed = parsed,
+                                           .image = image,
+                                           .schema_bytes_max = schema_bytes_max})
                       : Outcome{.reply = ErrorReply(request.error())};
     for (const Record& record : outcome.records) Append(record);
     return outcome.reply.status == 200 ? outcome.reply.body : Member("error_code");
@@ -102,6 +105,7 @@ class RegistryWorld : public testing::Test {
   State state;
   ParsedSchemas parsed;
   std::vector<Record> log;
+  std::size_t schema_bytes_max = SIZE_MAX;
   Outcome outcome;
 };
 

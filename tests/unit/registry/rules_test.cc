@@ -86,6 +86,13 @@ TEST_F(RegistryRules, SizesAreBounded) {
   EXPECT_TRUE(log.empty());
 }
 
+TEST_F(RegistryRules, NewSchemasStayWithinTheMemoryBudget) {
+  EXPECT_EQ(Register("a", R"("int")"), 1);
+  schema_bytes_max = state.schema_bytes();
+  EXPECT_EQ(Register("b", R"("long")"), 42209);
+  EXPECT_EQ(Register("b", R"("int")"), 1) << "a known schema takes no room";
+}
+
 TEST_F(RegistryRules, ChainsAndCyclesOfReferencesAreBounded) {
   const auto store = [&](int id, int target) {
     const std::string name = "R" + std::to_string(id), below = "R" + std::to_string(target);

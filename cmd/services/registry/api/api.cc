@@ -120,6 +120,7 @@ Outcome Execute(const Request& request, const Snapshot& snapshot) {
             .parsed = snapshot.parsed,
             .image = snapshot.image,
             .out_of_time = snapshot.out_of_time,
+            .schema_bytes_max = snapshot.schema_bytes_max,
             .rights = Rights(snapshot.image, request.caller, snapshot.state),
             .query = Query(request.query),
             .subject = request.subject,

@@ -60,6 +60,8 @@ struct Snapshot {
   ParsedSchemas& parsed;
   const metadata::Image& image;
   std::function<bool()> out_of_time = [] { return false; };
+  // Of all stored schemas, which every broker holds in memory.
+  std::size_t schema_bytes_max = SIZE_MAX;
 };
 
 struct Outcome {

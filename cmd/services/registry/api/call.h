@@ -22,6 +22,7 @@ struct Call {
   ParsedSchemas& parsed;
   const metadata::Image& image;
   const std::function<bool()>& out_of_time;
+  std::size_t schema_bytes_max;
   Rights rights;
   Query query;
   std::string subject = {};     // empty: the path has none

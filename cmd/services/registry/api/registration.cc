@@ -7,8 +7,6 @@
 namespace kronika::registry {
 namespace {
 
-// Every broker holds all schemas in memory.
-constexpr std::size_t kStoredSchemaBytesMax = std::size_t{256} << 20;
 constexpr std::size_t kVersionsOfSubjectMax = 10'000;
 
 // The id and version that a request asks for.
@@ -68,9 +66,12 @@ Response AddVersion(Call& call, Content content, std::int32_t number, std::int32
   }
   if (const StoredSchema* known = call.state.FindId(id)) {
     content.guid = known->content->guid;
-  } else if (call.state.schema_bytes() + SizeOf(content) > kStoredSchemaBytesMax) {
-    return Reject(Code::kTooLarge,
-                  "The registry holds 256 MiB of schemas; delete some permanently");
+  } else if (call.state.schema_bytes() + SizeOf(content) > call.schema_bytes_max) {
+    return Reject(
+        Code::kTooLarge,
+        fmt::format("The broker's memory budget allows {} MiB of schemas; delete some "
+                    "permanently, or raise memory_budget_bytes (up to 256 MiB of schemas)",
+                    call.schema_bytes_max >> 20));
   }
   const Version version{
       .number = number, .id = id, .content = std::make_shared<const Content>(std::move(content))};

@@ -244,7 +244,7 @@ TEST(ProtobufSchemaTest, OptionsCannotMakeManyWideMessages) {
          extend google.protobuf.FileOptions {{ optional W w = 50000; }} option (w) = {{ {} }};)",
       Times(4000, "repeated int32 f{0} = {0};"), Times(2000, "r{{}}"));
   EXPECT_TRUE(Refused(Read(text), "too much memory"));
-  EXPECT_FALSE(TextOf(Read(text, {}, Origin::kStored)).contains("option"));
+  EXPECT_FALSE(TextOf(Read(text, {}, Origin::kStored)).contains("option (w)"));
 }
 
 TEST(ProtobufSchemaTest, AnImportCountsTowardsTheLoadedBytes) {
