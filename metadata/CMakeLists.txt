@@ -17,6 +17,6 @@ kronika_sources(kronika_metadata
   identity/bootstrap.cc identity/identity.cc identity/identity_file.cc identity/life_book.cc identity/founding_advice.cc balance/commands.cc
   balance/even_bytes.cc balance/even_counts.cc balance/layout.cc balance/plan.cc balance/safety_goals.cc balance/schedule.cc
   balance/throttled_repairs.cc configs/group_configs.cc controller/alter_quotas.cc controller/group_config_planner.cc
-  configs/broker_config_table.cc configs/share_settings.cc controller/tiering_rules.cc
+  configs/broker_config_table.cc configs/coordinator_config_table.cc configs/share_settings.cc controller/tiering_rules.cc
   controller/follow_topics.cc controller/mirror_changes.cc configs/schemas_topic.cc configs/validation_settings.cc
   configs/telemetry_subscription.cc controller/subscription_planner.cc controller/tokens/token_changes.cc)

@@ -1,5 +1,10 @@
 // The table of broker configs; see broker_configs.h.
+#include <algorithm>
+#include <iterator>
+#include <vector>
+
 #include "metadata/configs/broker_configs.h"
+#include "metadata/configs/coordinator_config_table.h"
 
 namespace kronika::metadata {
 namespace {
@@ -119,147 +124,6 @@ constexpr ConfigDefinition kBrokerConfigs[] = {
          "Maximum bytes per second that each other broker sends to replicas being added on this "
          "broker. If set in the node configuration file, it limits what this broker sends to each "
          "other broker instead. Can be changed while the cluster runs."},
-    {.name = "group.consumer.assignors",
-     .type = ConfigType::kList,
-     .default_value = "uniform,range",
-     .one_of = "uniform,range",
-     .documentation = "Server-side assignors that consumers can select with group.remote.assignor. "
-                      "The first is the default."},
-    {.name = "group.consumer.heartbeat.interval.ms",
-     .type = ConfigType::kInt,
-     .default_value = "5000",
-     .min = 1,
-     .max = kIntMax,
-     .documentation = "Heartbeat interval for group members with group.protocol=consumer."},
-    {.name = "group.consumer.max.size",
-     .type = ConfigType::kInt,
-     .default_value = "2147483647",
-     .min = 1,
-     .max = kIntMax,
-     .documentation = "Maximum number of members in a group with group.protocol=consumer."},
-    {.name = "group.consumer.migration.policy",
-     .type = ConfigType::kString,
-     .default_value = "bidirectional",
-     .one_of = "bidirectional,upgrade,downgrade,disabled",
-     .documentation = "Whether a non-empty group may convert from the classic protocol to the "
-                      "consumer protocol (upgrade), and back (downgrade)."},
-    {.name = "group.consumer.session.timeout.ms",
-     .type = ConfigType::kInt,
-     .default_value = "45000",
-     .min = 1,
-     .max = kIntMax,
-     .documentation =
-         "A member with group.protocol=consumer is removed after this time without a heartbeat."},
-    {.name = "group.initial.rebalance.delay.ms",
-     .type = ConfigType::kInt,
-     .default_value = "3000",
-     .min = 0,
-     .max = kIntMax,
-     .documentation =
-         "How long the first rebalance of an empty group waits for more members to join."},
-    {.name = "group.max.session.timeout.ms",
-     .type = ConfigType::kInt,
-     .default_value = "1800000",
-     .min = 1,
-     .max = kIntMax,
-     .documentation = "Maximum session timeout that a group member may request."},
-    {.name = "group.max.size",
-     .type = ConfigType::kInt,
-     .default_value = "2147483647",
-     .min = 1,
-     .max = kIntMax,
-     .documentation = "Maximum number of members in a classic group."},
-    {.name = "group.min.session.timeout.ms",
-     .type = ConfigType::kInt,
-     .default_value = "6000",
-     .min = 1,
-     .max = kIntMax,
-     .documentation = "Minimum session timeout that a group member may request."},
-    {.name = "group.share.delivery.count.limit",
-     .type = ConfigType::kInt,
-     .default_value = "5",
-     .min = 1,
-     .max = 1'000,
-     .documentation = "Maximum number of delivery attempts for a record in a share group."},
-    {.name = "group.share.heartbeat.interval.ms",
-     .type = ConfigType::kInt,
-     .default_value = "5000",
-     .min = 1,
-     .max = kIntMax,
-     .documentation = "Heartbeat interval for share group members."},
-    {.name = "group.share.max.share.sessions",
-     .type = ConfigType::kInt,
-     .default_value = "2000",
-     .min = 1,
-     .max = kIntMax,
-     .documentation = "Maximum number of concurrent share sessions on this broker."},
-    {.name = "group.share.max.size",
-     .type = ConfigType::kInt,
-     .default_value = "200",
-     .min = 1,
-     .max = kIntMax,
-     .documentation = "Maximum number of members in a share group."},
-    {.name = "group.share.partition.max.record.locks",
-     .type = ConfigType::kInt,
-     .default_value = "2000",
-     .min = 1,
-     .max = 50'000,
-     .documentation =
-         "Maximum number of records per partition that a share group can have acquired at once."},
-    {.name = "group.share.record.lock.duration.ms",
-     .type = ConfigType::kInt,
-     .default_value = "30000",
-     .min = 100,
-     .max = kIntMax,
-     .documentation = "Duration of a record's acquisition lock. The record is released unless the "
-                      "consumer acknowledges it or renews the lock in time."},
-    {.name = "group.share.session.timeout.ms",
-     .type = ConfigType::kInt,
-     .default_value = "45000",
-     .min = 1,
-     .max = kIntMax,
-     .documentation = "A share group member is removed after this time without a heartbeat."},
-    {.name = "group.streams.heartbeat.interval.ms",
-     .type = ConfigType::kInt,
-     .default_value = "5000",
-     .min = 1,
-     .max = kIntMax,
-     .documentation = "Heartbeat interval for streams group members."},
-    {.name = "group.streams.initial.rebalance.delay.ms",
-     .type = ConfigType::kInt,
-     .default_value = "3000",
-     .min = 0,
-     .max = kIntMax,
-     .documentation =
-         "How long the first assignment of an empty streams group waits for more members to join."},
-    {.name = "group.streams.max.size",
-     .type = ConfigType::kInt,
-     .default_value = "2147483647",
-     .min = 1,
-     .max = kIntMax,
-     .documentation = "Maximum number of members in a streams group."},
-    {.name = "group.streams.num.standby.replicas",
-     .type = ConfigType::kInt,
-     .default_value = "0",
-     .min = 0,
-     .max = kStandbyReplicasMax,
-     .documentation = "Number of standby copies of each stateful task in a streams group."},
-    {.name = "group.streams.rack.aware.assignment.tags",
-     .type = ConfigType::kList,
-     .documentation = "Keys of the client.tag.* values in which a task's active and standby copies "
-                      "should differ."},
-    {.name = "group.streams.session.timeout.ms",
-     .type = ConfigType::kInt,
-     .default_value = "45000",
-     .min = 1,
-     .max = kIntMax,
-     .documentation = "A streams group member is removed after this time without a heartbeat."},
-    {.name = "group.streams.task.offset.interval.ms",
-     .type = ConfigType::kInt,
-     .default_value = "60000",
-     .min = 1,
-     .max = kIntMax,
-     .documentation = "How often streams group members report the offsets of their local state."},
     {.name = "kronika.storage.delete.grace.ms",
      .type = ConfigType::kLong,
      .default_value = "3600000",
@@ -499,7 +363,13 @@ constexpr ConfigDefinition kBrokerConfigs[] = {
 }  // namespace
 
 std::span<const ConfigDefinition> BrokerConfigs() {
-  return kBrokerConfigs;
+  static const std::vector<ConfigDefinition> all = [] {
+    std::vector<ConfigDefinition> out;
+    std::ranges::merge(kBrokerConfigs, CoordinatorConfigs(), std::back_inserter(out), {},
+                       &ConfigDefinition::name, &ConfigDefinition::name);
+    return out;
+  }();
+  return all;
 }
 
 }  // namespace kronika::metadata

@@ -234,6 +234,8 @@ NEITHER = {
     "UpdateFeatures": "a new cluster has the newest version already",
     "SaslHandshake": "a step of a login, which the unit test BeforeLogin.NoRequestOvertakesAStepOfALogin has",
     "SaslAuthenticate": "a step of a login, too",
+    **dict.fromkeys(("CreateDelegationToken", "RenewDelegationToken", "ExpireDelegationToken", "DescribeDelegationToken"),
+                    "this cluster has no secret for tokens, so it refuses them"),
     "FindCoordinator": "it names a leader, and leaders change by themselves",
     "ElectLeaders": "it changes only leaders",
     "DescribeCluster": "it follows the brokers that come and go, not a request",

@@ -9,9 +9,12 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import backups
 import ports
 import results
+import wire
 from cluster import BINARY, Kronika, long_form
+from coordinated import NOT_YET, TRANSACTION_KEY
 from mirroring import NEEDS_ATTENTION, Link, MirrorTest, end_of, needs_kafka, produce, topics_of
 from process import Process
+from schemas import APIS, ERRORS
 
 
 @long_form
@@ -119,6 +122,30 @@ class Mistakes(MirrorTest):
         self.assert_late(topic, 10, 15)
         self.link.refusal("resume")
         self.assertEqual(records, backups.records(self.cluster, topic))
+
+    def test_failover_after_a_partial_promotion_confirms_no_commit_from_the_source(self):
+        def ask(cluster, api, **request):
+            with wire.Connection(cluster.port(0)) as connection:
+                APIS["FindCoordinator"].ask(connection, 3, key=self.name, key_type=TRANSACTION_KEY)
+                return APIS[api].ask(connection, 3, transactional_id=self.name, **request)
+
+        def answer(cluster, api, **request):
+            retried = NOT_YET | {ERRORS["CONCURRENT_TRANSACTIONS"]}
+            return self.wait(lambda: (got := ask(cluster, api, **request))["error_code"] not in retried and got, f"{api} is answered")
+        promoted = self.source_topic("promoted", records=1)
+        self.mirrored_topic()
+        started = answer(self.source, "InitProducerId", transaction_timeout_ms=600_000, producer_id=-1, producer_epoch=-1)
+        producer = {name: started[name] for name in ("producer_id", "producer_epoch")}
+        answer(self.source, "AddOffsetsToTxn", group_id=self.name, **producer)
+        self.assertEqual(0, answer(self.source, "EndTxn", committed=True, **producer)["error_code"])
+        self.wait(lambda: ask(self.source, "EndTxn", committed=True, **producer)["error_code"] == 0, "the commit is complete")
+        self.assertEqual(1, self.link("promote", "--topic", promoted)["transactional_ids"])
+        self.assertEqual(0, answer(self.source, "AddOffsetsToTxn", group_id=self.name, **producer)["error_code"])
+
+        self.assertIn(ask(self.cluster, "EndTxn", committed=True, **producer)["error_code"], NOT_YET)
+        self.link("failover", "--yes")
+        self.assertEqual(ERRORS["PRODUCER_FENCED"], answer(self.cluster, "EndTxn", committed=True, **producer)["error_code"])
+        self.assertEqual(0, answer(self.cluster, "InitProducerId", transaction_timeout_ms=1000, producer_id=-1, producer_epoch=-1)["error_code"])
 
 
 @long_form
