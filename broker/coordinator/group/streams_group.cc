@@ -289,6 +289,25 @@ bool StreamsGroup::Update(const ConsumerHeartbeatCall& call) {
   return true;
 }
 
+namespace {
+
+// A member cannot make the coordinator keep offsets of tasks that do not exist.
+std::shared_ptr<const TaskOffsets> OffsetsOfKnownTasks(const TaskOffsets& offsets,
+                                                       const StreamsLayout& layout) {
+  auto out = std::make_shared<TaskOffsets>(offsets);
+  // Offsets are sent only when they change, so some are kept until the tasks are known.
+  constexpr std::size_t kUncheckedOffsetsMax = 200;
+  if (layout.tasks.empty() && offsets.size() <= kUncheckedOffsetsMax) return out;
+  std::erase_if(*out, [&](const auto& each) {
+    const auto& [set, number] = each.first;
+    const auto tasks = layout.tasks.find(set);
+    return tasks == layout.tasks.end() || number < 0 || number >= tasks->second.count;
+  });
+  return out;
+}
+
+}  // namespace
+
 ConsumerHeartbeatAnswer StreamsGroup::Heartbeat(const ConsumerHeartbeatCall& call) {
   const StreamsHeartbeat& said = *call.streams;
   auto refusal = Check(call);
@@ -300,8 +319,9 @@ ConsumerHeartbeatAnswer StreamsGroup::Heartbeat(const ConsumerHeartbeatCall& cal
   const bool updated = Update(call);
   Session& session = Renew(call.member);
   session.caller = call.caller;
-  if (said.state.offsets) session.state.offsets = said.state.offsets;
-  if (said.state.end_offsets) session.state.end_offsets = said.state.end_offsets;
+  if (said.state.offsets) session.state.offsets = OffsetsOfKnownTasks(*said.state.offsets, layout_);
+  if (said.state.end_offsets)
+    session.state.end_offsets = OffsetsOfKnownTasks(*said.state.end_offsets, layout_);
   const bool moves = updated || !stored().ProgressOf(call.member).Reached(stored().target_epoch());
   ConsumerHeartbeatAnswer out = Advance(call, updated);
   if (moves && (updated || out.assignment)) members_changed_ = true;

@@ -52,7 +52,7 @@ void AuditRefusedToken(const Services& services, const metadata::Caller& caller,
 }
 
 // Fills in the principals of `draft`.
-ChangeOutcome ReadTokenDraft(const RequestContext& context,
+ChangeOutcome ReadTokenDraft(const metadata::Image& image, const RequestContext& context,
                              const CreateDelegationTokenRequest& request,
                              wire::ChangeToken::Create& draft) {
   if (!context.encrypted) {
@@ -65,6 +65,11 @@ ChangeOutcome ReadTokenDraft(const RequestContext& context,
   if (owner == metadata::kAnonymous || owner == metadata::kEveryUser || !IsUtf8(owner) ||
       owner.contains('\0'))
     return {KafkaError::kInvalidRequest, "the owner is not the name of a single user"};
+  if (owner != context.caller->principal && !context.caller->super_user &&
+      image.rights != metadata::RightsMode::kEnforce) {
+    return {KafkaError::kDelegationTokenAuthorizationFailed,
+            "only a super user can create a token for another owner while ACLs are not enforced"};
+  }
   draft.set_owner(owner);
   std::size_t bytes = owner.size();
   for (const auto& renewer : request.renewers) {
@@ -89,7 +94,8 @@ void CreateDelegationToken(const Services& services, const RequestContext& conte
                          response.token_requester_principal_name);
   if (response.error_code != KafkaError::kNone) return reply(response);
   wire::ChangeToken change;
-  const ChangeOutcome read = ReadTokenDraft(context, *request, *change.mutable_create());
+  const ChangeOutcome read =
+      ReadTokenDraft(*services.metadata->Image(), context, *request, *change.mutable_create());
   if (read.error != KafkaError::kNone) {
     AuditRefusedToken(services, caller, read.text);
     response.error_code = read.error;

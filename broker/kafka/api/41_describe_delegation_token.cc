@@ -29,13 +29,17 @@ ShownTokens SelectTokens(const rights::Access& access,
       asked.insert(rights::JoinPrincipal(owner.principal_type, owner.principal_name));
   }
   const auto is_asked = [&](const std::string& principal) { return asked.contains(principal); };
+  // Unless rights are enforced, everybody has them, and an HMAC is enough to log in.
+  const bool is_checked =
+      access.image().rights == metadata::RightsMode::kEnforce || access.caller().super_user;
   ShownTokens out;
   access.image().delegation_tokens.ForEach([&](const std::string& id, const auto& token) {
     if (request.owners && !is_asked(token->owner) && !is_asked(token->requester) &&
         std::ranges::none_of(token->renewers, is_asked))
       return;
-    if (token->Involves(access.caller().principal) || access.Shows(Needs::kToken, id) ||
-        access.Shows(Needs::kOwner, token->owner))
+    if (token->Involves(access.caller().principal) ||
+        (is_checked &&
+         (access.Shows(Needs::kToken, id) || access.Shows(Needs::kOwner, token->owner))))
       out.push_back(token);
   });
   return out;

@@ -121,13 +121,13 @@ class Commands(CommandTest):
 
     def test_a_pipe_keeps_message_types_and_null_values(self):
         events = 'syntax = "proto3"; message Created { string id = 1; } message Deleted { string id = 1; }'
-        for schema, schema_type, options, line in ((events, "PROTOBUF", "--value-message Deleted", '{"id":"a"}'),
+        for schema, schema_type, options, line in ((events, "PROTOBUF", " --value-message Deleted", '{"id":"a"}'),
                                                    ('["null", "string"]', "AVRO", "", "null")):
             source, target = (f"{self.topic()}-{schema_type}-{side}" for side in ("source", "target"))
             schema_id = self.registry.register(f"{source}-value", schema, schema_type)
             for topic in (source, target):
                 self.kronika(f"topic create {topic} -p 1")
-            self.kronika(f"topic produce {source} --value-schema id:{schema_id} {options}", line + "\n")
+            self.kronika(f"topic produce {source} --value-schema id:{schema_id}{options}", line + "\n")
             decoded = self.kronika(f"topic consume {source} --decode --format json").stdout
             self.kronika(f"topic produce {target} --input-format json --value-schema id:{schema_id}", decoded)
             self.assertEqual(*(self.json(f"topic consume {topic} -n 1")["value"] for topic in (source, target)))

@@ -94,7 +94,7 @@ class OneBroker(ValidationTest):
         payloads = [framed(self.registry.register(f"{topic}-value", schema, schema_type), payload) for schema_type, schema, payload in (
             ("AVRO", '{"type": "array", "items": "long"}', wire.put_varint(1 << 60)),
             ("AVRO", '{"type": "array", "items": "null"}', wire.put_varint(1 << 60) + b"\0"),
-            ("AVRO", '"bytes"', wire.put_varint(1 << 40)),
+            ("AVRO", '"string"', wire.put_varint(1 << 40)),
             ("AVRO", record({"name": "next", "type": ["null", "Order"]}, name="Order"), b"\2" * 500_000 + b"\0"),
             ("PROTOBUF", 'syntax = "proto3"; message M { M next = 1; }', b"\0" + nested_messages),
             ("JSON", "{}", b"[" * 250_000 + b"]" * 250_000))]
@@ -145,10 +145,11 @@ class ThreeBrokers(ValidationTest):
         topic = self.create(VALUES)
         schema_id = self.registry.register(f"{topic}-value", record("id"))
         self.cluster.stop()
+        self.addCleanup(self.cluster.start)
         for broker, registry in enumerate(self.cluster.registries):
             self.cluster.configure(broker, schema_registry_listener=None)
-            self.addCleanup(self.cluster.restart, broker)
             self.addCleanup(self.cluster.configure, broker, schema_registry_listener=f"127.0.0.1:{registry.port}")
+        self.addCleanup(self.cluster.stop)
         self.cluster.start()
         response = self.send(topic, framed(schema_id))
         self.assertEqual(NOT_ENOUGH_REPLICAS, response["error_code"])

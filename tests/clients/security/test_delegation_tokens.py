@@ -153,6 +153,15 @@ class Tokens(SameAsKafka, SecuredTest):
         self.cluster.allow(principal, "write", "topic", name)
         return name
 
+    def test_nobody_gets_anothers_token_while_rights_are_not_enforced(self):
+        token = self.create()
+        self.addCleanup(self.cluster.set_rights, "enforce")
+        self.cluster.set_rights("report")
+        for_root = {"owner_principal_type": "User", "owner_principal_name": "CN=root"}
+        self.assertEqual("DELEGATION_TOKEN_AUTHORIZATION_FAILED", ask(self.as_user("mallory"), "Create", **for_root)["error"])
+        self.assertEqual({}, self.seen_by("mallory"))
+        self.assertIn(token["token_id"], self.seen_by("alice"))
+
     def test_the_password_leaves_only_over_tls(self):
         token = ask(self.enterContext(self.cluster.connect(0, "SASL_SSL", "bob")), "Create")
         plain = self.enterContext(self.cluster.connect(0, "SASL_PLAINTEXT", "bob"))

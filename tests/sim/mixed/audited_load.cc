@@ -97,13 +97,15 @@ void AuditedLoad::SetConfigs(ConfigOwner owner, const char* name, const ConfigTe
   Insist<kafka::IncrementalAlterConfigsRequest>({{}, request, 1}, then);
 }
 
-void AuditedLoad::RaiseMetadataVersion() {
+void AuditedLoad::RaiseMetadataVersion(std::function<void()> then) {
   kafka::UpdateFeaturesRequest request;
   request.timeout_ms = kAuditedRequestMs;
   request.feature_updates.push_back(
       {.feature = kafka::kMetadataVersionFeature, .max_version_level = metadata::kFormatVersion});
-  Insist<kafka::UpdateFeaturesRequest>({{}, request, 2},
-                                       [this] { world_.Count("metadata version raised"); });
+  Insist<kafka::UpdateFeaturesRequest>({{}, request, 2}, [this, then = std::move(then)] {
+    world_.Count("metadata version raised");
+    then();
+  });
 }
 
 void AuditedLoad::StartWriter(const char* topic) {

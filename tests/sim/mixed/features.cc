@@ -73,10 +73,8 @@ Features::Features(std::uint64_t seed) : scenario_{.seed = seed} {
   // The other seeds that CMakeLists.txt names are multiples of 3, and must keep their histories.
   if (seed % 3 == 0) drawn_.reset(std::to_underlying(Feature::kConditionalAppends));
   if (seed % 3 == 0 || seed == 7) drawn_.reset(std::to_underlying(Feature::kStreamsGroup));
-  // None of the named seeds leaves 2. Before an upgrade a subscription is an invalid request, which
-  // the simulated clients take for a violation.
-  if (seed % 3 != 2 || Has(Feature::kUpgrade))
-    drawn_.reset(std::to_underlying(Feature::kTelemetry));
+  // None of the named seeds leaves 2.
+  if (seed % 3 != 2) drawn_.reset(std::to_underlying(Feature::kTelemetry));
 }
 
 void Features::MakeScenario(Rng& rng) {

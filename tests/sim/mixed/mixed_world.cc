@@ -99,11 +99,17 @@ class MixedWorld {
     if (features_.Has(Feature::kMirror)) mirror_.emplace(mixed_, source_).Start();
     if (features_.Has(Feature::kConditionalAppends)) conditional_.emplace(mixed_).Start();
     if (features_.Has(Feature::kStreamsGroup)) streams_.emplace(mixed_).Start();
-    if (features_.Has(Feature::kTelemetry)) telemetry_.emplace(mixed_).Start();
+    // Before an upgrade, a subscription is an invalid request.
+    const auto start_telemetry = [this] {
+      if (features_.Has(Feature::kTelemetry)) telemetry_.emplace(mixed_).Start();
+    };
+    if (!features_.Has(Feature::kUpgrade)) start_telemetry();
     if (features_.Has(Feature::kConfigChanges))
       mixed_.configs.set_mode(ConfigChanges::Mode::kRandom);
     if (features_.Has(Feature::kUpgrade))
-      mixed_.load.world().After(500, 6000, [this] { mixed_.load.RaiseMetadataVersion(); });
+      mixed_.load.world().After(500, 6000, [this, start_telemetry] {
+        mixed_.load.RaiseMetadataVersion(start_telemetry);
+      });
     for (const auto& round : DrawRounds()) {
       if (!cluster_.Failed()) world_.RunRound(round);
     }

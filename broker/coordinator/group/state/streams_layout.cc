@@ -141,7 +141,10 @@ class LayoutPlanner {
   }
 
   Found CountTasks() {
+    // An assignment can repeat a subtopology's id for each of its tasks and their standbys.
+    constexpr std::int64_t kIdBytesMax = 100'000;
     std::int64_t total = 0;
+    std::int64_t id_bytes = 0;
     for (const Subtopology& each : topology_.subtopologies()) {
       StreamsLayout::Tasks& tasks = ready_.tasks[TaskSetOf(each.id)];
       tasks.stateful = !each.changelogs.empty();
@@ -150,8 +153,11 @@ class LayoutPlanner {
         tasks.count = std::max(tasks.count, inputs_.at(name).partitions);
       }
       total += tasks.count;
+      id_bytes += tasks.count * std::ssize(each.id);
     }
-    if (total <= kTasksMax) return std::nullopt;
+    if (total <= kTasksMax && id_bytes <= kIdBytesMax) return std::nullopt;
+    if (total <= kTasksMax)
+      return Invalid("The subtopology ids are too long for so many tasks. Use shorter ids.");
     return Invalid(
         fmt::format("The topology has {} tasks, and a group can't have more than {}. "
                     "Use fewer partitions, or split the application.",
