@@ -29,7 +29,7 @@ class Server(RegistryTest):
     def test_the_manuals_example_runs(self):
         script = "".join(block.text for block in manual.blocks("schema-registry.md") if block.language == "sh")
         told = run(["bash", "-ec", script.replace("http://127.0.0.1:8081", self.registry.url)]).stdout
-        self.assertIn('"subject":"orders-value","version":1', told)
+        self.assertIn('"subject":"demo-value","version":1', told)
         self.assertIn("READER_FIELD_MISSING_DEFAULT_VALUE", told)
 
     def test_a_write_is_audited_counted_and_kept(self):
@@ -152,6 +152,16 @@ class Adoption(RegistryTest):
         self.assertEqual(42205, self.registry.refusal("POST", "/subjects/later/versions", {"schema": '"long"'}))
         self.assertTrue(self.registry.call("POST", "/kronika/adoption")["adopted"], "the unreadable record is gone")
         self.assertEqual(92, self.registry.register("later", '"long"'))
+
+
+class DeletedTopic(RegistryTest):
+    def test_its_ids_are_not_given_out_again(self):
+        self.assertEqual(1, self.registry.register("orders-value", record("a")))
+        self.cluster.command("topic", "alter", "_schemas", "--reset", "kronika.schema.registry")
+        self.cluster.command("topic", "delete", "_schemas")
+        self.assertIn("topic undelete _schemas", self.registry.ask("POST", "/subjects/new/versions", {"schema": '"int"'})[1]["message"])
+        self.cluster.command("topic", "delete", "_schemas", "--now")
+        self.assertGreater(self.registry.register("new", '"int"'), 1_000_000)
 
 
 if __name__ == "__main__":

@@ -48,7 +48,7 @@ class Commands(CommandTest):
         printed = run(["env", "-C", self.folder, "bash", "-ec", script], environment=self.environment()).stdout
         self.assertIn('{"id":1}', printed.splitlines())
         self.assertIn('+      "name": "note",', printed.splitlines())
-        self.assertIn("Forward: orders-value:1 can read the data of order.avsc", printed)
+        self.assertIn("Forward: refunds-value:1 can read the data of refund.avsc", printed)
 
     def test_a_subject_from_registration_to_deletion(self):
         subject = "a/b:c%"

@@ -21,7 +21,12 @@ std::int32_t HighestIdInUse(const State& state, const metadata::Image& image) {
   const IdWatermark& stored = state.watermark();
   // A restore from a bucket that lacks the topic's records gives a log that starts late.
   const bool lacks_start = stored.lineage.empty() && state.log_start() > 0;
-  if (!topic || !(lacks_start || metadata::MayHaveLostSchemas(image, *topic, stored.lineage)))
+  // Records may also name the ids of a deleted topic of this name.
+  const bool follows_deleted =
+      stored.lineage.empty() &&
+      image.name_floors.Find(metadata::NameSlot(metadata::kSchemasTopic)) != nullptr;
+  if (!topic || !(lacks_start || follows_deleted ||
+                  metadata::MayHaveLostSchemas(image, *topic, stored.lineage)))
     return state.highest_id();
   const auto recoveries = static_cast<std::int64_t>(image.generation.value) - stored.generation;
   const std::int64_t jumped = state.highest_id() + kIdJump * std::max<std::int64_t>(recoveries, 1);
@@ -67,6 +72,10 @@ ApiStatus CheckTopicIsWritable(const metadata::Image& image) {
   };
   switch (metadata::StateOfSchemasTopic(image)) {
     case kMissing:
+      if (!image.FindHiddenTopic(metadata::kSchemasTopic)) return {};
+      return read_only(
+          "the topic _schemas was deleted; bring it back with `kronika topic undelete _schemas`, "
+          "or give it up with `kronika topic delete _schemas --now`");
     case kWritable:
       return {};
     case kForeign:
