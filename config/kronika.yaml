@@ -485,6 +485,10 @@ data_dir: /var/lib/kronika
 #   max.connections: 20000
 #   # Maximum number of connections per listener from one IP address.
 #   max.connections.per.ip: 20000
+#   # Bytes per second that this broker's mirrors keep for first copies while they yield to local
+#   # producers, in addition to twice the source's write rate. Links with their own rate do not
+#   # yield. Not in Kafka. Can be changed while the cluster runs.
+#   mirror.first.copy.min.bytes.per.second: 1048576
 #   # Default number of partitions of new topics.
 #   num.partitions: 1
 #   # Maximum length of offset commit metadata.

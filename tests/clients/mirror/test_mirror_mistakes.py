@@ -145,7 +145,8 @@ class Mistakes(MirrorTest):
         self.assertIn(ask(self.cluster, "EndTxn", committed=True, **producer)["error_code"], NOT_YET)
         self.link("failover", "--yes")
         self.assertEqual(ERRORS["PRODUCER_FENCED"], answer(self.cluster, "EndTxn", committed=True, **producer)["error_code"])
-        self.assertEqual(0, answer(self.cluster, "InitProducerId", transaction_timeout_ms=1000, producer_id=-1, producer_epoch=-1)["error_code"])
+        restarted = answer(self.cluster, "InitProducerId", transaction_timeout_ms=1000, producer_id=-1, producer_epoch=-1)
+        self.assertEqual(0, restarted["error_code"])
 
 
 @long_form

@@ -125,7 +125,7 @@ TEST(ReleasedBytes, UnknownCodesAndFalseCountsAreRefused) {
   EXPECT_EQ(ErrorOf<op::Refusals>("01000000 01 ff 00000000"),
             "malformed inter-broker message: an unknown refusal");
   EXPECT_EQ(ErrorOf<op::Refusals>("ffffffff"), "malformed inter-broker message: refusals");
-  EXPECT_EQ(ErrorOf<op::AlterConfigs::Request>("00 01000000 03 00000000 00 00000000"),
+  EXPECT_EQ(ErrorOf<op::AlterConfigs::Request>("00 01000000 ff 00000000 00 00000000"),
             "malformed inter-broker message: an unknown change of configs");
   EXPECT_EQ(ErrorOf<std::vector<TransferAnswer>>("01000000 04"),
             "malformed inter-broker message: transfers");
