@@ -28,7 +28,7 @@ from witness import ABSENT_BROKER, LIVE, Witness, until
 ROWS = {name: name.replace("_", " ").replace("acls", "ACLs").replace("api", "API").replace("new ", "KIP-848 ") for name in CHECKS}
 GRID = page.Grid("Admin calls", [caller.driver for caller in CALLERS], ROWS.values(), turned=True)
 OTHER_CALLS = {"connect", "assign", "unassign", "poll", "set_user", "describe_user", "delete_user",
-               "share_join", "share_poll", "share_acknowledge", "share_renew", "share_leave"}
+               "share_join", "share_poll", "share_acknowledge", "share_renew", "share_leave", "write_with_token"}
 # For these kafkajs runs a consumer that rests for five seconds: the short form makes them from one broker.
 SLOW = {(KAFKAJS, "set_group_offsets"), (KAFKAJS, "reset_group_offsets")}
 

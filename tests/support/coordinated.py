@@ -159,6 +159,7 @@ class StreamsGroups:
     def test_streams_group_describe(self):
         name = self.create("described-streams")
         told, = APIS["StreamsGroupDescribe"].ask(self.join_streams_group(name), group_ids=[name])["groups"]
+        self.assertIsNotNone(told["topology"])
         self.assertEqual((["first"], [[name]]), ([each["member_id"] for each in told["members"]],
                                                  [each["source_topics"] for each in told["topology"]["subtopologies"]]))
 

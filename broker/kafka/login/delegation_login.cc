@@ -36,9 +36,10 @@ class DelegationExchange final : public Exchange {
     const Secret& secret = realm_.services.token_secret;
     if (secret.empty()) return then({.reason = "delegation_token_secret_file is not set"});
     const auto verifier = std::make_shared<ScramVerifier>();
+    const Secret hmac = TokenHmac(secret, first->user);
     const bool begun = realm_.threads->Run(
         host_,
-        [verifier, mechanism = mechanism_, hmac = TokenHmac(secret, first->user)] {
+        [verifier, mechanism = mechanism_, hmac] {
           *verifier = NewVerifier(mechanism, Secret(ToBase64(hmac.Reveal())));
         },
         lifetime_.Guard([this, verifier, first = std::move(*first), then] {

@@ -86,7 +86,9 @@ class Checks:
 
     @check
     def list_api_versions(self, call, broker):
-        same([[api.key, api.advertised[0], api.advertised[-1]] for api in APIS.values()], sorted(call(broker=broker)))
+        needs_subscription = ("GetTelemetrySubscriptions", "PushTelemetry")
+        served = [api for name, api in APIS.items() if name not in needs_subscription]
+        same([[api.key, api.advertised[0], api.advertised[-1]] for api in served], sorted(call(broker=broker)))
 
     @check
     def describe_features(self, call, _):
