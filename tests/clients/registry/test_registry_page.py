@@ -34,7 +34,9 @@ class PageTest(RegistryTest):
         command, file = re.search(rf"### {heading}\n\n`([^`]* (\S+))` runs it", manual.path(PAGE).read_text()).groups()
         source = self.terminal.here(*manual.under(PAGE, heading)).replace("http://127.0.0.1:8081", self.registry.url)
         (self.terminal.folder / file).write_text(source)
-        with Process(self.terminal.command(command), self.folder / f"{file}.log", self.terminal.environment) as program:
+        log = self.folder / f"{file}.log"
+        log.unlink(missing_ok=True)  # of an earlier run
+        with Process(self.terminal.command(command), log, self.terminal.environment) as program:
             wait_for(lambda: len(re.findall(r"(?m)^order .*\n", program.output())) >= len(printed) or not program.running(),
                      600, "the last order")
             self.assertEqual(printed, re.findall(r"(?m)^order .*", program.output()), program.output())
