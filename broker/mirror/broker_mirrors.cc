@@ -146,7 +146,7 @@ void BrokerMirrors::ThrottleFirstCopies() {
   std::uint64_t throttled_links = 0;
   for (const auto& [id, link] : links_) {
     copied_bytes += link.summary.copied_bytes;
-    if (link.summary.totals.yields) ++throttled_links;
+    if (link.summary.totals.yields && !link.summary.paused) ++throttled_links;
   }
   throttle_.Update(scope_.Now(), environment_.local_load(), copied_bytes,
                    FirstCopyRateMin(environment_));
@@ -155,7 +155,7 @@ void BrokerMirrors::ThrottleFirstCopies() {
   for (auto& [id, link] : links_) {
     if (!link.puller) continue;
     link.puller->SetFirstCopyRate(link.summary.totals.yields ? share : std::nullopt);
-    link.summary.throttled = link.puller->ThrottlesFirstCopy();
+    link.summary.throttled = !link.summary.paused && link.puller->ThrottlesFirstCopy();
   }
 }
 
@@ -216,9 +216,11 @@ void BrokerMirrors::Copy(Watched& watched, std::int32_t number, const PartitionS
   copy->AddTo(report);
   const bool keeps_failing = copy->HasFailedFor(kMirrorFailingAfter);
   link.counting.Add(topic.name, number, report, keeps_failing);
-  if (keeps_failing || link.summary.paused || copy->phase() == PartitionCopy::Phase::kOver) return;
-  if (copy->InFirstCopy()) link.counting.first_copy = true;
+  if (copy->phase() == PartitionCopy::Phase::kOver) return;
+  // Also while it cannot copy, so that the rate is in force when it continues.
   if (!copy->credit().caught_up()) link.counting.yields = true;
+  if (copy->InFirstCopy() && !keeps_failing && !link.summary.paused)
+    link.counting.first_copy = true;
 }
 
 void BrokerMirrors::Summarize(Link& link) {

@@ -2,6 +2,7 @@
 #include "broker/mirror/link_puller.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "base/steps.h"
@@ -39,12 +40,11 @@ PartitionCopyPtr TakeFirstCopy(std::deque<PartitionCopyPtr>& copies) {
 // Looks at the first `count` copies, moves those that are ready, and adds their queries to `out`.
 void TakeQueries(std::deque<PartitionCopyPtr>& from, std::size_t count,
                  std::deque<PartitionCopyPtr>& to, std::vector<MirrorSource::Query>& out,
-                 bool only_free = false) {
+                 const auto& is_wanted) {
   for (std::size_t left = std::min(count, from.size()); left > 0; --left) {
     PartitionCopyPtr copy = TakeFirstCopy(from);
     if (copy->phase() == CopyPhase::kOver) continue;
-    const bool is_free = copy->credit().caught_up() || copy->FreeBytes() > 0;
-    auto query = only_free && !is_free ? std::nullopt : copy->NextQuery();
+    auto query = is_wanted(*copy) ? copy->NextQuery() : std::nullopt;
     (query ? to : from).push_back(std::move(copy));
     if (query) out.push_back(std::move(*query));
   }
@@ -63,7 +63,13 @@ struct LinkPuller::Response {
   std::size_t bytes_without_credit = 0;
   std::size_t free_bytes = 0;
   bool has_backlog = false;
+  bool needs_rate = false;
 };
+
+bool LinkPuller::FetchPlan::Names(PartitionCopy& copy) const {
+  if (copy.credit().caught_up()) return !only_first_copies;
+  return !only_free || copy.FreeBytes() > 0;
+}
 
 void LinkPuller::OfferQueue::Push(PartitionCopyPtr copy) {
   const std::size_t bytes = copy->held_bytes();
@@ -213,7 +219,8 @@ void LinkPuller::Describe() {
 
 void LinkPuller::Locate(std::int32_t broker, Lane& lane) {
   std::vector<MirrorSource::Query> queries;
-  TakeQueries(lane.to_locate, kCopiesPerTurn, lane.asked, queries);
+  TakeQueries(lane.to_locate, kCopiesPerTurn, lane.asked, queries,
+              [](PartitionCopy&) { return true; });
   if (queries.empty()) {
     if (!lane.to_locate.empty()) Schedule(scope_.Now() + Duration(1));
     return;
@@ -241,6 +248,8 @@ std::optional<LinkPuller::FetchPlan> LinkPuller::PlanFetch(const Lane& lane) {
   const bool is_turn_of_credits =
       plan.throttled && lane.free_bytes > 0 && !lane.last_was_free && now >= lane.free_fetch_at;
   plan.only_free = now < due || is_turn_of_credits;
+  plan.only_first_copies =
+      plan.throttled && !plan.only_free && lane.last_was_free && lane.needs_rate;
   if (now < due && (!plan.throttled || now < lane.free_fetch_at)) {
     Schedule(plan.throttled ? std::min(due, lane.free_fetch_at) : due);
     return std::nullopt;
@@ -253,7 +262,9 @@ std::optional<LinkPuller::FetchPlan> LinkPuller::PlanFetch(const Lane& lane) {
   const Duration span = std::max(PauseAfterPull(lane.to_fetch.size()), 2 * lane.round_trip);
   const auto pieces =
       static_cast<std::size_t>(std::chrono::seconds(1) / std::min(span, kPullSpanMax));
-  const std::size_t piece = plan.rate / lanes_.size() / pieces;
+  const auto sharing = std::ranges::count(lanes_ | std::views::values, true, &Lane::needs_rate);
+  const std::size_t piece =
+      plan.rate / std::max<std::size_t>(static_cast<std::size_t>(sharing), 1) / pieces;
   plan.bytes =
       std::clamp(piece + (plan.only_free ? lane.free_bytes : 0), kPullBytesMin, plan.bytes);
   return plan;
@@ -269,7 +280,8 @@ void LinkPuller::Fetch(std::int32_t broker, Lane& lane) {
   auto step = [this, broker, &lane, plan = *plan, left = lane.to_fetch.size(),
                queries = std::move(queries)]() mutable {
     const std::size_t count = std::min(left, kCopiesPerTurn);
-    TakeQueries(lane.to_fetch, count, lane.asked, queries, plan.only_free);
+    TakeQueries(lane.to_fetch, count, lane.asked, queries,
+                [&](PartitionCopy& copy) { return plan.Names(copy); });
     left -= count;
     if (left == 0) SendFetch(broker, lane, std::move(queries), plan);
     return left == 0;
@@ -298,10 +310,11 @@ void LinkPuller::SendFetch(std::int32_t broker, Lane& lane,
       return ReadResponse(lane, response);
     });
   };
+  const bool may_wait = lane.to_offer.empty() && !plan.only_free && !plan.only_first_copies;
   source_.Fetch(*link_, broker, std::move(queries),
                 {.bytes = plan.bytes,
                  .partition_bytes = std::min(plan.bytes, kPullPartitionBytesMax),
-                 .wait_ms = lane.to_offer.empty() && !plan.only_free ? kPullWaitMs : 0},
+                 .wait_ms = may_wait ? kPullWaitMs : 0},
                 scope_.Guard(take));
 }
 
@@ -331,6 +344,8 @@ bool LinkPuller::ReadResponse(Lane& lane, Response& response) {
     if (!answered) copy->OnUnchanged(lane.asked_at);
     copy->OnResponse(/*had_room=*/response.bytes < response.plan.bytes / 2);
     response.has_backlog = response.has_backlog || copy->HasBacklog();
+    if (copy->HasBacklog() && !(response.plan.throttled && copy->credit().caught_up()))
+      response.needs_rate = true;
     response.free_bytes += copy->FreeBytes();
     Enqueue(std::move(copy));
   }
@@ -351,7 +366,8 @@ void LinkPuller::PlanPause(Lane& lane, const Response& response) {
   const Instant after_pause = lane.asked_at + PauseAfterPull(response.answered.size());
   if (!plan.only_free && (response.bytes == 0 || !response.has_backlog))
     lane.fetch_at = after_pause;
-  lane.free_bytes = response.free_bytes;
+  if (!plan.only_free) lane.needs_rate = response.needs_rate;
+  lane.free_bytes = std::max(response.free_bytes, plan.only_first_copies ? lane.free_bytes : 0);
   const bool free_backlog = response.bytes > 0 && response.free_bytes > plan.bytes / 2;
   if (free_backlog) {
     lane.free_fetch_at = lane.asked_at;

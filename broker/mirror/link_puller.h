@@ -9,7 +9,8 @@
 //    those. Otherwise a low rate could let each connection expire before it has copied anything.
 // 5. A fetch names all partitions of its lane, so it is built and its response is read in steps.
 // 6. A link without a rate of its own obeys the first-copy rate. Fetches in between name only the
-//    partitions that have a credit (first_copy_credit.h).
+//    partitions that have a credit (first_copy_credit.h). After one of those, the source's session
+//    begins with these partitions, so the next fetch leaves out the ones that have caught up.
 #pragma once
 
 #include <deque>
@@ -69,6 +70,7 @@ class LinkPuller {
     std::size_t free_bytes = 0;  // the credits of the partitions in the last response
     Instant free_fetch_at;
     bool last_was_free = false;
+    bool needs_rate = true;  // it has a backlog that the rate applies to
 
     bool busy() const { return fetching || !asked.empty(); }
   };
@@ -77,6 +79,9 @@ class LinkPuller {
     std::uint64_t rate = 0;  // that it is charged at; 0: none
     bool throttled = false;  // by the first-copy rate
     bool only_free = false;  // it names only partitions with a credit
+    bool only_first_copies = false;
+
+    bool Names(PartitionCopy& copy) const;
   };
   struct Response;
 

@@ -270,7 +270,7 @@ PartitionCopy::Taken PartitionCopy::Offer() {
 std::optional<std::size_t> PartitionCopy::Append(std::span<Slice> batches) {
   PartitionMirror* log = FindLog();
   if (log == nullptr) return std::nullopt;
-  const std::int64_t behind_since_ms = BehindSinceMs(log->Position(period_));
+  const std::int64_t behind_since_ms = BehindSinceMs(log->Position(period_), batches);
   const auto taken = log->Append({.period = period_,
                                   .term = term_,
                                   .from = copied_end_,
@@ -288,10 +288,14 @@ std::optional<std::size_t> PartitionCopy::Append(std::span<Slice> batches) {
   return *taken;
 }
 
-std::int64_t PartitionCopy::BehindSinceMs(const MirrorPosition& position) const {
+std::int64_t PartitionCopy::BehindSinceMs(const MirrorPosition& position,
+                                          std::span<const Slice> batches) const {
   const std::int64_t lag_ms =
       WholeMilliseconds(environment_.loop.Now() - std::max(level_at_, first_fetch_at_));
-  if (lag_ms < kNotedLagStepMs) return -1;
+  // The next leader must not take a first copy for one that has caught up.
+  const bool continues_first_copy = !credit_.caught_up() && !batches.empty() &&
+                                    HeaderOfFetched(batches.back()).next_offset() < source_end_;
+  if (lag_ms < kNotedLagStepMs && !continues_first_copy) return -1;
   const std::int64_t since_ms = position.now_ms - lag_ms;
   const std::int64_t noted_ms = position.behind_since_ms;
   return noted_ms >= 0 && since_ms - noted_ms < kNotedLagStepMs ? noted_ms : since_ms;

@@ -86,7 +86,7 @@ class PartitionCopy {
   bool CheckHistory(const MirrorSource::Located& located);
   std::optional<std::size_t> Append(std::span<Slice> batches);
   // For MirrorAppend. It repeats the time that the log has while that is nearly right.
-  std::int64_t BehindSinceMs(const MirrorPosition& position) const;
+  std::int64_t BehindSinceMs(const MirrorPosition& position, std::span<const Slice> batches) const;
   void NoteSourceEnd(std::int64_t end, Instant at);
   void NoteProgress();
   void Stop(MirrorStop cause, std::string text);

@@ -77,6 +77,55 @@ TEST_F(MirrorPullBesideProducers, APartitionThatHasCaughtUpStaysCurrentBesideFir
   EXPECT_LT(logs[1].position.copied_end, 1500);
 }
 
+TEST_F(MirrorPullBesideProducers, AFirstCopyGetsItsRateBehindBusyPartitionsOfItsSession) {
+  source.keeps_session = true;
+  source.quiet_partition = {1, source.end};
+  position.copied_end = source.end;
+  write_seconds = [grown = 0.001](double) mutable { return grown *= 2; };
+  Publish(2);
+  for (int step = 0; step < 5000; ++step) {
+    source.Write(2);
+    scheduler.RunFor(std::chrono::milliseconds(1));
+  }
+  EXPECT_GT(logs[1].position.copied_end, 250);
+  EXPECT_GE(position.copied_end, source.end - 200);
+}
+
+TEST_F(MirrorPullBesideProducers, TheLastLaneWithABacklogGetsTheWholeRate) {
+  source.brokers = 6;
+  source.round_trip = std::chrono::milliseconds(40);
+  for (int number = 1; number < 6; ++number) logs[number].position.copied_end = source.end;
+  SaturateAt(2 * kRateMin);
+  Publish(6);
+  Wait(2);
+  const std::int64_t before = position.copied_end;
+  Wait(10);
+  EXPECT_GT(position.copied_end - before, 500);
+}
+
+TEST_F(MirrorPullBesideProducers, ANewLeaderContinuesAFirstCopyThatHasJustBegun) {
+  SaturateAt(2 * kRateMin);
+  Publish();
+  Wait(1);
+  ASSERT_GT(position.copied_end, 0);
+  position.term = Term{102};
+  Wait(5);
+  EXPECT_LT(position.copied_end, 1000);
+}
+
+TEST_F(MirrorPullBesideProducers, AResumedFirstCopyYieldsFromItsFirstFetch) {
+  SaturateAt(2 * kRateMin);
+  Publish();
+  Wait(2);
+  link.state = metadata::LinkState::kPaused;
+  Publish();
+  Wait(1);
+  EXPECT_FALSE(Gather().throttled);
+  link.state = metadata::LinkState::kActive;
+  Publish();
+  EXPECT_LT(MeasureRate(1), 3 * kRateMin);
+}
+
 TEST_F(MirrorPullBesideProducers, ALargeBatchLeavesNoDebtOnceTheProducersStop) {
   source.unlimited = true;
   logs[0].has_room = false;

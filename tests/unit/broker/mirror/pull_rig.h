@@ -112,7 +112,9 @@ class ScriptedSource final : public MirrorSource {
   void Describe(const metadata::MirrorLink&, std::vector<std::string>,
                 Callback<std::vector<Topic>> done) override {
     Topic out{.id = std::exchange(other_id_once, false) ? IdOf(9) : id};
-    out.partitions.assign(partitions, {.broker = 1, .epoch = epoch});
+    for (std::size_t i = 0; i < partitions; ++i)
+      out.partitions.push_back(
+          {.broker = static_cast<std::int32_t>(1 + i % brokers), .epoch = epoch});
     Respond(std::move(done), std::vector{out});
   }
   void Locate(const metadata::MirrorLink&, std::int32_t, std::vector<Query> queries,
@@ -121,7 +123,7 @@ class ScriptedSource final : public MirrorSource {
     for (const Query& query : queries) {
       located.insert(query.partition);
       out.push_back({ErrorOf(query), found_epoch.value_or(query.copied_epoch),
-                     epoch_end.value_or(end), start, end - unreplicated});
+                     epoch_end.value_or(end), start, HighWatermarkOf(query)});
     }
     Respond(std::move(done), std::move(out));
   }
@@ -132,8 +134,9 @@ class ScriptedSource final : public MirrorSource {
     if (idle_max && idle > *idle_max) located.clear();
     std::vector<Fetched> out;
     std::size_t bytes = 0;
-    for (const Query& query : queries) {
-      out.push_back({out.size(), ErrorOf(query), start, end - unreplicated});
+    for (const std::size_t position : OrderOf(queries)) {
+      const Query& query = queries[position];
+      out.push_back({position, ErrorOf(query), start, HighWatermarkOf(query)});
       KafkaError& error = out.back().error;
       if (!located.contains(query.partition)) error = KafkaError::kFetchSessionIdNotFound;
       if (error == KafkaError::kNone && (query.offset < start || query.offset > end))
@@ -152,6 +155,11 @@ class ScriptedSource final : public MirrorSource {
 
   Uuid id = IdOf(2);
   std::size_t partitions = 1000;
+  std::size_t brokers = 1;
+  Duration round_trip = std::chrono::milliseconds(1);
+  bool keeps_session = false;  // it serves first the partitions that the last fetch named too
+  // A partition that is not written beyond that end.
+  std::pair<std::int32_t, std::int64_t> quiet_partition{-1, 0};
   bool unlimited = false;  // it ignores the limits of a fetch
   bool other_id_once = false;
   bool reachable = true;
@@ -170,20 +178,34 @@ class ScriptedSource final : public MirrorSource {
   bool released = false;
 
  private:
+  std::vector<std::size_t> OrderOf(const std::vector<Query>& queries) {
+    const auto known = std::exchange(session_, {});
+    std::vector<std::size_t> out;
+    for (const bool is_known : {true, false}) {
+      for (std::size_t i = 0; i < queries.size(); ++i) {
+        if (known.contains(queries[i].partition) == is_known) out.push_back(i);
+        if (keeps_session) session_.insert(queries[i].partition);
+      }
+    }
+    return out;
+  }
+  std::int64_t HighWatermarkOf(const Query& query) const {
+    return query.partition == quiet_partition.first ? quiet_partition.second : end - unreplicated;
+  }
   KafkaError ErrorOf(const Query& query) const {
     if (query.topic_id != id) return KafkaError::kUnknownTopicId;
     return query.leader_epoch == epoch ? KafkaError::kNone : KafkaError::kFencedLeaderEpoch;
   }
   void Respond(auto done, auto response) {
-    loop_.RunAfter(std::chrono::milliseconds(1),
-                   [this, done = std::move(done), response]() mutable {
-                     if (!reachable) return done(Fail(ErrorCode::kIo, "connection refused"));
-                     done(std::move(response));
-                   });
+    loop_.RunAfter(round_trip, [this, done = std::move(done), response]() mutable {
+      if (!reachable) return done(Fail(ErrorCode::kIo, "connection refused"));
+      done(std::move(response));
+    });
   }
 
   Loop& loop_;
   Instant fetched_at_;
+  std::set<std::int32_t> session_;
 };
 
 class PullRig : public ::testing::Test, private Partitions {
