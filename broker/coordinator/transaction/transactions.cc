@@ -45,19 +45,26 @@ bool IsPartlyEnded(const metadata::MirrorLink& link) {
 // The id was copied and not used here since, so the call may continue a transaction at the source.
 bool MayContinueAtSource(const StoredTransaction& stored, const TransactionCall& call) {
   const auto* add = std::get_if<PartitionsCall>(&call);
-  return EndedAtSource(stored) &&
+  return IsAsCopied(stored) &&
          (add ? add->producer == stored.producer : CommitsWhatNeverBeganHere(stored, call));
+}
+
+bool IsOwnProducerId(const metadata::Image& image, std::int64_t id) {
+  return std::ranges::any_of(metadata::OwnProducerIds(image),
+                             [id](const auto& own) { return own.Contains(id); });
+}
+
+bool AddsToTopic(const metadata::Image& image, const PartitionsCall& call, const auto& predicate) {
+  return std::ranges::any_of(call.partitions.Ids(), [&](const PartitionId& partition) {
+    const metadata::TopicPtr topic = image.FindTopic(partition.topic);
+    return topic && predicate(*topic);
+  });
 }
 
 // Then the producer has come too early: its part of the link is not promoted yet.
 bool AddsToMirror(const metadata::Image& image, const TransactionCall& call) {
   const auto* add = std::get_if<PartitionsCall>(&call);
-  if (add == nullptr) return false;
-  const auto is_mirror = [&](const PartitionId& partition) {
-    const metadata::TopicPtr topic = image.FindTopic(partition.topic);
-    return topic && metadata::IsMirroring(*topic);
-  };
-  return !AnyLink(image, IsPartlyEnded) || std::ranges::any_of(add->partitions.Ids(), is_mirror);
+  return add && (!AnyLink(image, IsPartlyEnded) || AddsToTopic(image, *add, metadata::IsMirroring));
 }
 
 }  // namespace
@@ -71,6 +78,16 @@ bool HasFailedOverLink(const metadata::Image& image) {
     return !IsPromotable(link) &&
            std::ranges::any_of(metadata::TopicsOfLink(image, link.id), ended_with_link);
   });
+}
+
+bool AddsToFailedOverTopic(const metadata::Image& image, const TransactionCall& call) {
+  const auto* add = std::get_if<PartitionsCall>(&call);
+  return add && AddsToTopic(image, *add, [&](const metadata::Topic& topic) {
+           if (!topic.mirror || topic.mirror->state != metadata::MirrorState::kFailedOver)
+             return false;
+           const auto* link = image.mirror_links.Find(topic.mirror->link);
+           return link && IsPromotable(**link);
+         });
 }
 
 bool KeepsFenceOfPromotion(const metadata::Image& image, const StoredTransaction& stored,
@@ -91,9 +108,7 @@ bool AwaitsPromotion(const metadata::Image& image, const StoredTransaction& stor
       !CommitsWhatNeverBeganHere(stored, call) &&
       !(MayContinueAtSource(stored, call) && AddsToMirror(image, call)))
     return false;
-  return std::ranges::none_of(metadata::OwnProducerIds(image), [&](const auto& own) {
-    return own.Contains(producer->id) || own.Contains(stored.producer.id);
-  });
+  return !IsOwnProducerId(image, producer->id) && !IsOwnProducerId(image, stored.producer.id);
 }
 
 Transactions::Transactions(Environment environment, TransactionContext context)
@@ -113,8 +128,10 @@ void Transactions::Call(std::string_view id, TransactionCall call,
       const StoredTransaction& stored = state->map().Find(id);
       if (AwaitsPromotion(*image, stored, call))
         return done({0, KafkaError::kCoordinatorLoadInProgress});
-      if (KeepsFenceOfPromotion(*image, stored, call) ||
-          (MayContinueAtSource(stored, call) && FollowsFailover(image)))
+      const bool is_outdated = MayContinueAtSource(stored, call) &&
+                               !IsOwnProducerId(*image, stored.producer.id) &&
+                               (FollowsFailover(image) || AddsToFailedOverTopic(*image, call));
+      if (is_outdated || KeepsFenceOfPromotion(*image, stored, call))
         return done({0, KafkaError::kProducerFenced});
     }
   }

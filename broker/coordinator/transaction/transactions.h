@@ -45,6 +45,8 @@ bool AwaitsPromotion(const metadata::Image& image, const StoredTransaction& stor
 // Whether some link ended by a failover. Ids that an earlier promotion copied are then outdated,
 // and their producers may have had transactions open at the source.
 bool HasFailedOverLink(const metadata::Image& image);
+// The same for a single topic, until the promotion of its whole link copies the ids again.
+bool AddsToFailedOverTopic(const metadata::Image& image, const TransactionCall& call);
 
 // Whether a promotion must leave the id as an earlier one fenced it. That one may have succeeded
 // for some topics, and aborted the transaction's records in them.

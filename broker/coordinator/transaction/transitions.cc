@@ -104,6 +104,7 @@ Transition Step(const StoredTransaction& now, const InitProducerCall& call,
   StoredTransaction next = Following(now, kEmpty, inputs.wall_ms);
   next.timeout_ms = call.timeout_ms;
   next.started_ms = -1;
+  next.second_version = false;  // see IsAsCopied()
   if (behind) {
     next.previous_producer_id = now.previous_producer_id;  // this answer may be lost as well
   } else {
@@ -163,6 +164,10 @@ Transition Step(const StoredTransaction& now, const EndTransactionCall& call,
 bool EndedAtSource(const StoredTransaction& now) {
   const bool complete = now.state == kCompleteCommit || now.state == kCompleteAbort;
   return complete && now.second_version && now.last_epoch < 0;
+}
+
+bool IsAsCopied(const StoredTransaction& now) {
+  return EndedAtSource(now) || (now.state == kEmpty && now.second_version && now.last_epoch < 0);
 }
 
 // The aborted transaction never began here.

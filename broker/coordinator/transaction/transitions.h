@@ -43,5 +43,8 @@ bool Repeats(const EndTransactionCall& call, const StoredTransaction& complete);
 // Whether the last transaction ended at a mirror's source, and whether a promotion aborted it.
 bool EndedAtSource(const StoredTransaction& now);
 bool FencedByPromotion(const StoredTransaction& now);
+// Whether a promotion copied the id between two transactions, and it was not used here since. Also
+// true of some ids that an earlier release initialized; their producer ids are this cluster's own.
+bool IsAsCopied(const StoredTransaction& now);
 
 }  // namespace kronika::broker

@@ -130,7 +130,18 @@ TEST_F(Transitions, AfterAPartialPromotionNoCommitIsConfirmedThatMayBeAborted) {
   EXPECT_TRUE(KeepsFenceOfPromotion(image, now_, committed));
 }
 
-TEST_F(Transitions, OnlyTheFailoverOfAWholeLinkOutdatesCopiedIds) {
+TEST_F(Transitions, AnIdThatWasCopiedBeforeItsFirstTransactionWaitsLikeOthers) {
+  metadata::Image image;
+  image.mirror_links.Set(Uuid{{1}}, std::make_shared<metadata::MirrorLink>());
+  now_ = {};
+  Ask(InitProducerCall{1000, Producer{90, 4}, kEmpty});
+  EXPECT_TRUE(AwaitsPromotion(image, now_, PartitionsCall{.producer = {90, 4}}));
+  EXPECT_EQ(EndSecond({90, 3}, kAbort).error, kProducerFenced);
+  EXPECT_EQ(Init().producer, (Producer{90, 5}));
+  EXPECT_FALSE(AwaitsPromotion(image, now_, PartitionsCall{.producer = {90, 5}}));
+}
+
+TEST_F(Transitions, AFailoverOutdatesCopiedIdsForItsTopicOrItsWholeLink) {
   metadata::Image image;
   const auto link = std::make_shared<metadata::MirrorLink>();
   const auto topic = std::make_shared<metadata::Topic>();
@@ -142,7 +153,12 @@ TEST_F(Transitions, OnlyTheFailoverOfAWholeLinkOutdatesCopiedIds) {
   image.topics.Set(topic->id, topic);
   image.mirrored_topics.Set(topic->id, link->id);
   EXPECT_FALSE(HasFailedOverLink(image));
+  PartitionsCall add;
+  EXPECT_FALSE(AddsToFailedOverTopic(image, add));
+  add.partitions.Add({topic->id, 0}, "orders", Index{9});
+  EXPECT_TRUE(AddsToFailedOverTopic(image, add));
   link->state = metadata::LinkState::kEnded;
+  EXPECT_FALSE(AddsToFailedOverTopic(image, add));
   EXPECT_TRUE(HasFailedOverLink(image));
   link->ended_topics = {"orders"};
   EXPECT_FALSE(HasFailedOverLink(image));
