@@ -57,6 +57,17 @@ TEST_F(RegistryRules, IdsJumpIfTheLogLacksItsStart) {
   EXPECT_EQ(Register("b", R"("long")"), 1'000'002);
 }
 
+TEST_F(RegistryRules, EachSuccessorOfADeletedTopicHasOtherIds) {
+  image.name_floors.Set(metadata::NameSlot(metadata::kSchemasTopic), Term{1});
+  const auto first = Register("a", R"("int")");
+  EXPECT_GT(first, 100'000'000);
+  EXPECT_EQ(Register("b", R"("long")"), first + 1);
+  state = State();
+  topic.id.bytes[0] = 2;
+  PublishTopic();
+  EXPECT_GE(std::abs(Register("a", R"("float")") - first), 1'000'000);
+}
+
 TEST_F(RegistryRules, IdsDoNotWrapAround) {
   Append({SchemaKey("a", INT32_MAX), BodyOf(R"("int")", R"("id":2147483647)")});
   EXPECT_EQ(Register("b", R"("long")"), 42205);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/crc32c.h"
 #include "cmd/schema/json_writer.h"
 #include "cmd/services/registry/api/routes.h"
 #include "metadata/configs/schemas_topic.h"
@@ -14,6 +15,12 @@ namespace {
 
 // A record's lengths, offset and timestamp.
 constexpr std::size_t kRecordOverheadBytes = 32;
+
+// The ids of a deleted topic are unknown, and may have jumped too. So its successor takes one of a
+// thousand ranges far above those, chosen by its random topic id.
+std::int64_t JumpsAfterDeletion(const metadata::Topic& successor) {
+  return 100 + crc32c::Value(std::as_bytes(std::span(successor.id.bytes))) % 1000;
+}
 
 // Each recovery may have lost ids, also those that were given out after the jump of the last one.
 std::int32_t HighestIdInUse(const State& state, const metadata::Image& image) {
@@ -29,7 +36,10 @@ std::int32_t HighestIdInUse(const State& state, const metadata::Image& image) {
                   metadata::MayHaveLostSchemas(image, *topic, stored.lineage)))
     return state.highest_id();
   const auto recoveries = static_cast<std::int64_t>(image.generation.value) - stored.generation;
-  const std::int64_t jumped = state.highest_id() + kIdJump * std::max<std::int64_t>(recoveries, 1);
+  const bool starts_anew = follows_deleted && state.highest_id() == 0;
+  const std::int64_t jumps =
+      starts_anew ? JumpsAfterDeletion(*topic) : std::max<std::int64_t>(recoveries, 1);
+  const std::int64_t jumped = state.highest_id() + kIdJump * jumps;
   return static_cast<std::int32_t>(std::min<std::int64_t>(jumped, INT32_MAX));
 }
 

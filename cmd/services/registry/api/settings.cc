@@ -76,7 +76,8 @@ ApiStatus CheckImportMayBegin(Call& call) {
                                            : RequireSubject(call, Showing::kLive).has_value();
   if (!in_use) return {};
   return Reject(Code::kNotPermitted,
-                "IMPORT mode cannot begin while schemas exist; delete them, or add force=true");
+                "IMPORT mode cannot begin while schemas exist; delete them, or add force=true "
+                "(`kronika schema mode`: --force)");
 }
 
 }  // namespace
