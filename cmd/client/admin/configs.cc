@@ -111,6 +111,14 @@ Result<std::vector<ConfigInfo>> DescribeConfigs(Cluster& cluster, const ConfigOw
   return out;
 }
 
+std::optional<std::string> FindTopicConfig(Cluster& cluster, const std::string& topic,
+                                           std::string_view name) {
+  const auto configs = DescribeConfigs(cluster, ConfigOwner::Topic(topic));
+  if (!configs) return std::nullopt;
+  const auto found = std::ranges::find(*configs, name, &ConfigInfo::name);
+  return found == configs->end() ? std::nullopt : std::optional(found->value);
+}
+
 Result<std::vector<std::string>> ListGroupsWithConfigs(Cluster& cluster) {
   return ListConfigResources(cluster, kafka::kGroupResource, "the list of groups with configs");
 }

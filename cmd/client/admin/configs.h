@@ -54,6 +54,9 @@ struct ConfigInfo {
 };
 // By name.
 Result<std::vector<ConfigInfo>> DescribeConfigs(Cluster& cluster, const ConfigOwner& owner);
+// None also if the cluster does not tell, as when the user may not read the topic's configs.
+std::optional<std::string> FindTopicConfig(Cluster& cluster, const std::string& topic,
+                                           std::string_view name);
 // Their ids, sorted. kUnsupported: the brokers are too old to list them.
 Result<std::vector<std::string>> ListGroupsWithConfigs(Cluster& cluster);
 // The same for the names of the telemetry subscriptions.

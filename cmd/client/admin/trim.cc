@@ -19,6 +19,7 @@ std::string TextOf(KafkaError error) {
   // The connection agreed on a version: it is the cluster's metadata that is too old.
   if (error == KafkaError::kUnsupportedVersion)
     return "upgrade every broker, then run `kronika cluster upgrade`";
+  if (error == KafkaError::kPolicyViolation) return std::string(kTrimNeedsDeletePolicy);
   if (error == KafkaError::kTopicAuthorizationFailed) return FromKafka(error, "").text;
   return std::string(kafka::Text(error));
 }

@@ -7,10 +7,14 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 
 #include "cmd/client/net/cluster.h"
 
 namespace kronika::client {
+
+inline constexpr std::string_view kTrimNeedsDeletePolicy =
+    "only a topic whose cleanup.policy includes delete can be trimmed";
 
 struct Trimmed {
   std::int64_t start = -1;  // where the partition begins now

@@ -17,6 +17,7 @@
 #include "cmd/kronika/topic/topic_create.h"
 #include "cmd/kronika/topic/topic_describe.h"
 #include "cmd/kronika/topic/topic_records.h"
+#include "metadata/configs/schemas_topic.h"
 #include "metadata/controller/hidden_topics.h"
 #include "proto/kafka/constants.h"
 
@@ -107,6 +108,14 @@ Status WouldDelete(Cluster& cluster, const std::string& name, const HiddenTopics
   if (topic && name == kafka::kTransactionTopic && client::TransactionVersion(cluster)) {
     return Fail(ErrorCode::kInvalidArgument,
                 "this internal topic can be deleted only after it has lost a partition",
+                "topic " + name);
+  }
+  if (topic && name == metadata::kSchemasTopic &&
+      client::FindTopicConfig(cluster, name, metadata::kSchemaRegistryConfig) == "true") {
+    return Fail(ErrorCode::kInvalidArgument,
+                fmt::format("it holds the schema registry's schemas, and cannot be deleted while "
+                            "{} is true",
+                            metadata::kSchemaRegistryConfig),
                 "topic " + name);
   }
   if (topic) return {};

@@ -91,16 +91,23 @@ Result<TrimPlan> PlanTrim(Cluster& cluster, const TopicChoice& choice, const Lim
   return TrimPlan{choice.topic, std::move(starts), std::move(ends), std::move(stay)};
 }
 
+// What the brokers would answer; empty if they would trim the topic.
+std::string ExpectedTrimError(Cluster& cluster, const std::string& topic) {
+  const auto policy = client::FindTopicConfig(cluster, topic, "cleanup.policy");
+  return !policy || policy->contains("delete") ? "" : std::string(client::kTrimNeedsDeletePolicy);
+}
+
 // False: some partition was not trimmed.
 bool Carry(Cluster& cluster, const TrimPlan& plan, bool dry_run, Table& table) {
   const auto deadline = cluster.RequestDeadline();
   const auto done = dry_run ? std::map<std::int32_t, client::Trimmed>{}
                             : client::TrimPartitions(cluster, plan.topic, plan.stay, deadline);
+  const std::string expected = dry_run ? ExpectedTrimError(cluster, plan.topic) : "";
   bool all = true;
   for (const auto& [partition, offset] : plan.stay) {
     const std::int64_t before = plan.starts.at(partition);
     const auto trimmed = done.find(partition);
-    const std::string error = trimmed == done.end() ? "" : trimmed->second.error;
+    const std::string error = trimmed == done.end() ? expected : trimmed->second.error;
     const bool moves = offset > before;
     all = all && error.empty();
     table.Add({plan.topic, std::to_string(partition), std::to_string(before),

@@ -122,10 +122,13 @@ class OneBroker(ValidationTest):
         self.registry.register("any", record("id"))
         for words, cause in ((("produce", "_schemas", "-K:"), "only the schema registry"),
                              (("delete", "_schemas", "--now"), "cannot be deleted"),
+                             (("delete", "_schemas", "--dry-run"), "cannot be deleted"),
+                             (("trim", "_schemas", "--before=end"), "cleanup.policy includes delete"),
+                             (("trim", "_schemas", "--before=end", "--dry-run"), "cleanup.policy includes delete"),
                              (("alter", "_schemas", "-c", "cleanup.policy=delete"), "retention would delete schemas")):
             refused = self.cluster.command("topic", *words, stdin="k:v\n", check=False)
             self.assertNotEqual(0, refused.returncode)
-            self.assertIn(cause, refused.stderr)
+            self.assertIn(cause, refused.stderr + refused.stdout)
         with wire.Connection(self.cluster.port(0)) as connection:
             trimmed = APIS["DeleteRecords"].ask(connection, topics=[{"name": "_schemas", "partitions": [{"offset": -1}]}], timeout_ms=5000)
         self.assertEqual(ERRORS["POLICY_VIOLATION"], stepped.innermost(trimmed)["error_code"])
