@@ -74,6 +74,7 @@ struct GroupInfo {
   std::optional<std::int32_t> epoch;
   std::optional<std::int32_t> target_epoch;
   GroupKind kind = GroupKind::kConsumer;
+  std::string not_ready_reason = {};  // of a streams group; only Kronika gives one
   std::string type() const { return epoch ? protocol_type : "classic"; }
   bool is_streams() const { return type() == "streams"; }
 };

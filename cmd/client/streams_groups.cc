@@ -103,6 +103,7 @@ Status DescribeAsStreamsType(Coordinator& coordinator, Moment deadline, GroupInf
     return {};
   KRONIKA_TRY(CheckPart(found, coordinator.Describe()));
   info.state = found.group_state;
+  info.not_ready_reason = found.not_ready_reason;
   info.protocol_type = "streams";
   info.protocol = found.assignor_name.value_or("");
   info.epoch = found.group_epoch;

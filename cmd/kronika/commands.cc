@@ -38,8 +38,8 @@ std::string HelpOfNoun(std::string_view noun) {
       {"config", "Show and change configs of a running cluster; check node configuration files"},
       {"topic", "Create, describe, alter and delete topics; produce and consume records"},
       {"group",
-       "Show consumer and share groups and their lag; reset their offsets; configure and delete "
-       "them"},
+       "Show consumer, share and streams groups and their lag; reset their offsets; configure and "
+       "delete them"},
       {"txn", "List, describe and abort transactions"},
       {"schema", "List, compare, check and register the schemas of a schema registry"},
       {"cluster", "Show cluster status and health; upgrade, balance and recover the cluster"},

@@ -6,8 +6,6 @@
 // A classic group is GROUP_ID_NOT_FOUND, upon which clients send DescribeGroups.
 #include "proto/kafka/consumer_group_describe.h"
 
-#include <fmt/core.h>
-
 #include <functional>
 
 #include "broker/kafka/api/described_groups.h"
@@ -57,13 +55,8 @@ void Answer(const Services& services, const RequestContext&,
                                 DescribeConsumersResponse::Group& out) {
     if (const auto* group = map.consumers().Find(out.group_id)) {
       Fill(services, *group, out);
-    } else if (out.group_id.empty()) {
-      out.error_code = KafkaError::kInvalidGroupId;
     } else {
-      const bool classic = coordinator.Facts(out.group_id).has_value();
-      out.error_code = KafkaError::kGroupIdNotFound;
-      out.error_message = fmt::format("Group {} {}.", out.group_id,
-                                      classic ? "is not a consumer group" : "not found");
+      RefuseOtherGroup(coordinator, "consumer", out);
     }
   };
   AnswerEachGroup(*services.groups, request->group_ids, request->include_authorized_operations,

@@ -5,10 +5,9 @@
 //        stored, as in a Kafka without a plugin for them.
 #include "proto/kafka/streams_group_describe.h"
 
-#include <fmt/core.h>
-
 #include <functional>
 
+#include "broker/coordinator/group/state/streams_layout.h"
 #include "broker/coordinator/group/state/streams_messages.h"
 #include "broker/coordinator/group/state/task_assignor.h"
 #include "broker/kafka/api/described_groups.h"
@@ -96,16 +95,16 @@ void Answer(const Services& services, const RequestContext&,
       out.group_epoch = group->epoch();
       out.assignment_epoch = group->target_epoch();
       out.assignor_name = std::string(kStickyAssignor);
-      out.topology = DescribeTopology(*group->topology, *services.metadata->Image());
+      const metadata::ImagePtr image = services.metadata->Image();
+      out.topology = DescribeTopology(*group->topology, *image);
+      if (out.group_state == "NotReady") {
+        if (const auto obstacle = LayOut(*group->topology, *image).obstacle)
+          out.not_ready_reason = obstacle->detail;
+      }
       if (with_nodes) out.topology_description_status = kDescriptionNotStored;
       DescribeStreamsMembers(*group, coordinator, out);
-    } else if (out.group_id.empty()) {
-      out.error_code = KafkaError::kInvalidGroupId;
     } else {
-      const bool exists = coordinator.Facts(out.group_id).has_value();
-      out.error_code = KafkaError::kGroupIdNotFound;
-      out.error_message = fmt::format("Group {} {}.", out.group_id,
-                                      exists ? "is not a streams group" : "not found");
+      RefuseOtherGroup(coordinator, kStreamsType, out);
     }
   };
   AnswerEachGroup(*services.groups, request->group_ids, request->include_authorized_operations,

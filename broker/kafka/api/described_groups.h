@@ -2,6 +2,8 @@
 // after a quorum confirmed that coordinator (safety rule C1). The broker's loop.
 #pragma once
 
+#include <fmt/core.h>
+
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -24,6 +26,19 @@ typename Response::Assignment WithNames(const metadata::Image& image,
       out.topic_partitions.push_back({id, topic->name, {numbers.begin(), numbers.end()}});
   }
   return out;
+}
+
+// For a group that is not of the `type` that the API describes.
+template <class Part>
+void RefuseOtherGroup(const Coordinator& coordinator, std::string_view type, Part& out) {
+  if (out.group_id.empty()) {
+    out.error_code = KafkaError::kInvalidGroupId;
+    return;
+  }
+  out.error_code = KafkaError::kGroupIdNotFound;
+  out.error_message = coordinator.Facts(out.group_id)
+                          ? fmt::format("Group {} is not a {} group.", out.group_id, type)
+                          : fmt::format("Group {} not found.", out.group_id);
 }
 
 // `fill(map, coordinator, part)` writes the response's part for the group `part.group_id`.

@@ -158,6 +158,7 @@ void PrintText(const GroupReport& report) {
             std::to_string(info.coordinator) + ": " + Plural(info.members.size(), "member") +
             ", lag " + std::to_string(report.Lag()) +
             (uncommitted == 0 ? "" : lacking + Plural(uncommitted, "partition")));
+  if (!info.not_ready_reason.empty()) PrintLine(Printable(info.not_ready_reason));
   if (info.epoch) {
     PrintLine("type " + info.type() + ", group epoch " + Text(info.epoch) +
               ", target assignment of epoch " + Text(info.target_epoch));
@@ -187,6 +188,7 @@ void PrintForPrograms(Format format, const GroupReport& report) {
       {{"", "type"}, {"", "epoch", CellKind::kNumber}, {"", "target_epoch", CellKind::kNumber}});
   type.Add({info.type(), Text(info.epoch), Text(info.target_epoch)});
   type.AddFields(json, 0);
+  if (info.is_streams()) AddField(json, "not_ready_reason", info.not_ready_reason);
   AddField(json, "coordinator", info.coordinator);
   AddField(json, "lag", report.Lag());
   AddField(json, "partitions", PartitionTable(report));

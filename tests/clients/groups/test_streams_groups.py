@@ -7,6 +7,7 @@ import json
 import signal
 import sys
 import unittest
+import urllib.request
 from pathlib import Path
 
 CLIENTS = Path(__file__).resolve().parents[1]
@@ -194,6 +195,12 @@ class Tools(StreamsStage):
         self.assertNotIn("G", self.tool("--list"))
         self.assertNotIn(f"{self.group}-counts-changelog", clients.kcat(self.cluster.bootstrap, "-L"))
 
+    def in_console(self):
+        request = urllib.request.Request(f"http://127.0.0.1:{self.cluster.admin_port(0)}/console/api/members",
+                                         f"group={self.group}".encode(), {"X-Kronika-Console": "1"})
+        with urllib.request.urlopen(request, timeout=30) as response:
+            return json.load(response)["members"]
+
     @only_kronika
     def test_kronika_group(self):
         def printed(*words):
@@ -205,6 +212,7 @@ class Tools(StreamsStage):
         told = printed("describe", self.group)
         self.assertEqual(("streams", 3, ["first"] * PARTITIONS), (told["type"], told["lag"], [x["member"] for x in told["partitions"]]))
         self.assertEqual([("a:1", "0_0,0_1,0_2,0_3")], [(each["endpoint"], each["active_tasks"]) for each in told["members"]])
+        self.assertEqual([("a:1", PARTITIONS, 0)], [(x["endpoint"], x["active_tasks"], x["standby_tasks"]) for x in self.in_console()])
         self.assertNotEqual(0, self.cluster.command("group", "delete", self.group, check=False).returncode)
         saved = self.cluster.command("backup", self.folder / "backup", "--topic", f"{self.group}-in", "--format", "json")
         self.assertEqual([1], [each["groups"] for each in json.loads(saved.stdout)])
@@ -213,6 +221,13 @@ class Tools(StreamsStage):
         self.assertEqual(5, printed("describe", self.group)["lag"])
         self.cluster.command("group", "delete", self.group)
         self.assertNotIn(self.group, [each["group"] for each in printed("list")])
+
+    @only_kronika
+    def test_describe_says_why_a_group_is_not_ready(self):
+        member = self.member()
+        self.cluster.command("topic", "delete", f"{self.group}-in")
+        wait_for(lambda: member.beat() and f"{self.group}-in are missing" in self.cluster.command("group", "describe", self.group).stdout,
+                 30, "the missing topic is named")
 
 
 @only_kronika

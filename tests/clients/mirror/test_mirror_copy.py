@@ -12,6 +12,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import backups
 import certificates
 import clients
+import members
 import object_stores
 import ports
 import results
@@ -161,6 +162,27 @@ class FromKafka4(CopyCases, MirrorTest):
         produce(self.source, topic, range(10))
         self.assert_copied(topic)
         self.assertEqual([other], self.link.column(topic, "leader"))
+
+    def test_a_streams_group_continues_here_with_its_offsets_and_configs(self):
+        topic, group = self.mirrored_topic(), f"{self.name}-application"
+
+        def join(cluster):
+            with wire.Connection(cluster.port(0)) as connection:
+                node, = self.wait(lambda: (told := connection.find_coordinator(group))[0] == 0 and told[1:2], "it has a coordinator")
+            connection = self.enterContext(wire.Connection(cluster.port(node - 1)))
+            member = members.StreamsMember(connection, group, members.counting(topic))
+            self.wait(lambda: member.beat() and member.active, "the member has its task")
+            return member
+        self.source.command("group", "config", group, "streams.num.standby.replicas=2")
+        member = join(self.source)
+        APIS["OffsetCommit"].ask(member.connection, 9, **member.names, generation_id_or_member_epoch=member.beat()["member_epoch"],
+                                 topics=[{"name": topic, "partitions": [{"committed_offset": 7}]}])
+        self.wait(lambda: members.committed(self.cluster.bootstrap, group) == {(topic, 0): 7}, "the running group's offset is copied")
+        member.leave()
+        self.link("promote", "--quiet-ms=500")
+        self.assertRegex(self.cluster.command("group", "config", group).stdout, r"streams.num.standby.replicas +2")
+        join(self.cluster)
+        self.assertEqual({(topic, 0): 7}, members.committed(self.cluster.bootstrap, group))
 
 
 @long_form

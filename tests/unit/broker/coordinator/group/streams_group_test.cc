@@ -380,6 +380,27 @@ TEST_F(StreamsGroups, TopologyAndTasksAreBounded) {
             KafkaError::kInvalidRequest);
 }
 
+TEST_F(StreamsGroups, OnlyOffsetsOfExistingTasksAreKept) {
+  const auto kept_of = [this](int reported) {
+    auto offsets = std::make_shared<TaskOffsets>();
+    offsets->emplace(std::pair(TaskSetOf("unknown"), 0), 7);
+    for (int task = 0; task < reported; ++task)
+      offsets->emplace(std::pair(TaskSetOf("1"), task), 7);
+    a_.says.state = {.offsets = offsets, .end_offsets = offsets};
+    Pulse(a_);
+    const LocalState kept = coordinator->LocalStateOf("g", "a");
+    EXPECT_EQ(*kept.offsets, *kept.end_offsets);
+    return kept.offsets->size();
+  };
+  // Until the source topic exists, the tasks are not known.
+  SetTopic("t", 0);
+  EXPECT_EQ(kept_of(10), 11u);
+  EXPECT_EQ(kept_of(1000), 0u);
+  SetTopic("t", 4);
+  SettleAll({&a_});
+  EXPECT_EQ(kept_of(1000), 4u);
+}
+
 TEST_F(StreamsGroups, JoinedTopicsNeedEqualPartitionCounts) {
   SetTopic("wide", 6);
   // A foreign-key join: each side writes to a topic that is copartitioned with the other's source.
