@@ -25,6 +25,13 @@ metadata::ImagePtr WithAll(metadata::ImagePtr image, const std::vector<raft::Ent
   return image;
 }
 
+// A survey leaves the broker, and no recovery keeps a token (safety rule K14).
+metadata::ImagePtr WithoutTokens(const metadata::Image& image) {
+  auto out = std::make_shared<metadata::Image>(image);
+  out->delegation_tokens = {};
+  return out;
+}
+
 SurveyedReplica DescribeLog(raft::Group& group, const std::vector<raft::Entry>& unapplied) {
   const raft::LogStart applied = group.applied_start();
   SurveyedReplica out{.group = group.id(),
@@ -102,7 +109,7 @@ Survey Survivor::Describe() const {
     const auto unapplied = group.DurableUnapplied();
     SurveyedReplica replica = DescribeLog(group, unapplied);
     if (group.id() == kMetadataGroup) {
-      out.image = WithAll(applied, unapplied);
+      out.image = WithoutTokens(*WithAll(applied, unapplied));
     } else {
       const Replica* partition = environment_.replicas.FindGroup(group.id());
       if (partition == nullptr || fenced.contains(group.id())) return;

@@ -2,6 +2,7 @@
 #include "cmd/cli/client_properties.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -268,6 +269,8 @@ Result<client::Login> TakeLogin(Properties& properties) {
       return Invalid("sasl.jaas.config and sasl.username name different users; keep one of them");
     out.user = options["username"];
     out.password = Secret(options["password"]);
+    if (absl::EqualsIgnoreCase(options["tokenauth"], "true"))
+      out.token_extensions = "tokenauth=true\1";
   }
   if (out.user.empty() || out.password.empty()) {
     return Invalid(

@@ -2,6 +2,7 @@
 #include "cmd/daemon/login_setup.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/disk/read_file.h"
 
@@ -44,8 +45,12 @@ Result<Secret> ReadTokenSecret(const config::Options& options) {
   const auto bytes = ReadFileBytes(path, {.bytes_max = 4096, .regular_file_only = true});
   if (!bytes) return refuse(bytes.error().text);
   const Secret secret(std::string_view(*bytes).substr(0, bytes->find_last_not_of("\r\n") + 1));
-  if (secret.size() >= kSecretBytesMin) return secret;
-  return refuse("the secret has fewer than 32 characters; make one with `openssl rand -base64 32`");
+  const auto is_visible = [](unsigned char each) { return each > ' '; };
+  if (std::cmp_greater_equal(std::ranges::count_if(*bytes, is_visible), kSecretBytesMin))
+    return secret;
+  return refuse(
+      "the secret has fewer than 32 characters besides blanks; make one with `openssl rand -base64 "
+      "32`");
 }
 
 Result<LoginKeys> OpenLoginKeys(const config::Options& options) {

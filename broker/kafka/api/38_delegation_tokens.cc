@@ -139,6 +139,10 @@ void ChangeTokenExpiry(const Services& services, const RequestContext& context,
     change.set_expire(true);
     change.set_period_ms(request->expiry_time_period_ms);
   }
+  // Nobody can log in with such a token, so it can only be revoked.
+  if ((change.has_renew() || change.period_ms() >= 0) &&
+      IsForeignToken(*services.metadata->Image(), services.token_secret, change.hmac_digest()))
+    return reply(MakeErrorResponse(*request, KafkaError::kDelegationTokenNotFound));
   services.admin->Call<op::ChangeToken>(
       *context.caller, std::move(change), services.loop->Now() + kTokenChangeTimeout,
       [response, reply = std::move(reply)](const Result<wire::TokenChanged>& changed) mutable {

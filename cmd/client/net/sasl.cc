@@ -133,7 +133,10 @@ class Exchange {
 
   Answer Scram(ScramMechanism mechanism) {
     const std::string own_nonce = RandomLettersAndDigits(kNonceLetters);
-    const std::string first = fmt::format("n={},r={}", ToSaslName(login_.user), own_nonce);
+    std::string first =
+        fmt::format("n={},r={},{}", ToSaslName(login_.user), own_nonce, login_.token_extensions);
+    std::ranges::replace(first.end() - std::ssize(login_.token_extensions), first.end(), '\1', ',');
+    first.pop_back();
     KRONIKA_ASSIGN(auto challenge, Say("n,," + first));
     std::string_view fields = challenge.auth_bytes.text();
     const std::string nonce = TakeField(fields, 'r');

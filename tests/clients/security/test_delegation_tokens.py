@@ -214,7 +214,7 @@ class Tokens(SameAsKafka, SecuredTest):
             self.cluster.kill(2)
             self.cluster.configure(2, delegation_token_secret_file=file)
             self.cluster.start()
-        other.write_text("short")
+        other.write_text("short" + " " * 40)
         refused = run([BINARY, "config", "check", self.cluster.config(2), "--set", f"delegation_token_secret_file={other}"], check=False)
         self.assertIn("fewer than 32 characters", refused.stderr + refused.stdout)
         other.write_text(SECRET.upper())
@@ -223,6 +223,16 @@ class Tokens(SameAsKafka, SecuredTest):
         self.assertRaises(ConnectionError, log_in, self.before_login(2), token)
         self.assertRegex(self.cluster.command("cluster", "health", check=False).stderr, r"broker 3 cannot verify \d+ delegation token")
         log_in(self.before_login(1), token)
+        self.assertEqual(["DELEGATION_TOKEN_NOT_FOUND", "NONE"],
+                         [ask(self.as_user("alice", broker), "Renew", hmac=token["hmac"])["error"] for broker in (2, 1)])
+
+    def test_kronika_logs_in_with_a_token(self):
+        token, topic, file = self.create(), self.writable_topic("User:CN=alice"), self.folder / "token.properties"
+        options = f'tokenauth=true username="{token["token_id"]}" password="{base64.b64encode(token["hmac"]).decode()}"'
+        file.write_text("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\n"
+                        f"sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required {options};\n")
+        listed = run([BINARY, "topic", "list", "-b", self.cluster.addresses("SASL_PLAINTEXT"), "--command-config", file])
+        self.assertIn(topic, listed.stdout)
 
     @long_form
     def test_java_logs_in_at_every_broker(self):
