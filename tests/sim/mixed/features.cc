@@ -57,7 +57,8 @@ constexpr FeatureSpec kFeatureSpecs[] = {
     {Feature::kMirror, "mirror", 0.35, {"mirrored records compared"}},
     {Feature::kConditionalAppends, "conditional appends", 0.4, {"conditional appends audited"}},
     {Feature::kStreamsGroup, "streams group", 0.4, {"standby tasks checked"}},
-    {Feature::kTelemetry, "telemetry", 0.3, {"telemetry pushes"}}};
+    {Feature::kTelemetry, "telemetry", 0.3, {"telemetry pushes"}},
+    {Feature::kTokens, "delegation tokens", 0.5, {"tokens revoked"}}};
 static_assert(std::size(kFeatureSpecs) == std::to_underlying(Feature::kCount));
 
 }  // namespace
@@ -75,6 +76,7 @@ Features::Features(std::uint64_t seed) : scenario_{.seed = seed} {
   if (seed % 3 == 0 || seed == 7) drawn_.reset(std::to_underlying(Feature::kStreamsGroup));
   // None of the named seeds leaves 2.
   if (seed % 3 != 2) drawn_.reset(std::to_underlying(Feature::kTelemetry));
+  if (seed % 3 != 2) drawn_.reset(std::to_underlying(Feature::kTokens));
 }
 
 void Features::MakeScenario(Rng& rng) {

@@ -37,6 +37,7 @@ enum class Feature : std::uint8_t {
   kConditionalAppends,
   kStreamsGroup,
   kTelemetry,
+  kTokens,
   kCount,
 };
 

@@ -108,6 +108,10 @@ void FullRestarts::Recover() {
     survivor.HoldFor(generation, std::move(done));
   });
   if (!mixed_.Expect("the survivors come to rest", seconds(20), all_settled)) return;
+  for (const broker::Survey& survey : surveys) {
+    if (survey.image && !survey.image->delegation_tokens.empty())
+      return cluster_.Violation("a survey holds delegation tokens");
+  }
   const auto plan = broker::PlanRecovery(surveys, generation, cluster_.rng());
   if (!plan) return cluster_.Violation(plan.error().Describe());
   OnEachSurvivor([&](broker::Survivor& survivor, Done<void> done) {

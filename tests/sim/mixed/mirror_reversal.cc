@@ -44,7 +44,8 @@ void MirrorReversal::Run() {
 }
 
 bool MirrorReversal::ReadLocalLogs() {
-  before_.resize(source_.TopicNamed(topic_).partitions.size());
+  // The mirror may have ended before the source added a partition.
+  before_.resize(FindNewestImage(cluster_)->FindTopic(topic_)->partitions.size());
   for (std::int32_t i = 0; i < std::ssize(before_); ++i) {
     for (const auto& each : cluster_.brokers()) {
       if (auto copy = before_[i].empty() ? read_(*each, i) : MirrorCopy();

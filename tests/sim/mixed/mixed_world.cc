@@ -15,6 +15,7 @@
 #include "tests/sim/mixed/mixed_faults.h"
 #include "tests/sim/mixed/streams_application.h"
 #include "tests/sim/mixed/telemetry_clients.h"
+#include "tests/sim/mixed/token_owner.h"
 
 namespace kronika::sim {
 
@@ -99,17 +100,17 @@ class MixedWorld {
     if (features_.Has(Feature::kMirror)) mirror_.emplace(mixed_, source_).Start();
     if (features_.Has(Feature::kConditionalAppends)) conditional_.emplace(mixed_).Start();
     if (features_.Has(Feature::kStreamsGroup)) streams_.emplace(mixed_).Start();
-    // Before an upgrade, a subscription is an invalid request.
-    const auto start_telemetry = [this] {
+    // Before an upgrade, subscriptions and tokens are refused.
+    const auto start_newest = [this] {
       if (features_.Has(Feature::kTelemetry)) telemetry_.emplace(mixed_).Start();
+      if (features_.Has(Feature::kTokens)) tokens_.emplace(mixed_).Start();
     };
-    if (!features_.Has(Feature::kUpgrade)) start_telemetry();
+    if (!features_.Has(Feature::kUpgrade)) start_newest();
     if (features_.Has(Feature::kConfigChanges))
       mixed_.configs.set_mode(ConfigChanges::Mode::kRandom);
     if (features_.Has(Feature::kUpgrade))
-      mixed_.load.world().After(500, 6000, [this, start_telemetry] {
-        mixed_.load.RaiseMetadataVersion(start_telemetry);
-      });
+      mixed_.load.world().After(
+          500, 6000, [this, start_newest] { mixed_.load.RaiseMetadataVersion(start_newest); });
     for (const auto& round : DrawRounds()) {
       if (!cluster_.Failed()) world_.RunRound(round);
     }
@@ -129,15 +130,18 @@ class MixedWorld {
     if (features_.Has(Feature::kOlderDisks)) restarts.CopyDisks();
     if (conditional_) conditional_->Stop();
     if (telemetry_) telemetry_->Stop();
+    if (tokens_) tokens_->Stop();
     mixed_.StopWriters();
     world_.SettleAndCheck();
     if (mixed_.queue) mixed_.queue->Finish();
     mixed_.deletions.CheckEverything();
     if (mirror_) mirror_->Check();
     if (conditional_) conditional_->Check();
+    if (tokens_) tokens_->Check();
 
     world_.StopClientsAndOracles();
     restarts.Restart(features_.Has(Feature::kRecovery));
+    if (tokens_ && features_.Has(Feature::kRecovery)) tokens_->CheckAfterRecovery();
     if (mirror_) mirror_->Finish();
     if (features_.Has(Feature::kClockAcrossRestart)) restarts.JumpAllClocks();
     CheckNoDeletionWithoutQuorum();
@@ -167,6 +171,7 @@ class MixedWorld {
   std::optional<ConditionalWriters> conditional_;
   std::optional<StreamsApplication> streams_;
   std::optional<TelemetryClients> telemetry_;
+  std::optional<TokenOwner> tokens_;
 };
 
 }  // namespace
