@@ -118,7 +118,8 @@ struct BrokerConfig {
   std::function<std::string()> kerberos_problem = {};    // KerberosAcceptor::problem
   std::function<SchemaSource*()> schema_source = {};     // it returns null while no registry runs
   std::function<std::string()> schema_registry_problem = {};
-  Secret token_secret = {};  // empty: delegation tokens are disabled
+  std::function<std::string_view()> telemetry_loss = {};  // ClientTelemetry::RecentLoss()
+  Secret token_secret = {};                               // empty: delegation tokens are disabled
 };
 
 class Broker final : private metadata::Observer {

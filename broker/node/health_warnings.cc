@@ -107,11 +107,21 @@ WarningLines TokenSecretDiffers(Broker& broker) {
   const std::size_t tokens = CountForeignTokens(*broker.Image(), broker.config().token_secret,
                                                 broker.groups().AgreedWallMs());
   if (tokens == 0) return {};
+  return {fmt::format(
+      "{} cannot verify {}, because it has another secret or none; give all brokers the same "
+      "delegation_token_secret_file, or wait for the tokens to expire if the "
+      "secret was changed on purpose",
+      NameOfBroker(broker), Plural(tokens, "delegation token"))};
+}
+
+WarningLines TelemetryDropped(Broker& broker) {
+  const auto& loss = broker.config().telemetry_loss;
+  const std::string_view why = loss ? loss() : "";
+  if (why.empty()) return {};
   return {
-      fmt::format("{} cannot verify {} of another secret; give all brokers the same "
-                  "delegation_token_secret_file, or wait for the tokens to expire if the "
-                  "secret was changed on purpose",
-                  NameOfBroker(broker), Plural(tokens, "delegation token"))};
+      fmt::format("{} drops metrics of clients, because {}; ask for less with the options "
+                  "--metrics, --match and --interval of `kronika client subscribe`",
+                  NameOfBroker(broker), why)};
 }
 
 WarningLines SchemaRegistryFailing(Broker& broker) {
@@ -197,6 +207,7 @@ constexpr std::pair<std::string_view, WarningLines (*)(Broker&)> kWarningKinds[]
     {"mirror_failing", MirrorWarnings<MirrorWarning::kFailing>},
     {"mirror_lost_records", MirrorWarnings<MirrorWarning::kLostRecords>},
     {"mirror_late_records", MirrorWarnings<MirrorWarning::kLateRecords>},
+    {"telemetry_dropped", TelemetryDropped},
     {"deletions_paused", DeletionsPaused}};
 
 }  // namespace

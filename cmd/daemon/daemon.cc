@@ -278,6 +278,9 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
   config.token_secret = login_keys_.token_secret;
   config.schema_source = [this] { return registry_ && registry_->is_on() ? registry_ : nullptr; };
   config.schema_registry_problem = [this] { return registry_ ? registry_->Problem() : ""; };
+  config.telemetry_loss = [this] {
+    return server_ && server_->dispatcher() ? server_->dispatcher()->telemetry().RecentLoss() : "";
+  };
   broker_ = std::make_unique<broker::Broker>(
       broker::BrokerSeams{.loop = loop_,
                           .journal_files = *directory_->journal.files,

@@ -88,7 +88,8 @@ Status TelemetrySubscription::ParseMatch(std::string_view list) {
         std::ranges::find(kClientSelectors, WithoutOuterSpaces(item.substr(0, equals))) -
         kClientSelectors.begin());
     if (selector == texts.size() || equals + 1 >= item.size()) {
-      return InvalidMatch(item, fmt::format("expected SELECTOR=REGEX with one of the selectors {}",
+      return InvalidMatch(item, fmt::format("expected SELECTOR=REGEX with one of the selectors {}; "
+                                            "a pattern cannot contain a comma",
                                             fmt::join(kClientSelectors, ", ")));
     }
     texts.at(selector) = WithoutOuterSpaces(item.substr(equals + 1));

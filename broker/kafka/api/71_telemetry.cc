@@ -18,9 +18,18 @@ using kafka::GetTelemetrySubscriptionsResponse;
 using kafka::PushTelemetryRequest;
 using kafka::PushTelemetryResponse;
 
+// librdkafka 2.5.0 aborts if it is asked for metrics but has none of them. Its wrappers give their
+// own name, and append its version to theirs.
+bool AbortsOnSubscriptions(const ConnectionState& connection) {
+  return connection.software_name == "librdkafka"
+             ? connection.software_version == "2.5.0"
+             : connection.software_version.ends_with("rdkafka-2.5.0");
+}
+
 ClientSubscription SubscriptionOf(const Services& services, const RequestContext& context,
                                   const Uuid& instance) {
   const ConnectionState& connection = *context.connection;
+  if (AbortsOnSubscriptions(connection)) return {};
   const std::string id = instance.ToString();
   std::string_view address;
   if (connection.activity) address = connection.activity->identity().address;

@@ -14,6 +14,7 @@ using kafka::KafkaError;
 // A scrape sees the last push of a client that has ended.
 constexpr Duration kInstanceKeptMin = std::chrono::minutes(1);
 constexpr Duration kInstanceExpiryInterval = std::chrono::seconds(10);
+constexpr Duration kTelemetryLossReported = std::chrono::minutes(1);
 
 std::size_t QueuedBytesOf(const TelemetryPush& push) {
   return sizeof push + push.key.principal.size() + push.client_id.size() + push.payload.size();
@@ -44,6 +45,7 @@ TelemetrySession& ClientTelemetry::SessionOf(const InstanceKey& key,
   const Duration kept =
       std::max<Duration>(kInstanceKeptMin, 2 * std::chrono::milliseconds(wanted.interval_ms));
   TelemetrySession& session = table_.Use(key, scope_.Now() + kept);
+  NoteEvictions();
   if (session.subscription_id != wanted.id) session = {.subscription_id = wanted.id};
   return session;
 }
@@ -74,6 +76,7 @@ KafkaError ClientTelemetry::Push(TelemetryPush push, const ClientSubscription& w
     return error;
   if (Enqueue(std::move(push))) return KafkaError::kNone;
   ++pushes_shed_;
+  NoteLoss("pushes arrive faster than it can decode them");
   return KafkaError::kThrottlingQuotaExceeded;
 }
 
@@ -134,7 +137,9 @@ void ClientTelemetry::OnDecoded(const InstanceKey& key, Result<PushedMetrics> me
   if (metrics) {
     ++pushes_stored_;
     series_dropped_ += metrics->dropped;
-    return table_.SetMetrics(key, std::make_shared<const PushedMetrics>(std::move(*metrics)));
+    if (metrics->truncated) NoteLoss("a client or a user has too many series");
+    table_.SetMetrics(key, std::make_shared<const PushedMetrics>(std::move(*metrics)));
+    return NoteEvictions();
   }
   ++pushes_invalid_;
   table_.SetMetrics(key, nullptr);
@@ -152,6 +157,21 @@ void ClientTelemetry::ExpireLater() {
     table_.RemoveExpired(scope_.Now());
     if (table_.totals().instances > 0) ExpireLater();
   });
+}
+
+void ClientTelemetry::NoteLoss(std::string_view cause) {
+  loss_cause_ = cause;
+  loss_time_ = scope_.Now();
+}
+
+void ClientTelemetry::NoteEvictions() {
+  const std::uint64_t evictions = table_.evictions_with_metrics();
+  if (std::exchange(evictions_noted_, evictions) != evictions)
+    NoteLoss("it has no room for more client instances");
+}
+
+std::string_view ClientTelemetry::RecentLoss() const {
+  return scope_.Now() - loss_time_ <= kTelemetryLossReported ? loss_cause_ : "";
 }
 
 void ClientTelemetry::Collect(admin::MetricsText& out) const {

@@ -16,6 +16,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "base/scope.h"
 #include "broker/kafka/clients/instance_table.h"
@@ -45,6 +46,8 @@ class ClientTelemetry {
   kafka::KafkaError Push(TelemetryPush push, const ClientSubscription& wanted);
 
   const InstanceTable& table() const { return table_; }
+  // Why it has dropped metrics for lack of room within the last minute; empty if it has not.
+  std::string_view RecentLoss() const;
   // The broker's own metrics about telemetry.
   void Collect(admin::MetricsText& out) const;
 
@@ -59,6 +62,8 @@ class ClientTelemetry {
   void DecodeNext();
   void OnDecoded(const InstanceKey& key, Result<PushedMetrics> metrics);
   void ExpireLater();
+  void NoteLoss(std::string_view cause);
+  void NoteEvictions();
 
   const std::size_t queue_bytes_max_;
   SubscriptionMatcher subscriptions_;
@@ -72,6 +77,9 @@ class ClientTelemetry {
   std::uint64_t pushes_invalid_ = 0;
   std::uint64_t pushes_shed_ = 0;
   std::uint64_t series_dropped_ = 0;
+  std::uint64_t evictions_noted_ = 0;
+  std::string_view loss_cause_;
+  Instant loss_time_;
   Scope scope_;
 };
 

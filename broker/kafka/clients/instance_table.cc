@@ -96,8 +96,10 @@ void InstanceTable::Remove(const InstanceKey& key) {
 
 void InstanceTable::EvictOne(const Ranking& ranking) {
   const std::string& principal = ranking.rbegin()->second;
-  Remove({principal, users_.at(principal).by_last_use.begin()->second});
+  const InstanceKey key{principal, users_.at(principal).by_last_use.begin()->second};
   ++evictions_;
+  if (MetricsOf(key)) ++evictions_with_metrics_;
+  Remove(key);
 }
 
 void InstanceTable::RemoveExpired(Instant now) {

@@ -69,6 +69,8 @@ class InstanceTable {
   std::vector<PushedMetricsPtr> AllMetrics() const;
   const Totals& totals() const { return totals_; }
   std::uint64_t evictions() const { return evictions_; }
+  // Those of them in which metrics were lost.
+  std::uint64_t evictions_with_metrics() const { return evictions_with_metrics_; }
 
  private:
   struct Instance {
@@ -97,6 +99,7 @@ class InstanceTable {
   Totals totals_;
   std::uint64_t uses_ = 0;
   std::uint64_t evictions_ = 0;
+  std::uint64_t evictions_with_metrics_ = 0;
 };
 
 }  // namespace kronika::broker

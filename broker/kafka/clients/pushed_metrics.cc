@@ -177,8 +177,9 @@ class PushDecoder {
                             Last(sum.bytes, otlp::kTemporality).number == otlp::kCumulative;
     ForEach(data.bytes, otlp::kPoint, [&](auto point) {
       // Rejected points count as well, so that a flood of repeats costs little.
-      const bool added = ++points_ <= 2 * limits_.series && out_.series < limits_.series &&
-                         AddPoint(name, is_counter, point, of_resource);
+      const bool has_room = ++points_ <= 2 * limits_.series && out_.series < limits_.series;
+      if (!has_room) out_.truncated = true;
+      const bool added = has_room && AddPoint(name, is_counter, point, of_resource);
       ++(added ? out_.series : out_.dropped);
     });
   }
@@ -197,7 +198,11 @@ class PushDecoder {
     for (const auto& [label, text] : labels) line += text;
     const std::size_t hash = std::hash<std::string>{}(line);
     line += fmt::format("}} {}\n", value);
-    if (out_.bytes() + line.size() > limits_.bytes || !seen_.insert(hash).second) return false;
+    if (out_.bytes() + line.size() > limits_.bytes) {
+      out_.truncated = true;
+      return false;
+    }
+    if (!seen_.insert(hash).second) return false;
     (is_counter ? out_.counters : out_.gauges) += line;
     return true;
   }

@@ -47,6 +47,7 @@ struct PushedMetrics {
   std::string counters;  // lines of kClientCounters
   std::size_t series = 0;
   std::size_t dropped = 0;  // beyond a limit, repeated, or neither a gauge nor a sum
+  bool truncated = false;   // some were beyond a limit
 
   std::size_t bytes() const { return gauges.size() + counters.size(); }
 };

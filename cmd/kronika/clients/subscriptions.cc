@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <set>
+
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/units.h"
 #include "cmd/client/admin/configs.h"
@@ -34,7 +36,27 @@ int ShowSubscriptions(const Arguments&, client::Cluster& cluster, Format format)
   return kExitOk;
 }
 
+// The brokers accept these as Kafka does, but they would not do what the user means.
+Status CheckSubscriptionOptions(const Arguments& arguments) {
+  for (const std::string& prefix : arguments.List("--metrics")) {
+    if (prefix == "*" || (!prefix.empty() && !prefix.ends_with('*'))) continue;
+    return Fail(ErrorCode::kInvalidArgument,
+                "expected the beginning of a name without a wildcard, such as "
+                "org.apache.kafka.producer.",
+                "--metrics");
+  }
+  std::set<std::string> selectors;
+  for (const std::string& condition : arguments.List("--match")) {
+    if (selectors.insert(condition.substr(0, condition.find('='))).second) continue;
+    return Fail(ErrorCode::kInvalidArgument,
+                "a selector can have only one pattern; write alternatives as 'a|b'", "--match");
+  }
+  return {};
+}
+
 int SetSubscription(const Arguments& arguments, client::Cluster& cluster, Format format) {
+  if (const Status valid = CheckSubscriptionOptions(arguments); !valid)
+    return UsageError(valid.error());
   const std::string interval_ms = ExpandUnits("interval.ms", arguments.Text("--interval"));
   const std::string& name = arguments.Text("NAME");
   const std::string metrics = arguments.Has("--metrics")
@@ -96,7 +118,7 @@ CommandList SubscriptionCommands() {
                  .repeated = true},
                 {.name = "--interval",
                  .value = "DURATION",
-                 .help = "Time between two pushes of a client",
+                 .help = "Time between two pushes of a client; without a unit, in milliseconds",
                  .default_value = "30s"},
                 {.name = "--match",
                  .value = "SELECTOR=REGEX",

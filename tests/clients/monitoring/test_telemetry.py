@@ -47,7 +47,9 @@ class Telemetry(ClusterTest):
         self.assertEqual([{"name": "all", "metrics": "a.,b.", "interval_ms": 2000, "match": "client_id=orders-.*"}], self.subscriptions())
         self.assertEqual([["a.", "b."], []], [telemetry.Instance(self.connect(name)).subscription["requested_metrics"]
                                               for name in ("orders-1", "billing")])
-        self.assertIn("one of the selectors", self.cluster.command("client", "subscribe", "x", "--match", "user=a", check=False).stderr)
+        for words, cause in ((["--match=user=a"], "one of the selectors"), (["--match=client_id=a{1,3}"], "comma"),
+                             (["--match=client_id=a", "--match=client_id=b"], "only one pattern"), (["--metrics=a.*"], "wildcard")):
+            self.assertIn(cause, self.cluster.command("client", "subscribe", "x", *words, check=False).stderr)
         self.assertIn("does not exist", self.cluster.command("client", "unsubscribe", "x", check=False).stderr)
         link = self.folder / "kafka-configs.sh"
         link.symlink_to(BINARY)
@@ -118,6 +120,17 @@ class Telemetry(ClusterTest):
 
     def test_franz_go(self):
         self.push_in_each_codec("franz-go")
+
+
+class Dropped(ClusterTest):
+    BROKERS = 1
+
+    def test_health_says_that_series_are_dropped(self):
+        self.cluster.command("client", "subscribe", "all")
+        instance = telemetry.Instance(self.enterContext(wire.Connection(self.cluster.port(0))))
+        self.assertEqual(0, instance.push(b"".join(telemetry.gauge(f"m{number}", 1) for number in range(10_001))))
+        wait_for(lambda: "too many series" in self.cluster.command("cluster", "health").stderr, 30, "health warns")
+        self.assertIn('kronika_health_warning{kind="telemetry_dropped"} 1\n', self.cluster.get(0, "/metrics"))
 
 
 @long_form

@@ -86,6 +86,19 @@ TEST_F(Telemetry, AClientGetsTheSumOfItsSubscriptions) {
   EXPECT_EQ(Push(), kAccepted);
 }
 
+TEST_F(Telemetry, ALibraryThatWouldAbortIsAskedForNothing) {
+  Set("all", "metrics", "*");
+  const auto asked_of = [this](std::string_view name, std::string_view version) {
+    cluster_.Call(kafka::ApiVersionsRequest{name, version}, 3);
+    push_ = {};
+    return Get().requested_metrics.size();
+  };
+  EXPECT_EQ(asked_of("librdkafka", "2.5.0"), 0U);
+  EXPECT_EQ(asked_of("confluent-kafka-python", "2.5.0-rdkafka-2.5.0"), 0U);
+  EXPECT_EQ(asked_of("librdkafka", "2.5.3"), 1U);
+  EXPECT_EQ(asked_of("other", "2.5.0"), 1U);
+}
+
 TEST_F(Telemetry, RequestsKeepTheIntervalButForTheLastPush) {
   SubscribeToAll();
   EXPECT_EQ(Get().error_code, kThrottled);
@@ -167,6 +180,31 @@ TEST_F(Telemetry, AFullQueueShedsOnlyTheBusyPrincipal) {
   while (sent < 100 && push("User:busy") == kAccepted) continue;
   EXPECT_LT(sent, 10U);
   EXPECT_EQ(push("User:calm"), kAccepted);
+  EXPECT_TRUE(telemetry.RecentLoss().contains("faster"));
+}
+
+TEST_F(Telemetry, OnlyALossForLackOfRoomIsReportedAndOnlyForAMinute) {
+  ClientTelemetry telemetry(cluster_.loop, 64 << 10);
+  const ClientSubscription wanted{.metric_prefixes = {"*"}};
+  std::uint32_t instances = 0;
+  const auto subscribe_many = [&] {
+    for (int i = 0; i < 200; ++i) telemetry.Subscribe({"User:a", InstanceId(++instances)}, wanted);
+    return telemetry.RecentLoss();
+  };
+  const auto push = [&](const std::string& metrics) {
+    telemetry.Push({.key = {"User:a", InstanceId(++instances)}, .payload = Slice::CopyOf(metrics)},
+                   wanted);
+    cluster_.scheduler.RunFor(1s);
+    return telemetry.RecentLoss();
+  };
+  EXPECT_EQ(subscribe_many(), "");  // the evicted ones had no metrics
+  EXPECT_EQ(push(Gauge("repeated", Point(1)) + Gauge("repeated", Point(2))), "");
+  EXPECT_TRUE(subscribe_many().contains("instances"));
+  cluster_.scheduler.RunFor(61s);
+  EXPECT_EQ(telemetry.RecentLoss(), "");
+  std::string many;
+  for (int i = 0; i < 1000; ++i) many += Gauge(std::to_string(i), Point(1));
+  EXPECT_TRUE(push(many).contains("series"));
 }
 
 TEST(TelemetryInstances, AFloodIsBoundedAndDisplacesOnlyItsOwn) {
