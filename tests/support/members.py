@@ -259,14 +259,14 @@ def tasks_in(lists):
 class StreamsMember:
     """Speaks StreamsGroupHeartbeat by hand. It takes and releases tasks at once, and reports them only when they have changed."""
 
-    def __init__(self, connection, group, topology, member="first", **more):
-        self.connection, self.names = connection, {"group_id": group, "member_id": member}
+    def __init__(self, connection, group, topology, member="first", version=1, **more):
+        self.connection, self.names, self._version = connection, {"group_id": group, "member_id": member}, version
         self.next, self.active, self.told = joining(group, topology, member) | more, set(), None
         self._owned = {"active_tasks": [], "standby_tasks": [], "warmup_tasks": []}
 
     def beat(self):
         """Returns the answer. After an error the same heartbeat is sent again."""
-        self.told = told = APIS["StreamsGroupHeartbeat"].ask(self.connection, **self.next)
+        self.told = told = APIS["StreamsGroupHeartbeat"].ask(self.connection, self._version, **self.next)
         if told["error_code"]:
             return told
         self.next = self.names | {"member_epoch": told["member_epoch"], "endpoint_information_epoch": told["endpoint_information_epoch"]}

@@ -170,7 +170,7 @@ class FromKafka4(CopyCases, MirrorTest):
             with wire.Connection(cluster.port(0)) as connection:
                 node, = self.wait(lambda: (told := connection.find_coordinator(group))[0] == 0 and told[1:2], "it has a coordinator")
             connection = self.enterContext(wire.Connection(cluster.port(node - 1)))
-            member = members.StreamsMember(connection, group, members.counting(topic))
+            member = members.StreamsMember(connection, group, members.counting(topic), version=0)
             self.wait(lambda: member.beat() and member.active, "the member has its task")
             return member
         self.source.command("group", "config", group, "streams.num.standby.replicas=2")
