@@ -146,7 +146,7 @@ void BrokerMirrors::ThrottleFirstCopies() {
   std::uint64_t throttled_links = 0;
   for (const auto& [id, link] : links_) {
     copied_bytes += link.summary.copied_bytes;
-    if (link.summary.totals.yields && !link.summary.paused) ++throttled_links;
+    if (link.summary.totals.yields) ++throttled_links;
   }
   throttle_.Update(scope_.Now(), environment_.local_load(), copied_bytes,
                    FirstCopyRateMin(environment_));
@@ -154,8 +154,8 @@ void BrokerMirrors::ThrottleFirstCopies() {
   if (share) *share /= std::max<std::uint64_t>(throttled_links, 1);
   for (auto& [id, link] : links_) {
     if (!link.puller) continue;
-    link.puller->SetFirstCopyRate(link.summary.totals.yields ? share : std::nullopt);
-    link.summary.throttled = !link.summary.paused && link.puller->ThrottlesFirstCopy();
+    link.puller->SetFirstCopyRate(link.summary.totals.needs_rate ? share : std::nullopt);
+    link.summary.throttled = link.summary.totals.yields && link.puller->ThrottlesFirstCopy();
   }
 }
 
@@ -217,10 +217,11 @@ void BrokerMirrors::Copy(Watched& watched, std::int32_t number, const PartitionS
   const bool keeps_failing = copy->HasFailedFor(kMirrorFailingAfter);
   link.counting.Add(topic.name, number, report, keeps_failing);
   if (copy->phase() == PartitionCopy::Phase::kOver) return;
-  // Also while it cannot copy, so that the rate is in force when it continues.
-  if (!copy->credit().caught_up()) link.counting.yields = true;
-  if (copy->InFirstCopy() && !keeps_failing && !link.summary.paused)
-    link.counting.first_copy = true;
+  const bool is_subject_to_rate = !copy->credit().caught_up();
+  if (is_subject_to_rate) link.counting.needs_rate = true;
+  if (keeps_failing || link.summary.paused) return;
+  if (copy->InFirstCopy()) link.counting.first_copy = true;
+  if (is_subject_to_rate) link.counting.yields = true;
 }
 
 void BrokerMirrors::Summarize(Link& link) {

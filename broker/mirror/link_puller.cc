@@ -60,16 +60,8 @@ struct LinkPuller::Response {
   std::size_t next = 0;  // in `partitions`
   std::size_t bytes = 0;
   std::size_t new_bytes = 0;
-  std::size_t bytes_without_credit = 0;
-  std::size_t free_bytes = 0;
   bool has_backlog = false;
-  bool needs_rate = false;
 };
-
-bool LinkPuller::FetchPlan::Names(PartitionCopy& copy) const {
-  if (copy.credit().caught_up()) return !only_first_copies;
-  return !only_free || copy.FreeBytes() > 0;
-}
 
 void LinkPuller::OfferQueue::Push(PartitionCopyPtr copy) {
   const std::size_t bytes = copy->held_bytes();
@@ -241,17 +233,18 @@ std::optional<LinkPuller::FetchPlan> LinkPuller::PlanFetch(const Lane& lane) {
   const Instant now = scope_.Now();
   if (lane.to_fetch.empty() || (!lane.to_offer.empty() && now < lane.offer_until))
     return std::nullopt;
-  FetchPlan plan{.throttled = ThrottlesFirstCopy()};
-  plan.rate = plan.throttled ? first_copy_rate_.value_or(0) : link_->bytes_per_second;
+  FetchPlan plan{.rate = link_->bytes_per_second};
+  if (ThrottlesFirstCopy())
+    plan = {.rate = first_copy_rate_.value_or(0), .kind = FetchKind::kFirstCopies};
   const bool waits_for_rate = plan.rate > 0 && !lane.keeps_turn;
-  const Instant due = waits_for_rate ? std::max(lane.fetch_at, rate_allows_at_) : lane.fetch_at;
-  const bool is_turn_of_credits =
-      plan.throttled && lane.free_bytes > 0 && !lane.last_was_free && now >= lane.free_fetch_at;
-  plan.only_free = now < due || is_turn_of_credits;
-  plan.only_first_copies =
-      plan.throttled && !plan.only_free && lane.last_was_free && lane.needs_rate;
-  if (now < due && (!plan.throttled || now < lane.free_fetch_at)) {
-    Schedule(plan.throttled ? std::min(due, lane.free_fetch_at) : due);
+  Instant due = waits_for_rate ? std::max(lane.fetch_at, rate_allows_at_) : lane.fetch_at;
+  if (plan.kind == FetchKind::kFirstCopies) {
+    if (now < due || (lane.last_kind == plan.kind && now >= lane.caught_up_fetch_at))
+      plan = {.kind = FetchKind::kCaughtUp};
+    due = std::min(due, lane.caught_up_fetch_at);
+  }
+  if (now < due) {
+    Schedule(due);
     return std::nullopt;
   }
   // A response, its batches, and those of earlier responses take a third each.
@@ -265,8 +258,8 @@ std::optional<LinkPuller::FetchPlan> LinkPuller::PlanFetch(const Lane& lane) {
   const auto sharing = std::ranges::count(lanes_ | std::views::values, true, &Lane::needs_rate);
   const std::size_t piece =
       plan.rate / std::max<std::size_t>(static_cast<std::size_t>(sharing), 1) / pieces;
-  plan.bytes =
-      std::clamp(piece + (plan.only_free ? lane.free_bytes : 0), kPullBytesMin, plan.bytes);
+  const std::size_t credit = plan.kind == FetchKind::kFirstCopies ? lane.credit_bytes : 0;
+  plan.bytes = std::clamp(piece + credit, kPullBytesMin, plan.bytes);
   return plan;
 }
 
@@ -274,14 +267,16 @@ void LinkPuller::Fetch(std::int32_t broker, Lane& lane) {
   const auto plan = PlanFetch(lane);
   if (!plan) return;
   lane.fetching = true;
-  lane.last_was_free = plan->only_free;
+  lane.last_kind = plan->kind;
   std::vector<MirrorSource::Query> queries;
   queries.reserve(lane.to_fetch.size());
   auto step = [this, broker, &lane, plan = *plan, left = lane.to_fetch.size(),
                queries = std::move(queries)]() mutable {
     const std::size_t count = std::min(left, kCopiesPerTurn);
-    TakeQueries(lane.to_fetch, count, lane.asked, queries,
-                [&](PartitionCopy& copy) { return plan.Names(copy); });
+    TakeQueries(lane.to_fetch, count, lane.asked, queries, [&](PartitionCopy& copy) {
+      return plan.kind == FetchKind::kAll ||
+             copy.credit().caught_up() == (plan.kind == FetchKind::kCaughtUp);
+    });
     left -= count;
     if (left == 0) SendFetch(broker, lane, std::move(queries), plan);
     return left == 0;
@@ -293,8 +288,7 @@ void LinkPuller::SendFetch(std::int32_t broker, Lane& lane,
                            std::vector<MirrorSource::Query> queries, FetchPlan plan) {
   lane.asked_at = scope_.Now();
   if (queries.empty()) {
-    lane.free_fetch_at = lane.asked_at + PauseAfterPull(lane.to_fetch.size());
-    if (!plan.only_free) lane.fetch_at = lane.free_fetch_at;
+    PlanPause(lane, {.plan = plan}, lane.to_fetch.size());
     return EndFetch(lane);
   }
   auto take = [this, &lane, plan](Result<std::vector<MirrorSource::Fetched>> fetched) {
@@ -310,7 +304,7 @@ void LinkPuller::SendFetch(std::int32_t broker, Lane& lane,
       return ReadResponse(lane, response);
     });
   };
-  const bool may_wait = lane.to_offer.empty() && !plan.only_free && !plan.only_first_copies;
+  const bool may_wait = lane.to_offer.empty() && plan.kind == FetchKind::kAll;
   source_.Fetch(*link_, broker, std::move(queries),
                 {.bytes = plan.bytes,
                  .partition_bytes = std::min(plan.bytes, kPullPartitionBytesMax),
@@ -335,7 +329,9 @@ bool LinkPuller::ReadResponse(Lane& lane, Response& response) {
     if (fetched.error == KafkaError::kFetchSessionIdNotFound) lane.keeps_turn = true;
     copy.OnFetched(std::move(fetched), lane.asked_at);
     response.new_bytes += copy.held_bytes();
-    response.bytes_without_credit += copy.credit().Spend(copy.held_bytes());
+    const std::size_t earned = copy.credit().Take();
+    if (response.plan.kind == FetchKind::kFirstCopies)
+      lane.credit_bytes = std::min(lane.credit_bytes + earned, FirstCopyCredit::kBytesMax);
   }
   for (std::size_t left = kCopiesPerTurn; !lane.asked.empty(); --left) {
     if (left == 0) return false;
@@ -344,36 +340,31 @@ bool LinkPuller::ReadResponse(Lane& lane, Response& response) {
     if (!answered) copy->OnUnchanged(lane.asked_at);
     copy->OnResponse(/*had_room=*/response.bytes < response.plan.bytes / 2);
     response.has_backlog = response.has_backlog || copy->HasBacklog();
-    if (copy->HasBacklog() && !(response.plan.throttled && copy->credit().caught_up()))
-      response.needs_rate = true;
-    response.free_bytes += copy->FreeBytes();
     Enqueue(std::move(copy));
   }
-  PlanPause(lane, response);
+  PlanPause(lane, response, response.answered.size());
   EndFetch(lane);
   return true;
 }
 
-void LinkPuller::PlanPause(Lane& lane, const Response& response) {
+void LinkPuller::PlanPause(Lane& lane, const Response& response, std::size_t partitions) {
   const FetchPlan& plan = response.plan;
   std::size_t charged = lane.keeps_turn ? response.new_bytes : response.bytes;
-  if (plan.throttled) charged = response.bytes_without_credit;
+  if (plan.kind == FetchKind::kFirstCopies) {
+    const std::size_t covered = std::min(response.new_bytes, lane.credit_bytes);
+    lane.credit_bytes -= covered;
+    charged = response.new_bytes - covered;
+  }
   if (plan.rate > 0 && charged > 0) {
     const Duration cost(static_cast<std::int64_t>(charged * 1'000'000'000 / plan.rate));
     rate_allows_at_ = std::max(rate_allows_at_, lane.asked_at) + cost;
   }
-  if (response.new_bytes > 0) lane.keeps_turn = false;
-  const Instant after_pause = lane.asked_at + PauseAfterPull(response.answered.size());
-  if (!plan.only_free && (response.bytes == 0 || !response.has_backlog))
-    lane.fetch_at = after_pause;
-  if (!plan.only_free) lane.needs_rate = response.needs_rate;
-  lane.free_bytes = std::max(response.free_bytes, plan.only_first_copies ? lane.free_bytes : 0);
-  const bool free_backlog = response.bytes > 0 && response.free_bytes > plan.bytes / 2;
-  if (free_backlog) {
-    lane.free_fetch_at = lane.asked_at;
-  } else if (plan.only_free) {
-    lane.free_fetch_at = after_pause;
-  }
+  const bool is_limited = plan.kind != FetchKind::kCaughtUp;
+  if (is_limited && response.new_bytes > 0) lane.keeps_turn = false;
+  if (is_limited) lane.needs_rate = response.has_backlog;
+  if (response.bytes == 0 || !response.has_backlog)
+    (is_limited ? lane.fetch_at : lane.caught_up_fetch_at) =
+        lane.asked_at + PauseAfterPull(partitions);
 }
 
 void LinkPuller::EndFetch(Lane& lane) {

@@ -8,9 +8,8 @@
 // 4. After a new connection, a lane keeps its turn until it gets new records, and pays only for
 //    those. Otherwise a low rate could let each connection expire before it has copied anything.
 // 5. A fetch names all partitions of its lane, so it is built and its response is read in steps.
-// 6. A link without a rate of its own obeys the first-copy rate. Fetches in between name only the
-//    partitions that have a credit (first_copy_credit.h). After one of those, the source's session
-//    begins with these partitions, so the next fetch leaves out the ones that have caught up.
+// 6. A link without a rate of its own obeys the first-copy rate. Meanwhile a lane fetches its first
+//    copies and its other partitions in turns: the source decides who gets the room in a response.
 #pragma once
 
 #include <deque>
@@ -56,6 +55,8 @@ class LinkPuller {
     std::deque<std::pair<PartitionCopyPtr, std::size_t>> copies_;
     std::size_t held_bytes_ = 0;
   };
+  // Which partitions of its lane a fetch names.
+  enum class FetchKind : std::uint8_t { kAll, kFirstCopies, kCaughtUp };
   struct Lane {
     Copies to_locate;
     Copies to_fetch;  // those that were served last come last
@@ -65,23 +66,19 @@ class LinkPuller {
     Instant asked_at;
     Duration round_trip{};  // of the last fetch
     Instant fetch_at;
-    Instant offer_until;  // the next fetch waits so long for `to_offer`, to include them
+    Instant caught_up_fetch_at;  // the same for fetches of the kind kCaughtUp
+    Instant offer_until;         // the next fetch waits so long for `to_offer`, to include them
     bool keeps_turn = false;
-    std::size_t free_bytes = 0;  // the credits of the partitions in the last response
-    Instant free_fetch_at;
-    bool last_was_free = false;
     bool needs_rate = true;  // it has a backlog that the rate applies to
+    FetchKind last_kind = FetchKind::kAll;
+    std::size_t credit_bytes = 0;  // that its first copies have earned together
 
     bool busy() const { return fetching || !asked.empty(); }
   };
   struct FetchPlan {
     std::size_t bytes = 0;
     std::uint64_t rate = 0;  // that it is charged at; 0: none
-    bool throttled = false;  // by the first-copy rate
-    bool only_free = false;  // it names only partitions with a credit
-    bool only_first_copies = false;
-
-    bool Names(PartitionCopy& copy) const;
+    FetchKind kind = FetchKind::kAll;
   };
   struct Response;
 
@@ -106,7 +103,7 @@ class LinkPuller {
   // One step each. True: it was the last.
   bool ReadResponse(Lane& lane, Response& response);
   bool RestartFetch(Lane& lane, const std::string& problem);
-  void PlanPause(Lane& lane, const Response& response);
+  void PlanPause(Lane& lane, const Response& response, std::size_t partitions);
   void EndFetch(Lane& lane);
   void Offer(Lane& lane);
 

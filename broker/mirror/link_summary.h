@@ -23,7 +23,9 @@ struct CopyTotals {
   Finding failing = {};
   Finding lost = {};  // counts records
   bool first_copy = false;
-  bool yields = false;  // some copy is subject to the first-copy rate
+  bool needs_rate =
+      false;            // some copy is subject to the first-copy rate, or will be when it resumes
+  bool yields = false;  // one of those is running
 
   void Add(std::string_view topic, std::int32_t number, const MirrorPartitionReport& partition,
            bool keeps_failing);

@@ -301,12 +301,6 @@ std::int64_t PartitionCopy::BehindSinceMs(const MirrorPosition& position,
   return noted_ms >= 0 && since_ms - noted_ms < kNotedLagStepMs ? noted_ms : since_ms;
 }
 
-std::size_t PartitionCopy::FreeBytes() const {
-  const std::int64_t fetched_end =
-      batches_.empty() ? query_.offset : HeaderOfFetched(batches_.back()).next_offset();
-  return credit_.FreeBytes(source_end_ - fetched_end);
-}
-
 void PartitionCopy::NoteSourceEnd(std::int64_t end, Instant at) {
   if (source_end_ >= 0 && end > source_end_) credit_.OnSourceGrowth(end - source_end_);
   source_end_ = end;

@@ -55,8 +55,6 @@ class PartitionCopy {
   // The source has more than was fetched.
   bool HasBacklog() const { return source_end_ > query_.offset; }
   FirstCopyCredit& credit() { return credit_; }
-  // What may be fetched next regardless of the first-copy rate.
-  std::size_t FreeBytes() const;
   bool HasFailedFor(Duration time) const;
   // Adds what is known of the source.
   void AddTo(MirrorPartitionReport& report) const;

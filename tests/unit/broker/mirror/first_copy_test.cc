@@ -91,6 +91,21 @@ TEST_F(MirrorPullBesideProducers, AFirstCopyGetsItsRateBehindBusyPartitionsOfIts
   EXPECT_GE(position.copied_end, source.end - 200);
 }
 
+TEST_F(MirrorPullBesideProducers, ManyWrittenFirstCopiesKeepTheRateAndStarveNoOther) {
+  source.keeps_session = true;
+  position.copied_end = source.end;
+  Publish(21);
+  for (int step = 0; step < 100; ++step) {
+    source.Write(1);
+    scheduler.RunFor(std::chrono::milliseconds(10));
+    EXPECT_GE(position.copied_end, source.end - 10);
+  }
+  // Twice the growth of twenty partitions, and the rate.
+  std::int64_t copied = 0;
+  for (int number = 1; number <= 20; ++number) copied += logs[number].position.copied_end;
+  EXPECT_NEAR(static_cast<double>(copied), 4000, 500);
+}
+
 TEST_F(MirrorPullBesideProducers, TheLastLaneWithABacklogGetsTheWholeRate) {
   source.brokers = 6;
   source.round_trip = std::chrono::milliseconds(40);
@@ -124,6 +139,15 @@ TEST_F(MirrorPullBesideProducers, AResumedFirstCopyYieldsFromItsFirstFetch) {
   link.state = metadata::LinkState::kActive;
   Publish();
   EXPECT_LT(MeasureRate(1), 3 * kRateMin);
+}
+
+TEST_F(MirrorPullBesideProducers, ALinkThatKeepsFailingDoesNotCountAsYielding) {
+  SaturateAt(2 * kRateMin);
+  Publish();
+  Wait(2);
+  source.reachable = false;
+  Wait(35);
+  EXPECT_FALSE(Gather().throttled);
 }
 
 TEST_F(MirrorPullBesideProducers, ALargeBatchLeavesNoDebtOnceTheProducersStop) {
