@@ -284,7 +284,9 @@ groups:
           runbook: docs/operate/alerts.md#kronikaobjectslost
 
       - alert: KronikaHealthWarning
-        expr: kronika_health_warning{kind=~"broker_unfit|repair_blocked|move_set_aside|mirror_failing|schema_registry"} == 1
+        expr: >-
+          kronika_health_warning{kind=~"broker_unfit|repair_blocked|move_set_aside|mirror_failing|schema_registry"} == 1
+          or kronika_health_warning{kind=~"kerberos_failing|token_secret_differs"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:

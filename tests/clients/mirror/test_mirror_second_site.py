@@ -97,6 +97,7 @@ class SecondSite(MirrorTest):
         produce(self.cluster, topic, range(1000))
         self.assertEqual([topic], self.reverse()["continued"])
         self.back.await_copy(self.cluster, topic)
+        self.wait(lambda: self.source.metric(0, "kronika_mirror_copied_records_total") >= 1000, "the metrics are updated")
         self.assertEqual(1000, self.source.metric(0, "kronika_mirror_copied_records_total"))
         self.assertLess(self.source.metric(0, "kronika_mirror_copied_bytes_total"), 200_000)
         end = end_of(self.cluster, topic)
