@@ -282,7 +282,7 @@ Tool AclsTool() {
           Repeated("--topic", "name", "A topic; '*' is all"),
           Repeated("--group", "name", "A consumer group; '*' is all"),
           Repeated("--transactional-id", "id", "A transactional id; '*' is all"),
-          Repeated("--delegation-token", "id", "A delegation token of Apache Kafka"),
+          Repeated("--delegation-token", "id", "A delegation token"),
           Repeated("--user-principal", "principal", "The owner of such tokens"),
           {.name = "--cluster", .help = "The cluster"},
           {.name = "--resource-pattern-type",
