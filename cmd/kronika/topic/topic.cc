@@ -12,6 +12,7 @@
 #include "cmd/cli/offsets_deletion.h"
 #include "cmd/cli/watch.h"
 #include "cmd/client/admin/admin.h"
+#include "cmd/client/admin/configs.h"
 #include "cmd/client/admin/topic_changes.h"
 #include "cmd/client/transactions.h"
 #include "cmd/kronika/topic/topic_create.h"

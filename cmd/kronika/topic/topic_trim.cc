@@ -7,6 +7,7 @@
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/time_text.h"
 #include "cmd/client/admin/admin.h"
+#include "cmd/client/admin/configs.h"
 #include "cmd/client/admin/trim.h"
 #include "cmd/client/net/clock.h"
 
