@@ -11,7 +11,7 @@ Done<void> DiskPacer::TimeSync(Done<void> done) {
     const double seconds = std::chrono::duration<double>(now - began).count();
     window_.sync_seconds += seconds;
     window_.sync_seconds_squared += seconds * seconds;
-    journal_busy_until_ = now + kHold;
+    if (has_producers_()) journal_busy_until_ = now + kHold;
     if (now - window_began_ >= kWindow) {
       window_.seconds = std::chrono::duration<double>(now - window_began_).count();
       rate_.Update(std::exchange(window_, {}));

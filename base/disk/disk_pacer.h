@@ -2,13 +2,16 @@
 // behind the journal and the writes to segments (docs/decisions/0044).
 //
 // Used on the loop by the Files of the segments, and by those of a journal on the same device.
-// 1. It throttles only while BackgroundRate sets a limit and the journal has synced within kHold.
+// 1. It throttles only while BackgroundRate sets a limit, the journal has synced within kHold, and
+//    producers use it. Otherwise the entries that record uploads would throttle the uploads.
 // 2. Throttled reads go to the disk in evenly spaced pieces, earliest deadline first.
 // 3. At its deadline a read goes ahead whatever the rate.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <utility>
 
 #include "base/disk/background_rate.h"
 #include "base/disk/files.h"
@@ -36,6 +39,9 @@ class DiskPacer {
         rate_(slow_sync),
         window_began_(loop.Now()),
         scope_(loop) {}
+
+  // Without this call, producers always count as active.
+  void WatchProducers(std::function<bool()> are_active) { has_producers_ = std::move(are_active); }
 
   // The completion for a synced write that begins now. It must not run after this object has ended.
   Done<void> TimeSync(Done<void> done);
@@ -65,6 +71,7 @@ class DiskPacer {
 
   Log& log_;
   const Duration slow_sync_;
+  std::function<bool()> has_producers_ = [] { return true; };
   BackgroundRate rate_;
   DiskWindow window_;
   Instant window_began_;

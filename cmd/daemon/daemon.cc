@@ -12,6 +12,7 @@
 #include "broker/kafka/login/key_download.h"
 #include "broker/kafka/login/key_file.h"
 #include "broker/recovery/survivor.h"
+#include "broker/replicas/replicas.h"
 #include "cmd/cli/build_info.h"
 #include "cmd/cli/command.h"
 #include "cmd/daemon/admin_service.h"
@@ -94,6 +95,12 @@ broker::BrokerConfig BrokerConfigOf(const config::Options& options,
           .ballast_bytes = broker::Ballast::BytesFor(options.disk_reserve_bytes),
           .segment_descriptors = segment_descriptors,
           .data_directory = AbsoluteDataDir(options)};
+}
+
+bool HasProducers(broker::Broker& broker) {
+  if (!broker.started()) return false;
+  const std::optional<Instant>& last = broker.replicas().counters().produced_at;
+  return last && broker.loop().Now() - *last < std::chrono::seconds(3);
 }
 
 }  // namespace
@@ -281,6 +288,8 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
   config.telemetry_loss = [this] {
     return server_ && server_->dispatcher() ? server_->dispatcher()->telemetry().RecentLoss() : "";
   };
+  if (directory_->pacer)
+    directory_->pacer->WatchProducers([this] { return broker_ && HasProducers(*broker_); });
   broker_ = std::make_unique<broker::Broker>(
       broker::BrokerSeams{.loop = loop_,
                           .journal_files = *directory_->journal.files,

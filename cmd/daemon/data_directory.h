@@ -35,7 +35,7 @@ struct DataDirectory {
   std::unique_ptr<Files> segments;
   std::unique_ptr<RocksKv> store;
   std::shared_ptr<const SyncCounts> segment_syncs;
-  std::shared_ptr<const DiskPacer> pacer;  // null with slow_sync_ms: 0
+  std::shared_ptr<DiskPacer> pacer;  // null with slow_sync_ms: 0
 
   // One line for people on failure: kNotFound: never formatted; kBusy: another process has it;
   // kFenced: it belongs to another broker or another journal; kShutdown: the loop was stopped

@@ -83,6 +83,16 @@ TEST_F(Pacer, ThrottlesOnlyIfReadsSlowABusyJournal) {
   EXPECT_EQ(pacer_->paused(), Duration::zero()) << "no consumer has waited";
 }
 
+TEST_F(Pacer, DoesNotThrottleForAJournalThatNoProducerUses) {
+  bool has_producers = false;
+  pacer_->WatchProducers([&] { return has_producers; });
+  Sync(milliseconds(50));
+  EXPECT_FALSE(pacer_->IsThrottling());
+  has_producers = true;
+  Sync(milliseconds(50));
+  EXPECT_TRUE(pacer_->IsThrottling());
+}
+
 TEST_F(Pacer, GrantsEvenPiecesAndSnapshotsGoFirst) {
   Sync(milliseconds(50));
   std::uint64_t consumer = 0, snapshot = 0;
