@@ -36,7 +36,6 @@ kafka::FetchRequest SourceSession::MakeRequest(const std::vector<Source::Query>&
   out.session_id = id_;
   out.session_epoch = epoch_;
   ++requests_;
-  std::map<Uuid, std::size_t> positions;
   for (std::size_t i = 0; i < queries.size(); ++i) {
     const Source::Query& query = queries[i];
     Entry& entry = entries_[{query.topic_id, query.partition}];
@@ -46,12 +45,12 @@ kafka::FetchRequest SourceSession::MakeRequest(const std::vector<Source::Query>&
         entry.bytes == limits.partition_bytes)
       continue;
     entry = {query.topic, query.offset, query.leader_epoch, limits.partition_bytes, i, requests_};
-    const auto [position, is_new] = positions.try_emplace(query.topic_id, out.topics.size());
-    if (is_new) {
+    // The source serves in this order, so a topic is repeated rather than moved to the front.
+    if (out.topics.empty() || out.topics.back().topic_id != query.topic_id) {
       out.topics.push_back({.topic = query.topic, .topic_id = query.topic_id});
       ids_[query.topic] = query.topic_id;
     }
-    auto& partition = out.topics[position->second].partitions.emplace_back();
+    auto& partition = out.topics.back().partitions.emplace_back();
     partition.partition = query.partition;
     partition.current_leader_epoch = query.leader_epoch;
     partition.fetch_offset = query.offset;

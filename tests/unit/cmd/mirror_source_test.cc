@@ -7,6 +7,7 @@
 
 #include "cmd/services/mirror/source_connection.h"
 #include "cmd/services/mirror/source_profile.h"
+#include "cmd/services/mirror/source_session.h"
 #include "proto/kafka/list_offsets.h"
 #include "proto/kafka/offset_for_leader_epoch.h"
 #include "tests/unit/cmd/fake_broker.h"
@@ -179,6 +180,15 @@ TEST(MirrorSourceProfile, IsAFileOfItsDirectoryAndServesOnlyItsOwnAddresses) {
   link.profile.insert(0, "./");
   EXPECT_FALSE(SourceOptions(directory, link));
   EXPECT_EQ(std::remove(path.c_str()), 0);
+}
+
+TEST(SourceSessions, ARequestKeepsTheOrderOfItsPartitionsAcrossTopics) {
+  const Uuid a{{1}};
+  const Uuid b{{2}};
+  const auto request = SourceSession().MakeRequest({{"a", a, 0}, {"b", b, 0}, {"a", a, 1}}, {});
+  ASSERT_EQ(request.topics.size(), 3U);
+  EXPECT_EQ(request.topics[1].topic_id, b);
+  EXPECT_EQ(request.topics[2].partitions.at(0).partition, 1);
 }
 
 }  // namespace
