@@ -194,6 +194,7 @@ void Leader::ResumeReads() {
 bool Leader::Tick(std::optional<std::uint64_t> shared) {
   const Options& options = state_.options;
   replication_.Tick();
+  MaybeConfirm();  // the members may have changed so that it needs no further answer
   if (transfer_to_ && ++transfer_ticks_ >= options.election_timeout_ticks) transfer_to_.reset();
   if (transfer_ticks_ == options.election_timeout_ticks / 2) MaybeTransfer();
   const std::uint64_t number = shared.value_or(++own_ticks_);

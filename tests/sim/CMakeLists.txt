@@ -51,6 +51,7 @@ endfunction()
 
 if(KRONIKA_TEST_BUILD)
   kronika_sim_world(core 1..300 1..20000 1000)
+  kronika_sim_test(core_seed_7707 sim kronika-sim core --seed 7707)  # a paused leader becomes the only voter
   kronika_sim_world(cluster 3..5 1..1000 120)  # sim_cluster_repeatable runs the seeds 1 and 2
   kronika_sim_world(transactions 3..8 1..1000 60)  # likewise
   kronika_sim_world(queues 8..9 1..1000 90)
