@@ -34,6 +34,7 @@ struct SimBucket {
   FakeBucket fake{loop, rng};
   FakeBucket unreachable{loop, rng, {.lost_request = 1}};
   std::optional<std::uint32_t> missing_class;  // reads find no key whose hash has this remainder
+  bool awaits_claim = false;                   // it has a copy's mark, which pauses all deletions
   std::function<void(ObjectCall, const std::string& key)> on_request;  // of all but listings
 };
 

@@ -46,6 +46,8 @@ std::vector<SegmentFileOnDisk> SegmentFilesOf(SimBroker& broker) {
 }  // namespace
 
 bool Corruption::FlipBit(SimBroker& victim) {
+  // A new copy gives up the damaged one, so it would wait for the claim.
+  if (cluster_.scenario().tiers && cluster_.bucket().awaits_claim) return false;
   cluster_.HealFaults();
   cluster_.load().mover().Rest();
   const auto sound = [this] { return cluster_.SoundAndAtRest(); };

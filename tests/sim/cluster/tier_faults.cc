@@ -151,6 +151,7 @@ void TierFaults::PutForeignMark() {
   const std::string key = broker::MarkKey(image->cluster, marks[nonce % std::size(marks)]);
   cluster_.bucket().fake.objects[key] = {"a copy's mark"};
   dispute_ = Dispute::kOpen;
+  cluster_.bucket().awaits_claim = true;
   claim_due_ = check_.OnForeignMark() + seconds(2);
   cluster_.log().Info("a copy of the cluster writes {}", key);
   cluster_.Count("foreign marks");
@@ -160,6 +161,7 @@ void TierFaults::Claim() {
   cluster_.HealFaults();
   if (cluster_.scheduler().Now() < claim_due_) cluster_.scheduler().RunUntil(claim_due_);
   dispute_ = Dispute::kClaimed;
+  cluster_.bucket().awaits_claim = false;
   check_.OnClaimAsked();
   const auto claimed = [this] {
     cluster_.HealFaults();
