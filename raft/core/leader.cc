@@ -67,6 +67,7 @@ Result<Index> Leader::ProposeMembership(const Membership& target, std::int64_t a
 
 void Leader::OnMembershipApplied() {
   replication_.AlignPeers();
+  MaybeConfirm();  // the new quorum may need no further answer
   MaybeCommit();
   replication_.WantSend();
   if (transfer_to_ && !state_.membership.IsVoter(*transfer_to_)) transfer_to_.reset();
@@ -194,7 +195,6 @@ void Leader::ResumeReads() {
 bool Leader::Tick(std::optional<std::uint64_t> shared) {
   const Options& options = state_.options;
   replication_.Tick();
-  MaybeConfirm();  // the members may have changed so that it needs no further answer
   if (transfer_to_ && ++transfer_ticks_ >= options.election_timeout_ticks) transfer_to_.reset();
   if (transfer_ticks_ == options.election_timeout_ticks / 2) MaybeTransfer();
   const std::uint64_t number = shared.value_or(++own_ticks_);

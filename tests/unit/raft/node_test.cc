@@ -149,6 +149,30 @@ TEST(Node, AReplicaIsReplacedThroughAJointConfiguration) {
   EXPECT_EQ(d.status().commit, a.status().commit);
 }
 
+// It must not take a tick: a tick without a Ready does not make the group read the status again.
+TEST(Node, APausedLeaderServesAsSoonAsItIsTheOnlyVoter) {
+  SeededRng rng(1);
+  Node leader(Replica(1), {}, Founding({1, 2}), rng);
+  Node leaving(Replica(2), {}, Founding({1, 2}), rng);
+  leader.Campaign();
+  Settle({&leader, &leaving});
+  Membership target = Voters({1});
+  target.metadata_index = 7;
+  ASSERT_TRUE(leader.ProposeMembership(target, 1).has_value());
+  while (leader.status().membership != target) {
+    ASSERT_TRUE(leader.HasReady());
+    leader.ResetLeases();
+    ASSERT_FALSE(leader.status().serving);
+    const Ready ready = Serve(leader);
+    if (leader.status().membership == target) break;
+    for (const Message& message : ready.messages) leaving.Step(message);
+    while (leaving.HasReady()) {
+      for (const Message& message : Serve(leaving).messages) leader.Step(message);
+    }
+  }
+  EXPECT_TRUE(leader.status().serving);
+}
+
 TEST(Node, ReadsAreGrantedByAQuorumOnly) {
   SeededRng rng(1);
   Node a(Replica(1), {}, Founding({1, 2, 3}), rng);
