@@ -73,8 +73,6 @@ is_there() {
   done
   return 1
 }
-# Not a pipe into 'grep -q': that stops reading early, apt-cache dies of SIGPIPE, and pipefail calls it a no.
-offered() { [[ $(apt-cache policy "$1" 2>/dev/null) =~ Candidate:\ [^\(] ]]; }
 
 missing=()
 collect() {
@@ -107,11 +105,21 @@ apt() { "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -q -y "$@" </
 say "reading the package lists"
 apt update >/dev/null || say "could not refresh the package lists; trying with those at hand"
 
+# One call for all packages: where apt keeps no cache, as in most container images, each call takes a second.
+candidates=()
+for entry in "${missing[@]}"; do
+  need=${entry#*:} packages=${need%%=*}
+  IFS='|' read -ra alternatives <<<"$packages"
+  candidates+=("${alternatives[@]}")
+done
+offered=" $(LC_ALL=C apt-cache policy "${candidates[@]}" 2>/dev/null |
+  awk '/^[^ ].*:$/ {name = substr($1, 1, length($1) - 1)} /^ +Candidate: [^(]/ {printf "%s ", name}') "
+
 chosen=()
 for entry in "${missing[@]}"; do
   kind=${entry%%:*} need=${entry#*:} packages=${need%%=*} choice=""
   for alternative in ${packages//|/ }; do
-    if offered "$alternative"; then choice=$alternative; break; fi
+    if [[ $offered == *" $alternative "* ]]; then choice=$alternative; break; fi
   done
   if [[ -n $choice ]]; then
     chosen+=("$choice")

@@ -1,8 +1,4 @@
-"""deploy/setup.sh with stand-ins for dpkg-query, apt-cache and apt-get: what it asks for, and what it says of what is missing.
-
-Seen to fail: with `apt-cache policy | grep -q` in `offered`, which ends early and leaves apt-cache to SIGPIPE, a package that is
-offered counts as missing as soon as apt-cache writes line by line.
-"""
+"""deploy/setup.sh with stand-ins for dpkg-query, apt-cache and apt-get: what it asks for, and what it says of what is missing."""
 
 import stat
 import sys
@@ -26,7 +22,7 @@ class SetupTest(unittest.TestCase):
         self.calls = self.bin / "calls"
         self.program("dpkg-query", "exit 0")  # nothing is installed
         self.program("apt-get", f'echo "$*" >>{self.calls}')
-        for name in ("bash", "sed", "tr", "env", "grep"):
+        for name in ("bash", "sed", "tr", "env", "grep", "awk"):
             (self.bin / name).symlink_to(f"/usr/bin/{name}" if Path(f"/usr/bin/{name}").exists() else f"/bin/{name}")
         # Whoever runs the test needs no root for it.
         self.program("sudo", 'exec "$@"')
@@ -36,12 +32,13 @@ class SetupTest(unittest.TestCase):
         path.write_text(f"#!/bin/bash\n{text}\n")
         path.chmod(path.stat().st_mode | stat.S_IXUSR)
 
-    def apt_cache(self, candidate):
-        """An apt-cache that writes each of many lines by itself, the candidate among the first."""
+    def apt_cache(self, candidate, unknown=""):
+        """An apt-cache that writes each of many lines by itself, the candidates among the first. It prints nothing for `unknown`."""
         self.program("apt-cache", f'''trap 'exit 141' PIPE
-echo "$2:"
-echo "  Installed: (none)"
-echo "  Candidate: {candidate}"
+echo "$1" >>{self.calls}
+for name in "${{@:2}}"; do
+  [[ $name == "{unknown}" ]] || printf '%s\\n' "$name:" "  Installed: (none)" "  Candidate: {candidate}" "  Version table:"
+done
 for ((i = 0; i < {LINES}; i++)); do echo "     $i 500"; done''')
 
     def setup(self, *words):
@@ -59,6 +56,13 @@ for ((i = 0; i < {LINES}; i++)); do echo "     $i 500"; done''')
             self.assertIn(package, self.installed())
         self.assertNotIn("pkgconf", self.installed())
         self.assertNotIn("strace", self.installed())
+
+    def test_an_alternative_is_found_with_one_call_of_apt_cache(self):
+        self.apt_cache("1.2-3", unknown="pkg-config")
+        self.assertEqual(0, self.setup().returncode)
+        self.assertIn("pkgconf", self.installed())
+        self.assertNotIn("pkg-config", self.installed())
+        self.assertEqual(1, self.calls.read_text().splitlines().count("policy"))
 
     def test_what_the_build_needs_and_nobody_offers_is_an_error(self):
         self.apt_cache("(none)")
