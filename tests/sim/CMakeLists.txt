@@ -84,7 +84,8 @@ if(KRONIKA_TEST_BUILD AND KRONIKA_SANITIZE)
   add_test(NAME sim_sanitized_queues COMMAND kronika-sim queues --seeds 1..40)
   add_test(NAME sim_sanitized_tiering COMMAND kronika-sim tiering --seeds 1..40)
   add_test(NAME sim_sanitized_recovery COMMAND kronika-sim recovery --seeds 1..200)
-  set_tests_properties(sim_sanitized_recovery sim_sanitized_cluster sim_sanitized_core sim_sanitized_transactions
+  add_test(NAME sim_sanitized_mixed COMMAND kronika-sim mixed --seeds 1..20)
+  set_tests_properties(sim_sanitized_mixed sim_sanitized_recovery sim_sanitized_cluster sim_sanitized_core sim_sanitized_transactions
     sim_sanitized_queues sim_sanitized_tiering PROPERTIES LABELS sim_sanitized
     ENVIRONMENT "UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1")
 endif()
