@@ -83,18 +83,14 @@ Result<WriteSetup> ReadWriteSetup(const Arguments& arguments, const ClientSetup&
 
 // Records of a compacted topic go for later ones of their key: none of them can be called lost.
 Status RefuseCompacted(Cluster& cluster, const std::string& topic) {
-  const auto configs = client::DescribeConfigs(cluster, client::ConfigOwner::Topic(topic));
-  if (!configs) return {};  // what a cluster does not tell shows when its answers are checked
-  for (const auto& config : *configs) {
-    if (config.name != "cleanup.policy" || config.value.find("compact") == std::string::npos)
-      continue;
-    return Fail(
-        ErrorCode::kInvalidArgument,
-        "the topic is compacted (cleanup.policy=" + config.value +
-            "), so lost records cannot be distinguished from compacted ones; specify another topic",
-        "topic " + topic);
-  }
-  return {};
+  const auto policy = client::FindTopicConfig(cluster, topic, "cleanup.policy");
+  // What a cluster does not tell shows when its answers are checked.
+  if (!policy || !policy->contains("compact")) return {};
+  return Fail(
+      ErrorCode::kInvalidArgument,
+      "the topic is compacted (cleanup.policy=" + *policy +
+          "), so lost records cannot be distinguished from compacted ones; specify another topic",
+      "topic " + topic);
 }
 
 // The topic as it is, or a new one. Where each partition ends now is where the run starts.

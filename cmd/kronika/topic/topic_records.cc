@@ -259,15 +259,12 @@ void WarnOfDefaultPartitioner(const ProduceSetup& setup, Cluster& cluster,
   if (!setup.HasKeys() || setup.json || setup.partitioner || setup.partition ||
       topic.partitions.size() < 2)
     return;
-  const auto configs = client::DescribeConfigs(cluster, client::ConfigOwner::Topic(topic.name));
-  if (!configs) return;
-  for (const auto& config : *configs) {
-    if (config.name != "cleanup.policy" || !config.value.contains("compact")) continue;
-    PrintMessage("warning: topic " + topic.name +
-                 " is compacted, and this command's default partitioner differs from those of Java "
-                 "and librdkafka, so a record may not replace theirs for the same key; choose "
-                 "--partitioner java, librdkafka or crc32c (the default)");
-  }
+  const auto policy = client::FindTopicConfig(cluster, topic.name, "cleanup.policy");
+  if (!policy || !policy->contains("compact")) return;
+  PrintMessage("warning: topic " + topic.name +
+               " is compacted, and this command's default partitioner differs from those of Java "
+               "and librdkafka, so a record may not replace theirs for the same key; choose "
+               "--partitioner java, librdkafka or crc32c (the default)");
 }
 
 }  // namespace
