@@ -21,16 +21,6 @@ std::string SecretFingerprint(const Secret& secret) {
       ScramHmac(ScramMechanism::kSha256, secret, "fingerprint").Reveal().substr(0, 8));
 }
 
-bool IsForeignToken(const metadata::Image& image, const Secret& secret,
-                    std::string_view hmac_digest) {
-  const std::string own = SecretFingerprint(secret);
-  bool out = false;
-  image.delegation_tokens.ForEach([&](const std::string&, const auto& token) {
-    if (token->hmac_digest == hmac_digest) out = token->secret_fingerprint != own;
-  });
-  return out;
-}
-
 std::size_t CountForeignTokens(const metadata::Image& image, const Secret& secret,
                                std::int64_t now_ms) {
   if (image.delegation_tokens.empty()) return 0;

@@ -19,9 +19,6 @@ std::string TokenHmacDigest(const Secret& hmac);
 // Tells two secrets apart, and reveals neither.
 std::string SecretFingerprint(const Secret& secret);
 
-// Whether the token with that digest exists and was issued under another secret.
-bool IsForeignToken(const metadata::Image& image, const Secret& secret,
-                    std::string_view hmac_digest);
 // The number of valid tokens that were issued under another secret. `secret` may be empty.
 std::size_t CountForeignTokens(const metadata::Image& image, const Secret& secret,
                                std::int64_t now_ms);

@@ -124,6 +124,13 @@ void CreateDelegationToken(const Services& services, const RequestContext& conte
       });
 }
 
+// Whether a token has this digest, and was made under another secret than this broker's.
+bool IsForeignToken(const Services& services, std::string_view hmac_digest) {
+  const auto image = services.metadata->Image();
+  const auto* token = metadata::FindTokenByDigest(*image, hmac_digest);
+  return token != nullptr && token->secret_fingerprint != SecretFingerprint(services.token_secret);
+}
+
 template <class Request>
 void ChangeTokenExpiry(const Services& services, const RequestContext& context,
                        Allowed<Request> request, Reply<typename Request::Response> reply) {
@@ -141,7 +148,7 @@ void ChangeTokenExpiry(const Services& services, const RequestContext& context,
   }
   // Nobody can log in with such a token, so it can only be revoked.
   if ((change.has_renew() || change.period_ms() >= 0) &&
-      IsForeignToken(*services.metadata->Image(), services.token_secret, change.hmac_digest()))
+      IsForeignToken(services, change.hmac_digest()))
     return reply(MakeErrorResponse(*request, KafkaError::kDelegationTokenNotFound));
   services.admin->Call<op::ChangeToken>(
       *context.caller, std::move(change), services.loop->Now() + kTokenChangeTimeout,

@@ -18,14 +18,6 @@ std::int64_t GrantedPeriod(std::int64_t asked_ms, std::int64_t longest_ms) {
   return asked_ms > 0 ? std::min(asked_ms, longest_ms) : longest_ms;
 }
 
-const DelegationToken* FindTokenByDigest(const Image& image, std::string_view hmac_digest) {
-  const DelegationToken* found = nullptr;
-  image.delegation_tokens.ForEach([&](const std::string&, const auto& token) {
-    if (token->hmac_digest == hmac_digest) found = token.get();
-  });
-  return found;
-}
-
 bool HasRoomForToken(const Image& image, const std::string& requester) {
   std::size_t requested = 0;
   image.delegation_tokens.ForEach([&](const std::string&, const auto& token) {
@@ -40,6 +32,14 @@ TokenDecision SetTokenExpiry(DelegationToken token, std::int64_t now_ms, std::in
 }
 
 }  // namespace
+
+const DelegationToken* FindTokenByDigest(const Image& image, std::string_view hmac_digest) {
+  const DelegationToken* found = nullptr;
+  image.delegation_tokens.ForEach([&](const std::string&, const auto& token) {
+    if (token->hmac_digest == hmac_digest) found = token.get();
+  });
+  return found;
+}
 
 TokenDecision CreateToken(const ControllerView& view, DelegationToken draft,
                           std::int64_t lifetime_ms) {

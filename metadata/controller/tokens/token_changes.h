@@ -34,6 +34,8 @@ struct TokenDecision {
   DelegationToken token = {};  // as it is afterwards
 };
 
+const DelegationToken* FindTokenByDigest(const Image& image, std::string_view hmac_digest);
+
 // `draft` lacks the requester and the times. A `lifetime_ms` below 1 asks for the longest one.
 TokenDecision CreateToken(const ControllerView& view, DelegationToken draft,
                           std::int64_t lifetime_ms);
