@@ -154,7 +154,7 @@ void BrokerMirrors::ThrottleFirstCopies() {
   if (share) *share /= std::max<std::uint64_t>(throttled_links, 1);
   for (auto& [id, link] : links_) {
     if (!link.puller) continue;
-    link.puller->SetFirstCopyRate(link.summary.totals.needs_rate ? share : std::nullopt);
+    link.puller->SetFirstCopyRate(link.summary.totals.is_subject_to_rate ? share : std::nullopt);
     link.summary.throttled = link.summary.totals.yields && link.puller->ThrottlesFirstCopy();
   }
 }
@@ -218,7 +218,7 @@ void BrokerMirrors::Copy(Watched& watched, std::int32_t number, const PartitionS
   link.counting.Add(topic.name, number, report, keeps_failing);
   if (copy->phase() == PartitionCopy::Phase::kOver) return;
   const bool is_subject_to_rate = !copy->credit().caught_up();
-  if (is_subject_to_rate) link.counting.needs_rate = true;
+  if (is_subject_to_rate) link.counting.is_subject_to_rate = true;
   if (keeps_failing || link.summary.paused) return;
   if (copy->InFirstCopy()) link.counting.first_copy = true;
   if (is_subject_to_rate) link.counting.yields = true;

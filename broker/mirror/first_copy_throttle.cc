@@ -17,7 +17,7 @@ constexpr double kFirstCopyRateGrowth = 1.06;
 
 void FirstCopyThrottle::Update(Instant now, const LocalLoad& load, std::uint64_t copied_bytes,
                                std::uint64_t rate_min) {
-  if (!load.produced_at || now - *load.produced_at > kHold) {
+  if (!load.has_producers) {
     *this = {};
     return;
   }

@@ -4,7 +4,7 @@
 // rate.
 //
 // Pure: the caller supplies the time and the samples.
-// 1. There is a limit only while producers have written to this broker within kHold.
+// 1. There is a limit only while producers write to this broker.
 // 2. It begins at the minimum, grows while it is used, and is cut when the latency is well above
 //    the baseline.
 #pragma once
@@ -17,8 +17,7 @@
 namespace kronika::broker {
 
 struct LocalLoad {
-  // When a replica last applied a producer's batch. Mirrors and internal topics do not count.
-  std::optional<Instant> produced_at = {};
+  bool has_producers = false;  // mirrors and internal topics do not count
   // Sums over all writes of the journal so far.
   double write_seconds = 0;
   double write_seconds_squared = 0;
@@ -26,7 +25,6 @@ struct LocalLoad {
 
 class FirstCopyThrottle {
  public:
-  static constexpr Duration kHold = std::chrono::seconds(3);
   static constexpr Duration kWindow = std::chrono::milliseconds(200);
 
   // `copied_bytes` is a running total. Call it about once per kWindow, or more often.

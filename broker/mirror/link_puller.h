@@ -7,7 +7,7 @@
 // 3. A lane without a backlog pauses between fetches, so that it gets many batches with each.
 // 4. After a new connection, a lane keeps its turn until it gets new records, and pays only for
 //    those. Otherwise a low rate could let each connection expire before it has copied anything.
-// 5. A fetch names all partitions of its lane, so it is built and its response is read in steps.
+// 5. A fetch may name all partitions of its lane, so it is built and its response read in steps.
 // 6. A link without a rate of its own obeys the first-copy rate. Meanwhile a lane fetches its first
 //    copies and its other partitions in turns: the source decides who gets the room in a response.
 #pragma once

@@ -23,8 +23,8 @@ struct CopyTotals {
   Finding failing = {};
   Finding lost = {};  // counts records
   bool first_copy = false;
-  bool needs_rate =
-      false;            // some copy is subject to the first-copy rate, or will be when it resumes
+  // Some copy is subject to the first-copy rate, or will be when it resumes.
+  bool is_subject_to_rate = false;
   bool yields = false;  // one of those is running
 
   void Add(std::string_view topic, std::int32_t number, const MirrorPartitionReport& partition,

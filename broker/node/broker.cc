@@ -58,9 +58,10 @@ BrokerMirrors::Environment MirrorEnvironmentOf(Broker& broker, Loop& loop, Log& 
   const BrokerId self = broker.config().self.broker;
   const auto local_load = [&broker] {
     const wal::JournalStatus journal = broker.journal().status();
-    return LocalLoad{.produced_at = broker.replicas().counters().produced_at,
-                     .write_seconds = journal.write_seconds,
-                     .write_seconds_squared = journal.write_seconds_squared};
+    return LocalLoad{
+        .has_producers = broker.replicas().counters().HasProducers(broker.loop().Now()),
+        .write_seconds = journal.write_seconds,
+        .write_seconds_squared = journal.write_seconds_squared};
   };
   return {.loop = loop,
           .log = log,

@@ -1,6 +1,7 @@
 // What the partitions of one broker stand on together; made by Replicas, shared by all.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -29,6 +30,11 @@ struct PartitionCounters {
   const SchemaCounters* schemas = nullptr;
   // When a batch was last applied, other than to a mirror or an internal topic.
   std::optional<Instant> produced_at;
+
+  // Background work yields to producers until they have been silent for a few seconds.
+  bool HasProducers(Instant now) const {
+    return produced_at && now - *produced_at <= std::chrono::seconds(3);
+  }
 };
 
 // As wal::Journal::TakePayloads.

@@ -98,9 +98,7 @@ broker::BrokerConfig BrokerConfigOf(const config::Options& options,
 }
 
 bool HasProducers(broker::Broker& broker) {
-  if (!broker.started()) return false;
-  const std::optional<Instant>& last = broker.replicas().counters().produced_at;
-  return last && broker.loop().Now() - *last < std::chrono::seconds(3);
+  return broker.started() && broker.replicas().counters().HasProducers(broker.loop().Now());
 }
 
 }  // namespace

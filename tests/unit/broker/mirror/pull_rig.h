@@ -257,7 +257,7 @@ class PullRig : public ::testing::Test, private Partitions {
     const double seconds = std::chrono::duration<double>(passed).count();
     load.write_seconds += seconds;
     if (seconds > 0) load.write_seconds_squared += seconds * write_seconds(seconds);
-    if (has_producers) load.produced_at = loop.Now();
+    load.has_producers = has_producers;
     return load;
   }
   Partition* Find(const Uuid&, std::int32_t number) override {
