@@ -1,6 +1,5 @@
 """What real brokers serve at /metrics: its form, its values, the table in docs/operate/monitor.md, and the dashboards' queries."""
 
-import json
 import os
 import re
 import sys
@@ -17,15 +16,6 @@ from speaker import Speaker
 
 BATCH = wire.batch([b"one", b"two", b"three"])
 OFFSET_OUT_OF_RANGE = 1
-
-
-def queries(dashboard):
-    """Of its variables and panels, with the values that Grafana puts in when the dashboard is opened."""
-    variables = [each for each in dashboard["templating"]["list"] if each["type"] == "query"]
-    values = {each["name"]: each.get("allValue", "kronika") for each in variables} | {"__rate_interval": "1m"}
-    found = [re.sub(r"label_values\((.*)\}, (\w+)\)", r'\1, \2!=""}', each["query"]) for each in variables]
-    found += [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
-    return [re.sub(r"\$(\w+)", lambda name: values[name[1]], query) for query in found]
 
 
 class Metrics(MonitoredTest):
@@ -85,11 +75,11 @@ class Metrics(MonitoredTest):
         topic = self.busy_topic()
         wait_for(lambda: self.prometheus.query(f'kronika_topic_fetched_bytes_total{{topic="{topic}"}} > 0'), 60, "a scrape")
         self.use(topic)  # a rate needs a change between two scrapes
-        files = sorted((MONITORING / "dashboards").glob("*.json"))
-        self.assertEqual(4, len(files))
-        for file in files:
-            for query in queries(json.loads(file.read_text())):
-                wait_for(lambda asked=query: self.prometheus.query(asked), 30, f"{file.name}: data of {query}")
+        # The tests of mirrors and of schema validation check the other two.
+        shown = ("cluster", "topics", "requests", "brokers")
+        self.assertCountEqual((*shown, "mirrors", "schemas"), [file.stem for file in (MONITORING / "dashboards").iterdir()])
+        for dashboard in shown:
+            self.prometheus.await_dashboard(dashboard)
 
     def test_a_topics_traffic_is_exact_and_goes_with_the_topic(self):
         topic = self.create()

@@ -3,6 +3,7 @@
 import json
 import re
 import shutil
+import tempfile
 import unittest
 import urllib.parse
 import urllib.request
@@ -22,6 +23,15 @@ def promtool(*words, stdin=None):
     """What it prints; it has to end well."""
     done = run([PROGRAMS / "promtool", *words], stdin=stdin)
     return done.stdout + done.stderr
+
+
+def queries(dashboard):
+    """Of its variables and panels, with the values that Grafana puts in when the dashboard is opened."""
+    variables = [each for each in dashboard["templating"]["list"] if each["type"] == "query"]
+    values = {each["name"]: each.get("allValue", "kronika") for each in variables} | {"__rate_interval": "1m"}
+    found = [re.sub(r"label_values\((.*)\}, (\w+)\)", r'\1, \2!=""}', each["query"]) for each in variables]
+    found += [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
+    return [re.sub(r"\$(\w+)", lambda name: values[name[1]], query) for query in found]
 
 
 class Prometheus:
@@ -51,12 +61,25 @@ class Prometheus:
         results = self._ask("query", {"query": expression})["result"]
         return [float(result["value"][1]) for result in results if result["value"][1] != "NaN"]
 
+    def await_dashboard(self, name):
+        """Waits until each of its queries has returned data."""
+        for query in queries(json.loads((MONITORING / "dashboards" / f"{name}.json").read_text())):
+            wait_for(lambda asked=query: self.query(asked), 30, f"{name}.json: data of {query}")
+
     def alerts(self):
         """{name: value} of the alerts whose condition holds, however long their rule waits before it fires."""
         return {alert["labels"]["alertname"]: float(alert["value"]) for alert in self._ask("alerts")["alerts"]}
 
     def forget(self):
         self._ask("admin/tsdb/delete_series", {"match[]": '{job="kronika"}'})
+
+
+def start_prometheus(test):
+    """One that scrapes the cluster until the case ends."""
+    prometheus = Prometheus(test.cluster, Path(tempfile.mkdtemp(dir=test.folder)))
+    test.addCleanup(prometheus.process.stop)
+    wait_for(prometheus.ready, 60, "Prometheus is ready")
+    return prometheus
 
 
 @needs_prometheus

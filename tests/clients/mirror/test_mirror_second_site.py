@@ -11,6 +11,7 @@ import members
 import results
 from cluster import Kronika, long_form
 from mirroring import SECONDS, Link, MirrorTest, admin_of, end_of, fill, parameter, produce
+from prometheus import needs_prometheus, start_prometheus
 
 REVERSE_MIB = parameter("REVERSE_MIB", 10 * 1024)
 
@@ -48,6 +49,12 @@ class SecondSite(MirrorTest):
         self.back.await_copy(self.cluster, topic)
         self.assert_same_records(topic)
         self.assert_read_only(self.source, topic)
+
+    @long_form
+    @needs_prometheus
+    def test_every_query_of_the_dashboard_returns_data(self):
+        self.mirrored_topic()
+        start_prometheus(self).await_dashboard("mirrors")
 
     @long_form
     def test_reverse_after_failover_keeps_the_tail(self):

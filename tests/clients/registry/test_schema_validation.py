@@ -13,7 +13,9 @@ import bounds
 import results
 import stepped
 import wire
+from cluster import long_form
 from process import wait_for
+from prometheus import needs_prometheus, start_prometheus
 from registry_fixture import RegistryTest, record, subject_path
 from schemas import APIS, ERRORS
 
@@ -70,6 +72,12 @@ class OneBroker(ValidationTest):
         self.assertEqual([0], list(self.rejected(topic, framed(own))))
         refused = self.cluster.command("topic", "produce", topic, stdin="plain\n", check=False)
         self.assertIn("has no schema id", refused.stderr)
+
+    @long_form
+    @needs_prometheus
+    def test_every_query_of_the_dashboard_returns_data(self):
+        self.assertEqual([0], list(self.rejected(self.create(VALUES), b"plain")))
+        start_prometheus(self).await_dashboard("schemas")
 
     def test_payloads_of_each_format_are_decoded(self):
         for schema_type, schema, good, bad in (
