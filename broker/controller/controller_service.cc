@@ -21,6 +21,15 @@ constexpr Duration kTokenSweepInterval = std::chrono::minutes(1);
 // A broker that is started again is there sooner.
 constexpr Duration kAwayAfter = std::chrono::seconds(30);
 
+metadata::Records SweepTokens(DeletionGate* gate, metadata::ControllerView view) {
+  if (view.image.delegation_tokens.empty() || gate == nullptr) return {};
+  const auto permit = gate->Check();
+  const auto now_ms = permit ? permit->now_ms() : std::nullopt;
+  if (!now_ms) return {};
+  view.wall_ms = *now_ms;
+  return metadata::RemoveExpiredTokens(view, kRemovalsPerDecision);
+}
+
 }  // namespace
 
 ControllerService::~ControllerService() {
@@ -212,7 +221,7 @@ void ControllerService::ProposeNextStep() {
   const metadata::ControllerView view = View();
   auto records = NextStep(view);
   if (const Instant now = environment_.loop.Now(); records.empty() && now >= next_token_sweep_) {
-    records = metadata::RemoveExpiredTokens(view, kRemovalsPerDecision);
+    records = SweepTokens(environment_.gate, view);
     if (records.empty()) next_token_sweep_ = now + kTokenSweepInterval;
   }
   if (records.empty()) return;
