@@ -175,7 +175,7 @@ class FromGarage(unittest.TestCase):
         old.command("topic", "create", "single", "-p", "3", "-r", "1", *(f"--config={each}" for each in TIERED))
         for topic in ("orders", "single"):
             fill(old, topic, 100)
-        self.assertIn("makes them unavailable: single;", self.await_uploads(old, new))
+        self.assertRegex(self.await_uploads(old, new), "topic single: with 1 replica, .* makes a partition unavailable;")
         before = backups.records(old, "single")
         for broker in (1, 2):
             old.kill(broker)
