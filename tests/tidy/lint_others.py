@@ -68,7 +68,7 @@ class Go(Linter):
         return by_folder(names)
 
     def findings(self, tree, batch):
-        found = run(tree, [*self.programs, *self.options, "."], os.path.dirname(batch[0]))
+        found = run(tree, [*self.programs, *self.options, "."], os.path.dirname(batch[0]), codes=(1, 2))  # 2 in Debian 12's Go
         # `go vet` judges a package as a whole, and a missing import in an older file stops it.
         return [each if each.file in batch else each._replace(file=name, line=1, text=f"in its package: {each}")
                 for each in found for name in batch]

@@ -31,13 +31,13 @@ class LintError(Exception):
     """The linter could not analyze a batch, so none of its files passes."""
 
 
-def run(tree, command, folder=".", parse=DIAGNOSTIC.finditer):
-    """The findings of a program that exits with 1 if it has any. `parse` yields the file, line and text of each from its output."""
+def run(tree, command, folder=".", parse=DIAGNOSTIC.finditer, codes=(1,)):
+    """The findings of a program that exits with one of `codes` if it has any. `parse` yields the file, line and text of each."""
     done = subprocess.run(command, cwd=tree.root / folder, capture_output=True, text=True, errors="replace", check=False)
     output = f"{done.stdout}\n{done.stderr}"
     if done.returncode == 0:
         return []
-    if done.returncode != 1 or not (found := list(parse(output))):
+    if done.returncode not in codes or not (found := list(parse(output))):
         raise LintError(f"{command[0]} exited with code {done.returncode}: {output[-2000:].strip()}")
     return [Finding(os.path.relpath(tree.root / folder / each["file"], tree.root), int(each["line"]), each["text"]) for each in found]
 
