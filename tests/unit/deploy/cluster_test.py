@@ -34,10 +34,11 @@ def clients_of(port):
 
 
 def is_waited_for(file):
-    """Whether a process waits for a lock on the file."""
-    with contextlib.suppress(FileNotFoundError):
-        inode = f":{file.stat().st_ino} "
-        return any("->" in line and inode in line for line in Path("/proc/locks").read_text().splitlines())
+    """Whether `flock` runs with the file open. In a container, /proc/locks would hide the lock, whose `flock` has ended."""
+    for process in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            if (process / "comm").read_text() == "flock\n" and any(each.samefile(file) for each in (process / "fd").iterdir()):
+                return True
     return False
 
 
