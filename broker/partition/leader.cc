@@ -122,14 +122,12 @@ void Leader::DeleteRecords(std::int64_t before, AppendDone done) {
         {.error = deposed ? KafkaError::kNotLeaderOrFollower : KafkaError::kNotEnoughReplicas,
          .text = index.error().text});
   }
-  unanswered_.Add(
-      {*index,
-       Acks::kAll,
-       {},
-       [this, owner = lifetime_.watch(), done = std::move(done)](AppendResult result) mutable {
-         if (!owner.ended() && log_.local()) result.log_start_offset = log_.start_offset();
-         done(std::move(result));
-       }});
+  auto answer = [this, owner = lifetime_.watch(),
+                 done = std::move(done)](AppendResult result) mutable {
+    if (!owner.ended() && log_.local()) result.log_start_offset = log_.start_offset();
+    done(std::move(result));
+  };
+  unanswered_.Add({.index = *index, .done = std::move(answer), .needs_min_insync = false});
 }
 
 ProducerStanding Leader::StandingOf(std::int64_t producer_id) const {

@@ -27,10 +27,11 @@ void PendingAppends::Advance(const AppendProgress& progress) {
   const Index all = std::min(progress.applied, progress.replicated);
   const Index one = KRONIKA_PLANTED("acks-one-before-sync") ? Index{UINT64_MAX} : progress.durable;
   auto ready = [&](const Pending& pending) {
-    return pending.index <= (pending.acks == Acks::kAll ? all : one);
+    if (pending.acks != Acks::kAll) return pending.index <= one;
+    return pending.index <= (pending.needs_min_insync ? all : progress.applied);
   };
   std::size_t end = 0;
-  while (end < pending_.size() && pending_[end].index <= std::max(all, one)) ++end;
+  while (end < pending_.size() && pending_[end].index <= std::max(progress.applied, one)) ++end;
   if (end == 1) {  // the usual case with many partitions, which needs no list
     if (!ready(pending_.front())) return;
     Pending only = std::move(pending_.front());

@@ -30,6 +30,7 @@ class PendingAppends {
     Acks acks = Acks::kAll;
     AppendResult result;  // what success looks like
     AppendDone done;
+    bool needs_min_insync = true;  // false: with acks=-1 it is answered once it is applied
   };
 
   // Indexes do not go back. For acks 1 and -1: acks=0 has no answer to wait for.

@@ -326,6 +326,21 @@ TEST_F(ReplicaTest, RecordsFarOffTheClockAreRefused) {
   }
 }
 
+TEST_F(ReplicaTest, ADeletionOfRecordsDoesNotWaitForMinInsyncReplicas) {
+  Lead(3);
+  const auto produced = Produce();
+  Acknowledge(kSecond, 2);
+  std::optional<AppendResult> answer;
+  partition_->DeleteRecords(1, [&](AppendResult given) { answer = std::move(given); });
+  Run();
+  EXPECT_FALSE(answer);
+  Acknowledge(kSecond, 3);
+  ASSERT_TRUE(answer);
+  EXPECT_EQ(answer->log_start_offset, 1);
+  EXPECT_FALSE(produced->has_value());
+  Acknowledge(kThird, 3);
+}
+
 TEST_F(ReplicaTest, TheLogsStartMovesWhenAQuorumHasIt) {
   Lead(2);
   for (int i = 0; i < 3; ++i) Produce(i);
