@@ -379,6 +379,8 @@ void Replica::OnTimer() {
   ahead_.OnTimer();
   const bool extent_changed = tiers_ && tiers_->RefreshToldExtent();
   if (leader_ && (leader_->RefreshInSync() || extent_changed)) PublishLeadership();
+  // A lower min.insync.replicas does not wake the group.
+  if (leader_ && group()) leader_->Advance(group()->status());
 }
 
 // Pushed by a leader once it serves; a replica that only knows of a newer term without a leader

@@ -159,6 +159,17 @@ TEST_F(OffsetsPartitionTest, ARecordThatWaitsForRoomEndsWithItsCoordinator) {
   EXPECT_EQ(group_->status().last, Index{2}) << "one record, not two";
 }
 
+TEST_F(OffsetsPartitionTest, ACommitIsAnsweredAfterMinInsyncReplicasIsLowered) {
+  Lead(3, MakeOffsets());
+  const auto committed = Commit(1);
+  Acknowledge(kSecond, 2);
+  ASSERT_FALSE(committed->has_value());
+  partition_->log().SetSettings(Settings(2));
+  partition_->OnTimer();
+  scheduler_.RunFor(milliseconds(1));
+  EXPECT_EQ(*committed, KafkaError::kNone);
+}
+
 // Nobody was heard while the process stood still: a member that is silent from then on has the rest
 // of its session, and is lost by a record only then.
 TEST_F(OffsetsPartitionTest, TimeThatTheProcessStoodStillIsNotTheMembers) {
