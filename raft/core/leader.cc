@@ -195,7 +195,10 @@ void Leader::ResumeReads() {
 bool Leader::Tick(std::optional<std::uint64_t> shared) {
   const Options& options = state_.options;
   replication_.Tick();
-  if (transfer_to_ && ++transfer_ticks_ >= options.election_timeout_ticks) transfer_to_.reset();
+  if (transfer_to_ && ++transfer_ticks_ >= options.election_timeout_ticks) {
+    transfer_to_.reset();
+    replication_.WantSend();  // the driver reads the status only with a Ready
+  }
   if (transfer_ticks_ == options.election_timeout_ticks / 2) MaybeTransfer();
   const std::uint64_t number = shared.value_or(++own_ticks_);
   if (number % static_cast<std::uint64_t>(options.heartbeat_ticks) != 0) return true;

@@ -173,6 +173,22 @@ TEST(Node, APausedLeaderServesAsSoonAsItIsTheOnlyVoter) {
   EXPECT_TRUE(leader.status().serving);
 }
 
+TEST(Node, ATransferThatTimesOutMakesAReady) {
+  SeededRng rng(1);
+  Node leader(Replica(1), {.beats_by_driver = true}, Founding({1, 2}), rng);
+  Node target(Replica(2), {}, Founding({1, 2}), rng);
+  leader.Campaign();
+  Settle({&leader, &target});
+  ASSERT_TRUE(leader.TransferLeadership(Replica(2)).has_value());
+  for (int tick = 0; tick < Options().election_timeout_ticks; ++tick) {
+    Settle({&leader});  // its messages are lost
+    leader.Tick();
+  }
+  ASSERT_EQ(leader.status().role, Role::kLeader);
+  ASSERT_FALSE(leader.status().transfer_to.valid());
+  EXPECT_TRUE(leader.HasReady());
+}
+
 TEST(Node, ReadsAreGrantedByAQuorumOnly) {
   SeededRng rng(1);
   Node a(Replica(1), {}, Founding({1, 2, 3}), rng);
