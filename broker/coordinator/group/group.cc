@@ -208,6 +208,7 @@ void Group::FirstHeartbeat(const ClassicGroup& group, Ticket ticket,
     return queue_.Answer({ticket, RefuseUntilMirrorEnds()});
   const GroupMap& map = context_.applied;
   const auto* stored = (call.streams ? map.streams() : map.consumers()).Find(call.group);
+  if (stored && HasTopologyFromBeforeTheMirror(context_, *stored, call)) stored = nullptr;
   if (!stored && call.epoch != kJoinEpoch)
     return queue_.Answer({ticket, RefuseStranger(context_, group, call)});
   if (call.streams && !group.members().empty())

@@ -85,6 +85,18 @@ ConsumerHeartbeatAnswer RefuseUntilMirrorEnds() {
           "`kronika mirror promote` or `kronika mirror failover`."};
 }
 
+bool HasTopologyFromBeforeTheMirror(const GroupContext& context, const StoredConsumerGroup& stored,
+                                    const ConsumerHeartbeatCall& call) {
+  const StreamsTopology* brought = call.streams ? call.streams->topology.get() : nullptr;
+  if (!brought || !stored.topology || *brought == *stored.topology) return false;
+  for (const auto& [name, partitions] : context.applied.OffsetsOf(call.group)) {
+    for (const auto& [number, offset] : partitions) {
+      if (offset.mirrored) return true;
+    }
+  }
+  return false;
+}
+
 KafkaError CheckCommitAgainstMirrors(const GroupContext& context, const ClassicGroup* classic,
                                      const CommitCall& call) {
   const bool has_members = !classic || !classic->members().empty();

@@ -16,6 +16,10 @@ bool AwaitsMirrorEnd(const GroupContext& context, std::string_view group);
 // Whether all topics of this share group are still being mirrored.
 bool SharesOnlyMirrors(const GroupContext& context, std::string_view group);
 ConsumerHeartbeatAnswer RefuseUntilMirrorEnds();
+// Whether `call` brings another topology to an empty streams group that has copied offsets. The
+// application may have changed at the source since it stored its topology here.
+bool HasTopologyFromBeforeTheMirror(const GroupContext& context, const StoredConsumerGroup& stored,
+                                    const ConsumerHeartbeatCall& call);
 
 // `classic` is null under another protocol. For a link's commit, NON_EMPTY_GROUP, or
 // POLICY_VIOLATION if a topic is not being mirrored. For any other, COORDINATOR_LOAD_IN_PROGRESS.

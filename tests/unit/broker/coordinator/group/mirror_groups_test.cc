@@ -76,6 +76,40 @@ TEST_F(MirrorGroups, ALocalGroupMayReadAMirrorAndIsNotOverwritten) {
   EXPECT_EQ(Copy(), kNonEmptyGroup);
 }
 
+TEST_F(MirrorGroups, AStreamsGroupTakesTheTopologyThatRanAtTheSource) {
+  const auto join = [this](const std::string& subtopology) {
+    const StreamsHeartbeat says{
+        .topology = std::make_shared<const StreamsTopology>(
+            0, std::vector<Subtopology>{{.id = subtopology, .sources = {"t"}}})};
+    const KafkaError error =
+        Ask(ConsumerHeartbeatCall{.group = "g",
+                                  .member = "a",
+                                  .epoch = kJoinEpoch,
+                                  .rebalance_timeout_ms = kRebalanceMs,
+                                  .owned = Assignment{},
+                                  .streams = std::make_shared<const StreamsHeartbeat>(says)})
+            .error;
+    Finish();
+    return error;
+  };
+  options.offsets_retention_ms = 3'600'000;
+  options.streams = {.session_timeout_ms = kSessionMs, .initial_delay_ms = 0};
+  FailOver();
+  ASSERT_EQ(join("old"), kNone);
+  Ask(ConsumerHeartbeatCall{.group = "g",
+                            .member = "a",
+                            .epoch = kLeaveEpoch,
+                            .streams = std::make_shared<const StreamsHeartbeat>()});
+  Finish();
+  ASSERT_EQ(join("new"), kInvalidRequest);
+  ASSERT_EQ(Copy(), kNone);
+  SetState(MirrorState::kFailedOver);
+  EXPECT_EQ(join("new"), kNone);
+  EXPECT_EQ(map.streams().Find("g")->topology->subtopologies().front().id, "new");
+  EXPECT_EQ(map.CountOffsets("g"), 1U);
+  EXPECT_EQ(join("third"), kInvalidRequest) << "it has a member";
+}
+
 TEST_F(MirrorGroups, RetentionStartsWhenTheMirrorEnds) {
   ASSERT_EQ(Copy(), kNone);
   EXPECT_EQ(OffsetsAfter(60'000), 1U);
