@@ -51,6 +51,24 @@ TEST_F(RegistryRules, IdsJumpOnceAfterEachChangeOfHistory) {
   EXPECT_EQ(Register("e", R"("double")"), 3'000'004);
 }
 
+// What was registered after the restore had the ids from 1,000,002 on, and the recovery lost it.
+TEST_F(RegistryRules, ARestoreAndARecoveryAreTwoJumps) {
+  ASSERT_EQ(Register("a", R"("int")"), 1);
+  topic.id.bytes[0] = 2;
+  PublishTopic();
+  image.generation = Generation{2};
+  EXPECT_EQ(Register("b", R"("long")"), 2'000'002);
+}
+
+TEST_F(RegistryRules, EachRecoveryThatLosesTheWholeTopicGivesOtherIds) {
+  image.generation = Generation{2};
+  const auto first = Register("a", R"("int")");
+  EXPECT_GT(first, 100'000'000);
+  state = State();
+  image.generation = Generation{3};
+  EXPECT_GE(std::abs(Register("a", R"("float")") - first), 1'000'000);
+}
+
 TEST_F(RegistryRules, IdsJumpIfTheLogLacksItsStart) {
   state = State(5);
   EXPECT_EQ(Register("a", R"("int")"), 1'000'001);

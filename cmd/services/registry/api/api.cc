@@ -16,10 +16,22 @@ namespace {
 // A record's lengths, offset and timestamp.
 constexpr std::size_t kRecordOverheadBytes = 32;
 
-// The ids of a deleted topic are unknown, and may have jumped too. So its successor takes one of a
-// thousand ranges far above those, chosen by its random topic id.
-std::int64_t JumpsAfterDeletion(const metadata::Topic& successor) {
-  return 100 + crc32c::Value(std::as_bytes(std::span(successor.id.bytes))) % 1000;
+// The ids of a deleted or lost topic are unknown, and may have jumped too. So its successor takes
+// one of a thousand ranges far above those, chosen by its random topic id and by the generation.
+std::int64_t JumpsOfEmptySuccessor(const metadata::Image& image, const metadata::Topic& topic) {
+  const std::uint64_t drawn = crc32c::Value(std::as_bytes(std::span(topic.id.bytes)));
+  return static_cast<std::int64_t>(100 + (drawn + image.generation.value) % 1000);
+}
+
+// One for each recovery since `stored` was written, and one for a restore or a mirror's end.
+std::int64_t JumpsSince(const IdWatermark& stored, metadata::Image image,
+                        const metadata::Topic& topic) {
+  const std::int64_t known =
+      stored.lineage.starts_with(image.cluster.ToString()) ? stored.generation : 1;
+  const std::int64_t recoveries = static_cast<std::int64_t>(image.generation.value) - known;
+  image.generation = Generation{static_cast<std::uint32_t>(known)};
+  const bool moved = stored.lineage != metadata::SchemasLineage(image, topic);
+  return std::max<std::int64_t>(recoveries + (moved ? 1 : 0), 1);
 }
 
 // Each recovery may have lost ids, also those that were given out after the jump of the last one.
@@ -35,10 +47,10 @@ std::int32_t HighestIdInUse(const State& state, const metadata::Image& image) {
   if (!topic || !(lacks_start || follows_deleted ||
                   metadata::MayHaveLostSchemas(image, *topic, stored.lineage)))
     return state.highest_id();
-  const auto recoveries = static_cast<std::int64_t>(image.generation.value) - stored.generation;
-  const bool starts_anew = follows_deleted && state.highest_id() == 0;
+  const bool starts_anew =
+      state.highest_id() == 0 && (follows_deleted || image.generation.value > 1);
   const std::int64_t jumps =
-      starts_anew ? JumpsAfterDeletion(*topic) : std::max<std::int64_t>(recoveries, 1);
+      starts_anew ? JumpsOfEmptySuccessor(image, *topic) : JumpsSince(stored, image, *topic);
   const std::int64_t jumped = state.highest_id() + kIdJump * jumps;
   return static_cast<std::int32_t>(std::min<std::int64_t>(jumped, INT32_MAX));
 }
