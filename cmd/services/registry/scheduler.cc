@@ -3,12 +3,25 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "metadata/configs/live_configs.h"
+#include "metadata/controller/broker_states.h"
+
 namespace kronika::registry {
 namespace {
 
 constexpr std::size_t kPendingRequestsMax = 4096;
 constexpr std::size_t kPendingBytesMax = std::size_t{64} << 20;
 constexpr Duration kAdoptionTimeMax = std::chrono::minutes(5);
+
+// The brokers that may get a new topic's replicas.
+std::size_t CountPlaces(const metadata::Image& image) {
+  return static_cast<std::size_t>(std::ranges::count_if(image.ExpectedBrokers(), [&](BrokerId id) {
+    return metadata::WhyNoReplicas(*image.FindBroker(id)).empty() &&
+           !metadata::IsCordoned(image, id);
+  }));
+}
 
 ApiError BrokerIsStopping() {
   return {Code::kBusy, "The broker is stopping; use another broker's registry"};
@@ -120,10 +133,13 @@ void Scheduler::OnExecuted(Id id, const ViewPtr& view, Outcome outcome) {
     case Outcome::Effect::kAppend:
       return Append(id, view);
     case Outcome::Effect::kCreateTopic:
-      return environment_.jobs.Run([writer = writer_] { return writer->CreateTopic(); },
-                                   [this, id](const Status& created) {
-                                     created ? Confirm(id) : OnWriteFailed(id, created.error());
-                                   });
+      return environment_.jobs.Run(
+          [writer = writer_, brokers = CountPlaces(*environment_.image())] {
+            return writer->CreateTopic(brokers);
+          },
+          [this, id](const Status& created) {
+            created ? Confirm(id) : OnWriteFailed(id, created.error());
+          });
     case Outcome::Effect::kAdoptTopic:
       pending.outcome = "unknown";
       return environment_.jobs.Run([writer = writer_] { return writer->AdoptTopic(); },

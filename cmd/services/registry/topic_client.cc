@@ -96,12 +96,11 @@ Result<bool> TopicClient::Append(const ConditionalAppend& append, client::Moment
   }
 }
 
-Status TopicClient::CreateTopic() {
-  KRONIKA_ASSIGN(const auto described, cluster_.DescribeBrokers());
+Status TopicClient::CreateTopic(std::size_t brokers) {
   client::NewTopic topic{
       .name = std::string(kSchemasTopic), .partitions = 1, .configs = OwnedTopicConfigs()};
   // Records of every topic depend on this one, whatever the default is.
-  if (described.brokers.size() >= 3) topic.replication_factor = 3;
+  if (brokers >= 3) topic.replication_factor = 3;
   const Status created = client::CreateTopic(cluster_, topic);
   return created || created.error().code == ErrorCode::kAlreadyExists ? Status() : created;
 }

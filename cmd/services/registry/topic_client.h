@@ -36,7 +36,8 @@ class TopicClient {
   Result<bool> Append(const ConditionalAppend& append, client::Moment deadline);
 
   // Both leave the topic marked as the registry's. It is no error if the topic exists.
-  Status CreateTopic();
+  // `brokers` is the number of those that may get replicas, whether they are live or not.
+  Status CreateTopic(std::size_t brokers);
   Status AdoptTopic();
 
  private:

@@ -11,6 +11,7 @@ from typing import ClassVar
 from registry_fixture import RegistryTest, record
 
 # isort: split
+import clients
 import results
 from cluster import BINARY, LONG_FORM, long_form
 from process import run, wait_for
@@ -113,6 +114,19 @@ class LostQuorum(ThreeRegistries):
             self.assertEqual([50002] * 3, [each.result() for each in refusals])
         self.bring_back(*others)
         self.assertEqual(40403, registry.refusal("GET", "/schemas/ids/999"))
+
+
+@long_form
+@clients.needs("kcat")
+class OneBrokerDown(ThreeRegistries):
+    SETTINGS: ClassVar = {"broker_defaults": "{default.replication.factor: 1}"}
+
+    def test_the_topic_gets_three_replicas(self):
+        self.cluster.kill(2)
+        listed = [BINARY, "topic", "describe", "_schemas", "--format", "json", "-b", f"127.0.0.1:{self.cluster.port(0)}"]
+        wait_for(lambda: len(clients.kcat_metadata(f"127.0.0.1:{self.cluster.port(0)}")["brokers"]) == 2, 60, "the broker is not listed")
+        wait_for(lambda: self.registry.ask("POST", "/subjects/first/versions", {"schema": '"int"'})[0] == 200, 60, "a write")
+        self.assertCountEqual([1, 2, 3], json.loads(run(listed).stdout)["partitions"][0]["replicas"])
 
 
 @long_form
