@@ -59,17 +59,27 @@ void Logins::ReviewLater() {
 }
 
 void Logins::Review() {
-  timer_ = {};
   const metadata::ImagePtr image = realm_.services.metadata->Image();
   const auto keys = realm_.key_source != nullptr ? realm_.key_source->keys() : nullptr;
   const bool changed = image != reviewed_image_.lock() || keys != reviewed_keys_;
   reviewed_image_ = image;
   reviewed_keys_ = keys;
+  ReviewFrom(0, changed);
+}
+
+void Logins::ReviewFrom(std::uint64_t first, bool changed) {
+  auto next = sessions_.lower_bound(first);
   // A review may close connections, which takes them out of the map.
-  for (auto next = sessions_.begin(); next != sessions_.end();) {
+  for (std::size_t count = 0; count < kReviewsPerTurn && next != sessions_.end(); ++count) {
     const auto [id, session] = *next;
     session->Review(changed);
     next = sessions_.upper_bound(id);
+  }
+  timer_ = {};
+  if (next != sessions_.end()) {
+    timer_ = realm_.services.loop->RunAfter(
+        std::chrono::milliseconds(1),
+        [this, id = next->first, changed] { ReviewFrom(id, changed); });
   }
   if (!sessions_.empty()) ReviewLater();
 }

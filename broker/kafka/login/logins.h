@@ -8,9 +8,10 @@
 // 2. A broker that is behind closes a new connection at its first frame (safety rule C12). Exempt
 //    are those whom the metadata does not judge: super users without SASL, and anonymous clients
 //    unless rights are enforced. Open connections go on.
-// 3. Sessions are reviewed every second; without a session there is no timer.
+// 3. Sessions are reviewed every second, in steps; without a session there is no timer.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -25,6 +26,8 @@ class SaslSession;
 
 class Logins final : public net::RequestSink {
  public:
+  static constexpr std::size_t kReviewsPerTurn = 500;
+
   // The dispatcher, and what the realm points to, outlive it.
   Logins(Realm realm, Dispatcher& dispatcher);
   ~Logins() override;
@@ -46,6 +49,7 @@ class Logins final : public net::RequestSink {
   CallerPtr CallerOf(const net::Peer& peer);
   void ReviewLater();
   void Review();
+  void ReviewFrom(std::uint64_t first, bool changed);
 
   const Realm realm_;
   Dispatcher& dispatcher_;

@@ -232,6 +232,23 @@ TEST_F(LoginsTest, ABrokerThatIsBehindAdmitsWhomTheMetadataDoesNotJudge) {
   }
 }
 
+TEST_F(LoginsTest, ManySessionsOfOneUserAreClosedInSeveralTurns) {
+  constexpr std::size_t kSessions = Logins::kReviewsPerTurn + 1;
+  const std::uint64_t first_id = peer.id + 1;
+  std::size_t closed = 0;
+  for (std::size_t count = 0; count < kSessions; ++count) {
+    open = false;  // so that Connect() leaves the last one alone
+    Connect();
+    ASSERT_EQ(LogIn(), kPassed);
+  }
+  // All sessions refer to this one peer. They are reviewed in the order of their ids.
+  peer.close = [&](const std::string&) { logins.OnClosed({.id = first_id + closed++}); };
+  SetPassword("alice", "another");
+  ASSERT_TRUE(scheduler.RunUntilTrue([&] { return closed > 0; }, 10s));
+  EXPECT_LT(closed, kSessions);
+  EXPECT_TRUE(scheduler.RunUntilTrue([&] { return closed == kSessions; }, 2s));
+}
+
 TEST_F(LoginsTest, AllSessionsShareOneReviewTimer) {
   for (int i = 0; i < 20; ++i) {
     Connect();
