@@ -154,7 +154,9 @@ class MirrorMaker(Mirroring):
 
 
 @unittest.skipUnless(LONG_FORM, "three brokers of Apache Kafka, and a checkpoint a minute: in the long form")
-class BothWaysWithKafka(Mirroring):
+class WithKafka(Mirroring):
+    """One case for each subclass, since MirrorMaker keeps its state in the class's cluster."""
+
     SECONDS = 600
 
     def start_kafka(self):
@@ -167,6 +169,20 @@ class BothWaysWithKafka(Mirroring):
         kafka.start()
         return ",".join(f"127.0.0.1:{kafka.port(broker)}" for broker in range(kafka.brokers))
 
+
+class FromKafka(WithKafka):
+    def test_the_cut_over_of_the_manual(self):
+        source, target, topic, group = self.start_kafka(), self.cluster.bootstrap, "payments", "ledger"
+        self.prepare(source, topic, group)
+        (settings,) = manual.under("from-kafka.md", "With MirrorMaker 2")
+        self.start_mirror(settings.replace("kafka1:9092", source).replace("host1:9092", target))
+        offsets = self.wait(lambda: len(found := members.committed(target, group)) == PARTITIONS and found, "the group is in Kronika")
+        self.assertTrue(all(name == topic and 0 < offset <= 200 for (name, _), offset in offsets.items()), offsets)
+        self.assert_configs(target, topic)
+        self.copy_more(source, topic, target, topic)
+
+
+class BothWaysWithKafka(WithKafka):
     def checkpoints(self, bootstrap, source):
         """{(group, topic, partition): (offset in the source, offset here)}"""
         import kafka
@@ -187,16 +203,6 @@ class BothWaysWithKafka(Mirroring):
         self.look_at_copy(at, "kafka", "kronika")
         self.look_at_copy(at, "kronika", "kafka")
         self.assertNotIn("ERROR org.apache.kafka.connect.mirror", self.mirror.output())
-
-    def test_the_cut_over_of_the_manual(self):
-        source, target, topic, group = self.start_kafka(), self.cluster.bootstrap, "payments", "ledger"
-        self.prepare(source, topic, group)
-        (settings,) = manual.under("from-kafka.md", "With MirrorMaker 2")
-        self.start_mirror(settings.replace("kafka1:9092", source).replace("host1:9092", target))
-        offsets = self.wait(lambda: len(found := members.committed(target, group)) == PARTITIONS and found, "the group is in Kronika")
-        self.assertTrue(all(name == topic and 0 < offset <= 200 for (name, _), offset in offsets.items()), offsets)
-        self.assert_configs(target, topic)
-        self.copy_more(source, topic, target, topic)
 
     def look_at_copy(self, at, source, target):
         copy = f"{source}.orders"
