@@ -48,6 +48,13 @@ bool EndOrphanedMirror(Replica& replica, const metadata::Image& image) {
   return true;
 }
 
+// Returns whether writes that wait for in-sync replicas may now be answered. A review does that.
+bool TakeSettings(Replica& replica, const metadata::TopicSettings& settings) {
+  const bool lowered = settings.min_insync_replicas < replica.log().settings().min_insync_replicas;
+  replica.log().SetSettings(settings);
+  return lowered;
+}
+
 }  // namespace
 
 Replicas::Replicas(ReplicasEnvironment environment)
@@ -129,7 +136,8 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
     for (const auto& partition : change.after->partitions) {
       Replica* replica = FindGroup(partition->group);
       if (!replica) continue;
-      replica->log().SetSettings(topic_settings_.Of(change.after, partition->number));
+      if (TakeSettings(*replica, topic_settings_.Of(change.after, partition->number)))
+        reviews_.MarkDue(partition->group);
       if (change.after->hidden || change.before->hidden) replica->waiters().NotifyChanged();
       if (RaiseEpoch(partition->group, *change.after)) reviews_.MarkDue(partition->group);
     }
@@ -331,8 +339,9 @@ void Replicas::TakeConfigs(const metadata::Image& image) {
   compactor_->SetSettings(settings);
   shared_->producer_expiration_ms = settings.producer_id_expiration_ms;
   for (const auto& [group, partition] : partitions_) {
-    if (const auto place = image.FindGroup(group))
-      partition->log().SetSettings(topic_settings_.Of(place.topic, place.partition->number));
+    const auto place = image.FindGroup(group);
+    if (place && TakeSettings(*partition, topic_settings_.Of(place.topic, place.partition->number)))
+      reviews_.MarkDue(group);
   }
 }
 
