@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "metadata/configs/live_configs.h"
 #include "metadata/controller/broker_states.h"
 
 namespace kronika::registry {
@@ -15,11 +14,10 @@ constexpr std::size_t kPendingRequestsMax = 4096;
 constexpr std::size_t kPendingBytesMax = std::size_t{64} << 20;
 constexpr Duration kAdoptionTimeMax = std::chrono::minutes(5);
 
-// The brokers that may get a new topic's replicas.
+// The brokers that may get replicas. A cordon is temporary, so it must not lower their number.
 std::size_t CountPlaces(const metadata::Image& image) {
   return static_cast<std::size_t>(std::ranges::count_if(image.ExpectedBrokers(), [&](BrokerId id) {
-    return metadata::WhyNoReplicas(*image.FindBroker(id)).empty() &&
-           !metadata::IsCordoned(image, id);
+    return metadata::WhyNoReplicas(*image.FindBroker(id)).empty();
   }));
 }
 
