@@ -60,6 +60,16 @@ TEST_F(RegistryRules, ARestoreAndARecoveryAreTwoJumps) {
   EXPECT_EQ(Register("b", R"("long")"), 2'000'002);
 }
 
+TEST_F(RegistryRules, TheGenerationOfABackupHidesNoRecovery) {
+  ASSERT_EQ(Register("a", R"("int")"), 1);
+  image.generation = Generation{2};
+  ASSERT_EQ(Register("b", R"("long")"), 1'000'002);
+  // Restored into a new cluster with the same id, whose first recovery lost the next million.
+  topic.id.bytes[0] = 2;
+  PublishTopic();
+  EXPECT_EQ(Register("c", R"("float")"), 3'000'003);
+}
+
 TEST_F(RegistryRules, EachRecoveryThatLosesTheWholeTopicGivesOtherIds) {
   image.generation = Generation{2};
   const auto first = Register("a", R"("int")");

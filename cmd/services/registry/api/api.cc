@@ -26,8 +26,10 @@ std::int64_t JumpsOfEmptySuccessor(const metadata::Image& image, const metadata:
 // One for each recovery since `stored` was written, and one for a restore or a mirror's end.
 std::int64_t JumpsSince(const IdWatermark& stored, metadata::Image image,
                         const metadata::Topic& topic) {
-  const std::int64_t known =
-      stored.lineage.starts_with(image.cluster.ToString()) ? stored.generation : 1;
+  // The generation of another topic says nothing, even if its cluster had the same id.
+  const bool same_topic =
+      stored.lineage.starts_with(image.cluster.ToString() + "/" + topic.id.ToString());
+  const std::int64_t known = same_topic ? stored.generation : 1;
   const std::int64_t recoveries = static_cast<std::int64_t>(image.generation.value) - known;
   image.generation = Generation{static_cast<std::uint32_t>(known)};
   const bool moved = stored.lineage != metadata::SchemasLineage(image, topic);
