@@ -1,16 +1,19 @@
-// RefusedBatches: the last batch that each idempotent producer was told to send again.
+// RefusedBatches: the batches that idempotent producers were recently told to send again.
 //
-// The batches in flight behind it find a gap in the sequence. OUT_OF_ORDER_SEQUENCE_NUMBER
+// The batches in flight behind one find a gap in the sequence. OUT_OF_ORDER_SEQUENCE_NUMBER
 // would make librdkafka take a new epoch for all partitions, and send under it what other leaders
-// may have stored already. So they get the error of the batch before them.
+// may have stored already. After a timeout it is even fatal there. So they get the error of the
+// batch before them.
 //
 // On the broker's loop.
 // 1. A batch that comes again without the one before it is told of its gap.
-// 2. At least the last kKept refusals are known, and at most twice as many.
+// 2. Refusals may be noted in any order: a gap waits for a quorum, while other errors do not.
+// 3. At least the last kKept refusals are known, and at most twice as many.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <tuple>
 #include <utility>
 
@@ -38,15 +41,12 @@ class RefusedBatches {
   KafkaError Note(const SentBatch& batch, KafkaError error);
 
  private:
-  using Key = std::tuple<Uuid, std::int32_t, std::int64_t, std::int16_t>;
-  struct Refused {
-    std::int64_t next_sequence = 0;
-    KafkaError error = KafkaError::kNone;
-  };
-  const Refused* Find(const Key& key) const;
+  // Topic, partition, producer id, epoch, and the sequence that follows the refused batch.
+  using Key = std::tuple<Uuid, std::int32_t, std::int64_t, std::int16_t, std::int64_t>;
+  std::optional<KafkaError> Take(const Key& key);
 
-  std::map<Key, Refused> newer_;
-  std::map<Key, Refused> older_;
+  std::map<Key, KafkaError> newer_;
+  std::map<Key, KafkaError> older_;
 };
 
 }  // namespace kronika::broker
