@@ -200,6 +200,11 @@ class Judgement {
                             (named ? " does not respond" : " is missing"));
     }
     for (const auto broker : out.short_of_disk) out.reasons.push_back(DiskAdvice(broker));
+    for (const auto broker : view_.awaiting_vote) {
+      out.reasons.push_back("broker " + std::to_string(broker) +
+                            " was replaced and does not vote in the metadata quorum yet; keep the "
+                            "other brokers running");
+    }
     for (const auto& [broker, count] : view_.differing) {
       out.reasons.push_back("broker " + std::to_string(broker) + " has " +
                             Plural(count, "replica") +

@@ -34,7 +34,8 @@ struct HealthView {
   // By broker, how many of its replicas; none that has 0.
   std::map<std::int32_t, std::size_t> differing = {};
   std::map<std::int32_t, std::size_t> damaged = {};
-  std::vector<std::string> warnings = {};  // as the brokers report them
+  std::vector<std::string> warnings = {};     // as the brokers report them
+  std::set<std::int32_t> awaiting_vote = {};  // replaced brokers that are not yet voters again
 };
 
 struct PartitionProblem {

@@ -104,6 +104,7 @@ std::set<std::string> WithDefaultReplicas(client::Cluster& cluster,
 void AddFindings(client::Cluster& cluster, std::int32_t broker, HealthView& view) {
   const auto found = client::AskFindings(cluster, broker, client::Now() + kAnswerMax);
   view.held.insert(found.held.begin(), found.held.end());
+  if (found.awaits_vote) view.awaiting_vote.insert(broker);
   if (found.replicas_differing > 0)
     view.differing[broker] = static_cast<std::size_t>(found.replicas_differing);
   if (found.replicas_damaged > 0)

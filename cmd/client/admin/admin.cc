@@ -214,7 +214,7 @@ BrokerFindings AskFindings(Cluster& cluster, std::int32_t broker, Moment deadlin
     cluster.Drop(broker);  // a late answer would be taken for the next request's
     return {};
   }
-  BrokerFindings out{answer->replicas_differing, answer->replicas_damaged, {}};
+  BrokerFindings out{answer->replicas_differing, answer->replicas_damaged, {}, answer->awaits_vote};
   for (const auto& other : answer->brokers) {
     if (other.is_held) out.held.push_back(other.broker_id);
   }

@@ -60,6 +60,7 @@ struct BrokerFindings {
   std::int32_t replicas_differing = 0;
   std::int32_t replicas_damaged = 0;
   std::vector<std::int32_t> held;  // other brokers
+  bool awaits_vote = false;        // in the metadata quorum, after its replacement
 };
 // Nothing where the broker cannot tell.
 BrokerFindings AskFindings(Cluster& cluster, std::int32_t broker, Moment deadline);

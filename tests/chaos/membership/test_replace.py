@@ -113,6 +113,8 @@ class Replace(ChaosTest):
         before = len(load.read().acks)
         self.replace(victim)
         self.wait_in_sync(load.topic, 60)
+        # The partitions may be in sync before the broker votes in the metadata quorum again.
+        wait_for(lambda: self.cluster.command("cluster", "health", check=False).returncode == 0, 60, "the cluster is healthy")
         watch.end()
         print(f"broker {victim} replaced: {len(load.read().acks) - before} records acknowledged meanwhile; "
               f"{watch.looks} looks at the others' replicas, lost: {sorted(watch.lost)}", flush=True)

@@ -44,6 +44,13 @@ TEST(Health, DamagedAndDifferingReplicasCountWhileAllSeemInSync) {
   EXPECT_FALSE(Judge(view).partitions.at(0).writable);
 }
 
+TEST(Health, AReplacementEndsOnlyWhenTheBrokerVotesAgain) {
+  HealthView view = Well();
+  view.awaiting_vote = {2};
+  ASSERT_EQ(Judge(view).reasons.size(), 1U);
+  EXPECT_TRUE(Judge(view).reasons[0].starts_with("broker 2 was replaced"));
+}
+
 TEST(Health, WhatLeadersHaveLeftToSendIsSummedByBroker) {
   HealthView view = Well();
   view.catch_ups = {{3, 4, 1 << 30, 20}, {2, 1, 0, -1}, {3, 2, 1 << 29, 200}};

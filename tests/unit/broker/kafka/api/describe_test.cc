@@ -37,6 +37,14 @@ TEST(DescribeCluster, NamesBrokersAndController) {
   EXPECT_TRUE(all.brokers[2].is_fenced);
 }
 
+TEST(DescribeCluster, AReplacedBrokerReportsThatItsLostDirectoryStillVotes) {
+  FakeCluster cluster;
+  cluster.ApplyRecord(metadata::BrokerReplaced{BrokerId{2}, Uuid{{0xAA}}});
+  EXPECT_FALSE(cluster.Call(DescribeClusterRequest{}, 2).awaits_vote);
+  cluster.ApplyRecord(metadata::BrokerReplaced{cluster.services.broker, Uuid{{0xBB}}});
+  EXPECT_TRUE(cluster.Call(DescribeClusterRequest{}, 2).awaits_vote);
+}
+
 TEST(DescribeCluster, ControllersAreNotAskedForHere) {
   FakeCluster cluster;
   DescribeClusterRequest request;
