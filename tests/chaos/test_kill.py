@@ -43,6 +43,7 @@ class Kill(ChaosTest):
     def setUp(self):
         super().setUp()
         self.counters = None if PEER_IS_KAFKA else Counters(self.cluster)
+        self.checked = {}  # by topic, the acknowledgements that were read back; finish() reads them all again
 
     def wait_for_rate(self, load):
         """The rate before a fault: what was acknowledged within the last seconds."""
@@ -93,7 +94,9 @@ class Kill(ChaosTest):
                   flush=True)
         acks = list(load.read().acks)
         survivors = [i for i in range(self.BROKERS) if i != victim]
-        self.assert_everything_is_there(load, acks, survivors, what)
+        earlier = self.checked.get(load.topic, [])
+        self.assert_everything_is_there(load, acks[len(earlier):], survivors, what, earlier)
+        self.checked[load.topic] = acks
         self.cluster.restart(victim)
         self.wait_until_ready(victim)
         self.wait_in_sync(load.topic, 60)

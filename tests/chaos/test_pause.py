@@ -54,6 +54,7 @@ class Pause(ChaosTest):
         led = self.led_by(topic, victim + 1)
         survivor = next(i for i in range(self.BROKERS) if i != victim)
         waiting = Waiting(self.cluster.port(victim), topic, led)
+        earlier = list(old.read().acks)
         begin = now_ms()
         self.cluster.pause(victim)
         stopped = now_ms()
@@ -73,7 +74,7 @@ class Pause(ChaosTest):
         self.assertEqual([], stale)
         self.wait_in_sync(topic, 60)
         self.assertEqual([], fresh.fatal)
-        self.assert_everything_is_there(fresh, fresh.acks, range(self.BROKERS), what)
+        self.assert_everything_is_there(fresh, fresh.acks, range(self.BROKERS), what, earlier)
         return pause
 
     def test_without_a_quorum_nothing_is_acknowledged_and_nothing_shows(self):

@@ -97,24 +97,25 @@ class ChaosTest(ClusterTest):
                          if ack.sent_ms > sent_after_ms and ack.partition in partitions), None)
         return wait_for(found, seconds, "an acknowledgement by a new leader")
 
-    def assert_everything_is_there(self, load, acks, brokers, what):
-        """Every acknowledged record is read back from each of `brokers`, once and in order."""
-        ends = {}
-        for ack in acks:
-            ends[ack.partition] = max(ends.get(ack.partition, 0), ack.offset + 1)
+    def assert_everything_is_there(self, load, acks, brokers, what, earlier=()):
+        """Every acknowledged record is read back from each of `brokers`, once and in order.
+
+        Reading begins after the acknowledgements `earlier`. If each round of a test read the whole log while its load goes on, the
+        rounds would grow exponentially."""
+        starts, ends = history.ends(earlier), history.ends(acks)
         for broker in brokers:
-            stored = {p: self.caught_up(broker, load.topic, p, end) for p, end in ends.items()}
+            stored = {p: self.caught_up(broker, load.topic, p, end, starts.get(p, 0)) for p, end in ends.items()}
             verdict = history.compare(load, acks, stored)
             print(f"{what}: broker {broker}: {verdict}", flush=True)
             self.assertTrue(verdict.clean(), f"{what}: broker {broker}: {verdict}")
 
-    def caught_up(self, broker, topic, partition, end):
+    def caught_up(self, broker, topic, partition, end, start=0):
         """What a replica holds, once it has caught up with what was acknowledged; a follower may be a beat behind."""
         held, refusal = [], [""]
 
         def read():
             try:
-                held[:] = history.read_partition(self.cluster.port(broker), topic, partition, end)
+                held[:] = history.read_partition(self.cluster.port(broker), topic, partition, end, start)
             except (AssertionError, OSError) as error:  # a replica that is about to get a leader may refuse
                 refusal[0] = str(error)
                 return False

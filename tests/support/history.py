@@ -83,9 +83,17 @@ class Load:
         return records * self.record_bytes * 1000 / max(1, end_ms - begin_ms)
 
 
-def read_partition(port, topic, partition, end=None):
-    """[(offset, start of value)] of everything that the broker at `port` holds of a partition, up to its high watermark."""
-    found, offset = [], 0
+def ends(acks):
+    """{partition: the offset after the last acknowledged record}."""
+    found = {}
+    for ack in acks:
+        found[ack.partition] = max(found.get(ack.partition, 0), ack.offset + 1)
+    return found
+
+
+def read_partition(port, topic, partition, end=None, start=0):
+    """[(offset, start of value)] of what the broker at `port` holds of a partition, from `start` up to its high watermark."""
+    found, offset = [], start
     with wire.Connection(port, 30) as connection:
         while True:
             error, watermark, content = connection.fetch_from_replica(topic, partition, offset)

@@ -90,14 +90,15 @@ class PowerCut(ChaosTest):
         topic = self.create(f"power-{journal_io}")
         # Without this the pauses are librdkafka's, which waits up to 10 s before it connects again.
         load = self.load(topic, settings=("reconnect.backoff.max.ms=500",))
+        acks = []
         for number in range(ROUNDS):
-            acks = self.cut_under_load(load)
+            earlier, acks = acks, self.cut_under_load(load)
             begin = now_ms()
             absent = number % self.BROKERS
             others = self.cluster.restart_all_but(absent)
             pause = self.first_ack_after(load, begin, range(self.PARTITIONS), 60)
             print(f"{journal_io}, round {number}: first ack {pause} ms after the restart began", flush=True)
-            self.assert_everything_is_there(load, acks, others, f"{journal_io}, round {number}")
+            self.assert_everything_is_there(load, acks[len(earlier):], others, f"{journal_io}, round {number}", earlier)
             self.cluster.restart(absent)
             self.wait_in_sync(topic, 60)
         load.finish()
