@@ -31,7 +31,8 @@ class Absence(ChaosTest):
         import kafka.admin
         topic = self.topic(word)
         admin = kafka.KafkaAdminClient(bootstrap_servers=self.cluster.bootstrap)
-        admin.create_topics([kafka.admin.NewTopic(topic, -1, -1, replica_assignments={0: [leader + 1, other + 1]})])
+        # The timestamp of wire.batch() is years old.
+        admin.create_topics([kafka.admin.NewTopic(topic, -1, -1, {0: [leader + 1, other + 1]}, {"retention.ms": "-1"})])
         admin.close()
         wait_for(lambda: self.all_led(topic), 20, f"{topic} has a leader")
         return topic, self.partitions(topic)[0][1] - 1

@@ -18,6 +18,7 @@ from damage import alter_under_right_sums, flip_bit
 from process import Process, run, wait_for
 
 PATIENCE = 120
+RATE_MIN = 4 << 20  # bytes per second of a move that only balances
 TOPIC = "verify"
 
 
@@ -45,11 +46,11 @@ class BalanceTest(ChaosTest):
     def voters(self):
         return [each["broker"] for each in json.loads(self.admin("broker", "list", "--format", "json").stdout) if each["votes"]]
 
-    def wait_at_rest(self):
+    def wait_at_rest(self, seconds=PATIENCE):
         def rests():
             plan = self.plan()
             return not plan["moves"] and not plan["waits"]
-        wait_for(rests, PATIENCE, "nothing is left to move", 0.5)
+        wait_for(rests, seconds, "nothing is left to move", 0.5)
 
     def begin_load(self, partitions):
         self.cluster.command("topic", "create", TOPIC, "-p", str(partitions))
@@ -260,7 +261,9 @@ class ThreeBecomeFive(BalanceTest):
         for _ in range(2):
             self.cluster.grow()
         self.a_rolling_restart_moves_nothing()
-        self.wait_at_rest()
+        # Two fifths of the bytes move. On a busy machine they do so at the balancer's minimum rate.
+        moving = sum(map(self.stored_bytes, range(3))) * 2 / 5
+        self.wait_at_rest(PATIENCE + moving / RATE_MIN)
         self.assertEqual(dict.fromkeys(range(1, 6), 12), self.replicas())
         placed = self.places(), self.places("skewed")
         time.sleep(self.SETTLE_S)  # five rounds of the balancer
