@@ -88,6 +88,7 @@ class Elections(ClusterTest):
     def test_command_line(self):
         """All partitions of all topics; every broker names the preferred leaders once the command has ended."""
         members.create(self.cluster.bootstrap, "all", 6, self.BROKERS)
+        self.addCleanup(self.cluster.command, "topic", "delete", "all")  # test_tool elects the leaders of all topics
         wait_for(lambda: all(leader > 0 for leader, _, _ in self.placed("all").values()), 30, "leaders")
         self.unbalance("all")
 
