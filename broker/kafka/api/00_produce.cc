@@ -274,6 +274,8 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
 
   void OnAppended(const Started& started, AppendResult result) {
     const auto& [place, sent] = started;
+    // Noting a gap uses up its predecessor's refusal, which the retry of this batch will need.
+    if (finished_ && result.error == KafkaError::kOutOfOrderSequenceNumber) return;
     TranslateForProducer(result, context_.version);
     if (result.error != KafkaError::kNone) {
       const KafkaError error = context_.refused_batches->Note(sent, result.error);

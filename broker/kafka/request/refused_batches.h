@@ -35,7 +35,8 @@ struct SentBatch {
 
 class RefusedBatches {
  public:
-  static constexpr std::size_t kKept = 10'000;
+  // Five batches in flight to each of 10,000 partitions. Twice as many take 10 MB.
+  static constexpr std::size_t kKept = 50'000;
 
   // Notes that `batch` was refused with `error`, and gives the error to answer with.
   KafkaError Note(const SentBatch& batch, KafkaError error);

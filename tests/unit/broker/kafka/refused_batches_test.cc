@@ -19,5 +19,27 @@ TEST(RefusedBatches, RejectionsMayComeInAnotherOrderThanTheBatches) {
       << "it came again without its predecessor";
 }
 
+TEST(RefusedBatches, RemembersAnOutageOfTenThousandPartitionsButNotForEver) {
+  RefusedBatches refused;
+  constexpr std::int32_t kPartitions = 10'000;
+  const auto note = [&](std::int32_t partition, std::int32_t sequence, KafkaError error) {
+    return refused.Note(
+        {.partition = partition, .records = 1, .producer_id = 7, .first_sequence = sequence},
+        error);
+  };
+  const auto refuse_four_each = [&](std::int32_t first_partition) {
+    for (std::int32_t i = 0; i < 4 * kPartitions; ++i)
+      note(first_partition + (i / 4), i % 4, KafkaError::kKafkaStorageError);
+  };
+  refuse_four_each(0);
+  for (std::int32_t partition = 0; partition < kPartitions; ++partition) {
+    ASSERT_EQ(note(partition, 4, KafkaError::kOutOfOrderSequenceNumber),
+              KafkaError::kKafkaStorageError);
+  }
+  for (std::int32_t round = 1; round <= 3; ++round) refuse_four_each(round * kPartitions);
+  EXPECT_EQ(note(0, 5, KafkaError::kOutOfOrderSequenceNumber),
+            KafkaError::kOutOfOrderSequenceNumber);
+}
+
 }  // namespace
 }  // namespace kronika::broker
