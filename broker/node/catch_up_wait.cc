@@ -103,7 +103,7 @@ void CatchUpWait::Judge() {
                            walked_ ? "" : " or more");
   } else if (!walked_) {
     return scope_.Post([this] { AskLeaders(); });
-  } else if (VoteOf(environment_.self, image->metadata_group, *image) == Vote::kOfLostDisk) {
+  } else if (metadata::AwaitsMetadataVote(*image, environment_.self)) {
     awaited_ = "waiting to rejoin the metadata quorum as a voter";
   } else {
     return awaited_.clear();

@@ -48,11 +48,12 @@ bool EndOrphanedMirror(Replica& replica, const metadata::Image& image) {
   return true;
 }
 
-// Returns whether writes that wait for in-sync replicas may now be answered. A review does that.
-bool TakeSettings(Replica& replica, const metadata::TopicSettings& settings) {
-  const bool lowered = settings.min_insync_replicas < replica.log().settings().min_insync_replicas;
+void TakeSettings(GroupId group, Replica& replica, const metadata::TopicSettings& settings,
+                  ReviewSchedule& reviews) {
+  // The review answers the writes that no longer have to wait for in-sync replicas.
+  if (settings.min_insync_replicas < replica.log().settings().min_insync_replicas)
+    reviews.MarkDue(group);
   replica.log().SetSettings(settings);
-  return lowered;
 }
 
 }  // namespace
@@ -136,8 +137,8 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
     for (const auto& partition : change.after->partitions) {
       Replica* replica = FindGroup(partition->group);
       if (!replica) continue;
-      if (TakeSettings(*replica, topic_settings_.Of(change.after, partition->number)))
-        reviews_.MarkDue(partition->group);
+      TakeSettings(partition->group, *replica, topic_settings_.Of(change.after, partition->number),
+                   reviews_);
       if (change.after->hidden || change.before->hidden) replica->waiters().NotifyChanged();
       if (RaiseEpoch(partition->group, *change.after)) reviews_.MarkDue(partition->group);
     }
@@ -340,8 +341,9 @@ void Replicas::TakeConfigs(const metadata::Image& image) {
   shared_->producer_expiration_ms = settings.producer_id_expiration_ms;
   for (const auto& [group, partition] : partitions_) {
     const auto place = image.FindGroup(group);
-    if (place && TakeSettings(*partition, topic_settings_.Of(place.topic, place.partition->number)))
-      reviews_.MarkDue(group);
+    if (!place) continue;
+    TakeSettings(group, *partition, topic_settings_.Of(place.topic, place.partition->number),
+                 reviews_);
   }
 }
 

@@ -38,4 +38,9 @@ std::string SchemasLineage(const Image& image, const Topic& topic);
 // that the registry wrote to the topic; empty if it has written none.
 bool MayHaveLostSchemas(const Image& image, const Topic& topic, std::string_view stored_lineage);
 
+// For a topic that may have lost schemas: one for each recovery since the registry stored these
+// two, and one for a restore or a mirror's end. At least 1.
+std::int64_t CountLineageChanges(const Image& image, const Topic& topic,
+                                 std::string_view stored_lineage, std::int64_t stored_generation);
+
 }  // namespace kronika::metadata

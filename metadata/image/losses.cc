@@ -16,6 +16,13 @@ bool IsLost(const Image& image, const GroupMembers& members) {
   return 2 * static_cast<std::size_t>(lost) >= members.voters.size();
 }
 
+bool AwaitsMetadataVote(const Image& image, BrokerId broker) {
+  const Broker* known = image.FindBroker(broker);
+  return known != nullptr && std::ranges::any_of(image.metadata_group.voters, [&](auto voter) {
+           return voter.broker == broker && IsLost(*known, voter);
+         });
+}
+
 std::string LostText() {
   return "the partition lost its quorum when its replicas' data directories were replaced: run "
          "`kronika cluster recover` to continue with the remaining data, or remove the topic with "

@@ -16,6 +16,9 @@ bool IsLost(const Broker& broker, raft::ReplicaId replica);
 // No majority of the voters is left: nobody leads the group again.
 bool IsLost(const Image& image, const GroupMembers& members);
 
+// The metadata quorum still counts the lost directory of `broker`, so the broker has no vote.
+bool AwaitsMetadataVote(const Image& image, BrokerId broker);
+
 // The sentence for people about such a partition, with the way out.
 std::string LostText();
 

@@ -6,8 +6,6 @@
 // Tagged fields of Kronika's own list this broker's client connections, a page at a time.
 #include "proto/kafka/describe_cluster.h"
 
-#include <algorithm>
-
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/request/lookup.h"
 #include "metadata/image/losses.h"
@@ -62,13 +60,6 @@ void AddConnections(const ConnectionStates& all, std::int64_t from, Instant now,
   }
 }
 
-bool AwaitsVote(const metadata::Image& image, BrokerId self) {
-  const metadata::Broker* broker = image.FindBroker(self);
-  return broker != nullptr && std::ranges::any_of(image.metadata_group.voters, [&](auto voter) {
-           return voter.broker == self && metadata::IsLost(*broker, voter);
-         });
-}
-
 void Answer(const Services& services, const RequestContext& context,
             Allowed<DescribeClusterRequest> request, Reply<DescribeClusterResponse> reply) {
   if (request->endpoint_type != kBrokerEndpoints) {
@@ -83,7 +74,7 @@ void Answer(const Services& services, const RequestContext& context,
   response.controller_id = services.leadership->Controller().value;
   response.replicas_differing = static_cast<std::int32_t>(services.replicas_differing());
   response.replicas_damaged = static_cast<std::int32_t>(services.replicas_damaged());
-  response.awaits_vote = AwaitsVote(*image, services.broker);
+  response.awaits_vote = metadata::AwaitsMetadataVote(*image, services.broker);
   if (request->include_cluster_authorized_operations) {
     response.cluster_authorized_operations = kClusterOperations;
   }

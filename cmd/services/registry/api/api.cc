@@ -23,19 +23,6 @@ std::int64_t JumpsOfEmptySuccessor(const metadata::Image& image, const metadata:
   return static_cast<std::int64_t>(100 + (drawn + image.generation.value) % 1000);
 }
 
-// One for each recovery since `stored` was written, and one for a restore or a mirror's end.
-std::int64_t JumpsSince(const IdWatermark& stored, metadata::Image image,
-                        const metadata::Topic& topic) {
-  // The generation of another topic says nothing, even if its cluster had the same id.
-  const bool same_topic =
-      stored.lineage.starts_with(image.cluster.ToString() + "/" + topic.id.ToString());
-  const std::int64_t known = same_topic ? stored.generation : 1;
-  const std::int64_t recoveries = static_cast<std::int64_t>(image.generation.value) - known;
-  image.generation = Generation{static_cast<std::uint32_t>(known)};
-  const bool moved = stored.lineage != metadata::SchemasLineage(image, topic);
-  return std::max<std::int64_t>(recoveries + (moved ? 1 : 0), 1);
-}
-
 // Each recovery may have lost ids, also those that were given out after the jump of the last one.
 std::int32_t HighestIdInUse(const State& state, const metadata::Image& image) {
   const auto topic = image.FindTopic(metadata::kSchemasTopic);
@@ -52,7 +39,8 @@ std::int32_t HighestIdInUse(const State& state, const metadata::Image& image) {
   const bool starts_anew =
       state.highest_id() == 0 && (follows_deleted || image.generation.value > 1);
   const std::int64_t jumps =
-      starts_anew ? JumpsOfEmptySuccessor(image, *topic) : JumpsSince(stored, image, *topic);
+      starts_anew ? JumpsOfEmptySuccessor(image, *topic)
+                  : metadata::CountLineageChanges(image, *topic, stored.lineage, stored.generation);
   const std::int64_t jumped = state.highest_id() + kIdJump * jumps;
   return static_cast<std::int32_t>(std::min<std::int64_t>(jumped, INT32_MAX));
 }
