@@ -7,13 +7,14 @@ function(kronika_test_program name)
   add_dependencies(test_programs ${name})
   kronika_sources(${name} ${CMAKE_SOURCE_DIR}/tests/support/cpp/planted_environment.cc)
   target_link_libraries(${name} PRIVATE kronika_flags ${ARG_DEPS} GTest::gtest GTest::gtest_main)
-  set(optimization -Og)
   if(ARG_LAYER MATCHES "^(unit|script)$")
-    set(optimization -O0)  # Optimising these tests takes longer than running them.
+    target_compile_options(${name} PRIVATE -O0)  # Optimising these tests takes longer than running them.
     kronika_precompile(${name} test <gtest/gtest.h>)
+  elseif(NOT KRONIKA_SANITIZE)
+    target_compile_options(${name} PRIVATE -Og)
   endif()
   if(NOT KRONIKA_SANITIZE)
-    target_compile_options(${name} PRIVATE ${optimization} -g0)  # GoogleTest names a failure's line without tables of source lines.
+    target_compile_options(${name} PRIVATE -g0)  # GoogleTest names a failure's line without tables of source lines.
   endif()
   if(NOT ARG_SHARDS)
     kronika_add_test(${name} ${ARG_LAYER})
