@@ -130,6 +130,19 @@ class OneBrokerDown(ThreeRegistries):
 
 
 @long_form
+class OneBrokerCordoned(ThreeRegistries):
+    def test_the_topic_waits_for_three_replicas(self):
+        self.cluster.command("config", "set", "--broker", "3", "cordoned.log.dirs=*")
+        status, response = self.registry.ask("POST", "/subjects/first/versions", {"schema": '"int"'})
+        self.assertEqual(500, status, response)
+        self.assertIn("cordoned", response["message"])
+        self.cluster.command("config", "set", "--broker", "3", "--reset", "cordoned.log.dirs")
+        self.registry.register("first", '"int"')
+        described = self.cluster.command("topic", "describe", "_schemas", "--format", "json")
+        self.assertCountEqual([1, 2, 3], json.loads(described.stdout)["partitions"][0]["replicas"])
+
+
+@long_form
 class LongLag(ThreeRegistries):
     SETTINGS: ClassVar = {"broker_defaults": "{log.cleaner.backoff.ms: 100}"}
 
