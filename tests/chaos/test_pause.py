@@ -66,7 +66,8 @@ class Pause(ChaosTest):
             print(f"{what}: broker {victim} led {len(led)}; a producer opened after the stop: first ack {pause} ms; "
                   f"the old one goes on after {goes_on} ms", flush=True)
             fresh.finish()
-            waiting.ask({p: max(ack.offset + 1 for ack in fresh.acks if ack.partition == p) for p in led})
+            ends = history.ends(fresh.acks)
+            waiting.ask({partition: ends[partition] for partition in led})
         finally:
             self.cluster.resume(victim)
         errors, stale = waiting.stale()

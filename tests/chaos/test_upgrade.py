@@ -16,6 +16,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
+import history
 import members
 import results
 from chaos import ChaosTest
@@ -89,7 +90,7 @@ class Upgrade(ChaosTest):
 
     def wait_for_group(self, load, member):
         """Until it has committed all that is acknowledged now."""
-        ends = {ack.partition: ack.offset + 1 for ack in load.read().acks}
+        ends = history.ends(load.read().acks)
 
         def caught_up():
             self.assertTrue(member.running(), member.output()[-1000:])
