@@ -164,6 +164,8 @@ std::string_view NearestName(std::span<const std::string_view> names, std::strin
   // More than a third of the letters wrong is no longer a slip of the finger.
   std::size_t distance_max = std::max<std::size_t>(2, name.size() / 3);
   for (const auto known : names) {
+    // Clients choose the name, and its distance to one far shorter is slow to compute.
+    if (name.size() > known.size() + distance_max) continue;
     const std::size_t distance = EditDistance(known, name);
     if (distance > distance_max || (distance == distance_max && !nearest.empty())) continue;
     nearest = known;

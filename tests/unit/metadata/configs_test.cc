@@ -138,6 +138,8 @@ TEST(NearestName, FindsSlipsOnly) {
   EXPECT_EQ(NearestName(names, "retention.m"), "retention.ms");
   EXPECT_EQ(NearestName(names, "segmnet.ms"), "segment.ms");
   EXPECT_EQ(NearestName(names, "flush.messages"), "");
+  EXPECT_EQ(NearestName(names, "logs.segment.ms"), "segment.ms") << "a third of it is extra";
+  EXPECT_EQ(NearestName(names, "topic.segment.ms"), "");
 }
 
 TEST(Liveness, ABrokerIsAliveForTwoSecondsAfterItWasHeard) {
