@@ -14,9 +14,7 @@
 #endif
 
 namespace kronika::raft {
-namespace {
 
-// gRPC orders a call before the callback that follows from it, where ThreadSanitizer cannot see it.
 #ifdef KRONIKA_THREAD_SANITIZER
 void HappensBefore(void* object) {
   __tsan_release(object);
@@ -28,6 +26,8 @@ void HappensAfter(void* object) {
 void HappensBefore(void*) {}
 void HappensAfter(void*) {}
 #endif
+
+namespace {
 
 // For as long as a callback runs: it follows the stream's start, and comes before OnDone().
 class InCallback {

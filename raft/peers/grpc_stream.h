@@ -22,6 +22,11 @@ namespace kronika::raft {
 
 inline constexpr char kStreamMethod[] = "/kronika.Peer/Stream";
 
+// gRPC orders a call before the callback that follows from it, where ThreadSanitizer cannot see it.
+// These tell it so, and do nothing in other builds.
+void HappensBefore(void* object);
+void HappensAfter(void* object);
+
 // They run on gRPC's threads, and hand over to the loop in order.
 struct GrpcStreamEvents : PeerStreamEvents {
   std::function<void(Thunk)> post;

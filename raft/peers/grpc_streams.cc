@@ -44,6 +44,7 @@ class GrpcStreamsImpl final : public GrpcStreams, private grpc::CallbackGenericS
 
   Status Start();
   void Accept(Descriptor connected) override {
+    HappensBefore(this);
     grpc::AddInsecureChannelFromFd(server_.get(), connected.Release());
   }
   PeerStreamPtr Dial(Descriptor connected, const GrpcTarget& target) override;
@@ -137,6 +138,7 @@ GrpcStreamsImpl::~GrpcStreamsImpl() {
 
 grpc::ServerGenericBidiReactor* GrpcStreamsImpl::CreateReactor(
     grpc::GenericCallbackServerContext* context) {
+  HappensAfter(this);
   // The base class answers UNIMPLEMENTED.
   if (context->method() != kStreamMethod) return CallbackGenericService::CreateReactor(context);
   auto stream = std::make_shared<AcceptedStream>(told_, limits_.queue_bytes_max, context);
