@@ -4,12 +4,14 @@ Six kafka-python consumers share twelve partitions while records are written. Ea
 killed: no commit goes back, every record is given to some member, and nobody has to rebalance. Questions that were written to
 a paused coordinator's socket after its successor stored something newer get an error or the newer value when it goes on.
 All brokers are paused for longer than a member's session: nobody could be heard, so nobody is removed.
+A member's heartbeats are answered while its commit waits for `min.insync.replicas`.
 """
 
 import struct
 import sys
 import time
 from pathlib import Path
+from typing import ClassVar
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients  # noqa: E402
@@ -17,9 +19,9 @@ import members  # noqa: E402
 import results  # noqa: E402
 import wire  # noqa: E402
 from chaos import ChaosTest  # noqa: E402
-from cluster import LONG_FORM  # noqa: E402
+from cluster import LONG_FORM, repeats  # noqa: E402
 from process import wait_for  # noqa: E402
-from speaker import OK, UNKNOWN_MEMBER, Speaker  # noqa: E402
+from speaker import NOT_AVAILABLE, OK, UNKNOWN_MEMBER, Speaker  # noqa: E402
 
 OFFSET_COMMIT, OFFSET_FETCH, DESCRIBE_GROUPS = 8, 9, 15
 STALE_QUESTIONS = 24
@@ -215,6 +217,27 @@ class Coordinator(ChaosTest):
         for broker in range(self.BROKERS):
             self.cluster.restart(broker)
         wait_for(lambda: ask(lambda q: q.fetch(group) == (0, 77)), 30, "the offset after the restart")
+
+
+@repeats("GroupsTest")
+class TooFewInSync(ChaosTest):
+    SETTINGS: ClassVar = {"broker_defaults": "{group.initial.rebalance.delay.ms: 200, offsets.topic.num.partitions: 1}"}
+
+    def test_heartbeats_pass_a_waiting_commit(self):
+        topic = self.create("waiting", 1)
+        member = Speaker(self, "waiting").settle(self)
+        self.wait_in_sync("__consumer_offsets", 60)
+        self.cluster.command("topic", "alter", "__consumer_offsets", "-c", "min.insync.replicas=3")
+        _, coordinator_id = member.connection.find_coordinator(member.group)
+        follower = coordinator_id % self.BROKERS
+        self.cluster.pause(follower)
+        try:
+            wait_for(lambda: member.commit((topic, 0, 1, "")) == [NOT_AVAILABLE], 20, "a commit times out")
+            self.assertEqual(OK, member.heartbeat())
+            self.assertEqual(NOT_AVAILABLE, member.leave())
+        finally:
+            self.cluster.resume(follower)
+        wait_for(lambda: member.heartbeat() == UNKNOWN_MEMBER, 20, "the member has left")
 
 
 if __name__ == "__main__":

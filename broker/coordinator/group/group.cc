@@ -76,7 +76,10 @@ bool Group::Idle() {
 }
 
 void Group::Submit(GroupRequest request, GroupTime now) {
-  if (queue_.busy() || reconciling() || share()) {
+  if (queue_.busy() && reconciling()) reconciling()->OnQueued(request.call, now);
+  // Offsets can wait for min.insync.replicas longer than a session lasts, and change no member.
+  const bool passes = queue_.writes_offsets() && std::holds_alternative<MemberRef>(request.call);
+  if ((queue_.busy() && !passes) || reconciling() || share()) {
     queue_.Push(std::move(request));
   } else {
     Handle(std::move(request), now);

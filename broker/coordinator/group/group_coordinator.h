@@ -44,7 +44,7 @@ class GroupCoordinator : private CoordinatorPartitions<OffsetsPartition> {
 
   // As OffsetsPartition's, for the group's partition.
   void Call(std::string_view group, GroupCall call, GroupDone done);
-  // For commits and whatever else is only a record: with offsets.commit.timeout.ms.
+  // For calls that wait for no other member: with offsets.commit.timeout.ms.
   void CallInTime(std::string_view group, GroupCall call, GroupDone done);
   // A commit with `call.transaction`. The caller sets `confirm`'s transactional id and `add`.
   void CommitInTransaction(CommitCall call, TransactionConfirmer& confirmer, ConfirmRequest confirm,

@@ -69,8 +69,7 @@ void GroupQueue::RefuseAll(InFlight& refused, KafkaError error) {
 
 void GroupQueue::Propose(InFlight in_flight, std::vector<GroupRecord> records,
                          std::optional<ProducerAndEpoch> transaction) {
-  KRONIKA_CHECK(!in_flight_ || (in_flight_->kind == InFlight::Kind::kOffsets &&
-                                in_flight.kind == InFlight::Kind::kOffsets));
+  KRONIKA_CHECK(!in_flight_ || (writes_offsets() && in_flight.kind == InFlight::Kind::kOffsets));
   if (in_flight_) beside_.push_back(std::move(*in_flight_));
   in_flight.proposal = ++effects_.last_proposal;
   for (auto& answer : in_flight.answers) answer.committed = true;

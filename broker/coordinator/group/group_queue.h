@@ -4,6 +4,7 @@
 // Pure; owned by a Group, on the partition's loop.
 // 1. One proposal of a group is in flight; later requests to the group wait, in order. Commits
 //    that wait side by side go together: as one proposal for each transaction and 256 KiB.
+//    A classic group's heartbeats do not wait for offsets.
 // 2. The answers of a proposal leave when it has an outcome.
 #pragma once
 
@@ -100,6 +101,7 @@ class GroupQueue {
 
   const std::string& name() const { return name_; }
   bool busy() const { return in_flight_.has_value(); }
+  bool writes_offsets() const { return in_flight_ && in_flight_->kind == InFlight::Kind::kOffsets; }
   std::deque<GroupRequest>& waiting() { return waiting_; }
   // Refuses the request if the queue is full.
   void Push(GroupRequest request);

@@ -214,6 +214,16 @@ void ReconcilingGroup::RollBack(const StoredConsumerGroup& applied, GroupTime no
   pause_until_ms_ = now.steady_ms + options_.retry_ms;
 }
 
+void ReconcilingGroup::OnQueued(const GroupCall& call, GroupTime now) {
+  const std::string* member = nullptr;
+  if (const auto* heartbeat = std::get_if<ConsumerHeartbeatCall>(&call))
+    member = &heartbeat->member;
+  if (const auto* classic = std::get_if<MemberRef>(&call)) member = &classic->member;
+  if (!member || !stored().Find(*member)) return;
+  now_ = now;
+  Renew(*member);
+}
+
 void ReconcilingGroup::OnJobDone(std::uint64_t id) {
   if (job_ && job_->id == id) job_->done = true;
 }

@@ -63,6 +63,8 @@ class ReconcilingGroup {
   // The step's records were refused. What the group does by itself is tried again a moment later.
   virtual void RollBack(const StoredConsumerGroup& applied, GroupTime now);
 
+  // A heartbeat renews its session even while it waits, however long the proposal in flight takes.
+  void OnQueued(const GroupCall& call, GroupTime now);
   void OnJobDone(std::uint64_t id);
   virtual void OnTopicsChanged(const TopicChangesPtr& changes) = 0;
   // Of these principals; none: of anybody.

@@ -15,12 +15,12 @@ void Answer(const Services& services, const RequestContext&, Allowed<HeartbeatRe
             Reply<HeartbeatResponse> reply) {
   if (request->group_id.empty())
     return reply(MakeErrorResponse(*request, KafkaError::kInvalidGroupId));
-  services.groups->Call(request->group_id, ToMember(*request, request->generation_id),
-                        [reply = std::move(reply)](GroupAnswer answer) mutable {
-                          HeartbeatResponse response;
-                          response.error_code = UnpackError(answer);
-                          reply(response);
-                        });
+  services.groups->CallInTime(request->group_id, ToMember(*request, request->generation_id),
+                              [reply = std::move(reply)](GroupAnswer answer) mutable {
+                                HeartbeatResponse response;
+                                response.error_code = UnpackError(answer);
+                                reply(response);
+                              });
 }
 
 }  // namespace

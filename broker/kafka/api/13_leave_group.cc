@@ -39,7 +39,7 @@ void Answer(const Services& services, const RequestContext& context,
     if (response.error_code != KafkaError::kNone) response.members.clear();
     reply(response);
   };
-  services.groups->Call(request->group_id, std::move(call), std::move(done));
+  services.groups->CallInTime(request->group_id, std::move(call), std::move(done));
 }
 
 }  // namespace

@@ -190,6 +190,19 @@ TEST_F(Consumers, ASilentMemberIsRemovedOneSessionAfterATakeOver) {
   EXPECT_EQ(Ask(b.next).error, kUnknownMemberId);
 }
 
+TEST_F(Consumers, HeartbeatsThatWaitBehindACommitKeepTheirMemberAlive) {
+  Settle({&a, &b});
+  Send(Committing("a", a.next.epoch, {0}));
+  Send(Committing("a", a.next.epoch, {1}));
+  for (int i = 0; i < 3; ++i) {
+    Send(a.next);
+    Pass(kSessionMs / 2);
+  }
+  Finish();
+  EXPECT_TRUE(stored()->Find("a"));
+  EXPECT_FALSE(stored()->Find("b")) << "it was silent";
+}
+
 TEST_F(Consumers, AMemberThatDoesNotReleaseIsRemoved) {
   BeginHandOver();
   for (int i = 0; i < 4; ++i) {

@@ -298,6 +298,22 @@ TEST_F(GroupsTest, WhoDoesNotLeadSaysSo) {
   EXPECT_EQ(Heartbeat(member, 1), KafkaError::kNone);
 }
 
+TEST_F(GroupsTest, ACommitThatWaitsForReplicasLeavesNoMemberWithoutAnAnswer) {
+  const std::string member = Stable();
+  Coordinated().hold_appends = true;
+  EXPECT_EQ(Commit(OfMember(member, CommitRequest("t", 2))), KafkaError::kCoordinatorNotAvailable);
+  EXPECT_EQ(Heartbeat(member, 1), KafkaError::kNone);
+  const kafka::LeaveGroupRequest leave{.group_id = "g", .member_id = member};
+  EXPECT_EQ(cluster_.Call(leave, 2).error_code, KafkaError::kCoordinatorNotAvailable);
+}
+
+TEST_F(GroupsTest, AHeartbeatBehindAChangeOfMembersTimesOut) {
+  const std::string member = Stable();
+  Coordinated().hold_appends = true;
+  cluster_.Send(kafka::LeaveGroupRequest{.group_id = "g", .member_id = member}, 2);
+  EXPECT_EQ(Heartbeat(member, 1), KafkaError::kCoordinatorNotAvailable);
+}
+
 // Clients that ask while a leader begins, and give up at the first error, get their answer.
 TEST_F(GroupsTest, AListWaitsForALeaderThatBegins) {
   Stable();
