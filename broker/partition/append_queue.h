@@ -41,7 +41,9 @@ struct CheckedBatch {
   std::optional<std::uint64_t> connection = std::nullopt;
   std::shared_ptr<Recompressed> recompressed = nullptr;  // null: it is ready
   bool misnumbered = false;
-  std::optional<std::int64_t> expected_end = std::nullopt;  // as AppendRequest's
+  std::optional<std::int64_t> expected_end = std::nullopt;  // these two as AppendRequest's
+  std::function<bool()> follows_refusal = nullptr;
+  bool leader_confirmed = false;  // by a quorum, after the batch arrived
 };
 
 class AppendQueue {

@@ -35,6 +35,14 @@ AppendResult Refused(SchemaRefusal refusal) {
   return out;
 }
 
+AppendResult ProducerRefused(KafkaError verdict) {
+  return Refused(verdict, verdict == KafkaError::kInvalidTxnState
+                              ? "the producer has an open transaction on this partition, but the "
+                                "batch is not part of it"
+                              : "the producer's epoch or sequence number does not follow its last "
+                                "batch on this partition");
+}
+
 BatchToValidate ToValidate(GroupId partition, const ProducedBatch& batch,
                            const AppendRequest& request) {
   return {.partition = partition,
@@ -177,6 +185,7 @@ void Leader::OnChecked(BatchOrRefusal produced, const AppendRequest& request, Ap
   checked.timeout = std::chrono::milliseconds(request.timeout_ms);
   checked.connection = request.connection;
   checked.expected_end = request.expected_end;
+  checked.follows_refusal = request.follows_refusal;
   if (!checked.header.transactional() || !request.ask_coordinator)
     return queue_.Add(std::move(checked));
   AppendWhenConfirmed(std::move(checked), request.produce_version, request.ask_coordinator);
@@ -209,8 +218,19 @@ bool Leader::TryAppend(CheckedBatch& checked) {
     AnswerDuplicate(*duplicate, checked.acks, std::move(checked.done));
     return true;
   }
-  if (std::holds_alternative<KafkaError>(verdict)) {
-    ConfirmRefusal(std::move(checked));
+  if (const auto* error = std::get_if<KafkaError>(&verdict)) {
+    if (checked.leader_confirmed) {
+      checked.done(ProducerRefused(*error));
+    } else {
+      ConfirmRefusal(std::move(checked));
+    }
+    return true;
+  }
+  // An unknown producer may begin at any sequence, but its first batch could then never be retried.
+  // This needs no quorum: the client is given the retriable error of that batch.
+  if (header.base_sequence > 0 && checked.follows_refusal &&
+      !StandingOf(header.producer_id).known() && checked.follows_refusal()) {
+    checked.done(ProducerRefused(KafkaError::kOutOfOrderSequenceNumber));
     return true;
   }
   if (auto refused = RefuseUnexpected(checked, settings_.owned_by_registry, appended_end_)) {
@@ -261,14 +281,8 @@ void Leader::ConfirmRefusal(CheckedBatch checked) {
           Refused(KafkaError::kNotLeaderOrFollower,
                   "this broker could not confirm with a quorum that it is still the leader"));
     }
-    const auto verdict = CheckProducer(checked.header);
-    if (const auto* error = std::get_if<KafkaError>(&verdict)) {
-      return checked.done(Refused(*error, *error == KafkaError::kInvalidTxnState
-                                              ? "the producer has an open transaction on this "
-                                                "partition, but the batch is not part of it"
-                                              : "the producer's epoch or sequence number does not "
-                                                "follow its last batch on this partition"));
-    }
+    // It is checked again behind the waiting batches, which may close its gap.
+    checked.leader_confirmed = true;
     queue_.Add(std::move(checked));
   });
 }

@@ -67,6 +67,9 @@ struct AppendRequest {
   // A conditional append, which only the schema registry's topic takes. If the leader's log ends
   // elsewhere, the result is kOffsetOutOfRange, with that end as its base_offset.
   std::optional<std::int64_t> expected_end = std::nullopt;
+  // Whether the producer was told to resend the batch before this one. Asked only about a producer
+  // that the partition does not know, and only before the answer. May be null.
+  std::function<bool()> follows_refusal = nullptr;
 };
 
 // A record that made its batch be refused.

@@ -11,7 +11,7 @@ import wire  # noqa: E402
 from cluster import ClusterTest  # noqa: E402
 from process import run, wait_for  # noqa: E402
 
-OUT_OF_ORDER_SEQUENCE_NUMBER, KAFKA_STORAGE_ERROR = 45, 56
+UNKNOWN_TOPIC, OUT_OF_ORDER_SEQUENCE_NUMBER, KAFKA_STORAGE_ERROR = 3, 45, 56
 
 
 def now_ms():
@@ -58,6 +58,16 @@ class ProducerExpiration(OneBroker):
         self.assertGreater(time.monotonic() - began, 0.3, "it was forgotten sooner than it was set")
         self.assertEqual((0, offset), self.send(connection, topic, 77), "and it is remembered again")
         self.assertEqual(OUT_OF_ORDER_SEQUENCE_NUMBER, self.send(connection, topic, 0)[0], "what came before is not")
+
+    def test_an_unknown_producer_does_not_overtake_its_rejected_first_batch(self):
+        retried, abandoned = self.topic("retried"), self.topic("abandoned")
+        connection = self.connect()
+        for topic in (retried, abandoned):
+            self.assertEqual(UNKNOWN_TOPIC, self.send(connection, topic, 0)[0])
+            self.made(topic)
+            self.assertEqual([UNKNOWN_TOPIC] * 2, [self.send(connection, topic, sequence)[0] for sequence in (1, 2)])
+        self.assertEqual([(0, 0), (0, 1), (0, 2)], [self.send(connection, retried, sequence) for sequence in (0, 1, 2)])
+        self.assertEqual([(0, 0), (0, 1)], [self.send(connection, abandoned, sequence) for sequence in (1, 2)])
 
 
 @clients.needs("kcat")

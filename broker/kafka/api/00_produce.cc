@@ -116,10 +116,12 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     for (std::size_t t = 0; t < request.topic_data.size(); ++t) {
       const auto& data = request.topic_data[t];
       const auto topic = by_id() ? image->FindTopic(data.topic_id) : image->FindTopic(data.name);
+      const std::size_t topic_hash =
+          by_id() ? std::hash<Uuid>{}(data.topic_id) : std::hash<std::string_view>{}(data.name);
       for (std::size_t p = 0; p < data.partition_data.size(); ++p) {
         const auto& part = data.partition_data[p];
         if (!repeated.contains({part.index, data.name, data.topic_id})) {
-          StartAppend({t, p}, topic, part, request.transactional_id);
+          StartAppend({t, p}, topic, topic_hash, part, request.transactional_id);
         } else {
           Refuse({t, p}, KafkaError::kInvalidRequest);
         }
@@ -147,31 +149,31 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
 
   bool by_id() const { return context_.version >= kProduceTopicIdsFirstVersion; }
 
-  void StartAppend(Place place, const metadata::TopicPtr& topic,
+  void StartAppend(Place place, const metadata::TopicPtr& topic, std::size_t topic_hash,
                    const ProduceRequest::Partition& data,
                    std::optional<std::string_view> transactional_id) {
-    if (const KafkaError error = Check(topic.get(), transactional_id.has_value());
-        error != KafkaError::kNone) {
-      return Refuse(place, error);
-    }
-    const FoundReplica replica = FindReplica(services_, *topic, data.index);
-    if (replica.error != KafkaError::kNone) {
-      if (replica.error == KafkaError::kNotLeaderOrFollower) AddHint(place, topic->id, data.index);
-      return Refuse(place, replica.error);
-    }
-    ++waiting_;
-    if (acks_ == Acks::kLeader || !HasFollowers(*topic, data.index)) has_local_write_ = true;
-    At(place).error_code = KafkaError::kRequestTimedOut;  // until it is answered
     Slice batch = data.records.value_or(Slice{});
     const auto header = wal::ParseBatchHeader(batch.bytes());
-    const SentBatch sent{.topic = topic->id,
+    const SentBatch sent{.topic = topic ? topic->id : Uuid{},
+                         .topic_hash = topic_hash,
                          .partition = data.index,
                          .records = header ? header->record_count : 0,
                          .bytes = batch.size(),
                          .producer_id = header ? header->producer_id : -1,
                          .first_sequence = header ? header->base_sequence : -1,
-                         .producer_epoch = header ? header->producer_epoch : std::int16_t{-1}};
-    AppendDone done = [self = shared_from_this(), at = started_.size()](AppendResult result) {
+                         .producer_epoch = header ? header->producer_epoch : std::int16_t{-1},
+                         .arrival = context_.refused_batches->NextArrival()};
+    FoundReplica replica{.error = Check(topic.get(), transactional_id.has_value())};
+    if (replica.error == KafkaError::kNone) replica = FindReplica(services_, *topic, data.index);
+    if (replica.error != KafkaError::kNone) {
+      if (replica.error == KafkaError::kNotLeaderOrFollower) AddHint(place, sent.topic, data.index);
+      return Refuse(place, context_.refused_batches->Note(sent, replica.error));
+    }
+    ++waiting_;
+    if (acks_ == Acks::kLeader || !HasFollowers(*topic, data.index)) has_local_write_ = true;
+    At(place).error_code = KafkaError::kRequestTimedOut;  // until it is answered
+    const std::size_t at = started_.size();
+    AppendDone done = [self = shared_from_this(), at](AppendResult result) {
       self->OnAppended(self->started_[at], std::move(result));
     };
     started_.push_back({place, sent});
@@ -190,6 +192,9 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
                          .timeout_ms = timeout_ms_,
                          .connection = context_.connection_id,
                          .charge_work = WorkCharger()};
+    append.follows_refusal = [this, at] {  // `done` keeps this call alive
+      return context_.refused_batches->FollowsRefusal(started_[at].sent);
+    };
     if (data.condition) {
       if (auto refused = RefuseCondition(header && header->transactional()))
         return done(std::move(*refused));
@@ -274,8 +279,6 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
 
   void OnAppended(const Started& started, AppendResult result) {
     const auto& [place, sent] = started;
-    // Noting a gap uses up its predecessor's refusal, which the retry of this batch will need.
-    if (finished_ && result.error == KafkaError::kOutOfOrderSequenceNumber) return;
     TranslateForProducer(result, context_.version);
     if (result.error != KafkaError::kNone) {
       const KafkaError error = context_.refused_batches->Note(sent, result.error);

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
+
 namespace kronika::broker {
 namespace {
 
@@ -17,6 +19,26 @@ TEST(RefusedBatches, RejectionsMayComeInAnotherOrderThanTheBatches) {
   EXPECT_EQ(note(20, KafkaError::kOutOfOrderSequenceNumber), KafkaError::kNotLeaderOrFollower);
   EXPECT_EQ(note(20, KafkaError::kOutOfOrderSequenceNumber), KafkaError::kOutOfOrderSequenceNumber)
       << "it came again without its predecessor";
+}
+
+TEST(RefusedBatches, AnAbandonedAttemptLeavesTheRefusalsToItsRetry) {
+  RefusedBatches refused;
+  constexpr KafkaError kGap = KafkaError::kOutOfOrderSequenceNumber;
+  const auto arrive = [&](std::int32_t sequence) {
+    return SentBatch{.records = 1,
+                     .producer_id = 7,
+                     .first_sequence = sequence,
+                     .arrival = refused.NextArrival()};
+  };
+  const std::array abandoned = {arrive(0), arrive(1), arrive(2)};
+  const std::array retried = {arrive(0), arrive(1), arrive(2)};
+  refused.Note(retried[0], KafkaError::kNotEnoughReplicas);
+  refused.Note(abandoned[0], KafkaError::kRequestTimedOut);
+  refused.Note(abandoned[1], kGap);
+  refused.Note(abandoned[2], kGap);
+  EXPECT_EQ(refused.Note(retried[1], kGap), KafkaError::kNotEnoughReplicas);
+  EXPECT_EQ(refused.Note(retried[2], kGap), KafkaError::kNotEnoughReplicas);
+  EXPECT_EQ(refused.Note(arrive(1), kGap), kGap) << "it came again without its predecessor";
 }
 
 TEST(RefusedBatches, RemembersAnOutageOfTenThousandPartitionsButNotForEver) {

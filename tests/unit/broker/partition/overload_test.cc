@@ -50,6 +50,24 @@ TEST_F(Overload, ABurstBeyondTheWindowWaitsUntilACommitWakesIt) {
     EXPECT_EQ(each->value().base_offset, offset++);
 }
 
+TEST_F(Overload, ARetryThatWaitsForRoomClosesTheGapBehindIt) {
+  Lead(1);
+  Produce(0);
+  const auto early = Produce(2);
+  store_.SetRoom(0);
+  Produce(1);
+  Answer({.type = raft::MessageType::kHeartbeatResponse,
+          .from = kSecond,
+          .log_index = Index{2},
+          .hint_index = Index{2},
+          .read_context = asked_});
+  store_.SetRoom(SIZE_MAX);
+  scheduler_.RunFor(std::chrono::milliseconds(500));
+  CommitAll();
+  EXPECT_EQ(early->value().error, KafkaError::kNone);
+  EXPECT_EQ(early->value().base_offset, 2);
+}
+
 TEST_F(Overload, ABatchThatExpiresIsNotOvertakenByItsConnection) {
   Lead(1);
   store_.SetRoom(0);
