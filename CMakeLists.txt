@@ -89,6 +89,11 @@ if(KRONIKA_SANITIZE)
   add_compile_options(-fsanitize=${KRONIKA_SANITIZE} -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${KRONIKA_SANITIZE})
 endif()
+if(KRONIKA_SANITIZE MATCHES undefined)
+  # No sanitizer sees a read of an empty optional, or an index past the end of a span or vector that stays inside its allocation.
+  add_compile_definitions(_GLIBCXX_ASSERTIONS)
+  add_compile_options($<$<CXX_COMPILER_ID:Clang>:-fsanitize-ignorelist=${CMAKE_SOURCE_DIR}/tests/support/sanitizers/ignorelist.txt>)
+endif()
 
 # kronika_wraps_uninstrumented(TARGET): it is full of templates of a library that is not built for ThreadSanitizer (gRPC):
 # half of each exchange between its threads would be seen, and nothing of what orders it. Its locks and atomic operations

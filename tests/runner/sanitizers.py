@@ -17,7 +17,7 @@ def environment(tree, folder):
     return {
         "KRONIKA_BIN": str(ROOT / "build" / tree / "kronika"),
         "KRONIKA_TEST_SANITIZED": "1",
-        "ASAN_OPTIONS": f"{log}:quarantine_size_mb=32",
+        "ASAN_OPTIONS": f"{log}:quarantine_size_mb=32:handle_abort=1",  # a failed check or assertion is a report, too
         "UBSAN_OPTIONS": f"{log}:print_stacktrace=1",
         "LSAN_OPTIONS": f"suppressions={ROOT}/tests/support/sanitizers/leaks.supp:print_suppressions=0",
         "TSAN_OPTIONS": f"{log}:suppressions={ROOT}/tests/support/sanitizers/threads.supp",
