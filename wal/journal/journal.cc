@@ -1,6 +1,7 @@
 #include "wal/journal/journal.h"
 
 #include <algorithm>
+#include <set>
 
 #include "wal/journal/journal_parts.h"
 
@@ -65,6 +66,18 @@ void ApplyTo(PositionIndex& index, const JournalWrite& write, std::uint32_t tick
   for (const JournalEntry& entry : write.entries) index.AppendPending(write.group, entry, ticket);
 }
 
+// No needed entry of the group, from `from` on, is or will be in an earlier group commit.
+std::uint64_t FirstSequenceOf(const JournalParts& parts, GroupId group, Index from) {
+  std::set<std::uint32_t> files;
+  for (Index at = from; const auto place = parts.index.Find(group, at); ++at.value) {
+    if (!place->pending() && parts.index.IsNeeded(group, at)) files.insert(place->file);
+  }
+  for (const JournalFile& file : parts.files.live()) {
+    if (files.contains(file.number)) return file.first_sequence;
+  }
+  return parts.writer.end().sequence + 1;
+}
+
 }  // namespace
 
 std::size_t JournalOptions::EntryBytesMax() const {
@@ -124,6 +137,15 @@ void Journal::Append(JournalWrite write, Done<void> done) {
                                                 "journal_file_bytes and journal_files)"));
   }
   const std::uint32_t ticket = ++last_ticket_;
+  if (const bool drops_all = write.installed || write.removed; drops_all || write.truncate_from) {
+    const Index from = drops_all ? FirstReadable(write.group) : *write.truncate_from;
+    parts_->truncations[ticket] = FirstSequenceOf(*parts_, write.group, from);
+    auto unpin = parts_->Guard([&parts = *parts_, ticket] { parts.truncations.erase(ticket); });
+    done = [unpin, done = std::move(done)](Status status) mutable {
+      if (status) unpin();
+      done(std::move(status));
+    };
+  }
   ApplyTo(parts_->index, write, ticket);
   const bool only_appends = OnlyAppends(write);
   if (!only_appends) writer.payloads().Release(write.group);
@@ -171,6 +193,8 @@ JournalPosition Journal::CheckpointStart() const {
 }
 
 JournalPosition Journal::CheckpointPosition(JournalPosition start) const {
+  for (const auto& [ticket, sequence] : parts_->truncations)
+    start.sequence = std::min(start.sequence, sequence);
   for (const JournalFile& file : parts_->files.live()) {
     if (file.first_sequence >= start.sequence) break;
     if (parts_->index.FileIsNeeded(file.number)) return {file.first_sequence};

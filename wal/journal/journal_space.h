@@ -5,6 +5,7 @@
 #pragma once
 
 #include <array>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -54,6 +55,9 @@ class JournalSpace : public std::enable_shared_from_this<JournalSpace> {
   const std::size_t entry_bytes_max = options.EntryBytesMax();
   JournalFiles files;
   PositionIndex index;
+  // For each truncation, install or removal that is not durable yet, by its ticket: the first group
+  // commit that may hold an entry that it drops. No checkpoint passes it (SAFETY A2).
+  std::map<std::uint32_t, std::uint64_t> truncations;
 
  private:
   std::uint64_t TotalRoom() const { return CurrentRoom() + files.free_bytes(); }

@@ -92,6 +92,49 @@ TEST(JournalBounds, FilesAreKeptUntilTheStoreIsDurable) {
   ASSERT_EQ(world.group(1).entries.size(), last);
 }
 
+// A checkpoint begins between two appends, and stores its position after `drop` was appended.
+void CrashAfterCheckpointBeside(const JournalWrite& drop, bool durable) {
+  JournalWorld world;
+  OpenWhole(world);
+  world.base().applied[{1}] = {0};
+  ASSERT_TRUE(world.Append(MakeEntries(1, 1, 2)));
+  const JournalPosition start = world.journal().CheckpointStart();
+  ASSERT_TRUE(world.Append(MakeEntries(1, 3, 1)));
+  world.journal().Append(drop, [](const Status&) {});
+  if (durable) world.RunFor(std::chrono::seconds(1));
+  world.base().mark = {.id = 1, .position = world.journal().CheckpointPosition(start)};
+  EXPECT_EQ(world.base().mark.position == start, durable);
+  ASSERT_TRUE(world.Reopen());
+  EXPECT_TRUE(world.verdict().damages.empty());
+  EXPECT_EQ(Line(world.group(1).entries), durable ? "" : "1@1 2@1 3@1");
+}
+
+// Found by mixed seed 528: the replay began among truncated entries, and reported a hole.
+TEST(JournalBounds, ACheckpointKeepsEntriesUntilTheWriteThatDropsThemIsDurable) {
+  for (const bool durable : {false, true}) {
+    CrashAfterCheckpointBeside({.group = {1}, .truncate_from = Index{1}}, durable);
+    CrashAfterCheckpointBeside({.group = {1}, .removed = true}, durable);
+    for (const Index index : {Index{3}, Index{100}}) {
+      CrashAfterCheckpointBeside(
+          {.group = {1}, .installed = JournalInstalled{.index = index, .term = {1}}}, durable);
+    }
+  }
+}
+
+TEST(JournalBounds, ATruncationThatWaitsForRoomHoldsNoCheckpointBack) {
+  JournalWorld world;
+  OpenWhole(world);
+  const std::uint64_t last = FillUp(world, 1);
+  world.journal().Append(MakeEntries(1, last + 1, 90, 1, kPayload), [](const Status&) {});
+  bool truncated = false;
+  world.journal().Append({.group = {1}, .truncate_from = Index{1}},
+                         [&](const Status&) { truncated = true; });
+  world.RunFor(std::chrono::seconds(1));
+  ASSERT_FALSE(truncated);
+  ASSERT_TRUE(world.Checkpoint({}));
+  EXPECT_TRUE(world.RunUntil([&] { return truncated; }));
+}
+
 TEST(JournalBounds, TheReserveTakesVotesWhileEntriesWaitForACheckpoint) {
   JournalWorld world;
   OpenWhole(world);
