@@ -28,7 +28,10 @@ void DownloadCache::Get(Download download, Callback<ObjectPartPtr> done) {
   }
   Entry& entry = found->second;
   if (entry.part && *entry.part == nullptr) return entry.waiting.push_back(std::move(done));
-  if (entry.part) {
+  // A part that is read again and again must not keep a queued download waiting for ever.
+  const bool is_others_turn = !queued_.empty() && under_way_ < kDownloadsMax &&
+                              scope_.Now() - queued_.front()->used >= kKeptMin;
+  if (entry.part && !is_others_turn) {
     entry.used = scope_.Now();
     entry.passed = false;
     order_.splice(order_.end(), order_, entry.place);

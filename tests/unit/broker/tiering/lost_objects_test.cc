@@ -317,6 +317,23 @@ TEST_F(ManyObjects, AScanDoesNotWaitForTrailersThatItHasPassed) {
   EXPECT_LT(loop_.Now() - began, wal::DownloadCache::kKeptMin);
 }
 
+// Found by mixed seed 458.
+TEST_F(ManyObjects, APartThatIsReadAgainAndAgainGivesWayToAQueuedDownload) {
+  Upload(50);
+  const auto fail = [](const Error& error) { ADD_FAILURE() << error.Describe(); };
+  wal::RemoteCaches caches{{loop_, objects_, 0, fail}, {loop_, objects_, 0, fail}};
+  const wal::RemoteLog remote(caches, many_);
+  bool read = false;
+  remote.ReadTrailer(many_->spans.front(), [](const auto&) {});
+  remote.ReadTrailer(many_->spans.back(), [&](const auto& trailer) { read = trailer.has_value(); });
+  EXPECT_FALSE(read);
+  for (int i = 0; i < 10; ++i) {
+    remote.ReadTrailer(many_->spans.front(), [](const auto&) {});
+    scheduler_.RunFor(500ms);
+  }
+  EXPECT_TRUE(read);
+}
+
 TEST_F(ManyObjects, ReadAheadLeavesRoomForTheTrailersOfReaders) {
   Upload(50);
   const auto fail = [](const Error& error) { ADD_FAILURE() << error.Describe(); };
