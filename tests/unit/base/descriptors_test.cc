@@ -30,7 +30,18 @@ class NoDescriptors {
   rlimit before_{};
 };
 
-TEST(Descriptors, FilesAreOpenedWhenThereIsOneAgain) {
+class Descriptors : public testing::Test {
+ protected:
+  void SetUp() override {
+#ifdef __has_feature
+#if __has_feature(undefined_behavior_sanitizer)
+    GTEST_SKIP() << "UBSan needs a free descriptor to check the type of an object";
+#endif
+#endif
+  }
+};
+
+TEST_F(Descriptors, FilesAreOpenedWhenThereIsOneAgain) {
   TemporaryFolder folder;
   AsioWorld world;
   LogLines log(LogLevel::kWarn);
@@ -58,7 +69,7 @@ TEST(Descriptors, FilesAreOpenedWhenThereIsOneAgain) {
 constexpr std::size_t kMemtableBytes = 64 << 10;
 
 // Seen to fail with a MayPass() that leaves descriptors out.
-TEST(Descriptors, TheStoreGoesOnWhenThereIsOneAgain) {
+TEST_F(Descriptors, TheStoreGoesOnWhenThereIsOneAgain) {
   TemporaryFolder folder;
   AsioWorld world;
   const RocksKvOptions options{.path = folder.path() + "/kv", .memtable_bytes = kMemtableBytes};

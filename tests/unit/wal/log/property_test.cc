@@ -96,7 +96,7 @@ RC_GTEST_PROP(CompactionProperty, ACompactedLogEqualsItsModel, ()) {
     } else if (step < 15) {
       const auto map_bytes = *rc::gen::element<std::size_t>(0, 500, 1 << 20);
       auto outcome = world.Compact(map_bytes);
-      RC_ASSERT(outcome.has_value() || outcome.error().code == ErrorCode::kBusy);
+      if (!outcome) RC_ASSERT(outcome.error().code == ErrorCode::kBusy);
     } else if (step < 17) {
       world.log().Compact(world.Task(), [](auto) {});
       world.scheduler().RunFor(

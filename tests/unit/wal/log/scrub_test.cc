@@ -31,7 +31,9 @@ class Replicas : public testing::Test {
   void Fill(int batches, std::size_t keys = 20) {
     for (int i = 0; i < batches; ++i) own.AppendRandom(keys);
     Replicate();
-    ASSERT_TRUE(own.TakeCheckpoint());
+    // Synced, or a crash could forget the segments that a test damages and repairs.
+    ASSERT_TRUE(own.Wait<void>(
+        [&](auto done) { own.Take(CompactionWorld::Store::kSynced, std::move(done)); }));
     ASSERT_TRUE(peer.TakeCheckpoint());
   }
 
