@@ -62,9 +62,9 @@ void Group::AdoptInstall(LogStart start, std::string manifest, Done<void> done) 
   // What was taken before is written before: behind the install it would be a log of its own.
   if (asleep()) host_.Wake(*this);
   Process();
-  // A log that has the install's last entry needs no install, and would keep entries behind it
-  // whose payloads the swap removes.
-  const bool keeps_own = state_machine_->HoldsPayloads() && node_.TermAt(start.index) == start.term;
+  // A log that has the install's last entry needs no install, and could lose the entries behind it:
+  // the swap removes their payloads, and a replay that begins after that entry drops them.
+  const bool keeps_own = node_.TermAt(start.index) == start.term;
   if (start.index <= applied_ || keeps_own) {  // caught up by other means meanwhile
     return loop_.Post([done = std::move(done)]() mutable { done({}); });
   }

@@ -23,8 +23,6 @@ constexpr std::size_t kEntryBytesMax = 1000;
 // Notes what it is given; an install is adopted when the test says so.
 class NotingMachine final : public StateMachine {
  public:
-  bool holds_payloads = false;
-  bool HoldsPayloads() const override { return holds_payloads; }
   void Checkpoint(CheckpointPoint, Done<KvBatch> done) override { capturing = std::move(done); }
   void Apply(const Entry& entry) override { applied.push_back(entry.index.value); }
   void OnStatus(const NodeStatus&) override {}
@@ -254,23 +252,15 @@ TEST_F(InstallSenderTest, TheSourceOfAnEndedInstallDoesNotEndItsSuccessor) {
   EXPECT_EQ(counters_.failed, 1U);
 }
 
-// The log may reach beyond an install that is being adopted, and its entries may be committed
-// meanwhile: what follows the installed point is applied, what it covers is not (kronika-sim
-// cluster, seed 22).
-TEST_F(GroupTest, EntriesCommittedWhileAnInstallIsAdoptedAreAppliedAfterIt) {
-  Append(10, 0);
-  bool adopted = false;
-  group_->AdoptInstall({Index{5}, Term{1}, {.voters = {kLeader, kSelf, kOther}}}, "manifest",
-                       [&](Status status) { adopted = status.has_value(); });
+TEST_F(GroupTest, ALogThatReachesBeyondAnInstallAppliesItsOwnEntries) {
+  Append(6, 0);
+  bool answered = false;
+  group_->AdoptInstall({Index{3}, Term{1}, {.voters = {kLeader, kSelf, kOther}}}, "manifest",
+                       [&](const Status& status) { answered = status.has_value(); });
   Run();
-  ASSERT_TRUE(machine_->adopting);
-  Beat(8);
-  EXPECT_TRUE(machine_->applied.empty());
-  machine_->adopting({});
-  Run();
-  EXPECT_TRUE(adopted);
-  Beat(10);
-  EXPECT_EQ(machine_->applied, (std::vector<std::uint64_t>{6, 7, 8, 9, 10}));
+  EXPECT_TRUE(answered);
+  Beat(6);
+  EXPECT_EQ(machine_->applied, (std::vector<std::uint64_t>{1, 2, 3, 4, 5, 6}));
 }
 
 // Others may have committed what this replica is still writing (SAFETY A6).
@@ -370,7 +360,6 @@ TEST_F(GroupTest, CheckpointsGoOnUntilTheRecordOfAnInstallIsDurable) {
 
 TEST_F(GroupTest, NoInstallReplacesThePayloadsOfEntriesThatStay) {
   Append(3, 1);
-  machine_->holds_payloads = true;
   const Membership voters{.voters = {kLeader, kSelf, kOther}};
   bool answered = false;
   group_->AdoptInstall({Index{2}, Term{1}, voters}, "manifest",
