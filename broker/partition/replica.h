@@ -89,7 +89,6 @@ class Replica final : public Partition, public raft::StateMachine {
   std::unique_ptr<raft::InstallSink> OpenInstallSink(raft::LogStart start) override {
     return snapshots_.OpenSink(start);
   }
-  bool HoldsPayloads() const override { return log_.local() && log_.local()->HasWrittenAhead(); }
   bool PrepareTransfer() override;
   void AdoptInstall(raft::LogStart start, std::string record, Done<void> done) override;
 

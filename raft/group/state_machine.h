@@ -78,8 +78,6 @@ class StateMachine {
   virtual void OnAdvance(const NodeStatus& status) = 0;
   virtual void OpenInstallSource(LogStart start, Done<std::unique_ptr<InstallSource>> done) = 0;
   virtual std::unique_ptr<InstallSink> OpenInstallSink(LogStart start) = 0;
-  // Whether the log store may rely on its files for entries that are not applied.
-  virtual bool HoldsPayloads() const { return false; }
   // Leadership is about to be transferred. False: not yet. It says true within a second.
   virtual bool PrepareTransfer() { return true; }
   virtual void AdoptInstall(LogStart start, std::string manifest, Done<void> done) = 0;
