@@ -5,7 +5,8 @@
 // 1. What it holds and downloads stays within its bound, but for one part that is larger than that.
 // 2. Readers of one part share its download. A failure is their answer for kFailureStays.
 // 3. A part stays for kKeptMin after its last use, unless its reader has passed it. So more readers
-//    than there is room for take turns, in the order of asking.
+//    than there is room for take turns, in the order of asking. Once one of them has waited for
+//    kKeptMin, further uses prolong no part's stay.
 #pragma once
 
 #include <deque>
