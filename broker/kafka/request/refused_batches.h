@@ -8,8 +8,8 @@
 // On the broker's loop.
 // 1. A batch that comes again without the one before it is told of its gap.
 // 2. Refusals may be noted in any order: a gap waits for a quorum, while other errors do not.
-// 3. A gap uses up only the refusal of a batch that arrived before it. So an attempt that the client
-//    has abandoned takes nothing from a retry that arrived after it.
+// 3. A gap uses up only the refusal of a batch that arrived before it. So an attempt that the
+//    client has abandoned takes nothing from a retry that arrived after it.
 // 4. At least the last kKept refusals are known, and at most twice as many.
 #pragma once
 
