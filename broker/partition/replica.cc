@@ -377,6 +377,7 @@ void Replica::OnTimer() {
   if (tiers() != nullptr) tiers_->OnTimer();
   log_.OnTimer(leads_confirmed());
   ahead_.OnTimer();
+  snapshots_.DiscardObsolete();
   const bool extent_changed = tiers_ && tiers_->RefreshToldExtent();
   if (leader_ && (leader_->RefreshInSync() || extent_changed)) PublishLeadership();
   // A lower min.insync.replicas does not wake the group.

@@ -1,13 +1,17 @@
 // See snapshot_installer.h.
 #include "broker/partition/snapshot_installer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "raft/core/log_start_bytes.h"
 #include "wal/log/segment/directory.h"
+#include "wal/log/segment/names.h"
 
 namespace kronika::broker {
 namespace {
+
+constexpr const char* kCaughtUp = "the replica has caught up and no longer needs the snapshot";
 
 class Source final : public raft::InstallSource {
  public:
@@ -47,36 +51,6 @@ bool HasNewerCatalog(const ReplicaLog& log, const wal::Manifest& installed) {
   return log.reads_bucket() && (!catalog || log.catalog()->end_offset() > catalog->end_offset());
 }
 
-class Sink final : public raft::InstallSink {
- public:
-  Sink(const ReplicaLog& log, Index index, std::unique_ptr<wal::InstallWriter> writer,
-       std::shared_ptr<StagedInstalls> staged)
-      : log_(log), index_(index), writer_(std::move(writer)), staged_(std::move(staged)) {}
-  void Write(raft::InstallSource::Chunk chunk, Done<void> done) override {
-    writer_->Write({std::move(chunk.header), std::move(chunk.payload)}, std::move(done));
-  }
-  std::string Offer() const override { return writer_->offer(); }
-  void Finish(Done<std::string> done) override {
-    writer_->Finish([&log = log_, owner = log_.watch(), index = index_, staged = staged_,
-                     continues = writer_->continues(),
-                     done = std::move(done)](Result<wal::Manifest> manifest) mutable {
-      if (!manifest) return done(std::unexpected(manifest.error()));
-      if (continues && !owner.ended() && HasNewerCatalog(log, *manifest))
-        return done(
-            Fail(ErrorCode::kUnavailable,
-                 "the replica already has a newer tiered storage catalog than the snapshot"));
-      staged->SetContinues(continues);
-      staged->Stage(index, *manifest, std::move(done));
-    });
-  }
-
- private:
-  const ReplicaLog& log_;
-  const Index index_;
-  const std::unique_ptr<wal::InstallWriter> writer_;
-  const std::shared_ptr<StagedInstalls> staged_;
-};
-
 template <class T>
 void FailSoon(Loop& loop, Error error, Done<T> done) {
   loop.Post([error = std::move(error), done = std::move(done)]() mutable {
@@ -113,6 +87,47 @@ wal::InstallBase BaseOf(const wal::PartitionLog& log, const raft::LogStart& own,
 
 }  // namespace
 
+// A sink outlives an install that its sender has given up, so the installer may end its writer.
+struct SnapshotInstaller::Transfer {
+  std::unique_ptr<wal::InstallWriter> writer;
+  bool finishing = false;
+};
+
+class SnapshotInstaller::Sink final : public raft::InstallSink {
+ public:
+  Sink(const ReplicaLog& log, Index index, std::shared_ptr<Transfer> transfer,
+       std::shared_ptr<StagedInstalls> staged)
+      : log_(log), index_(index), transfer_(std::move(transfer)), staged_(std::move(staged)) {}
+  void Write(raft::InstallSource::Chunk chunk, Done<void> done) override {
+    if (!writer()) return Refusal(log_.environment().loop, kCaughtUp).Write({}, std::move(done));
+    writer()->Write({std::move(chunk.header), std::move(chunk.payload)}, std::move(done));
+  }
+  std::string Offer() const override { return writer() ? writer()->offer() : ""; }
+  void Finish(Done<std::string> done) override {
+    if (!writer()) return Refusal(log_.environment().loop, kCaughtUp).Finish(std::move(done));
+    transfer_->finishing = true;
+    writer()->Finish([&log = log_, owner = log_.watch(), index = index_, staged = staged_,
+                      continues = writer()->continues(),
+                      done = std::move(done)](Result<wal::Manifest> manifest) mutable {
+      if (!manifest) return done(std::unexpected(manifest.error()));
+      if (continues && !owner.ended() && HasNewerCatalog(log, *manifest))
+        return done(
+            Fail(ErrorCode::kUnavailable,
+                 "the replica already has a newer tiered storage catalog than the snapshot"));
+      staged->SetContinues(continues);
+      staged->Stage(index, *manifest, std::move(done));
+    });
+  }
+
+ private:
+  wal::InstallWriter* writer() const { return transfer_->writer.get(); }
+
+  const ReplicaLog& log_;
+  const Index index_;
+  const std::shared_ptr<Transfer> transfer_;
+  const std::shared_ptr<StagedInstalls> staged_;
+};
+
 void SnapshotInstaller::SwapBeforeOpening(std::shared_ptr<StagedInstalls> staged) {
   log_.set_state(ReplicaState::kWaitsToSwap);
   staged_ = std::move(staged);
@@ -146,20 +161,53 @@ std::unique_ptr<raft::InstallSink> SnapshotInstaller::OpenSink(const raft::LogSt
   if (!log_.local())
     return std::make_unique<Refusal>(environment.loop, "the partition log is not open yet");
   const raft::LogStart own = log_.group() ? log_.group()->applied_start() : raft::LogStart{};
-  if (own.index > start.index)
-    return std::make_unique<Refusal>(environment.loop,
-                                     "the replica has caught up and no longer needs the snapshot");
+  if (own.index > start.index) return std::make_unique<Refusal>(environment.loop, kCaughtUp);
+  if (discarding_)
+    return std::make_unique<Refusal>(environment.loop, "an earlier snapshot is being deleted");
   std::optional<wal::InstallBase> base;
   if (environment.partial_installs()) {
     base = BaseOf(*log_.local(), own, start);
     base->users = staging_users_;
     if (!log_.is_open()) base->own = {};
   }
-  auto writer = std::make_unique<wal::InstallWriter>(
+  auto transfer = std::make_shared<Transfer>();
+  transfer->writer = std::make_unique<wal::InstallWriter>(
       wal::LogEnvironment{environment.loop, environment.files, environment.open_files,
                           environment.tail_cache},
       log_.options(), log_.group_id(), log_.directory(), std::move(base));
-  return std::make_unique<Sink>(log_, start.index, std::move(writer), staged_);
+  transfer_ = transfer;
+  // A leader may repeat the install that was adopted last, and waits for it to succeed.
+  obsolete_at_ = std::max(start.index, own.index + 1);
+  return std::make_unique<Sink>(log_, start.index, std::move(transfer), staged_);
+}
+
+// Its index is not known, but a replica that receives appends needs no install.
+void SnapshotInstaller::OnStagedFolderFound() {
+  if (!obsolete_at_ && log_.group()) obsolete_at_ = log_.group()->status().last + 1;
+}
+
+void SnapshotInstaller::DiscardObsolete() {
+  if (!obsolete_at_ || discarding_ || !log_.is_open() || !log_.group()) return;
+  if (log_.group()->status().applied < *obsolete_at_) return;
+  if (const auto transfer = transfer_.lock()) {
+    if (transfer->finishing) return;
+    transfer->writer.reset();
+  }
+  std::erase_if(*staging_users_, [](const auto& user) { return user.expired(); });
+  if (!staging_users_->empty()) return;
+  discarding_ = true;
+  const PartitionEnvironment& environment = log_.environment();
+  environment.open_files.ForgetFolder(wal::StagedDirectory(log_.directory(), log_.group_id()));
+  // A removal of the replica waits for `in_use`.
+  auto retired = [this, owner = log_.watch(), in_use = FolderInUse().lock()](const Status& status) {
+    if (owner.ended()) return;
+    discarding_ = false;
+    obsolete_at_.reset();
+    if (status) return;
+    log_.environment().log.Warn("{}: cannot delete an unused snapshot: {}; the next start retries",
+                                log_.directory(), status.error().Describe());
+  };
+  wal::RetireStaged(environment.files, log_.directory(), log_.group_id(), std::move(retired));
 }
 
 void SnapshotInstaller::Adopt(Index index, std::string_view record,
@@ -171,6 +219,7 @@ void SnapshotInstaller::Adopt(Index index, std::string_view record,
   manifest->directory = log_.directory();
   std::optional<std::int64_t> own_end;
   if (staged_->continues() && log_.is_open()) own_end = log_.local()->end_offset();
+  obsolete_at_.reset();
   log_.set_state(ReplicaState::kSwapping);
   replaced_ = log_.ReleaseLocal();
   auto adopt = [this, owner = log_.watch(), manifest = std::move(*manifest), own_end,

@@ -4,6 +4,7 @@
 // On the worker's loop. It lives until its log has ended.
 // 1. The old log is closed before its folder is touched.
 // 2. A swap that a crash cut short is repeated before the log opens (SAFETY A8).
+// 3. A staged folder stays, for the next install to resume, until appends have made it obsolete.
 #pragma once
 
 #include <cstdint>
@@ -34,16 +35,26 @@ class SnapshotInstaller {
   void Adopt(Index index, std::string_view record, Done<std::optional<std::int64_t>> done);
   // Puts the staged segments that the log's manifest describes into its folder.
   void SwapFolders(Done<void> done);
+  // The broker has found this replica's staged folder at its start.
+  void OnStagedFolderFound();
+  // Deletes the staged folder, if the replica has caught up without it and nothing writes there.
+  void DiscardObsolete();
   // Expires when nothing is under way in the log's folder any more, after this object's end.
   std::weak_ptr<const void> FolderInUse() const;
   const std::shared_ptr<StagedInstalls>& staged() const { return staged_; }
 
  private:
+  struct Transfer;
+  class Sink;
+
   ReplicaLog& log_;
   std::unique_ptr<wal::PartitionLog> replaced_;  // by an install, while it closes
   std::shared_ptr<StagedInstalls> staged_;
   std::shared_ptr<wal::StagingUsers> staging_users_ = std::make_shared<wal::StagingUsers>();
   std::weak_ptr<const void> swap_in_use_;  // alive while an install's folder is put in place
+  std::weak_ptr<Transfer> transfer_;       // of the newest sink
+  std::optional<Index> obsolete_at_;       // once this is applied, the staged folder is of no use
+  bool discarding_ = false;
 };
 
 }  // namespace kronika::broker

@@ -5,6 +5,7 @@
 #include "broker/model/display_name.h"
 #include "broker/replicas/replicas.h"
 #include "wal/log/segment/directory.h"
+#include "wal/log/segment/names.h"
 
 namespace kronika::broker {
 namespace {
@@ -140,6 +141,11 @@ void Replicas::KeepState(Replica& partition, const metadata::PartitionRef& place
 // A folder that was removed while the broker was off would count as a copy until somebody reads it.
 // `there` was listed before the leftovers were removed, and lacks the folders made since.
 void Replicas::LookForFolders(const std::set<std::string>& there) {
+  for (const std::string& folder : there) {
+    const auto staged_for = wal::ParseStagedDirectory(folder);
+    if (Replica* replica = staged_for ? FindGroup(*staged_for) : nullptr)
+      replica->snapshots().OnStagedFolderFound();
+  }
   for (const auto& [group, partition] : partitions_) {
     if (partition->LogBytes() == 0 || there.contains(partition->directory())) continue;
     if (!partition->log().AllInSegments()) {

@@ -89,6 +89,8 @@ void StateMachine::Checkpoint(raft::CheckpointPoint point, Done<KvBatch> done) {
                 "metadata checkpoint"));
     });
   }
+  // An install that appends have overtaken is never adopted.
+  if (staged_ && staged_->image->applied <= image_->applied) staged_.reset();
   KvBatch batch;
   batch.Put(ReplicaKey(), std::move(point.replica));
   // No checkpoint begins while something is still to be carried out.

@@ -142,6 +142,16 @@ void RetireDirectory(Files& files, std::string directory, GroupId group, Done<vo
                              RemovingAfter(files, std::move(staged), std::move(done))));
 }
 
+void RetireStaged(Files& files, const std::string& directory, GroupId group, Done<void> done) {
+  const std::string staged = StagedDirectory(directory, group);
+  const std::string aside = DeletedDirectory(staged, group);
+  // The rename begins at once: later the name may belong to a successor of the replica.
+  std::vector<Step> steps;
+  steps.push_back(RenameIfThere(files, staged, aside));
+  steps.emplace_back([&files](Done<void> next) { files.SyncDir("", std::move(next)); });
+  InOrder::Run(std::move(steps), RemovingAfter(files, aside, std::move(done)));
+}
+
 void AdoptStaged(Files& files, const Manifest& installed, Done<void> done) {
   const std::string staged = StagedDirectory(installed.directory, installed.group);
   auto known = [&files, staged, installed, done = std::move(done)](Result<bool> appends) mutable {

@@ -19,6 +19,9 @@ namespace kronika::wal {
 // leaves of them goes with RemoveLeftovers.
 void RetireDirectory(Files& files, std::string directory, GroupId group, Done<void> done);
 
+// The same for the partition's staged folder alone. The partition's log may be open.
+void RetireStaged(Files& files, const std::string& directory, GroupId group, Done<void> done);
+
 // Puts the staged folder of a full install in the place of the old one, or moves the segments of a
 // partial one into it. `installed` is the manifest that InstallWriter::Finish gave and that the
 // journal's `installed` record holds. May be repeated after a crash at any point, until the Kv

@@ -111,6 +111,26 @@ class World {
     });
   }
 
+  void EndSinks() { sinks_.clear(); }
+  // A leader sends and commits no-ops up to `last`.
+  void CatchUpTo(Index last) {
+    raft::Message append{.type = raft::MessageType::kAppend,
+                         .from = {BrokerId{2}, Incarnation{6}},
+                         .to = kSelf,
+                         .term = Term{1},
+                         .commit = last};
+    append.log_index = group().status().last;
+    append.log_term = Term{append.log_index == Index{} ? 0U : 1U};
+    for (Index at = append.log_index + 1; at <= last; at = at + 1)
+      append.entries.push_back({at, Term{1}, raft::EntryType::kNoOp});
+    group().Step(std::move(append));
+    RunFor(std::chrono::seconds(5));
+    ASSERT_EQ(group().status().applied, last);
+  }
+  std::size_t spare_folders() const {
+    return disk_.CountFolders("-install") + disk_.CountFolders("-delete");
+  }
+
   void Checkpoint(std::function<void()> then) {
     group().Checkpoint([this, then](Result<raft::Group::Checkpointed> captured) {
       if (!captured) return;
@@ -319,6 +339,50 @@ TEST(StagedInstalls, NewsOfThePartitionOpenNoLogDuringASwap) {
     if (testing::Test::HasFailure()) return;
   }
   EXPECT_GT(swaps, 0);
+}
+
+TEST(StagedInstalls, AFolderThatAppendsHaveOvertakenIsDeleted) {
+  const Stream stream = StreamOf(40);
+  World world(1);
+  world.Stage(stream, [](const std::string&) {});
+  world.CatchUpTo(stream.start.index);
+  EXPECT_EQ(world.spare_folders(), 1U) << "the receiver has not ended the install yet";
+  world.EndSinks();
+  world.RunFor(std::chrono::seconds(5));
+  EXPECT_EQ(world.spare_folders(), 0U);
+  const Stream later = StreamOf(50);
+  world.Install(later);
+  world.RunFor(milliseconds(500));
+  ExpectWhole(world, later, true);
+}
+
+TEST(StagedInstalls, AnInstallThatItsSenderGaveUpEndsOnceTheReplicaHasCaughtUp) {
+  const Stream stream = StreamOf(40);
+  World world(1);
+  world.Stage(stream, [](const std::string&) {});
+  world.RunFor(milliseconds(500));
+  world.EndSinks();
+  const auto sink = world.partition()->OpenInstallSink(stream.start);
+  world.CatchUpTo(Index{39});
+  EXPECT_EQ(world.spare_folders(), 1U);
+  world.CatchUpTo(Index{40});
+  EXPECT_EQ(world.spare_folders(), 0U);
+  bool refused = false;
+  sink->Finish([&](const Result<std::string>& record) { refused = !record; });
+  world.RunFor(milliseconds(100));
+  EXPECT_TRUE(refused);
+}
+
+TEST(StagedInstalls, AfterARestartAFolderStaysUntilTheReplicaAppliesNewEntries) {
+  const Stream stream = StreamOf(40);
+  World world(1);
+  world.Stage(stream, [](const std::string&) {});
+  world.CatchUpTo(Index{3});
+  world.Crash();
+  world.CatchUpTo(Index{3});
+  EXPECT_EQ(world.spare_folders(), 1U);
+  world.CatchUpTo(Index{4});
+  EXPECT_EQ(world.spare_folders(), 0U);
 }
 
 // Between the adoption and its checkpoint another leader's stream is staged to its end, and never

@@ -108,7 +108,9 @@ TEST_F(FullFollower, RefusesAPartialInstallWithAnOlderCatalog) {
   may_upload_ = true;
   WriteRecords(2);
   FillDisk();
-  RunFollower(20s);
+  // The follower shares the leader's group here, so its whole timer would take it for caught up.
+  for (const Instant end = loop_.Now() + 20s; loop_.Now() < end; Run())
+    follower_->tiers()->OnTimer();
   ASSERT_GT(follower_->log().local_start_offset(), 0);
 
   disk_.SetCapacity(100 * kReserveBytes);
