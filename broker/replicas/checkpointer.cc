@@ -27,7 +27,8 @@ constexpr std::size_t kDescriptorsPerFlush = 6;
 constexpr Duration kRewritePatience = std::chrono::milliseconds(500);
 
 std::unexpected<Error> CreationIsPending() {
-  return Fail(ErrorCode::kUnavailable, "a replica is being created; checkpoint postponed");
+  return Fail(ErrorCode::kUnavailable,
+              "a replica is being created or removed; checkpoint postponed");
 }
 
 }  // namespace
@@ -36,6 +37,7 @@ struct Checkpointer::Pass {
   Instant began;
   wal::JournalPosition start;
   wal::JournalUsage journal_at_start;
+  std::size_t groups_at_start = 0;
   std::vector<GroupId> groups;  // to be flushed
   bool found_all = false;
   std::size_t started = 0;
@@ -46,6 +48,7 @@ struct Checkpointer::Pass {
   bool periodic = false;  // only if some group wrote
   bool rewrite_over = false;
   TimerId patience;
+  int mark_tries = kBusyGroupTries;
   std::vector<std::pair<GroupId, Index>> applied;
   std::size_t released = 0;  // of these
   std::vector<Thunk> when_durable;
@@ -150,6 +153,7 @@ void Checkpointer::Begin(const std::shared_ptr<Pass>& pass) {
   pass->start = environment_.journal.CheckpointStart();  // 1
   pass->began = environment_.loop.Now();
   pass->journal_at_start = environment_.journal.usage();
+  pass->groups_at_start = environment_.groups.size();
   added_.clear();
   // In the turn that found no creation pending: a later image may have one (SAFETY A3).
   const raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
@@ -297,6 +301,17 @@ void Checkpointer::Rewrite(const std::shared_ptr<Pass>& pass) {
 }
 
 void Checkpointer::Mark(const std::shared_ptr<Pass>& pass) {
+  // A group that was removed during the pass may not have been captured. Until the removal is
+  // durable, a restart needs its term and vote from the journal (SAFETY A5).
+  const bool lost_a_group = environment_.groups.size() < pass->groups_at_start + added_.size();
+  if (lost_a_group && environment_.creations_pending()) {
+    if (pass->mark_tries-- > 0) {
+      scope_.RunAfter(kBusyGroupPause, [this, pass] { Mark(pass); });
+      return;
+    }
+    // In a full journal the removal may be waiting for this checkpoint.
+    if (environment_.journal.usage().bytes_admissible > 0) return End(pass, CreationIsPending());
+  }
   wal::CheckpointMark mark{last_.id + 1, environment_.journal.CheckpointPosition(pass->start)};
   // A record that frees nothing would only eat the room that is kept for the next one.
   const bool moves = mark.position != last_.position;

@@ -56,7 +56,7 @@ class CheckpointerTest : public testing::Test {
     };
     checkpointer_ = std::make_unique<Checkpointer>(
         Checkpointer::Environment{*loop_, *kv_, world_.journal(), *groups_, NullLog(),
-                                  [] { return false; }, on_capture,
+                                  [this] { return removal_pending_; }, on_capture,
                                   /*segment_descriptors=*/kAtOnce * 6},
         wal::CheckpointMark{});
   }
@@ -86,6 +86,7 @@ class CheckpointerTest : public testing::Test {
   }
 
   std::vector<std::size_t> unsynced_when_told_;
+  bool removal_pending_ = false;
   wal::JournalWorld world_;
   FakeKvStore kept_{world_.rng()};
   std::unique_ptr<raft::JournalLogStore> store_;
@@ -177,6 +178,18 @@ TEST_F(CheckpointerTest, APassThatMeetsAStopMarksNothing) {
   for (std::uint32_t id = 1; id <= kGroups; ++id) groups_->CloseGroup(GroupId{id});
   world_.scheduler().RunFor(std::chrono::seconds(5));
   EXPECT_FALSE(kept_.pairs().contains(kCheckpointKey));
+}
+
+TEST_F(CheckpointerTest, APassThatSkipsARemovedGroupWaitsUntilTheRemovalIsDurable) {
+  const bool never = false;
+  Found(GroupId{1}, never);
+  checkpointer_->Run(Checkpointer::Purpose::kClosing, [](const Status&) {});
+  removal_pending_ = true;
+  groups_->CloseGroup(GroupId{1});
+  world_.scheduler().RunFor(std::chrono::milliseconds(900));
+  EXPECT_FALSE(kept_.pairs().contains(kCheckpointKey));
+  groups_->RemoveGroup(GroupId{1}, [this](const Status&) { removal_pending_ = false; });
+  EXPECT_TRUE(world_.RunUntil([&] { return checkpointer_->counters().completed == 1; }));
 }
 
 // No segment has the entries of the replica that was made meanwhile.
