@@ -68,10 +68,7 @@ void ApplyTo(PositionIndex& index, const JournalWrite& write, std::uint32_t tick
 
 // No needed entry of the group, from `from` on, is or will be in an earlier group commit.
 std::uint64_t FirstSequenceOf(const JournalParts& parts, GroupId group, Index from) {
-  std::set<std::uint32_t> files;
-  for (Index at = from; const auto place = parts.index.Find(group, at); ++at.value) {
-    if (!place->pending() && parts.index.IsNeeded(group, at)) files.insert(place->file);
-  }
+  const std::set<std::uint32_t> files = parts.index.FilesNeededBy(group, from);
   for (const JournalFile& file : parts.files.live()) {
     if (files.contains(file.number)) return file.first_sequence;
   }
@@ -138,7 +135,7 @@ void Journal::Append(JournalWrite write, Done<void> done) {
   }
   const std::uint32_t ticket = ++last_ticket_;
   if (const bool drops_all = write.installed || write.removed; drops_all || write.truncate_from) {
-    const Index from = drops_all ? FirstReadable(write.group) : *write.truncate_from;
+    const Index from = drops_all ? Index{} : *write.truncate_from;
     parts_->truncations[ticket] = FirstSequenceOf(*parts_, write.group, from);
     auto unpin = parts_->Guard([&parts = *parts_, ticket] { parts.truncations.erase(ticket); });
     done = [unpin, done = std::move(done)](Status status) mutable {

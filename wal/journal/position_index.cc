@@ -166,6 +166,17 @@ std::vector<PlacedEntry> PositionIndex::NeededIn(std::uint32_t file) const {
   return out;
 }
 
+std::set<std::uint32_t> PositionIndex::FilesNeededBy(GroupId group, Index from) const {
+  std::set<std::uint32_t> out;
+  const auto found = logs_.find(group.value);
+  if (found == logs_.end()) return out;
+  const Log& log = found->second;
+  for (auto i = std::max({from.value, log.first, log.released + 1}); i < log.end(); ++i) {
+    if (!log.At(i).pending()) out.insert(log.At(i).file);
+  }
+  return out;
+}
+
 void PositionIndex::Count(const EntryPlace& place, bool add) {
   const std::uint64_t bytes = add ? place.counted() : -std::uint64_t{place.counted()};
   const auto count = [&](NeededEntries& needed) {

@@ -76,6 +76,8 @@ class PositionIndex {
   bool FileIsNeeded(std::uint32_t file) const;
   // In the order of their position.
   std::vector<PlacedEntry> NeededIn(std::uint32_t file) const;
+  // The files with needed entries of the group, from `from` on.
+  std::set<std::uint32_t> FilesNeededBy(GroupId group, Index from) const;
   NeededEntries NeededOf(std::uint32_t file) const;
   // All entries above the released index, pending ones included.
   const NeededEntries& needed() const { return needed_; }
