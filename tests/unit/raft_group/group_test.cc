@@ -263,6 +263,20 @@ TEST_F(GroupTest, ALogThatReachesBeyondAnInstallAppliesItsOwnEntries) {
   EXPECT_EQ(machine_->applied, (std::vector<std::uint64_t>{1, 2, 3, 4, 5, 6}));
 }
 
+TEST_F(GroupTest, NothingIsAppliedWhileAnInstallIsAdopted) {
+  Append(3, 0);
+  group_->AdoptInstall({Index{5}, Term{1}, {.voters = {kLeader, kSelf, kOther}}}, "manifest",
+                       [](const Status&) {});
+  Run();
+  ASSERT_TRUE(machine_->adopting);
+  Beat(3);
+  ASSERT_EQ(group_->status().commit, Index{3});
+  machine_->adopting({});
+  Run();
+  EXPECT_TRUE(machine_->applied.empty());
+  EXPECT_EQ(group_->status().applied, Index{5});
+}
+
 // Others may have committed what this replica is still writing (SAFETY A6).
 TEST_F(GroupTest, WhatItsOwnLogDoesNotHaveYetIsNotApplied) {
   store_.SetSyncDelay(std::chrono::milliseconds(80));
