@@ -53,13 +53,16 @@ class Cpp(Linter):
 
     def findings(self, tree, batch):
         build = compilations_of(tree).parent
+        older = older_files.read(tree)
+        # The analyzer begins no path in a file that the command line includes.
+        exempt = [name for name in batch if self.long_form and name in older and name.endswith(".cc")]
+        flags = [*self.flags[batch[0]], *(f"--include={tree.root / name}" for name in exempt)]
         checks = [] if self.long_form else ["--checks=-clang-analyzer-*"]
         with tempfile.NamedTemporaryFile("w", prefix=UNIT_PREFIX, suffix=".cc", dir=build) as unit:
-            unit.writelines(f'#include "{tree.root / name}"  // NOLINT(bugprone-suspicious-include)\n' for name in batch)
+            unit.writelines(f'#include "{tree.root / name}"  // NOLINT(bugprone-suspicious-include)\n' for name in batch if name not in exempt)
             unit.flush()
-            found = run(tree, [*self.programs, *self.options, *checks, unit.name, "--", *self.flags[batch[0]]], build, ERROR.finditer)
+            found = run(tree, [*self.programs, *self.options, *checks, unit.name, "--", *flags], build, ERROR.finditer)
         if errors := [str(each) for each in found if "[clang-diagnostic-" in each.text]:
             raise LintError("\n".join(errors))
         # The counts of older files come from the short form, and so leave no room for the analyzer's findings.
-        older = older_files.read(tree)
         return [each for each in found if each.file not in older or "[clang-analyzer-" not in each.text]

@@ -77,6 +77,12 @@ class ClangTidy(LintTest):
         self.assertEqual([], self.record(self.linter))
         self.assert_one(self.problems(Cpp(long_form=True)), "wal/b.cc:3: Dereference of null pointer")
 
+    def test_the_long_form_lints_an_older_file_but_begins_no_path_there(self):
+        older_files.write(Tree(self.root), {"wal/a.cc": 0})
+        self.write("wal/a.h", "#pragma once\ninline int Read(int* p) { return *p; }\n")
+        self.write("wal/a.cc", '#include "wal/a.h"\nint planted = 0;\nint F() { return Read(nullptr); }\n')
+        self.assert_one(self.problems(Cpp(long_form=True)), "wal/a.cc:2: variable 'planted'")
+
 
 class Passes(LintTest):
     def setUp(self):
