@@ -493,7 +493,8 @@ data_dir: /var/lib/kronika
 #   num.partitions: 1
 #   # Maximum length of offset commit metadata.
 #   offset.metadata.max.bytes: 4096
-#   # How long an offset commit may wait for replication before it times out.
+#   # How long an offset commit, a group heartbeat or a LeaveGroup request may wait for replication
+#   # before it times out.
 #   offsets.commit.timeout.ms: 5000
 #   # How often the group coordinator checks for expired offsets.
 #   offsets.retention.check.interval.ms: 600000

@@ -228,7 +228,8 @@ constexpr ConfigDefinition kBrokerConfigs[] = {
      .default_value = "5000",
      .min = 1,
      .max = kIntMax,
-     .documentation = "How long an offset commit may wait for replication before it times out."},
+     .documentation = "How long an offset commit, a group heartbeat or a LeaveGroup request may "
+                      "wait for replication before it times out."},
     {.name = "offsets.retention.check.interval.ms",
      .type = ConfigType::kLong,
      .default_value = "600000",
