@@ -16,6 +16,8 @@ from tree import CODE
 ERROR = re.compile(r"^(?P<file>[^\s:]+):(?P<line>\d+):\d+: (?:fatal )?error: (?P<text>.*)$", re.MULTILINE)
 # The analyzer follows paths through included source files only if the main file's name contains this.
 UNIT_PREFIX = "UnifiedSource"
+# In its deep mode it spends seconds on each test case, inside GoogleTest's assertions.
+SHALLOW = ("-Xclang", "-analyzer-config", "-Xclang", "mode=shallow")
 
 
 class Cpp(Linter):
@@ -57,6 +59,7 @@ class Cpp(Linter):
         # The analyzer begins no path in a file that the command line includes.
         exempt = [name for name in batch if self.long_form and name in older and name.endswith(".cc")]
         flags = [*self.flags[batch[0]], *(f"--include={tree.root / name}" for name in exempt)]
+        flags += SHALLOW if batch[0].startswith("tests/") else ()
         checks = [] if self.long_form else ["--checks=-clang-analyzer-*"]
         with tempfile.NamedTemporaryFile("w", prefix=UNIT_PREFIX, suffix=".cc", dir=build) as unit:
             unit.writelines(f'#include "{tree.root / name}"  // NOLINT(bugprone-suspicious-include)\n' for name in batch if name not in exempt)
