@@ -62,7 +62,8 @@ class Cpp(Linter):
         flags += SHALLOW if batch[0].startswith("tests/") else ()
         checks = [] if self.long_form else ["--checks=-clang-analyzer-*"]
         with tempfile.NamedTemporaryFile("w", prefix=UNIT_PREFIX, suffix=".cc", dir=build) as unit:
-            unit.writelines(f'#include "{tree.root / name}"  // NOLINT(bugprone-suspicious-include)\n' for name in batch if name not in exempt)
+            included = [tree.root / name for name in batch if name not in exempt]
+            unit.writelines(f'#include "{path}"  // NOLINT(bugprone-suspicious-include)\n' for path in included)
             unit.flush()
             found = run(tree, [*self.programs, *self.options, *checks, unit.name, "--", *flags], build, ERROR.finditer)
         if errors := [str(each) for each in found if "[clang-diagnostic-" in each.text]:
