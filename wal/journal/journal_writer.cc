@@ -96,9 +96,10 @@ void JournalWriter::BeginCommit() {
     }
     return FinishClose();
   }
-  // A truncation that is held must not keep that checkpoint from freeing the oldest file.
-  std::erase_if(space_.truncations, [this](const auto& truncation) {
-    return truncation.second <= space_.files.live().front().last_sequence;
+  // A truncation that is held must not keep that checkpoint from freeing the oldest file. The
+  // current file is never freed.
+  std::erase_if(space_.truncations, [&live = space_.files.live()](const auto& truncation) {
+    return live.size() > 1 && truncation.second <= live.front().last_sequence;
   });
   ArmSeal();
 }

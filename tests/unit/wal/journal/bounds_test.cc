@@ -135,6 +135,22 @@ TEST(JournalBounds, ATruncationThatWaitsForRoomHoldsNoCheckpointBack) {
   EXPECT_TRUE(world.RunUntil([&] { return truncated; }));
 }
 
+TEST(JournalBounds, ATruncationThatWaitsHoldsCheckpointsBackWhileNoFileCanBeFreed) {
+  JournalWorld world;
+  world.disk().SetCapacity(200 << 10);
+  ASSERT_TRUE(world.Open());
+  ASSERT_TRUE(world.Append(MakeEntries(1, 1, 2)));
+  const JournalPosition start = world.journal().CheckpointStart();
+  world.journal().Append(MakeEntries(1, 3, 10, 1, 20'000), [](const Status&) {});
+  bool truncated = false;
+  world.journal().Append({.group = {1}, .truncate_from = Index{1}},
+                         [&](const Status&) { truncated = true; });
+  world.RunFor(std::chrono::seconds(1));
+  ASSERT_FALSE(truncated);
+  ASSERT_EQ(world.journal().status().files - world.journal().status().files_free, 1U);
+  EXPECT_LT(world.journal().CheckpointPosition(start).sequence, start.sequence);
+}
+
 TEST(JournalBounds, TheReserveTakesVotesWhileEntriesWaitForACheckpoint) {
   JournalWorld world;
   OpenWhole(world);
