@@ -215,13 +215,17 @@ void ReconcilingGroup::RollBack(const StoredConsumerGroup& applied, GroupTime no
 }
 
 void ReconcilingGroup::OnQueued(const GroupCall& call, GroupTime now) {
-  const std::string* member = nullptr;
-  if (const auto* heartbeat = std::get_if<ConsumerHeartbeatCall>(&call))
-    member = &heartbeat->member;
+  const auto* heartbeat = std::get_if<ConsumerHeartbeatCall>(&call);
+  const std::string* member = heartbeat ? &heartbeat->member : nullptr;
   if (const auto* classic = std::get_if<MemberRef>(&call)) member = &classic->member;
   if (!member || !stored().Find(*member)) return;
   now_ = now;
-  Renew(*member);
+  Session& session = Renew(*member);
+  if (!heartbeat || session.rebalance_deadline_ms == kNever) return;
+  if (MayOwnAny(heartbeat->owned, stored().ProgressOf(*member).revoking)) return;
+  // The member has released its partitions. The timer ends only when the heartbeat is served.
+  session.rebalance_deadline_ms = kNever;
+  StartRebalanceTimer(*member);
 }
 
 void ReconcilingGroup::OnJobDone(std::uint64_t id) {

@@ -203,6 +203,18 @@ TEST_F(Consumers, HeartbeatsThatWaitBehindACommitKeepTheirMemberAlive) {
   EXPECT_FALSE(stored()->Find("b")) << "it was silent";
 }
 
+TEST_F(Consumers, AReleaseThatWaitsBehindACommitIsInTime) {
+  BeginHandOver();
+  Send(Committing("a", a.next.epoch, {0}));
+  Send(Committing("a", a.next.epoch, {1}));
+  for (int i = 0; i < 5; ++i) {
+    Send(a.next);
+    Pass(kRebalanceMs / 4);
+  }
+  Finish();
+  EXPECT_TRUE(stored()->Find("a"));
+}
+
 TEST_F(Consumers, AMemberThatDoesNotReleaseIsRemoved) {
   BeginHandOver();
   for (int i = 0; i < 4; ++i) {
