@@ -107,7 +107,7 @@ void Group::Swap(LogStart start, std::string manifest, Done<void> done) {
     }
     adopting_ = false;
     swapping_ = false;
-    // What was committed beyond the installed point stays: the core hands out nothing twice.
+    // The install covers what was committed while it was adopted.
     held_back_.EraseIf([&](const Entry& entry) { return entry.index <= start.index; });
     node_.OnInstalled(start);
     wrote_since_checkpoint_ = true;
