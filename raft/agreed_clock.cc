@@ -12,14 +12,22 @@ std::int64_t AgreedClock::OffsetOf(std::int64_t wall_ms) const {
   return wall_ms - steady.count();
 }
 
-void AgreedClock::Look(std::vector<std::int64_t> offsets_ms) {
-  offsets_ms.push_back(OffsetOf(loop_.WallNowMs()));
+void AgreedClock::Look(const std::vector<PeerClock>& peers) {
+  std::vector<std::int64_t> offsets_ms{OffsetOf(loop_.WallNowMs())};
+  for (const PeerClock& peer : peers) {
+    offsets_ms.push_back(peer.offset_ms);
+    if (peer.confirmed && !agreed_offset_ms_) agreed_offset_ms_ = peer.offset_ms;
+  }
   const auto middle = offsets_ms.begin() + static_cast<std::ptrdiff_t>(offsets_ms.size() / 2);
   std::ranges::nth_element(offsets_ms, middle);
   const std::int64_t median = *middle;
   const auto agree = std::ranges::count_if(
       offsets_ms, [&](std::int64_t offset) { return std::abs(offset - median) <= kAgreeMs; });
   if (2 * static_cast<std::size_t>(agree) > offsets_ms.size()) agreed_offset_ms_ = median;
+}
+
+bool AgreedClock::IsConfirmed(std::int64_t wall_ms) const {
+  return agreed_offset_ms_ && std::abs(OffsetOf(wall_ms) - *agreed_offset_ms_) <= kAgreeMs;
 }
 
 std::int64_t AgreedClock::NowMs() const {

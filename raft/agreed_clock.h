@@ -6,7 +6,9 @@
 // On one loop; pure but for the loop's clocks.
 // 1. The own clock counts while it is within kAgreeMs of what most clocks say.
 // 2. Where no majority agrees (two brokers of three are heard, and differ) the last agreement goes
-//    on by the steady clock. Before the first one the own clock counts.
+//    on by the steady clock.
+// 3. A broker that has seen no agreement since its start takes over that of a peer. Without one,
+//    its own clock counts.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +19,11 @@
 
 namespace kronika::raft {
 
+struct PeerClock {
+  std::int64_t offset_ms = 0;  // AgreedClock::OffsetOf its wall clock
+  bool confirmed = false;      // by the peer's own AgreedClock
+};
+
 class AgreedClock {
  public:
   static constexpr std::int64_t kAgreeMs = 60'000;
@@ -26,8 +33,11 @@ class AgreedClock {
   // How far a wall clock that shows `wall_ms` now is ahead of the steady clock here.
   std::int64_t OffsetOf(std::int64_t wall_ms) const;
   // Of the brokers that are heard, now and then.
-  void Look(std::vector<std::int64_t> offsets_ms);
+  void Look(const std::vector<PeerClock>& peers);
   std::int64_t NowMs() const;
+  bool has_agreement() const { return agreed_offset_ms_.has_value(); }
+  // Whether there is an agreement, and a clock that shows `wall_ms` now is within kAgreeMs of it.
+  bool IsConfirmed(std::int64_t wall_ms) const;
 
  private:
   const Loop& loop_;

@@ -96,6 +96,7 @@ void PeerLink::SendFrame(Lane lane) {
   frame.metadata_index = metadata_index;
   frame.generation = generation;
   frame.wall_clock_ms = wall_clock_ms;
+  frame.clock_confirmed = clock_confirmed_here;
   frame.disk_room = disk_room_here;
   frame.journal = journal ? std::optional(journal()) : std::nullopt;
   if (frame.journal && !JournalIsNews(*frame.journal)) frame.journal.reset();

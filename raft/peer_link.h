@@ -21,6 +21,7 @@
 
 #include "base/loop.h"
 #include "base/rarely.h"
+#include "raft/agreed_clock.h"
 #include "raft/beats.h"
 #include "raft/sleep.h"
 #include "raft/wire/super_frame.h"
@@ -80,6 +81,7 @@ class PeerLink {
 
   std::uint64_t metadata_index = 0;  // these are stamped on every frame
   std::int64_t wall_clock_ms = 0;
+  bool clock_confirmed_here = false;
   Generation generation{1};
   DiskRoom disk_room_here = DiskRoom::kUnsaid;
   std::function<Life()> journal;  // how far it is durable; asked for every frame
@@ -90,7 +92,7 @@ class PeerLink {
   SleepReceiver sleep_in;
   PeerCounters counters;
   std::optional<Instant> last_liveness;
-  std::int64_t clock_offset_ms = 0;  // of its wall clock (agreed_clock.h)
+  PeerClock clock;
   Rarely damage_logged;
   bool leaders_lost = false;               // a frame that told of some did not leave
   DiskRoom disk_room = DiskRoom::kUnsaid;  // as the peer last said

@@ -58,7 +58,7 @@ std::vector<PeerSnapshot> PeerTable::All() const {
                       .counters = link->counters,
                       .reach = environment_.transport.Reach(id)};
     if (peer.connected) peer.reach.problem.clear();
-    peer.clock_ahead_ms = link->clock_offset_ms - clock_.OffsetOf(environment_.loop.WallNowMs());
+    peer.clock_ahead_ms = link->clock.offset_ms - clock_.OffsetOf(environment_.loop.WallNowMs());
     if (link->last_liveness) {
       auto age = environment_.loop.Now() - *link->last_liveness;
       peer.last_beat_ms = std::chrono::duration_cast<std::chrono::milliseconds>(age).count();
@@ -108,7 +108,9 @@ Result<SuperFrame> PeerTable::Receive(PeerLink& link, Lane lane, const Frame& fr
         from.value, decoded->generation.value, generation_.value);
     decoded = Fail(ErrorCode::kFenced, "the frame belongs to a different recovery generation");
   } else if (lane == Lane::kLiveness) {  // on another lane an older reading may come later
-    link.clock_offset_ms = clock_.OffsetOf(decoded->wall_clock_ms);
+    link.clock = {clock_.OffsetOf(decoded->wall_clock_ms), decoded->clock_confirmed};
+    // A broker can be handed a partition before its next tick.
+    if (!clock_.has_agreement()) UpdateClock();
   }
   if (!decoded) environment_.transport.Reset(from, lane);
   return decoded;
@@ -126,21 +128,24 @@ void PeerTable::CountDamage(PeerLink& link) {
 }
 
 void PeerTable::UpdateClock() {
-  std::vector<std::int64_t> offsets_ms;
+  std::vector<PeerClock> heard;
   for (const auto& [id, link] : links_) {
-    if (HeardWithin(id, kClockHeard)) offsets_ms.push_back(link->clock_offset_ms);
+    if (HeardWithin(id, kClockHeard)) heard.push_back(link->clock);
   }
   // A broker that is cut off would agree with its own clock, and keep to it while it hears only one
   // other, with whom it can lead.
-  if (offsets_ms.empty() && !links_.empty()) return;
-  clock_.Look(std::move(offsets_ms));
+  if (heard.empty() && !links_.empty()) return;
+  clock_.Look(heard);
 }
 
 void PeerTable::Flush(DiskRoom room) {
+  const std::int64_t wall_ms = environment_.loop.WallNowMs();
+  const bool clock_confirmed = clock_.IsConfirmed(wall_ms);
   for (auto& [id, link] : links_) {
     link->metadata_index = metadata_index_;
     link->generation = generation_;
-    link->wall_clock_ms = environment_.loop.WallNowMs();
+    link->wall_clock_ms = wall_ms;
+    link->clock_confirmed_here = clock_confirmed;
     // Each frame says it: one leaves now, whatever else there is to say.
     if (std::exchange(link->disk_room_here, room) != room)
       link->Open(Lane::kLiveness).journal = Life{};

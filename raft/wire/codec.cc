@@ -358,6 +358,7 @@ Frame Encode(const SuperFrame& frame) {
   out->set_metadata_index(frame.metadata_index);
   out->set_recoveries(frame.generation.value - 1);
   out->set_wall_clock_ms(frame.wall_clock_ms);
+  out->set_clock_confirmed(frame.clock_confirmed);
   out->set_leaders_wanted(frame.leaders_wanted);
   out->set_disk_room(std::to_underlying(frame.disk_room));
   if (frame.journal) out->set_journal(EncodeLives({*frame.journal}));
@@ -394,6 +395,7 @@ Result<SuperFrame> Decode(const Frame& frame, BrokerId from, BrokerId to) {
   out.metadata_index = in->metadata_index();
   out.generation = {in->recoveries() + 1};
   out.wall_clock_ms = in->wall_clock_ms();
+  out.clock_confirmed = in->clock_confirmed();
   out.leaders_wanted = in->leaders_wanted() != 0;
   out.disk_room = GetDiskRoom(in->disk_room());
   KRONIKA_ASSIGN(auto journal, DecodeLives(in->journal()));

@@ -128,6 +128,7 @@ struct SuperFrame {
   std::uint64_t metadata_index = 0;  // the sender's applied metadata
   Generation generation{1};          // of that metadata
   std::int64_t wall_clock_ms = 0;
+  bool clock_confirmed = false;            // as AgreedClock::IsConfirmed
   DiskRoom disk_room = DiskRoom::kUnsaid;  // the sender's
   std::vector<GroupMessage> messages;
   std::optional<Beat> beat;

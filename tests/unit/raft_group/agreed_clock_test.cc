@@ -14,11 +14,11 @@ constexpr std::int64_t kHourMs = 3600 * 1000;
 class AgreedClockTest : public testing::Test {
  protected:
   // How far the clock is from the right time, when others are so far from it.
-  std::int64_t WrongBy(const std::vector<std::int64_t>& others) {
-    std::vector<std::int64_t> offsets;
+  std::int64_t WrongBy(const std::vector<std::int64_t>& others, bool confirmed = false) {
+    std::vector<PeerClock> peers;
     for (const std::int64_t wrong : others)
-      offsets.push_back(clock_.OffsetOf(right_.WallNowMs()) + wrong);
-    clock_.Look(std::move(offsets));
+      peers.push_back({clock_.OffsetOf(right_.WallNowMs()) + wrong, confirmed});
+    clock_.Look(peers);
     return clock_.NowMs() - right_.WallNowMs();
   }
 
@@ -44,6 +44,17 @@ TEST_F(AgreedClockTest, AloneTheOwnOneCounts) {
   loop_.SetWallClockOffsetMs(kHourMs);
   EXPECT_EQ(WrongBy({}), kHourMs);
   EXPECT_EQ(WrongBy({0}), kHourMs);
+}
+
+// Found by mixed seed 506: retention deleted such a leader's records too early.
+TEST_F(AgreedClockTest, ABrokerThatStartsBesideOnePeerTakesOverItsAgreement) {
+  loop_.SetWallClockOffsetMs(-kHourMs);
+  EXPECT_EQ(WrongBy({0}), -kHourMs) << "the peer has seen no agreement either";
+  EXPECT_FALSE(clock_.IsConfirmed(loop_.WallNowMs()));
+  EXPECT_EQ(WrongBy({0}, /*confirmed=*/true), 0);
+  EXPECT_FALSE(clock_.IsConfirmed(loop_.WallNowMs()));
+  EXPECT_TRUE(clock_.IsConfirmed(right_.WallNowMs()));
+  EXPECT_EQ(WrongBy({5 * kHourMs}, /*confirmed=*/true), 0) << "it has an agreement now";
 }
 
 }  // namespace

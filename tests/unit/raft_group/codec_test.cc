@@ -48,7 +48,8 @@ class Random {
 
   SuperFrame AnyFrame() {
     SuperFrame out{.metadata_index = Number(),
-                   .wall_clock_ms = static_cast<std::int64_t>(Number())};
+                   .wall_clock_ms = static_cast<std::int64_t>(Number()),
+                   .clock_confirmed = Flag()};
     for (auto n = rng_.Below(4); n > 0; --n)
       out.messages.push_back({GroupId{Small()}, Generation{Small()}, AnyMessage()});
     if (Flag()) {

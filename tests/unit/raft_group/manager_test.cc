@@ -53,6 +53,21 @@ TEST_F(ManagerTest, AFrozenBrokerLeadsNothingAndTakesNothingUntilItThaws) {
   EXPECT_TRUE(RunUntil([&] { return frozen.applied == Leader()->applied; }, seconds(10)));
 }
 
+TEST_F(ManagerTest, ABrokerThatStartsWithAWrongClockNeedsOnlyOnePeerToKnowTheTime) {
+  ASSERT_TRUE(RunUntil([&] { return Leader() != nullptr; }, seconds(10)));
+  brokers_[2]->loop.Pause();
+  for (const std::int64_t wrong_ms : {-3'600'000, 3'600'000}) {
+    Broker& started = StartFirstAgain();
+    started.loop.SetWallClockOffsetMs(wrong_ms);
+    const auto hears_peer = [&] {
+      return started.manager.peers().Link(BrokerId{2})->last_liveness.has_value();
+    };
+    ASSERT_TRUE(RunUntil(hears_peer, seconds(10)));
+    const auto right_ms = brokers_[1]->loop.WallNowMs();
+    EXPECT_LT(std::abs(started.manager.AgreedWallMs() - right_ms), 1000);
+  }
+}
+
 // SAFETY B14: also where a stream stands whose hello was taken before.
 TEST_F(ManagerTest, FramesOfAnotherGenerationAreNotTaken) {
   for (auto& broker : brokers_) broker->manager.peers().SetMetadataIndex(1);
