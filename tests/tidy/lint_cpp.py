@@ -60,12 +60,13 @@ class Cpp(Linter):
         exempt = [name for name in batch if self.long_form and name in older and name.endswith(".cc")]
         flags = [*self.flags[batch[0]], *(f"--include={tree.root / name}" for name in exempt)]
         flags += SHALLOW if batch[0].startswith("tests/") else ()
-        checks = [] if self.long_form else ["--checks=-clang-analyzer-*"]
+        # No NOLINT can excuse an include on the command line, so that check is left to the short form.
+        checks = "--checks=-bugprone-suspicious-include" if self.long_form else "--checks=-clang-analyzer-*"
         with tempfile.NamedTemporaryFile("w", prefix=UNIT_PREFIX, suffix=".cc", dir=build) as unit:
             included = [tree.root / name for name in batch if name not in exempt]
             unit.writelines(f'#include "{path}"  // NOLINT(bugprone-suspicious-include)\n' for path in included)
             unit.flush()
-            found = run(tree, [*self.programs, *self.options, *checks, unit.name, "--", *flags], build, ERROR.finditer)
+            found = run(tree, [*self.programs, *self.options, checks, unit.name, "--", *flags], build, ERROR.finditer)
         if errors := [str(each) for each in found if "[clang-diagnostic-" in each.text]:
             raise LintError("\n".join(errors))
         # The counts of older files come from the short form, and so leave no room for the analyzer's findings.

@@ -80,7 +80,9 @@ class ClangTidy(LintTest):
     def test_the_long_form_lints_an_older_file_but_begins_no_path_there(self):
         older_files.write(Tree(self.root), {"wal/a.cc": 0})
         self.write("wal/a.h", "#pragma once\ninline int Read(int* p) { return *p; }\n")
-        self.write("wal/a.cc", '#include "wal/a.h"\nint planted = 0;\nint F() { return Read(nullptr); }\n')
+        self.write("wal/a.cc", '#include "wal/a.h"\nint F() { return Read(nullptr); }\n')
+        self.assertEqual([], self.problems(Cpp(long_form=True)))
+        self.write("wal/a.cc", '#include "wal/a.h"\nint planted = 0;\n')
         self.assert_one(self.problems(Cpp(long_form=True)), "wal/a.cc:2: variable 'planted'")
 
 
