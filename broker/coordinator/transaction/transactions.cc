@@ -61,10 +61,19 @@ bool AddsToTopic(const metadata::Image& image, const PartitionsCall& call, const
   });
 }
 
-// Then the producer has come too early: its part of the link is not promoted yet.
-bool AddsToMirror(const metadata::Image& image, const TransactionCall& call) {
+// Whether the producer has come before the promotion of its topics. If the call names neither a
+// mirror nor a promoted topic, that is known only while no link has ended, wholly or in part.
+bool AddsTooEarly(const metadata::Image& image, const TransactionCall& call) {
   const auto* add = std::get_if<PartitionsCall>(&call);
-  return add && (!AnyLink(image, IsPartlyEnded) || AddsToTopic(image, *add, metadata::IsMirroring));
+  if (!add) return false;
+  const auto is_promoted = [](const metadata::Topic& topic) {
+    return topic.mirror && topic.mirror->state == metadata::MirrorState::kPromoted;
+  };
+  const auto has_ended = [](const auto& link) {
+    return !IsPromotable(link) || IsPartlyEnded(link);
+  };
+  return AddsToTopic(image, *add, metadata::IsMirroring) ||
+         (!AddsToTopic(image, *add, is_promoted) && !AnyLink(image, has_ended));
 }
 
 }  // namespace
@@ -106,7 +115,7 @@ bool AwaitsPromotion(const metadata::Image& image, const StoredTransaction& stor
   // An earlier promotion, partial or refused, may have left an older epoch or producer id.
   if (producer->id == stored.producer.id && producer->epoch <= stored.producer.epoch &&
       !CommitsWhatNeverBeganHere(stored, call) &&
-      !(MayContinueAtSource(stored, call) && AddsToMirror(image, call)))
+      !(MayContinueAtSource(stored, call) && AddsTooEarly(image, call)))
     return false;
   return !IsOwnProducerId(image, producer->id) && !IsOwnProducerId(image, stored.producer.id);
 }

@@ -141,6 +141,27 @@ TEST_F(Transitions, AnIdThatWasCopiedBeforeItsFirstTransactionWaitsLikeOthers) {
   EXPECT_FALSE(AwaitsPromotion(image, now_, PartitionsCall{.producer = {90, 5}}));
 }
 
+TEST_F(Transitions, AProducerOfAPromotedLinkDoesNotWaitForAnotherLink) {
+  metadata::Image image;
+  const auto promoted = std::make_shared<metadata::MirrorLink>();
+  const auto topic = std::make_shared<metadata::Topic>();
+  promoted->state = metadata::LinkState::kEnded;
+  topic->id = Uuid{{3}};
+  topic->mirror = {.link = Uuid{{1}}, .state = metadata::MirrorState::kPromoted};
+  image.mirror_links.Set(Uuid{{1}}, promoted);
+  image.mirror_links.Set(Uuid{{2}}, std::make_shared<metadata::MirrorLink>());
+  image.topics.Set(topic->id, topic);
+  now_ = {};
+  Ask(InitProducerCall{1000, Producer{90, 4}, kCompleteCommit});
+  PartitionsCall add{.producer = {90, 4}};
+  EXPECT_FALSE(AwaitsPromotion(image, now_, add));
+  image.mirror_links.Erase(Uuid{{1}});
+  add.partitions.Add({topic->id, 0}, "orders", Index{9});
+  EXPECT_FALSE(AwaitsPromotion(image, now_, add)) << "its link has been deleted";
+  topic->mirror = {.link = Uuid{{2}}};
+  EXPECT_TRUE(AwaitsPromotion(image, now_, add));
+}
+
 TEST_F(Transitions, AFailoverOutdatesCopiedIdsForItsTopicOrItsWholeLink) {
   metadata::Image image;
   const auto link = std::make_shared<metadata::MirrorLink>();
