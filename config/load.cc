@@ -97,15 +97,19 @@ void CheckPorts(const Options& options, Problems& problems) {
   }
 }
 
-Status CheckHeartbeats(const Options& options) {
+void CheckHeartbeats(const Options& options, Problems& problems) {
+  const auto check = [&](std::string_view type, std::int32_t timeout_ms, std::int32_t interval_ms) {
+    if (timeout_ms > interval_ms) return;
+    problems.Add(Refuse(
+        fmt::format("broker_defaults.group.{}.session.timeout.ms", type),
+        fmt::format("{} ms would expire sessions between two heartbeats; it must be greater than "
+                    "group.{}.heartbeat.interval.ms ({})",
+                    timeout_ms, type, interval_ms),
+        ""));
+  };
   const auto settings = metadata::ResolveBrokerSettings(options.broker_defaults);
-  if (settings.consumer_session_timeout_ms > settings.consumer_heartbeat_interval_ms) return {};
-  return Refuse(
-      "broker_defaults.group.consumer.session.timeout.ms",
-      fmt::format("{} ms would expire sessions between two heartbeats; it must be greater than "
-                  "group.consumer.heartbeat.interval.ms ({})",
-                  settings.consumer_session_timeout_ms, settings.consumer_heartbeat_interval_ms),
-      "");
+  check("consumer", settings.consumer_session_timeout_ms, settings.consumer_heartbeat_interval_ms);
+  check("streams", settings.streams.session_timeout_ms, settings.streams.heartbeat_interval_ms);
 }
 
 Status CheckJournalDir(const Options& options) {
@@ -125,7 +129,7 @@ void CheckTogether(Options& options, Problems& problems) {
   CheckAdvertised(options, problems);
   CheckSecurity(options, problems);
   CheckPorts(options, problems);
-  problems.Add(CheckHeartbeats(options));
+  CheckHeartbeats(options, problems);
 }
 
 // Applies the sources in order. An invalid value is recorded, and loading continues.

@@ -86,6 +86,8 @@ TEST(Options, ListsMayBeSequencesOrText) {
 TEST(Options, ASessionOutlastsItsHeartbeatInterval) {
   ExpectRefused("broker_defaults:\n  group.consumer.session.timeout.ms: 45\n",
                 "45 ms would expire sessions");
+  ExpectRefused("broker_defaults:\n  group.streams.session.timeout.ms: 45\n",
+                "must be greater than group.streams.heartbeat.interval.ms (5000)");
 }
 
 TEST(Options, UnknownKeyNamesTheNearest) {
