@@ -23,6 +23,8 @@ using kafka::CreateDelegationTokenRequest;
 using kafka::CreateDelegationTokenResponse;
 
 constexpr Duration kTokenChangeTimeout = std::chrono::seconds(20);  // the requests name none
+// Each costs more memory than its name, in the image and in every description of the token.
+constexpr std::size_t kRenewersMax = 32;
 
 KafkaError ErrorOfTokenChange(const Result<wire::TokenChanged>& changed) {
   if (!changed) return FromError(changed.error());
@@ -70,6 +72,8 @@ ChangeOutcome ReadTokenDraft(const metadata::Image& image, const RequestContext&
     return {KafkaError::kDelegationTokenAuthorizationFailed,
             "only a super user can create a token for another owner while ACLs are not enforced"};
   }
+  if (request.renewers.size() > kRenewersMax)
+    return {KafkaError::kInvalidRequest, "a token can have at most 32 renewers"};
   draft.set_owner(owner);
   std::size_t bytes = owner.size();
   for (const auto& renewer : request.renewers) {

@@ -29,6 +29,9 @@ using TaskHeartbeatResponse = kafka::StreamsGroupHeartbeatResponse;
 constexpr std::int16_t kMissingTagsFirstVersion = 1;
 // Above the largest topology with the offsets of all its tasks. It bounds the work on the loop.
 constexpr std::size_t kTaskHeartbeatBytesMax = 2 << 20;
+constexpr std::size_t kEndpointHostBytesMax = 255;  // as in DNS; every member is sent every host
+// Bounds the rights checks of one heartbeat. The group cannot run while any topic is missing.
+constexpr int kHindrancesMax = 100;
 
 // These go to other clients later, so they have to be text. Topic names are checked as such.
 bool HasOnlyText(const TaskHeartbeat& request) {
@@ -40,10 +43,10 @@ bool HasOnlyText(const TaskHeartbeat& request) {
 }
 
 // What the coordinator's call cannot express. Empty if there is nothing.
-std::string FaultOfRequest(const TaskHeartbeat& request, std::int16_t version) {
-  if (request.EncodedSize(version) > kTaskHeartbeatBytesMax) {
-    return fmt::format("A heartbeat can't be larger than {} bytes. Split the application.",
-                       kTaskHeartbeatBytesMax);
+std::string FaultOfRequest(const TaskHeartbeat& request) {
+  if (request.user_endpoint && request.user_endpoint->host.size() > kEndpointHostBytesMax) {
+    return fmt::format("The host of application.server can't have more than {} bytes.",
+                       kEndpointHostBytesMax);
   }
   if (!HasOnlyText(request)) return "Ids must be valid UTF-8.";
   if (request.active_tasks.has_value() != request.standby_tasks.has_value() ||
@@ -140,6 +143,12 @@ TaskHeartbeatResponse ToStreamsResponse(ConsumerHeartbeatAnswer answer,
   return out;
 }
 
+TaskHeartbeatResponse RefuseLargeHeartbeat() {
+  return ToStreamsResponse(RefuseHeartbeat(
+      KafkaError::kInvalidRequest,
+      "A heartbeat can't be larger than {} bytes. Split the application.", kTaskHeartbeatBytesMax));
+}
+
 // What is kept of a request to create topics in its caller's name.
 struct InternalTopicsCreation {
   TopicCreator& creator;
@@ -151,8 +160,10 @@ struct InternalTopicsCreation {
   std::string Start(const std::vector<InternalTopic>& topics) {
     std::string hindrance;
     std::vector<metadata::TopicRequest> specs;
+    int hindered = 0;
     for (const InternalTopic& topic : topics) {
-      if (specs.size() == creator.room()) break;
+      // Half of the room is left to automatic creation and the coordinators' own topics.
+      if (creator.room() <= specs.size() + TopicCreator::kPendingMax / 2) break;
       if (!creator.WouldStart(topic.name)) continue;
       if (!access.Allows(rights::StreamsGroupHeartbeatNeeds::kInternalTopic, topic.name)) {
         hindrance = fmt::format("the client is not authorized to CREATE topic {}.", topic.name);
@@ -166,7 +177,9 @@ struct InternalTopicsCreation {
              .partitions = topic.partitions,
              .replication_factor = topic.replication_factor == 0 ? -1 : topic.replication_factor,
              .configs = {topic.configs.begin(), topic.configs.end()}});
+        continue;
       }
+      if (++hindered == kHindrancesMax) break;
     }
     if (specs.empty()) return hindrance;
     creator.WantAll(std::move(specs), *caller,
@@ -177,7 +190,7 @@ struct InternalTopicsCreation {
 
 void Answer(const Services& services, const RequestContext& context, Allowed<TaskHeartbeat> request,
             Reply<TaskHeartbeatResponse> reply) {
-  if (const std::string fault = FaultOfRequest(*request, context.version); !fault.empty())
+  if (const std::string fault = FaultOfRequest(*request); !fault.empty())
     return reply(ToStreamsResponse(RefuseHeartbeat(KafkaError::kInvalidRequest, "{}", fault)));
   InternalTopicsCreation creation{*services.creator,
                                   rights::Access(services, context, TaskHeartbeat::kApiKey),
@@ -195,4 +208,13 @@ void Answer(const Services& services, const RequestContext& context, Allowed<Tas
 }  // namespace
 }  // namespace kronika::broker
 
-KRONIKA_SERVE_WITH(StreamsGroupHeartbeat, &broker::Answer)
+// The size is checked before the gate, whose work grows with the topology too.
+kronika::Status kronika::kafka::Handler<kronika::broker::TaskHeartbeat>::Serve(
+    const broker::Services& services, const broker::RequestContext& context, Slice body,
+    broker::ReplyPath& path) {
+  if (body.size() <= broker::kTaskHeartbeatBytesMax)
+    return broker::ServeDecoded<broker::TaskHeartbeat>(services, context, std::move(body), path,
+                                                       &broker::Answer);
+  broker::Reply<broker::TaskHeartbeatResponse>(std::move(path))(broker::RefuseLargeHeartbeat());
+  return {};
+}

@@ -88,7 +88,7 @@ void ApplyRule(Check<kafka::ConsumerGroupDescribeRequest>& check) {
 void ApplyRule(Check<kafka::StreamsGroupHeartbeatRequest>& check) {
   const auto& request = check.request();
   check.Demand(StreamsGroupHeartbeatNeeds::kGroup, request.group_id);
-  if (!request.topology || !check.access().is_checked()) return;
+  if (check.is_answered() || !request.topology || !check.access().is_checked()) return;
   for (const std::string_view topic : TopicsOfSubtopologies(request.topology->subtopologies))
     check.Demand(StreamsGroupHeartbeatNeeds::kTopic, topic);
 }

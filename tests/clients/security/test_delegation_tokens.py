@@ -87,6 +87,7 @@ class SameAsKafka:
             self.assertEqual("DELEGATION_TOKEN_EXPIRED", ask(self.as_user("alice"), verb, hmac=expired["hmac"])["error"])
         group = [{"principal_type": "Group", "principal_name": "ops"}]
         self.assertEqual("INVALID_PRINCIPAL_TYPE", ask(self.as_user("alice"), "Create", renewers=group)["error"])
+        self.assertEqual("INVALID_REQUEST", ask(self.as_user("alice"), "Create", renewers=principals(*["a"] * 33))["error"])
 
     def test_anonymous_callers_and_holders_cannot_use_the_apis(self):
         holder = self.before_login()

@@ -97,6 +97,10 @@ std::string StreamsTopology::Fault() const {
     return fmt::format("A topology can't have more than {} subtopologies. Split the application.",
                        kSubtopologiesMax);
   }
+  if (topics_.size() > kTopologyTopicsMax) {
+    return fmt::format("A topology can't have more than {} topics. Split the application.",
+                       kTopologyTopicsMax);
+  }
   if (positions_.size() != subtopologies_.size()) return "Two subtopologies have the same id.";
   for (const std::string& name : topics_) {
     if (kafka::IsInternalTopic(name))

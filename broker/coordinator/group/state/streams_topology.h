@@ -26,6 +26,7 @@ inline constexpr std::string_view kStreamsType = "streams";
 // Safety rule K9. The records of one assignment have to fit into a batch of 1 MiB.
 inline constexpr std::size_t kSubtopologiesMax = 1'000;
 inline constexpr std::size_t kSubtopologyIdBytesMax = 255;
+inline constexpr std::size_t kTopologyTopicsMax = 5'000;  // some heartbeats look at each
 inline constexpr std::int64_t kTasksMax = 20'000;
 
 // Warm-up tasks are never assigned, as in Kafka 4.4.

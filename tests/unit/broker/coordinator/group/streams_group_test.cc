@@ -375,6 +375,9 @@ TEST_F(StreamsGroups, TopologyAndTasksAreBounded) {
   for (std::size_t i = 0; i <= kSubtopologiesMax; ++i)
     many.push_back({.id = std::to_string(i), .sources = {std::to_string(i)}});
   EXPECT_EQ(RefusalOf(many), KafkaError::kStreamsInvalidTopology);
+  Subtopology wide{.id = "0"};
+  for (std::size_t i = 0; i <= kTopologyTopicsMax; ++i) wide.sources.push_back(std::to_string(i));
+  EXPECT_EQ(RefusalOf({wide}), KafkaError::kStreamsInvalidTopology);
   const InternalTopic large{.name = "c", .configs = {{"key", std::string(600 << 10, 'x')}}};
   EXPECT_EQ(RefusalOf({{.id = "0", .sources = {"t"}, .changelogs = {large}}}),
             KafkaError::kInvalidRequest);
