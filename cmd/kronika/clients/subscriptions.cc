@@ -64,6 +64,9 @@ int SetSubscription(const Arguments& arguments, client::Cluster& cluster, Format
                                   : "*";
   const std::string match = fmt::to_string(fmt::join(arguments.List("--match"), ","));
   const bool dry_run = arguments.Has("--dry-run");
+  // Only for the message, so a caller who may not list them can still set one.
+  const auto names = client::ListSubscriptions(cluster);
+  const bool replaces = names && Contains(*names, name);
   const Status set =
       client::AlterConfigs(cluster, client::ConfigOwner::Subscription(name),
                            {{"metrics", metrics},
@@ -74,8 +77,8 @@ int SetSubscription(const Arguments& arguments, client::Cluster& cluster, Format
   Table table = SubscriptionTable();
   table.Add({name, metrics, interval_ms, match});
   PrintOutcome(format,
-               fmt::format("Subscription {} {} set. Brokers serve the metrics at /metrics/clients.",
-                           name, dry_run ? "would be" : "is"),
+               fmt::format("Subscription {} {} {}. Brokers serve the metrics at /metrics/clients.",
+                           name, dry_run ? "would be" : "is", replaces ? "replaced" : "set"),
                table);
   return kExitOk;
 }

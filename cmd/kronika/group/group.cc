@@ -2,6 +2,11 @@
 // group_offsets.cc.
 //
 // Main thread.
+#include <fmt/format.h>
+#include <strings.h>
+
+#include <algorithm>
+
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/name_filter.h"
 #include "cmd/cli/watch.h"
@@ -15,11 +20,23 @@ namespace {
 using client::Cluster;
 using client::Coordinator;
 
+// Brokers ignore the case of a type, and match no group to one that they do not know.
+void WarnOfUnknownTypes(const std::vector<std::string>& types) {
+  constexpr const char* kKnown[] = {"classic", "consumer", "share", "streams"};
+  for (const std::string& type : types) {
+    const auto is_named = [&](const char* known) { return strcasecmp(type.c_str(), known) == 0; };
+    if (std::ranges::any_of(kKnown, is_named)) continue;
+    PrintMessage(fmt::format("warning: there is no group type {}; the types are {}", type,
+                             fmt::join(kKnown, ", ")));
+  }
+}
+
 int GroupList(const Arguments& arguments, Cluster& cluster, Format format) {
   const auto named = ReadNameFilter(arguments, "GROUP");
   if (!named) return UsageError(named.error());
   const client::GroupFilter filter{.states = arguments.List("--state"),
                                    .types = arguments.List("--type")};
+  WarnOfUnknownTypes(filter.types);
   auto groups = client::ListGroups(cluster, filter);
   if (!groups) return OperationError(groups.error());
   Table table({{"GROUP", "group"},

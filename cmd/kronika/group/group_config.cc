@@ -77,6 +77,10 @@ int RunGroupConfig(const Arguments& arguments, Cluster& cluster, Format format) 
       return OperationError(known.error());
     if (const auto ended = ApplyConfigEdits(cluster, arguments, owner, *edits)) return *ended;
     WarnOfUnfitDeadLetterTopic(cluster, *edits);
+  } else if (arguments.Has("GROUP") && arguments.Text("GROUP").contains('=')) {
+    PrintMessage(fmt::format(
+        "warning: nothing was set, because {} is read as a group id; put the group before it",
+        arguments.Text("GROUP")));
   }
   const auto table = GroupConfigTable(arguments, cluster);
   if (!table) return OperationError(table.error());

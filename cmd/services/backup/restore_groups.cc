@@ -69,6 +69,29 @@ Status RestoreGroups(Cluster& cluster, client::GroupKind kind, const GroupOffset
   return {};
 }
 
+void WarnOfLeftOutStreamsTopics(const Contents& all, const RestoreChoices& choices,
+                                Watcher& watcher) {
+  if (choices.topics.empty() || !choices.groups) return;
+  const auto is_chosen = [&](const auto& each) {
+    return choices.topics.contains(each.first.topic);
+  };
+  for (const auto& [group, offsets] : all.groups) {
+    if (std::ranges::none_of(offsets, is_chosen)) continue;
+    const std::string prefix = group + "-";
+    for (auto topic = std::ranges::lower_bound(all.topics, prefix, {}, &StoredTopic::name);
+         topic != all.topics.end() && topic->name.starts_with(prefix); ++topic) {
+      const std::string& name = topic->name;
+      if (choices.topics.contains(name)) continue;
+      if (!name.ends_with("-changelog") && !name.ends_with("-repartition")) continue;
+      watcher.Warn(fmt::format(
+          "group {}: its offsets are restored, but its internal topic {} is not, so Kafka Streams "
+          "may resume without its state; add all its internal topics, or use --no-groups",
+          group, name));
+      break;
+    }
+  }
+}
+
 Status KeepOnlyConfigsOfNewShareGroups(Cluster& cluster, Contents& contents, Watcher& watcher) {
   Settings others = std::exchange(contents.settings, {});
   // Asking for a coordinator would make this topic, also in a dry run.

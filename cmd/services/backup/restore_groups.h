@@ -3,6 +3,7 @@
 // Blocking, through a Cluster that the caller owns.
 #pragma once
 
+#include "cmd/services/backup/choose.h"
 #include "cmd/services/backup/formats/contents.h"
 #include "cmd/services/backup/formats/watcher.h"
 
@@ -10,6 +11,11 @@ namespace kronika::backup {
 
 Status RestoreGroups(client::Cluster& cluster, client::GroupKind kind, const GroupOffsets& groups,
                      Watcher& watcher);
+
+// A Kafka Streams application that gets its offsets without its internal topics would resume with
+// empty state. `all` are the contents before the choice.
+void WarnOfLeftOutStreamsTopics(const Contents& all, const RestoreChoices& choices,
+                                Watcher& watcher);
 
 // In a cluster that is in use, settings would bring back rights and filters that were taken away
 // since. But a share group that begins anew would drop what it rejects without its configs.

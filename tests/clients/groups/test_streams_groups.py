@@ -223,6 +223,23 @@ class Tools(StreamsStage):
         self.assertNotIn(self.group, [each["group"] for each in printed("list")])
 
     @only_kronika
+    def test_a_restore_warns_of_a_changelog_that_it_leaves_out(self):
+        source, changelog, backup = f"{self.group}-in", f"{self.group}-counts-changelog", self.folder / self.group
+        self.commit(self.member(), 0)
+        self.cluster.command("backup", backup, "--topic", source, "--topic", changelog)
+
+        def warnings(*more):
+            return self.cluster.command("restore", backup, "--dry-run", "--topic", f"{source}={source}-again", *more).stderr
+        self.assertIn(f"{changelog} is not", warnings())
+        self.assertNotIn("internal topic", warnings("--no-groups") + warnings("--topic", f"{changelog}={changelog}-again"))
+
+    @only_kronika
+    def test_mistyped_commands_warn(self):
+        self.assertIn("no group type stream;", self.cluster.command("group", "list", "--type", "stream").stderr)
+        self.assertEqual("", self.cluster.command("group", "list", "--type", "Streams").stderr)
+        self.assertIn("nothing was set", self.cluster.command("group", "config", "streams.num.standby.replicas=1").stderr)
+
+    @only_kronika
     def test_describe_says_why_a_group_is_not_ready(self):
         member = self.member()
         self.cluster.command("topic", "delete", f"{self.group}-in")
@@ -272,6 +289,25 @@ class InternalTopics(SecuredTest):
         _, member = self.join(replication_factor=7)
         self.cluster.allow(f"User:{self.name}", "create", "topic", self.name, prefixed=True)
         self.wait_status(member, f"the creation of {self.name}-changelog failed")
+
+    def test_a_heartbeat_gives_up_after_100_topics_that_it_cannot_create(self):
+        _, member = self.join()
+        changelogs = [{"name": f"{self.name}-{number}"} for number in range(1001, 1200)]
+        member.next["topology"]["subtopologies"][0]["state_changelog_topics"] = changelogs
+        self.wait_status(member, f"not authorized to CREATE topic {self.name}-1100.")
+
+    def test_a_large_heartbeat_is_refused_before_its_rights_are_checked(self):
+        _, member = self.join()
+        member.next |= {"group_id": "forbidden", "topology": counting("x" * 30_000)}
+        member.next["topology"]["subtopologies"] *= 70
+        self.assertIn("can't be larger than 2097152 bytes", member.beat()["error_message"])
+
+    def test_the_host_of_an_endpoint_is_bounded(self):
+        _, member = self.join()
+        member.next["user_endpoint"] = {"host": "x" * 256, "port": 80}
+        self.assertEqual(ERRORS["INVALID_REQUEST"], member.beat()["error_code"])
+        member.next["user_endpoint"]["host"] = "x" * 255
+        wait_for(lambda: member.beat()["error_code"] == 0, 30, "the member has joined")
 
     def test_the_clusters_own_topics_are_refused(self):
         root, _ = self.join()

@@ -45,6 +45,7 @@ class Telemetry(ClusterTest):
         self.assertEqual([], self.subscriptions())
         self.subscribe("--metrics", "a.", "--metrics", "b.", "--interval", "2s", "--match", "client_id=orders-.*")
         self.assertEqual([{"name": "all", "metrics": "a.,b.", "interval_ms": 2000, "match": "client_id=orders-.*"}], self.subscriptions())
+        self.assertIn("would be replaced", self.cluster.command("client", "subscribe", "all", "--dry-run").stdout)
         self.assertEqual([["a.", "b."], []], [telemetry.Instance(self.connect(name)).subscription["requested_metrics"]
                                               for name in ("orders-1", "billing")])
         for words, cause in ((["--match=user=a"], "one of the selectors"), (["--match=client_id=a{1,3}"], "comma"),
