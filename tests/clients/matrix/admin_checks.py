@@ -43,6 +43,8 @@ class Checks:
     def __init__(self, witness):
         """Prepares what the calls only read."""
         self.witness, self.cluster = witness, witness.cluster
+        self.subscription = new_name()
+        self.cluster.command("client", "subscribe", self.subscription, "--match", "client_id=nobody")
         self.topic = witness.create(*self.PLACED, configs={RETENTION: DAY})
         self.producer, self.bytes = witness.fill(self.topic)
         until(self.bytes, witness.size, self.topic)
@@ -86,9 +88,7 @@ class Checks:
 
     @check
     def list_api_versions(self, call, broker):
-        needs_subscription = ("GetTelemetrySubscriptions", "PushTelemetry")
-        served = [api for name, api in APIS.items() if name not in needs_subscription]
-        same([[api.key, api.advertised[0], api.advertised[-1]] for api in served], sorted(call(broker=broker)))
+        same([[api.key, api.advertised[0], api.advertised[-1]] for api in APIS.values()], sorted(call(broker=broker)))
 
     @check
     def describe_features(self, call, _):
@@ -201,8 +201,7 @@ class Checks:
 
     @check
     def list_client_metrics(self, call, _):
-        same([], call())
-        return "empty"
+        same([self.subscription], call())
 
     @check
     def list_offsets(self, call, _):

@@ -91,7 +91,7 @@ def configs(admin):
             "set_config:by replacing all": alter("SET", incremental=False),
             "reset_config": lambda a: check(only(only(admin.reset_configs(resources(a, [a.key]), a.validate)))),
             "list_config_resources": lambda a: only(admin.list_config_resources([ConfigResourceType(a.kind)])),
-            "list_client_metrics": lambda a: list(admin.list_config_resources(["CLIENT_METRICS"]))}
+            "list_client_metrics": lambda a: only(admin.list_config_resources(["CLIENT_METRICS"]))}
 
 
 def partitions(admin):
