@@ -41,6 +41,8 @@ if(KRONIKA_TEST_BUILD)
       chaos_bad_start PROPERTIES COST 200)
     set_tests_properties(chaos_damage chaos_absence chaos_compaction chaos_balance chaos_alerts chaos_grpc chaos_descriptors
       chaos_secure_move chaos_peer_tls chaos_tiered_reads PROPERTIES COST 100)
+    # Its copy must outrun a fixed load, which over gRPC with TLS takes most of two cores.
+    set_tests_properties(chaos_catch_up PROPERTIES PROCESSORS 3)
     set_tests_properties(chaos_soak PROPERTIES COST 1500 TIMEOUT 3600)
   endif()
 endif()

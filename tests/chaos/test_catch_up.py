@@ -41,7 +41,10 @@ class CatchUpTest(ChaosTest):
         def healthy():
             told = self.health()
             return told.get("is_healthy") and not told["catching_up"]
-        wait_for(healthy, PATIENCE, "the cluster is healthy", 0.3)
+        try:
+            wait_for(healthy, PATIENCE, "the cluster is healthy", 0.3)
+        except AssertionError as error:
+            raise AssertionError(f"{error}; now it says {self.health()}") from None
 
     def background(self, name, *words):
         process = Process([BINARY, *words, "-b", self.cluster.bootstrap], self.folder / f"{name}.log")
