@@ -55,6 +55,7 @@ if(KRONIKA_TEST_BUILD)
   kronika_sim_world(cluster 3..5 1..1000 120)  # sim_cluster_repeatable runs the seeds 1 and 2
   kronika_sim_world(transactions 3..8 1..1000 60)  # likewise
   kronika_sim_world(queues 8..9 1..1000 90)
+  kronika_sim_test(queues_seed_337 sim kronika-sim queues --seed 337)  # one partition has records before another has its start
   kronika_sim_world(tiering 1..5 1..1000 90)
   kronika_sim_world(balance 1..1 1..200 20)
   kronika_sim_world(operator 1..100 1..1000 400)

@@ -121,15 +121,15 @@ void ShareFetchCall::Look() {
   const Instant now = services_.loop->Now();
   const bool soon = round.expected > 0 || round.is_opening || round.lacks_memory;
   const Instant end = soon ? deadline_ + kShareOvertimeMax : deadline_;
-  if (round.budget.records > 0) return Answer(round.budget.bytes);
-  if (round.must_answer || !round.has_usable || now >= end) {
-    // An empty answer would say that the group gets what is written from now on (safety rule Q10).
+  if (round.budget.records > 0 || round.must_answer || !round.has_usable || now >= end) {
+    // Without an error the answer would say that the group gets whatever is written to these
+    // partitions from now on (safety rule Q10).
     for (Target* target : round.unopened) {
       if (target->error) continue;
       target->error = {KafkaError::kOffsetNotAvailable,
                        "the share group's start offset is not committed yet; retry"};
     }
-    return Answer(0);
+    return Answer(round.budget.bytes);
   }
   Instant next = end;
   if (round.expected > 0 && now < turn_ends_) next = turn_ends_;
