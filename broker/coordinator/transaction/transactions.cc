@@ -62,18 +62,15 @@ bool AddsToTopic(const metadata::Image& image, const PartitionsCall& call, const
 }
 
 // Whether the producer has come before the promotion of its topics. If the call names neither a
-// mirror nor a promoted topic, that is known only while no link has ended, wholly or in part.
+// mirror nor a promoted topic, it is assumed, unless a part of a link has ended.
 bool AddsTooEarly(const metadata::Image& image, const TransactionCall& call) {
   const auto* add = std::get_if<PartitionsCall>(&call);
   if (!add) return false;
   const auto is_promoted = [](const metadata::Topic& topic) {
     return topic.mirror && topic.mirror->state == metadata::MirrorState::kPromoted;
   };
-  const auto has_ended = [](const auto& link) {
-    return !IsPromotable(link) || IsPartlyEnded(link);
-  };
   return AddsToTopic(image, *add, metadata::IsMirroring) ||
-         (!AddsToTopic(image, *add, is_promoted) && !AnyLink(image, has_ended));
+         (!AddsToTopic(image, *add, is_promoted) && !AnyLink(image, IsPartlyEnded));
 }
 
 }  // namespace

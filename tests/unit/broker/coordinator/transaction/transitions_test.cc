@@ -154,9 +154,10 @@ TEST_F(Transitions, AProducerOfAPromotedLinkDoesNotWaitForAnotherLink) {
   now_ = {};
   Ask(InitProducerCall{1000, Producer{90, 4}, kCompleteCommit});
   PartitionsCall add{.producer = {90, 4}};
+  EXPECT_TRUE(AwaitsPromotion(image, now_, add)) << "the id may be of the other link";
+  add.partitions.Add({topic->id, 0}, "orders", Index{9});
   EXPECT_FALSE(AwaitsPromotion(image, now_, add));
   image.mirror_links.Erase(Uuid{{1}});
-  add.partitions.Add({topic->id, 0}, "orders", Index{9});
   EXPECT_FALSE(AwaitsPromotion(image, now_, add)) << "its link has been deleted";
   topic->mirror = {.link = Uuid{{2}}};
   EXPECT_TRUE(AwaitsPromotion(image, now_, add));
