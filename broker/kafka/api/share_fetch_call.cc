@@ -30,6 +30,14 @@ ShareError ErrorOfOpening(KafkaError error) {
                                                  "share group subscribes to this partition; retry"};
 }
 
+// An answer without an error would say that the group gets whatever is written to the partition
+// from now on (safety rule Q10).
+void MarkUnopened(ShareError& error) {
+  if (error) return;
+  error = {KafkaError::kOffsetNotAvailable,
+           "the share group's start offset is not committed yet; retry"};
+}
+
 ShareBudget BudgetOf(const kafka::ShareFetchRequest& request, const Services& services) {
   const std::int32_t bytes_max = std::min(request.max_bytes, services.settings.fetch_bytes_max);
   return {.records_max = request.max_records,
@@ -109,7 +117,8 @@ void ShareFetchCall::Look() {
   if (ended_ || !acknowledged_) return;
   const auto keep_alive = shared_from_this();
   const rights::Access access(services_, context_, kafka::ShareFetchRequest::kApiKey);
-  if (!fetches_ || !access.Shows(rights::ShareFetchNeeds::kGroup, group_)) return Answer(0);
+  if (!access.Shows(rights::ShareFetchNeeds::kGroup, group_)) return Answer(0);
+  if (!fetches_) return AnswerWithoutRecords(access);
   Round round{.access = access, .budget = asked_};
   context_.lease->Restart();
   const std::size_t room = context_.lease->AnswerBytesMax();
@@ -122,13 +131,7 @@ void ShareFetchCall::Look() {
   const bool soon = round.expected > 0 || round.is_opening || round.lacks_memory;
   const Instant end = soon ? deadline_ + kShareOvertimeMax : deadline_;
   if (round.budget.records > 0 || round.must_answer || !round.has_usable || now >= end) {
-    // Without an error the answer would say that the group gets whatever is written to these
-    // partitions from now on (safety rule Q10).
-    for (Target* target : round.unopened) {
-      if (target->error) continue;
-      target->error = {KafkaError::kOffsetNotAvailable,
-                       "the share group's start offset is not committed yet; retry"};
-    }
+    for (Target* target : round.unopened) MarkUnopened(target->error);
     return Answer(round.budget.bytes);
   }
   Instant next = end;
@@ -251,6 +254,15 @@ void ShareFetchCall::End() {
   Leave();
   services_.loop->Cancel(timer_);
   for (Target& target : targets_) target.Leave();
+}
+
+void ShareFetchCall::AnswerWithoutRecords(const rights::Access& access) {
+  for (Target& target : targets_) {
+    const auto leader = FindShareLeader(services_, access, target.id);
+    if (!leader) target.error = {leader.error()};
+    if (leader && (*leader)->Find(group_) == nullptr) MarkUnopened(target.error);
+  }
+  Answer(0);
 }
 
 void ShareFetchCall::Answer(std::size_t bytes) {

@@ -79,6 +79,7 @@ class ShareFetchCall final : public std::enable_shared_from_this<ShareFetchCall>
   void Confirm(Target& target, ShareLeader& leader);
   void LookSoon();
   void StopFetching();
+  void AnswerWithoutRecords(const rights::Access& access);
   void Answer(std::size_t bytes);
   void End();
 

@@ -10,7 +10,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
-from queues import ACCEPT, GROUP, LIMIT, LOCK, LOCKS, OK, REJECT, RELEASE, SECONDS, START, QueueTest, Record, first_time, only_kronika
+from queues import (ACCEPT, CLOSE, GROUP, LIMIT, LOCK, LOCKS, NOT_YET, OK, REJECT, RELEASE, SECONDS, START, QueueTest, Record,
+                    first_time, only_kronika)
 
 import bounds
 import results
@@ -176,6 +177,19 @@ class Leaders:
         told = wait_for(refused, SECONDS, "the follower knows the leader")
         self.assertEqual(leader + 1, told["responses"][0]["partitions"][0]["current_leader"]["leader_id"])
         self.assertEqual([self.cluster.port(leader)], [each["port"] for each in told["node_endpoints"]])
+
+    @only_kronika
+    def test_a_fetch_that_is_cut_short_promises_no_start_that_is_not_committed(self):
+        queue = self.queue({START: "latest"})
+        queue.write(1)
+        member, other_connection = queue.member(), queue.connect()
+        for follower in set(range(self.BROKERS)) - {queue.leader()}:
+            self.cluster.pause(follower)
+            self.addCleanup(self.cluster.resume, follower)
+        answer = member.begin_fetch(max_wait_ms=30_000)
+        wait_for(lambda: member.acknowledge(share_session_epoch=CLOSE, connection=other_connection, topics=[]) == OK, SECONDS,
+                 "the session is closed")
+        self.assertIn(answer().error, NOT_YET)
 
     def test_a_killed_leader_takes_no_acknowledgement_with_it(self):
         queue = self.half_done()
