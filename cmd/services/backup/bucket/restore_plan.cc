@@ -15,6 +15,7 @@
 #include "cmd/services/backup/leaders.h"
 #include "cmd/services/backup/migration/carried_configs.h"
 #include "cmd/services/backup/parallel.h"
+#include "cmd/services/backup/restore_groups.h"
 #include "metadata/configs/schemas_topic.h"
 #include "metadata/configs/topic_configs.h"
 
@@ -65,6 +66,7 @@ class Planner {
     if (!choices_.topics.empty() && !choices_.topics.contains(schemas) &&
         newest_.topics.contains(schemas) && source_.ToString() != target_.cluster_id)
       watcher_.Warn(SchemasLeftOutText());
+    WarnOfLeftOutStreamsTopics(newest_.contents, choices_, watcher_);
     KRONIKA_TRY(PassOverLocalTopics());
     KRONIKA_TRY(FindLogs());
     for (TopicSearch& search : searches_) AddTopic(search);
