@@ -151,6 +151,30 @@ void Judge(GroupId id, RecoveredReplicas& held, Recovery& out) {
   RestartOrFence(id, held, out);
 }
 
+// A crash can come between a replica's removal and that of its folder, before the replica's first
+// checkpoint or after its manifest was deleted. Then only the image names the folder.
+std::map<std::string, GroupId> FoldersOfRemoved(const RecoveredReplicas& held,
+                                                const metadata::Image& image) {
+  std::map<std::string, GroupId> out;
+  for (const auto& [id, journal] : held.journal) {
+    const auto place = journal.removed ? image.FindGroup(id) : metadata::PartitionRef{};
+    if (!place || !held.folders) continue;
+    auto folder = wal::PartitionDirectory(place.topic->FolderPrefix(), place.partition->number);
+    if (held.folders->contains(folder)) out.emplace(std::move(folder), id);
+  }
+  for (const auto& [id, manifest] : held.manifests) out.erase(manifest.directory);
+  return out;
+}
+
+// A group that is newer than the image may have taken over any folder name. Without a manifest,
+// its files matter only if they came with an install, or if it is fenced.
+bool MayHaveFilesInUnknownFolder(const Recovery& recovery, const metadata::Image& image) {
+  const auto is_unknown = [&](const auto& each) { return !image.FindGroup(each.first); };
+  const auto installed = [&](const auto& each) { return each.second.install && is_unknown(each); };
+  return std::ranges::any_of(recovery.fence, is_unknown) ||
+         std::ranges::any_of(recovery.restart, installed);
+}
+
 }  // namespace
 
 bool WasUnplaced(GroupId group, raft::ReplicaId replica, const metadata::Image& image) {
@@ -163,7 +187,11 @@ bool WasUnplaced(GroupId group, raft::ReplicaId replica, const metadata::Image& 
 Recovery Recover(RecoveredReplicas& held, const metadata::Image& image, BrokerId self,
                  const Uuid& directory) {
   Recovery out;
+  const auto left_behind = FoldersOfRemoved(held, image);
   for (const GroupId id : GroupsWithTraces(held)) Judge(id, held, out);
+  if (!MayHaveFilesInUnknownFolder(out, image)) {
+    for (const auto& [folder, id] : left_behind) out.forget.emplace(id, folder);
+  }
   image.groups.ForEach([&](GroupId id, const metadata::GroupPlace&) {
     const auto place = image.FindGroup(id);
     const auto placed = place ? place.partition->members.ReplicaOf(self) : raft::ReplicaId{};

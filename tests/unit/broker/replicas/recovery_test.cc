@@ -96,6 +96,26 @@ const Row kRows[] = {
     {"nothing, and the record that places it was not carried out",
      [](auto& disk) { disk.carried_out = Index{5}; }, "create life 6"},
     {"its removal", [](auto& disk) { disk.journal[kGroup].removed = true; }, ""},
+    {"its removal, and its folder",
+     [](auto& disk) {
+       disk.journal[kGroup].removed = true;
+       disk.folders = std::set<std::string>{"t-0"};
+     },
+     "forget 't-0'"},
+    {"its removal, and the folder with a checkpoint of a newer topic",
+     [](auto& disk) {
+       disk.journal[kGroup].removed = true;
+       disk.folders = std::set<std::string>{"t-0"};
+       disk.manifests[GroupId{2}] = Checkpoint(9, 10);
+     },
+     "restart life 9 at 10 with 0 entries"},
+    {"its removal, the folder, and a fenced replica of a newer topic",
+     [](auto& disk) {
+       disk.journal[kGroup].removed = true;
+       disk.folders = std::set<std::string>{"t-0"};
+       disk.fenced[GroupId{2}] = {Incarnation{9}, "damaged"};
+     },
+     "fence life 9: damaged"},
     {"its removal, and a checkpoint",
      [](auto& disk) {
        disk.journal[kGroup].removed = true;
