@@ -43,6 +43,14 @@ std::vector<SegmentFileOnDisk> SegmentFilesOf(SimBroker& broker) {
   return out;
 }
 
+// A batch that went directly to its segment after the last checkpoint has no second copy in the
+// journal, so a start that cannot read it fences the replica (docs/operate/check.md).
+bool IsFencedForDirectWrite(SimBroker& broker, const std::string& path) {
+  return std::ranges::any_of(broker.broker().replicas().fenced(), [&](const auto& each) {
+    return each.second.why.starts_with(path + ": the batch of entry");
+  });
+}
+
 }  // namespace
 
 bool Corruption::FlipBit(SimBroker& victim) {
@@ -61,14 +69,18 @@ bool Corruption::FlipBit(SimBroker& victim) {
                 "it is there");
     const std::uint64_t copies = victim.repairs();
     const bool interrupted = cluster_.rng().Chance(0.4);
+    bool lost_direct_write = false;
     if (interrupted) {
       RunCheck(cluster_, std::chrono::microseconds(cluster_.rng().Below(40'000)));
       cluster_.LosePower(victim);
       victim.Start();
+      lost_direct_write = cluster_.RunUntilTrue([&] { return victim.running(); }, seconds(20)) &&
+                          IsFencedForDirectWrite(victim, file.path);
     }
     AwaitRepair(victim);
     // The peers of a tiered log may have dropped the chunk that would repair its last segment.
-    const bool may_need_copy = file.was_compacted || file.path.ends_with(".sums") ||
+    const bool may_need_copy = lost_direct_write || file.was_compacted ||
+                               file.path.ends_with(".sums") ||
                                (cluster_.scenario().tiers && file.path.ends_with(".log"));
     if (victim.repairs() > copies && !may_need_copy)
       cluster_.Violation(fmt::format("a bit in {} cost a new copy of the partition", file.path));
