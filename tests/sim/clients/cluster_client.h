@@ -40,6 +40,7 @@ struct ClientWorld {
   bool transactions = false;  // there are transactions, and consumer groups of KIP-848
   bool queues = false;        // share groups take the place of those
   bool tiers = false;  // old records are in a bucket; a fetch that awaits them may give nothing
+  bool has_little_memory = false;  // so may a fetch that finds the brokers' memory in use
   // The metadata version is too low for transactions, or share groups, and no raise is asked for.
   bool before_upgrade = false;
   bool before_share_groups = false;

@@ -151,7 +151,8 @@ std::string SimReader::Take(const kafka::FetchResponsePartition& partition) {
   std::vector<OracleRecord> records;
   if (partition.records && !ParseRecords(*partition.records, next_, records))
     return fmt::format("malformed batches from {} on", next_);
-  if (records.empty() && partition.high_watermark > next_ && !world.tiers)
+  const bool may_be_empty = world.tiers || world.has_little_memory;
+  if (records.empty() && partition.high_watermark > next_ && !may_be_empty)
     return fmt::format("an empty answer at {} below {}", next_, partition.high_watermark);
   for (const auto& record : records) {
     if (record.offset != next_)

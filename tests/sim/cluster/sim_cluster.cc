@@ -84,6 +84,7 @@ SimCluster::SimCluster(const Scenario& scenario, SeedArguments::Log log)
                   .transactions = workload != Workload::kPlain,
                   .queues = workload == Workload::kQueues,
                   .tiers = scenario_.tiers,
+                  .has_little_memory = scenario_.has_little_memory,
                   .before_upgrade = plan_.founding_version < metadata::kVersionOfTransactions,
                   .before_share_groups = scenario_.upgrades_to_queues,
                   .log = &log_});
