@@ -57,8 +57,15 @@ bool ShortenDiskWhileSound(SimCluster& cluster, SimBroker& victim, BrokerId drai
   LeaveRoom(victim, kSimDiskReserve * 3 / 4);
   const auto low = [&] { return victim.running() && victim.broker().disk().low(); };
   if (!cluster.RunUntilTrue(low, seconds(3))) return false;
-  const auto handed_over = [&] { return !low() || !LeadsAnything(victim.broker()); };
-  if (!cluster.RunUntilTrue(handed_over, kHandOverMax) && LeadsAnything(victim.broker(), drained)) {
+  const auto did_all_it_can = [&] { return !low() || !LeadsAnything(victim.broker(), drained); };
+  bool was_done = false;
+  const auto handed_over = [&] {
+    was_done = was_done || did_all_it_can();
+    return !low() || !LeadsAnything(victim.broker());
+  };
+  // A move may have added the first possible successor just now.
+  if (!cluster.RunUntilTrue(handed_over, kHandOverMax) && !did_all_it_can() &&
+      !(was_done && cluster.RunUntilTrue(did_all_it_can, kHandOverMax))) {
     cluster.Violation(fmt::format("the disk of broker {} is short of room, and it leads on:{}",
                                   victim.id().value, DescribeGroups(cluster.brokers())));
   }
