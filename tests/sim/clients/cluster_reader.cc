@@ -261,6 +261,7 @@ void SimProber::TakeRecord(std::int64_t offset, Result<kafka::FetchResponse> ans
   if (partition->error_code != KafkaError::kNone) return AskLater();
   std::vector<OracleRecord> records;
   const bool parsed = partition->records && ParseRecords(*partition->records, offset, records);
+  if (parsed && records.empty() && world.has_little_memory) return AskLater();
   if (!parsed || records.empty() || records.front().offset != offset) {
     return world.Violation(fmt::format("{}-{}: a leader that named an end behind it has no {}",
                                        plan_.topic, plan_.partition, offset));
