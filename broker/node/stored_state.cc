@@ -84,7 +84,10 @@ void StoredState::CheckSegments(Files& segment_files, Callback<void> done) {
       expected.insert(manifest.directory);
   }
   const auto has_segments = [](const auto& item) { return !item.second.segments.empty(); };
-  if (std::ranges::none_of(replicas_.manifests, has_segments)) return done({});
+  const auto may_have_left_folder = [](const auto& item) { return item.second.removed; };
+  if (std::ranges::none_of(replicas_.manifests, has_segments) &&
+      std::ranges::none_of(replicas_.journal, may_have_left_folder))
+    return done({});
   segment_files.List("", [this, expected = std::move(expected),
                           done = std::move(done)](auto entries) mutable {
     if (!entries) return done(std::unexpected(std::move(entries).error()));

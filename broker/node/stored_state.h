@@ -26,7 +26,7 @@ class StoredState {
   wal::JournalBase JournalBase() const;
   // Takes the groups and the verdict out of `opened`.
   Status Replay(wal::OpenedJournal& opened);
-  // `done` runs inside the call if no segments are expected.
+  // `done` runs inside the call if no folder is expected.
   // Notes the folders in replicas(), so `done` has to keep this object alive.
   void CheckSegments(Files& segment_files, Callback<void> done);
 

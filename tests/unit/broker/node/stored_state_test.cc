@@ -1,7 +1,10 @@
-// StoredState: which damage of the journal ends the whole directory.
+// StoredState: which damage of the journal ends the whole directory, and when folders are listed.
 #include "broker/node/stored_state.h"
 
 #include <gtest/gtest.h>
+
+#include "base/fake/fake_files.h"
+#include "base/fake/sim_loop.h"
 
 namespace kronika::broker::stored_state_test {
 namespace {
@@ -18,6 +21,22 @@ TEST(StoredState, OnlyLostRecordsOfTheMetadataGroupFenceTheDirectory) {
   const Status lost = ReplayWithDamageOf(kMetadataGroup);
   ASSERT_FALSE(lost);
   EXPECT_EQ(lost.error().code, ErrorCode::kFenced);
+}
+
+TEST(StoredState, ListsTheFolderOfARemovedReplicaThatNoCheckpointNames) {
+  SeededRng rng(1);
+  SimScheduler scheduler(rng);
+  SimLoop loop(scheduler);
+  FakeDisk disk(rng);
+  disk.WriteAll("t-0/00000000000000000000.log", "records");
+  FakeFiles files(disk, loop);
+  const metadata::BrokerRegistered self{.broker = BrokerId{2}};
+  StoredState stored(self);
+  stored.replicas().journal[GroupId{7}].removed = true;
+  bool passed = false;
+  stored.CheckSegments(files, [&](const Status& checked) { passed = checked.has_value(); });
+  ASSERT_TRUE(scheduler.RunUntilTrue([&] { return passed; }, std::chrono::seconds(1)));
+  EXPECT_EQ(stored.replicas().folders, std::set<std::string>{"t-0"});
 }
 
 }  // namespace
