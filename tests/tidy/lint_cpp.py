@@ -18,6 +18,9 @@ ERROR = re.compile(r"^(?P<file>[^\s:]+):(?P<line>\d+):\d+: (?:fatal )?error: (?P
 UNIT_PREFIX = "UnifiedSource"
 # In its deep mode it spends seconds on each test case, inside GoogleTest's assertions.
 SHALLOW = ("-Xclang", "-analyzer-config", "-Xclang", "mode=shallow")
+# No NOLINT can excuse an include on the command line.
+# The analyzer mistakes the storage of a std::move_only_function for a leak; the ASan layers find real leaks.
+NOT_IN_LONG_FORM = "-bugprone-suspicious-include,-clang-analyzer-cplusplus.NewDeleteLeaks"
 
 
 class Cpp(Linter):
@@ -60,8 +63,7 @@ class Cpp(Linter):
         exempt = [name for name in batch if self.long_form and name in older and name.endswith(".cc")]
         flags = [*self.flags[batch[0]], *(f"--include={tree.root / name}" for name in exempt)]
         flags += SHALLOW if batch[0].startswith("tests/") else ()
-        # No NOLINT can excuse an include on the command line, so that check is left to the short form.
-        checks = "--checks=-bugprone-suspicious-include" if self.long_form else "--checks=-clang-analyzer-*"
+        checks = "--checks=" + (NOT_IN_LONG_FORM if self.long_form else "-clang-analyzer-*")
         with tempfile.NamedTemporaryFile("w", prefix=UNIT_PREFIX, suffix=".cc", dir=build) as unit:
             included = [tree.root / name for name in batch if name not in exempt]
             unit.writelines(f'#include "{path}"  // NOLINT(bugprone-suspicious-include)\n' for path in included)

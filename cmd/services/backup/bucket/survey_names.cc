@@ -82,6 +82,7 @@ ListedSurveys SurplusSurveys(std::span<const ListedSurvey> all) {
     if (age < kRecentSurveys || name.history != before.history) continue;
     if (name.history != all[at + 1].name.history) continue;
     const std::uint64_t width = std::bit_floor(age / kSurveysPerDoubling);
+    // NOLINTNEXTLINE(clang-analyzer-core.DivideZero): age >= kRecentSurveys > kSurveysPerDoubling
     if (name.number / width == before.number / width) out.push_back(all[at]);
   }
   return out;
