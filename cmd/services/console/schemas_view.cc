@@ -155,7 +155,10 @@ Status DecodeAvro(const Question& question, Inquiry&, Json& out) {
   const Form& form = question.form;
   if (form.key.size() % 2 != 0 || !std::ranges::all_of(form.key, &absl::ascii_isxdigit))
     return Fail(ErrorCode::kInvalidArgument, "hex digits are expected", "parameter 'key'");
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"  // Debian 12 lacks the replacement
   const std::string data = absl::HexStringToBytes(form.key);
+#pragma GCC diagnostic pop
   Bytes payload = AsBytes(data);
   if (form.type == "framed") {
     KRONIKA_ASSIGN(const auto framed, schema::Unframe(payload));
