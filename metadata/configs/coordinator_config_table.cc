@@ -1,6 +1,8 @@
 // See coordinator_config_table.h.
 #include "metadata/configs/coordinator_config_table.h"
 
+#include "metadata/configs/broker_configs.h"
+
 namespace kronika::metadata {
 namespace {
 
