@@ -35,9 +35,11 @@ auto TakeOffsets(const Services& services, const Request& request, bool by_id, C
           .offset = {.offset = asked.committed_offset,
                      .leader_epoch = asked.committed_leader_epoch,
                      .metadata = std::string(asked.committed_metadata.value_or(""))}};
+      // NOLINTBEGIN(clang-analyzer-cplusplus.Move): each iteration has a new `item`
       response.topics[t].partitions[p].error_code =
           by_id && !topic ? KafkaError::kUnknownTopicId
                           : TakeOffset(services, *image, topic.get(), std::move(item), call);
+      // NOLINTEND(clang-analyzer-cplusplus.Move)
     }
   }
   return response;

@@ -59,6 +59,7 @@ void ApplyRule(Check<kafka::ProduceRequest>& check) {
 void ApplyRule(Check<kafka::AlterReplicaLogDirsRequest>& check) {
   const Right& right = AlterReplicaLogDirsNeeds::kCluster;
   if (check.access().Allows(right, metadata::kClusterResource.name)) return;
+  // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): `right` is a constant, and needs no capture
   check.AnswerWith(AnswerEachReplica(check.request(), [&](auto...) { return DenialOf(right); }));
 }
 
