@@ -47,6 +47,7 @@ SeedReport ClusterWorld::Run() {
   }
   SeedReport report = cluster_.TakeReport();
   report.required = tier_faults_ ? TierFaults::RequiredCounts() : faults_.RequiredCounts();
+  report.rare = {"decommission taken back"};
   return report;
 }
 
