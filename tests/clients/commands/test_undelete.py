@@ -83,7 +83,9 @@ class Undelete(ClusterTest):
         self.assertEqual(f"topic {topic} was restored\n", self.cluster.command("topic", "undelete", topic).stdout)
         wait_for(lambda: self.kronika("topic", "list", topic) == before, 10, "it is listed as before")
         clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, stdin="d\n")
-        wait_for(lambda: self.records(topic) == ["0 a", "1 b", "2 c", "6 d"], 20, "no transaction is open")
+        # The last record has no fixed offset: after the restart, the coordinator may write a marker late or a second time.
+        found = wait_for(lambda: len(found := self.records(topic)) > 3 and found, 20, "no transaction is open")
+        self.assertEqual(["0 a", "1 b", "2 c", "d"], [*found[:-1], found[-1].split()[1]])
         self.assertEqual(1, stepped.stable_offset(ports, "billing", topic))
         self.assertIn("77777", self.cluster.command("topic", "describe", topic).stdout)
         self.assertRegex(self.cluster.log(0), f'audit event=change .*topic="{topic}" change=".* undeleted"')
