@@ -175,11 +175,36 @@ class SourceLoader {
     }
     for (auto& warning : MigrationWarnings(properties_, report_.options))
       report_.warnings.push_back(std::move(warning));
+    WarnOfShortShareSession();
+    WarnOfTokensWithoutScram();
   }
 
   CheckReport TakeReport() { return std::move(report_); }
 
  private:
+  // Not an error as for the other types of group, because released versions start with it.
+  void WarnOfShortShareSession() {
+    const auto settings = metadata::ResolveBrokerSettings(report_.options.broker_defaults);
+    if (settings.share_session_timeout_ms > settings.share_heartbeat_interval_ms) return;
+    report_.warnings.push_back(fmt::format(
+        "group.share.session.timeout.ms ({}) should be greater than "
+        "group.share.heartbeat.interval.ms ({}); members will send three heartbeats per session "
+        "timeout instead",
+        settings.share_session_timeout_ms, settings.share_heartbeat_interval_ms));
+  }
+
+  void WarnOfTokensWithoutScram() {
+    const Options& options = report_.options;
+    const auto is_scram = [](const std::string& name) { return name.starts_with("SCRAM-"); };
+    if (options.delegation_token_secret_file.empty() ||
+        std::ranges::any_of(options.sasl_mechanisms, is_scram))
+      return;
+    report_.warnings.push_back(fmt::format(
+        "delegation tokens are enabled, but they can log in only through SCRAM; add SCRAM-SHA-256 "
+        "or SCRAM-SHA-512 to {}",
+        is_properties_ ? "sasl.enabled.mechanisms" : "sasl_mechanisms"));
+  }
+
   // Obeying the variable could cut off a working broker: most regions have no FIPS endpoints.
   void WarnOfIgnoredFips() {
     const auto fips = sources_.environment.find("AWS_USE_FIPS_ENDPOINT");

@@ -94,6 +94,24 @@ TEST(ConfigCheck, AListenerNamedAfterASecureProtocolKeepsIt) {
   }
 }
 
+TEST(ConfigCheck, AShareSessionShorterThanItsHeartbeatIsAWarning) {
+  const CheckReport report = CheckProperties("group.share.session.timeout.ms=5000");
+  EXPECT_EQ(SubjectsOfProblems(report), "");
+  ASSERT_EQ(report.warnings.size(), 1u);
+  EXPECT_TRUE(report.warnings[0].contains("greater than group.share.heartbeat.interval.ms (5000)"));
+  EXPECT_TRUE(CheckProperties("group.share.session.timeout.ms=5001").warnings.empty());
+}
+
+TEST(ConfigCheck, DelegationTokensWithoutScramAreAWarning) {
+  Sources sources{.yaml = "node_id: 1\ndata_dir: /d\ndelegation_token_secret_file: s\n"};
+  EXPECT_TRUE(CheckSources(sources).warnings.empty());
+  sources.yaml += "sasl_mechanisms: [PLAIN]\n";
+  const CheckReport report = CheckSources(sources);
+  EXPECT_EQ(SubjectsOfProblems(report), "");
+  ASSERT_EQ(report.warnings.size(), 1u);
+  EXPECT_TRUE(report.warnings[0].ends_with("SCRAM-SHA-512 to sasl_mechanisms"));
+}
+
 TEST(ConfigCheck, TheFipsVariableWarnsAndChangesNoEndpoint) {
   Sources sources{.yaml =
                       "node_id: 1\ndata_dir: /d\nstorage_url: s3://bucket/p\n"
