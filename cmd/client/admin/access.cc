@@ -10,6 +10,7 @@
 #include "proto/kafka/create_acls.h"
 #include "proto/kafka/delete_acls.h"
 #include "proto/kafka/describe_acls.h"
+#include "proto/kafka/describe_delegation_token.h"
 #include "proto/kafka/describe_user_scram_credentials.h"
 #include "proto/kafka/features.h"
 
@@ -147,6 +148,13 @@ Status SetVerifier(Cluster& cluster, const StoredUser& user) {
                                 .server_key = Slice::CopyOf(verifier.server_key.Reveal())});
   KRONIKA_ASSIGN(const auto answer, cluster.CallAny(request));
   return CheckEach(answer.results, 1, "user " + user.name);
+}
+
+bool HasDelegationTokensEnabled(Cluster& cluster) {
+  kafka::DescribeDelegationTokenRequest request;
+  request.owners.emplace();  // selects no token
+  const auto answer = cluster.CallAny(request);
+  return answer && answer->error_code == KafkaError::kNone;
 }
 
 Result<Acls> DescribeAcls(Cluster& cluster, const metadata::AclFilter& filter) {

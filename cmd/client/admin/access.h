@@ -38,6 +38,9 @@ struct StoredUser {
 Result<std::vector<StoredUser>> CopyVerifiers(Cluster& cluster);
 Status SetVerifier(Cluster& cluster, const StoredUser& user);
 
+// False also if the broker does not tell this client, as it does not tell an anonymous one.
+bool HasDelegationTokensEnabled(Cluster& cluster);
+
 using Acls = std::set<metadata::Acl>;
 Result<Acls> DescribeAcls(Cluster& cluster, const metadata::AclFilter& filter);
 // The first error; other ACLs may have been made or deleted.

@@ -68,6 +68,15 @@ void AwaitChange(Cluster& cluster, const Change& change) {
   });
 }
 
+// An administrator usually may not see the tokens of other users, so none are counted. Call it
+// before the change, which may end the caller's own login.
+void WarnIfTokensRemain(Cluster& cluster) {
+  if (!client::HasDelegationTokensEnabled(cluster)) return;
+  PrintMessage(
+      "note: a user's delegation tokens stay valid until they expire; "
+      "docs/secure/delegation-tokens.md says how to end them");
+}
+
 // What the options leave out stays as it was `before`.
 Result<Credentials> ReadCredentials(const Arguments& arguments, const Credentials& before) {
   Credentials out;
@@ -152,6 +161,7 @@ int SetPassword(const Arguments& arguments, bool is_new) {
     PrintChange(arguments, setup->format, change, "would be " + done);
     return kExitOk;
   }
+  if (!is_new) WarnIfTokensRemain(cluster);
   const Status applied = Apply(cluster, change);
   // A generated password that may be in force must not be lost.
   if (applied || applied.error().code == ErrorCode::kTimedOut)
@@ -187,6 +197,7 @@ int UserDelete(const Arguments& arguments, Cluster& cluster, Format format) {
                        "ALTER on the cluster, or with a client certificate under super_users");
     if (!wanted) return OperationError(wanted.error());
   }
+  WarnIfTokensRemain(cluster);
   Table table({{"USER", "user"}, {"RESULT", "result"}});
   int code = kExitOk;
   for (const auto& user : arguments.List("USER")) {

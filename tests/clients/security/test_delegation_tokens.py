@@ -163,6 +163,12 @@ class Tokens(SameAsKafka, SecuredTest):
         self.assertEqual({}, self.seen_by("mallory"))
         self.assertIn(token["token_id"], self.seen_by("alice"))
 
+    def test_the_user_commands_say_that_tokens_remain(self):
+        note = "delegation tokens stay valid"
+        self.assertNotIn(note, self.cluster.command("user", "create", "leaver").stderr)
+        self.assertIn(note, self.cluster.command("user", "password", "leaver").stderr)
+        self.assertIn(note, self.cluster.command("user", "delete", "leaver").stderr)
+
     def test_the_password_leaves_only_over_tls(self):
         token = ask(self.enterContext(self.cluster.connect(0, "SASL_SSL", "bob")), "Create")
         plain = self.enterContext(self.cluster.connect(0, "SASL_PLAINTEXT", "bob"))
