@@ -11,6 +11,7 @@
 #include "cmd/services/backup/formats/kafka_metadata.h"
 #include "cmd/services/backup/formats/kafka_offsets.h"
 #include "cmd/services/backup/migration/carried_configs.h"
+#include "cmd/services/backup/restore_groups.h"
 #include "metadata/configs/schemas_topic.h"
 #include "proto/kafka/constants.h"
 
@@ -151,6 +152,10 @@ Result<Contents> ReadKafka(Directories directories, const RestoreChoices& choice
   const auto offsets = kafka.topics.find(std::string(kOffsetsTopic));
   if (choices.groups && offsets != kafka.topics.end())
     KRONIKA_TRY(ReadGroups(directories, offsets->second, out, watcher));
+  Contents all;
+  all.groups = out.groups;
+  for (const auto& [name, from] : kafka.topics) all.topics.emplace_back(name);
+  WarnOfLeftOutStreamsTopics(all, choices, watcher);
   return out;
 }
 

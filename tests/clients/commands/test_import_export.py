@@ -109,11 +109,16 @@ class ImportAndExport(ClusterTest):
         self.cluster.command("restore", self.folder / "backup")
         self.assertEqual(wanted["compacted"][0], backups.records(self.cluster, "compacted"))
         self.assertRegex(self.cluster.command("group", "describe", "workers").stdout, r"(?s)^share group .*\ncompacted +0 +3 ")
+        changelog = "readers-counts-changelog"
+        run([BINARY, "topic", "create", changelog, "-p", "1", "-b", bootstrap_of(kafka)])
+        run([BINARY, "topic", "produce", changelog, "-b", bootstrap_of(kafka)], stdin="state\n")
         kafka.stop()
 
         told = self.cluster.command("import", kafka.data(0), "--topic=codecs", "-c", "retention.ms=1", "--dry-run")
         self.assertIn("will expire", told.stderr)
-        told = self.cluster.command("import", kafka.data(0), *(f"--topic={topic}={topic}{BACK}" for topic in TOPICS))
+        self.assertIn(f"internal topic {changelog} is not", told.stderr)
+        told = self.cluster.command("import", kafka.data(0), f"--topic={changelog}",
+                                    *(f"--topic={topic}={topic}{BACK}" for topic in TOPICS))
         self.assertEqual(1, told.stderr.count("warning"), told.stderr)
         self.assertRegex(told.stderr, "share groups are not imported.*: workers")
         self.assertEqual(wanted, self.view(self.cluster, BACK))
