@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "metadata/configs/topic_configs.h"
+#include "metadata/image/losses.h"
 
 namespace kronika::broker {
 namespace {
@@ -23,6 +24,17 @@ bool StillLeads(const ClusterView& view, BrokerId leader, const Uuid& topic,
   // A replica that stepped down is named as the leader until another one is elected.
   const Partition* here = view.replicas.Find(topic, partition.number);
   return here != nullptr && here->Status().leads;
+}
+
+void CollectMetadataQuorum(admin::MetricsText& out, const ClusterView& view) {
+  const auto& voters = view.image.metadata_group.voters;
+  const auto can_vote = [&](raft::ReplicaId voter) {
+    return view.alive.contains(voter.broker) &&
+           !metadata::AwaitsMetadataVote(view.image, voter.broker);
+  };
+  out.Gauge("kronika_cluster_metadata_voters", voters.size(), "Voters of the metadata quorum.");
+  out.Gauge("kronika_cluster_metadata_voters_alive", std::ranges::count_if(voters, can_vote),
+            "Voters of the metadata quorum that can vote.");
 }
 
 }  // namespace
@@ -57,6 +69,7 @@ void CollectCluster(admin::MetricsText& out, const ClusterView& view,
   });
   out.Gauge("kronika_cluster_brokers", brokers, "Brokers of the cluster, alive or not.");
   out.Gauge("kronika_cluster_brokers_alive", alive, "Brokers of the cluster that are alive.");
+  CollectMetadataQuorum(out, view);
   out.Gauge("kronika_cluster_topics", view.image.topic_names.size(), "Topics of the cluster.");
   out.Gauge("kronika_cluster_partitions", counts.all, "Partitions of the cluster.");
   out.Gauge("kronika_cluster_partitions_leaderless", counts.leaderless,

@@ -70,6 +70,23 @@ TEST_F(PartitionHealth, WritingNeedsAMajorityAndTheMinimumInSync) {
   EXPECT_EQ(Problems(kTwo, {kOne, kTwo}), "under_min_isr under_replicated unwritable");
 }
 
+TEST_F(PartitionHealth, MetadataVotersThatAreOfflineOrReplacedCannotVote) {
+  metadata::Image image = *cluster.image;
+  const auto voters = [&](const std::string& suffix) {
+    admin::MetricsText text;
+    CollectCluster(text, {kOne, image, cluster, cluster, alive, defaults}, {});
+    return Parse(text).at("kronika_cluster_metadata_voters" + suffix);
+  };
+  EXPECT_EQ(voters("_alive"), 3);
+  alive.erase(kThree);
+  EXPECT_EQ(voters("_alive"), 2);
+  metadata::Broker replaced = *image.FindBroker(kTwo);
+  replaced.replaced_at = Index{100};
+  image.brokers.Set(kTwo, replaced);
+  EXPECT_EQ(voters("_alive"), 1);
+  EXPECT_EQ(voters(""), 3);
+}
+
 TEST_F(PartitionHealth, DeadBrokersDoNotCountWhateverTheLeaderLastSaid) {
   alive.erase(kThree);
   EXPECT_EQ(Problems(kOne, all), "under_replicated");
