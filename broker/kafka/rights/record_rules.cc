@@ -57,10 +57,10 @@ void ApplyRule(Check<kafka::ProduceRequest>& check) {
 }
 
 void ApplyRule(Check<kafka::AlterReplicaLogDirsRequest>& check) {
-  const Right& right = AlterReplicaLogDirsNeeds::kCluster;
-  if (check.access().Allows(right, metadata::kClusterResource.name)) return;
-  // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): `right` is a constant, and needs no capture
-  check.AnswerWith(AnswerEachReplica(check.request(), [&](auto...) { return DenialOf(right); }));
+  using Needs = AlterReplicaLogDirsNeeds;
+  if (check.access().Allows(Needs::kCluster, metadata::kClusterResource.name)) return;
+  const auto deny = [](auto...) { return DenialOf(Needs::kCluster); };
+  check.AnswerWith(AnswerEachReplica(check.request(), deny));
 }
 
 // A denied topic has to stay in the request, and so in its session: api/fetch_call.cc asks for each
