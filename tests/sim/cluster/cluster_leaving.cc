@@ -107,22 +107,34 @@ bool Decommission::LeaverIsGone() {
 void Decommission::Pursue() {
   if (!Leaver()) return;
   if (leaves_ && LeaverIsGone()) return LetGo();
-  if (leaves_ && cluster_.rng().Chance(0.1) &&
-      AskToChangeState(cluster_, Leaver()->id(), StateChange::kUndrain)) {
-    cluster_.Count("decommission taken back");
-    leaves_ = false;
-  } else if (!leaves_ && cluster_.rng().Chance(0.5) &&
-             AskToChangeState(cluster_, Leaver()->id(), StateChange::kDecommission)) {
-    cluster_.Count("decommission begun");
-    leaves_ = true;
-    cluster_.load().BrokerLeaves();
+  if (leaves_) {
+    if (cluster_.rng().Chance(0.1)) TakeBack();
+    return;
   }
+  if (!cluster_.rng().Chance(0.5) ||
+      !AskToChangeState(cluster_, Leaver()->id(), StateChange::kDecommission))
+    return;
+  cluster_.Count("decommission begun");
+  leaves_ = true;
+  cluster_.load().BrokerLeaves();
+  // Most decommissions have ended by the next round, so some are taken back during their moves.
+  if (!cluster_.rng().Chance(0.4)) return;
+  cluster_.RunFor(milliseconds(cluster_.rng().Below(600)));
+  TakeBack();
+}
+
+void Decommission::TakeBack() {
+  if (LeaverIsGone() || !AskToChangeState(cluster_, Leaver()->id(), StateChange::kUndrain)) return;
+  cluster_.Count("decommission taken back");
+  leaves_ = false;
 }
 
 void Decommission::Finish() {
   if (!Leaver() || cluster_.Failed()) return;
+  // An undrain that was not answered may have taken effect, so `leaves_` does not tell.
   const auto begun = [this] {
-    return leaves_ || AskToChangeState(cluster_, Leaver()->id(), StateChange::kDecommission);
+    return LeaverIsGone() || IsBeingDecommissioned(cluster_, Leaver()->id()) ||
+           AskToChangeState(cluster_, Leaver()->id(), StateChange::kDecommission);
   };
   leaves_ = cluster_.RunUntilTrue(begun, seconds(30));
   cluster_.load().BrokerLeaves();

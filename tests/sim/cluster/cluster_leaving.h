@@ -44,6 +44,7 @@ class Decommission {
  private:
   SimBroker* Leaver() const;  // null: there is none, or it has left
   bool LeaverIsGone();
+  void TakeBack();
   void LetGo();
 
   SimCluster& cluster_;

@@ -47,7 +47,6 @@ SeedReport ClusterWorld::Run() {
   }
   SeedReport report = cluster_.TakeReport();
   report.required = tier_faults_ ? TierFaults::RequiredCounts() : faults_.RequiredCounts();
-  report.rare = {"decommission taken back"};
   return report;
 }
 

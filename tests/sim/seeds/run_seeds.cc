@@ -46,7 +46,6 @@ bool RunOne(std::uint64_t seed, const SeedArguments& arguments, const RunSeed& r
   total.hash = total.hash * 31 + report.hash;
   for (const auto& [name, count] : report.counts) total.counts[name] += count;
   total.required.insert(report.required.begin(), report.required.end());
-  total.rare.insert(report.rare.begin(), report.rare.end());
   AddPairs(report.features, total);
   if (report.violation.empty()) return true;
   std::printf("seed %llu: VIOLATION %s\n", static_cast<unsigned long long>(seed),
@@ -110,7 +109,6 @@ int RunSeeds(const std::vector<std::string>& arguments, const RunSeed& run) {
   if (seeds.last - seeds.first + 1 < kFullRunSeeds) return failed == 0 ? 0 : 1;
   for (const auto& name : total.required) {
     if (total.counts[name] > 0) continue;
-    if (total.rare.contains(name) && seeds.last - seeds.first + 1 < kRareCountSeeds) continue;
     std::printf("never happened: %s\n", name.c_str());
     ++failed;
   }

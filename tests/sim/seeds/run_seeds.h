@@ -14,7 +14,6 @@ namespace kronika::sim {
 inline constexpr std::uint64_t kFullRunSeeds = 100;
 // A run of so many seeds has to combine every pair of features.
 inline constexpr std::uint64_t kAllPairsSeeds = 500;
-inline constexpr std::uint64_t kRareCountSeeds = 1000;
 
 struct SeedReport {
   std::string violation;   // empty: none
@@ -22,7 +21,6 @@ struct SeedReport {
   std::uint64_t events = 0;
   std::map<std::string, std::uint64_t> counts;  // of faults and of what happened
   std::set<std::string> required;  // counts that a run of kFullRunSeeds has to have above 0
-  std::set<std::string> rare;      // those of them that only a run of kRareCountSeeds must have
   // Where seeds draw their features: all of them, and whether each took effect in this seed.
   std::map<std::string, bool> features;
 
