@@ -153,7 +153,7 @@ Status SetVerifier(Cluster& cluster, const StoredUser& user) {
 bool HasDelegationTokensEnabled(Cluster& cluster) {
   kafka::DescribeDelegationTokenRequest request;
   request.owners.emplace();  // selects no token
-  const auto answer = cluster.CallAny(request);
+  const auto answer = cluster.CallSameBroker(request);
   return answer && answer->error_code == KafkaError::kNone;
 }
 

@@ -38,7 +38,8 @@ struct StoredUser {
 Result<std::vector<StoredUser>> CopyVerifiers(Cluster& cluster);
 Status SetVerifier(Cluster& cluster, const StoredUser& user);
 
-// False also if the broker does not tell this client, as it does not tell an anonymous one.
+// Asks the broker that answered last. False also if it does not tell this client, as it does not
+// tell an anonymous one or the holder of a token.
 bool HasDelegationTokensEnabled(Cluster& cluster);
 
 using Acls = std::set<metadata::Acl>;

@@ -169,6 +169,14 @@ class Cluster {
   Result<typename Request::Response> CallAny(const Request& request) {
     return CallAny(request, options_.request_timeout);
   }
+  // Asks only the broker that answered the last CallAny(), for a response that is dispensable.
+  template <class Request>
+  Result<typename Request::Response> CallSameBroker(const Request& request) {
+    if (!any_) return Fail(ErrorCode::kUnavailable, "no broker is connected");
+    auto answer = any_->Call(request, RequestDeadline(), {0, 127});
+    if (!answer && answer.error().code != ErrorCode::kUnsupported) any_.reset();
+    return answer;
+  }
   // Repeats `ask` for the time of one request while it fails for a broker that is away: one that
   // was killed is still named for a moment, and what it coordinated has no coordinator yet.
   auto RetryWhileUnavailable(const auto& ask) const {

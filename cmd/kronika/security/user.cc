@@ -68,13 +68,12 @@ void AwaitChange(Cluster& cluster, const Change& change) {
   });
 }
 
-// An administrator usually may not see the tokens of other users, so none are counted. Call it
-// before the change, which may end the caller's own login.
-void WarnIfTokensRemain(Cluster& cluster) {
+// An administrator usually may not see the tokens of other users, so none are counted.
+void WarnIfTokensRemain(Cluster& cluster, const std::string& user) {
   if (!client::HasDelegationTokensEnabled(cluster)) return;
   PrintMessage(
-      "note: a user's delegation tokens stay valid until they expire; "
-      "docs/secure/delegation-tokens.md says how to end them");
+      "note: any delegation tokens of " + user +
+      " stay valid until they expire; docs/secure/delegation-tokens.md says how to end them");
 }
 
 // What the options leave out stays as it was `before`.
@@ -161,12 +160,12 @@ int SetPassword(const Arguments& arguments, bool is_new) {
     PrintChange(arguments, setup->format, change, "would be " + done);
     return kExitOk;
   }
-  if (!is_new) WarnIfTokensRemain(cluster);
   const Status applied = Apply(cluster, change);
   // A generated password that may be in force must not be lost.
   if (applied || applied.error().code == ErrorCode::kTimedOut)
     PrintChange(arguments, setup->format, change, applied ? done : "outcome unknown");
   if (!applied) return OperationError(applied.error());
+  if (!is_new) WarnIfTokensRemain(cluster, user);
   AwaitChange(cluster, change);
   return kExitOk;
 }
@@ -177,6 +176,7 @@ Status DeleteOne(Cluster& cluster, const std::string& user, bool dry_run) {
   if (dry_run) return {};
   const Change change{user, before};
   KRONIKA_TRY(Apply(cluster, change));
+  WarnIfTokensRemain(cluster, user);
   if (const auto acls = client::DescribeAcls(cluster, {.principal = "User:" + user});
       acls && !acls->empty()) {
     PrintMessage(
@@ -197,7 +197,6 @@ int UserDelete(const Arguments& arguments, Cluster& cluster, Format format) {
                        "ALTER on the cluster, or with a client certificate under super_users");
     if (!wanted) return OperationError(wanted.error());
   }
-  WarnIfTokensRemain(cluster);
   Table table({{"USER", "user"}, {"RESULT", "result"}});
   int code = kExitOk;
   for (const auto& user : arguments.List("USER")) {

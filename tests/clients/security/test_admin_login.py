@@ -138,7 +138,7 @@ class OnlySecureListeners(AdminTest):
         self.assertEqual([403, 200], [self.call("GET /metrics", "leaver", on=each)[0] for each in (None, connection)])
         self.cluster.allow("User:leaver", "describe", "cluster", deny=True)
         self.assertEqual(403, self.call("GET /metrics", "leaver", on=connection)[0])
-        self.cluster.command("user", "delete", "leaver")
+        self.assertNotIn("delegation tokens", self.cluster.command("user", "delete", "leaver").stderr)
         wait_for(lambda: self.call("GET /metrics", "leaver", on=connection)[0] == 401, 30, "the user is gone")
 
     def test_the_command_line_changes_a_broker_in_its_users_name(self):

@@ -164,7 +164,7 @@ class Tokens(SameAsKafka, SecuredTest):
         self.assertIn(token["token_id"], self.seen_by("alice"))
 
     def test_the_user_commands_say_that_tokens_remain(self):
-        note = "delegation tokens stay valid"
+        note = "delegation tokens of leaver stay valid"
         self.assertNotIn(note, self.cluster.command("user", "create", "leaver").stderr)
         self.assertIn(note, self.cluster.command("user", "password", "leaver").stderr)
         self.assertIn(note, self.cluster.command("user", "delete", "leaver").stderr)
