@@ -131,10 +131,9 @@ void Decommission::TakeBack() {
 
 void Decommission::Finish() {
   if (!Leaver() || cluster_.Failed()) return;
-  // An undrain that was not answered may have taken effect, so `leaves_` does not tell.
+  // An undrain that was not answered may have taken effect, so the command is given again.
   const auto begun = [this] {
-    return LeaverIsGone() || IsBeingDecommissioned(cluster_, Leaver()->id()) ||
-           AskToChangeState(cluster_, Leaver()->id(), StateChange::kDecommission);
+    return LeaverIsGone() || AskToChangeState(cluster_, Leaver()->id(), StateChange::kDecommission);
   };
   leaves_ = cluster_.RunUntilTrue(begun, seconds(30));
   cluster_.load().BrokerLeaves();
