@@ -99,6 +99,12 @@ class Producer:
         self.begin(self.ask("EndTxn", 5, **self.identity, committed=commit))
         return self
 
+    def await_markers(self):
+        """EndTxn is answered before the markers are written."""
+        def state():
+            return ask(self.ports, "DescribeTransactions", 0, transactional_ids=[self.name])["transaction_state"]
+        wait_for(lambda: state().startswith("Complete"), 30, f"the transaction of {self.name} is complete")
+
 
 class FirstVersionProducer(Producer):
     """It adds its partitions itself, and keeps its epoch."""

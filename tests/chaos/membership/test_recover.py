@@ -289,8 +289,8 @@ class Transactions(Recovery, ChaosTest):
     def test_one_whose_coordinator_is_lost_is_found_and_aborted(self):
         self.cluster.command("topic", "create", "orders", "-p", "1", "-r", "2")
         at = [self.cluster.port(0), self.cluster.port(1)]
-        stepped.Producer(at, "ended").write("orders", "k", "committed").end(commit=True)
-        stepped.Producer(at, "aborts").write("orders", "k", "aborted").end(commit=False)
+        stepped.Producer(at, "ended").write("orders", "k", "committed").end(commit=True).await_markers()
+        stepped.Producer(at, "aborts").write("orders", "k", "aborted").end(commit=False).await_markers()
         self.assert_replicas_equal("orders")
         stepped.Producer(at, "open").write("orders", "k", "open")
         self.assertEqual([], self.hanging("--abort"))
@@ -300,7 +300,7 @@ class Transactions(Recovery, ChaosTest):
         self.wait_until_asked(survivor)
         self.recover((survivor,), typed=f"give up {coordinator}\n")
         wait_for(lambda: self.all_led("orders", survivor) and self.all_led("__transaction_state", survivor), 30, "the survivor leads")
-        stepped.Producer([at[survivor]], "later").write("orders", "k", "behind").end(commit=True)
+        stepped.Producer([at[survivor]], "later").write("orders", "k", "behind").end(commit=True).await_markers()
         ((topic, first_offset, _),) = self.hanging()
         self.assertEqual([(topic, first_offset, True)], self.hanging("--abort"))
         self.assertEqual(["committed", "behind"], stepped.values(at[survivor], "orders"))

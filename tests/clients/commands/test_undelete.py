@@ -64,7 +64,7 @@ class Undelete(ClusterTest):
         import kafka
         topic = self.filled("-c", "segment.ms=77777")
         ports = [self.cluster.port(i) for i in range(self.BROKERS)]
-        stepped.Producer(ports, "first").offset("billing", topic, 1).end(commit=True)
+        stepped.Producer(ports, "first").offset("billing", topic, 1).end(commit=True).await_markers()
         committed = stepped.Producer(ports, "committed").write(topic, "k", "c")
         aborted = stepped.Producer(ports, "aborted").write(topic, "k", "never")
         before = self.kronika("topic", "list", topic)
