@@ -28,6 +28,14 @@ set(KRONIKA_HOT_UNITS base runtime record_messages wal partition_log raft_core r
   avro_validator)
 if(CMAKE_CXX_FLAGS MATCHES -O2 AND NOT KRONIKA_PGO)
   set(KRONIKA_COLD_FLAGS -O1 -g0)
+  # Code that mostly calls functions and moves strings gains little from these passes, and they take a sixth of its compile time.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    list(APPEND KRONIKA_COLD_FLAGS
+      -fno-tree-pta -fno-ipa-modref -fno-tree-dse -fno-dse                  # alias analysis and dead stores
+      -fno-tree-dominator-opts -fno-thread-jumps -fno-if-conversion -fno-if-conversion2 -fno-shrink-wrap  # branches
+      -fno-tree-loop-optimize -fno-move-loop-invariants -fno-tree-sink      # loops and code motion
+      -fno-tree-bit-ccp -fno-tree-slsr -fno-tree-reassoc -fno-forward-propagate -fno-cprop-registers)     # arithmetic and copies
+  endif()
   # From g++ 13 on, -O2 implies these options, and a unit without them cannot use the precompiled headers.
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13 AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
     list(APPEND KRONIKA_COLD_FLAGS -munroll-only-small-loops -mvzeroupper)

@@ -225,7 +225,8 @@ class Clang(TreeTest):
     def test_a_file_of_a_unit_is_seen_alone(self):
         unit = self.root / "build/dev/units/broker_1.cc"
         self.write(unit, '#include "broker/a.cc"\n#include "broker/b.cc"\n')
-        self.write("build/dev/compile_commands.json", json.dumps([{"file": str(unit), "command": f"g++ --param=a=1 -I{self.root}"}]))
+        command = f"g++ --param=a=1 -fno-tree-pta -I{self.root}"
+        self.write("build/dev/compile_commands.json", json.dumps([{"file": str(unit), "command": command}]))
         if reason := clang.skip(Tree(self.root)):
             self.skipTest(reason)
         self.write("broker/a.h", "int A();\n")

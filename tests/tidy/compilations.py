@@ -8,6 +8,8 @@ import shlex
 from pathlib import Path
 
 INCLUDED = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
+# Options that only tune g++'s optimizer: see KRONIKA_COLD_FLAGS.
+GCC_ONLY = re.compile(r"--param|-munroll-|-fno-(tree|ipa|dse|thread-jumps|if-conversion|shrink-wrap|move-loop|forward-propagate|cprop)")
 
 
 def compilations_of(tree):
@@ -22,7 +24,7 @@ def flags_of(command):
     for word in rest:
         if word in ("-o", "-c", "-include"):  # the last one is g++'s precompiled header
             next(rest)
-        elif not word.startswith("--param"):
+        elif not GCC_ONLY.match(word):
             out.append(word)
     return shlex.join(out)
 
