@@ -25,7 +25,9 @@ class Refused(AssertionError):
 
 
 def innermost(answer):
-    """The part of an answer that has an error, or else that of its only partition."""
+    """The part of an answer that has an error, or else that of its only partition or transaction."""
+    if "transaction_state" in answer:
+        return answer
     for name in ("responses", "topics", "partition_responses", "partitions", "groups", "transaction_states", "results_by_topic",
                  "results_by_partition"):
         if answer.get(name) and not answer.get("error_code"):
