@@ -59,9 +59,6 @@ class Findings(ClusterTest):
             self.ports.append(self.cluster.port(broker))
             wait_for(lambda: self.cluster.ready(broker), 30, f"broker {broker} is ready")
 
-    def state(self, producer):
-        return stepped.ask(self.ports, "DescribeTransactions", 0, transactional_ids=[producer.name])["transaction_state"]
-
     def end_offset(self, topic):
         topics = [{"name": topic, "partitions": [{"timestamp": -1}]}]
         return stepped.ask(self.ports, "ListOffsets", 2, replica_id=-1, topics=topics)["offset"]
@@ -166,7 +163,7 @@ class Findings(ClusterTest):
             self.assertEqual(1, self.end_offset(self.left))
         producer.end(True)
         with self.without(self.leader(STATE)):
-            self.assertIn(self.state(producer), ("PrepareCommit", "CompleteCommit"))
+            self.assertIn(producer.state(), ("PrepareCommit", "CompleteCommit"))
 
     def test_redpanda_6018_partitions_stay_in_a_transaction_over_an_election(self):
         producers = [self.producer(kind).write(self.left, "", "before") for kind in BOTH_VERSIONS]

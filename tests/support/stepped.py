@@ -101,11 +101,12 @@ class Producer:
         self.begin(self.ask("EndTxn", 5, **self.identity, committed=commit))
         return self
 
+    def state(self):
+        return ask(self.ports, "DescribeTransactions", 0, transactional_ids=[self.name])["transaction_state"]
+
     def await_markers(self):
         """EndTxn is answered before the markers are written."""
-        def state():
-            return ask(self.ports, "DescribeTransactions", 0, transactional_ids=[self.name])["transaction_state"]
-        wait_for(lambda: state().startswith("Complete"), 30, f"the transaction of {self.name} is complete")
+        wait_for(lambda: self.state().startswith("Complete"), 30, f"the transaction of {self.name} is complete")
 
 
 class FirstVersionProducer(Producer):
