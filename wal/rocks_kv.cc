@@ -2,6 +2,7 @@
 
 #include <rocksdb/cache.h>
 #include <rocksdb/db.h>
+#include <rocksdb/env.h>
 #include <rocksdb/options.h>
 #include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
@@ -17,7 +18,9 @@
 #include <system_error>
 #include <utility>
 
+#include "base/disk/error_policy.h"
 #include "base/runtime/worker_pool.h"
+#include "wal/rocks_guards.h"
 
 namespace kronika {
 namespace {
@@ -27,22 +30,19 @@ constexpr Duration kPause = std::chrono::seconds(1);
 
 using Pairs = std::vector<std::pair<std::string, std::string>>;
 
-// RocksDB has no code for this; the system's words end its message.
-bool LacksDescriptor(const rocksdb::Status& status) {
-  const std::string text = status.IsIOError() ? status.ToString() : "";
-  return text.ends_with(std::generic_category().message(EMFILE)) ||
-         text.ends_with(std::generic_category().message(ENFILE));
+// RocksDB has a code for few of the system's errors, but the system's words end its message.
+ErrorCode CodeOfSystemError(const rocksdb::Status& status) {
+  const std::string text = status.ToString();
+  for (const int number : {EDQUOT, EMFILE, ENFILE}) {
+    if (text.ends_with(std::generic_category().message(number)))
+      return ErrnoError(number, "", "").code;
+  }
+  return status.IsNoSpace() ? ErrorCode::kNoSpace : ErrorCode::kIo;
 }
 
 bool IsLocked(const rocksdb::Status& status) {
   const std::string text = status.ToString();
   return text.starts_with("IO error: While lock file") || text.starts_with("IO error: lock hold");
-}
-
-// Whether what RocksDB stopped for may pass by itself. Incomplete is a write that had to wait for
-// something else that failed.
-bool MayPass(const rocksdb::Status& status) {
-  return status.IsNoSpace() || status.IsIncomplete() || LacksDescriptor(status);
 }
 
 // A file that the store needs is corrupt or missing. RocksDB has no single code for that.
@@ -53,11 +53,10 @@ bool IsDamage(const rocksdb::Status& status) {
 }
 
 Error ToError(const rocksdb::Status& status, const RocksKvOptions& options) {
-  ErrorCode code = ErrorCode::kIo;
-  if (LacksDescriptor(status)) code = ErrorCode::kBusy;
+  ErrorCode code = status.IsIOError() ? CodeOfSystemError(status) : ErrorCode::kIo;
   if (status.IsCorruption()) code = ErrorCode::kCorruption;
-  if (status.IsNoSpace()) code = ErrorCode::kNoSpace;
-  if (status.IsBusy() || status.IsTryAgain()) code = ErrorCode::kBusy;
+  // Incomplete is a write that had to wait for something else that failed.
+  if (status.IsBusy() || status.IsTryAgain() || status.IsIncomplete()) code = ErrorCode::kBusy;
   return {code, status.ToString() + (IsDamage(status) ? options.damage_advice : ""), options.path};
 }
 
@@ -111,7 +110,16 @@ struct RocksKv::Store {
   const RocksKvOptions options;
   const std::string& path;
 
-  rocksdb::Status stopped;              // the writer's: why RocksDB has to be opened again
+  // These three outlive `db`.
+  const std::shared_ptr<SyncCheckingFileSystem> files = std::make_shared<SyncCheckingFileSystem>();
+  const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(files);
+  std::unique_ptr<StopAtGapFilter> replay_filter;
+
+  // These three are the writer's.
+  bool must_reopen = false;
+  bool has_unsynced = false;
+  rocksdb::SequenceNumber written = 0;  // of the last operation that RocksDB took
+
   mutable std::shared_mutex replacing;  // of `db`, held by readers; taken before `mutex`
   std::unique_ptr<rocksdb::DB> db;      // none while it waits to be opened again
   mutable std::mutex mutex;             // guards what follows
@@ -143,7 +151,7 @@ struct RocksKv::Store {
     }
     auto status = Write(batches);
     std::lock_guard lock(mutex);
-    if (!status && !stopped.ok()) return {0, std::move(status)};
+    if (!status && must_reopen) return {0, std::move(status)};
     if (!status) {
       failed = status.error();
       queue.clear();
@@ -155,25 +163,38 @@ struct RocksKv::Store {
 
   Status Write(const QueuedBatches& batches) {
     if (batches.empty()) return {};
-    auto status = stopped.ok() ? stopped : OpenAgain();
+    auto status = must_reopen ? OpenAgain() : rocksdb::Status();
     if (status.ok()) status = WriteAll(batches);
-    stopped = MayPass(status) ? status : rocksdb::Status();
+    Status outcome = Check(status);
+    must_reopen = !outcome && Waits(JudgeDiskError(DiskCallKind::kSync, outcome.error()));
+    return outcome;
+  }
+
+  // The sync that failed may be that of a flush or compaction in the background.
+  Status Check(const rocksdb::Status& status) const {
+    if (auto text = files->failed_sync())
+      return std::unexpected(FailedSync({.text = std::move(*text), .where = path}));
     return status.ok() ? Status{} : std::unexpected(ToError(status, options));
   }
 
   // Not DB::Resume(): it leaves the log whose write failed in use, over which builds with
   // assertions end the process, and for want of a descriptor it refuses for ever. Batches that
-  // RocksDB took before are in its logs.
+  // RocksDB took before are in its logs, unless the kernel failed to write their pages back.
   rocksdb::Status OpenAgain() {
     std::unique_lock lock(replacing);
     db.reset();
-    return Open(false);  // an empty store in the place of one that is gone would be a lie
+    auto status = Open(false);  // an empty store in the place of one that is gone would be a lie
+    if (!status.ok() || db->GetLatestSequenceNumber() >= written) return status;
+    return rocksdb::Status::IOError("the disk has lost recent writes to the store");
   }
 
   rocksdb::Status Open(bool may_be_new) {
     rocksdb::DB* opened = nullptr;
     rocksdb::Options rocks = MakeOptions(options);
     rocks.create_if_missing = may_be_new;
+    rocks.env = env.get();
+    replay_filter = std::make_unique<StopAtGapFilter>();
+    rocks.wal_filter = replay_filter.get();
     auto status = options.read_only ? rocksdb::DB::OpenForReadOnly(rocks, path, &opened)
                                     : rocksdb::DB::Open(rocks, path, &opened);
     if (status.ok()) db.reset(opened);
@@ -191,9 +212,13 @@ struct RocksKv::Store {
         if (!added.ok()) return added;
       }
     }
-    // A sync without operations still covers the batches before it.
-    if (all.Count() == 0 && options.sync) return db->SyncWAL();
-    return db->Write(options, &all);
+    // Rule 6. It also serves a sync without operations.
+    auto status = options.sync && has_unsynced ? db->SyncWAL() : rocksdb::Status();
+    if (status.ok() && all.Count() > 0) status = db->Write(options, &all);
+    if (!status.ok()) return status;
+    has_unsynced = !options.sync;
+    written = db->GetLatestSequenceNumber();
+    return status;
   }
 };
 
@@ -202,10 +227,10 @@ Result<std::unique_ptr<RocksKv>> RocksKv::Open(const RocksKvOptions& options, Lo
   if (!options.read_only) std::filesystem::create_directories(options.path, error);
   if (error) return Fail(ErrorCode::kIo, "create directory: " + error.message(), options.path);
   auto store = std::make_shared<Store>(options);
-  if (const auto status = store->Open(!options.read_only && !options.must_exist); !status.ok()) {
-    auto failed = ToError(status, options);
-    if (IsLocked(status)) failed.code = ErrorCode::kBusy;
-    return std::unexpected(std::move(failed));
+  const auto status = store->Open(!options.read_only && !options.must_exist);
+  if (Status opened = store->Check(status); !opened) {
+    if (IsLocked(status)) opened.error().code = ErrorCode::kBusy;
+    return std::unexpected(std::move(opened).error());
   }
   return std::unique_ptr<RocksKv>(new RocksKv(std::move(store), loop));
 }
@@ -238,7 +263,9 @@ void RocksKv::StartWrite() {
 
 void RocksKv::OnWritten(std::uint64_t last_over, const Status& status) {
   const auto owner = scope_.watch();  // a completion may destroy this object
+  obstacle_.reset();
   if (last_over == 0 && !status) {
+    obstacle_ = status.error();
     scope_.RunAfter(kPause, [this] { StartWrite(); });
     return;
   }

@@ -8,12 +8,13 @@
 //    They search it whole, so that Apply costs the loop nothing for each key.
 // 3. On a full disk, and without a descriptor for a file, batches wait, and are tried again every
 //    second until there is room: without it the batches behind it would be wrong. Any other failed
-//    write is final: it and all later batches fail with the same error, and nothing of them is
-//    written.
+//    write, and every failed sync, is final (error_policy.h): it and all later batches fail with
+//    the same error, and nothing more is written.
 // 4. The destructor writes what is queued, waits for it and closes the store; completions are
 //    dropped.
 // 5. After a power loss a prefix of the batches is there (point-in-time recovery), with all that
 //    were synced.
+// 6. A synced batch is written only when all before it are durable, so it never survives them.
 #pragma once
 
 #include <cstddef>
@@ -49,6 +50,7 @@ class RocksKv final : public Kv {
   Result<std::optional<std::string>> Get(std::string_view key) const override;
   Result<std::vector<std::pair<std::string, std::string>>> Scan(
       std::string_view prefix) const override;
+  std::optional<Error> Obstacle() const override { return obstacle_; }
 
  private:
   struct Store;
@@ -59,6 +61,7 @@ class RocksKv final : public Kv {
   const std::shared_ptr<Store> store_;
   Loop& loop_;
   bool writing_ = false;
+  std::optional<Error> obstacle_;
   std::unique_ptr<WorkerPool> thread_;
   Scope scope_{loop_};
 };

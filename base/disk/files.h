@@ -11,7 +11,8 @@
 //    survive power loss. The *name* of a created or renamed file survives only after SyncDir() of
 //    its folder.
 // 5. After a failed write or sync the file is condemned: every later write and sync fails with the
-//    same error (a retry could report success for bytes that the kernel dropped).
+//    same error (a retry could report success for bytes that the kernel dropped). A failed sync is
+//    kIo, whatever its cause. Only a write or truncation that found no room may be repeated.
 // 6. With OpenOptions.direct every position, length and address is a multiple of kBlockBytes; this
 //    is checked by every implementation, also where the kernel would accept less.
 // 7. Destroying a File closes it; completions still under way run first or not at all, but slices
@@ -42,6 +43,9 @@ enum class ReadSpeed : std::uint8_t {
 
 struct OpenOptions {
   bool direct = false;  // bypass the page cache where the file system allows it
+  // The caller copes with a failed sync, and trusts nothing that this File wrote afterwards.
+  // Otherwise such a failure ends the broker (disk_monitor.h).
+  bool handles_failed_sync = false;
 };
 
 struct DirEntry {
@@ -54,6 +58,14 @@ struct SpaceInfo {
   std::uint64_t total_bytes = 0;
   std::uint64_t free_bytes = 0;      // available to this process
   std::uint64_t reserved_bytes = 0;  // unused, and not available to it
+  std::uint64_t total_inodes = 0;    // 0: the file system has no such limit
+  std::uint64_t free_inodes = 0;
+  // Unless empty, calls are waiting for room, whatever the numbers say (disk_monitor.h). It
+  // completes "the disk ...", for example "is out of inodes (create t-0/0.log: ...)".
+  std::string shortage = {};
+
+  // The free bytes that can really be written.
+  std::uint64_t writable_bytes() const { return shortage.empty() ? free_bytes : 0; }
 };
 
 class File {

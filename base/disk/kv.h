@@ -8,6 +8,7 @@
 // 3. Apply() is asynchronous, its completion runs on the loop. Get and Scan see every batch whose
 //    Apply was called. They may read the disk, so they are for start-up, Background work and tests
 //    (SAFETY B12).
+// 4. After a failed batch every later one fails, too.
 #pragma once
 
 #include <optional>
@@ -42,6 +43,8 @@ class Kv {
   // Every pair whose key starts with `prefix`, in key order.
   virtual Result<std::vector<std::pair<std::string, std::string>>> Scan(
       std::string_view prefix) const = 0;
+  // The refusal that batches are waiting out, for lack of room or descriptors. On the loop.
+  virtual std::optional<Error> Obstacle() const { return std::nullopt; }
 };
 
 }  // namespace kronika

@@ -55,35 +55,14 @@ bool WasRemoved(int descriptor) {
 
 // The kernel syncs a removed file without an error, but no later start finds its bytes.
 Status SyncData(int descriptor, const std::string& path) {
-  if (::fdatasync(descriptor) != 0) return std::unexpected(ErrnoError(errno, "sync", path));
+  if (::fdatasync(descriptor) != 0)
+    return std::unexpected(FailedSync(ErrnoError(errno, "sync", path)));
   if (!WasRemoved(descriptor)) return {};
-  return Fail(ErrorCode::kIo, "the file was removed or replaced while it was being written", path);
+  return Fail(ErrorCode::kNotFound, "the file was removed or replaced while it was being written",
+              path);
 }
 
 }  // namespace
-
-Error ErrnoError(int number, std::string text, std::string where) {
-  text.append(": ").append(std::generic_category().message(number));
-  switch (number) {
-    case ENOENT:
-    case ENOTDIR:
-      return {ErrorCode::kNotFound, std::move(text), std::move(where)};
-    case EEXIST:
-    case ENOTEMPTY:
-      return {ErrorCode::kAlreadyExists, std::move(text), std::move(where)};
-    case ENOSPC:
-    case EDQUOT:
-      return {ErrorCode::kNoSpace, std::move(text), std::move(where)};
-    case EMFILE:
-    case ENFILE:
-      return {ErrorCode::kBusy, std::move(text), std::move(where)};
-    case EISDIR:
-    case ENAMETOOLONG:
-      return {ErrorCode::kInvalidArgument, std::move(text), std::move(where)};
-    default:
-      return {ErrorCode::kIo, std::move(text), std::move(where)};
-  }
-}
 
 std::vector<iovec> MakeVectors(const Slices& slices, std::uint64_t skip, std::size_t max) {
   std::vector<iovec> out;
@@ -113,9 +92,10 @@ Status PosixFile::Condemned() const {
 
 Status PosixFile::Conclude(Status status) {
   std::lock_guard lock(mutex_);
-  if (!status && !condemned_) condemned_ = status.error();
+  if (!status && !condemned_ && !Waits(JudgeDiskError(DiskCallKind::kWrite, status.error())))
+    condemned_ = status.error();
   if (condemned_) return std::unexpected(*condemned_);
-  return {};
+  return status;
 }
 
 std::uint64_t PosixFile::size() const {
@@ -203,12 +183,10 @@ Status PosixFile::WriteAll(std::uint64_t position, const Slices& slices) {
   return {};
 }
 
-Status PosixFile::Write(std::uint64_t position, const Slices& slices, Durability durability,
-                        bool again_when_full) {
+Status PosixFile::Write(std::uint64_t position, const Slices& slices, Durability durability) {
   KRONIKA_TRY(Condemned());
   auto status = CheckAligned(options_, position, slices);
   if (status) status = WriteAll(position, slices);
-  if (!status && status.error().code == ErrorCode::kNoSpace && again_when_full) return status;
   if (status && durability == Durability::kSynced) status = SyncData(descriptor_, path_);
   if (status && !options_.direct) ManageCache(position, TotalSize(slices), durability);
   return Conclude(std::move(status));
@@ -293,7 +271,7 @@ bool PosixFile::SyncRange(unsigned flags) {
   if (::sync_file_range(descriptor_, 0, 0, flags) == 0) return Condemned().has_value();
   const int error = errno;
   if (error == ENOSYS || error == EPERM || error == EOPNOTSUPP) return false;
-  return Conclude(std::unexpected(ErrnoError(error, "sync", path_))).has_value();
+  return Conclude(std::unexpected(FailedSync(ErrnoError(error, "sync", path_)))).has_value();
 }
 
 bool PosixFile::StartWriteBack() {

@@ -18,14 +18,11 @@
 #include <vector>
 
 #include "base/disk/direct_buffers.h"
+#include "base/disk/error_policy.h"
 #include "base/disk/files.h"
 #include "base/disk/space_reclaimer.h"
 
 namespace kronika {
-
-// The Error of an errno value: ENOENT, EEXIST, ENOSPC and their kin have codes of their own; where
-// no descriptor is left it is kBusy, as the disk has not failed; the rest is kIo.
-Error ErrnoError(int number, std::string text, std::string where);
 
 // The I/O vectors of `slices` without their first `skip` bytes; at most `max` of them.
 std::vector<iovec> MakeVectors(const Slices& slices, std::uint64_t skip, std::size_t max);
@@ -53,9 +50,7 @@ class PosixFile {
   const std::string& path() const { return path_; }
   OpenOptions options() const { return options_; }
 
-  // On a full disk the file is condemned, too, unless the caller writes the same again later.
-  Status Write(std::uint64_t position, const Slices& slices, Durability durability,
-               bool again_when_full = false);
+  Status Write(std::uint64_t position, const Slices& slices, Durability durability);
   Result<Slice> Read(std::uint64_t position, std::size_t size) const;
   Result<CountedRead> ReadCounted(std::uint64_t position, std::size_t size) const;
   // If it has to ask the disk, the page cache lets go of what lies just before `position`.
@@ -79,7 +74,7 @@ class PosixFile {
   std::size_t ReadableBytes(std::uint64_t position, std::size_t size) const;
 
   Status Condemned() const;
-  // Condemns the file if `status` is an error; returns the first error there was.
+  // Condemns the file if `status` is an error other than a lack of room; returns the first error there was.
   Status Conclude(Status status);
 
   std::uint64_t size() const;

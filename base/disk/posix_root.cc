@@ -166,17 +166,26 @@ Result<std::vector<DirEntry>> PosixRoot::List(const std::string& path) const {
     return failed;
   }
   std::vector<DirEntry> out;
-  while (const dirent* entry = ::readdir(folder)) {
+  int error = 0;
+  while (error == 0) {
+    errno = 0;
+    const dirent* entry = ::readdir(folder);
+    error = entry == nullptr ? errno : 0;
+    if (entry == nullptr) break;
     DirEntry next{.name = entry->d_name};
     if (next.name == "." || next.name == "..") continue;
     struct stat info = {};
-    // Whoever was removed since is not listed.
-    if (::fstatat(descriptor, entry->d_name, &info, AT_SYMLINK_NOFOLLOW) != 0) continue;
+    if (::fstatat(descriptor, entry->d_name, &info, AT_SYMLINK_NOFOLLOW) != 0) {
+      if (errno != ENOENT) error = errno;  // whoever was removed since is not listed
+      continue;
+    }
     next.is_directory = S_ISDIR(info.st_mode);
     next.size = next.is_directory ? 0 : static_cast<std::uint64_t>(info.st_size);
     out.push_back(std::move(next));
   }
   ::closedir(folder);
+  // A part of the names would pass for all of them.
+  if (error != 0) return std::unexpected(ErrnoError(error, "list", path));
   std::ranges::sort(out, {}, &DirEntry::name);
   return out;
 }
@@ -184,16 +193,20 @@ Result<std::vector<DirEntry>> PosixRoot::List(const std::string& path) const {
 Status PosixRoot::SyncDir(const std::string& path) const {
   OwnedDescriptor folder{::openat(descriptor_, OrDot(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (folder.value < 0) return Failed("sync directory", path);
-  if (::fsync(folder.value) != 0) return Failed("sync directory", path);
+  if (::fsync(folder.value) != 0)
+    return std::unexpected(FailedSync(ErrnoError(errno, "sync directory", path)));
   return {};
 }
 
 Result<SpaceInfo> PosixRoot::Space() const {
   struct statvfs info = {};
   if (::fstatvfs(descriptor_, &info) != 0) return Failed("space", "");
-  return SpaceInfo{
-      std::uint64_t{info.f_blocks} * info.f_frsize, std::uint64_t{info.f_bavail} * info.f_frsize,
-      std::uint64_t{info.f_bfree - std::min(info.f_bfree, info.f_bavail)} * info.f_frsize};
+  const std::uint64_t block = info.f_frsize;
+  return SpaceInfo{.total_bytes = info.f_blocks * block,
+                   .free_bytes = info.f_bavail * block,
+                   .reserved_bytes = (info.f_bfree - std::min(info.f_bfree, info.f_bavail)) * block,
+                   .total_inodes = info.f_files,
+                   .free_inodes = info.f_favail};
 }
 
 bool PosixRoot::SupportsDirect() const {

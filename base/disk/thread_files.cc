@@ -27,9 +27,7 @@ struct PatientWrite {
   Durability durability = Durability::kBuffered;
   Done<void> done;
 
-  Status Execute(Durability as) const {
-    return handle->file->Write(position, slices, as, handle->waits_for_room);
-  }
+  Status Execute(Durability as) const { return handle->file->Write(position, slices, as); }
 };
 
 void Begin(std::shared_ptr<PatientWrite> owned) {

@@ -185,7 +185,10 @@ std::vector<std::shared_ptr<UringOp>> Uring::Complete(const std::vector<Completi
 
 bool Uring::Advance(UringOp& op) {
   const auto failed = [&](int result) {
-    op.status = std::unexpected(ErrnoError(-result, Verb(op), op.file->path()));
+    Error error = ErrnoError(-result, Verb(op), op.file->path());
+    // The error of a write with RWF_DSYNC may be that of its sync.
+    const bool syncs = op.dsync || (op.sync_result == result && op.moved_result != result);
+    op.status = std::unexpected(syncs ? FailedSync(std::move(error)) : std::move(error));
     return true;
   };
   if (op.moved_result) {

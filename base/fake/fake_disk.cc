@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/disk/error_policy.h"
 
 namespace kronika {
 namespace {
@@ -80,14 +81,16 @@ void FakeDisk::DropPendingWrites(double keep_block) {
 
 std::optional<Error> FakeDisk::TakeFault(DiskFault::Call call, const std::string& path) {
   for (auto at = faults_.begin(); at != faults_.end(); ++at) {
-    if (at->call != call || path.find(at->path_part) == path.npos) continue;
+    if (at->call != call || at->hangs_until || path.find(at->path_part) == path.npos) continue;
     if (at->skip > 0) {
       --at->skip;
       continue;
     }
     Error error{at->code, "injected fault", path};
-    if (call == DiskFault::Call::kSync || call == DiskFault::Call::kSyncDir)
+    if (call == DiskFault::Call::kSync || call == DiskFault::Call::kSyncDir) {
       ++counters_.sync_faults;
+      error = FailedSync(std::move(error));
+    }
     if (!at->persistent) faults_.erase(at);
     return error;
   }
@@ -108,6 +111,7 @@ Status FakeDisk::ApplyWrite(const PendingWrite& write, Durability durability,
     return Fail(ErrorCode::kNoSpace, "the disk is full", path);
   }
   auto fault = TakeFault(DiskFault::Call::kWrite, path);
+  const std::uint64_t size_before = content.size();
   std::uint64_t at = write.position;
   ++write_sequence_;
   for (const auto& slice : write.slices) {
@@ -115,8 +119,8 @@ Status FakeDisk::ApplyWrite(const PendingWrite& write, Durability durability,
     if (!fault || rng_.Chance(0.5)) content.Write(at, slice.bytes(), write_sequence_);
     at += slice.size();
   }
+  used_bytes_ += content.size() - size_before;
   if (fault) return std::unexpected(*fault);
-  used_bytes_ += grows;
   counters_.bytes_written += size;
   if (durability == Durability::kBuffered) return {};
   ++counters_.syncs;

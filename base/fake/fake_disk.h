@@ -28,12 +28,15 @@ namespace kronika {
 
 // One way in which calls fail. A kSynced write is a write and a sync.
 struct DiskFault {
-  enum class Call { kRead, kWrite, kSync, kSyncDir, kName };  // kName: create, rename, remove
+  // kName: create, rename, remove. kCreate: a new file or folder, as without inodes.
+  enum class Call { kRead, kWrite, kSync, kSyncDir, kName, kCreate, kOpen };
   Call call = Call::kWrite;
-  std::string path_part = {};  // only paths that contain this
-  std::uint64_t skip = 0;      // so many calls succeed first
-  bool persistent = false;     // else it fails once
-  ErrorCode code = ErrorCode::kIo;
+  std::string path_part = {};       // only paths that contain this
+  std::uint64_t skip = 0;           // so many calls succeed first
+  bool persistent = false;          // else it fails once
+  ErrorCode code = ErrorCode::kIo;  // as the kernel gives it; a sync reports kIo all the same
+  // For kSync: instead of failing, no such sync begins before this time.
+  std::optional<Instant> hangs_until = {};
 };
 
 struct DiskCounters {

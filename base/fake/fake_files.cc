@@ -5,6 +5,7 @@
 #include <ranges>
 #include <utility>
 
+#include "base/disk/error_policy.h"
 #include "base/fake/fake_sync_groups.h"
 
 namespace kronika {
@@ -35,13 +36,21 @@ struct FakeHandle {
       return std::ranges::find(names, inode) != names.end();
     };
     if (disk.Find(path) == inode || std::ranges::any_of(disk.inodes_, names_it)) return {};
-    return Fail(ErrorCode::kIo, "the file was removed or replaced while it was being written",
+    return Fail(ErrorCode::kNotFound, "the file was removed or replaced while it was being written",
                 path);
+  }
+  // None: its syncs do not hang.
+  std::optional<Instant> SyncsHangUntil(Instant now) const {
+    for (const DiskFault& fault : disk.faults_) {
+      if (fault.hangs_until > now && path.contains(fault.path_part)) return fault.hangs_until;
+    }
+    return std::nullopt;
   }
   // Remembers the size, and condemns the file after a failed write or sync (files.h rule 5).
   Status Concluded(Status status) {
     size = content().size();
-    if (!status) condemned = status.error();
+    if (!status && !Waits(JudgeDiskError(DiskCallKind::kWrite, status.error())))
+      condemned = status.error();
     return status;
   }
 
@@ -146,6 +155,8 @@ class FakeFile final : public File {
 
   template <class Effect>
   void SyncLater(FakeSyncGroups::Kind kind, Done<void> done, Effect effect) {
+    if (const auto until = handle_->SyncsHangUntil(loop_.Now()))
+      return Later(*until - loop_.Now(), std::move(done), effect);
     if (groups_ == nullptr) return Later(handle_->disk.sync_delay_, std::move(done), effect);
     const auto apply = [handle = handle_, effect] { return effect(*handle); };
     const auto fail = [handle = handle_, apply](const Error& error) {
@@ -181,15 +192,15 @@ void FakeFiles::Later(Duration extra, Done<T> done, Effect effect) {
                  });
 }
 
-Status FakeFiles::CheckName(const std::string& path) {
+Status FakeFiles::Check(DiskFault::Call call, const std::string& path) {
   KRONIKA_TRY(CheckPath(path));
-  auto fault = disk_.TakeFault(DiskFault::Call::kName, path);
+  auto fault = disk_.TakeFault(call, path);
   return fault ? Status(std::unexpected(*fault)) : Status{};
 }
 
 void FakeFiles::Open(std::string path, OpenOptions options, Done<std::unique_ptr<File>> done) {
   Later(Duration{}, std::move(done), [=, this]() -> Result<std::unique_ptr<File>> {
-    KRONIKA_TRY(CheckPath(path));
+    KRONIKA_TRY(Check(DiskFault::Call::kOpen, path));
     auto inode = disk_.Find(path);
     if (!inode) return Fail(ErrorCode::kNotFound, "no such file", path);
     if (disk_.At(*inode).is_directory) {
@@ -202,7 +213,9 @@ void FakeFiles::Open(std::string path, OpenOptions options, Done<std::unique_ptr
 
 void FakeFiles::Create(std::string path, OpenOptions options, Done<std::unique_ptr<File>> done) {
   Later(Duration{}, std::move(done), [=, this]() -> Result<std::unique_ptr<File>> {
-    KRONIKA_TRY(CheckName(path));
+    KRONIKA_TRY(Check(DiskFault::Call::kName, path));
+    KRONIKA_TRY(Check(DiskFault::Call::kOpen, path));
+    KRONIKA_TRY(Check(DiskFault::Call::kCreate, path));
     if (disk_.used_bytes_ >= disk_.capacity_bytes_) {
       return Fail(ErrorCode::kNoSpace, "the disk is full", path);
     }
@@ -214,7 +227,8 @@ void FakeFiles::Create(std::string path, OpenOptions options, Done<std::unique_p
 
 void FakeFiles::CreateDir(std::string path, Done<void> done) {
   Later(Duration{}, std::move(done), [=, this]() -> Status {
-    KRONIKA_TRY(CheckName(path));
+    KRONIKA_TRY(Check(DiskFault::Call::kName, path));
+    if (!disk_.Find(path)) KRONIKA_TRY(Check(DiskFault::Call::kCreate, path));
     return disk_.CreateFolder(path);
   });
 }
@@ -222,14 +236,14 @@ void FakeFiles::CreateDir(std::string path, Done<void> done) {
 void FakeFiles::Rename(std::string from, std::string to, Done<void> done) {
   Later(Duration{}, std::move(done), [=, this]() -> Status {
     KRONIKA_TRY(CheckPath(from));
-    KRONIKA_TRY(CheckName(to));
+    KRONIKA_TRY(Check(DiskFault::Call::kName, to));
     return disk_.Rename(from, to);
   });
 }
 
 void FakeFiles::Remove(std::string path, Done<void> done) {
   Later(Duration{}, std::move(done), [=, this]() -> Status {
-    KRONIKA_TRY(CheckName(path));
+    KRONIKA_TRY(Check(DiskFault::Call::kName, path));
     return disk_.Remove(path);
   });
 }
@@ -249,7 +263,7 @@ void FakeFiles::PunchHole(std::string path, std::uint64_t bytes, Done<void> done
 
 void FakeFiles::RemoveAll(std::string path, Done<void> done) {
   Later(Duration{}, std::move(done), [=, this]() -> Status {
-    KRONIKA_TRY(CheckName(path));
+    KRONIKA_TRY(Check(DiskFault::Call::kName, path));
     if (path.empty()) return Fail(ErrorCode::kInvalidArgument, "the root stays");
     return disk_.RemoveAll(path);
   });

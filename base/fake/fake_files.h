@@ -42,7 +42,7 @@ class FakeFiles final : public Files {
  private:
   template <class T, class Effect>
   void Later(Duration extra, Done<T> done, Effect effect);
-  Status CheckName(const std::string& path);
+  Status Check(DiskFault::Call call, const std::string& path);
 
   FakeDisk& disk_;
   Loop& loop_;

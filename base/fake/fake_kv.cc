@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "base/disk/error_policy.h"
+
 namespace kronika {
 
 void FakeKvStore::ApplyTo(Pairs& pairs, const KvBatch& batch) {
@@ -40,29 +42,49 @@ void FakeKvStore::Kill() {
   *life_ = false;
   life_ = std::make_shared<bool>(true);
   last_completion_ = {};
+  failure_.reset();
+  if (!unwritten_from_) return;
+  unsynced_.erase(unsynced_.lower_bound(*unwritten_from_), unsynced_.end());
+  unwritten_from_.reset();
+  visible_ = durable_;
+  for (const auto& [number, batch] : unsynced_) ApplyTo(visible_, batch);
+}
+
+Status FakeKvStore::Take(std::uint64_t number, KvBatch batch, Durability durability) {
+  if (failure_) return std::unexpected(*failure_);
+  if (std::exchange(fail_next_, false)) return Fail(ErrorCode::kIo, "injected fault", "kv");
+  ApplyTo(visible_, batch);
+  unsynced_.emplace(number, std::exchange(lose_next_, false) ? KvBatch() : std::move(batch));
+  if (durability == Durability::kBuffered || !std::exchange(fail_next_sync_, false)) return {};
+  // Batches that are still under way will be pinned, and stay.
+  unwritten_from_ =
+      std::min(unwritten_from_.value_or(UINT64_MAX), number + 1 - rng_.Below(unsynced_.size() + 1));
+  failure_ = FailedSync({ErrorCode::kNoSpace, "injected fault of a sync", "kv"});
+  return std::unexpected(*failure_);
 }
 
 void FakeKv::Apply(KvBatch batch, Durability durability, Done<void> done) {
   if (!*life_) return;
-  Status status;
-  if (std::exchange(store_.fail_next_, false)) {
-    status = Fail(ErrorCode::kIo, "injected fault", "kv");
-  }
   const std::uint64_t number = ++store_.last_number_;
-  if (status) {
-    FakeKvStore::ApplyTo(store_.visible_, batch);
-    store_.unsynced_.emplace(number, std::move(batch));
-  }
+  const Status status = store_.Take(number, std::move(batch), durability);
+  if (loop_.Now() < store_.stalled_until_ && !store_.unwritten_from_)
+    store_.unwritten_from_ = number;
   const auto span = static_cast<std::uint64_t>(store_.delay_max_.count());
   const Instant when = loop_.Now() + Duration(store_.rng_.Below(span + 1));
-  store_.last_completion_ = std::max(store_.last_completion_, when);
+  store_.last_completion_ = std::max({store_.last_completion_, when, store_.stalled_until_});
   const bool pin = durability == Durability::kSynced && status;
   loop_.RunAt(store_.last_completion_, [store = &store_, life = life_, open = open_, number, pin,
                                         status, done = std::move(done)]() mutable {
     if (!*life) return;
+    if (store->unwritten_from_ == number && !store->failure_) store->unwritten_from_.reset();
     if (pin) store->PinUpTo(number);
     if (*open) done(std::move(status));
   });
+}
+
+std::optional<Error> FakeKv::Obstacle() const {
+  const bool waits = store_.unwritten_from_ && loop_.Now() < store_.stalled_until_;
+  return waits ? store_.obstacle_ : std::nullopt;
 }
 
 Result<std::optional<std::string>> FakeKv::Get(std::string_view key) const {

@@ -44,14 +44,14 @@ PURE_REASON = ("the Raft core is a pure function of its inputs: no clock, thread
 THREADS = ("thread", "mutex", "shared_mutex", "condition_variable", "future", "stop_token", "semaphore", "latch",
            "barrier")
 # Threads live behind the wrappers of base, and where a library brings its own.
-THREAD_FILES = ("base/", "cmd/", "bench/", "tests/", "wal/rocks_kv.cc", "raft/peers/")
+THREAD_FILES = ("base/", "cmd/", "bench/", "tests/", "wal/rocks_", "raft/peers/")
 THREAD_REASON = "a worker is one thread that runs to completion; other threads live behind the wrappers in base"
 
 # Headers that cost seconds in every file that includes them, and tie it to one library: the list of files.
 HEAVY = {
     "gRPC": (r"grpc", ("raft/peers/grpc_streams.cc", "raft/peers/grpc_stream.h", "raft/peers/grpc_stream.cc",
                        "tests/unit/raft_group/older_brokers_test.cc")),
-    "RocksDB": (r"rocksdb/", ("wal/rocks_kv.cc",)),
+    "RocksDB": (r"rocksdb/", ("wal/rocks_kv.cc", "wal/rocks_guards.h", "wal/rocks_guards.cc")),
     "spdlog": (r"spdlog/", ("base/runtime/spdlog_log.cc",)),
     "yaml-cpp": (r"yaml-cpp/", ("config/yaml.cc", "cmd/cli/terminal/yaml_text.cc")),
     "Asio and Beast": (r"boost/(asio|beast)", ("base/runtime/asio_loop.cc", "base/net/socket_stream.cc", "base/net/tls_handshake.cc",

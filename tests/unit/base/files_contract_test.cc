@@ -245,7 +245,7 @@ TEST_P(FilesContract, OnlyAFileThatStillHasANameIsSynced) {
   };
   ASSERT_TRUE(at_.Do(&Files::Rename, "kept", "replaced"));
   EXPECT_TRUE(sync(**kept));
-  EXPECT_EQ(CodeOf(sync(**replaced)), ErrorCode::kIo);
+  EXPECT_EQ(CodeOf(sync(**replaced)), ErrorCode::kNotFound);
 }
 
 // Catches a Read() or Write() without CheckAligned().
