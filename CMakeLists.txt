@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(kronika VERSION 0.4.0 LANGUAGES C CXX)
+project(kronika VERSION 0.5.0 LANGUAGES C CXX)
 
 # Options. The presets in CMakePresets.json set them; see docs/internals/testing.md.
 option(KRONIKA_TEST_BUILD "Compile planted bugs and tests (never in a release)" OFF)

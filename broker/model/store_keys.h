@@ -34,6 +34,9 @@ inline constexpr std::string_view kHeldPeerPrefix = "held-peer/";
 // The largest batch that a peer's journal takes, by broker id (membership/peer_batch_limits.h).
 inline constexpr std::string_view kBatchLimitPrefix = "batch-limit/";
 
+// The receipt of the newest batch, by its number (node/receipt_kv.h).
+inline constexpr std::string_view kReceiptPrefix = "receipt/";
+
 // What the records of a partition add up to (partition/partition_state.h), by group and
 // incarnation: a replica that comes back as a new one begins with nothing.
 inline constexpr std::string_view kStatePrefix = "state/";

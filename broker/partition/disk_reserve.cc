@@ -40,14 +40,15 @@ void DiskReserve::Ask() {
   files_.Space(scope_.Guard([this](Result<SpaceInfo> space) {
     if (space) {
       space_ = *space;
-      OnAnswer(space->free_bytes);
-      if (told_) told_(space->free_bytes);
+      OnAnswer(*space);
+      if (told_) told_(space->writable_bytes());
     }
     scope_.RunAfterPeriod(kPeriod, [this] { Ask(); });
   }));
 }
 
-void DiskReserve::OnAnswer(std::uint64_t free_bytes) {
+void DiskReserve::OnAnswer(const SpaceInfo& space) {
+  const std::uint64_t free_bytes = space.writable_bytes();
   const auto below = [&](std::uint64_t mark, bool was) {
     return free_bytes < mark + (was ? reserve_bytes_ / kMargin : 0);
   };

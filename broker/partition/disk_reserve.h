@@ -12,6 +12,7 @@
 //    stop earlier, so that what brokers with one disk have proposed is still committed.
 // 3. A question that fails changes nothing: what is broken there shows at the next write.
 // 4. With a reserve of 0 nothing is refused.
+// 5. While writes wait for room no byte counts as free: the disk may lack inodes, or have a quota.
 #pragma once
 
 #include <cstdint>
@@ -52,7 +53,7 @@ class DiskReserve {
 
  private:
   void Ask();
-  void OnAnswer(std::uint64_t free_bytes);
+  void OnAnswer(const SpaceInfo& space);
 
   Loop& loop_;
   Files& files_;

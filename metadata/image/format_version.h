@@ -99,6 +99,9 @@ inline constexpr std::uint32_t kVersionOfTelemetry = 16;
 // There are delegation tokens (decision 0079).
 inline constexpr std::uint32_t kVersionOfDelegationTokens = 16;
 
+// Each batch of the local store leaves a receipt, by which a start notices a lost one.
+inline constexpr std::uint32_t kVersionOfReceipts = 17;
+
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);
 

@@ -24,7 +24,7 @@ from cluster import BINARY, SMALL_JOURNAL
 from process import Process, run, wait_for
 
 EARLIER = os.environ.get("KRONIKA_EARLIER", "")
-NEWEST = 16  # metadata version
+NEWEST = 17  # metadata version
 GROUP = "readers"
 MEMBER = """
     import signal, sys, threading
