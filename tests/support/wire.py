@@ -307,9 +307,9 @@ def crc_of_byte(crc):
 CRC_TABLE = [crc_of_byte(byte) for byte in range(256)]
 
 
-def crc32c(content):
-    """Castagnoli's checksum."""
-    crc = 0xFFFFFFFF
+def crc32c(content, before=0):
+    """Castagnoli's checksum; `before` is that of the bytes that `content` continues."""
+    crc = before ^ 0xFFFFFFFF
     for byte in content:
         crc = (crc >> 8) ^ CRC_TABLE[(crc ^ byte) & 0xFF]
     return crc ^ 0xFFFFFFFF

@@ -1,0 +1,110 @@
+"""The sweep's disk fails as faulty_disk.h and lost_names.py say. A small Python program stands in for the broker."""
+
+import errno
+import sys
+import tempfile
+import textwrap
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "support"))
+import lost_names
+import results
+from process import run
+from swept_broker import LIBRARY
+
+PRELUDE = """
+import ctypes, os
+libc = ctypes.CDLL(None, use_errno=True)
+os.chdir(os.environ["DISK_SWEEP"] + "/data")
+def create(path): return os.open(path, os.O_RDWR | os.O_CREAT)
+def sync_directory(path): os.fsync(os.open(path, os.O_RDONLY))
+def attempt(call, *arguments):
+    try:
+        call(*arguments)
+        print(0)
+    except OSError as error:
+        print(error.errno)
+"""
+
+
+class FaultyDisk(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-"))).resolve()
+        self.data = self.folder / "data"
+        for name in ("data/store", "data/journal", "kept"):
+            (self.folder / name).mkdir(parents=True)
+        (self.folder / "armed").touch()
+
+    def errors_of(self, fault, program):
+        """The errno, or 0, of each attempt."""
+        (self.folder / "fault").write_text(fault)
+        done = run([sys.executable, "-c", PRELUDE + textwrap.dedent(program)],
+                   environment={"LD_PRELOAD": str(LIBRARY), "DISK_SWEEP": str(self.folder)})
+        self.assertTrue((self.folder / "fired").exists())
+        return [int(word) for word in done.stdout.split()]
+
+    def test_a_failed_sync_drops_what_was_written_since_the_last_good_one(self):
+        errors = self.errors_of(f"sync store.log {errno.ENOSPC} 2 0", """
+            file = create("store/1.log")
+            os.write(file, b"aaaa")
+            attempt(os.fdatasync, file)
+            os.pwrite(file, b"bb", 0)
+            os.write(file, b"cc")
+            attempt(os.fdatasync, file)
+            os.write(file, b"dd")
+            attempt(os.fdatasync, file)
+        """)
+        self.assertEqual([0, errno.ENOSPC, 0], errors)
+        self.assertEqual(b"aaaa\0\0dd", (self.data / "store/1.log").read_bytes())
+
+    def test_a_failed_write_back_is_reported_by_the_next_sync(self):
+        errors = self.errors_of(f"sync_range_start store.log {errno.EIO} 1 0", """
+            file = create("store/1.log")
+            os.write(file, b"aa")
+            libc.sync_file_range(file, ctypes.c_long(0), ctypes.c_long(0), 2)
+            attempt(os.fsync, file)
+            attempt(os.fsync, file)
+        """)
+        self.assertEqual([errno.EIO, 0], errors)
+        self.assertEqual(b"\0\0", (self.data / "store/1.log").read_bytes())
+
+    def test_a_write_is_cut_short_before_it_fails(self):
+        errors = self.errors_of(f"write store.log {errno.EDQUOT} 1 0", """
+            file = create("store/1.log")
+            for content in (b"abcd", b"cd", b"e"):
+                attempt(os.write, file, content)
+        """)
+        self.assertEqual([0, errno.EDQUOT, 0], errors)
+        self.assertEqual(b"abe", (self.data / "store/1.log").read_bytes())
+
+    def test_a_lasting_fault_spreads_over_its_part_only(self):
+        errors = self.errors_of(f"create store.log {errno.EMFILE} 1 600000", """
+            for path in ("store/1.sst", "store/2.log", "store/3.sst", "journal/1.wal"):
+                attempt(create, path)
+        """)
+        self.assertEqual([0, errno.EMFILE, errno.EMFILE, 0], errors)
+
+    def test_a_failed_sync_of_a_directory_loses_its_names(self):
+        (self.data / "store/replaced").write_text("old")
+        (self.data / "store/removed").write_text("removed")
+        errors = self.errors_of(f"sync_directory store.directory {errno.EIO} 2 0", """
+            create("store/before")
+            attempt(sync_directory, "store")
+            os.write(create("store/new"), b"new")
+            os.rename("store/new", "store/replaced")
+            os.unlink("store/removed")
+            attempt(sync_directory, "store")
+            create("store/after")
+            attempt(sync_directory, "store")
+            create("store/unsynced")
+        """)
+        self.assertEqual([0, errno.EIO, 0], errors)
+        trace = [line.split("\t") for line in (self.folder / "trace").read_text().splitlines()]
+        lost_names.undo(lost_names.lost_changes(trace), self.data, self.folder / "kept")
+        self.assertEqual({"before": "", "replaced": "old", "removed": "removed", "after": ""},
+                         {path.name: path.read_text() for path in (self.data / "store").iterdir()})
+
+
+if __name__ == "__main__":
+    results.main()

@@ -1,0 +1,46 @@
+#include "tests/chaos/disks/sweep/places.h"
+
+#include <fnmatch.h>
+
+#include <array>
+#include <string>
+
+namespace kronika::sweep {
+namespace {
+
+struct Rule {
+  const char* pattern;  // as in a shell, but * also matches a slash
+  std::string_view place;
+};
+
+// The first rule that matches decides.
+constexpr std::array kRules = std::to_array<Rule>({
+    {"", "top.directory"},
+    {"journal", "journal.directory"},
+    {"journal/*.wal", "journal.file"},
+    {"journal/*", "journal.other"},
+    {"topics", "topics.directory"},
+    {"topics/*/*.log", "topics.segment"},
+    {"topics/*/*.log.*", "topics.segment"},
+    {"topics/*/*", "topics.side"},
+    {"topics/*", "topics.partition"},
+    {"store", "store.directory"},
+    {"store/*.log", "store.log"},
+    {"store/*.sst", "store.table"},
+    {"store/MANIFEST-*", "store.manifest"},
+    {"store/CURRENT", "store.current"},
+    {"store/[0-9]*.dbtmp", "store.current"},
+    {"store/*", "store.other"},
+    {"identity*", "top.identity"},
+});
+
+}  // namespace
+
+std::string_view PlaceOf(std::string_view path) {
+  const std::string terminated(path);
+  for (const Rule& rule : kRules)
+    if (::fnmatch(rule.pattern, terminated.c_str(), 0) == 0) return rule.place;
+  return "top.other";
+}
+
+}  // namespace kronika::sweep

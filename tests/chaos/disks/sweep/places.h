@@ -1,0 +1,20 @@
+// Names the kind of file that a path of a data directory is, so that one fault stands for all
+// files of that kind. A name is "part.kind". Each part has a name for files that no rule knows, so
+// a new kind of file joins the sweep by itself.
+//
+// Pure.
+#pragma once
+
+#include <string_view>
+
+namespace kronika::sweep {
+
+// `path` is relative to the data directory, which is "".
+std::string_view PlaceOf(std::string_view path);
+
+// The journal, the topics, the store, or the files beside them.
+inline std::string_view PartOf(std::string_view place) {
+  return place.substr(0, place.find('.'));
+}
+
+}  // namespace kronika::sweep

@@ -1,0 +1,146 @@
+#!/usr/bin/python3
+"""Makes each kind of file call of a real broker fail, in each place and with each error; trial.py says what must follow.
+
+    sweep.py                       a sample; with KRONIKA_TEST_FORM=long, all cases
+    sweep.py '*'                   all cases
+    sweep.py '*/store.*/sync/*'    the cases that match; cases.py explains their names
+
+KRONIKA_SWEEP_SEED draws another sample, and other calls to fail once.
+"""
+
+import argparse
+import fnmatch
+import os
+import queue
+import resource
+import shutil
+import sys
+import tempfile
+import time
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "support"))
+import cases
+import ports
+from cluster import BINARY, LONG_FORM, SANITIZED, Kronika
+from process import ROOT
+from swept_broker import LIBRARY
+from trial import NotFired, Trial, discover
+
+SEED = int(os.environ.get("KRONIKA_SWEEP_SEED", "1"))
+SAMPLE_CASES = 130
+DISCOVERIES = 3  # a point counts if each of these lives reaches it
+TRIES_TO_FIRE = 5
+JOB_BYTES = 300 << 20  # of files
+MEMORY_DISK = Path("/dev/shm")
+
+
+class Sweep:
+    def __init__(self, folder, options):
+        self.folder, self.options = folder, options
+        self.saved = {}
+        self.ports = queue.SimpleQueue()
+        for _ in range(options.jobs):
+            self.ports.put([ports.free_port() for _ in range(3)])
+
+    def find_points(self, lives):
+        """{point: the calls that each life makes there at least}"""
+        own = self.ports.get()
+        found = [discover(self.folder / "life", own, self.saved)]
+        for _ in range(lives - 1):
+            found.append(discover(self.folder / "again", own))
+            shutil.rmtree(self.folder / "again")
+        self.ports.put(own)
+        return {point: count for point in found[0] if (count := min(each.get(point, 0) for each in found))}
+
+    def run_case(self, case):
+        """Returns the outcome. The number of calls varies with timing, so further tries aim at earlier ones."""
+        for attempt in range(TRIES_TO_FIRE):
+            try:
+                return self._try(case._replace(nth=case.nth and max(case.nth >> attempt, 1)))
+            except NotFired:
+                continue
+        return self._fail(case, f"the fault did not fire in {TRIES_TO_FIRE} lives")
+
+    def _try(self, case):
+        own, folder = self.ports.get(), Path(tempfile.mkdtemp(dir=self.folder))
+        try:
+            outcome = Trial(case, folder, own, self.saved).run()
+            if self.options.verbose:
+                print(f"{outcome} {case}\n", end="", flush=True)
+            return outcome
+        except AssertionError as error:
+            if self.options.keep:
+                shutil.copytree(folder, self.options.keep / str(case).replace("/", "-"), dirs_exist_ok=True,
+                                ignore=shutil.ignore_patterns("data", "killed", "kept"))
+            return self._fail(case, error)
+        finally:
+            shutil.rmtree(folder)
+            self.ports.put(own)
+
+    @staticmethod
+    def _fail(case, reason):
+        program = f"KRONIKA_BIN={BINARY} " if "KRONIKA_BIN" in os.environ else ""
+        script = Path(__file__).resolve().relative_to(ROOT)
+        print(f"result: fail {case}: {reason}\n  repeat: {program}{script} {case}\n", end="", flush=True)
+        return "failed"
+
+    def choose_cases(self):
+        patterns = self.options.cases or (["*"] if LONG_FORM else [])
+        if patterns and not set("*?[") & set("".join(patterns)):
+            self.find_points(1)
+            return [cases.Case.parse(name) for name in patterns]
+        counts = self.find_points(DISCOVERIES)
+        every = cases.all_cases(counts, SEED)
+        print(f"the life has {len(counts)} points and {len(every)} cases; seed {SEED}", flush=True)
+        if not patterns:
+            return cases.sample(every, SEED, SAMPLE_CASES)
+        return [case for case in every if any(fnmatch.fnmatchcase(str(case), pattern) for pattern in patterns)]
+
+    def run(self):
+        begin = time.monotonic()
+        chosen = self.choose_cases()
+        assert chosen, "no case matches"
+        if self.options.list:
+            print(*chosen, sep="\n")
+            return True
+        pool = ThreadPoolExecutor(self.options.jobs)
+        try:
+            outcomes = Counter(pool.map(self.run_case, chosen))
+        finally:
+            pool.shutdown(cancel_futures=True)
+        cpu = sum(sum(resource.getrusage(who)[:2]) for who in (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
+        counts = ", ".join(f"{outcomes[name]} {name}" for name in ("served", "exited", "stopped", "failed"))
+        print(f"{len({case.point for case in chosen})} points, {len(chosen)} cases: {counts}; "
+              f"{time.monotonic() - begin:.0f} s, {cpu:.0f} s of CPU")
+        if not outcomes["failed"]:
+            print("result: pass disk_sweep")
+        return not outcomes["failed"]
+
+
+def missing():
+    if SANITIZED:
+        return "the sweep's library cannot be preloaded into a sanitized broker"
+    return Kronika.missing() or (None if LIBRARY.exists() else f"{LIBRARY.relative_to(ROOT)} is not built")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("cases", nargs="*", help="names of cases, or patterns as in a shell")
+    parser.add_argument("--jobs", type=int, default=6, help="cases that run side by side")
+    parser.add_argument("--keep", type=Path, metavar="DIR", help="copy the logs and the trace of each failed case there")
+    parser.add_argument("--list", action="store_true", help="only print the names of the cases")
+    parser.add_argument("--verbose", action="store_true", help="print each case's outcome")
+    options = parser.parse_args()
+    if reason := missing():
+        print(f"result: skip disk_sweep: {reason}")
+        return 0
+    in_memory = MEMORY_DISK.is_dir() and shutil.disk_usage(MEMORY_DISK).free >= (options.jobs + 1) * JOB_BYTES
+    with tempfile.TemporaryDirectory(prefix="kronika-test-", dir=MEMORY_DISK if in_memory else None) as folder:
+        return 0 if Sweep(Path(folder).resolve(), options).run() else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
