@@ -10,6 +10,12 @@ if(KRONIKA_TEST_BUILD)
   add_test(NAME chaos_fault_proxy_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/fault_proxy_test.py)
   set_tests_properties(chaos_fault_proxy_test PROPERTIES LABELS unit)
 
+  set(sweep /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/disks/sweep/sweep.py)
+  add_test(NAME chaos_disk_sweep COMMAND ${sweep})
+  set_tests_properties(chaos_disk_sweep PROPERTIES LABELS chaos DEPENDS "${quiet_tests}" PROCESSORS 2 COST 200)
+  add_test(NAME chaos_disk_sweep_at_scale COMMAND ${sweep} * --jobs 16)
+  set_tests_properties(chaos_disk_sweep_at_scale PROPERTIES LABELS "chaos;long" RUN_SERIAL ON)
+
   pkg_check_modules(RDKAFKA IMPORTED_TARGET rdkafka)
   if(RDKAFKA_FOUND)
     add_executable(chaos_load load.cc)

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Makes each kind of file call of a real broker fail, in each place and with each error; trial.py says what must follow.
 
-    sweep.py                       a sample; with KRONIKA_TEST_FORM=long, all cases
+    sweep.py                       a sample
     sweep.py '*'                   all cases
     sweep.py '*/store.*/sync/*'    the cases that match; cases.py explains their names
 
@@ -24,7 +24,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "support"))
 import cases
 import ports
-from cluster import BINARY, LONG_FORM, SANITIZED, Kronika
+from cluster import BINARY, SANITIZED, Kronika
 from process import ROOT
 from swept_broker import LIBRARY
 from trial import NotFired, Trial, discover
@@ -88,7 +88,7 @@ class Sweep:
         return "failed"
 
     def choose_cases(self):
-        patterns = self.options.cases or (["*"] if LONG_FORM else [])
+        patterns = self.options.cases
         if patterns and not set("*?[") & set("".join(patterns)):
             self.find_points(1)
             return [cases.Case.parse(name) for name in patterns]
@@ -123,13 +123,15 @@ class Sweep:
 def missing():
     if SANITIZED:
         return "the sweep's library cannot be preloaded into a sanitized broker"
+    if "KRONIKA_PEER_TRANSPORT" in os.environ:
+        return "the sweep's broker has no peers, so another transport changes nothing"
     return Kronika.missing() or (None if LIBRARY.exists() else f"{LIBRARY.relative_to(ROOT)} is not built")
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("cases", nargs="*", help="names of cases, or patterns as in a shell")
-    parser.add_argument("--jobs", type=int, default=6, help="cases that run side by side")
+    parser.add_argument("--jobs", type=int, default=4, help="cases that run side by side")
     parser.add_argument("--keep", type=Path, metavar="DIR", help="copy the logs and the trace of each failed case there")
     parser.add_argument("--list", action="store_true", help="only print the names of the cases")
     parser.add_argument("--verbose", action="store_true", help="print each case's outcome")
