@@ -30,6 +30,7 @@ void ReplacedSegments::RemoveOldest(LocalLog& log, Done<void> done) {
   const Replaced& first = runs_.front();
   std::vector<Step> steps;
   for (const auto& segment : first.old) {
+    if (oldest_is_removed_) break;
     for (const SegmentFile file : kSegmentFiles) {
       steps.emplace_back([&log, path = segment->Path(file)](Done<void> next) {
         log.environment.open_files.Forget(path);
@@ -38,13 +39,18 @@ void ReplacedSegments::RemoveOldest(LocalLog& log, Done<void> done) {
     }
   }
   if (first.fresh && !first.fresh->replaced_end()) {
-    steps.emplace_back(
-        [&log, fresh = first.fresh](Done<void> next) { log.FinalNames(fresh, std::move(next)); });
+    steps.emplace_back([this, &log, fresh = first.fresh](Done<void> next) {
+      oldest_is_removed_ = true;
+      log.FinalNames(fresh, std::move(next));
+    });
   }
   log.RunSteps(std::move(steps), [this, &log, done = std::move(done)](Status status) mutable {
     if (log.closed) return done(ShutDown());
     settling_ = false;
-    if (status) runs_.pop_front();
+    if (status) {
+      runs_.pop_front();
+      oldest_is_removed_ = false;
+    }
     done(std::move(status));
   });
 }

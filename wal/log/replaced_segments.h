@@ -46,6 +46,8 @@ class ReplacedSegments {
   Queue<Replaced> runs_;
   std::uint64_t last_ = 0;
   bool settling_ = false;
+  // Step 4 must not be repeated once step 5 has begun: the new files take the old ones' names.
+  bool oldest_is_removed_ = false;
 };
 
 }  // namespace kronika::wal

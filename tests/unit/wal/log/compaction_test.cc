@@ -55,6 +55,24 @@ TEST(Compaction, LeavesTheLastRecordOfEachKey) {
   EXPECT_TRUE(world.Verify());
 }
 
+// The second attempt must not take the renamed files for the old ones.
+TEST(Compaction, AFailedRemovalOrRenameIsRepeatedWithoutLoss) {
+  for (std::uint64_t skip = 0; skip < 40; ++skip) {
+    SCOPED_TRACE(skip);
+    CompactionWorld world(1);
+    Fill(world, 100, 10);
+    world.disk().Inject({.call = DiskFault::Call::kName, .path_part = ".index", .skip = skip});
+    IgnoreError(world.Compact(), "the fault may meet the pass itself");
+    world.Settle();
+    world.disk().ClearFaults();
+    world.log().SettleCompacted();
+    world.Settle();
+    world.Restart();
+    world.CheckAgainstModel(world.log(), 0);
+    EXPECT_TRUE(world.Verify());
+  }
+}
+
 TEST(Compaction, ASecondPassTakesTombstonesWhoseTimeIsUp) {
   CompactionWorld world(2);
   world.AppendKeyed({{{"gone", "1"}, {"stays", "1"}}});
