@@ -30,7 +30,7 @@ kronika_sources(kronika_base UNIT runtime
   crypto/crypto_pool.cc crypto/tls_reloader.cc net/socket_stream.cc net/tls_handshake.cc runtime/asio_loop.cc runtime/timer_heap.cc
   runtime/turn_meter.cc runtime/worker_pool.cc disk/posix_file.cc disk/posix_root.cc disk/thread_files.cc disk/uring.cc
   disk/uring_files.cc disk/make_files.cc disk/disk_pacer.cc disk/space_reclaimer.cc disk/copy_on_write.cc
-  disk/call_batcher.cc disk/group_sync.cc disk/background_rate.cc disk/paced_read.cc)
+  disk/call_batcher.cc disk/group_sync.cc disk/background_rate.cc disk/paced_read.cc disk/disk_monitor.cc disk/monitored_disk.cc)
 if(KRONIKA_TEST_BUILD)
   kronika_sources(kronika_base fake/faulty_files.cc)
 endif()

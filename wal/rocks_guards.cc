@@ -3,6 +3,7 @@
 
 #include <rocksdb/write_batch.h>
 
+#include <filesystem>
 #include <utility>
 
 #include "base/bytes.h"
@@ -65,6 +66,35 @@ IOStatus SyncCheckingFileSystem::NewDirectory(const std::string& path, const IOO
   if (status.ok())
     *directory = std::make_unique<SyncCheckingDirectory>(std::move(*directory), *this);
   return status;
+}
+
+IOStatus SyncCheckingFileSystem::FileExists(const std::string& path, const IOOptions& /*options*/,
+                                            IODebugContext* /*debug*/) {
+  std::error_code error;
+  if (std::filesystem::exists(path, error)) return IOStatus::OK();
+  return error ? IOStatus::IOError("While checking " + path, error.message())
+               : IOStatus::NotFound();
+}
+
+IOStatus SyncCheckingFileSystem::CreateDirIfMissing(const std::string& path,
+                                                    const IOOptions& options,
+                                                    IODebugContext* debug) {
+  const IOStatus exists = FileExists(path, options, debug);
+  return exists.IsNotFound() ? target()->CreateDirIfMissing(path, options, debug) : exists;
+}
+
+IOStatus SyncCheckingFileSystem::NewRandomAccessFile(
+    const std::string& path, const rocksdb::FileOptions& options,
+    std::unique_ptr<rocksdb::FSRandomAccessFile>* file, IODebugContext* debug) {
+  IOStatus status = target()->NewRandomAccessFile(path, options, file, debug);
+  const std::scoped_lock lock(mutex_);
+  if (!status.ok()) failed_open_ = status;
+  return status;
+}
+
+IOStatus SyncCheckingFileSystem::TakeFailedOpen() {
+  const std::scoped_lock lock(mutex_);
+  return std::exchange(failed_open_, IOStatus::OK());
 }
 
 IOStatus SyncCheckingFileSystem::OnSynced(const IOStatus& result) {

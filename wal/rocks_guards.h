@@ -28,14 +28,26 @@ class SyncCheckingFileSystem final : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus NewDirectory(const std::string& path, const rocksdb::IOOptions& options,
                                  std::unique_ptr<rocksdb::FSDirectory>* directory,
                                  rocksdb::IODebugContext* debug) override;
+  // RocksDB would report the errors of these three without their cause.
+  rocksdb::IOStatus FileExists(const std::string& path, const rocksdb::IOOptions& options,
+                               rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus CreateDirIfMissing(const std::string& path, const rocksdb::IOOptions& options,
+                                       rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus NewRandomAccessFile(const std::string& path,
+                                        const rocksdb::FileOptions& options,
+                                        std::unique_ptr<rocksdb::FSRandomAccessFile>* file,
+                                        rocksdb::IODebugContext* debug) override;
 
   // Takes the result of a sync, and returns what RocksDB is told.
   rocksdb::IOStatus OnSynced(const rocksdb::IOStatus& result);
   std::optional<std::string> failed_sync() const;
+  // The result of the last NewRandomAccessFile() that failed since this was asked; or OK.
+  rocksdb::IOStatus TakeFailedOpen();
 
  private:
   mutable std::mutex mutex_;
   std::optional<std::string> failed_sync_;
+  rocksdb::IOStatus failed_open_;
 };
 
 // Ends the replay of RocksDB's log at the first batch that does not follow its predecessor. RocksDB

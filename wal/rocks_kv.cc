@@ -32,10 +32,9 @@ using Pairs = std::vector<std::pair<std::string, std::string>>;
 
 // RocksDB has a code for few of the system's errors, but the system's words end its message.
 ErrorCode CodeOfSystemError(const rocksdb::Status& status) {
-  const std::string text = status.ToString();
+  const Error error{.text = status.ToString()};
   for (const int number : {EDQUOT, EMFILE, ENFILE}) {
-    if (text.ends_with(std::generic_category().message(number)))
-      return ErrnoError(number, "", "").code;
+    if (HasErrno(error, number)) return ErrnoError(number, "", "").code;
   }
   return status.IsNoSpace() ? ErrorCode::kNoSpace : ErrorCode::kIo;
 }
@@ -198,6 +197,9 @@ struct RocksKv::Store {
     auto status = options.read_only ? rocksdb::DB::OpenForReadOnly(rocks, path, &opened)
                                     : rocksdb::DB::Open(rocks, path, &opened);
     if (status.ok()) db.reset(opened);
+    // RocksDB takes a file that it cannot open for a bad option, or for corruption.
+    const rocksdb::Status cause = files->TakeFailedOpen();
+    if (!status.ok() && !cause.ok() && !cause.IsPathNotFound()) return cause;
     return status;
   }
 
@@ -266,6 +268,7 @@ void RocksKv::OnWritten(std::uint64_t last_over, const Status& status) {
   obstacle_.reset();
   if (last_over == 0 && !status) {
     obstacle_ = status.error();
+    refused_at_ = loop_.Now();
     scope_.RunAfter(kPause, [this] { StartWrite(); });
     return;
   }
@@ -277,6 +280,11 @@ void RocksKv::OnWritten(std::uint64_t last_over, const Status& status) {
     done(status);
   }
   if (!owner.ended() && !writing_ && !waiting.empty()) StartWrite();
+}
+
+// An attempt that takes longer than this hangs.
+std::optional<Error> RocksKv::Obstacle() const {
+  return loop_.Now() - refused_at_ < std::chrono::minutes(1) ? obstacle_ : std::nullopt;
 }
 
 Result<std::optional<std::string>> RocksKv::Get(std::string_view key) const {

@@ -50,7 +50,7 @@ class RocksKv final : public Kv {
   Result<std::optional<std::string>> Get(std::string_view key) const override;
   Result<std::vector<std::pair<std::string, std::string>>> Scan(
       std::string_view prefix) const override;
-  std::optional<Error> Obstacle() const override { return obstacle_; }
+  std::optional<Error> Obstacle() const override;
 
  private:
   struct Store;
@@ -62,6 +62,7 @@ class RocksKv final : public Kv {
   Loop& loop_;
   bool writing_ = false;
   std::optional<Error> obstacle_;
+  Instant refused_at_;
   std::unique_ptr<WorkerPool> thread_;
   Scope scope_{loop_};
 };

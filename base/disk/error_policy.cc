@@ -35,6 +35,14 @@ Error FailedSync(Error cause) {
   return cause;
 }
 
+bool HasErrno(const Error& error, int number) {
+  return error.text.contains(": " + std::generic_category().message(number));
+}
+
+bool RestartMayHelp(const Error& error) {
+  return error.code == ErrorCode::kTimedOut || HasErrno(error, ENOSPC) || HasErrno(error, EDQUOT);
+}
+
 DiskReaction JudgeDiskError(DiskCallKind call, const Error& error) {
   if (error.code == ErrorCode::kBusy) return DiskReaction::kWaitForDescriptor;
   if (call == DiskCallKind::kRead) return DiskReaction::kReport;

@@ -32,6 +32,12 @@ Error ErrnoError(int number, std::string text, std::string where);
 // the pages that it could not write as clean, so a second sync would succeed without them.
 Error FailedSync(Error cause);
 
+// Whether the system call behind `error` failed with that errno value, which its code may not tell.
+bool HasErrno(const Error& error, int number);
+
+// Whether the error that ends a broker may be gone after a restart, without a repair of the disk.
+bool RestartMayHelp(const Error& error);
+
 // A kSync call can lack room or a descriptor only before it syncs, since FailedSync() is kIo.
 DiskReaction JudgeDiskError(DiskCallKind call, const Error& error);
 

@@ -8,59 +8,7 @@
 namespace kronika {
 namespace {
 
-constexpr Duration kDescriptorPause = std::chrono::milliseconds(50);
-constexpr Duration kRoomPause = std::chrono::milliseconds(500);
 constexpr std::uint64_t kSmallWriteBytesMax = 128 << 10;
-
-bool IsFull(const Error& error) {
-  return error.code == ErrorCode::kNoSpace;
-}
-
-// With waits_for_room it is done again from its beginning until the disk has room for it.
-struct PatientWrite {
-  Loop& loop;
-  std::shared_ptr<WorkerPool> pool;
-  std::shared_ptr<CallBatcher> batcher;
-  std::shared_ptr<RealHandle> handle;  // `open` is read on the loop only
-  std::uint64_t position = 0;
-  Slices slices;
-  Durability durability = Durability::kBuffered;
-  Done<void> done;
-
-  Status Execute(Durability as) const { return handle->file->Write(position, slices, as); }
-};
-
-void Begin(std::shared_ptr<PatientWrite> owned) {
-  const PatientWrite& write = *owned;
-  auto finish = [owned = std::move(owned)](Status status) {
-    if (!owned->handle->open) return;
-    if (status || !IsFull(status.error()) || !owned->handle->waits_for_room)
-      return owned->done(std::move(status));
-    owned->loop.RunAfter(kRoomPause, [owned] {
-      if (owned->handle->open) Begin(owned);
-    });
-  };
-  const std::uint64_t bytes = TotalSize(write.slices);
-  const bool synced = write.durability == Durability::kSynced;
-  if (write.batcher && bytes <= kSmallWriteBytesMax) {
-    DiskCall call{.work = [&write] { return write.Execute(Durability::kBuffered); },
-                  .bytes = bytes,
-                  .done = std::move(finish)};
-    if (synced) call.sync.file = write.handle->file;
-    write.batcher->Submit(synced ? DiskLane::kSyncedWrites : DiskLane::kUnsynced, std::move(call));
-  } else if (write.batcher && synced) {
-    write.batcher->Submit(DiskLane::kSyncedWrites,
-                          {.work = [&write] { return write.Execute(Durability::kSynced); },
-                           .bytes = CallBatcher::kBatchBytesMax,  // a batch of its own
-                           .done = std::move(finish)});
-  } else {
-    write.pool->Submit([&write, finish = std::move(finish)]() mutable {
-      write.loop.Post([status = write.Execute(write.durability), finish = std::move(finish)] {
-        finish(status);
-      });
-    });
-  }
-}
 
 }  // namespace
 
@@ -75,8 +23,6 @@ ThreadFiles::ThreadFiles(std::unique_ptr<PosixRoot> root, const RealFilesOptions
       pool_(std::make_shared<WorkerPool>(
           "files", options.threads + (options.batching ? CallBatcher::kThreads : 0))),
       pacer_(options.pacer),
-      log_(options.log),
-      waits_for_room_(options.waits_for_room),
       root_(std::move(root)) {
   if (options.batching)
     batcher_ = std::make_shared<CallBatcher>(loop, pool_, root_, options.batching);
@@ -90,22 +36,15 @@ ThreadFiles::~ThreadFiles() {
 }
 
 std::unique_ptr<File> ThreadFiles::Wrap(std::shared_ptr<PosixFile> file) {
-  auto wrapped = std::make_unique<ThreadFile>(loop_, pool_, std::move(file), pacer_, batcher_);
-  if (waits_for_room_) wrapped->WaitForRoom();
-  return wrapped;
+  return std::make_unique<ThreadFile>(loop_, pool_, std::move(file), pacer_, batcher_);
 }
 
 // Runs `call` on the pool and completes on the loop, unless this object is gone by then.
 template <class T, class Call>
 void ThreadFiles::Run(Done<T> done, Call call) {
-  pool_->Submit([this, loop = &loop_, owner = scope_.watch(), root = root_, done = std::move(done),
+  pool_->Submit([loop = &loop_, root = root_, done = scope_.Guard(std::move(done)),
                  call = std::move(call)]() mutable {
-    Result<T> result = call(*root);
-    loop->Post([this, owner = std::move(owner), done = std::move(done), call = std::move(call),
-                result = std::move(result)]() mutable {
-      if (owner.ended()) return;
-      if (!result && MayWait(result.error()))
-        return TryAgain<T>(result.error(), std::move(done), std::move(call));
+    loop->Post([done = std::move(done), result = Result<T>(call(*root))]() mutable {
       done(std::move(result));
     });
   });
@@ -124,35 +63,11 @@ void ThreadFiles::RunBatched(Done<T> done, Call call) {
     state->result = state->call(*root);
     return Status();
   };
-  auto finish = [this, state, done = std::move(done)](const Status&) mutable {
-    if (!state->result && MayWait(state->result.error()))
-      return TryAgain<T>(state->result.error(), std::move(done), std::move(state->call));
+  auto finish = [state, done = std::move(done)](const Status&) mutable {
     done(std::move(state->result));
   };
   batcher_->Submit(DiskLane::kUnsynced,
                    {.work = std::move(work), .done = scope_.Guard(std::move(finish))});
-}
-
-bool ThreadFiles::MayWait(const Error& error) const {
-  if (waits_for_room_ && IsFull(error)) return true;
-  return error.code == ErrorCode::kBusy;  // no file descriptor is free
-}
-
-// Nothing was done yet: whoever is refused a descriptor, or a name for want of room, made nothing.
-template <class T, class Call>
-void ThreadFiles::TryAgain(const Error& why, Done<T> done, Call call) {
-  const bool full = why.code == ErrorCode::kNoSpace;
-  const auto waits = full ? std::nullopt : descriptor_waits_.Next(loop_.Now());
-  if (waits && log_ != nullptr) {
-    log_->Warn(
-        "out of file descriptors; file operations delayed since the last report: {} ({}: {}); "
-        "raise the hard limit of open files (ulimit -Hn, LimitNOFILE=)",
-        *waits, why.where, why.text);
-  }
-  scope_.RunAfter(full ? kRoomPause : kDescriptorPause,
-                  [this, done = std::move(done), call = std::move(call)]() mutable {
-                    Run<T>(std::move(done), std::move(call));
-                  });
 }
 
 void ThreadFiles::Open(std::string path, OpenOptions options, Done<std::unique_ptr<File>> done) {
@@ -238,12 +153,7 @@ void ThreadFiles::SyncDir(std::string path, Done<void> done) {
     return root.SyncDir(path);
   };
   if (!batcher_ || !CheckPath(path)) return Run(std::move(done), std::move(alone));
-  auto finish = [this, alone = std::move(alone), done = std::move(done)](Status status) mutable {
-    if (!status && MayWait(status.error()))
-      return TryAgain<void>(status.error(), std::move(done), std::move(alone));
-    done(std::move(status));
-  };
-  DiskCall call{.bytes = kBlockBytes, .done = scope_.Guard(std::move(finish))};
+  DiskCall call{.bytes = kBlockBytes, .done = scope_.Guard(std::move(done))};
   call.sync.directory = std::move(path);
   batcher_->Submit(DiskLane::kSyncs, std::move(call));
 }
@@ -267,11 +177,18 @@ void ThreadFile::Run(Done<T> done, Call call) {
   pool_->Submit(
       [loop = &loop_, handle = handle_, done = std::move(done), call = std::move(call)]() mutable {
         Result<T> result = call(*handle->file);
-        loop->Post([handle = std::move(handle), done = std::move(done),
+        // `call` goes along, so that the slices of a write are released on the loop.
+        loop->Post([handle = std::move(handle), done = std::move(done), call = std::move(call),
                     result = std::move(result)]() mutable {
           if (handle->open) done(std::move(result));
         });
       });
+}
+
+Done<void> ThreadFile::WhileOpen(Done<void> done) const {
+  return [handle = handle_, done = std::move(done)](Status status) mutable {
+    if (handle->open) done(std::move(status));
+  };
 }
 
 Done<void> ThreadFile::TellPacer(std::uint64_t bytes, Durability durability, Done<void> done) {
@@ -288,14 +205,22 @@ void ThreadFile::Write(std::uint64_t position, Slices slices, Durability durabil
   const std::uint64_t bytes = TotalSize(slices);
   done = TellPacer(bytes, durability, std::move(done));
   unsynced_bytes_ = durability == Durability::kSynced ? 0 : unsynced_bytes_ + bytes;
-  if (batcher_ || handle_->waits_for_room) {
-    return Begin(std::make_shared<PatientWrite>(PatientWrite{loop_, pool_, batcher_, handle_,
-                                                             position, std::move(slices),
-                                                             durability, std::move(done)}));
+  const bool synced = durability == Durability::kSynced;
+  const bool is_small = bytes <= kSmallWriteBytesMax;
+  if (!batcher_ || (!is_small && !synced)) {
+    return Run(std::move(done),
+               [position, slices = std::move(slices), durability](PosixFile& file) {
+                 return file.Write(position, slices, durability);
+               });
   }
-  Run(std::move(done), [position, slices = std::move(slices), durability](PosixFile& file) {
-    return file.Write(position, slices, durability);
-  });
+  // A small write shares its sync with others. A large one is a batch of its own.
+  DiskCall call{.work = [file = handle_->file, position, slices = std::move(slices),
+                         as = is_small ? Durability::kBuffered
+                                       : durability] { return file->Write(position, slices, as); },
+                .bytes = is_small ? bytes : CallBatcher::kBatchBytesMax,
+                .done = WhileOpen(std::move(done))};
+  if (synced && is_small) call.sync.file = handle_->file;
+  batcher_->Submit(synced ? DiskLane::kSyncedWrites : DiskLane::kUnsynced, std::move(call));
 }
 
 void ThreadFile::Read(std::uint64_t position, std::size_t size, Done<Slice> done) {
@@ -329,9 +254,7 @@ void ThreadFile::Sync(Done<void> done) {
   if (!batcher_) return Run(std::move(done), [](PosixFile& file) { return file.Sync(); });
   // Of a longer run of writes, all but the end is on its way to the disk already.
   DiskCall call{.bytes = std::min(std::exchange(unsynced_bytes_, 0), kSmallWriteBytesMax),
-                .done = [handle = handle_, done = std::move(done)](Status status) mutable {
-                  if (handle->open) done(std::move(status));
-                }};
+                .done = WhileOpen(std::move(done))};
   call.sync.file = handle_->file;
   batcher_->Submit(DiskLane::kSyncs, std::move(call));
 }

@@ -3,8 +3,7 @@
 //
 // Called on the loop it was made with.
 // 1. A call runs on the pool, alone or in a batch, and completes on the loop, which never blocks.
-//    One that finds no descriptor left waits for it: that says nothing of the disk.
-//    With waits_for_room the same goes for room on the disk.
+//    It is made once; a DiskMonitor repeats those that lack room or a descriptor.
 // 2. A File that is destroyed drops its completions; its descriptor is closed when the last call
 //    under way has ended.
 // 3. The Files waits for the calls under way when it goes, since their completions may own a File;
@@ -19,9 +18,7 @@
 #include "base/disk/disk_pacer.h"
 #include "base/disk/files.h"
 #include "base/disk/posix_file.h"
-#include "base/log.h"
 #include "base/loop.h"
-#include "base/rarely.h"
 #include "base/runtime/worker_pool.h"
 #include "base/scope.h"
 
@@ -30,9 +27,6 @@ namespace kronika {
 struct RealFilesOptions {
   std::string root;         // made with its parents if missing
   std::size_t threads = 4;  // calls that may wait for the disk at once
-  Log* log = nullptr;       // told when calls have to wait for descriptors; outlives the object
-  // On a full disk writes and new files wait until there is room, instead of failing.
-  bool waits_for_room = false;
   // Paces reads. It takes direct files for the journal's, and the others for segments.
   // A journal on another device than the segments gets none, and then no read is throttled.
   std::shared_ptr<DiskPacer> pacer = nullptr;
@@ -45,7 +39,6 @@ struct RealFilesOptions {
 struct RealHandle {
   std::shared_ptr<PosixFile> file;
   bool open = true;
-  bool waits_for_room = false;
 };
 
 class ThreadFiles : public Files {
@@ -80,14 +73,8 @@ class ThreadFiles : public Files {
   void Run(Done<T> done, Call call);
   template <class T, class Call>
   void RunBatched(Done<T> done, Call call);
-  bool MayWait(const Error& error) const;
-  template <class T, class Call>
-  void TryAgain(const Error& why, Done<T> done, Call call);
   void Deliver(Result<std::shared_ptr<PosixFile>> file, Callback<std::unique_ptr<File>> done);
 
-  Log* const log_;
-  const bool waits_for_room_;
-  Rarely descriptor_waits_;
   const std::shared_ptr<const PosixRoot> root_;
   std::shared_ptr<CallBatcher> batcher_;  // may be null
   Scope scope_{loop_};
@@ -109,8 +96,6 @@ class ThreadFile : public File {
   void Truncate(std::uint64_t size, Done<void> done) override;
   std::uint64_t Size() const override { return handle_->file->size(); }
   void ExpectReads(bool expected) override { handle_->file->ExpectReads(expected); }
-  // As RealFilesOptions::waits_for_room; before the first write.
-  void WaitForRoom() { handle_->waits_for_room = true; }
 
  protected:
   // Of a write that begins; returns its completion.
@@ -122,6 +107,7 @@ class ThreadFile : public File {
  private:
   template <class T, class Call>
   void Run(Done<T> done, Call call);
+  Done<void> WhileOpen(Done<void> done) const;
 
   const std::shared_ptr<WorkerPool> pool_;
   const std::shared_ptr<DiskPacer> pacer_;

@@ -13,9 +13,7 @@ constexpr Duration kSymptomLasts = std::chrono::seconds(5);
 constexpr Duration kJournalOverdue = std::chrono::seconds(10);
 constexpr Duration kJournalRecovered = std::chrono::seconds(2);
 
-// File systems refuse writes some time before they report no free byte.
 constexpr std::uint64_t kFullBelowBytes = 1 << 20;
-constexpr std::uint64_t kMayBeFullBelowBytes = 64 << 20;
 
 constexpr std::size_t kWriteSamplesMax = 60;
 constexpr Duration kWriteSampleLife = std::chrono::minutes(1);
@@ -32,7 +30,50 @@ constexpr Duration kBucketPatienceAfterOutage = std::chrono::seconds(20);
 // circles.
 constexpr Duration kBucketDoubt = std::chrono::minutes(10);
 
+std::string DescribeShortDisk(BrokerId broker, const std::optional<DiskShortage>& shortage) {
+  const char* advice = "free some, or run `kronika topic alter TOPIC -c retention.bytes=N`";
+  if (!shortage) return fmt::format("broker {} is low on disk space; {}", broker.value, advice);
+  if (shortage->resource == DiskResource::kInodes)
+    advice = "free inodes, for example with `kronika topic delete TOPIC --now`";
+  if (shortage->resource == DiskResource::kQuota)
+    advice = "raise the quota, or run `kronika topic alter TOPIC -c retention.bytes=N`";
+  return fmt::format("broker {} is low on disk space: its disk {}; {}", broker.value,
+                     shortage->Describe(), advice);
+}
+
+// cmd/cli/health.cc matches "broker N serves no clients".
+std::string DescribeHang(BrokerId broker, std::string_view what, const std::string& oldest_call) {
+  return fmt::format(
+      "broker {0} serves no clients because {1} hangs{2}; check its disk, and run `kronika broker "
+      "can-stop {0}` against another broker before you restart it",
+      broker.value, what, oldest_call.empty() ? "" : " (oldest open call: " + oldest_call + ")");
+}
+
 }  // namespace
+
+std::string_view Name(DiskResource resource) {
+  switch (resource) {
+    case DiskResource::kBytes:
+      return "bytes";
+    case DiskResource::kInodes:
+      return "inodes";
+    case DiskResource::kQuota:
+      return "quota";
+  }
+  std::unreachable();
+}
+
+std::string DiskShortage::Describe() const {
+  switch (resource) {
+    case DiskResource::kBytes:
+      return "is full (" + refusal + ")";
+    case DiskResource::kInodes:
+      return "is out of inodes (" + refusal + ")";
+    case DiskResource::kQuota:
+      return "is over its quota (" + refusal + ")";
+  }
+  std::unreachable();
+}
 
 std::string_view Name(UnfitReason reason) {
   switch (reason) {
@@ -46,6 +87,8 @@ std::string_view Name(UnfitReason reason) {
       return "hanging_segments";
     case UnfitReason::kJournalHangs:
       return "hanging_journal";
+    case UnfitReason::kCheckpointHangs:
+      return "hanging_checkpoint";
   }
   std::unreachable();
 }
@@ -70,17 +113,13 @@ std::string DescribeUnfit(BrokerId broker, UnfitReason reason, const FitnessRepo
           "status`",
           broker.value, report.bucket_problem);
     case UnfitReason::kShortDisk:
-      return fmt::format(
-          "broker {} is low on disk space; free some, or run `kronika topic alter TOPIC -c "
-          "retention.bytes=N`",
-          broker.value);
+      return DescribeShortDisk(broker, report.shortage);
     case UnfitReason::kSegmentsHang:
+      return DescribeHang(broker, "a write to a segment", report.oldest_call);
     case UnfitReason::kJournalHangs:
-      // cmd/cli/health.cc matches "broker N serves no clients".
-      return fmt::format(
-          "broker {0} serves no clients because a write to {1} hangs; check its disk, and run "
-          "`kronika broker can-stop {0}` against another broker before you restart it",
-          broker.value, reason == UnfitReason::kJournalHangs ? "its journal" : "a segment");
+      return DescribeHang(broker, "a write to its journal", report.oldest_call);
+    case UnfitReason::kCheckpointHangs:
+      return DescribeHang(broker, "a checkpoint", report.oldest_call);
   }
   std::unreachable();
 }
@@ -146,12 +185,20 @@ void FitnessJudge::JudgeDisk(const Symptoms& own, const FitnessReports& peers, I
   const bool journal_overdue = now - own.journal_write_since.value_or(now) >
                                (journal_hangs_.on ? kJournalRecovered : kJournalOverdue);
   std::uint64_t needed_bytes = kFullBelowBytes * (reasons.Has(UnfitReason::kShortDisk) ? 2 : 1);
-  if (journal_overdue || own.segment_write_overdue) needed_bytes = kMayBeFullBelowBytes;
+  const bool overdue = journal_overdue || own.segment_write_overdue || own.checkpoint_overdue;
+  if (overdue) needed_bytes = kMayBeFullBelowBytes;
   const bool full = own.free_bytes < needed_bytes;
-  reasons.Set(UnfitReason::kShortDisk, full);
+  reasons.Set(UnfitReason::kShortDisk, full || own.shortage);
+  report_.shortage = own.shortage;
   reasons.Set(UnfitReason::kJournalHangs, journal_hangs_.Update(journal_overdue && !full));
   reasons.Set(UnfitReason::kSegmentsHang,
               segments_hang_.Update(own.segment_write_overdue && !full));
+  // A checkpoint needs the other two, and adds nothing to their news.
+  const bool alone = !journal_overdue && !own.segment_write_overdue;
+  reasons.Set(
+      UnfitReason::kCheckpointHangs,
+      checkpoint_hangs_.Update(own.checkpoint_overdue && !full && (alone || checkpoint_hangs_.on)));
+  if (overdue || !reasons.Hangs()) report_.oldest_call = overdue ? own.oldest_call : "";
   reasons.Set(UnfitReason::kSlowDisk, slow_.Update(IsSlowerThanMost(peers)));
 }
 

@@ -4,7 +4,8 @@
 //
 // Pure: time is passed in. Source: decision 0058. No safety property rests on it.
 // 1. Durations are counted in samples, so a process that was paused finds nothing overdue.
-// 2. A write that is overdue on a full disk waits for room: the disk is short, and does not hang.
+// 2. A write that is overdue on a nearly full disk waits for room inside the file system: the disk
+//    is short, and does not hang.
 #pragma once
 
 #include <array>
@@ -29,11 +30,31 @@ enum class UnfitReason : std::uint8_t {
   kShortDisk = 2,
   kSegmentsHang = 3,
   kJournalHangs = 4,
+  kCheckpointHangs = 5,
 };
-inline constexpr std::array kUnfitReasons = {UnfitReason::kSlowDisk, UnfitReason::kNoBucket,
-                                             UnfitReason::kShortDisk, UnfitReason::kSegmentsHang,
-                                             UnfitReason::kJournalHangs};
+inline constexpr std::array kUnfitReasons = {
+    UnfitReason::kSlowDisk,     UnfitReason::kNoBucket,     UnfitReason::kShortDisk,
+    UnfitReason::kSegmentsHang, UnfitReason::kJournalHangs, UnfitReason::kCheckpointHangs};
+inline constexpr std::array kHangReasons = {UnfitReason::kJournalHangs, UnfitReason::kSegmentsHang,
+                                            UnfitReason::kCheckpointHangs};
 std::string_view Name(UnfitReason reason);
+
+// File systems refuse or delay writes some time before they report no free byte.
+inline constexpr std::uint64_t kMayBeFullBelowBytes = 64 << 20;
+
+enum class DiskResource : std::uint8_t { kBytes, kInodes, kQuota };
+inline constexpr std::array kDiskResources = {DiskResource::kBytes, DiskResource::kInodes,
+                                              DiskResource::kQuota};
+std::string_view Name(DiskResource resource);
+
+// What writes are waiting for.
+struct DiskShortage {
+  DiskResource resource = DiskResource::kBytes;
+  std::string refusal;  // the path and the kernel's error
+
+  // Completes "the disk ...".
+  std::string Describe() const;
+};
 
 // What a partition suffers under a leader, from the least to the worst.
 enum class Impairment : std::uint8_t { kNone, kSlow, kNoBucket, kNoWrites, kNoClients };
@@ -43,7 +64,10 @@ struct UnfitReasons {
 
   bool any() const { return bits != 0; }
   bool Has(UnfitReason reason) const { return (bits & BitOf(reason)) != 0; }
-  bool Hangs() const { return Has(UnfitReason::kSegmentsHang) || Has(UnfitReason::kJournalHangs); }
+  bool Hangs() const {
+    return Has(UnfitReason::kSegmentsHang) || Has(UnfitReason::kJournalHangs) ||
+           Has(UnfitReason::kCheckpointHangs);
+  }
   void Set(UnfitReason reason, bool on) {
     bits = on ? bits | BitOf(reason) : bits & ~BitOf(reason);
   }
@@ -59,7 +83,10 @@ struct Symptoms {
   std::optional<Instant> journal_write_since = {};  // none: no write is under way
   std::uint64_t journal_writes = 0;                 // completed
   bool segment_write_overdue = false;
+  bool checkpoint_overdue = false;
+  std::string oldest_call = {};  // on the broker's own disks; empty: none has been open for long
   std::uint64_t free_bytes = UINT64_MAX;
+  std::optional<DiskShortage> shortage = {};
   std::string bucket_problem = {};  // empty: none
   BucketAccess bucket = BucketAccess::kUnknown;
 };
@@ -70,6 +97,8 @@ struct FitnessReport {
   std::optional<Duration> write_time = {};  // of the journal; none: it wrote too little lately
   std::string bucket_problem = {};
   BucketAccess bucket = BucketAccess::kUnknown;
+  std::string oldest_call = {};               // while something hangs
+  std::optional<DiskShortage> shortage = {};  // peers are not told
 };
 using FitnessReports = std::map<BrokerId, FitnessReport>;
 
@@ -110,7 +139,7 @@ class FitnessJudge {
   std::uint64_t journal_writes_ = 0;
   std::deque<WriteSample> writes_;
   bool writes_are_long_ = false;
-  Debounced slow_, journal_hangs_, segments_hang_;
+  Debounced slow_, journal_hangs_, segments_hang_, checkpoint_hangs_;
   Duration alone_without_bucket_{};
   bool outage_was_shared_ = false;
   Instant bucket_doubted_until_;

@@ -45,7 +45,7 @@ UnfitReasons FitnessMonitor::Of(BrokerId broker) const {
 
 std::string FitnessMonitor::WhyHanging(BrokerId broker) const {
   const FitnessReport& report = ReportOf(broker);
-  for (const UnfitReason reason : {UnfitReason::kJournalHangs, UnfitReason::kSegmentsHang}) {
+  for (const UnfitReason reason : kHangReasons) {
     if (report.reasons.Has(reason)) return DescribeUnfit(broker, reason, report);
   }
   return "";
@@ -113,7 +113,12 @@ void FitnessMonitor::ExchangeReports() {
 Slice FitnessMonitor::EncodeReport() const {
   const FitnessReport& report = judge_.report();
   wire::FitnessReport out;
-  out.set_reasons(report.reasons.bits);
+  // Release 0.4.0 knows a hanging checkpoint as a hanging segment.
+  UnfitReasons for_older = report.reasons;
+  if (for_older.Has(UnfitReason::kCheckpointHangs)) for_older.Set(UnfitReason::kSegmentsHang, true);
+  out.set_reasons(for_older.bits);
+  out.set_exact_reasons(report.reasons.bits);
+  out.set_oldest_call(report.oldest_call);
   if (report.write_time)
     out.set_write_ms(static_cast<std::uint32_t>(*report.write_time / std::chrono::milliseconds(1)));
   out.set_bucket_problem(report.bucket_problem);
@@ -124,7 +129,9 @@ Slice FitnessMonitor::EncodeReport() const {
 void FitnessMonitor::TakeReport(BrokerId peer, const Slice& payload) {
   const auto in = DecodePayload<wire::FitnessReport>(payload.bytes());
   if (!in) return;
-  FitnessReport report{.reasons = {in->reasons()}, .bucket_problem = in->bucket_problem()};
+  FitnessReport report{.reasons = {in->has_exact_reasons() ? in->exact_reasons() : in->reasons()},
+                       .bucket_problem = in->bucket_problem(),
+                       .oldest_call = in->oldest_call()};
   if (in->has_write_ms()) report.write_time = std::chrono::milliseconds(in->write_ms());
   if (in->bucket_access() <= std::to_underlying(BucketAccess::kFails))
     report.bucket = static_cast<BucketAccess>(in->bucket_access());

@@ -45,6 +45,7 @@ class FitnessMonitor {
 
   UnfitReasons Of(BrokerId broker) const;
   UnfitReasons own() const { return Of(environment_.self); }
+  const std::optional<DiskShortage>& shortage() const { return judge_.report().shortage; }
   // Known only while this broker has a problem with the bucket.
   bool CanUseBucket(BrokerId peer) const { return ReportOf(peer).bucket == BucketAccess::kWorks; }
   // Empty unless the broker's writes hang.

@@ -15,6 +15,7 @@
 #include "broker/node/controller_parts.h"
 #include "broker/node/health_warnings.h"
 #include "broker/node/leader_parts.h"
+#include "broker/node/local_disk.h"
 #include "broker/node/stored_state.h"
 #include "broker/recovery/survivor.h"
 #include "broker/replicas/deletion_guard.h"
@@ -26,10 +27,11 @@
 namespace kronika::broker {
 namespace {
 
-void TellGroups(raft::GroupManager& groups, const metadata::Image& image) {
+void FollowImage(raft::GroupManager& groups, ReceiptKv& store, const metadata::Image& image) {
   groups.peers().SetMetadataIndex(image.applied.value);
   groups.peers().SetGeneration(image.generation);
   if (image.format_version >= metadata::kVersionOfTermIdentities) groups.DrawIdentities();
+  if (image.format_version >= metadata::kVersionOfReceipts) store.Enable();
 }
 
 // Each log learns when a checkpoint has made its manifest durable.
@@ -41,13 +43,12 @@ std::function<Thunk(GroupId)> TellLogs(Replicas& replicas) {
   };
 }
 
-FitnessMonitor::Observe SymptomsOf(Broker& broker, const SegmentSink& segments) {
+FitnessMonitor::Observe SymptomsOf(Broker& broker, LocalDisk& disk, const SegmentSink& segments) {
   const auto probe = std::make_shared<BucketProbe>(broker.bucket_parts());
-  return [&broker, &segments, probe](bool test_bucket) {
+  return [&broker, &disk, &segments, probe](bool test_bucket) {
     const wal::JournalStatus journal = broker.journal().status();
-    Symptoms out{.journal_write_since = journal.write_since,
-                 .journal_writes = journal.commits,
-                 .segment_write_overdue = segments.Hangs() || broker.checkpointer().Hangs()};
+    Symptoms out{.journal_write_since = journal.write_since, .journal_writes = journal.commits};
+    disk.Observe({segments.Hangs(), broker.checkpointer().Stalled()}, out);
     if (const auto& space = broker.disk().space()) out.free_bytes = space->free_bytes;
     probe->Observe(test_bucket, out);
     return out;
@@ -76,29 +77,46 @@ BrokerMirrors::Environment MirrorEnvironmentOf(Broker& broker, Loop& loop, Log& 
           .broker_defaults = broker.config().broker_defaults};
 }
 
-Files& DataFilesOf(const BrokerSeams& seams) {
-  return seams.data_files != nullptr ? *seams.data_files : seams.journal_files;
+// Identity and ballast stay unmonitored: a failure ends the start, or discards the file.
+BrokerSeams Through(LocalDisk& disk, const BrokerSeams& seams) {
+  return {seams.loop,
+          disk.journal(),
+          disk.segments(),
+          disk.store(),
+          seams.transport,
+          seams.rng,
+          seams.log,
+          seams.workers,
+          seams.checkers,
+          seams.objects,
+          seams.data_files != nullptr ? seams.data_files : &seams.journal_files,
+          seams.validators};
 }
 
 }  // namespace
 
 Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
-    : seams_(seams),
+    : local_disk_(
+          new LocalDisk({seams.loop, seams.log, seams.journal_files, seams.segment_files, seams.kv,
+                         [this](const Error& error) {
+                           if (started_) Fatal(error);  // the start fails by itself
+                         }})),
+      seams_(Through(*local_disk_, seams)),
       config_(std::move(config)),
       hooks_(std::move(hooks)),
       settings_(metadata::ResolveBrokerSettings(config_.broker_defaults)),
       audit_(std::make_unique<AuditLog>(&seams_.loop, &seams_.log)),
       recent_rights_(std::make_unique<RecentRights>()),
-      lives_(DataFilesOf(seams_), config_.identity),
+      lives_(*seams_.data_files, config_.identity),
       peer_memory_(seams_.loop, seams_.kv, seams_.log),
       lifecycle_(config_.self, seams_.log,
                  [this](BrokerId peer) {
                    return groups_->peers().HeardWithin(peer, Exclusion::kSilence);
                  }),
-      ballast_(DataFilesOf(seams_), seams_.log, config_.ballast_bytes, config_.disk_reserve_bytes),
+      ballast_(*seams_.data_files, seams_.log, config_.ballast_bytes, config_.disk_reserve_bytes),
       disk_(seams_.loop, seams_.segment_files, seams_.log, config_.disk_reserve_bytes) {
   disk_.SetTold([this](std::uint64_t free_bytes) {
-    ballast_.OnFree(free_bytes);
+    if (!local_disk_->lacks_inodes()) ballast_.OnFree(free_bytes);
     if (!started_ || fatal_) return;
     AskToDiscard(discards_->Choose(*Image(), free_bytes), free_bytes, *admin_, seams_.loop,
                  seams_.log);
@@ -118,7 +136,8 @@ Broker::~Broker() {
 
 void Broker::Start(Done<void> done) {
   auto stored = std::make_shared<StoredState>(config_.self);
-  Status status = peer_memory_.Load();
+  Status status = local_disk_->store().Load();
+  if (status) status = peer_memory_.Load();
   if (status) status = stored->Load(seams_.kv);
   if (status) return OpenJournal(std::move(stored), std::move(done));
   seams_.loop.Post([done = std::move(done), status]() mutable { done(std::move(status)); });
@@ -189,7 +208,7 @@ void Broker::Assemble(StoredState& stored) {
   auto image = machine_->image();
   if (Status own = lifecycle_.CheckNotReplaced(*image); !own) Fatal(own.error());
   OnBrokersChanged(*image);
-  TellGroups(*groups_, *image);
+  FollowImage(*groups_, local_disk_->store(), *image);
   MakeSurvivor(stored);
   const raft::Group* metadata = groups_->Find(kMetadataGroup);
   stored.replicas().carried_out = machine_->carried_out();
@@ -239,7 +258,7 @@ void Broker::Assemble(StoredState& stored) {
   }
   checkpointer_->Start();
   disk_.Start();
-  fitness_->Start(SymptomsOf(*this, *segment_sink_));
+  fitness_->Start(SymptomsOf(*this, *local_disk_, *segment_sink_));
   news_->Start();
   readiness_.OnStarted({seams_.loop, *groups_, lifecycle_, *survivor_, *fitness_,
                         *metadata_replica_, *membership_, *leadership_,
@@ -266,7 +285,7 @@ void Broker::MakeSurvivor(StoredState& stored) {
 void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) {
   if (Status own = lifecycle_.CheckNotReplaced(*image); !own) return Fatal(own.error());
   if (Status own = CheckOwnClaim(config_.self, *image); !own) return Fatal(own.error());
-  TellGroups(*groups_, *image);
+  FollowImage(*groups_, local_disk_->store(), *image);
   if (!delta.broker_configs.empty() || !delta.brokers.empty()) SetMoveRates(*image);
   if (!delta.broker_configs.empty()) SetScrubOptions(*image);
   segment_sink_->OnVersion(image->format_version);

@@ -7,8 +7,8 @@
 // On one loop.
 // 1. Start() waits for this broker's own disk, never for another broker.
 // 2. Recovery follows SAFETY §E: store, journal, metadata group, replicas.
-// 3. A failed journal ends it: on_fatal is called once, nothing is acknowledged any more, and the
-//    owner ends the process.
+// 3. A failed disk ends it (SAFETY F): on_fatal is called once, nothing is acknowledged any more,
+//    and the owner ends the process.
 #pragma once
 
 #include <functional>
@@ -60,6 +60,7 @@ class Balancer;
 struct BucketParts;
 class DeletionGuard;
 class Discards;
+class LocalDisk;
 class Mirrors;
 class RecentRights;
 class Freshness;
@@ -217,7 +218,8 @@ class Broker final : private metadata::Observer {
   metadata::BrokerAbilities Abilities() const;
   void Fatal(const Error& error);
 
-  BrokerSeams seams_;
+  std::unique_ptr<LocalDisk> local_disk_;
+  BrokerSeams seams_;  // its disks are those of local_disk_
   BrokerConfig config_;
   Hooks hooks_;
   // The loops of the parts, each inside the one before. They outlive the parts, so the destructor

@@ -29,8 +29,6 @@ constexpr MetricFamily kBuild{"kronika_build_info", MetricType::kGauge,
                               "Always 1; the labels give the broker's version and commit."};
 constexpr MetricFamily kGroups{"kronika_groups", MetricType::kGauge,
                                "Partition and metadata replicas on this broker, by Raft role."};
-constexpr MetricFamily kUnfit{"kronika_broker_unfit", MetricType::kGauge,
-                              "1 while this broker is unfit to lead partitions, by reason."};
 constexpr MetricFamily kGained{"kronika_leaderships_gained_total", MetricType::kCounter,
                                "Times that a replica on this broker became leader, by cause."};
 constexpr MetricFamily kHandedOver{"kronika_leaderships_handed_over_total", MetricType::kCounter,
@@ -213,12 +211,6 @@ void CollectLeaderships(admin::MetricsText& out, const raft::LeadershipCounters&
               "Failed leadership transfers from this broker.");
 }
 
-void CollectFitness(admin::MetricsText& out, UnfitReasons own) {
-  out.Family(kUnfit);
-  for (const UnfitReason reason : kUnfitReasons)
-    out.Sample({{"reason", Name(reason)}}, own.Has(reason) ? 1 : 0);
-}
-
 void CollectCompaction(admin::MetricsText& out, const CompactionCounters& counters) {
   out.Gauge("kronika_compaction_running", counters.running ? 1 : 0,
             "1 while log compaction is running.");
@@ -243,13 +235,6 @@ void CollectReplicas(admin::MetricsText& out, Broker& broker) {
     CollectMirrors(out, mirrors->Summaries(), broker.loop().WallNowMs());
   out.Counter("kronika_produce_duplicates_total", broker.replicas().counters().duplicates,
               "Duplicate batches from idempotent producers that were not appended again.");
-  out.Gauge("kronika_disk_low", broker.replicas().disk_low() ? 1 : 0,
-            "1 while produce requests are rejected because disk space is low.");
-  if (const auto& space = broker.disk().space()) {
-    out.Gauge("kronika_disk_total_bytes", space->total_bytes, "Size of the data directory's disk.");
-    out.Gauge("kronika_disk_free_bytes", space->free_bytes,
-              "Disk space available in the data directory.");
-  }
   CollectCompaction(out, broker.replicas().compaction());
   const RetentionCounters& retention = broker.replicas().retention();
   out.Counter(
@@ -428,7 +413,7 @@ admin::HttpAnswer BrokerSource::Metrics() const {
   CollectSchemaValidation(out, *broker_->replicas().counters().schemas);
   CollectHealthWarnings(out, *broker_);
   CollectLeaderships(out, broker_->groups().leaderships_gained(), broker_->transfers().counters());
-  CollectFitness(out, broker_->fitness().own());
+  CollectDiskAndFitness(out, *broker_);
   CollectInstalls(out, *broker_);
   if (const Balancer* balancer = broker_->balancer()) CollectBalancer(out, balancer->counters());
   CollectCoordinators(out, broker_->group_coordinator().counters());

@@ -232,4 +232,28 @@ void CollectHealthWarnings(admin::MetricsText& out, Broker& broker) {
     out.Sample({{"reason", kDoubtNames.at(i)}}, i == doubt ? 1 : 0);
 }
 
+void CollectDiskAndFitness(admin::MetricsText& out, Broker& broker) {
+  out.Gauge("kronika_disk_low", broker.replicas().disk_low() ? 1 : 0,
+            "1 while produce requests are rejected because disk space is low.");
+  if (const auto& space = broker.disk().space()) {
+    out.Gauge("kronika_disk_total_bytes", space->total_bytes, "Size of the data directory's disk.");
+    out.Gauge("kronika_disk_free_bytes", space->free_bytes,
+              "Disk space available in the data directory.");
+    out.Gauge("kronika_disk_total_inodes", space->total_inodes,
+              "Inodes of the data directory's disk; 0 if it has no such limit.");
+    out.Gauge("kronika_disk_free_inodes", space->free_inodes,
+              "Inodes available in the data directory.");
+  }
+  out.Family({"kronika_disk_shortage", admin::MetricType::kGauge,
+              "1 while writes are waiting for room on the data directory's disk, by resource."});
+  const auto& shortage = broker.fitness().shortage();
+  for (const DiskResource resource : kDiskResources)
+    out.Sample({{"resource", Name(resource)}}, shortage && shortage->resource == resource ? 1 : 0);
+  out.Family({"kronika_broker_unfit", admin::MetricType::kGauge,
+              "1 while this broker is unfit to lead partitions, by reason."});
+  const UnfitReasons own = broker.fitness().own();
+  for (const UnfitReason reason : kUnfitReasons)
+    out.Sample({{"reason", Name(reason)}}, own.Has(reason) ? 1 : 0);
+}
+
 }  // namespace kronika::broker

@@ -13,5 +13,7 @@ class Broker;
 // A few lines of each kind at most.
 HealthWarnings FindHealthWarnings(Broker& broker);
 void CollectHealthWarnings(admin::MetricsText& out, Broker& broker);
+// The figures behind the warnings about the disk.
+void CollectDiskAndFitness(admin::MetricsText& out, Broker& broker);
 
 }  // namespace kronika::broker

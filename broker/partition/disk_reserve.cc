@@ -19,8 +19,8 @@ raft::DiskRoom DiskReserve::room() const {
 
 std::uint64_t DiskReserve::usable_bytes() const {
   if (!space_ || low_) return 0;
-  if (reserve_bytes_ == 0) return space_->free_bytes;
-  return std::max(space_->free_bytes, reserve_bytes_ + 1) - reserve_bytes_;
+  if (reserve_bytes_ == 0) return space_->writable_bytes();
+  return std::max(space_->writable_bytes(), reserve_bytes_ + 1) - reserve_bytes_;
 }
 
 bool DiskReserve::ShouldDropUploaded() const {
@@ -33,7 +33,8 @@ bool DiskReserve::ShouldDropUploaded() const {
 // File systems refuse writes some time before they report no free byte.
 bool DiskReserve::IsExhausted() const {
   constexpr std::uint64_t kUnusableBytesMax = 64 << 20;
-  return space_ && space_->free_bytes <= std::min(kUnusableBytesMax, space_->total_bytes / 64);
+  return space_ &&
+         space_->writable_bytes() <= std::min(kUnusableBytesMax, space_->total_bytes / 64);
 }
 
 void DiskReserve::Ask() {
@@ -54,6 +55,13 @@ void DiskReserve::OnAnswer(const SpaceInfo& space) {
   };
   const bool low = below(reserve_bytes_, low_);
   const bool nearly_full = below(reserve_bytes_ / 2, nearly_full_);
+  if (!space.shortage.empty() && nearly_full && !nearly_full_) {
+    low_ = nearly_full_ = true;
+    return log_.Error(
+        "the data directory's disk {}; produce requests are rejected, and followers on this broker "
+        "stop replicating, until there is room again",
+        space.shortage);
+  }
   if (std::exchange(nearly_full_, nearly_full) != nearly_full) {
     if (nearly_full) {
       log_.Error(

@@ -44,7 +44,8 @@ void Ballast::OnFree(std::uint64_t free_bytes) {
   if (may_cut && free_bytes < bytes_ / 4) return GiveBack();
   const std::uint64_t enough = reserve_bytes_ + reserve_bytes_ / 8 + bytes_;
   const bool is_due = held_bytes_ != bytes_ || has_zeros_;
-  if (is_due && free_bytes >= enough) Make();
+  if (seconds_until_retry_ > 0) --seconds_until_retry_;
+  if (is_due && free_bytes >= enough && seconds_until_retry_ == 0) Make();
 }
 
 void Ballast::Find() {
@@ -102,6 +103,8 @@ void Ballast::Made(Status status) {
       "cannot allocate the emergency reserve of disk space in the data directory: {}; it will be "
       "retried",
       status.error().Describe());
+  // Under a quota the disk seems to have room, and each attempt takes what is left of it.
+  if (status.error().code == ErrorCode::kNoSpace) seconds_until_retry_ = 60;
   files_.Remove(TemporaryPath(),
                 lifetime_.Guard([this](const Status&) { state_ = State::kUnknown; }));
 }

@@ -57,6 +57,7 @@ class Ballast {
   std::uint64_t held_bytes_ = 0;
   std::uint64_t pause_seconds_ = 0;  // between the last cut and the next
   std::uint64_t seconds_since_cut_ = 0;
+  std::uint64_t seconds_until_retry_ = 0;  // after it could not be made
   bool has_zeros_ = false;  // as earlier releases wrote it; it is replaced when there is room
   Lifetime lifetime_;
 };

@@ -142,6 +142,7 @@ void Checkpointer::BeginAfterRunning(const std::shared_ptr<Pass>& pass) {
 void Checkpointer::Begin(const std::shared_ptr<Pass>& pass) {
   bool busy = running_;
   running_ = true;
+  if (!busy) step_at_ = environment_.loop.Now();
   if (busy || environment_.creations_pending()) {
     scope_.Post([this, pass, busy] {
       if (!busy) return End(pass, CreationIsPending());
@@ -238,7 +239,7 @@ void Checkpointer::StartGroup(const std::shared_ptr<Pass>& pass, GroupId id, int
   });
   if (Thunk tell = environment_.on_capture ? environment_.on_capture(id) : Thunk())
     pass->when_durable.push_back(std::move(tell));
-  group->Checkpoint(watchdog_.Watch<raft::Group::Checkpointed>(std::move(store)));
+  group->Checkpoint(std::move(store));
 }
 
 void Checkpointer::GroupFailed(const std::shared_ptr<Pass>& pass, GroupId id, Error error) {
@@ -249,6 +250,7 @@ void Checkpointer::GroupFailed(const std::shared_ptr<Pass>& pass, GroupId id, Er
 void Checkpointer::GroupDone(const std::shared_ptr<Pass>& pass, Status status) {
   ++pass->ended;
   ++counters_.groups;
+  step_at_ = environment_.loop.Now();
   if (!status && pass->status) pass->status = std::move(status);
   if (!pass->found_all || pass->ended < pass->started) return;
   if (!is_urgent_ && pass->ended < pass->groups.size()) return;
@@ -325,6 +327,7 @@ void Checkpointer::Mark(const std::shared_ptr<Pass>& pass) {
   auto on_stored = [this, pass, mark](Status stored) {  // 5
     if (!stored) return End(pass, std::move(stored));
     last_ = mark;
+    step_at_ = environment_.loop.Now();
     for (Thunk& tell : pass->when_durable) tell();
     auto recorded = [this, pass](Status status) { End(pass, std::move(status)); };  // 6
     environment_.journal.Checkpoint(mark, scope_.Guard(recorded));

@@ -21,7 +21,6 @@
 #include "base/loop.h"
 #include "base/scope.h"
 #include "broker/replicas/checkpoint_pace.h"
-#include "broker/replicas/write_watchdog.h"
 #include "raft/group_manager.h"
 #include "wal/journal/journal.h"
 
@@ -67,8 +66,8 @@ class Checkpointer {
   const CheckpointerCounters& counters() const { return counters_; }
   // A pass is under way.
   bool running() const { return running_; }
-  // The segments of one group have not become durable for a minute.
-  bool Hangs() const { return watchdog_.Hangs(); }
+  // For how long the pass under way has completed no step; zero without one.
+  Duration Stalled() const { return running_ ? environment_.loop.Now() - step_at_ : Duration(); }
 
  private:
   struct Pass;
@@ -100,8 +99,8 @@ class Checkpointer {
   std::set<GroupId> added_;
   Instant not_before_;
   Instant due_;
+  Instant step_at_;
   CheckpointerCounters counters_;
-  WriteWatchdog watchdog_{environment_.loop, std::chrono::minutes(1)};
   Scope scope_{environment_.loop};
 };
 

@@ -19,8 +19,7 @@ class WriteWatchdog {
  public:
   static constexpr Duration kPatience = std::chrono::seconds(10);
 
-  explicit WriteWatchdog(const Loop& loop, Duration patience = kPatience)
-      : loop_(loop), patience_(patience) {}
+  explicit WriteWatchdog(const Loop& loop) : loop_(loop) {}
 
   // A write begins. It counts until the completion that is returned is destroyed.
   template <class T>
@@ -37,13 +36,12 @@ class WriteWatchdog {
   bool Hangs() const {
     return std::ranges::any_of(began_, [this](const auto& each) {
       const auto began = each.lock();
-      return began && loop_.Now() - *began > patience_;
+      return began && loop_.Now() - *began > kPatience;
     });
   }
 
  private:
   const Loop& loop_;
-  const Duration patience_;
   std::vector<std::weak_ptr<const Instant>> began_;
 };
 

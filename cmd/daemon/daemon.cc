@@ -7,6 +7,7 @@
 #include <cstring>
 #include <set>
 
+#include "base/disk/error_policy.h"
 #include "base/objects/s3_store.h"
 #include "base/runtime/thread_workers.h"
 #include "broker/kafka/login/key_download.h"
@@ -95,6 +96,11 @@ broker::BrokerConfig BrokerConfigOf(const config::Options& options,
           .ballast_bytes = broker::Ballast::BytesFor(options.disk_reserve_bytes),
           .segment_descriptors = segment_descriptors,
           .data_directory = AbsoluteDataDir(options)};
+}
+
+// The systemd unit restarts a broker after kExitError, and not after kExitFatal.
+int ExitCodeOf(const Error& fatal) {
+  return RestartMayHelp(fatal) ? kExitError : kExitFatal;
 }
 
 bool HasProducers(broker::Broker& broker) {
@@ -271,10 +277,7 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
   const auto check_end = [this](std::uint64_t sequence) {
     return JournalProgress::Check(options_.data_dir, sequence, options_.node_id);
   };
-  const auto stamp = [this] {
-    const auto& journal_dir = directory_->journal_dir;
-    return journal_dir ? journal_dir->Stamp(directory_->identity) : Status();
-  };
+  const auto accept = [this] { return directory_->OnAccepted(options_); };
   auto config = BrokerConfigOf(options_, directory_->identity, peer_address, process_nonce_,
                                descriptors_.segment_files);
   if (oauth_keys_) config.oauth_keys_problem = [this] { return oauth_keys_->LastingProblem(); };
@@ -302,7 +305,7 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
                           .data_files = directory_->data.get(),
                           .validators = validators_.get()},
       WithinBudget(memory_, options_, std::move(config)),
-      broker::Broker::Hooks{.on_fatal = [this](const Error&) { EndNow(kExitFatal); },
+      broker::Broker::Hooks{.on_fatal = [this](const Error& why) { EndNow(ExitCodeOf(why)); },
                             .peer_address =
                                 [this](BrokerId peer, const HostPort& address) {
                                   transport_->SetPeerAddress(peer, address.Describe(),
@@ -310,7 +313,7 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
                                 },
                             .on_decommissioned = [this] { StopServing(); },
                             .check_journal_end = check_end,
-                            .on_disk_accepted = stamp});
+                            .on_disk_accepted = accept});
   source_.Attach(broker_.get(), directory_->journal.why);
 }
 
@@ -345,11 +348,9 @@ void Daemon::OnStarted(Status started) {
     return GiveUp(error);
   }
   log_->Info("recovered the local state from disk");
-  if (directory_->journal_dir) {
-    journal_progress_ = std::make_unique<JournalProgress>(loop_, *directory_->data, *log_, [this] {
-      return broker_->journal().AcknowledgedSequence();
-    });
-  }
+  journal_progress_ = std::make_unique<JournalProgress>(loop_, *directory_->data, *log_, [this] {
+    return broker_->journal().AcknowledgedSequence();
+  });
   relay_->ListenToPeers();
   services_->Start();
   ServeWhenReady();

@@ -89,7 +89,7 @@ class Daemon {
   std::unique_ptr<raft::PeerTransport> transport_;
   std::unique_ptr<ObjectStore> objects_;  // null: the node file names no bucket
   std::unique_ptr<broker::Broker> broker_;
-  std::unique_ptr<JournalProgress> journal_progress_;  // only with journal_dir
+  std::unique_ptr<JournalProgress> journal_progress_;
   std::unique_ptr<broker::Server> server_;
   std::unique_ptr<broker::ConsoleRelay> relay_;
   std::unique_ptr<host::ServiceHost> services_;

@@ -1,6 +1,7 @@
 // Opening a data directory; see data_directory.h.
 #include "cmd/daemon/data_directory.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -8,7 +9,10 @@
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
+#include <utility>
 
+#include "base/descriptor.h"
 #include "base/disk/copy_on_write.h"
 #include "base/disk/read_file.h"
 #include "base/disk/thread_files.h"
@@ -21,6 +25,9 @@ namespace kronika::cmd {
 namespace {
 
 constexpr std::size_t kSegmentThreads = 8;  // for reads, removals and large unsynced writes
+constexpr std::string_view kSpareInodesFolder = "inodes.reserved";
+constexpr int kSpareInodes = 24;
+constexpr off_t kBytesForAStart = off_t{4} << 20;
 
 JournalIo IoOf(config::JournalIo io) {
   switch (io) {
@@ -63,6 +70,9 @@ Status CheckFolders(const std::string& root, const std::string& journal_root,
     const bool there = std::filesystem::is_directory(path, error);
     const bool may_be_empty = std::string_view(name) == "topics";
     if (there && (may_be_empty || !std::filesystem::is_empty(path, error)) && !error) continue;
+    if (error && error != std::errc::no_such_file_or_directory &&
+        error != std::errc::not_a_directory)
+      return Fail(ErrorCode::kIo, "the directory cannot be read: " + error.message(), path);
     return Fail(ErrorCode::kFenced,
                 metadata::MissingPart(
                     fmt::format("{} {}", path.string(), there ? "is empty" : "is missing"),
@@ -122,17 +132,32 @@ Status PlantFaults(ChosenFiles&, const std::string&, Loop&) {
 }
 #endif
 
-// A disk that is full to the last byte has no room for the life that would free some.
-void GiveBallastBack(const std::string& root, Log& log) {
-  constexpr std::uintmax_t kForAStart = std::uintmax_t{4} << 20;
+// The free space that the file system reports does not include a user's quota.
+bool HasRoomForAStart(const std::filesystem::path& data_dir) {
   std::error_code error;
-  const auto space = std::filesystem::space(root, error);
-  if (error || space.available >= kForAStart) return;
-  const auto ballast = std::filesystem::path(root) / broker::kBallastFile;
-  if (std::filesystem::remove(ballast, error) && !error)
-    log.Warn(
-        "the data directory's disk is full: released the emergency reserve so that the broker can "
-        "start; free or add disk space");
+  const auto space = std::filesystem::space(data_dir, error);
+  if (!error && std::cmp_less(space.available, kBytesForAStart)) return false;
+  const Descriptor probe(::open(data_dir.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600));
+  return (probe.valid() && ::fallocate(probe.get(), 0, 0, kBytesForAStart) == 0) || errno != EDQUOT;
+}
+
+// A start creates a few files. If it failed on a full disk, nobody could delete a topic to free it.
+void ReleaseStartReserve(const std::filesystem::path& data_dir, Log& log) {
+  std::error_code ignored;
+  std::filesystem::remove_all(data_dir / kSpareInodesFolder, ignored);
+  if (HasRoomForAStart(data_dir)) return;
+  if (!std::filesystem::remove(data_dir / broker::kBallastFile, ignored)) return;
+  log.Warn(
+      "the data directory's disk is full: released the emergency reserve so that the broker can "
+      "start; free or add disk space");
+}
+
+// They are empty files. A failure shows at the start that needs them.
+void HoldSpareInodes(const std::filesystem::path& data_dir) {
+  std::error_code ignored;
+  std::filesystem::create_directory(data_dir / kSpareInodesFolder, ignored);
+  for (int i = 0; i < kSpareInodes; ++i)
+    const std::ofstream empty(data_dir / kSpareInodesFolder / std::to_string(i));
 }
 
 // For files of an earlier release, and for those that were copied here.
@@ -206,22 +231,17 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
   KRONIKA_TRY(CheckRights(root));
   KRONIKA_ASSIGN(auto journal_dir, OpenJournalDir(options, log));
   const std::string& journal_root = journal_dir ? options.journal_device.dir : root;
-  GiveBallastBack(root, log);
+  ReleaseStartReserve(root, log);
   std::shared_ptr<DiskPacer> pacer;
   if (options.slow_sync_ms > 0)
     pacer = std::make_shared<DiskPacer>(loop, log, std::chrono::milliseconds(options.slow_sync_ms));
   const auto journal_pacer =
       !journal_dir || journal_dir->SharesFileSystemWithData() ? pacer : nullptr;
-  KRONIKA_ASSIGN(auto journal,
-                 MakeFiles(IoOf(options.journal_device.io),
-                           {.root = journal_root, .log = &log, .pacer = journal_pacer}, loop));
-  std::unique_ptr<Files> data;
-  if (journal_dir) {
-    KRONIKA_ASSIGN(data, ThreadFiles::Make({.root = root, .log = &log}, loop));
-  }
+  KRONIKA_ASSIGN(auto journal, MakeFiles(IoOf(options.journal_device.io),
+                                         {.root = journal_root, .pacer = journal_pacer}, loop));
+  KRONIKA_ASSIGN(auto data, ThreadFiles::Make({.root = root, .threads = 2}, loop));
   auto identity = Await<metadata::Identity>(loop, [&](auto done) {
-    metadata::OpenIdentity(data ? *data : *journal.files,
-                           {.node_id = options.node_id, .process_nonce = process_nonce},
+    metadata::OpenIdentity(*data, {.node_id = options.node_id, .process_nonce = process_nonce},
                            std::move(done));
   });
   if (!identity) return std::unexpected(std::move(identity).error());
@@ -231,8 +251,6 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
   const auto segment_syncs = std::make_shared<SyncCounts>();
   KRONIKA_ASSIGN(auto segments, ThreadFiles::Make({.root = root + "/topics",
                                                    .threads = kSegmentThreads,
-                                                   .log = &log,
-                                                   .waits_for_room = true,
                                                    .pacer = pacer,
                                                    .reclaimer = std::make_shared<SpaceReclaimer>(),
                                                    .batching = segment_syncs},
@@ -250,6 +268,13 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
                                                           .store = std::move(store),
                                                           .segment_syncs = segment_syncs,
                                                           .pacer = std::move(pacer)});
+}
+
+Status DataDirectory::OnAccepted(const config::Options& options) const {
+  if (journal_dir) KRONIKA_TRY(journal_dir->Stamp(identity));
+  // Now, before partitions can use them up.
+  if (options.disk_reserve_bytes > 0) HoldSpareInodes(options.data_dir);
+  return {};
 }
 
 }  // namespace kronika::cmd

@@ -30,7 +30,7 @@ struct DataDirectory {
   LockFile lock;
   metadata::Identity identity;
   std::optional<JournalDirectory> journal_dir;  // none: the journal is in data_dir
-  std::unique_ptr<Files> data;                  // rooted in data_dir; null: `journal` is
+  std::unique_ptr<Files> data;                  // rooted in data_dir
   ChosenFiles journal;
   std::unique_ptr<Files> segments;
   std::unique_ptr<RocksKv> store;
@@ -43,6 +43,8 @@ struct DataDirectory {
   static Result<std::unique_ptr<DataDirectory>> Open(const config::Options& options,
                                                      std::uint64_t process_nonce, AsioLoop& loop,
                                                      Log& log);
+  // After the broker has checked what the disk holds, and before it contacts a peer. Blocks.
+  Status OnAccepted(const config::Options& options) const;
 };
 
 // Sentences to append to an error after which the store or the journal cannot be used.

@@ -1,5 +1,5 @@
-// JournalProgress: a note in the data directory of how far a journal on another device has been
-// written. It exposes a copy of the journal that is newer than the last start and checkpoint.
+// JournalProgress: a note in the data directory of how far the journal has been written. It
+// exposes an outdated copy of the journal where no stamp (journal_pairing.h) or checkpoint does.
 //
 // On the broker's loop. Source: decision 0065.
 // 1. The note is a lower bound of what is durable in the journal. It is never synced; if it is

@@ -92,6 +92,22 @@ groups:
           summary: "Less than 15% of the disk of broker {{ $labels.instance }} is free"
           runbook: docs/operate/alerts.md#kronikadiskfilling
 
+      - alert: KronikaInodesFilling
+        expr: kronika_disk_free_inodes / (kronika_disk_total_inodes > 0) < 0.15
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Less than 15% of the inodes of broker {{ $labels.instance }} are free"
+          runbook: docs/operate/alerts.md#kronikainodesfilling
+
+      - alert: KronikaDiskShortage
+        expr: kronika_disk_shortage == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Broker {{ $labels.instance }} cannot write because its disk has run out of {{ $labels.resource }}"
+          runbook: docs/operate/alerts.md#kronikadiskshortage
+
       - alert: KronikaDiskLow
         expr: kronika_disk_low == 1
         for: 1m

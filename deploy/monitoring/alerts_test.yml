@@ -169,6 +169,36 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'kronika_disk_free_inodes{job="kronika", instance="a"}', values: '14x30'}
+      - {series: 'kronika_disk_free_inodes{job="kronika", instance="b"}', values: '0x30'}
+      - {series: 'kronika_disk_total_inodes{job="kronika", instance="a"}', values: '100x30'}
+      - {series: 'kronika_disk_total_inodes{job="kronika", instance="b"}', values: '0x30'}
+    alert_rule_test:
+      - {alertname: KronikaInodesFilling, eval_time: 9m, exp_alerts: []}
+      - alertname: KronikaInodesFilling
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a}
+            exp_annotations:
+              summary: Less than 15% of the inodes of broker a are free
+              runbook: docs/operate/alerts.md#kronikainodesfilling
+
+  - interval: 1m
+    input_series:
+      - {series: 'kronika_disk_shortage{job="kronika", instance="a", resource="inodes"}', values: '1x30'}
+      - {series: 'kronika_disk_shortage{job="kronika", instance="a", resource="quota"}', values: '0x30'}
+    alert_rule_test:
+      - {alertname: KronikaDiskShortage, eval_time: 0m, exp_alerts: []}
+      - alertname: KronikaDiskShortage
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika, instance: a, resource: inodes}
+            exp_annotations:
+              summary: Broker a cannot write because its disk has run out of inodes
+              runbook: docs/operate/alerts.md#kronikadiskshortage
+
+  - interval: 1m
+    input_series:
       - {series: 'kronika_disk_low{job="kronika", instance="a"}', values: '1x30'}
       - {series: 'kronika_disk_low{job="kronika", instance="b"}', values: '0x30'}
     alert_rule_test:

@@ -1,8 +1,9 @@
-"""Data directories of the metadata versions 15 and 16 open whole; test_released.py says how the samples are made.
+"""Data directories of the metadata versions 15 to 17 open whole; test_released.py says how the samples are made.
 
 tests/released/metadata-15.tar.xz has what metadata-4.tar.xz has, a schema in the registry's topic, and a topic that validates records.
 metadata-16.tar.xz has the first, and two pairs of a telemetry subscription and a delegation token: one in the store, and one only in
 the journal. The tokens belong to User:CN=alice, and do not expire.
+metadata-17.tar.xz has the first, and the receipts of two lives in its store.
 """
 
 import json
@@ -97,6 +98,16 @@ class MetadataVersion16(test_released.MetadataVersion4):
             tokens = APIS["DescribeDelegationToken"].ask(connection, owners=None)["tokens"]
             self.assertEqual(["journalled", "stored"], sorted(each["renewers"][0]["principal_name"] for each in tokens))
             self.assertEqual([0, 0], [APIS["RenewDelegationToken"].ask(connection, hmac=each["hmac"])["error_code"] for each in tokens])
+
+
+class MetadataVersion17(test_released.MetadataVersion4):
+    SAMPLE = SAMPLES / "metadata-17.tar.xz"
+
+    @classmethod
+    def fill(cls, cluster):
+        test_released.MetadataVersion4.fill(cluster)
+        cluster.stop()
+        cluster.start()
 
 
 if __name__ == "__main__":

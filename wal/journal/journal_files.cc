@@ -89,11 +89,13 @@ void JournalFiles::Fill(std::uint64_t bytes, Done<void> done) {
     filling->result.file = std::move(*file);
     WriteZeros(filling);
   };
+  // A file whose filling fails is removed. Later the journal's writer takes any failure for final.
+  static constexpr OpenOptions kOptions{.direct = true, .handles_failed_sync = true};
   // What an earlier attempt left would be in the way.
   files_.Remove(path,
                 scope_.Guard([this, path, created = std::move(created)](Status status) mutable {
                   IgnoreError(status, "usually there is nothing to remove");
-                  files_.Create(path, {.direct = true}, scope_.Guard(std::move(created)));
+                  files_.Create(path, kOptions, scope_.Guard(std::move(created)));
                 }));
 }
 

@@ -23,7 +23,7 @@ from cluster import LONG_FORM, SMALL_JOURNAL, Kronika, repeats  # noqa: E402
 from process import run, wait_for
 
 DISK_BYTES = 640 * 2**20
-CLEAN_EXIT_CODES = (None, 3)  # it goes on, or it ends with the code of a failed disk
+CLEAN_EXIT_CODES = (None, 1)  # it goes on, or it ends so that it is restarted
 
 
 @clients.needs("kcat", "mount")

@@ -25,14 +25,14 @@ def replaced(path, other):
 
 @unittest.skipIf(Kronika.missing(), Kronika.missing())
 class JournalDir(unittest.TestCase):
-    def begin(self, brokers):
+    def begin(self, brokers, in_journal_dir=True):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
         self.cluster = Kronika(brokers, SMALL_JOURNAL, self.folder)
         self.addCleanup(self.cluster.stop)
         self.cluster.found()
         self.data, self.device, self.records = self.cluster.data(0), self.folder / "device", []
         (self.device / "lost+found").mkdir(parents=True)
-        self.cluster.configure(0, journal_dir=self.device)
+        self.cluster.configure(0, journal_dir=self.device if in_journal_dir else None)
         self.cluster.start()
         self.cluster.command("topic", "create", "kept", "-p", "1", "-r", str(brokers), "--config", f"min.insync.replicas={brokers}")
         self.produce()
@@ -66,6 +66,14 @@ class JournalDir(unittest.TestCase):
         self.assert_fails(pattern, "start", *words)
         self.assertEqual(before, files())
 
+    def produce_until_noted(self):
+        progress = self.data / "journal_progress"
+        wait_for(progress.exists, 10, "the broker notes its progress")
+        for _ in range(2):  # the first new note may be of an earlier write
+            noted = progress.read_text()
+            self.produce()
+            wait_for(lambda noted=noted: progress.read_text() != noted, 10, "the progress is noted")
+
     def kill_after_a_copy_of_the_journal(self):
         """Returns a copy that lacks acknowledged records, but no start and no checkpoint."""
         def attempt():
@@ -73,12 +81,8 @@ class JournalDir(unittest.TestCase):
             self.cluster.pause(0)
             self.copy(self.device, "recent")
             self.cluster.resume(0)
-            for _ in range(2):  # the first new note may be of a write that the copy has
-                noted = progress.read_text()
-                self.produce()
-                wait_for(lambda noted=noted: progress.read_text() != noted, 10, "the progress is noted")
+            self.produce_until_noted()
             return checkpoints == self.cluster.metric(0, "kronika_checkpoints_total")
-        progress = self.data / "journal_progress"
         wait_for(attempt, 60, "records are written between two checkpoints")
         self.cluster.kill(0)
         return self.folder / "recent"
@@ -130,6 +134,20 @@ class JournalDir(unittest.TestCase):
         self.cluster.configure(0, journal_dir=self.device)
         self.restart_and_check()
         self.assertTrue(inner.is_file(), "an older release must not be able to create a journal here")
+
+    def test_an_outdated_copy_is_refused_when_the_journal_first_moves(self):
+        self.begin(1, in_journal_dir=False)
+        self.cluster.kill(0)
+        inner, outer = self.data / "journal", self.device / "journal"
+        outdated = self.copy(inner, "outdated")
+        self.cluster.start()
+        self.produce_until_noted()
+        self.cluster.kill(0)
+        inner.rename(outer)
+        self.cluster.configure(0, journal_dir=self.device)
+        with replaced(outer, outdated):
+            self.assert_fails("journal is older.*had reached write", "start")
+        self.restart_and_check()
 
     def test_peers_reject_a_stale_journal_that_the_broker_cannot_notice(self):
         self.begin(3)

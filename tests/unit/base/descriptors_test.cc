@@ -6,6 +6,8 @@
 
 #include <functional>
 
+#include "base/disk/disk_monitor.h"
+#include "base/disk/monitored_disk.h"
 #include "tests/support/cpp/log_lines.h"
 #include "tests/unit/base/files_world.h"
 #include "wal/rocks_kv.h"
@@ -45,8 +47,10 @@ TEST_F(Descriptors, FilesAreOpenedWhenThereIsOneAgain) {
   TemporaryFolder folder;
   AsioWorld world;
   LogLines log(LogLevel::kWarn);
-  auto files = ThreadFiles::Make({.root = folder.path(), .log = &log}, world.loop());
-  ASSERT_TRUE(files) << files.error().Describe();
+  auto real = ThreadFiles::Make({.root = folder.path()}, world.loop());
+  ASSERT_TRUE(real) << real.error().Describe();
+  DiskMonitor monitor(world.loop(), log, {.stop = [](const Error&) { ADD_FAILURE(); }});
+  const auto files = MonitorFiles(**real, monitor);
   int done = 0;
   const auto count = [&done](const auto& result) {
     EXPECT_TRUE(result) << result.error().Describe();
@@ -54,9 +58,9 @@ TEST_F(Descriptors, FilesAreOpenedWhenThereIsOneAgain) {
   };
   {
     const NoDescriptors none;
-    (*files)->Create("a/b", {}, count);
-    (*files)->SyncDir("", count);
-    (*files)->List("", count);
+    files->Create("a/b", {}, count);
+    files->SyncDir("", count);
+    files->List("", count);
     ASSERT_TRUE(world.RunUntil([&] { return !log.lines.empty(); }));
     EXPECT_NE(log.lines[0].find("Too many open files"), std::string::npos) << log.lines[0];
     EXPECT_EQ(done, 0);
@@ -68,7 +72,6 @@ TEST_F(Descriptors, FilesAreOpenedWhenThereIsOneAgain) {
 // Small enough that RocksDB soon needs files for what it is given.
 constexpr std::size_t kMemtableBytes = 64 << 10;
 
-// Seen to fail with a MayPass() that leaves descriptors out.
 TEST_F(Descriptors, TheStoreGoesOnWhenThereIsOneAgain) {
   TemporaryFolder folder;
   AsioWorld world;

@@ -1,5 +1,5 @@
 // The store on a disk that is full, which passes, and on one that then fails, which does not. The
-// disk is a small tmpfs, so that only root can have it.
+// disk is a small tmpfs, so that only root can have it. Also a store whose log has lost pages.
 #include <gtest/gtest.h>
 #include <sys/mount.h>
 
@@ -62,6 +62,7 @@ TEST_F(StoreErrors, AFullDiskIsWaitedFor) {
   Fill();
   Write();
   EXPECT_FALSE(world_.asio().RunUntil([&] { return Over(); }, std::chrono::milliseconds(1500)));
+  EXPECT_EQ(kv_->Obstacle().value_or(Error()).code, ErrorCode::kNoSpace);
   std::filesystem::remove(ballast_);
   EXPECT_TRUE(world_.RunUntil([&] { return Over(); }));
   EXPECT_TRUE(last_) << last_.error().Describe();
@@ -77,6 +78,61 @@ TEST_F(StoreErrors, AnotherErrorThatFollowsItIsFinal) {
   EXPECT_TRUE(world_.RunUntil([&] { return Over(); }));
   ASSERT_FALSE(last_);
   EXPECT_EQ(last_.error().code, ErrorCode::kIo) << last_.error().Describe();
+}
+
+// What the kernel failed to write back reads as zeros once it has left the page cache.
+void ZeroLog(const std::filesystem::path& log, std::uintmax_t from, std::uintmax_t to) {
+  std::fstream file(log, std::ios::binary | std::ios::in | std::ios::out);
+  file.seekp(static_cast<std::streamoff>(from)) << std::string(to - from, '\0');
+}
+
+std::filesystem::path LogOf(const std::string& store) {
+  for (const auto& entry : std::filesystem::directory_iterator(store)) {
+    if (entry.path().extension() == ".log") return entry.path();
+  }
+  return {};
+}
+
+// Returns the size of the store's log afterwards.
+std::uintmax_t PutUnsynced(AsioWorld& world, Kv& kv, const std::string& store, KvBatch::Op op) {
+  bool written = false;
+  kv.Apply({{std::move(op)}}, Durability::kBuffered, [&](const Status&) { written = true; });
+  EXPECT_TRUE(world.RunUntil([&] { return written; }));
+  return std::filesystem::file_size(LogOf(store));
+}
+
+TEST_F(StoreErrors, AReopeningThatFindsWritesLostIsFinal) {
+  const auto kept = PutUnsynced(world_, *kv_, path_, {"kept", ""});
+  const auto end = PutUnsynced(world_, *kv_, path_, {"lost", ""});
+  ZeroLog(LogOf(path_), kept, end);
+  Fill();
+  // More than RocksDB has allocated for its log in advance.
+  kv_->Apply({{{"large", std::string(4 * kMemtableBytes, 'x')}}}, Durability::kBuffered,
+             [this](Status status) { last_ = std::move(status), done_ = kBatches; });
+  EXPECT_TRUE(world_.RunUntil([&] { return kv_->Obstacle().has_value(); }));
+  std::filesystem::remove(ballast_);
+  EXPECT_TRUE(world_.RunUntil([&] { return Over(); }));
+  ASSERT_FALSE(last_);
+  EXPECT_TRUE(last_.error().text.contains("lost recent writes")) << last_.error().Describe();
+}
+
+// RocksDB passes over zeros up to the next block of its log, and goes on if a batch begins there.
+TEST(StoreLog, NoBatchSurvivesALostOne) {
+  constexpr std::uintmax_t kLogBlockBytes = 32 << 10;
+  const TemporaryFolder folder;
+  AsioWorld world;
+  const std::string path = folder.path() + "/kv";
+  auto kv = RocksKv::Open({.path = path}, world.loop()).value();
+  const std::string value(20'000, 'x');
+  const auto first = PutUnsynced(world, *kv, path, {"a", value});
+  // Its length takes one byte less.
+  const std::string rest(kLogBlockBytes - first - (first - value.size() - 1), 'x');
+  ASSERT_EQ(PutUnsynced(world, *kv, path, {"b", rest}), kLogBlockBytes);
+  PutUnsynced(world, *kv, path, {"c", ""});
+  kv.reset();
+  ZeroLog(LogOf(path), first, kLogBlockBytes);
+  kv = RocksKv::Open({.path = path}, world.loop()).value();
+  EXPECT_EQ(kv->Scan("").value(), (std::vector<std::pair<std::string, std::string>>{{"a", value}}));
 }
 
 }  // namespace

@@ -73,6 +73,7 @@ class RepairRun : public std::enable_shared_from_this<RepairRun> {
 
   // With a descriptor of its own: a write that fails here must not condemn the log's.
   void Overwrite(SegmentFile file, std::uint32_t position, const Slice& bytes, Done<void> done) {
+    static constexpr OpenOptions kOptions{.handles_failed_sync = true};
     auto write = [position, bytes, done = std::move(done)](auto opened) mutable {
       if (!opened) return done(std::unexpected(std::move(opened).error()));
       std::shared_ptr<File> held = std::move(*opened);
@@ -84,9 +85,10 @@ class RepairRun : public std::enable_shared_from_this<RepairRun> {
                      write = std::move(write)](Result<std::unique_ptr<File>> opened) mutable {
       if (self->core_->closed) return write(Result<std::unique_ptr<File>>(ShutDown()));
       if (opened || opened.error().code != ErrorCode::kNotFound) return write(std::move(opened));
-      self->core_->environment.files.Open(self->segment_->FinalPath(file), {}, std::move(write));
+      self->core_->environment.files.Open(self->segment_->FinalPath(file), kOptions,
+                                          std::move(write));
     };
-    core_->environment.files.Open(segment_->Path(file), {}, std::move(or_final));
+    core_->environment.files.Open(segment_->Path(file), kOptions, std::move(or_final));
   }
   // A file that is gone, or takes no write, is not repaired in place.
   Done<void> ThenOrCopy(void (RepairRun::*next)()) {

@@ -148,12 +148,10 @@ TEST_F(CheckpointerTest, SegmentsThatTakeAMinuteHangUntilTheyAreWritten) {
   dynamic_cast<SomeState&>(Found(GroupId{1}, never).state_machine()).HoldIn(held);
   checkpointer_->Run(Checkpointer::Purpose::kClosing, [](const Status&) {});
   world_.scheduler().RunFor(std::chrono::seconds(59));
-  EXPECT_FALSE(checkpointer_->Hangs());
-  world_.scheduler().RunFor(std::chrono::seconds(2));
-  EXPECT_TRUE(checkpointer_->Hangs());
+  EXPECT_GT(checkpointer_->Stalled(), std::chrono::seconds(58));
   std::exchange(held, nullptr)(KvBatch{});
-  EXPECT_FALSE(checkpointer_->Hangs());
   EXPECT_TRUE(world_.RunUntil([&] { return checkpointer_->counters().completed == 1; }));
+  EXPECT_EQ(checkpointer_->Stalled(), Duration());
 }
 
 // The journal frees files by it, and after a power cut nothing else has what was in them.

@@ -1,0 +1,47 @@
+// ReceiptKv lets a start notice that the store has lost a batch although later ones are there. The
+// journal cannot tell: it only knows whether the store has the last checkpoint's mark.
+//
+// Each batch gets a number. It adds a key with that number, its *receipt*, and deletes the receipt
+// of the batch before it. The first batch also adds receipt 0, which stays. So a whole store has
+// receipt 0 and one more, and a lost batch leaves its predecessor's receipt behind for good.
+//
+// On the broker's loop. Source: SAFETY F3; docs/internals/formats.md, "Receipts".
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "base/disk/kv.h"
+
+namespace kronika::broker {
+
+class ReceiptKv final : public Kv {
+ public:
+  // `kv` outlives the object.
+  explicit ReceiptKv(Kv& kv) : kv_(kv) {}
+
+  // Before the first batch. kFenced: a batch is missing that a sync had covered. One that no sync
+  // had covered was promised to nobody.
+  Status Load();
+  // Batches get receipts from now on. They do so anyway in a store that has some.
+  void Enable() { is_enabled_ = true; }
+
+  void Apply(KvBatch batch, Durability durability, Done<void> done) override;
+  Result<std::optional<std::string>> Get(std::string_view key) const override {
+    return kv_.Get(key);
+  }
+  Result<std::vector<std::pair<std::string, std::string>>> Scan(
+      std::string_view prefix) const override {
+    return kv_.Scan(prefix);
+  }
+  std::optional<Error> Obstacle() const override { return kv_.Obstacle(); }
+
+ private:
+  Kv& kv_;
+  bool is_enabled_ = false;
+  bool has_origin_ = false;              // receipt 0
+  std::vector<std::uint64_t> receipts_;  // the others, ascending
+  std::uint64_t synced_ = 0;             // the number of the last synced batch
+};
+
+}  // namespace kronika::broker
