@@ -58,7 +58,11 @@ constexpr FeatureSpec kFeatureSpecs[] = {
     {Feature::kConditionalAppends, "conditional appends", 0.4, {"conditional appends audited"}},
     {Feature::kStreamsGroup, "streams group", 0.4, {"standby tasks checked"}},
     {Feature::kTelemetry, "telemetry", 0.3, {"telemetry pushes"}},
-    {Feature::kTokens, "delegation tokens", 0.5, {"tokens revoked"}}};
+    {Feature::kTokens, "delegation tokens", 0.5, {"tokens revoked"}},
+    {Feature::kFailingDisk,
+     "failing disk",
+     0.9,
+     {"sync lacks room", "disk refuses calls", "part of a disk hangs", "store loses a batch"}}};
 static_assert(std::size(kFeatureSpecs) == std::to_underlying(Feature::kCount));
 
 }  // namespace
@@ -77,6 +81,7 @@ Features::Features(std::uint64_t seed) : scenario_{.seed = seed} {
   // None of the named seeds leaves 2.
   if (seed % 3 != 2) drawn_.reset(std::to_underlying(Feature::kTelemetry));
   if (seed % 3 != 2) drawn_.reset(std::to_underlying(Feature::kTokens));
+  if (seed % 3 != 2) drawn_.reset(std::to_underlying(Feature::kFailingDisk));
 }
 
 void Features::MakeScenario(Rng& rng) {

@@ -17,6 +17,16 @@ bool StartWithWrongClock(MixedCluster& mixed);
 // A broker must refuse a journal that is missing or two starts old, and rejoin with its own.
 bool StartWithWrongJournal(MixedCluster& mixed);
 
+// disk_faults.cc
+// A sync of the journal, a segment, a directory or the store fails with ENOSPC. The broker ends.
+bool FailSyncForLackOfRoom(MixedCluster& mixed);
+// Segments or the store lack inodes, quota or descriptors. The broker goes on serving.
+bool RefuseDiskCalls(MixedCluster& mixed);
+// Only the store hangs, or only the segments. The broker hands over, and resumes afterwards.
+bool HangPartOfDisk(MixedCluster& mixed);
+// The store reports a batch as durable that is not. The next start has to notice.
+bool LoseBatchOfStore(MixedCluster& mixed);
+
 // bucket_faults.cc
 // A leader cannot reach the store until SimCluster::HealFaults. It has to hand over.
 bool CutBrokerFromBucket(MixedCluster& mixed);

@@ -39,7 +39,11 @@ constexpr MixedFault kMixedFaults[] = {
     {"object of local records lost", LoseObjectOfLocalRecords, Feature::kLostObject,
      Feature::kBucket, 0.8},
     {"only copy of records lost", LoseOnlyCopy, Feature::kLostObject, Feature::kBucket, 0.5},
-    {"store away under a queue", StopStoreUnderQueue, Feature::kQueues, Feature::kBucket, 0.6}};
+    {"store away under a queue", StopStoreUnderQueue, Feature::kQueues, Feature::kBucket, 0.6},
+    {"sync lacks room", FailSyncForLackOfRoom, Feature::kFailingDisk, Feature::kFailingDisk, 0.7},
+    {"disk refuses calls", RefuseDiskCalls, Feature::kFailingDisk, Feature::kFailingDisk, 0.6},
+    {"part of a disk hangs", HangPartOfDisk, Feature::kFailingDisk, Feature::kFailingDisk, 0.25},
+    {"store loses a batch", LoseBatchOfStore, Feature::kFailingDisk, Feature::kFailingDisk, 0.3}};
 
 class MixedWorld {
  public:
