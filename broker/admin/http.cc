@@ -1,4 +1,4 @@
-// HTTP with Beast's parser over a SocketStream: the one file that includes Beast; see http.h.
+// The admin port's HTTP server, with Beast's parser over a SocketStream; see http.h.
 #include "broker/admin/http.h"
 
 #include <fmt/format.h>
@@ -303,6 +303,8 @@ void HttpSession::Send(http::response<http::empty_body> response, HttpAnswer ans
   response.set(http::field::cache_control, "no-store");
   for (const auto& header : answer.headers) response.set(header.name, header.value);
   response.content_length(answer.body.size());
+  // A proxy may replace Content-Length. It passes this on, so the commands notice a shortened body.
+  response.set("Kronika-Body-Length", std::to_string(answer.body.size()));
   std::ostringstream head;
   head << response.base();
   head_ = std::move(head).str();

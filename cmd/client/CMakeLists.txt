@@ -7,5 +7,7 @@ kronika_sources(kronika_client
   share/share_session.cc share/dead_letter_replay.cc share/share_consumer.cc net/token_endpoint.cc admin/clients.cc streams_groups.cc)
 # Judges ACLs as brokers do, and so needs their code.
 kronika_sources(kronika_client admin/lockout.cc)
+# Beast's headers are slow, so the file is a unit of its own.
+kronika_sources(kronika_client UNIT http_response net/http_response.cc)
 # The client of schema registries.
 kronika_sources(kronika_client UNIT registry_client registry/registry_client.cc registry/registry_transport.cc registry/schema_cache.cc)

@@ -56,7 +56,7 @@ HEAVY = {
     "yaml-cpp": (r"yaml-cpp/", ("config/yaml.cc", "cmd/cli/terminal/yaml_text.cc")),
     "Asio and Beast": (r"boost/(asio|beast)", ("base/runtime/asio_loop.cc", "base/net/socket_stream.cc", "base/net/tls_handshake.cc",
                                                "broker/net/acceptor.h", "broker/net/listener.cc",
-                                               "broker/admin/http.cc")),
+                                               "broker/admin/http.cc", "cmd/client/net/http_response.cc")),
     "CLI11": (r"CLI/", ("cmd/kronika/main.cc", "tests/sim/main.cc", "proto/kmsgc/main.cc")),
     "nlohmann-json": (r"nlohmann/", ("broker/model/status.cc", "cmd/kronika/topic/input_record.cc", "cmd/kafka_tools/partition_list.cc",
                                      "cmd/schema/json_parser.cc")),

@@ -152,15 +152,6 @@ Status Socket::WriteEncrypted(const Slices& slices, Moment deadline) {
   return WritePlain({tls_->TakeOutput()}, deadline);
 }
 
-Status Socket::ReadEncrypted(MutableBytes to, Moment deadline) {
-  while (!to.empty()) {
-    KRONIKA_ASSIGN(const auto got, tls_->Read(to));
-    if (got == 0) KRONIKA_TRY(Await(POLLIN, deadline));
-    to = to.subspan(got);
-  }
-  return {};
-}
-
 Status Socket::WritePlain(const Slices& slices, Moment deadline) {
   std::vector<iovec> parts;
   for (const auto& slice : slices) {
@@ -187,19 +178,26 @@ Status Socket::WritePlain(const Slices& slices, Moment deadline) {
   return {};
 }
 
+Result<std::size_t> Socket::ReadPlain(MutableBytes to) const {
+  const ssize_t got = recv(descriptor_, to.data(), to.size(), 0);
+  if (got > 0) return static_cast<std::size_t>(got);
+  if (got == 0) return Fail(ErrorCode::kIo, "the broker closed the connection");
+  if (errno == EAGAIN || errno == EINTR) return 0;
+  return SystemFailure(ErrorCode::kIo, "the connection was lost", errno);
+}
+
+Result<std::size_t> Socket::ReadSome(MutableBytes to, Moment deadline) {
+  for (;;) {
+    auto got = tls_ ? tls_->Read(to) : ReadPlain(to);
+    if (!got || *got > 0) return got;
+    KRONIKA_TRY(Await(POLLIN, deadline));
+  }
+}
+
 Status Socket::Read(MutableBytes to, Moment deadline) {
-  if (tls_) return ReadEncrypted(to, deadline);
   while (!to.empty()) {
-    const ssize_t got = recv(descriptor_, to.data(), to.size(), 0);
-    if (got > 0) {
-      to = to.subspan(static_cast<std::size_t>(got));
-    } else if (got == 0) {
-      return Fail(ErrorCode::kIo, "the broker closed the connection");
-    } else if (errno == EAGAIN) {
-      KRONIKA_TRY(Await(POLLIN, deadline));
-    } else if (errno != EINTR) {
-      return SystemFailure(ErrorCode::kIo, "the connection was lost", errno);
-    }
+    KRONIKA_ASSIGN(const auto got, ReadSome(to, deadline));
+    to = to.subspan(got);
   }
   return {};
 }

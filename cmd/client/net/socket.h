@@ -37,6 +37,8 @@ class Socket {
   Status Write(const Slices& slices, Moment deadline);
   // Exactly to.size() bytes. kIo, kTimedOut.
   Status Read(MutableBytes to, Moment deadline);
+  // At least one byte, and as many as have arrived; returns how many. kIo, kTimedOut.
+  Result<std::size_t> ReadSome(MutableBytes to, Moment deadline);
   int descriptor() const { return descriptor_; }
   // Decrypted bytes wait for Read(); the descriptor does not show them.
   bool has_input() const;
@@ -48,7 +50,7 @@ class Socket {
   Status Await(short events, Moment deadline) const;
   Status WritePlain(const Slices& slices, Moment deadline);
   Status WriteEncrypted(const Slices& slices, Moment deadline);
-  Status ReadEncrypted(MutableBytes to, Moment deadline);
+  Result<std::size_t> ReadPlain(MutableBytes to) const;  // 0: nothing has arrived
   int descriptor_ = -1;
   std::unique_ptr<TlsChannel> tls_;
 };

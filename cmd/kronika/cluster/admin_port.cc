@@ -4,19 +4,17 @@
 #include <netdb.h>
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "base/text/base64.h"
+#include "cmd/cli/terminal/printable.h"
+#include "cmd/client/net/http_response.h"
 #include "cmd/client/net/socket.h"
 
 namespace kronika::cmd {
 namespace {
 
-constexpr std::size_t kHeadBytesMax = 64 << 10;
 constexpr std::size_t kBodyBytesMax = std::size_t{1} << 30;
-constexpr std::size_t kReadBytes = 64 << 10;
 
 struct Channel {
   client::Socket socket;
@@ -69,64 +67,55 @@ std::string Authorization(const client::Security& security, const Channel& chann
          "\r\n";
 }
 
-// In steps, so that a length costs memory only when its bytes come.
-Status ReadBody(client::Socket& socket, std::string& answer, client::Moment deadline) {
-  constexpr std::string_view kLength = "\r\nContent-Length: ";
-  std::size_t left = 0;
-  if (const std::size_t at = answer.find(kLength); at != std::string::npos)
-    std::from_chars(answer.data() + at + kLength.size(), answer.data() + answer.size(), left);
-  if (left > kBodyBytesMax) return Fail(ErrorCode::kInvalidArgument, "the response is too large");
-  while (left > 0) {
-    const std::size_t part = std::min(left, kReadBytes);
-    answer.resize(answer.size() + part);
-    KRONIKA_TRY(socket.Read(std::as_writable_bytes(std::span(answer)).last(part), deadline));
-    left -= part;
-  }
-  return {};
+Error ExplainReadFailure(Error error, const HostPort& admin, const client::Security& security) {
+  error.where = admin.Describe();
+  const bool closed = error.code == ErrorCode::kIo;
+  if (!closed && error.code != ErrorCode::kInvalidArgument) return error;
+  error.code = ErrorCode::kInvalidArgument;
+  error.text = fmt::format(
+      "{}this is not a broker's admin port{}",
+      closed ? "the connection closed without a response: the broker has stopped, or " : "",
+      security.tls ? "" : ", or it has `admin_tls` and needs a --command-config with TLS");
+  return error;
 }
 
-// Head and body; of somebody who speaks no HTTP, what it says until it closes the connection.
-Result<std::string> Exchange(const HostPort& admin, std::string_view request,
-                             const client::Security& security, const AdminContent& content) {
+// HTTP/1.1, so that a proxy that does not know the length can send chunks.
+Result<client::HttpResponse> Exchange(const HostPort& admin, std::string_view request,
+                                      const client::Security& security,
+                                      const AdminContent& content) {
   const client::Moment deadline = client::Now() + content.patience;
   KRONIKA_ASSIGN(auto channel, Connect(admin, security, deadline));
   const std::string head =
-      fmt::format("{} HTTP/1.0\r\nHost: {}\r\n{}Content-Length: {}\r\n\r\n", request,
-                  admin.Describe(), Authorization(security, channel), content.body.size());
+      fmt::format("{} HTTP/1.1\r\nHost: {}\r\nConnection: close\r\n{}Content-Length: {}\r\n\r\n",
+                  request, admin.Describe(), Authorization(security, channel), content.body.size());
   KRONIKA_TRY(channel.socket.Write({Slice::CopyOf(head + std::string(content.body))}, deadline));
-  std::string answer;
-  Status read;
-  while (!answer.ends_with("\r\n\r\n") && read) {
-    std::byte next{};
-    read = channel.socket.Read(MutableBytes(&next, 1), deadline);
-    if (read ? answer.size() == kHeadBytesMax : read.error().code == ErrorCode::kIo) return answer;
-    answer.push_back(static_cast<char>(next));
-  }
-  if (read) read = ReadBody(channel.socket, answer, deadline);
-  if (!read) return Fail(read.error().code, read.error().text, admin.Describe());
-  return answer;
+  auto response = client::ReadHttpResponse(channel.socket, deadline, kBodyBytesMax);
+  if (response) return response;
+  return std::unexpected(ExplainReadFailure(response.error(), admin, security));
+}
+
+// The text reports have no end marker, so one that is cut between two lines still parses. Brokers
+// before 0.5.0 do not send Kronika-Body-Length.
+Status CheckBodyIsComplete(const client::HttpResponse& response, const HostPort& admin) {
+  const auto sent = response.headers.find("kronika-body-length");
+  const bool has_length = sent != response.headers.end();
+  if (has_length && sent->second != std::to_string(response.body.size()))
+    return BadReport("does not have the length that the broker sent", admin);
+  if (response.ended_by_close && (!has_length || response.body.empty()))
+    return BadReport("may be cut off, as it has neither Content-Length nor chunks", admin);
+  return {};
 }
 
 }  // namespace
 
 Result<AdminAnswer> AskAdminPort(const HostPort& admin, std::string_view request,
                                  const client::Security& security, const AdminContent& content) {
-  KRONIKA_ASSIGN(const auto answer, Exchange(admin, request, security, content));
-  const std::size_t body = answer.find("\r\n\r\n");
-  const std::size_t code = answer.find(' ');
-  AdminAnswer out;
-  if (code == std::string::npos || body == std::string::npos ||
-      std::from_chars(answer.data() + code + 1, answer.data() + body, out.status).ec !=
-          std::errc{}) {
-    const std::string hint =
-        security.tls ? "" : ", or it has `admin_tls` and needs a --command-config with TLS";
-    const std::string closed =
-        answer.empty() ? "the connection closed without a response: the broker has stopped, or "
-                       : "";
-    return Fail(ErrorCode::kInvalidArgument, closed + "this is not a broker's admin port" + hint,
-                admin.Describe());
-  }
-  out.body = answer.substr(body + 4);
+  KRONIKA_ASSIGN(auto response, Exchange(admin, request, security, content));
+  if (response.status == 200) KRONIKA_TRY(CheckBodyIsComplete(response, admin));
+  AdminAnswer out{.status = response.status, .body = std::move(response.body)};
+  // The broker explains each error in plain text. A proxy sends nothing, or a web page.
+  if (out.status != 200 && (out.body.empty() || out.body.starts_with('<')))
+    out.body = fmt::format("HTTP status {} {}\n", out.status, Printable(response.reason));
   if (out.status != 401 && out.status != 403) return out;
   std::string why = out.FirstLine();
   if (out.status == 401) why += "; credentials are read from --command-config";

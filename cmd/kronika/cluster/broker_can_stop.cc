@@ -7,9 +7,25 @@
 #include "cmd/cli/terminal/output.h"
 #include "cmd/kronika/cluster/admin_port.h"
 #include "cmd/kronika/cluster/broker_target.h"
+#include "cmd/schema/json_document.h"
 
 namespace kronika::cmd {
 namespace {
+
+// The status decides the exit code, so the body must come from a broker and say the same.
+Status CheckStopVerdict(const AdminAnswer& answer, const Target& target) {
+  const bool can_stop = answer.status == 200;
+  bool agrees = false;
+  if (answer.body.starts_with('{')) {
+    const auto json = schema::ParseJson(answer.body);
+    agrees = json && (*json)["can_stop"] == schema::Json::Bool(can_stop);
+  } else {
+    agrees = answer.body.starts_with("broker " + target.broker +
+                                     (can_stop ? " can stop\n" : " cannot stop "));
+  }
+  if (agrees && answer.body.ends_with('\n')) return {};
+  return BadReport("does not say whether the broker can stop", target.admin.address);
+}
 
 int CanStop(const Arguments& arguments) {
   const auto target = ReadTarget(arguments);
@@ -21,6 +37,8 @@ int CanStop(const Arguments& arguments) {
   const auto answer = AskAdminPort(address, "GET /v1/brokers/" + target->broker + route, security);
   if (!answer) return OperationError(answer.error());
   if (answer->status == 200 || answer->status == 409) {
+    if (const Status valid = CheckStopVerdict(*answer, *target); !valid)
+      return OperationError(valid.error());
     if (ForPeople(*format)) {
       std::fputs(answer->body.c_str(), stdout);
     } else if (answer->body.starts_with('{')) {
@@ -33,10 +51,10 @@ int CanStop(const Arguments& arguments) {
     }
     return answer->status == 200 ? kExitOk : kExitUnhealthy;
   }
-  const bool no_route = answer->status == 404 && answer->body.starts_with("try ");
   return OperationError({ErrorCode::kUnavailable,
-                         no_route ? "the broker's release does not support this command: upgrade it"
-                                  : answer->FirstLine(),
+                         answer->IsUnknownRoute()
+                             ? "the broker's release does not support this command: upgrade it"
+                             : answer->FirstLine(),
                          address.Describe()});
 }
 

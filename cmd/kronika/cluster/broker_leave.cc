@@ -25,6 +25,9 @@ constexpr Milliseconds kLeaveSilenceMax{30'000};
 // A step that is stuck for so long needs the operator.
 constexpr Milliseconds kStuckMax{10'000};
 
+constexpr LineFormat kStateReport[] = {
+    {"state", "[a-z]+", true}, {"leads|replicas|bytes|stuck|alone", R"(\d+)", true}, kAnyOtherLine};
+
 // As broker/admin/routes.h tells it.
 struct Rest {
   std::string state;
@@ -42,7 +45,7 @@ Result<Rest> AskRest(const Target& target) {
       AskAdminPort(target.admin.address, fmt::format("GET /v1/brokers/{}/state", target.broker),
                    target.admin.security));
   if (answer.status != 200) return Fail(ErrorCode::kUnavailable, answer.body);
-  Rest out;
+  KRONIKA_TRY(CheckReportFormat(answer.body, kStateReport, target.admin.address));
   char state[16] = "";
   int read = 0;
   long long leads = 0, replicas = 0, bytes = 0, stuck = 0, alone = 0;
@@ -50,9 +53,7 @@ Result<Rest> AskRest(const Target& target) {
       std::sscanf(answer.body.c_str(),
                   "state %15s leads %lld replicas %lld bytes %lld stuck %lld alone %lld\n%n", state,
                   &leads, &replicas, &bytes, &stuck, &alone, &read);
-  if (values != 6)
-    return Fail(ErrorCode::kUnsupported,
-                "the broker's release does not report this state: upgrade it");
+  if (values != 6) return BadReport("lacks a part of the broker's state", target.admin.address);
   return Rest{.state = state,
               .leads = leads,
               .replicas = replicas,
@@ -108,7 +109,7 @@ Result<Rest> AwaitRest(const Target& target, Done&& done) {
                 fmt::format("{} cannot make progress", rest->stuck)});
       }
     } else if (client::Now() - heard > kLeaveSilenceMax || client::IsDenied(rest) ||
-               rest.error().code == ErrorCode::kUnsupported) {
+               IsBadReport(rest)) {
       progress.Finish();
       return rest;
     } else {
@@ -179,8 +180,11 @@ int Undrain(const Arguments& arguments) {
   if (arguments.Has("--dry-run"))
     return PreviewChange(*target, "stay in the cluster and be eligible for leadership again");
   const auto before = AskRest(*target);
+  if (IsBadReport(before)) return OperationError(before.error());
   if (const auto told = Post(*target, "undrain"); !told) return told.error();
-  if (IsKnownDead(*target)) {
+  const auto dead = IsKnownDead(*target);
+  if (!dead) return OperationError(dead.error());
+  if (*dead) {
     std::printf("broker %s is eligible for leadership again, but is offline: start it\n",
                 target->broker.c_str());
   } else {

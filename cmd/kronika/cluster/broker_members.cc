@@ -30,6 +30,10 @@ constexpr std::string_view kOnlyPreview =
     "nothing was changed; the cluster validates the request only without --dry-run, and may still "
     "reject it";
 
+constexpr LineFormat kBrokersReport[] = {
+    {R"(\d+)", R"(\S+ \S+ (yes|no) (yes|no) \d+ \d+ \S+ .+)", true}};
+constexpr LineFormat kAdditionReport[] = {{"added|known", R"(\S+)", true}, kAnyOtherLine};
+
 // As broker/admin/routes.h tells it; "-" is empty.
 struct Member {
   std::string id, address, state, alive, votes, replicas, leads, directory, rack;
@@ -45,6 +49,7 @@ Result<std::vector<Member>> AskMembers(const AdminAccess& admin) {
                 admin.address.Describe());
   }
   if (answer.status != 200) return Fail(ErrorCode::kUnavailable, answer.FirstLine());
+  KRONIKA_TRY(CheckReportFormat(answer.body, kBrokersReport, admin.address));
   std::vector<Member> out;
   std::istringstream lines(answer.body);
   for (Member next; lines >> next.id >> next.address >> next.state >> next.alive >> next.votes >>
@@ -114,7 +119,7 @@ Status AwaitMember(const AdminAccess& admin, const std::string& broker) {
   client::Moment alive = answered;
   for (;;) {
     const auto members = AskMembers(admin);
-    if (client::IsDenied(members)) return std::unexpected(members.error());
+    if (client::IsDenied(members) || IsBadReport(members)) return std::unexpected(members.error());
     const client::Moment now = client::Now();
     if (members) {
       answered = now;
@@ -155,7 +160,7 @@ int BrokerAdd(const Arguments& arguments) {
     query = "?uuid=" + directory->ToString();
   }
   if (arguments.Has("--dry-run")) return PreviewAddition(*target);
-  const auto told = Post(*target, "add" + query);
+  const auto told = Post(*target, "add" + query, kAdditionReport);
   if (!told) return told.error();
   const std::string& broker = target->broker;
   const bool known = told->starts_with("known ");
@@ -174,8 +179,9 @@ int BrokerAdd(const Arguments& arguments) {
 
 }  // namespace
 
-bool IsKnownDead(const Target& target) {
+Result<bool> IsKnownDead(const Target& target) {
   const auto member = AskMember(target);
+  if (IsBadReport(member)) return std::unexpected(member.error());
   return member && member->alive == "no";
 }
 

@@ -9,8 +9,8 @@
 
 namespace kronika::cmd {
 
-// Whether the cluster says that the target is not alive; false also if nobody tells.
-bool IsKnownDead(const Target& target);
+// Whether the cluster says that the target is not alive; false also if nobody tells. kCorruption.
+Result<bool> IsKnownDead(const Target& target);
 
 // For --dry-run: prints the target's state, and that it would `act`. Gives the exit code.
 int PreviewChange(const Target& target, std::string_view act);

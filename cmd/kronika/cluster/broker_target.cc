@@ -46,14 +46,19 @@ Result<Uuid> ReadDirectory(const Arguments& arguments) {
               "--uuid");
 }
 
-std::expected<std::string, int> Post(const Target& target, std::string_view what) {
+std::expected<std::string, int> Post(const Target& target, std::string_view what,
+                                     ReportFormat format) {
   auto answer =
       AskAdminPort(target.admin.address, fmt::format("POST /v1/brokers/{}/{}", target.broker, what),
                    target.admin.security);
   if (!answer) return std::unexpected(OperationError(answer.error()));
-  if (answer->status == 200) return std::move(answer->body);
-  std::fprintf(stderr, "kronika: %s", answer->body.c_str());
-  return std::unexpected(kExitError);
+  if (answer->status != 200) {
+    std::fprintf(stderr, "kronika: %s", answer->body.c_str());
+    return std::unexpected(kExitError);
+  }
+  if (const Status valid = CheckReportFormat(answer->body, format, target.admin.address); !valid)
+    return std::unexpected(OperationError(valid.error()));
+  return std::move(answer->body);
 }
 
 }  // namespace kronika::cmd

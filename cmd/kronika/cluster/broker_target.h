@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "cmd/cli/command.h"
 #include "cmd/client/net/security.h"
+#include "cmd/kronika/cluster/report_format.h"
 
 namespace kronika::cmd {
 
@@ -35,6 +36,7 @@ Result<Target> ReadTarget(const Arguments& arguments);
 Result<Uuid> ReadDirectory(const Arguments& arguments);
 
 // The answer to POST /v1/brokers/BROKER/`what`; else the exit code, and people were told why.
-std::expected<std::string, int> Post(const Target& target, std::string_view what);
+std::expected<std::string, int> Post(const Target& target, std::string_view what,
+                                     ReportFormat format = kOkReport);
 
 }  // namespace kronika::cmd

@@ -14,6 +14,16 @@
 namespace kronika::cmd {
 namespace {
 
+constexpr LineFormat kPlanReport[] = {{"mode", R"(\S+)", true},
+                                      {"moving", R"(\d+)", true},
+                                      {"planned", R"(\d+)", true},
+                                      {"pinned", R"(\d+)", true},
+                                      {"bytes_left", R"(\d+)", true},
+                                      {"seconds_left", R"(\d+)"},
+                                      {"broker", R"(\d+ \d+ \d+ \d+ \d+ (\d+|-))"},
+                                      {"move", R"(\S+ \d+ [\d,]* [\d,]* \d+ \S+ \S+)"},
+                                      kAnyOtherLine};
+
 struct ShownPlan {
   std::map<std::string, std::string> summary;
   std::vector<std::string> obstacles;
@@ -100,9 +110,12 @@ void PrintPlanDocument(ShownPlan plan, Format format) {
 }
 
 Result<std::string> AskBalancer(const AdminAccess& admin, std::string_view request,
-                                std::string_view body = {}) {
+                                ReportFormat format, std::string_view body = {}) {
   KRONIKA_ASSIGN(auto answer, AskAdminPort(admin.address, request, admin.security, {.body = body}));
-  if (answer.status == 200) return std::move(answer.body);
+  if (answer.status == 200) {
+    KRONIKA_TRY(CheckReportFormat(answer.body, format, admin.address));
+    return std::move(answer.body);
+  }
   const bool earlier = answer.status == 404 || answer.status == 405;
   return Fail(
       answer.status == 409 ? ErrorCode::kInvalidArgument : ErrorCode::kUnavailable,
@@ -141,11 +154,11 @@ int BalanceCluster(const Arguments& arguments) {
   const auto changes = BalanceChanges(arguments);
   if (!changes) return UsageError(changes.error());
   for (const auto& [request, body] : *changes) {
-    if (const auto done = AskBalancer(*admin, request, body); !done)
+    if (const auto done = AskBalancer(*admin, request, kOkReport, body); !done)
       return OperationError(done.error());
   }
   return OnceOrWatch(arguments, *format, [&]() -> int {
-    const auto text = AskBalancer(*admin, "GET /v1/balance");
+    const auto text = AskBalancer(*admin, "GET /v1/balance", kPlanReport);
     if (!text) return OperationError(text.error());
     (ForPeople(*format) ? PrintPlanForPeople : PrintPlanDocument)(ParsePlan(*text), *format);
     return kExitOk;

@@ -21,6 +21,13 @@ constexpr auto kAskAgainMax = std::chrono::milliseconds(500);
 // A broker whose link was down for a moment is still at work.
 constexpr auto kUnreachedMax = std::chrono::seconds(10);
 
+// A line of an unknown kind might be a finding, so none is admitted.
+constexpr LineFormat kCheckReport[] = {
+    {"check", R"(\d+)", true},
+    {"running|done", R"(\d+ \d+ \d+ \d+ \d+)"},
+    {"unreached", R"(\d+ .*)"},
+    {"differs|damaged|repaired|not-compared", R"(\d+ -?\d+ .* -?\d+ -?\d+ .*)"}};
+
 // What all brokers say of a check at one moment.
 struct CheckState {
   std::string id;
@@ -93,9 +100,12 @@ Result<CheckState> AskState(const AdminAccess& admin, std::string_view request,
                     : why,
                 admin.address.Describe());
   }
+  KRONIKA_TRY(CheckReportFormat(answer.body, kCheckReport, admin.address));
   CheckState state;
   std::istringstream lines(answer.body);
   for (std::string line; std::getline(lines, line);) TakeLine(line, state);
+  if (state.brokers + state.count("unreached") == 0)
+    return BadReport("names no broker", admin.address);
   return state;
 }
 

@@ -13,6 +13,9 @@
 namespace kronika::cmd {
 namespace {
 
+constexpr LineFormat kFoundingReport[] = {
+    {"cluster", R"(\S+)", true}, {"voter", R"(\d+ \S+ \S+.*)", true}, kAnyOtherLine};
+
 int PrintFounding(const Arguments& arguments) {
   const auto admin = ReadAdmin(arguments);
   if (!admin) return UsageError(admin.error());
@@ -32,8 +35,10 @@ Result<std::string> AskFoundingText(const HostPort& admin, const client::Securit
                 "brokers): use an upgraded broker",
                 admin.Describe());
   }
-  if (answer.status == 200) return std::move(answer.body);
-  return Fail(ErrorCode::kUnavailable, answer.FirstLine(), admin.Describe());
+  if (answer.status != 200)
+    return Fail(ErrorCode::kUnavailable, answer.FirstLine(), admin.Describe());
+  KRONIKA_TRY(CheckReportFormat(answer.body, kFoundingReport, admin));
+  return std::move(answer.body);
 }
 
 CommandList FoundingCommands() {

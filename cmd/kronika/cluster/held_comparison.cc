@@ -7,6 +7,7 @@
 #include "broker/scrub/messages.h"
 #include "cmd/cli/terminal/progress.h"
 #include "cmd/kronika/cluster/admin_port.h"
+#include "cmd/kronika/cluster/founding.h"
 #include "cmd/kronika/cluster/survivor_ports.h"
 
 namespace kronika::cmd {
@@ -98,9 +99,10 @@ Result<broker::Survey> SurveyOfHeld(const AdminAccess& cluster, const HostPort& 
                 "--admin must be a broker that is ready; this one reports: " + ready.FirstLine(),
                 cluster.address.Describe());
   }
-  const auto founding = AskAdminPort(cluster.address, "GET /v1/founding", cluster.security);
-  if (founding && founding->status == 200 &&
-      !founding->body.contains(surveys.front().cluster.ToString())) {
+  KRONIKA_TRY(CheckReportFormat(ready.body, kOkReport, cluster.address));
+  const auto founding = AskFoundingText(cluster.address, cluster.security);
+  if (IsBadReport(founding)) return std::unexpected(founding.error());
+  if (founding && !founding->contains(surveys.front().cluster.ToString())) {
     return Fail(ErrorCode::kInvalidArgument,
                 "the brokers of --admin and --held belong to different clusters");
   }

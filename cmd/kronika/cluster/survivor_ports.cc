@@ -25,7 +25,11 @@ Result<std::string> SurvivorPorts::Post(const HostPort& admin, std::string_view 
   if (step == "begin") content.patience = kPatience;
   KRONIKA_ASSIGN(auto answer, AskAdminPort(admin, fmt::format("POST /v1/recovery/{}", step),
                                            security_, content));
-  if (answer.status == 200) return std::move(answer.body);
+  if (answer.status == 200) {
+    // A survey has a checksum.
+    if (step != "survey") KRONIKA_TRY(CheckReportFormat(answer.body, kOkReport, admin));
+    return std::move(answer.body);
+  }
   if (answer.status == 404 || answer.status == 405) {
     return Fail(ErrorCode::kUnsupported,
                 "this broker's release does not support recovery: upgrade it to this release and "

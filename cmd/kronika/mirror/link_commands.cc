@@ -54,16 +54,18 @@ Result<CheckResponse> CheckNewLink(const Invocation& call, const metadata::Mirro
   return check;
 }
 
-void AwaitFirstTopics(const Invocation& call, CheckResponse& check) {
+Status AwaitFirstTopics(const Invocation& call, CheckResponse& check) {
   const auto has_all = [&](const broker::MirrorLinkReport& link) {
     return std::ranges::all_of(
         check.topics, [&](const auto& name) { return FindTopicReport(link, name) != nullptr; });
   };
   const auto link = call.admin.Await(call.name, client::Now() + kTopicsWait, has_all);
-  if (link && has_all(*link)) return;
+  if (IsBadReport(link)) return std::unexpected(link.error());
+  if (link && has_all(*link)) return {};
   check.notes.push_back(fmt::format(
       "not all topics have been created yet; see `kronika mirror status {}`", call.name));
   if (link) std::ranges::copy(link->progress.problems, std::back_inserter(check.notes));
+  return {};
 }
 
 void PrintCreation(const Invocation& call, const CheckResponse& check, bool existed) {
@@ -128,7 +130,7 @@ Result<int> CreateLink(const Invocation& call) {
   if (!existed && check.refusals.empty() && !call.dry_run) {
     link->source_cluster = check.source_cluster;
     KRONIKA_TRY(call.admin.Change({metadata::MirrorLinkCreated{.link = *link}}));
-    AwaitFirstTopics(call, check);
+    KRONIKA_TRY(AwaitFirstTopics(call, check));
   }
   PrintCreation(call, check, existed);
   PrintRefusals(check.refusals);

@@ -61,13 +61,14 @@ Result<broker::MirrorLinkReport> MirrorAdmin::Await(
     const std::function<bool(const broker::MirrorLinkReport&)>& reached) const {
   for (;; client::Pause(kPollPause)) {
     auto link = Link(name);
-    if ((link && reached(*link)) || client::Now() >= deadline) return link;
+    if ((link && reached(*link)) || IsBadReport(link) || client::Now() >= deadline) return link;
   }
 }
 
 Status MirrorAdmin::Change(const metadata::Records& records) const {
-  KRONIKA_TRY(Send("POST /v1/mirror/change", metadata::EncodeRecords(records)));
-  return {};
+  KRONIKA_ASSIGN(const auto body, Send("POST /v1/mirror/change", metadata::EncodeRecords(records)));
+  if (body.empty()) return {};
+  return BadReport("to a change of a mirror should be empty", access_.address);
 }
 
 }  // namespace kronika::cmd::mirrors

@@ -29,7 +29,7 @@ class MirrorAdmin {
   Result<broker::MirrorReport> Report(const std::string& name) const;
   // kNotFound.
   Result<broker::MirrorLinkReport> Link(const std::string& name) const;
-  // Polls until `reached` or the deadline, and returns the last report either way.
+  // Polls until `reached`, the deadline or a malformed response, and returns the last result.
   Result<broker::MirrorLinkReport> Await(
       const std::string& name, client::Moment deadline,
       const std::function<bool(const broker::MirrorLinkReport&)>& reached) const;

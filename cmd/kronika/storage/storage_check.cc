@@ -89,6 +89,7 @@ class BucketCheck {
     KRONIKA_ASSIGN(const auto page, client_.List({.prefix = key_, .keys_max = 1}));
     if (!page.objects.empty()) return {};
     const auto shown = ReadStorageReport(broker.admin);
+    if (IsBadReport(shown)) return std::unexpected(shown.error());
     if (!shown || shown->cluster != broker.cluster.ToString()) {
       PrintMessage(
           fmt::format("warning: {} has no ownership markers of cluster {}, so storage_url is wrong "

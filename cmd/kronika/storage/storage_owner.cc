@@ -19,6 +19,9 @@
 namespace kronika::cmd {
 namespace {
 
+// It is empty if the claim hides nothing. A line of an unknown kind might be a loss.
+constexpr LineFormat kLossesReport[] = {{"orphaned|newer", R"(\S+ -?\d+ \d+)"}};
+
 void PrintStorageForPeople(const ShownStorage& shown, Format format) {
   Print(format, shown.brokers);
   if (!shown.origins.empty()) {
@@ -117,7 +120,7 @@ bool WarnOfHiddenRecords(const std::string& preview, const std::string& cluster)
 }
 
 Status CheckClaimLosses(const AdminAccess& admin, const std::string& cluster, bool accepts_loss) {
-  const auto preview = AskAboutStorage(admin, "GET /v1/storage/losses");
+  const auto preview = AskAboutStorage(admin, "GET /v1/storage/losses", kLossesReport);
   if (preview) {
     if (!WarnOfHiddenRecords(*preview, cluster) || accepts_loss) return {};
     return Fail(ErrorCode::kInvalidArgument,
@@ -125,7 +128,8 @@ Status CheckClaimLosses(const AdminAccess& admin, const std::string& cluster, bo
                 "with --accept-loss");
   }
   const Error& error = preview.error();
-  if (error.code == ErrorCode::kInvalidArgument || error.code == ErrorCode::kDenied)
+  if (error.code == ErrorCode::kInvalidArgument || error.code == ErrorCode::kDenied ||
+      IsBadReport(preview))
     return std::unexpected(error);
   const bool earlier = error.code == ErrorCode::kUnsupported;
   PrintMessage("warning: the records that the claim would hide cannot be counted: " +
@@ -156,8 +160,10 @@ int ClaimStorage(const Arguments& arguments) {
     return kExitOk;
   }
   const auto claimed =
-      AskAboutStorage(*admin, fmt::format("POST /v1/storage/claim{}{}", own_only ? "/own" : "",
-                                          without_marks ? "?without-marks" : ""));
+      AskAboutStorage(*admin,
+                      fmt::format("POST /v1/storage/claim{}{}", own_only ? "/own" : "",
+                                  without_marks ? "?without-marks" : ""),
+                      kOkReport);
   if (!claimed) return OperationError(claimed.error());
   PrintLine("claimed; deletion of unneeded objects begins after kronika.storage.delete.grace.ms");
   return kExitOk;

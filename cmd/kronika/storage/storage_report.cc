@@ -14,6 +14,14 @@
 namespace kronika::cmd {
 namespace {
 
+constexpr LineFormat kStorageReport[] = {
+    {"cluster", R"(\S+ \d+)", true},
+    {"broker", R"(\d+ .+ (yes|no|-) (yes|no|-)( (-?\d+|-)){4}( .*)?)", true},
+    {"state", R"(\d+ (yes|no) \d+ (\d+|-)( .*)?)"},
+    {"origin", R"(\S+ \d+ (yes|no) (yes|no)( .*)?)"},
+    {"released", R"(\S+)"},
+    kAnyOtherLine};
+
 // Words; the last field is the rest of the line.
 template <std::size_t kCount>
 std::array<std::string, kCount> StorageFields(std::istream& words) {
@@ -62,10 +70,15 @@ void AddBrokerStorage(const std::vector<BrokerStorageLines>& all, ShownStorage& 
 
 }  // namespace
 
-Result<std::string> AskAboutStorage(const AdminAccess& admin, std::string_view request) {
+Result<std::string> AskAboutStorage(const AdminAccess& admin, std::string_view request,
+                                    ReportFormat format) {
   KRONIKA_ASSIGN(auto answer, AskAdminPort(admin.address, request, admin.security));
-  if (answer.status == 200) return std::move(answer.body);
-  if (answer.status == 404 || answer.status == 405) {
+  if (answer.status == 200) {
+    KRONIKA_TRY(CheckReportFormat(answer.body, format, admin.address));
+    return std::move(answer.body);
+  }
+  // A proxy's 404 must not count: a claim skips its check for losses on an earlier release.
+  if (answer.IsUnknownRoute() || (answer.status == 405 && request.starts_with("POST "))) {
     return Fail(ErrorCode::kUnsupported,
                 "this broker runs an earlier release, without tiered storage",
                 admin.address.Describe());
@@ -75,7 +88,7 @@ Result<std::string> AskAboutStorage(const AdminAccess& admin, std::string_view r
 }
 
 Result<ShownStorage> ReadStorageReport(const AdminAccess& admin) {
-  KRONIKA_ASSIGN(const auto text, AskAboutStorage(admin, "GET /v1/storage"));
+  KRONIKA_ASSIGN(const auto text, AskAboutStorage(admin, "GET /v1/storage", kStorageReport));
   ShownStorage out;
   std::vector<BrokerStorageLines> brokers;
   std::istringstream lines(text);

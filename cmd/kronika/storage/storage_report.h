@@ -42,8 +42,10 @@ struct ShownStorage {
                  {"WHY-NOT", "why_not", CellKind::kText, ShownIn::kWide}}};
 };
 
-// The answer's body. kInvalidArgument: refused; kUnsupported: the broker lacks this route.
-Result<std::string> AskAboutStorage(const AdminAccess& admin, std::string_view request);
+// The answer's body. kInvalidArgument: refused; kUnsupported: the broker lacks this route;
+// kCorruption: the body does not have `format`.
+Result<std::string> AskAboutStorage(const AdminAccess& admin, std::string_view request,
+                                    ReportFormat format);
 Result<ShownStorage> ReadStorageReport(const AdminAccess& admin);
 
 }  // namespace kronika::cmd

@@ -186,7 +186,7 @@ Status CheckReady(const DevBroker& broker) {
   const auto answer = AskAdminPort(broker.admin, "GET /readyz");
   if (!answer) return Fail(ErrorCode::kUnavailable, "it is starting", name);
   if (answer->status != 200) return Fail(ErrorCode::kUnavailable, answer->FirstLine(), name);
-  return {};
+  return CheckReportFormat(answer->body, kOkReport, broker.admin);
 }
 
 // Only when each broker tells clients of all does the next topic get all its replicas.

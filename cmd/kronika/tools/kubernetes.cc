@@ -8,6 +8,7 @@
 
 #include "base/disk/read_file.h"
 #include "cmd/cli/client_arguments.h"
+#include "cmd/client/net/http_response.h"
 #include "cmd/client/net/socket.h"
 #include "cmd/client/net/tls_client.h"
 
@@ -31,20 +32,23 @@ Result<HostPort> FindApiServer() {
                               : fmt::format("{}:{}", host, port));
 }
 
-// HTTP/1.0, so that the answer is not chunked, and ends with the connection.
 Result<std::string> MakeApiRequest(const HostPort& server, const std::string& method,
                                    const std::string& path) {
   KRONIKA_ASSIGN(const auto token, ReadTextFile(kAccountToken));
   KRONIKA_ASSIGN(const auto body, method == "GET" ? Result<std::string>() : ReadStandardInput());
   return fmt::format(
-      "{} {} HTTP/1.0\r\nHost: {}\r\nUser-Agent: kronika\r\nAuthorization: Bearer {}\r\n"
-      "Accept: application/json\r\nContent-Type: application/{}\r\nContent-Length: {}\r\n\r\n{}",
+      "{} {} HTTP/1.1\r\nHost: {}\r\nConnection: close\r\nUser-Agent: kronika\r\n"
+      "Authorization: Bearer {}\r\nAccept: application/json\r\n"
+      "Content-Type: application/{}\r\nContent-Length: {}\r\n\r\n{}",
       method, path, server.Describe(), token.substr(0, token.find('\n')),
       method == "PATCH" ? "merge-patch+json" : "json", body.size(), body);
 }
 
-// Head and body.
-Result<std::string> AskApiServer(const HostPort& server, const std::string& request) {
+std::string DescribeHttpStatus(const client::HttpResponse& response) {
+  return fmt::format("HTTP status {} {}", response.status, response.reason);
+}
+
+Result<client::HttpResponse> AskApiServer(const HostPort& server, const std::string& request) {
   KRONIKA_ASSIGN(const auto authority, ReadTextFile(kAccountAuthority));
   const client::TlsSettings settings{.trusted = {.content = authority, .name = kAccountAuthority},
                                      .trust_system = false};
@@ -53,15 +57,15 @@ Result<std::string> AskApiServer(const HostPort& server, const std::string& requ
   KRONIKA_ASSIGN(auto socket, client::Socket::Connect(server, deadline));
   KRONIKA_TRY(socket.StartTls(*tls, server.host, deadline));
   KRONIKA_TRY(socket.Write({Slice::CopyOf(request)}, deadline));
-  std::string answer;
-  std::byte next{};
-  while (answer.size() < kApiAnswerBytesMax && socket.Read(MutableBytes(&next, 1), deadline))
-    answer.push_back(static_cast<char>(next));
-  // The body is one line, so this end shows that nothing was cut off.
-  if (answer.contains("\r\n\r\n{") && answer.ends_with("}\n")) return answer;
-  return Fail(ErrorCode::kUnavailable,
-              "the API server returned an incomplete or invalid JSON response: retry",
-              server.Describe());
+  auto response = client::ReadHttpResponse(socket, deadline, kApiAnswerBytesMax);
+  // The body is one JSON object on one line, so its end shows that nothing was cut off.
+  if (response && response->body.starts_with('{') && response->body.ends_with("}\n"))
+    return response;
+  return Fail(
+      ErrorCode::kUnavailable,
+      fmt::format("the API server returned an incomplete or invalid JSON response ({}): retry",
+                  response ? DescribeHttpStatus(*response) : response.error().text),
+      server.Describe());
 }
 
 int RunApiRequest(const Arguments& arguments) {
@@ -78,10 +82,10 @@ int RunApiRequest(const Arguments& arguments) {
   if (!request) return OperationError(request.error());
   const auto answer = AskApiServer(*server, *request);
   if (!answer) return OperationError(answer.error());
-  std::fputs(answer->c_str() + answer->find("\r\n\r\n") + 4, stdout);
-  const std::string status = answer->substr(0, answer->find('\r'));
-  if (status.substr(status.find(' ') + 1).starts_with('2')) return kExitOk;
-  return OperationError({ErrorCode::kUnavailable, status, method + " " + path});
+  std::fputs(answer->body.c_str(), stdout);
+  if (answer->status / 100 == 2) return kExitOk;
+  return OperationError(
+      {ErrorCode::kUnavailable, DescribeHttpStatus(*answer), method + " " + path});
 }
 
 }  // namespace

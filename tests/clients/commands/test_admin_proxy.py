@@ -1,0 +1,174 @@
+"""The commands of the admin port behind an HTTP proxy: they accept any valid framing, and fail on a report that is not complete."""
+
+import http.client
+import http.server
+import sys
+import threading
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
+import results
+from cluster import BINARY, PEER_IS_KAFKA, ClusterTest
+from process import run
+
+DIRECTORY = "aJvWTLQrQ8m3jsIo6s2unQ"
+LENGTH = "kronika-body-length"
+# The proxy itself gives the responses that one broker without a bucket cannot, in the format of release 0.4.0.
+CANNED = {
+    "/v1/brokers/1/add": f"known {DIRECTORY}\n",
+    "/v1/brokers/1/can-stop": "broker 1 can stop\n",
+    "/v1/brokers/1/can-stop?format=json": '{"broker":1,"can_stop":true,"should_wait":false,"message":"broker 1 can stop\\n"}\n',
+    "/v1/brokers/1/drain": "ok\n",
+    "/v1/brokers/1/state": "state drained\nleads 0\nreplicas 1\nbytes 9\nstuck 0\nalone 0\n",
+    "/v1/brokers/1/undrain": "ok\n",
+    "/v1/brokers/2/decommission": "ok\n",
+    "/v1/brokers/2/state": "state gone\nleads 0\nreplicas 0\nbytes 0\nstuck 0\nalone 0\n",
+    f"/v1/brokers/2/replace?uuid={DIRECTORY}": "ok\n",
+    "/v1/storage/claim": "ok\n",
+    "/v1/storage/losses": "newer orders 12 3\n"}
+# Each command, and the paths that it reads.
+COMMANDS = {
+    "broker list": ("/v1/brokers",),
+    "broker add 1": ("/v1/brokers/1/add", "/v1/brokers"),
+    "broker can-stop 1": ("/v1/brokers/1/can-stop",),
+    "broker can-stop 1 --format json": ("/v1/brokers/1/can-stop",),
+    "broker drain 1": ("/v1/brokers/1/drain", "/v1/brokers/1/state"),
+    "broker drain 1 --dry-run": ("/v1/brokers",),
+    "broker undrain 1": ("/v1/brokers/1/state", "/v1/brokers/1/undrain", "/v1/brokers"),
+    "broker decommission 2": ("/v1/brokers/2/decommission", "/v1/brokers/2/state"),
+    f"broker replace 2 --uuid {DIRECTORY}": ("/v1/brokers/2/replace",),
+    "cluster balance --mode off": ("/v1/balance/mode/off", "/v1/balance"),
+    "cluster check": ("/v1/check",),
+    "cluster founding": ("/v1/founding",),
+    "mirror status": ("/v1/mirror/status",),
+    "storage status --strict": ("/v1/storage",),
+    "storage claim --yes": ("/v1/storage", "/v1/storage/losses", "/v1/storage/claim")}
+
+
+def response(body, headers, status="200 OK"):
+    lines = [f"HTTP/1.1 {status}", *(f"{name}: {value}" for name, value in headers.items()), "", ""]
+    return "\r\n".join(lines).encode() + body
+
+
+def sized(body, headers=None, status="200 OK"):
+    return response(body, {"content-length": len(body), **(headers or {})}, status)
+
+
+def chunked(body, end=b"0\r\n\r\n"):
+    parts = (body[at:at + 7] for at in range(0, len(body), 7))
+    return response(b"".join(b"%x\r\n%s\r\n" % (len(part), part) for part in parts) + end, {"Transfer-Encoding": "chunked"})
+
+
+def first_line(body):
+    """A shorter body that ends with a whole line, if there is one."""
+    return body[:body[:-1].find(b"\n") + 1]
+
+
+VALID = {
+    "header names in lower case": sized,
+    "chunks": chunked,
+    "an interim response": lambda body: b"HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n" + sized(body),
+    "ended by the close, with the broker's length": lambda body: response(body, {LENGTH: len(body)})}
+DAMAGED = {
+    "shorter than its length": lambda body: sized(body)[:-1],
+    "without the last chunk": lambda body: chunked(body, end=b""),
+    "ended by the close": lambda body: response(first_line(body), {}),
+    "shortened by the proxy": lambda body: sized(first_line(body), {LENGTH: len(body)}),
+    "cut within a line": lambda body: sized(body[:-1]),
+    "a login page": lambda _: sized(b"<html>Sign in</html>\n"),
+    "the proxy's 404": lambda _: sized(b"no route\n", status="404 Not Found"),
+    "empty": lambda _: sized(b"")}
+
+
+class Relay(http.server.BaseHTTPRequestHandler):
+    def relay(self):
+        proxy = self.server
+        request = self.rfile.read(int(self.headers["Content-Length"]))
+        path = self.path.partition("?")[0]
+        proxy.paths.append(path)
+        if self.path in CANNED:
+            body = CANNED[self.path].encode()
+        else:
+            broker = http.client.HTTPConnection("127.0.0.1", proxy.broker_port, timeout=60)
+            broker.request(self.command, self.path, request)
+            body = broker.getresponse().read()
+            broker.close()
+        self.wfile.write((proxy.frame if proxy.only in (None, path) else sized)(body))
+
+    do_GET = do_POST = relay
+
+    def log_message(self, *_):
+        pass
+
+
+class BehindProxy(ClusterTest):
+    BROKERS = 1
+
+    @classmethod
+    def missing(cls):
+        return "the admin port is Kronika's" if PEER_IS_KAFKA else super().missing()
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.proxy = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Relay)
+        cls.proxy.broker_port = cls.cluster.admin_port(0)
+        threading.Thread(target=cls.proxy.serve_forever, daemon=True).start()
+        cls.addClassCleanup(cls.proxy.server_close)
+        cls.addClassCleanup(cls.proxy.shutdown)
+
+    def through(self, command, frame, only=None):
+        """Runs the command; `frame` makes the response from the body, of every path or `only` of that one."""
+        self.proxy.frame, self.proxy.only, self.proxy.paths = frame, only, []
+        return run([BINARY, *command.split(), "--admin", f"127.0.0.1:{self.proxy.server_port}"], check=False)
+
+    def test_every_valid_framing_is_read(self):
+        for command, paths in COMMANDS.items():
+            for name, frame in VALID.items():
+                with self.subTest(command=command, framing=name):
+                    done = self.through(command, frame)
+                    self.assertEqual(0, done.returncode, done.stderr)
+                    self.assertLessEqual(set(paths), set(self.proxy.paths))
+        self.assertIn(f"127.0.0.1:{self.cluster.port(0)}", self.through("broker list", chunked).stdout)
+
+    def test_a_damaged_response_fails_every_command(self):
+        # An empty list of losses is valid. These commands retry an error status, or only take a hint from that path.
+        passes = {("/v1/storage/losses", "empty"), ("/v1/brokers/1/state", "the proxy's 404"),
+                  ("/v1/brokers/2/state", "the proxy's 404"), ("/v1/brokers", "the proxy's 404")}
+        for command, paths in COMMANDS.items():
+            for path, name in ((path, name) for path in paths for name in DAMAGED if (path, name) not in passes):
+                with self.subTest(command=command, path=path, damage=name):
+                    done = self.through(command, DAMAGED[name], path)
+                    self.assertEqual(1, done.returncode, done.stdout + done.stderr)
+                    self.assertEqual(path, self.proxy.paths[-1], "the command went on")
+
+    def test_a_check_passes_only_with_evidence(self):
+        for report, code in (("check 1\ndone 1 1 1 9 0\n", 0), ("check 1\ndone 1 1 1 9 0\ndamaged 1 -1 t 0 5 a bad checksum\n", 10),
+                             ("check 1\n", 1), ("check 1\ndone 1 1\n", 1), ("done 1 1 1 9 0\n", 1),
+                             ("check 1\ndone 1 1 1 9 0\nunheard-of 1 -1 t 0 5 text\n", 1)):
+            with self.subTest(report=report):
+                self.assertEqual(code, self.through("cluster check", lambda _, text=report: sized(text.encode())).returncode)
+
+    def test_no_losses_count_only_if_http_proves_it(self):
+        for frame, code in ((sized(b""), 0), (chunked(b""), 0), (response(b"", {}), 1), (response(b"", {LENGTH: 0}), 1)):
+            with self.subTest(response=frame):
+                done = self.through("storage claim --yes --accept-loss", lambda _, whole=frame: whole, "/v1/storage/losses")
+                self.assertEqual((code, code == 0), (done.returncode, "/v1/storage/claim" in self.proxy.paths), done.stderr)
+
+    def test_a_damaged_survey_ends_a_recovery(self):
+        for name, frame in DAMAGED.items():
+            with self.subTest(damage=name):
+                done = self.through("cluster recover", frame)
+                self.assertEqual((1, ["/v1/recovery/survey"]), (done.returncode, self.proxy.paths))
+                self.assertNotIn("reachable", done.stderr, "the recovery would go on without this survivor")
+
+    def test_the_broker_states_the_length_for_the_commands(self):
+        broker = http.client.HTTPConnection("127.0.0.1", self.cluster.admin_port(0), timeout=60)
+        self.addCleanup(broker.close)
+        broker.request("GET", "/v1/brokers")
+        answer = broker.getresponse()
+        self.assertEqual(str(len(answer.read())), answer.headers[LENGTH])
+
+
+if __name__ == "__main__":
+    results.main()
