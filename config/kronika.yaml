@@ -391,6 +391,9 @@ data_dir: /var/lib/kronika
 #   delegation.token.expiry.time.ms: 86400000
 #   # Time after its creation beyond which a delegation token cannot be renewed.
 #   delegation.token.max.lifetime.ms: 604800000
+#   # Whether topics can be deleted. A deletion is rejected if this is false on the controller or on
+#   # the broker that receives the request.
+#   delete.topic.enable: true
 #   # How long `kronika topic undelete` can restore a deleted topic, disk space permitting. 0
 #   # removes it immediately. The controller's value at the time of deletion applies. Not in Kafka.
 #   # Can be changed while the cluster runs.

@@ -85,6 +85,11 @@ constexpr ConfigDefinition kBrokerConfigs[] = {
      .min = 1,
      .max = kLongMax,
      .documentation = "Time after its creation beyond which a delegation token cannot be renewed."},
+    {.name = "delete.topic.enable",
+     .type = ConfigType::kBoolean,
+     .default_value = "true",
+     .documentation = "Whether topics can be deleted. A deletion is rejected if this is false on "
+                      "the controller or on the broker that receives the request."},
     {.name = "delete.topic.grace.ms",
      .type = ConfigType::kLong,
      .default_value = "3600000",

@@ -21,6 +21,16 @@ std::vector<std::string> AssignorsOf(std::string_view list) {
   return names.empty() ? BrokerSettings().consumer_assignors : names;
 }
 
+void SetSwitches(const ConfigMap& configs, BrokerSettings& out) {
+  const auto is_on = [&](std::string_view name) {
+    return ConfigAsBool(ValueInForce(name, configs));
+  };
+  out.auto_create_topics = is_on("auto.create.topics.enable");
+  out.leader_rebalance = is_on("auto.leader.rebalance.enable");
+  out.balance_repair_throttled = is_on("balance.repair.throttled");
+  out.delete_topics = is_on("delete.topic.enable");
+}
+
 void SetShareDefaults(const ConfigMap& configs, BrokerSettings& out) {
   const auto small = [&](std::string_view name) {
     return static_cast<std::int32_t>(ConfigAsInt(ValueInForce(name, configs)));
@@ -66,8 +76,6 @@ BrokerSettings ResolveBrokerSettings(const ConfigMap& configs) {
   auto small = [&](std::string_view name) { return static_cast<std::int32_t>(number(name)); };
   const std::string_view migration = ValueInForce("group.consumer.migration.policy", configs);
   BrokerSettings out{
-      .auto_create_topics = ConfigAsBool(ValueInForce("auto.create.topics.enable", configs)),
-      .leader_rebalance = ConfigAsBool(ValueInForce("auto.leader.rebalance.enable", configs)),
       .leader_check_interval_s = small("leader.imbalance.check.interval.seconds"),
       .partitions = small("num.partitions"),
       .replication_factor = small("default.replication.factor"),
@@ -126,7 +134,7 @@ BrokerSettings ResolveBrokerSettings(const ConfigMap& configs) {
       .fair_produce_delay_ms = small("fair.produce.delay.ms"),
       .storage_grace_ms = number("kronika.storage.delete.grace.ms"),
       .storage_interval_ms = number("kronika.storage.interval.ms")};
-  out.balance_repair_throttled = ConfigAsBool(ValueInForce("balance.repair.throttled", configs));
+  SetSwitches(configs, out);
   SetShareDefaults(configs, out);
   SetStreamsDefaults(configs, out);
   return out;

@@ -78,6 +78,7 @@ struct BrokerSettings {
   std::int64_t scrub_interval_ms = 604'800'000;
   std::int64_t scrub_bytes_per_second = 16'777'216;
   std::int64_t retention_check_interval_ms = 300'000;
+  bool delete_topics = true;
   std::int64_t delete_topic_grace_ms = 3'600'000;
   std::int64_t move_bytes_sent_per_second = 9'223'372'036'854'775'807;
   std::int64_t move_bytes_received_per_second = 9'223'372'036'854'775'807;

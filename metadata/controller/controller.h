@@ -34,7 +34,7 @@ enum class RefusalCode : std::uint8_t {
   kInvalidReplicaAssignment,
   kInvalidConfig,
   kInvalidRequest,
-  kPolicyViolation,  // more than one entry of the metadata log takes
+  kPolicyViolation,  // too large for one metadata entry; of a deletion: it is disabled
   kNoReassignment,
   kUnsupportedVersion,  // the cluster's metadata version is too old for it
   // From metadata version 3 on:
@@ -121,6 +121,11 @@ inline bool Renames(DeleteIntent intent) {
 }
 inline bool Undoes(DeleteIntent intent) {
   return intent == DeleteIntent::kUndo || intent == DeleteIntent::kUndoAs;
+}
+// What delete.topic.enable=false forbids. The other intents keep every record.
+inline bool Deletes(DeleteIntent intent) {
+  return intent == DeleteIntent::kDelete || intent == DeleteIntent::kForGood ||
+         intent == DeleteIntent::kDiscard;
 }
 
 struct DeleteRequest {

@@ -70,6 +70,12 @@ bool IsPermitted(const ControllerView& view, const DeleteRequest& request, const
                    {ResourceType::kTopic, request.name});
 }
 
+// A broker that is low on disk space still discards the topics that were deleted earlier.
+bool IsDeletionDisabled(const ControllerView& view, DeleteIntent intent) {
+  if (view.settings.delete_topics || !Deletes(intent)) return false;
+  return intent != DeleteIntent::kDiscard || view.caller != TheCluster();
+}
+
 Record Deletion(const ControllerView& view, const DeleteRequest& request, const Topic& topic) {
   if (topic.hidden) return RemovalOf(topic);
   Term highest = std::max(request.highest_leader_epoch, topic.epoch_floor);
@@ -110,6 +116,13 @@ class DeletionPlanner {
 
  private:
   std::optional<Refusal> Check(const DeleteRequest& request, const Topic* topic) const {
+    // Released brokers cannot decode a new refusal code, but they pass this one on with its text.
+    if (IsDeletionDisabled(view_, request.intent)) {
+      return Refusal{.code = RefusalCode::kPolicyViolation,
+                     .text =
+                         "Topic deletion is disabled: the controller has "
+                         "delete.topic.enable=false."};
+    }
     if (!IsPermitted(view_, request, topic)) return Denial(RefusalCode::kTopicDenied);
     if (!topic) {
       return Refusal{

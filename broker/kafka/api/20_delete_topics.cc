@@ -1,6 +1,7 @@
 // DeleteTopics (key 20), versions 1-6: any broker takes it; the controller decides.
 //
 //   v1-v5   names
+//   v3      TOPIC_DELETION_DISABLED, for which earlier versions get INVALID_REQUEST
 //   v5      messages in the answer
 //   v6      names or ids; an entry has one of the two
 //           tagged, for `kronika topic`: the intent, and the list of hidden topics (decision 0034)
@@ -10,6 +11,7 @@
 #include <utility>
 
 #include "broker/kafka/api/serve.h"
+#include "broker/kafka/rights/deletion_disabled.h"
 #include "metadata/controller/hidden_topics.h"
 #include "metadata/controller/topic_rules.h"
 #include "metadata/image/format_version.h"
@@ -48,7 +50,9 @@ void Finish(DeleteCall call, const Result<op::TopicResults>& results) {
   for (std::size_t i = 0; i < call.positions.size(); ++i) {
     Deleted& out = call.response.responses[call.positions[i]];
     const ChangeOutcome outcome = OutcomeAt(results, i);
-    out.error_code = outcome.error;
+    out.error_code = outcome.error == KafkaError::kPolicyViolation
+                         ? rights::DeletionDisabledError(call.reply.version())
+                         : outcome.error;
     if (results && i < results->size()) {
       const metadata::TopicResult& topic = (*results)[i];
       if (!topic.name.empty()) out.name = topic.name;

@@ -31,10 +31,6 @@ constexpr ConfigDefinition kOfTheNode[] = {
 
 constexpr ConfigDefinition kFixed[] = {
     {.name = "authorizer.class.name", .documentation = "No effect: ACLs are built in."},
-    {.name = "delete.topic.enable",
-     .type = ConfigType::kBoolean,
-     .default_value = "true",
-     .documentation = "Topics can be deleted."},
     // Kafka 4 has no such config, but kafka-ui switches its functions by it.
     {.name = "inter.broker.protocol.version",
      .default_value = "4.3",

@@ -2,6 +2,7 @@
 // checks each change again.
 //
 // The broker's loop. Source: Kafka's ControllerApis and ConfigHelper.
+#include "broker/kafka/rights/deletion_disabled.h"
 #include "broker/kafka/rights/needs.h"
 #include "metadata/controller/controller.h"
 #include "proto/kafka/alter_configs.h"
@@ -103,6 +104,11 @@ void ApplyRule(Check<DeleteTopicsRequest>& check) {
       });
     });
   }
+  // As in Kafka, this comes before the rights, and whether or not a topic exists. The controller
+  // checks its own setting too, but it may run a release that has none.
+  const bool names_topics = !request.topic_names.empty() || !request.topics.empty();
+  if (names_topics && !check.settings().delete_topics && metadata::Deletes(IntentOf(request)))
+    return check.Refuse(DeletionDisabledError(check.version()));
   check.RefuseEach(
       &DeleteTopicsRequest::topic_names, &DeleteTopicsResponse::responses,
       [&](std::string_view name) { return JudgeDeletionByName(access, request, name); });

@@ -12,6 +12,7 @@
 #include "cmd/kronika/image/stores.h"
 #include "config/check.h"
 #include "config/parts.h"
+#include "metadata/configs/broker_configs.h"
 
 namespace kronika::cmd::container {
 namespace {
@@ -69,11 +70,25 @@ void MergeListenerSettings(Settings& settings, bool (*uses)(SecurityProtocol),
   }
 }
 
+// `overrides` is HOST:COUNT,... A count of 0 blocks the host in Kafka. Ignoring a count above the
+// general limit admits nobody.
+bool LowersConnectionLimit(const Settings& settings, std::string_view overrides) {
+  const auto general =
+      ParseWhole<std::int64_t>(config::Trimmed(settings.Get("max.connections.per.ip")))
+          .value_or(metadata::BrokerSettings().connections_per_address_max);
+  return std::ranges::any_of(config::PartsOf(overrides), [&](std::string_view entry) {
+    const auto count =
+        ParseWhole<std::int64_t>(config::Trimmed(entry.substr(entry.rfind(':') + 1)));
+    return count.value_or(0) < general;
+  });
+}
+
 // Whether clients could do more than under Kafka if this property were ignored.
 bool RestrictsClients(const Settings& settings, const std::string& name) {
   const std::string value = settings.Get(name);
   if (value.empty() || value.ends_with(".DefaultKafkaPrincipalBuilder")) return false;
   if (name.ends_with(".policy.class.name") || name == "principal.builder.class") return true;
+  if (name == "max.connections.per.ip.overrides") return LowersConnectionLimit(settings, value);
   // Kafka's brokers ignore these too: the first without an SSL listener, the second always.
   if (name == "ssl.client.auth" || name == "sasl.jaas.config") return false;
   if (name.ends_with("ssl.enabled.protocols") && value.contains("TLSv1.2")) return false;

@@ -103,6 +103,19 @@ Result<std::vector<std::string>> TopicsToDelete(const Arguments& arguments, Clus
               "no topic matches (the pattern must match the whole name); see `kronika topic list`");
 }
 
+// For --dry-run. A caller who may not read the brokers' configs learns nothing here.
+Status CheckDeletionIsEnabled(Cluster& cluster, const std::string& name) {
+  KRONIKA_ASSIGN(const auto info, cluster.DescribeBrokers());
+  if (info.controller < 0) return {};
+  const auto configs =
+      client::DescribeConfigs(cluster, client::ConfigOwner::Broker(info.controller));
+  if (!configs) return {};
+  const auto found = std::ranges::find(*configs, "delete.topic.enable", &client::ConfigInfo::name);
+  if (found == configs->end() || found->value != "false") return {};
+  return std::unexpected(
+      client::FromKafka(kafka::KafkaError::kTopicDeletionDisabled, "topic " + name));
+}
+
 Status WouldDelete(Cluster& cluster, const std::string& name, const HiddenTopics& hidden) {
   if (std::ranges::find(hidden, name, &client::HiddenTopic::name) != hidden.end()) return {};
   const auto topic = cluster.DescribeTopic(name);
@@ -142,6 +155,7 @@ Result<client::HiddenTopic> ChooseHidden(const Arguments& arguments, const std::
 // Gives until when it is kept; empty: it is not.
 Result<std::string> DeleteOne(const Arguments& arguments, Cluster& cluster,
                               const std::string& topic, const HiddenTopics& hidden) {
+  if (arguments.Has("--dry-run")) KRONIKA_TRY(CheckDeletionIsEnabled(cluster, topic));
   if (arguments.Has("--id")) {
     KRONIKA_ASSIGN(const auto chosen, ChooseHidden(arguments, topic, hidden));
     if (!arguments.Has("--dry-run")) KRONIKA_TRY(client::DiscardTopic(cluster, chosen));

@@ -6,6 +6,7 @@
 #include "cmd/kronika/image/jaas_file.h"
 #include "cmd/kronika/image/translation.h"
 #include "cmd/kronika/image/volume.h"
+#include "metadata/configs/broker_configs.h"
 
 namespace kronika::cmd::container {
 namespace {
@@ -82,6 +83,8 @@ TEST(ContainerSettings, RefusesWhatWouldSplitTheClusterOrWeakenSecurity) {
       {"", "KRONIKA_PEER_LISTENER=0.0.0.0:1", "no other broker"},
       {"", "KAFKA_LOG_RETENTION_HOURS=", "KAFKA_LOG_RETENTION_HOURS: the value is empty"},
       {"", "KAFKA_ADVERTISED_LISTENERS=SSL://a:1", "is required by listener SSL"},
+      {"KAFKA_MAX_CONNECTIONS_PER_IP=9\n", "KAFKA_MAX_CONNECTIONS_PER_IP_OVERRIDES=a:10, [::1]:0",
+       "cannot honour"},
       {tls + voters, "KAFKA_NODE_ID=3", "not among the voters"},
       {tls + voters, "KAFKA_INTER_BROKER_LISTENER_NAME=SSL", "KRONIKA_PEER_TLS"},
       {tls, "KAFKA_SSL_KEYSTORE_LOCATION=/jks", "keytool"},
@@ -99,6 +102,18 @@ TEST(ContainerSettings, RefusesWhatWouldSplitTheClusterOrWeakenSecurity) {
     const std::string problems = AsLines(PlanOf(valid + change, files).problems);
     EXPECT_TRUE(problems.contains(advice)) << change << ": " << problems;
   }
+}
+
+TEST(ContainerSettings, IgnoresOnlyOverridesThatRaiseTheConnectionLimit) {
+  const std::string overrides = "KAFKA_MAX_CONNECTIONS_PER_IP_OVERRIDES=a:10,[::1]:9\n";
+  EXPECT_EQ(AsLines(PlanOf(overrides + "KAFKA_MAX_CONNECTIONS_PER_IP=9").problems), "");
+  EXPECT_TRUE(AsLines(PlanOf(overrides).problems).contains("cannot honour"));
+}
+
+TEST(ContainerSettings, CanDisableTopicDeletion) {
+  const StartPlan plan = PlanOf("KAFKA_DELETE_TOPIC_ENABLE=FALSE");
+  ASSERT_EQ(AsLines(plan.problems), "");
+  EXPECT_FALSE(metadata::ResolveBrokerSettings(plan.options.broker_defaults).delete_topics);
 }
 
 TEST(ContainerSettings, BitnamiRequiresClientCertificatesByDefault) {

@@ -49,6 +49,25 @@ class HiddenTopicsTest : public testing::Test {
   Uuid id_;
 };
 
+TEST_F(HiddenTopicsTest, WithDeletionDisabledOnlyABrokerDiscardsWhatWasDeletedEarlier) {
+  const auto ask = [&](DeleteIntent intent, const Caller& caller = {}) {
+    ControllerView view = View();
+    view.settings.delete_topics = false;
+    view.caller = caller;
+    return Ask(view, {.id = id_, .intent = intent, .new_name = "kept"});
+  };
+  for (const DeleteIntent intent : {kDelete, kForGood})
+    EXPECT_EQ(ask(intent, TheCluster()), RefusalCode::kPolicyViolation);
+  EXPECT_FALSE(ask(kRename));
+  EXPECT_FALSE(Ask(kDelete));
+  EXPECT_FALSE(ask(kUndo));
+  EXPECT_FALSE(Ask(kDelete));
+  for (const DeleteIntent intent : {kForGood, kDiscard})
+    EXPECT_EQ(ask(intent), RefusalCode::kPolicyViolation);
+  EXPECT_FALSE(ask(kDiscard, TheCluster()));
+  EXPECT_FALSE(image().FindStoredTopic(id_));
+}
+
 TEST_F(HiddenTopicsTest, ItIsGoneForClientsAndComesBackTheSame) {
   const TopicPtr before = image().FindTopic(id_);
   EXPECT_FALSE(Ask(kDelete));
