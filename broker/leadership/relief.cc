@@ -16,7 +16,8 @@ constexpr Duration kReliefPoll = std::chrono::milliseconds(100);  // while there
 constexpr Duration kLookForReason = std::chrono::milliseconds(500);
 
 std::string_view CauseOfRelief(TransferReason reason) {
-  if (reason == TransferReason::kDisk) return "disk space is low, or a segment write hangs";
+  if (reason == TransferReason::kDisk)
+    return "disk space is low, a checkpoint is stalled, or a segment write hangs";
   return reason == TransferReason::kUnfit
              ? "this broker is unfit to lead (see `kronika cluster health`)"
              : "this broker is being drained or decommissioned";

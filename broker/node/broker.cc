@@ -217,7 +217,7 @@ void Broker::Assemble(StoredState& stored) {
   SetMoveRates(*image);
   SetScrubOptions(*image);
   groups_->admission().SetDiskRoom([this] {
-    const bool hangs = segment_sink_ && segment_sink_->Hangs();
+    const bool hangs = segment_sink_ && (segment_sink_->Hangs() || checkpointer_->BlocksJournal());
     return hangs ? std::max(disk_.room(), raft::DiskRoom::kLow) : disk_.room();
   });
   groups_->hooks().journal = [this] {

@@ -20,6 +20,7 @@ constexpr Duration kBusyGroupPause = std::chrono::milliseconds(5);
 constexpr int kBusyGroupTries = 200;
 constexpr Duration kPacePeriod = std::chrono::milliseconds(10);
 constexpr Duration kProgressPatience = std::chrono::seconds(2);
+constexpr Duration kBlockingPatience = std::chrono::seconds(10);
 constexpr std::size_t kGroupsAtOnceMax = 2048;
 // Even if OpenFiles is full, the spare descriptors (cmd/daemon/descriptors.h) suffice for each
 // flush to hold one file while it waits for another.
@@ -113,6 +114,10 @@ void Checkpointer::OnTimer() {
   Begin(pass);
 }
 
+bool Checkpointer::BlocksJournal() const {
+  return Stalled() > kBlockingPatience && environment_.journal.usage().refusals > refusals_before_;
+}
+
 // Damage is the business of its partition, which fences itself.
 void Checkpointer::OnOutcome(const Status& status) {
   if (status) return;
@@ -154,6 +159,7 @@ void Checkpointer::Begin(const std::shared_ptr<Pass>& pass) {
   pass->start = environment_.journal.CheckpointStart();  // 1
   pass->began = environment_.loop.Now();
   pass->journal_at_start = environment_.journal.usage();
+  refusals_before_ = pass->journal_at_start.refusals;
   pass->groups_at_start = environment_.groups.size();
   added_.clear();
   // In the turn that found no creation pending: a later image may have one (SAFETY A3).

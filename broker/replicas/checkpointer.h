@@ -68,6 +68,8 @@ class Checkpointer {
   bool running() const { return running_; }
   // For how long the pass under way has completed no step; zero without one.
   Duration Stalled() const { return running_ ? environment_.loop.Now() - step_at_ : Duration(); }
+  // The journal has refused entries during this pass, which has been stalled for ten seconds.
+  bool BlocksJournal() const;
 
  private:
   struct Pass;
@@ -100,6 +102,7 @@ class Checkpointer {
   Instant not_before_;
   Instant due_;
   Instant step_at_;
+  std::uint64_t refusals_before_ = 0;  // of the journal, when the pass began
   CheckpointerCounters counters_;
   Scope scope_{environment_.loop};
 };

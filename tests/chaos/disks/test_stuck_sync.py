@@ -83,6 +83,20 @@ class StuckSync(ChaosTest):
     def probe(self, broker, path):
         return run(["curl", "-s", f"http://127.0.0.1:{self.cluster.admin_port(broker)}{path}"]).stdout
 
+    @unittest.skipUnless(LONG_FORM, "only in the long form: it takes two minutes")
+    def test_a_broker_whose_store_hangs_hands_over_and_resumes(self):
+        topic = self.create("store", 1)
+        victim = self.partitions(topic)[0][1] - 1
+        tracer = self.hang_syncs(victim, 300, only=("-P", max(self.cluster.data(victim).glob("store/*.log"))))
+        load = self.load(topic, 1, bytes_per_second=5_000_000)  # makes a checkpoint due
+        wait_for(lambda: self.unfit(victim, "hanging_checkpoint"), 150, "the broker is unfit")
+        self.assertIn("oldest open call: synced write of store/", self.probe(victim, "/readyz"))
+        wait_for(lambda: self.partitions(topic, (victim + 1) % self.BROKERS)[0][1] not in (-1, victim + 1), 20, "another broker leads")
+        tracer.stop()
+        self.wait_until_ready(victim)
+        self.wait_in_sync(topic)
+        self.assert_everything_is_there(load, load.finish().acks, range(self.BROKERS), "a hanging store")
+
     @unittest.skipUnless(LONG_FORM, "only in the long form: it takes 40 s")
     def test_a_slow_leader_hands_over(self):
         topic = self.create("slow", 1)
