@@ -19,10 +19,14 @@ std::uint64_t UsableMemory() {
 
 std::uint64_t ControlGroupMemory(const ControlFileReader& read) {
   std::uint64_t out = UINT64_MAX;
-  for (const auto& [directory, is_unified] : ListControlGroups(read)) {
-    const std::string text =
-        read(directory + (is_unified ? "/memory.max" : "/memory.limit_in_bytes"));
+  const auto lower_to = [&](const std::string& path) {
+    const std::string text = read(path);
     out = std::min(out, ParseWhole<std::uint64_t>(text.substr(0, text.find('\n'))).value_or(out));
+  };
+  for (const auto& [directory, is_unified] : ListControlGroups(read)) {
+    lower_to(directory + (is_unified ? "/memory.max" : "/memory.limit_in_bytes"));
+    // Above this one the kernel throttles the process instead of killing it.
+    if (is_unified) lower_to(directory + "/memory.high");
   }
   return out;
 }

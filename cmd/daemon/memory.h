@@ -18,8 +18,8 @@ namespace kronika::cmd {
 
 // In bytes: the machine's memory, and no more than the limit of its container or systemd unit.
 std::uint64_t UsableMemory();
-// The lowest limit of the process's control group and its ancestors, in version 1 or 2; UINT64_MAX
-// without one.
+// The lowest limit of the process's control group and its ancestors, in version 1 or 2, where
+// `memory.high` counts as well as `memory.max`; UINT64_MAX without one.
 std::uint64_t ControlGroupMemory(const ControlFileReader& read);
 
 // Sets the sizes of caches and buffers in `out`.

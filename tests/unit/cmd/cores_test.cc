@@ -40,6 +40,21 @@ TEST(ControlGroups, TheLowestMemoryLimitCounts) {
   EXPECT_EQ(limit(""), UINT64_MAX);
 }
 
+TEST(ControlGroups, MemoryHighCountsLikeMemoryMax) {
+  std::map<std::string, std::string> files = {{"/proc/self/cgroup", "0::/a/b\n"},
+                                              {"/sys/fs/cgroup/a/b/memory.max", "max\n"},
+                                              {"/sys/fs/cgroup/a/b/memory.high", "max\n"}};
+  const auto limit_with = [&](const std::string& file, const char* text) {
+    files["/sys/fs/cgroup/" + file] = text;
+    return ControlGroupMemory([&](const std::string& path) { return files[path]; });
+  };
+  EXPECT_EQ(limit_with("a/memory.high", "max\n"), UINT64_MAX);
+  EXPECT_EQ(limit_with("a/b/memory.high", "500\n"), 500U);
+  EXPECT_EQ(limit_with("a/b/memory.max", "700\n"), 500U);
+  EXPECT_EQ(limit_with("a/memory.high", "400\n"), 400U);
+  EXPECT_EQ(limit_with("a/memory.max", "300\n"), 300U);
+}
+
 TEST(ControlGroups, TheLowestCpuQuotaCounts) {
   std::map<std::string, std::string> files = {{"/sys/fs/cgroup/a/b/cpu.max", "max 100000\n"},
                                               {"/sys/fs/cgroup/a/cpu.max", "400000 100000\n"},
