@@ -89,6 +89,7 @@ void GroupManager::RemovePeer(BrokerId peer) {
 Group& GroupManager::AddGroup(GroupSpec spec, std::unique_ptr<StateMachine> state_machine) {
   GroupId id = spec.id;
   KRONIKA_CHECK(Find(id) == nullptr, "a broker has one replica of a group");
+  const bool starts = !spec.has_backlog;
   GroupEnvironment environment{loop_, store_, admission_, *this, rng_, options_.raft};
   auto group = std::make_shared<Group>(environment, std::move(spec), std::move(state_machine));
   groups_.Add(group);
@@ -98,7 +99,7 @@ Group& GroupManager::AddGroup(GroupSpec spec, std::unique_ptr<StateMachine> stat
   group->Hold(SilenceFor(id));
   inactive_.insert(id);
   if (hooks_.group_added) hooks_.group_added(id);
-  group->Start();
+  if (starts) group->Start();
   return *group;
 }
 

@@ -60,7 +60,7 @@ class GroupManager final : public GroupHost, public TurnScheduler {
   std::size_t size() const { return groups_.size(); }
   // The one with the least id above `id`, or of all; null behind the last. See group_walk.h.
   Group* After(std::optional<GroupId> id) { return groups_.After(id); }
-  // The record that creates some replica is not durable yet.
+  // The record that creates some replica is not durable yet, or its backlog is not applied.
   bool CreationsPending() const { return !inactive_.empty(); }
   // For good: no replica here, nor one that is added later, leads anything that it does not lead
   // now.

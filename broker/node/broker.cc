@@ -20,6 +20,7 @@
 #include "broker/recovery/survivor.h"
 #include "broker/replicas/deletion_guard.h"
 #include "broker/replicas/discards.h"
+#include "broker/replicas/replay/backlog_replay.h"
 #include "broker/scrub/scrub_parts.h"
 #include "metadata/identity/additions.h"
 #include "metadata/image/directory_claim.h"
@@ -262,7 +263,8 @@ void Broker::Assemble(StoredState& stored) {
   news_->Start();
   readiness_.OnStarted({seams_.loop, *groups_, lifecycle_, *survivor_, *fitness_,
                         *metadata_replica_, *membership_, *leadership_,
-                        [this] { return ControllerId(); }, config_.identity, config_.self.broker});
+                        [this] { return ControllerId(); }, config_.identity, config_.self.broker,
+                        *backlog_replay_});
   started_ = true;
 }
 

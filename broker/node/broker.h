@@ -56,6 +56,7 @@
 namespace kronika::broker {
 
 class AuditLog;
+class BacklogReplay;
 class Balancer;
 struct BucketParts;
 class DeletionGuard;
@@ -264,6 +265,7 @@ class Broker final : private metadata::Observer {
   std::unique_ptr<TransactionParts> transaction_parts_;
   std::unique_ptr<ShareParts> share_parts_;
   std::unique_ptr<BucketParts> bucket_parts_;
+  std::unique_ptr<BacklogReplay> backlog_replay_;
   std::unique_ptr<Replicas> replicas_;
   std::unique_ptr<Discards> discards_;
   std::unique_ptr<ReplicaRepairs> repairs_;

@@ -19,6 +19,7 @@
 #include "broker/replicas/deletion_guard.h"
 #include "broker/replicas/discards.h"
 #include "broker/replicas/peer_clocks.h"
+#include "broker/replicas/replay/backlog_replay.h"
 #include "broker/scrub/scrub_parts.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/broker_states.h"
@@ -211,6 +212,8 @@ void Broker::MakeReplicas() {
   auto repair = [this](GroupId group) {
     if (scrub_) scrub_->repairs.Repair(group, SegmentRepairs::FoundBy::kReader);
   };
+  backlog_replay_ = std::make_unique<BacklogReplay>(BacklogReplay::Environment{
+      running_, seams_.log, *journal_, *groups_, [this] { return survivor_->held(); }});
   replicas_ = std::make_unique<Replicas>(ReplicasEnvironment{
       .loop = seams_.loop,
       .files = seams_.segment_files,
@@ -237,7 +240,8 @@ void Broker::MakeReplicas() {
       .shares = &share_parts_->for_partitions,
       .tiering = bucket_parts_->tiering ? &*bucket_parts_->tiering : nullptr,
       .schema_source = config_.schema_source,
-      .validators = seams_.validators});
+      .validators = seams_.validators,
+      .replay_backlog = std::bind_front(&BacklogReplay::Add, backlog_replay_.get())});
   watermarks_ = std::make_unique<Watermarks>(
       Watermarks::Environment{running_, groups_->calls(), config_.self.broker, *leadership_,
                               *replicas_, [this](const PartitionId& from, std::size_t limit) {

@@ -16,6 +16,7 @@
 
 namespace kronika::broker {
 
+class BacklogReplay;
 class Survivor;
 
 class ReadinessCheck {
@@ -32,6 +33,7 @@ class ReadinessCheck {
     std::function<BrokerId()> controller;
     const metadata::Identity& identity;
     BrokerId self;
+    const BacklogReplay& backlog_replay;
   };
 
   // The broker has recovered from its disk.

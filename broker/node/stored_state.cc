@@ -42,6 +42,7 @@ Status StoredState::LoadReplicas(Kv& kv) {
 
 wal::JournalBase StoredState::JournalBase() const {
   wal::JournalBase base{.mark = mark_};
+  base.backlog_types = raft::JournalBacklogTypes();
   for (const auto& [group, manifest] : replicas_.manifests) {
     base.applied[group] = manifest.applied;
     base.replicas[group] = {manifest.generation, manifest.incarnation};

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <utility>
-#include <vector>
 
 #include "broker/partition/replica_log.h"
 
@@ -16,7 +15,7 @@ class AheadWriter {
   explicit AheadWriter(ReplicaLog& log) : log_(log) {}
 
   // What an earlier life wrote; the log is told as soon as it is loaded.
-  void Recover(std::vector<wal::BatchHeader> batches) { recovered_ = std::move(batches); }
+  void Recover(wal::WrittenAhead written) { recovered_ = std::move(written); }
   void OnLoaded() { log_.local()->ahead().Restore(std::exchange(recovered_, {})); }
   // A follower on a nearly full disk may never learn what became of its last batches. Where they
   // alone keep a deleted segment, the journal takes them.
@@ -28,7 +27,7 @@ class AheadWriter {
   void StoreManifest();
 
   ReplicaLog& log_;
-  std::vector<wal::BatchHeader> recovered_;
+  wal::WrittenAhead recovered_;
   bool storing_manifest_ = false;
   bool moving_to_journal_ = false;
 };

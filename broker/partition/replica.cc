@@ -34,6 +34,11 @@ bool HasVote(const raft::Group* group) {
   return !group || group->status().membership.IsVoter(group->self());
 }
 
+// A new replica's group is not active at first either, but it begins before the first entry.
+bool HasBacklog(const raft::Group* group) {
+  return group != nullptr && !group->active() && group->status().applied > Index{};
+}
+
 // Takes the changes of `state` now; the result adds them to its batch, and then calls `done`.
 Done<KvBatch> WithStateChanges(PartitionState& state, const std::string& prefix,
                                const PartitionEnvironment& environment, const Lifetime::Watch& open,
@@ -169,7 +174,7 @@ bool Replica::CheckReadable(const kronika::Status& read) {
 
 void Replica::BeginToApply() {
   if (kept_state_ && !CheckReadable(kept_state_->Soundness())) return;
-  log_.set_state(ReplicaState::kOpen);
+  log_.set_state(HasBacklog(group()) ? ReplicaState::kReplaying : ReplicaState::kOpen);
   durable_told_ = {};
   for (const auto& entry : std::exchange(committed_not_open_, {})) Apply(entry);
   if (group()) OnAdvance(group()->status());
@@ -178,7 +183,8 @@ void Replica::BeginToApply() {
 PartitionStatus Replica::Status() const {
   PartitionStatus out{.leads = leads(),
                       .readable = log_.local() && log_.state() != ReplicaState::kDamaged &&
-                                  !log_.local()->failure() && HasVote(group())};
+                                  !log_.local()->failure() && HasVote(group()) &&
+                                  !HasBacklog(group())};
   if (group()) out.leader_epoch = static_cast<std::int32_t>(group()->status().leader_epoch.value);
   out.log_start_offset = log_.start_offset();
   out.high_watermark = log_.high_watermark();
@@ -198,7 +204,7 @@ std::vector<BrokerId> Replica::LevelReplicas() const {
 
 void Replica::Apply(const raft::Entry& entry) {
   if (log_.state() == ReplicaState::kDamaged) return;
-  if (!log_.is_open()) return committed_not_open_.push_back(entry);
+  if (log_.state() < ReplicaState::kReplaying) return committed_not_open_.push_back(entry);
   // A leader epoch begins with the first entry of its term, whatever it holds (SAFETY C10).
   log_.local()->BeginEpoch(static_cast<std::int32_t>(entry.term.value));
   if (entry.type == raft::EntryType::kData) ApplyBatch(entry);

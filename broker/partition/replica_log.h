@@ -1,9 +1,9 @@
 // ReplicaLog: the committed records of one replica: its local log, its catalog, the state of
 // producers and share groups, the offsets that follow from them, and the upkeep of its segments.
 //
-//   kWaitsForFolder ─────────────────────────────▶ kOpen ─▶ kDamaged
-//   kWaitsToSwap ─▶ kSwapping ─▶ kReadingState ──────▲
-//                       ▲─────────── a full install ─┘
+//   kWaitsForFolder ───────────────────────────┬─▶ (kReplaying) ─▶ kOpen ─▶ kDamaged
+//   kWaitsToSwap ─▶ kSwapping ─▶ kReadingState ┘                     │
+//                       ▲──────────────── a full install ────────────┘
 //
 // On the worker's loop.
 // 1. Damage that cannot be repaired fences this replica, and no other (SAFETY A11).
@@ -29,12 +29,13 @@
 
 namespace kronika::broker {
 
-// Committed entries wait in every state before kOpen. The log exists from kReadingState on.
+// Committed entries wait in every state before kReplaying. The log exists from kReadingState on.
 enum class ReplicaState : std::uint8_t {
   kWaitsForFolder,  // which its former owner has not left yet, or whose name is not known
   kWaitsToSwap,     // the same; the journal names an install whose segments go there first
   kSwapping,        // the segments of an install take the place of the old ones
   kReadingState,    // what the installed records add up to is made anew (partition_state.h)
+  kReplaying,       // a start applies its backlog; nothing else is done with the log meanwhile
   kOpen,
   kDamaged,  // an entry or the manifest was: nothing more is applied, served or checkpointed
 };

@@ -45,9 +45,11 @@ GroupStart StartOf(GroupId group, const raft::ReplicaRecord* stored,
     recovered.start = journal->installed->start;
     out.install = std::move(journal->installed);
   }
-  for (raft::Entry& entry : journal->entries) {
-    if (entry.index > recovered.start.index) recovered.entries.push_back(std::move(entry));
-  }
+  if (journal->backlog && journal->backlog->last > recovered.start.index)
+    out.backlog = std::move(journal->backlog);
+  recovered.entries = std::move(journal->entries);
+  std::erase_if(recovered.entries,
+                [&](const raft::Entry& entry) { return entry.index <= recovered.start.index; });
   return out;
 }
 

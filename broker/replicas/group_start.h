@@ -28,10 +28,12 @@ struct GroupStart {
   raft::GroupSpec spec;  // with kStore and kJournal
   // A full install that no checkpoint has passed: what it staged may not be in place yet.
   std::optional<raft::Installed> install;
+  // Between `spec.recovered.start` and its entries. The metadata group has none.
+  std::optional<raft::Backlog> backlog;
 };
 
-// Null: the store, or the journal, has nothing of the group. Takes install and entries out of
-// `journal`.
+// Null: the store, or the journal, has nothing of the group. Takes install, backlog and entries
+// out of `journal`.
 GroupStart StartOf(GroupId group, const raft::ReplicaRecord* stored, raft::RecoveredGroup* journal);
 
 }  // namespace kronika::broker

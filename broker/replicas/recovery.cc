@@ -41,12 +41,14 @@ bool FindWrittenAhead(const wal::LastReference& last, Recovery::Restart& restart
   if (last.index <= restart.spec.recovered.start.index) return true;
   if (restart.install || restart.manifest.segments.empty()) return false;
   const wal::SegmentManifest& segment = restart.manifest.segments.back();
-  std::uint64_t end = segment.bytes;
+  const std::uint64_t committed_bytes = restart.backlog ? restart.backlog->written_ahead_bytes : 0;
+  restart.written_ahead.committed_bytes = static_cast<std::uint32_t>(committed_bytes);
+  std::uint64_t end = segment.bytes + committed_bytes;
   for (const raft::Entry& entry : restart.spec.recovered.entries) {
     if (entry.index > last.index || entry.type != raft::EntryType::kData) continue;
     const auto header = wal::ParseBatchHeader(entry.payload.bytes());
     if (!header) return false;
-    restart.written_ahead.push_back(*header);
+    restart.written_ahead.batches.push_back(*header);
     end += header->total_bytes;
   }
   const std::string name = wal::SegmentFileName(segment.base_offset, wal::SegmentFile::kLog);
@@ -61,7 +63,8 @@ std::string UnreadableFiles(const Recovery::Restart& restart, const RecoveredRep
       return damage.file + ": " + damage.what;
   }
   const wal::Manifest& manifest = restart.manifest;
-  const bool appends = !restart.install && !restart.spec.recovered.entries.empty();
+  const bool appends =
+      !restart.install && (restart.backlog || !restart.spec.recovered.entries.empty());
   const bool gone =
       !manifest.segments.empty() && held.folders && !held.folders->contains(manifest.directory);
   return appends && gone ? "the partition directory " + manifest.directory + " is missing" : "";
@@ -88,7 +91,8 @@ void RestartOrFence(GroupId id, RecoveredReplicas& held, Recovery& out) {
     stored = std::move(*record);
   }
   GroupStart start = StartOf(id, stored ? &*stored : nullptr, journal);
-  Recovery::Restart restart{std::move(start.spec), {}, std::move(start.install)};
+  Recovery::Restart restart{
+      std::move(start.spec), {}, std::move(start.install), std::move(start.backlog)};
   switch (start.from) {
     case StartsFrom::kNothing:
       return;  // leftovers of a replica that never existed

@@ -29,8 +29,7 @@
 #include "metadata/image/image.h"
 #include "raft/group/group.h"
 #include "wal/journal/verdict.h"
-#include "wal/log/segment/manifest.h"
-#include "wal/record_batch.h"
+#include "wal/log/partition_log.h"
 
 namespace kronika::broker {
 
@@ -55,7 +54,8 @@ struct Recovery {
     raft::GroupSpec spec;
     wal::Manifest manifest;
     std::optional<raft::Installed> install;  // its manifest takes the place of the other one
-    std::vector<wal::BatchHeader> written_ahead = {};
+    std::optional<raft::Backlog> backlog = std::nullopt;  // as GroupStart's
+    wal::WrittenAhead written_ahead = {};
   };
   std::map<GroupId, Restart> restart;
   std::map<GroupId, raft::ReplicaId> create;  // placed here, and never made

@@ -35,6 +35,7 @@
 #include "metadata/configs/broker_configs.h"
 #include "metadata/image/observer.h"
 #include "raft/group_manager.h"
+#include "wal/journal/records.h"
 
 namespace kronika::broker {
 
@@ -68,6 +69,8 @@ struct ReplicasEnvironment {
   Tiering* tiering = nullptr;
   std::function<SchemaSource*()> schema_source = nullptr;  // these two as SchemaValidator's
   Workers* validators = nullptr;
+  // Applies these entries of the journal to the replica, and then starts its group.
+  std::function<void(Replica&, wal::GroupRange)> replay_backlog = nullptr;
 };
 
 // What the store held of the partitions' states (partition_state.h), by StateKeyPrefix.
@@ -144,7 +147,7 @@ class Replicas final : public Partitions, public metadata::Observer {
     raft::GroupSpec spec;
     wal::Manifest manifest;
     std::shared_ptr<StagedInstalls> staged;  // if an install's swap may be unfinished
-    std::vector<wal::BatchHeader> written_ahead = {};
+    wal::WrittenAhead written_ahead = {};
   };
   void Add(Beginning beginning, const metadata::PartitionRef& place);
   void Place(GroupId group, const metadata::PartitionRef& place);

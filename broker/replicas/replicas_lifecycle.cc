@@ -90,9 +90,15 @@ void Replicas::Restart(Recovery::Restart restart, const metadata::PartitionRef& 
     manifest->incarnation = restart.spec.self.incarnation;
     restart.manifest = std::move(*manifest);
   }
+  raft::LogStart& start = restart.spec.recovered.start;
+  const Index applied = start.index;
+  if (restart.backlog) start = raft::StartBehind(std::move(start), *restart.backlog);
+  restart.spec.has_backlog = restart.backlog.has_value();
   Add({std::move(restart.spec), std::move(restart.manifest), std::move(staged),
        std::move(restart.written_ahead)},
       place);
+  if (restart.backlog)
+    environment_.replay_backlog(*FindGroup(id), {id, applied + 1, restart.backlog->last});
 }
 
 // Staged for installs that a crash ended, or that a checkpoint has passed.

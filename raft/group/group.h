@@ -86,6 +86,9 @@ struct GroupSpec {
   std::optional<Created> created;  // this life is the first: write it before anything else
   // The log may hold records of an earlier replica of the group here, which end with that record.
   bool succeeds = false;
+  // Its state machine has yet to apply a backlog up to `recovered.start`. The manager does not
+  // start the group then: whoever applies the backlog does.
+  bool has_backlog = false;
 };
 
 class Group : public std::enable_shared_from_this<Group> {

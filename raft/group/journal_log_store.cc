@@ -1,6 +1,7 @@
 #include "raft/group/journal_log_store.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "raft/core/log_start_bytes.h"
 #include "raft/core/membership.h"
@@ -18,7 +19,7 @@ wal::JournalEntry ToJournal(Entry entry) {
 
 namespace {
 
-Result<Entry> FromJournal(wal::JournalEntry entry) {
+Result<Entry> ToRaftEntry(wal::JournalEntry entry) {
   if (entry.type > static_cast<std::uint8_t>(kLastEntryType)) {
     return Fail(ErrorCode::kCorruption, "a log entry has an unknown type", "journal");
   }
@@ -27,16 +28,6 @@ Result<Entry> FromJournal(wal::JournalEntry entry) {
                .type = EntryType{entry.type},
                .append_time_ms = entry.append_time_ms,
                .payload = std::move(entry.payload)};
-}
-
-Result<std::vector<Entry>> FromJournal(std::vector<wal::JournalEntry> entries) {
-  std::vector<Entry> out;
-  out.reserve(entries.size());
-  for (wal::JournalEntry& entry : entries) {
-    KRONIKA_ASSIGN(auto converted, FromJournal(std::move(entry)));
-    out.push_back(std::move(converted));
-  }
-  return out;
 }
 
 // A learner's membership is empty, which has no encoding of its own.
@@ -66,6 +57,23 @@ Result<LogStart> StartOf(const wal::JournalInstalled& installed) {
 }
 
 }  // namespace
+
+Result<std::vector<Entry>> FromJournal(std::vector<wal::JournalEntry> entries) {
+  std::vector<Entry> out;
+  out.reserve(entries.size());
+  for (wal::JournalEntry& entry : entries) {
+    KRONIKA_ASSIGN(auto converted, ToRaftEntry(std::move(entry)));
+    out.push_back(std::move(converted));
+  }
+  return out;
+}
+
+wal::BacklogTypes JournalBacklogTypes() {
+  using enum EntryType;
+  return {.deferred = {std::to_underlying(kData), std::to_underlying(kControl),
+                       std::to_underlying(kShare), std::to_underlying(kBackup)},
+          .batch = std::to_underlying(kData)};
+}
 
 void JournalLogStore::Append(GroupWrite write, Done<void> done) {
   wal::JournalWrite out{.group = write.group, .removed = write.removed};
@@ -123,6 +131,11 @@ Result<RecoveredGroup> FromJournal(wal::RecoveredLog log) {
         HardState{.term = log.hard_state->term,
                   .vote = {log.hard_state->vote_broker, log.hard_state->vote_incarnation},
                   .commit = log.hard_state->commit};
+  }
+  if (log.backlog) {
+    KRONIKA_ASSIGN(auto outline, FromJournal(std::move(log.backlog->outline)));
+    out.backlog = Backlog{log.backlog->last, std::move(outline), log.backlog->written_ahead_bytes};
+    out.last_reference = std::move(log.backlog->last_reference);
   }
   for (const wal::JournalEntry& entry : log.entries) {
     if (entry.reference) out.last_reference = {entry.index, *entry.reference};

@@ -13,6 +13,9 @@
 namespace kronika::raft {
 
 wal::JournalEntry ToJournal(Entry entry);
+// kCorruption: an entry has an unknown type.
+Result<std::vector<Entry>> FromJournal(std::vector<wal::JournalEntry> entries);
+wal::BacklogTypes JournalBacklogTypes();
 
 class JournalLogStore final : public LogStore {
  public:

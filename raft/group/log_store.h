@@ -48,6 +48,18 @@ struct GroupWrite {
   Write raft;            // id is not interpreted here
 };
 
+// Committed entries that a start has left in the log store, to keep them out of memory.
+struct Backlog {
+  Index last;
+  // Ascending: the protocol's own entries, and without a payload each other one that begins the
+  // backlog or a term.
+  std::vector<Entry> outline = {};
+  std::uint64_t written_ahead_bytes = 0;  // of its batches up to the group's last reference
+};
+
+// Where a log that begins at `start` stands once `backlog` is applied.
+LogStart StartBehind(LogStart start, const Backlog& backlog);
+
 struct RecoveredGroup {
   std::optional<Created> created;      // none: its record was recycled; the manifest has it
   std::optional<Installed> installed;  // the last one
@@ -56,6 +68,7 @@ struct RecoveredGroup {
   std::vector<Entry>
       entries;  // contiguous, ascending; may begin below the manifest's applied index
   wal::LastReference last_reference = {};
+  std::optional<Backlog> backlog = std::nullopt;  // right before `entries`
 };
 
 class LogStore {

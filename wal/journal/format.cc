@@ -221,6 +221,15 @@ std::optional<CommitFooter> DecodeFooter(Bytes bytes) {
   return footer;
 }
 
+std::uint64_t ClaimedFooterBytes(Bytes bytes) {
+  if (bytes.size() < kCommitFooterBytes) return 0;
+  LeReader in(bytes.last(12));
+  const auto count = in.Int<std::uint32_t>();
+  in.Int<std::uint32_t>();
+  if (in.Int<std::uint32_t>() != kFooterMagic) return 0;
+  return kCommitFooterBytes + std::uint64_t{count} * 4;
+}
+
 std::string EncodeBody(const JournalHardState& state) {
   std::byte body[kHardStateBodyBytes];
   StoreFields(body, state.term.value, state.vote_incarnation.value, state.vote_broker.value,

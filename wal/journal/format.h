@@ -126,6 +126,8 @@ DirectoryEntry DecodeDirectoryEntry(const std::byte* from);
 void EncodeFooter(const CommitFooter& footer, std::byte* end);
 // The footer that ends where `bytes` end; none unless magic, size and checksum are right.
 std::optional<CommitFooter> DecodeFooter(Bytes bytes);
+// How long that footer says it is, which may be more than `bytes` has; 0 without its magic.
+std::uint64_t ClaimedFooterBytes(Bytes bytes);
 
 std::string EncodeBody(const JournalHardState& state);
 std::string EncodeBody(const JournalCreated& created);

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "wal/journal/journal_parts.h"
+#include "wal/journal/range_reader.h"
 
 namespace kronika::wal {
 namespace {
@@ -165,6 +166,11 @@ void Journal::Read(GroupId group, EntryRange range, Done<std::vector<JournalEntr
   parts_->reader.Read(group, range, std::move(done));
 }
 
+void Journal::ReadRanges(std::vector<GroupRange> ranges, std::size_t memory_bytes,
+                         Done<RangeEntries> done) {
+  ReadInJournalOrder(*parts_, std::move(ranges), memory_bytes, std::move(done));
+}
+
 Index Journal::FirstReadable(GroupId group) const {
   return parts_->index.First(group);
 }
@@ -203,6 +209,10 @@ bool Journal::WantsCheckpoint() const {
   const ChainEnd& end = parts_->writer.end();
   const std::uint64_t quarter = parts_->files.total_bytes() / 4;
   if (end.bytes_since_checkpoint >= std::min(quarter, kCheckpointBytesMax)) return true;
+  // Entries that cannot be applied stay needed, and do not ask again until more is written.
+  const std::uint64_t entries =
+      std::min(parts_->index.needed().entries, end.bytes_since_checkpoint / kEntryHeaderBytes);
+  if (entries >= parts_->options.checkpoint_entries) return true;
   // Appends are refused, so nothing more would be written that could ask for one.
   const bool any_to_free = parts_->files.live().size() > 1;
   if (any_to_free &&

@@ -46,6 +46,7 @@ struct JournalBase {
   std::map<GroupId, Index> applied;  // per manifest; entries up to there are not returned
   // Whose manifests those are. After a removal of the group only a successor's counts.
   std::map<GroupId, std::pair<Generation, Incarnation>> replicas = {};
+  BacklogTypes backlog_types = {};
   // Told the sequence at which the journal was found to end, once that end is durable and before
   // anything is written behind it. The open goes on when it is done, and ends with its error.
   std::function<void(std::uint64_t sequence, Callback<void> done)> on_end = {};
@@ -89,6 +90,10 @@ struct EntryRange {
   std::size_t bytes_max = 0;
 };
 
+// For each range that was asked for: its first entries, if any, or why their payloads cannot be
+// read from a segment.
+using RangeEntries = std::vector<Result<std::vector<JournalEntry>>>;
+
 struct JournalParts;
 struct OpenedJournal;
 
@@ -127,6 +132,10 @@ class Journal {
   // yet; kNotFound below FirstReadable() and above the last; kCorruption if the bytes no longer
   // match.
   void Read(GroupId group, EntryRange range, Done<std::vector<JournalEntry>> done);
+  // Those entries of `ranges` that come first in the journal, as many as fit into `memory_bytes`
+  // and at least one (range_reader.h). All of them have to be durable and not released.
+  void ReadRanges(std::vector<GroupRange> ranges, std::size_t memory_bytes,
+                  Done<RangeEntries> done);
   Index FirstReadable(GroupId group) const;
   // Nothing at or below `index` is needed for recovery once the next checkpoint is durable.
   void ReleaseTo(GroupId group, Index index);
@@ -143,8 +152,9 @@ class Journal {
   // The position a checkpoint begun at `start` may name: not above anything that is still needed.
   JournalPosition CheckpointPosition(JournalPosition start) const;
   // Whether enough was written since the last checkpoint: a quarter of the journal, 256 MiB at
-  // most, or a sixteenth when it is short of files; or whether lives that ended early have left
-  // more files than options.files, until this life has recorded a checkpoint.
+  // most, options.checkpoint_entries, or a sixteenth when it is short of files; or whether lives
+  // that ended early have left more files than options.files, until this life has recorded a
+  // checkpoint.
   bool WantsCheckpoint() const;
   // Fewer than three files are free, and a checkpoint may free some.
   bool ShortOfFiles() const;

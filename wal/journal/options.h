@@ -25,8 +25,16 @@ struct JournalOptions {
   Duration run_timeout = std::chrono::seconds(1);
   // For tests: small runs are on and off for this long in turn. Zero: run_policy.h decides.
   Duration forced_run_mode_period{};
+  // If the entries that an open recovers would take more memory, the committed ones stay on disk as
+  // backlogs (recovery/backlog.h).
+  std::size_t replay_memory_bytes = SIZE_MAX;
+  // So many unreleased entries make a checkpoint due, however small they are. Each takes memory
+  // until its partition writes a chunk, which one of many may not do before a checkpoint.
+  std::uint64_t checkpoint_entries = UINT64_MAX;
 
   static constexpr std::uint32_t kFilesMin = 4;
+  // The memory that a recovered entry takes beside its payload until it is in a segment.
+  static constexpr std::size_t kReplayedEntryBytes = 512;
 
   // The largest payload of one entry (SAFETY B11): 5/8 of a file, and half of what a broker may
   // have uncommitted (room.h), as it counts twice.

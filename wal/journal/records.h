@@ -81,13 +81,37 @@ struct CheckpointMark {
   bool operator==(const CheckpointMark&) const = default;
 };
 
+// Consecutive entries of one group.
+struct GroupRange {
+  GroupId group;
+  Index first, last;  // inclusive
+};
+
+// What the user's entry types mean for a backlog.
+struct BacklogTypes {
+  std::vector<std::uint8_t> deferred = {};  // their payloads are not needed to resume the group
+  std::uint8_t batch = 0;                   // these go to segments
+};
+
+// The committed entries of a group that an open has checked and left on disk.
+struct RecoveredBacklog {
+  Index first, last;  // inclusive
+  // Ascending: the entries whose type is not deferred, and without a payload each other one that
+  // begins the backlog or a term.
+  std::vector<JournalEntry> outline = {};
+  LastReference last_reference = {};
+  // Of its batches up to the group's last reference, which may lie behind the backlog.
+  std::uint64_t written_ahead_bytes = 0;
+};
+
 // A group as the journal knows it from the replay's start on.
 struct RecoveredLog {
   std::optional<JournalCreated> created;
   std::optional<JournalInstalled> installed;  // the last one
   bool removed = false;                       // and not created again
   std::optional<JournalHardState> hard_state;
-  std::vector<JournalEntry> entries;  // ascending, without a gap
+  std::optional<RecoveredBacklog> backlog;
+  std::vector<JournalEntry> entries;  // behind the backlog; ascending, without a gap
 };
 
 }  // namespace kronika::wal

@@ -113,6 +113,7 @@ void LogCore::ChunkWrittenAhead() {
     const Slices batches = pending.NextChunk(*segments.back(), end);
     ahead->PopApplied(batches.size());
     AddChunk(*segments.back(), batches, nullptr);
+    if (!drain_waiters.empty()) environment.loop.Post([self = Self()] { self->WakeDrained(); });
   }
 }
 

@@ -141,7 +141,11 @@ void PartitionLog::FindLargestTimestamp(Done<OffsetAndTimestamp> done) {
 
 void PartitionLog::WhenPendingBelow(std::size_t bytes, Done<void> done) {
   core_->drain_waiters.push_back({bytes, std::move(done)});
-  core_->environment.loop.Post([core = core_] { core->WakeDrained(); });
+  if (bytes == 0) core_->pending.FlushTo(core_->end_offset);
+  core_->environment.loop.Post([core = core_] {
+    core->Pump();
+    core->WakeDrained();
+  });
 }
 
 // Batches that wait to be written belong to the last segment, or will make the first one.
@@ -322,8 +326,8 @@ Thunk AheadWrites::OnLastSegmentStored() {
   };
 }
 
-void AheadWrites::Restore(const std::vector<BatchHeader>& batches) {
-  if (!batches.empty()) core_->MakeAhead().Restore(batches);
+void AheadWrites::Restore(WrittenAhead written) {
+  if (!written.empty()) core_->MakeAhead().Restore(std::move(written));
 }
 
 void AheadWrites::DropUnapplied() {

@@ -86,6 +86,13 @@ struct AheadRequest {
   std::vector<Batch> batches = {};  // all that are not applied, up to the run's last one
   Index run_from;                   // references are wanted from here on
 };
+// What an earlier life wrote ahead, in the order in which it lies in the segment.
+struct WrittenAhead {
+  // Of batches that are known to be committed, and so are the next ones to be applied.
+  std::uint32_t committed_bytes = 0;
+  std::vector<BatchHeader> batches = {};
+  bool empty() const { return committed_bytes == 0 && batches.empty(); }
+};
 enum class AheadAnswer : std::uint8_t { kTaken, kRefused, kNeedsManifest };
 
 struct LogCore;
@@ -102,7 +109,7 @@ class AheadWrites {
   Thunk OnLastSegmentStored();
   // The batches behind the manifest's end, up to the last one that the journal refers to; before
   // anything else is done to the log.
-  void Restore(const std::vector<BatchHeader>& batches);
+  void Restore(WrittenAhead written);
   // The journal holds the payloads of all entries that are not applied.
   void DropUnapplied();
 
@@ -195,7 +202,7 @@ class PartitionLog {
   // The segments that retention removes now; none where `before` is not above the log's start.
   Expiry PlanExpiry(const RetentionRules& rules, std::int64_t now_ms) const;
   // Runs `done` when no more than `bytes` wait to be written: for a caller that appends faster
-  // than the disk takes.
+  // than the disk takes. With 0 all are written, however few they are.
   void WhenPendingBelow(std::size_t bytes, Done<void> done);
   // Writes, syncs and describes everything appended so far. kUnavailable: `state.applied` is not
   // durable in the journal yet. It waits for those that were asked for before. The result is

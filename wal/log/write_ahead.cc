@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "base/check.h"
+
 namespace kronika::wal {
 namespace {
 
@@ -16,12 +18,24 @@ bool IsSameBatch(const BatchHeader& one, const BatchHeader& other) {
 
 }  // namespace
 
-void WriteAhead::Restore(const std::vector<BatchHeader>& batches) {
+void WriteAhead::Restore(WrittenAhead written) {
+  unlisted_ = std::move(written);
+  List(unlisted_.committed_bytes == 0 ? std::exchange(unlisted_, {}).batches
+                                      : std::vector<BatchHeader>());
+}
+
+void WriteAhead::List(const std::vector<BatchHeader>& batches) {
   log_.segments.back()->removal().was_written_ahead = true;
   for (const BatchHeader& header : batches) batches_.push_back(header);
 }
 
 void WriteAhead::OnApplied(const BatchHeader& header) {
+  if (unlisted_.committed_bytes > 0) {
+    KRONIKA_CHECK(header.total_bytes <= unlisted_.committed_bytes, "they are whole batches");
+    unlisted_.committed_bytes -= static_cast<std::uint32_t>(header.total_bytes);
+    batches_.push_back(header);
+    if (unlisted_.committed_bytes == 0) List(std::exchange(unlisted_, {}).batches);
+  }
   if (applied_ == batches_.size()) return;
   if (!IsSameBatch(batches_[applied_], header)) return DropUnapplied();
   ++applied_;
@@ -43,9 +57,15 @@ void WriteAhead::PopApplied(std::size_t count) {
 }
 
 std::uint32_t WriteAhead::bytes() const {
-  std::size_t out = 0;
+  std::size_t out = unlisted_.committed_bytes;
   for (const BatchHeader& header : batches_) out += header.total_bytes;
+  for (const BatchHeader& header : unlisted_.batches) out += header.total_bytes;
   return static_cast<std::uint32_t>(out);
+}
+
+std::int64_t WriteAhead::end_offset() const {
+  if (!unlisted_.empty()) return INT64_MAX;
+  return batches_.empty() ? 0 : batches_.back().next_offset();
 }
 
 AheadAnswer WriteAhead::Request(AheadRequest request, Done<RunReferences> done) {
@@ -104,7 +124,7 @@ void WriteAhead::Write(Callback<void> done) {
     return done({});
   }
   const std::uint32_t position = log_.segments.back()->bytes() + bytes();
-  Restore(plan->headers);
+  List(plan->headers);
   applied_ = pending_.batches().size();
   // A synced write answers for its own bytes only. The last run left nothing unsynced before it.
   const bool follows_run =

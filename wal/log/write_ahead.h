@@ -25,7 +25,7 @@ class WriteAhead {
   WriteAhead(LocalLog& log, const WriteBehindQueue& pending) : log_(log), pending_(pending) {}
 
   // What an earlier life wrote; before anything is applied.
-  void Restore(const std::vector<BatchHeader>& batches);
+  void Restore(WrittenAhead written);
   void OnApplied(const BatchHeader& header);
   void OnEpochApplied(std::int32_t epoch);
   // The journal refers to none of them any more.
@@ -45,10 +45,10 @@ class WriteAhead {
 
   // So many of the pending batches, from the first on, are in the file already.
   std::size_t applied() const { return applied_; }
-  bool empty() const { return batches_.empty(); }
+  bool empty() const { return batches_.empty() && unlisted_.empty(); }
   std::uint32_t bytes() const;
-  // The offset after the last batch; 0 if there is none.
-  std::int64_t end_offset() const { return empty() ? 0 : batches_.back().next_offset(); }
+  // The offset after the last batch; 0 if there is none, INT64_MAX while it is not known.
+  std::int64_t end_offset() const;
 
  private:
   struct Plan {
@@ -58,6 +58,7 @@ class WriteAhead {
   };
   // None: the batches do not continue what is in the file, or one of them rolls the segment.
   std::optional<Plan> MakePlan(const AheadRequest& request) const;
+  void List(const std::vector<BatchHeader>& batches);
   Done<void> ThenSync(File& file, Done<void> done);
   void WithFile(std::move_only_function<void(File&, Done<void>)> use, Done<void> done);
 
@@ -65,6 +66,7 @@ class WriteAhead {
   const WriteBehindQueue& pending_;
   Queue<BatchHeader> batches_;
   std::size_t applied_ = 0;
+  WrittenAhead unlisted_;  // behind `batches_`, until its committed batches have been applied
   bool has_stale_ = false;
   std::weak_ptr<Segment> stored_;
   struct Synced {

@@ -38,6 +38,11 @@ std::size_t RunBytesMin(std::uint64_t seed) {
   return seed % 17 % 2 == 0 ? 1 : 2048;
 }
 
+std::size_t ReplayMemoryBytes(std::uint64_t seed) {
+  if (seed % 37 % 3 == 0) return wal::JournalOptions().replay_memory_bytes;
+  return seed % 37 % 3 == 1 ? 8 << 10 : 128 << 10;
+}
+
 ClusterPlan SmallPlan(std::size_t brokers) {
   ClusterPlan plan;
   plan.cluster.bytes[0] = 7;

@@ -57,6 +57,8 @@ ClusterPlan SmallPlan(std::size_t brokers);
 std::size_t RunBytesMin(std::uint64_t seed);
 // For JournalOptions too. Where it is not zero, brokers also limit their journal's rate at times.
 Duration ForcedRunModePeriod(std::uint64_t seed);
+// For JournalOptions too: with most seeds a start leaves backlogs, and applies them in small steps.
+std::size_t ReplayMemoryBytes(std::uint64_t seed);
 // For ClusterPlan. Only a minority of seeds, because syncfs can hide a missing sync.
 bool GroupsSyncs(std::uint64_t seed);
 

@@ -121,7 +121,8 @@ void SimCluster::MakePlan() {
                    .file_bytes = file_bytes,
                    .first_file_bytes = file_bytes,
                    .run_bytes_min = RunBytesMin(scenario_.seed),
-                   .forced_run_mode_period = ForcedRunModePeriod(scenario_.seed)};
+                   .forced_run_mode_period = ForcedRunModePeriod(scenario_.seed),
+                   .replay_memory_bytes = ReplayMemoryBytes(scenario_.seed)};
   plan_.founding_version = scenario_.founding_version;
   plan_.groups_syncs = GroupsSyncs(scenario_.seed);
   plan_.connect_to_source = scenario_.connect_to_source;

@@ -25,6 +25,7 @@ OperatorCluster::OperatorCluster(std::uint64_t seed, SeedArguments::Log log)
   plan_.log = &log_;
   plan_.groups_syncs = GroupsSyncs(seed);
   plan_.journal.run_bytes_min = RunBytesMin(seed);
+  plan_.journal.replay_memory_bytes = ReplayMemoryBytes(seed);
   plan_.journal.forced_run_mode_period = ForcedRunModePeriod(seed);
   // Nobody puts back an older directory here.
   log_.watch = [this](const std::string& text) {

@@ -27,6 +27,7 @@ RecoveryCluster::RecoveryCluster(std::uint64_t seed, SeedArguments::Log log)
   plan_.log = &log_;
   plan_.groups_syncs = GroupsSyncs(seed);
   plan_.journal.run_bytes_min = RunBytesMin(seed);
+  plan_.journal.replay_memory_bytes = ReplayMemoryBytes(seed);
   plan_.journal.forced_run_mode_period = ForcedRunModePeriod(seed);
   plan_.violate = [this](const std::string& what) { Violation(what); };
   for (std::size_t i = 0; i < plan_.founders.size(); ++i)

@@ -268,4 +268,17 @@ ChainDecision DecideChain(const std::vector<FileScan>& files, const CheckpointMa
   return ChainWalk(files, mark).Run();
 }
 
+std::span<const ScannedCommit* const> FirstAdjacent(std::span<const ScannedCommit* const> commits,
+                                                    std::size_t bytes_max) {
+  const CommitHeader& first = commits.front()->header;
+  std::size_t count = 1;
+  for (std::size_t blocks = first.blocks; count < commits.size(); ++count) {
+    const CommitHeader& next = commits[count]->header;
+    if (next.file_number != first.file_number || next.block != first.block + blocks) break;
+    blocks += next.blocks;
+    if (blocks * kBlockBytes > bytes_max) break;
+  }
+  return commits.first(count);
+}
+
 }  // namespace kronika::wal

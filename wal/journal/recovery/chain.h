@@ -5,6 +5,7 @@
 // damaged one means"); each of its rows is a test. Source: SAFETY A1, A5, A11, E.
 #pragma once
 
+#include <span>
 #include <vector>
 
 #include "wal/journal/recovery/scan.h"
@@ -28,5 +29,8 @@ struct ChainDecision {
 
 // The scans outlive the decision.
 ChainDecision DecideChain(const std::vector<FileScan>& files, const CheckpointMark& mark);
+// The first of `commits` that one read of `bytes_max` fetches; at least one.
+std::span<const ScannedCommit* const> FirstAdjacent(std::span<const ScannedCommit* const> commits,
+                                                    std::size_t bytes_max);
 
 }  // namespace kronika::wal

@@ -7,44 +7,27 @@
 //    nothing is accepted before the `opened` record is durable.
 // 2. A file that holds a group commit from the replay's start on, or a broken piece of one, is not
 //    written to.
+// 3. Files are read in pieces. Their records stay in memory while they fit into
+//    `replay_memory_bytes`. Otherwise the chain is read a second time, for the places of its
+//    entries, and the groups get backlogs (backlog.h).
 //
 // Source: docs/internals/formats.md, "The journal"; SAFETY A1, A5, A11, E.
 #include <algorithm>
 #include <ranges>
+#include <span>
 #include <vector>
 
 #include "base/check.h"
 #include "wal/journal/journal_parts.h"
 #include "wal/journal/payload_reader.h"
+#include "wal/journal/recovery/backlog.h"
 #include "wal/journal/recovery/chain.h"
 #include "wal/journal/recovery/replay.h"
 
 namespace kronika::wal {
 namespace {
 
-// Of the group commits of a file, broken ones too, but not of what lies behind a newer one that is
-// whole: that is left of what the file held before it was last taken.
-std::vector<std::uint64_t> SequencesIn(const FileScan& scan) {
-  struct Piece {
-    std::uint64_t block = 0;  // a footer's own: the beginning of an old one may be written over
-    std::uint64_t sequence = 0;
-    bool whole = false;
-  };
-  std::vector<Piece> pieces;
-  for (const ScannedCommit& commit : scan.commits)
-    pieces.push_back({commit.header.block, commit.header.sequence, commit.whole()});
-  for (const auto& [footer, first_block] : scan.footers)
-    pieces.push_back({first_block + footer.blocks - 1, footer.sequence, false});
-  std::ranges::sort(pieces, {}, &Piece::block);
-  std::vector<std::uint64_t> out;
-  std::uint64_t newest_whole = 0;
-  for (const Piece& piece : pieces) {
-    if (piece.sequence < newest_whole) continue;
-    if (piece.whole) newest_whole = piece.sequence;
-    out.push_back(piece.sequence);
-  }
-  return out;
-}
+constexpr std::size_t kScanPieceBytes = 4 << 20;
 
 class JournalOpening : public std::enable_shared_from_this<JournalOpening> {
  public:
@@ -86,11 +69,18 @@ class JournalOpening : public std::enable_shared_from_this<JournalOpening> {
   void TakeList(std::vector<DirEntry> entries);
   void RemoveLeftovers();
   void ScanNext();
-  void ScanOne(const FoundFile& found, Slice content);
+  void ScanPiece(std::shared_ptr<FileScanner> scanner);
   void Decide();
-  bool ScanAgainAfterRemovals(const ChainDecision& decision);
+  bool ScanAgainAfterRemovals();
+  bool fits_in_memory() const { return replay_bytes_ <= options().replay_memory_bytes; }
+  const FoundFile& FileOf(const ScannedCommit& commit) const;
+  void ReadChainAgain(std::span<const ScannedCommit* const> commits);
+  Status ReplayPiece(std::span<const ScannedCommit* const> commits, Bytes content);
+  void ReplayCommit(const ScannedCommit& commit);
+  void FinishReplay();
   void DropAppliedOfSuccessors();
-  void HardenLast(const ChainDecision& decision);
+  void HardenLast();
+  void LoadEntries();
   void ReadPayloadsFrom(std::map<GroupId, RecoveredLog>::iterator group);
   void TellEnd();
   void SortFiles();
@@ -106,7 +96,11 @@ class JournalOpening : public std::enable_shared_from_this<JournalOpening> {
   std::shared_ptr<JournalParts> parts_;
   std::vector<std::string> leftovers_;
   std::vector<FoundFile> found_;
-  std::vector<FileScan> scans_;  // of found_, in its order
+  std::vector<FileScan> scans_;   // of found_, in its order
+  std::size_t replay_bytes_ = 0;  // of all scans
+  ChainDecision decision_;        // points into the scans
+  std::optional<Replay> replay_;
+  std::map<GroupId, UnloadedEntries> unloaded_;
   ChainEnd end_;
   OpenedJournal opened_;
 };
@@ -154,92 +148,143 @@ void JournalOpening::RemoveLeftovers() {
 void JournalOpening::ScanNext() {
   if (scans_.size() == found_.size()) return Decide();
   FoundFile& found = found_[scans_.size()];
-  const auto read = [](JournalOpening& self) {
-    FoundFile& current = self.found_[self.scans_.size()];
-    current.file->Read(0, current.identity.bytes,
-                       self.ThenIfOk([](JournalOpening& again, Result<Slice> content) {
-                         again.ScanOne(again.found_[again.scans_.size()], std::move(*content));
+  if (!found.file) {
+    return files_.Open(Path(found.name), {.direct = true},
+                       ThenIfOk([](JournalOpening& self, Result<std::unique_ptr<File>> file) {
+                         self.found_[self.scans_.size()].file = std::move(*file);
+                         self.ScanNext();
                        }));
-  };
-  if (found.file) return read(*this);
-  files_.Open(Path(found.name), {.direct = true},
-              ThenIfOk([read](JournalOpening& self, Result<std::unique_ptr<File>> file) {
-                self.found_[self.scans_.size()].file = std::move(*file);
-                read(self);
-              }));
-}
-
-// In the background: the checksums of a whole file would hold up the loop.
-void JournalOpening::ScanOne(const FoundFile& found, Slice content) {
+  }
+  const std::size_t memory_bytes = options().replay_memory_bytes;
   ScanRequest request{.name = found.name,
                       .number = found.identity.number,
                       .directory_id = options().directory_id,
-                      .replay_from = base_.mark.position};
+                      .replay_from = base_.mark.position,
+                      .replay_bytes_max = memory_bytes - std::min(memory_bytes, replay_bytes_)};
   request.wants_payload = [this](GroupId group, Index index) {
     const auto applied = base_.applied.find(group);
     return applied == base_.applied.end() || index > applied->second;
   };
-  auto scan = std::make_shared<FileScan>();
-  auto work = [request = std::move(request), content = std::move(content), scan] {
-    *scan = ScanFile(request, content.bytes());
+  ScanPiece(
+      std::make_shared<FileScanner>(std::move(request), found.identity.bytes, kScanPieceBytes));
+}
+
+// In the background: the checksums would hold up the loop.
+void JournalOpening::ScanPiece(std::shared_ptr<FileScanner> scanner) {
+  const FoundFile& found = found_[scans_.size()];
+  if (scanner->done()) {
+    FileScan& scan = scans_.emplace_back(scanner->TakeResult());
+    scan.size_is_right = found.file->Size() == found.identity.bytes;
+    replay_bytes_ += scan.replay_bytes;
+    return ScanNext();
+  }
+  auto scan = [scanner](JournalOpening& self, Result<Slice> content) {
+    self.parts_->loop.Background(
+        [scanner, content = std::move(*content)] { scanner->Scan(content.bytes()); },
+        self.Then([scanner](JournalOpening& again) { again.ScanPiece(scanner); }));
   };
-  parts_->loop.Background(std::move(work), Then([scan](JournalOpening& self) {
-                            const FoundFile& scanned = self.found_[self.scans_.size()];
-                            scan->size_is_right = scanned.file->Size() == scanned.identity.bytes;
-                            self.scans_.push_back(std::move(*scan));
-                            self.ScanNext();
-                          }));
+  const FileScanner::Piece piece = scanner->NextPiece();
+  found.file->Read(piece.position, piece.bytes, ThenIfOk(std::move(scan)));
 }
 
 void JournalOpening::Decide() {
-  const ChainDecision decision = DecideChain(scans_, base_.mark);
-  if (ScanAgainAfterRemovals(decision)) return;
-  opened_.verdict = decision.verdict;
+  decision_ = DecideChain(scans_, base_.mark);
+  if (ScanAgainAfterRemovals()) return;
+  opened_.verdict = decision_.verdict;
   log_.Info("journal: opened the write-ahead log: {}", opened_.verdict.Describe());
-  if (decision.verdict.match != JournalMatch::kReplay) {
+  if (decision_.verdict.match != JournalMatch::kReplay) {
     return Finish(Fail(ErrorCode::kFenced,
                        "the journal does not match the checkpoints: this data directory was rolled "
                        "back or is incomplete (" +
                            opened_.verdict.Describe() + ")",
                        "journal"));
   }
-  Replay replay(base_.applied);
-  for (const ScannedCommit* commit : decision.commits) {
-    replay.Apply(*commit);
-    end_.bytes_since_checkpoint += std::uint64_t{commit->header.blocks} * kBlockBytes;
-    for (const ScannedRecord& record : commit->records)
-      end_.bytes_since_checkpoint += record.saved();
+  if (fits_in_memory()) {
+    replay_.emplace(base_.applied);
+    for (const ScannedCommit* commit : decision_.commits) ReplayCommit(*commit);
+    return FinishReplay();
   }
-  Replay::Result replayed = replay.Finish(parts_->index);
+  for (FileScan& scan : scans_) std::ranges::for_each(scan.commits, DropRecords);
+  replay_.emplace(base_.applied, Replay::Entries::kUnloaded);
+  ReadChainAgain(decision_.commits);
+}
+
+const JournalOpening::FoundFile& JournalOpening::FileOf(const ScannedCommit& commit) const {
+  const auto found = std::ranges::find(found_, commit.header.file_number,
+                                       [](const FoundFile& file) { return file.identity.number; });
+  KRONIKA_CHECK(found != found_.end(), "a scan is of a file that was found");
+  return *found;
+}
+
+void JournalOpening::ReadChainAgain(std::span<const ScannedCommit* const> commits) {
+  if (commits.empty()) return FinishReplay();
+  const auto piece = FirstAdjacent(commits, kScanPieceBytes);
+  const std::size_t first_block = piece.front()->header.block;
+  const std::size_t end_block = piece.back()->header.block + piece.back()->header.blocks;
+  auto replay = [piece, rest = commits.subspan(piece.size())](JournalOpening& self,
+                                                              Result<Slice> content) {
+    const Status replayed = self.ReplayPiece(piece, content->bytes());
+    replayed ? self.ReadChainAgain(rest) : self.Finish(std::unexpected(replayed.error()));
+  };
+  FileOf(*piece.front())
+      .file->Read(first_block * kBlockBytes, (end_block - first_block) * kBlockBytes,
+                  ThenIfOk(std::move(replay)));
+}
+
+Status JournalOpening::ReplayPiece(std::span<const ScannedCommit* const> commits, Bytes content) {
+  for (const ScannedCommit* known : commits) {
+    const ScannedCommit commit = ScanCommit({}, known->header, content);
+    if (!commit.whole()) {
+      return Fail(ErrorCode::kIo, "two reads of the journal gave different bytes; check this disk",
+                  Path(FileOf(commit).name));
+    }
+    ReplayCommit(commit);
+    content = content.subspan(std::size_t{commit.header.blocks} * kBlockBytes);
+  }
+  return {};
+}
+
+void JournalOpening::ReplayCommit(const ScannedCommit& commit) {
+  replay_->Apply(commit);
+  end_.bytes_since_checkpoint += std::uint64_t{commit.header.blocks} * kBlockBytes;
+  for (const ScannedRecord& record : commit.records) end_.bytes_since_checkpoint += record.saved();
+}
+
+void JournalOpening::FinishReplay() {
+  Replay::Result replayed = replay_->Finish(parts_->index);
   opened_.groups = std::move(replayed.groups);
+  unloaded_ = std::move(replayed.unloaded);
   DropAppliedOfSuccessors();
   for (JournalDamage& hole : replayed.holes) opened_.verdict.damages.push_back(std::move(hole));
-  end_.open_epoch = decision.next_epoch;
-  end_.sequence = decision.next_sequence - 1;
-  end_.previous_crc = decision.previous_crc;
+  end_.open_epoch = decision_.next_epoch;
+  end_.sequence = decision_.next_sequence - 1;
+  end_.previous_crc = decision_.previous_crc;
   // The `opened` record makes up for a checkpoint's record that a crash prevented: else a second
   // such crash would look like a roll-back.
-  end_.checkpoint_id = std::max(decision.checkpoint_id, base_.mark.id);
-  HardenLast(decision);
+  end_.checkpoint_id = std::max(decision_.checkpoint_id, base_.mark.id);
+  HardenLast();
 }
 
 // One write is under way at a time, so only the last group commit may have been read without being
 // durable: its sync failed, or never ended. What follows builds on it, so the same bytes are
 // written to their place again and synced.
-void JournalOpening::HardenLast(const ChainDecision& decision) {
-  auto go_on = [](JournalOpening& self, const Status&) {
-    self.ReadPayloadsFrom(self.opened_.groups.begin());
-  };
-  if (decision.last == nullptr) return go_on(*this, {});
-  const auto found = std::ranges::find(found_, decision.last_file->number,
-                                       [](const FoundFile& file) { return file.identity.number; });
-  KRONIKA_CHECK(found != found_.end(), "a scan is of a file that was found");
-  const auto& header = decision.last->header;
+void JournalOpening::HardenLast() {
+  auto go_on = [](JournalOpening& self, const Status&) { self.LoadEntries(); };
+  if (decision_.last == nullptr) return go_on(*this, {});
+  const std::shared_ptr<File>& file = FileOf(*decision_.last).file;
+  const auto& header = decision_.last->header;
   const std::uint64_t position = std::uint64_t{header.block} * kBlockBytes;
-  const auto write = [file = found->file, position, go_on](JournalOpening& self, auto content) {
+  const auto write = [file, position, go_on](JournalOpening& self, auto content) {
     file->Write(position, {std::move(*content)}, Durability::kSynced, self.ThenIfOk(go_on));
   };
-  found->file->Read(position, std::size_t{header.blocks} * kBlockBytes, ThenIfOk(write));
+  file->Read(position, std::size_t{header.blocks} * kBlockBytes, ThenIfOk(write));
+}
+
+void JournalOpening::LoadEntries() {
+  SortFiles();
+  if (fits_in_memory()) return ReadPayloadsFrom(opened_.groups.begin());
+  LoadBehindBacklogs(*parts_, std::exchange(unloaded_, {}), base_.backlog_types, opened_,
+                     ThenIfOk([](JournalOpening& self, const Status&) { self.TellEnd(); }));
 }
 
 // A payload was synced before its reference was written, so none is torn, not even the last one.
@@ -253,10 +298,7 @@ void JournalOpening::ReadPayloadsFrom(std::map<GroupId, RecoveredLog>::iterator 
     if (entries) {
       group->second.entries = std::move(*entries);
     } else if (entries.error().code == ErrorCode::kCorruption) {
-      self.opened_.verdict.damages.push_back({.file = entries.error().where,
-                                              .groups = {group->first},
-                                              .what = entries.error().text,
-                                              .in_segment = true});
+      self.opened_.verdict.damages.push_back(DamageInSegment(group->first, entries.error()));
     } else {
       return self.Finish(std::unexpected(std::move(entries).error()));
     }
@@ -267,29 +309,28 @@ void JournalOpening::ReadPayloadsFrom(std::map<GroupId, RecoveredLog>::iterator 
 }
 
 void JournalOpening::TellEnd() {
-  auto go_on = ThenIfOk([](JournalOpening& self, const Status&) {
-    self.SortFiles();
-    self.FillFirst();
-  });
+  auto go_on = ThenIfOk([](JournalOpening& self, const Status&) { self.FillFirst(); });
   if (!base_.on_end) return go_on(Status());
   base_.on_end(end_.sequence, std::move(go_on));
 }
 
 // A group that was removed and created again has a log of its own, of which the old manifest knows
 // nothing: the entries that it seemed to make superfluous are needed.
-bool JournalOpening::ScanAgainAfterRemovals(const ChainDecision& decision) {
+bool JournalOpening::ScanAgainAfterRemovals() {
   bool again = false;
-  for (const ScannedCommit* commit : decision.commits) {
+  for (const ScannedCommit* commit : decision_.commits) {
     for (const ScannedRecord& scanned : commit->records) {
       if (scanned.record.kind != RecordKind::kRemoved) continue;
       again = removed_.insert(base_.applied.extract(scanned.record.group)).inserted || again;
     }
   }
-  if (again) {
-    scans_.clear();
-    ScanNext();
-  }
-  return again;
+  // Records that do not fit into memory are read again anyway.
+  if (!again || !fits_in_memory()) return false;
+  decision_ = {};
+  scans_.clear();
+  replay_bytes_ = 0;
+  ScanNext();
+  return true;
 }
 
 // Retention or compaction may have removed the payloads that a successor's own manifest covers.
@@ -300,6 +341,11 @@ void JournalOpening::DropAppliedOfSuccessors() {
         base_.replicas[group] != std::pair(log.created->generation, log.created->incarnation))
       continue;
     std::erase_if(log.entries, [&](const JournalEntry& entry) { return entry.index <= applied; });
+    auto& [first, types] = unloaded_[group];
+    if (applied < first) continue;
+    const std::size_t count = std::min<std::size_t>(applied - first + 1, types.size());
+    types.erase(types.begin(), types.begin() + static_cast<std::ptrdiff_t>(count));
+    first = first + count;
   }
 }
 
@@ -350,6 +396,7 @@ void JournalOpening::SortFiles() {
       parts_->files.AddFree(std::move(item.file));
     }
   }
+  decision_ = {};
   scans_.clear();
 }
 

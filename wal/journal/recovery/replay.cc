@@ -5,6 +5,20 @@
 #include <algorithm>
 
 namespace kronika::wal {
+namespace {
+
+template <class Item>
+void MoveBehind(std::vector<Item>& to, std::vector<Item>& from) {
+  to.insert(to.end(), std::move_iterator(from.begin()), std::move_iterator(from.end()));
+}
+
+template <class Item>
+std::vector<Item> WithoutFirst(std::vector<Item> items, std::size_t count) {
+  items.erase(items.begin(), items.begin() + static_cast<std::ptrdiff_t>(count));
+  return items;
+}
+
+}  // namespace
 
 void Replay::Apply(const ScannedCommit& commit) {
   for (const ScannedRecord& scanned : commit.records) {
@@ -23,11 +37,8 @@ void Replay::ApplyRecord(const ScannedRecord& scanned, std::uint32_t file) {
     case RecordKind::kHardState:
       group.log.hard_state = std::get<JournalHardState>(record.content);
       return;
-    case RecordKind::kTruncateFrom: {
-      const Index from = std::get<RecordTruncateFrom>(record.content).index;
-      group.entries.erase(group.entries.lower_bound(from.value), group.entries.end());
-      return;
-    }
+    case RecordKind::kTruncateFrom:
+      return CutFrom(group, std::get<RecordTruncateFrom>(record.content).index.value);
     case RecordKind::kCreated:
       group.log.created = std::get<JournalCreated>(record.content);
       group.log.removed = false;
@@ -46,31 +57,73 @@ void Replay::ApplyRecord(const ScannedRecord& scanned, std::uint32_t file) {
   }
 }
 
-void Replay::ApplyEntry(Group& group, const ScannedRecord& scanned, std::uint32_t file) {
+void Replay::ApplyEntry(Group& group, const ScannedRecord& scanned, std::uint32_t file) const {
   const auto& entry = std::get<JournalEntry>(scanned.record.content);
-  const ReplayedEntry replayed{.entry = entry,
-                               .place = {.term = static_cast<std::uint32_t>(entry.term.value),
-                                         .file = file,
-                                         .position = scanned.position,
-                                         .length = scanned.length,
-                                         .crc = scanned.crc,
-                                         .saved = scanned.saved()}};
-  const auto at = group.entries.lower_bound(entry.index.value);
-  const bool fills = scanned.record.kind == RecordKind::kRewritten;
-  if (!fills) {
-    group.entries.erase(at, group.entries.end());
-  } else if (at != group.entries.end() && at->first == entry.index.value) {
+  const EntryPlace place{.term = static_cast<std::uint32_t>(entry.term.value),
+                         .file = file,
+                         .position = scanned.position,
+                         .length = scanned.length,
+                         .crc = scanned.crc,
+                         .saved = scanned.saved()};
+  const std::uint64_t index = entry.index.value;
+  if (scanned.record.kind != RecordKind::kRewritten) CutFrom(group, index);
+  auto* found = StretchAt(group, index);
+  auto& [first, stretch] = found != nullptr ? *found : *group.stretches.try_emplace(index).first;
+  const bool loads = entries_ == Entries::kLoaded;
+  if (const std::size_t at = index - first; at < stretch.places.size()) {
     // The same entry, moved: its file may be the one that stays.
-    if (at->second.entry.term == entry.term) at->second = replayed;
+    if (stretch.places[at].term != place.term) return;
+    stretch.places[at] = place;
+    if (loads) stretch.entries[at] = entry;
     return;
   }
-  group.entries.emplace(entry.index.value, replayed);
+  stretch.places.push_back(place);
+  loads ? stretch.entries.push_back(entry) : stretch.types.push_back(entry.type);
 }
 
 void Replay::ApplyInstalled(Group& group, const JournalInstalled& installed) {
   group.log.installed = installed;
-  const auto at = group.entries.find(installed.index.value);
-  if (at == group.entries.end() || at->second.entry.term != installed.term) group.entries.clear();
+  if (const auto* found = StretchAt(group, installed.index.value)) {
+    const std::vector<EntryPlace>& places = found->second.places;
+    const std::size_t at = installed.index.value - found->first;
+    if (at < places.size() && places[at].term == installed.term.value) return;
+  }
+  group.stretches.clear();
+}
+
+void Replay::CutFrom(Group& group, std::uint64_t index) {
+  group.stretches.erase(group.stretches.lower_bound(index), group.stretches.end());
+  if (group.stretches.empty()) return;
+  auto& [first, last] = *group.stretches.rbegin();
+  const auto cut = [count = index - first](auto& items) {
+    if (items.size() > count) items.resize(count);
+  };
+  cut(last.places);
+  cut(last.entries);
+  cut(last.types);
+}
+
+std::pair<const std::uint64_t, Replay::Stretch>* Replay::StretchAt(Group& group,
+                                                                   std::uint64_t index) {
+  const auto behind = group.stretches.upper_bound(index);
+  if (behind == group.stretches.begin()) return nullptr;
+  auto& found = *std::prev(behind);
+  return index - found.first <= found.second.places.size() ? &found : nullptr;
+}
+
+std::uint64_t Replay::JoinLast(Group& group) {
+  auto first = std::prev(group.stretches.end());
+  for (; first != group.stretches.begin(); --first) {
+    const auto& [index, before] = *std::prev(first);
+    if (index + before.places.size() != first->first) break;
+  }
+  for (auto next = std::next(first); next != group.stretches.end();) {
+    MoveBehind(first->second.places, next->second.places);
+    MoveBehind(first->second.entries, next->second.entries);
+    MoveBehind(first->second.types, next->second.types);
+    next = group.stretches.erase(next);
+  }
+  return first->first;
 }
 
 Replay::Result Replay::Finish(PositionIndex& index) {
@@ -93,26 +146,24 @@ void Replay::FinishGroup(GroupId id, Group& group, PositionIndex& index, Result&
     return;
   }
   index.Begin(id, {applied});
-  // Entries below a hole were applied long ago; their neighbours are gone with recycled files.
-  auto first = group.entries.end();
-  while (first != group.entries.begin()) {
-    const auto before = std::prev(first);
-    if (first != group.entries.end() && before->first + 1 != first->first) break;
-    first = before;
-  }
-  std::vector<EntryPlace> places;
-  for (auto it = first; it != group.entries.end(); ++it) {
-    places.push_back(it->second.place);
-    if (it->first > applied) group.log.entries.push_back(std::move(it->second.entry));
-  }
-  if (!places.empty()) {
-    if (exists && first->first > applied + 1) {
-      JournalDamage hole{
-          .what = fmt::format("entries {} to {} are missing", applied + 1, first->first - 1)};
+  if (!group.stretches.empty()) {
+    // Entries below a hole were applied long ago; their neighbours are gone with recycled files.
+    const std::uint64_t first = JoinLast(group);
+    Stretch& last = group.stretches.at(first);
+    if (exists && first > applied + 1) {
+      JournalDamage hole{.what =
+                             fmt::format("entries {} to {} are missing", applied + 1, first - 1)};
       hole.groups.insert(id);
       result.holes.push_back(std::move(hole));
     }
-    index.Recover(id, {first->first}, std::move(places));
+    const std::size_t done =
+        applied < first ? 0 : std::min(applied - first + 1, last.places.size());
+    if (entries_ == Entries::kLoaded) {
+      group.log.entries = WithoutFirst(std::move(last.entries), done);
+    } else {
+      result.unloaded[id] = {{first + done}, WithoutFirst(std::move(last.types), done)};
+    }
+    index.Recover(id, {first}, std::move(last.places));
   }
   result.groups[id] = std::move(group.log);
 }

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/crc32c.h"
 #include "wal/journal/group_commit.h"
+#include "wal/journal/options.h"
 
 namespace kronika::wal {
 namespace {
@@ -90,7 +91,28 @@ void CheckEnd(const CommitHeader& header, std::size_t records_end, Bytes bytes,
   }
 }
 
-ScannedCommit ReadCommit(const ScanRequest& request, const CommitHeader& header, Bytes from_block) {
+std::size_t ReplayBytesOf(const ScannedCommit& commit, const ScanRequest& request) {
+  std::size_t out = commit.records.size() * sizeof(ScannedRecord);
+  for (const ScannedRecord& scanned : commit.records) {
+    const auto* entry = std::get_if<JournalEntry>(&scanned.record.content);
+    if (entry && request.wants_payload && request.wants_payload(scanned.record.group, entry->index))
+      out += entry->payload_bytes() + JournalOptions::kReplayedEntryBytes;
+  }
+  return out;
+}
+
+// Whether `before` tells nothing that `next` does not.
+bool Supersedes(const ScannedCommit& next, const ScannedCommit& before,
+                JournalPosition replay_from) {
+  return before.whole() && next.whole() && next.header.sequence < replay_from.sequence &&
+         next.header.sequence == before.header.sequence + 1 &&
+         next.header.open_epoch == before.header.open_epoch &&
+         next.header.block == before.header.block + before.header.blocks;
+}
+
+}  // namespace
+
+ScannedCommit ScanCommit(const ScanRequest& request, const CommitHeader& header, Bytes from_block) {
   ScannedCommit commit{.header = header};
   const std::uint64_t size = std::uint64_t{header.blocks} * kBlockBytes;
   if (size > from_block.size()) {
@@ -114,32 +136,101 @@ ScannedCommit ReadCommit(const ScanRequest& request, const CommitHeader& header,
   return commit;
 }
 
-}  // namespace
+std::vector<std::uint64_t> SequencesIn(const FileScan& scan) {
+  struct Piece {
+    std::uint64_t block = 0;  // a footer's own: the beginning of an old one may be written over
+    std::uint64_t sequence = 0;
+    bool whole = false;
+  };
+  std::vector<Piece> pieces;
+  for (const ScannedCommit& commit : scan.commits)
+    pieces.push_back({commit.header.block, commit.header.sequence, commit.whole()});
+  for (const auto& [footer, first_block] : scan.footers)
+    pieces.push_back({first_block + footer.blocks - 1, footer.sequence, false});
+  std::ranges::sort(pieces, {}, &Piece::block);
+  std::vector<std::uint64_t> out;
+  std::uint64_t newest_whole = 0;
+  for (const Piece& piece : pieces) {
+    if (piece.sequence < newest_whole) continue;
+    if (piece.whole) newest_whole = piece.sequence;
+    out.push_back(piece.sequence);
+  }
+  return out;
+}
 
-FileScan ScanFile(const ScanRequest& request, Bytes content) {
-  FileScan scan{.name = request.name, .number = request.number};
-  const std::size_t blocks = content.size() / kBlockBytes;
-  std::size_t block = 0;
-  while (block < blocks) {
-    const Bytes from_block = content.subspan(block * kBlockBytes);
-    if (const auto header = DecodeHeader(from_block);
-        header && IsHeaderOf(*header, request, block)) {
-      scan.commits.push_back(ReadCommit(request, *header, from_block));
-      if (scan.commits.back().whole()) {
-        block += header->blocks;
-        continue;
-      }
-    }
-    ++block;
-    // A footer may end in this block although its header cannot be read.
-    const auto footer = DecodeFooter(content.first(block * kBlockBytes));
-    if (footer && footer->blocks <= block &&
-        footer->directory_id == request.directory_id.value_or(footer->directory_id)) {
-      scan.footers.push_back(
-          {.footer = *footer, .first_block = static_cast<std::uint32_t>(block) - footer->blocks});
+void DropRecords(ScannedCommit& commit) {
+  std::erase_if(commit.records, [](const ScannedRecord& scanned) {
+    const RecordKind kind = scanned.record.kind;
+    return kind != RecordKind::kCreated && kind != RecordKind::kRemoved;
+  });
+  commit.records.shrink_to_fit();
+}
+
+FileScanner::FileScanner(ScanRequest request, std::uint64_t file_bytes, std::size_t piece_bytes)
+    : request_(std::move(request)),
+      piece_blocks_(std::max<std::size_t>(piece_bytes / kBlockBytes, 1)),
+      blocks_(file_bytes / kBlockBytes),
+      scan_{.name = request_.name, .number = request_.number} {}
+
+FileScanner::Piece FileScanner::NextPiece() const {
+  const std::size_t end = std::min(blocks_, std::max(end_needed_, block_ + piece_blocks_));
+  return {first_needed_ * kBlockBytes, (end - first_needed_) * kBlockBytes};
+}
+
+void FileScanner::Scan(Bytes content) {
+  if (content.size() < NextPiece().bytes) blocks_ = first_needed_ + content.size() / kBlockBytes;
+  while (!done() && ScanBlock(content)) {
+  }
+}
+
+bool FileScanner::ScanBlock(Bytes content) {
+  const std::size_t first = first_needed_, end = first + content.size() / kBlockBytes;
+  const auto need = [this](std::size_t from, std::size_t to) {
+    first_needed_ = from;
+    end_needed_ = to;
+    return false;
+  };
+  if (block_ >= end) return need(block_, block_ + 1);
+  const Bytes from_block = content.subspan((block_ - first) * kBlockBytes);
+  auto header = DecodeHeader(from_block);
+  if (header && !IsHeaderOf(*header, request_, block_)) header.reset();
+  const bool fits = header && header->blocks <= blocks_ - block_;
+  const std::size_t to = block_ + (fits ? header->blocks : 1);
+  // A footer may end in this block although its header cannot be read.
+  const std::size_t footer_blocks =
+      RoundUpToBlock(ClaimedFooterBytes(from_block.first(kBlockBytes))) / kBlockBytes;
+  const bool has_footer = footer_blocks > 0 && footer_blocks <= block_ + 1;
+  const std::size_t from = has_footer ? block_ + 1 - footer_blocks : block_;
+  if (from < first || to > end) return need(from, to);
+  if (header) {
+    AddCommit(ScanCommit(request_, *header, from_block));
+    if (scan_.commits.back().whole()) {
+      block_ = to;
+      return true;
     }
   }
-  return scan;
+  ++block_;
+  const auto footer = DecodeFooter(content.first((block_ - first) * kBlockBytes));
+  if (footer && footer->blocks <= block_ &&
+      footer->directory_id == request_.directory_id.value_or(footer->directory_id)) {
+    scan_.footers.push_back(
+        {.footer = *footer, .first_block = static_cast<std::uint32_t>(block_) - footer->blocks});
+  }
+  return true;
+}
+
+void FileScanner::AddCommit(ScannedCommit commit) {
+  scan_.replay_bytes += ReplayBytesOf(commit, request_);
+  if (scan_.replay_bytes > request_.replay_bytes_max) DropRecords(commit);
+  if (!scan_.commits.empty() && Supersedes(commit, scan_.commits.back(), request_.replay_from))
+    scan_.commits.pop_back();
+  scan_.commits.push_back(std::move(commit));
+}
+
+FileScan ScanFile(const ScanRequest& request, Bytes content) {
+  FileScanner scanner(request, content.size(), content.size());
+  scanner.Scan(content);
+  return scanner.TakeResult();
 }
 
 }  // namespace kronika::wal

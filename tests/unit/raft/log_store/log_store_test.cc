@@ -1,5 +1,6 @@
 // The LogStore contract against the journal's store on a fake disk, and against the fake store.
 #include "base/fake/fake_files.h"
+#include "raft/core/membership.h"
 #include "raft/fake/fake_log_store.h"
 #include "raft/group/journal_log_store.h"
 #include "tests/unit/raft/log_store_contract.h"
@@ -94,6 +95,30 @@ INSTANTIATE_TEST_SUITE_P(FakeLogStore, LogStoreContract,
                          testing::Values(MakeLogStoreWorld([](std::uint64_t seed) {
                            return std::make_unique<FakeStoreWorld>(seed);
                          })));
+
+TEST(Backlog, LeavesTheTermsAndMembersThatItsEntriesWould) {
+  const Membership first{.voters = {{BrokerId{1}, {}}}, .metadata_index = 1};
+  const Membership second{
+      .voters = first.voters, .learners = {{BrokerId{2}, {}}}, .metadata_index = 2};
+  const auto config = [](std::uint64_t index, const Membership& members) {
+    return Entry{.index = {index},
+                 .term = {3},
+                 .type = EntryType::kConfig,
+                 .payload = Slice::CopyOf(EncodeMembership(members))};
+  };
+  const Backlog backlog{
+      .last = {20},
+      .outline = {{.index = {6}, .term = {2}, .type = EntryType::kData},
+                  {.index = {9}, .term = {3}, .payload = Slice::CopyOf(EncodeTermIdentity(77))},
+                  config(10, second),
+                  config(11, first)}};  // the last one is void
+  const LogStart start = StartBehind({{5}, {2}, first}, backlog);
+  EXPECT_EQ(start.index, Index{20});
+  EXPECT_EQ(start.term, Term{3});
+  EXPECT_EQ(start.membership, second);
+  EXPECT_EQ(start.terms.At({8}).value().term, Term{2});
+  EXPECT_EQ(start.terms.At({9}).value().identity, 77U);
+}
 
 }  // namespace
 }  // namespace kronika::raft

@@ -37,6 +37,7 @@ class Life {
     world_.options().commit_bytes_max = 16 << 10;
     world_.options().run_bytes_min = 4096;
     world_.options().forced_run_mode_period = std::chrono::milliseconds(20);
+    if (seed % 3 == 0) world_.options().replay_memory_bytes = 4096;
     holds_back_ = seed % 5 == 0;
     for (std::uint32_t group = 1; group <= 3; ++group) groups_[group] = {};
   }

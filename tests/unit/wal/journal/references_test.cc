@@ -80,6 +80,31 @@ TEST_F(References, ARunIsRecordedAfterItsSegmentAndReadFromThere) {
   EXPECT_GT(world_.journal().status().bytes_unreleased, 8 * kBytes);
 }
 
+TEST_F(References, ThoseOfABacklogAreCheckedAtTheOpen) {
+  Append(Entries(1, 1, 1));
+  Append(Entries(1, 2, 4));
+  WriteOldestRun();
+  JournalWrite last = Entries(1, 6, 1);
+  last.hard_state = JournalHardState{.term = {1}, .commit = {5}};
+  Append(std::move(last));
+  world_.options().replay_memory_bytes = 1;
+  world_.base().backlog_types = {.deferred = {2}, .batch = 2};
+  ASSERT_TRUE(world_.Reopen());
+  const RecoveredBacklog backlog = world_.group(1).backlog.value();
+  EXPECT_EQ(backlog.last_reference.index, Index{5});
+  EXPECT_EQ(backlog.written_ahead_bytes, 5 * kBytes);
+  EXPECT_FALSE(world_.verdict().Concerns({1}));
+
+  world_.Crash();
+  std::string segment = world_.disk().ReadAll("segment-1").value();
+  segment[2 * kBytes + 100] ^= 1;
+  world_.disk().WriteAll("segment-1", segment);
+  ASSERT_TRUE(world_.Open(world_.base()));
+  ASSERT_EQ(world_.verdict().damages.size(), 1U);
+  EXPECT_TRUE(world_.verdict().damages[0].in_segment);
+  EXPECT_FALSE(world_.group(1).backlog);
+}
+
 TEST_F(References, RunsGrowWhileTheyWaitForOthers) {
   for (std::uint32_t group = 1; group <= 5; ++group) Append(Entries(group, 1));
   ASSERT_EQ(runs_.size(), 4U);

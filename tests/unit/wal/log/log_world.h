@@ -198,7 +198,7 @@ class LogWorld {
   }
 
   std::size_t cache_bytes = 0;
-  std::vector<BatchHeader> written_ahead;  // as the next start finds it in the journal
+  WrittenAhead written_ahead;  // as the next start finds it in the journal
 
  private:
   SeededRng rng_;

@@ -48,7 +48,7 @@ class WriteAheadTest : public testing::Test {
   }
   void CrashWith(const Slices& referred_to) {
     for (const Slice& batch : referred_to)
-      world_.written_ahead.push_back(ParseBatchHeader(batch.bytes()).value());
+      world_.written_ahead.batches.push_back(ParseBatchHeader(batch.bytes()).value());
     world_.Crash({.keep_block = 0, .keep_size = 0, .keep_name = 0});
   }
   std::size_t BatchesInFirstFile() {
@@ -81,6 +81,25 @@ TEST_F(WriteAheadTest, EarlyRemovalSparesTheBytesThatTheJournalRefersTo) {
     EXPECT_TRUE(Holds(references));
     CrashWith(run);
   }
+}
+
+TEST_F(WriteAheadTest, CommittedBatchesAreRestoredByTheirSizeAlone) {
+  const auto references = Write({Batch(1), Batch(2), Batch(3)}).value();
+  world_.written_ahead.committed_bytes = static_cast<std::uint32_t>(2 * Batch(0).size());
+  CrashWith({Batch(3)});
+  const std::uint64_t before = world_.disk().counters().bytes_written;
+  for (const int offset : {1, 2, 3}) {
+    EXPECT_TRUE(world_.log().HasWrittenAhead());
+    Commit(Batch(offset));
+    bool written = false;
+    world_.log().WhenPendingBelow(0, [&](const Status& status) { written = status.has_value(); });
+    world_.Settle();
+    EXPECT_TRUE(written);
+    EXPECT_TRUE(Holds(references));
+  }
+  EXPECT_FALSE(world_.log().HasWrittenAhead());
+  EXPECT_LT(world_.disk().counters().bytes_written - before, Batch(0).size());
+  world_.ExpectSame();
 }
 
 TEST_F(WriteAheadTest, EachByteIsWrittenOnceAndReadOnlyWhenCommitted) {
