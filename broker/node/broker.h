@@ -115,6 +115,7 @@ struct BrokerConfig {
   std::size_t fetch_memory_bytes = 1 << 30;
   std::size_t mirror_memory_bytes = 128 << 20;
   std::size_t telemetry_memory_bytes = 32 << 20;
+  std::size_t group_memory_bytes = SIZE_MAX;
   std::string memory_warning = {};  // why these sizes do not fit into the memory
   std::function<std::string()> oauth_keys_problem = {};  // KeySource::LastingProblem()
   std::function<std::string()> kerberos_problem = {};    // KerberosAcceptor::problem

@@ -128,7 +128,10 @@ void CollectConsumerGroups(admin::MetricsText& out, const ConsumerGroups& groups
   });
 }
 
-void CollectCoordinators(admin::MetricsText& out, const CoordinatorCounters& counters) {
+void CollectCoordinators(admin::MetricsText& out, const GroupCoordinator& coordinator) {
+  const CoordinatorCounters counters = coordinator.counters();
+  out.Gauge("kronika_consumer_group_memory_bytes", coordinator.MemoryBytes(),
+            "Estimated memory used by groups and committed offsets.");
   out.Counter("kronika_consumer_group_commits_total", counters.commits,
               "Offset commits by consumer groups.");
   out.Counter("kronika_consumer_group_generations_total", counters.generations,
@@ -416,7 +419,7 @@ admin::HttpAnswer BrokerSource::Metrics() const {
   CollectDiskAndFitness(out, *broker_);
   CollectInstalls(out, *broker_);
   if (const Balancer* balancer = broker_->balancer()) CollectBalancer(out, balancer->counters());
-  CollectCoordinators(out, broker_->group_coordinator().counters());
+  CollectCoordinators(out, broker_->group_coordinator());
   CollectTransactions(out, broker_->transactions());
   const ShareParts& shares = broker_->share_parts();
   CollectShareCounts(out, shares.for_partitions.counts, shares.sessions.size());

@@ -257,8 +257,9 @@ void Broker::MakeCoordinators() {
   };
   auto stood_still = [this] { return groups_->StoodStill(); };
   const CoordinatorClock clock{deletion_guard_.get(), [this] { return groups_->AgreedWallMs(); }};
-  group_coordinator_ = std::make_unique<GroupCoordinator>(GroupCoordinator::Environment{
-      seams_.loop, seams_.log, seams_.rng, image, partition, stood_still, settings_, clock});
+  group_coordinator_ = std::make_unique<GroupCoordinator>(
+      GroupCoordinator::Environment{seams_.loop, seams_.log, seams_.rng, image, partition,
+                                    stood_still, settings_, clock, config_.group_memory_bytes});
   transaction_parts_ = std::make_unique<TransactionParts>(
       TransactionParts::Environment{.replicas = {seams_.loop, image, partition, stood_still, clock},
                                     .running = running_,

@@ -62,6 +62,7 @@ broker::BrokerConfig WithinBudget(const config::MemoryBudget& budget,
   out.upload_bytes = budget.uploads;
   out.mirror_memory_bytes = std::clamp<std::uint64_t>(budget.reserved / 4, 8 << 20, 128 << 20);
   out.telemetry_memory_bytes = std::clamp<std::uint64_t>(budget.reserved / 8, 4 << 20, 128 << 20);
+  out.group_memory_bytes = std::max<std::uint64_t>(budget.total / 4, 256 << 20);
   // Clients are not served during a replay, so it takes what their parts leave unused.
   out.journal.replay_memory_bytes = budget.total / 3;
   out.journal.checkpoint_entries = budget.total / 2 / wal::JournalOptions::kReplayedEntryBytes;

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -16,6 +17,43 @@ OffsetsPartition::Ask Submitting(GroupCall call) {
   return [call = std::move(call)](Coordinator& coordinator, Ticket ticket, GroupTime now) mutable {
     coordinator.Submit(ticket, std::move(call), now);
   };
+}
+
+bool AddsMember(const StoredConsumerGroup* group, std::int32_t epoch, std::string_view member) {
+  return epoch == kJoinEpoch && (group == nullptr || group->Find(member) == nullptr);
+}
+
+// Whether the call would add a member or an offset to the map.
+bool AddsRecords(const GroupMap& map, const GroupCall& any) {
+  return std::visit(
+      Overloaded{[](const JoinCall& call) { return call.member.empty(); },
+                 [&](const ConsumerHeartbeatCall& call) {
+                   return AddsMember(map.FindReconciling(call.group), call.epoch, call.member);
+                 },
+                 [&](const ShareHeartbeatCall& call) {
+                   const StoredShareGroup* group = map.shares().Find(call.group);
+                   return AddsMember(group ? &group->membership : nullptr, call.epoch, call.member);
+                 },
+                 [&](const CommitCall& call) {
+                   return std::ranges::any_of(call.offsets, [&](const OffsetToCommit& item) {
+                     return map.FindOffset({call.from.group, item.topic, item.partition}) ==
+                            nullptr;
+                   });
+                 },
+                 [&](const ResetSharesCall& call) { return !map.Knows(call.group); },
+                 [](const auto&) { return false; }},
+      any);
+}
+
+GroupAnswer RefuseForMemory(const GroupCall& call) {
+  constexpr KafkaError kFull = KafkaError::kGroupMaxSizeReached;
+  if (std::holds_alternative<CommitCall>(call)) return {0, KafkaError::kInvalidCommitOffsetSize};
+  if (std::holds_alternative<JoinCall>(call)) return {0, JoinAnswer{.error = kFull}};
+  if (std::holds_alternative<ResetSharesCall>(call)) return {0, kFull};
+  return {0, ConsumerHeartbeatAnswer{
+                 .error = kFull,
+                 .text = "The groups on this broker have reached their memory limit. Delete unused "
+                         "groups, or raise memory_budget_bytes."}};
 }
 
 }  // namespace
@@ -60,13 +98,36 @@ void GroupCoordinator::OnImage(const metadata::Delta& delta) {
 }
 
 void GroupCoordinator::Call(std::string_view group, GroupCall call, GroupDone done) {
-  CoordinatorPartitions::Call(group, Submitting(std::move(call)), Duration::zero(),
-                              std::move(done));
+  Submit(group, std::move(call), Duration::zero(), std::move(done));
 }
 
 void GroupCoordinator::CallInTime(std::string_view group, GroupCall call, GroupDone done) {
   const std::chrono::milliseconds limit(environment_.settings.offsets_commit_timeout_ms);
-  CoordinatorPartitions::Call(group, Submitting(std::move(call)), limit, std::move(done));
+  Submit(group, std::move(call), limit, std::move(done));
+}
+
+void GroupCoordinator::Submit(std::string_view group, GroupCall call, Duration limit,
+                              GroupDone done) {
+  const std::size_t bytes = MemoryBytes(), bytes_max = environment_.memory_bytes_max;
+  const OffsetsPartition* full = bytes >= bytes_max ? Find(group) : nullptr;
+  const bool refuses = full != nullptr && full->Availability() == KafkaError::kNone &&
+                       (bytes / 2 >= bytes_max || !full->map().Knows(group)) &&
+                       AddsRecords(full->map(), call);
+  if (!refuses)
+    return CoordinatorPartitions::Call(group, Submitting(std::move(call)), limit, std::move(done));
+  if (memory_full_.Next(environment_.loop.Now())) {
+    environment_.log.Warn(
+        "refusing new members and offsets of group {:?}: groups use {} MiB of memory, and their "
+        "limit is {} MiB; delete unused groups, or raise memory_budget_bytes",
+        group, bytes >> 20, bytes_max >> 20);
+  }
+  done(RefuseForMemory(call));
+}
+
+std::size_t GroupCoordinator::MemoryBytes() const {
+  std::size_t out = 0;
+  for (const auto& [place, partition] : all()) out += partition->map().memory_bytes();
+  return out;
 }
 
 void GroupCoordinator::CommitInTransaction(CommitCall call, TransactionConfirmer& confirmer,

@@ -3,6 +3,10 @@
 //
 // The broker's loop. A consumer group belongs to the partition that Java's hash of its id names;
 // that partition's leader answers.
+//
+// The stored state of groups is in memory on every replica. Once that of this broker has reached
+// `memory_bytes_max`, it refuses new groups. At twice as much it refuses new members and new
+// offsets of existing groups too. What is there goes on working, and can be deleted.
 #pragma once
 
 #include <memory>
@@ -31,6 +35,7 @@ class GroupCoordinator : private CoordinatorPartitions<OffsetsPartition> {
     std::function<Duration()> stood_still;  // as CoordinatorEnvironment's
     metadata::BrokerSettings settings;
     CoordinatorClock clock = {};
+    std::size_t memory_bytes_max = SIZE_MAX;
   };
   explicit GroupCoordinator(Environment environment);
 
@@ -57,15 +62,19 @@ class GroupCoordinator : private CoordinatorPartitions<OffsetsPartition> {
 
   // As counted in partitions that have a replica here.
   CoordinatorCounters counters() const;
+  std::size_t MemoryBytes() const;
 
   // A fresh id for a new member: `prefix`-UUID.
   std::string NewMemberId(std::string_view prefix);
   const metadata::BrokerSettings& settings() const { return environment_.settings; }
 
  private:
+  void Submit(std::string_view group, GroupCall call, Duration limit, GroupDone done);
+
   Environment environment_;
   std::shared_ptr<const metadata::Image> last_image_;  // of OnImage
   SendShareOrder send_order_;
+  Rarely memory_full_;
   Scope scope_{environment_.loop};
 };
 

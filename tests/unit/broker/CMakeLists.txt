@@ -25,7 +25,8 @@ kronika_test(unit_broker UNIT unit_broker_api
   kafka/api/outcomes_test.cc kafka/api/transactional_offsets_test.cc kafka/api/consumer_protocol_test.cc kafka/api/restore_test.cc
   kafka/quota_test.cc kafka/api/fetch_memory_test.cc kafka/api/fetch_property_test.cc model/audit_log_test.cc kafka/login/logins_test.cc
   kafka/login/mechanisms_test.cc kafka/login/remote_keys_test.cc admin/metrics/metrics_test.cc kafka/refused_batches_test.cc
-  kafka/clients/telemetry_test.cc kafka/clients/pushed_metrics_test.cc kafka/clients/client_activity_test.cc)
+  kafka/clients/telemetry_test.cc kafka/clients/pushed_metrics_test.cc kafka/clients/client_activity_test.cc
+  kafka/api/group_memory_test.cc)
 kronika_test(unit_broker UNIT unit_broker_replicas replicas/checkpoint_pace_test.cc
   partition/wait_list_test.cc partition/pending_appends_test.cc partition/isr_test.cc partition/disk_reserve_test.cc
   replicas/ballast_test.cc replicas/recovery_test.cc replicas/replicas_test.cc replicas/written_ahead_test.cc partition/overload_test.cc

@@ -15,6 +15,12 @@ namespace {
 constexpr std::int64_t kAfterAll = INT64_MAX;
 constexpr std::int64_t kBeforeAll = -1;
 
+// A record is in the map, and as bytes among the changes. Those of members list partitions, each of
+// which becomes a node of a tree.
+constexpr std::size_t kRecordMemoryBytes = 256;
+constexpr std::size_t kPlainWeight = 3;
+constexpr std::size_t kMemberWeight = 12;
+
 }  // namespace
 
 void GroupMap::Apply(Bytes key, std::optional<Bytes> value, ShareEpoch place) {
@@ -55,7 +61,7 @@ void GroupMap::ApplyMarker(std::int64_t producer, bool commit) {
   for (auto& [key, pending] : pending_.End(producer, changes_)) {
     const bool overtaken = pending.record_offset == PendingOffset::kOvertaken;
     if (!commit || (overtaken && !KRONIKA_PLANTED("marker-order-wins"))) continue;
-    changes_[EncodeKey(key)] = EncodeValue(pending.offset);
+    NoteChange(EncodeKey(key), EncodeValue(pending.offset), kPlainWeight);
     SetOffset(key, std::move(pending.offset), pending.record_offset);
   }
 }
@@ -64,14 +70,14 @@ bool GroupMap::ApplyRecord(Bytes key, const std::optional<Bytes>& value, std::in
                            ShareEpoch place) {
   if (ShareMap::Takes(key)) {
     auto kept = shares_.Apply(key, value, place);
-    if (kept) changes_[std::move(kept->key)] = std::move(kept->value);
+    if (kept) NoteChange(std::move(kept->key), std::move(kept->value), kMemberWeight);
     return kept.has_value();
   }
   for (ConsumerMap* map : {&consumers_, &streams_}) {
     if (!map->Takes(key)) continue;
     if (!map->Apply(key, value)) return false;
-    changes_[std::string(AsText(key))] =
-        value ? std::optional<std::string>(AsText(*value)) : std::nullopt;
+    NoteChange(std::string(AsText(key)),
+               value ? std::optional<std::string>(AsText(*value)) : std::nullopt, kMemberWeight);
     return true;
   }
   const auto decoded = DecodeKey(key);
@@ -85,20 +91,20 @@ bool GroupMap::ApplyRecord(Bytes key, const std::optional<Bytes>& value, std::in
 bool GroupMap::ApplyGroup(const GroupKey& key, const std::optional<Bytes>& value) {
   if (!value) {
     groups_.erase(key.group);
-    changes_[EncodeKey(key)] = std::nullopt;
+    NoteChange(EncodeKey(key), std::nullopt, kPlainWeight);
     return true;
   }
   auto group = DecodeGroup(*value);
   if (!group) return false;
   groups_.insert_or_assign(key.group, std::move(*group));
-  changes_[EncodeKey(key)] = std::string(AsText(*value));
+  NoteChange(EncodeKey(key), std::string(AsText(*value)), kPlainWeight);
   return true;
 }
 
 bool GroupMap::ApplyOffset(const OffsetKey& key, Bytes value, std::int64_t record_offset) {
   auto offset = DecodeOffset(value);
   if (!offset) return false;
-  changes_[EncodeKey(key)] = std::string(AsText(value));
+  NoteChange(EncodeKey(key), std::string(AsText(value)), kPlainWeight);
   SetOffset(key, std::move(*offset), record_offset);
   return true;
 }
@@ -113,6 +119,14 @@ void GroupMap::SetOffset(const OffsetKey& key, StoredOffset offset, std::int64_t
   pending_.Overtake(key, record_offset, changes_);
 }
 
+void GroupMap::NoteChange(std::string key, std::optional<std::string> value, std::size_t weight) {
+  const std::size_t bytes = value ? kRecordMemoryBytes + weight * (key.size() + value->size()) : 0;
+  const auto counted = memory_by_key_hash_.try_emplace(std::hash<std::string>()(key), 0).first;
+  memory_bytes_ = memory_bytes_ + bytes - std::exchange(counted->second, bytes);
+  if (!value) memory_by_key_hash_.erase(counted);
+  changes_[std::move(key)] = std::move(value);
+}
+
 void GroupMap::CountCommitted(const PartitionId& partition, std::int32_t by) {
   // No topic has such a number, and a walk has to be able to name the next one.
   if (partition.topic.IsZero() || partition.number == INT32_MAX) return;
@@ -122,7 +136,7 @@ void GroupMap::CountCommitted(const PartitionId& partition, std::int32_t by) {
 }
 
 void GroupMap::RemoveOffset(const OffsetKey& key) {
-  changes_[EncodeKey(key)] = std::nullopt;
+  NoteChange(EncodeKey(key), std::nullopt, kPlainWeight);
   pending_.Remove(key, changes_);
   auto group = offsets_.find(key.group);
   if (group == offsets_.end()) return;
@@ -229,6 +243,8 @@ void GroupMap::Clear() {
   streams_.Clear();
   shares_ = {};
   pending_ = {};
+  memory_by_key_hash_.clear();
+  memory_bytes_ = 0;
 }
 
 std::vector<std::string> GroupMap::Keys() const {

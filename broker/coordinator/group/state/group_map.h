@@ -11,6 +11,7 @@
 //    pair or a transaction's record that does not decode is an error.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -84,6 +85,8 @@ class GroupMap {
   // The keys that the store may hold.
   std::vector<std::string> Keys() const;
 
+  // An estimate from the sizes of its records; pending offsets count from their commit on.
+  std::size_t memory_bytes() const { return memory_bytes_; }
   std::uint64_t skipped() const { return skipped_; }
   // For scripts and people: a line for each group and offset.
   std::string Describe() const;
@@ -97,6 +100,9 @@ class GroupMap {
   // The offset counts from now on, and overtakes pending ones before `record_offset`.
   void SetOffset(const OffsetKey& key, StoredOffset offset, std::int64_t record_offset);
   void RemoveOffset(const OffsetKey& key);
+  // Notes the record for the next checkpoint and in memory_bytes(). Each of its bytes is taken to
+  // need `weight` bytes of memory.
+  void NoteChange(std::string key, std::optional<std::string> value, std::size_t weight);
   void CountCommitted(const PartitionId& partition, std::int32_t by);
   template <class Visit>
   void ForEachKey(Visit visit) const;
@@ -111,6 +117,8 @@ class GroupMap {
   Changes changes_;                                               // since the last TakeChanges
   std::shared_ptr<Changes> taken_ = std::make_shared<Changes>();  // by the last one, and shared
   std::uint64_t skipped_ = 0;
+  boost::unordered_flat_map<std::size_t, std::size_t> memory_by_key_hash_;
+  std::size_t memory_bytes_ = 0;  // their sum
 };
 
 }  // namespace kronika::broker

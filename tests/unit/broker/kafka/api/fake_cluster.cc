@@ -29,7 +29,8 @@ Forwarded<Op> Received(const ControllerCall& call) {
 
 }  // namespace
 
-FakeCluster::FakeCluster() : creator(loop, NullLog(), *this, metadata::BrokerSettings{}) {
+FakeCluster::FakeCluster(std::size_t group_memory_bytes)
+    : creator(loop, NullLog(), *this, metadata::BrokerSettings{}) {
   Uuid cluster;
   cluster.bytes[15] = 9;
   std::vector<metadata::FoundingVoter> voters;
@@ -60,7 +61,8 @@ FakeCluster::FakeCluster() : creator(loop, NullLog(), *this, metadata::BrokerSet
                                                                             here.partition,
                                                                             here.stood_still,
                                                                             services.settings,
-                                                                            {&deletion_gate}});
+                                                                            {&deletion_gate},
+                                                                            group_memory_bytes});
   transaction_parts = std::make_unique<TransactionParts>(TransactionParts::Environment{
       here, running, NullLog(), peers, *this, *this, services.settings, services.broker});
   share_parts = std::make_unique<ShareParts>(ShareParts::Environment{

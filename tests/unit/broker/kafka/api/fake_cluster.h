@@ -178,7 +178,8 @@ class FakeCluster final : public MetadataView,
                           public Partitions,
                           public AdminForwarder {
  public:
-  FakeCluster();
+  FakeCluster() : FakeCluster(SIZE_MAX) {}
+  explicit FakeCluster(std::size_t group_memory_bytes);
   ~FakeCluster() override;
 
   // Three brokers, 1 to 3; this is broker 1.
