@@ -56,6 +56,14 @@ std::string SoftwareOf(const ConnectionState& state) {
   return (state.software_name + " " + state.software_version).substr(0, 200);
 }
 
+// Charges the whole answer to its lease. A fetch charges its records by itself.
+net::Completion HoldingAnswer(net::Completion done) {
+  return [done = std::move(done)](net::Outcome outcome) mutable {
+    if (outcome.lease) outcome.lease->Hold(outcome.bytes);
+    done(std::move(outcome));
+  };
+}
+
 }  // namespace
 
 void Dispatcher::Handle(const net::Peer& peer, Slice frame, net::Completion done) {
@@ -129,7 +137,10 @@ void Dispatcher::Run(const net::Peer& peer, Accepted& request) {
   if (given_up && ExpectsAnswer(request.api, request.context.version, request.body))
     return request.path.done(net::Outcome::NoReply());
   const TimedWork work(request.context.throttle);
-  if (request.api == kafka::ApiKey::kFetch || request.api == kafka::ApiKey::kShareFetch) {
+  const bool lists_tokens = request.api == kafka::ApiKey::kDescribeDelegationToken;
+  if (lists_tokens) request.path.done = HoldingAnswer(std::move(request.path.done));
+  if (lists_tokens || request.api == kafka::ApiKey::kFetch ||
+      request.api == kafka::ApiKey::kShareFetch) {
     auto& reader = request.context.connection->fetch_reader;
     if (!reader) reader = std::make_shared<net::FetchReader>(net::FetchReader{.close = peer.close});
     request.context.lease = std::make_shared<net::FetchLease>(fetch_memory_, reader);

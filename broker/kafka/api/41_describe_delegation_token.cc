@@ -2,6 +2,7 @@
 // may renew, or has a right to see. Version 3 adds the requester.
 //
 // The HMAC is empty without TLS, and for a token that was issued under another secret.
+// A long list counts as fetch memory until it is sent, and waits for room there.
 // Source: KIP-48, KIP-373.
 #include "proto/kafka/describe_delegation_token.h"
 
@@ -12,6 +13,7 @@
 #include "broker/kafka/rights/needs.h"
 #include "broker/kafka/rights/token_rules.h"
 #include "broker/model/delegation_secret.h"
+#include "broker/net/fetch_memory.h"
 
 namespace kronika::broker {
 namespace {
@@ -68,6 +70,17 @@ DescribeDelegationTokenResponse DescribeTokens(const ShownTokens& tokens, const 
   return response;
 }
 
+// Of the response and its encoding, which exist side by side for a moment.
+std::size_t MemoryToDescribe(const ShownTokens& tokens) {
+  constexpr std::size_t kTokenBytes = 256, kRenewerBytes = 64;
+  std::size_t out = 0;
+  for (const auto& token : tokens) {
+    out += kTokenBytes + token->owner.size() + token->requester.size();
+    for (const std::string& renewer : token->renewers) out += kRenewerBytes + renewer.size();
+  }
+  return 2 * out;
+}
+
 void Answer(const Services& services, const RequestContext& context,
             Allowed<DescribeDelegationTokenRequest> request,
             Reply<DescribeDelegationTokenResponse> reply) {
@@ -80,12 +93,18 @@ void Answer(const Services& services, const RequestContext& context,
       SelectTokens({services, context, DescribeDelegationTokenRequest::kApiKey}, *request);
   const Secret secret = context.encrypted ? services.token_secret : Secret();
   if (tokens.size() <= kTokensOnLoopMax) return reply(DescribeTokens(tokens, secret));
-  const auto response = std::make_shared<DescribeDelegationTokenResponse>();
-  services.loop->Background([response, tokens = std::move(tokens),
-                             secret] { *response = DescribeTokens(tokens, secret); },
-                            [response, &loop = *services.loop, reply = std::move(reply)]() mutable {
-                              std::move(reply).SendInBackground(loop, std::move(*response));
-                            });
+  // The reply keeps the lease alive.
+  net::FetchLease& lease = *context.lease;
+  lease.Wait([&lease, &loop = *services.loop, tokens = std::move(tokens), secret,
+              reply = std::move(reply)]() mutable {
+    lease.Reserve(MemoryToDescribe(tokens));
+    const auto response = std::make_shared<DescribeDelegationTokenResponse>();
+    loop.Background([response, tokens = std::move(tokens),
+                     secret] { *response = DescribeTokens(tokens, secret); },
+                    [response, &loop, reply = std::move(reply)]() mutable {
+                      std::move(reply).SendInBackground(loop, std::move(*response));
+                    });
+  });
 }
 
 }  // namespace

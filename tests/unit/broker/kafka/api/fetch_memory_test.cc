@@ -1,6 +1,8 @@
 // Fetches within their memory. An answer counts as unsent until the test says otherwise.
 #include <gtest/gtest.h>
 
+#include "metadata/image/format_version.h"
+#include "proto/kafka/describe_delegation_token.h"
 #include "proto/kafka/fetch.h"
 #include "tests/unit/broker/kafka/api/fake_cluster.h"
 
@@ -79,6 +81,38 @@ TEST_F(FetchMemoryTest, AStalledReaderIsClosedOnlyForOneThatWaits) {
   Run(1);
   EXPECT_EQ(closed, std::vector<std::uint64_t>{1});
   EXPECT_EQ(Batches(newcomer), 1);
+}
+
+TEST_F(FetchMemoryTest, LongListsOfTokensTakeTurns) {
+  cluster.SetMetadataVersion(metadata::kFormatVersion);
+  auto image = std::make_shared<metadata::Image>(*cluster.image);
+  for (int i = 0; i < 200; ++i) {
+    const metadata::DelegationToken token{
+        .id = std::to_string(i), .owner = "User:ann", .requester = "User:ann"};
+    image->delegation_tokens.Set(token.id,
+                                 std::make_shared<const metadata::DelegationToken>(token));
+  }
+  cluster.image = image;
+  cluster.services.token_secret = Secret("secret");
+  cluster.dispatcher = std::make_unique<Dispatcher>(cluster.services);
+  kafka::DescribeDelegationTokenRequest list;
+  list.owners.reset();
+  cluster.outcomes.resize(2);
+  for (std::size_t id = 0; id < 2; ++id) {
+    cluster.peer.id = id;
+    cluster.peer.close = [this, id](const std::string&) { closed.push_back(id); };
+    cluster.dispatcher->HandleAs(
+        std::make_shared<const metadata::Caller>(metadata::Caller{.principal = "User:ann"}),
+        cluster.peer, Flatten(kafka::EncodeRequest(list, {.version = 3, .correlation_id = 77})),
+        [this, id](net::Outcome outcome) { cluster.outcomes[id] = std::move(outcome); });
+  }
+  Run(1000);
+  EXPECT_GE(Charged(), TotalSize(cluster.outcomes[0].value().bytes));
+  EXPECT_FALSE(cluster.outcomes[1]) << "the first one fills the pool until it is sent";
+  Lease(0).OnProgress();
+  Run(11'000);
+  EXPECT_EQ(closed, std::vector<std::uint64_t>{0});
+  EXPECT_EQ(cluster.Answer<kafka::DescribeDelegationTokenRequest>(1, 3).tokens.size(), 200U);
 }
 
 TEST_F(FetchMemoryTest, AReadInFlightCounts) {
