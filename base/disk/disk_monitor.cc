@@ -31,6 +31,7 @@ DiskMonitor::WaitingEntry::~WaitingEntry() {
 
 void DiskMonitor::OnReturned(std::unique_ptr<OpenEntry> entry, const Error* error) {
   entry->lane.returned_at = scope_.Now();
+  if (entry->at == entry->lane.open.begin()) entry->lane.oldest_returned_at = scope_.Now();
   const MonitoredCall& call = entry->at->call;
   if (error == nullptr || call.handles_failed_sync) return;
   if (JudgeDiskError(call.kind, *error) == DiskReaction::kStop) options_.stop(*error);
@@ -67,14 +68,22 @@ void DiskMonitor::AbandonBelow(const std::string& folder) {
 }
 
 // Writes and syncs are judged apart, since the page cache takes writes while the device hangs.
-Duration DiskMonitor::Stalled() const {
+Duration DiskMonitor::OpenSince(Instant Lane::* since) const {
   Duration out{};
   for (const DiskCallKind kind : kChangingKinds) {
     const Lane& lane = calls_->lanes.at(std::to_underlying(kind));
     if (lane.open.empty()) continue;
-    out = std::max(out, scope_.Now() - std::max(lane.open.front().began, lane.returned_at));
+    out = std::max(out, scope_.Now() - std::max(lane.open.front().began, lane.*since));
   }
   return out;
+}
+
+Duration DiskMonitor::Stalled() const {
+  return OpenSince(&Lane::returned_at);
+}
+
+Duration DiskMonitor::Stuck() const {
+  return OpenSince(&Lane::oldest_returned_at);
 }
 
 Duration DiskMonitor::Idle() const {

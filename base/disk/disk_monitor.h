@@ -65,6 +65,8 @@ class DiskMonitor {
 
   // For how long writes, or else syncs, have been open without one of them returning.
   Duration Stalled() const;
+  // For how long one write or sync has been the oldest. Its time in a queue does not count.
+  Duration Stuck() const;
   // For how long no write or sync has returned, also if none is open.
   Duration Idle() const;
   // Of the writes and syncs, or with `of_others` of the reads and the calls that may take long.
@@ -79,6 +81,7 @@ class DiskMonitor {
   struct Lane {
     std::list<OpenCall> open;  // oldest first
     Instant returned_at;
+    Instant oldest_returned_at;
   };
   struct Waiting {
     bool for_room = false;
@@ -120,6 +123,8 @@ class DiskMonitor {
 
   template <class T, class Attempt>
   void Try(std::shared_ptr<Repeated<T, Attempt>> repeated);
+  // The longest time for which the oldest write or sync has been open since `since` of its lane.
+  Duration OpenSince(Instant Lane::* since) const;
   // `error` is null after a success.
   void OnReturned(std::unique_ptr<OpenEntry> entry, const Error* error);
   // The pause before the next attempt; none if the caller gets the error.

@@ -15,12 +15,13 @@ SharedPath SharePath(std::string path) {
 class MonitoredFile final : public File {
  public:
   MonitoredFile(std::unique_ptr<File> file, DiskMonitor& monitor, SharedPath path,
-                OpenOptions options)
+                OpenOptions options, bool is_disposable)
       : file_(std::move(file)),
         monitor_(monitor),
         monitor_life_(monitor.watch()),
         path_(std::move(path)),
-        handles_failed_sync_(options.handles_failed_sync) {}
+        handles_failed_sync_(options.handles_failed_sync),
+        waits_for_room_(monitor.options().waits_for_room && !is_disposable) {}
 
   void Write(std::uint64_t position, Slices slices, Durability durability,
              Done<void> done) override {
@@ -28,7 +29,7 @@ class MonitoredFile final : public File {
     MonitoredCall call = durability == Durability::kSynced
                              ? CallOf(DiskCallKind::kSync, "synced write")
                              : CallOf(DiskCallKind::kWrite, "write");
-    if (!monitor_.options().waits_for_room) {  // then the slices need not be kept
+    if (!waits_for_room_) {
       return file_->Write(position, std::move(slices), durability,
                           monitor_.Watch(std::move(call), std::move(done)));
     }
@@ -74,13 +75,14 @@ class MonitoredFile final : public File {
   const Lifetime::Watch monitor_life_;
   const SharedPath path_;
   const bool handles_failed_sync_;
+  const bool waits_for_room_;
   Lifetime lifetime_;
 };
 
 class MonitoredFiles final : public Files {
  public:
-  MonitoredFiles(Files& files, DiskMonitor& monitor, std::function<void(SpaceInfo&)> amend)
-      : files_(files), monitor_(monitor), amend_(std::move(amend)) {}
+  MonitoredFiles(Files& files, DiskMonitor& monitor, FilesMonitoring hooks)
+      : files_(files), monitor_(monitor), hooks_(std::move(hooks)) {}
 
   void Open(std::string path, OpenOptions options, Done<std::unique_ptr<File>> done) override {
     const SharedPath shared = SharePath(std::move(path));
@@ -121,7 +123,7 @@ class MonitoredFiles final : public Files {
   }
   void Space(Done<SpaceInfo> done) override {
     files_.Space(lifetime_.Guard([this, done = std::move(done)](Result<SpaceInfo> space) mutable {
-      if (space && amend_) amend_(*space);
+      if (space && hooks_.amend) hooks_.amend(*space);
       done(std::move(space));
     }));
   }
@@ -142,16 +144,19 @@ class MonitoredFiles final : public Files {
 
   Done<std::unique_ptr<File>> Wrapping(SharedPath path, OpenOptions options,
                                        Done<std::unique_ptr<File>> done) {
-    return [&monitor = monitor_, path = std::move(path), options,
+    const bool is_disposable = hooks_.is_disposable && hooks_.is_disposable(*path);
+    return [&monitor = monitor_, path = std::move(path), options, is_disposable,
             done = std::move(done)](Result<std::unique_ptr<File>> file) mutable {
-      if (file) *file = std::make_unique<MonitoredFile>(std::move(*file), monitor, path, options);
+      if (file)
+        *file = std::make_unique<MonitoredFile>(std::move(*file), monitor, path, options,
+                                                is_disposable);
       done(std::move(file));
     };
   }
 
   Files& files_;
   DiskMonitor& monitor_;
-  const std::function<void(SpaceInfo&)> amend_;
+  const FilesMonitoring hooks_;
   Lifetime lifetime_;
 };
 
@@ -186,9 +191,8 @@ class MonitoredKv final : public Kv {
 
 }  // namespace
 
-std::unique_ptr<Files> MonitorFiles(Files& files, DiskMonitor& monitor,
-                                    std::function<void(SpaceInfo&)> amend) {
-  return std::make_unique<MonitoredFiles>(files, monitor, std::move(amend));
+std::unique_ptr<Files> MonitorFiles(Files& files, DiskMonitor& monitor, FilesMonitoring hooks) {
+  return std::make_unique<MonitoredFiles>(files, monitor, std::move(hooks));
 }
 
 std::unique_ptr<Kv> MonitorKv(Kv& kv, DiskMonitor& monitor) {

@@ -16,10 +16,16 @@ namespace kronika {
 
 class DiskMonitor;
 
-// `amend`, unless null, completes each answer of Space(). A File that outlives the monitor
-// completes nothing any more.
-std::unique_ptr<Files> MonitorFiles(Files& files, DiskMonitor& monitor,
-                                    std::function<void(SpaceInfo&)> amend = nullptr);
+// Either may be null.
+struct FilesMonitoring {
+  // Completes each answer of Space().
+  std::function<void(SpaceInfo&)> amend = nullptr;
+  // Whether a file is better given up than waited for: its writes are told of a lack of room.
+  std::function<bool(const std::string& path)> is_disposable = nullptr;
+};
+
+// A File that outlives the monitor completes nothing any more.
+std::unique_ptr<Files> MonitorFiles(Files& files, DiskMonitor& monitor, FilesMonitoring hooks = {});
 
 // A store waits by itself, and takes nothing after a failure. So every failure stops the broker.
 std::unique_ptr<Kv> MonitorKv(Kv& kv, DiskMonitor& monitor);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/disk/monitored_disk.h"
+#include "wal/log/segment/names.h"
 
 namespace kronika::broker {
 namespace {
@@ -25,6 +26,12 @@ DiskResource LackingResource(const Error& refusal, const SpaceInfo& space) {
   return lacks_inodes ? DiskResource::kInodes : DiskResource::kBytes;
 }
 
+// The output of a compaction or a repair would keep the room that the logs are waiting for.
+bool IsNewCopyOfSegment(std::string_view path) {
+  const auto name = wal::ParseCompactedFileName(path.substr(path.rfind('/') + 1));
+  return name && name->file == wal::SegmentFile::kLog;
+}
+
 }  // namespace
 
 LocalDisk::LocalDisk(const Environment& environment)
@@ -34,8 +41,9 @@ LocalDisk::LocalDisk(const Environment& environment)
       segment_calls_(loop_, environment.log, {.stop = environment.stop}),
       store_calls_(loop_, environment.log, {.stop = environment.stop}),
       journal_(MonitorFiles(environment.journal, journal_calls_)),
-      segments_(MonitorFiles(environment.segments, segment_calls_,
-                             [this](SpaceInfo& space) { NoteShortage(space); })),
+      segments_(
+          MonitorFiles(environment.segments, segment_calls_,
+                       {[this](SpaceInfo& space) { NoteShortage(space); }, IsNewCopyOfSegment})),
       monitored_store_(MonitorKv(environment.store, store_calls_)) {}
 
 // A refusal counts from its second sighting, so that a single one moves no leader and ends no
@@ -55,9 +63,7 @@ bool LocalDisk::CheckpointIsOverdue(Duration stalled) const {
   if (store_calls_.Stalled() > kDiskPatience) return true;
   if (stalled <= kDiskPatience || segment_calls_.HasWaitingCalls()) return false;
   // One partition may have thousands of segments to sync.
-  const OpenCall* oldest = segment_calls_.Oldest();
-  return segment_calls_.Idle() > kDiskPatience ||
-         (oldest != nullptr && loop_.Now() - oldest->began > kDiskPatience);
+  return std::max(segment_calls_.Idle(), segment_calls_.Stuck()) > kDiskPatience;
 }
 
 LocalDisk::NamedCall LocalDisk::OldestCall(bool of_others) const {

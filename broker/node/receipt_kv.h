@@ -20,7 +20,7 @@ class ReceiptKv final : public Kv {
   // `kv` outlives the object.
   explicit ReceiptKv(Kv& kv) : kv_(kv) {}
 
-  // Before the first batch. kFenced: a batch is missing that a sync had covered. One that no sync
+  // Before the first batch. kFenced: there is a gap, and a sync had covered it. One that no sync
   // had covered was promised to nobody.
   Status Load();
   // Batches get receipts from now on. They do so anyway in a store that has some.

@@ -11,6 +11,9 @@ namespace {
 constexpr Duration kInUsePoll = std::chrono::milliseconds(10);
 // A write that waits for room on a full disk would hold up what makes some.
 constexpr Duration kInUseMax = std::chrono::seconds(5);
+// After that a successor gets the folder as it is, and clears it.
+constexpr Duration kRetireRetryMax = std::chrono::minutes(1);
+constexpr Duration kRetireRetryPause = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -46,7 +49,11 @@ void FolderTable::RetireBy(Instant deadline, const std::string& folder, GroupId 
     return;
   }
   open_files_.ForgetFolder(folder);
-  wal::RetireDirectory(files_, folder, group, scope_.Guard([this, folder](const Status&) {
+  wal::RetireDirectory(files_, folder, group, scope_.Guard([=, this](const Status& retired) {
+    if (!retired && scope_.Now() < deadline + kRetireRetryMax) {
+      scope_.RunAfter(kRetireRetryPause, [=, this] { RetireBy(deadline, folder, group, {}); });
+      return;
+    }
     owners_.erase(folder);
     retiring_.erase(folder);
     on_free_(folder);

@@ -65,7 +65,7 @@ void DiscardStagedIfFull(Files& files, const StagedFolder::Place& place) {
                  [](const Status& status) { IgnoreError(status, "the next install tries again"); });
   };
   files.Space([&files, folder, discard](const Result<SpaceInfo>& space) {
-    if (space && space->free_bytes < kStagingFullBelowBytes) files.List(*folder, discard);
+    if (space && space->writable_bytes() < kStagingFullBelowBytes) files.List(*folder, discard);
   });
 }
 
@@ -119,11 +119,16 @@ void StagedFolder::Examine(Callback<Found> done) {
     if (!alone) return read(std::unexpected(std::move(alone).error()));
     ReadProgress(self->environment_.files, self->place_.path, std::move(read));
   });
-  if (!*waits) return;
+  if (*waits) WatchForFullDisk(waits);
+}
+
+// It keeps looking, since a quota shows only after writes have been refused for a while.
+void StagedFolder::WatchForFullDisk(const std::shared_ptr<const bool>& waits) {
   environment_.loop.RunAfter(kEarlierWriteOverdue, [weak = weak_from_this(), waits] {
     const auto self = weak.lock();
-    if (self && *waits && !self->abandoned_)
-      DiscardStagedIfFull(self->environment_.files, self->place_);
+    if (!self || !*waits || self->abandoned_) return;
+    DiscardStagedIfFull(self->environment_.files, self->place_);
+    self->WatchForFullDisk(waits);
   });
 }
 

@@ -52,6 +52,7 @@ class StagedFolder : public std::enable_shared_from_this<StagedFolder> {
 
  private:
   void WhenAlone(Callback<void> done);
+  void WatchForFullDisk(const std::shared_ptr<const bool>& waits);
   void Open(Manifest manifest);
 
   const LogEnvironment environment_;

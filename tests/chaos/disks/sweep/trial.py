@@ -5,6 +5,7 @@ which its fault has fired. When the fault is over:
 
 1. A broker that runs must take records, serve all that it has acknowledged, complete a checkpoint, and stop with exit code 0.
 2. A broker that has ended by itself must have a positive exit code, and the system's text for the error in its last error message.
+   Outside a start, the code is 1 for lack of room and otherwise 3, and no broker ends for a call that could have waited.
 3. The next start must have all that was acknowledged, and take records. So must a start from what a kill would have left before the
    checkpoint of rule 1, which could make up for a loss in the journal.
 """
@@ -98,7 +99,15 @@ class Trial:
         assert self.broker.fault_has_fired(), f"exit code {code} before the fault"
         assert code > 0, f"ended by signal {-code}" if code else "exit code 0"
         assert os.strerror(getattr(errno, self.case.error)) in last_error(self.broker), f"exit code {code} without the cause"
+        if self.case.point.phase not in STARTS:
+            self._check_reaction(code)
         return "exited"
+
+    def _check_reaction(self, code):
+        point, lacks_room = self.case.point, self.case.error in ("ENOSPC", "EDQUOT")
+        waits_for_room = lacks_room and not point.call.startswith("sync") and not point.place.startswith("journal.")
+        assert self.case.error != "EMFILE" and not waits_for_room, f"exit code {code}, but the call could have waited"
+        assert code == (1 if lacks_room else 3), f"exit code {code} after {self.case.error}"
 
     def _live_until_fired(self):
         for phase in self.phases:

@@ -97,6 +97,35 @@ TEST_F(LocalDiskTest, SegmentsGetLessTimeWhileAProducerWaitsForThem) {
   EXPECT_TRUE(late.oldest_call.starts_with("sync of topics/t-0/0.log")) << late.oldest_call;
 }
 
+TEST_F(LocalDiskTest, ALongQueueThatMovesIsOverloadButOneStuckCallIsNot) {
+  for (int i = 1; i <= 100; ++i) {
+    fake_disk_.SetDelays({}, seconds(2 * i));
+    disk_.segments().SyncDir("", [](const Status&) {});
+  }
+  HangSyncOfASegment();
+  for (int i = 0; i < 25; ++i) {
+    const Symptoms symptoms = Observe(seconds(10));
+    EXPECT_FALSE(symptoms.checkpoint_overdue || symptoms.segment_write_overdue) << i;
+  }
+  fake_disk_.SetDelays({}, {});
+  disk_.segments().SyncDir("", [](const Status&) {});
+  EXPECT_TRUE(Observe(seconds(20)).checkpoint_overdue);
+}
+
+TEST_F(LocalDiskTest, TheOutputOfACompactionDoesNotWaitForRoom) {
+  fake_disk_.Inject(
+      {.call = DiskFault::Call::kWrite, .persistent = true, .code = ErrorCode::kNoSpace});
+  Status written;
+  disk_.segments().Create("t-0/00000000000000000000.log.compacted-1", {},
+                          [&](Result<std::unique_ptr<File>> file) {
+                            file_ = std::move(file).value();
+                            file_->Write(0, {Slice::CopyOf("x")}, Durability::kBuffered,
+                                         [&](Status status) { written = std::move(status); });
+                          });
+  EXPECT_FALSE(Observe(seconds(5)).shortage);
+  EXPECT_FALSE(written);
+}
+
 TEST_F(LocalDiskTest, WaitingForRoomIsAShortageAndNeverAHang) {
   fake_disk_.Inject(
       {.call = DiskFault::Call::kCreate, .persistent = true, .code = ErrorCode::kNoSpace});
@@ -125,7 +154,7 @@ TEST_F(LocalDiskTest, ACheckpointThatStallsOnASoundDiskEndsTheBroker) {
   EXPECT_TRUE(stopped_);
 }
 
-TEST_F(LocalDiskTest, AStartNoticesEachLostBatchThatASyncCovered) {
+TEST_F(LocalDiskTest, AStartNoticesEachLostBatchBeforeASyncedOne) {
   for (const char lost : std::string_view("abCdE")) {
     fake_store_.WriteAll({});
     Live("abCdEfG", lost);

@@ -28,6 +28,15 @@ TEST_F(FolderTableTest, ASuccessorGetsTheFolderOnceItsOwnerHasLeftIt) {
   EXPECT_EQ(folders.FolderOf(kGroup), "");
 }
 
+TEST_F(FolderTableTest, AFailedRetirementIsRepeated) {
+  FolderTable folders(loop_, files_, open_files_, [](const std::string&) {});
+  disk_.WriteAll("t-0/file", "");
+  disk_.Inject({.call = DiskFault::Call::kName, .path_part = "t-0"});
+  folders.Retire("t-0", kGroup, {});
+  scheduler_.RunFor(std::chrono::seconds(5));
+  EXPECT_FALSE(disk_.ReadAll("t-0/file"));
+}
+
 TEST_F(FolderTableTest, AFolderThatRetiresIsNotRetiredAgainByItsGroupsNextReplica) {
   FolderTable folders(loop_, files_, open_files_, [](const std::string&) {});
   EXPECT_TRUE(folders.Acquire("t-0", kGroup));
