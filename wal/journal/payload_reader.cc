@@ -26,7 +26,8 @@ class PayloadReading : public std::enable_shared_from_this<PayloadReading> {
     const std::size_t wanted = AdjacentBytes();
     file_->Read(next().position, wanted,
                 [self = shared_from_this(), wanted](const Result<Slice>& read) {
-                  if (!read) return self->Damaged("cannot be read: " + read.error().text);
+                  // No damage: the disk may work again at the next start.
+                  if (!read) return self->done_(std::unexpected(read.error()));
                   self->Take(*read, wanted);
                 });
   }

@@ -12,7 +12,7 @@
 namespace kronika::wal {
 
 // Gives the entries back, each with its payload; inside the call if none has a reference.
-// kCorruption: a segment is gone, cannot be read, or has other bytes there. Once `owner` has
+// kCorruption: a segment is gone or has other bytes there; kIo: it cannot be read. Once `owner` has
 // ended, `segments` is not touched, and `done` is dropped.
 void ReadPayloads(Files& segments, Lifetime::Watch owner, std::vector<JournalEntry> entries,
                   Callback<std::vector<JournalEntry>> done);

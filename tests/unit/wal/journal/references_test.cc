@@ -236,14 +236,15 @@ TEST_F(References, ASuccessorsManifestCoversItsEntriesAndNoOtherOneDoes) {
   EXPECT_TRUE(world_.verdict().damages.empty());
 }
 
-TEST_F(References, ASegmentThatCannotBeReadConcernsItsGroupAlone) {
+TEST_F(References, AReadErrorOfASegmentEndsTheStartAndFencesNothing) {
   Append(Entries(1, 1));
   WriteOldestRun();
   world_.Crash();
   world_.disk().Inject({.call = DiskFault::Call::kRead, .path_part = "segment"});
+  EXPECT_FALSE(world_.Open());
+  world_.Crash();
   ASSERT_TRUE(world_.Open());
-  EXPECT_TRUE(world_.verdict().Concerns({1}));
-  EXPECT_FALSE(world_.verdict().Concerns({2}));
+  EXPECT_TRUE(world_.verdict().damages.empty());
 }
 
 TEST_F(References, PayloadsThatTheJournalHasTakenNeedNoSegment) {
