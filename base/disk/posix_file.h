@@ -74,7 +74,7 @@ class PosixFile {
   std::size_t ReadableBytes(std::uint64_t position, std::size_t size) const;
 
   Status Condemned() const;
-  // Condemns the file if `status` is an error other than a lack of room; returns the first error there was.
+  // Condemns the file if `status` is an error other than a lack of room. Returns the first error.
   Status Conclude(Status status);
 
   std::uint64_t size() const;

@@ -44,12 +44,14 @@ std::function<Thunk(GroupId)> TellLogs(Replicas& replicas) {
   };
 }
 
-FitnessMonitor::Observe SymptomsOf(Broker& broker, LocalDisk& disk, const SegmentSink& segments) {
+FitnessMonitor::Observe SymptomsOf(Broker& broker, LocalDisk& disk, const SegmentSink& segments,
+                                   const BacklogReplay& replay) {
   const auto probe = std::make_shared<BucketProbe>(broker.bucket_parts());
-  return [&broker, &disk, &segments, probe](bool test_bucket) {
+  return [&broker, &disk, &segments, &replay, probe](bool test_bucket) {
     const wal::JournalStatus journal = broker.journal().status();
     Symptoms out{.journal_write_since = journal.write_since, .journal_writes = journal.commits};
-    disk.Observe({segments.Hangs(), broker.checkpointer().Stalled()}, out);
+    disk.Observe({segments.Hangs(), std::max(broker.checkpointer().Stalled(), replay.Stalled())},
+                 out);
     if (const auto& space = broker.disk().space()) out.free_bytes = space->free_bytes;
     probe->Observe(test_bucket, out);
     return out;
@@ -259,7 +261,7 @@ void Broker::Assemble(StoredState& stored) {
   }
   checkpointer_->Start();
   disk_.Start();
-  fitness_->Start(SymptomsOf(*this, *local_disk_, *segment_sink_));
+  fitness_->Start(SymptomsOf(*this, *local_disk_, *segment_sink_, *backlog_replay_));
   news_->Start();
   readiness_.OnStarted({seams_.loop, *groups_, lifecycle_, *survivor_, *fitness_,
                         *metadata_replica_, *membership_, *leadership_,
@@ -300,7 +302,8 @@ void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& del
   group_coordinator_->OnImage(delta);
   membership_->OnImage(image, delta);
   if (!delta.brokers.empty()) OnBrokersChanged(*image);
-  if (membership_->registered()) groups_->ReleasePartitions();
+  // A broker that replays serves no clients yet, and so must not lead.
+  if (membership_->registered() && !backlog_replay_->IsWorking()) groups_->ReleasePartitions();
   bucket_parts_->OnImage(*image);
   leader_parts_->mirrors->OnImage(delta);
   service_->OnImage();

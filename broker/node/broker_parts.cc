@@ -212,8 +212,11 @@ void Broker::MakeReplicas() {
   auto repair = [this](GroupId group) {
     if (scrub_) scrub_->repairs.Repair(group, SegmentRepairs::FoundBy::kReader);
   };
+  auto release = [this] {
+    if (membership_->registered()) groups_->ReleasePartitions();
+  };
   backlog_replay_ = std::make_unique<BacklogReplay>(BacklogReplay::Environment{
-      running_, seams_.log, *journal_, *groups_, [this] { return survivor_->held(); }});
+      running_, seams_.log, *journal_, *groups_, [this] { return survivor_->held(); }, release});
   replicas_ = std::make_unique<Replicas>(ReplicasEnvironment{
       .loop = seams_.loop,
       .files = seams_.segment_files,

@@ -106,7 +106,9 @@ std::optional<AppendResult> Leader::RefuseAnyEntry(Acks acks, bool despite_low_d
   if (!Serves()) return NotLeading(&group_, acks);
   if (environment_.disk && environment_.disk->low() && !despite_low_disk) {
     return Refused(KafkaError::kKafkaStorageError,
-                   "free disk space on the leader is below disk_reserve_bytes");
+                   environment_.disk->space().value_or(SpaceInfo()).shortage.empty()
+                       ? "free disk space on the leader is below disk_reserve_bytes"
+                       : "the leader's disk is full, out of inodes or over a quota");
   }
   const auto in_sync_min = static_cast<std::size_t>(settings_.min_insync_replicas);
   if (acks == Acks::kAll && in_sync_.size() < in_sync_min) {

@@ -199,7 +199,13 @@ class Judgement {
       out.reasons.push_back("broker " + std::to_string(broker) +
                             (named ? " does not respond" : " is missing"));
     }
-    for (const auto broker : out.short_of_disk) out.reasons.push_back(DiskAdvice(broker));
+    for (const auto broker : out.short_of_disk) {
+      // Only the broker knows that it lacks inodes or quota (broker/leadership/fitness.cc).
+      const std::string own = "broker " + std::to_string(broker) + " is low on disk space: ";
+      const auto warning = std::ranges::find_if(
+          view_.warnings, [&](const std::string& line) { return line.starts_with(own); });
+      out.reasons.push_back(warning != view_.warnings.end() ? *warning : DiskAdvice(broker));
+    }
     for (const auto broker : view_.awaiting_vote) {
       out.reasons.push_back("broker " + std::to_string(broker) +
                             " was replaced and does not vote in the metadata quorum yet; keep the "

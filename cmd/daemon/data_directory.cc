@@ -9,7 +9,6 @@
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <utility>
 
 #include "base/descriptor.h"
@@ -144,20 +143,13 @@ bool HasRoomForAStart(const std::filesystem::path& data_dir) {
 // A start creates a few files. If it failed on a full disk, nobody could delete a topic to free it.
 void ReleaseStartReserve(const std::filesystem::path& data_dir, Log& log) {
   std::error_code ignored;
-  std::filesystem::remove_all(data_dir / kSpareInodesFolder, ignored);
+  for (int i = 0; i < kSpareInodes; ++i)
+    std::filesystem::remove(data_dir / kSpareInodesFolder / std::to_string(i), ignored);
   if (HasRoomForAStart(data_dir)) return;
   if (!std::filesystem::remove(data_dir / broker::kBallastFile, ignored)) return;
   log.Warn(
       "the data directory's disk is full: released the emergency reserve so that the broker can "
       "start; free or add disk space");
-}
-
-// They are empty files. A failure shows at the start that needs them.
-void HoldSpareInodes(const std::filesystem::path& data_dir) {
-  std::error_code ignored;
-  std::filesystem::create_directory(data_dir / kSpareInodesFolder, ignored);
-  for (int i = 0; i < kSpareInodes; ++i)
-    const std::ofstream empty(data_dir / kSpareInodesFolder / std::to_string(i));
 }
 
 // For files of an earlier release, and for those that were copied here.
@@ -221,6 +213,21 @@ std::string AdviceOnDamage(BrokerId broker) {
       metadata::ReplaceCommand(broker));
 }
 
+std::string AdviceOnNoRoom(const std::string& data_dir) {
+  return fmt::format(
+      ". The disk is full, out of inodes or over a quota; check `df {0}` and `df -i {0}`, free a "
+      "few MiB and inodes outside the data directory, and start the broker again",
+      data_dir);
+}
+
+// They are empty files. A failure shows at the start that needs them.
+void RefillSpareInodes(const std::filesystem::path& data_dir) {
+  for (int i = 0; i < kSpareInodes; ++i) {
+    const auto path = data_dir / kSpareInodesFolder / std::to_string(i);
+    const Descriptor empty(::open(path.c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0640));
+  }
+}
+
 Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options& options,
                                                            std::uint64_t process_nonce,
                                                            AsioLoop& loop, Log& log) {
@@ -273,7 +280,11 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
 Status DataDirectory::OnAccepted(const config::Options& options) const {
   if (journal_dir) KRONIKA_TRY(journal_dir->Stamp(identity));
   // Now, before partitions can use them up.
-  if (options.disk_reserve_bytes > 0) HoldSpareInodes(options.data_dir);
+  if (options.disk_reserve_bytes == 0) return {};
+  std::error_code ignored;
+  std::filesystem::create_directory(std::filesystem::path(options.data_dir) / kSpareInodesFolder,
+                                    ignored);
+  RefillSpareInodes(options.data_dir);
   return {};
 }
 

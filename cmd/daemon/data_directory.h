@@ -11,6 +11,7 @@
 // 2. When Open() returns the raised boot epoch is durable (D-8), so that it may be told to peers.
 #pragma once
 
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <string>
@@ -47,8 +48,13 @@ struct DataDirectory {
   Status OnAccepted(const config::Options& options) const;
 };
 
+// Takes the inodes again that Open() has freed for the start, if the directory keeps any.
+void RefillSpareInodes(const std::filesystem::path& data_dir);
+
 // Sentences to append to an error after which the store or the journal cannot be used.
 std::string AdviceOnDamage(BrokerId broker);
+// The same for a start that found no room.
+std::string AdviceOnNoRoom(const std::string& data_dir);
 
 // Runs the loop until an asynchronous call has answered; `start` is given the completion. kShutdown
 // if the loop was stopped first.

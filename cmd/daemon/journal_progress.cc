@@ -32,12 +32,14 @@ Status JournalProgress::Check(const std::string& data_dir, std::uint64_t sequenc
   const std::string text = ReadFileBytes(data_dir + "/" + kJournalProgressFile).value_or("");
   const std::uint64_t noted = std::strtoull(text.c_str(), nullptr, 10);
   if (text != EncodeJournalProgress(noted) || noted <= sequence) return {};
-  return Fail(ErrorCode::kFenced,
-              fmt::format("the journal is older than the data directory {}: it ends at write {}, "
-                          "but had reached write {}. Put the current journal back. If it is "
-                          "permanently lost, move both aside and run `{}`",
-                          data_dir, sequence, noted, metadata::ReplaceCommand(broker)),
-              "journal");
+  return Fail(
+      ErrorCode::kFenced,
+      fmt::format("the journal is older than the data directory {}: it ends at write {}, "
+                  "but had reached write {}. Put the current journal back. If it is "
+                  "permanently lost, move both aside and run `{}`; for a single broker, see "
+                  "docs/operate/journal-device.md",
+                  data_dir, sequence, noted, metadata::ReplaceCommand(broker)),
+      "journal");
 }
 
 void JournalProgress::OpenFile() {

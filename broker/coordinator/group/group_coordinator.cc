@@ -19,29 +19,46 @@ OffsetsPartition::Ask Submitting(GroupCall call) {
   };
 }
 
-bool AddsMember(const StoredConsumerGroup* group, std::int32_t epoch, std::string_view member) {
-  return epoch == kJoinEpoch && (group == nullptr || group->Find(member) == nullptr);
+// Smaller groups are not refused members, since consumers could not restart otherwise.
+constexpr std::size_t kMembersAlwaysAdmitted = 1000;
+
+bool JoinsLargeGroup(const StoredConsumerGroup* group, std::string_view member) {
+  return group != nullptr && group->members.size() >= kMembersAlwaysAdmitted &&
+         group->Find(member) == nullptr;
 }
 
-// Whether the call would add a member or an offset to the map.
+// Whether the call would add a group to the map, a member to a large group, or only new offsets.
 bool AddsRecords(const GroupMap& map, const GroupCall& any) {
+  const auto joins = [&](const auto& call, const StoredConsumerGroup* group) {
+    return call.epoch == kJoinEpoch &&
+           (!map.Knows(call.group) || JoinsLargeGroup(group, call.member));
+  };
   return std::visit(
-      Overloaded{[](const JoinCall& call) { return call.member.empty(); },
-                 [&](const ConsumerHeartbeatCall& call) {
-                   return AddsMember(map.FindReconciling(call.group), call.epoch, call.member);
-                 },
-                 [&](const ShareHeartbeatCall& call) {
-                   const StoredShareGroup* group = map.shares().Find(call.group);
-                   return AddsMember(group ? &group->membership : nullptr, call.epoch, call.member);
-                 },
-                 [&](const CommitCall& call) {
-                   return std::ranges::any_of(call.offsets, [&](const OffsetToCommit& item) {
-                     return map.FindOffset({call.from.group, item.topic, item.partition}) ==
+      Overloaded{
+          [&](const JoinCall& call) {
+            const StoredGroup* classic = map.FindGroup(call.group);
+            return call.member.empty() &&
+                   (!map.Knows(call.group) ||
+                    JoinsLargeGroup(map.FindReconciling(call.group), call.member) ||
+                    (classic != nullptr && classic->members.size() >= kMembersAlwaysAdmitted));
+          },
+          [&](const ConsumerHeartbeatCall& call) {
+            return joins(call, map.FindReconciling(call.group));
+          },
+          [&](const ShareHeartbeatCall& call) {
+            const StoredShareGroup* group = map.shares().Find(call.group);
+            return joins(call, group ? &group->membership : nullptr);
+          },
+          [&](const CommitCall& call) {
+            // Clients commit all their partitions together.
+            return !call.offsets.empty() &&
+                   std::ranges::none_of(call.offsets, [&](const OffsetToCommit& item) {
+                     return map.FindOffset({call.from.group, item.topic, item.partition}) !=
                             nullptr;
                    });
-                 },
-                 [&](const ResetSharesCall& call) { return !map.Knows(call.group); },
-                 [](const auto&) { return false; }},
+          },
+          [&](const ResetSharesCall& call) { return !map.Knows(call.group); },
+          [](const auto&) { return false; }},
       any);
 }
 

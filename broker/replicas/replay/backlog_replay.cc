@@ -49,6 +49,7 @@ void BacklogReplay::Step() {
   const bool is_full = unwritten_bytes_ + StepBytes(options) > options.replay_memory_bytes;
   if (unwritten_bytes_ > 0 && (is_full || readable.empty())) return WriteToSegments();
   if (!readable.empty()) return Read(std::move(readable));
+  environment_.on_idle();
   if (!std::ranges::all_of(backlogs_, &Backlog::gone)) {
     scope_.RunAfter(kOpenLogPoll, [this] { Step(); });
     return;
@@ -67,6 +68,7 @@ void BacklogReplay::Read(std::vector<std::size_t> backlogs) {
   for (const std::size_t i : backlogs) ranges.push_back(backlogs_[i].left);
   auto apply = [this, backlogs = std::move(backlogs)](Result<wal::RangeEntries> read) {
     scope_.NameTurn("replaying the journal");
+    reading_since_.reset();
     Status status = read ? Status() : std::unexpected(read.error());
     for (std::size_t i = 0; status && i < backlogs.size(); ++i)
       status = Apply(backlogs_[backlogs[i]], std::move((*read)[i]));
@@ -74,6 +76,7 @@ void BacklogReplay::Read(std::vector<std::size_t> backlogs) {
     if (!status) return environment_.groups.StoreFailed(status.error());
     Step();
   };
+  reading_since_ = scope_.Now();
   environment_.journal.ReadRanges(std::move(ranges), StepBytes(environment_.journal.options()),
                                   scope_.Guard(std::move(apply)));
 }
@@ -108,7 +111,7 @@ void BacklogReplay::WriteToSegments() {
     log.local()->WhenPendingBelow(
         0, scope_.Guard([this, i, round = round_](const Status&) { OnWritten(i, round); }));
   }
-  WatchWrites();
+  WatchWrites(AwaitedBytes());
 }
 
 void BacklogReplay::OnWritten(std::size_t backlog, std::uint64_t round) {
@@ -119,10 +122,21 @@ void BacklogReplay::OnWritten(std::size_t backlog, std::uint64_t round) {
   WatchWrites();
 }
 
-// Goes on when all writes of the round have ended, or none has for too long.
-void BacklogReplay::WatchWrites() {
-  patience_ = scope_.RunAfter(writes_awaited_ > 0 ? kWritePatience : Duration::zero(), [this] {
+std::size_t BacklogReplay::AwaitedBytes() const {
+  std::size_t out = 0;
+  for (const Backlog& backlog : backlogs_) {
+    if (!backlog.writing || backlog.gone()) continue;
+    if (const auto* log = backlog.replica->log().local()) out += log->pending_bytes();
+  }
+  return out;
+}
+
+// Goes on when all writes of the round have ended, or they have made no progress for too long.
+void BacklogReplay::WatchWrites(std::size_t awaited_bytes) {
+  const Duration patience = writes_awaited_ > 0 ? kWritePatience : Duration::zero();
+  patience_ = scope_.RunAfter(patience, [this, awaited_bytes] {
     if (writes_awaited_ > 0) {
+      if (const std::size_t left = AwaitedBytes(); left < awaited_bytes) return WatchWrites(left);
       environment_.log.Warn(
           "the segments of {} take no writes, so the replay goes on in memory and may exceed the "
           "memory budget; check the disk and its free space",

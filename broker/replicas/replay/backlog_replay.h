@@ -14,6 +14,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "base/scope.h"
@@ -32,6 +33,7 @@ class BacklogReplay {
     wal::Journal& journal;
     raft::GroupManager& groups;
     std::function<bool()> is_held;
+    std::function<void()> on_idle;  // IsWorking() has become false, or still is
   };
 
   explicit BacklogReplay(Environment environment) : environment_(std::move(environment)) {}
@@ -40,6 +42,8 @@ class BacklogReplay {
   void Add(Replica& replica, wal::GroupRange entries);
   // False if nothing is left, or only replicas whose logs are not open.
   bool IsWorking() const;
+  // For how long the present read has been under way. No checkpoint begins meanwhile.
+  Duration Stalled() const { return scope_.Now() - reading_since_.value_or(scope_.Now()); }
 
  private:
   struct Backlog {
@@ -58,7 +62,8 @@ class BacklogReplay {
   Status Apply(Backlog& backlog, Result<std::vector<wal::JournalEntry>> entries);
   void WriteToSegments();
   void OnWritten(std::size_t backlog, std::uint64_t round);
-  void WatchWrites();
+  std::size_t AwaitedBytes() const;
+  void WatchWrites(std::size_t awaited_bytes = SIZE_MAX);
   void StartGroups();
 
   Environment environment_;
@@ -68,6 +73,7 @@ class BacklogReplay {
   std::size_t writes_awaited_ = 0;
   TimerId patience_;
   Instant began_;
+  std::optional<Instant> reading_since_;
   std::uint64_t entries_ = 0;
   Scope scope_{environment_.loop};
 };

@@ -69,6 +69,8 @@ std::string Authorization(const client::Security& security, const Channel& chann
 
 Error ExplainReadFailure(Error error, const HostPort& admin, const client::Security& security) {
   error.where = admin.Describe();
+  if (error.code == ErrorCode::kCorruption)
+    error.text += "; check any proxy in front of the broker";
   const bool closed = error.code == ErrorCode::kIo;
   if (!closed && error.code != ErrorCode::kInvalidArgument) return error;
   error.code = ErrorCode::kInvalidArgument;
@@ -114,7 +116,12 @@ Result<AdminAnswer> AskAdminPort(const HostPort& admin, std::string_view request
   if (response.status == 200) KRONIKA_TRY(CheckBodyIsComplete(response, admin));
   AdminAnswer out{.status = response.status, .body = std::move(response.body)};
   // The broker explains each error in plain text. A proxy sends nothing, or a web page.
-  if (out.status != 200 && (out.body.empty() || out.body.starts_with('<')))
+  const bool is_foreign = out.status != 200 && (out.body.empty() || out.body.starts_with('<'));
+  if (out.status / 100 == 3) return BadReport("is a redirect, which is not followed", admin);
+  // Callers take these two for the answer of an earlier release.
+  if (is_foreign && (out.status == 404 || out.status == 405))
+    return BadReport(fmt::format("is a {} that no broker would send", out.status), admin);
+  if (is_foreign)
     out.body = fmt::format("HTTP status {} {}\n", out.status, Printable(response.reason));
   if (out.status != 401 && out.status != 403) return out;
   std::string why = out.FirstLine();

@@ -21,12 +21,14 @@ class GroupMemoryTest : public testing::Test {
     cluster.AddOffsetsTopic(3);
     cluster.AddTopic("t", 200);
   }
-  KafkaError Commit(std::string_view group, std::int32_t partition) {
+  KafkaError Commit(std::string_view group, std::int32_t partition,
+                    std::optional<std::int32_t> another = std::nullopt) {
     kafka::OffsetCommitRequest request;
     request.group_id = group;
     auto& topic = request.topics.emplace_back();
     topic.name = "t";
     topic.partitions.emplace_back().partition_index = partition;
+    if (another) topic.partitions.emplace_back().partition_index = *another;
     return cluster.Call(request, 8).topics.at(0).partitions.at(0).error_code;
   }
   // Returns the first partition that group "old" has no offset for.
@@ -92,10 +94,13 @@ TEST_F(GroupMemoryTest, AtTwiceTheLimitGroupsKeepWhatTheyHave) {
   const std::int32_t next = FillTo(2 * kLimit);
   const std::size_t used = Used();
   EXPECT_EQ(Commit("old", next), KafkaError::kInvalidCommitOffsetSize);
-  EXPECT_EQ(JoinClassic("old"), KafkaError::kGroupMaxSizeReached);
-  EXPECT_EQ(JoinConsumer("members", "b"), KafkaError::kGroupMaxSizeReached);
   EXPECT_EQ(Commit("old", 0), KafkaError::kNone);
   EXPECT_EQ(Used(), used);
+  EXPECT_EQ(Commit("old", next, 0), KafkaError::kNone) << "a consumer has got another partition";
+  EXPECT_EQ(JoinClassic("old"), KafkaError::kMemberIdRequired) << "a consumer has restarted";
+  for (int i = 1; i < 1000; ++i)
+    ASSERT_EQ(JoinConsumer("members", std::to_string(i)), KafkaError::kNone);
+  EXPECT_EQ(JoinConsumer("members", "b"), KafkaError::kGroupMaxSizeReached);
   EXPECT_EQ(JoinConsumer("members", "a"), KafkaError::kNone);
 }
 
