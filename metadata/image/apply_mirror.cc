@@ -5,6 +5,7 @@
 
 #include "metadata/image/apply_tenants.h"
 #include "metadata/image/format_version.h"
+#include "metadata/image/link_events.h"
 #include "metadata/image/mirror_lookup.h"
 #include "metadata/image/own_topic_ids.h"
 
@@ -58,6 +59,7 @@ Status ApplyRecord(Image& next, const MirrorLinkPaused& record) {
 }
 
 Status ApplyRecord(Image& next, const MirrorLinkDeleted& record, const TopicOpener& open) {
+  if (UnendedLink(next, record.link)) RecordAbandonedLink(next);
   if (!next.mirror_links.Erase(record.link)) return Void("deletes an unknown mirror link");
   for (const Uuid& id : OwnedBy(next.mirrored_topics, record.link)) {
     Topic& topic = *open(id);
@@ -114,6 +116,7 @@ Status ApplyRecord(Image& next, const MirrorEnded& record, const TopicOpener& op
   }
   std::ranges::sort(link.ended_topics);
   if (all) link.state = LinkState::kEnded;
+  if (all && record.state == MirrorState::kFailedOver) RecordAbandonedLink(next);
   StoreLink(next, std::move(link));
   return {};
 }

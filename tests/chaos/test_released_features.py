@@ -4,6 +4,7 @@ tests/released/metadata-15.tar.xz has what metadata-4.tar.xz has, a schema in th
 metadata-16.tar.xz has the first, and two pairs of a telemetry subscription and a delegation token: one in the store, and one only in
 the journal. The tokens belong to User:CN=alice, and do not expire.
 metadata-17.tar.xz has the first, and the receipts of two lives in its store.
+metadata-17-links.tar.xz has the first, a deleted link that was failed over, and a transactional id that was not used since its creation.
 """
 
 import json
@@ -15,9 +16,12 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import ports
 import results
+import stepped
 import test_released
 import wire
 from certificates import THIS_MACHINE, Authority
+from cluster import BINARY, SMALL_JOURNAL, Kronika
+from process import run
 from schemas import APIS
 from test_released import SAMPLES, produce
 
@@ -108,6 +112,26 @@ class MetadataVersion17(test_released.MetadataVersion4):
         test_released.MetadataVersion4.fill(cluster)
         cluster.stop()
         cluster.start()
+
+
+class LinkEvents(test_released.MetadataVersion4):
+    SAMPLE = SAMPLES / "metadata-17-links.tar.xz"
+
+    @staticmethod
+    def fill(cluster):
+        source = Kronika(1, SMALL_JOURNAL, cluster.dir / "source")
+        stepped.Producer([cluster.port(0)], "before")
+        try:
+            source.start()
+            for verb, *options in (("create", "--source", f"127.0.0.1:{source.port(0)}"), ("failover", "--yes"), ("delete",)):
+                run([BINARY, "mirror", verb, "standby", *options, "--admin", f"127.0.0.1:{cluster.admin_port(0)}"])
+        finally:
+            source.stop()
+        test_released.MetadataVersion4.fill(cluster)
+
+    def assert_all_there(self):
+        super().assert_all_there()
+        self.assertEqual(0, stepped.Producer([self.port], "before").identity["producer_epoch"], "an id in doubt gets a new producer id")
 
 
 if __name__ == "__main__":

@@ -14,12 +14,21 @@
 
 namespace kronika::broker {
 
+// What the coordinator's broker adds to each call from its metadata (mirror_guards.h).
+struct LinkFacts {
+  // To be stored with the id. None: the call does not show that its producer runs here.
+  std::optional<std::int32_t> events = {};
+  bool unused_since_creation = false;  // of a link, so the id may have moved to its source
+  bool in_doubt = false;               // the producer may have an open transaction at a source
+};
+
 struct InitProducerCall {
   std::int32_t timeout_ms = 0;
   // A producer that recovers from an error says who it was (KIP-360); a new one does not.
   std::optional<ProducerAndEpoch> was = {};
   // A mirror's promotion: the id takes `was` as its producer, which had this state at the source.
   std::optional<TransactionState> mirrored = {};
+  LinkFacts links = {};
 };
 
 struct PartitionsCall {
@@ -31,12 +40,14 @@ struct PartitionsCall {
   Kind kind = Kind::kAddByClient;
   ProducerAndEpoch producer = {};
   TransactionPartitions partitions = {};
+  LinkFacts links = {};
 };
 
 struct EndTransactionCall {
   ProducerAndEpoch producer = {};
   bool commit = false;
   bool second_version = false;
+  LinkFacts links = {};
 };
 
 using TransactionCall = std::variant<InitProducerCall, PartitionsCall, EndTransactionCall>;

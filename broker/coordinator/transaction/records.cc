@@ -89,6 +89,7 @@ std::string EncodeTransaction(const StoredTransaction& transaction) {
   out.transaction_last_update_timestamp_ms = transaction.updated_ms;
   out.transaction_start_timestamp_ms = transaction.started_ms;
   if (transaction.second_version) out.client_transaction_version = kSecondVersion;
+  out.link_events = transaction.link_events;
   out.metadata_index = static_cast<std::int64_t>(transaction.partitions.metadata_index.value);
   return std::string(kafka::EncodeVersioned(out, kLogValueVersion).text());
 }
@@ -112,7 +113,8 @@ Result<StoredTransaction> DecodeTransaction(Bytes value) {
                         .state = static_cast<TransactionState>(in.transaction_status),
                         .updated_ms = in.transaction_last_update_timestamp_ms,
                         .started_ms = std::max<std::int64_t>(in.transaction_start_timestamp_ms, -1),
-                        .second_version = in.client_transaction_version >= kSecondVersion};
+                        .second_version = in.client_transaction_version >= kSecondVersion,
+                        .link_events = in.link_events};
   if (!in.transaction_partitions) return out;
   const Index index{static_cast<std::uint64_t>(in.metadata_index)};
   for (const auto& topic : *in.transaction_partitions) {

@@ -1,7 +1,7 @@
 // The records of __transaction_state: all that is stored of a transactional id, and its bytes.
 //
 // Pure; any thread. The format is Kafka's TransactionLogKey and TransactionLogValue (version 1),
-// with three tagged fields of our own (docs/internals/formats.md).
+// with four tagged fields of our own (docs/internals/formats.md).
 #pragma once
 
 #include <cstddef>
@@ -64,6 +64,8 @@ struct StoredTransaction {
   std::int64_t updated_ms = -1;
   std::int64_t started_ms = -1;
   bool second_version = false;  // from the decision on: it raised the epoch
+  // The number of link events when the id was last used here, or copied by a promotion.
+  std::int32_t link_events = 0;
   bool operator==(const StoredTransaction&) const = default;
 
   bool known() const { return producer.id >= 0; }

@@ -37,22 +37,6 @@ class Transactions : private CoordinatorPartitions<TransactionPartition> {
   bool follows_failover_ = false;
 };
 
-// Whether the caller has come from a mirror's source before a promotion has copied its producer id
-// and epoch. It must retry, because clients treat the usual errors as fatal.
-bool AwaitsPromotion(const metadata::Image& image, const StoredTransaction& stored,
-                     const TransactionCall& call);
-
-// Whether some link ended by a failover. Ids that an earlier promotion copied are then outdated,
-// and their producers may have had transactions open at the source.
-bool HasFailedOverLink(const metadata::Image& image);
-// The same for a single topic, until the promotion of its whole link copies the ids again.
-bool AddsToFailedOverTopic(const metadata::Image& image, const TransactionCall& call);
-
-// Whether a promotion must leave the id as an earlier one fenced it. That one may have succeeded
-// for some topics, and aborted the transaction's records in them.
-bool KeepsFenceOfPromotion(const metadata::Image& image, const StoredTransaction& stored,
-                           const TransactionCall& call);
-
 // PRODUCER_FENCED came with KIP-588; requests before `first_version` get the code that they know.
 inline KafkaError FencedAsKnown(KafkaError error, std::int16_t version,
                                 std::int16_t first_version) {

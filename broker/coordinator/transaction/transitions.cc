@@ -62,8 +62,9 @@ Transition Prepare(const StoredTransaction& now, TransactionState decision, bool
 }
 
 // An open transaction is aborted as by a timeout, but its markers are written by the mirror's end.
-// An id that is in use here keeps its producer. Only the fence of an earlier promotion is taken
-// back: that promotion may have failed, and the producer has then gone on at the source.
+// An id that was used here since the link's creation keeps its producer. Only the fence of an
+// earlier promotion is taken back: that promotion may have failed, and the producer has then gone
+// on at the source.
 Transition AdoptProducer(const StoredTransaction& now, const InitProducerCall& call,
                          const TransitionInputs& inputs) {
   StoredTransaction next{.producer = *call.was,
@@ -74,6 +75,10 @@ Transition AdoptProducer(const StoredTransaction& now, const InitProducerCall& c
                          .second_version = true};
   // An earlier promotion has copied the id, and its producer has brought an open transaction along.
   if (next.ongoing() && now.ongoing() && now.producer == next.producer) return Fence(now, inputs);
+  // The producer has left this transaction behind. Its timeout could lead to the source's epoch.
+  if (now.ongoing() && now.producer.id == next.producer.id &&
+      now.producer.epoch < next.producer.epoch)
+    return Fence(now, inputs);
   if (next.ongoing()) {
     Transition fenced = Fence(next, inputs);
     if (!fenced.next) return fenced;
@@ -81,14 +86,17 @@ Transition AdoptProducer(const StoredTransaction& now, const InitProducerCall& c
   }
   const bool takes_back =
       FencedByPromotion(now) && (now.producer != next.producer || next.state != kCompleteAbort);
+  const bool may_have_moved = call.links.unused_since_creation;
   const bool replaceable = now.producer.id == call.was->id
                                ? takes_back || next.producer.id != now.producer.id ||
                                      now.producer.epoch <= next.producer.epoch
-                               : !now.known() || EndedAtSource(now);
+                               : !now.known() || EndedAtSource(now) || may_have_moved;
   if (now.ongoing() || !replaceable) return Refuse(KafkaError::kProducerFenced);
   const TransactionAnswer answer{.producer = next.producer};
+  // The fence stays as it is, so that its producer can still recover from it.
+  if (FencedByPromotion(now) && !takes_back) return {.next = now, .answer = answer};
   const bool ended_here = now.state != kEmpty && !EndedAtSource(now) && !takes_back;
-  if (ended_here && now.producer == next.producer) return {.answer = answer};
+  if (ended_here && !may_have_moved && now.producer == next.producer) return {.answer = answer};
   return {.next = std::move(next), .answer = answer};
 }
 
@@ -109,7 +117,9 @@ Transition Step(const StoredTransaction& now, const InitProducerCall& call,
     next.previous_producer_id = now.previous_producer_id;  // this answer may be lost as well
   } else {
     next.last_epoch = call.was ? now.producer.epoch : std::int16_t{-1};
-    if (now.known() && now.producer.epoch < kLastProducerEpoch) {
+    // The next epoch may be one that the earlier producer has reached at a mirror's source.
+    const bool may_collide = call.links.in_doubt && !call.was;
+    if (now.known() && now.producer.epoch < kLastProducerEpoch && !may_collide) {
       ++next.producer.epoch;
     } else if (inputs.fresh_producer_id >= 0) {
       next.producer = {inputs.fresh_producer_id, 0};
@@ -150,7 +160,8 @@ Transition Step(const StoredTransaction& now, const EndTransactionCall& call,
   if (const KafkaError error = CheckProducer(call.producer, now); error != KafkaError::kNone)
     return Refuse(error);
   // In the second version a client cannot know whether one of its batches began the transaction.
-  const bool may_be_empty = call.second_version && !call.commit;
+  // One whose id is in doubt has been told to abort a transaction that could not begin here.
+  const bool may_be_empty = (call.second_version || call.links.in_doubt) && !call.commit;
   if (!now.ongoing() && !may_be_empty) return Refuse(KafkaError::kInvalidTxnState);
   const bool raise_epoch = call.second_version && !KRONIKA_PLANTED("end-keeps-epoch");
   Transition out = Prepare(now, call.commit ? kPrepareCommit : kPrepareAbort, raise_epoch, inputs);
@@ -178,7 +189,13 @@ bool FencedByPromotion(const StoredTransaction& now) {
 Transition Decide(const StoredTransaction& now, const TransactionCall& call,
                   const TransitionInputs& inputs) {
   KRONIKA_CHECK(!now.decided());
-  return std::visit([&](const auto& each) { return Step(now, each, inputs); }, call);
+  const auto step = [&](const auto& each) {
+    Transition out = Step(now, each, inputs);
+    // Without an answer the producer is being fenced, which says nothing about where it runs.
+    if (out.next && out.answer) out.next->link_events = each.links.events.value_or(now.link_events);
+    return out;
+  };
+  return std::visit(step, call);
 }
 
 Transition Fence(const StoredTransaction& now, const TransitionInputs& inputs) {

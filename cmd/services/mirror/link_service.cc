@@ -20,6 +20,7 @@ constexpr std::array kLinkApis = {kafka::ApiKey::kApiVersions,
                                   kafka::ApiKey::kOffsetCommit,
                                   kafka::ApiKey::kAlterShareGroupOffsets,
                                   kafka::ApiKey::kIncrementalAlterConfigs,
+                                  kafka::ApiKey::kDescribeTransactions,
                                   kafka::ApiKey::kInitProducerId};
 constexpr host::ServiceSpec kLinkSpec{.name = "mirror-link", .threads = 4, .apis = kLinkApis};
 

@@ -286,8 +286,23 @@ TEST_F(MirrorLinkWork, APromotionMovesClientsFirstAndDropsOlderOffsets) {
 
 TEST_F(MirrorLinkWork, APromotionSkipsProducerIdsOfThisCluster) {
   image_.next_producer_id = 1000;
+  std::int64_t producer_here = 8;
+  local_.Serve<kafka::DescribeTransactionsRequest>([&](const auto&, auto& out) {
+    out.transaction_states.push_back({.transactional_id = "x", .producer_id = producer_here});
+  });
   EXPECT_EQ(Promotion().forgotten_producers, std::vector<std::int64_t>{9});
   EXPECT_EQ(writes_, (Lines{"commit 7", "end"}));
+  producer_here = 9;
+  EXPECT_TRUE(Promotion().forgotten_producers.empty()) << "the same producer returns";
+  EXPECT_EQ(writes_, (Lines{"commit 7", "adopt 9", "end"}));
+}
+
+TEST_F(MirrorLinkWork, ARefusedDryRunNamesTheProducersThatWouldBeFenced) {
+  source_.reads_until_write = 1;
+  const broker::PromotionResponse response = Promotion(/*dry_run=*/true);
+  ASSERT_EQ(response.refusals.size(), 1U);
+  const auto names_it = [](const std::string& note) { return note.ends_with("restart them: x"); };
+  EXPECT_EQ(std::ranges::count_if(response.notes, names_it), 1);
 }
 
 TEST_F(MirrorLinkWork, APromotionThatCouldLoseRecordsIsRefused) {

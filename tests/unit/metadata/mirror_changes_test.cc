@@ -6,6 +6,7 @@
 #include "metadata/configs/topic_configs.h"
 #include "metadata/image/delta.h"
 #include "metadata/image/format_version.h"
+#include "metadata/image/link_events.h"
 #include "metadata/image/mirror_lookup.h"
 #include "metadata/image/own_topic_ids.h"
 #include "metadata/store/codec.h"
@@ -140,6 +141,26 @@ TEST_F(MirrorChanges, SkippedProducerIdsAreNotOurOwn) {
   Commit(AllocateProducerIds(image(), {1}));
   EXPECT_EQ(OwnProducerIds(image()),
             (std::vector<ProducerIdRange>{{10'000, 11'000}, {16'000, 17'000}}));
+}
+
+// Safety rule M9.
+TEST_F(MirrorChanges, ALinkThatIsNotPromotedLeavesAnEvent) {
+  ASSERT_EQ(Change({MirrorEnded{kLink, MirrorState::kPromoted}, MirrorLinkDeleted{kLink}}), 2);
+  EXPECT_EQ(CountLinkEvents(image()), 2);
+  ASSERT_EQ(Change({MirrorEnded{kOtherLink}, MirrorLinkDeleted{kOtherLink}}), 2);
+  EXPECT_EQ(CountLinkEvents(image()), 3);
+  EXPECT_TRUE(LinkEventsAfter(image(), 2).abandoned);
+  EXPECT_FALSE(LinkEventsAfter(image(), 2).abandoned_after_creation);
+  ASSERT_EQ(Change({NewLink(3)}), 1);
+  EXPECT_FALSE(LinkEventsAfter(image(), 2).abandoned_after_creation);
+  ASSERT_EQ(Change({MirrorLinkDeleted{TestUuid(3)}}), 1);
+  EXPECT_TRUE(LinkEventsAfter(image(), 3).abandoned_after_creation);
+  EXPECT_TRUE(OwnProducerIds(image()).empty());
+
+  Image earlier;
+  earlier.format_version = kVersionOfLinkEvents - 1;
+  RecordAbandonedLink(earlier);
+  EXPECT_TRUE(earlier.skipped_producer_ids.empty());
 }
 
 // Safety rule M7.

@@ -10,6 +10,10 @@ namespace kronika::mirror::control {
 
 namespace {
 
+constexpr const char* kFencedNote =
+    "these transactional ids have an open transaction, which the promotion aborts; most clients "
+    "then fail with a fatal error, so pause them between two transactions, or restart them: ";
+
 bool IsAmong(const std::vector<metadata::ProducerIdRange>& ranges, std::int64_t id) {
   return std::ranges::any_of(ranges, [&](const auto& range) { return range.Contains(id); });
 }
@@ -42,6 +46,30 @@ Result<bool> Adopt(client::Cluster& local, const client::TransactionInfo& info) 
       error == kafka::KafkaError::kConcurrentTransactions)
     return false;
   return std::unexpected(client::FromKafka(error, coordinator.Describe()));
+}
+
+// Whether the producer id belongs to the same transactional id here, as after a switch there and
+// back. It then collides with no other producer.
+Result<bool> HasSameProducerId(client::Cluster& local, const client::TransactionInfo& info) {
+  client::Coordinator coordinator(local, info.id, client::CoordinatorOf::kTransactionalId);
+  const auto here = client::DescribeTransaction(coordinator, local.RequestDeadline());
+  if (here) return here->producer.id == info.producer.id;
+  if (here.error().code == ErrorCode::kNotFound) return false;
+  return std::unexpected(here.error());
+}
+
+enum class Adoption : std::uint8_t { kCopied, kInUse, kColliding };
+
+Result<Adoption> AdoptUnlessColliding(client::Cluster& local, const client::TransactionInfo& info,
+                                      const std::vector<metadata::ProducerIdRange>& own,
+                                      bool dry_run) {
+  if (IsAmong(own, info.producer.id)) {
+    KRONIKA_ASSIGN(const bool returns, HasSameProducerId(local, info));
+    if (!returns) return Adoption::kColliding;
+  }
+  if (dry_run) return Adoption::kCopied;
+  KRONIKA_ASSIGN(const bool copied, Adopt(local, info));
+  return copied ? Adoption::kCopied : Adoption::kInUse;
 }
 
 }  // namespace
@@ -79,15 +107,16 @@ Status AdoptTransactionalIds(Session& session, const SourceTransactions& ids, bo
   KRONIKA_ASSIGN(const auto image, session.target.Image());
   const auto own = OwnProducerIds(*image);
   std::map<std::string, std::vector<std::string>> by_note;
-  std::vector<Result<bool>> results(ids.size(), true);
-  WriteConcurrently(session.local, dry_run ? 0 : ids.size(),
-                    [&](client::Cluster& local, std::size_t at) {
-                      if (!IsAmong(own, ids[at].producer.id)) results[at] = Adopt(local, ids[at]);
-                      return results[at].has_value();
-                    });
+  std::vector<Result<Adoption>> results(ids.size(), Adoption::kCopied);
+  WriteConcurrently(session.local, ids.size(), [&](client::Cluster& local, std::size_t at) {
+    results[at] = AdoptUnlessColliding(local, ids[at], own, dry_run);
+    return results[at].has_value();
+  });
+  std::set<std::int64_t> copied;
   for (std::size_t at = 0; at < ids.size(); ++at) {
     const client::TransactionInfo& each = ids[at];
-    if (IsAmong(own, each.producer.id)) {
+    KRONIKA_ASSIGN(const Adoption adoption, results[at]);
+    if (adoption == Adoption::kColliding) {
       out.forgotten_producers.push_back(each.producer.id);
       by_note
           ["restart the producers of these transactional ids, since this cluster has given out "
@@ -95,8 +124,7 @@ Status AdoptTransactionalIds(Session& session, const SourceTransactions& ids, bo
               .push_back(each.id);
       continue;
     }
-    if (!results[at]) return std::unexpected(results[at].error());
-    if (!*results[at]) {
+    if (adoption == Adoption::kInUse) {
       by_note
           ["these transactional ids are in use here, or were fenced by an earlier promotion, "
            "and are not copied; restart their producers when they move: "]
@@ -104,12 +132,26 @@ Status AdoptTransactionalIds(Session& session, const SourceTransactions& ids, bo
       continue;
     }
     ++out.transactional_ids;
-    if (each.state == "Ongoing")
-      by_note["the open transactions of these ids are aborted and fenced, as by a timeout: "]
-          .push_back(each.id);
+    copied.insert(each.producer.id);
+    if (each.state == "Ongoing") by_note[kFencedNote].push_back(each.id);
   }
+  // The partitions forget their sequences, which no producer needs between two transactions.
+  std::erase_if(out.forgotten_producers, [&](std::int64_t id) { return copied.contains(id); });
   for (const auto& [note, names] : by_note) session.notes.push_back(note + FirstNames(names));
   return {};
+}
+
+std::vector<std::string> NameBusyProducers(Session& session, const Ends& ends, bool whole_link) {
+  const auto open =
+      client::ListTransactions(session.source, {"Ongoing", "PrepareCommit", "PrepareAbort"});
+  if (!open) return {"cannot list the source's open transactions: " + open.error().Describe()};
+  const auto is_promoted = [&](const auto& where) { return ends.contains(where.topic); };
+  std::vector<std::string> names;
+  for (const client::TransactionInfo& each : *open) {
+    if (whole_link || std::ranges::any_of(each.partitions, is_promoted)) names.push_back(each.id);
+  }
+  if (names.empty()) return {};
+  return {kFencedNote + FirstNames(names)};
 }
 
 Result<std::set<std::int64_t>> FindCollidingProducers(

@@ -19,6 +19,9 @@ Result<SourceTransactions> ReadTransactionalIds(Session& session, const Ends& en
 Status AdoptTransactionalIds(Session& session, const SourceTransactions& ids, bool dry_run,
                              broker::PromotionResponse& out);
 
+// Notes for a dry run that is refused, for example because the producers are still running.
+std::vector<std::string> NameBusyProducers(Session& session, const Ends& ends, bool whole_link);
+
 // The producers of `topics` at the source whose ids this cluster may have given out too.
 Result<std::set<std::int64_t>> FindCollidingProducers(
     Session& session, const client::ClusterInfo& source,

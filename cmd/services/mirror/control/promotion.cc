@@ -27,6 +27,13 @@ class Preparation {
     return whole_link() ? session_.link.state != metadata::LinkState::kEnded : !topics_.empty();
   }
 
+  std::vector<std::string> NotesOfRefusal() const {
+    std::vector<std::string> out;
+    if (request_.dry_run && !ends_.empty()) out = NameBusyProducers(session_, ends_, whole_link());
+    out.insert(out.begin(), session_.problems.begin(), session_.problems.end());
+    return out;
+  }
+
   Status Run(Rounds& rounds, broker::PromotionResponse& out) {
     KRONIKA_TRY(SelectTopics());
     if (!has_work()) return {};
@@ -261,7 +268,7 @@ Result<broker::PromotionResponse> Promote(Session& session, Rounds& rounds,
   KRONIKA_TRY(session.target.Image());
   if (!ready)
     return broker::PromotionResponse{.refusals = {ready.error().Describe()},
-                                     .notes = session.problems};
+                                     .notes = preparation.NotesOfRefusal()};
   metadata::MirrorEnded ended{.link = session.link.id, .state = metadata::MirrorState::kPromoted};
   for (const metadata::TopicPtr& topic : preparation.topics()) {
     out.topics.push_back(topic->name);

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/coordinator/transaction/transactions.h"
+#include "broker/coordinator/transaction/mirror_guards.h"
 
 namespace kronika::broker::transitions_test {
 namespace {
@@ -163,7 +163,7 @@ TEST_F(Transitions, AProducerOfAPromotedLinkDoesNotWaitForAnotherLink) {
   EXPECT_TRUE(AwaitsPromotion(image, now_, add));
 }
 
-TEST_F(Transitions, AFailoverOutdatesCopiedIdsForItsTopicOrItsWholeLink) {
+TEST_F(Transitions, ALinkShowsThatItWasFailedOverAsAWhole) {
   metadata::Image image;
   const auto link = std::make_shared<metadata::MirrorLink>();
   const auto topic = std::make_shared<metadata::Topic>();
@@ -175,12 +175,7 @@ TEST_F(Transitions, AFailoverOutdatesCopiedIdsForItsTopicOrItsWholeLink) {
   image.topics.Set(topic->id, topic);
   image.mirrored_topics.Set(topic->id, link->id);
   EXPECT_FALSE(HasFailedOverLink(image));
-  PartitionsCall add;
-  EXPECT_FALSE(AddsToFailedOverTopic(image, add));
-  add.partitions.Add({topic->id, 0}, "orders", Index{9});
-  EXPECT_TRUE(AddsToFailedOverTopic(image, add));
   link->state = metadata::LinkState::kEnded;
-  EXPECT_FALSE(AddsToFailedOverTopic(image, add));
   EXPECT_TRUE(HasFailedOverLink(image));
   link->ended_topics = {"orders"};
   EXPECT_FALSE(HasFailedOverLink(image));

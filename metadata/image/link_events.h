@@ -1,0 +1,33 @@
+// Link events tell a transaction coordinator what has happened to mirror links since a
+// transactional id was last used, even after those links are deleted (safety rule M9).
+//
+// A link is *created*, and it is *abandoned* if it ends by a failover, or is deleted before it has
+// ended. No promotion has then dealt with the transactions at its source. Each event is one element
+// of Image::skipped_producer_ids: a creation skips some ids, and an abandonment skips none.
+//
+// Pure; any thread.
+#pragma once
+
+#include <cstdint>
+
+#include "metadata/image/image.h"
+
+namespace kronika::metadata {
+
+// Abandoned links leave an event, and transactional ids store the number of events.
+inline constexpr std::uint32_t kVersionOfLinkEvents = 17;
+
+struct LinkEvents {
+  bool created = false;
+  bool abandoned = false;
+  bool abandoned_after_creation = false;  // both happened, in this order
+};
+
+// Before kVersionOfLinkEvents there are none.
+std::int32_t CountLinkEvents(const Image& image);
+// Those after the first `count`.
+LinkEvents LinkEventsAfter(const Image& image, std::int32_t count);
+
+void RecordAbandonedLink(Image& next);
+
+}  // namespace kronika::metadata
