@@ -212,7 +212,8 @@ void PartitionCopy::OnFetched(MirrorSource::Fetched fetched, Instant asked_at) {
     if (retention_ms && lag_ms > *retention_ms) {
       return Stop(MirrorStop::kTombstonesMissed,
                   fmt::format("the copy lags by {} ms, but delete.retention.ms is {}, so the "
-                              "source may have removed tombstones that were not copied",
+                              "source may have removed tombstones that were not copied; if a new "
+                              "copy would take as long, raise that config at the source first",
                               lag_ms, *retention_ms));
     }
   }

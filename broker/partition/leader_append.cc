@@ -201,7 +201,12 @@ void Leader::RefuseWaiting() {
 ProducerVerdict Leader::CheckProducer(const wal::BatchHeader& header) const {
   if (header.transactional() && PassesFirstBatch(header))
     return KafkaError::kOutOfOrderSequenceNumber;
-  return log_.producers().Check(header, environment_.producer_expiration_ms);
+  const ProducerVerdict verdict =
+      log_.producers().Check(header, environment_.producer_expiration_ms);
+  if (verdict == ProducerVerdict(KafkaError::kOutOfOrderSequenceNumber) &&
+      log_.mirror().MayFollowGap(header, StandingOf(header.producer_id)))
+    return {};
+  return verdict;
 }
 
 bool Leader::TryAppend(CheckedBatch& checked) {

@@ -146,6 +146,8 @@ std::optional<std::int64_t> MirrorHistory::ApplyBatch(const wal::BatchHeader& ba
   MirrorPeriod& period = periods_.back();
   period.BeginNextEpoch();
   period.copied_at_ms = append_time_ms;
+  if (batch.record_count == 0 && !batch.has_producer_id())
+    period.lost_to = std::max(period.lost_to, batch.next_offset());
   if (period.log_start <= batch.base_offset || period.log_start > batch.next_offset())
     return std::nullopt;
   return period.log_start;
@@ -163,6 +165,16 @@ const MirrorPeriod* MirrorHistory::Find(std::uint32_t period) const {
 std::uint32_t MirrorHistory::ended_period() const {
   if (periods_.empty()) return 0;
   return periods_.back().number - (periods_.back().phase == MirrorPhase::kEnded ? 0 : 1);
+}
+
+bool MirrorHistory::MayFollowGap(const wal::BatchHeader& batch,
+                                 const ProducerStanding& producer) const {
+  const bool is_ahead =
+      batch.producer_epoch > producer.epoch || batch.base_sequence > producer.last_sequence;
+  return is_ahead && producer.last_offset >= 0 && !producer.in_transaction &&
+         std::ranges::any_of(periods_, [&](const MirrorPeriod& period) {
+           return producer.last_offset < period.lost_to;
+         });
 }
 
 // A period that an outdated image lacks has at least that image's floor. A recovery raises the

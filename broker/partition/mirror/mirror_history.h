@@ -49,7 +49,7 @@ struct MirrorPeriod {
   std::int64_t copied_at_ms = -1;
   std::int64_t behind_since_ms = -1;
   std::int64_t lost_records = 0;
-  std::int64_t lost_to = 0;  // losses below it are counted
+  std::int64_t lost_to = 0;  // losses below it are counted; the last gap ends here
   MirrorStop stop = MirrorStop::kNone;
   std::string stop_text = {};
   wal::EpochStart next_epoch = {.epoch = -1};   // of the batches that follow (invariant 2)
@@ -78,6 +78,9 @@ class MirrorHistory {
   const MirrorPeriod* Find(std::uint32_t period) const;
   const MirrorPeriod* last() const { return periods_.empty() ? nullptr : &periods_.back(); }
   std::uint32_t ended_period() const;
+  // Whether `batch` may follow batches of its producer that the source had removed before they
+  // were copied. The sequence that the log knows is then outdated (safety rule M4).
+  bool MayFollowGap(const wal::BatchHeader& batch, const ProducerStanding& producer) const;
   // Whether only the mirror may write. Either the log or the metadata may be the first to know of
   // a period, but only the log ends it (safety rule M1).
   bool IsOpen(const metadata::MirrorSettings& settings) const {

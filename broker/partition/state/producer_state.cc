@@ -51,14 +51,19 @@ ProducerStanding ProducerState::History::Standing() const {
   ProducerStanding out;
   if (applied) {
     out.epoch = applied->epoch;
-    if (!applied->batches.empty()) out.last_sequence = applied->batches.back().last_sequence;
+    if (!applied->batches.empty()) {
+      out.last_sequence = applied->batches.back().last_sequence;
+      out.last_offset = applied->batches.back().base_offset;
+    }
     out.coordinator_epoch = applied->coordinator_epoch;
     out.in_transaction = applied->in_transaction();
   }
   if (!appended) return out;
   for (const Appended& next : *appended) {
-    if (next.epoch != out.epoch || next.batch.last_sequence != wal::kNoSequence)
+    if (next.epoch != out.epoch || next.batch.last_sequence != wal::kNoSequence) {
       out.last_sequence = next.batch.last_sequence;
+      out.last_offset = next.batch.base_offset;
+    }
     out.epoch = next.epoch;
     out.coordinator_epoch = std::max(out.coordinator_epoch, next.coordinator_epoch);
     out.in_transaction = next.in_transaction;

@@ -59,6 +59,7 @@ struct ProducerStanding {
   std::int32_t last_sequence = wal::kNoSequence;  // in that epoch
   std::int32_t coordinator_epoch = -1;            // of its last marker
   bool in_transaction = false;
+  std::int64_t last_offset = -1;  // the base offset of the batch with `last_sequence`
 
   bool known() const { return epoch >= 0; }
   bool HasOpen(std::int16_t of_epoch) const { return in_transaction && epoch == of_epoch; }
@@ -107,6 +108,8 @@ class ProducerState {
   static Result<ProducerState> Decode(std::string_view bytes, ProducerStateOptions options = {});
   // One line a producer, for scripts and people.
   std::string Describe() const;
+  // The largest append time of the applied batches.
+  std::int64_t now_ms() const { return now_ms_; }
   std::size_t producer_count() const { return applied_.size(); }
   // By id: those that Check() would know.
   std::vector<ActiveProducer> Active(std::int64_t expiration_ms) const;

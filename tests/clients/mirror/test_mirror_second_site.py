@@ -80,6 +80,23 @@ class SecondSite(MirrorTest):
             produce(self.source, topic, ["home"])
 
     @long_form
+    def test_a_reversed_topic_stops_if_it_has_missed_a_tombstone(self):
+        def tombstone_is_gone():
+            produce(self.cluster, topic, ["other"])
+            return not any("deleted" in record for record in backups.records(self.cluster, topic))
+        topic = self.source_topic("users", "cleanup.policy=compact", "delete.retention.ms=3000", "segment.ms=500",
+                                  "min.cleanable.dirty.ratio=0.01", "max.compaction.lag.ms=500")
+        produce(self.source, topic, ["deleted"])
+        self.create_link()
+        self.link.await_copy(self.source, topic)
+        self.link("failover", "--yes")
+        clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, "-K:", "-Z", stdin="deleted:\n")
+        self.wait(tombstone_is_gone, "compaction has removed the key and its tombstone")
+        self.reverse()
+        self.wait(lambda: self.back.column(topic, "stopped") == ["tombstones_missed"], "the copy back stops")
+        self.assertIn(topic, self.back.refusal("promote", "--quiet-ms=100"))
+
+    @long_form
     def test_reverse_refuses_an_open_transaction(self):
         topic = self.mirrored_topic()
         clients.python(backups.TRANSACTIONS, self.source.bootstrap, topic, "open")

@@ -289,6 +289,20 @@ TEST_F(MirrorLog, TheEndForgetsOnlyTheNamedProducers) {
   EXPECT_EQ(Produce()->value().base_offset, 1) << "a retry of the copied batch";
 }
 
+TEST_F(MirrorLog, ASequenceFromBeforeAGapMayBeOutdated) {
+  Copy({By(7, 0, false), At(5)});
+  End();
+  EXPECT_EQ(Produce()->value().base_offset, 0) << "a retry of the copied batch";
+  EXPECT_EQ(Produce(4)->value().base_offset, 6);
+  EXPECT_EQ(Produce(9)->value().error, KafkaError::kOutOfOrderSequenceNumber);
+}
+
+TEST_F(MirrorLog, ASequenceFromAfterTheLastGapIsChecked) {
+  Copy({At(0), By(7, 5, false), At(6)});
+  End();
+  EXPECT_EQ(Produce(4)->value().error, KafkaError::kOutOfOrderSequenceNumber);
+}
+
 TEST_F(MirrorLog, TheSourcesCoordinatorDoesNotFenceOurs) {
   Copy({By(7, 0, true), MarkerAt(1, true)});
   End();
@@ -320,6 +334,16 @@ TEST_F(MirrorLog, AReversedLogContinuesWithATableOfItsOwn) {
   EXPECT_EQ(EndOf(3), (wal::EpochEnd{3, 1}));
   EXPECT_EQ(EndOf(101), (wal::EpochEnd{101, 2}));
   EXPECT_EQ(EndOf(201), (wal::EpochEnd{201, 3}));
+}
+
+TEST_F(MirrorLog, AReversedLogLagsSinceItsOwnLastBatch) {
+  End();
+  Produce();
+  const std::int64_t written_ms = Position().now_ms;
+  scheduler_.RunFor(std::chrono::seconds(5));
+  BeginPeriod({.period = 2, .mirroring = true, .epoch_floor = Term{300}, .begins_at = 1});
+  EXPECT_NEAR(static_cast<double>(Position().copied_at_ms - written_ms), 0, 1000);
+  EXPECT_EQ(Position().behind_since_ms, Position().copied_at_ms);
 }
 
 TEST_F(MirrorLog, AReversedLogWithATailStops) {
