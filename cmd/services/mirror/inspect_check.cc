@@ -2,10 +2,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <utility>
 
 #include "base/text/name_list.h"
+#include "base/text/parse_number.h"
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/consumer_groups.h"
 #include "cmd/services/backup/migration/carried_configs.h"
@@ -141,6 +143,39 @@ Status CheckGroupRights(client::Cluster& source, const metadata::MirrorLink& lin
   return CheckGroupConfigRights(source, link, out);
 }
 
+// A generous estimate: the partitions are copied side by side, so each may take as long as all.
+std::int64_t EstimateFirstCopyMs(const backup::SourceFacts& facts, const metadata::Image& image,
+                                 const metadata::MirrorLink& link) {
+  constexpr double kUsualBytesPerSecond = 20e6;  // for each broker
+  constexpr double kSecondsMin = 60;
+  double bytes = 0;
+  for (const auto& [where, size] : facts.partition_bytes) {
+    if (facts.contents.Has(where)) bytes += static_cast<double>(size);
+  }
+  const double rate =
+      link.bytes_per_second > 0 ? static_cast<double>(link.bytes_per_second) : kUsualBytesPerSecond;
+  const auto brokers = std::max<std::size_t>(image.ExpectedBrokers().size(), 1);
+  const double seconds = bytes / rate / static_cast<double>(brokers);
+  return static_cast<std::int64_t>(std::clamp(std::ceil(seconds), kSecondsMin, 1e12)) * 1000;
+}
+
+// Their first copy would stop as tombstones_missed (safety rule M3).
+void NoteShortTombstoneRetention(const std::vector<backup::StoredTopic>& topics,
+                                 std::int64_t copy_ms, CheckResponse& out) {
+  std::vector<std::string> names;
+  for (const backup::StoredTopic& topic : topics) {
+    const auto retention_ms = ParseWhole<std::int64_t>(topic.InForce("delete.retention.ms"));
+    if (topic.InForce("cleanup.policy").contains("compact") && retention_ms &&
+        *retention_ms < copy_ms)
+      names.push_back(topic.name);
+  }
+  if (names.empty()) return;
+  out.notes.push_back(fmt::format(
+      "the first copy of these compacted topics may outlast their delete.retention.ms, and then "
+      "stops as tombstones_missed: {}; raise that config at the source to at least {}",
+      FirstNames(names), copy_ms));
+}
+
 Status CheckCompatibility(client::Cluster& source, const metadata::Image& image,
                           const metadata::MirrorLink& link, const std::vector<std::string>& topics,
                           CheckResponse& out) {
@@ -148,6 +183,7 @@ Status CheckCompatibility(client::Cluster& source, const metadata::Image& image,
   // To SurveySource(), no topics means all.
   KRONIKA_ASSIGN(auto facts, topics.empty() ? backup::ReadSourceFacts(source, {}, watcher)
                                             : backup::SurveySource(source, topics, watcher));
+  NoteShortTombstoneRetention(facts.contents.topics, EstimateFirstCopyMs(facts, image, link), out);
   backup::Settings& settings = facts.contents.settings;
   if (!link.copies_acls) settings.acls.clear();
   if (!link.copies_quotas) settings.quotas.clear();

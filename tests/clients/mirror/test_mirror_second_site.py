@@ -79,6 +79,13 @@ class SecondSite(MirrorTest):
             self.assert_same_records(topic)
             produce(self.source, topic, ["home"])
 
+    def test_create_names_a_topic_whose_tombstones_may_not_outlast_its_copy(self):
+        short = self.source_topic("short", "cleanup.policy=compact", "delete.retention.ms=100")
+        self.source_topic("usual", "cleanup.policy=compact")
+        self.source_topic("plain", "delete.retention.ms=100")
+        (note,) = [note for note in self.create_link("--dry-run")["notes"] if "tombstones_missed" in note]
+        self.assertIn(f": {short}; raise that config at the source to at least 60000", note)
+
     @long_form
     def test_a_reversed_topic_stops_if_it_has_missed_a_tombstone(self):
         def tombstone_is_gone():
