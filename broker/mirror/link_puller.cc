@@ -305,10 +305,15 @@ void LinkPuller::SendFetch(std::int32_t broker, Lane& lane,
     });
   };
   const bool may_wait = lane.to_offer.empty() && plan.kind == FetchKind::kAll;
+  // A Kronika source keeps one session for each connection, so the larger kind gets it.
+  const bool in_session =
+      plan.kind == FetchKind::kAll || queries.size() > lane.to_fetch.size() ||
+      (queries.size() == lane.to_fetch.size() && plan.kind == FetchKind::kCaughtUp);
   source_.Fetch(*link_, broker, std::move(queries),
                 {.bytes = plan.bytes,
                  .partition_bytes = std::min(plan.bytes, kPullPartitionBytesMax),
-                 .wait_ms = may_wait ? kPullWaitMs : 0},
+                 .wait_ms = may_wait ? kPullWaitMs : 0,
+                 .in_session = in_session},
                 scope_.Guard(take));
 }
 

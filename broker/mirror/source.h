@@ -53,6 +53,7 @@ class MirrorSource {
     std::size_t bytes = 0;  // the first batch may exceed both
     std::size_t partition_bytes = 0;
     std::int32_t wait_ms = 0;
+    bool in_session = true;  // false: the fetch session stays as it is, for other partitions
   };
   struct Fetched {
     std::size_t query = 0;                 // its position in the call

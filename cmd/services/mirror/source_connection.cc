@@ -229,14 +229,16 @@ Result<std::vector<broker::MirrorSource::Fetched>> SourceConnection::Fetch(
     }
     return refused;
   }
-  KRONIKA_ASSIGN(auto response, Call(session_.MakeRequest(queries, limits), kSourceFetchVersions));
+  SourceSession single;
+  SourceSession& session = limits.in_session ? session_ : single;
+  KRONIKA_ASSIGN(auto response, Call(session.MakeRequest(queries, limits), kSourceFetchVersions));
   if (response.error_code != KafkaError::kNone) {
-    session_ = {};  // the source may evict a session at any time
-    KRONIKA_ASSIGN(response, Call(session_.MakeRequest(queries, limits), kSourceFetchVersions));
+    session = {};  // the source may evict a session at any time
+    KRONIKA_ASSIGN(response, Call(session.MakeRequest(queries, limits), kSourceFetchVersions));
   }
   if (response.error_code != KafkaError::kNone)
     return std::unexpected(client::FromKafka(response.error_code, address.Describe()));
-  std::vector<Source::Fetched> out = session_.TakeResponse(response);
+  std::vector<Source::Fetched> out = session.TakeResponse(response);
   std::set<std::string> names;
   for (const auto& topic : response.responses) {
     if (!topic.topic.empty()) names.emplace(topic.topic);

@@ -6,6 +6,8 @@
 namespace kronika::mirror {
 namespace {
 
+constexpr std::int32_t kWithoutSession = -1;  // as a session epoch
+
 // A response may end with part of a batch. An error concerns what follows the batches in `out`.
 kafka::KafkaError SplitSourceBatches(Bytes records, std::vector<Slice>& out) {
   constexpr std::size_t kMagicPosition = 16;  // in every message format
@@ -34,7 +36,7 @@ kafka::FetchRequest SourceSession::MakeRequest(const std::vector<Source::Query>&
   out.min_bytes = 1;
   out.max_bytes = static_cast<std::int32_t>(limits.bytes);
   out.session_id = id_;
-  out.session_epoch = epoch_;
+  out.session_epoch = limits.in_session ? epoch_ : kWithoutSession;
   ++requests_;
   for (std::size_t i = 0; i < queries.size(); ++i) {
     const Source::Query& query = queries[i];

@@ -18,6 +18,7 @@ class SourceSession {
  public:
   using Source = broker::MirrorSource;
 
+  // Without `limits.in_session`, only a new object may make the request.
   kafka::FetchRequest MakeRequest(const std::vector<Source::Query>& queries,
                                   const Source::FetchLimits& limits);
   // Of the last request, and without an error at its top level.

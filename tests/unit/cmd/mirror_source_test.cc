@@ -149,6 +149,17 @@ TEST_F(MirrorSourceCalls, ASessionNamesOnlyChangesAndSurvivesItsEviction) {
   EXPECT_EQ(requests.back().topics.size(), 1U);
 }
 
+TEST_F(MirrorSourceCalls, AFetchOutsideTheSessionLeavesItAsItIs) {
+  ASSERT_TRUE(Fetch());
+  ASSERT_TRUE(source.Fetch(fake.address(), {queries[1]}, {.in_session = false}));
+  EXPECT_EQ(requests.back().session_id, 0);
+  EXPECT_EQ(requests.back().session_epoch, -1);
+  EXPECT_EQ(requests.back().topics.at(0).partitions.size(), 1U);
+  ASSERT_TRUE(FetchWithoutLocate());
+  EXPECT_EQ(requests.back().session_epoch, 1);
+  EXPECT_TRUE(requests.back().topics.empty());
+}
+
 TEST_F(MirrorSourceCalls, AThrottledResponseSaysNothingAboutTheEnds) {
   EXPECT_TRUE(Fetch().value().empty());
   throttle_ms = 1;

@@ -91,6 +91,20 @@ TEST_F(MirrorPullBesideProducers, AFirstCopyGetsItsRateBehindBusyPartitionsOfIts
   EXPECT_GE(position.copied_end, source.end - 200);
 }
 
+TEST_F(MirrorPullBesideProducers, IdlePartitionsStayInTheirSessionBesideAFirstCopy) {
+  source.keeps_session = true;
+  for (int number = 1; number < 200; ++number) logs[number].position.copied_end = source.end;
+  SaturateAt(2 * kRateMin);
+  Publish(200);
+  Wait(2);
+  source.new_partitions = 0;
+  source.fetches = 0;
+  const std::int64_t before = position.copied_end;
+  Wait(5);
+  EXPECT_GT(position.copied_end, before);
+  EXPECT_LE(source.new_partitions, static_cast<std::size_t>(source.fetches));
+}
+
 TEST_F(MirrorPullBesideProducers, ManyWrittenFirstCopiesKeepTheRateAndStarveNoOther) {
   source.keeps_session = true;
   position.copied_end = source.end;

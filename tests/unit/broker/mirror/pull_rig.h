@@ -134,7 +134,7 @@ class ScriptedSource final : public MirrorSource {
     if (idle_max && idle > *idle_max) located.clear();
     std::vector<Fetched> out;
     std::size_t bytes = 0;
-    for (const std::size_t position : OrderOf(queries)) {
+    for (const std::size_t position : OrderOf(queries, limits.in_session)) {
       const Query& query = queries[position];
       out.push_back({position, ErrorOf(query), start, HighWatermarkOf(query)});
       KafkaError& error = out.back().error;
@@ -174,18 +174,20 @@ class ScriptedSource final : public MirrorSource {
   std::set<std::int32_t> located;  // over the current connection
   std::optional<Duration> idle_max;
   int fetches = 0;
+  std::size_t new_partitions = 0;  // that fetches named, and their session did not have
   std::size_t sent_bytes = 0;
   bool released = false;
 
  private:
-  std::vector<std::size_t> OrderOf(const std::vector<Query>& queries) {
-    const auto known = std::exchange(session_, {});
+  std::vector<std::size_t> OrderOf(const std::vector<Query>& queries, bool in_session) {
+    const auto known = in_session ? std::exchange(session_, {}) : std::set<std::int32_t>();
     std::vector<std::size_t> out;
     for (const bool is_known : {true, false}) {
       for (std::size_t i = 0; i < queries.size(); ++i) {
         if (known.contains(queries[i].partition) == is_known) out.push_back(i);
-        if (keeps_session) session_.insert(queries[i].partition);
+        if (keeps_session && in_session) session_.insert(queries[i].partition);
       }
+      if (is_known) new_partitions += queries.size() - out.size();
     }
     return out;
   }
