@@ -24,9 +24,11 @@ Term FloorAboveSource(const TopicToFollow& topic) {
 std::string WhyNotFollowed(const Image& image, const MirrorLink& link, const TopicToFollow& topic) {
   if (topic.source_topic.IsZero())
     return "the source reports no topic id; it needs Kafka 2.8 or later";
-  if (topic.name.starts_with("__")) return "internal topics are not mirrored";
+  if (std::ranges::count(kBrokerTopics, topic.name) > 0) return "internal topics are not mirrored";
   if (topic.partitions < 1) return "the source reports no partitions";
-  if (std::ranges::binary_search(link.ended_topics, topic.name))
+  // An unused id shows that the source has created another topic under the name.
+  if (std::ranges::binary_search(link.ended_topics, topic.name) &&
+      HasUsedTopicId(image, topic.source_topic))
     return "its mirror has ended, so this link does not copy it again";
   const TopicPtr local = image.FindTopic(topic.name);
   if (!local) {
@@ -72,12 +74,9 @@ class FollowPlanner {
   }
 
  private:
-  // Safety rule M8. A topic that was deleted before metadata version 14 is only in `released`.
+  // Safety rule M8.
   bool AdoptId(const Uuid& id) {
-    const Image& image = view_.image;
-    return !OwnTopicIds{image.cluster}.Contains(id) && !image.topics.Find(id) &&
-           !image.spent_topic_ids.Find(id) &&
-           !image.released.Find(TopicFolder{image.cluster, id}) && adopted_.insert(id).second;
+    return !HasUsedTopicId(view_.image, id) && adopted_.insert(id).second;
   }
 
   TopicRequest CreationOf(const TopicToFollow& topic) {
@@ -137,6 +136,12 @@ class FollowPlanner {
 };
 
 }  // namespace
+
+// A topic that was deleted before metadata version 14 is only in `released`.
+bool HasUsedTopicId(const Image& image, const Uuid& id) {
+  return OwnTopicIds{image.cluster}.Contains(id) || image.topics.Find(id) ||
+         image.spent_topic_ids.Find(id) || image.released.Find(TopicFolder{image.cluster, id});
+}
 
 Result<FollowPlan> FollowTopics(const ControllerView& view, const Uuid& link,
                                 std::span<const TopicToFollow> topics) {

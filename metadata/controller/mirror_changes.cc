@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "metadata/configs/topic_configs.h"
@@ -175,7 +176,31 @@ class MirrorChangeCheck {
   const Image& image_;
 };
 
+// An adoption is a removal and a new copy in one batch, so no broker sees the setting missing.
+// Returns that removal, if `record` asks for an adoption.
+std::optional<Record> RemovalBeforeAdoption(const Image& image, const Record& record) {
+  if (image.format_version < kVersionOfMirrorComparisons) return std::nullopt;
+  if (const auto* set = std::get_if<MirrorAclSet>(&record)) {
+    if (set->present && image.acls.Contains(set->acl) &&
+        !IsOwnedByARunningLink(image, image.mirrored_acls.Find(set->acl)))
+      return AclRemoved{set->acl};
+  }
+  if (const auto* set = std::get_if<MirrorQuotaSet>(&record)) {
+    const QuotaKey& key = set->quota.key;
+    const double* now = image.quotas.Find(key);
+    if (now != nullptr && set->quota.value == *now &&
+        !IsOwnedByARunningLink(image, image.mirrored_quotas.Find(key)))
+      return QuotaSet{key};
+  }
+  return std::nullopt;
+}
+
 }  // namespace
+
+bool IsOwnedByARunningLink(const Image& image, const Uuid* owner) {
+  const MirrorLink* link = owner != nullptr ? FindMirrorLink(image, *owner) : nullptr;
+  return link != nullptr && link->state != LinkState::kEnded;
+}
 
 Result<Records> ChangeMirrors(const ControllerView& view, Records wanted) {
   constexpr auto kTooLarge = "the request is too large: send fewer changes";
@@ -184,6 +209,10 @@ Result<Records> ChangeMirrors(const ControllerView& view, Records wanted) {
   ImagePtr image = WithApplied(view.image, view.image.applied + 1);
   Records out;
   for (Record& record : wanted) {
+    if (auto removal = RemovalBeforeAdoption(*image, record)) {
+      KRONIKA_ASSIGN(image, Apply(*image, image->applied, {*removal}));
+      out.push_back(std::move(*removal));
+    }
     KRONIKA_ASSIGN(const bool changes, std::visit(MirrorChangeCheck(*image), record));
     if (!changes) continue;
     KRONIKA_ASSIGN(image, Apply(*image, image->applied, {record}));

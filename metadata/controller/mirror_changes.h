@@ -5,8 +5,10 @@
 // is taken, and otherwise kInvalidArgument. Source: safety rules M4, M6, M7 and M8.
 #pragma once
 
+#include <array>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "metadata/controller/controller.h"
@@ -18,8 +20,24 @@ inline constexpr std::size_t kMirrorChangesMax = 10'000;  // in one request
 // Kafka's leader epochs have 31 bits, and later elections need some of them.
 inline constexpr Term kMirrorFloorMax{INT32_MAX - 64 * kMirrorEpochDistance};
 
+// A link can adopt ACLs and quotas, and remove the group offsets that it has copied. A forwarded
+// promotion can accept losses.
+inline constexpr std::uint32_t kVersionOfMirrorComparisons = 17;
+
+// The topics in which the brokers of Kafka or Kronika keep their own state.
+inline constexpr auto kBrokerTopics = std::to_array<std::string_view>(
+    {"__cluster_metadata", "__consumer_offsets", "__remote_log_metadata", "__share_group_state",
+     "__transaction_state"});
+
+// Whether a topic of this cluster has or may have had this id (safety rule M8).
+bool HasUsedTopicId(const Image& image, const Uuid& id);
+
+// Whether `owner`, which may be null, is a link that has not ended.
+bool IsOwnedByARunningLink(const Image& image, const Uuid* owner);
+
 // Returns those of `wanted` that change something, each judged after the ones before it. The caller
-// has drawn a new link's id and the number of producer ids to skip.
+// has drawn a new link's id and the number of producer ids to skip. A link adopts an ACL or a quota
+// by setting it to what it is already, unless a running link owns it (safety rule M6).
 Result<Records> ChangeMirrors(const ControllerView& view, Records wanted);
 
 struct TopicToFollow {

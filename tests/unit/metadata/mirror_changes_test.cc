@@ -295,8 +295,42 @@ TEST_F(MirrorChanges, ALinkRemovesOnlyItsOwnAcls) {
   EXPECT_EQ(Change({remove}), 1);
   EXPECT_FALSE(image().acls.Contains(acl));
   Commit({add, AclRemoved{acl}, AclAdded{acl}});
-  EXPECT_EQ(Change({add, remove}), 0);
+  EXPECT_EQ(Change({remove}), 0);
   EXPECT_FALSE(world_.Apply({remove}));
+}
+
+TEST_F(MirrorChanges, ALinkAdoptsWhatNoRunningLinkOwns) {
+  const Acl acl{.name = "a", .principal = "User:u"};
+  const QuotaKey key{{.user = "u"}};
+  const auto adopt = [&](const Uuid& link) {
+    return Change({MirrorAclSet{link, acl}, MirrorQuotaSet{link, {key, 3}}});
+  };
+  Commit({AclAdded{acl}, QuotaSet{key, 3}});
+  EXPECT_EQ(adopt(kLink), 4);
+  EXPECT_TRUE(image().acls.Contains(acl) && *image().quotas.Find(key) == 3);
+  EXPECT_TRUE(LinkOwns(image(), kLink, acl) && LinkOwns(image(), kLink, key));
+  EXPECT_EQ(adopt(kLink), 0);
+  EXPECT_EQ(adopt(kOtherLink), 0);
+  Commit({MirrorEnded{kLink}});
+  EXPECT_EQ(adopt(kOtherLink), 4);
+}
+
+TEST_F(MirrorChanges, NothingIsAdoptedBelowItsVersion) {
+  world_ = World::Registered(1, kVersionOfMirrorComparisons - 1);
+  const Acl acl{.name = "a", .principal = "User:u"};
+  world_.Must({NewLink(1), AclAdded{acl}});
+  EXPECT_TRUE(ChangeMirrors(world_.View(), {MirrorAclSet{kLink, acl}}).value().empty());
+}
+
+TEST_F(MirrorChanges, AnEndedNameIsFollowedAgainOnlyForAnotherTopic) {
+  Commit({MirrorEnded{kLink, kFailedOver, {kA}}});
+  TopicToFollow recreated = AtSource("a");
+  recreated.source_topic = TestUuid('z');
+  EXPECT_TRUE(Follow({recreated}).contains("already exists"));
+  Commit({TopicDeleted{kA}});
+  EXPECT_TRUE(Follow({AtSource("a")}).contains("has ended"));
+  EXPECT_EQ(Follow({recreated, AtSource("__heartbeats")}), "");
+  EXPECT_TRUE(FindMirrorLink(image(), kLink)->ended_topics.empty());
 }
 
 TEST_F(MirrorChanges, ALinkChangesOnlyItsOwnQuotas) {
