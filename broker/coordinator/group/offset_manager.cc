@@ -6,6 +6,7 @@
 
 #include "base/planted.h"
 #include "broker/coordinator/group/mirrored_groups.h"
+#include "broker/model/mirrored_commit.h"
 
 namespace kronika::broker {
 namespace {
@@ -54,6 +55,20 @@ KafkaError CheckCommitter(const GroupContext& context, ClassicGroup* classic,
   return error == KafkaError::kGroupIdNotFound ? ErrorForArrivingMember(context) : error;
 }
 
+bool AsksForRemoval(const CommitCall& call, const OffsetToCommit& item) {
+  return call.mirrored && item.offset.offset == kRemoveCopiedOffset;
+}
+
+// A link never removes an offset that was committed here.
+void DropRemovalsOfLocalOffsets(const GroupMap& map, CommitCall& call) {
+  std::erase_if(call.offsets, [&](const OffsetToCommit& item) {
+    if (!AsksForRemoval(call, item)) return false;
+    const OffsetKey key{call.from.group, item.topic, item.partition};
+    const StoredOffset* stored = map.FindOffset(key);
+    return !stored || !stored->mirrored || map.pending().Has(key);
+  });
+}
+
 }  // namespace
 
 OffsetManager::OffsetManager(GroupContext& context, Groups& groups, GroupTime now)
@@ -92,6 +107,7 @@ void OffsetManager::Commit(GroupQueue& queue, ClassicGroup* classic, Commits com
   };
   for (auto& [ticket, call] : commits) {
     const KafkaError error = CheckCommitter(context_, classic, call, now);
+    DropRemovalsOfLocalOffsets(applied_, call);
     if (error != KafkaError::kNone || call.offsets.empty()) {
       queue.Answer({ticket, error});
       continue;
@@ -102,6 +118,11 @@ void OffsetManager::Commit(GroupQueue& queue, ClassicGroup* classic, Commits com
     transaction = call.transaction;
     ++counters_.commits;
     for (auto& item : call.offsets) {
+      if (AsksForRemoval(call, item)) {
+        records.push_back(
+            {EncodeKey(OffsetKey{queue.name(), item.topic, item.partition}), std::nullopt});
+        continue;
+      }
       // With offset -1, a mirror link only closes the group.
       if (call.mirrored && item.offset.offset < 0) {
         const auto* kept = applied_.FindOffset({queue.name(), item.topic, item.partition});

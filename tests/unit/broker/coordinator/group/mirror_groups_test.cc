@@ -1,6 +1,7 @@
 // Groups whose offsets a mirror link copies (safety rule M5).
 #include <gtest/gtest.h>
 
+#include "broker/model/mirrored_commit.h"
 #include "tests/unit/broker/coordinator/group/group_rig.h"
 
 namespace kronika::broker::mirror_groups_test {
@@ -68,6 +69,20 @@ TEST_F(MirrorGroups, AReservationClosesTheGroupAndKeepsItsOffset) {
     EXPECT_EQ(Ask(Joining("a")).error, kCoordinatorLoadInProgress);
   }
   EXPECT_EQ(map.FindOffset({"g", "t", 0})->offset, 7);
+}
+
+TEST_F(MirrorGroups, ALinkRemovesOnlyCopiedOffsets) {
+  ASSERT_EQ(Commit("", -1, {1}), kNone);
+  ASSERT_EQ(Copy(), kNone);
+  CommitCall call = Committing("", -1, {0, 1, 2});
+  call.mirrored = true;
+  for (auto& each : call.offsets) each.offset.offset = kRemoveCopiedOffset;
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_EQ(Ask<KafkaError>(call), kNone);
+    EXPECT_EQ(map.CountOffsets("g"), 1U);
+    EXPECT_GE(map.FindOffset({"g", "t", 1})->offset, 0);
+  }
+  EXPECT_EQ(Ask(Joining("a")).error, kNone);
 }
 
 TEST_F(MirrorGroups, ALocalGroupMayReadAMirrorAndIsNotOverwritten) {
