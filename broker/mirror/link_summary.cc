@@ -55,6 +55,19 @@ std::string MirrorWarningText(const LinkSummary& link, MirrorWarning kind) {
   return "";
 }
 
+void CollectOffsetsHolds(admin::MetricsText& out, const std::vector<const LinkSummary*>& links,
+                         std::int64_t now_ms) {
+  out.Family({"kronika_mirror_offsets_held_seconds", admin::MetricType::kGauge,
+              "On the controller: how long group offsets have waited, and for which partition."});
+  for (const LinkSummary* link : links) {
+    const std::optional<OffsetsHold>& hold = link->progress->hold;
+    const std::string partition =
+        hold ? fmt::format("{}-{}", hold->topic, hold->partition) : "none";
+    out.Sample({{"link", link->name}, {"waits_for", partition}},
+               MirrorSeconds(hold ? std::max<std::int64_t>(now_ms - hold->since_ms, 0) : 0));
+  }
+}
+
 }  // namespace
 
 void CopyTotals::Add(std::string_view topic, std::int32_t number,
@@ -138,6 +151,7 @@ void CollectMirrors(admin::MetricsText& out, const std::vector<LinkSummary>& lin
   add({"kronika_mirror_sync_problems", kGauge,
        "On the controller: problems with copying topics, configs, offsets, ACLs and quotas."},
       [](const LinkSummary& link) { return link.progress->problems.size(); });
+  CollectOffsetsHolds(out, shown, now_ms);
 }
 
 }  // namespace kronika::broker

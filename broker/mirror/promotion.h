@@ -13,8 +13,16 @@ struct PromotionRequest {
   bool dry_run = false;
   std::int32_t quiet_ms = 2000;  // for how long the source's ends must not move
   std::int32_t timeout_ms = 30'000;
+  bool accept_loss = false;
+
+  // Earlier releases lack `accept_loss`, so it is written only if it is set.
   static void Fields(auto& io, auto& self) {
     io(self.link, self.topics, self.dry_run, self.quiet_ms, self.timeout_ms);
+    if constexpr (requires { io.left(); }) {
+      if (io.left() > 0) io(self.accept_loss);
+    } else if (self.accept_loss) {
+      io(self.accept_loss);
+    }
     io.IgnoreRest();
   }
 };

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -50,6 +51,13 @@ struct LateRecords {
   static void Fields(auto& io, auto& self) { io(self.topic, self.partition, self.from, self.to); }
 };
 
+// Group offsets wait for a partition's copy (safety rule M5).
+struct OffsetsHold {
+  std::int64_t since_ms = 0;  // since 1970
+  std::string topic = {};     // with `partition`: the first that they wait for
+  std::int32_t partition = 0;
+};
+
 // What the controller's broker knows about all that surrounds the records. Times are since 1970.
 struct LinkProgress {
   std::int64_t synced_at_ms = -1;   // the last complete round
@@ -58,6 +66,7 @@ struct LinkProgress {
   std::vector<std::string> problems = {};  // each is a health warning
   std::vector<std::string> notes = {};     // such as users to create by hand
   std::vector<LateRecords> late = {};
+  std::optional<OffsetsHold> hold = {};  // for this broker's metrics; others get it as text
   static void Fields(auto& io, auto& self) {
     io(self.synced_at_ms, self.offsets_at_ms, self.groups, self.problems, self.notes, self.late);
   }

@@ -349,6 +349,14 @@ groups:
           summary: "Mirror {{ $labels.link }} is more than a minute behind its source on broker {{ $labels.instance }}"
           runbook: docs/operate/alerts.md#kronikamirrorlag
 
+      - alert: KronikaMirrorOffsetsHeld
+        expr: kronika_mirror_offsets_held_seconds > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirror {{ $labels.link }} copies no group offsets, because they wait for partition {{ $labels.waits_for }}"
+          runbook: docs/operate/alerts.md#kronikamirroroffsetsheld
+
       - alert: KronikaMirrorStopped
         expr: kronika_mirror_stopped_partitions > 0
         for: 1m

@@ -651,6 +651,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'kronika_mirror_offsets_held_seconds{job="kronika", instance="a", link="east", waits_for="jobs-0"}', values: '61x30'}
+      - {series: 'kronika_mirror_offsets_held_seconds{job="kronika", instance="a", link="west", waits_for="jobs-0"}', values: '60x30'}
+    alert_rule_test:
+      - {alertname: KronikaMirrorOffsetsHeld, eval_time: 4m, exp_alerts: []}
+      - alertname: KronikaMirrorOffsetsHeld
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kronika, instance: a, link: east, waits_for: jobs-0}
+            exp_annotations:
+              summary: Mirror east copies no group offsets, because they wait for partition jobs-0
+              runbook: docs/operate/alerts.md#kronikamirroroffsetsheld
+
+  - interval: 1m
+    input_series:
       - {series: 'kronika_mirror_late_records{job="kronika", instance="a", link="east"}', values: '1x30'}
       - {series: 'kronika_mirror_late_records{job="kronika", instance="b", link="east"}', values: '0x30'}
     alert_rule_test:

@@ -374,6 +374,7 @@ class Mirror(AlertTest):
         for topic in ("trimmed", "remade"):
             source.command("topic", "create", topic, "-p", "1")
             source.command("topic", "produce", topic, stdin="copied\n")
+        source.command("group", "reset-offsets", "readers", "--topic", "trimmed", "--to-earliest")
         self.mirror("create", "--source", f"127.0.0.1:{source.port(0)}")
         self.await_sample("sum(kronika_mirror_copied_records_total) >= 2")
         self.mirror("pause")
@@ -389,8 +390,10 @@ class Mirror(AlertTest):
         self.await_sample("kronika_mirror_lag_seconds > 50")
         self.await_sample('ALERTS{kind="mirror_failing"}')
         self.expect("KronikaMirrorLag")
+        self.expect("KronikaMirrorOffsetsHeld")
         self.mirror("failover", "--yes")
         self.expect_none("KronikaMirrorLag")
+        self.expect_none("KronikaMirrorOffsetsHeld")
         source.start()
         source.command("topic", "produce", "trimmed", stdin="late\n")
         self.expect("KronikaMirrorLateRecords", 1)

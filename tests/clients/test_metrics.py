@@ -62,7 +62,7 @@ class Metrics(MonitoredTest):
             if line.startswith("# TYPE"):
                 name, kind = line.split()[2:]
                 if name.startswith("kronika_mirror_"):  # they have no samples without a link
-                    served.add((name + "{link}", kind))
+                    served.add((name + ("{link,waits_for}" if name.endswith("_held_seconds") else "{link}"), kind))
                 if name == "kronika_schema_validation_records_total":  # nor this without a topic that validates
                     served.add((name + "{topic,result}", kind))
             elif not line.startswith("#"):

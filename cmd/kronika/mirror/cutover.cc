@@ -144,7 +144,8 @@ Result<int> PromoteLink(const Invocation& call) {
                                          .topics = call.arguments.List("--topic"),
                                          .dry_run = call.dry_run,
                                          .quiet_ms = static_cast<std::int32_t>(*quiet_ms),
-                                         .timeout_ms = static_cast<std::int32_t>(wait_ms)};
+                                         .timeout_ms = static_cast<std::int32_t>(wait_ms),
+                                         .accept_loss = call.arguments.Has("--accept-loss")};
   KRONIKA_ASSIGN(const auto response,
                  call.admin.Call<broker::PromotionResponse>("POST /v1/mirror/promote",
                                                             broker::WritePayload(request)));
@@ -192,7 +193,12 @@ Result<int> FailOverLink(const Invocation& call) {
   cutover.changed = !cutover.topics.empty() || EndsLink(call, link);
   const KnownLag lag = cutover.changed ? LagOf(selected) : KnownLag{.records = -1, .age_ms = -1};
   const std::int64_t offsets_age_ms = OffsetsAgeMs(link, report.now_ms);
-  if (cutover.changed) cutover.notes = FailoverNotes(lag, offsets_age_ms);
+  if (cutover.changed) {
+    cutover.notes = FailoverNotes(lag, offsets_age_ms);
+    for (const auto& lines : {ListProblems(link), link.progress.notes}) {
+      for (const std::string& line : lines) cutover.notes.push_back("last known: " + line);
+    }
+  }
   if (cutover.changed && !call.dry_run) {
     const std::string warning = fmt::format(
         "the failover of {} cannot be undone, and records that were not copied stay only in the "

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -45,6 +46,14 @@ class MirrorAdmin {
   Result<typename Request::Response> Inspect(const Request& request) const {
     return Call<typename Request::Response>("POST " + std::string(Request::kPath),
                                             broker::WritePayload(request));
+  }
+  // For a route that earlier releases lack. Empty: this broker does.
+  template <class Request>
+  Result<std::optional<typename Request::Response>> InspectIfKnown(const Request& request) const {
+    auto response = Inspect(request);
+    if (response) return std::optional(std::move(*response));
+    if (response.error().code == ErrorCode::kNotFound) return std::nullopt;
+    return std::unexpected(std::move(response).error());
   }
 
  private:

@@ -111,7 +111,8 @@ CommandList Verbs() {
            kWatchOption}),
       Verb<&PauseLink>("pause", "Stop copying until the link is resumed", {kLinkName}),
       Verb<&ResumeLink>("resume", "Continue copying after a pause", {kLinkName}),
-      Verb<&VerifyLink>("verify", "Compare the mirrored records with those of the source",
+      Verb<&VerifyLink>("verify",
+                        "Compare the mirrored records and settings with those of the source",
                         {kLinkName, kOnlyTopic}),
       Verb<&PromoteLink>(
           "promote", "Make mirrored topics writable, once they have all of the source's records",
@@ -121,6 +122,8 @@ CommandList Verbs() {
             .value = "MS",
             .help = "How long the source's end offsets must stay unchanged",
             .default_value = "2000"},
+           {.name = "--accept-loss",
+            .help = "Promote even if the mirrors lack records that the source has or had"},
            kWait,
            kDryRunOption}),
       Verb<&FailOverLink>("failover",

@@ -239,6 +239,13 @@ std::vector<std::string> ListProblems(const MirrorLinkReport& link) {
   return out;
 }
 
+Table DifferencesTable(const mirror::control::Differences& differences) {
+  Table table({{"KIND", "kind"}, {"EFFECT", "effect"}, {"SUBJECT", "subject"}});
+  for (const auto& [kind, subject] : differences)
+    table.Add({std::string(NameOf(kind)), std::string(NameOf(EffectOf(kind))), subject});
+  return table;
+}
+
 std::string StatusText(const broker::MirrorReport& report, bool with_partitions) {
   if (report.links.empty()) return "There are no mirror links.\n";
   std::string out;

@@ -7,6 +7,7 @@
 
 #include "broker/mirror/report.h"
 #include "cmd/cli/terminal/output.h"
+#include "cmd/services/mirror/control/differences.h"
 
 namespace kronika::cmd::mirrors {
 
@@ -31,6 +32,9 @@ std::int64_t OffsetsAgeMs(const broker::MirrorLinkReport& link, std::int64_t now
 
 // All that needs an operator, with one line for all partitions that have the same problem.
 std::vector<std::string> ListProblems(const broker::MirrorLinkReport& link);
+
+// For JSON: the kind, effect and subject of each.
+Table DifferencesTable(const mirror::control::Differences& differences);
 
 std::string StatusText(const broker::MirrorReport& report, bool with_partitions);
 std::string StatusJson(const broker::MirrorReport& report);

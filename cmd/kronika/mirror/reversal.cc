@@ -1,10 +1,12 @@
 // `kronika mirror reverse`: gathers the facts for reversal_plan.h, and carries out its plan.
 #include <fmt/format.h>
 
+#include <span>
 #include <utility>
 
 #include "base/plural.h"
 #include "base/text/name_list.h"
+#include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/terminal/question.h"
 #include "cmd/kronika/mirror/invocation.h"
 #include "cmd/kronika/mirror/report_view.h"
@@ -37,6 +39,49 @@ Status ReadOldEnds(const MirrorAdmin& old, const broker::MirrorLinkReport& link,
     for (const auto& each : found) facts.old_topics[each.name] = each;
   }
   return {};
+}
+
+Result<MarkerRanges> ReadMarkers(const MirrorAdmin& cluster,
+                                 const std::vector<broker::LateRecords>& tails) {
+  MarkerRanges out;
+  for (std::span left(tails); !left.empty();) {
+    const auto asked = left.first(std::min(left.size(), kRequestTopicsMax));
+    left = left.subspan(asked.size());
+    KRONIKA_ASSIGN(
+        const auto found,
+        cluster.InspectIfKnown(mirror::inspect::MarkersRequest{{asked.begin(), asked.end()}}));
+    if (!found) break;
+    for (const auto& each : *found) out[{each.topic, each.partition}] = each;
+  }
+  return out;
+}
+
+// What still differs once the link back has caught up.
+struct Remainder {
+  mirror::control::Differences differences;
+  std::vector<std::string> notes;
+};
+
+Result<Remainder> CompareForReversal(const MirrorAdmin& old, const ReversalPlan& plan) {
+  KRONIKA_ASSIGN(auto compared, old.InspectIfKnown(mirror::inspect::CompareRequest{
+                                    .link = plan.link, .reverses = true}));
+  KRONIKA_ASSIGN(const auto adopts,
+                 old.InspectIfKnown(mirror::inspect::AdoptRequest{.dry_run = true}));
+  Remainder out;
+  if (compared) {
+    out = {KeepRemaining(plan, std::move(compared->differences)), std::move(compared->problems)};
+  } else {
+    out.notes.emplace_back("the old source's release cannot compare the clusters");
+  }
+  if (!adopts.value_or(false) && (plan.link.copies_acls || plan.link.copies_quotas)) {
+    out.notes.emplace_back(
+        "the old source is below metadata version 17, so the link will not remove or change the "
+        "ACLs and quotas that it has now");
+  }
+  for (const auto& lines : {DescribeDifferences(out.differences, mirror::control::Effect::kBlocks),
+                            DescribeLastingDifferences(out.differences)})
+    out.notes.insert(out.notes.end(), lines.begin(), lines.end());
+  return out;
 }
 
 Status CheckWayBack(const MirrorAdmin& old, const metadata::MirrorLink& link) {
@@ -78,6 +123,7 @@ Status CarryOutReversal(const MirrorAdmin& old, const ReversalPlan& plan) {
   }
   if (!records.empty()) KRONIKA_TRY(old.Change(records));
   for (const auto& keep : plan.kept) KRONIKA_TRY(old.Inspect(keep));
+  KRONIKA_TRY(old.InspectIfKnown(mirror::inspect::AdoptRequest{.link = link}));
   return old.Change({metadata::MirrorLinkPaused{.link = link, .paused = false}});
 }
 
@@ -93,12 +139,14 @@ std::string ReversalWarning(const ReversalFacts& facts, const ReversalPlan& plan
          FirstNames(names);
 }
 
-void PrintReversal(const Invocation& call, const ReversalPlan& plan, bool changed) {
+void PrintReversal(const Invocation& call, const ReversalPlan& plan, const Remainder& remainder,
+                   bool changed) {
   if (ForPeople(call.format)) {
     Table table({{"TOPIC"}, {"COPY"}, {"KEPT-AS"}});
     for (const std::string& name : plan.continued) table.Add({name, "new records", ""});
     for (const auto& [name, kept_as] : plan.copied_anew) table.Add({name, "all records", kept_as});
     Print(call.format, table);
+    for (const std::string& note : remainder.notes) PrintLine("note: " + Printable(note));
     if (!changed) return PrintLine(fmt::format("Link {} is already reversed.", call.name));
     if (call.dry_run) return PrintLine(fmt::format("Would reverse link {}.", call.name));
     return PrintLine(
@@ -117,6 +165,8 @@ void PrintReversal(const Invocation& call, const ReversalPlan& plan, bool change
     json.EndObject();
   }
   json.EndArray();
+  AddField(json, "differences", DifferencesTable(remainder.differences));
+  AddList(json, "notes", remainder.notes);
   json.EndObject();
   PrintDocument(call.format, json.Take());
 }
@@ -134,11 +184,18 @@ Result<int> ReverseLink(const Invocation& call) {
   KRONIKA_ASSIGN(facts.old, old->Report(""));
   const auto* forward = facts.current.links.empty() ? nullptr : &facts.current.links.front();
   if (forward != nullptr) KRONIKA_TRY(ReadOldEnds(*old, *forward, facts));
+  const auto tails = FindPossibleMarkers(facts);
+  KRONIKA_ASSIGN(facts.current_markers, ReadMarkers(call.admin, tails));
+  KRONIKA_ASSIGN(facts.old_markers, ReadMarkers(*old, tails));
   KRONIKA_ASSIGN(const auto plan, PlanReversal(facts));
   const bool changes_old =
       plan.link.state == metadata::LinkState::kPaused || !plan.begun.empty() || !plan.kept.empty();
   const bool deletes = forward != nullptr && forward->link.state == metadata::LinkState::kEnded;
-  if (changes_old) KRONIKA_TRY(CheckWayBack(*old, plan.link));
+  Remainder remainder;
+  if (changes_old) {
+    KRONIKA_TRY(CheckWayBack(*old, plan.link));
+    KRONIKA_ASSIGN(remainder, CompareForReversal(*old, plan));
+  }
   Status done;
   if (changes_old && !call.dry_run) {
     if (!WarnAndAsk(ReversalWarning(facts, plan), call.arguments.Has("--yes")))
@@ -150,7 +207,7 @@ Result<int> ReverseLink(const Invocation& call) {
   if (!done)
     return Fail(done.error().code,
                 done.error().Describe() + "; repeat the command to complete the reversal");
-  PrintReversal(call, plan, changes_old || deletes);
+  PrintReversal(call, plan, remainder, changes_old || deletes);
   return kExitOk;
 }
 

@@ -32,15 +32,37 @@ void KeepTail(const std::string& name, const Uuid& id, ReversalPlan& plan) {
   plan.copied_anew[name] = plan.kept.back().new_name;
 }
 
+// The end of a mirror writes one marker for each transaction that it aborts.
+std::int64_t EndOfOwnMarkers(const MirrorPartitionReport& partition) {
+  return partition.copied_end + std::ssize(partition.transactions);
+}
+
+// A reversed log counts its lag from its last batch (safety rule M3). So in a compacted topic, a
+// marker that was written long after the switch would hide missed tombstones.
+bool HaveEquivalentMarkers(const ReversalFacts& facts, const MarkerRanges::key_type& partition) {
+  constexpr std::int64_t kDelaysPerRetention = 10;
+  const auto current = facts.current_markers.find(partition);
+  const auto old = facts.old_markers.find(partition);
+  if (current == facts.current_markers.end() || old == facts.old_markers.end()) return false;
+  const std::optional<std::int64_t> retention_ms = current->second.delete_retention_ms;
+  return !retention_ms || old->second.written_at_ms - current->second.written_at_ms <=
+                              *retention_ms / kDelaysPerRetention;
+}
+
 // Whether the old topic has exactly the records that were copied from it.
-bool EndsWithTheCopy(const mirror::inspect::LocalTopic& old, const MirrorTopicReport& topic) {
+bool EndsWithTheCopy(const ReversalFacts& facts, const mirror::inspect::LocalTopic& old,
+                     const MirrorTopicReport& topic) {
   if (old.id != topic.mirror.source_topic || old.ends.size() > topic.partitions.size())
     return false;
   if (HasStop(topic, broker::MirrorStop::kDiverged) ||
       HasStop(topic, broker::MirrorStop::kLocalTail))
     return false;
   for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
-    if (topic.partitions[i].copied_end != (i < old.ends.size() ? old.ends[i] : 0)) return false;
+    const std::int64_t end = i < old.ends.size() ? old.ends[i] : 0;
+    const bool has_markers =
+        HaveEquivalentMarkers(facts, {topic.name, static_cast<std::int32_t>(i)});
+    const MirrorPartitionReport& partition = topic.partitions[i];
+    if (end != (has_markers ? EndOfOwnMarkers(partition) : partition.copied_end)) return false;
   }
   return true;
 }
@@ -87,7 +109,7 @@ void PlanTopic(const ReversalFacts& facts, const MirrorTopicReport& topic, Rever
     return;
   }
   const mirror::inspect::LocalTopic& old = found->second;
-  if (!EndsWithTheCopy(old, topic)) return KeepTail(old.name, old.id, plan);
+  if (!EndsWithTheCopy(facts, old, topic)) return KeepTail(old.name, old.id, plan);
   std::int32_t epoch = 0;
   for (const auto& partition : topic.partitions) epoch = std::max(epoch, partition.leader_epoch);
   const Term floor{static_cast<std::uint64_t>(epoch) + metadata::kMirrorEpochDistance};
@@ -162,6 +184,35 @@ metadata::MirrorLink NewLinkBack(const ReversalFacts& facts,
 }
 
 }  // namespace
+
+std::vector<broker::LateRecords> FindPossibleMarkers(const ReversalFacts& facts) {
+  std::vector<broker::LateRecords> out;
+  for (const MirrorLinkReport& forward : facts.current.links) {
+    for (const MirrorTopicReport& topic : forward.topics) {
+      const auto old = facts.old_topics.find(topic.name);
+      if (old == facts.old_topics.end()) continue;
+      const std::vector<std::int64_t>& ends = old->second.ends;
+      for (std::size_t i = 0; i < std::min(ends.size(), topic.partitions.size()); ++i) {
+        const MirrorPartitionReport& each = topic.partitions[i];
+        if (each.ended && ends[i] > each.copied_end && ends[i] == EndOfOwnMarkers(each))
+          out.push_back({topic.name, static_cast<std::int32_t>(i), each.copied_end, ends[i]});
+      }
+    }
+  }
+  return out;
+}
+
+mirror::control::Differences KeepRemaining(const ReversalPlan& plan,
+                                           mirror::control::Differences differences) {
+  using mirror::control::Effect;
+  std::erase_if(differences, [&](const mirror::control::Difference& each) {
+    if (each.kind == mirror::control::DifferenceKind::kNameTaken)
+      return std::ranges::binary_search(plan.continued, each.subject) ||
+             plan.copied_anew.contains(each.subject);
+    return EffectOf(each.kind) != Effect::kStays && EffectOf(each.kind) != Effect::kLeftOut;
+  });
+  return differences;
+}
 
 Result<ReversalPlan> PlanReversal(const ReversalFacts& facts) {
   ReversalPlan plan;

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/mirror/report.h"
@@ -13,10 +14,16 @@
 
 namespace kronika::cmd::mirrors {
 
+// By topic and partition.
+using MarkerRanges = std::map<std::pair<std::string, std::int32_t>, mirror::inspect::MarkerRange>;
+
 struct ReversalFacts {
   broker::MirrorReport current = {};  // only the link to reverse; none after a completed reversal
   broker::MirrorReport old = {};      // all links of the old source
   std::map<std::string, mirror::inspect::LocalTopic> old_topics = {};
+  // Those among FindPossibleMarkers() that hold only abort markers, in each cluster.
+  MarkerRanges current_markers = {};
+  MarkerRanges old_markers = {};
   metadata::MirrorLink wanted = {};  // the name, addresses and profile of the link back
 };
 
@@ -31,6 +38,14 @@ struct ReversalPlan {
   std::map<std::string, std::string> copied_anew = {};  // with the name that this run keeps it as
 };
 
+// The old logs' tails that may be abort markers for the transactions that the end of the mirror
+// aborted too. Both logs then have equivalent batches at these offsets.
+std::vector<broker::LateRecords> FindPossibleMarkers(const ReversalFacts& facts);
+
 Result<ReversalPlan> PlanReversal(const ReversalFacts& facts);
+
+// Of the differences between the clusters, those that the plan and the link back do not remove.
+mirror::control::Differences KeepRemaining(const ReversalPlan& plan,
+                                           mirror::control::Differences differences);
 
 }  // namespace kronika::cmd::mirrors

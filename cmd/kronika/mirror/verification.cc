@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/plural.h"
+#include "cmd/cli/terminal/printable.h"
 #include "cmd/kronika/mirror/invocation.h"
 #include "cmd/kronika/mirror/report_view.h"
 #include "cmd/services/mirror/inspect_compare.h"
@@ -56,6 +57,34 @@ Status SupersedeByLaterKeys(const VerifyCall& step, const Uuid& topic,
     }
   }
   return {};
+}
+
+// The comparison of all but the records.
+struct OtherFindings {
+  mirror::control::Differences differences;
+  std::vector<std::string> problems;  // each makes the mirror differ
+  std::vector<std::string> notes;
+};
+
+Result<OtherFindings> CompareOthers(const Invocation& call, const metadata::MirrorLink& link) {
+  using mirror::control::Effect;
+  KRONIKA_ASSIGN(auto response, call.admin.InspectIfKnown(inspect::CompareRequest{
+                                    .link = link, .topics = call.arguments.List("--topic")}));
+  if (!response) return OtherFindings{.notes = {"this broker's release compares only records"}};
+  OtherFindings out{.differences = response->differences, .notes = std::move(response->problems)};
+  // A new topic takes a moment to appear, like a new record.
+  mirror::control::Differences new_topics;
+  mirror::control::Differences others;
+  for (const auto& each : out.differences)
+    (each.kind == mirror::control::DifferenceKind::kTopicMissing ? new_topics : others)
+        .push_back(each);
+  std::ranges::move(DescribeDifferences(new_topics, Effect::kBlocks),
+                    std::back_inserter(out.notes));
+  for (const Effect effect : {Effect::kBlocks, Effect::kLoses})
+    std::ranges::move(DescribeDifferences(others, effect), std::back_inserter(out.problems));
+  for (const Effect effect : {Effect::kPending, Effect::kStays, Effect::kLeftOut})
+    std::ranges::move(DescribeDifferences(others, effect), std::back_inserter(out.notes));
+  return out;
 }
 
 }  // namespace
@@ -112,11 +141,15 @@ Result<int> VerifyLink(const Invocation& call) {
       differences.Add(
           {topic.name, std::to_string(number), std::to_string(first.offset), first.text});
   }
+  KRONIKA_ASSIGN(const auto others, CompareOthers(call, link.link));
+  const bool equal = differences.empty() && others.problems.empty();
   if (ForPeople(call.format)) {
     if (!differences.empty()) Print(call.format, differences);
+    for (const std::string& note : others.notes) PrintLine("note: " + Printable(note));
+    for (const std::string& text : others.problems) PrintLine("problem: " + Printable(text));
     PrintLine(fmt::format("Compared {} in {}: {}.", Plural(records, "record"),
                           Plural(partitions, "partition"),
-                          differences.empty() ? "no differences" : "the mirror differs"));
+                          equal ? "no differences" : "the mirror differs"));
   } else {
     kafka::JsonText json;
     json.BeginObject();
@@ -124,10 +157,13 @@ Result<int> VerifyLink(const Invocation& call) {
     AddField(json, "partitions", partitions);
     AddField(json, "records", records);
     AddField(json, "differences", differences);
+    AddField(json, "other_differences", DifferencesTable(others.differences));
+    AddList(json, "problems", others.problems);
+    AddList(json, "notes", others.notes);
     json.EndObject();
     PrintDocument(call.format, json.Take());
   }
-  return differences.empty() ? kExitOk : kExitUnhealthy;
+  return equal ? kExitOk : kExitUnhealthy;
 }
 
 }  // namespace kronika::cmd::mirrors

@@ -13,6 +13,7 @@
 #include "cmd/services/backup/migration/carried_configs.h"
 #include "cmd/services/backup/migration/source_check.h"
 #include "cmd/services/backup/survey.h"
+#include "cmd/services/mirror/control/topic_relation.h"
 #include "cmd/services/mirror/inspect_jobs.h"
 #include "cmd/services/mirror/source_profile.h"
 #include "metadata/configs/schemas_topic.h"
@@ -44,7 +45,7 @@ bool LacksOperation(std::int32_t authorized, metadata::Operation operation) {
 // Returns the selected topics whose configs can be read.
 Result<std::vector<std::string>> CheckTopics(client::Cluster& source,
                                              const metadata::MirrorLink& link, CheckResponse& out) {
-  KRONIKA_ASSIGN(const auto selects, metadata::CompileMirrorFilter(link.topics));
+  KRONIKA_ASSIGN(const auto selects, control::CompileTopicSelection(link.topics));
   kafka::MetadataRequest request;
   request.topics = std::nullopt;
   request.allow_auto_topic_creation = false;
@@ -52,11 +53,17 @@ Result<std::vector<std::string>> CheckTopics(client::Cluster& source,
   KRONIKA_ASSIGN(const auto response, source.CallAny(request));
   std::vector<std::string> readable;
   std::vector<std::string> without_id;
+  control::Differences left_out;
   for (const auto& topic : response.topics) {
     const std::string name = topic.name.value_or("");
     if (name == metadata::kSchemasTopic && !selects(name))
       out.notes.push_back(backup::SchemasLeftOutText());
-    if (topic.is_internal || name.starts_with("__") || !selects(name)) continue;
+    if (topic.is_internal || control::IsBrokerTopic(name)) continue;
+    if (!selects(name)) {
+      if (name.starts_with("__"))
+        left_out.push_back({control::DifferenceKind::kReservedTopicLeftOut, name});
+      continue;
+    }
     out.topics.push_back(name);
     if (topic.topic_id.IsZero()) without_id.push_back(name);
     if (LacksOperation(topic.topic_authorized_operations, metadata::Operation::kRead))
@@ -68,6 +75,7 @@ Result<std::vector<std::string>> CheckTopics(client::Cluster& source,
     }
   }
   std::ranges::sort(out.topics);
+  std::ranges::move(control::DescribeLastingDifferences(left_out), std::back_inserter(out.notes));
   if (!without_id.empty()) {
     out.refusals.push_back(fmt::format(
         "the source reports no topic id for {}; upgrade it, and its inter.broker.protocol.version, "
@@ -227,7 +235,7 @@ std::vector<std::string> FindNameConflicts(const metadata::Image& image,
     if (other->name == link.name || other->source_cluster != link.source_cluster ||
         other->state == metadata::LinkState::kEnded)
       return;
-    const auto selects = metadata::CompileMirrorFilter(other->topics);
+    const auto selects = control::CompileTopicSelection(other->topics);
     for (const std::string& name : unused) {
       if (selects && (*selects)(name) && !std::ranges::binary_search(other->ended_topics, name))
         by_cause["are already selected by link " + other->name].push_back(name);

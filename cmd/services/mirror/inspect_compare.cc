@@ -13,6 +13,8 @@ std::uint64_t HashOrZero(const std::optional<Bytes>& bytes) {
 std::string_view DescribeMismatch(const RecordDigest& source, const RecordDigest& copy) {
   if (source.marker != copy.marker) return "only one cluster has a transaction marker here";
   if (source.key != copy.key) return "the keys differ";
+  // A marker's key says commit or abort. Each cluster writes its own aborts in a planned switch.
+  if (source.marker) return "";
   if (source.value != copy.value) return "the values differ";
   if (source.headers != copy.headers) return "the headers differ";
   return source.timestamp != copy.timestamp ? "the timestamps differ" : "";

@@ -3,9 +3,11 @@
 // On a thread of InspectService; blocks. Nothing is written to a source.
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include "cmd/client/net/cluster.h"
+#include "cmd/services/mirror/control/session.h"
 #include "cmd/services/mirror/inspect_messages.h"
 #include "metadata/configs/topic_configs.h"
 #include "metadata/image/image.h"
@@ -17,6 +19,9 @@ struct JobContext {
   metadata::ConfigMap topic_defaults;
   std::string profiles_dir;
   client::ClientOptions local;  // reaches this cluster with the caller's permissions
+  client::ClientOptions own;    // reaches it in the cluster's own name, to read what a link reads
+  metadata::Caller caller;
+  std::shared_ptr<control::Target> target;
 };
 
 // After kUnavailable or kNotLeader, the request is worth repeating.
@@ -24,6 +29,9 @@ Result<CheckResponse> RunJob(const JobContext& context, const CheckRequest& requ
 Result<VerifyRequest::Response> RunJob(const JobContext& context, const VerifyRequest& request);
 Result<EndsRequest::Response> RunJob(const JobContext& context, const EndsRequest& request);
 Result<bool> RunJob(const JobContext& context, const KeepRequest& request);
+Result<MarkersRequest::Response> RunJob(const JobContext& context, const MarkersRequest& request);
+Result<CompareResponse> RunJob(const JobContext& context, const CompareRequest& request);
+Result<bool> RunJob(const JobContext& context, const AdoptRequest& request);
 
 // Why `link` cannot mirror these topics into the cluster of `image`. Pure.
 std::vector<std::string> FindNameConflicts(const metadata::Image& image,

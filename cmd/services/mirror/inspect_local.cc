@@ -2,6 +2,7 @@
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/admin/topic_changes.h"
+#include "cmd/services/mirror/control/late_records.h"
 #include "cmd/services/mirror/inspect_jobs.h"
 
 namespace kronika::mirror::inspect {
@@ -21,6 +22,32 @@ Result<EndsRequest::Response> RunJob(const JobContext& context, const EndsReques
     for (const auto& [partition, end] : ends) {
       out.back().ends.push_back(end);
       if (stable[partition] < end) out.back().open_transaction = true;
+    }
+  }
+  return out;
+}
+
+Result<MarkersRequest::Response> RunJob(const JobContext& context, const MarkersRequest& request) {
+  client::Cluster local(context.own);
+  std::vector<MarkerRange> out;
+  client::TopicInfo topic;
+  for (const broker::LateRecords& tail : request.tails) {
+    const metadata::TopicPtr stored = context.image->FindTopic(tail.topic);
+    if (!stored) continue;
+    if (topic.name != tail.topic) {
+      KRONIKA_ASSIGN(topic, local.DescribeTopic(tail.topic));
+    }
+    const control::AbortMarkers markers = control::ReadAbortMarkers(local, topic, tail);
+    if (markers.end >= tail.to) {
+      out.push_back({tail.topic, tail.partition, markers.written_at_ms});
+      const auto settings = metadata::ResolveSettings(*stored, context.topic_defaults);
+      if (settings.compacts) out.back().delete_retention_ms = settings.delete_retention_ms;
+    } else if (!markers.ends_in_other) {
+      // Retention may have deleted the range, which then proves nothing.
+      KRONIKA_ASSIGN(auto starts, client::ListOffsets(local, tail.topic, client::kStartOfLog,
+                                                      local.RequestDeadline()));
+      if (starts[tail.partition] <= markers.end)
+        return Fail(ErrorCode::kUnavailable, "cannot read the end of topic " + tail.topic);
     }
   }
   return out;

@@ -10,6 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/mirror/report.h"
+#include "cmd/services/mirror/control/differences.h"
 #include "metadata/image/mirror.h"
 
 namespace kronika::mirror::inspect {
@@ -37,6 +39,28 @@ struct CheckRequest {
   bool access_only = false;        // only the source's identity and the permissions there
   static void Fields(auto& io, auto& self) {
     io(self.link, self.access_only);
+    io.IgnoreRest();
+  }
+};
+
+struct CompareResponse {
+  control::Differences differences = {};
+  std::vector<std::string> problems = {};  // the parts that could not be compared
+  static void Fields(auto& io, auto& self) {
+    io(self.differences, self.problems);
+    io.IgnoreRest();
+  }
+};
+
+// Compares all but the records (control/comparison.h). Brokers before 0.5.0 lack this route.
+struct CompareRequest {
+  using Response = CompareResponse;
+  static constexpr std::string_view kPath = "/v1/mirror/inspect/compare";
+  metadata::MirrorLink link = {};        // with a zero id, it does not exist yet
+  std::vector<std::string> topics = {};  // empty: all, and the link's settings
+  bool reverses = false;
+  static void Fields(auto& io, auto& self) {
+    io(self.link, self.topics, self.reverses);
     io.IgnoreRest();
   }
 };
@@ -113,6 +137,42 @@ struct EndsRequest {
   std::vector<std::string> topics = {};
   static void Fields(auto& io, auto& self) {
     io(self.topics);
+    io.IgnoreRest();
+  }
+};
+
+// A range of a log that holds only abort markers.
+struct MarkerRange {
+  std::string topic = {};
+  std::int32_t partition = 0;
+  std::int64_t written_at_ms = 0;
+  std::optional<std::int64_t> delete_retention_ms = {};  // of a compacted topic
+  static void Fields(auto& io, auto& self) {
+    io(self.topic, self.partition, self.written_at_ms, self.delete_retention_ms);
+  }
+};
+
+// Asks which ranges of this cluster's logs hold only abort markers. Brokers before 0.5.0 lack this
+// route.
+struct MarkersRequest {
+  using Response = std::vector<MarkerRange>;
+  static constexpr std::string_view kPath = "/v1/mirror/inspect/markers";
+  std::vector<broker::LateRecords> tails = {};
+  static void Fields(auto& io, auto& self) {
+    io(self.tails);
+    io.IgnoreRest();
+  }
+};
+
+// Makes a link the owner of the ACLs and quotas that both clusters have. Brokers before 0.5.0 lack
+// this route.
+struct AdoptRequest {
+  using Response = bool;  // false: the metadata version is too low
+  static constexpr std::string_view kPath = "/v1/mirror/inspect/adopt";
+  Uuid link = {};
+  bool dry_run = false;  // only checks the metadata version
+  static void Fields(auto& io, auto& self) {
+    io(self.link, self.dry_run);
     io.IgnoreRest();
   }
 };

@@ -7,6 +7,7 @@
 #include "broker/node/broker.h"
 #include "broker/rpc/payload_fields.h"
 #include "cmd/services/mirror/inspect_jobs.h"
+#include "cmd/services/mirror/link_target.h"
 #include "metadata/configs/live_configs.h"
 
 namespace kronika::mirror {
@@ -14,9 +15,11 @@ namespace inspect {
 namespace {
 
 constexpr std::array kApis = {
-    kafka::ApiKey::kApiVersions,  kafka::ApiKey::kMetadata,
-    kafka::ApiKey::kListOffsets,  kafka::ApiKey::kFetch,
-    kafka::ApiKey::kDeleteTopics, kafka::ApiKey::kIncrementalAlterConfigs};
+    kafka::ApiKey::kApiVersions,     kafka::ApiKey::kMetadata,
+    kafka::ApiKey::kListOffsets,     kafka::ApiKey::kFetch,
+    kafka::ApiKey::kDeleteTopics,    kafka::ApiKey::kIncrementalAlterConfigs,
+    kafka::ApiKey::kFindCoordinator, kafka::ApiKey::kListGroups,
+    kafka::ApiKey::kOffsetFetch,     kafka::ApiKey::kDescribeShareGroupOffsets};
 constexpr host::ServiceSpec kSpec{.name = "mirror-inspect", .threads = 2, .apis = kApis};
 constexpr std::size_t kJobsMax = 8;
 
@@ -62,7 +65,12 @@ broker::admin::HttpAnswer InspectService::StartJob(const broker::admin::HttpRequ
         .topic_defaults =
             metadata::TopicDefaultsInForce(*image, config.self.broker, config.topic_defaults),
         .profiles_dir = parts_.profiles_dir,
-        .local = {.brokers = {listener.address}, .relay = RelayAs(caller, listener.name)}};
+        .local = {.brokers = {listener.address}, .relay = RelayAs(caller, listener.name)},
+        .own = {.brokers = {listener.address},
+                .relay = RelayAs(metadata::TheCluster(), listener.name)},
+        .caller = caller,
+        .target =
+            std::make_shared<LinkTarget>(parts_.broker, bridge(), LinkTarget::Role::kAnyBroker)};
     waiting_[++last_job_] = std::move(tell);
     Submit(
         [context = std::move(context), body] { return inspect::Respond<Request>(context, body); },
@@ -81,6 +89,9 @@ std::optional<broker::admin::HttpAnswer> InspectService::Answer(
   if (path == inspect::VerifyRequest::kPath) return StartJob<inspect::VerifyRequest>(request);
   if (path == inspect::EndsRequest::kPath) return StartJob<inspect::EndsRequest>(request);
   if (path == inspect::KeepRequest::kPath) return StartJob<inspect::KeepRequest>(request);
+  if (path == inspect::MarkersRequest::kPath) return StartJob<inspect::MarkersRequest>(request);
+  if (path == inspect::CompareRequest::kPath) return StartJob<inspect::CompareRequest>(request);
+  if (path == inspect::AdoptRequest::kPath) return StartJob<inspect::AdoptRequest>(request);
   return std::nullopt;
 }
 

@@ -4,12 +4,14 @@
 #include <array>
 #include <utility>
 
-#include "broker/controller/admin.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/node/broker.h"
 #include "broker/rpc/peer_calls.h"
 #include "cmd/services/mirror/control/promotion.h"
+#include "cmd/services/mirror/link_target.h"
 #include "cmd/services/mirror/source_profile.h"
+#include "metadata/controller/mirror_changes.h"
+#include "metadata/image/format_version.h"
 
 namespace kronika::mirror {
 namespace {
@@ -17,7 +19,10 @@ namespace {
 constexpr std::array kLinkApis = {kafka::ApiKey::kApiVersions,
                                   kafka::ApiKey::kMetadata,
                                   kafka::ApiKey::kFindCoordinator,
+                                  kafka::ApiKey::kListGroups,
+                                  kafka::ApiKey::kOffsetFetch,
                                   kafka::ApiKey::kOffsetCommit,
+                                  kafka::ApiKey::kDescribeShareGroupOffsets,
                                   kafka::ApiKey::kAlterShareGroupOffsets,
                                   kafka::ApiKey::kIncrementalAlterConfigs,
                                   kafka::ApiKey::kDescribeTransactions,
@@ -28,14 +33,8 @@ constexpr Duration kLinkPoll = std::chrono::milliseconds(500);
 constexpr Duration kRoundInterval = std::chrono::seconds(2);
 constexpr int kPausePerRound = 4;
 constexpr Duration kPauseAfterProblemMax = std::chrono::seconds(10);
-constexpr Duration kLinkChangeTime = std::chrono::seconds(10);
 constexpr Duration kPromotionGrace = std::chrono::seconds(15);
 constexpr std::int32_t kPromotionTimeoutMsMax = 600'000;
-
-Status CheckControlsLinks(const broker::Broker& broker) {
-  if (broker.ControllerId() == broker.config().self.broker) return {};
-  return Fail(ErrorCode::kUnavailable, "the controller has changed; retry");
-}
 
 std::vector<std::string> ShortenLinkTexts(std::vector<std::string> texts, std::size_t count_max) {
   if (texts.size() <= count_max) return texts;
@@ -57,52 +56,6 @@ broker::admin::HttpAnswer PromotionAnswer(const Result<Slice>& response) {
   return {.status = status, .body = response.error().Describe() + "\n"};
 }
 
-// The broker, for a job's thread. Code on the loop owns its arguments, as it may outlive a call.
-class LinkTarget final : public control::Target {
- public:
-  LinkTarget(broker::Broker& broker, host::LoopBridge bridge)
-      : broker_(broker), bridge_(std::move(bridge)) {}
-
-  Result<metadata::ImagePtr> Image() override {
-    return OnLoop<metadata::ImagePtr>([](broker::Broker& here, auto done) { done(here.Image()); });
-  }
-  Result<broker::MirrorLinkReport> Gather(const std::string& link) override {
-    const auto gather = [link](broker::Broker& here, auto done) {
-      here.mirrors()->Gather(link, std::move(done));
-    };
-    KRONIKA_ASSIGN(auto report, OnLoop<broker::MirrorReport>(gather));
-    if (report.links.empty()) return Fail(ErrorCode::kNotFound, "the mirror link was deleted");
-    return std::move(report.links.front());
-  }
-  Status Change(const metadata::Caller& caller, const metadata::Records& records) override {
-    return OnLoop<void>([caller, records](broker::Broker& here, auto done) {
-      broker::ChangeMirrors(here.admin(), caller, records, here.loop().Now() + kLinkChangeTime,
-                            std::move(done));
-    });
-  }
-  Result<std::vector<std::string>> Follow(
-      const Uuid& link, const std::vector<broker::FollowedTopic>& topics) override {
-    return OnLoop<std::vector<std::string>>([link, topics](broker::Broker& here, auto done) {
-      broker::FollowTopics(here.admin(), link, topics, here.loop().Now() + kLinkChangeTime,
-                           std::move(done));
-    });
-  }
-
- private:
-  template <class T>
-  Result<T> OnLoop(auto begin) {
-    auto run = [here = &broker_, begin = std::move(begin)](Done<T> done) {
-      if (const Status controls = CheckControlsLinks(*here); !controls)
-        return done(std::unexpected(controls.error()));
-      begin(*here, std::move(done));
-    };
-    return bridge_.Call<T>(std::move(run), client::Now() + 2 * kLinkChangeTime);
-  }
-
-  broker::Broker& broker_;
-  const host::LoopBridge bridge_;
-};
-
 }  // namespace
 
 // One link's connections and memory; used by one job at a time.
@@ -112,7 +65,7 @@ class LinkService::Worker {
          const Uuid& link)
       : profiles_dir_(parts.profiles_dir),
         id_(link),
-        target_(parts.broker, bridge),
+        target_(parts.broker, bridge, LinkTarget::Role::kController),
         local_(std::move(local)) {}
 
   broker::LinkProgress RunRound() {
@@ -135,9 +88,10 @@ class LinkService::Worker {
     }
     // Any election can spoil one round.
     if (!std::exchange(had_problems_, !problems.empty())) problems.clear();
-    broker::LinkProgress out = rounds_.progress();
-    out.problems = ShortenLinkTexts(std::move(problems), kTextsMax);
-    out.notes = ShortenLinkTexts(std::move(notes), kTextsMax);
+    broker::LinkProgress out = rounds_.Progress(client::WallMilliseconds());
+    std::ranges::move(ShortenLinkTexts(std::move(problems), kTextsMax),
+                      std::back_inserter(out.problems));
+    std::ranges::move(ShortenLinkTexts(std::move(notes), kTextsMax), std::back_inserter(out.notes));
     return out;
   }
 
@@ -274,6 +228,13 @@ void LinkService::Forward(Order order, Callback<Slice> done) {
   const BrokerId controller = parts_.broker.ControllerId();
   if (controller == kNoBroker)
     return done(Fail(ErrorCode::kUnavailable, "the cluster has no controller; retry"));
+  if (order.request.accept_loss &&
+      !NeedsFormatVersion(*parts_.broker.Image(), metadata::kVersionOfMirrorComparisons)) {
+    return done(Fail(ErrorCode::kUnsupported,
+                     fmt::format("below metadata version {}, --accept-loss needs --admin of the "
+                                 "controller, which is broker {}",
+                                 metadata::kVersionOfMirrorComparisons, controller.value)));
+  }
   const Duration timeout = std::chrono::milliseconds(order.request.timeout_ms) + kPromotionGrace;
   broker::rpc::PromoteMirror::Send(parts_.broker.groups().calls(), controller,
                                    broker::ToPayload(order), timeout, std::move(done));

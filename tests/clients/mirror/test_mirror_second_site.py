@@ -114,7 +114,7 @@ class SecondSite(MirrorTest):
         end = end_of(self.source, topic)
         self.source.command("txn", "abort", topic)
         self.wait(lambda: end_of(self.source, topic) > end, "the marker is written")
-        self.assertEqual([topic], [each["topic"] for each in self.reverse()["copied_anew"]])
+        self.assertEqual([topic], self.reverse()["continued"])
 
     @long_form
     def test_reverse_copies_only_what_is_new(self):

@@ -158,6 +158,17 @@ TEST(MirrorVerification, CompactedLogsMustAgreeOnTheLatestRecordOfEachKey) {
   EXPECT_EQ(DiffersAt("a1 b1 a2", "a9 b1 a2", true), 0);
 }
 
+TEST(MirrorVerification, MarkersMustAgreeOnlyOnTheOutcome) {
+  const inspect::RecordDigest abort{.timestamp = 1, .key = 1, .value = 1, .marker = true};
+  inspect::RecordDigest other{.timestamp = 2, .key = 1, .value = 2, .marker = true};
+  inspect::VerifiedRange out;
+  inspect::CompareRecords({&abort, 1}, {&other, 1}, /*compacted=*/false, out);
+  EXPECT_FALSE(out.difference);
+  other.key = 2;
+  inspect::CompareRecords({&abort, 1}, {&other, 1}, /*compacted=*/false, out);
+  EXPECT_TRUE(out.difference);
+}
+
 TEST(MirrorVerification, APartitionWithoutALeaderDoesNotPass) {
   EXPECT_FALSE(VerifyTopic(ReportOf(1, {}).links[0].topics[0], {}));
 }
@@ -214,6 +225,29 @@ TEST_F(MirrorReversal, AnyOtherTopicIsKeptUnderANewName) {
     EXPECT_TRUE(Plan().begun.empty());
     EXPECT_EQ(Plan().kept.at(0).new_name, "a.b.tail-" + old.id.ToString().substr(0, 8));
   }
+}
+
+TEST_F(MirrorReversal, ATailOfTheSameAbortMarkersContinues) {
+  facts_.old_topics["a.b"].ends = {11};
+  EXPECT_TRUE(FindPossibleMarkers(facts_).empty()) << "the copy has a record at offset 10";
+  forward().topics[0].partitions[0].transactions = {{9, 4}};
+  ASSERT_EQ(FindPossibleMarkers(facts_).size(), 1U);
+  facts_.current_markers[{"a.b", 0}] = {.written_at_ms = 0, .delete_retention_ms = 1000};
+  EXPECT_EQ(Plan().kept.size(), 1U) << "it may be a commit marker";
+  facts_.old_markers[{"a.b", 0}] = {.written_at_ms = 101};
+  EXPECT_EQ(Plan().kept.size(), 1U) << "it would hide missed tombstones";
+  facts_.old_markers[{"a.b", 0}] = {.written_at_ms = 100};
+  EXPECT_EQ(Plan().begun.at(0).mirror.begins_at, std::vector<std::int64_t>{11});
+  facts_.old_topics["a.b"].ends = {12};
+  EXPECT_EQ(Plan().kept.size(), 1U);
+}
+
+TEST_F(MirrorReversal, OnlyWhatTheLinkBackLeavesIsNamed) {
+  using enum mirror::control::DifferenceKind;
+  const mirror::control::Differences remaining = {{kNameTaken, "c"}, {kAclOnlyHere, "acl"}};
+  auto all = remaining;
+  all.insert(all.end(), {{kNameTaken, "a.b"}, {kTopicMissing, "d"}, {kSettingPending, "quota"}});
+  EXPECT_EQ(KeepRemaining(Plan(), all), remaining);
 }
 
 TEST_F(MirrorReversal, AnOpenTransactionIsRefusedUnlessItWasCopied) {

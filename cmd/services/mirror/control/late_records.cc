@@ -1,6 +1,7 @@
 // See late_records.h.
 #include "cmd/services/mirror/control/late_records.h"
 
+#include "cmd/services/mirror/control/topic_relation.h"
 #include "proto/kafka/fetch.h"
 #include "wal/marker.h"
 
@@ -11,53 +12,57 @@ namespace {
 constexpr std::size_t kLatePartitionsMax = 1000;  // that are reported
 constexpr std::int32_t kTailBytesMax = 16 << 10;
 
-// A reversal raises the old source's epochs this far above ours.
-bool MirrorsUs(const client::TopicInfo& original, const metadata::TopicMirror& mirror) {
-  return std::ranges::any_of(original.partitions, [&](const auto& each) {
-    return std::cmp_greater_equal(each.leader_epoch,
-                                  mirror.epoch_floor.value + metadata::kMirrorEpochDistance);
-  });
-}
-
-// The offset behind the abort markers that `batches` has from `offset` on.
-std::int64_t SkipAbortMarkers(Bytes batches, std::int64_t offset) {
-  for (;; ++offset) {
+// Extends `known` by the abort markers with which `batches` begins.
+void SkipAbortMarkers(Bytes batches, AbortMarkers& known) {
+  for (;; ++known.end) {
     const auto header = wal::ParseBatchHeader(batches);
-    if (!header || header->total_bytes > batches.size() || header->base_offset != offset ||
+    if (!header || header->total_bytes > batches.size() || header->base_offset != known.end ||
         !header->control())
-      return offset;
+      return;
     const auto marker = wal::ParseMarker(batches.first(header->total_bytes), *header);
-    if (!marker || marker->commit) return offset;
+    if (!marker || marker->commit) return;
+    known.written_at_ms = header->max_timestamp;
     batches = batches.subspan(header->total_bytes);
   }
 }
 
 }  // namespace
 
-bool LateRecordWatch::IsLate(Session& session, const client::TopicInfo& original,
-                             const broker::LateRecords& tail) {
-  Examined& known =
-      examined_.try_emplace({tail.topic, tail.partition}, Examined{tail.from}).first->second;
-  const client::PartitionInfo* partition = original.Find(tail.partition);
-  while (!known.late && known.markers_end < tail.to && partition != nullptr) {
+AbortMarkers ReadAbortMarkers(client::Cluster& cluster, const client::TopicInfo& topic,
+                              const broker::LateRecords& tail) {
+  AbortMarkers known{.end = tail.from};
+  const client::PartitionInfo* partition = topic.Find(tail.partition);
+  while (!known.ends_in_other && known.end < tail.to && partition != nullptr) {
     kafka::FetchRequest request;
     request.topics.emplace_back().topic = tail.topic;
     request.topics.back().partitions.push_back({.partition = tail.partition,
-                                                .fetch_offset = known.markers_end,
+                                                .fetch_offset = known.end,
                                                 .partition_max_bytes = kTailBytesMax});
-    const auto response = session.source.CallAt(partition->leader, request, {11, 12});
+    const auto response = cluster.CallAt(partition->leader, request, {11, 12});
     if (!response || response->responses.empty() || response->responses.front().partitions.empty())
       break;
     const auto& records = response->responses.front().partitions.front().records;
     const Slice batches = records ? Flatten(*records) : Slice();
     if (batches.empty()) break;
-    const std::int64_t end = SkipAbortMarkers(batches.bytes(), known.markers_end);
-    known = {.markers_end = end, .late = end == known.markers_end};
+    const std::int64_t before = known.end;
+    SkipAbortMarkers(batches.bytes(), known);
+    known.ends_in_other = known.end == before;
   }
-  return known.markers_end < tail.to;
+  return known;
 }
 
-Status LateRecordWatch::Update(Session& session, const metadata::Image& image,
+bool LateRecordWatch::IsLate(Session& session, const client::TopicInfo& original,
+                             const broker::LateRecords& tail) {
+  AbortMarkers& known =
+      examined_.try_emplace({tail.topic, tail.partition}, AbortMarkers{tail.from}).first->second;
+  if (!known.ends_in_other)
+    known = ReadAbortMarkers(session.source, original,
+                             {tail.topic, tail.partition, known.end, tail.to});
+  return known.end < tail.to;
+}
+
+Status LateRecordWatch::Update(Session& session, const client::ClusterInfo& source,
+                               const metadata::Image& image,
                                std::vector<broker::LateRecords>& late) {
   auto topics = TopicsOfLink(image, session.link.id);
   std::erase_if(topics, [](const auto& topic) { return IsMirroring(*topic); });
@@ -65,7 +70,6 @@ Status LateRecordWatch::Update(Session& session, const metadata::Image& image,
     late.clear();
     return {};
   }
-  KRONIKA_ASSIGN(const auto source, DescribeSource(session));
   const Ends ends = ReadEnds(session, source, topics);
   KRONIKA_ASSIGN(const auto report, session.target.Gather(session.link.name));
   std::map<client::TopicPartition, broker::LateRecords> before;

@@ -8,22 +8,27 @@
 
 namespace kronika::mirror::control {
 
+// A run of abort markers in a log.
+struct AbortMarkers {
+  std::int64_t end = 0;             // the offset behind them
+  bool ends_in_other = false;       // something else is at that offset
+  std::int64_t written_at_ms = -1;  // the timestamp of the last one
+};
+// Those that begin at `tail.from`. It stops once it has reached `tail.to`, or when a fetch fails.
+AbortMarkers ReadAbortMarkers(client::Cluster& cluster, const client::TopicInfo& topic,
+                              const broker::LateRecords& tail);
+
 class LateRecordWatch {
  public:
   // An entry of `late` stays while nothing newer is known of its partition.
-  Status Update(Session& session, const metadata::Image& image,
+  Status Update(Session& session, const client::ClusterInfo& source, const metadata::Image& image,
                 std::vector<broker::LateRecords>& late);
 
  private:
-  struct Examined {
-    std::int64_t markers_end = 0;  // of the abort markers that follow the copy's end
-    bool late = false;             // something else is at that offset
-  };
-
   // A tail that cannot be read counts as late.
   bool IsLate(Session& session, const client::TopicInfo& original, const broker::LateRecords& tail);
 
-  std::map<client::TopicPartition, Examined> examined_;
+  std::map<client::TopicPartition, AbortMarkers> examined_;
 };
 
 }  // namespace kronika::mirror::control

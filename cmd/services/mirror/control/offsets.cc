@@ -5,8 +5,11 @@
 
 #include "base/contains.h"
 #include "base/text/name_list.h"
+#include "broker/model/mirrored_commit.h"
 #include "cmd/client/share_groups.h"
+#include "cmd/services/mirror/control/topic_relation.h"
 #include "cmd/services/mirror/control/topics.h"
+#include "metadata/controller/mirror_changes.h"
 #include "proto/kafka/offset_commit.h"
 #include "proto/kafka/offset_fetch.h"
 
@@ -17,22 +20,22 @@ namespace {
 using client::CommittedOffsets;
 using kafka::KafkaError;
 
+constexpr const char* kOffsetsTopicName = "__consumer_offsets";
 constexpr std::size_t kCommitBytesMax = 128 << 10;
 constexpr std::size_t kOffsetRecordOverhead = 96;
 constexpr kafka::VersionRange kMirroredCommitVersions{8, 9};
 
 // The groups of a partition that is between two leaders would be missing without an error.
-Result<std::vector<client::ListedGroup>> ListEveryGroup(client::Cluster& source) {
-  const std::string topic = "__consumer_offsets";
-  const auto before = source.DescribeTopic(topic);
-  auto groups = client::ListGroups(source, {});
+Result<std::vector<client::ListedGroup>> ListEveryGroup(client::Cluster& cluster) {
+  const auto before = cluster.DescribeTopic(kOffsetsTopicName);
+  auto groups = client::ListGroups(cluster, {});
   if (!groups || !before) return groups;  // the topic is missing, or the link may not describe it
-  KRONIKA_ASSIGN(const auto after, source.DescribeTopic(topic));
+  KRONIKA_ASSIGN(const auto after, cluster.DescribeTopic(kOffsetsTopicName));
   const auto steady = [](const auto& one, const auto& other) {
     return one.leader >= 0 && one.leader == other.leader && one.leader_epoch == other.leader_epoch;
   };
   if (std::ranges::equal(before->partitions, after.partitions, steady)) return groups;
-  return Fail(ErrorCode::kUnavailable, "some groups have no coordinator at the source");
+  return Fail(ErrorCode::kUnavailable, "some groups have no coordinator");
 }
 
 void AddFetchedGroups(const kafka::OffsetFetchResponse& response, GroupOffsets& out) {
@@ -52,7 +55,7 @@ void AddFetchedGroups(const kafka::OffsetFetchResponse& response, GroupOffsets& 
 }
 
 // Reads many consumer groups with each request. Those with any error are left out.
-GroupOffsets FetchInBatches(client::Cluster& source,
+GroupOffsets FetchInBatches(client::Cluster& cluster,
                             const std::vector<client::ListedGroup>& groups) {
   constexpr std::size_t kGroupsPerFetch = 50;
   constexpr kafka::VersionRange kManyGroupsVersions{8, 9};
@@ -69,7 +72,7 @@ GroupOffsets FetchInBatches(client::Cluster& source,
         request.groups.emplace_back().group_id = name;
         request.groups.back().topics.reset();
       }
-      KRONIKA_ASSIGN(const auto response, source.CallAt(each.first, request, kManyGroupsVersions));
+      KRONIKA_ASSIGN(const auto response, cluster.CallAt(each.first, request, kManyGroupsVersions));
       AddFetchedGroups(response, out);
       return {};
     };
@@ -152,33 +155,63 @@ Status WriteChanges(Target& target, client::Cluster& local, const SourceGroup& g
   return {};
 }
 
-}  // namespace
-
-Result<GroupOffsets> ReadGroupOffsets(Session& session) {
-  GroupOffsets out;
+Result<ListedOffsets> ReadOffsetsOf(Session& session, client::Cluster& cluster) {
+  ListedOffsets out;
   if (!session.link.copies_offsets) return out;
-  client::Cluster& source = session.source;
   KRONIKA_ASSIGN(const auto selects, CompileMirrorFilter(session.link.groups));
-  KRONIKA_ASSIGN(const auto selects_topic, CompileMirrorFilter(session.link.topics));
-  KRONIKA_ASSIGN(auto groups, ListEveryGroup(source));
-  std::erase_if(groups, [&](const auto& each) { return !selects(each.group); });
-  GroupOffsets fetched = FetchInBatches(source, groups);
+  KRONIKA_ASSIGN(const auto selects_topic, CompileTopicSelection(session.link.topics));
+  KRONIKA_ASSIGN(const auto listed, ListEveryGroup(cluster));
+  std::vector<client::ListedGroup> groups;
+  for (const client::ListedGroup& each : listed)
+    selects(each.group) ? groups.push_back(each) : out.not_selected.push_back(each.group);
+  GroupOffsets fetched = FetchInBatches(cluster, groups);
   const auto is_needed = [&](const client::TopicPartition& where) {
     return selects_topic(where.topic);
   };
   for (const client::ListedGroup& each : groups) {
-    if (out.insert(fetched.extract({each.group, each.kind()})).inserted) continue;
-    client::Coordinator coordinator(source, each.group);
-    auto offsets = FetchGroupOffsets(coordinator, each.kind(), source.RequestDeadline(), is_needed);
+    if (out.groups.insert(fetched.extract({each.group, each.kind()})).inserted) continue;
+    client::Coordinator coordinator(cluster, each.group);
+    auto offsets =
+        FetchGroupOffsets(coordinator, each.kind(), cluster.RequestDeadline(), is_needed);
     if (offsets) {
-      out[{each.group, each.kind()}] = std::move(*offsets);
+      out.groups[{each.group, each.kind()}] = std::move(*offsets);
     } else if (client::IsDenied(offsets)) {
       session.NoteFailure("read group offsets at the source", std::unexpected(offsets.error()));
+      out.denied.insert(each.group);
     } else if (client::KafkaErrorOf(offsets.error()) != KafkaError::kGroupIdNotFound) {
       return std::unexpected(offsets.error());
     }
   }
   return out;
+}
+
+// A listing hides the groups that the link may not describe, so each is asked for by name.
+Result<GroupOffsets> ConfirmMissingAtSource(client::Cluster& source, GroupOffsets groups) {
+  // Looking for a coordinator would create this topic.
+  const auto offsets_topic = source.DescribeTopic(kOffsetsTopicName);
+  if (!offsets_topic && offsets_topic.error().code == ErrorCode::kNotFound) return groups;
+  for (auto& [group, offsets] : groups) {
+    client::Coordinator coordinator(source, group.first);
+    const auto theirs = client::FetchCommitted(coordinator, {}, source.RequestDeadline());
+    if (theirs) {
+      std::erase_if(offsets, [&](const auto& each) { return theirs->contains(each.first); });
+    } else if (client::IsDenied(theirs)) {
+      offsets.clear();
+    } else if (client::KafkaErrorOf(theirs.error()) != KafkaError::kGroupIdNotFound) {
+      return std::unexpected(theirs.error());
+    }
+  }
+  return groups;
+}
+
+}  // namespace
+
+Result<ListedOffsets> ReadGroupOffsets(Session& session) {
+  return ReadOffsetsOf(session, session.source);
+}
+
+Result<ListedOffsets> ReadLocalOffsets(Session& session) {
+  return ReadOffsetsOf(session, session.local);
 }
 
 void KeepOffsetsOf(const Ends& ends, GroupOffsets& groups) {
@@ -244,27 +277,32 @@ Status ReserveGroups(Session& session, GroupOffsets groups, GroupOffsets& writte
   for (auto& [group, offsets] : groups) {
     if (group.second == client::GroupKind::kShare) offsets.clear();
     for (const auto& [where, offset] : written[group]) offsets.erase(where);
-    for (auto& [where, offset] : offsets) offset = {.offset = -1};
+    for (auto& [where, offset] : offsets) offset = {.offset = broker::kReserveOffset};
   }
   KRONIKA_TRY(WriteGroupOffsets(session, groups, written));
   return {};
 }
 
-std::vector<std::string> FindPartitionsBehind(
-    const broker::MirrorLinkReport& report, const Ends& ends,
-    std::int64_t broker::MirrorPartitionReport::* position) {
-  std::vector<std::string> out;
-  for (const broker::MirrorTopicReport& topic : report.topics) {
-    const auto found = ends.find(topic.name);
-    if (found == ends.end() || topic.mirror.state != metadata::MirrorState::kMirroring) continue;
-    for (std::size_t at = 0; at < found->second.size(); ++at) {
-      // A stopped partition may have other records at these offsets.
-      if (at >= topic.partitions.size() || topic.partitions[at].*position < found->second[at] ||
-          topic.partitions[at].stop != broker::MirrorStop::kNone)
-        out.push_back(fmt::format("{}-{}", topic.name, at));
-    }
+Status RemoveCopiedOffsets(Session& session, const GroupOffsets& only_here) {
+  KRONIKA_ASSIGN(const auto image, session.target.Image());
+  GroupOffsets groups = only_here;
+  std::erase_if(groups,
+                [](const auto& each) { return each.first.second == client::GroupKind::kShare; });
+  if (groups.empty() || image->format_version < metadata::kVersionOfMirrorComparisons) return {};
+  KRONIKA_ASSIGN(groups, ConfirmMissingAtSource(session.source, std::move(groups)));
+  // The offsets of a deleted topic are gone at the source too, but its copy still needs them.
+  KRONIKA_ASSIGN(const auto source, DescribeSource(session));
+  for (auto& [group, offsets] : groups) {
+    std::erase_if(offsets, [&](const auto& each) {
+      const metadata::TopicPtr topic = image->FindTopic(each.first.topic);
+      return !topic || FindOriginal(source, *topic) == nullptr;
+    });
+    for (auto& [where, offset] : offsets) offset = {.offset = broker::kRemoveCopiedOffset};
+    CommittedOffsets removed;
+    const Status done = WriteChanges(session.target, session.local, group, offsets, removed);
+    if (!done && !IsInUseHere(done.error())) return done;
   }
-  return out;
+  return {};
 }
 
 }  // namespace kronika::mirror::control

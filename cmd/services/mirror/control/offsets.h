@@ -1,6 +1,9 @@
-// Copies the committed offsets of consumer groups and the start offsets of share groups. The
-// callers decide when they may count (safety rule M5).
+// Copies the committed offsets of consumer groups and the start offsets of share groups, and
+// removes copies that the source no longer has. The callers decide when offsets may count (safety
+// rule M5).
 #pragma once
+
+#include <set>
 
 #include "cmd/client/consumer_groups.h"
 #include "cmd/services/mirror/control/source_reads.h"
@@ -10,8 +13,16 @@ namespace kronika::mirror::control {
 using SourceGroup = std::pair<std::string, client::GroupKind>;
 using GroupOffsets = std::map<SourceGroup, client::CommittedOffsets>;
 
-// Of all groups that the link selects, or an error. One that it may not read is a problem.
-Result<GroupOffsets> ReadGroupOffsets(Session& session);
+// One cluster's groups.
+struct ListedOffsets {
+  GroupOffsets groups = {};  // that the link selects
+  std::vector<std::string> not_selected = {};
+  std::set<std::string> denied = {};  // selected, but the link may not read them
+};
+// Of all groups at the source, or an error. One that the link may not read is a problem.
+Result<ListedOffsets> ReadGroupOffsets(Session& session);
+// The same for this cluster.
+Result<ListedOffsets> ReadLocalOffsets(Session& session);
 // Keeps the offsets of these partitions, and the groups that have any.
 void KeepOffsetsOf(const Ends& ends, GroupOffsets& groups);
 
@@ -24,9 +35,8 @@ Result<std::int64_t> WriteGroupOffsets(Session& session, const GroupOffsets& gro
 // auto.offset.reset. It commits offset -1, which never replaces an offset that the group has here.
 Status ReserveGroups(Session& session, GroupOffsets groups, GroupOffsets& written);
 
-// The mirroring partitions whose `position` has not reached their end.
-std::vector<std::string> FindPartitionsBehind(
-    const broker::MirrorLinkReport& report, const Ends& ends,
-    std::int64_t broker::MirrorPartitionReport::* position);
+// Removes those of `only_here` that a link has copied, once the source has confirmed for each group
+// that it lacks them. It does nothing for share groups, and below metadata version 17.
+Status RemoveCopiedOffsets(Session& session, const GroupOffsets& only_here);
 
 }  // namespace kronika::mirror::control

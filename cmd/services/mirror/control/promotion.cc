@@ -46,9 +46,10 @@ class Preparation {
     }
     KRONIKA_ASSIGN(ends_, ReadAllEnds());
     const client::Moment quiet_until = client::Now() + client::Milliseconds(request_.quiet_ms);
+    settings_ = ReadSettings(session_);
     if (!request_.dry_run) {
       session_.NoteFailure("copy topic configs", CopyTopicConfigs(session_, source, topics_));
-      CopySettings(session_, rounds.group_configs());
+      CopySettings(session_, settings_, rounds.group_configs());
     }
     if (const auto colliding = FindCollidingProducers(session_, source, topics_)) {
       out.forgotten_producers.assign(colliding->begin(), colliding->end());
@@ -93,30 +94,29 @@ class Preparation {
                                              "); if it is lost, run `kronika mirror failover`");
   }
 
-  Status CheckSameTopics(const client::ClusterInfo& source) {
-    std::vector<std::string> names;
-    for (const metadata::TopicPtr& topic : topics_) {
-      if (FindOriginal(source, *topic) == nullptr) names.push_back(topic->name);
-    }
-    if (!names.empty())
-      return Refuse("the source has deleted or recreated " + FirstNames(names) +
-                    "; end these mirrors with `kronika mirror failover --topic`");
-    if (!whole_link()) return {};
-    KRONIKA_ASSIGN(const auto image, session_.target.Image());
-    KRONIKA_ASSIGN(const auto missing, FindMissingTopics(session_.link, source, *image));
-    for (const broker::FollowedTopic& topic : missing) names.push_back(topic.name);
-    if (names.empty()) return {};
-    return Refuse(
-        "not all partitions of " + FirstNames(names) +
-        " are mirrored; see `kronika mirror status`, or name the other topics with --topic");
+  // With the source as it was last described. The result borrows `image`.
+  Sides SidesWith(const metadata::Image& image) const {
+    return {.link = session_.link,
+            .source = source_,
+            .image = image,
+            .only = {request_.topics.begin(), request_.topics.end()}};
+  }
+
+  static Result<Differences> CompareOrRefuse(const Sides& sides) {
+    KRONIKA_ASSIGN(auto differences, Compare(sides));
+    const auto obstacles = DescribeDifferences(differences, Effect::kBlocks);
+    if (!obstacles.empty()) KRONIKA_TRY(Refuse(obstacles.front()));
+    return differences;
   }
 
   // An election at the source is waited for.
   Result<Ends> ReadAllEnds() {
     for (;;) {
-      KRONIKA_ASSIGN(const auto source, Describe());
-      KRONIKA_TRY(CheckSameTopics(source));
-      Ends ends = ReadEnds(session_, source, topics_);
+      KRONIKA_ASSIGN(source_, Describe());
+      KRONIKA_ASSIGN(const auto image, session_.target.Image());
+      KRONIKA_ASSIGN(const auto differences, CompareOrRefuse(SidesWith(*image)));
+      if (caught_up_) KRONIKA_TRY(CheckLosses(differences));
+      Ends ends = ReadEnds(session_, source_, topics_);
       const Status known = CheckAllKnown(ends);
       if (known) return ends;
       if (client::Now() >= deadline_) return std::unexpected(known.error());
@@ -139,44 +139,59 @@ class Preparation {
                   " at the source; stop them or close its client listener, then retry");
   }
 
-  Status CheckCopyIsSound(const broker::MirrorLinkReport& report) const {
-    for (const broker::MirrorTopicReport& topic : report.topics) {
-      const auto ends = ends_.find(topic.name);
-      if (ends == ends_.end()) continue;
-      for (std::size_t at = 0; at < std::min(topic.partitions.size(), ends->second.size()); ++at) {
-        const broker::MirrorPartitionReport& each = topic.partitions[at];
-        if (each.stop != broker::MirrorStop::kNone) {
-          return Refuse(
-              fmt::format("the mirror of {}-{} has stopped ({}); end it with `kronika mirror "
-                          "failover --topic`, or save the records that the source lacks and "
-                          "delete the topic here to copy it again",
-                          topic.name, at, each.problem));
-        }
-        if (each.copied_end > ends->second[at]) {
-          return Refuse(
-              fmt::format("the copy of {}-{} ends at {}, beyond the source's end {}; producers "
-                          "still write there, or the source has lost records",
-                          topic.name, at, each.copied_end, ends->second[at]));
-        }
-      }
-    }
-    return {};
+  Status CheckLosses(const Differences& differences) const {
+    const auto losses = DescribeDifferences(differences, Effect::kLoses);
+    if (losses.empty() || request_.accept_loss) return {};
+    return Refuse(fmt::format("{}; to promote without these records, pass --accept-loss",
+                              fmt::join(losses, "; also, ")));
   }
 
-  // Stable offsets do not count here: the end aborts what is open.
+  // Stable offsets do not count here: the end aborts what is open. Losses are judged only at the
+  // end, so that one refusal has them all.
   Status AwaitCopy() {
     for (;;) {
-      KRONIKA_ASSIGN(const auto report, session_.target.Gather(session_.link.name));
-      KRONIKA_TRY(CheckCopyIsSound(report));
-      const auto behind =
-          FindPartitionsBehind(report, ends_, &broker::MirrorPartitionReport::copied_end);
-      if (behind.empty()) return {};
+      KRONIKA_ASSIGN(copy_, session_.target.Gather(session_.link.name));
+      KRONIKA_ASSIGN(const auto image, session_.target.Image());
+      Sides sides = SidesWith(*image);
+      sides.copy = &copy_;
+      sides.ends = &ends_;
+      KRONIKA_ASSIGN(const auto differences, CompareOrRefuse(sides));
+      const auto behind = DescribeDifferences(differences, Effect::kPending);
+      caught_up_ = behind.empty();
+      if (caught_up_) return CheckLosses(differences);
       if (client::Now() >= deadline_)
-        return Refuse(
-            "the copy of " + FirstNames(behind) +
-            " has not caught up in time; retry when `kronika mirror status` shows no lag");
+        return Refuse(behind.front() + " in time; retry when `kronika mirror status` shows no lag");
       KRONIKA_TRY(Pause());
     }
+  }
+
+  // Removes the copies of offsets that the source has deleted, and notes every difference that will
+  // outlast the promotion.
+  Status SettleDifferences(Rounds& rounds, const ListedOffsets& offsets) {
+    KRONIKA_ASSIGN(const auto image, session_.target.Image());
+    Sides sides = SidesWith(*image);
+    sides.copy = &copy_;
+    sides.settings = &settings_;
+    sides.source_offsets = &offsets;
+    sides.offset_metadata_max = session_.target.OffsetMetadataMax();
+    auto local = ReadLocalOffsets(session_);
+    sides.local_offsets = session_.ValueOrProblem("compare group offsets", local);
+    if (const auto stale = FindOffsetsOnlyHere(sides); !stale.empty() && !request_.dry_run) {
+      rounds.ForgetOffsets();
+      session_.NoteFailure("remove group offsets", RemoveCopiedOffsets(session_, stale));
+      local = ReadLocalOffsets(session_);
+      sides.local_offsets = session_.ValueOrProblem("compare group offsets", local);
+    }
+    KRONIKA_ASSIGN(auto differences, CompareOrRefuse(sides));
+    // The offsets are written next. A dry run has not copied the settings.
+    std::erase_if(differences, [&](const Difference& each) {
+      return EffectOf(each.kind) == Effect::kPending &&
+             (request_.dry_run || each.kind != DifferenceKind::kSettingPending);
+    });
+    for (const Effect effect : {Effect::kLoses, Effect::kPending, Effect::kStays, Effect::kLeftOut})
+      std::ranges::move(DescribeDifferences(differences, effect),
+                        std::back_inserter(session_.notes));
+    return {};
   }
 
   Status MoveClients(Rounds& rounds, broker::PromotionResponse& out) {
@@ -186,12 +201,13 @@ class Preparation {
     SourceTransactions open;
     std::ranges::copy_if(ids, std::back_inserter(open), is_open);
     std::erase_if(ids, is_open);
-    const std::size_t problems = session_.problems.size();
-    KRONIKA_ASSIGN(auto groups, ReadGroupOffsets(session_));
-    if (session_.problems.size() > problems)
+    KRONIKA_ASSIGN(auto offsets, ReadGroupOffsets(session_));
+    if (!offsets.denied.empty())
       return Refuse(
           "some groups would lose their offsets; allow the link to DESCRIBE them at the source");
     KRONIKA_TRY(CheckEndsUnchanged());
+    KRONIKA_TRY(SettleDifferences(rounds, offsets));
+    GroupOffsets& groups = offsets.groups;
     KRONIKA_TRY(NoteWaitingGroups(groups));
     KeepOffsetsOf(ends_, groups);
     out.groups = std::ssize(groups);
@@ -254,6 +270,10 @@ class Preparation {
   const client::Moment deadline_;
   std::vector<metadata::TopicPtr> topics_;
   Ends ends_;
+  client::ClusterInfo source_;
+  SourceSettings settings_;
+  broker::MirrorLinkReport copy_;
+  bool caught_up_ = false;
 };
 
 }  // namespace

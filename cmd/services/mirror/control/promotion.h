@@ -4,7 +4,8 @@
 //     ─▶ ends ─▶ write offsets and ids ─▶ ends ─▶ MirrorEnded
 //
 // All readings of the source's ends must agree. Only the last step decides: after a crash or a
-// refusal before it, the topics are still mirrors. A dry run writes nothing.
+// refusal before it, the topics are still mirrors. A dry run makes the same comparisons
+// (comparison.h), and writes nothing.
 #pragma once
 
 #include "broker/mirror/promotion.h"

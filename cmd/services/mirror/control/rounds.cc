@@ -1,6 +1,9 @@
 // See rounds.h.
 #include "cmd/services/mirror/control/rounds.h"
 
+#include <iterator>
+#include <ranges>
+
 #include "cmd/services/mirror/control/topics.h"
 
 namespace kronika::mirror::control {
@@ -8,6 +11,7 @@ namespace kronika::mirror::control {
 namespace {
 
 constexpr std::size_t kConfigsPerRound = 500;
+constexpr std::size_t kRemovedGroupsPerRound = 500;
 // Unchanged offsets are written again this often, in case their group was deleted here.
 constexpr std::int64_t kRewriteIntervalMs = 600'000;
 
@@ -15,33 +19,66 @@ constexpr std::int64_t kRewriteIntervalMs = 600'000;
 
 Status Rounds::Run(Session& session) {
   KRONIKA_ASSIGN(const auto image, session.target.Image());
-  if (session.link.state == metadata::LinkState::kActive) KRONIKA_TRY(Copy(session, *image));
-  return late_.Update(session, *image, progress_.late);
+  if (session.link.state == metadata::LinkState::kActive) return Copy(session, *image);
+  SetHolders({}, 0);
+  return Watch(session, *image);
+}
+
+broker::LinkProgress Rounds::Progress(std::int64_t now_ms) const {
+  broker::LinkProgress out = progress_;
+  if (out.hold) {
+    const bool overdue = now_ms - out.hold->since_ms >= kOffsetsHoldMaxMs;
+    (overdue ? out.problems : out.notes).push_back(DescribeHold(holders_, overdue));
+  }
+  Differences shown = differences_;
+  // The attempt to mirror such a topic reports the cause.
+  std::erase_if(shown, [](const Difference& each) {
+    return each.kind == DifferenceKind::kTopicMissing || each.kind == DifferenceKind::kNameTaken;
+  });
+  for (const Effect effect : {Effect::kLoses, Effect::kBlocks})
+    std::ranges::move(DescribeDifferences(shown, effect), std::back_inserter(out.problems));
+  std::ranges::move(DescribeLastingDifferences(shown), std::back_inserter(out.notes));
+  return out;
+}
+
+// For a link that is paused or has ended.
+Status Rounds::Watch(Session& session, const metadata::Image& image) {
+  const bool ended = session.link.state == metadata::LinkState::kEnded;
+  if (ended) {
+    std::erase_if(differences_, [](const Difference& each) {
+      return each.kind != DifferenceKind::kRecreatedAfterEnd;
+    });
+  } else if (std::ranges::all_of(TopicsOfLink(image, session.link.id),
+                                 [](const auto& each) { return IsMirroring(*each); })) {
+    progress_.late.clear();
+    return {};
+  }
+  KRONIKA_ASSIGN(const auto source, DescribeSource(session));
+  if (ended) {
+    KRONIKA_ASSIGN(differences_, Compare({.link = session.link, .source = source, .image = image}));
+  }
+  return late_.Update(session, source, image, progress_.late);
 }
 
 Status Rounds::Copy(Session& session, const metadata::Image& image) {
   const auto topics = MirroringTopics(image, session.link.id);
   // This needs no source: after a disaster, the last snapshot is the one that matters.
   if (waiting_) session.NoteFailure("copy group offsets", WriteSnapshotIfCovered(session));
+  if (topics.empty()) SetHolders({}, 0);
   KRONIKA_TRY(DescribeSource(session, std::vector<std::string>{}));
-  std::optional<Snapshot> next;
-  if (!topics.empty() && session.link.copies_offsets) {
-    const std::int64_t now_ms = client::WallMilliseconds();
-    if (auto groups = ReadGroupOffsets(session)) {
-      next = Snapshot{now_ms, std::move(*groups)};
-    } else {
-      session.NoteFailure("read group offsets at the source", std::unexpected(groups.error()));
-    }
-  }
+  const std::int64_t now_ms = client::WallMilliseconds();
+  const auto read = topics.empty() ? ListedOffsets() : ReadGroupOffsets(session);
+  const ListedOffsets* offsets = session.ValueOrProblem("read group offsets at the source", read);
+  if (topics.empty() || !session.link.copies_offsets) offsets = nullptr;
   // Topics come after the offsets, since a group may have produced to a new one.
   KRONIKA_ASSIGN(const auto source, DescribeSource(session));
   const Status followed = FollowSourceTopics(session, source);
   session.NoteFailure("follow the source's topics", followed);
-  if (next && followed && !waiting_)
-    session.NoteFailure("copy group offsets", CompleteSnapshot(session, source, *next));
-  if (next)
-    session.NoteFailure("reserve groups",
-                        ReserveGroups(session, std::move(next->groups), written_));
+  if (offsets != nullptr && followed && !waiting_)
+    session.NoteFailure("copy group offsets",
+                        CompleteSnapshot(session, source, {now_ms, offsets->groups}));
+  if (offsets != nullptr)
+    session.NoteFailure("reserve groups", ReserveGroups(session, offsets->groups, written_));
 
   if (configs_from_ >= topics.size()) configs_from_ = 0;
   const auto due = std::span(topics).subspan(
@@ -49,22 +86,86 @@ Status Rounds::Copy(Session& session, const metadata::Image& image) {
   configs_from_ += due.size();
   session.NoteFailure("copy topic configs",
                       CopyTopicConfigs(session, source, {due.begin(), due.end()}));
-  CopySettings(session, group_configs_);
+  const SourceSettings settings = ReadSettings(session);
+  CopySettings(session, settings, group_configs_);
+  session.NoteFailure("compare the clusters", CompareAfterCopy(session, source, settings, offsets));
   if (session.problems.empty()) progress_.synced_at_ms = client::WallMilliseconds();
+  return late_.Update(session, source, image, progress_.late);
+}
+
+// The partitions are left to `status`, which has their present state.
+Status Rounds::CompareAfterCopy(Session& session, const client::ClusterInfo& source,
+                                const SourceSettings& settings, const ListedOffsets* offsets) {
+  KRONIKA_ASSIGN(const auto image, session.target.Image());
+  Sides sides{.link = session.link,
+              .source = source,
+              .image = *image,
+              .settings = &settings,
+              .source_offsets = offsets,
+              .offset_metadata_max = session.target.OffsetMetadataMax()};
+  auto local = offsets != nullptr ? ReadLocalOffsets(session) : ListedOffsets();
+  sides.local_offsets = session.ValueOrProblem("compare group offsets", local);
+  if (local && offsets != nullptr)
+    session.NoteFailure("remove group offsets", RemoveOffsetsOnlyHere(session, sides, *local));
+  KRONIKA_ASSIGN(differences_, Compare(sides));
   return {};
+}
+
+// Takes the offsets that it has tried out of `local`. Those that are still there in the next round
+// were committed here.
+Status Rounds::RemoveOffsetsOnlyHere(Session& session, const Sides& sides, ListedOffsets& local) {
+  GroupOffsets only_here = FindOffsetsOnlyHere(sides);
+  std::erase_if(local_offsets_, [&](const auto& each) { return !only_here.contains(each.first); });
+  GroupOffsets untried;
+  for (auto& [group, offsets] : only_here) {
+    const auto tried = local_offsets_.find(group);
+    const bool is_known =
+        tried != local_offsets_.end() &&
+        std::ranges::equal(std::views::keys(tried->second), std::views::keys(offsets));
+    if (!is_known && untried.size() < kRemovedGroupsPerRound) untried[group] = std::move(offsets);
+  }
+  for (const auto& [group, offsets] : untried) {
+    for (const auto& [where, committed] : offsets) {
+      if (written_.contains(group)) written_[group].erase(where);
+      if (waiting_ && waiting_->groups.contains(group)) waiting_->groups[group].erase(where);
+    }
+  }
+  KRONIKA_TRY(RemoveCopiedOffsets(session, untried));
+  for (auto& [group, offsets] : untried) {
+    for (const auto& [where, committed] : offsets) local.groups[group].erase(where);
+    local_offsets_[group] = std::move(offsets);
+  }
+  return {};
+}
+
+// A hold lasts from `since_ms` until it has no holders.
+void Rounds::SetHolders(std::vector<Holder> holders, std::int64_t since_ms) {
+  holders_ = std::move(holders);
+  if (holders_.empty()) return progress_.hold.reset();
+  const client::TopicPartition& first = holders_.front().where;
+  progress_.hold = {progress_.hold ? progress_.hold->since_ms : since_ms, first.topic,
+                    first.partition};
 }
 
 Status Rounds::CompleteSnapshot(Session& session, const client::ClusterInfo& source,
                                 Snapshot snapshot) {
   KRONIKA_ASSIGN(const auto image, session.target.Image());
   const auto topics = MirroringTopics(*image, session.link.id);
-  if (!snapshot.groups.empty()) snapshot.ends = ReadEnds(session, source, topics);
+  if (!snapshot.groups.empty()) {
+    // A group may have produced to the new topic, which is not copied.
+    if (auto recreated = FindRecreatedHolders(source, topics); !recreated.empty()) {
+      SetHolders(std::move(recreated), snapshot.read_at_ms);
+      return {};
+    }
+    snapshot.ends = ReadEnds(session, source, topics);
+  }
   KRONIKA_TRY(CheckAllKnown(snapshot.ends));
   KeepOffsetsOf(snapshot.ends, snapshot.groups);
   std::map<std::string, Uuid> ids;
   for (const metadata::TopicPtr& topic : topics) ids[topic->name] = topic->id;
   if (!std::ranges::includes(ids, topic_ids_) || snapshot.read_at_ms >= rewrite_at_ms_) {
     written_.clear();
+    local_offsets_.clear();
     rewrite_at_ms_ = snapshot.read_at_ms + kRewriteIntervalMs;
   }
   topic_ids_ = std::move(ids);
@@ -75,18 +176,17 @@ Status Rounds::CompleteSnapshot(Session& session, const client::ClusterInfo& sou
 Status Rounds::WriteSnapshotIfCovered(Session& session) {
   if (!waiting_->groups.empty()) {
     KRONIKA_ASSIGN(const auto report, session.target.Gather(session.link.name));
-    const auto is_copied_anew = [&](const broker::MirrorTopicReport& topic) {
-      const auto known = topic_ids_.find(topic.name);
-      return known != topic_ids_.end() && known->second != topic.id;
-    };
-    if (std::ranges::any_of(report.topics, is_copied_anew)) {
+    std::map<std::string, Uuid> ids;
+    for (const broker::MirrorTopicReport& topic : report.topics) ids[topic.name] = topic.id;
+    // A topic was deleted here, to be copied anew.
+    if (!std::ranges::includes(ids, topic_ids_)) {
       ForgetOffsets();
       return {};
     }
-    if (!FindPartitionsBehind(report, waiting_->ends, &broker::MirrorPartitionReport::stable_offset)
-             .empty())
-      return {};
+    SetHolders(FindHolders(report, waiting_->ends), waiting_->read_at_ms);
+    if (progress_.hold) return {};
   }
+  SetHolders({}, 0);
   const Snapshot covered = *std::exchange(waiting_, std::nullopt);
   KRONIKA_ASSIGN(progress_.groups, WriteGroupOffsets(session, covered.groups, written_));
   progress_.offsets_at_ms = covered.read_at_ms;

@@ -4,11 +4,14 @@
 // offsets of all partitions have reached those ends. So the copy has whatever a group had read or
 // produced before it committed. A waiting snapshot is never replaced by a newer one, which a copy
 // with a steady lag would never reach. Each round reserves the groups that are new since then.
+//
+// A round ends with a comparison of both clusters. Its result stays while the source cannot be
+// read, so a failover reports the last known differences.
 #pragma once
 
+#include "cmd/services/mirror/control/comparison.h"
 #include "cmd/services/mirror/control/late_records.h"
-#include "cmd/services/mirror/control/offsets.h"
-#include "cmd/services/mirror/control/settings.h"
+#include "cmd/services/mirror/control/offsets_hold.h"
 
 namespace kronika::mirror::control {
 
@@ -17,8 +20,8 @@ class Rounds {
   // An error means that the source could not be described. Other failures are the session's
   // problems.
   Status Run(Session& session);
-  // Without problems and notes.
-  const broker::LinkProgress& progress() const { return progress_; }
+  // Its problems and notes are the last known differences, and what holds back the offsets.
+  broker::LinkProgress Progress(std::int64_t now_ms) const;
   // Before a promotion writes newer offsets.
   void ForgetOffsets() {
     waiting_.reset();
@@ -34,6 +37,11 @@ class Rounds {
   };
 
   Status Copy(Session& session, const metadata::Image& image);
+  Status Watch(Session& session, const metadata::Image& image);
+  Status CompareAfterCopy(Session& session, const client::ClusterInfo& source,
+                          const SourceSettings& settings, const ListedOffsets* offsets);
+  Status RemoveOffsetsOnlyHere(Session& session, const Sides& sides, ListedOffsets& local);
+  void SetHolders(std::vector<Holder> holders, std::int64_t since_ms);
   Status WriteSnapshotIfCovered(Session& session);
   Status CompleteSnapshot(Session& session, const client::ClusterInfo& source, Snapshot snapshot);
 
@@ -45,6 +53,9 @@ class Rounds {
   std::size_t configs_from_ = 0;           // the first topic whose configs the next round compares
   CopiedGroupConfigs group_configs_;
   LateRecordWatch late_;
+  Differences differences_;
+  std::vector<Holder> holders_;
+  GroupOffsets local_offsets_;  // that only this cluster has, and that are no copies
 };
 
 }  // namespace kronika::mirror::control

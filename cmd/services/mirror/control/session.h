@@ -1,7 +1,7 @@
-// Session: what one round or one promotion of a link works with. The source is the cluster that is
-// copied, and the target is this one.
+// Session: what one round, promotion or comparison of a link works with. The source is the cluster
+// that is copied, and the target is this one.
 //
-// On a thread of the link service, as is everything in this folder; calls block.
+// On a thread of a mirror service, as is everything in this folder; calls block.
 #pragma once
 
 #include <algorithm>
@@ -20,12 +20,15 @@ namespace kronika::mirror::control {
 class Target {
  public:
   virtual ~Target() = default;
-  // Fails once this broker is no longer the controller. Several threads may call it at once.
+  // In a round or a promotion, it fails once this broker is no longer the controller. Several
+  // threads may call it at once.
   virtual Result<metadata::ImagePtr> Image() = 0;
   virtual Result<broker::MirrorLinkReport> Gather(const std::string& link) = 0;
   virtual Status Change(const metadata::Caller& caller, const metadata::Records& records) = 0;
   virtual Result<std::vector<std::string>> Follow(
       const Uuid& link, const std::vector<broker::FollowedTopic>& topics) = 0;
+  // The value of offset.metadata.max.bytes.
+  virtual std::int64_t OffsetMetadataMax() const = 0;
 };
 
 struct Session {
@@ -39,6 +42,12 @@ struct Session {
   // Records a failure that does not keep the other steps from running.
   void NoteFailure(std::string_view step, const Status& done) {
     if (!done) problems.push_back("cannot " + std::string(step) + ": " + done.error().Describe());
+  }
+  // Null after such a failure.
+  template <class T>
+  const T* ValueOrProblem(std::string_view step, const Result<T>& read) {
+    if (!read) NoteFailure(step, std::unexpected(read.error()));
+    return read ? &*read : nullptr;
   }
 };
 

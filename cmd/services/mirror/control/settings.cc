@@ -2,9 +2,7 @@
 #include "cmd/services/mirror/control/settings.h"
 
 #include "base/text/name_list.h"
-#include "cmd/client/admin/access.h"
 #include "cmd/client/admin/configs.h"
-#include "cmd/client/admin/quotas.h"
 #include "metadata/configs/group_configs.h"
 #include "metadata/controller/access_changes.h"
 #include "metadata/controller/alter_quotas.h"
@@ -23,13 +21,13 @@ bool IsUnsupported(const auto& result) {
   return !result && result.error().code == ErrorCode::kUnsupported;
 }
 
-Status CommitInOrder(Session& session, const metadata::Records& records) {
+Status CommitInOrder(Session& session, const metadata::Records& records,
+                     const metadata::Caller& caller = metadata::TheCluster()) {
   if (records.empty()) return {};
   // The listing may have come over a new connection, and so from another cluster.
   KRONIKA_TRY(DescribeSource(session, std::vector<std::string>{}));
-  return InChunks(records, kSettingsPerRequest, [&](const auto& chunk) {
-    return session.target.Change(metadata::TheCluster(), chunk);
-  });
+  return InChunks(records, kSettingsPerRequest,
+                  [&](const auto& chunk) { return session.target.Change(caller, chunk); });
 }
 
 // An ALLOW rule that Kronika would refuse is skipped. Such a DENY rule stops the copy.
@@ -52,14 +50,56 @@ Result<client::Acls> KeepValidAcls(Session& session, const client::Acls& listed)
   return out;
 }
 
-Status CopyAcls(Session& session, const metadata::Image& image) {
+Status ReadAcls(Session& session, SourceSettings& out) {
   const auto listed = client::DescribeAcls(session.source, {});
   if (!listed && client::KafkaErrorOf(listed.error()) == kafka::KafkaError::kSecurityDisabled) {
     session.notes.emplace_back("the source has no authorizer, so no ACLs are copied");
     return {};
   }
   if (!listed) return std::unexpected(listed.error());
-  KRONIKA_ASSIGN(const auto wanted, KeepValidAcls(session, *listed));
+  KRONIKA_ASSIGN(out.acls, KeepValidAcls(session, *listed));
+  return {};
+}
+
+Status ReadQuotas(Session& session, SourceSettings& out) {
+  const auto listed = client::DescribeQuotas(session.source, {});
+  if (!listed) return IsUnsupported(listed) ? Status() : std::unexpected(listed.error());
+  client::Quotas& quotas = out.quotas.emplace();
+  for (const auto& [key, value] : *listed) {
+    if (const Status valid = metadata::CheckQuota({key, value}); !valid) {
+      session.notes.push_back(
+          fmt::format("a quota of {} is skipped: {}", Describe(key.entity), valid.error().text));
+    } else {
+      quotas.emplace(key, value);
+    }
+  }
+  return {};
+}
+
+Status ReadGroupConfigs(Session& session, SourceSettings& out) {
+  auto groups = client::ListGroupsWithConfigs(session.source);
+  if (!groups) return IsUnsupported(groups) ? Status() : std::unexpected(groups.error());
+  KRONIKA_ASSIGN(const auto selects, CompileMirrorFilter(session.link.groups));
+  std::vector<std::string> selected;
+  std::ranges::copy_if(*groups, std::back_inserter(selected), selects);
+  SourceGroupConfigs found;
+  const auto read_chunk = [&](const std::vector<std::string>& chunk) -> Status {
+    KRONIKA_ASSIGN(auto read, ReadConfigs(session, kafka::kGroupResource, chunk));
+    for (const std::string& group : chunk) found.try_emplace(group);
+    for (auto& [group, configs] : read) {
+      std::erase_if(configs.own, [](const auto& each) {
+        return FindConfig(metadata::GroupConfigs(), each.first) == nullptr;
+      });
+      found[group] = std::move(configs.own);
+    }
+    return {};
+  };
+  KRONIKA_TRY(InChunks(selected, kSettingsPerRequest, read_chunk));
+  out.group_configs = std::move(found);
+  return {};
+}
+
+Status CopyAcls(Session& session, const metadata::Image& image, const client::Acls& wanted) {
   if (!wanted.empty() && image.rights != metadata::RightsMode::kEnforce)
     session.notes.emplace_back(
         "the copied ACLs have no effect until you run `kronika rights enforce`");
@@ -80,24 +120,16 @@ Status CopyAcls(Session& session, const metadata::Image& image) {
   return CommitInOrder(session, records);
 }
 
-Status CopyQuotas(Session& session, const metadata::Image& image) {
-  const auto wanted = client::DescribeQuotas(session.source, {});
-  if (!wanted) return IsUnsupported(wanted) ? Status() : std::unexpected(wanted.error());
+Status CopyQuotas(Session& session, const metadata::Image& image, const client::Quotas& wanted) {
   const Uuid link = session.link.id;
   metadata::Records records;
-  for (const auto& [key, value] : *wanted) {
+  for (const auto& [key, value] : wanted) {
     const double* present = image.quotas.Find(key);
-    const Uuid* owner = image.mirrored_quotas.Find(key);
-    if (present != nullptr && (*present == value || owner == nullptr || *owner != link)) continue;
-    if (const Status valid = metadata::CheckQuota({key, value}); !valid) {
-      session.notes.push_back(
-          fmt::format("a quota of {} is skipped: {}", Describe(key.entity), valid.error().text));
-    } else {
+    if (present == nullptr || (*present != value && LinkOwns(image, link, key)))
       records.emplace_back(metadata::MirrorQuotaSet{link, {key, value}});
-    }
   }
   image.mirrored_quotas.ForEach([&](const metadata::QuotaKey& key, const Uuid& owner) {
-    if (owner == link && !wanted->contains(key))
+    if (owner == link && !wanted.contains(key))
       records.emplace_back(metadata::MirrorQuotaSet{link, {key}});
   });
   return CommitInOrder(session, records);
@@ -121,9 +153,6 @@ void NoteMissingUsers(Session& session, const metadata::Image& image) {
 // Only what the source has changed since `copied` is written.
 void CopyConfigsOfGroup(Session& session, const std::string& group, metadata::ConfigMap wanted,
                         metadata::ConfigMap& copied) {
-  std::erase_if(wanted, [](const auto& each) {
-    return FindConfig(metadata::GroupConfigs(), each.first) == nullptr;
-  });
   if (wanted == copied) return;
   std::vector<client::ConfigEdit> edits;
   for (const auto& [name, value] : wanted) edits.push_back({name, value});
@@ -136,35 +165,54 @@ void CopyConfigsOfGroup(Session& session, const std::string& group, metadata::Co
   if (set) copied = std::move(wanted);
 }
 
-Status CopyGroupConfigs(Session& session, CopiedGroupConfigs& copied) {
-  const auto listed = client::ListGroupsWithConfigs(session.source);
-  if (!listed) return IsUnsupported(listed) ? Status() : std::unexpected(listed.error());
-  KRONIKA_ASSIGN(const auto selects, CompileMirrorFilter(session.link.groups));
-  std::erase_if(copied, [](const auto& each) { return each.second.empty(); });
-  for (const std::string& group : *listed) {
-    if (selects(group)) copied.try_emplace(group);
+void CopyGroupConfigs(Session& session, const SourceGroupConfigs& wanted,
+                      CopiedGroupConfigs& copied) {
+  for (auto& [group, configs] : copied) {
+    if (!wanted.contains(group)) CopyConfigsOfGroup(session, group, {}, configs);
   }
-  std::vector<std::string> groups;
-  for (const auto& [group, configs] : copied) groups.push_back(group);
-  return InChunks(
-      groups, kSettingsPerRequest, [&](const std::vector<std::string>& chunk) -> Status {
-        KRONIKA_ASSIGN(const auto read, ReadConfigs(session, kafka::kGroupResource, chunk));
-        for (const auto& [group, configs] : read)
-          CopyConfigsOfGroup(session, group, configs.own, copied[group]);
-        return {};
-      });
+  for (const auto& [group, configs] : wanted) {
+    if (configs) CopyConfigsOfGroup(session, group, *configs, copied[group]);
+  }
+  std::erase_if(copied, [](const auto& each) { return each.second.empty(); });
 }
 
 }  // namespace
 
-void CopySettings(Session& session, CopiedGroupConfigs& group_configs) {
+SourceSettings ReadSettings(Session& session) {
+  SourceSettings out;
+  if (session.link.copies_acls) session.NoteFailure("copy ACLs", ReadAcls(session, out));
+  if (session.link.copies_quotas) session.NoteFailure("copy quotas", ReadQuotas(session, out));
+  if (session.link.copies_offsets)
+    session.NoteFailure("copy group configs", ReadGroupConfigs(session, out));
+  return out;
+}
+
+void CopySettings(Session& session, const SourceSettings& settings,
+                  CopiedGroupConfigs& group_configs) {
   const auto image = session.target.Image();
   if (!image) return session.NoteFailure("copy settings", std::unexpected(image.error()));
-  if (session.link.copies_acls) session.NoteFailure("copy ACLs", CopyAcls(session, **image));
-  if (session.link.copies_quotas) session.NoteFailure("copy quotas", CopyQuotas(session, **image));
-  if (session.link.copies_offsets)
-    session.NoteFailure("copy group configs", CopyGroupConfigs(session, group_configs));
+  if (settings.acls) session.NoteFailure("copy ACLs", CopyAcls(session, **image, *settings.acls));
+  if (settings.quotas)
+    session.NoteFailure("copy quotas", CopyQuotas(session, **image, *settings.quotas));
+  if (settings.group_configs) CopyGroupConfigs(session, *settings.group_configs, group_configs);
   NoteMissingUsers(session, **image);
+}
+
+Status AdoptSettings(Session& session, const metadata::Caller& caller) {
+  SourceSettings settings;
+  if (session.link.copies_acls) KRONIKA_TRY(ReadAcls(session, settings));
+  if (session.link.copies_quotas) KRONIKA_TRY(ReadQuotas(session, settings));
+  KRONIKA_ASSIGN(const auto image, session.target.Image());
+  const Uuid link = session.link.id;
+  metadata::Records records;
+  for (const Acl& acl : settings.acls.value_or(client::Acls())) {
+    if (image->acls.Contains(acl)) records.emplace_back(metadata::MirrorAclSet{link, acl, true});
+  }
+  for (const auto& [key, value] : settings.quotas.value_or(client::Quotas())) {
+    if (const double* present = image->quotas.Find(key))
+      records.emplace_back(metadata::MirrorQuotaSet{link, {key, *present}});
+  }
+  return CommitInOrder(session, records, caller);
 }
 
 }  // namespace kronika::mirror::control

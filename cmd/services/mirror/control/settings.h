@@ -1,18 +1,39 @@
 // Copies a source's ACLs, quotas and group configs, and names the users that have to be created.
 //
 // Safety rule M6: DENY rules are added first and removed last, so that no step allows what the
-// source denies. A link removes only what it has added, and nothing after a failed listing.
+// source denies. A link removes only what it owns, and nothing after a failed listing. It owns what
+// it has added, and what it has adopted in a reversal.
 #pragma once
 
+#include <optional>
+
+#include "cmd/client/admin/access.h"
+#include "cmd/client/admin/quotas.h"
 #include "cmd/services/mirror/control/source_reads.h"
 
 namespace kronika::mirror::control {
 
+// Of the selected groups that have any. Absent: that group's cannot be read.
+using SourceGroupConfigs = std::map<std::string, std::optional<metadata::ConfigMap>>;
+
+// Without what is not valid here. Absent: the link leaves it out, or it cannot be read.
+struct SourceSettings {
+  std::optional<client::Acls> acls = {};
+  std::optional<client::Quotas> quotas = {};
+  std::optional<SourceGroupConfigs> group_configs = {};
+};
+// Failures are problems of the session.
+SourceSettings ReadSettings(Session& session);
+
 // By group. The metadata does not say which of them a link has set, so a config that the source
-// removes during a change of controller stays here.
+// removes during a change of controller stays here. The comparison names it.
 using CopiedGroupConfigs = std::map<std::string, metadata::ConfigMap>;
 
-// As far as the link asks for them. Failures are problems of the session.
-void CopySettings(Session& session, CopiedGroupConfigs& group_configs);
+// Failures are problems of the session.
+void CopySettings(Session& session, const SourceSettings& settings,
+                  CopiedGroupConfigs& group_configs);
+
+// Makes the link the owner of the ACLs and quotas that both clusters have, without changing them.
+Status AdoptSettings(Session& session, const metadata::Caller& caller);
 
 }  // namespace kronika::mirror::control

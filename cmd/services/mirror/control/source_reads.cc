@@ -18,13 +18,17 @@ Result<client::ClusterInfo> DescribeSource(Session& session,
                           info->cluster_id, session.link.source_cluster));
 }
 
+const client::TopicInfo* FindSourceTopic(const client::ClusterInfo& source, std::string_view name) {
+  const auto found =
+      std::ranges::lower_bound(source.topics, name, std::less<>(), &client::TopicInfo::name);
+  return found != source.topics.end() && found->name == name ? &*found : nullptr;
+}
+
 const client::TopicInfo* FindOriginal(const client::ClusterInfo& source,
                                       const metadata::Topic& topic) {
-  const auto found =
-      std::ranges::lower_bound(source.topics, topic.name, {}, &client::TopicInfo::name);
-  const bool same = found != source.topics.end() && found->name == topic.name && topic.mirror &&
-                    found->id == topic.mirror->source_topic;
-  return same ? &*found : nullptr;
+  const client::TopicInfo* found = FindSourceTopic(source, topic.name);
+  const bool same = found != nullptr && topic.mirror && found->id == topic.mirror->source_topic;
+  return same ? found : nullptr;
 }
 
 Ends ReadEnds(Session& session, const client::ClusterInfo& source,

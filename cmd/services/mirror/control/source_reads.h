@@ -11,6 +11,8 @@ namespace kronika::mirror::control {
 // All topics, or those named. kFenced: another cluster has answered (safety rule M2).
 Result<client::ClusterInfo> DescribeSource(
     Session& session, const std::optional<std::vector<std::string>>& topics = std::nullopt);
+// Null: the source has no topic of this name.
+const client::TopicInfo* FindSourceTopic(const client::ClusterInfo& source, std::string_view name);
 // Null: the source has no topic of this name, or one that `topic` does not mirror.
 const client::TopicInfo* FindOriginal(const client::ClusterInfo& source,
                                       const metadata::Topic& topic);

@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include "cmd/services/backup/migration/carried_configs.h"
+#include "cmd/services/mirror/control/topic_relation.h"
 #include "metadata/configs/topic_configs.h"
 #include "metadata/configs/validation_settings.h"
 #include "proto/kafka/constants.h"
@@ -36,19 +37,6 @@ metadata::ConfigMap CarriedConfigs(const std::string& name, const SourceConfigs&
       value = NormalConfigValue(*known, value);
   }
   return std::move(topic.configs);
-}
-
-std::vector<client::ConfigEdit> EditsFor(const metadata::Topic& topic,
-                                         const metadata::ConfigMap& wanted) {
-  std::vector<client::ConfigEdit> out;
-  for (const auto& [name, value] : wanted) {
-    const std::string* present = topic.Config(name);
-    if (present == nullptr || *present != value) out.push_back({name, value});
-  }
-  for (const auto& [name, value] : topic.configs) {
-    if (!StaysLocal(name) && !wanted.contains(name)) out.push_back({name, std::nullopt});
-  }
-  return out;
 }
 
 Status CreateMirrors(Session& session, const std::vector<broker::FollowedTopic>& topics) {
@@ -92,13 +80,31 @@ Status CopyConfigsOfChunk(Session& session, const std::vector<std::string>& name
   for (const auto& [name, read] : configs) {
     const metadata::TopicPtr topic = image->FindTopic(name);
     if (!topic || !IsMirroring(*topic) || FindOriginal(source, *topic) == nullptr) continue;
-    auto edits = EditsFor(*topic, CarriedConfigs(name, read));
+    auto edits = ConfigEditsFor(*topic, CarriedConfigs(name, read));
     if (!edits.empty()) changes.push_back({client::ConfigOwner::Topic(name), std::move(edits)});
   }
   if (!changes.empty())
     session.NoteFailure("copy topic configs",
                         AlterConfigs(session.local, changes, /*dry_run=*/false));
   return {};
+}
+
+// Without their configs. The controller words the refusal of a name that is taken.
+Result<std::vector<broker::FollowedTopic>> FindMissingTopics(const metadata::MirrorLink& link,
+                                                             const client::ClusterInfo& source,
+                                                             const metadata::Image& image) {
+  KRONIKA_ASSIGN(const auto selects, CompileTopicSelection(link.topics));
+  std::vector<broker::FollowedTopic> out;
+  for (const client::TopicInfo& each : source.topics) {
+    const TopicRelation relation = RelationOf(each, link, selects, image);
+    if (relation != TopicRelation::kMissing && relation != TopicRelation::kNameTaken) continue;
+    broker::FollowedTopic topic{each.name, each.id,
+                                static_cast<std::int32_t>(each.partitions.size())};
+    for (const auto& partition : each.partitions)
+      topic.source_epoch = std::max(topic.source_epoch, partition.leader_epoch);
+    out.push_back(std::move(topic));
+  }
+  return out;
 }
 
 }  // namespace
@@ -109,35 +115,38 @@ std::vector<metadata::TopicPtr> MirroringTopics(const metadata::Image& image, co
   return out;
 }
 
-Result<std::vector<broker::FollowedTopic>> FindMissingTopics(const metadata::MirrorLink& link,
-                                                             const client::ClusterInfo& source,
-                                                             const metadata::Image& image) {
-  KRONIKA_ASSIGN(const auto selects, CompileMirrorFilter(link.topics));
-  std::vector<broker::FollowedTopic> out;
-  for (const client::TopicInfo& each : source.topics) {
-    if (each.internal || each.name.starts_with("__") || each.partitions.empty() ||
-        std::ranges::binary_search(link.ended_topics, each.name) || !selects(each.name))
-      continue;
-    const metadata::TopicPtr here = image.FindTopic(each.name);
-    // The partitions of a topic that the source has recreated report that themselves.
-    if (here && here->mirror && here->mirror->link == link.id &&
-        (!IsMirroring(*here) || here->mirror->source_topic != each.id ||
-         here->partitions.size() >= each.partitions.size()))
-      continue;
-    broker::FollowedTopic topic{each.name, each.id,
-                                static_cast<std::int32_t>(each.partitions.size())};
-    for (const auto& partition : each.partitions)
-      topic.source_epoch = std::max(topic.source_epoch, partition.leader_epoch);
-    out.push_back(std::move(topic));
-  }
-  return out;
-}
-
 Status FollowSourceTopics(Session& session, const client::ClusterInfo& source) {
   KRONIKA_ASSIGN(const auto image, session.target.Image());
   KRONIKA_ASSIGN(const auto missing, FindMissingTopics(session.link, source, *image));
   return InChunks(missing, kTopicsPerRequest,
                   [&](auto chunk) { return FollowChunk(session, std::move(chunk)); });
+}
+
+Result<std::map<std::string, metadata::ConfigMap>> ReadTopicConfigs(
+    Session& session, const std::vector<metadata::TopicPtr>& topics) {
+  std::vector<std::string> names;
+  for (const metadata::TopicPtr& topic : topics) names.push_back(topic->name);
+  std::map<std::string, metadata::ConfigMap> out;
+  const auto read_chunk = [&](const std::vector<std::string>& chunk) -> Status {
+    KRONIKA_ASSIGN(const auto configs, ReadConfigs(session, kafka::kTopicResource, chunk));
+    for (const auto& [name, read] : configs) out[name] = CarriedConfigs(name, read);
+    return {};
+  };
+  KRONIKA_TRY(InChunks(names, kTopicsPerRequest, read_chunk));
+  return out;
+}
+
+std::vector<client::ConfigEdit> ConfigEditsFor(const metadata::Topic& topic,
+                                               const metadata::ConfigMap& wanted) {
+  std::vector<client::ConfigEdit> out;
+  for (const auto& [name, value] : wanted) {
+    const std::string* present = topic.Config(name);
+    if (present == nullptr || *present != value) out.push_back({name, value});
+  }
+  for (const auto& [name, value] : topic.configs) {
+    if (!StaysLocal(name) && !wanted.contains(name)) out.push_back({name, std::nullopt});
+  }
+  return out;
 }
 
 Status CopyTopicConfigs(Session& session, const client::ClusterInfo& source,

@@ -414,12 +414,15 @@ TEST_F(MirrorPull, ALogThatTakesNothingShowsInHealth) {
 
 TEST_F(MirrorPull, ProgressCountsOnlyOnTheController) {
   Publish();
-  mirrors.SetProgress(link.id, {.late = {{"orders", 0, 10, 13}}});
+  mirrors.SetProgress(link.id,
+                      {.late = {{"orders", 0, 10, 13}}, .hold = OffsetsHold{-2000, "jobs", 1}});
   EXPECT_TRUE(Warning(MirrorWarning::kLateRecords).contains("orders-0: offsets 10 to 12"));
   EXPECT_EQ(Gather().progress.late.size(), 1U);
   admin::MetricsText metrics;
   CollectMirrors(metrics, mirrors.Summaries(), 0);
-  EXPECT_TRUE(metrics.Take().contains("kronika_mirror_late_records{link=\"old\"} 3\n"));
+  const std::string text = metrics.Take();
+  EXPECT_TRUE(text.contains("kronika_mirror_late_records{link=\"old\"} 3\n"));
+  EXPECT_TRUE(text.contains("held_seconds{link=\"old\",waits_for=\"jobs-1\"} 2\n"));
   is_controller = false;
   EXPECT_EQ(Warning(MirrorWarning::kLateRecords), "");
 }

@@ -1,0 +1,268 @@
+// See comparison.h.
+#include "cmd/services/mirror/control/comparison.h"
+
+#include <fmt/format.h>
+
+#include "cmd/services/mirror/control/topic_relation.h"
+#include "cmd/services/mirror/control/topics.h"
+#include "metadata/controller/mirror_changes.h"
+
+namespace kronika::mirror::control {
+
+namespace {
+
+bool IsInScope(const Sides& sides, const std::string& topic) {
+  return sides.only.empty() || sides.only.contains(topic);
+}
+
+// Whether the topic here follows the source's present topic of this name, or is about to.
+bool IsPaired(const Sides& sides, const std::string& name) {
+  const metadata::TopicPtr here = sides.image.FindTopic(name);
+  const client::TopicInfo* original = FindSourceTopic(sides.source, name);
+  if (!here || original == nullptr || !IsInScope(sides, name)) return false;
+  if (sides.reverses && here->id == original->id) return true;
+  return IsMirroring(*here) && here->mirror->link == sides.link.id &&
+         here->mirror->source_topic == original->id;
+}
+
+std::optional<DifferenceKind> DifferenceOfTopic(const Sides& sides, const std::string& name,
+                                                TopicRelation relation) {
+  switch (relation) {
+    case TopicRelation::kUnrelated:
+    case TopicRelation::kMirrored:
+    case TopicRelation::kEnded:
+      return std::nullopt;
+    case TopicRelation::kNotSelected:
+      return name.starts_with("__") ? DifferenceKind::kReservedTopicLeftOut
+                                    : DifferenceKind::kTopicLeftOut;
+    case TopicRelation::kMissing:
+      return DifferenceKind::kTopicMissing;
+    case TopicRelation::kNameTaken:
+      if (IsPaired(sides, name)) return std::nullopt;
+      return DifferenceKind::kNameTaken;
+    case TopicRelation::kRecreated:
+      return DifferenceKind::kTopicGone;
+    case TopicRelation::kRecreatedAfterEnd:
+      return DifferenceKind::kRecreatedAfterEnd;
+    case TopicRelation::kCreatedAfterEnd:
+      return DifferenceKind::kCreatedAfterEnd;
+  }
+  std::unreachable();
+}
+
+Status CompareTopics(const Sides& sides, Differences& out) {
+  KRONIKA_ASSIGN(const auto selects, CompileTopicSelection(sides.link.topics));
+  for (const client::TopicInfo& each : sides.source.topics) {
+    if (!IsInScope(sides, each.name)) continue;
+    const TopicRelation relation = RelationOf(each, sides.link, selects, sides.image);
+    if (const auto kind = DifferenceOfTopic(sides, each.name, relation))
+      out.push_back({*kind, each.name});
+  }
+  if (sides.link.state == metadata::LinkState::kEnded) return {};
+  sides.image.topic_names.ForEach([&](const std::string& name, const Uuid&) {
+    const metadata::TopicPtr here = sides.image.FindTopic(name);
+    if (!here || !IsInScope(sides, name) || FindSourceTopic(sides.source, name) != nullptr) return;
+    if (!IsMirroring(*here)) {
+      if (selects(name)) out.push_back({DifferenceKind::kTopicOnlyHere, name});
+    } else if (here->mirror->link == sides.link.id) {
+      out.push_back({DifferenceKind::kTopicGone, name});
+    }
+  });
+  return {};
+}
+
+// `ends` is empty if the source's are not compared.
+void ComparePartitions(const broker::MirrorTopicReport& topic, std::span<const std::int64_t> ends,
+                       Differences& out) {
+  for (std::size_t at = 0; at < std::max(topic.partitions.size(), ends.size()); ++at) {
+    const auto add = [&](DifferenceKind kind, const std::string& detail = "") {
+      out.push_back({kind, fmt::format("{}-{}", topic.name, at)});
+      if (!detail.empty()) out.back().subject += " (" + detail + ")";
+    };
+    if (at >= topic.partitions.size()) {
+      add(DifferenceKind::kBehind);
+      continue;
+    }
+    const broker::MirrorPartitionReport& each = topic.partitions[at];
+    if (each.lost_records > 0) add(DifferenceKind::kLostRecords, std::to_string(each.lost_records));
+    if (each.stop != broker::MirrorStop::kNone) {
+      add(DifferenceKind::kStopped, each.problem);
+    } else if (at < ends.size() && each.copied_end > ends[at]) {
+      add(DifferenceKind::kAhead, fmt::format("at {} instead of {}", each.copied_end, ends[at]));
+    } else if (at < ends.size() && each.copied_end < ends[at]) {
+      add(DifferenceKind::kBehind);
+    }
+  }
+}
+
+void CompareLogs(const Sides& sides, Differences& out) {
+  for (const broker::MirrorTopicReport& topic : sides.copy->topics) {
+    if (topic.mirror.state != metadata::MirrorState::kMirroring || !IsInScope(sides, topic.name))
+      continue;
+    std::span<const std::int64_t> ends;
+    if (sides.ends != nullptr && sides.ends->contains(topic.name))
+      ends = sides.ends->at(topic.name);
+    ComparePartitions(topic, ends, out);
+  }
+}
+
+void CompareTopicConfigs(const Sides& sides, Differences& out) {
+  for (const auto& [name, wanted] : *sides.topic_configs) {
+    if (!IsPaired(sides, name)) continue;
+    for (const client::ConfigEdit& edit : ConfigEditsFor(*sides.image.FindTopic(name), wanted))
+      out.push_back({DifferenceKind::kSettingPending, edit.name + " of topic " + name});
+  }
+}
+
+// As Kafka counts it: in units of UTF-16.
+std::int64_t MetadataLength(std::string_view text) {
+  std::int64_t out = 0;
+  for (const char byte : text) {
+    const auto bits = static_cast<unsigned char>(byte);
+    if ((bits & 0xC0) != 0x80) out += bits >= 0xF0 ? 2 : 1;
+  }
+  return out;
+}
+
+// -1: the group has none.
+std::int64_t OffsetIn(const GroupOffsets& groups, const SourceGroup& group,
+                      const client::TopicPartition& where) {
+  const auto offsets = groups.find(group);
+  if (offsets == groups.end()) return -1;
+  const auto found = offsets->second.find(where);
+  return found == offsets->second.end() ? -1 : found->second.offset;
+}
+
+void CompareOffsets(const Sides& sides, Differences& out) {
+  const auto add = [&](DifferenceKind kind, const SourceGroup& group) {
+    out.push_back({kind, NameOfGroup(group.second, group.first)});
+  };
+  for (const auto& [group, offsets] : sides.source_offsets->groups) {
+    bool too_large = false;
+    bool behind = false;
+    for (const auto& [where, committed] : offsets) {
+      if (committed.offset < 0 || !IsPaired(sides, where.topic)) continue;
+      too_large = too_large || MetadataLength(committed.metadata) > sides.offset_metadata_max;
+      behind = behind || (sides.local_offsets != nullptr &&
+                          OffsetIn(sides.local_offsets->groups, group, where) != committed.offset);
+    }
+    if (too_large) add(DifferenceKind::kOffsetMetadata, group);
+    if (behind) add(DifferenceKind::kOffsetsBehind, group);
+  }
+  for (const auto& [group, offsets] : FindOffsetsOnlyHere(sides)) {
+    // The link gives a share group the offset 0 in partitions that it has not read at the source.
+    const bool is_copy =
+        group.second == client::GroupKind::kShare && sides.source_offsets->groups.contains(group);
+    const auto counts = [&](const auto& each) { return each.second.offset >= (is_copy ? 1 : 0); };
+    if (std::ranges::any_of(offsets, counts)) add(DifferenceKind::kOffsetsOnlyHere, group);
+  }
+  if (!sides.only.empty()) return;
+  for (const std::string& group : sides.source_offsets->not_selected)
+    out.push_back({DifferenceKind::kGroupLeftOut, group});
+}
+
+std::string AclText(const metadata::Acl& acl) {
+  return fmt::format("{} {} {} on {} {}{}{}", NameOf(acl.permission), acl.principal,
+                     NameOf(acl.operation), NameOf(acl.type), acl.name,
+                     acl.pattern == metadata::PatternType::kPrefixed ? "*" : "",
+                     acl.host == metadata::kWildcard ? "" : " from " + acl.host);
+}
+
+void CompareAcls(const Sides& sides, const client::Acls& wanted, Differences& out) {
+  for (const metadata::Acl& acl : wanted) {
+    if (!sides.image.acls.Contains(acl))
+      out.push_back({DifferenceKind::kSettingPending, AclText(acl)});
+  }
+  for (const metadata::Acl& acl : sides.image.acls.Find({})) {
+    if (wanted.contains(acl)) continue;
+    if (LinkOwns(sides.image, sides.link.id, acl)) {
+      out.push_back({DifferenceKind::kSettingPending, AclText(acl)});
+    } else if (!IsOwnedByARunningLink(sides.image, sides.image.mirrored_acls.Find(acl))) {
+      out.push_back({DifferenceKind::kAclOnlyHere, AclText(acl)});
+    }
+  }
+}
+
+void CompareQuotas(const Sides& sides, const client::Quotas& wanted, Differences& out) {
+  const auto add = [&](DifferenceKind kind, const metadata::QuotaKey& key) {
+    out.push_back({kind, fmt::format("{} of {}", NameOf(key.type), Describe(key.entity))});
+  };
+  for (const auto& [key, value] : wanted) {
+    if (sides.image.quotas.Find(key) == nullptr) add(DifferenceKind::kSettingPending, key);
+  }
+  sides.image.quotas.ForEach([&](const metadata::QuotaKey& key, double value) {
+    const auto theirs = wanted.find(key);
+    const bool shared = theirs != wanted.end();
+    if (shared && theirs->second == value) return;
+    const bool foreign = IsOwnedByARunningLink(sides.image, sides.image.mirrored_quotas.Find(key));
+    if (LinkOwns(sides.image, sides.link.id, key) || (shared && sides.reverses && !foreign)) {
+      add(DifferenceKind::kSettingPending, key);
+    } else if (shared || !foreign) {
+      add(shared ? DifferenceKind::kQuotaDiffers : DifferenceKind::kQuotaOnlyHere, key);
+    }
+  });
+}
+
+Status CompareGroupConfigs(const Sides& sides, const SourceGroupConfigs& wanted, Differences& out) {
+  KRONIKA_ASSIGN(const auto selects, CompileMirrorFilter(sides.link.groups));
+  const auto add = [&](DifferenceKind kind, const std::string& name, const std::string& group) {
+    out.push_back({kind, name + " of group " + group});
+  };
+  for (const auto& [group, configs] : wanted) {
+    const auto* here = sides.image.group_configs.Find(group);
+    for (const auto& [name, value] : configs.value_or(metadata::ConfigMap())) {
+      const metadata::ConfigValue config{name, value};
+      if (here == nullptr || std::ranges::count(**here, config) == 0)
+        add(DifferenceKind::kSettingPending, name, group);
+    }
+  }
+  sides.image.group_configs.ForEach([&](const std::string& group, const auto& here) {
+    const auto theirs = wanted.find(group);
+    if (!selects(group) || (theirs != wanted.end() && !theirs->second)) return;
+    for (const auto& [name, value] : *here) {
+      if (theirs == wanted.end() || !theirs->second->contains(name))
+        add(DifferenceKind::kGroupConfigOnlyHere, name, group);
+    }
+  });
+  return {};
+}
+
+Status CompareSettings(const Sides& sides, Differences& out) {
+  const metadata::MirrorLink& link = sides.link;
+  if (!link.copies_offsets) out.push_back({DifferenceKind::kSettingsLeftOut, "group offsets"});
+  if (!link.copies_acls) out.push_back({DifferenceKind::kSettingsLeftOut, "ACLs"});
+  if (!link.copies_quotas) out.push_back({DifferenceKind::kSettingsLeftOut, "quotas"});
+  const SourceSettings& settings = *sides.settings;
+  if (settings.acls) CompareAcls(sides, *settings.acls, out);
+  if (settings.quotas) CompareQuotas(sides, *settings.quotas, out);
+  if (!settings.group_configs) return {};
+  return CompareGroupConfigs(sides, *settings.group_configs, out);
+}
+
+}  // namespace
+
+Result<Differences> Compare(const Sides& sides) {
+  Differences out;
+  KRONIKA_TRY(CompareTopics(sides, out));
+  if (sides.copy != nullptr) CompareLogs(sides, out);
+  if (sides.topic_configs != nullptr) CompareTopicConfigs(sides, out);
+  if (sides.source_offsets != nullptr) CompareOffsets(sides, out);
+  if (sides.settings != nullptr && sides.only.empty()) KRONIKA_TRY(CompareSettings(sides, out));
+  std::ranges::stable_sort(out, {}, &Difference::kind);
+  return out;
+}
+
+GroupOffsets FindOffsetsOnlyHere(const Sides& sides) {
+  GroupOffsets out;
+  if (sides.source_offsets == nullptr || sides.local_offsets == nullptr) return out;
+  for (const auto& [group, offsets] : sides.local_offsets->groups) {
+    if (sides.source_offsets->denied.contains(group.first)) continue;
+    for (const auto& [where, committed] : offsets) {
+      if (OffsetIn(sides.source_offsets->groups, group, where) < 0 && IsPaired(sides, where.topic))
+        out[group][where] = committed;
+    }
+  }
+  return out;
+}
+
+}  // namespace kronika::mirror::control

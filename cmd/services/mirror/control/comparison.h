@@ -1,0 +1,45 @@
+// Compares what a link's source has now with what this cluster has. Rounds (and so `status` and
+// `failover`), `verify`, `promote` and `reverse` all take their differences from here.
+//
+// Pure; any thread. Safety rule M10: the result depends only on the two clusters' present state,
+// never on what the link remembers having done. A part that the caller has not read is absent, and
+// is not compared.
+#pragma once
+
+#include <optional>
+#include <set>
+
+#include "cmd/services/mirror/control/differences.h"
+#include "cmd/services/mirror/control/offsets.h"
+#include "cmd/services/mirror/control/settings.h"
+
+namespace kronika::mirror::control {
+
+// The pointers are borrowed for the call. Null: not read.
+struct Sides {
+  const metadata::MirrorLink& link;
+  const client::ClusterInfo& source;  // with all its topics
+  const metadata::Image& image;
+  // Not empty: only these topics and the offsets in them are compared.
+  std::set<std::string> only = {};
+  // The link is about to reverse another, so a topic with the source's id counts as its mirror.
+  bool reverses = false;
+
+  const broker::MirrorLinkReport* copy = nullptr;
+  const Ends* ends = nullptr;  // needs `copy`
+  // By topic: the configs that the source's topic gives its mirror.
+  const std::map<std::string, metadata::ConfigMap>* topic_configs = nullptr;
+  const SourceSettings* settings = nullptr;
+  const ListedOffsets* source_offsets = nullptr;
+  const ListedOffsets* local_offsets = nullptr;  // needs `source_offsets`
+  std::int64_t offset_metadata_max = INT64_MAX;  // this cluster's offset.metadata.max.bytes
+};
+
+// kInvalidArgument: the link has an invalid filter.
+Result<Differences> Compare(const Sides& sides);
+
+// The offsets here that the source lacks, in topics that it still has and that are being mirrored.
+// They include the -1 with which a link closes a group.
+GroupOffsets FindOffsetsOnlyHere(const Sides& sides);
+
+}  // namespace kronika::mirror::control

@@ -1,0 +1,36 @@
+// See comparison_reads.h.
+#include "cmd/services/mirror/control/comparison_reads.h"
+
+#include "cmd/services/mirror/control/topics.h"
+
+namespace kronika::mirror::control {
+
+Result<Differences> ReadAndCompare(Session& session, const std::set<std::string>& only,
+                                   bool reverses) {
+  const metadata::MirrorLink& link = session.link;
+  KRONIKA_ASSIGN(const auto source, DescribeSource(session));
+  KRONIKA_ASSIGN(const auto image, session.target.Image());
+  Sides sides{.link = link, .source = source, .image = *image, .only = only, .reverses = reverses};
+  if (link.state == metadata::LinkState::kEnded) return Compare(sides);
+
+  broker::MirrorLinkReport copy;
+  if (!link.id.IsZero()) {
+    KRONIKA_ASSIGN(copy, session.target.Gather(link.name));
+  }
+  sides.copy = &copy;
+  auto topics = MirroringTopics(*image, link.id);
+  if (!only.empty())
+    std::erase_if(topics, [&](const auto& each) { return !only.contains(each->name); });
+  const auto configs = ReadTopicConfigs(session, topics);
+  sides.topic_configs = session.ValueOrProblem("compare topic configs", configs);
+  const SourceSettings settings = only.empty() ? ReadSettings(session) : SourceSettings();
+  sides.settings = &settings;
+  const auto theirs = ReadGroupOffsets(session);
+  sides.source_offsets = session.ValueOrProblem("read group offsets at the source", theirs);
+  const auto ours = ReadLocalOffsets(session);
+  sides.local_offsets = session.ValueOrProblem("compare group offsets", ours);
+  sides.offset_metadata_max = session.target.OffsetMetadataMax();
+  return Compare(sides);
+}
+
+}  // namespace kronika::mirror::control

@@ -1,0 +1,13 @@
+// Reads both clusters for a complete comparison (comparison.h), and changes neither.
+#pragma once
+
+#include "cmd/services/mirror/control/comparison.h"
+
+namespace kronika::mirror::control {
+
+// `only` and `reverses` are as in Sides. A link with a zero id does not exist yet. The source's end
+// offsets are not compared. A part that cannot be read is a problem of the session, and is skipped.
+Result<Differences> ReadAndCompare(Session& session, const std::set<std::string>& only,
+                                   bool reverses);
+
+}  // namespace kronika::mirror::control

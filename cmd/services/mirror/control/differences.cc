@@ -1,0 +1,121 @@
+// See differences.h.
+#include "cmd/services/mirror/control/differences.h"
+
+#include <array>
+#include <map>
+#include <utility>
+
+#include "base/text/name_list.h"
+
+namespace kronika::mirror::control {
+
+namespace {
+
+struct KindRow {
+  std::string_view name;
+  Effect effect;
+  std::string_view text;  // {} stands for the subjects
+};
+
+// By DifferenceKind.
+constexpr auto kKindRows = std::to_array<KindRow>({
+    {"topic_gone", Effect::kBlocks,
+     "the source has deleted or recreated {}; end these mirrors with `kronika mirror failover "
+     "--topic`, or delete the topics here"},
+    {"name_taken", Effect::kBlocks,
+     "the source's topics {} cannot be mirrored, because other topics have their names here; "
+     "delete those, or promote the rest with --topic"},
+    {"topic_missing", Effect::kBlocks,
+     "not all partitions of {} are mirrored; see `kronika mirror status`, or name the other "
+     "topics with --topic"},
+    {"stopped", Effect::kBlocks,
+     "the mirror has stopped in {}; end it with `kronika mirror failover --topic`, or save the "
+     "records that the source lacks and delete the topic here to copy it again"},
+    {"ahead", Effect::kBlocks,
+     "the copy ends beyond the source's end in {}; producers still write there, or the source has "
+     "lost records"},
+    {"offset_metadata_too_large", Effect::kBlocks,
+     "the offset metadata of {} is longer than this cluster accepts; raise "
+     "offset.metadata.max.bytes under broker_defaults, or commit shorter metadata at the source"},
+    {"recreated_after_end", Effect::kLoses,
+     "the source has recreated {} after the mirror ended, and the new records are not copied; "
+     "delete the old topic here, and an active link copies the new one"},
+    {"lost_records", Effect::kLoses, "the source deleted records before they were copied: {}"},
+    {"behind", Effect::kPending, "the copy of {} has not caught up"},
+    {"offsets_behind", Effect::kPending, "the latest offsets of {} are not copied"},
+    {"setting_pending", Effect::kPending, "these settings differ from the source's: {}"},
+    {"created_after_end", Effect::kStays,
+     "these topics exist only at the source, and the link has ended: {}"},
+    {"topic_only_here", Effect::kStays, "these topics exist only in the mirroring cluster: {}"},
+    {"offsets_only_here", Effect::kStays,
+     "the source lacks offsets that these groups have in the mirroring cluster: {}; to let such a "
+     "group start over, delete it there"},
+    {"acl_only_here", Effect::kStays,
+     "these ACLs exist only in the mirroring cluster, and the link does not remove them: {}"},
+    {"quota_only_here", Effect::kStays,
+     "these quotas exist only in the mirroring cluster, and the link does not remove them: {}"},
+    {"quota_differs", Effect::kStays,
+     "these quotas were set in the mirroring cluster, and differ from the source's: {}; delete "
+     "them to copy the source's"},
+    {"group_config_only_here", Effect::kStays,
+     "these group configs exist only in the mirroring cluster: {}"},
+    {"topic_left_out", Effect::kLeftOut, "left out by the link's topic selection: {}"},
+    {"reserved_topic_left_out", Effect::kLeftOut,
+     "left out, because a name that begins with __ needs a --topic expression that contains __: "
+     "{}"},
+    {"group_left_out", Effect::kLeftOut, "left out by the link's group selection: {}"},
+    {"settings_left_out", Effect::kLeftOut, "left out by the link's options: {}"},
+});
+static_assert(kKindRows.size() == std::to_underlying(DifferenceKind::kSettingsLeftOut) + 1);
+
+KindRow RowOf(DifferenceKind kind) {
+  const std::size_t at = std::to_underlying(kind);
+  if (at < kKindRows.size()) return kKindRows[at];
+  return {"unknown", Effect::kStays, "a later release reports a difference in {}"};
+}
+
+}  // namespace
+
+Effect EffectOf(DifferenceKind kind) {
+  return RowOf(kind).effect;
+}
+
+std::string_view NameOf(DifferenceKind kind) {
+  return RowOf(kind).name;
+}
+
+std::string_view NameOf(Effect effect) {
+  switch (effect) {
+    case Effect::kBlocks:
+      return "blocks";
+    case Effect::kLoses:
+      return "loses";
+    case Effect::kPending:
+      return "pending";
+    case Effect::kStays:
+      return "stays";
+    case Effect::kLeftOut:
+      return "left_out";
+  }
+  std::unreachable();
+}
+
+std::vector<std::string> DescribeDifferences(const Differences& differences, Effect effect) {
+  std::map<DifferenceKind, std::vector<std::string>> subjects;
+  for (const Difference& each : differences) {
+    if (EffectOf(each.kind) == effect) subjects[each.kind].push_back(each.subject);
+  }
+  std::vector<std::string> out;
+  for (auto& [kind, names] : subjects)
+    out.push_back(fmt::format(fmt::runtime(RowOf(kind).text), FirstNames(std::move(names))));
+  return out;
+}
+
+std::vector<std::string> DescribeLastingDifferences(const Differences& differences) {
+  auto out = DescribeDifferences(differences, Effect::kStays);
+  for (std::string& line : DescribeDifferences(differences, Effect::kLeftOut))
+    out.push_back(std::move(line));
+  return out;
+}
+
+}  // namespace kronika::mirror::control

@@ -1,0 +1,65 @@
+// The differences between a link's source and this cluster, what each kind means for a promotion,
+// and how it is worded. comparison.h finds them. Plain values and pure functions; any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace kronika::mirror::control {
+
+enum class Effect : std::uint8_t {
+  kBlocks,   // a promotion is refused
+  kLoses,    // a promotion is refused without --accept-loss
+  kPending,  // an active link removes the difference by itself
+  kStays,    // it is named, and remains after a promotion
+  kLeftOut,  // the link's settings ask for it
+};
+
+// In the order in which they are reported.
+enum class DifferenceKind : std::uint8_t {
+  kTopicGone,
+  kNameTaken,
+  kTopicMissing,
+  kStopped,
+  kAhead,
+  kOffsetMetadata,
+  kRecreatedAfterEnd,
+  kLostRecords,
+  kBehind,
+  kOffsetsBehind,
+  kSettingPending,
+  kCreatedAfterEnd,
+  kTopicOnlyHere,
+  kOffsetsOnlyHere,
+  kAclOnlyHere,
+  kQuotaOnlyHere,
+  kQuotaDiffers,
+  kGroupConfigOnlyHere,
+  kTopicLeftOut,
+  kReservedTopicLeftOut,
+  kGroupLeftOut,
+  kSettingsLeftOut,
+};
+
+struct Difference {
+  DifferenceKind kind = DifferenceKind::kTopicGone;
+  std::string subject = {};  // a topic, partition, group, ACL or quota, as users read it
+  bool operator==(const Difference&) const = default;
+  static void Fields(auto& io, auto& self) { io(self.kind, self.subject); }
+};
+// Sorted by kind.
+using Differences = std::vector<Difference>;
+
+Effect EffectOf(DifferenceKind kind);
+// For JSON, such as "acl_only_here" and "left_out".
+std::string_view NameOf(DifferenceKind kind);
+std::string_view NameOf(Effect effect);
+
+// One line for each kind that has this effect, with its first subjects and the remedy.
+std::vector<std::string> DescribeDifferences(const Differences& differences, Effect effect);
+// The lines for what stays and for what is left out.
+std::vector<std::string> DescribeLastingDifferences(const Differences& differences);
+
+}  // namespace kronika::mirror::control

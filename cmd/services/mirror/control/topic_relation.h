@@ -1,0 +1,34 @@
+// How a topic of a link's source relates to this cluster. The check of a new link, the creation of
+// mirrors and the comparison all classify topics here, so that they agree. Pure; any thread.
+#pragma once
+
+#include "cmd/client/net/cluster.h"
+#include "metadata/image/mirror_lookup.h"
+
+namespace kronika::mirror::control {
+
+// Whether brokers keep their own state in this topic. No link selects it.
+bool IsBrokerTopic(std::string_view name);
+
+// The link's topic filter. A name that begins with "__" needs an expression that contains "__".
+Result<metadata::MirrorMatcher> CompileTopicSelection(const metadata::MirrorFilter& filter);
+
+enum class TopicRelation : std::uint8_t {
+  kUnrelated,          // a broker's topic, one without partitions, or another link's
+  kNotSelected,        // the link's filter leaves it out
+  kMissing,            // the link has yet to create it, or some of its partitions
+  kNameTaken,          // it is selected, but another topic has its name here
+  kMirrored,           // all its partitions are being copied
+  kRecreated,          // the link still mirrors an earlier topic of this name
+  kEnded,              // its mirror has ended
+  kRecreatedAfterEnd,  // the mirror of an earlier topic of this name has ended
+  kCreatedAfterEnd,    // the whole link had ended before it appeared
+};
+
+TopicRelation RelationOf(const client::TopicInfo& original, const metadata::MirrorLink& link,
+                         const metadata::MirrorMatcher& selects, const metadata::Image& image);
+
+// Whether a reversal has made `original` a mirror of the topic here.
+bool MirrorsUs(const client::TopicInfo& original, const metadata::TopicMirror& mirror);
+
+}  // namespace kronika::mirror::control

@@ -1,0 +1,34 @@
+// The jobs that read a link's source as its rounds do: a comparison, and the adoption of ACLs and
+// quotas; see inspect_jobs.h.
+#include "cmd/services/mirror/control/comparison_reads.h"
+#include "cmd/services/mirror/inspect_jobs.h"
+#include "cmd/services/mirror/source_profile.h"
+#include "metadata/controller/mirror_changes.h"
+
+namespace kronika::mirror::inspect {
+
+Result<CompareResponse> RunJob(const JobContext& context, const CompareRequest& request) {
+  KRONIKA_ASSIGN(auto options, SourceOptions(context.profiles_dir, request.link));
+  client::Cluster source(std::move(options));
+  client::Cluster local(context.own);
+  control::Session session{request.link, source, local, *context.target};
+  KRONIKA_ASSIGN(auto differences,
+                 control::ReadAndCompare(session, {request.topics.begin(), request.topics.end()},
+                                         request.reverses));
+  return CompareResponse{std::move(differences), std::move(session.problems)};
+}
+
+Result<bool> RunJob(const JobContext& context, const AdoptRequest& request) {
+  const bool possible = context.image->format_version >= metadata::kVersionOfMirrorComparisons;
+  if (!possible || request.dry_run) return possible;
+  const metadata::MirrorLink* link = metadata::FindMirrorLink(*context.image, request.link);
+  if (link == nullptr) return Fail(ErrorCode::kUnavailable, "this broker does not know the link");
+  KRONIKA_ASSIGN(auto options, SourceOptions(context.profiles_dir, *link));
+  client::Cluster source(std::move(options));
+  client::Cluster local(context.own);
+  control::Session session{*link, source, local, *context.target};
+  KRONIKA_TRY(control::AdoptSettings(session, context.caller));
+  return true;
+}
+
+}  // namespace kronika::mirror::inspect

@@ -1,0 +1,138 @@
+"""Each difference between a link's source and the mirroring cluster is removed, or named by the commands."""
+
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
+import backups
+import clients
+import members
+import results
+from cluster import Kronika, long_form
+from mirroring import NEEDS_ATTENTION, Link, MirrorTest, admin_of, end_of, produce, topics_of
+
+QUICK = "--quiet-ms=100"
+
+
+class DifferencesTest(MirrorTest):
+    def await_status(self, field, text):
+        self.wait(lambda: text in str(self.link.status()[field]), f"the {field} mention {text}")
+
+    def delete_at_source(self, topic):
+        self.source.command("topic", "delete", topic)
+        self.wait(lambda: topic not in topics_of(self.source), "the topic is deleted")
+
+
+class Reversal(DifferencesTest):
+    SOURCE = Kronika
+
+    def setUp(self):
+        super().setUp()
+        self.back = Link(self.source, self.name)
+        self.addCleanup(self.remove_link, self.back)
+
+    def reverse(self, *options):
+        return self.link("reverse", "--old-admin", admin_of(self.source), "--source", self.cluster.bootstrap, "--yes", *options)
+
+    def test_shared_acls_and_quotas_are_adopted_and_others_named(self):
+        def acl(cluster, verb, user):
+            cluster.command("acl", verb, f"--user={user}", "--topic=elsewhere", "--operation=read", "--force")
+
+        def listed(noun):
+            return self.source.command(noun, "list").stdout
+        for user in ("leaver", "revoked-meanwhile"):
+            acl(self.source, "add", user)
+        self.source.command("quota", "set", "--client-id=shared", "producer_byte_rate=1111")
+        self.mirrored_topic()
+        self.link("promote", QUICK)
+        acl(self.cluster, "remove", "revoked-meanwhile")
+        self.cluster.command("quota", "set", "--client-id=shared", "producer_byte_rate=2222")
+        planned, report = self.reverse("--dry-run"), self.reverse()
+        acl(self.cluster, "remove", "leaver")
+        self.wait(lambda: "leaver" not in listed("acl") and "2222" in listed("quota"), "the standby follows")
+        self.assertEqual(planned["differences"], report["differences"])
+        self.assertEqual(["ALLOW User:revoked-meanwhile READ on TOPIC elsewhere"],
+                         [each["subject"] for each in report["differences"] if each["effect"] == "stays"])
+        self.assertIn("revoked-meanwhile", listed("acl"))
+        self.assertIn("revoked-meanwhile", str(self.back("verify")["other_differences"]))
+        self.assertIn("revoked-meanwhile", str(self.back("promote", QUICK)["notes"]))
+
+    def test_a_transaction_that_both_sides_aborted_costs_no_new_copy(self):
+        topic = self.mirrored_topic()
+        clients.python(backups.TRANSACTIONS, self.source.bootstrap, topic, "open")
+        self.assertEqual(1, len(self.link("promote", QUICK)["aborted_transactions"]))
+        end = end_of(self.source, topic)
+        self.source.command("txn", "abort", topic)
+        self.wait(lambda: end_of(self.source, topic) > end, "the marker is written")
+        produce(self.cluster, topic, ["afterwards"])
+        self.assertEqual([topic], self.reverse()["continued"])
+        self.back.await_copy(self.cluster, topic)
+        self.assert_same_records(topic)
+        self.assertEqual([], self.back("verify")["differences"])
+
+
+@long_form
+class Promotion(DifferencesTest):
+    def test_a_topic_that_is_recreated_after_its_failover(self):
+        topic = self.mirrored_topic()
+        self.delete_at_source(topic)
+        self.link("failover", "--topic", topic, "--yes")
+        self.source_topic("orders", records=20)
+        for options in (["--dry-run"], []):
+            self.assertRegex(self.link.refusal("promote", QUICK, *options), f"recreated {topic}.*--accept-loss")
+        self.await_status("problems", f"recreated {topic}")
+        self.link.run("verify", exit_codes=(NEEDS_ATTENTION,))
+        self.cluster.command("topic", "delete", topic)
+        self.assert_copied(topic)
+        self.link("promote", QUICK)
+
+    def test_lost_records_need_consent(self):
+        topic = self.mirrored_topic()
+        self.link("pause")
+        self.cluster.stop()  # This ends the fetch that may still wait at the source.
+        self.cluster.start()
+        produce(self.source, topic, range(10))
+        self.source.command("topic", "trim", topic, "--before=20")
+        self.link("resume")
+        self.assertIn(f"{topic}-0 (10)", self.link.refusal("promote", QUICK))
+        self.assertIn(f"{topic}-0 (10)", str(self.link("promote", QUICK, "--accept-loss")["notes"]))
+
+    def test_a_deleted_group_is_removed_and_a_local_one_named(self):
+        topic, deleted, local = self.mirrored_topic(), f"{self.name}-deleted", f"{self.name}-local"
+        backups.commit(self.source, deleted, topic, {0: 7})
+        backups.commit(self.cluster, local, topic, {0: 3})
+        self.wait(lambda: members.committed(self.cluster.bootstrap, deleted) == {(topic, 0): 7}, "the offset is copied")
+        self.source.command("group", "delete", deleted)
+        notes = str(self.link("promote", QUICK)["notes"])
+        self.assertEqual([{}, {(topic, 0): 3}], [members.committed(self.cluster.bootstrap, group) for group in (deleted, local)])
+        self.assertEqual((False, True), (deleted in notes, local in notes))
+
+    def test_a_standby_does_not_collect_deleted_groups(self):
+        topic, group = self.mirrored_topic(), f"{self.name}-short-lived"
+        backups.commit(self.source, group, topic, {0: 7})
+        self.wait(lambda: members.committed(self.cluster.bootstrap, group) == {(topic, 0): 7}, "the offset is copied")
+        self.source.command("group", "delete", group)
+        self.wait(lambda: group not in self.cluster.command("group", "list").stdout, "the group is removed")
+
+    def test_an_open_transaction_that_holds_back_offsets(self):
+        topic = self.source_topic("hanging")
+        clients.python(backups.TRANSACTIONS, self.source.bootstrap, topic, "open")
+        self.create_link()
+        self.await_status("notes", f"{topic}-0 (open transaction")
+        self.await_status("problems", f"{topic}-0 (open transaction")
+        self.await_health(f"has 1 problem (group offsets have not been copied for over a minute; they wait for {topic}-0")
+        self.assertIn(f"{topic}-0 (open transaction", str(self.link("failover", "--dry-run")["notes"]))
+
+    def test_names_that_begin_with_two_underscores(self):
+        named, other = f"__{self.name}-named", f"__{self.name}-other"
+        self.source.command("topic", "create", named, other, "-p", "1")
+        produce(self.source, named, range(10))
+        report = self.create_link("--topic", named)
+        self.assertEqual([named], report["topics"])
+        self.assertIn(other, str(report["notes"]))
+        self.assert_copied(named)
+        self.assertIn(other, str(self.link("promote", QUICK)["notes"]))
+
+
+if __name__ == "__main__":
+    results.main()
