@@ -102,7 +102,8 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
     : local_disk_(
           new LocalDisk({seams.loop, seams.log, seams.journal_files, seams.segment_files, seams.kv,
                          [this](const Error& error) {
-                           if (started_) Fatal(error);  // the start fails by itself
+                           // A start fails by itself. The caller may log the cause first.
+                           if (started_) scope_.Post([this, error] { Fatal(error); });
                          }})),
       seams_(Through(*local_disk_, seams)),
       config_(std::move(config)),

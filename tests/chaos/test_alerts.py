@@ -46,7 +46,7 @@ class Rules(unittest.TestCase):
 
 
 class AlertTest(MonitoredTest):
-    IGNORED = frozenset({"KronikaDiskFilling"})  # the machine's own disk may be
+    IGNORED = frozenset({"KronikaDiskFilling", "KronikaInodesFilling"})  # the machine's own disk may be
 
     def setUp(self):
         self.cluster.start()
@@ -224,8 +224,7 @@ class OneBroker(AlertTest):
         self.expect_none("KronikaConsumerGroupFallsBehind")
 
 
-@long_form
-class SmallDisk(AlertTest):
+class TmpfsTest(AlertTest):
     BROKERS = 1
     SETTINGS = SMALL_JOURNAL | {"journal_io": "thread", "disk_reserve_bytes": "24MiB"}
     IGNORED = frozenset()
@@ -233,11 +232,26 @@ class SmallDisk(AlertTest):
     @classmethod
     def before_start(cls):
         cls.cluster.data(0).mkdir(parents=True)
-        done = run(["mount", "-t", "tmpfs", "-o", "size=320m", "tmpfs", cls.cluster.data(0)], check=False)
+        done = run(["mount", "-t", "tmpfs", "-o", "size=320m,nr_inodes=200", "tmpfs", cls.cluster.data(0)], check=False)
         if done.returncode != 0:
             raise unittest.SkipTest(f"tmpfs cannot be mounted here: {done.stderr.strip()}")
         cls.addClassCleanup(run, ["umount", "-l", cls.cluster.data(0)])
 
+
+@long_form
+class FewInodes(TmpfsTest):
+    def test_they_run_out(self):
+        self.cluster.command("topic", "create", "wide", "-p", "60")
+        self.cluster.command("topic", "produce", "wide", "--key-separator", ":", stdin="".join(f"{i}:value\n" for i in range(2000)))
+        # Enough for a checkpoint, which creates the partitions' files.
+        self.cluster.command("topic", "produce", "wide", "--timeout-ms", "1000", stdin=f"{'x' * 99_999}\n" * 300, check=False)
+        self.expect("KronikaInodesFilling")
+        self.expect("KronikaDiskShortage")
+        self.expect_none("KronikaDiskFilling")
+
+
+@long_form
+class SmallDisk(TmpfsTest):
     def leave_free(self, size):
         data = self.cluster.data(0)
         run(["fallocate", "-l", str(shutil.disk_usage(data).free - size), data / f"filler-{size}"])
