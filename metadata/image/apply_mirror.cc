@@ -115,6 +115,7 @@ Status ApplyRecord(Image& next, const MirrorEnded& record, const TopicOpener& op
     if (!all && !topic->hidden) link.ended_topics.push_back(topic->name);
   }
   std::ranges::sort(link.ended_topics);
+  if (known->ended_topics.empty() && !link.ended_topics.empty()) RecordPartlyEndedLink(next);
   if (all) link.state = LinkState::kEnded;
   if (all && record.state == MirrorState::kFailedOver) RecordAbandonedLink(next);
   StoreLink(next, std::move(link));

@@ -16,6 +16,8 @@ LinkEvents LinkEventsAfter(const Image& image, std::int32_t count) {
     const ProducerIdRange& skipped = image.skipped_producer_ids[static_cast<std::size_t>(at)];
     if (skipped.first < skipped.end) {
       out.created = true;
+    } else if (skipped.first > skipped.end) {
+      out.partly_ended_after_creation = out.created;
     } else {
       out.abandoned = true;
       out.abandoned_after_creation = out.created;
@@ -28,6 +30,11 @@ void RecordAbandonedLink(Image& next) {
   if (next.format_version < kVersionOfLinkEvents) return;
   next.skipped_producer_ids.push_back(
       {.first = next.next_producer_id, .end = next.next_producer_id});
+}
+
+void RecordPartlyEndedLink(Image& next) {
+  if (next.format_version < kVersionOfLinkEvents) return;
+  next.skipped_producer_ids.push_back({.first = INT64_MAX, .end = next.next_producer_id});
 }
 
 }  // namespace kronika::metadata

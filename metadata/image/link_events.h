@@ -2,8 +2,10 @@
 // transactional id was last used, even after those links are deleted (safety rule M9).
 //
 // A link is *created*, and it is *abandoned* if it ends by a failover, or is deleted before it has
-// ended. No promotion has then dealt with the transactions at its source. Each event is one element
-// of Image::skipped_producer_ids: a creation skips some ids, and an abandonment skips none.
+// ended. No promotion has then dealt with the transactions at its source. It is *partly ended* when
+// the first of its topics ends before it does. Each event is one element of
+// Image::skipped_producer_ids, and only a creation skips ids: first < end. An abandonment has
+// first == end, and a partial end has first > end.
 //
 // Pure; any thread.
 #pragma once
@@ -14,13 +16,14 @@
 
 namespace kronika::metadata {
 
-// Abandoned links leave an event, and transactional ids store the number of events.
+// Abandoned and partly ended links leave an event, and transactional ids store the count.
 inline constexpr std::uint32_t kVersionOfLinkEvents = 17;
 
 struct LinkEvents {
   bool created = false;
   bool abandoned = false;
-  bool abandoned_after_creation = false;  // both happened, in this order
+  bool abandoned_after_creation = false;     // both happened, in this order
+  bool partly_ended_after_creation = false;  // likewise
 };
 
 // Before kVersionOfLinkEvents there are none.
@@ -29,5 +32,6 @@ std::int32_t CountLinkEvents(const Image& image);
 LinkEvents LinkEventsAfter(const Image& image, std::int32_t count);
 
 void RecordAbandonedLink(Image& next);
+void RecordPartlyEndedLink(Image& next);
 
 }  // namespace kronika::metadata

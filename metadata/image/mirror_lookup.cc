@@ -77,6 +77,7 @@ std::vector<ProducerIdRange> OwnProducerIds(const Image& image) {
   std::vector<ProducerIdRange> out;
   std::int64_t first = 0;
   for (const ProducerIdRange& skipped : image.skipped_producer_ids) {
+    if (skipped.first >= skipped.end) continue;  // see link_events.h
     if (first < skipped.first) out.push_back({.first = first, .end = skipped.first});
     first = skipped.end;
   }

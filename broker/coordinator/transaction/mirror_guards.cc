@@ -85,7 +85,8 @@ bool IsInDoubt(const metadata::Image& image, const StoredTransaction& stored) {
   if (!stored.known()) return false;
   const metadata::LinkEvents since = metadata::LinkEventsAfter(image, stored.link_events);
   if (IsUnusedCopy(image, stored)) return since.abandoned || AnyLink(image, IsPromotable);
-  return since.abandoned_after_creation || (since.created && AnyLink(image, IsPartlyEnded));
+  return since.abandoned_after_creation ||
+         (since.partly_ended_after_creation && AnyLink(image, IsPartlyEnded));
 }
 
 // Whether some mirror may be of a topic that this cluster had first, as after a reversal.
@@ -112,11 +113,21 @@ bool ReturnsTooEarly(const metadata::Image& image, const StoredTransaction& stor
          MirrorsFormerTopic(image);
 }
 
+// Whether this cluster has aborted the producer's transaction and raised its epoch, as a timeout
+// does. No source can have committed that transaction.
+bool WasAbortedHere(const StoredTransaction& stored, ProducerAndEpoch producer) {
+  const bool aborted = stored.state == TransactionState::kPrepareAbort ||
+                       stored.state == TransactionState::kCompleteAbort;
+  return aborted && stored.last_epoch >= 0 && !FencedByPromotion(stored) &&
+         producer == ProducerAndEpoch{stored.previous_producer_id, stored.last_epoch};
+}
+
 // Where clients know an error after which they abort and take a new epoch, they get that one.
 KafkaError ErrorInDoubt(const metadata::Image& image, const StoredTransaction& stored,
                         const TransactionCall& call) {
   using enum KafkaError;
   if (const auto* end = std::get_if<EndTransactionCall>(&call); end && end->commit) {
+    if (WasAbortedHere(stored, end->producer)) return kNone;  // the coordinator refuses it
     // It may repeat a commit that the source has made, so it must not look like an abort.
     return AnyLink(image, IsPromotable) ? kCoordinatorLoadInProgress : kProducerFenced;
   }

@@ -163,6 +163,20 @@ TEST_F(MirrorChanges, ALinkThatIsNotPromotedLeavesAnEvent) {
   EXPECT_TRUE(earlier.skipped_producer_ids.empty());
 }
 
+// Safety rule M9.
+TEST_F(MirrorChanges, TheFirstPartialEndOfALinkLeavesAnEvent) {
+  Commit(AllocateProducerIds(image(), {1}));
+  const auto own = OwnProducerIds(image());
+  ASSERT_EQ(Change({MirrorEnded{kLink, MirrorState::kPromoted, {kA}}}), 1);
+  ASSERT_EQ(Change({MirrorEnded{kLink, MirrorState::kFailedOver, {kB}}}), 1);
+  EXPECT_EQ(CountLinkEvents(image()), 3);
+  EXPECT_TRUE(LinkEventsAfter(image(), 0).partly_ended_after_creation);
+  EXPECT_FALSE(LinkEventsAfter(image(), 0).abandoned);
+  ASSERT_EQ(Change({NewLink(3)}), 1);
+  EXPECT_FALSE(LinkEventsAfter(image(), 2).partly_ended_after_creation);
+  EXPECT_EQ(OwnProducerIds(image()), own);
+}
+
 // Safety rule M7.
 TEST_F(MirrorChanges, NewPartitionsBeginAboveTheSourcesEpochsAndTheNamesFloor) {
   Commit({TopicDeleted{.topic = kB, .epoch_floor = kFloor + 50}});

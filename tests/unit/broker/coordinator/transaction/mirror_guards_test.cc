@@ -32,13 +32,17 @@ class MirrorGuards : public testing::Test {
     image_.topics.Set(id, topic);
     return topic;
   }
-  // As by a reversal.
-  void CreateLink() {
-    link_ = std::make_shared<metadata::MirrorLink>();
-    image_.mirror_links.Set(kLink, link_);
+  std::shared_ptr<metadata::MirrorLink> AddLink(const Uuid& id) {
+    const auto link = std::make_shared<metadata::MirrorLink>();
+    image_.mirror_links.Set(id, link);
     image_.skipped_producer_ids.push_back(
         {image_.next_producer_id, image_.next_producer_id + 1000});
     image_.next_producer_id += 1000;
+    return link;
+  }
+  // As by a reversal.
+  void CreateLink() {
+    link_ = AddLink(kLink);
     topic_ = AddTopic(kOrders, "orders");
     topic_->mirror = {.link = kLink, .source_topic = kOrders, .begins_at = {3}};
     image_.mirrored_topics.Set(kOrders, kLink);
@@ -46,6 +50,7 @@ class MirrorGuards : public testing::Test {
   void EndTopic(MirrorState state) {
     topic_->mirror.value().state = state;
     link_->ended_topics = {"orders"};
+    metadata::RecordPartlyEndedLink(image_);
   }
   void EndAndDeleteLink(MirrorState state) {
     topic_->mirror.value().state = state;
@@ -86,6 +91,7 @@ class MirrorGuards : public testing::Test {
   static constexpr Uuid kOrders{{2}};
   static constexpr Uuid kLocal{{3}};
   static constexpr Uuid kOffsets{{4}};
+  static constexpr Uuid kOtherLink{{5}};
   metadata::Image image_;
   std::shared_ptr<metadata::MirrorLink> link_;
   std::shared_ptr<metadata::Topic> topic_;
@@ -196,6 +202,39 @@ TEST_F(MirrorGuards, AnIdThatIsUsedBesideALinkIsLeftAlone) {
   EXPECT_EQ(Copy(kForeign), kProducerFenced);
   EndAndDeleteLink(MirrorState::kFailedOver);
   EXPECT_EQ(Add(kOwn, kOrders), kNone);
+}
+
+TEST_F(MirrorGuards, ASecondLinkBesideAPartlyEndedOneLeavesALocalTransactionAlone) {
+  CreateLink();
+  EndTopic(MirrorState::kFailedOver);
+  UseHere();
+  ASSERT_EQ(Add(kOwn, kLocal), kNone);
+  AddLink(kOtherLink);
+  EXPECT_EQ(Add(kOwn, kOffsets), kNone);
+  EXPECT_EQ(Commit(kOwn), kNone);
+}
+
+TEST_F(MirrorGuards, AnUpgradeBesideAPartlyEndedLinkLeavesALocalTransactionAlone) {
+  image_.format_version = metadata::kVersionOfLinkEvents - 1;
+  CreateLink();
+  EndTopic(MirrorState::kFailedOver);
+  UseHere();
+  ASSERT_EQ(Add(kOwn, kLocal), kNone);
+  image_.format_version = metadata::kVersionOfLinkEvents;
+  EXPECT_EQ(Add(kOwn, kOffsets), kNone);
+  EXPECT_EQ(Commit(kOwn), kNone);
+}
+
+TEST_F(MirrorGuards, ACommitInDoubtWaitsOnlyUntilItsTransactionTimesOut) {
+  UseHere();
+  ASSERT_EQ(Add(kOwn, kLocal), kNone);
+  CreateLink();
+  EndTopic(MirrorState::kFailedOver);
+  EXPECT_EQ(Commit(kOwn), kCoordinatorLoadInProgress);
+  now_ = Completed(Fence(now_, {}).next.value(), 1);
+  EXPECT_EQ(Commit(kOwn), kProducerFenced);
+  EXPECT_EQ(Commit({7, 1}), kCoordinatorLoadInProgress) << "it may have that epoch from the source";
+  EXPECT_EQ(Add(Init(kOwn), kLocal), kNone);
 }
 
 TEST_F(MirrorGuards, AnIdThatWasNotUsedSinceTheLinksCreationTakesTheSourcesProducer) {
