@@ -210,12 +210,11 @@ std::optional<AppendResult> Leader::RefuseTransactional(const CheckedBatch& chec
                       .text = "the batch is not part of an ongoing transaction"};
 }
 
-// A producer that is known here is held to its own last sequence instead.
+// It matters only for a producer that cannot be held to its own last sequence.
 bool Leader::PassesFirstBatch(const wal::BatchHeader& header) const {
   const ProducerAndEpoch producer = ProducerOf(header);
   return confirmations_ && confirmations_->IsConfirmed(producer) &&
-         header.base_sequence > confirmations_->FirstSequence(producer) &&
-         !StandingOf(producer.id).known();
+         header.base_sequence > confirmations_->FirstSequence(producer);
 }
 
 void Leader::NoteTransactional(const CheckedBatch& checked) {

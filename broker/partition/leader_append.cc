@@ -85,6 +85,16 @@ std::optional<AppendResult> RefuseUnexpected(const CheckedBatch& checked, bool o
       .base_offset = appended_end};
 }
 
+// Whether an acceptable batch is not held to a sequence: its producer is unknown, or it skips some
+// after a gap in a mirror's copy.
+bool BeginsAnywhere(const ReplicaLog& log, const wal::BatchHeader& header,
+                    std::int64_t expiration_ms) {
+  const ProducerStanding standing = log.producers().StandingOf(header.producer_id, expiration_ms);
+  return !standing.known() ||
+         (log.mirror().MayFollowGap(header, standing) &&
+          std::holds_alternative<KafkaError>(log.producers().Check(header, expiration_ms)));
+}
+
 }  // namespace
 
 AppendResult Leader::NotProposed(const Error& why) {
@@ -199,14 +209,14 @@ void Leader::RefuseWaiting() {
 }
 
 ProducerVerdict Leader::CheckProducer(const wal::BatchHeader& header) const {
-  if (header.transactional() && PassesFirstBatch(header))
-    return KafkaError::kOutOfOrderSequenceNumber;
   const ProducerVerdict verdict =
       log_.producers().Check(header, environment_.producer_expiration_ms);
-  if (verdict == ProducerVerdict(KafkaError::kOutOfOrderSequenceNumber) &&
-      log_.mirror().MayFollowGap(header, StandingOf(header.producer_id)))
-    return {};
-  return verdict;
+  const bool follows_gap = verdict == ProducerVerdict(KafkaError::kOutOfOrderSequenceNumber) &&
+                           log_.mirror().MayFollowGap(header, StandingOf(header.producer_id));
+  if (header.transactional() && PassesFirstBatch(header) &&
+      (follows_gap || !StandingOf(header.producer_id).known()))
+    return KafkaError::kOutOfOrderSequenceNumber;
+  return follows_gap ? ProducerVerdict() : verdict;
 }
 
 bool Leader::TryAppend(CheckedBatch& checked) {
@@ -233,10 +243,11 @@ bool Leader::TryAppend(CheckedBatch& checked) {
     }
     return true;
   }
-  // An unknown producer may begin at any sequence, but its first batch could then never be retried.
+  // If a producer may begin at any sequence, a batch that was refused could never be retried.
   // This needs no quorum: the client is given the retriable error of that batch.
   if (header.base_sequence > 0 && checked.follows_refusal &&
-      !StandingOf(header.producer_id).known() && checked.follows_refusal()) {
+      BeginsAnywhere(log_, header, environment_.producer_expiration_ms) &&
+      checked.follows_refusal()) {
     checked.done(ProducerRefused(KafkaError::kOutOfOrderSequenceNumber));
     return true;
   }

@@ -146,8 +146,6 @@ std::optional<std::int64_t> MirrorHistory::ApplyBatch(const wal::BatchHeader& ba
   MirrorPeriod& period = periods_.back();
   period.BeginNextEpoch();
   period.copied_at_ms = append_time_ms;
-  if (batch.record_count == 0 && !batch.has_producer_id())
-    period.lost_to = std::max(period.lost_to, batch.next_offset());
   if (period.log_start <= batch.base_offset || period.log_start > batch.next_offset())
     return std::nullopt;
   return period.log_start;
@@ -173,7 +171,8 @@ bool MirrorHistory::MayFollowGap(const wal::BatchHeader& batch,
       batch.producer_epoch > producer.epoch || batch.base_sequence > producer.last_sequence;
   return is_ahead && producer.last_offset >= 0 && !producer.in_transaction &&
          std::ranges::any_of(periods_, [&](const MirrorPeriod& period) {
-           return producer.last_offset < period.lost_to;
+           // A gap is noted before it is filled, so the copy may have ended below `lost_to`.
+           return producer.last_offset < std::min(period.lost_to, period.sealed_at);
          });
 }
 

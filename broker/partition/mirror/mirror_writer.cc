@@ -40,6 +40,24 @@ Result<wal::BatchHeader> ParseCopiedBatch(const Slice& batch) {
   return *header;
 }
 
+struct CopiedGap {
+  std::size_t batch = 0;  // the position of the batch that proves it
+  std::int64_t end = 0;   // 0: there is none
+};
+
+// Among batches that are to be copied from the offset `next` on.
+CopiedGap FindLastGap(std::span<const Slice> batches, std::int64_t next) {
+  CopiedGap out;
+  for (std::size_t i = 0; i < batches.size(); ++i) {
+    const auto header = ParseCopiedBatch(batches[i]);
+    if (!header) break;
+    const std::int64_t end = IsCopiedAsGap(*header) ? header->next_offset() : header->base_offset;
+    if (end > next) out = {.batch = i, .end = end};
+    next = std::max(next, header->next_offset());
+  }
+  return out;
+}
+
 std::unexpected<Error> MirrorCallIsOutdated() {
   return Fail(ErrorCode::kFenced, "the partition's leader, end offset or mirror state has changed");
 }
@@ -99,9 +117,14 @@ Result<std::size_t> MirrorWriter::Append(const MirrorAppend& append) {
   }
   // So the caller learns of an obstacle before it fetches.
   if (status && append.batches.empty()) status = parts_.admit({});
+  const std::size_t count = std::min(append.batches.size(), kCopiedBatchesPerCallMax);
+  // Only the last gap counts (safety rule M4). If this call does not reach it, a later one does.
+  const CopiedGap gap = FindLastGap(std::span(append.batches).first(count), parts_.appended_end);
   std::size_t taken = 0;
-  while (status && taken < std::min(append.batches.size(), kCopiedBatchesPerCallMax)) {
-    status = CopyBatch(append.batches[taken]);
+  while (status && taken < count) {
+    if (taken == gap.batch && gap.end > proposed_.lost_to)
+      status = ProposeEntry({ControlKind::kMirrorLost, gap.end, gap.end});
+    if (status) status = CopyBatch(append.batches[taken]);
     if (status) ++taken;
   }
   if (status || status.error().code == ErrorCode::kBusy) return taken;

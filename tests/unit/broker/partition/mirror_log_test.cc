@@ -80,6 +80,23 @@ class MirrorLog : public ReplicaTest {
     Run();
     return *out;
   }
+  // A batch of producer 7, which is transactional if the request can ask a coordinator.
+  KafkaError Send(std::int32_t sequence, AppendRequest request) {
+    wal::RecordBuilder builder({.producer_id = 7,
+                                .producer_epoch = 0,
+                                .base_sequence = sequence,
+                                .transactional = static_cast<bool>(request.ask_coordinator)});
+    request.batch = builder.Add({.value = "x"}).Build();
+    request.produce_version = 9;
+    const auto out = std::make_shared<KafkaError>(KafkaError::kRequestTimedOut);
+    partition_->Append(std::move(request), [out](const AppendResult& got) { *out = got.error; });
+    Run();
+    return *out;
+  }
+  KafkaError SendInTransaction(std::int32_t sequence, KafkaError answer = KafkaError::kNone) {
+    const auto ask = [answer](ProducerAndEpoch, ConfirmationDone done) { done(answer); };
+    return Send(sequence, {.batch = {}, .ask_coordinator = ask});
+  }
   ReadResult Read(std::int64_t offset) {
     ReadResult out{.error = KafkaError::kRequestTimedOut};
     partition_->Read({offset, 1 << 20, true, Isolation::kReadCommitted},
@@ -300,6 +317,45 @@ TEST_F(MirrorLog, ASequenceFromBeforeAGapMayBeOutdated) {
 TEST_F(MirrorLog, ASequenceFromAfterTheLastGapIsChecked) {
   Copy({At(0), By(7, 5, false), At(6)});
   End();
+  EXPECT_EQ(Produce(4)->value().error, KafkaError::kOutOfOrderSequenceNumber);
+}
+
+TEST_F(MirrorLog, NoBatchPassesARefusedOneAfterAGap) {
+  Copy({By(7, 0, false), At(5)});
+  End();
+  const auto send = [&](std::int32_t sequence) {
+    return Send(sequence, {.batch = {}, .follows_refusal = [] { return true; }});
+  };
+  EXPECT_EQ(send(5), KafkaError::kOutOfOrderSequenceNumber);
+  EXPECT_EQ(send(1), KafkaError::kNone) << "it skips nothing";
+}
+
+TEST_F(MirrorLog, NoBatchPassesTheFirstOfItsTransactionAfterAGap) {
+  Copy({By(7, 0, false), At(5)});
+  End();
+  EXPECT_NE(SendInTransaction(4, KafkaError::kNotEnoughReplicas), KafkaError::kNone);
+  EXPECT_EQ(SendInTransaction(5), KafkaError::kOutOfOrderSequenceNumber);
+  EXPECT_EQ(SendInTransaction(4), KafkaError::kNone);
+  EXPECT_EQ(SendInTransaction(5), KafkaError::kNone);
+}
+
+TEST_F(MirrorLog, OnlyAnEntryNotesAGapAndOnlyTheLastOfAnAppend) {
+  Copy({At(0)});
+  const Index before = group_->status().applied;
+  Copy({At(2), At(4), At(6), At(7)});
+  EXPECT_EQ(group_->status().applied.value - before.value, 4U + 3U + 1U) << "batches, gaps, entry";
+  EXPECT_EQ(partition_->log().mirror().last()->lost_to, 6);
+  EXPECT_EQ(Position().lost_records, 0);
+  MirrorHistory history = partition_->log().mirror();
+  EXPECT_FALSE(history.ApplyBatch({.base_offset = 8, .last_offset_delta = 4}, 5));
+  EXPECT_EQ(history.last()->lost_to, 6) << "release 0.4.0 notes no gap for a batch";
+}
+
+TEST_F(MirrorLog, AGapThatWasNeverFilledExcusesNoLocalBatch) {
+  EXPECT_FALSE(Offer({At(0), At(std::int64_t{1} << 50)}));
+  Run();
+  End();
+  EXPECT_EQ(Produce()->value().base_offset, 1);
   EXPECT_EQ(Produce(4)->value().error, KafkaError::kOutOfOrderSequenceNumber);
 }
 
