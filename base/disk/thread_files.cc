@@ -177,9 +177,9 @@ void ThreadFile::Run(Done<T> done, Call call) {
   pool_->Submit(
       [loop = &loop_, handle = handle_, done = std::move(done), call = std::move(call)]() mutable {
         Result<T> result = call(*handle->file);
-        // `call` goes along, so that the slices of a write are released on the loop.
         loop->Post([handle = std::move(handle), done = std::move(done), call = std::move(call),
                     result = std::move(result)]() mutable {
+          static_cast<void>(call);  // so that the slices of a write are released on the loop
           if (handle->open) done(std::move(result));
         });
       });
