@@ -142,6 +142,140 @@ TEST_F(MirrorLinkWork, AQuotaFollowsTheSourceOnlyIfTheLinkOwnsOrAdoptsIt) {
   EXPECT_EQ(kind(), DifferenceKind::kSettingPending);
 }
 
+TEST_F(MirrorLinkWork, DeletionHereIsOfferedOnlyAfterAFailoverOfOneTopic) {
+  link_.ended_topics = {"t"};
+  source_.topic_id = Uuid{{2}};
+  const auto offers_deletion = [this] {
+    Round();
+    EXPECT_TRUE(Mentions(Progress().problems, "delete the topic at the source"));
+    return Mentions(Progress().problems, "delete the old topic here, which discards");
+  };
+  SetState(MirrorState::kPromoted);
+  EXPECT_FALSE(offers_deletion());
+  SetState(MirrorState::kFailedOver);
+  EXPECT_TRUE(offers_deletion());
+  link_.state = metadata::LinkState::kEnded;
+  source_.cluster = "another";
+  EXPECT_FALSE(offers_deletion()) << "in the last known differences";
+  source_.cluster = "source";
+  EXPECT_FALSE(offers_deletion());
+}
+
+TEST_F(MirrorLinkWork, ADenyRuleStaysWhileItRestrictsAnAllowRuleThatOnlyWeHave) {
+  const metadata::Acl deny{.name = "pay",
+                           .principal = "User:u",
+                           .operation = metadata::Operation::kDescribe,
+                           .permission = Permission::kDeny};
+  const auto is_kept = [&](const metadata::Acl& allow) {
+    image_.acls = {};
+    image_.acls.Add(deny);
+    image_.acls.Add(allow);
+    const bool kept = !Mentions(Round(), "remove pay");
+    EXPECT_EQ(Mentions(Progress().notes, "removed these DENY rules"), kept);
+    return kept;
+  };
+  image_.mirrored_acls.Set(deny, link_.id);
+  const metadata::Acl prefixed{
+      .pattern = metadata::PatternType::kPrefixed, .name = "p", .principal = "User:*"};
+  EXPECT_TRUE(is_kept(prefixed));
+  EXPECT_TRUE(
+      is_kept({.name = "*", .principal = "User:u", .operation = metadata::Operation::kRead}));
+  EXPECT_FALSE(
+      is_kept({.name = "*", .principal = "User:u", .operation = metadata::Operation::kCreate}));
+  EXPECT_FALSE(is_kept({.name = "pay", .principal = "User:v"}));
+  EXPECT_FALSE(is_kept({.name = "p", .principal = "User:u"}));
+  image_.mirrored_acls.Set(prefixed, link_.id);
+  EXPECT_FALSE(is_kept(prefixed)) << "the link removes both";
+}
+
+TEST_F(MirrorLinkWork, ASkippedQuotaKeepsItsLastValue) {
+  const metadata::QuotaKey key{{.user = "u"}};
+  image_.quotas.Set(key, 1);
+  image_.mirrored_quotas.Set(key, link_.id);
+  SourceSettings settings{.quotas = client::Quotas(), .skipped_quotas = {key}};
+  Session session{link_, to_source_, to_local_, *this};
+  CopySettings(session, settings, rounds_.group_configs());
+  EXPECT_EQ(writes_, Lines{});
+  settings.skipped_quotas.clear();
+  CopySettings(session, settings, rounds_.group_configs());
+  EXPECT_EQ(writes_.size(), 1U);
+}
+
+TEST_F(MirrorLinkWork, TheNewIdOfAReversalIsNoRecreation) {
+  link_.ended_topics = {"t"};
+  source_.topic_id = Uuid{{2}};
+  image_ = {};
+  EXPECT_EQ(Round(), Lines{"follow t"});
+  source_.epoch += 2 << 20;
+  EXPECT_EQ(Round(), Lines{});
+  EXPECT_EQ(Progress().problems, Lines{});
+}
+
+TEST_F(MirrorLinkWork, AnEndedTopicThatAnotherLinkCopiesIsNoRecreation) {
+  metadata::Topic topic = *image_.FindTopic("t");
+  source_.topic_id = Uuid{{2}};
+  topic.mirror = metadata::TopicMirror{.link = Uuid{{8}}, .source_topic = source_.topic_id};
+  image_.topics.Set(topic.id, std::make_shared<metadata::Topic>(topic));
+  link_.ended_topics = {"t"};
+  const client::ClusterInfo source = to_source_.Describe(std::nullopt).value();
+  const Differences found = Compare({.link = link_, .source = source, .image = image_}).value();
+  EXPECT_TRUE(found.empty());
+}
+
+TEST_F(MirrorLinkWork, TheDifferencesOfAPartThatCannotBeReadStay) {
+  image_.acls.Add({.name = "t", .principal = "User:local"});
+  has_group_here_ = true;
+  source_.committed = -1;
+  Round();
+  Round();
+  const Lines known = Progress().notes;
+  EXPECT_TRUE(Mentions(known, "User:local") && Mentions(known, "consumer group g"));
+  source_.acl_error = KafkaError::kClusterAuthorizationFailed;
+  source_.Serve<kafka::ListGroupsRequest>(
+      [](const auto&, auto& out) { out.error_code = KafkaError::kClusterAuthorizationFailed; });
+  Round();
+  EXPECT_EQ(Progress().notes, known);
+  source_.acl_error = KafkaError::kNone;
+  image_.acls = {};
+  Round();
+  EXPECT_FALSE(Mentions(Progress().notes, "User:local"));
+}
+
+TEST_F(MirrorLinkWork, ARemovalStopsInTimeAndReturnsTheRest) {
+  image_.format_version = metadata::kVersionOfMirrorComparisons;
+  source_.committed = -1;
+  GroupOffsets groups;
+  for (const char* name : {"a", "b", "c"})
+    groups[{name, client::GroupKind::kConsumer}][{"t", 0}] = {.offset = 7};
+  Session session{link_, to_source_, to_local_, *this};
+  const GroupOffsets left = RemoveCopiedOffsets(session, groups, client::Now()).value();
+  EXPECT_EQ(writes_, Lines{"remove a"});
+  EXPECT_EQ(left.size(), 2U);
+  EXPECT_TRUE(RemoveCopiedOffsets(session, left, client::Moment::max()).value().empty());
+  EXPECT_EQ(writes_.size(), 3U);
+}
+
+TEST_F(MirrorLinkWork, APromotionAnnouncesRemovalsAndSkipsGroupsThatAreKnownToBeLocal) {
+  image_.format_version = metadata::kVersionOfMirrorComparisons;
+  has_group_here_ = true;
+  source_.committed = -1;
+  EXPECT_TRUE(Mentions(Promotion(/*dry_run=*/true).notes, "will remove those that are copies"));
+  EXPECT_EQ(Round(), Lines{"remove g"});
+  EXPECT_FALSE(Mentions(Promotion(/*dry_run=*/true).notes, "will remove"));
+  EXPECT_TRUE(Mentions(Promotion().notes, "consumer group g"));
+  EXPECT_FALSE(Mentions(writes_, "remove g"));
+}
+
+TEST_F(MirrorLinkWork, LateRecordsNeedConsentWhenTheWholeLinkEnds) {
+  SetState(MirrorState::kPromoted);
+  link_.ended_topics = {"t"};
+  source_.end = 12;
+  EXPECT_TRUE(Mentions(Promotion(/*dry_run=*/true).refusals, "--accept-loss"));
+  ExpectRefusal("t-0 (offsets 10 to 11)");
+  accept_loss_ = true;
+  EXPECT_TRUE(Mentions(Promotion().notes, "t-0 (offsets 10 to 11)"));
+}
+
 TEST(MirrorPromotionRequest, ItKeepsItsEarlierLayoutUnlessItAcceptsLoss) {
   const std::string plain = broker::WritePayload(broker::PromotionRequest{});
   const std::string accepting = broker::WritePayload(broker::PromotionRequest{.accept_loss = true});

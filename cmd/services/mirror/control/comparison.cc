@@ -25,6 +25,14 @@ bool IsPaired(const Sides& sides, const std::string& name) {
          here->mirror->source_topic == original->id;
 }
 
+// A promoted topic is in production here, and an ended link copies nothing in its place.
+bool MayBeReplaced(const Sides& sides, const std::string& name) {
+  const metadata::TopicPtr here = sides.image.FindTopic(name);
+  return sides.link.state != metadata::LinkState::kEnded && here && here->mirror &&
+         here->mirror->link == sides.link.id &&
+         here->mirror->state == metadata::MirrorState::kFailedOver;
+}
+
 std::optional<DifferenceKind> DifferenceOfTopic(const Sides& sides, const std::string& name,
                                                 TopicRelation relation) {
   switch (relation) {
@@ -43,7 +51,8 @@ std::optional<DifferenceKind> DifferenceOfTopic(const Sides& sides, const std::s
     case TopicRelation::kRecreated:
       return DifferenceKind::kTopicGone;
     case TopicRelation::kRecreatedAfterEnd:
-      return DifferenceKind::kRecreatedAfterEnd;
+      return MayBeReplaced(sides, name) ? DifferenceKind::kRecreatedAfterFailover
+                                        : DifferenceKind::kRecreatedAfterEnd;
     case TopicRelation::kCreatedAfterEnd:
       return DifferenceKind::kCreatedAfterEnd;
   }
@@ -103,6 +112,15 @@ void CompareLogs(const Sides& sides, Differences& out) {
     if (sides.ends != nullptr && sides.ends->contains(topic.name))
       ends = sides.ends->at(topic.name);
     ComparePartitions(topic, ends, out);
+  }
+}
+
+void AddLateRecords(const Sides& sides, Differences& out) {
+  for (const broker::LateRecords& each : *sides.late) {
+    if (!IsInScope(sides, each.topic)) continue;
+    out.push_back(
+        {DifferenceKind::kLateRecords, fmt::format("{}-{} (offsets {} to {})", each.topic,
+                                                   each.partition, each.from, each.to - 1)});
   }
 }
 
@@ -173,9 +191,12 @@ void CompareAcls(const Sides& sides, const client::Acls& wanted, Differences& ou
     if (!sides.image.acls.Contains(acl))
       out.push_back({DifferenceKind::kSettingPending, AclText(acl)});
   }
+  const client::Acls kept = FindKeptDenyRules(sides.image, sides.link.id, wanted);
   for (const metadata::Acl& acl : sides.image.acls.Find({})) {
     if (wanted.contains(acl)) continue;
-    if (LinkOwns(sides.image, sides.link.id, acl)) {
+    if (kept.contains(acl)) {
+      out.push_back({DifferenceKind::kDenyKept, AclText(acl)});
+    } else if (LinkOwns(sides.image, sides.link.id, acl)) {
       out.push_back({DifferenceKind::kSettingPending, AclText(acl)});
     } else if (!IsOwnedByARunningLink(sides.image, sides.image.mirrored_acls.Find(acl))) {
       out.push_back({DifferenceKind::kAclOnlyHere, AclText(acl)});
@@ -193,7 +214,7 @@ void CompareQuotas(const Sides& sides, const client::Quotas& wanted, Differences
   sides.image.quotas.ForEach([&](const metadata::QuotaKey& key, double value) {
     const auto theirs = wanted.find(key);
     const bool shared = theirs != wanted.end();
-    if (shared && theirs->second == value) return;
+    if ((shared && theirs->second == value) || sides.settings->skipped_quotas.contains(key)) return;
     const bool foreign = IsOwnedByARunningLink(sides.image, sides.image.mirrored_quotas.Find(key));
     if (LinkOwns(sides.image, sides.link.id, key) || (shared && sides.reverses && !foreign)) {
       add(DifferenceKind::kSettingPending, key);
@@ -245,6 +266,7 @@ Result<Differences> Compare(const Sides& sides) {
   Differences out;
   KRONIKA_TRY(CompareTopics(sides, out));
   if (sides.copy != nullptr) CompareLogs(sides, out);
+  if (sides.late != nullptr) AddLateRecords(sides, out);
   if (sides.topic_configs != nullptr) CompareTopicConfigs(sides, out);
   if (sides.source_offsets != nullptr) CompareOffsets(sides, out);
   if (sides.settings != nullptr && sides.only.empty()) KRONIKA_TRY(CompareSettings(sides, out));

@@ -27,6 +27,7 @@ struct Sides {
 
   const broker::MirrorLinkReport* copy = nullptr;
   const Ends* ends = nullptr;  // needs `copy`
+  const std::vector<broker::LateRecords>* late = nullptr;
   // By topic: the configs that the source's topic gives its mirror.
   const std::map<std::string, metadata::ConfigMap>* topic_configs = nullptr;
   const SourceSettings* settings = nullptr;

@@ -39,7 +39,13 @@ constexpr auto kKindRows = std::to_array<KindRow>({
      "offset.metadata.max.bytes under broker_defaults, or commit shorter metadata at the source"},
     {"recreated_after_end", Effect::kLoses,
      "the source has recreated {} after the mirror ended, and the new records are not copied; "
-     "delete the old topic here, and an active link copies the new one"},
+     "rescue the records that you need from the source, then delete the topic at the source"},
+    {"recreated_after_failover", Effect::kLoses,
+     "the source has recreated {} after the mirror ended, and the new records are not copied; "
+     "rescue them and delete the topic at the source, or delete the old topic here, which discards "
+     "its records and all that was written to it here, and the link copies the new one"},
+    {"late_records", Effect::kLoses,
+     "the source has records beyond the end of an ended mirror, which are not copied: {}"},
     {"lost_records", Effect::kLoses, "the source deleted records before they were copied: {}"},
     {"behind", Effect::kPending, "the copy of {} has not caught up"},
     {"offsets_behind", Effect::kPending, "the latest offsets of {} are not copied"},
@@ -52,6 +58,10 @@ constexpr auto kKindRows = std::to_array<KindRow>({
      "group start over, delete it there"},
     {"acl_only_here", Effect::kStays,
      "these ACLs exist only in the mirroring cluster, and the link does not remove them: {}"},
+    {"deny_kept", Effect::kStays,
+     "the source has removed these DENY rules, but they restrict ALLOW rules that exist only in "
+     "the "
+     "mirroring cluster: {}; the link removes them once you have removed those"},
     {"quota_only_here", Effect::kStays,
      "these quotas exist only in the mirroring cluster, and the link does not remove them: {}"},
     {"quota_differs", Effect::kStays,

@@ -26,6 +26,8 @@ enum class DifferenceKind : std::uint8_t {
   kAhead,
   kOffsetMetadata,
   kRecreatedAfterEnd,
+  kRecreatedAfterFailover,  // of that topic alone, so the link can copy the new one
+  kLateRecords,
   kLostRecords,
   kBehind,
   kOffsetsBehind,
@@ -34,6 +36,7 @@ enum class DifferenceKind : std::uint8_t {
   kTopicOnlyHere,
   kOffsetsOnlyHere,
   kAclOnlyHere,
+  kDenyKept,
   kQuotaOnlyHere,
   kQuotaDiffers,
   kGroupConfigOnlyHere,

@@ -185,12 +185,18 @@ Result<ListedOffsets> ReadOffsetsOf(Session& session, client::Cluster& cluster) 
   return out;
 }
 
-// A listing hides the groups that the link may not describe, so each is asked for by name.
-Result<GroupOffsets> ConfirmMissingAtSource(client::Cluster& source, GroupOffsets groups) {
+// Takes a batch out of `left`. A listing hides the groups that the link may not describe, so each
+// is asked for by name.
+Result<GroupOffsets> ConfirmMissingAtSource(client::Cluster& source, GroupOffsets& left,
+                                            client::Moment until) {
+  constexpr std::size_t kGroupsPerBatch = 256;
   // Looking for a coordinator would create this topic.
   const auto offsets_topic = source.DescribeTopic(kOffsetsTopicName);
-  if (!offsets_topic && offsets_topic.error().code == ErrorCode::kNotFound) return groups;
-  for (auto& [group, offsets] : groups) {
+  const bool has_none = !offsets_topic && offsets_topic.error().code == ErrorCode::kNotFound;
+  GroupOffsets out;
+  while (!left.empty() && out.size() < kGroupsPerBatch && (out.empty() || client::Now() < until)) {
+    auto& [group, offsets] = *out.insert(left.extract(left.begin())).position;
+    if (has_none) continue;
     client::Coordinator coordinator(source, group.first);
     const auto theirs = client::FetchCommitted(coordinator, {}, source.RequestDeadline());
     if (theirs) {
@@ -201,7 +207,32 @@ Result<GroupOffsets> ConfirmMissingAtSource(client::Cluster& source, GroupOffset
       return std::unexpected(theirs.error());
     }
   }
-  return groups;
+  return out;
+}
+
+Status RemoveConfirmed(Session& session, const metadata::Image& image, const GroupOffsets& groups) {
+  // The offsets of a deleted topic are gone at the source too, but its copy still needs them.
+  KRONIKA_ASSIGN(const auto source, DescribeSource(session));
+  std::vector<std::pair<SourceGroup, CommittedOffsets>> removals(groups.begin(), groups.end());
+  for (auto& [group, offsets] : removals) {
+    std::erase_if(offsets, [&](const auto& each) {
+      const metadata::TopicPtr topic = image.FindTopic(each.first.topic);
+      return !topic || FindOriginal(source, *topic) == nullptr;
+    });
+    for (auto& [where, offset] : offsets) offset = {.offset = broker::kRemoveCopiedOffset};
+  }
+  std::vector<Status> results(removals.size());
+  WriteConcurrently(session.local, removals.size(), [&](client::Cluster& local, std::size_t at) {
+    const auto& [group, offsets] = removals[at];
+    CommittedOffsets removed;
+    const Status done = WriteChanges(session.target, local, group, offsets, removed);
+    if (!done && !IsInUseHere(done.error())) results[at] = done;
+    return results[at].has_value();
+  });
+  for (const Status& each : results) {
+    if (!each) return each;
+  }
+  return {};
 }
 
 }  // namespace
@@ -283,26 +314,23 @@ Status ReserveGroups(Session& session, GroupOffsets groups, GroupOffsets& writte
   return {};
 }
 
-Status RemoveCopiedOffsets(Session& session, const GroupOffsets& only_here) {
-  KRONIKA_ASSIGN(const auto image, session.target.Image());
-  GroupOffsets groups = only_here;
+GroupOffsets KeepRemovable(const metadata::Image& image, GroupOffsets groups) {
+  if (image.format_version < metadata::kVersionOfMirrorComparisons) return {};
   std::erase_if(groups,
                 [](const auto& each) { return each.first.second == client::GroupKind::kShare; });
-  if (groups.empty() || image->format_version < metadata::kVersionOfMirrorComparisons) return {};
-  KRONIKA_ASSIGN(groups, ConfirmMissingAtSource(session.source, std::move(groups)));
-  // The offsets of a deleted topic are gone at the source too, but its copy still needs them.
-  KRONIKA_ASSIGN(const auto source, DescribeSource(session));
-  for (auto& [group, offsets] : groups) {
-    std::erase_if(offsets, [&](const auto& each) {
-      const metadata::TopicPtr topic = image->FindTopic(each.first.topic);
-      return !topic || FindOriginal(source, *topic) == nullptr;
-    });
-    for (auto& [where, offset] : offsets) offset = {.offset = broker::kRemoveCopiedOffset};
-    CommittedOffsets removed;
-    const Status done = WriteChanges(session.target, session.local, group, offsets, removed);
-    if (!done && !IsInUseHere(done.error())) return done;
+  return groups;
+}
+
+Result<GroupOffsets> RemoveCopiedOffsets(Session& session, const GroupOffsets& only_here,
+                                         client::Moment until) {
+  KRONIKA_ASSIGN(const auto image, session.target.Image());
+  GroupOffsets left = KeepRemovable(*image, only_here);
+  while (!left.empty()) {
+    KRONIKA_ASSIGN(const auto confirmed, ConfirmMissingAtSource(session.source, left, until));
+    KRONIKA_TRY(RemoveConfirmed(session, *image, confirmed));
+    if (client::Now() >= until) break;
   }
-  return {};
+  return left;
 }
 
 }  // namespace kronika::mirror::control

@@ -11,9 +11,18 @@ namespace kronika::mirror::control {
 namespace {
 
 constexpr client::Milliseconds kPromotionPoll{100};
+// The removal of offsets gets this part of the time that is left, up to the maximum.
+constexpr int kRemovalTimeDivisor = 4;
+constexpr client::Moment::duration kRemovalTimeMax = client::Milliseconds(5000);
 
 Status Refuse(std::string why) {
   return Fail(ErrorCode::kBusy, std::move(why));
+}
+
+std::string NamesOf(const GroupOffsets& groups) {
+  std::vector<std::string> names;
+  for (const auto& [group, offsets] : groups) names.push_back(group.first);
+  return FirstNames(std::move(names));
 }
 
 // Every step before the deciding record. Their errors are refusals.
@@ -59,6 +68,7 @@ class Preparation {
     }
     while (client::Now() < quiet_until) KRONIKA_TRY(Pause());
     KRONIKA_TRY(CheckEndsUnchanged());
+    KRONIKA_TRY(ReadLateRecords(rounds));
     KRONIKA_TRY(AwaitCopy());
     return MoveClients(rounds, out);
   }
@@ -99,7 +109,15 @@ class Preparation {
     return {.link = session_.link,
             .source = source_,
             .image = image,
-            .only = {request_.topics.begin(), request_.topics.end()}};
+            .only = {request_.topics.begin(), request_.topics.end()},
+            .late = &late_};
+  }
+
+  // Only the end of the whole link concerns the topics whose mirror has ended before.
+  Status ReadLateRecords(Rounds& rounds) {
+    if (!whole_link()) return {};
+    KRONIKA_ASSIGN(late_, rounds.ReadLateRecords(session_, source_));
+    return {};
   }
 
   static Result<Differences> CompareOrRefuse(const Sides& sides) {
@@ -165,9 +183,20 @@ class Preparation {
     }
   }
 
+  void RemoveOffsetsInTime(const GroupOffsets& stale) {
+    const client::Moment now = client::Now();
+    const auto time = std::min(kRemovalTimeMax, (deadline_ - now) / kRemovalTimeDivisor);
+    const auto left = RemoveCopiedOffsets(session_, stale, now + time);
+    if (session_.ValueOrProblem("remove group offsets", left) == nullptr || left->empty()) return;
+    session_.notes.push_back(
+        "there was no time to remove copied offsets that the source lacks; check these groups: " +
+        NamesOf(*left));
+  }
+
   // Removes the copies of offsets that the source has deleted, and notes every difference that will
   // outlast the promotion.
   Status SettleDifferences(Rounds& rounds, const ListedOffsets& offsets) {
+    KRONIKA_TRY(ReadLateRecords(rounds));
     KRONIKA_ASSIGN(const auto image, session_.target.Image());
     Sides sides = SidesWith(*image);
     sides.copy = &copy_;
@@ -176,13 +205,15 @@ class Preparation {
     sides.offset_metadata_max = session_.target.OffsetMetadataMax();
     auto local = ReadLocalOffsets(session_);
     sides.local_offsets = session_.ValueOrProblem("compare group offsets", local);
-    if (const auto stale = FindOffsetsOnlyHere(sides); !stale.empty() && !request_.dry_run) {
+    const auto stale = KeepRemovable(*image, rounds.WithoutLocalGroups(FindOffsetsOnlyHere(sides)));
+    if (!stale.empty() && !request_.dry_run) {
       rounds.ForgetOffsets();
-      session_.NoteFailure("remove group offsets", RemoveCopiedOffsets(session_, stale));
+      RemoveOffsetsInTime(stale);
       local = ReadLocalOffsets(session_);
       sides.local_offsets = session_.ValueOrProblem("compare group offsets", local);
     }
     KRONIKA_ASSIGN(auto differences, CompareOrRefuse(sides));
+    KRONIKA_TRY(CheckLosses(differences));
     // The offsets are written next. A dry run has not copied the settings.
     std::erase_if(differences, [&](const Difference& each) {
       return EffectOf(each.kind) == Effect::kPending &&
@@ -191,6 +222,11 @@ class Preparation {
     for (const Effect effect : {Effect::kLoses, Effect::kPending, Effect::kStays, Effect::kLeftOut})
       std::ranges::move(DescribeDifferences(differences, effect),
                         std::back_inserter(session_.notes));
+    if (request_.dry_run && !stale.empty())
+      session_.notes.push_back(
+          "of the offsets that the source lacks, the promotion will remove those that are copies, "
+          "in these groups: " +
+          NamesOf(stale));
     return {};
   }
 
@@ -273,6 +309,7 @@ class Preparation {
   client::ClusterInfo source_;
   SourceSettings settings_;
   broker::MirrorLinkReport copy_;
+  std::vector<broker::LateRecords> late_;
   bool caught_up_ = false;
 };
 

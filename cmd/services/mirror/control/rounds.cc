@@ -14,6 +14,18 @@ constexpr std::size_t kConfigsPerRound = 500;
 constexpr std::size_t kRemovedGroupsPerRound = 500;
 // Unchanged offsets are written again this often, in case their group was deleted here.
 constexpr std::int64_t kRewriteIntervalMs = 600'000;
+constexpr client::Milliseconds kRemovalTimePerRound{1000};
+
+// Whether the comparison lacked a part that it needs to find this kind.
+bool IsUnread(DifferenceKind kind, const Sides& sides) {
+  using enum DifferenceKind;
+  if (kind == kAclOnlyHere || kind == kDenyKept) return !sides.settings->acls;
+  if (kind == kQuotaOnlyHere || kind == kQuotaDiffers) return !sides.settings->quotas;
+  if (kind == kGroupConfigOnlyHere) return !sides.settings->group_configs;
+  if (kind == kOffsetMetadata || kind == kGroupLeftOut) return sides.source_offsets == nullptr;
+  return kind == kOffsetsOnlyHere &&
+         (sides.source_offsets == nullptr || sides.local_offsets == nullptr);
+}
 
 }  // namespace
 
@@ -41,10 +53,30 @@ broker::LinkProgress Rounds::Progress(std::int64_t now_ms) const {
   return out;
 }
 
+GroupOffsets Rounds::WithoutLocalGroups(GroupOffsets only_here) const {
+  std::erase_if(only_here, [&](const auto& each) {
+    const auto tried = local_offsets_.find(each.first);
+    return tried != local_offsets_.end() &&
+           std::ranges::equal(std::views::keys(tried->second), std::views::keys(each.second));
+  });
+  return only_here;
+}
+
+Result<std::vector<broker::LateRecords>> Rounds::ReadLateRecords(
+    Session& session, const client::ClusterInfo& source) {
+  KRONIKA_ASSIGN(const auto image, session.target.Image());
+  KRONIKA_TRY(late_.Update(session, source, *image, progress_.late));
+  return progress_.late;
+}
+
 // For a link that is paused or has ended.
 Status Rounds::Watch(Session& session, const metadata::Image& image) {
   const bool ended = session.link.state == metadata::LinkState::kEnded;
   if (ended) {
+    for (Difference& each : differences_) {
+      if (each.kind == DifferenceKind::kRecreatedAfterFailover)
+        each.kind = DifferenceKind::kRecreatedAfterEnd;
+    }
     std::erase_if(differences_, [](const Difference& each) {
       return each.kind != DifferenceKind::kRecreatedAfterEnd;
     });
@@ -69,7 +101,8 @@ Status Rounds::Copy(Session& session, const metadata::Image& image) {
   const std::int64_t now_ms = client::WallMilliseconds();
   const auto read = topics.empty() ? ListedOffsets() : ReadGroupOffsets(session);
   const ListedOffsets* offsets = session.ValueOrProblem("read group offsets at the source", read);
-  if (topics.empty() || !session.link.copies_offsets) offsets = nullptr;
+  const bool needs_offsets = !topics.empty() && session.link.copies_offsets;
+  if (!needs_offsets) offsets = nullptr;
   // Topics come after the offsets, since a group may have produced to a new one.
   KRONIKA_ASSIGN(const auto source, DescribeSource(session));
   const Status followed = FollowSourceTopics(session, source);
@@ -88,12 +121,15 @@ Status Rounds::Copy(Session& session, const metadata::Image& image) {
                       CopyTopicConfigs(session, source, {due.begin(), due.end()}));
   const SourceSettings settings = ReadSettings(session);
   CopySettings(session, settings, group_configs_);
-  session.NoteFailure("compare the clusters", CompareAfterCopy(session, source, settings, offsets));
+  const ListedOffsets none;
+  session.NoteFailure("compare the clusters",
+                      CompareAfterCopy(session, source, settings, needs_offsets ? offsets : &none));
   if (session.problems.empty()) progress_.synced_at_ms = client::WallMilliseconds();
   return late_.Update(session, source, image, progress_.late);
 }
 
-// The partitions are left to `status`, which has their present state.
+// The partitions are left to `status`, which has their present state. What is known of a part that
+// could not be read stays.
 Status Rounds::CompareAfterCopy(Session& session, const client::ClusterInfo& source,
                                 const SourceSettings& settings, const ListedOffsets* offsets) {
   KRONIKA_ASSIGN(const auto image, session.target.Image());
@@ -103,11 +139,16 @@ Status Rounds::CompareAfterCopy(Session& session, const client::ClusterInfo& sou
               .settings = &settings,
               .source_offsets = offsets,
               .offset_metadata_max = session.target.OffsetMetadataMax()};
-  auto local = offsets != nullptr ? ReadLocalOffsets(session) : ListedOffsets();
+  const bool compares_offsets =
+      offsets != nullptr && !MirroringTopics(*image, session.link.id).empty();
+  auto local = compares_offsets ? ReadLocalOffsets(session) : ListedOffsets();
   sides.local_offsets = session.ValueOrProblem("compare group offsets", local);
-  if (local && offsets != nullptr)
+  if (local && compares_offsets)
     session.NoteFailure("remove group offsets", RemoveOffsetsOnlyHere(session, sides, *local));
-  KRONIKA_ASSIGN(differences_, Compare(sides));
+  KRONIKA_ASSIGN(auto found, Compare(sides));
+  std::erase_if(differences_, [&](const Difference& each) { return !IsUnread(each.kind, sides); });
+  std::ranges::move(found, std::back_inserter(differences_));
+  std::ranges::stable_sort(differences_, {}, &Difference::kind);
   return {};
 }
 
@@ -116,22 +157,18 @@ Status Rounds::CompareAfterCopy(Session& session, const client::ClusterInfo& sou
 Status Rounds::RemoveOffsetsOnlyHere(Session& session, const Sides& sides, ListedOffsets& local) {
   GroupOffsets only_here = FindOffsetsOnlyHere(sides);
   std::erase_if(local_offsets_, [&](const auto& each) { return !only_here.contains(each.first); });
-  GroupOffsets untried;
-  for (auto& [group, offsets] : only_here) {
-    const auto tried = local_offsets_.find(group);
-    const bool is_known =
-        tried != local_offsets_.end() &&
-        std::ranges::equal(std::views::keys(tried->second), std::views::keys(offsets));
-    if (!is_known && untried.size() < kRemovedGroupsPerRound) untried[group] = std::move(offsets);
-  }
+  GroupOffsets untried = WithoutLocalGroups(std::move(only_here));
+  while (untried.size() > kRemovedGroupsPerRound) untried.erase(std::prev(untried.end()));
   for (const auto& [group, offsets] : untried) {
     for (const auto& [where, committed] : offsets) {
       if (written_.contains(group)) written_[group].erase(where);
       if (waiting_ && waiting_->groups.contains(group)) waiting_->groups[group].erase(where);
     }
   }
-  KRONIKA_TRY(RemoveCopiedOffsets(session, untried));
+  KRONIKA_ASSIGN(const auto left,
+                 RemoveCopiedOffsets(session, untried, client::Now() + kRemovalTimePerRound));
   for (auto& [group, offsets] : untried) {
+    if (left.contains(group)) continue;
     for (const auto& [where, committed] : offsets) local.groups[group].erase(where);
     local_offsets_[group] = std::move(offsets);
   }

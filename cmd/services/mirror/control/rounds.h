@@ -27,6 +27,11 @@ class Rounds {
     waiting_.reset();
     written_.clear();
   }
+  // Drops the groups whose offsets have outlasted a removal, and so were committed here.
+  GroupOffsets WithoutLocalGroups(GroupOffsets only_here) const;
+  // Looks for late records now.
+  Result<std::vector<broker::LateRecords>> ReadLateRecords(Session& session,
+                                                           const client::ClusterInfo& source);
   CopiedGroupConfigs& group_configs() { return group_configs_; }
 
  private:

@@ -69,6 +69,7 @@ Status ReadQuotas(Session& session, SourceSettings& out) {
     if (const Status valid = metadata::CheckQuota({key, value}); !valid) {
       session.notes.push_back(
           fmt::format("a quota of {} is skipped: {}", Describe(key.entity), valid.error().text));
+      out.skipped_quotas.insert(key);
     } else {
       quotas.emplace(key, value);
     }
@@ -99,6 +100,30 @@ Status ReadGroupConfigs(Session& session, SourceSettings& out) {
   return {};
 }
 
+bool CoversName(const Acl& acl, const std::string& name) {
+  if (acl.pattern == metadata::PatternType::kPrefixed) return name.starts_with(acl.name);
+  return acl.name == name || acl.name == metadata::kWildcard;
+}
+
+bool OperationsOverlap(metadata::Operation allowed, metadata::Operation denied) {
+  using enum metadata::Operation;
+  if (allowed == denied || allowed == kAll || denied == kAll) return true;
+  if (denied == kDescribeConfigs) return allowed == kAlterConfigs;
+  return denied == kDescribe &&
+         (allowed == kRead || allowed == kWrite || allowed == kDelete || allowed == kAlter);
+}
+
+// Whether some request may match both rules.
+bool Overlap(const Acl& allow, const Acl& deny) {
+  const auto meet = [](std::string_view one, std::string_view other, std::string_view every) {
+    return one == other || one == every || other == every;
+  };
+  return allow.type == deny.type && OperationsOverlap(allow.operation, deny.operation) &&
+         meet(allow.principal, deny.principal, metadata::kEveryUser) &&
+         meet(allow.host, deny.host, metadata::kWildcard) &&
+         (CoversName(allow, deny.name) || CoversName(deny, allow.name));
+}
+
 Status CopyAcls(Session& session, const metadata::Image& image, const client::Acls& wanted) {
   if (!wanted.empty() && image.rights != metadata::RightsMode::kEnforce)
     session.notes.emplace_back(
@@ -111,16 +136,19 @@ Status CopyAcls(Session& session, const metadata::Image& image, const client::Ac
         records.emplace_back(metadata::MirrorAclSet{link, acl, true});
     }
   }
+  const client::Acls kept = FindKeptDenyRules(image, link, wanted);
   for (const Permission permission : {Permission::kAllow, Permission::kDeny}) {
     image.mirrored_acls.ForEach([&](const Acl& acl, const Uuid& owner) {
-      if (acl.permission == permission && owner == link && !wanted.contains(acl))
+      if (acl.permission == permission && owner == link && !wanted.contains(acl) &&
+          !kept.contains(acl))
         records.emplace_back(metadata::MirrorAclSet{link, acl, false});
     });
   }
   return CommitInOrder(session, records);
 }
 
-Status CopyQuotas(Session& session, const metadata::Image& image, const client::Quotas& wanted) {
+Status CopyQuotas(Session& session, const metadata::Image& image, const client::Quotas& wanted,
+                  const std::set<metadata::QuotaKey>& skipped) {
   const Uuid link = session.link.id;
   metadata::Records records;
   for (const auto& [key, value] : wanted) {
@@ -129,7 +157,7 @@ Status CopyQuotas(Session& session, const metadata::Image& image, const client::
       records.emplace_back(metadata::MirrorQuotaSet{link, {key, value}});
   }
   image.mirrored_quotas.ForEach([&](const metadata::QuotaKey& key, const Uuid& owner) {
-    if (owner == link && !wanted.contains(key))
+    if (owner == link && !wanted.contains(key) && !skipped.contains(key))
       records.emplace_back(metadata::MirrorQuotaSet{link, {key}});
   });
   return CommitInOrder(session, records);
@@ -187,13 +215,32 @@ SourceSettings ReadSettings(Session& session) {
   return out;
 }
 
+client::Acls FindKeptDenyRules(const metadata::Image& image, const Uuid& link,
+                               const client::Acls& wanted) {
+  std::vector<Acl> revoked;
+  std::vector<Acl> allowed_here;
+  for (const Acl& acl : image.acls.Find({})) {
+    if (wanted.contains(acl)) continue;
+    const bool owned = LinkOwns(image, link, acl);
+    if (owned && acl.permission == Permission::kDeny) revoked.push_back(acl);
+    if (!owned && acl.permission == Permission::kAllow) allowed_here.push_back(acl);
+  }
+  client::Acls out;
+  for (const Acl& deny : revoked) {
+    if (std::ranges::any_of(allowed_here, [&](const Acl& allow) { return Overlap(allow, deny); }))
+      out.insert(deny);
+  }
+  return out;
+}
+
 void CopySettings(Session& session, const SourceSettings& settings,
                   CopiedGroupConfigs& group_configs) {
   const auto image = session.target.Image();
   if (!image) return session.NoteFailure("copy settings", std::unexpected(image.error()));
   if (settings.acls) session.NoteFailure("copy ACLs", CopyAcls(session, **image, *settings.acls));
   if (settings.quotas)
-    session.NoteFailure("copy quotas", CopyQuotas(session, **image, *settings.quotas));
+    session.NoteFailure("copy quotas",
+                        CopyQuotas(session, **image, *settings.quotas, settings.skipped_quotas));
   if (settings.group_configs) CopyGroupConfigs(session, *settings.group_configs, group_configs);
   NoteMissingUsers(session, **image);
 }

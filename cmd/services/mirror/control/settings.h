@@ -6,6 +6,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 
 #include "cmd/client/admin/access.h"
 #include "cmd/client/admin/quotas.h"
@@ -21,9 +22,15 @@ struct SourceSettings {
   std::optional<client::Acls> acls = {};
   std::optional<client::Quotas> quotas = {};
   std::optional<SourceGroupConfigs> group_configs = {};
+  std::set<metadata::QuotaKey> skipped_quotas = {};  // the source has them, with invalid values
 };
 // Failures are problems of the session.
 SourceSettings ReadSettings(Session& session);
+
+// The link's DENY rules that the source lacks, but that overlap an ALLOW rule which exists only
+// here and is not the link's. Without them, it would allow what neither cluster did. Pure.
+client::Acls FindKeptDenyRules(const metadata::Image& image, const Uuid& link,
+                               const client::Acls& wanted);
 
 // By group. The metadata does not say which of them a link has set, so a config that the source
 // removes during a change of controller stays here. The comparison names it.
