@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <map>
+
 #include "cmd/services/mirror/control/topic_relation.h"
 #include "cmd/services/mirror/control/topics.h"
 #include "metadata/controller/mirror_changes.h"
@@ -262,6 +264,15 @@ Status CompareSettings(const Sides& sides, Differences& out) {
 
 }  // namespace
 
+// Not std::stable_sort: clang 19 warns inside that of g++ 12's library.
+Differences SortedByKind(Differences differences) {
+  std::multimap<decltype(Difference::kind), Difference> by_kind;
+  for (Difference& each : differences) by_kind.emplace(each.kind, std::move(each));
+  differences.clear();
+  for (auto& [kind, each] : by_kind) differences.push_back(std::move(each));
+  return differences;
+}
+
 Result<Differences> Compare(const Sides& sides) {
   Differences out;
   KRONIKA_TRY(CompareTopics(sides, out));
@@ -270,8 +281,7 @@ Result<Differences> Compare(const Sides& sides) {
   if (sides.topic_configs != nullptr) CompareTopicConfigs(sides, out);
   if (sides.source_offsets != nullptr) CompareOffsets(sides, out);
   if (sides.settings != nullptr && sides.only.empty()) KRONIKA_TRY(CompareSettings(sides, out));
-  std::ranges::stable_sort(out, {}, &Difference::kind);
-  return out;
+  return SortedByKind(std::move(out));
 }
 
 GroupOffsets FindOffsetsOnlyHere(const Sides& sides) {

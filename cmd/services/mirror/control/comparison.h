@@ -39,6 +39,9 @@ struct Sides {
 // kInvalidArgument: the link has an invalid filter.
 Result<Differences> Compare(const Sides& sides);
 
+// Those of one kind keep their order.
+Differences SortedByKind(Differences differences);
+
 // The offsets here that the source lacks, in topics that it still has and that are being mirrored.
 // They include the -1 with which a link closes a group.
 GroupOffsets FindOffsetsOnlyHere(const Sides& sides);

@@ -81,7 +81,7 @@ class MirrorLog : public ReplicaTest {
     return *out;
   }
   // A batch of producer 7, which is transactional if the request can ask a coordinator.
-  KafkaError Send(std::int32_t sequence, AppendRequest request) {
+  KafkaError Offer(std::int32_t sequence, AppendRequest request) {
     wal::RecordBuilder builder({.producer_id = 7,
                                 .producer_epoch = 0,
                                 .base_sequence = sequence,
@@ -95,7 +95,7 @@ class MirrorLog : public ReplicaTest {
   }
   KafkaError SendInTransaction(std::int32_t sequence, KafkaError answer = KafkaError::kNone) {
     const auto ask = [answer](ProducerAndEpoch, ConfirmationDone done) { done(answer); };
-    return Send(sequence, {.batch = {}, .ask_coordinator = ask});
+    return Offer(sequence, {.batch = {}, .ask_coordinator = ask});
   }
   ReadResult Read(std::int64_t offset) {
     ReadResult out{.error = KafkaError::kRequestTimedOut};
@@ -324,7 +324,7 @@ TEST_F(MirrorLog, NoBatchPassesARefusedOneAfterAGap) {
   Copy({By(7, 0, false), At(5)});
   End();
   const auto send = [&](std::int32_t sequence) {
-    return Send(sequence, {.batch = {}, .follows_refusal = [] { return true; }});
+    return Offer(sequence, {.batch = {}, .follows_refusal = [] { return true; }});
   };
   EXPECT_EQ(send(5), KafkaError::kOutOfOrderSequenceNumber);
   EXPECT_EQ(send(1), KafkaError::kNone) << "it skips nothing";
