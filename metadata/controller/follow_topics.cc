@@ -26,11 +26,9 @@ std::string WhyNotFollowed(const Image& image, const MirrorLink& link, const Top
     return "the source reports no topic id; it needs Kafka 2.8 or later";
   if (std::ranges::count(kBrokerTopics, topic.name) > 0) return "internal topics are not mirrored";
   if (topic.partitions < 1) return "the source reports no partitions";
-  // An unused id shows that the source has created another topic under the name, unless its
-  // epochs are those of a mirror of our mirror: a reversal that keeps a tail makes a new id too.
-  const bool reversed = std::cmp_greater_equal(topic.source_epoch, 2 * kMirrorEpochDistance);
+  // An unused id shows that the source has created another topic under the name.
   if (std::ranges::binary_search(link.ended_topics, topic.name) &&
-      (reversed || HasUsedTopicId(image, topic.source_topic)))
+      HasUsedTopicId(image, topic.source_topic))
     return "its mirror has ended, so this link does not copy it again";
   const TopicPtr local = image.FindTopic(topic.name);
   if (!local) {

@@ -201,13 +201,12 @@ TEST_F(MirrorLinkWork, ASkippedQuotaKeepsItsLastValue) {
   EXPECT_EQ(writes_.size(), 1U);
 }
 
-TEST_F(MirrorLinkWork, TheNewIdOfAReversalIsNoRecreation) {
+TEST_F(MirrorLinkWork, ARecreatedTopicIsCopiedAlthoughItsNameHasTheEpochsOfADrill) {
   link_.ended_topics = {"t"};
   source_.topic_id = Uuid{{2}};
   image_ = {};
-  EXPECT_EQ(Round(), Lines{"follow t"});
   source_.epoch += 2 << 20;
-  EXPECT_EQ(Round(), Lines{});
+  EXPECT_EQ(Round(), Lines{"follow t"});
   EXPECT_EQ(Progress().problems, Lines{});
 }
 
@@ -274,6 +273,15 @@ TEST_F(MirrorLinkWork, LateRecordsNeedConsentWhenTheWholeLinkEnds) {
   ExpectRefusal("t-0 (offsets 10 to 11)");
   accept_loss_ = true;
   EXPECT_TRUE(Mentions(Promotion().notes, "t-0 (offsets 10 to 11)"));
+}
+
+TEST_F(MirrorLinkWork, AnUnreadableEndIsNoProofThatNothingIsLate) {
+  SetState(MirrorState::kPromoted);
+  link_.ended_topics = {"t"};
+  source_.end = -1;
+  EXPECT_TRUE(Mentions(Promotion(/*dry_run=*/true, client::Now()).refusals, "late records in t-0"));
+  accept_loss_ = true;
+  EXPECT_EQ(Promotion().refusals, Lines{});
 }
 
 TEST(MirrorPromotionRequest, ItKeepsItsEarlierLayoutUnlessItAcceptsLoss) {

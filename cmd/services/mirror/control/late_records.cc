@@ -64,6 +64,7 @@ bool LateRecordWatch::IsLate(Session& session, const client::TopicInfo& original
 Status LateRecordWatch::Update(Session& session, const client::ClusterInfo& source,
                                const metadata::Image& image,
                                std::vector<broker::LateRecords>& late) {
+  unread_.clear();
   auto topics = TopicsOfLink(image, session.link.id);
   std::erase_if(topics, [](const auto& topic) { return IsMirroring(*topic); });
   if (topics.empty()) {
@@ -85,6 +86,7 @@ Status LateRecordWatch::Update(Session& session, const client::ClusterInfo& sour
       if (at < topic.partitions.size())
         tail.from = topic.partitions[at].ended ? topic.partitions[at].copied_end : -1;
       if (tail.from < 0 || tail.to < 0) {
+        unread_ = tail.topic + "-" + std::to_string(tail.partition);
         const auto last = before.find({tail.topic, tail.partition});
         if (last != before.end()) late.push_back(last->second);
       } else if (tail.to > tail.from && IsLate(session, original, tail)) {

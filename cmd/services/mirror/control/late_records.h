@@ -23,12 +23,15 @@ class LateRecordWatch {
   // An entry of `late` stays while nothing newer is known of its partition.
   Status Update(Session& session, const client::ClusterInfo& source, const metadata::Image& image,
                 std::vector<broker::LateRecords>& late);
+  // A partition whose ends the last update could not read; empty if there was none.
+  const std::string& unread() const { return unread_; }
 
  private:
   // A tail that cannot be read counts as late.
   bool IsLate(Session& session, const client::TopicInfo& original, const broker::LateRecords& tail);
 
   std::map<client::TopicPartition, AbortMarkers> examined_;
+  std::string unread_;
 };
 
 }  // namespace kronika::mirror::control

@@ -116,8 +116,18 @@ class Preparation {
   // Only the end of the whole link concerns the topics whose mirror has ended before.
   Status ReadLateRecords(Rounds& rounds) {
     if (!whole_link()) return {};
-    KRONIKA_ASSIGN(late_, rounds.ReadLateRecords(session_, source_));
-    return {};
+    for (;;) {
+      KRONIKA_ASSIGN(late_, rounds.ReadLateRecords(session_, source_));
+      const std::string& unread = rounds.late_watch().unread();
+      if (unread.empty() || request_.accept_loss) return {};
+      if (client::Now() >= deadline_) {
+        return Refuse("cannot tell whether the source has late records in " + unread +
+                      ", whose mirror has ended; bring that partition online, or pass "
+                      "--accept-loss");
+      }
+      KRONIKA_TRY(Pause());
+      KRONIKA_ASSIGN(source_, Describe());
+    }
   }
 
   static Result<Differences> CompareOrRefuse(const Sides& sides) {

@@ -32,6 +32,7 @@ class Rounds {
   // Looks for late records now.
   Result<std::vector<broker::LateRecords>> ReadLateRecords(Session& session,
                                                            const client::ClusterInfo& source);
+  const LateRecordWatch& late_watch() const { return late_; }
   CopiedGroupConfigs& group_configs() { return group_configs_; }
 
  private:

@@ -10,16 +10,6 @@ namespace kronika::mirror::control {
 
 namespace {
 
-// Every mirror's epochs begin at least here (safety rule M7).
-constexpr std::uint64_t kLowestFloor = metadata::kMirrorEpochDistance;
-
-// A reversal raises the old source's epochs this far above ours.
-bool IsReversedAbove(const client::TopicInfo& original, std::uint64_t floor) {
-  return std::ranges::any_of(original.partitions, [&](const auto& each) {
-    return std::cmp_greater_equal(each.leader_epoch, floor + metadata::kMirrorEpochDistance);
-  });
-}
-
 TopicRelation RelationToOwnMirror(const client::TopicInfo& original, const metadata::Topic& here) {
   using enum TopicRelation;
   const bool same = here.mirror->source_topic == original.id;
@@ -61,16 +51,19 @@ TopicRelation RelationOf(const client::TopicInfo& original, const metadata::Mirr
   if (!link_ended && !std::ranges::binary_search(link.ended_topics, original.name))
     return here ? kNameTaken : kMissing;
   if (is_copied) return kUnrelated;
-  // The ended mirror is deleted or renamed, but its id is remembered (safety rule M8). A reversal
-  // that has kept a tail gives the source a new id, but also higher epochs than a recreation does.
-  if (metadata::HasUsedTopicId(image, original.id) || IsReversedAbove(original, kLowestFloor))
-    return kEnded;
+  // The ended mirror is deleted or renamed, but its id is remembered (safety rule M8).
+  // High epochs prove no reversal here: a name keeps its epochs when its topic is recreated.
+  if (metadata::HasUsedTopicId(image, original.id)) return kEnded;
   if (link_ended) return here ? kUnrelated : kCreatedAfterEnd;
   return here ? kRecreatedAfterEnd : kMissing;
 }
 
+// A reversal raises the old source's epochs this far above ours.
 bool MirrorsUs(const client::TopicInfo& original, const metadata::TopicMirror& mirror) {
-  return IsReversedAbove(original, mirror.epoch_floor.value);
+  return std::ranges::any_of(original.partitions, [&](const auto& each) {
+    return std::cmp_greater_equal(each.leader_epoch,
+                                  mirror.epoch_floor.value + metadata::kMirrorEpochDistance);
+  });
 }
 
 }  // namespace kronika::mirror::control
