@@ -109,7 +109,8 @@ TEST_F(StoreErrors, AReopeningThatFindsWritesLostIsFinal) {
   // More than RocksDB has allocated for its log in advance.
   kv_->Apply({{{"large", std::string(4 * kMemtableBytes, 'x')}}}, Durability::kBuffered,
              [this](Status status) { last_ = std::move(status), done_ = kBatches; });
-  EXPECT_TRUE(world_.RunUntil([&] { return kv_->Obstacle().has_value(); }));
+  // Until RocksDB is closed. With room, it could still save everything from its memory.
+  EXPECT_TRUE(world_.RunUntil([&] { return Over() || !kv_->Get("kept"); }));
   std::filesystem::remove(ballast_);
   EXPECT_TRUE(world_.RunUntil([&] { return Over(); }));
   ASSERT_FALSE(last_);
