@@ -35,7 +35,8 @@ struct Error {
   ErrorCode code = ErrorCode::kIo;
   std::string text;
   std::string where = {};
-  std::int16_t kafka_code = 0;  // in a client: the error code of the broker's answer, if any
+  std::int16_t kafka_code = 0;   // in a client: the error code of the broker's answer, if any
+  std::int16_t system_code = 0;  // the errno of the system call that failed, if it is known
 
   std::string Describe() const;
   bool operator==(const Error&) const = default;

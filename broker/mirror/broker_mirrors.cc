@@ -64,8 +64,9 @@ MirrorPartitionReport ReportOfMirrorLog(const PartitionStatus& status,
 
 // After a failover the sequences of all producers may have gaps (safety rule M4).
 std::vector<metadata::ProducerIdRange> ProducersToForget(const metadata::Image& image,
-                                                         metadata::MirrorState state) {
-  if (state == metadata::MirrorState::kPromoted) return metadata::OwnProducerIds(image);
+                                                         const metadata::TopicMirror& mirror) {
+  if (mirror.state == metadata::MirrorState::kPromoted)
+    return metadata::OwnProducerIdsBelow(image, mirror.shared_producer_ids_end);
   return {{.first = 0, .end = INT64_MAX}};
 }
 
@@ -194,8 +195,7 @@ void BrokerMirrors::Visit(Watched& watched, std::int32_t number) {
           : !topic.partitions[position]->members.ReplicaOf(environment_.self).valid();
   if (finished) return;
   watched.unfinished = true;
-  if (log != nullptr)
-    log->End(period, ProducersToForget(*environment_.image(), topic.mirror->state));
+  if (log != nullptr) log->End(period, ProducersToForget(*environment_.image(), *topic.mirror));
 }
 
 void BrokerMirrors::Copy(Watched& watched, std::int32_t number, const PartitionStatus& status,

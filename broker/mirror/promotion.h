@@ -14,15 +14,17 @@ struct PromotionRequest {
   std::int32_t quiet_ms = 2000;  // for how long the source's ends must not move
   std::int32_t timeout_ms = 30'000;
   bool accept_loss = false;
+  // These two are for a planned switch. It refuses where another promotion aborts a transaction or
+  // leaves a group's offsets behind.
+  bool is_switch = false;
+  std::int64_t shared_producer_ids_end = INT64_MAX;  // see metadata::MirrorEnded
 
-  // Earlier releases lack `accept_loss`, so it is written only if it is set.
+  // Earlier releases lack the fields from `accept_loss` on, so they are written only if needed.
   static void Fields(auto& io, auto& self) {
     io(self.link, self.topics, self.dry_run, self.quiet_ms, self.timeout_ms);
-    if constexpr (requires { io.left(); }) {
-      if (io.left() > 0) io(self.accept_loss);
-    } else if (self.accept_loss) {
-      io(self.accept_loss);
-    }
+    constexpr bool kReads = requires { io.left(); };
+    if (kReads ? io.HasMore() : self.accept_loss || self.is_switch) io(self.accept_loss);
+    if (kReads ? io.HasMore() : self.is_switch) io(self.is_switch, self.shared_producer_ids_end);
     io.IgnoreRest();
   }
 };

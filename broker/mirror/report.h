@@ -11,6 +11,7 @@
 
 #include "broker/model/partition_mirror.h"
 #include "metadata/image/mirror.h"
+#include "metadata/image/site_switch.h"
 
 namespace kronika::broker {
 
@@ -91,8 +92,10 @@ struct MirrorReport {
   std::string cluster = {};  // this cluster's id
   std::int64_t now_ms = 0;
   std::vector<MirrorLinkReport> links = {};  // sorted by name
+  metadata::SiteSwitch site_switch = {};     // earlier releases do not send it
   static void Fields(auto& io, auto& self) {
     io(self.cluster, self.now_ms, self.links);
+    if (io.HasMore()) io(self.site_switch);
     io.IgnoreRest();
   }
 };

@@ -59,6 +59,7 @@ class JoinedMirrorReport {
  public:
   JoinedMirrorReport(const metadata::Image& image, std::string_view name) {
     report_.cluster = image.cluster.ToString();
+    report_.site_switch = image.site_switch;
     image.mirror_links.ForEach([&](const Uuid&, const auto& link) {
       if (name.empty() || link->name == name)
         report_.links.push_back({.link = *link, .time_left_ms = 0});

@@ -87,6 +87,8 @@ class TcpListener final : public Listener {
   Status Bind();
   Status Serve(RequestSink& sink) override;
   void Stop() override;
+  void Suspend() override;
+  bool serving() const override { return serving_; }
   std::uint16_t port() const override { return port_; }
   ListenerStats stats() const override {
     ListenerStats out = stats_;
@@ -119,6 +121,7 @@ class TcpListener final : public Listener {
   const ListenerPlace place_;
   const ListenerOptions options_;
   RequestSink* sink_ = nullptr;  // none before Serve()
+  bool serving_ = false;
   tcp::acceptor acceptor_;
   std::uint16_t port_ = 0;
   std::list<std::shared_ptr<Session>> sessions_;  // the one that moved longest ago first
@@ -243,6 +246,7 @@ Status TcpListener::Serve(RequestSink& sink) {
   if (!acceptor_.is_open()) KRONIKA_TRY(Bind());  // it was stopped
   KRONIKA_TRY(Listen(acceptor_, kWhat));
   sink_ = &sink;
+  serving_ = true;
   Accept();
   return {};
 }
@@ -254,7 +258,7 @@ void TcpListener::Accept() {
 }
 
 void TcpListener::OnAccepted(error_code error, tcp::socket socket) {
-  if (!acceptor_.is_open()) return;
+  if (!serving_ || error == asio::error::operation_aborted) return;
   if (error) {
     if (const auto times = failures_told_.Next(place_.loop->Now())) {
       place_.log->Warn("listener {}: cannot accept a connection: {} ({} since last logged)",
@@ -429,6 +433,7 @@ void TcpListener::CloseIdle() {
 }
 
 void TcpListener::Stop() {
+  serving_ = false;
   error_code ignored;
   (void)acceptor_.close(ignored);
   place_.loop->Cancel(idle_timer_);
@@ -437,6 +442,12 @@ void TcpListener::Stop() {
     const auto session = sessions_.front();
     session->Abandon();
   }
+}
+
+// A socket cannot stop listening, so a new one takes the port.
+void TcpListener::Suspend() {
+  Stop();
+  IgnoreError(Bind(), "Serve() tries again, and reports it");
 }
 
 }  // namespace

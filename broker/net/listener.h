@@ -95,12 +95,15 @@ class Listener {
   static Result<std::unique_ptr<Listener>> Open(ListenerPlace place, ListenerOptions options);
   virtual ~Listener() = default;
 
-  // Listens; accepting starts when the loop runs. Called once; `sink` outlives the listener.
-  // kBusy, kIo.
+  // Listens; accepting starts when the loop runs. `sink` outlives the listener. It may be called
+  // again after Stop() or Suspend(). kBusy, kIo.
   virtual Status Serve(RequestSink& sink) = 0;
 
   // Closes the port and every connection.
   virtual void Stop() = 0;
+  // Closes every connection and refuses new ones, but keeps the port.
+  virtual void Suspend() = 0;
+  virtual bool serving() const = 0;
   virtual std::uint16_t port() const = 0;
   virtual ListenerStats stats() const = 0;
 };

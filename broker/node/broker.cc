@@ -309,6 +309,7 @@ void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& del
   leader_parts_->mirrors->OnImage(delta);
   service_->OnImage();
   admin_->OnNews();
+  if (delta.site_switch && hooks_.on_site_switch) hooks_.on_site_switch(image->site_switch);
 }
 
 void Broker::OnBrokersChanged(const metadata::Image& image) {

@@ -138,6 +138,7 @@ class Broker final : private metadata::Observer {
     // before it grows. The second runs after all checks of the disk, before any peer is contacted.
     std::function<Status(std::uint64_t)> check_journal_end = {};
     std::function<Status()> on_disk_accepted = {};
+    std::function<void(const metadata::SiteSwitch&)> on_site_switch = {};  // it has changed
   };
 
   Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks);

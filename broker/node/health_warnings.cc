@@ -186,6 +186,15 @@ WarningLines MirrorWarnings(Broker& broker) {
   return out;
 }
 
+// A switch takes seconds. One that shows here for longer has been interrupted.
+WarningLines SwitchInProgress(Broker& broker) {
+  const metadata::ImagePtr image = broker.Image();
+  if (!image->site_switch.in_progress() || broker.ControllerId() != broker.config().self.broker)
+    return {};
+  return {metadata::Describe(image->site_switch) +
+          "; if `kronika mirror switch` is no longer running, repeat it or add --cancel"};
+}
+
 // The names are an interface: they stay.
 constexpr std::pair<std::string_view, WarningLines (*)(Broker&)> kWarningKinds[] = {
     {"objects_lost", ObjectsLost},
@@ -207,6 +216,7 @@ constexpr std::pair<std::string_view, WarningLines (*)(Broker&)> kWarningKinds[]
     {"mirror_failing", MirrorWarnings<MirrorWarning::kFailing>},
     {"mirror_lost_records", MirrorWarnings<MirrorWarning::kLostRecords>},
     {"mirror_late_records", MirrorWarnings<MirrorWarning::kLateRecords>},
+    {"switch_in_progress", SwitchInProgress},
     {"telemetry_dropped", TelemetryDropped},
     {"deletions_paused", DeletionsPaused}};
 

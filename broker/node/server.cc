@@ -1,6 +1,7 @@
 // Opening, stopping and counting; see server.h.
 #include "broker/node/server.h"
 
+#include "base/contains.h"
 #include "base/crypto/crypto_pool.h"
 #include "base/precise_clock.h"
 #include "broker/admin/metrics/login_metrics.h"
@@ -146,8 +147,21 @@ Status Server::Serve(const Services& services) {
                                              .super_users = options_.super_users},
                                        *dispatcher_);
   }
-  for (auto& listener : listeners_) KRONIKA_TRY(listener->Serve(*logins_));
   serving_ = true;
+  return FollowSwitch(services.metadata->Image()->site_switch);
+}
+
+Status Server::FollowSwitch(const metadata::SiteSwitch& state) {
+  if (!serving_) return {};
+  for (std::size_t i = 0; i < listeners_.size(); ++i) {
+    net::Listener& listener = *listeners_[i];
+    const std::string& name = options_.listeners[i].name;
+    if (!state.closes_listeners() || !Contains(state.listeners, name)) {
+      if (!listener.serving()) KRONIKA_TRY(listener.Serve(*logins_));
+    } else if (listener.serving()) {
+      listener.Suspend();
+    }
+  }
   return {};
 }
 

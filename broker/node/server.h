@@ -64,6 +64,8 @@ class Server {
   void Stop();
   // The admin port stays open.
   void StopServing();
+  // Closes the listeners that a planned switch names, and opens the others if the server is serving.
+  Status FollowSwitch(const metadata::SiteSwitch& state);
 
   bool serving() const { return serving_; }
   // By position in ServerOptions.

@@ -28,6 +28,7 @@ struct PayloadWriter : LeWriter {
   void operator()(const auto&... fields) { (Fields(*this, fields), ...); }
   static void Require(bool /*holds*/, std::string_view /*text*/) {}
   static void IgnoreRest() {}
+  static bool HasMore() { return true; }
 };
 
 struct PayloadReader : LeReader {
@@ -38,6 +39,8 @@ struct PayloadReader : LeReader {
   }
   // For a payload that a later release may extend.
   void IgnoreRest() { Take(left()); }
+  // Before a last field that an earlier release does not send.
+  bool HasMore() const { return left() > 0; }
   // For a part that has a decoder of its own.
   template <class T>
   void Assign(T& field, Result<T> decoded) {

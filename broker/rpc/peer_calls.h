@@ -80,13 +80,15 @@ using OfferCatalog = PeerCall<71, Slice, Nothing>;
 using ReportMirrors = PeerCall<80, Slice, Slice>;
 // A caller and its PromotionRequest, to the controller's broker → PromotionResponse.
 using PromoteMirror = PeerCall<81, Slice, Slice>;
+// From metadata version 17: nothing → the metadata::SiteSwitch that the broker has applied.
+using ReportSwitch = PeerCall<82, Slice, Slice>;
 
 // operations.cc checks that no kind is used twice.
 using All = std::tuple<AnnounceLive, WhoAmI, HighWatermarks, ElectPreferred, Stopping, Testify,
                        Introduce, LedWithout, Relay, ConfirmTransactions, WriteMarkers, Digest,
                        FetchRange, Check, ConfirmVoter, DigestState, OpenShare, ChangeShares,
                        DescribeShares, WriteDeadLetters, FitnessReport, LoadReport, StorageReport,
-                       ClockDoubt, PromoteMirror, ReportMirrors, OfferCatalog>;
+                       ClockDoubt, PromoteMirror, ReportMirrors, ReportSwitch, OfferCatalog>;
 
 }  // namespace rpc
 }  // namespace kronika::broker

@@ -313,7 +313,8 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
                                 },
                             .on_decommissioned = [this] { StopServing(); },
                             .check_journal_end = check_end,
-                            .on_disk_accepted = accept});
+                            .on_disk_accepted = accept,
+                            .on_site_switch = std::bind_front(&Daemon::FollowSwitch, this)});
   source_.Attach(broker_.get(), directory_->journal.why);
 }
 
@@ -371,7 +372,15 @@ void Daemon::ServeWhenReady() {
   if (const Status served = server_->Serve(services); !served) return GiveUp(served.error());
   relay_->ServeWith(server_->dispatcher());
   log_->Info("listening for clients on {}", DescribeListeners(options_.listeners));
+  if (const auto image = broker_->Image(); image->site_switch.phase != metadata::SwitchPhase::kNone)
+    log_->Info("{}", metadata::Describe(image->site_switch));
   ServeUntilHeld();
+}
+
+void Daemon::FollowSwitch(const metadata::SiteSwitch& state) {
+  if (!server_->serving()) return;
+  log_->Info("{}", metadata::Describe(state));
+  if (const Status served = server_->FollowSwitch(state); !served) GiveUp(served.error());
 }
 
 // What a held broker knows of leaders and topics stands still, and would keep clients from asking

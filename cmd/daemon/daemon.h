@@ -58,6 +58,7 @@ class Daemon {
   void OnStarted(Status started);
   void ServeWhenReady();
   void ServeUntilHeld();
+  void FollowSwitch(const metadata::SiteSwitch& state);
   void StopServing();
   // Hands leaderships over, ends the service of clients, then the broker.
   void BeginStop();

@@ -52,7 +52,26 @@ bool SameLinkSettings(const MirrorLink& known, MirrorLink wanted) {
   wanted.id = known.id;
   wanted.state = known.state;
   wanted.ended_topics = known.ended_topics;
+  wanted.ended_floors = known.ended_floors;
   return wanted == known;
+}
+
+Result<bool> CheckSwitchStep(const Image& image, const SiteSwitch& wanted) {
+  using enum SwitchPhase;
+  const SiteSwitch& now = image.site_switch;
+  if (now == wanted || (now.phase == kNone && wanted.phase == kNone)) return false;
+  KRONIKA_TRY(NeedsFormatVersion(image, kVersionOfSiteSwitches));
+  if (now.phase != kNone && now.target_cluster != wanted.target_cluster)
+    return Refused("this cluster has been switched, or is being switched, to cluster " +
+                   now.target_cluster);
+  if (wanted.phase == kNone) return true;
+  if (wanted.target_cluster.empty() || wanted.listeners.empty())
+    return Refused("a switch needs a target cluster and a listener to close");
+  // These two stop a command that another one has overtaken.
+  if (now.phase == kNone && wanted.phase != kDraining)
+    return Refused("the switch has been cancelled");
+  if (now.phase == kStandby) return Refused("the switch is complete");
+  return true;
 }
 
 // Each call checks a record, completes it, and returns whether it changes anything.
@@ -79,6 +98,7 @@ class MirrorChangeCheck {
       return Refused(fmt::format(
           "the replication factor must be between 1 and the number of brokers, {}", brokers));
     link.ended_topics.clear();
+    link.ended_floors.clear();
     return true;
   }
 
@@ -120,11 +140,17 @@ class MirrorChangeCheck {
       return refuse("the source's leader epochs are too high");
     mirror.period = NextMirrorPeriod(image_, *topic);
     mirror.state = MirrorState::kMirroring;
+    mirror.shared_producer_ids_end = INT64_MAX;
+    if (image_.format_version < kVersionOfSiteSwitches) mirror.switched_at_ms = -1;
     return true;
   }
 
   Result<bool> operator()(MirrorEnded& record) const {
     KRONIKA_ASSIGN(const auto* link, Find(record.link));
+    if (image_.format_version < kVersionOfSiteSwitches) {
+      record.at_ms = -1;
+      record.shared_producer_ids_end = INT64_MAX;
+    }
     if (record.topics.empty()) return link->state != LinkState::kEnded;
     for (const Uuid& id : std::exchange(record.topics, {})) {
       const TopicPtr topic = image_.FindStoredTopic(id);
@@ -154,6 +180,10 @@ class MirrorChangeCheck {
     if (quota.value && image_.quotas.size() >= kQuotasMax)
       return Refused(fmt::format("a cluster can have at most {} quotas: delete some", kQuotasMax));
     return quota.value.has_value();
+  }
+
+  Result<bool> operator()(SiteSwitchSet& record) const {
+    return CheckSwitchStep(image_, record.state);
   }
 
   Result<bool> operator()(auto& /*record*/) const {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "metadata/controller/controller.h"
+#include "metadata/image/format_version.h"
 
 namespace kronika::metadata {
 
@@ -19,10 +20,6 @@ inline constexpr std::size_t kMirrorLinksMax = 32;
 inline constexpr std::size_t kMirrorChangesMax = 10'000;  // in one request
 // Kafka's leader epochs have 31 bits, and later elections need some of them.
 inline constexpr Term kMirrorFloorMax{INT32_MAX - 64 * kMirrorEpochDistance};
-
-// A link can adopt ACLs and quotas, and remove the group offsets that it has copied. A forwarded
-// promotion can accept losses.
-inline constexpr std::uint32_t kVersionOfMirrorComparisons = 17;
 
 // The topics in which the brokers of Kafka or Kronika keep their own state.
 inline constexpr auto kBrokerTopics = std::to_array<std::string_view>(

@@ -33,6 +33,12 @@ std::vector<Owned> OwnedBy(const PersistentMap<Owned, Uuid>& owners, const Uuid&
   return out;
 }
 
+// A cluster that stops mirroring the target of its switch serves applications again. This is part of
+// the same record, so that a failover needs no second step.
+void EndSwitchTo(Image& next, const MirrorLink& link) {
+  if (next.site_switch.target_cluster == link.source_cluster) next.site_switch = {};
+}
+
 }  // namespace
 
 Status ApplyRecord(Image& next, const MirrorLinkCreated& record) {
@@ -59,7 +65,10 @@ Status ApplyRecord(Image& next, const MirrorLinkPaused& record) {
 }
 
 Status ApplyRecord(Image& next, const MirrorLinkDeleted& record, const TopicOpener& open) {
-  if (UnendedLink(next, record.link)) RecordAbandonedLink(next);
+  if (const auto unended = UnendedLink(next, record.link)) {
+    RecordAbandonedLink(next);
+    if (next.site_switch.phase == SwitchPhase::kStandby) EndSwitchTo(next, **unended);
+  }
   if (!next.mirror_links.Erase(record.link)) return Void("deletes an unknown mirror link");
   for (const Uuid& id : OwnedBy(next.mirrored_topics, record.link)) {
     Topic& topic = *open(id);
@@ -112,11 +121,16 @@ Status ApplyRecord(Image& next, const MirrorEnded& record, const TopicOpener& op
     if (!IsMirroring(*topic)) continue;
     // A hidden topic is not fetched, so its producers' sequences may have gaps (safety rule M4).
     topic->mirror->state = topic->hidden ? MirrorState::kFailedOver : record.state;
+    topic->mirror->switched_at_ms = record.at_ms;
+    topic->mirror->shared_producer_ids_end = record.shared_producer_ids_end;
     if (!all && !topic->hidden) link.ended_topics.push_back(topic->name);
   }
   std::ranges::sort(link.ended_topics);
   if (known->ended_topics.empty() && !link.ended_topics.empty()) RecordPartlyEndedLink(next);
-  if (all) link.state = LinkState::kEnded;
+  if (all) {
+    link.state = LinkState::kEnded;
+    EndSwitchTo(next, link);
+  }
   if (all && record.state == MirrorState::kFailedOver) RecordAbandonedLink(next);
   StoreLink(next, std::move(link));
   return {};
@@ -141,6 +155,13 @@ Status ApplyRecord(Image& next, const MirrorQuotaSet& record) {
     return Void("changes a quota that the mirror link does not own");
   KRONIKA_TRY(ApplyRecord(next, record.quota));
   if (record.quota.value) next.mirrored_quotas.Set(key, record.link);
+  return {};
+}
+
+Status ApplyRecord(Image& next, const SiteSwitchSet& record) {
+  if (next.format_version < kVersionOfSiteSwitches)
+    return Void("a record of a later metadata version");
+  next.site_switch = record.state.phase == SwitchPhase::kNone ? SiteSwitch() : record.state;
   return {};
 }
 

@@ -17,6 +17,7 @@ Status ApplyRecord(Image& next, const MirrorBegun& record, const TopicOpener& op
 Status ApplyRecord(Image& next, const MirrorEnded& record, const TopicOpener& open);
 Status ApplyRecord(Image& next, const MirrorAclSet& record);
 Status ApplyRecord(Image& next, const MirrorQuotaSet& record);
+Status ApplyRecord(Image& next, const SiteSwitchSet& record);
 
 // No mirror may adopt the id of a deleted topic (safety rule M8).
 void RetireTopicId(Image& next, const Uuid& deleted);

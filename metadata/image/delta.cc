@@ -25,7 +25,7 @@ void DiffGroups(const TopicChange& change, std::vector<GroupChange>& out) {
 
 bool Delta::empty() const {
   return brokers.empty() && topics.empty() && groups.empty() && broker_configs.empty() &&
-         !metadata_group;
+         !metadata_group && !site_switch;
 }
 
 Delta Diff(const Image& before, const Image& after) {
@@ -50,6 +50,7 @@ Delta Diff(const Image& before, const Image& after) {
         delta.broker_configs.push_back(key);
       });
   delta.metadata_group = !(before.metadata_group == after.metadata_group);
+  delta.site_switch = before.site_switch != after.site_switch;
   return delta;
 }
 

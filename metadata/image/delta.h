@@ -32,6 +32,7 @@ struct Delta {
   std::vector<std::pair<std::string, std::string>>
       broker_configs;           // (broker id in decimal or empty, name)
   bool metadata_group = false;  // its members or its wish changed
+  bool site_switch = false;
   bool empty() const;
 };
 

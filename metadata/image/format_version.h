@@ -101,6 +101,13 @@ inline constexpr std::uint32_t kVersionOfDelegationTokens = 16;
 
 // Each batch of the local store leaves a receipt, by which a start notices a lost one.
 inline constexpr std::uint32_t kVersionOfReceipts = 17;
+// Abandoned and partly ended mirror links leave an event, and transactional ids store the count.
+inline constexpr std::uint32_t kVersionOfLinkEvents = 17;
+// A link can adopt ACLs and quotas, and remove the group offsets that it has copied. A forwarded
+// promotion can accept losses.
+inline constexpr std::uint32_t kVersionOfMirrorComparisons = 17;
+// A cluster can hand its applications over to its mirror (site_switch.h).
+inline constexpr std::uint32_t kVersionOfSiteSwitches = 17;
 
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);

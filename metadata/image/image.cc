@@ -226,7 +226,7 @@ bool Image::SameContent(const Image& other) const {
          mirror_links == other.mirror_links && mirrored_topics == other.mirrored_topics &&
          mirrored_acls == other.mirrored_acls && mirrored_quotas == other.mirrored_quotas &&
          spent_topic_ids == other.spent_topic_ids &&
-         skipped_producer_ids == other.skipped_producer_ids &&
+         skipped_producer_ids == other.skipped_producer_ids && site_switch == other.site_switch &&
          telemetry_subscriptions == other.telemetry_subscriptions &&
          delegation_tokens == other.delegation_tokens;
 }

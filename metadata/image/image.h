@@ -186,6 +186,7 @@ class Image {
   // Ids of deleted topics, which no mirror may adopt (safety rule M8), with the deletion's index.
   PersistentMap<Uuid, Index> spent_topic_ids;
   std::vector<ProducerIdRange> skipped_producer_ids;  // by links; ascending
+  SiteSwitch site_switch;
   AclStore acls;
   RightsMode rights = RightsMode::kOff;  // ConfiguredRights(), at hand for every request
 

@@ -12,12 +12,10 @@
 
 #include <cstdint>
 
+#include "metadata/image/format_version.h"
 #include "metadata/image/image.h"
 
 namespace kronika::metadata {
-
-// Abandoned and partly ended links leave an event, and transactional ids store the count.
-inline constexpr std::uint32_t kVersionOfLinkEvents = 17;
 
 struct LinkEvents {
   bool created = false;

@@ -1,10 +1,12 @@
 // Mirror links and mirrored topics, as the metadata holds them, and the records that change them.
 //
 // Plain values; any thread. All of it needs kVersionOfMirrors. The numbers of the enums are stored.
-// Fields() is the layout between brokers (broker/rpc/payload_fields.h).
+// Fields() is the layout between brokers (broker/rpc/payload_fields.h). Earlier releases read it, so
+// it lacks the members of later metadata versions.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -47,6 +49,8 @@ struct MirrorLink {
   LinkState state = LinkState::kActive;
   // Sorted names of topics whose mirror ended before the link did. It never copies them again.
   std::vector<std::string> ended_topics = {};
+  // From metadata version 17: TopicMirror::epoch_floor of each of them, which outlasts the topic.
+  std::map<std::string, Term> ended_floors = {};
   bool operator==(const MirrorLink&) const = default;
   static void Fields(auto& io, auto& self) {
     io(self.name, self.id, self.bootstrap, self.source_cluster, self.profile, self.topics,
@@ -66,6 +70,10 @@ struct TopicMirror {
   Term epoch_floor = {};  // the source's epochs stay below it, and this cluster's terms above
   // After a reversal: where each log must end for the copy to begin. Missing partitions: 0.
   std::vector<std::int64_t> begins_at = {};
+  // From metadata version 17, in milliseconds since 1970, or -1. While it mirrors after a reversal:
+  // when the source began to take writes of its own. After the end: when this cluster did.
+  std::int64_t switched_at_ms = -1;
+  std::int64_t shared_producer_ids_end = INT64_MAX;  // as in the MirrorEnded that ended it
   bool operator==(const TopicMirror&) const = default;
   static void Fields(auto& io, auto& self) {
     io(self.link, self.source_topic, self.period, self.state, self.epoch_floor, self.begins_at);
@@ -107,6 +115,11 @@ struct MirrorEnded {
   Uuid link = {};
   MirrorState state = MirrorState::kFailedOver;
   std::vector<Uuid> topics = {};  // empty: all of the link's, and the link ends too
+  // These two need metadata version 17.
+  std::int64_t at_ms = -1;  // since 1970; -1: unknown
+  // Of the producer ids that this cluster gave out, the source gave out none from this one on. A
+  // promotion keeps their producers (safety rule M4).
+  std::int64_t shared_producer_ids_end = INT64_MAX;
   bool operator==(const MirrorEnded&) const = default;
 };
 

@@ -86,6 +86,13 @@ std::vector<ProducerIdRange> OwnProducerIds(const Image& image) {
   return out;
 }
 
+std::vector<ProducerIdRange> OwnProducerIdsBelow(const Image& image, std::int64_t end) {
+  std::vector<ProducerIdRange> out = OwnProducerIds(image);
+  std::erase_if(out, [end](const ProducerIdRange& range) { return range.first >= end; });
+  if (!out.empty()) out.back().end = std::min(out.back().end, end);
+  return out;
+}
+
 Result<MirrorMatcher> CompileMirrorFilter(const MirrorFilter& filter) {
   KRONIKA_ASSIGN(const auto include, CompileNamePatterns(filter.include));
   KRONIKA_ASSIGN(const auto exclude, CompileNamePatterns(filter.exclude));

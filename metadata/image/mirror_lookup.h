@@ -28,6 +28,7 @@ bool LinkOwns(const Image& image, const Uuid& link, const QuotaKey& quota);
 
 // The ids that this cluster may have given to producers, ascending (safety rule M4).
 std::vector<ProducerIdRange> OwnProducerIds(const Image& image);
+std::vector<ProducerIdRange> OwnProducerIdsBelow(const Image& image, std::int64_t end);
 
 using MirrorMatcher = std::function<bool(std::string_view name)>;
 // kInvalidArgument names the invalid expression.

@@ -1,6 +1,7 @@
 #include "metadata/image/records.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -183,6 +184,7 @@ struct DescriberWithMirrors : Describer {
   std::string operator()(const MirrorQuotaSet& record) const {
     return fmt::format("mirror link {}: {}", record.link.ToString(), (*this)(record.quota));
   }
+  std::string operator()(const SiteSwitchSet& record) const { return Describe(record.state); }
 };
 
 }  // namespace
@@ -191,6 +193,28 @@ std::string_view NameOf(MoveReason reason) {
   constexpr std::array kNames = {"other", "operator", "repair", "factor",  "racks",
                                  "disk",  "replicas", "bytes",  "leaders", "surplus"};
   return kNames.at(static_cast<std::size_t>(reason));
+}
+
+std::string Describe(const SiteSwitch& state) {
+  const std::string closed =
+      fmt::format("these listeners are closed: {}", fmt::join(state.listeners, ", "));
+  switch (state.phase) {
+    case SwitchPhase::kNone:
+      return "no switch to another cluster holds back transactions or closes listeners";
+    case SwitchPhase::kDraining:
+      return fmt::format("switching to cluster {}: new transactions wait", state.target_cluster);
+    case SwitchPhase::kClosed:
+      return fmt::format("switching to cluster {}: new transactions wait, and {}",
+                         state.target_cluster, closed);
+    case SwitchPhase::kStandby:
+      return fmt::format("switched to cluster {}: until this cluster takes over again, {}",
+                         state.target_cluster, closed);
+  }
+  std::unreachable();
+}
+
+std::string_view NameOf(SwitchPhase phase) {
+  return std::array{"none", "draining", "closed", "standby"}.at(static_cast<std::size_t>(phase));
 }
 
 std::string_view NameOf(BalanceMode mode) {

@@ -26,6 +26,7 @@
 #include "metadata/image/delegation_token.h"
 #include "metadata/image/mirror.h"
 #include "metadata/image/quota.h"
+#include "metadata/image/site_switch.h"
 #include "raft/core/types.h"
 #include "raft/wire/life.h"
 
@@ -283,14 +284,13 @@ struct AclRemoved {
   bool operator==(const AclRemoved&) const = default;
 };
 
-using Record =
-    std::variant<ClusterFounded, FormatVersionSet, BrokerRegistered, BrokerReplaced, TopicCreated,
-                 TopicDeleted, ConfigSet, MembershipWished, MembershipDone, ProducerIdsAllocated,
-                 BrokerAdded, BrokerStateSet, PartitionsAdded, AskedBy, VerifierSet,
-                 VerifierRemoved, AclAdded, AclRemoved, TopicHidden, TopicUndeleted, BalanceModeSet,
-                 PinSet, QuotaSet, BucketMarked, BucketClaimed, FolderEmptied, ClaimEnded,
-                 MirrorLinkCreated, MirrorLinkPaused, MirrorLinkDeleted, MirrorBegun, MirrorEnded,
-                 MirrorAclSet, MirrorQuotaSet, DelegationTokenSet, DelegationTokenRemoved>;
+using Record = std::variant<
+    ClusterFounded, FormatVersionSet, BrokerRegistered, BrokerReplaced, TopicCreated, TopicDeleted,
+    ConfigSet, MembershipWished, MembershipDone, ProducerIdsAllocated, BrokerAdded, BrokerStateSet,
+    PartitionsAdded, AskedBy, VerifierSet, VerifierRemoved, AclAdded, AclRemoved, TopicHidden,
+    TopicUndeleted, BalanceModeSet, PinSet, QuotaSet, BucketMarked, BucketClaimed, FolderEmptied,
+    ClaimEnded, MirrorLinkCreated, MirrorLinkPaused, MirrorLinkDeleted, MirrorBegun, MirrorEnded,
+    MirrorAclSet, MirrorQuotaSet, DelegationTokenSet, DelegationTokenRemoved, SiteSwitchSet>;
 using Records = std::vector<Record>;
 
 // "serving", "drained", "leaving", "gone".
@@ -298,8 +298,12 @@ std::string_view NameOf(BrokerState state);
 // The words of docs/operate/balance.md.
 std::string_view NameOf(MoveReason reason);
 std::string_view NameOf(BalanceMode mode);
+// "none", "draining", "closed", "standby".
+std::string_view NameOf(SwitchPhase phase);
 
 // One line for logs and traces. It holds neither salts nor keys.
 std::string Describe(const Record& record);
+// One line that says what the state means for this cluster's applications.
+std::string Describe(const SiteSwitch& state);
 
 }  // namespace kronika::metadata

@@ -77,6 +77,9 @@ void Put(wire::MirrorAclSet& out, const MirrorAclSet& record);
 bool Take(const wire::MirrorAclSet& in, MirrorAclSet& record);
 void Put(wire::MirrorQuotaSet& out, const MirrorQuotaSet& record);
 bool Take(const wire::MirrorQuotaSet& in, MirrorQuotaSet& record);
+void Put(wire::SiteSwitch& out, const SiteSwitch& state);
+bool Take(const wire::SiteSwitch& in, SiteSwitch& state);
+bool Take(const wire::SiteSwitch& in, SiteSwitchSet& record);
 
 template <class Message>
 bool Parse(Message& message, Bytes bytes) {

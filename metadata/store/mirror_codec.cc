@@ -25,12 +25,18 @@ void Put(wire::TopicMirror& out, const TopicMirror& mirror) {
   out.set_state(std::to_underlying(mirror.state));
   out.set_epoch_floor(mirror.epoch_floor.value);
   for (const std::int64_t offset : mirror.begins_at) out.add_begins_at(offset);
+  if (mirror.switched_at_ms >= 0) out.set_switched_at_ms(mirror.switched_at_ms);
+  if (mirror.shared_producer_ids_end != INT64_MAX)
+    out.set_shared_producer_ids_end(mirror.shared_producer_ids_end);
 }
 
 bool Take(const wire::TopicMirror& in, TopicMirror& mirror) {
   mirror.period = in.period();
   mirror.epoch_floor = {in.epoch_floor()};
   mirror.begins_at.assign(in.begins_at().begin(), in.begins_at().end());
+  if (in.has_switched_at_ms()) mirror.switched_at_ms = in.switched_at_ms();
+  if (in.has_shared_producer_ids_end())
+    mirror.shared_producer_ids_end = in.shared_producer_ids_end();
   return Take(in.link(), mirror.link) && Take(in.source_topic(), mirror.source_topic) &&
          TakeUpTo(in.state(), MirrorState::kFailedOver, mirror.state);
 }
@@ -53,6 +59,11 @@ void Put(wire::MirrorLinkCreated& out, const MirrorLinkCreated& record) {
   stored.set_copies_quotas(link.copies_quotas);
   stored.set_state(std::to_underlying(link.state));
   stored.mutable_ended_topics()->Add(link.ended_topics.begin(), link.ended_topics.end());
+  for (const auto& [topic, floor] : link.ended_floors) {
+    wire::EndedFloor& each = *stored.add_ended_floors();
+    each.set_topic(topic);
+    each.set_epoch_floor(floor.value);
+  }
 }
 
 bool Take(const wire::MirrorLinkCreated& in, MirrorLinkCreated& record) {
@@ -71,6 +82,8 @@ bool Take(const wire::MirrorLinkCreated& in, MirrorLinkCreated& record) {
   link.copies_acls = stored.copies_acls();
   link.copies_quotas = stored.copies_quotas();
   link.ended_topics.assign(stored.ended_topics().begin(), stored.ended_topics().end());
+  for (const auto& each : stored.ended_floors())
+    link.ended_floors[each.topic()] = {each.epoch_floor()};
   return link.replication_factor == stored.replication_factor() && Take(stored.id(), link.id) &&
          TakeUpTo(stored.state(), LinkState::kEnded, link.state);
 }
@@ -106,9 +119,15 @@ void Put(wire::MirrorEnded& out, const MirrorEnded& record) {
   Put(*out.mutable_link(), record.link);
   out.set_state(std::to_underlying(record.state));
   for (const Uuid& topic : record.topics) Put(*out.add_topics(), topic);
+  if (record.at_ms >= 0) out.set_at_ms(record.at_ms);
+  if (record.shared_producer_ids_end != INT64_MAX)
+    out.set_shared_producer_ids_end(record.shared_producer_ids_end);
 }
 
 bool Take(const wire::MirrorEnded& in, MirrorEnded& record) {
+  if (in.has_at_ms()) record.at_ms = in.at_ms();
+  if (in.has_shared_producer_ids_end())
+    record.shared_producer_ids_end = in.shared_producer_ids_end();
   for (const std::string& topic : in.topics()) {
     if (!Take(topic, record.topics.emplace_back())) return false;
   }
@@ -134,6 +153,22 @@ void Put(wire::MirrorQuotaSet& out, const MirrorQuotaSet& record) {
 
 bool Take(const wire::MirrorQuotaSet& in, MirrorQuotaSet& record) {
   return Take(in.link(), record.link) && Take(in.quota(), record.quota);
+}
+
+void Put(wire::SiteSwitch& out, const SiteSwitch& state) {
+  out.set_phase(std::to_underlying(state.phase));
+  out.set_target_cluster(state.target_cluster);
+  out.mutable_listeners()->Add(state.listeners.begin(), state.listeners.end());
+}
+
+bool Take(const wire::SiteSwitch& in, SiteSwitch& state) {
+  state.target_cluster = in.target_cluster();
+  state.listeners.assign(in.listeners().begin(), in.listeners().end());
+  return TakeUpTo(in.phase(), SwitchPhase::kStandby, state.phase);
+}
+
+bool Take(const wire::SiteSwitch& in, SiteSwitchSet& record) {
+  return Take(in, record.state);
 }
 
 }  // namespace kronika::metadata

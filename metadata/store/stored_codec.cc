@@ -72,6 +72,8 @@ std::string EncodeState(const Image& image) {
     state.add_skipped_producer_ids(range.first);
     state.add_skipped_producer_ids(range.end);
   }
+  if (image.site_switch.phase != SwitchPhase::kNone)
+    Put(*state.mutable_site_switch(), image.site_switch);
   return state.SerializeAsString();
 }
 
@@ -98,7 +100,7 @@ Status DecodeState(Bytes bytes, Image& image) {
   for (int i = 0; i + 1 < skipped.size(); i += 2)
     image.skipped_producer_ids.push_back({.first = skipped[i], .end = skipped[i + 1]});
   if (skipped.size() % 2 != 0 || !Take(state.metadata_group(), image.metadata_group) ||
-      !Take(state.ownership(), image.ownership) ||
+      !Take(state.ownership(), image.ownership) || !Take(state.site_switch(), image.site_switch) ||
       !TakeUpTo(state.balance_mode(), BalanceMode::kFull, image.balance_mode))
     return Corrupt("the metadata state");
   return {};

@@ -141,6 +141,13 @@ KafkaError ErrorInDoubt(const metadata::Image& image, const StoredTransaction& s
 
 }  // namespace
 
+bool WaitsForSwitch(const metadata::Image& image, const StoredTransaction& stored,
+                    const TransactionCall& call) {
+  const auto* add = std::get_if<PartitionsCall>(&call);
+  return image.site_switch.in_progress() && add && add->kind != PartitionsCall::Kind::kVerify &&
+         !stored.ongoing();
+}
+
 bool HasHadLinks(const metadata::Image& image) {
   return !image.mirror_links.empty() || !image.skipped_producer_ids.empty();
 }

@@ -12,7 +12,12 @@
 
 namespace kronika::broker {
 
-// Otherwise nothing in this file applies.
+// Whether the call would begin a transaction while a planned switch waits for the open ones to end
+// (safety rule M11). It has to be repeated, here or at the switch's target.
+bool WaitsForSwitch(const metadata::Image& image, const StoredTransaction& stored,
+                    const TransactionCall& call);
+
+// Otherwise nothing below applies.
 bool HasHadLinks(const metadata::Image& image);
 
 // kNone: the coordinator may take the call. kCoordinatorLoadInProgress: it has to wait for the end

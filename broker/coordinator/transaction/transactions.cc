@@ -24,10 +24,13 @@ std::unique_ptr<PartitionState> Transactions::MakeState(const metadata::Partitio
 void Transactions::Call(std::string_view id, TransactionCall call,
                         TransactionPartition::Answered done) {
   if (id.empty()) return done({0, KafkaError::kInvalidRequest});
-  if (const metadata::ImagePtr image = CurrentImage(); HasHadLinks(*image)) {
+  const metadata::ImagePtr image = CurrentImage();
+  if (HasHadLinks(*image) || image->site_switch.in_progress()) {
     const TransactionPartition* state = Find(id);
     if (state && state->coordinator()) {
       const StoredTransaction& stored = state->map().Find(id);
+      if (WaitsForSwitch(*image, stored, call))
+        return done({0, KafkaError::kCoordinatorLoadInProgress});
       const KafkaError error = CheckAgainstMirrors(*image, stored, call);
       if (error != KafkaError::kNone) return done({0, error});
       if (UsesUncountedCopy(*image, stored, call) && FollowsFailover(image))
