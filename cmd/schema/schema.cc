@@ -1,4 +1,4 @@
-// The names of the formats; see schema.h.
+// See schema.h.
 #include "cmd/schema/schema.h"
 
 #include <utility>
@@ -22,6 +22,13 @@ std::optional<Format> FormatNamed(std::string_view name) {
     if (Name(format) == name) return format;
   }
   return std::nullopt;
+}
+
+Likeness Schema::LikenessOf(const Schema& stored, Normalization normalization) const {
+  const bool same = normalization == Normalization::kNone
+                        ? canonical_text() == stored.canonical_text()
+                        : NormalizedText() == stored.NormalizedText();
+  return same ? Likeness::kIdentical : Likeness::kDifferent;
 }
 
 }  // namespace kronika::schema

@@ -37,6 +37,21 @@ struct Incompatibility {
 // How JSON Schemas are compared. The other formats have only one policy.
 enum class Policy : std::uint8_t { kStrict, kLenient };
 
+// Who asks for normalization. Java's Protobuf serializer numbers nested messages differently when
+// it asks for it itself.
+enum class Normalization : std::uint8_t { kNone, kByConfig, kByClient };
+
+// How well a stored schema stands for one that a client has sent. The later, the better.
+enum class Likeness : std::uint8_t {
+  kDifferent,
+  // Confluent's registry or an earlier release finds it, but a new version would serve the client
+  // better. It is taken only where none can be added.
+  kApproximate,
+  kEquivalent,  // the same schema, unless a better one is stored too
+  kSame,
+  kIdentical,  // even in the order of its declarations
+};
+
 class Schema {
  public:
   virtual ~Schema() = default;
@@ -48,6 +63,12 @@ class Schema {
   virtual std::size_t LoadedBytes() const { return canonical_text().size(); }
   // The canonical text without differences that have no meaning, such as the order of options.
   virtual std::string NormalizedText() const = 0;
+  // What a registry stores when a client sends this schema.
+  virtual std::string TextToStore(Normalization normalization) const {
+    return normalization == Normalization::kNone ? canonical_text() : NormalizedText();
+  }
+  // `stored` has the same format.
+  virtual Likeness LikenessOf(const Schema& stored, Normalization normalization) const;
   // What a registry answers for `format=serialized`: a Protobuf schema's FileDescriptorProto in
   // Base64. The other formats have no second form, and return nothing.
   virtual std::optional<std::string> SerializedText() const { return std::nullopt; }

@@ -95,7 +95,7 @@ ApiStatus Candidate::ResolveReferences() {
 
 void Candidate::Complete(const Version* latest) {
   completed_ = {.type = given_.type,
-                .text = normalize_ ? parsed_->NormalizedText() : parsed_->canonical_text(),
+                .text = parsed_->TextToStore(normalization()),
                 .references = given_.references,
                 .metadata = given_.metadata,
                 .rule_set = given_.rule_set};
@@ -117,23 +117,33 @@ bool Candidate::SameButForText(const Content& stored) const {
          (SameAnnotations(given_, stored) || SameAnnotations(completed_, stored));
 }
 
-ApiResult<const Version*> Candidate::FindAmong(const std::vector<const Version*>& versions) const {
+schema::Normalization Candidate::normalization() const {
+  if (call_->query.Flag("normalize")) return schema::Normalization::kByClient;
+  return normalize_ ? schema::Normalization::kByConfig : schema::Normalization::kNone;
+}
+
+ApiResult<const Version*> Candidate::FindAmong(const std::vector<const Version*>& versions,
+                                               schema::Likeness least) const {
   for (const Version* each : versions) {
     const Content& stored = *each->content;
     if ((stored.text == completed_.text || stored.text == given_.text) && SameButForText(stored))
       return each;
   }
   // Another registry, or another release, may have printed the same schema differently.
+  const Version* best = nullptr;
+  auto best_likeness = schema::Likeness::kDifferent;
   for (const Version* each : versions) {
     if (!SameButForText(*each->content)) continue;
     KRONIKA_TRY(CheckTime());
     const auto stored = call_->parsed.Stored(call_->state, each->id);
     if (!stored) continue;
-    if (normalize_ ? (*stored)->NormalizedText() == completed_.text
-                   : (*stored)->canonical_text() == completed_.text)
-      return each;
+    const schema::Likeness likeness = parsed_->LikenessOf(**stored, normalization());
+    if (likeness == schema::Likeness::kIdentical) return each;
+    if (likeness < least || likeness <= best_likeness) continue;
+    best = each;
+    best_likeness = likeness;
   }
-  return nullptr;
+  return best;
 }
 
 ApiStatus Candidate::CheckAsNew() const {

@@ -24,8 +24,9 @@ class Candidate {
   const Content& completed() const { return completed_; }
   const Json& config() const { return config_; }
 
-  // The newest of `versions` that is this schema; null if none is.
-  ApiResult<const Version*> FindAmong(const std::vector<const Version*>& versions) const;
+  // The newest of those `versions` that are most like this schema; null if none reaches `least`.
+  ApiResult<const Version*> FindAmong(const std::vector<const Version*>& versions,
+                                      schema::Likeness least = schema::Likeness::kEquivalent) const;
   // The checks that apply only to new schemas.
   ApiStatus CheckAsNew() const;
   // Why the subject's level does not let it follow `versions`, newest first; empty if it does.
@@ -34,6 +35,7 @@ class Candidate {
  private:
   Candidate(Call& call, Content given);
 
+  schema::Normalization normalization() const;
   ApiStatus ResolveReferences();
   void Complete(const Version* latest);
   bool SameButForText(const Content& stored) const;

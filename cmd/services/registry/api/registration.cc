@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "cmd/services/registry/api/candidate.h"
+#include "metadata/configs/schemas_topic.h"
 
 namespace kronika::registry {
 namespace {
@@ -181,7 +182,11 @@ Response Register(Call& call) {
     return (wanted.version > 0 && each->number != wanted.version) ||
            (imports && wanted.id && each->id != wanted.id);
   });
-  KRONIKA_ASSIGN(const Version* existing, candidate.FindAmong(versions));
+  const bool can_add =
+      RequireWritableMode(call) && (!imports || wanted.id) &&
+      metadata::StateOfSchemasTopic(call.image) == metadata::SchemasTopicState::kWritable;
+  const auto least = can_add ? schema::Likeness::kEquivalent : schema::Likeness::kApproximate;
+  KRONIKA_ASSIGN(const Version* existing, candidate.FindAmong(versions, least));
   if (existing != nullptr) {
     if (wanted.id.value_or(existing->id) == existing->id)
       return DescribeVersion(call, call.subject, *existing);
@@ -200,7 +205,8 @@ Response Register(Call& call) {
 Response LookUp(Call& call) {
   KRONIKA_ASSIGN(const Subject* subject, RequireSubject(call, call.query.showing()));
   KRONIKA_ASSIGN(const Candidate candidate, Candidate::Read(call));
-  KRONIKA_ASSIGN(const Version* found, candidate.FindAmong(subject->List(call.query.showing())));
+  KRONIKA_ASSIGN(const Version* found, candidate.FindAmong(subject->List(call.query.showing()),
+                                                           schema::Likeness::kApproximate));
   if (found == nullptr) return Reject(Code::kSchemaNotFound, "Schema not found");
   return DescribeVersion(call, call.subject, *found);
 }
