@@ -1,14 +1,14 @@
-// `kronika mirror promote` and `failover`; see invocation.h.
+// `kronika mirror promote` and `failover`; see invocation.h and cutover.h.
+#include "cmd/kronika/mirror/cutover.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "base/plural.h"
 #include "base/text/name_list.h"
-#include "broker/mirror/promotion.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/terminal/question.h"
-#include "cmd/kronika/mirror/invocation.h"
 #include "cmd/kronika/mirror/report_view.h"
 
 namespace kronika::cmd::mirrors {
@@ -44,20 +44,6 @@ std::vector<std::string> UnwritablePartitions(const Invocation& call,
     }
   }
   return out;
-}
-
-// Updates `link`. The error says that the cut-over is decided all the same.
-Status AwaitWritable(const Invocation& call, broker::MirrorLinkReport& link) {
-  const auto writable = [&](const auto& now) { return UnwritablePartitions(call, now).empty(); };
-  auto last = call.admin.Await(call.name, client::Now() + call.admin.wait(), writable);
-  if (last) link = std::move(*last);
-  if (last && writable(link)) return {};
-  const std::string cause = last ? "these partitions do not accept writes yet: " +
-                                       FirstNames(UnwritablePartitions(call, link))
-                                 : "its progress is unknown: " + last.error().Describe();
-  return Fail(ErrorCode::kTimedOut,
-              "the change is committed, but " + cause +
-                  "; check `kronika cluster health`, and repeat this command to wait longer");
 }
 
 Table TransactionsTable(const Invocation& call, const broker::MirrorLinkReport& link) {
@@ -133,40 +119,59 @@ std::vector<std::string> FailoverNotes(KnownLag lag, std::int64_t offsets_age_ms
 
 }  // namespace
 
-Result<int> PromoteLink(const Invocation& call) {
+Status AwaitWritable(const Invocation& call, broker::MirrorLinkReport& link) {
+  const auto writable = [&](const auto& now) { return UnwritablePartitions(call, now).empty(); };
+  auto last = call.admin.Await(call.name, client::Now() + call.admin.wait(), writable);
+  if (last) link = std::move(*last);
+  if (last && writable(link)) return {};
+  const std::string cause = last ? "these partitions do not accept writes yet: " +
+                                       FirstNames(UnwritablePartitions(call, link))
+                                 : "its progress is unknown: " + last.error().Describe();
+  return Fail(ErrorCode::kTimedOut,
+              "the change is committed, but " + cause +
+                  "; check `kronika cluster health`, and repeat this command to wait longer");
+}
+
+Result<broker::PromotionRequest> ReadPromotion(const Invocation& call) {
   const std::int64_t wait_ms = call.admin.wait().count();
-  const auto quiet_ms = ReadNumber(call.arguments, "--quiet-ms", {});
-  if (!quiet_ms) return UsageError(quiet_ms.error());
-  if (*quiet_ms >= wait_ms)
-    return UsageError({ErrorCode::kInvalidArgument, "--wait-ms must be longer than --quiet-ms"});
-  KRONIKA_ASSIGN(auto link, call.admin.Link(call.name));
-  const broker::PromotionRequest request{.link = call.name,
-                                         .topics = call.arguments.List("--topic"),
-                                         .dry_run = call.dry_run,
-                                         .quiet_ms = static_cast<std::int32_t>(*quiet_ms),
-                                         .timeout_ms = static_cast<std::int32_t>(wait_ms),
-                                         .accept_loss = call.arguments.Has("--accept-loss")};
-  KRONIKA_ASSIGN(const auto response,
-                 call.admin.Call<broker::PromotionResponse>("POST /v1/mirror/promote",
-                                                            broker::WritePayload(request)));
-  Cutover cutover{.done = "Promoted",
-                  .would = "Would promote",
-                  .changed = !response.topics.empty() || EndsLink(call, link),
-                  .topics = response.topics,
-                  .refusals = response.refusals,
-                  .notes = response.notes};
+  KRONIKA_ASSIGN(const auto quiet_ms, ReadNumber(call.arguments, "--quiet-ms", {}));
+  if (quiet_ms >= wait_ms)
+    return Fail(ErrorCode::kInvalidArgument, "--wait-ms must be longer than --quiet-ms");
+  return broker::PromotionRequest{.link = call.name,
+                                  .topics = call.arguments.List("--topic"),
+                                  .dry_run = call.dry_run,
+                                  .quiet_ms = static_cast<std::int32_t>(quiet_ms),
+                                  .timeout_ms = static_cast<std::int32_t>(wait_ms),
+                                  .accept_loss = call.arguments.Has("--accept-loss")};
+}
+
+std::vector<std::string> NotesOfPromotion(const broker::PromotionResponse& response) {
+  std::vector<std::string> out = response.notes;
   if (response.refusals.empty() && !response.topics.empty()) {
-    cutover.notes.push_back(fmt::format("the promotion includes {} and {}",
-                                        Plural(response.groups, "group"),
-                                        Plural(response.transactional_ids, "transactional id")));
+    out.push_back(fmt::format("the promotion includes {} and {}", Plural(response.groups, "group"),
+                              Plural(response.transactional_ids, "transactional id")));
   }
   std::vector<std::string> ids;
   for (const std::int64_t id : response.forgotten_producers) ids.push_back(std::to_string(id));
   if (!ids.empty()) {
-    cutover.notes.push_back(
+    out.push_back(
         "this cluster has also assigned these producer ids, so restart their producers: " +
         FirstNames(ids));
   }
+  return out;
+}
+
+Result<int> PromoteLink(const Invocation& call) {
+  const auto request = ReadPromotion(call);
+  if (!request) return UsageError(request.error());
+  KRONIKA_ASSIGN(auto link, call.admin.Link(call.name));
+  KRONIKA_ASSIGN(const auto response, call.admin.Promote(*request));
+  const Cutover cutover{.done = "Promoted",
+                        .would = "Would promote",
+                        .changed = !response.topics.empty() || EndsLink(call, link),
+                        .topics = response.topics,
+                        .refusals = response.refusals,
+                        .notes = NotesOfPromotion(response)};
   if (call.dry_run) {
     KRONIKA_ASSIGN(link, call.admin.Link(call.name));  // the copy has advanced meanwhile
   }

@@ -31,6 +31,7 @@ Result<int> VerifyLink(const Invocation& call);
 Result<int> PromoteLink(const Invocation& call);
 Result<int> FailOverLink(const Invocation& call);
 Result<int> ReverseLink(const Invocation& call);
+Result<int> SwitchLink(const Invocation& call);
 
 // Opens a JSON object with `link`, `dry_run` and `changed`.
 kafka::JsonText BeginOutcome(const Invocation& call, bool changed);

@@ -147,7 +147,9 @@ Result<int> ShowLinks(const Invocation& call) {
     PrintDocument(call.format, StatusJson(report));
   }
   const auto healthy = [](const auto& link) { return ListProblems(link).empty(); };
-  return std::ranges::all_of(report.links, healthy) ? kExitOk : kExitUnhealthy;
+  const bool is_fine =
+      std::ranges::all_of(report.links, healthy) && !report.site_switch.in_progress();
+  return is_fine ? kExitOk : kExitUnhealthy;
 }
 
 Result<int> PauseLink(const Invocation& call) {

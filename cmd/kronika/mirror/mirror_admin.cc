@@ -71,4 +71,9 @@ Status MirrorAdmin::Change(const metadata::Records& records) const {
   return BadReport("to a change of a mirror should be empty", access_.address);
 }
 
+Result<broker::PromotionResponse> MirrorAdmin::Promote(
+    const broker::PromotionRequest& request) const {
+  return Call<broker::PromotionResponse>("POST /v1/mirror/promote", broker::WritePayload(request));
+}
+
 }  // namespace kronika::cmd::mirrors

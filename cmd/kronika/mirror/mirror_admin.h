@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/mirror/promotion.h"
 #include "broker/mirror/report.h"
 #include "broker/rpc/payload_fields.h"
 #include "cmd/client/net/clock.h"
@@ -35,6 +36,7 @@ class MirrorAdmin {
       const std::string& name, client::Moment deadline,
       const std::function<bool(const broker::MirrorLinkReport&)>& reached) const;
   Status Change(const metadata::Records& records) const;
+  Result<broker::PromotionResponse> Promote(const broker::PromotionRequest& request) const;
 
   template <class Response>
   Result<Response> Call(const std::string& request, std::string_view body = {}) const {

@@ -1,6 +1,8 @@
 // See mirror_commands.h.
 #include "cmd/kronika/mirror/mirror_commands.h"
 
+#include <algorithm>
+
 #include "cmd/cli/watch.h"
 #include "cmd/kronika/mirror/invocation.h"
 
@@ -25,6 +27,17 @@ constexpr Option kSourceProfile{
     .help =
         "Connect to the source with the TLS and authentication settings of NAME.properties in the "
         "mirroring brokers' mirror_profiles_dir"};
+
+constexpr Option kAcceptLoss{
+    .name = "--accept-loss",
+    .help = "Promote even if the mirrors lack records that the source has or had"};
+
+Option QuietOption(std::string_view default_ms) {
+  return {.name = "--quiet-ms",
+          .value = "MS",
+          .help = "How long the source's end offsets must stay unchanged",
+          .default_value = default_ms};
+}
 
 template <Result<int> (*kRun)(const Invocation&)>
 int Invoke(const Arguments& arguments) {
@@ -100,6 +113,27 @@ std::vector<Option> OptionsOfReverse() {
       kYes};
 }
 
+std::vector<Option> OptionsOfSwitch() {
+  std::vector<Option> out = OptionsOfReverse();
+  std::ranges::find(out, "--source", &Option::name)->required = false;  // not with --cancel
+  out.insert(out.end(),
+             {{.name = "--listener",
+               .value = "NAME",
+               .help = "Listener of the source to close; repeatable; by default all but the link's",
+               .repeated = true},
+              {.name = "--drain-ms",
+               .value = "MS",
+               .help = "How long to wait for the source's open transactions",
+               .default_value = "10000"},
+              QuietOption("1000"),
+              kAcceptLoss,
+              kWait,
+              {.name = "--cancel", .help = "Take back a switch that has not promoted the standby"},
+              {.name = "--force",
+               .help = "With --cancel: reopen the source without asking the other cluster"}});
+  return out;
+}
+
 CommandList Verbs() {
   return {
       Verb<&CreateLink>("create", "Start mirroring a Kafka or Kronika cluster at the same offsets",
@@ -116,22 +150,17 @@ CommandList Verbs() {
                         {kLinkName, kOnlyTopic}),
       Verb<&PromoteLink>(
           "promote", "Make mirrored topics writable, once they have all of the source's records",
-          {kLinkName,
-           kOnlyTopic,
-           {.name = "--quiet-ms",
-            .value = "MS",
-            .help = "How long the source's end offsets must stay unchanged",
-            .default_value = "2000"},
-           {.name = "--accept-loss",
-            .help = "Promote even if the mirrors lack records that the source has or had"},
-           kWait,
-           kDryRunOption}),
+          {kLinkName, kOnlyTopic, QuietOption("2000"), kAcceptLoss, kWait, kDryRunOption}),
       Verb<&FailOverLink>("failover",
                           "Make mirrored topics writable now, without the records not yet copied",
                           {kLinkName, kOnlyTopic, kWait, kDryRunOption, kYes}),
       Verb<&ReverseLink>("reverse",
                          "After a promotion or failover, make the old Kronika source the mirror",
                          OptionsOfReverse()),
+      Verb<&SwitchLink>(
+          "switch",
+          "Move the applications from a Kronika source to its standby, and reverse the link",
+          OptionsOfSwitch()),
       Verb<&DeleteLink>("delete",
                         "Delete a link that mirrors no topics; records, ACLs and quotas stay",
                         {kLinkName})};

@@ -247,8 +247,13 @@ Table DifferencesTable(const mirror::control::Differences& differences) {
 }
 
 std::string StatusText(const broker::MirrorReport& report, bool with_partitions) {
-  if (report.links.empty()) return "There are no mirror links.\n";
   std::string out;
+  if (const metadata::SiteSwitch& state = report.site_switch;
+      state.phase != metadata::SwitchPhase::kNone) {
+    out = (state.in_progress() ? "problem: " : "note: ") + Printable(metadata::Describe(state)) +
+          "\n";
+  }
+  if (report.links.empty()) return out + "There are no mirror links.\n";
   for (const MirrorLinkReport& link : report.links) {
     if (!out.empty()) out += "\n";
     out += LinkHeading(link, report.now_ms) + "\n";
@@ -266,6 +271,17 @@ std::string StatusJson(const broker::MirrorReport& report) {
   json.BeginArray();
   for (const MirrorLinkReport& link : report.links) WriteLink(json, link, report.now_ms);
   json.EndArray();
+  json.Key("switch");
+  if (const metadata::SiteSwitch& state = report.site_switch;
+      state.phase == metadata::SwitchPhase::kNone) {
+    json.Null();
+  } else {
+    json.BeginObject();
+    AddField(json, "phase", NameOf(state.phase));
+    AddField(json, "target_cluster", state.target_cluster);
+    AddList(json, "listeners", state.listeners);
+    json.EndObject();
+  }
   json.EndObject();
   return json.Take();
 }

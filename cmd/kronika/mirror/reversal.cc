@@ -1,4 +1,6 @@
-// `kronika mirror reverse`: gathers the facts for reversal_plan.h, and carries out its plan.
+// The steps of a reversal, and `kronika mirror reverse`; see reversal.h.
+#include "cmd/kronika/mirror/reversal.h"
+
 #include <fmt/format.h>
 
 #include <span>
@@ -8,9 +10,7 @@
 #include "base/text/name_list.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/terminal/question.h"
-#include "cmd/kronika/mirror/invocation.h"
 #include "cmd/kronika/mirror/report_view.h"
-#include "cmd/kronika/mirror/reversal_plan.h"
 
 namespace kronika::cmd::mirrors {
 namespace {
@@ -18,16 +18,6 @@ namespace {
 // These keep a request below the admin port's limit of 1 MiB.
 constexpr std::size_t kRequestTopicsMax = 500;
 constexpr std::size_t kRequestPartitionsMax = 10'000;
-
-// One cluster's credentials are never sent to the other.
-Result<MirrorAdmin> ReadOldAdmin(const Arguments& arguments) {
-  auto address = HostPort::Parse(arguments.Text("--old-admin"));
-  if (!address) return Fail(address.error().code, address.error().text, "--old-admin");
-  Arguments old;
-  old.Add(kCommandConfigOption.name, arguments.Text("--old-command-config"));
-  KRONIKA_ASSIGN(auto security, ReadSecurity(old));
-  return MirrorAdmin(AdminAccess{std::move(*address), std::move(security)});
-}
 
 Status ReadOldEnds(const MirrorAdmin& old, const broker::MirrorLinkReport& link,
                    ReversalFacts& facts) {
@@ -55,12 +45,6 @@ Result<MarkerRanges> ReadMarkers(const MirrorAdmin& cluster,
   }
   return out;
 }
-
-// What still differs once the link back has caught up.
-struct Remainder {
-  mirror::control::Differences differences;
-  std::vector<std::string> notes;
-};
 
 Result<Remainder> CompareForReversal(const MirrorAdmin& old, const ReversalPlan& plan) {
   KRONIKA_ASSIGN(auto compared, old.InspectIfKnown(mirror::inspect::CompareRequest{
@@ -154,6 +138,83 @@ void PrintReversal(const Invocation& call, const ReversalPlan& plan, const Remai
                     call.name, plan.link.name, call.arguments.Text("--old-admin")));
   }
   kafka::JsonText json = BeginOutcome(call, changed && !call.dry_run);
+  AddReversalFields(json, plan, remainder.differences);
+  AddList(json, "notes", remainder.notes);
+  json.EndObject();
+  PrintDocument(call.format, json.Take());
+}
+
+Result<ReversalFacts> ReadBothClusters(const Invocation& call, const OldSource& old) {
+  ReversalFacts facts{.wanted = old.link_back};
+  KRONIKA_ASSIGN(facts.current, call.admin.Report(call.name));
+  KRONIKA_ASSIGN(facts.old, old.admin.Report(""));
+  return facts;
+}
+
+}  // namespace
+
+// One cluster's credentials are never sent to the other.
+Result<MirrorAdmin> ReadOldAdmin(const Invocation& call) {
+  auto address = HostPort::Parse(call.arguments.Text("--old-admin"));
+  if (!address) return Fail(address.error().code, address.error().text, "--old-admin");
+  Arguments old;
+  old.Add(kCommandConfigOption.name, call.arguments.Text("--old-command-config"));
+  KRONIKA_ASSIGN(auto security, ReadSecurity(old));
+  return MirrorAdmin(AdminAccess{std::move(*address), std::move(security)}, call.admin.wait());
+}
+
+Result<OldSource> ReadOldSource(const Invocation& call) {
+  KRONIKA_ASSIGN(auto admin, ReadOldAdmin(call));
+  KRONIKA_ASSIGN(auto link, ReadLinkSettings(call.arguments));
+  if (call.arguments.Has("--old-link")) link.name = call.arguments.Text("--old-link");
+  return OldSource{std::move(admin), std::move(link)};
+}
+
+Result<Reversal> PrepareReversal(const Invocation& call, const OldSource& old) {
+  Reversal out;
+  ReversalFacts& facts = out.facts;
+  KRONIKA_ASSIGN(facts, ReadBothClusters(call, old));
+  const auto* forward = facts.current.links.empty() ? nullptr : &facts.current.links.front();
+  if (forward != nullptr) KRONIKA_TRY(ReadOldEnds(old.admin, *forward, facts));
+  const auto tails = FindPossibleMarkers(facts);
+  KRONIKA_ASSIGN(facts.current_markers, ReadMarkers(call.admin, tails));
+  KRONIKA_ASSIGN(facts.old_markers, ReadMarkers(old.admin, tails));
+  KRONIKA_ASSIGN(out.plan, PlanReversal(facts));
+  out.changes_old = out.plan.link.state == metadata::LinkState::kPaused ||
+                    !out.plan.begun.empty() || !out.plan.kept.empty();
+  out.deletes_link = forward != nullptr && forward->link.state == metadata::LinkState::kEnded;
+  if (!out.changes_old) return out;
+  KRONIKA_TRY(CheckWayBack(old.admin, out.plan.link));
+  KRONIKA_ASSIGN(out.remainder, CompareForReversal(old.admin, out.plan));
+  return out;
+}
+
+Result<ReversalPlan> RehearseReversal(const Invocation& call, const OldSource& old) {
+  KRONIKA_ASSIGN(auto facts, ReadBothClusters(call, old));
+  if (facts.current.links.empty()) return std::unexpected(NoSuchLink(call.name));
+  broker::MirrorLinkReport& forward = facts.current.links.front();
+  KRONIKA_TRY(ReadOldEnds(old.admin, forward, facts));
+  forward.link.state = metadata::LinkState::kEnded;
+  for (broker::MirrorTopicReport& topic : forward.topics) {
+    if (!StillMirrors(topic)) continue;
+    topic.mirror.state = metadata::MirrorState::kPromoted;
+    for (auto& partition : topic.partitions) partition = {.copied_end = 0, .ended = true};
+    facts.old_topics[topic.name] = {.name = topic.name, .id = topic.mirror.source_topic};
+  }
+  KRONIKA_ASSIGN(auto plan, PlanReversal(facts));
+  KRONIKA_TRY(CheckWayBack(old.admin, plan.link));
+  return plan;
+}
+
+Status Reverse(const Invocation& call, const OldSource& old, const Reversal& reversal) {
+  if (reversal.changes_old) KRONIKA_TRY(CarryOutReversal(old.admin, reversal.plan));
+  if (!reversal.deletes_link) return {};
+  return call.admin.Change(
+      {metadata::MirrorLinkDeleted{reversal.facts.current.links.front().link.id}});
+}
+
+void AddReversalFields(kafka::JsonText& json, const ReversalPlan& plan,
+                       const mirror::control::Differences& differences) {
   AddList(json, "continued", plan.continued);
   json.Key("copied_anew");
   json.BeginArray();
@@ -165,49 +226,23 @@ void PrintReversal(const Invocation& call, const ReversalPlan& plan, const Remai
     json.EndObject();
   }
   json.EndArray();
-  AddField(json, "differences", DifferencesTable(remainder.differences));
-  AddList(json, "notes", remainder.notes);
-  json.EndObject();
-  PrintDocument(call.format, json.Take());
+  AddField(json, "differences", DifferencesTable(differences));
 }
 
-}  // namespace
-
 Result<int> ReverseLink(const Invocation& call) {
-  const auto old = ReadOldAdmin(call.arguments);
+  const auto old = ReadOldSource(call);
   if (!old) return UsageError(old.error());
-  const auto wanted = ReadLinkSettings(call.arguments);
-  if (!wanted) return UsageError(wanted.error());
-  ReversalFacts facts{.wanted = *wanted};
-  if (call.arguments.Has("--old-link")) facts.wanted.name = call.arguments.Text("--old-link");
-  KRONIKA_ASSIGN(facts.current, call.admin.Report(call.name));
-  KRONIKA_ASSIGN(facts.old, old->Report(""));
-  const auto* forward = facts.current.links.empty() ? nullptr : &facts.current.links.front();
-  if (forward != nullptr) KRONIKA_TRY(ReadOldEnds(*old, *forward, facts));
-  const auto tails = FindPossibleMarkers(facts);
-  KRONIKA_ASSIGN(facts.current_markers, ReadMarkers(call.admin, tails));
-  KRONIKA_ASSIGN(facts.old_markers, ReadMarkers(*old, tails));
-  KRONIKA_ASSIGN(const auto plan, PlanReversal(facts));
-  const bool changes_old =
-      plan.link.state == metadata::LinkState::kPaused || !plan.begun.empty() || !plan.kept.empty();
-  const bool deletes = forward != nullptr && forward->link.state == metadata::LinkState::kEnded;
-  Remainder remainder;
-  if (changes_old) {
-    KRONIKA_TRY(CheckWayBack(*old, plan.link));
-    KRONIKA_ASSIGN(remainder, CompareForReversal(*old, plan));
-  }
-  Status done;
-  if (changes_old && !call.dry_run) {
-    if (!WarnAndAsk(ReversalWarning(facts, plan), call.arguments.Has("--yes")))
+  KRONIKA_ASSIGN(const auto reversal, PrepareReversal(call, *old));
+  if (!call.dry_run) {
+    if (reversal.changes_old &&
+        !WarnAndAsk(ReversalWarning(reversal.facts, reversal.plan), call.arguments.Has("--yes")))
       return Fail(ErrorCode::kInvalidArgument, "nothing was changed");
-    done = CarryOutReversal(*old, plan);
+    if (const Status done = Reverse(call, *old, reversal); !done)
+      return Fail(done.error().code,
+                  done.error().Describe() + "; repeat the command to complete the reversal");
   }
-  if (done && deletes && !call.dry_run)
-    done = call.admin.Change({metadata::MirrorLinkDeleted{forward->link.id}});
-  if (!done)
-    return Fail(done.error().code,
-                done.error().Describe() + "; repeat the command to complete the reversal");
-  PrintReversal(call, plan, remainder, changes_old || deletes);
+  PrintReversal(call, reversal.plan, reversal.remainder,
+                reversal.changes_old || reversal.deletes_link);
   return kExitOk;
 }
 

@@ -1,4 +1,4 @@
-// The work behind each request of inspect_messages.h.
+// The work behind each request of inspect_messages.h and switch_messages.h.
 //
 // On a thread of InspectService; blocks. Nothing is written to a source.
 #pragma once
@@ -9,6 +9,8 @@
 #include "cmd/client/net/cluster.h"
 #include "cmd/services/mirror/control/session.h"
 #include "cmd/services/mirror/inspect_messages.h"
+#include "cmd/services/mirror/link_target.h"
+#include "cmd/services/mirror/switch_messages.h"
 #include "metadata/configs/topic_configs.h"
 #include "metadata/image/image.h"
 
@@ -21,7 +23,7 @@ struct JobContext {
   client::ClientOptions local;  // reaches this cluster with the caller's permissions
   client::ClientOptions own;    // reaches it in the cluster's own name, to read what a link reads
   metadata::Caller caller;
-  std::shared_ptr<control::Target> target;
+  std::shared_ptr<LinkTarget> target;
 };
 
 // After kUnavailable or kNotLeader, the request is worth repeating.
@@ -32,6 +34,8 @@ Result<bool> RunJob(const JobContext& context, const KeepRequest& request);
 Result<MarkersRequest::Response> RunJob(const JobContext& context, const MarkersRequest& request);
 Result<CompareResponse> RunJob(const JobContext& context, const CompareRequest& request);
 Result<bool> RunJob(const JobContext& context, const AdoptRequest& request);
+Result<Site> RunJob(const JobContext& context, const SiteRequest& request);
+Result<LinkClients> RunJob(const JobContext& context, const ClientsRequest& request);
 
 // Why `link` cannot mirror these topics into the cluster of `image`. Pure.
 std::vector<std::string> FindNameConflicts(const metadata::Image& image,

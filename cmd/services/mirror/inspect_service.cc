@@ -15,11 +15,15 @@ namespace inspect {
 namespace {
 
 constexpr std::array kApis = {
-    kafka::ApiKey::kApiVersions,     kafka::ApiKey::kMetadata,
-    kafka::ApiKey::kListOffsets,     kafka::ApiKey::kFetch,
-    kafka::ApiKey::kDeleteTopics,    kafka::ApiKey::kIncrementalAlterConfigs,
-    kafka::ApiKey::kFindCoordinator, kafka::ApiKey::kListGroups,
-    kafka::ApiKey::kOffsetFetch,     kafka::ApiKey::kDescribeShareGroupOffsets};
+    kafka::ApiKey::kApiVersions,        kafka::ApiKey::kMetadata,
+    kafka::ApiKey::kListOffsets,        kafka::ApiKey::kFetch,
+    kafka::ApiKey::kDeleteTopics,       kafka::ApiKey::kIncrementalAlterConfigs,
+    kafka::ApiKey::kFindCoordinator,    kafka::ApiKey::kListGroups,
+    kafka::ApiKey::kOffsetFetch,        kafka::ApiKey::kDescribeShareGroupOffsets,
+    kafka::ApiKey::kListTransactions,   kafka::ApiKey::kDescribeTransactions,
+    kafka::ApiKey::kDescribeGroups,     kafka::ApiKey::kConsumerGroupDescribe,
+    kafka::ApiKey::kShareGroupDescribe, kafka::ApiKey::kStreamsGroupDescribe,
+    kafka::ApiKey::kLeaveGroup};
 constexpr host::ServiceSpec kSpec{.name = "mirror-inspect", .threads = 2, .apis = kApis};
 constexpr std::size_t kJobsMax = 8;
 
@@ -42,6 +46,11 @@ broker::admin::HttpAnswer Respond(const JobContext& context, const std::string& 
 
 InspectService::InspectService(const host::Environment& environment, Parts parts)
     : Service(inspect::kSpec, environment), parts_(std::move(parts)) {}
+
+void InspectService::Start() {
+  running_ = true;
+  ServeSwitchReports(parts_.broker);
+}
 
 void InspectService::Stop() {
   running_ = false;
@@ -92,6 +101,8 @@ std::optional<broker::admin::HttpAnswer> InspectService::Answer(
   if (path == inspect::MarkersRequest::kPath) return StartJob<inspect::MarkersRequest>(request);
   if (path == inspect::CompareRequest::kPath) return StartJob<inspect::CompareRequest>(request);
   if (path == inspect::AdoptRequest::kPath) return StartJob<inspect::AdoptRequest>(request);
+  if (path == inspect::SiteRequest::kPath) return StartJob<inspect::SiteRequest>(request);
+  if (path == inspect::ClientsRequest::kPath) return StartJob<inspect::ClientsRequest>(request);
   return std::nullopt;
 }
 

@@ -19,7 +19,7 @@ class InspectService final : public host::Service {
 
   InspectService(const host::Environment& environment, Parts parts);
 
-  void Start() override { running_ = true; }
+  void Start() override;
   void Stop() override;
   std::optional<broker::admin::HttpAnswer> Answer(
       const broker::admin::HttpRequest& request) override;

@@ -6,18 +6,28 @@
 #include "broker/controller/admin.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/node/broker.h"
+#include "broker/rpc/payload_fields.h"
+#include "broker/rpc/peer_calls.h"
 #include "metadata/configs/broker_configs.h"
 
 namespace kronika::mirror {
 namespace {
 
 constexpr Duration kLinkChangeTime = std::chrono::seconds(10);
+constexpr Duration kSwitchReportTime = std::chrono::seconds(1);
 
 }  // namespace
 
 Status CheckControlsLinks(const broker::Broker& broker) {
   if (broker.ControllerId() == broker.config().self.broker) return {};
   return Fail(ErrorCode::kUnavailable, "the controller has changed; retry");
+}
+
+void ServeSwitchReports(broker::Broker& broker) {
+  broker::rpc::ReportSwitch::Serve(
+      broker.groups().calls(), [&broker](BrokerId, const Slice&, Callback<Slice> done) {
+        done(Slice::CopyOf(broker::WritePayload(broker.Image()->site_switch)));
+      });
 }
 
 LinkTarget::LinkTarget(broker::Broker& broker, host::LoopBridge bridge, Role role)
@@ -63,6 +73,33 @@ Result<std::vector<std::string>> LinkTarget::Follow(
   return OnLoop<std::vector<std::string>>([link, topics](broker::Broker& here, auto done) {
     broker::FollowTopics(here.admin(), link, topics, here.loop().Now() + kLinkChangeTime,
                          std::move(done));
+  });
+}
+
+Result<std::map<BrokerId, metadata::SiteSwitch>> LinkTarget::AskForSwitch() {
+  using States = std::map<BrokerId, metadata::SiteSwitch>;
+  struct Poll {
+    States states;
+    std::size_t left = 0;
+    Done<States> done;
+  };
+  return OnLoop<States>([](broker::Broker& here, auto done) {
+    const BrokerId self = here.config().self.broker;
+    std::vector<BrokerId> others = here.Image()->RegisteredBrokers();
+    std::erase(others, self);
+    States own{{self, here.Image()->site_switch}};
+    if (others.empty()) return done(std::move(own));
+    const auto poll = std::make_shared<Poll>(Poll{std::move(own), others.size(), std::move(done)});
+    for (const BrokerId id : others) {
+      const auto take = [poll, id](const Result<Slice>& bytes) {
+        if (bytes) {
+          auto state = broker::ReadPayload<metadata::SiteSwitch>(bytes->bytes(), "malformed state");
+          if (state) poll->states[id] = std::move(*state);
+        }
+        if (--poll->left == 0) poll->done(std::move(poll->states));
+      };
+      broker::rpc::ReportSwitch::Send(here.groups().calls(), id, Slice(), kSwitchReportTime, take);
+    }
   });
 }
 

@@ -3,6 +3,8 @@
 // Created on the broker's loop, and called on other threads; calls block.
 #pragma once
 
+#include <map>
+
 #include "cmd/services/host/loop_bridge.h"
 #include "cmd/services/mirror/control/session.h"
 #include "cmd/services/mirror/service_parts.h"
@@ -11,6 +13,9 @@ namespace kronika::mirror {
 
 // On the loop. kUnavailable: the broker is not the controller.
 Status CheckControlsLinks(const broker::Broker& broker);
+
+// On the loop. Makes the broker answer AskForSwitch().
+void ServeSwitchReports(broker::Broker& broker);
 
 class LinkTarget final : public control::Target {
  public:
@@ -25,6 +30,8 @@ class LinkTarget final : public control::Target {
   Result<std::vector<std::string>> Follow(
       const Uuid& link, const std::vector<broker::FollowedTopic>& topics) override;
   std::int64_t OffsetMetadataMax() const override { return offset_metadata_max_; }
+  // The state of a planned switch that each broker has applied. Those that do not answer are missing.
+  Result<std::map<BrokerId, metadata::SiteSwitch>> AskForSwitch();
 
  private:
   template <class T>

@@ -105,7 +105,7 @@ Result<SourceTransactions> ReadTransactionalIds(Session& session, const Ends& en
 Status AdoptTransactionalIds(Session& session, const SourceTransactions& ids, bool dry_run,
                              broker::PromotionResponse& out) {
   KRONIKA_ASSIGN(const auto image, session.target.Image());
-  const auto own = OwnProducerIds(*image);
+  const auto own = OwnProducerIdsBelow(*image, session.shared_producer_ids_end);
   std::map<std::string, std::vector<std::string>> by_note;
   std::vector<Result<Adoption>> results(ids.size(), Adoption::kCopied);
   WriteConcurrently(session.local, ids.size(), [&](client::Cluster& local, std::size_t at) {
@@ -158,7 +158,7 @@ Result<std::set<std::int64_t>> FindCollidingProducers(
     Session& session, const client::ClusterInfo& source,
     const std::vector<metadata::TopicPtr>& topics) {
   KRONIKA_ASSIGN(const auto image, session.target.Image());
-  const auto own = OwnProducerIds(*image);
+  const auto own = OwnProducerIdsBelow(*image, session.shared_producer_ids_end);
   std::set<std::int64_t> out;
   if (own.empty()) return out;
   std::map<std::int32_t, kafka::DescribeProducersRequest> by_leader;

@@ -247,6 +247,7 @@ class Preparation {
     SourceTransactions open;
     std::ranges::copy_if(ids, std::back_inserter(open), is_open);
     std::erase_if(ids, is_open);
+    if (request_.is_switch) KRONIKA_TRY(CheckNoneOpen(open));
     KRONIKA_ASSIGN(auto offsets, ReadGroupOffsets(session_));
     if (!offsets.denied.empty())
       return Refuse(
@@ -262,12 +263,30 @@ class Preparation {
       GroupOffsets written;
       KRONIKA_ASSIGN(out.groups, WriteGroupOffsets(session_, groups, written));
     }
+    if (request_.is_switch && out.groups < std::ssize(groups))
+      return Refuse("some groups have members or another type here, and would lose their offsets");
     KRONIKA_TRY(AdoptTransactionalIds(session_, ids, request_.dry_run, out));
     KRONIKA_TRY(CheckStillWanted());
     // This fences their producers, so it comes as late as it can.
     KRONIKA_TRY(AdoptTransactionalIds(session_, open, request_.dry_run, out));
     if (!open.empty()) KRONIKA_TRY(CheckStillWanted());
     NoteRepeats(groups);
+    return {};
+  }
+
+  Status CheckNoneOpen(const SourceTransactions& open) const {
+    if (!open.empty())
+      return Refuse("transaction " + open.front().id + " is still open at the source");
+    for (const broker::MirrorTopicReport& topic : copy_.topics) {
+      const auto has_open = [](const auto& each) {
+        return !each.ended && !each.transactions.empty();
+      };
+      if (std::ranges::none_of(topic.partitions, has_open)) continue;
+      return Refuse(fmt::format(
+          "topic {0} has a transaction that no coordinator will end; run `kronika txn abort {0}` "
+          "at the source",
+          topic.name));
+    }
     return {};
   }
 
@@ -329,6 +348,7 @@ Result<broker::PromotionResponse> Promote(Session& session, Rounds& rounds,
                                           const metadata::Caller& caller,
                                           const broker::PromotionRequest& request,
                                           client::Moment deadline) {
+  session.shared_producer_ids_end = request.shared_producer_ids_end;
   Preparation preparation(session, request, deadline);
   broker::PromotionResponse out;
   const Status ready = preparation.Run(rounds, out);
@@ -336,7 +356,9 @@ Result<broker::PromotionResponse> Promote(Session& session, Rounds& rounds,
   if (!ready)
     return broker::PromotionResponse{.refusals = {ready.error().Describe()},
                                      .notes = preparation.NotesOfRefusal()};
-  metadata::MirrorEnded ended{.link = session.link.id, .state = metadata::MirrorState::kPromoted};
+  metadata::MirrorEnded ended{.link = session.link.id,
+                              .state = metadata::MirrorState::kPromoted,
+                              .shared_producer_ids_end = request.shared_producer_ids_end};
   for (const metadata::TopicPtr& topic : preparation.topics()) {
     out.topics.push_back(topic->name);
     if (!request.topics.empty()) ended.topics.push_back(topic->id);

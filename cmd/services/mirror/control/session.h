@@ -38,6 +38,7 @@ struct Session {
   Target& target;
   std::vector<std::string> problems = {};
   std::vector<std::string> notes = {};
+  std::int64_t shared_producer_ids_end = INT64_MAX;  // see metadata::MirrorEnded
 
   // Records a failure that does not keep the other steps from running.
   void NoteFailure(std::string_view step, const Status& done) {
