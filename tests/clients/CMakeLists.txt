@@ -10,7 +10,7 @@ if(KRONIKA_TEST_BUILD)
   # Several tests run at a time; the long ones begin first.
   set_tests_properties(clients_manual clients_matrix clients_console clients_console_changes clients_image PROPERTIES COST 300)
   set_tests_properties(clients_command_line clients_every_key clients_import_export clients_tool_output clients_command_config
-    clients_rights_matrix PROPERTIES COST 200)
+    clients_rights_matrix clients_drills PROPERTIES COST 200)
   set_tests_properties(clients_undelete clients_backup clients_admin_clients clients_large_messages clients_reassignments
     clients_login_strain clients_quotas clients_missing_features clients_mirror_maker clients_restore clients_owner PROPERTIES COST 100)
 
