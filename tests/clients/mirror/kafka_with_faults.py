@@ -4,6 +4,7 @@ PLAINTEXT, the usual listener, is left to the link and the test. The two others 
 """
 
 import sys
+import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
@@ -16,6 +17,7 @@ from schemas import APIS
 
 APPLICATIONS, REPLICATION = "APPLICATIONS", "REPLICATION"
 STEADY_BROKER = 0  # answers the test's questions, so it must not fail
+SILENCE_S = 1
 
 
 class KafkaWithFaults(Kafka4):
@@ -37,6 +39,13 @@ class KafkaWithFaults(Kafka4):
     def close(self, listener, *brokers):
         for broker in brokers:
             self._forwarders.pop((listener, broker)).close()
+
+    def shut_out_applications(self):
+        """In the two steps that the manual asks for. librdkafka can get stuck if an answer arrives with the last disconnection."""
+        for broker in range(self.brokers):
+            self._forwarders[APPLICATIONS, broker].drops_responses = True
+        time.sleep(SILENCE_S)
+        self.close(APPLICATIONS, *range(self.brokers))
 
     def restart(self, broker):
         def listeners(chosen):

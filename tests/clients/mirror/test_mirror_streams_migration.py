@@ -158,7 +158,7 @@ class StreamsMigration(MirrorTest):
         def quiet():
             report = self.link("promote", "--dry-run", "--accept-loss", exit_codes=(0, REFUSED))
             return not any("producers still write" in each for each in report["refusals"]) and report
-        self.source.close(APPLICATIONS, *BROKERS)
+        self.source.shut_out_applications()
         return self.wait(quiet, "the source's end offsets stay the same")
 
     def repair_diverged_topics(self):
