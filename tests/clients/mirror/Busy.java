@@ -49,6 +49,7 @@ public class Busy {
     producer.beginTransaction();
     try {
       work.run();
+      producer.flush();  // Otherwise a descheduled sender thread can send the commit before the first batch.
       producer.commitTransaction();
       return true;
     } catch (ApplicationRecoverableException | OutOfOrderSequenceException | TimeoutException error) {
