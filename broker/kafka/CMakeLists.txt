@@ -1,7 +1,7 @@
 # The Kafka protocol. The unit `requests` has the handlers that producers and consumers call all the time.
 kronika_sources(kronika_broker UNIT requests
   request/lookup.cc request/refused_batches.cc quota/client_quotas.cc quota/mutation_quota.cc quota/throttle.cc)
-kronika_sources(kronika_broker UNIT requests clients/client_activity.cc)
+kronika_sources(kronika_broker UNIT requests clients/client_activity.cc clients/stalled_offsets.cc)
 kronika_sources(kronika_broker UNIT admin_requests
   clients/client_telemetry.cc clients/instance_table.cc clients/pushed_metrics.cc clients/subscription_matcher.cc api/71_telemetry.cc
   api/38_delegation_tokens.cc api/41_describe_delegation_token.cc)

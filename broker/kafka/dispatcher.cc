@@ -85,6 +85,11 @@ void Dispatcher::HandleAs(std::shared_ptr<const metadata::Caller> caller, const 
   if (!peer.set_paused) return Run(peer, *request);
   ConnectionState& state = *request->context.connection;
   CountActivity(peer, *request);
+  if (request->api == kafka::ApiKey::kEndTxn) stalled_offsets_.OnEndTransaction(peer.id);
+  if (request->api == kafka::ApiKey::kAddOffsetsToTxn) {
+    request->path.done = stalled_offsets_.OnAddOffsets(peer, request->context, request->body,
+                                                       std::move(request->path.done));
+  }
   if (!std::exchange(state.principal_told, true))
     peer.set_principal(request->context.caller->principal);
   if (state.throttle == nullptr) {
@@ -196,6 +201,11 @@ std::optional<Dispatcher::Accepted> Dispatcher::ReadHeader(
       .caller = std::move(caller),
       .encrypted = UsesTls(peer.protocol)};
   return Accepted{api->key, std::move(context), std::move(request->body), std::move(path)};
+}
+
+void Dispatcher::OnClosed(const net::Peer& peer) {
+  connections_.erase(peer.id);
+  stalled_offsets_.OnClosed(peer.id);
 }
 
 void Dispatcher::OnHurry(const net::Peer& peer) {

@@ -25,6 +25,7 @@
 
 #include "base/rarely.h"
 #include "broker/kafka/clients/client_telemetry.h"
+#include "broker/kafka/clients/stalled_offsets.h"
 #include "broker/kafka/request/refused_batches.h"
 #include "broker/kafka/request/request.h"
 #include "broker/kafka/request/services.h"
@@ -53,7 +54,7 @@ class Dispatcher final : public net::RequestSink {
                 net::Completion done);
   // As User:ANONYMOUS, but without using up its quotas and shares.
   void HandleBeforeLogin(const net::Peer& peer, Slice frame, net::Completion done);
-  void OnClosed(const net::Peer& peer) override { connections_.erase(peer.id); }
+  void OnClosed(const net::Peer& peer) override;
   void OnHurry(const net::Peer& peer) override;
   Duration ThrottleNewConnection(std::string_view host) override {
     return quotas_.ThrottleNewConnection(host);
@@ -102,6 +103,7 @@ class Dispatcher final : public net::RequestSink {
   TopicTraffic traffic_;
   RefusedBatches refused_batches_;
   ClientTelemetry telemetry_{*services_.loop, services_.telemetry_memory_bytes};
+  StalledOffsetsWatch stalled_offsets_{*services_.loop};
 };
 
 }  // namespace kronika::broker

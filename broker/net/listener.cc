@@ -27,6 +27,7 @@ using asio::ip::tcp;
 using boost::system::error_code;
 
 constexpr Duration kAcceptPause = std::chrono::milliseconds(100);
+constexpr Duration kSilenceBeforeClose = std::chrono::milliseconds(500);
 constexpr std::size_t kDelayedClosesMax = 64;
 constexpr auto kWhat = "the port";
 
@@ -55,6 +56,9 @@ class Session final : public ByteStream, public std::enable_shared_from_this<Ses
   void Close(std::string reason) override;
   // The client is gone, the listener stops, or nothing moved for too long.
   void Abandon();
+  // Like Abandon(), but the socket stays open until CloseSocket().
+  void Detach();
+  void CloseSocket();
 
   const Peer& peer() const { return peer_; }
   bool paused() const { return connection_ != nullptr && connection_->paused(); }
@@ -66,7 +70,6 @@ class Session final : public ByteStream, public std::enable_shared_from_this<Ses
   Status TakePrincipal(const std::optional<Certificate>& certificate);
   void Serve(Descriptor socket, TlsSession tls);
   void EndLogin();
-  void Shut();
   void OnReceived(std::size_t count);
   void OnSent(std::size_t count);  // 0: only a part has left
 
@@ -117,6 +120,7 @@ class TcpListener final : public Listener {
   void NoteRefused(std::string_view host, std::string_view why);
   void ArmIdleTimer();
   void CloseIdle();
+  void CloseSilent();
 
   const ListenerPlace place_;
   const ListenerOptions options_;
@@ -136,6 +140,8 @@ class TcpListener final : public Listener {
   std::size_t delayed_closes_ = 0;
   TimerId idle_timer_;
   TimerId accept_timer_;
+  std::vector<std::shared_ptr<Session>> silent_;  // detached, with open sockets
+  TimerId silence_timer_;
   Lifetime lifetime_;
 };
 
@@ -199,12 +205,14 @@ void Session::EndLogin() {
 }
 
 void Session::OnReceived(std::size_t count) {
+  if (listener_ == nullptr) return;
   const auto keep_alive = shared_from_this();
   listener_->Moved(*this, count, 0);
   connection_->OnReceived(count);
 }
 
 void Session::OnSent(std::size_t count) {
+  if (listener_ == nullptr) return;
   const auto keep_alive = shared_from_this();
   listener_->Moved(*this, 0, count);
   count > 0 ? connection_->OnSent() : connection_->OnSentPart();
@@ -220,20 +228,24 @@ void Session::Close(std::string reason) {
   } else if (connection_->saw_malformed_frame()) {
     listener_->NoteMalformed(*this, reason);
   }
-  Shut();
+  Abandon();
 }
 
 void Session::Abandon() {
   if (listener_ == nullptr) return;
-  if (connection_ != nullptr) connection_->OnLost();
-  Shut();
+  const auto keep_alive = shared_from_this();
+  Detach();
+  CloseSocket();
 }
 
-void Session::Shut() {
-  const auto keep_alive = shared_from_this();
+void Session::Detach() {
+  if (connection_ != nullptr) connection_->OnLost();
   EndLogin();
   std::exchange(listener_, nullptr)->Remove(*this);
   handshake_.reset();
+}
+
+void Session::CloseSocket() {
   if (socket_) socket_->Close();
 }
 
@@ -432,8 +444,14 @@ void TcpListener::CloseIdle() {
   ArmIdleTimer();
 }
 
+void TcpListener::CloseSilent() {
+  place_.loop->Cancel(silence_timer_);
+  for (const auto& session : std::exchange(silent_, {})) session->CloseSocket();
+}
+
 void TcpListener::Stop() {
   serving_ = false;
+  CloseSilent();
   error_code ignored;
   (void)acceptor_.close(ignored);
   place_.loop->Cancel(idle_timer_);
@@ -444,9 +462,15 @@ void TcpListener::Stop() {
   }
 }
 
-// A socket cannot stop listening, so a new one takes the port.
+// If one broker answers after another has hung up, librdkafka can miss that all are down, and then
+// takes five minutes to return to its bootstrap address. So all fall silent before any hangs up.
 void TcpListener::Suspend() {
+  std::vector<std::shared_ptr<Session>> silent;
+  while (!sessions_.empty()) silent.emplace_back(sessions_.front())->Detach();
   Stop();
+  silent_ = std::move(silent);
+  silence_timer_ = place_.loop->RunAfter(kSilenceBeforeClose, [this] { CloseSilent(); });
+  // A socket cannot stop listening, so a new one takes the port.
   IgnoreError(Bind(), "Serve() tries again, and reports it");
 }
 

@@ -101,7 +101,8 @@ class Listener {
 
   // Closes the port and every connection.
   virtual void Stop() = 0;
-  // Closes every connection and refuses new ones, but keeps the port.
+  // Refuses new connections, but keeps the port. The others get no more responses, and are closed
+  // half a second later.
   virtual void Suspend() = 0;
   virtual bool serving() const = 0;
   virtual std::uint16_t port() const = 0;

@@ -71,6 +71,12 @@ Status MirrorAdmin::Change(const metadata::Records& records) const {
   return BadReport("to a change of a mirror should be empty", access_.address);
 }
 
+Result<broker::MirrorReport> MirrorAdmin::CurrentReport(const std::string& name) const {
+  // This changes nothing, but is answered only when this broker has caught up with the controller.
+  KRONIKA_TRY(Change({metadata::MirrorLinkDeleted{.link = {}}}));
+  return Report(name);
+}
+
 Result<broker::PromotionResponse> MirrorAdmin::Promote(
     const broker::PromotionRequest& request) const {
   return Call<broker::PromotionResponse>("POST /v1/mirror/promote", broker::WritePayload(request));

@@ -36,6 +36,8 @@ class MirrorAdmin {
       const std::string& name, client::Moment deadline,
       const std::function<bool(const broker::MirrorLinkReport&)>& reached) const;
   Status Change(const metadata::Records& records) const;
+  // As Report(), with all that the controller had decided before the call. Needs ALTER.
+  Result<broker::MirrorReport> CurrentReport(const std::string& name) const;
   Result<broker::PromotionResponse> Promote(const broker::PromotionRequest& request) const;
 
   template <class Response>

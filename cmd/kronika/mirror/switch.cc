@@ -56,8 +56,8 @@ class PlannedSwitch {
       : call_(call), old_(old), promotion_(std::move(promotion)), drain_(drain) {}
 
   Result<SwitchOutcome> Run() {
-    KRONIKA_ASSIGN(const auto target, call_.admin.Report(call_.name));
-    KRONIKA_ASSIGN(const auto source, old_.admin.Report(""));
+    KRONIKA_ASSIGN(const auto target, call_.admin.CurrentReport(call_.name));
+    KRONIKA_ASSIGN(const auto source, old_.admin.CurrentReport(""));
     KRONIKA_ASSIGN(const SwitchStep step, FindNextStep(target, source));
     state_ = source.site_switch;
     state_.target_cluster = target.cluster;
@@ -129,8 +129,8 @@ class PlannedSwitch {
         KRONIKA_ASSIGN(state_.listeners,
                        ChooseListeners(source, clients, call_.arguments.List("--listener")));
       }
-      KRONIKA_ASSIGN(auto compared,
-                     call_.admin.Inspect(mirror::inspect::CompareRequest{.link = link_.link}));
+      KRONIKA_ASSIGN(auto compared, call_.admin.Inspect(mirror::inspect::CompareRequest{
+                                        .link = link_.link, .reads_late_records = true}));
       auto [lasting, passing] =
           FindObstacles(link_, clients, compared.differences, promotion_.accept_loss);
       if (lasting.empty() && !passing.empty() && !state_.in_progress() &&
@@ -198,7 +198,7 @@ class PlannedSwitch {
   }
 
   Status Complete() {
-    KRONIKA_ASSIGN(auto report, call_.admin.Report(call_.name));
+    KRONIKA_ASSIGN(auto report, call_.admin.CurrentReport(call_.name));
     if (!report.links.empty()) KRONIKA_TRY(AwaitWritable(call_, report.links.front()));
     if (paused_at_)
       out_.pause_ms =
@@ -262,7 +262,7 @@ void PrintSwitchJson(const Invocation& call, const SwitchOutcome& outcome) {
 Result<bool> TakeSwitchBack(const Invocation& call, const MirrorAdmin& old) {
   constexpr std::string_view kForceAdvice =
       "if that cluster is lost, or will never take writes, add --force";
-  KRONIKA_ASSIGN(const auto report, old.Report(""));
+  KRONIKA_ASSIGN(const auto report, old.CurrentReport(""));
   const metadata::SiteSwitch& state = report.site_switch;
   if (state.phase == metadata::SwitchPhase::kNone) return false;
   SwitchSource source(call, old, state);
@@ -277,7 +277,7 @@ Result<bool> TakeSwitchBack(const Invocation& call, const MirrorAdmin& old) {
     KRONIKA_ASSIGN(const SwitchStep step, FindNextStep(*target, report));
     const Status open = step == SwitchStep::kPromote
                             ? source.CheckNotPromoted()
-                            : Fail(ErrorCode::kFenced, "the standby has been promoted");
+                            : Fail(ErrorCode::kFenced, "the standby has taken over");
     if (!open) {
       return WithAdvice(open.error(),
                         open.error().code == ErrorCode::kFenced

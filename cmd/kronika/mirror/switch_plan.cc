@@ -97,9 +97,6 @@ SwitchObstacles FindObstacles(const broker::MirrorLinkReport& link,
   mirror::control::Differences others;
   for (const auto& each : differences)
     (each.kind == DifferenceKind::kTopicMissing ? missing : others).push_back(each);
-  for (const broker::LateRecords& each : link.progress.late)
-    others.push_back(
-        {DifferenceKind::kLateRecords, fmt::format("{}-{}", each.topic, each.partition)});
   SwitchObstacles out{.lasting = DescribeDifferences(others, Effect::kBlocks),
                       .passing = DescribeDifferences(missing, Effect::kBlocks)};
   for (const std::string& loss : DescribeDifferences(others, Effect::kLoses)) {

@@ -7,7 +7,6 @@
 #include <algorithm>
 
 #include "base/text/name_list.h"
-#include "broker/mirror/promotion.h"
 #include "cmd/cli/terminal/wait_notice.h"
 #include "metadata/image/format_version.h"
 
@@ -79,14 +78,16 @@ Result<Site> SwitchSource::DrainAndClose(client::Milliseconds drain) {
 }
 
 // The promotion of an interrupted command may still be running. The controller runs a link's
-// promotions one after the other, so this dry run is answered after it. It has no time to succeed,
-// unless there is nothing left to promote.
+// promotions one after the other, so a dry run is answered after it.
 Status SwitchSource::CheckNotPromoted() const {
-  const broker::PromotionRequest request{
-      .link = call_.name, .dry_run = true, .quiet_ms = 0, .timeout_ms = 1};
-  KRONIKA_ASSIGN(const auto response, call_.admin.Promote(request));
-  if (!response.refusals.empty() || !response.topics.empty()) return {};
-  return Fail(ErrorCode::kFenced, "the standby has been promoted");
+  const auto after_others =
+      call_.admin.Promote({.link = call_.name, .dry_run = true, .quiet_ms = 0, .timeout_ms = 1});
+  if (!after_others && after_others.error().code != ErrorCode::kNotFound)
+    return std::unexpected(after_others.error());
+  KRONIKA_ASSIGN(const auto target, call_.admin.CurrentReport(call_.name));
+  if (!target.links.empty() && target.links.front().link.state != metadata::LinkState::kEnded)
+    return {};
+  return Fail(ErrorCode::kFenced, "the standby has taken over");
 }
 
 Status SwitchSource::TakeBack() {

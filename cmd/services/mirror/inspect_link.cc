@@ -15,6 +15,10 @@ Result<CompareResponse> RunJob(const JobContext& context, const CompareRequest& 
   KRONIKA_ASSIGN(auto differences,
                  control::ReadAndCompare(session, {request.topics.begin(), request.topics.end()},
                                          request.reverses));
+  if (request.reads_late_records) {
+    KRONIKA_ASSIGN(const auto late, control::ReadAndCompareEnded(session));
+    differences.insert(differences.end(), late.begin(), late.end());
+  }
   return CompareResponse{std::move(differences), std::move(session.problems)};
 }
 

@@ -59,8 +59,9 @@ struct CompareRequest {
   metadata::MirrorLink link = {};        // with a zero id, it does not exist yet
   std::vector<std::string> topics = {};  // empty: all, and the link's settings
   bool reverses = false;
+  bool reads_late_records = false;
   static void Fields(auto& io, auto& self) {
-    io(self.link, self.topics, self.reverses);
+    io(self.link, self.topics, self.reverses, self.reads_late_records);
     io.IgnoreRest();
   }
 };

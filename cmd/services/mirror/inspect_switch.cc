@@ -1,7 +1,6 @@
 // What `kronika mirror switch` needs of both clusters; see inspect_jobs.h.
 #include "cmd/client/transactions.h"
 #include "cmd/services/mirror/control/offsets.h"
-#include "cmd/services/mirror/control/topics.h"
 #include "cmd/services/mirror/inspect_jobs.h"
 #include "cmd/services/mirror/source_profile.h"
 #include "metadata/image/format_version.h"
@@ -10,20 +9,13 @@
 namespace kronika::mirror::inspect {
 namespace {
 
-Result<std::vector<client::ListedGroup>> FindGroupsInUse(control::Session& session,
-                                                         const metadata::Image& image) {
-  KRONIKA_ASSIGN(auto groups, client::ListGroups(session.local, {}));
-  std::erase_if(groups,
-                [](const auto& each) { return each.state == "Empty" || each.state == "Dead"; });
+Result<std::set<control::SourceGroup>> FindGroupsInUse(control::Session& session,
+                                                       const metadata::Image& image) {
+  KRONIKA_ASSIGN(auto groups, control::ListGroupsWithMembers(session));
   if (groups.empty()) return groups;
   KRONIKA_ASSIGN(auto offsets, control::ReadGroupOffsets(session));
-  control::Ends mirrored;
-  for (const metadata::TopicPtr& topic : control::MirroringTopics(image, session.link.id))
-    mirrored[topic->name].resize(topic->partitions.size());
-  control::KeepOffsetsOf(mirrored, offsets.groups);
-  std::erase_if(groups, [&](const client::ListedGroup& each) {
-    return !offsets.groups.contains({each.group, each.kind()});
-  });
+  control::KeepOffsetsOfMirrors(image, session.link.id, offsets.groups);
+  std::erase_if(groups, [&](const auto& each) { return !offsets.groups.contains(each); });
   return groups;
 }
 
@@ -80,11 +72,11 @@ Result<LinkClients> RunJob(const JobContext& context, const ClientsRequest& requ
   for (const client::BrokerInfo& broker : info.brokers)
     out.source_addresses.push_back(broker.address.Describe());
   KRONIKA_ASSIGN(const auto groups, FindGroupsInUse(session, *context.image));
-  for (const client::ListedGroup& each : groups) {
-    if (request.removes_members && each.kind() != client::GroupKind::kShare) {
-      KRONIKA_TRY(RemoveAllMembers(local, each.group));
+  for (const auto& [name, kind] : groups) {
+    if (request.removes_members && kind != client::GroupKind::kShare) {
+      KRONIKA_TRY(RemoveAllMembers(local, name));
     } else {
-      out.groups_in_use.push_back(each.group);
+      out.groups_in_use.push_back(name);
     }
   }
   return out;

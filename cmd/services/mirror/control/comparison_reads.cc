@@ -1,6 +1,7 @@
 // See comparison_reads.h.
 #include "cmd/services/mirror/control/comparison_reads.h"
 
+#include "cmd/services/mirror/control/late_records.h"
 #include "cmd/services/mirror/control/topics.h"
 
 namespace kronika::mirror::control {
@@ -31,6 +32,19 @@ Result<Differences> ReadAndCompare(Session& session, const std::set<std::string>
   sides.local_offsets = session.ValueOrProblem("compare group offsets", ours);
   sides.offset_metadata_max = session.target.OffsetMetadataMax();
   return Compare(sides);
+}
+
+Result<Differences> ReadAndCompareEnded(Session& session) {
+  if (session.link.ended_topics.empty()) return {};
+  KRONIKA_ASSIGN(const auto source, DescribeSource(session));
+  KRONIKA_ASSIGN(const auto image, session.target.Image());
+  std::vector<broker::LateRecords> late;
+  KRONIKA_TRY(LateRecordWatch().Update(session, source, *image, late));
+  KRONIKA_ASSIGN(auto out,
+                 Compare({.link = session.link, .source = source, .image = *image, .late = &late}));
+  std::erase_if(out,
+                [](const Difference& each) { return each.kind != DifferenceKind::kLateRecords; });
+  return out;
 }
 
 }  // namespace kronika::mirror::control

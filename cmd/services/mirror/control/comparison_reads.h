@@ -10,4 +10,7 @@ namespace kronika::mirror::control {
 Result<Differences> ReadAndCompare(Session& session, const std::set<std::string>& only,
                                    bool reverses);
 
+// The late records of the link's topics whose mirror has ended.
+Result<Differences> ReadAndCompareEnded(Session& session);
+
 }  // namespace kronika::mirror::control

@@ -265,6 +265,28 @@ void KeepOffsetsOf(const Ends& ends, GroupOffsets& groups) {
   std::erase_if(groups, [](const auto& each) { return each.second.empty(); });
 }
 
+void KeepOffsetsOfMirrors(const metadata::Image& image, const Uuid& link, GroupOffsets& groups) {
+  Ends mirrored;
+  for (const metadata::TopicPtr& topic : MirroringTopics(image, link))
+    mirrored[topic->name].resize(topic->partitions.size());
+  KeepOffsetsOf(mirrored, groups);
+}
+
+Result<std::set<SourceGroup>> ListGroupsWithMembers(Session& session) {
+  KRONIKA_ASSIGN(const auto listed, client::ListGroups(session.local, {}));
+  std::set<SourceGroup> out;
+  for (const client::ListedGroup& each : listed) {
+    if (each.state != "Empty" && each.state != "Dead") out.emplace(each.group, each.kind());
+  }
+  return out;
+}
+
+std::string NoteOfGroupsInUse(std::vector<std::string> names) {
+  return "offsets are not copied to groups that have members or another type here: " +
+         FirstNames(std::move(names)) +
+         "; members that have moved count until their session times out";
+}
+
 Result<std::int64_t> WriteGroupOffsets(Session& session, const GroupOffsets& groups,
                                        GroupOffsets& written) {
   std::erase_if(written, [&](const auto& each) { return !groups.contains(each.first); });
@@ -291,9 +313,7 @@ Result<std::int64_t> WriteGroupOffsets(Session& session, const GroupOffsets& gro
       all = results[at];
     }
   }
-  const std::string note =
-      "offsets are not copied to groups that have members or another type here: " +
-      FirstNames(in_use);
+  const std::string note = NoteOfGroupsInUse(in_use);
   if (!in_use.empty() && !Contains(session.notes, note)) session.notes.push_back(note);
   if (!all) return std::unexpected(all.error());
   return std::ssize(groups) - std::ssize(in_use);
@@ -301,10 +321,7 @@ Result<std::int64_t> WriteGroupOffsets(Session& session, const GroupOffsets& gro
 
 Status ReserveGroups(Session& session, GroupOffsets groups, GroupOffsets& written) {
   KRONIKA_ASSIGN(const auto image, session.target.Image());
-  Ends mirrored;
-  for (const metadata::TopicPtr& topic : MirroringTopics(*image, session.link.id))
-    mirrored[topic->name].resize(topic->partitions.size());
-  KeepOffsetsOf(mirrored, groups);
+  KeepOffsetsOfMirrors(*image, session.link.id, groups);
   for (auto& [group, offsets] : groups) {
     if (group.second == client::GroupKind::kShare) offsets.clear();
     for (const auto& [where, offset] : written[group]) offsets.erase(where);

@@ -25,6 +25,11 @@ Result<ListedOffsets> ReadGroupOffsets(Session& session);
 Result<ListedOffsets> ReadLocalOffsets(Session& session);
 // Keeps the offsets of these partitions, and the groups that have any.
 void KeepOffsetsOf(const Ends& ends, GroupOffsets& groups);
+// The same for all topics that the link is mirroring.
+void KeepOffsetsOfMirrors(const metadata::Image& image, const Uuid& link, GroupOffsets& groups);
+// Those of this cluster. No offsets are copied to them.
+Result<std::set<SourceGroup>> ListGroupsWithMembers(Session& session);
+std::string NoteOfGroupsInUse(std::vector<std::string> names);
 
 // Writes the offsets of mirroring topics that differ from `written`, and updates that. A group that
 // is in use here is left alone, with a note. Returns the number of the other groups.

@@ -40,6 +40,7 @@ class Preparation {
     std::vector<std::string> out;
     if (request_.dry_run && !ends_.empty()) out = NameBusyProducers(session_, ends_, whole_link());
     out.insert(out.begin(), session_.problems.begin(), session_.problems.end());
+    if (!caught_up_) out.insert(out.end(), early_losses_.begin(), early_losses_.end());
     return out;
   }
 
@@ -54,6 +55,7 @@ class Preparation {
       KRONIKA_TRY(SelectTopics());
     }
     KRONIKA_ASSIGN(ends_, ReadAllEnds());
+    KRONIKA_TRY(CheckCopyEarly());
     const client::Moment quiet_until = client::Now() + client::Milliseconds(request_.quiet_ms);
     settings_ = ReadSettings(session_);
     if (!request_.dry_run) {
@@ -150,6 +152,17 @@ class Preparation {
       if (client::Now() >= deadline_) return std::unexpected(known.error());
       KRONIKA_TRY(Pause());
     }
+  }
+
+  // While producers still write, so that nobody stops them for a promotion that cannot pass.
+  Status CheckCopyEarly() {
+    KRONIKA_ASSIGN(copy_, session_.target.Gather(session_.link.name));
+    KRONIKA_ASSIGN(const auto image, session_.target.Image());
+    Sides sides = SidesWith(*image);
+    sides.copy = &copy_;
+    KRONIKA_ASSIGN(const auto differences, CompareOrRefuse(sides));
+    early_losses_ = DescribeDifferences(differences, Effect::kLoses);
+    return {};
   }
 
   Status CheckEndsUnchanged() {
@@ -257,6 +270,7 @@ class Preparation {
     GroupOffsets& groups = offsets.groups;
     KRONIKA_TRY(NoteWaitingGroups(groups));
     KeepOffsetsOf(ends_, groups);
+    KRONIKA_TRY(LeaveOutGroupsInUse(groups));
     out.groups = std::ssize(groups);
     if (!request_.dry_run) {
       rounds.ForgetOffsets();
@@ -271,6 +285,19 @@ class Preparation {
     KRONIKA_TRY(AdoptTransactionalIds(session_, open, request_.dry_run, out));
     if (!open.empty()) KRONIKA_TRY(CheckStillWanted());
     NoteRepeats(groups);
+    return {};
+  }
+
+  Status LeaveOutGroupsInUse(GroupOffsets& groups) {
+    if (groups.empty()) return {};
+    KRONIKA_ASSIGN(const auto with_members, ListGroupsWithMembers(session_));
+    std::vector<std::string> names;
+    for (const SourceGroup& group : with_members) {
+      if (groups.erase(group) > 0) names.push_back(group.first);
+    }
+    if (names.empty()) return {};
+    if (request_.is_switch) return Refuse(NoteOfGroupsInUse(names));
+    session_.notes.push_back(NoteOfGroupsInUse(names));
     return {};
   }
 
@@ -339,6 +366,7 @@ class Preparation {
   SourceSettings settings_;
   broker::MirrorLinkReport copy_;
   std::vector<broker::LateRecords> late_;
+  std::vector<std::string> early_losses_;
   bool caught_up_ = false;
 };
 
