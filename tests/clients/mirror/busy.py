@@ -2,7 +2,7 @@
 
     PROGRAM BOOTSTRAP PREFIX STOP_FILE ROLE...
 
-Each role is a thread whose clients have the default timeouts. Each topic is named PREFIX-WORD, and has three partitions.
+Each role is a thread whose clients have the default timeouts and retries. Each topic is named PREFIX-WORD, and has three partitions.
 
     idempotent          writes 0, 1, 2 and so on round the partitions of `numbers`, 50 a second
     transactional       writes the transaction's number to each partition of `debits` and `credits`, back to back

@@ -11,15 +11,12 @@ from pathlib import Path
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 PARTITIONS, BATCH_RECORDS, IDEMPOTENT_INTERVAL_S = 3, 50, 0.02
-# After a return to the bootstrap address, send_offsets_to_transaction waits for the old group coordinator until some connection opens or closes.
-FINDS_NEW_COORDINATOR = {"connections.max.idle.ms": 3000}
 
 
 class Role:
     def __init__(self, bootstrap, prefix, stop_file, name):
         self.bootstrap, self.prefix, self.stop_file, self.name = bootstrap, prefix, Path(stop_file), name
         settings = {"enable.idempotence": True} if name == "idempotent" else {"transactional.id": f"{prefix}-{name}"}
-        settings |= FINDS_NEW_COORDINATOR if name in ("classic", "consumer") else {}
         self.producer = Producer({"bootstrap.servers": bootstrap, "client.id": f"librdkafka-{name}", **settings})
 
     def report(self, **event):

@@ -161,6 +161,10 @@ class StreamsMigration(MirrorTest):
         self.source.shut_out_applications()
         return self.wait(quiet, "the source's end offsets stay the same")
 
+    def assert_refused_as_diverged(self, *options):
+        (refusal,) = self.link("promote", *options, exit_codes=(REFUSED,))["refusals"]
+        self.assertRegex(refusal, f"stopped in {COPIED_AGAIN}-0 .the source has lost records.* {KEPT}-0 .the source has lost records")
+
     def repair_diverged_topics(self):
         at_source = {KEPT: ["replicated"], COPIED_AGAIN: ["replicated", "new-1", "new-2", "new-3"]}
         for topic in UNCLEAN_TOPICS:
@@ -168,10 +172,10 @@ class StreamsMigration(MirrorTest):
             self.assertEqual(at_source[topic], values(self.source, topic), "Kafka has lost records")
             self.assertEqual(["replicated", "lost-1", "lost-2"], values(self.cluster, topic), "the mirror has their only copy")
         self.link("status", exit_codes=(NEEDS_ATTENTION,))
+        self.assert_refused_as_diverged("--dry-run")  # The operator learns of it while the applications still run.
         self.close_listener()
-        for options in ([], ["--accept-loss"]):
-            (refusal,) = self.link("promote", *options, exit_codes=(REFUSED,))["refusals"]
-            self.assertRegex(refusal, f"stopped in {COPIED_AGAIN}-0 .the source has lost records.* {KEPT}-0 .the source has lost records")
+        self.assert_refused_as_diverged()
+        self.assert_refused_as_diverged("--accept-loss")
         self.source.open(APPLICATIONS, *BROKERS)
         self.link("failover", "--topic", KEPT, "--yes")
         self.cluster.command("topic", "delete", COPIED_AGAIN)
@@ -209,6 +213,8 @@ class StreamsMigration(MirrorTest):
         self.await_streams(closed, "the listener has closed within a transaction")
 
     def cut_over(self):
+        notes = self.link("promote", "--dry-run", exit_codes=(REFUSED,))["notes"]
+        self.assertIn(f"deleted records before they were copied: {REPARTITION}", " ".join(notes), "although producers still write")
         self.close_listener_within_a_transaction()
         self.assert_only_purged_records(self.link("promote", exit_codes=(REFUSED,))["refusals"])
         self.assertTrue(self.link("promote", "--accept-loss")["aborted_transactions"])
