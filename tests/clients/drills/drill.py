@@ -162,10 +162,14 @@ class Drill:
         self.operator.mend_topics(self.standby, self.operator.link(self.standby)["problems"])
 
     def kill_broker(self):
-        site = self.chance.choice([self.active, self.standby])
-        site.kill(self.chance.randrange(site.brokers))
-        site.start()
+        self.bounce(self.chance.choice([self.active, self.standby]))
         self.workload.await_progress()
+
+    def bounce(self, site):
+        broker = self.chance.randrange(site.brokers)
+        self.say(f"  {site.name}: broker {broker} is killed, and starts again")
+        site.kill(broker)
+        site.start()
         self.counts["killed brokers"] += 1
 
     def outage(self):
@@ -209,6 +213,8 @@ class Drill:
     def attempt_after_dry_run(self, words, planned, is_time=None):
         """Returns the outcome, and what the operator has learned. A killed command says nothing, so then its dry run counts."""
         outcome = self.operator.interrupt(self.standby, words, is_time) if is_time else self.operator.attempt(self.standby, *words)
+        if outcome.exit_code < 0 and self.sometimes(0.4):  # A promotion goes on without its command, but not without its broker.
+            self.bounce(self.chance.choice([self.active, self.standby, self.standby]))
         # A partition can stop at any time, and that is a change.
         if outcome.exit_code > 0 and not re.search("has stopped in|did not end within", outcome.refusal()):
             self.fail([f"{words[0]} is refused after its dry run passed: {outcome.refusal()}"])
@@ -262,6 +268,7 @@ class Drill:
     def manual_switch(self):
         if self.sometimes(0.5):
             self.workload.hold(TRANSACTIONAL)
+        self.active.drop_responses()
         self.active.shut_out_applications()
         words, lines = ("promote", QUIET), []
         if self.sometimes(0.7):
@@ -320,6 +327,7 @@ class Drill:
             self.standby.go_down(killed=True)
         if lag != "none":
             self.workload.await_progress(PRODUCERS)
+        self.active.drop_responses()
         self.active.go_down(killed=True)
         self.active.shut_out_applications()
         self.standby.start()

@@ -204,11 +204,13 @@ def compare(source, here, named=()):
     other_topics = {each.subject for each in found if each.kind != "config"}
     other_topics |= {name for name in source.topics if Difference("records", name).is_named(named)}
     found = [each for each in found if each.kind != "config" or each.subject not in other_topics]
+    of_groups = {}
     for key in sorted(source.offsets.keys() | here.offsets.keys()):
         theirs, ours = source.offsets.get(key), here.offsets.get(key)
         if theirs != ours and key[1] not in other_topics:
-            found.append(Difference("offset only here" if theirs is None else "offset", key[0],
-                                    f"{key[1]}-{key[2]}: {theirs} at the source, and {ours} here"))
+            of_groups.setdefault(("offset only here" if theirs is None else "offset", key[0]),
+                                 f"{key[1]}-{key[2]}: {theirs} at the source, and {ours} here")
+    found += [Difference(*which, first) for which, first in of_groups.items()]
     for kind, acls in (("ACL only here", here.acls - source.acls), ("ACL only at the source", source.acls - here.acls)):
         found += [Difference(kind, acl[0], " ".join(acl[1:])) for acl in sorted(acls)]
     for key in sorted(source.quotas.keys() | here.quotas.keys()):

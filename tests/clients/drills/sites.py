@@ -1,6 +1,7 @@
 """One of a drill's two clusters. The link, the operator and the oracle use its first listener, and the applications its second."""
 
 import json
+import time
 
 import ports
 from cluster import SMALL_JOURNAL, Kronika
@@ -9,6 +10,7 @@ from forwarder import Forwarder
 BROKER_CONFIGS = {"offsets.topic.num.partitions": 2, "transaction.state.log.num.partitions": 2, "auto.create.topics.enable": False,
                   "group.initial.rebalance.delay.ms": 0, "group.consumer.session.timeout.ms": 10000,
                   "group.consumer.heartbeat.interval.ms": 1000, "log.cleaner.backoff.ms": 500, "log.retention.check.interval.ms": 500}
+SILENT_SECONDS = 0.3
 
 
 class Site(Kronika):
@@ -32,17 +34,32 @@ class Site(Kronika):
         super().start()
         self.is_up = True
 
+    def kill(self, broker):
+        super().kill(broker)
+        self._keep_log(broker)
+
+    def _keep_log(self, broker):
+        """cluster.sh keeps the logs of only two lives."""
+        with (self.dir / f"node{broker}" / "earlier.log").open("a") as earlier:
+            earlier.write(self.log(broker))
+
     def go_down(self, killed):
-        for broker in range(self.brokers if killed else 0):
-            self.kill(broker)
-        self.stop()
+        if not killed:
+            self.stop()
+        for broker in range(self.brokers):
+            (self.kill if killed else self._keep_log)(broker)
         self.is_up = False
-        for broker in range(self.brokers):  # cluster.sh keeps the logs of only two lives.
-            with (self.dir / f"node{broker}" / "earlier.log").open("a") as earlier:
-                earlier.write(self.log(broker))
 
     def admit_applications(self):
         self._forwarders = self._forwarders or list(map(Forwarder, self.advertised_ports, self._listener_ports))
+
+    def drop_responses(self):
+        """What the applications send now is carried out, but not confirmed.
+
+        Also, librdkafka 2.16 never returns to the bootstrap name if a Metadata response arrives just as its last connection ends."""
+        for forwarder in self._forwarders:
+            forwarder.drops_responses = True
+        time.sleep(SILENT_SECONDS)
 
     def shut_out_applications(self):
         while self._forwarders:
