@@ -1,7 +1,8 @@
 """The applications of a drill, each a process with a stock client: application.py NAME BOOTSTRAP FOLDER.
 
 Each appends what it sends and what the cluster confirms to FOLDER/NAME.journal, one JSON object a line. A producer waits between two
-writes while FOLDER/NAME.hold exists. After a fatal error it goes on as a new producer. KRONIKA_TEST_DRILL_DEBUG is librdkafka's `debug`.
+writes while FOLDER/NAME.hold exists, and inside a transaction while FOLDER/NAME.linger does. After a fatal error it goes on as a new
+producer. KRONIKA_TEST_DRILL_DEBUG is librdkafka's `debug`.
 """
 
 import itertools
@@ -32,23 +33,28 @@ class Application:
         self.configs = {"bootstrap.servers": bootstrap, "client.id": name, "reconnect.backoff.max.ms": 500}
         if contexts := os.environ.get("KRONIKA_TEST_DRILL_DEBUG"):
             self.configs["debug"] = contexts
-        self._hold = Path(folder) / f"{name}.hold"
-        self._journal = os.open(Path(folder) / f"{name}.journal", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+        self._files = Path(folder) / name
+        self._journal = os.open(self._files.with_suffix(".journal"), os.O_WRONLY | os.O_APPEND | os.O_CREAT)
         self._parent = os.getppid()
         self._began = time.time_ns() // 1_000_000 % 10**7
 
     def note(self, event, subject):
         os.write(self._journal, f"{json.dumps({'event': event, 'subject': subject, 'at': round(time.time(), 2)})}\n".encode())
 
-    def rounds(self, while_held=lambda: time.sleep(0.05)):
-        """Yields a number and a value that no other round has, for as long as the drill runs."""
+    def obey(self, order, wait=lambda: time.sleep(0.05)):
+        """Waits while the order's file exists, and exits when the drill is gone."""
+        file = self._files.with_suffix(f".{order}")
+        if file.exists():
+            self.note(order, None)
+            while file.exists() and os.getppid() == self._parent:
+                wait()
+        if os.getppid() != self._parent:
+            os._exit(1)
+
+    def rounds(self, *while_held):
+        """Yields a number and a value that no other round has."""
         for number in itertools.count():
-            if self._hold.exists():
-                self.note("held", number)
-            while self._hold.exists() and os.getppid() == self._parent:
-                while_held()
-            if os.getppid() != self._parent:
-                os._exit(1)
+            self.obey("hold", *while_held)
             yield number, f"{self.name}:{self._began}:{number}"
 
     def consumer(self, **configs):
@@ -110,6 +116,7 @@ def pay(app):
             producer.produce(DEBITS, value, partition=number % PARTITIONS)
             producer.flush(CALL_SECONDS)
             time.sleep(inside)
+            app.obey("linger")
             producer.produce(CREDITS, value, partition=number // 2 % PARTITIONS)
             producer.flush(CALL_SECONDS)
         transactions.run(value, write, commits=number % ABORT_EVERY != ABORT_EVERY - 1)

@@ -121,10 +121,10 @@ class Drill:
 
     def finish(self):
         self.workload.await_progress()
-        self.workload.hold((*PAYMENTS, SENSOR))
+        self.workload.order("hold", (*PAYMENTS, SENSOR))
         with suppress(AssertionError):  # The last check says what is missing.
             wait_for(lambda: not list(self.ledger.check_reads(oracle.read(self.active))), SECONDS, "the consumers catch up", 1)
-        self.workload.hold([COPIER])
+        self.workload.order("hold", [COPIER])
         self.fail(self.eventually(lambda: self.check_end(self.ledger.confirmed(), oracle.read(self.active))))
         self.counts["commits"] = len(self.workload.noted("confirmed", TRANSACTIONAL))
         self.counts["fatal errors"] = len(self.workload.noted("fatal", PROGRAMS))
@@ -197,8 +197,10 @@ class Drill:
 
     def in_switch(self):
         """A moment of a running switch: while it drains, while the promotion waits, or about when that is decided."""
-        phase, delay = self.chance.choice([("draining", 0), ("closed", self.chance.uniform(0, QUIET_SECONDS - 0.2)),
-                                           ("closed", QUIET_SECONDS + self.chance.uniform(-0.15, 0.1))])
+        return self.in_phase(*self.chance.choice([("draining", 0), ("closed", self.chance.uniform(0, QUIET_SECONDS - 0.2)),
+                                                  ("closed", QUIET_SECONDS + self.chance.uniform(-0.15, 0.1))]))
+
+    def in_phase(self, phase, delay):
         due = []
 
         def is_time(seconds):
@@ -231,15 +233,19 @@ class Drill:
             self.reverse()
 
     def cancelled_switch(self):
-        """The switch is killed and cancelled, or takes itself back because it may not wait. It is completed if that comes too late."""
+        """The switch is killed and cancelled, or takes itself back because a transaction stays open. If it is too late, it is completed."""
         if not self._has_switch:
             return
         before, fatal = oracle.read(self.active, BUSY_TOPICS), self.fatal_errors()
         words, planned = self.prepare_switch()
-        if self.sometimes(0.2):
-            outcome, lines = self.attempt_after_dry_run([*words, "--drain-ms=0"], planned)
+        lingers = self.sometimes(0.6)
+        if lingers:
+            self.workload.order("linger", ["payments-busy"])
+        if lingers and self.sometimes(0.4):
+            outcome, lines = self.attempt_after_dry_run([*words, "--drain-ms=500"], planned)
         else:
-            outcome, lines = self.attempt_after_dry_run(words, planned, self.in_switch())
+            outcome, lines = self.attempt_after_dry_run(words, planned, self.in_phase("draining", 0) if lingers else self.in_switch())
+        self.workload.release()
         if outcome.exit_code == 0 or self.operator.attempt(self.standby, "switch", "--old-admin", self.active.admin, "--cancel").exit_code:
             self.complete_switch(words, before, fatal, lines)
             return
@@ -267,7 +273,7 @@ class Drill:
 
     def manual_switch(self):
         if self.sometimes(0.5):
-            self.workload.hold(TRANSACTIONAL)
+            self.workload.order("hold", TRANSACTIONAL)
         self.active.drop_responses()
         self.active.shut_out_applications()
         words, lines = ("promote", QUIET), []

@@ -29,7 +29,7 @@ class Drills(unittest.TestCase):
     def test_thirty_seeds(self):
         often = ("one-command switches", "manual switches", "failovers", "reversals", "long outages", "recreated topics",
                  "killed commands", "refusals", "named differences", "kept tails", "writes left behind")
-        self.check(run_drills(range(1, 31), switches=4, jobs=4), dict.fromkeys(often, 10) | {"cancelled switches": 3})
+        self.check(run_drills(range(1, 31), switches=4, jobs=4), dict.fromkeys(often, 10) | {"cancelled switches": 5})
 
 
 if __name__ == "__main__":

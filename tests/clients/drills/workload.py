@@ -19,7 +19,6 @@ PRODUCERS = (*TRANSACTIONAL, SENSOR)
 class Program:
     def __init__(self, name, bootstrap, folder):
         self.name, self._folder = name, folder
-        self.hold_file = folder / f"{name}.hold"
         self._command = [sys.executable, application.__file__, name, bootstrap, folder]
         self._journal = (folder / f"{name}.journal").open("a+")
         self._unread, self._subjects, self._process = "", defaultdict(list), None
@@ -50,7 +49,7 @@ class Workload(dict):
     """The programs by name."""
 
     def __init__(self, folder):
-        port = ports.free_port()
+        port, self._folder, self._orders = ports.free_port(), folder, []
         self._bootstrap_name = Forwarder(port, None)
         super().__init__({name: Program(name, f"127.0.0.1:{port}", folder) for name in PROGRAMS})
 
@@ -71,13 +70,14 @@ class Workload(dict):
         for name, wanted in {name: self[name].progress() + steps for name in names}.items():
             wait_for(lambda name=name, wanted=wanted: self[name].progress() >= wanted, SECONDS, f"{name} makes progress", 0.1)
 
-    def hold(self, names):
-        """Returns when these producers are between two writes."""
-        before = {name: len(self[name].noted("held")) for name in names}
+    def order(self, order, names):
+        """Returns when these producers wait: between two writes for "hold", and inside a transaction for "linger"."""
+        before = {name: len(self[name].noted(order)) for name in names}
         for name in names:
-            self[name].hold_file.touch()
-        wait_for(lambda: all(len(self[name].noted("held")) > before[name] for name in names), SECONDS, "the producers pause")
+            self._orders.append(self._folder / f"{name}.{order}")
+            self._orders[-1].touch()
+        wait_for(lambda: all(len(self[name].noted(order)) > before[name] for name in names), SECONDS, f"{names} {order}")
 
     def release(self):
-        for program in self.values():
-            program.hold_file.unlink(missing_ok=True)
+        while self._orders:
+            self._orders.pop().unlink()
