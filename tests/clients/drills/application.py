@@ -9,9 +9,8 @@ import itertools
 import json
 import os
 import sys
-import threading
 import time
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from pathlib import Path
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
@@ -24,7 +23,7 @@ READERS = {"readers-classic": {"session.timeout.ms": 10000, "heartbeat.interval.
            "readers-consumer": {"group.protocol": "consumer"}}
 SENSOR, COPIER = "sensor", "copier"
 ABORT_EVERY = 7
-CALL_SECONDS, STALL_SECONDS = 20, 5
+CALL_SECONDS = 20
 
 
 class Application:
@@ -151,19 +150,6 @@ def sense(app):
             producer = new_producer()
 
 
-@contextmanager
-def restart_if_stalled(app):
-    def restart():
-        app.note("stalled", STALL_SECONDS)
-        os.execv(sys.executable, [sys.executable, *sys.argv])
-    watchdog = threading.Timer(STALL_SECONDS, restart)
-    watchdog.start()
-    try:
-        yield
-    finally:
-        watchdog.cancel()
-
-
 def copy(app):
     """Copies EVENTS to COPIES exactly once."""
     transactions, consumer = Transactions(app), None
@@ -177,9 +163,7 @@ def copy(app):
         def write(producer, records=records, consumer=consumer):
             for record in records:
                 producer.produce(COPIES, record.value(), partition=record.partition())
-            # Once librdkafka 2.16 has returned to the bootstrap address, this call waits for its former group coordinator for ever.
-            with restart_if_stalled(app):
-                insist(producer.send_offsets_to_transaction, offsets_after(records), consumer.consumer_group_metadata())
+            insist(producer.send_offsets_to_transaction, offsets_after(records), consumer.consumer_group_metadata())
         if records and not transactions.run(value, write):
             consumer.close()
             consumer = None
