@@ -19,7 +19,7 @@ SECONDS = 60
 NAMING_WORDS = {
     "topic only here": "topics exist only|has deleted or recreated",
     "topic only at the source": "left out|only at the source",
-    "records": "has recreated|deleted or recreated|deleted records before|records beyond the end|late records|stopped",
+    "records": "has recreated|deleted or recreated|deleted records before|records beyond the end|late records|stopped|left out",
     "config": "settings differ",
     "offset only here": "lacks offsets|offsets that the source lacks",
     "offset": "offsets (of .* )?are not copied",
