@@ -78,6 +78,8 @@ class Drill:
         self.ledger, self.changes = Ledger(self.workload), Changes(self.chance)
         self.operator = Operator(self.chance, self.counts, self.say)
         self._has_switch = has_switch_command()
+        # Brokers without `switch` do not free a librdkafka that hangs in send_offsets_to_transaction() after it has lost them.
+        self._hangs_after_outage = [] if self._has_switch else [COPIER]
         self._tails = set()  # that `reverse` has named, and the operator has kept
         self._unsettled_failover = None
 
@@ -163,6 +165,8 @@ class Drill:
 
     def kill_broker(self):
         self.bounce(self.chance.choice([self.active, self.standby]))
+        self.workload.kill(self._hangs_after_outage)
+        self.workload.move_to(self.active)
         self.workload.await_progress()
 
     def bounce(self, site):
@@ -295,7 +299,7 @@ class Drill:
         """Restarts the clients of topics that have another id in the new site, and returns their names."""
         ids = [oracle.topic_ids(site, BUSY_TOPICS) for site in (self.active, self.standby)]
         restarted = [name for name, topics in TOPICS.items() if any(ids[0][topic] != ids[1][topic] for topic in topics)]
-        self.workload.kill(name for name in restarted if name in CONSUMERS)
+        self.workload.kill([name for name in restarted if name in CONSUMERS] + self._hangs_after_outage)
         self.active, self.standby = self.standby, self.active
         self.workload.move_to(self.active)
         self.workload.release()
