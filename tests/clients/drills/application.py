@@ -99,12 +99,15 @@ class Transactions:
         return commits
 
     def _recover(self, value, error):
-        self._app.note("error", f"{value}: {error}")
-        try:
-            insist(self.producer.abort_transaction)
-        except KafkaException as last:
-            self._app.note("fatal", f"{value}: {error}; then {last}")
-            self.producer = None
+        if not error.fatal():
+            self._app.note("error", f"{value}: {error}")
+            try:
+                insist(self.producer.abort_transaction)
+                return
+            except KafkaException as last:
+                error = last.args[0]
+        self._app.note("fatal", f"{value}: {error}")
+        self.producer = None
 
 
 def pay(app):
