@@ -86,9 +86,10 @@ void Dispatcher::HandleAs(std::shared_ptr<const metadata::Caller> caller, const 
   ConnectionState& state = *request->context.connection;
   CountActivity(peer, *request);
   if (request->api == kafka::ApiKey::kEndTxn) stalled_offsets_.OnEndTransaction(peer.id);
-  if (request->api == kafka::ApiKey::kAddOffsetsToTxn) {
-    request->path.done = stalled_offsets_.OnAddOffsets(peer, request->context, request->body,
-                                                       std::move(request->path.done));
+  if (request->api == kafka::ApiKey::kAddOffsetsToTxn &&
+      UsesLibrdkafka(state.software_name, state.software_version)) {
+    request->path.done = stalled_offsets_.OnAddOffsets(
+        peer, request->context.version, request->body, std::move(request->path.done));
   }
   if (!std::exchange(state.principal_told, true))
     peer.set_principal(request->context.caller->principal);

@@ -16,9 +16,9 @@ namespace kronika::broker {
 
 class AdminForwarder;
 
-// `wanted` has only records of metadata/image/mirror.h and site_switch.h. The controller drops those that would
-// change nothing, and commits the others in order as one batch, or refuses all. It fills in a new
-// link's id and skipped producer ids, and the period of a MirrorBegun.
+// `wanted` has only records of metadata/image/mirror.h and site_switch.h. The controller drops
+// those that would change nothing, and commits the others in order as one batch, or refuses all. It
+// fills in a new link's id and skipped producer ids, and the period of a MirrorBegun.
 void ChangeMirrors(AdminForwarder& admin, const metadata::Caller& caller,
                    const metadata::Records& wanted, Instant deadline, Callback<void> done);
 

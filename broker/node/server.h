@@ -64,7 +64,7 @@ class Server {
   void Stop();
   // The admin port stays open.
   void StopServing();
-  // Closes the listeners that a planned switch names, and opens the others if the server is serving.
+  // Closes the listeners that a planned switch names, and opens the others, while it serves.
   Status FollowSwitch(const metadata::SiteSwitch& state);
 
   bool serving() const { return serving_; }

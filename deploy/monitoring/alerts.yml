@@ -357,6 +357,14 @@ groups:
           summary: "Mirror {{ $labels.link }} copies no group offsets, because they wait for partition {{ $labels.waits_for }}"
           runbook: docs/operate/alerts.md#kronikamirroroffsetsheld
 
+      - alert: KronikaMirrorSwitchInterrupted
+        expr: kronika_health_warning{kind="switch_in_progress"} == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "A planned switch has held back the applications of broker {{ $labels.instance }} for two minutes"
+          runbook: docs/operate/alerts.md#kronikamirrorswitchinterrupted
+
       - alert: KronikaMirrorStopped
         expr: kronika_mirror_stopped_partitions > 0
         for: 1m

@@ -623,6 +623,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'kronika_health_warning{job="kronika", instance="a", kind="switch_in_progress"}', values: '1x30'}
+      - {series: 'kronika_health_warning{job="kronika", instance="b", kind="switch_in_progress"}', values: '1 0x29'}
+    alert_rule_test:
+      - {alertname: KronikaMirrorSwitchInterrupted, eval_time: 1m, exp_alerts: []}
+      - alertname: KronikaMirrorSwitchInterrupted
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika, instance: a, kind: switch_in_progress}
+            exp_annotations:
+              summary: A planned switch has held back the applications of broker a for two minutes
+              runbook: docs/operate/alerts.md#kronikamirrorswitchinterrupted
+
+  - interval: 1m
+    input_series:
       - {series: 'kronika_mirror_stopped_partitions{job="kronika", instance="a", link="east"}', values: '1x30'}
       - {series: 'kronika_mirror_stopped_partitions{job="kronika", instance="b", link="east"}', values: '0x30'}
     alert_rule_test:

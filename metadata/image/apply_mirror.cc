@@ -33,8 +33,8 @@ std::vector<Owned> OwnedBy(const PersistentMap<Owned, Uuid>& owners, const Uuid&
   return out;
 }
 
-// A cluster that stops mirroring the target of its switch serves applications again. This is part of
-// the same record, so that a failover needs no second step.
+// A cluster that stops mirroring the target of its switch serves applications again. This is part
+// of the same record, so that a failover needs no second step.
 void EndSwitchTo(Image& next, const MirrorLink& link) {
   if (next.site_switch.target_cluster == link.source_cluster) next.site_switch = {};
 }

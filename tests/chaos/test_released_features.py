@@ -5,6 +5,7 @@ metadata-16.tar.xz has the first, and two pairs of a telemetry subscription and 
 the journal. The tokens belong to User:CN=alice, and do not expire.
 metadata-17.tar.xz has the first, and the receipts of two lives in its store.
 metadata-17-links.tar.xz has the first, a deleted link that was failed over, and a transactional id that was not used since its creation.
+metadata-17-switch.tar.xz has the first, in a cluster that a planned switch has made the standby, with its listener CLIENTS closed.
 """
 
 import json
@@ -132,6 +133,33 @@ class LinkEvents(test_released.MetadataVersion4):
     def assert_all_there(self):
         super().assert_all_there()
         self.assertEqual(0, stepped.Producer([self.port], "before").identity["producer_epoch"], "an id in doubt gets a new producer id")
+
+
+class MetadataVersion17WithSwitch(test_released.MetadataVersion4):
+    SAMPLE = SAMPLES / "metadata-17-switch.tar.xz"
+
+    @staticmethod
+    def fill(cluster):
+        other = Kronika(1, SMALL_JOURNAL, cluster.dir / "other")
+        cluster.stop()
+        cluster.configure(0, listeners=f"PLAINTEXT://127.0.0.1:{cluster.port(0)},CLIENTS://127.0.0.1:{ports.free_port()}")
+        cluster.start()
+        cluster.command("topic", "create", "switched", "-p", "1")
+        admins = ("--admin", f"127.0.0.1:{other.admin_port(0)}", "--old-admin", f"127.0.0.1:{cluster.admin_port(0)}")
+        try:
+            other.start()
+            run([BINARY, "mirror", "create", "link", "--topic", "switched", "--source", f"127.0.0.1:{cluster.port(0)}", *admins[:2]])
+            run([BINARY, "mirror", "switch", "link", "--source", f"127.0.0.1:{other.port(0)}", *admins])
+            run([BINARY, "mirror", "pause", "link", "--admin", admins[-1]])  # so that it contacts nobody when it is opened
+        finally:
+            other.stop()
+        test_released.MetadataVersion4.fill(cluster)
+
+    def assert_all_there(self):
+        super().assert_all_there()
+        status = run([BINARY, "mirror", "status", "--format=json", "--admin", f"127.0.0.1:{self.port + 552}"], check=False)
+        state = json.loads(status.stdout)["switch"]
+        self.assertEqual(("standby", ["CLIENTS"]), (state["phase"], state["listeners"]))
 
 
 if __name__ == "__main__":

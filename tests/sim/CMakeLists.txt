@@ -21,7 +21,7 @@ kronika_sources(kronika-sim
   brokers/sim_bucket.cc clients/cluster_seeker.cc cluster/tier_check.cc cluster/tier_faults.cc cluster/tier_outage.cc oracles/bucket_oracle.cc
   cluster/scenario.cc mixed/audited_load.cc mixed/audited_queue.cc mixed/bucket_faults.cc mixed/config_changes.cc mixed/deletion_check.cc
   mixed/features.cc mixed/full_restarts.cc mixed/health_check.cc mixed/host_faults.cc mixed/ledger.cc mixed/mixed_cluster.cc
-  mixed/conditional_writers.cc mixed/streams_application.cc mixed/telemetry_clients.cc mixed/token_owner.cc
+  mixed/conditional_writers.cc mixed/streams_application.cc mixed/telemetry_clients.cc mixed/token_owner.cc mixed/switch_operator.cc
   mixed/mixed_world.cc mixed/audited_mirror.cc mixed/mirror_operator.cc mixed/mirror_reversal.cc mixed/disk_faults.cc
   source/copy_oracle.cc source/source_cluster.cc source/source_log.cc)
 target_link_libraries(kronika-sim PRIVATE kronika_fakes kronika_broker kronika_kafka_layouts)

@@ -6,22 +6,17 @@
 #include "proto/kafka/add_offsets_to_txn.h"
 
 namespace kronika::broker {
-namespace {
 
-bool UsesLibrdkafka(const ConnectionState& state) {
-  return state.software_name.contains("rdkafka") || state.software_version.contains("rdkafka") ||
-         state.software_name.starts_with("confluent-kafka");
+bool UsesLibrdkafka(std::string_view software_name, std::string_view software_version) {
+  return software_name.contains("rdkafka") || software_version.contains("rdkafka") ||
+         software_name.starts_with("confluent-kafka");
 }
 
-}  // namespace
-
-net::Completion StalledOffsetsWatch::OnAddOffsets(const net::Peer& peer,
-                                                  const RequestContext& context, const Slice& body,
-                                                  net::Completion done) {
-  if (!UsesLibrdkafka(*context.connection)) return done;
+net::Completion StalledOffsetsWatch::OnAddOffsets(const net::Peer& peer, std::int16_t version,
+                                                  const Slice& body, net::Completion done) {
   Watched& watched = connections_[peer.id];
   if (watched.is_trusted) return done;
-  const auto request = kafka::AddOffsetsToTxnRequest::Decode(body, context.version);
+  const auto request = kafka::AddOffsetsToTxnRequest::Decode(body, version);
   if (!request) return done;
   watched.is_trusted = disconnected_.erase(request->producer_id) > 0;
   auto close_if_stalled = [this, id = peer.id, close = peer.close, number = ++watched.requests,

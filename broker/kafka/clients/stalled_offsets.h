@@ -11,12 +11,15 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <string_view>
 
 #include "base/scope.h"
-#include "broker/kafka/request/request.h"
 #include "broker/net/request_sink.h"
 
 namespace kronika::broker {
+
+// By what a client says of itself in ApiVersions.
+bool UsesLibrdkafka(std::string_view software_name, std::string_view software_version);
 
 class StalledOffsetsWatch {
  public:
@@ -25,9 +28,9 @@ class StalledOffsetsWatch {
 
   explicit StalledOffsetsWatch(Loop& loop) : scope_(loop) {}
 
-  // Returns the completion to use for the request.
-  net::Completion OnAddOffsets(const net::Peer& peer, const RequestContext& context,
-                               const Slice& body, net::Completion done);
+  // For a request of librdkafka. Returns the completion to use for the request.
+  net::Completion OnAddOffsets(const net::Peer& peer, std::int16_t version, const Slice& body,
+                               net::Completion done);
   void OnEndTransaction(std::uint64_t connection);
   void OnClosed(std::uint64_t connection) { connections_.erase(connection); }
 

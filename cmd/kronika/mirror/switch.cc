@@ -63,6 +63,7 @@ class PlannedSwitch {
     state_.target_cluster = target.cluster;
     if (step == SwitchStep::kPromote) KRONIKA_TRY(CheckAndPromote());
     out_.listeners = state_.listeners;
+    if (!out_.refusals.empty()) out_.plan = {};
     if (step == SwitchStep::kNone || !out_.refusals.empty()) return out_;
     out_.changed = true;
     if (call_.dry_run) return out_;

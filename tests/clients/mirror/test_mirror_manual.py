@@ -7,6 +7,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import manual
+import ports
 import results
 from cluster import BINARY, Kronika, long_form
 from mirroring import Link, MirrorTest, admin_of, end_of, produce
@@ -36,7 +37,8 @@ class PageTest(MirrorTest):
                 (cls.folder / f"{name}.properties").write_text(f"bootstrap.servers=127.0.0.1:{cluster.port(0)}\n")
             if isinstance(cluster, Kronika):
                 cluster.found()
-                cluster.configure(0, mirror_profiles_dir=cls.folder)
+                listeners = f"PLAINTEXT://127.0.0.1:{cluster.port(0)},CLIENTS://127.0.0.1:{ports.free_port()}"
+                cluster.configure(0, mirror_profiles_dir=cls.folder, listeners=listeners)
 
     def run_line(self, line):
         addresses = {"kafka1:9095": self.source.bootstrap, "east1:9095": self.source.bootstrap, "west1:9095": self.cluster.bootstrap,

@@ -198,7 +198,7 @@ class Switch(TwoListeners):
 
     @long_form
     def test_a_producer_on_the_links_listener_takes_the_switch_back(self):
-        with self.start_switch("--quiet-ms=8000") as command:
+        with self.start_switch("--quiet-ms=4000") as command:
             self.await_phase("closed")
             self.wait(lambda: produce(self.east, self.debits, ["late"]) or not command.running(), "the command ends")
         self.assertIn("producers still write", command.output())

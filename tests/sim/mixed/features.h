@@ -39,6 +39,7 @@ enum class Feature : std::uint8_t {
   kTelemetry,
   kTokens,
   kFailingDisk,
+  kSwitches,
   kCount,
 };
 

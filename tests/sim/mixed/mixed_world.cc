@@ -14,6 +14,7 @@
 #include "tests/sim/mixed/full_restarts.h"
 #include "tests/sim/mixed/mixed_faults.h"
 #include "tests/sim/mixed/streams_application.h"
+#include "tests/sim/mixed/switch_operator.h"
 #include "tests/sim/mixed/telemetry_clients.h"
 #include "tests/sim/mixed/token_owner.h"
 
@@ -104,10 +105,11 @@ class MixedWorld {
     if (features_.Has(Feature::kMirror)) mirror_.emplace(mixed_, source_).Start();
     if (features_.Has(Feature::kConditionalAppends)) conditional_.emplace(mixed_).Start();
     if (features_.Has(Feature::kStreamsGroup)) streams_.emplace(mixed_).Start();
-    // Before an upgrade, subscriptions and tokens are refused.
+    // Before an upgrade, subscriptions, tokens and switches are refused.
     const auto start_newest = [this] {
       if (features_.Has(Feature::kTelemetry)) telemetry_.emplace(mixed_).Start();
       if (features_.Has(Feature::kTokens)) tokens_.emplace(mixed_).Start();
+      if (features_.Has(Feature::kSwitches)) switches_.emplace(mixed_).Start();
     };
     if (!features_.Has(Feature::kUpgrade)) start_newest();
     if (features_.Has(Feature::kConfigChanges))
@@ -128,6 +130,7 @@ class MixedWorld {
       const metadata::ImagePtr image = FindNewestImage(cluster_);
       return image && image->format_version == metadata::kFormatVersion;
     });
+    if (switches_) switches_->Finish();
     if (mirror_) mirror_->Settle();
     if (streams_) streams_->Finish();
     FullRestarts restarts(mixed_);
@@ -176,6 +179,7 @@ class MixedWorld {
   std::optional<StreamsApplication> streams_;
   std::optional<TelemetryClients> telemetry_;
   std::optional<TokenOwner> tokens_;
+  std::optional<SwitchOperator> switches_;
 };
 
 }  // namespace

@@ -16,6 +16,25 @@ namespace {
 
 using namespace std::string_view_literals;
 
+MirrorLinkCreated LinkWithAllFields() {
+  return MirrorLinkCreated{{"l",
+                            TestUuid(7),
+                            {"h:1"},
+                            "c",
+                            "p",
+                            {{"a"}, {"b"}},
+                            {{"g"}, {"h"}},
+                            9,
+                            2,
+                            false,
+                            true,
+                            false,
+                            LinkState::kPaused,
+                            {"e"},
+                            {{"e", {6}}}},
+                           1000};
+}
+
 Records OneOfEachKind() {
   return {
       ClusterFounded{.cluster = TestUuid(1),
@@ -44,22 +63,7 @@ Records OneOfEachKind() {
       BucketClaimed{{2, 3, 4}, {Uuid{{5}}}},
       FolderEmptied{{Uuid{{5}}, Uuid{{6}}}},
       ClaimEnded{Uuid{{5}}},
-      MirrorLinkCreated{{"l",
-                         TestUuid(7),
-                         {"h:1"},
-                         "c",
-                         "p",
-                         {{"a"}, {"b"}},
-                         {{"g"}, {"h"}},
-                         9,
-                         2,
-                         false,
-                         true,
-                         false,
-                         LinkState::kPaused,
-                         {"e"},
-                         {{"e", {6}}}},
-                        1000},
+      LinkWithAllFields(),
       MirrorLinkPaused{TestUuid(7), false},
       MirrorLinkDeleted{TestUuid(7)},
       MirrorBegun{TestUuid(5),

@@ -374,5 +374,26 @@ TEST(MirrorFilters, TheyMatchWholeNamesAndExclusionsWin) {
   EXPECT_TRUE(CompileMirrorFilter({}).value()("any"));
 }
 
+TEST_F(MirrorChanges, ASwitchTakesOnlyItsOwnNextStep) {
+  using enum SwitchPhase;
+  const auto enter = [&](SwitchPhase phase, const std::string& target = "c") {
+    return Change({SiteSwitchSet{{phase, target, {"CLIENTS"}}}});
+  };
+  EXPECT_EQ(enter(kClosed), -1) << "it was cancelled, or never began";
+  EXPECT_EQ(enter(kDraining), 1);
+  EXPECT_EQ(enter(kDraining), 0);
+  EXPECT_EQ(enter(kNone, "another"), -1);
+  EXPECT_EQ(enter(kClosed), 1);
+  EXPECT_EQ(enter(kStandby), 1);
+  EXPECT_EQ(enter(kDraining), -1);
+  EXPECT_EQ(Change({MirrorEnded{kLink, kFailedOver, {kA}}}), 1);
+  EXPECT_TRUE(image().site_switch.closes_listeners());
+  EXPECT_EQ(Change({MirrorEnded{kLink}}), 1);
+  EXPECT_EQ(image().site_switch, SiteSwitch());
+
+  world_ = World::Registered(1, kVersionOfSiteSwitches - 1);
+  EXPECT_EQ(enter(kDraining), -1);
+}
+
 }  // namespace
 }  // namespace kronika::metadata::mirror_changes_test

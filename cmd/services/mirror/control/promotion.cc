@@ -11,6 +11,7 @@ namespace kronika::mirror::control {
 namespace {
 
 constexpr client::Milliseconds kPromotionPoll{100};
+constexpr int kSwitchQuietRetries = 2;
 // The removal of offsets gets this part of the time that is left, up to the maximum.
 constexpr int kRemovalTimeDivisor = 4;
 constexpr client::Moment::duration kRemovalTimeMax = client::Milliseconds(5000);
@@ -68,8 +69,7 @@ class Preparation {
       session_.NoteFailure("list the producers that are forgotten",
                            std::unexpected(colliding.error()));
     }
-    while (client::Now() < quiet_until) KRONIKA_TRY(Pause());
-    KRONIKA_TRY(CheckEndsUnchanged());
+    KRONIKA_TRY(AwaitQuiet(quiet_until));
     KRONIKA_TRY(ReadLateRecords(rounds));
     KRONIKA_TRY(AwaitCopy());
     return MoveClients(rounds, out);
@@ -163,6 +163,17 @@ class Preparation {
     KRONIKA_ASSIGN(const auto differences, CompareOrRefuse(sides));
     early_losses_ = DescribeDifferences(differences, Effect::kLoses);
     return {};
+  }
+
+  // In a switch, batches that were accepted before the listeners closed may still be committed.
+  Status AwaitQuiet(client::Moment until) {
+    for (int retries = request_.is_switch ? kSwitchQuietRetries : 0;; --retries) {
+      while (client::Now() < until) KRONIKA_TRY(Pause());
+      if (retries == 0) return CheckEndsUnchanged();
+      KRONIKA_ASSIGN(const auto now, ReadAllEnds());
+      if (std::exchange(ends_, now) == now) return {};
+      until = client::Now() + client::Milliseconds(request_.quiet_ms);
+    }
   }
 
   Status CheckEndsUnchanged() {

@@ -176,6 +176,27 @@ TEST_F(ListenerTest, AClientThatReadsALargeAnswerIsIdleOnlyWhenItStops) {
   EXPECT_EQ(sink.closes, 1);
 }
 
+TEST_F(ListenerTest, ASuspendedOneFallsSilentBeforeItHangsUpAndCanServeAgain) {
+  clock = &simulated;
+  Open();
+  SocketClient client(listener->port());
+  client.Send(Framed("a"));
+  ASSERT_TRUE(Until([&] { return client.Receive() == Framed("a"); }));
+  listener->Suspend();
+  EXPECT_EQ(sink.closes, 1);
+  EXPECT_FALSE(SocketClient(listener->port()).connected());
+  client.Send(Framed("b"));
+
+  ASSERT_TRUE(listener->Serve(sink));
+  SocketClient next(listener->port());
+  next.Send(Framed("c"));
+  ASSERT_TRUE(Until([&] { return next.Receive() == Framed("c"); }));
+  EXPECT_FALSE(client.Closed());
+  scheduler.RunFor(std::chrono::seconds(1));
+  EXPECT_TRUE(Until([&] { return client.Closed(); }));
+  EXPECT_EQ(client.Receive(), Framed("a"));
+}
+
 TEST_F(ListenerTest, APausedConnectionCanTellThatItsClientHungUp) {
   Open();
   sink.pauses = true;

@@ -251,5 +251,19 @@ TEST_F(MirrorGuards, NothingIsCountedBeforeTheMetadataVersion) {
   EXPECT_TRUE(UsesUncountedCopy(image_, now_, PartitionsCall{.producer = kForeign}));
 }
 
+TEST_F(MirrorGuards, ASwitchHoldsBackOnlyTheBeginningOfATransaction) {
+  const auto waits = [&](TransactionState state, const TransactionCall& call) {
+    return WaitsForSwitch(image_, {.producer = kOwn, .state = state}, call);
+  };
+  image_.site_switch.phase = metadata::SwitchPhase::kDraining;
+  EXPECT_TRUE(waits(kEmpty, PartitionsCall{.kind = Kind::kAddByClient}));
+  EXPECT_TRUE(waits(kPrepareCommit, PartitionsCall{.kind = Kind::kAddByLeader}));
+  EXPECT_FALSE(waits(kOngoing, PartitionsCall{.kind = Kind::kAddByLeader}));
+  EXPECT_FALSE(waits(kCompleteAbort, PartitionsCall{.kind = Kind::kVerify}));
+  EXPECT_FALSE(waits(kCompleteCommit, EndTransactionCall{.commit = true}));
+  image_.site_switch.phase = metadata::SwitchPhase::kStandby;
+  EXPECT_FALSE(waits(kEmpty, PartitionsCall{.kind = Kind::kAddByClient}));
+}
+
 }  // namespace
 }  // namespace kronika::broker::mirror_guards_test
