@@ -1,8 +1,8 @@
 // Mirror links and mirrored topics, as the metadata holds them, and the records that change them.
 //
 // Plain values; any thread. All of it needs kVersionOfMirrors. The numbers of the enums are stored.
-// Fields() is the layout between brokers (broker/rpc/payload_fields.h). Earlier releases read it, so
-// it lacks the members of later metadata versions.
+// Fields() is the layout between brokers (broker/rpc/payload_fields.h). Earlier releases read it,
+// so it lacks the members of later metadata versions.
 #pragma once
 
 #include <cstdint>
