@@ -67,7 +67,7 @@ class CoordinatorPartition : public PartitionState {
   void ChangesLost() final { map_.ChangesLost(); }
   std::vector<std::string> Keys() const final { return map_.Keys(); }
   Status Soundness() const final { return soundness_; }
-  void Clear() final {
+  void Clear() override {
     map_.Clear();
     soundness_ = {};
   }

@@ -104,7 +104,7 @@ GroupCoordinator::GroupCoordinator(Environment environment)
 std::unique_ptr<PartitionState> GroupCoordinator::MakeState(const metadata::PartitionRef& place) {
   return CoordinatorPartitions::MakeState(
       place, OffsetsContext{environment_.log, ToGroupOptions(environment_.settings),
-                            environment_.image, send_order_});
+                            environment_.image, send_order_, memory_bytes_});
 }
 
 void GroupCoordinator::OnImage(const metadata::Delta& delta) {
@@ -139,12 +139,6 @@ void GroupCoordinator::Submit(std::string_view group, GroupCall call, Duration l
         group, bytes >> 20, bytes_max >> 20);
   }
   done(RefuseForMemory(call));
-}
-
-std::size_t GroupCoordinator::MemoryBytes() const {
-  std::size_t out = 0;
-  for (const auto& [place, partition] : all()) out += partition->map().memory_bytes();
-  return out;
 }
 
 void GroupCoordinator::CommitInTransaction(CommitCall call, TransactionConfirmer& confirmer,

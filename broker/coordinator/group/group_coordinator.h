@@ -62,7 +62,7 @@ class GroupCoordinator : private CoordinatorPartitions<OffsetsPartition> {
 
   // As counted in partitions that have a replica here.
   CoordinatorCounters counters() const;
-  std::size_t MemoryBytes() const;
+  std::size_t MemoryBytes() const { return *memory_bytes_; }
 
   // A fresh id for a new member: `prefix`-UUID.
   std::string NewMemberId(std::string_view prefix);
@@ -74,6 +74,8 @@ class GroupCoordinator : private CoordinatorPartitions<OffsetsPartition> {
   Environment environment_;
   std::shared_ptr<const metadata::Image> last_image_;  // of OnImage
   SendShareOrder send_order_;
+  // Shared with the partitions, which may outlive this object.
+  const std::shared_ptr<std::size_t> memory_bytes_ = std::make_shared<std::size_t>(0);
   Rarely memory_full_;
   Scope scope_{environment_.loop};
 };

@@ -63,6 +63,17 @@ Status ApplyTransactional(GroupMap& map, const Slice& batch, const wal::BatchHea
   }
 }
 
+void ApplyPlain(GroupMap& map, const Slice& batch, const wal::BatchHeader& header) {
+  if (!header.has_known_codec()) return;
+  wal::RecordReader reader(batch.bytes(), header);
+  while (true) {
+    auto record = reader.Next();
+    if (!record || *record == nullptr) return;
+    if (!(*record)->key) continue;
+    map.Apply(*(*record)->key, (*record)->value, {header.leader_epoch, (*record)->offset});
+  }
+}
+
 }  // namespace
 
 template class CoordinatorPartition<Coordinator, GroupMap>;
@@ -72,26 +83,31 @@ OffsetsPartition::OffsetsPartition(CoordinatorEnvironment environment, OffsetsCo
 
 OffsetsPartition::~OffsetsPartition() {
   Close();
+  SetCountedBytes(0);
 }
 
 void OffsetsPartition::Load(std::string_view key, std::string_view value) {
   if (soundness()) soundness() = mutable_map().Load(key, value);
+  SetCountedBytes(map().memory_bytes());
 }
 
 void OffsetsPartition::Apply(const Slice& batch, const wal::BatchHeader& header) {
-  if (header.transactional() || header.control()) {
-    if (soundness()) soundness() = ApplyTransactional(mutable_map(), batch, header);
-    return;
+  if (!header.transactional() && !header.control()) {
+    ApplyPlain(mutable_map(), batch, header);
+  } else if (soundness()) {
+    soundness() = ApplyTransactional(mutable_map(), batch, header);
   }
-  if (!header.has_known_codec()) return;
-  wal::RecordReader reader(batch.bytes(), header);
-  while (true) {
-    auto record = reader.Next();
-    if (!record || *record == nullptr) return;
-    if (!(*record)->key) continue;
-    mutable_map().Apply(*(*record)->key, (*record)->value,
-                        {header.leader_epoch, (*record)->offset});
-  }
+  SetCountedBytes(map().memory_bytes());
+}
+
+void OffsetsPartition::Clear() {
+  CoordinatorPartition::Clear();
+  SetCountedBytes(map().memory_bytes());
+}
+
+void OffsetsPartition::SetCountedBytes(std::size_t bytes) {
+  *context_.memory_bytes += bytes;
+  *context_.memory_bytes -= std::exchange(counted_bytes_, bytes);
 }
 
 std::unique_ptr<Coordinator> OffsetsPartition::MakeCoordinator(Term) {

@@ -23,6 +23,8 @@ struct OffsetsContext {
   GroupOptions options = {};
   std::function<std::shared_ptr<const metadata::Image>()> image = [] { return nullptr; };
   SendShareOrder send_order = nullptr;  // needed once there is a share group
+  // The sum of GroupMap::memory_bytes() over the partitions that share it.
+  std::shared_ptr<std::size_t> memory_bytes = std::make_shared<std::size_t>(0);
 };
 
 using GroupDone = std::move_only_function<void(GroupAnswer)>;
@@ -37,6 +39,7 @@ class OffsetsPartition final : public CoordinatorPartition<Coordinator, GroupMap
   // PartitionState
   void Load(std::string_view key, std::string_view value) override;
   void Apply(const Slice& batch, const wal::BatchHeader& header) override;
+  void Clear() override;
 
   // Has the transaction's coordinator confirm this partition, which the producer's commits need.
   void ConfirmTransaction(ProducerAndEpoch producer, const AskCoordinator& ask,
@@ -52,9 +55,11 @@ class OffsetsPartition final : public CoordinatorPartition<Coordinator, GroupMap
   AppendRequest ToAppend(const GroupProposal& proposal) const override;
   KafkaError OnRefusal(const GroupProposal& proposal, KafkaError error) override;
   bool StartWork(GroupOutput& output) override;
+  void SetCountedBytes(std::size_t bytes);
 
   OffsetsContext context_;
-  CoordinatorCounters past_;  // of the coordinators before
+  std::size_t counted_bytes_ = 0;  // this partition's part of context_.memory_bytes
+  CoordinatorCounters past_;       // of the coordinators before
   Rarely too_large_;
 };
 

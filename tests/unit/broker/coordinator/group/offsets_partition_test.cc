@@ -307,6 +307,25 @@ TEST_F(OffsetsPartitionTest, AReadThatAnInstallOvertakesIsRefused) {
   EXPECT_EQ(read, KafkaError::kNotLeaderOrFollower);
 }
 
+TEST_F(OffsetsPartitionTest, TheSharedMemoryTotalFollowsLoadsInstallsAndRemovals) {
+  const OffsetsContext context{NullLog()};
+  const auto load = [&] {
+    auto out = std::make_unique<OffsetsPartition>(
+        CoordinatorEnvironment{loop_, [] { return nullptr; }, [] { return Duration(); }}, context);
+    out->Load(EncodeKey(OffsetKey{"group", "topic", 0}), EncodeValue(StoredOffset()));
+    return out;
+  };
+  const auto installed = load();
+  auto removed = load();
+  const std::size_t each = installed->map().memory_bytes();
+  ASSERT_GT(each, 0U);
+  EXPECT_EQ(*context.memory_bytes, 2 * each);
+  installed->Clear();
+  EXPECT_EQ(*context.memory_bytes, each);
+  removed.reset();
+  EXPECT_EQ(*context.memory_bytes, 0U);
+}
+
 TEST_F(OffsetsPartitionTest, ItsTimeIsTheAgreedOneAndExpiryFollowsTheGate) {
   const OffsetsPartition offsets({.loop = loop_,
                                   .partition = [] { return nullptr; },
