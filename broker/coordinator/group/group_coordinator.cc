@@ -22,43 +22,55 @@ OffsetsPartition::Ask Submitting(GroupCall call) {
 // Smaller groups are not refused members, since consumers could not restart otherwise.
 constexpr std::size_t kMembersAlwaysAdmitted = 1000;
 
-bool JoinsLargeGroup(const StoredConsumerGroup* group, std::string_view member) {
-  return group != nullptr && group->members.size() >= kMembersAlwaysAdmitted &&
-         group->Find(member) == nullptr;
+using InstanceId = std::optional<std::string>;
+
+// A static member that returns has a new member id, but takes the place of its old one.
+bool GrowsLargeGroup(const StoredConsumerGroup* group, std::string_view member,
+                     const InstanceId& instance) {
+  if (group == nullptr || group->members.size() < kMembersAlwaysAdmitted) return false;
+  const auto is_replaced = [&](const auto& each) { return each.second->instance == instance; };
+  return group->Find(member) == nullptr &&
+         (!instance || std::ranges::none_of(group->members, is_replaced));
+}
+
+bool GrowsLargeGroup(const StoredGroup* group, const InstanceId& instance) {
+  if (group == nullptr || group->members.size() < kMembersAlwaysAdmitted) return false;
+  const auto is_replaced = [&](const StoredMember& each) { return each.instance == instance; };
+  return !instance || std::ranges::none_of(group->members, is_replaced);
 }
 
 // Whether the call would add a group to the map, a member to a large group, or only new offsets.
 bool AddsRecords(const GroupMap& map, const GroupCall& any) {
-  const auto joins = [&](const auto& call, const StoredConsumerGroup* group) {
+  const auto joins = [&](const auto& call, const StoredConsumerGroup* group,
+                         const InstanceId& instance) {
     return call.epoch == kJoinEpoch &&
-           (!map.Knows(call.group) || JoinsLargeGroup(group, call.member));
+           (!map.Knows(call.group) || GrowsLargeGroup(group, call.member, instance));
   };
   return std::visit(
-      Overloaded{
-          [&](const JoinCall& call) {
-            const StoredGroup* classic = map.FindGroup(call.group);
-            return call.member.empty() &&
-                   (!map.Knows(call.group) ||
-                    JoinsLargeGroup(map.FindReconciling(call.group), call.member) ||
-                    (classic != nullptr && classic->members.size() >= kMembersAlwaysAdmitted));
-          },
-          [&](const ConsumerHeartbeatCall& call) {
-            return joins(call, map.FindReconciling(call.group));
-          },
-          [&](const ShareHeartbeatCall& call) {
-            const StoredShareGroup* group = map.shares().Find(call.group);
-            return joins(call, group ? &group->membership : nullptr);
-          },
-          [&](const CommitCall& call) {
-            // Clients commit all their partitions together.
-            return !call.offsets.empty() &&
-                   std::ranges::none_of(call.offsets, [&](const OffsetToCommit& item) {
-                     return map.FindOffset({call.from.group, item.topic, item.partition}) !=
-                            nullptr;
-                   });
-          },
-          [&](const ResetSharesCall& call) { return !map.Knows(call.group); },
-          [](const auto&) { return false; }},
+      Overloaded{[&](const JoinCall& call) {
+                   return call.member.empty() &&
+                          (!map.Knows(call.group) ||
+                           GrowsLargeGroup(map.FindReconciling(call.group), call.member,
+                                           call.instance) ||
+                           GrowsLargeGroup(map.FindGroup(call.group), call.instance));
+                 },
+                 [&](const ConsumerHeartbeatCall& call) {
+                   return joins(call, map.FindReconciling(call.group), call.instance);
+                 },
+                 [&](const ShareHeartbeatCall& call) {
+                   const StoredShareGroup* group = map.shares().Find(call.group);
+                   return joins(call, group ? &group->membership : nullptr, std::nullopt);
+                 },
+                 [&](const CommitCall& call) {
+                   // Clients commit all their partitions together.
+                   return !call.offsets.empty() &&
+                          std::ranges::none_of(call.offsets, [&](const OffsetToCommit& item) {
+                            return map.FindOffset({call.from.group, item.topic, item.partition}) !=
+                                   nullptr;
+                          });
+                 },
+                 [&](const ResetSharesCall& call) { return !map.Knows(call.group); },
+                 [](const auto&) { return false; }},
       any);
 }
 

@@ -37,18 +37,25 @@ class GroupMemoryTest : public testing::Test {
       EXPECT_EQ(Commit("old", partition), KafkaError::kNone);
     return partition;
   }
-  KafkaError JoinClassic(std::string_view group) {
+  static kafka::JoinGroupRequest ClassicJoin(std::string_view group, std::string_view instance) {
     kafka::JoinGroupRequest request;
     request.group_id = group;
+    if (!instance.empty()) request.group_instance_id = instance;
     request.session_timeout_ms = request.rebalance_timeout_ms = 10'000;
     request.protocol_type = "consumer";
     request.protocols.push_back({"range", Slice::CopyOf("hello")});
-    return cluster.Call(request, 5).error_code;
+    return request;
   }
-  KafkaError JoinConsumer(std::string_view group, std::string_view member) {
+  KafkaError JoinClassic(std::string_view group, std::string_view instance = {}) {
+    return cluster.Call(ClassicJoin(group, instance), 5).error_code;
+  }
+  KafkaError JoinConsumer(std::string_view group, std::string_view member,
+                          std::string_view instance = {}, std::int32_t epoch = kJoinEpoch) {
     kafka::ConsumerGroupHeartbeatRequest request;
     request.group_id = group;
     request.member_id = member;
+    request.member_epoch = epoch;
+    if (!instance.empty()) request.instance_id = instance;
     request.rebalance_timeout_ms = 10'000;
     request.subscribed_topic_names.emplace().emplace_back("none");
     request.topic_partitions.emplace();
@@ -102,6 +109,23 @@ TEST_F(GroupMemoryTest, AtTwiceTheLimitGroupsKeepWhatTheyHave) {
     ASSERT_EQ(JoinConsumer("members", std::to_string(i)), KafkaError::kNone);
   EXPECT_EQ(JoinConsumer("members", "b"), KafkaError::kGroupMaxSizeReached);
   EXPECT_EQ(JoinConsumer("members", "a"), KafkaError::kNone);
+}
+
+TEST_F(GroupMemoryTest, AStaticMemberReturnsToALargeConsumerGroup) {
+  ASSERT_EQ(JoinConsumer("members", "before", "host"), KafkaError::kNone);
+  for (int i = 1; i < 1000; ++i)
+    ASSERT_EQ(JoinConsumer("members", std::to_string(i)), KafkaError::kNone);
+  ASSERT_EQ(JoinConsumer("members", "before", "host", kStaticLeaveEpoch), KafkaError::kNone);
+  EXPECT_EQ(JoinConsumer("members", "after", "host"), KafkaError::kNone);
+  EXPECT_EQ(JoinConsumer("members", "new", "other host"), KafkaError::kGroupMaxSizeReached);
+}
+
+TEST_F(GroupMemoryTest, AStaticMemberReturnsToALargeClassicGroup) {
+  for (int i = 1; i < 1000; ++i) cluster.Send(ClassicJoin("members", std::to_string(i)), 5);
+  ASSERT_EQ(JoinClassic("members", "host"), KafkaError::kNone);
+  EXPECT_EQ(JoinClassic("members"), KafkaError::kGroupMaxSizeReached);
+  EXPECT_EQ(JoinClassic("members", "other host"), KafkaError::kGroupMaxSizeReached);
+  EXPECT_EQ(JoinClassic("members", "host"), KafkaError::kNone);
 }
 
 }  // namespace
