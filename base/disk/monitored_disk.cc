@@ -2,6 +2,7 @@
 #include "base/disk/monitored_disk.h"
 
 #include "base/disk/disk_monitor.h"
+#include "base/disk/forwarding_kv.h"
 
 namespace kronika {
 namespace {
@@ -160,9 +161,9 @@ class MonitoredFiles final : public Files {
   Lifetime lifetime_;
 };
 
-class MonitoredKv final : public Kv {
+class MonitoredKv final : public ForwardingKv {
  public:
-  MonitoredKv(Kv& kv, DiskMonitor& monitor) : kv_(kv), monitor_(monitor) {}
+  MonitoredKv(Kv& kv, DiskMonitor& monitor) : ForwardingKv(kv), monitor_(monitor) {}
 
   void Apply(KvBatch batch, Durability durability, Done<void> done) override {
     const MonitoredCall call{.kind = DiskCallKind::kWrite,
@@ -172,19 +173,10 @@ class MonitoredKv final : public Kv {
       if (!status) monitor.options().stop(status.error());
       done(std::move(status));
     };
-    kv_.Apply(std::move(batch), durability, monitor_.Watch<void>(call, std::move(written)));
+    wrapped().Apply(std::move(batch), durability, monitor_.Watch<void>(call, std::move(written)));
   }
-  Result<std::optional<std::string>> Get(std::string_view key) const override {
-    return kv_.Get(key);
-  }
-  Result<std::vector<std::pair<std::string, std::string>>> Scan(
-      std::string_view prefix) const override {
-    return kv_.Scan(prefix);
-  }
-  std::optional<Error> Obstacle() const override { return kv_.Obstacle(); }
 
  private:
-  Kv& kv_;
   DiskMonitor& monitor_;
   const SharedPath path_ = SharePath("");
 };

@@ -22,7 +22,7 @@ std::string EncodeReceipt(std::uint64_t number, std::uint64_t synced) {
 }  // namespace
 
 Status ReceiptKv::Load() {
-  KRONIKA_ASSIGN(const auto pairs, kv_.Scan(kReceiptPrefix));
+  KRONIKA_ASSIGN(const auto pairs, Scan(kReceiptPrefix));
   for (const auto& [key, value] : pairs) {
     LeReader in(AsBytes(value));
     const auto number = in.Int<std::uint64_t>();
@@ -52,7 +52,7 @@ void ReceiptKv::Apply(KvBatch batch, Durability durability, Done<void> done) {
     batch.Put(ReceiptKey(number), EncodeReceipt(number, synced_));
     receipts_.assign(1, number);
   }
-  kv_.Apply(std::move(batch), durability, std::move(done));
+  wrapped().Apply(std::move(batch), durability, std::move(done));
 }
 
 }  // namespace kronika::broker

@@ -11,14 +11,14 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/disk/kv.h"
+#include "base/disk/forwarding_kv.h"
 
 namespace kronika::broker {
 
-class ReceiptKv final : public Kv {
+class ReceiptKv final : public ForwardingKv {
  public:
   // `kv` outlives the object.
-  explicit ReceiptKv(Kv& kv) : kv_(kv) {}
+  explicit ReceiptKv(Kv& kv) : ForwardingKv(kv) {}
 
   // Before the first batch. kFenced: there is a gap, and a sync had covered it. One that no sync
   // had covered was promised to nobody.
@@ -27,17 +27,8 @@ class ReceiptKv final : public Kv {
   void Enable() { is_enabled_ = true; }
 
   void Apply(KvBatch batch, Durability durability, Done<void> done) override;
-  Result<std::optional<std::string>> Get(std::string_view key) const override {
-    return kv_.Get(key);
-  }
-  Result<std::vector<std::pair<std::string, std::string>>> Scan(
-      std::string_view prefix) const override {
-    return kv_.Scan(prefix);
-  }
-  std::optional<Error> Obstacle() const override { return kv_.Obstacle(); }
 
  private:
-  Kv& kv_;
   bool is_enabled_ = false;
   bool has_origin_ = false;              // receipt 0
   std::vector<std::uint64_t> receipts_;  // the others, ascending
