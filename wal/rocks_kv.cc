@@ -30,12 +30,19 @@ constexpr Duration kPause = std::chrono::seconds(1);
 
 using Pairs = std::vector<std::pair<std::string, std::string>>;
 
-// RocksDB has a code for few of the system's errors, but the system's words end its message.
-ErrorCode CodeOfSystemError(const rocksdb::Status& status) {
-  const Error error{.text = status.ToString()};
-  for (const int number : {EDQUOT, EMFILE, ENFILE}) {
-    if (HasErrno(error, number)) return ErrnoError(number, "", "").code;
+// RocksDB keeps no errno, but the system's words for it end its message. Zero for any value that
+// the error policy does not tell from EIO.
+std::int16_t SystemCodeIn(std::string_view message) {
+  for (const int number : {EDQUOT, EMFILE, ENFILE, ENOSPC}) {
+    if (message.contains(": " + std::generic_category().message(number)))
+      return static_cast<std::int16_t>(number);
   }
+  return 0;
+}
+
+// ENOSPC counts only where RocksDB says so itself: a failed sync is a plain I/O error.
+ErrorCode CodeOfIoError(const rocksdb::Status& status, int number) {
+  if (number != 0 && number != ENOSPC) return ErrnoError(number, "", "").code;
   return status.IsNoSpace() ? ErrorCode::kNoSpace : ErrorCode::kIo;
 }
 
@@ -52,11 +59,16 @@ bool IsDamage(const rocksdb::Status& status) {
 }
 
 Error ToError(const rocksdb::Status& status, const RocksKvOptions& options) {
-  ErrorCode code = status.IsIOError() ? CodeOfSystemError(status) : ErrorCode::kIo;
+  const std::string text = status.ToString();
+  const std::int16_t number = SystemCodeIn(text);
+  ErrorCode code = status.IsIOError() ? CodeOfIoError(status, number) : ErrorCode::kIo;
   if (status.IsCorruption()) code = ErrorCode::kCorruption;
   // Incomplete is a write that had to wait for something else that failed.
   if (status.IsBusy() || status.IsTryAgain() || status.IsIncomplete()) code = ErrorCode::kBusy;
-  return {code, status.ToString() + (IsDamage(status) ? options.damage_advice : ""), options.path};
+  return {.code = code,
+          .text = text + (IsDamage(status) ? options.damage_advice : ""),
+          .where = options.path,
+          .system_code = number};
 }
 
 std::unexpected<Error> Closed(const std::string& where) {
@@ -171,8 +183,10 @@ struct RocksKv::Store {
 
   // The sync that failed may be that of a flush or compaction in the background.
   Status Check(const rocksdb::Status& status) const {
-    if (auto text = files->failed_sync())
-      return std::unexpected(FailedSync({.text = std::move(*text), .where = path}));
+    if (const auto text = files->failed_sync()) {
+      return std::unexpected(
+          FailedSync({.text = *text, .where = path, .system_code = SystemCodeIn(*text)}));
+    }
     return status.ok() ? Status{} : std::unexpected(ToError(status, options));
   }
 
@@ -227,7 +241,7 @@ struct RocksKv::Store {
 Result<std::unique_ptr<RocksKv>> RocksKv::Open(const RocksKvOptions& options, Loop& loop) {
   std::error_code error;
   if (!options.read_only) std::filesystem::create_directories(options.path, error);
-  if (error) return Fail(ErrorCode::kIo, "create directory: " + error.message(), options.path);
+  if (error) return std::unexpected(ErrnoIoError(error.value(), "create directory", options.path));
   auto store = std::make_shared<Store>(options);
   const auto status = store->Open(!options.read_only && !options.must_exist);
   if (Status opened = store->Check(status); !opened) {

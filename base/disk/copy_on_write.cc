@@ -68,13 +68,15 @@ Result<bool> RewriteWithoutCopyOnWrite(const std::filesystem::path& file,
   const Descriptor source(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (!source.valid() || !FlagsIfCopiedOnWrite(source.get())) return false;
   ::unlink(temporary.c_str());
-  if (const Status replaced = ReplaceWithCopy(source.get(), file, temporary); !replaced) {
+  if (Status replaced = ReplaceWithCopy(source.get(), file, temporary); !replaced) {
     ::unlink(temporary.c_str());
-    return Fail(ErrorCode::kUnavailable, replaced.error().text, file);
+    replaced.error().code = ErrorCode::kUnavailable;
+    replaced.error().where = file;
+    return std::unexpected(std::move(replaced).error());
   }
   const Descriptor folder(::open(file.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (folder.valid() && ::fsync(folder.get()) == 0) return true;
-  return Fail(ErrorCode::kIo, ErrnoError(errno, "sync directory", "").text, file);
+  return std::unexpected(FailedSync(ErrnoError(errno, "sync directory", file)));
 }
 
 }  // namespace kronika

@@ -6,28 +6,44 @@
 #include <utility>
 
 namespace kronika {
+namespace {
 
-Error ErrnoError(int number, std::string text, std::string where) {
-  text.append(": ").append(std::generic_category().message(number));
+ErrorCode CodeOfErrno(int number) {
   switch (number) {
     case ENOENT:
     case ENOTDIR:
-      return {ErrorCode::kNotFound, std::move(text), std::move(where)};
+      return ErrorCode::kNotFound;
     case EEXIST:
     case ENOTEMPTY:
-      return {ErrorCode::kAlreadyExists, std::move(text), std::move(where)};
+      return ErrorCode::kAlreadyExists;
     case ENOSPC:
     case EDQUOT:
-      return {ErrorCode::kNoSpace, std::move(text), std::move(where)};
+      return ErrorCode::kNoSpace;
     case EMFILE:
     case ENFILE:
-      return {ErrorCode::kBusy, std::move(text), std::move(where)};
+      return ErrorCode::kBusy;
     case EISDIR:
     case ENAMETOOLONG:
-      return {ErrorCode::kInvalidArgument, std::move(text), std::move(where)};
+      return ErrorCode::kInvalidArgument;
     default:
-      return {ErrorCode::kIo, std::move(text), std::move(where)};
+      return ErrorCode::kIo;
   }
+}
+
+}  // namespace
+
+Error ErrnoError(int number, std::string text, std::string where) {
+  Error out = ErrnoIoError(number, std::move(text), std::move(where));
+  out.code = CodeOfErrno(number);
+  return out;
+}
+
+Error ErrnoIoError(int number, std::string text, std::string where) {
+  text.append(": ").append(std::generic_category().message(number));
+  return {.code = ErrorCode::kIo,
+          .text = std::move(text),
+          .where = std::move(where),
+          .system_code = static_cast<std::int16_t>(number)};
 }
 
 Error FailedSync(Error cause) {
@@ -35,12 +51,9 @@ Error FailedSync(Error cause) {
   return cause;
 }
 
-bool HasErrno(const Error& error, int number) {
-  return error.text.contains(": " + std::generic_category().message(number));
-}
-
 bool RestartMayHelp(const Error& error) {
-  return error.code == ErrorCode::kTimedOut || HasErrno(error, ENOSPC) || HasErrno(error, EDQUOT);
+  return error.code == ErrorCode::kTimedOut || error.system_code == ENOSPC ||
+         error.system_code == EDQUOT;
 }
 
 DiskReaction JudgeDiskError(DiskCallKind call, const Error& error) {

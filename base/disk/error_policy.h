@@ -25,15 +25,15 @@ enum class DiskReaction : std::uint8_t {
 };
 
 // The Error of an errno value: ENOENT, EEXIST, ENOSPC and their kin have codes of their own; where
-// no descriptor is left it is kBusy, as the disk has not failed; the rest is kIo.
+// no descriptor is left it is kBusy, as the disk has not failed; the rest is kIo. The value itself
+// is in `system_code`.
 Error ErrnoError(int number, std::string text, std::string where);
+// The same, but always kIo: for a call that is not worth repeating, whatever its cause.
+Error ErrnoIoError(int number, std::string text, std::string where);
 
 // The Error of a sync that failed with `cause`. It is kIo even for lack of space: the kernel marks
 // the pages that it could not write as clean, so a second sync would succeed without them.
 Error FailedSync(Error cause);
-
-// Whether the system call behind `error` failed with that errno value, which its code may not tell.
-bool HasErrno(const Error& error, int number);
 
 // Whether the error that ends a broker may be gone after a restart, without a repair of the disk.
 bool RestartMayHelp(const Error& error);

@@ -6,8 +6,9 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstring>
 #include <utility>
+
+#include "base/disk/error_policy.h"
 
 namespace kronika {
 namespace {
@@ -26,13 +27,12 @@ std::string HolderOf(int descriptor) {
 
 Result<LockFile> LockFile::Acquire(const std::string& path) {
   const int descriptor = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, kMode);
-  if (descriptor < 0)
-    return Fail(ErrorCode::kIo, fmt::format("cannot open: {}", std::strerror(errno)), path);
+  if (descriptor < 0) return std::unexpected(ErrnoIoError(errno, "cannot open", path));
   LockFile lock(descriptor);
   if (::flock(descriptor, LOCK_EX | LOCK_NB) != 0) {
     if (errno == EWOULDBLOCK)
       return Fail(ErrorCode::kBusy, fmt::format("in use by {}", HolderOf(descriptor)), path);
-    return Fail(ErrorCode::kIo, fmt::format("cannot lock: {}", std::strerror(errno)), path);
+    return std::unexpected(ErrnoIoError(errno, "cannot lock", path));
   }
   const std::string holder = std::to_string(::getpid());
   // Only for people: a lock whose holder's number cannot be written is held all the same.

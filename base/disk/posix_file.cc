@@ -286,7 +286,7 @@ Status PosixFile::PunchHole(std::uint64_t bytes) const {
   constexpr int kMode = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
   if (::fallocate(descriptor_, kMode, 0, static_cast<off_t>(bytes)) == 0) return {};
   // Never kNoSpace, on which the caller would wait.
-  return Fail(ErrorCode::kIo, ErrnoError(errno, "fallocate", path_).text, path_);
+  return std::unexpected(ErrnoIoError(errno, "fallocate", path_));
 }
 
 Status PosixFile::Truncate(std::uint64_t size) {

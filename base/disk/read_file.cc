@@ -9,9 +9,10 @@
 #include <algorithm>
 #include <cerrno>
 #include <new>
-#include <system_error>
+#include <utility>
 
 #include "base/descriptor.h"
+#include "base/disk/error_policy.h"
 #include "base/text/text_encoding.h"
 
 namespace kronika {
@@ -20,9 +21,9 @@ namespace {
 constexpr std::size_t kReadStepBytes = std::size_t{64} << 10;
 
 std::unexpected<Error> CannotRead(const std::string& name) {
-  const int number = errno;
-  return Fail(number == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo,
-              "the file cannot be read: " + std::generic_category().message(number), name);
+  Error error = ErrnoIoError(errno, "the file cannot be read", name);
+  if (error.system_code == ENOENT) error.code = ErrorCode::kNotFound;
+  return std::unexpected(std::move(error));
 }
 
 std::unexpected<Error> PastLimit(const std::string& name, std::string_view what,

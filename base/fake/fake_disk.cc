@@ -1,6 +1,7 @@
 #include "base/fake/fake_disk.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
 #include "base/check.h"
@@ -86,7 +87,9 @@ std::optional<Error> FakeDisk::TakeFault(DiskFault::Call call, const std::string
       --at->skip;
       continue;
     }
-    Error error{at->code, "injected fault", path};
+    Error error{.code = at->code, .text = "injected fault", .where = path, .system_code = EIO};
+    if (at->code == ErrorCode::kNoSpace) error.system_code = ENOSPC;
+    if (at->code == ErrorCode::kBusy) error.system_code = EMFILE;
     if (call == DiskFault::Call::kSync || call == DiskFault::Call::kSyncDir) {
       ++counters_.sync_faults;
       error = FailedSync(std::move(error));
@@ -105,10 +108,10 @@ Status FakeDisk::ApplyWrite(const PendingWrite& write, Durability durability,
       write.position + size > content.size() ? write.position + size - content.size() : 0;
   ++counters_.writes;
   if (write.position > kFakeFileBytesMax || size > kFakeFileBytesMax - write.position) {
-    return Fail(ErrorCode::kIo, "beyond the largest file", path);
+    return std::unexpected(ErrnoError(EFBIG, "write", path));
   }
   if (grows > 0 && (used_bytes_ > capacity_bytes_ || grows > capacity_bytes_ - used_bytes_)) {
-    return Fail(ErrorCode::kNoSpace, "the disk is full", path);
+    return std::unexpected(ErrnoError(ENOSPC, "write", path));
   }
   auto fault = TakeFault(DiskFault::Call::kWrite, path);
   const std::uint64_t size_before = content.size();

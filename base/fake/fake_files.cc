@@ -1,6 +1,7 @@
 #include "base/fake/fake_files.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <optional>
 #include <ranges>
 #include <utility>
@@ -217,7 +218,7 @@ void FakeFiles::Create(std::string path, OpenOptions options, Done<std::unique_p
     KRONIKA_TRY(Check(DiskFault::Call::kOpen, path));
     KRONIKA_TRY(Check(DiskFault::Call::kCreate, path));
     if (disk_.used_bytes_ >= disk_.capacity_bytes_) {
-      return Fail(ErrorCode::kNoSpace, "the disk is full", path);
+      return std::unexpected(ErrnoError(ENOSPC, "create", path));
     }
     KRONIKA_ASSIGN(auto inode, disk_.CreateFile(path));
     return std::make_unique<FakeFile>(loop_, groups_.get(),

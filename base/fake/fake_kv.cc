@@ -1,6 +1,7 @@
 #include "base/fake/fake_kv.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <iterator>
 #include <utility>
 
@@ -52,14 +53,15 @@ void FakeKvStore::Kill() {
 
 Status FakeKvStore::Take(std::uint64_t number, KvBatch batch, Durability durability) {
   if (failure_) return std::unexpected(*failure_);
-  if (std::exchange(fail_next_, false)) return Fail(ErrorCode::kIo, "injected fault", "kv");
+  if (std::exchange(fail_next_, false))
+    return std::unexpected(ErrnoError(EIO, "injected fault", "kv"));
   ApplyTo(visible_, batch);
   unsynced_.emplace(number, std::exchange(lose_next_, false) ? KvBatch() : std::move(batch));
   if (durability == Durability::kBuffered || !std::exchange(fail_next_sync_, false)) return {};
   // Batches that are still under way will be pinned, and stay.
   unwritten_from_ =
       std::min(unwritten_from_.value_or(UINT64_MAX), number + 1 - rng_.Below(unsynced_.size() + 1));
-  failure_ = FailedSync({ErrorCode::kNoSpace, "injected fault of a sync", "kv"});
+  failure_ = FailedSync(ErrnoError(ENOSPC, "injected fault of a sync", "kv"));
   return std::unexpected(*failure_);
 }
 

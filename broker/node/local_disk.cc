@@ -20,7 +20,7 @@ constexpr Duration kRestartPatience = std::chrono::minutes(4);
 constexpr std::uint64_t kFewInodes = 16;
 
 DiskResource LackingResource(const Error& refusal, const SpaceInfo& space) {
-  if (HasErrno(refusal, EDQUOT)) return DiskResource::kQuota;
+  if (refusal.system_code == EDQUOT) return DiskResource::kQuota;
   const bool lacks_inodes = space.total_inodes > 0 && space.free_inodes < kFewInodes &&
                             space.free_bytes >= kMayBeFullBelowBytes;
   return lacks_inodes ? DiskResource::kInodes : DiskResource::kBytes;

@@ -13,6 +13,7 @@
 
 #include "base/descriptor.h"
 #include "base/disk/copy_on_write.h"
+#include "base/disk/error_policy.h"
 #include "base/disk/read_file.h"
 #include "base/disk/thread_files.h"
 #include "base/fake/faulty_files.h"
@@ -44,10 +45,9 @@ Status CheckFormatted(const std::string& data_dir, BrokerId broker) {
   std::error_code error;
   const auto path = std::filesystem::path(data_dir) / metadata::kIdentityFile;
   if (std::filesystem::exists(path, error)) return {};
-  if (error) {
-    return Fail(ErrorCode::kIo,
-                fmt::format("the data directory cannot be read: {}", error.message()), data_dir);
-  }
+  if (error)
+    return std::unexpected(
+        ErrnoIoError(error.value(), "the data directory cannot be read", data_dir));
   return Fail(ErrorCode::kNotFound,
               fmt::format("the data directory was never formatted for broker {0}, or its disk is "
                           "not mounted: mount it, or bootstrap a new cluster with `kronika "
@@ -71,7 +71,7 @@ Status CheckFolders(const std::string& root, const std::string& journal_root,
     if (there && (may_be_empty || !std::filesystem::is_empty(path, error)) && !error) continue;
     if (error && error != std::errc::no_such_file_or_directory &&
         error != std::errc::not_a_directory)
-      return Fail(ErrorCode::kIo, "the directory cannot be read: " + error.message(), path);
+      return std::unexpected(ErrnoIoError(error.value(), "the directory cannot be read", path));
     return Fail(ErrorCode::kFenced,
                 metadata::MissingPart(
                     fmt::format("{} {}", path.string(), there ? "is empty" : "is missing"),

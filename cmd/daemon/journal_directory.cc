@@ -12,6 +12,7 @@
 #include <system_error>
 
 #include "base/descriptor.h"
+#include "base/disk/error_policy.h"
 #include "base/disk/read_file.h"
 #include "cmd/daemon/journal_pairing.h"
 #include "metadata/identity/identity_file.h"
@@ -27,7 +28,7 @@ constexpr std::string_view kJournalEntry = "journal";
 constexpr std::string_view kJournalDevicePage = "docs/operate/journal-device.md";
 
 std::unexpected<Error> StampWriteError(const fs::path& path) {
-  return Fail(ErrorCode::kIo, "cannot write: " + std::generic_category().message(errno), path);
+  return std::unexpected(ErrnoIoError(errno, "cannot write", path));
 }
 
 Status SyncStampFolder(const fs::path& folder) {
@@ -92,7 +93,7 @@ Result<JournalInventory> ListJournalFolder(const fs::path& folder, std::uint64_t
     }
   }
   if (!error || error == std::errc::no_such_file_or_directory) return out;
-  return Fail(ErrorCode::kIo, "journal_dir cannot be read: " + error.message(), folder);
+  return std::unexpected(ErrnoIoError(error.value(), "journal_dir cannot be read", folder));
 }
 
 // A complete journal is only overwritten, and so needs no free space.
@@ -205,7 +206,8 @@ Result<JournalDirectory> JournalDirectory::Open(const config::Options& options,
     // Before the lock file is created in what may be an empty mount point.
     KRONIKA_TRY(InspectJournalDir(options, identity));
     if (fs::create_directories(root, error)) KRONIKA_TRY(SyncStampFolder(root / ".."));
-    if (error) return Fail(ErrorCode::kIo, "cannot create journal_dir: " + error.message(), root);
+    if (error)
+      return std::unexpected(ErrnoIoError(error.value(), "cannot create journal_dir", root));
   }
   auto lock = LockFile::Acquire(root / metadata::kDirectoryLock);
   if (!lock) {

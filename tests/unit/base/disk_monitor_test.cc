@@ -180,5 +180,12 @@ TEST(ErrorPolicy, ARestartIsWorthTryingAfterASyncLackedRoom) {
   }
 }
 
+TEST(ErrorPolicy, TheTextOfAnErrorDecidesNothing) {
+  Error error = FailedSync(ErrnoError(ENOSPC, "sync", "a"));
+  EXPECT_FALSE(RestartMayHelp(ErrnoError(EIO, error.text, "a")));
+  error.text = "reworded";
+  EXPECT_TRUE(RestartMayHelp(error));
+}
+
 }  // namespace
 }  // namespace kronika::disk_monitor_test

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <sys/mount.h>
 
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -63,6 +64,7 @@ TEST_F(StoreErrors, AFullDiskIsWaitedFor) {
   Write();
   EXPECT_FALSE(world_.asio().RunUntil([&] { return Over(); }, std::chrono::milliseconds(1500)));
   EXPECT_EQ(kv_->Obstacle().value_or(Error()).code, ErrorCode::kNoSpace);
+  EXPECT_EQ(kv_->Obstacle().value_or(Error()).system_code, ENOSPC);
   std::filesystem::remove(ballast_);
   EXPECT_TRUE(world_.RunUntil([&] { return Over(); }));
   EXPECT_TRUE(last_) << last_.error().Describe();
