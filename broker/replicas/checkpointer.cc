@@ -115,7 +115,8 @@ void Checkpointer::OnTimer() {
 }
 
 bool Checkpointer::BlocksJournal() const {
-  return Stalled() > kBlockingPatience && environment_.journal.usage().refusals > refusals_before_;
+  return Stalled() > kBlockingPatience &&
+         environment_.journal.usage().refusals > running_->journal_at_start.refusals;
 }
 
 // Damage is the business of its partition, which fences itself.
@@ -145,9 +146,11 @@ void Checkpointer::BeginAfterRunning(const std::shared_ptr<Pass>& pass) {
 }
 
 void Checkpointer::Begin(const std::shared_ptr<Pass>& pass) {
-  bool busy = running_;
-  running_ = true;
-  if (!busy) step_at_ = environment_.loop.Now();
+  const bool busy = running();
+  if (!busy) {
+    running_ = pass;
+    step_at_ = environment_.loop.Now();
+  }
   if (busy || environment_.creations_pending()) {
     scope_.Post([this, pass, busy] {
       if (!busy) return End(pass, CreationIsPending());
@@ -159,7 +162,6 @@ void Checkpointer::Begin(const std::shared_ptr<Pass>& pass) {
   pass->start = environment_.journal.CheckpointStart();  // 1
   pass->began = environment_.loop.Now();
   pass->journal_at_start = environment_.journal.usage();
-  refusals_before_ = pass->journal_at_start.refusals;
   pass->groups_at_start = environment_.groups.size();
   added_.clear();
   // In the turn that found no creation pending: a later image may have one (SAFETY A3).
@@ -342,7 +344,7 @@ void Checkpointer::Mark(const std::shared_ptr<Pass>& pass) {
 }
 
 void Checkpointer::BecomeIdle() {
-  running_ = false;
+  running_.reset();
   environment_.journal.LimitRate(std::nullopt);
   if (!waiting_) return;
   is_urgent_ = true;

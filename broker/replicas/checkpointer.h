@@ -65,7 +65,7 @@ class Checkpointer {
   void Run(Purpose purpose, Done<void> done);
   const CheckpointerCounters& counters() const { return counters_; }
   // A pass is under way.
-  bool running() const { return running_; }
+  bool running() const { return running_ != nullptr; }
   // For how long the pass under way has completed no step; zero without one.
   Duration Stalled() const { return running_ ? environment_.loop.Now() - step_at_ : Duration(); }
   // The journal has refused entries during this pass, which has been stalled for ten seconds.
@@ -94,7 +94,7 @@ class Checkpointer {
   Environment environment_;
   wal::CheckpointMark last_;
   TimerId timer_;
-  bool running_ = false;
+  std::shared_ptr<Pass> running_;
   bool is_urgent_ = false;         // the flushes are not spread out
   std::shared_ptr<Pass> waiting_;  // for the one that is running
   // Since the pass began. Their logs begin behind its start, and their indexes are their own.
@@ -102,7 +102,6 @@ class Checkpointer {
   Instant not_before_;
   Instant due_;
   Instant step_at_;
-  std::uint64_t refusals_before_ = 0;  // of the journal, when the pass began
   CheckpointerCounters counters_;
   Scope scope_{environment_.loop};
 };
