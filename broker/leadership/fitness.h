@@ -8,6 +8,7 @@
 //    is short, and does not hang.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstdint>
@@ -39,7 +40,8 @@ inline constexpr std::array kHangReasons = {UnfitReason::kJournalHangs, UnfitRea
                                             UnfitReason::kCheckpointHangs};
 std::string_view Name(UnfitReason reason);
 
-// File systems refuse or delay writes some time before they report no free byte.
+// File systems refuse or delay writes some time before they report no free byte. A delayed
+// write is not refused, so the disk monitor reports no shortage for it.
 inline constexpr std::uint64_t kMayBeFullBelowBytes = 64 << 20;
 
 enum class DiskResource : std::uint8_t { kBytes, kInodes, kQuota };
@@ -65,8 +67,7 @@ struct UnfitReasons {
   bool any() const { return bits != 0; }
   bool Has(UnfitReason reason) const { return (bits & BitOf(reason)) != 0; }
   bool Hangs() const {
-    return Has(UnfitReason::kSegmentsHang) || Has(UnfitReason::kJournalHangs) ||
-           Has(UnfitReason::kCheckpointHangs);
+    return std::ranges::any_of(kHangReasons, [this](UnfitReason reason) { return Has(reason); });
   }
   void Set(UnfitReason reason, bool on) {
     bits = on ? bits | BitOf(reason) : bits & ~BitOf(reason);

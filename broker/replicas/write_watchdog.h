@@ -1,6 +1,9 @@
 // WriteWatchdog: knows whether a write to segments has not ended in time. No checkpoint ends
 // meanwhile, so the journal will fill (SAFETY B5).
 //
+// It times a run from end to end. The disk monitor sees only single calls, and leaves out the time
+// in which a run waits for its turn, for room or for the store.
+//
 // On the worker's loop.
 #pragma once
 
