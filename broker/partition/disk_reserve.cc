@@ -1,6 +1,9 @@
 #include "broker/partition/disk_reserve.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <string>
 #include <utility>
 
 namespace kronika::broker {
@@ -8,6 +11,11 @@ namespace {
 
 constexpr Duration kPeriod = std::chrono::seconds(1);
 constexpr std::uint64_t kMargin = 8;  // a part of the reserve, so that it does not flap
+
+std::string DescribeLack(const SpaceInfo& space, std::string_view limit, std::uint64_t reserve) {
+  if (!space.shortage.empty()) return "the data directory's disk " + space.shortage;
+  return fmt::format("{} bytes free, less than {} ({})", space.free_bytes, limit, reserve);
+}
 
 }  // namespace
 
@@ -55,19 +63,12 @@ void DiskReserve::OnAnswer(const SpaceInfo& space) {
   };
   const bool low = below(reserve_bytes_, low_);
   const bool nearly_full = below(reserve_bytes_ / 2, nearly_full_);
-  if (!space.shortage.empty() && nearly_full && !nearly_full_) {
-    low_ = nearly_full_ = true;
-    return log_.Error(
-        "the data directory's disk {}; produce requests are rejected, and followers on this broker "
-        "stop replicating, until there is room again",
-        space.shortage);
-  }
   if (std::exchange(nearly_full_, nearly_full) != nearly_full) {
     if (nearly_full) {
       log_.Error(
-          "disk space is critically low: {} bytes free, less than half of disk_reserve_bytes ({}); "
-          "followers on this broker stop replicating until you free space in the data directory",
-          free_bytes, reserve_bytes_);
+          "disk space is critically low: {}; followers on this broker stop replicating until you "
+          "free space in the data directory",
+          DescribeLack(space, "half of disk_reserve_bytes", reserve_bytes_));
     } else {
       log_.Info(
           "disk space has recovered to {} bytes free; followers on this broker are replicating "
@@ -78,9 +79,9 @@ void DiskReserve::OnAnswer(const SpaceInfo& space) {
   if (std::exchange(low_, low) == low) return;
   if (low) {
     log_.Error(
-        "disk space is low: {} bytes free, less than disk_reserve_bytes ({}); produce requests are "
-        "rejected until you free space in the data directory",
-        free_bytes, reserve_bytes_);
+        "disk space is low: {}; produce requests are rejected until you free space in the data "
+        "directory",
+        DescribeLack(space, "disk_reserve_bytes", reserve_bytes_));
   } else {
     log_.Info("disk space has recovered to {} bytes free; accepting produce requests again",
               free_bytes);
