@@ -82,18 +82,18 @@ BrokerMirrors::Environment MirrorEnvironmentOf(Broker& broker, Loop& loop, Log& 
 
 // Identity and ballast stay unmonitored: a failure ends the start, or discards the file.
 BrokerSeams Through(LocalDisk& disk, const BrokerSeams& seams) {
-  return {seams.loop,
-          disk.journal(),
-          disk.segments(),
-          disk.store(),
-          seams.transport,
-          seams.rng,
-          seams.log,
-          seams.workers,
-          seams.checkers,
-          seams.objects,
-          seams.data_files != nullptr ? seams.data_files : &seams.journal_files,
-          seams.validators};
+  return {.loop = seams.loop,
+          .journal_files = disk.journal(),
+          .segment_files = disk.segments(),
+          .kv = disk.store(),
+          .transport = seams.transport,
+          .rng = seams.rng,
+          .log = seams.log,
+          .workers = seams.workers,
+          .checkers = seams.checkers,
+          .objects = seams.objects,
+          .data_files = seams.data_files != nullptr ? seams.data_files : &seams.journal_files,
+          .validators = seams.validators};
 }
 
 }  // namespace
