@@ -407,7 +407,7 @@ void Daemon::GiveUp(const Error& error) {
 
 // The reason is the last that is read of this broker.
 void Daemon::Tell(Error error) {
-  RefillSpareInodes(options_.data_dir);
+  if (directory_) RefillSpareInodes(options_.data_dir);
   if (error.code == ErrorCode::kNoSpace) error.text += AdviceOnNoRoom(options_.data_dir);
   if (!options_.log_output.file.empty()) log_->Error("{}", error.Describe());
   log_->Flush();

@@ -141,6 +141,7 @@ bool HasRoomForAStart(const std::filesystem::path& data_dir) {
 }
 
 // A start creates a few files. If it failed on a full disk, nobody could delete a topic to free it.
+// The inodes are freed every time, because no statistics show how many a quota still allows.
 void ReleaseStartReserve(const std::filesystem::path& data_dir, Log& log) {
   std::error_code ignored;
   for (int i = 0; i < kSpareInodes; ++i)
@@ -202,39 +203,11 @@ RocksKvOptions StoreOptions(const std::string& root, const metadata::Identity& i
               ". The broker's local state store is corrupt" + AdviceOnDamage(identity.broker)};
 }
 
-}  // namespace
-
-std::string AdviceOnDamage(BrokerId broker) {
-  return fmt::format(
-      ". Put back any files that were moved or replaced. Otherwise, if the other brokers are "
-      "serving clients, "
-      "move the whole data directory aside and bring this broker back with `{}`; "
-      "docs/operate/check.md describes the other cases",
-      metadata::ReplaceCommand(broker));
-}
-
-std::string AdviceOnNoRoom(const std::string& data_dir) {
-  return fmt::format(
-      ". The disk is full, out of inodes or over a quota; check `df {0}` and `df -i {0}`, free a "
-      "few MiB and inodes outside the data directory, and start the broker again",
-      data_dir);
-}
-
-// They are empty files. A failure shows at the start that needs them.
-void RefillSpareInodes(const std::filesystem::path& data_dir) {
-  for (int i = 0; i < kSpareInodes; ++i) {
-    const auto path = data_dir / kSpareInodesFolder / std::to_string(i);
-    const Descriptor empty(::open(path.c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0640));
-  }
-}
-
-Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options& options,
-                                                           std::uint64_t process_nonce,
-                                                           AsioLoop& loop, Log& log) {
+// Takes `lock` only if it succeeds.
+Result<std::unique_ptr<DataDirectory>> OpenLocked(LockFile& lock, const config::Options& options,
+                                                  std::uint64_t process_nonce, AsioLoop& loop,
+                                                  Log& log) {
   const std::string& root = options.data_dir;
-  KRONIKA_TRY(CheckFormatted(root, options.node_id));
-  KRONIKA_ASSIGN(auto lock,
-                 LockFile::Acquire(fmt::format("{}/{}", root, metadata::kDirectoryLock)));
   KRONIKA_TRY(CheckRights(root));
   KRONIKA_ASSIGN(auto journal_dir, OpenJournalDir(options, log));
   const std::string& journal_root = journal_dir ? options.journal_device.dir : root;
@@ -275,6 +248,44 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
                                                           .store = std::move(store),
                                                           .segment_syncs = segment_syncs,
                                                           .pacer = std::move(pacer)});
+}
+
+}  // namespace
+
+std::string AdviceOnDamage(BrokerId broker) {
+  return fmt::format(
+      ". Put back any files that were moved or replaced. Otherwise, if the other brokers are "
+      "serving clients, "
+      "move the whole data directory aside and bring this broker back with `{}`; "
+      "docs/operate/check.md describes the other cases",
+      metadata::ReplaceCommand(broker));
+}
+
+std::string AdviceOnNoRoom(const std::string& data_dir) {
+  return fmt::format(
+      ". The disk is full, out of inodes or over a quota; check `df {0}` and `df -i {0}`, free a "
+      "few MiB and inodes outside the data directory, and start the broker again",
+      data_dir);
+}
+
+// They are empty files. A failure shows at the start that needs them.
+void RefillSpareInodes(const std::filesystem::path& data_dir) {
+  for (int i = 0; i < kSpareInodes; ++i) {
+    const auto path = data_dir / kSpareInodesFolder / std::to_string(i);
+    const Descriptor empty(::open(path.c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0640));
+  }
+}
+
+Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options& options,
+                                                           std::uint64_t process_nonce,
+                                                           AsioLoop& loop, Log& log) {
+  const std::string& root = options.data_dir;
+  KRONIKA_TRY(CheckFormatted(root, options.node_id));
+  KRONIKA_ASSIGN(auto lock,
+                 LockFile::Acquire(fmt::format("{}/{}", root, metadata::kDirectoryLock)));
+  auto opened = OpenLocked(lock, options, process_nonce, loop, log);
+  if (!opened) RefillSpareInodes(root);
+  return opened;
 }
 
 Status DataDirectory::OnAccepted(const config::Options& options) const {

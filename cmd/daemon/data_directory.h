@@ -48,7 +48,8 @@ struct DataDirectory {
   Status OnAccepted(const config::Options& options) const;
 };
 
-// Takes the inodes again that Open() has freed for the start, if the directory keeps any.
+// Takes the inodes again that Open() has freed for the start, if the directory keeps any. Only for
+// the holder of the lock. An Open() that fails does it by itself.
 void RefillSpareInodes(const std::filesystem::path& data_dir);
 
 // Sentences to append to an error after which the store or the journal cannot be used.

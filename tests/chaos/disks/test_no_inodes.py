@@ -14,8 +14,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import results
-from cluster import LONG_FORM, SMALL_JOURNAL, Kronika
-from process import wait_for
+from cluster import BINARY, LONG_FORM, SMALL_JOURNAL, Kronika
+from process import run, wait_for
 
 INODES = 150
 PARTITIONS = 60  # each needs six inodes
@@ -78,6 +78,21 @@ class NoInodes(unittest.TestCase):
         self.assertTrue(self.produce("orders", "second\n"))
         self.assertEqual(["first", "second"], self.consume("orders"))
         wait_for(lambda: not list(self.cluster.data(0).glob("topics/wide*")), 30, "no directory of the deleted topic is left")
+
+    def test_only_the_holder_of_the_lock_refills_the_spare_inodes(self):
+        data = self.cluster.data(0)
+        start = ["start", "--config", self.cluster.config(0)]
+        spare = data / "inodes.reserved" / "0"
+        spare.unlink()  # as while the first process starts
+        second = run([BINARY, *start], check=False)
+        self.assertIn("in use by process", second.stderr)
+        self.assertFalse(spare.exists())
+
+        self.cluster.stop()
+        (data / "topics").rename(data / "elsewhere")
+        failed = run([BINARY, *start], check=False)
+        self.assertIn("topics is missing", failed.stderr)
+        self.assertTrue(spare.exists())
 
 
 if __name__ == "__main__":
