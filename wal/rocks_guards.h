@@ -52,11 +52,11 @@ class SyncCheckingFileSystem final : public rocksdb::FileSystemWrapper {
 
 // Ends the replay of RocksDB's log at the first batch that does not follow its predecessor. RocksDB
 // passes over zeros, as lost pages leave them, and over the missing end of an earlier log file.
-//
-// One object serves one opening.
 class StopAtGapFilter final : public rocksdb::WalFilter {
  public:
   const char* Name() const override { return "StopAtGapFilter"; }
+  // Before each opening.
+  void Reset() { next_sequence_.reset(); }
   // NOLINTNEXTLINE(google-runtime-int): RocksDB's signature
   WalProcessingOption LogRecordFound(unsigned long long log_number, const std::string& log_name,
                                      const rocksdb::WriteBatch& batch,

@@ -124,7 +124,7 @@ struct RocksKv::Store {
   // These three outlive `db`.
   const std::shared_ptr<SyncCheckingFileSystem> files = std::make_shared<SyncCheckingFileSystem>();
   const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(files);
-  std::unique_ptr<StopAtGapFilter> replay_filter;
+  StopAtGapFilter replay_filter;
 
   // These three are the writer's.
   bool must_reopen = false;
@@ -206,8 +206,8 @@ struct RocksKv::Store {
     rocksdb::Options rocks = MakeOptions(options);
     rocks.create_if_missing = may_be_new;
     rocks.env = env.get();
-    replay_filter = std::make_unique<StopAtGapFilter>();
-    rocks.wal_filter = replay_filter.get();
+    replay_filter.Reset();
+    rocks.wal_filter = &replay_filter;
     auto status = options.read_only ? rocksdb::DB::OpenForReadOnly(rocks, path, &opened)
                                     : rocksdb::DB::Open(rocks, path, &opened);
     if (status.ok()) db.reset(opened);
