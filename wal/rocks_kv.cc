@@ -4,6 +4,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/options.h>
+#include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
 
@@ -93,6 +94,9 @@ class NoInfoLog final : public rocksdb::Logger {
 rocksdb::Options MakeOptions(const RocksKvOptions& options) {
   rocksdb::Options out;
   out.write_buffer_size = options.memtable_bytes;
+  // Keys of one kind mostly come in order, such as the two receipts in every batch. RocksDB then
+  // starts its search where it inserted the last key that began alike.
+  out.memtable_insert_with_hint_prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(4));
   out.max_background_jobs = 2;
   out.compression = rocksdb::kNoCompression;
   out.info_log = std::make_shared<NoInfoLog>();
