@@ -105,6 +105,7 @@ Status ApplyRecord(Image& next, const MirrorBegun& record, const TopicOpener& op
   if (!std::ranges::binary_search(known->ended_topics, topic->name)) return {};
   MirrorLink link = *known;
   std::erase(link.ended_topics, topic->name);
+  link.ended_floors.erase(topic->name);
   StoreLink(next, std::move(link));
   return {};
 }
@@ -123,7 +124,10 @@ Status ApplyRecord(Image& next, const MirrorEnded& record, const TopicOpener& op
     topic->mirror->state = topic->hidden ? MirrorState::kFailedOver : record.state;
     topic->mirror->switched_at_ms = record.at_ms;
     topic->mirror->shared_producer_ids_end = record.shared_producer_ids_end;
-    if (!all && !topic->hidden) link.ended_topics.push_back(topic->name);
+    if (all || topic->hidden) continue;
+    link.ended_topics.push_back(topic->name);
+    if (next.format_version >= kVersionOfMirrorComparisons)
+      link.ended_floors[topic->name] = topic->mirror->epoch_floor;
   }
   std::ranges::sort(link.ended_topics);
   if (known->ended_topics.empty() && !link.ended_topics.empty()) RecordPartlyEndedLink(next);

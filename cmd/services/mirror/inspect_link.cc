@@ -11,7 +11,11 @@ Result<CompareResponse> RunJob(const JobContext& context, const CompareRequest& 
   KRONIKA_ASSIGN(auto options, SourceOptions(context.profiles_dir, request.link));
   client::Cluster source(std::move(options));
   client::Cluster local(context.own);
-  control::Session session{request.link, source, local, *context.target};
+  // A request lacks the members of later metadata versions.
+  const metadata::MirrorLink* stored = metadata::FindMirrorLink(*context.image, request.link.id);
+  metadata::MirrorLink link = request.link;
+  if (stored != nullptr) link.ended_floors = stored->ended_floors;
+  control::Session session{link, source, local, *context.target};
   KRONIKA_ASSIGN(auto differences,
                  control::ReadAndCompare(session, {request.topics.begin(), request.topics.end()},
                                          request.reverses));

@@ -70,6 +70,20 @@ class Reversal(DifferencesTest):
         self.assert_same_records(topic)
         self.assertEqual([], self.back("verify")["differences"])
 
+    @long_form
+    def test_a_topic_that_is_deleted_after_its_reversal_is_not_copied_back(self):
+        other, topic = self.source_topic("other", records=1), self.mirrored_topic()
+        self.link("promote", QUICK, "--topic", topic)
+        produce(self.source, topic, ["never-copied"])
+        self.assertEqual([topic], [each["topic"] for each in self.reverse()["copied_anew"]])
+        self.back.await_copy(self.cluster, topic)
+        self.cluster.command("topic", "delete", topic)
+        self.await_sync_round(other)
+        self.assertNotIn(topic, topics_of(self.cluster))
+        self.await_status("problems", f"deleted {topic} after a reversal")
+        self.assertIn({"kind": "deleted_after_reversal", "effect": "loses", "subject": topic},
+                      self.link("verify", exit_codes=(NEEDS_ATTENTION,))["other_differences"])
+
 
 @long_form
 class Promotion(DifferencesTest):

@@ -206,8 +206,20 @@ TEST_F(MirrorLinkWork, ARecreatedTopicIsCopiedAlthoughItsNameHasTheEpochsOfADril
   source_.topic_id = Uuid{{2}};
   image_ = {};
   source_.epoch += 2 << 20;
+  link_.ended_floors = {{"t", Term{3 + (3 << 20)}}};
   EXPECT_EQ(Round(), Lines{"follow t"});
   EXPECT_EQ(Progress().problems, Lines{});
+}
+
+TEST_F(MirrorLinkWork, TheReversedCopyOfADeletedTopicIsNamedAndNotCopiedBack) {
+  link_.ended_topics = {"t"};
+  link_.ended_floors = {{"t", Term{3 + (1 << 20)}}};
+  source_.topic_id = Uuid{{2}};
+  image_ = {};
+  source_.epoch += 2 << 20;
+  EXPECT_EQ(Round(), Lines{});
+  EXPECT_TRUE(Mentions(Progress().problems, "deleted t after a reversal"));
+  ExpectRefusal("--accept-loss");
 }
 
 TEST_F(MirrorLinkWork, AnEndedTopicThatAnotherLinkCopiesIsNoRecreation) {

@@ -260,6 +260,27 @@ TEST_F(MirrorChanges, EndingOneTopicTwiceLeavesTheOthers) {
   EXPECT_TRUE(Follow({AtSource("a")}).contains("does not copy it again"));
 }
 
+TEST_F(MirrorChanges, TheFloorOfAnEndedMirrorOutlastsItsTopicUntilTheNameIsMirroredAgain) {
+  using Floors = std::map<std::string, Term>;
+  ASSERT_EQ(Change({MirrorEnded{kLink, kPromoted, {kA}}}), 1);
+  Commit({TopicDeleted{.topic = kA}});
+  EXPECT_EQ(FindMirrorLink(image(), kLink)->ended_floors, (Floors{{"a", kFloor}}));
+  EXPECT_EQ(Change({NewLink(1)}), 0) << "its settings are the same";
+  TopicToFollow recreated = AtSource("a");
+  recreated.source_topic = TestUuid('z');
+  ASSERT_EQ(Follow({recreated}), "");
+  EXPECT_EQ(FindMirrorLink(image(), kLink)->ended_floors, Floors{});
+}
+
+TEST_F(MirrorChanges, AnEndStoresNothingThatEarlierReleasesLack) {
+  world_ = World::Registered(3, kVersionOfMirrorComparisons - 1);
+  world_.Must({NewLink(1)});
+  world_.Must(FollowTopics(world_.View(), kLink, std::vector{AtSource("a")})->records);
+  world_.Must(ChangeMirrors(world_.View(), {MirrorEnded{kLink, kPromoted, {kA}}}).value());
+  EXPECT_TRUE(FindMirrorLink(image(), kLink)->ended_floors.empty());
+  EXPECT_EQ(MirrorOf(kA).switched_at_ms, -1);
+}
+
 TEST_F(MirrorChanges, APromotionFailsHiddenTopicsOver) {
   Commit({TopicHidden{.topic = kA}});
   ASSERT_EQ(Change({MirrorEnded{kLink, kPromoted}}), 1);

@@ -57,6 +57,8 @@ std::optional<DifferenceKind> DifferenceOfTopic(const Sides& sides, const std::s
                                         : DifferenceKind::kRecreatedAfterEnd;
     case TopicRelation::kCreatedAfterEnd:
       return DifferenceKind::kCreatedAfterEnd;
+    case TopicRelation::kDeletedAfterReversal:
+      return DifferenceKind::kDeletedAfterReversal;
   }
   std::unreachable();
 }

@@ -44,6 +44,9 @@ constexpr auto kKindRows = std::to_array<KindRow>({
      "the source has recreated {} after the mirror ended, and the new records are not copied; "
      "rescue them and delete the topic at the source, or delete the old topic here, which discards "
      "its records and all that was written to it here, and the link copies the new one"},
+    {"deleted_after_reversal", Effect::kLoses,
+     "this cluster has deleted {} after a reversal, and the link does not copy back what the "
+     "source has under that name; delete it at the source too, or copy it with another link"},
     {"late_records", Effect::kLoses,
      "the source has records beyond the end of an ended mirror, which are not copied: {}"},
     {"lost_records", Effect::kLoses, "the source deleted records before they were copied: {}"},

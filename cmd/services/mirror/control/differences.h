@@ -27,6 +27,7 @@ enum class DifferenceKind : std::uint8_t {
   kOffsetMetadata,
   kRecreatedAfterEnd,
   kRecreatedAfterFailover,  // of that topic alone, so the link can copy the new one
+  kDeletedAfterReversal,
   kLateRecords,
   kLostRecords,
   kBehind,

@@ -80,7 +80,7 @@ Status LateRecordWatch::Update(Session& session, const client::ClusterInfo& sour
     const auto found = ends.find(topic.name);
     if (found == ends.end()) continue;
     const client::TopicInfo& original = *FindOriginal(source, *image.FindTopic(topic.name));
-    if (MirrorsUs(original, topic.mirror)) continue;
+    if (MirrorsUs(original, topic.mirror.epoch_floor)) continue;
     for (std::size_t at = 0; at < found->second.size() && late.size() < kLatePartitionsMax; ++at) {
       broker::LateRecords tail{topic.name, static_cast<std::int32_t>(at), 0, found->second[at]};
       if (at < topic.partitions.size())

@@ -14,7 +14,7 @@ TopicRelation RelationToOwnMirror(const client::TopicInfo& original, const metad
   using enum TopicRelation;
   const bool same = here.mirror->source_topic == original.id;
   if (!IsMirroring(here))
-    return same || MirrorsUs(original, *here.mirror) ? kEnded : kRecreatedAfterEnd;
+    return same || MirrorsUs(original, here.mirror->epoch_floor) ? kEnded : kRecreatedAfterEnd;
   if (!same) return kRecreated;
   return here.partitions.size() < original.partitions.size() ? kMissing : kMirrored;
 }
@@ -52,17 +52,21 @@ TopicRelation RelationOf(const client::TopicInfo& original, const metadata::Mirr
     return here ? kNameTaken : kMissing;
   if (is_copied) return kUnrelated;
   // The ended mirror is deleted or renamed, but its id is remembered (safety rule M8).
-  // High epochs prove no reversal here: a name keeps its epochs when its topic is recreated.
   if (metadata::HasUsedTopicId(image, original.id)) return kEnded;
   if (link_ended) return here ? kUnrelated : kCreatedAfterEnd;
+  // A name keeps its epochs when its topic is recreated. So only those above the ended mirror's own
+  // prove a reversal, and even then the topic may be a later one.
+  const auto floor = link.ended_floors.find(original.name);
+  if (floor != link.ended_floors.end() && MirrorsUs(original, floor->second))
+    return kDeletedAfterReversal;
   return here ? kRecreatedAfterEnd : kMissing;
 }
 
 // A reversal raises the old source's epochs this far above ours.
-bool MirrorsUs(const client::TopicInfo& original, const metadata::TopicMirror& mirror) {
+bool MirrorsUs(const client::TopicInfo& original, Term epoch_floor) {
   return std::ranges::any_of(original.partitions, [&](const auto& each) {
     return std::cmp_greater_equal(each.leader_epoch,
-                                  mirror.epoch_floor.value + metadata::kMirrorEpochDistance);
+                                  epoch_floor.value + metadata::kMirrorEpochDistance);
   });
 }
 

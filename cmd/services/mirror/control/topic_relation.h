@@ -23,12 +23,14 @@ enum class TopicRelation : std::uint8_t {
   kEnded,              // its mirror has ended
   kRecreatedAfterEnd,  // the mirror of an earlier topic of this name has ended
   kCreatedAfterEnd,    // the whole link had ended before it appeared
+  // A reversal has copied a topic from here under its name, and that topic is now deleted here.
+  kDeletedAfterReversal,
 };
 
 TopicRelation RelationOf(const client::TopicInfo& original, const metadata::MirrorLink& link,
                          const metadata::MirrorMatcher& selects, const metadata::Image& image);
 
-// Whether a reversal has made `original` a mirror of the topic here.
-bool MirrorsUs(const client::TopicInfo& original, const metadata::TopicMirror& mirror);
+// Whether a reversal has made `original` a mirror of the topic whose mirror here had that floor.
+bool MirrorsUs(const client::TopicInfo& original, Term epoch_floor);
 
 }  // namespace kronika::mirror::control
