@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "wal/record_batch.h"
@@ -47,6 +48,17 @@ bool LacksOffsets(const std::vector<Slice>& batches, std::int64_t from) {
   return false;
 }
 
+// When the copy last had all of the source's records. A reversed log did until the switch, even if
+// its last batch is far older, or is an abort marker from long after it (safety rule M3).
+std::int64_t LevelAtMs(const metadata::TopicMirror& mirror, std::int32_t partition,
+                       const MirrorPosition& position) {
+  const auto number = static_cast<std::size_t>(partition);
+  if (mirror.switched_at_ms >= 0 && number < mirror.begins_at.size() &&
+      position.copied_end == mirror.begins_at[number])
+    return mirror.switched_at_ms;
+  return position.behind_since_ms >= 0 ? position.behind_since_ms : position.copied_at_ms;
+}
+
 }  // namespace
 
 PartitionCopy::PartitionCopy(const Environment& environment, Partitions& partitions, PartitionId id,
@@ -62,9 +74,7 @@ PartitionCopy::PartitionCopy(const Environment& environment, Partitions& partiti
       level_at_(environment.loop.Now()) {
   if (position.copied_at_ms >= 0) {
     if (position.behind_since_ms < 0) credit_.OnCaughtUp();
-    const std::int64_t level_at_ms =
-        position.behind_since_ms >= 0 ? position.behind_since_ms : position.copied_at_ms;
-    const std::int64_t age_ms = position.now_ms - level_at_ms;
+    const std::int64_t age_ms = position.now_ms - LevelAtMs(*topic.mirror, id.number, position);
     level_at_ = level_at_ + -std::chrono::milliseconds(std::max<std::int64_t>(age_ms, 0));
   }
   first_fetch_at_ = level_at_;
@@ -299,7 +309,7 @@ std::int64_t PartitionCopy::BehindSinceMs(const MirrorPosition& position,
   if (lag_ms < kNotedLagStepMs && !continues_first_copy) return -1;
   const std::int64_t since_ms = position.now_ms - lag_ms;
   const std::int64_t noted_ms = position.behind_since_ms;
-  return noted_ms >= 0 && since_ms - noted_ms < kNotedLagStepMs ? noted_ms : since_ms;
+  return noted_ms >= 0 && std::abs(since_ms - noted_ms) < kNotedLagStepMs ? noted_ms : since_ms;
 }
 
 void PartitionCopy::NoteSourceEnd(std::int64_t end, Instant at) {

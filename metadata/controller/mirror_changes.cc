@@ -77,7 +77,7 @@ Result<bool> CheckSwitchStep(const Image& image, const SiteSwitch& wanted) {
 // Each call checks a record, completes it, and returns whether it changes anything.
 class MirrorChangeCheck {
  public:
-  explicit MirrorChangeCheck(const Image& image) : image_(image) {}
+  MirrorChangeCheck(const Image& image, std::int64_t wall_ms) : image_(image), wall_ms_(wall_ms) {}
 
   Result<bool> operator()(MirrorLinkCreated& record) const {
     MirrorLink& link = record.link;
@@ -147,6 +147,7 @@ class MirrorChangeCheck {
 
   Result<bool> operator()(MirrorEnded& record) const {
     KRONIKA_ASSIGN(const auto* link, Find(record.link));
+    record.at_ms = wall_ms_;
     if (image_.format_version < kVersionOfSiteSwitches) {
       record.at_ms = -1;
       record.shared_producer_ids_end = INT64_MAX;
@@ -204,6 +205,7 @@ class MirrorChangeCheck {
   }
 
   const Image& image_;
+  const std::int64_t wall_ms_;
 };
 
 // An adoption is a removal and a new copy in one batch, so no broker sees the setting missing.
@@ -243,7 +245,7 @@ Result<Records> ChangeMirrors(const ControllerView& view, Records wanted) {
       KRONIKA_ASSIGN(image, Apply(*image, image->applied, {*removal}));
       out.push_back(std::move(*removal));
     }
-    KRONIKA_ASSIGN(const bool changes, std::visit(MirrorChangeCheck(*image), record));
+    KRONIKA_ASSIGN(const bool changes, std::visit(MirrorChangeCheck(*image, view.wall_ms), record));
     if (!changes) continue;
     KRONIKA_ASSIGN(image, Apply(*image, image->applied, {record}));
     out.push_back(std::move(record));

@@ -122,7 +122,9 @@ Status ApplyRecord(Image& next, const MirrorEnded& record, const TopicOpener& op
     if (!IsMirroring(*topic)) continue;
     // A hidden topic is not fetched, so its producers' sequences may have gaps (safety rule M4).
     topic->mirror->state = topic->hidden ? MirrorState::kFailedOver : record.state;
-    topic->mirror->switched_at_ms = record.at_ms;
+    // A recovery may have lost an earlier end, after which the logs took writes (safety rule M3).
+    const bool predates_recovery = topic->mirror->epoch_floor < next.epoch_floor;
+    topic->mirror->switched_at_ms = predates_recovery ? -1 : record.at_ms;
     topic->mirror->shared_producer_ids_end = record.shared_producer_ids_end;
     if (all || topic->hidden) continue;
     link.ended_topics.push_back(topic->name);

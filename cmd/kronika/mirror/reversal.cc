@@ -31,18 +31,22 @@ Status ReadOldEnds(const MirrorAdmin& old, const broker::MirrorLinkReport& link,
   return {};
 }
 
-Result<MarkerRanges> ReadMarkers(const MirrorAdmin& cluster,
-                                 const std::vector<broker::LateRecords>& tails) {
-  MarkerRanges out;
-  for (std::span left(tails); !left.empty();) {
+Result<SwitchTraces> ReadSwitchTraces(const MirrorAdmin& cluster,
+                                      const std::vector<broker::LateRecords>& tails,
+                                      std::optional<Uuid> link) {
+  SwitchTraces out;
+  std::span left(tails);
+  do {
     const auto asked = left.first(std::min(left.size(), kRequestTopicsMax));
     left = left.subspan(asked.size());
-    KRONIKA_ASSIGN(
-        const auto found,
-        cluster.InspectIfKnown(mirror::inspect::MarkersRequest{{asked.begin(), asked.end()}}));
+    const mirror::inspect::MarkersRequest request{{asked.begin(), asked.end()},
+                                                  std::exchange(link, std::nullopt)};
+    KRONIKA_ASSIGN(const auto found, cluster.InspectIfKnown(request));
     if (!found) break;
-    for (const auto& each : *found) out[{each.topic, each.partition}] = each;
-  }
+    for (const auto& each : found->ranges) out.markers[{each.topic, each.partition}] = each;
+    for (const auto& each : found->switches) out.switched_at_ms[each.topic] = each.at_ms;
+    out.now_ms = found->now_ms;
+  } while (!left.empty());
   return out;
 }
 
@@ -175,10 +179,12 @@ Result<Reversal> PrepareReversal(const Invocation& call, const OldSource& old) {
   ReversalFacts& facts = out.facts;
   KRONIKA_ASSIGN(facts, ReadBothClusters(call, old));
   const auto* forward = facts.current.links.empty() ? nullptr : &facts.current.links.front();
-  if (forward != nullptr) KRONIKA_TRY(ReadOldEnds(old.admin, *forward, facts));
-  const auto tails = FindPossibleMarkers(facts);
-  KRONIKA_ASSIGN(facts.current_markers, ReadMarkers(call.admin, tails));
-  KRONIKA_ASSIGN(facts.old_markers, ReadMarkers(old.admin, tails));
+  if (forward != nullptr) {
+    KRONIKA_TRY(ReadOldEnds(old.admin, *forward, facts));
+    const auto tails = FindPossibleMarkers(facts);
+    KRONIKA_ASSIGN(facts.old_traces, ReadSwitchTraces(old.admin, tails, std::nullopt));
+    KRONIKA_ASSIGN(facts.current_traces, ReadSwitchTraces(call.admin, tails, forward->link.id));
+  }
   KRONIKA_ASSIGN(out.plan, PlanReversal(facts));
   out.changes_old = out.plan.link.state == metadata::LinkState::kPaused ||
                     !out.plan.begun.empty() || !out.plan.kept.empty();

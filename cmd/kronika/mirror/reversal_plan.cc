@@ -37,13 +37,28 @@ std::int64_t EndOfOwnMarkers(const MirrorPartitionReport& partition) {
   return partition.copied_end + std::ssize(partition.transactions);
 }
 
-// A reversed log counts its lag from its last batch (safety rule M3). So in a compacted topic, a
-// marker that was written long after the switch would hide missed tombstones.
-bool HaveEquivalentMarkers(const ReversalFacts& facts, const MarkerRanges::key_type& partition) {
+// By the old source's clock; -1: unknown. Only its age passes from one cluster to the other, so
+// their clocks need not agree.
+std::int64_t TimeOfSwitch(const ReversalFacts& facts, const MirrorTopicReport& topic) {
+  const SwitchTraces& current = facts.current_traces;
+  const auto found = current.switched_at_ms.find(topic.id);
+  if (facts.old_traces.now_ms < 0 || found == current.switched_at_ms.end()) return -1;
+  const std::int64_t age_ms = current.now_ms - found->second;
+  if (age_ms < 0) return -1;  // that clock was set back
+  return std::max<std::int64_t>(facts.old_traces.now_ms - age_ms, 0);
+}
+
+bool HaveEquivalentMarkers(const ReversalFacts& facts, const MirrorTopicReport& topic,
+                           std::int32_t partition) {
   constexpr std::int64_t kDelaysPerRetention = 10;
-  const auto current = facts.current_markers.find(partition);
-  const auto old = facts.old_markers.find(partition);
-  if (current == facts.current_markers.end() || old == facts.old_markers.end()) return false;
+  const auto old = facts.old_traces.markers.find({topic.name, partition});
+  if (old == facts.old_traces.markers.end()) return false;
+  // The other log got its markers at the end of its mirror, even if it has compacted them away.
+  if (TimeOfSwitch(facts, topic) >= 0) return true;
+  // Otherwise the log counts its lag from its last batch (safety rule M3). In a compacted topic, a
+  // marker that was written long after the switch would then hide missed tombstones.
+  const auto current = facts.current_traces.markers.find({topic.name, partition});
+  if (current == facts.current_traces.markers.end()) return false;
   const std::optional<std::int64_t> retention_ms = current->second.delete_retention_ms;
   return !retention_ms || old->second.written_at_ms - current->second.written_at_ms <=
                               *retention_ms / kDelaysPerRetention;
@@ -59,8 +74,7 @@ bool EndsWithTheCopy(const ReversalFacts& facts, const mirror::inspect::LocalTop
     return false;
   for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
     const std::int64_t end = i < old.ends.size() ? old.ends[i] : 0;
-    const bool has_markers =
-        HaveEquivalentMarkers(facts, {topic.name, static_cast<std::int32_t>(i)});
+    const bool has_markers = HaveEquivalentMarkers(facts, topic, static_cast<std::int32_t>(i));
     const MirrorPartitionReport& partition = topic.partitions[i];
     if (end != (has_markers ? EndOfOwnMarkers(partition) : partition.copied_end)) return false;
   }
@@ -113,8 +127,11 @@ void PlanTopic(const ReversalFacts& facts, const MirrorTopicReport& topic, Rever
   std::int32_t epoch = 0;
   for (const auto& partition : topic.partitions) epoch = std::max(epoch, partition.leader_epoch);
   const Term floor{static_cast<std::uint64_t>(epoch) + metadata::kMirrorEpochDistance};
-  plan.begun.push_back(
-      {old.id, {.source_topic = topic.id, .epoch_floor = floor, .begins_at = old.ends}});
+  plan.begun.push_back({old.id,
+                        {.source_topic = topic.id,
+                         .epoch_floor = floor,
+                         .begins_at = old.ends,
+                         .switched_at_ms = TimeOfSwitch(facts, topic)}});
   plan.continued.push_back(topic.name);
 }
 

@@ -17,13 +17,20 @@ namespace kronika::cmd::mirrors {
 // By topic and partition.
 using MarkerRanges = std::map<std::pair<std::string, std::int32_t>, mirror::inspect::MarkerRange>;
 
+// What a switch has left in one cluster. The times go by that cluster's clock; see MarkersResponse.
+struct SwitchTraces {
+  MarkerRanges markers = {};  // those among FindPossibleMarkers() that hold only abort markers
+  std::map<Uuid, std::int64_t> switched_at_ms = {};  // by topic
+  std::int64_t now_ms = -1;
+};
+
 struct ReversalFacts {
   broker::MirrorReport current = {};  // only the link to reverse; none after a completed reversal
   broker::MirrorReport old = {};      // all links of the old source
   std::map<std::string, mirror::inspect::LocalTopic> old_topics = {};
-  // Those among FindPossibleMarkers() that hold only abort markers, in each cluster.
-  MarkerRanges current_markers = {};
-  MarkerRanges old_markers = {};
+  // Read in this order, so that a delay between the two makes the switch look older, not younger.
+  SwitchTraces old_traces = {};
+  SwitchTraces current_traces = {};
   metadata::MirrorLink wanted = {};  // the name, addresses and profile of the link back
 };
 

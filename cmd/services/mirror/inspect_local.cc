@@ -4,8 +4,21 @@
 #include "cmd/client/admin/topic_changes.h"
 #include "cmd/services/mirror/control/late_records.h"
 #include "cmd/services/mirror/inspect_jobs.h"
+#include "metadata/image/format_version.h"
 
 namespace kronika::mirror::inspect {
+namespace {
+
+std::vector<SwitchTime> SwitchTimesOf(const metadata::Image& image, const Uuid& link) {
+  std::vector<SwitchTime> out;
+  for (const metadata::TopicPtr& topic : metadata::TopicsOfLink(image, link)) {
+    if (!IsMirroring(*topic) && topic->mirror->switched_at_ms >= 0)
+      out.push_back({topic->id, topic->mirror->switched_at_ms});
+  }
+  return out;
+}
+
+}  // namespace
 
 Result<EndsRequest::Response> RunJob(const JobContext& context, const EndsRequest& request) {
   client::Cluster local(context.local);
@@ -29,7 +42,11 @@ Result<EndsRequest::Response> RunJob(const JobContext& context, const EndsReques
 
 Result<MarkersRequest::Response> RunJob(const JobContext& context, const MarkersRequest& request) {
   client::Cluster local(context.own);
-  std::vector<MarkerRange> out;
+  MarkersResponse out;
+  if (request.link) out.switches = SwitchTimesOf(*context.image, *request.link);
+  if (context.image->format_version >= metadata::kVersionOfSiteSwitches) {
+    KRONIKA_ASSIGN(out.now_ms, context.target->AgreedWallMs());
+  }
   client::TopicInfo topic;
   for (const broker::LateRecords& tail : request.tails) {
     const metadata::TopicPtr stored = context.image->FindTopic(tail.topic);
@@ -39,9 +56,9 @@ Result<MarkersRequest::Response> RunJob(const JobContext& context, const Markers
     }
     const control::AbortMarkers markers = control::ReadAbortMarkers(local, topic, tail);
     if (markers.end >= tail.to) {
-      out.push_back({tail.topic, tail.partition, markers.written_at_ms});
+      out.ranges.push_back({tail.topic, tail.partition, markers.written_at_ms});
       const auto settings = metadata::ResolveSettings(*stored, context.topic_defaults);
-      if (settings.compacts) out.back().delete_retention_ms = settings.delete_retention_ms;
+      if (settings.compacts) out.ranges.back().delete_retention_ms = settings.delete_retention_ms;
     } else if (!markers.ends_in_other) {
       // Retention may have deleted the range, which then proves nothing.
       KRONIKA_ASSIGN(auto starts, client::ListOffsets(local, tail.topic, client::kStartOfLog,

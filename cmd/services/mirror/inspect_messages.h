@@ -153,14 +153,33 @@ struct MarkerRange {
   }
 };
 
-// Asks which ranges of this cluster's logs hold only abort markers. Brokers before 0.5.0 lack this
-// route.
+// When a topic's mirror ended.
+struct SwitchTime {
+  Uuid topic = {};
+  std::int64_t at_ms = 0;
+  static void Fields(auto& io, auto& self) { io(self.topic, self.at_ms); }
+};
+
+// Its times go by this cluster's clock.
+struct MarkersResponse {
+  std::vector<MarkerRange> ranges = {};
+  std::vector<SwitchTime> switches = {};  // those that are known
+  std::int64_t now_ms = -1;               // -1: the metadata version stores no time of a switch
+  static void Fields(auto& io, auto& self) {
+    io(self.ranges, self.switches, self.now_ms);
+    io.IgnoreRest();
+  }
+};
+
+// Asks what a switch has left in this cluster: which ranges of its logs hold only abort markers,
+// and when the mirrors of a link ended. Brokers before 0.5.0 lack this route.
 struct MarkersRequest {
-  using Response = std::vector<MarkerRange>;
+  using Response = MarkersResponse;
   static constexpr std::string_view kPath = "/v1/mirror/inspect/markers";
   std::vector<broker::LateRecords> tails = {};
+  std::optional<Uuid> link = {};
   static void Fields(auto& io, auto& self) {
-    io(self.tails);
+    io(self.tails, self.link);
     io.IgnoreRest();
   }
 };

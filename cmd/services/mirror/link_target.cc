@@ -52,6 +52,11 @@ Result<metadata::ImagePtr> LinkTarget::Image() {
   return OnLoop<metadata::ImagePtr>([](broker::Broker& here, auto done) { done(here.Image()); });
 }
 
+Result<std::int64_t> LinkTarget::AgreedWallMs() {
+  return OnLoop<std::int64_t>(
+      [](broker::Broker& here, auto done) { done(here.groups().AgreedWallMs()); });
+}
+
 Result<broker::MirrorLinkReport> LinkTarget::Gather(const std::string& link) {
   const auto gather = [link](broker::Broker& here, auto done) {
     here.mirrors()->Gather(link, std::move(done));

@@ -30,6 +30,7 @@ class LinkTarget final : public control::Target {
   Result<std::vector<std::string>> Follow(
       const Uuid& link, const std::vector<broker::FollowedTopic>& topics) override;
   std::int64_t OffsetMetadataMax() const override { return offset_metadata_max_; }
+  Result<std::int64_t> AgreedWallMs() override;
   // The state of a planned switch that each broker has applied. Silent ones are missing.
   Result<std::map<BrokerId, metadata::SiteSwitch>> AskForSwitch();
 

@@ -2,6 +2,7 @@
 
 import shutil
 import sys
+import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
@@ -9,6 +10,7 @@ import backups
 import clients
 import members
 import results
+import stepped
 from cluster import Kronika, long_form
 from mirroring import SECONDS, Link, MirrorTest, admin_of, end_of, fill, parameter, produce
 from prometheus import needs_prometheus, start_prometheus
@@ -86,22 +88,58 @@ class SecondSite(MirrorTest):
         (note,) = [note for note in self.create_link("--dry-run")["notes"] if "tombstones_missed" in note]
         self.assertIn(f": {short}; raise that config at the source to at least 60000", note)
 
-    @long_form
-    def test_a_reversed_topic_stops_if_it_has_missed_a_tombstone(self):
-        def tombstone_is_gone():
-            produce(self.cluster, topic, ["other"])
-            return not any("deleted" in record for record in backups.records(self.cluster, topic))
+    def compacted_topic_with_a_key(self):
         topic = self.source_topic("users", "cleanup.policy=compact", "delete.retention.ms=3000", "segment.ms=500",
                                   "min.cleanable.dirty.ratio=0.01", "max.compaction.lag.ms=500")
         produce(self.source, topic, ["deleted"])
+        return topic
+
+    def fail_over_and_delete_the_key(self, topic):
+        def tombstone_is_gone():
+            produce(self.cluster, topic, ["other"])
+            return not any("deleted" in record for record in backups.records(self.cluster, topic))
         self.create_link()
         self.link.await_copy(self.source, topic)
         self.link("failover", "--yes")
         clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, "-K:", "-Z", stdin="deleted:\n")
         self.wait(tombstone_is_gone, "compaction has removed the key and its tombstone")
+
+    @long_form
+    def test_a_reversed_topic_stops_if_it_has_missed_a_tombstone(self):
+        topic = self.compacted_topic_with_a_key()
+        self.fail_over_and_delete_the_key(topic)
         self.reverse()
         self.wait(lambda: self.back.column(topic, "stopped") == ["tombstones_missed"], "the copy back stops")
         self.assertIn(topic, self.back.refusal("promote", "--quiet-ms=100"))
+
+    @long_form
+    def test_a_quiet_topic_continues_after_a_short_switch(self):
+        def first_update_is_gone():
+            produce(self.cluster, topic, ["busy"])
+            return not any("replaced" in record for record in backups.records(self.cluster, topic))
+        retention_seconds = 30
+        topic = self.source_topic("users", "cleanup.policy=compact", f"delete.retention.ms={retention_seconds * 1000}",
+                                  "segment.ms=500", "min.cleanable.dirty.ratio=0.01", "max.compaction.lag.ms=500")
+        produce(self.source, topic, ["quiet"])
+        time.sleep(retention_seconds)  # The age of that record is the subject.
+        self.create_link()
+        self.link.await_copy(self.source, topic)
+        self.link("failover", "--yes")
+        clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, "-K:", stdin="busy:replaced\n")
+        self.wait(first_update_is_gone, "compaction has removed a record that the old source lacks")
+        self.assertEqual([topic], self.reverse()["continued"])
+        end = end_of(self.cluster, topic)
+        self.wait(lambda: self.back.column(topic, "copied_end") == [end] or any(self.back.column(topic, "stopped")), "the copy ends")
+        self.assertEqual([None], self.back.column(topic, "stopped"))
+
+    @long_form
+    def test_an_abort_marker_from_long_after_a_failover_hides_no_missed_tombstone(self):
+        topic = self.compacted_topic_with_a_key()
+        producer = stepped.Producer([self.source.port(0)], topic).write(topic, "k", "open")
+        self.fail_over_and_delete_the_key(topic)
+        producer.end(commit=False).await_markers()
+        self.assertEqual([topic], self.reverse()["continued"])
+        self.wait(lambda: self.back.column(topic, "stopped") == ["tombstones_missed"], "the copy back stops")
 
     @long_form
     def test_reverse_refuses_an_open_transaction(self):

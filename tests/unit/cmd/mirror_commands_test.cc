@@ -232,14 +232,41 @@ TEST_F(MirrorReversal, ATailOfTheSameAbortMarkersContinues) {
   EXPECT_TRUE(FindPossibleMarkers(facts_).empty()) << "the copy has a record at offset 10";
   forward().topics[0].partitions[0].transactions = {{9, 4}};
   ASSERT_EQ(FindPossibleMarkers(facts_).size(), 1U);
-  facts_.current_markers[{"a.b", 0}] = {.written_at_ms = 0, .delete_retention_ms = 1000};
+  facts_.current_traces.markers[{"a.b", 0}] = {.written_at_ms = 0, .delete_retention_ms = 1000};
   EXPECT_EQ(Plan().kept.size(), 1U) << "it may be a commit marker";
-  facts_.old_markers[{"a.b", 0}] = {.written_at_ms = 101};
+  facts_.old_traces.markers[{"a.b", 0}] = {.written_at_ms = 101};
   EXPECT_EQ(Plan().kept.size(), 1U) << "it would hide missed tombstones";
-  facts_.old_markers[{"a.b", 0}] = {.written_at_ms = 100};
+  facts_.old_traces.markers[{"a.b", 0}] = {.written_at_ms = 100};
   EXPECT_EQ(Plan().begun.at(0).mirror.begins_at, std::vector<std::int64_t>{11});
   facts_.old_topics["a.b"].ends = {12};
   EXPECT_EQ(Plan().kept.size(), 1U);
+}
+
+TEST_F(MirrorReversal, TheSwitchIsDatedByItsAgeOnTheOldSourcesClock) {
+  const auto switched_at_ms = [this] { return Plan().begun.at(0).mirror.switched_at_ms; };
+  facts_.current_traces = {.switched_at_ms = {{kTopic, 900'000}}, .now_ms = 903'000};
+  EXPECT_EQ(switched_at_ms(), -1) << "the old source would not store it";
+  facts_.old_traces.now_ms = 50'000;
+  EXPECT_EQ(switched_at_ms(), 47'000);
+  facts_.current_traces.now_ms = 899'999;
+  EXPECT_EQ(switched_at_ms(), -1) << "the clock was set back";
+  facts_.current_traces = {.switched_at_ms = {{kOther, 900'000}}, .now_ms = 903'000};
+  EXPECT_EQ(switched_at_ms(), -1);
+}
+
+TEST_F(MirrorReversal, LateAbortMarkersContinueOnlyIfTheSwitchIsDated) {
+  facts_.old_topics["a.b"].ends = {11};
+  forward().topics[0].partitions[0].transactions = {{9, 4}};
+  facts_.current_traces = {.switched_at_ms = {{kTopic, 0}}, .now_ms = 9000};
+  facts_.current_traces.markers[{"a.b", 0}] = {.written_at_ms = 0, .delete_retention_ms = 1000};
+  facts_.old_traces.markers[{"a.b", 0}] = {.written_at_ms = 8000};
+  EXPECT_EQ(Plan().kept.size(), 1U);
+  facts_.old_traces.now_ms = 9500;
+  EXPECT_EQ(Plan().begun.at(0).mirror.switched_at_ms, 500);
+  facts_.current_traces.markers.clear();
+  EXPECT_EQ(Plan().continued, Texts{"a.b"}) << "compaction has removed that marker";
+  facts_.old_traces.markers.clear();
+  EXPECT_EQ(Plan().kept.size(), 1U) << "it may be a commit marker";
 }
 
 TEST_F(MirrorReversal, OnlyWhatTheLinkBackLeavesIsNamed) {

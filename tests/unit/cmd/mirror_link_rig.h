@@ -152,6 +152,7 @@ class MirrorLinkWork : public testing::Test, public Target {
     return Lines(topics.size());
   }
   std::int64_t OffsetMetadataMax() const override { return 4; }
+  Result<std::int64_t> AgreedWallMs() override { return client::WallMilliseconds(); }
 
   void SetState(MirrorState state, metadata::ConfigValues configs = {}) {
     metadata::Topic topic{.name = "t", .id = Uuid{{1}}, .configs = std::move(configs)};

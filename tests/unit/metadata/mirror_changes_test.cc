@@ -272,6 +272,23 @@ TEST_F(MirrorChanges, TheFloorOfAnEndedMirrorOutlastsItsTopicUntilTheNameIsMirro
   EXPECT_EQ(FindMirrorLink(image(), kLink)->ended_floors, Floors{});
 }
 
+// Safety rule M3.
+TEST_F(MirrorChanges, TheControllerDatesAnEndUnlessARecoveryMayHaveLostAnEarlierOne) {
+  const auto end = [this](const Uuid& topic, MirrorState state) {
+    ControllerView view = world_.View();
+    view.wall_ms = 7000;
+    Commit(ChangeMirrors(view, {MirrorEnded{kLink, state, {topic}, /*at_ms=*/9000}}).value());
+    return MirrorOf(topic).switched_at_ms;
+  };
+  ASSERT_EQ(Follow({AtSource("c")}), "");
+  EXPECT_EQ(end(kA, kPromoted), 7000);
+  EXPECT_EQ(end(kB, kFailedOver), 7000);
+  const auto recovered = std::make_shared<Image>(image());
+  recovered->epoch_floor = kFloor + 1;
+  world_.image = recovered;
+  EXPECT_EQ(end(TestUuid('c'), kFailedOver), -1);
+}
+
 TEST_F(MirrorChanges, AnEndStoresNothingThatEarlierReleasesLack) {
   world_ = World::Registered(3, kVersionOfMirrorComparisons - 1);
   world_.Must({NewLink(1)});

@@ -29,6 +29,8 @@ class Target {
       const Uuid& link, const std::vector<broker::FollowedTopic>& topics) = 0;
   // The value of offset.metadata.max.bytes.
   virtual std::int64_t OffsetMetadataMax() const = 0;
+  // The clock that most brokers agree on.
+  virtual Result<std::int64_t> AgreedWallMs() = 0;
 };
 
 struct Session {
