@@ -266,6 +266,35 @@ TEST_F(MirrorLinkWork, ARemovalStopsInTimeAndReturnsTheRest) {
   EXPECT_EQ(writes_.size(), 3U);
 }
 
+TEST_F(MirrorLinkWork, ManyRemovalsAreConfirmedInBatches) {
+  image_.format_version = metadata::kVersionOfMirrorComparisons;
+  int requests = 0;
+  source_.Serve<kafka::FindCoordinatorRequest>([&](const auto& in, auto& out) {
+    ++requests;
+    for (const auto& key : in.coordinator_keys)
+      out.coordinators.push_back({.key = std::string(key), .node_id = 1});
+  });
+  source_.Serve<kafka::OffsetFetchRequest>([&](const auto& in, auto& out) {
+    ++requests;
+    for (const auto& each : in.groups) {
+      auto& group = out.groups.emplace_back();
+      group.group_id = each.group_id;
+      if (each.group_id == "g7") group.error_code = KafkaError::kGroupAuthorizationFailed;
+      const std::int64_t offset = each.group_id == "g8" ? 5 : -1;
+      group.topics.push_back({.name = "t", .partitions = {{.committed_offset = offset}}});
+    }
+  });
+  GroupOffsets groups;
+  for (int i = 0; i < 100; ++i)
+    groups[{"g" + std::to_string(i), client::GroupKind::kConsumer}][{"t", 0}] = {.offset = 7};
+  Session session{link_, to_source_, to_local_, *this};
+  EXPECT_TRUE(RemoveCopiedOffsets(session, groups, client::Moment::max()).value().empty());
+  EXPECT_EQ(writes_.size(), 98U);
+  for (const char* kept : {"remove g7", "remove g8"})
+    EXPECT_EQ(std::ranges::count(writes_, kept), 0);
+  EXPECT_EQ(requests, 5) << "one lookup, two batches, and both again for the group with an error";
+}
+
 TEST_F(MirrorLinkWork, APromotionAnnouncesRemovalsAndSkipsGroupsThatAreKnownToBeLocal) {
   image_.format_version = metadata::kVersionOfMirrorComparisons;
   has_group_here_ = true;
@@ -285,6 +314,18 @@ TEST_F(MirrorLinkWork, LateRecordsNeedConsentWhenTheWholeLinkEnds) {
   ExpectRefusal("t-0 (offsets 10 to 11)");
   accept_loss_ = true;
   EXPECT_TRUE(Mentions(Promotion().notes, "t-0 (offsets 10 to 11)"));
+}
+
+TEST_F(MirrorLinkWork, APromotionReadsLateRecordsOnce) {
+  SetState(MirrorState::kPromoted);
+  link_.ended_topics = {"t"};
+  int reads = 0;
+  source_.Serve<kafka::ListOffsetsRequest>([&](const auto&, auto& out) {
+    ++reads;
+    out.topics.push_back({.name = "t", .partitions = {{.offset = 10}}});
+  });
+  EXPECT_EQ(Promotion().refusals, Lines{});
+  EXPECT_EQ(reads, 1);
 }
 
 TEST_F(MirrorLinkWork, AnUnreadableEndIsNoProofThatNothingIsLate) {

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <iterator>
 #include <map>
 
 #include "cmd/services/mirror/control/topic_relation.h"
@@ -105,17 +106,6 @@ void ComparePartitions(const broker::MirrorTopicReport& topic, std::span<const s
     } else if (at < ends.size() && each.copied_end < ends[at]) {
       add(DifferenceKind::kBehind);
     }
-  }
-}
-
-void CompareLogs(const Sides& sides, Differences& out) {
-  for (const broker::MirrorTopicReport& topic : sides.copy->topics) {
-    if (topic.mirror.state != metadata::MirrorState::kMirroring || !IsInScope(sides, topic.name))
-      continue;
-    std::span<const std::int64_t> ends;
-    if (sides.ends != nullptr && sides.ends->contains(topic.name))
-      ends = sides.ends->at(topic.name);
-    ComparePartitions(topic, ends, out);
   }
 }
 
@@ -275,10 +265,23 @@ Differences SortedByKind(Differences differences) {
   return differences;
 }
 
+Differences CompareLogs(const Sides& sides) {
+  Differences out;
+  for (const broker::MirrorTopicReport& topic : sides.copy->topics) {
+    if (topic.mirror.state != metadata::MirrorState::kMirroring || !IsInScope(sides, topic.name))
+      continue;
+    std::span<const std::int64_t> ends;
+    if (sides.ends != nullptr && sides.ends->contains(topic.name))
+      ends = sides.ends->at(topic.name);
+    ComparePartitions(topic, ends, out);
+  }
+  return out;
+}
+
 Result<Differences> Compare(const Sides& sides) {
   Differences out;
   KRONIKA_TRY(CompareTopics(sides, out));
-  if (sides.copy != nullptr) CompareLogs(sides, out);
+  if (sides.copy != nullptr) std::ranges::move(CompareLogs(sides), std::back_inserter(out));
   if (sides.late != nullptr) AddLateRecords(sides, out);
   if (sides.topic_configs != nullptr) CompareTopicConfigs(sides, out);
   if (sides.source_offsets != nullptr) CompareOffsets(sides, out);

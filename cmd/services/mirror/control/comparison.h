@@ -39,6 +39,9 @@ struct Sides {
 // kInvalidArgument: the link has an invalid filter.
 Result<Differences> Compare(const Sides& sides);
 
+// The part of it that needs `copy`, for a caller that waits for the copy to catch up.
+Differences CompareLogs(const Sides& sides);
+
 // Those of one kind keep their order.
 Differences SortedByKind(Differences differences);
 

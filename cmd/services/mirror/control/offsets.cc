@@ -7,6 +7,7 @@
 #include "base/text/name_list.h"
 #include "broker/model/mirrored_commit.h"
 #include "cmd/client/share_groups.h"
+#include "cmd/services/mirror/control/coordinator_batches.h"
 #include "cmd/services/mirror/control/topic_relation.h"
 #include "cmd/services/mirror/control/topics.h"
 #include "metadata/controller/mirror_changes.h"
@@ -55,15 +56,9 @@ void AddFetchedGroups(const kafka::OffsetFetchResponse& response, GroupOffsets& 
 }
 
 // Reads many consumer groups with each request. Those with any error are left out.
-GroupOffsets FetchInBatches(client::Cluster& cluster,
-                            const std::vector<client::ListedGroup>& groups) {
+GroupOffsets FetchInBatches(client::Cluster& cluster, const KeysByCoordinator& by_coordinator) {
   constexpr std::size_t kGroupsPerFetch = 50;
   constexpr kafka::VersionRange kManyGroupsVersions{8, 9};
-  std::map<std::int32_t, std::vector<std::string>> by_coordinator;
-  for (const client::ListedGroup& each : groups) {
-    if (each.kind() != client::GroupKind::kShare)
-      by_coordinator[each.coordinator].push_back(each.group);
-  }
   GroupOffsets out;
   for (const auto& each : by_coordinator) {
     const auto fetch = [&](const std::vector<std::string>& names) -> Status {
@@ -164,7 +159,12 @@ Result<ListedOffsets> ReadOffsetsOf(Session& session, client::Cluster& cluster) 
   std::vector<client::ListedGroup> groups;
   for (const client::ListedGroup& each : listed)
     selects(each.group) ? groups.push_back(each) : out.not_selected.push_back(each.group);
-  GroupOffsets fetched = FetchInBatches(cluster, groups);
+  KeysByCoordinator by_coordinator;
+  for (const client::ListedGroup& each : groups) {
+    if (each.kind() != client::GroupKind::kShare)
+      by_coordinator[each.coordinator].push_back(each.group);
+  }
+  GroupOffsets fetched = FetchInBatches(cluster, by_coordinator);
   const auto is_needed = [&](const client::TopicPartition& where) {
     return selects_topic(where.topic);
   };
@@ -193,14 +193,27 @@ Result<GroupOffsets> ConfirmMissingAtSource(client::Cluster& source, GroupOffset
   // Looking for a coordinator would create this topic.
   const auto offsets_topic = source.DescribeTopic(kOffsetsTopicName);
   const bool has_none = !offsets_topic && offsets_topic.error().code == ErrorCode::kNotFound;
+  std::vector<std::string> names;
+  for (auto at = left.begin(); !has_none && at != left.end() && names.size() < kGroupsPerBatch;
+       ++at)
+    names.push_back(at->first.first);
+  const GroupOffsets fetched =
+      FetchInBatches(source, FindCoordinators(source, names, client::CoordinatorOf::kGroup));
   GroupOffsets out;
-  while (!left.empty() && out.size() < kGroupsPerBatch && (out.empty() || client::Now() < until)) {
+  while (!left.empty() && out.size() < kGroupsPerBatch) {
+    const auto known = fetched.find(left.begin()->first);
+    if (known == fetched.end() && !out.empty() && client::Now() >= until) break;
     auto& [group, offsets] = *out.insert(left.extract(left.begin())).position;
     if (has_none) continue;
     client::Coordinator coordinator(source, group.first);
-    const auto theirs = client::FetchCommitted(coordinator, {}, source.RequestDeadline());
+    const auto theirs = known != fetched.end()
+                            ? Result<CommittedOffsets>(known->second)
+                            : client::FetchCommitted(coordinator, {}, source.RequestDeadline());
     if (theirs) {
-      std::erase_if(offsets, [&](const auto& each) { return theirs->contains(each.first); });
+      std::erase_if(offsets, [&](const auto& each) {
+        const auto found = theirs->find(each.first);
+        return found != theirs->end() && found->second.offset >= 0;
+      });
     } else if (client::IsDenied(theirs)) {
       offsets.clear();
     } else if (client::KafkaErrorOf(theirs.error()) != KafkaError::kGroupIdNotFound) {

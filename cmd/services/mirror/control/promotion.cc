@@ -41,7 +41,7 @@ class Preparation {
     std::vector<std::string> out;
     if (request_.dry_run && !ends_.empty()) out = NameBusyProducers(session_, ends_, whole_link());
     out.insert(out.begin(), session_.problems.begin(), session_.problems.end());
-    if (!caught_up_) out.insert(out.end(), early_losses_.begin(), early_losses_.end());
+    if (!settled_) out.insert(out.end(), early_losses_.begin(), early_losses_.end());
     return out;
   }
 
@@ -70,7 +70,6 @@ class Preparation {
                            std::unexpected(colliding.error()));
     }
     KRONIKA_TRY(AwaitQuiet(quiet_until));
-    KRONIKA_TRY(ReadLateRecords(rounds));
     KRONIKA_TRY(AwaitCopy());
     return MoveClients(rounds, out);
   }
@@ -132,10 +131,14 @@ class Preparation {
     }
   }
 
+  static Status CheckObstacles(const Differences& differences) {
+    const auto obstacles = DescribeDifferences(differences, Effect::kBlocks);
+    return obstacles.empty() ? Status() : Refuse(obstacles.front());
+  }
+
   static Result<Differences> CompareOrRefuse(const Sides& sides) {
     KRONIKA_ASSIGN(auto differences, Compare(sides));
-    const auto obstacles = DescribeDifferences(differences, Effect::kBlocks);
-    if (!obstacles.empty()) KRONIKA_TRY(Refuse(obstacles.front()));
+    KRONIKA_TRY(CheckObstacles(differences));
     return differences;
   }
 
@@ -145,7 +148,7 @@ class Preparation {
       KRONIKA_ASSIGN(source_, Describe());
       KRONIKA_ASSIGN(const auto image, session_.target.Image());
       KRONIKA_ASSIGN(const auto differences, CompareOrRefuse(SidesWith(*image)));
-      if (caught_up_) KRONIKA_TRY(CheckLosses(differences));
+      if (settled_) KRONIKA_TRY(CheckLosses(differences));
       Ends ends = ReadEnds(session_, source_, topics_);
       const Status known = CheckAllKnown(ends);
       if (known) return ends;
@@ -198,8 +201,7 @@ class Preparation {
                               fmt::join(losses, "; also, ")));
   }
 
-  // Stable offsets do not count here: the end aborts what is open. Losses are judged only at the
-  // end, so that one refusal has them all.
+  // Stable offsets do not count here: the end aborts what is open.
   Status AwaitCopy() {
     for (;;) {
       KRONIKA_ASSIGN(copy_, session_.target.Gather(session_.link.name));
@@ -207,10 +209,10 @@ class Preparation {
       Sides sides = SidesWith(*image);
       sides.copy = &copy_;
       sides.ends = &ends_;
-      KRONIKA_ASSIGN(const auto differences, CompareOrRefuse(sides));
+      const Differences differences = CompareLogs(sides);
+      KRONIKA_TRY(CheckObstacles(differences));
       const auto behind = DescribeDifferences(differences, Effect::kPending);
-      caught_up_ = behind.empty();
-      if (caught_up_) return CheckLosses(differences);
+      if (behind.empty()) return {};
       if (client::Now() >= deadline_)
         return Refuse(behind.front() + " in time; retry when `kronika mirror status` shows no lag");
       KRONIKA_TRY(Pause());
@@ -228,7 +230,7 @@ class Preparation {
   }
 
   // Removes the copies of offsets that the source has deleted, and notes every difference that will
-  // outlast the promotion.
+  // outlast the promotion. Losses are first judged here, so that one refusal has them all.
   Status SettleDifferences(Rounds& rounds, const ListedOffsets& offsets) {
     KRONIKA_TRY(ReadLateRecords(rounds));
     KRONIKA_ASSIGN(const auto image, session_.target.Image());
@@ -247,6 +249,7 @@ class Preparation {
       sides.local_offsets = session_.ValueOrProblem("compare group offsets", local);
     }
     KRONIKA_ASSIGN(auto differences, CompareOrRefuse(sides));
+    settled_ = true;
     KRONIKA_TRY(CheckLosses(differences));
     // The offsets are written next. A dry run has not copied the settings.
     std::erase_if(differences, [&](const Difference& each) {
@@ -378,7 +381,7 @@ class Preparation {
   broker::MirrorLinkReport copy_;
   std::vector<broker::LateRecords> late_;
   std::vector<std::string> early_losses_;
-  bool caught_up_ = false;
+  bool settled_ = false;
 };
 
 }  // namespace
