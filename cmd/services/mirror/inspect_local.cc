@@ -9,6 +9,25 @@
 namespace kronika::mirror::inspect {
 namespace {
 
+// Asks each leader once. A topic that this leaves incomplete is then read by itself, which waits for
+// an election and names an error.
+Result<control::Ends> ReadLocalEnds(client::Cluster& local, const std::vector<std::string>& names,
+                                    bool stable) {
+  const client::ClusterInfo info = local.Describe(names).value_or(client::ClusterInfo());
+  std::vector<const client::TopicInfo*> topics;
+  for (const client::TopicInfo& each : info.topics) topics.push_back(&each);
+  control::Ends out = control::ListEnds(local, topics, stable);
+  for (const std::string& name : names) {
+    std::vector<std::int64_t>& ends = out[name];
+    if (!ends.empty() && std::ranges::min(ends) >= 0) continue;
+    KRONIKA_ASSIGN(const auto offsets, client::ListOffsets(local, name, client::EndOfLog(stable),
+                                                           local.RequestDeadline()));
+    ends.clear();
+    for (const auto& [partition, end] : offsets) ends.push_back(end);
+  }
+  return out;
+}
+
 std::vector<SwitchTime> SwitchTimesOf(const metadata::Image& image, const Uuid& link) {
   std::vector<SwitchTime> out;
   for (const metadata::TopicPtr& topic : metadata::TopicsOfLink(image, link)) {
@@ -22,20 +41,17 @@ std::vector<SwitchTime> SwitchTimesOf(const metadata::Image& image, const Uuid& 
 
 Result<EndsRequest::Response> RunJob(const JobContext& context, const EndsRequest& request) {
   client::Cluster local(context.local);
+  std::vector<std::string> names = request.topics;
+  std::erase_if(names, [&](const std::string& name) { return !context.image->FindTopic(name); });
+  KRONIKA_ASSIGN(const auto ends, ReadLocalEnds(local, names, /*stable=*/false));
+  // Read second, so that new records do not look like an open transaction.
+  KRONIKA_ASSIGN(const auto stable, ReadLocalEnds(local, names, /*stable=*/true));
   std::vector<LocalTopic> out;
-  for (const std::string& name : request.topics) {
-    const metadata::TopicPtr topic = context.image->FindTopic(name);
-    if (!topic) continue;
-    KRONIKA_ASSIGN(const auto ends,
-                   client::ListOffsets(local, name, client::kEndOfLog, local.RequestDeadline()));
-    // Read second, so that new records do not look like an open transaction.
-    KRONIKA_ASSIGN(auto stable, client::ListOffsets(local, name, client::kStableEndOfLog,
-                                                    local.RequestDeadline()));
-    out.push_back({.name = name, .id = topic->id});
-    for (const auto& [partition, end] : ends) {
-      out.back().ends.push_back(end);
-      if (stable[partition] < end) out.back().open_transaction = true;
-    }
+  for (const std::string& name : names) {
+    out.push_back({.name = name, .id = context.image->FindTopic(name)->id, .ends = ends.at(name)});
+    const auto first_open =
+        std::ranges::mismatch(ends.at(name), stable.at(name), std::less_equal());
+    out.back().open_transaction = first_open.in1 != ends.at(name).end();
   }
   return out;
 }

@@ -31,17 +31,13 @@ const client::TopicInfo* FindOriginal(const client::ClusterInfo& source,
   return same ? found : nullptr;
 }
 
-Ends ReadEnds(Session& session, const client::ClusterInfo& source,
-              const std::vector<metadata::TopicPtr>& topics) {
+Ends ListEnds(client::Cluster& cluster, const std::vector<const client::TopicInfo*>& topics,
+              bool stable) {
   Ends out;
   std::map<std::int32_t, kafka::ListOffsetsRequest> by_leader;
-  for (const metadata::TopicPtr& topic : topics) {
-    const client::TopicInfo* original = FindOriginal(source, *topic);
-    if (original == nullptr) continue;
-    const std::size_t count =
-        std::max(original->partitions.size(), IsMirroring(*topic) ? topic->partitions.size() : 0);
-    out[topic->name].assign(count, -1);
-    for (const client::PartitionInfo& each : original->partitions) {
+  for (const client::TopicInfo* topic : topics) {
+    out[topic->name].assign(topic->partitions.size(), -1);
+    for (const client::PartitionInfo& each : topic->partitions) {
       auto& asked = by_leader[each.leader].topics;
       if (asked.empty() || asked.back().name != topic->name)
         asked.emplace_back().name = topic->name;
@@ -52,8 +48,9 @@ Ends ReadEnds(Session& session, const client::ClusterInfo& source,
   }
   for (auto& [leader, request] : by_leader) {
     request.replica_id = -1;
-    request.timeout_ms = client::PatienceOfBroker(session.source);
-    const auto response = session.source.CallAt(leader, request);
+    request.isolation_level = stable ? 1 : 0;
+    request.timeout_ms = client::PatienceOfBroker(cluster);
+    const auto response = cluster.CallAt(leader, request);
     if (!response) continue;
     for (const auto& topic : response->topics) {
       const auto ends = out.find(topic.name);
@@ -64,6 +61,22 @@ Ends ReadEnds(Session& session, const client::ClusterInfo& source,
           ends->second[at] = each.offset;
       }
     }
+  }
+  return out;
+}
+
+Ends ReadEnds(Session& session, const client::ClusterInfo& source,
+              const std::vector<metadata::TopicPtr>& topics) {
+  std::vector<const client::TopicInfo*> originals;
+  for (const metadata::TopicPtr& topic : topics) {
+    if (const client::TopicInfo* found = FindOriginal(source, *topic)) originals.push_back(found);
+  }
+  Ends out = ListEnds(session.source, originals, /*stable=*/false);
+  // The source may lack partitions that are being mirrored.
+  for (const metadata::TopicPtr& topic : topics) {
+    const auto ends = out.find(topic->name);
+    if (ends != out.end() && IsMirroring(*topic) && ends->second.size() < topic->partitions.size())
+      ends->second.resize(topic->partitions.size(), -1);
   }
   return out;
 }

@@ -19,6 +19,9 @@ const client::TopicInfo* FindOriginal(const client::ClusterInfo& source,
 
 // High watermarks by topic and partition; -1 where no leader has answered.
 using Ends = std::map<std::string, std::vector<std::int64_t>>;
+// With one request to each leader. `stable`: the last stable offsets instead.
+Ends ListEnds(client::Cluster& cluster, const std::vector<const client::TopicInfo*>& topics,
+              bool stable);
 // Topics without an original are left out.
 Ends ReadEnds(Session& session, const client::ClusterInfo& source,
               const std::vector<metadata::TopicPtr>& topics);
