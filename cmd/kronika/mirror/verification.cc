@@ -68,8 +68,9 @@ struct OtherFindings {
 
 Result<OtherFindings> CompareOthers(const Invocation& call, const metadata::MirrorLink& link) {
   using mirror::control::Effect;
-  KRONIKA_ASSIGN(auto response, call.admin.InspectIfKnown(inspect::CompareRequest{
-                                    .link = link, .topics = call.arguments.List("--topic")}));
+  const inspect::CompareRequest request{
+      .link = link, .topics = call.arguments.List("--topic"), .reads_producers = true};
+  KRONIKA_ASSIGN(auto response, call.admin.InspectIfKnown(request));
   if (!response) return OtherFindings{.notes = {"this broker's release compares only records"}};
   OtherFindings out{.differences = response->differences, .notes = std::move(response->problems)};
   // A new topic takes a moment to appear, like a new record.
@@ -82,7 +83,8 @@ Result<OtherFindings> CompareOthers(const Invocation& call, const metadata::Mirr
                     std::back_inserter(out.notes));
   for (const Effect effect : {Effect::kBlocks, Effect::kLoses})
     std::ranges::move(DescribeDifferences(others, effect), std::back_inserter(out.problems));
-  for (const Effect effect : {Effect::kPending, Effect::kStays, Effect::kLeftOut})
+  for (const Effect effect :
+       {Effect::kPending, Effect::kRestarts, Effect::kStays, Effect::kLeftOut})
     std::ranges::move(DescribeDifferences(others, effect), std::back_inserter(out.notes));
   return out;
 }

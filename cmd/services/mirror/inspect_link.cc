@@ -16,9 +16,10 @@ Result<CompareResponse> RunJob(const JobContext& context, const CompareRequest& 
   metadata::MirrorLink link = request.link;
   if (stored != nullptr) link.ended_floors = stored->ended_floors;
   control::Session session{link, source, local, *context.target};
-  KRONIKA_ASSIGN(auto differences,
-                 control::ReadAndCompare(session, {request.topics.begin(), request.topics.end()},
-                                         request.reverses));
+  const control::ComparisonScope scope{.only = {request.topics.begin(), request.topics.end()},
+                                       .reverses = request.reverses,
+                                       .reads_producers = request.reads_producers};
+  KRONIKA_ASSIGN(auto differences, control::ReadAndCompare(session, scope));
   if (request.reads_late_records) {
     KRONIKA_ASSIGN(const auto late, control::ReadAndCompareEnded(session));
     differences.insert(differences.end(), late.begin(), late.end());

@@ -60,8 +60,9 @@ struct CompareRequest {
   std::vector<std::string> topics = {};  // empty: all, and the link's settings
   bool reverses = false;
   bool reads_late_records = false;
+  bool reads_producers = false;  // to name those that a promotion would interrupt
   static void Fields(auto& io, auto& self) {
-    io(self.link, self.topics, self.reverses, self.reads_late_records);
+    io(self.link, self.topics, self.reverses, self.reads_late_records, self.reads_producers);
     io.IgnoreRest();
   }
 };

@@ -8,6 +8,7 @@ import backups
 import clients
 import members
 import results
+import stepped
 from cluster import Kronika, long_form
 from mirroring import NEEDS_ATTENTION, Link, MirrorTest, admin_of, end_of, produce, topics_of
 
@@ -146,6 +147,30 @@ class Promotion(DifferencesTest):
         self.assertIn(other, str(report["notes"]))
         self.assert_copied(named)
         self.assertIn(other, str(self.link("promote", QUICK)["notes"]))
+
+
+@long_form
+class Producers(DifferencesTest):
+    """Both clusters are new, so they give out the same producer ids."""
+
+    def test_verify_a_promotion_and_its_dry_run_name_the_same(self):
+        stepped.Producer([self.cluster.port(0)], "local")
+        topic = self.mirrored_topic()
+        busy = stepped.Producer([self.source.port(0)], "busy").write(topic, "k", "open")
+        own = stepped.Producer([self.cluster.port(0)], "busy")
+        self.assertNotEqual(own.identity, busy.identity)
+        self.link.await_copy(self.source, topic)
+        verified, planned = self.link("verify"), self.link("promote", QUICK, "--dry-run")
+        named = [(each["kind"], each["subject"]) for each in verified["other_differences"] if each["effect"] == "restarts"]
+        self.assertIn(busy.identity["producer_id"], planned["forgotten_producers"])
+        self.assertEqual([("open_transaction", "busy"), ("transactional_id_collides", "busy"),
+                          *(("producer_id_collides", str(number)) for number in planned["forgotten_producers"])], named)
+        notes = [note for note in verified["notes"] if note.endswith(": busy")]
+        self.assertEqual(2, len(notes))
+        self.assertEqual(notes, [note for note in planned["notes"] if note.endswith(": busy")])
+        promoted = self.link("promote", QUICK)
+        self.assertEqual(planned["forgotten_producers"], promoted["forgotten_producers"])
+        self.assertEqual(notes, [note for note in promoted["notes"] if note.endswith(": busy")])
 
 
 if __name__ == "__main__":

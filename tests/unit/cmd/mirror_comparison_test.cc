@@ -1,6 +1,8 @@
 // What a link does about the differences between two fake clusters (safety rules M5 and M10).
 #include "broker/rpc/payload_fields.h"
+#include "cmd/services/mirror/control/comparison_reads.h"
 #include "metadata/controller/mirror_changes.h"
+#include "proto/kafka/describe_producers.h"
 #include "tests/unit/cmd/mirror_link_rig.h"
 
 namespace kronika::mirror::control::link_test {
@@ -335,6 +337,81 @@ TEST_F(MirrorLinkWork, AnUnreadableEndIsNoProofThatNothingIsLate) {
   EXPECT_TRUE(Mentions(Promotion(/*dry_run=*/true, client::Now()).refusals, "late records in t-0"));
   accept_loss_ = true;
   EXPECT_EQ(Promotion().refusals, Lines{});
+}
+
+// The source's "x" has the producer id 9, and a transaction that is open in "t".
+class MirrorProducers : public MirrorLinkWork {
+ protected:
+  using enum DifferenceKind;
+
+  MirrorProducers() {
+    source_.Serve<kafka::DescribeProducersRequest>([](const auto&, auto& out) {
+      auto& active = out.topics.emplace_back().partitions.emplace_back().active_producers;
+      for (const std::int64_t id : {3, 9, 5000}) active.push_back({.producer_id = id});
+    });
+  }
+  Differences Restarts(std::set<std::string> only = {}) {
+    Session session{link_, to_source_, to_local_, *this};
+    auto out = ReadAndCompare(session, {.only = std::move(only), .reads_producers = true}).value();
+    EXPECT_EQ(session.problems, Lines{});
+    std::erase_if(out, [](const auto& each) { return EffectOf(each.kind) != Effect::kRestarts; });
+    return out;
+  }
+};
+
+TEST_F(MirrorProducers, AnOpenTransactionDiffersIfItWritesToAComparedTopic) {
+  EXPECT_EQ(Restarts(), (Differences{{kOpenTransaction, "x"}}));
+  EXPECT_EQ(Restarts({"t"}).size(), 1U);
+  EXPECT_EQ(Restarts({"other"}), Differences{});
+  source_.transaction = "CompleteCommit";
+  EXPECT_EQ(Restarts(), Differences{});
+}
+
+TEST_F(MirrorProducers, IdsThatBothClustersHaveDiffer) {
+  source_.transaction = "CompleteCommit";
+  UseProducerIds(1000, 8);
+  EXPECT_EQ(Restarts(), (Differences{{kTransactionalIdCollides, "x"},
+                                     {kProducerIdCollides, "3"},
+                                     {kProducerIdCollides, "9"}}));
+  UseProducerIds(1000, 9);
+  EXPECT_EQ(Restarts(), (Differences{{kProducerIdCollides, "3"}})) << "the same producer returns";
+  UseProducerIds(2, 1);
+  EXPECT_EQ(Restarts(), (Differences{{kTransactionalIdInUse, "x"}}));
+}
+
+TEST_F(MirrorProducers, APromotionAndItsDryRunsNameWhatTheComparisonFinds) {
+  UseProducerIds(1000, 8);
+  Lines lines = DescribeDifferences(Restarts(), Effect::kRestarts);
+  ASSERT_EQ(lines.size(), 3U);
+  source_.reads_until_write = 1;
+  EXPECT_EQ(Promotion(/*dry_run=*/true).notes, lines) << "of a refusal";
+  source_.end = 10;
+  for (const bool dry_run : {true, false}) {
+    const broker::PromotionResponse response = Promotion(dry_run);
+    EXPECT_TRUE(Mentions(response.notes, lines[0]) && Mentions(response.notes, lines[1]));
+    EXPECT_EQ(response.forgotten_producers, (std::vector<std::int64_t>{3, 9}));
+  }
+}
+
+TEST_F(MirrorProducers, OnlyTheCoordinatorKnowsWhetherAnIdInUseIsCopied) {
+  UseProducerIds(2, 1);
+  EXPECT_TRUE(Mentions(Promotion(/*dry_run=*/true).notes, "have another producer here"));
+  EXPECT_FALSE(Mentions(Promotion().notes, "another producer"));
+  local_.Serve<kafka::InitProducerIdRequest>(
+      [](const auto&, auto& out) { out.error_code = KafkaError::kProducerFenced; });
+  const broker::PromotionResponse response = Promotion();
+  EXPECT_TRUE(
+      Mentions(response.notes, "are not copied; restart their producers when they move: x"));
+  EXPECT_EQ(response.transactional_ids, 0);
+}
+
+TEST_F(MirrorProducers, ARoundListsNoTransactionalIds) {
+  int listings = 0;
+  source_.Serve<kafka::ListTransactionsRequest>([&](const auto&, auto&) { ++listings; });
+  Round();
+  EXPECT_EQ(listings, 0);
+  Restarts();
+  EXPECT_EQ(listings, 1);
 }
 
 TEST(MirrorPromotionRequest, ItKeepsItsEarlierLayoutUnlessItAcceptsLoss) {

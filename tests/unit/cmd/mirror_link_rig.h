@@ -164,6 +164,16 @@ class MirrorLinkWork : public testing::Test, public Target {
     image_.mirrored_topics.Set(topic.id, link_.id);
     copy_.ended = state != MirrorState::kMirroring;
   }
+  // This cluster has given out the producer ids below `next_id`, and "x" has `producer` here.
+  void UseProducerIds(std::int64_t next_id, std::int64_t producer) {
+    const metadata::Topic topic{.name = "__transaction_state", .id = Uuid{{7}}};
+    image_.topic_names.Set(topic.name, topic.id);
+    image_.topics.Set(topic.id, std::make_shared<metadata::Topic>(topic));
+    image_.next_producer_id = next_id;
+    local_.Serve<kafka::DescribeTransactionsRequest>([producer](const auto&, auto& out) {
+      out.transaction_states.push_back({.transactional_id = "x", .producer_id = producer});
+    });
+  }
   // What it has written.
   Lines Round() {
     writes_.clear();

@@ -107,14 +107,10 @@ TEST_F(MirrorLinkWork, APromotionMovesClientsFirstAndDropsOlderOffsets) {
 }
 
 TEST_F(MirrorLinkWork, APromotionSkipsProducerIdsOfThisCluster) {
-  image_.next_producer_id = 1000;
-  std::int64_t producer_here = 8;
-  local_.Serve<kafka::DescribeTransactionsRequest>([&](const auto&, auto& out) {
-    out.transaction_states.push_back({.transactional_id = "x", .producer_id = producer_here});
-  });
+  UseProducerIds(1000, 8);
   EXPECT_EQ(Promotion().forgotten_producers, std::vector<std::int64_t>{9});
   EXPECT_EQ(writes_, (Lines{"commit 7", "end"}));
-  producer_here = 9;
+  UseProducerIds(1000, 9);
   EXPECT_TRUE(Promotion().forgotten_producers.empty()) << "the same producer returns";
   EXPECT_EQ(writes_, (Lines{"commit 7", "adopt 9", "end"}));
 }

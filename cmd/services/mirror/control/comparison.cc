@@ -173,6 +173,33 @@ void CompareOffsets(const Sides& sides, Differences& out) {
     out.push_back({DifferenceKind::kGroupLeftOut, group});
 }
 
+bool IsOpen(const client::TransactionInfo& info) {
+  return info.state == "Ongoing" || info.state.starts_with("Prepare");
+}
+
+// A transaction that is open only in other topics goes on at the source.
+bool Moves(const Sides& sides, const client::TransactionInfo& info) {
+  return !IsOpen(info) || sides.only.empty() ||
+         std::ranges::any_of(info.partitions,
+                             [&](const auto& where) { return IsInScope(sides, where.topic); });
+}
+
+void CompareProducers(const Sides& sides, Differences& out) {
+  const ListedProducers& producers = *sides.producers;
+  for (const client::TransactionInfo& each : producers.transactions) {
+    if (!Moves(sides, each)) continue;
+    if (IsOpen(each)) out.push_back({DifferenceKind::kOpenTransaction, each.id});
+    const auto here = producers.here.find(each.id);
+    if (producers.Collides(each)) {
+      out.push_back({DifferenceKind::kTransactionalIdCollides, each.id});
+    } else if (here != producers.here.end() && here->second != each.producer.id) {
+      out.push_back({DifferenceKind::kTransactionalIdInUse, each.id});
+    }
+  }
+  for (const std::int64_t id : FindCollidingProducerIds(sides))
+    out.push_back({DifferenceKind::kProducerIdCollides, std::to_string(id)});
+}
+
 std::string AclText(const metadata::Acl& acl) {
   return fmt::format("{} {} {} on {} {}{}{}", NameOf(acl.permission), acl.principal,
                      NameOf(acl.operation), NameOf(acl.type), acl.name,
@@ -285,6 +312,7 @@ Result<Differences> Compare(const Sides& sides) {
   if (sides.late != nullptr) AddLateRecords(sides, out);
   if (sides.topic_configs != nullptr) CompareTopicConfigs(sides, out);
   if (sides.source_offsets != nullptr) CompareOffsets(sides, out);
+  if (sides.producers != nullptr) CompareProducers(sides, out);
   if (sides.settings != nullptr && sides.only.empty()) KRONIKA_TRY(CompareSettings(sides, out));
   return SortedByKind(std::move(out));
 }
@@ -297,6 +325,20 @@ GroupOffsets FindOffsetsOnlyHere(const Sides& sides) {
     for (const auto& [where, committed] : offsets) {
       if (OffsetIn(sides.source_offsets->groups, group, where) < 0 && IsPaired(sides, where.topic))
         out[group][where] = committed;
+    }
+  }
+  return out;
+}
+
+std::set<std::int64_t> FindCollidingProducerIds(const Sides& sides) {
+  std::set<std::int64_t> out = sides.producers->active;
+  for (const client::TransactionInfo& each : sides.producers->transactions) {
+    if (!Moves(sides, each)) continue;
+    if (sides.producers->Collides(each)) {
+      out.insert(each.producer.id);
+    } else {
+      // The partitions forget its sequences, which it does not need between two transactions.
+      out.erase(each.producer.id);
     }
   }
   return out;

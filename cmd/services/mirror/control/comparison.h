@@ -11,6 +11,7 @@
 
 #include "cmd/services/mirror/control/differences.h"
 #include "cmd/services/mirror/control/offsets.h"
+#include "cmd/services/mirror/control/producers.h"
 #include "cmd/services/mirror/control/settings.h"
 
 namespace kronika::mirror::control {
@@ -34,6 +35,7 @@ struct Sides {
   const ListedOffsets* source_offsets = nullptr;
   const ListedOffsets* local_offsets = nullptr;  // needs `source_offsets`
   std::int64_t offset_metadata_max = INT64_MAX;  // this cluster's offset.metadata.max.bytes
+  const ListedProducers* producers = nullptr;
 };
 
 // kInvalidArgument: the link has an invalid filter.
@@ -48,5 +50,8 @@ Differences SortedByKind(Differences differences);
 // The offsets here that the source lacks, in topics that it still has and that are being mirrored.
 // They include the -1 with which a link closes a group.
 GroupOffsets FindOffsetsOnlyHere(const Sides& sides);
+
+// The producer ids at the source that a promotion cannot keep. It needs `producers`.
+std::set<std::int64_t> FindCollidingProducerIds(const Sides& sides);
 
 }  // namespace kronika::mirror::control

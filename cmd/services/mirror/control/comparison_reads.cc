@@ -6,12 +6,13 @@
 
 namespace kronika::mirror::control {
 
-Result<Differences> ReadAndCompare(Session& session, const std::set<std::string>& only,
-                                   bool reverses) {
+Result<Differences> ReadAndCompare(Session& session, const ComparisonScope& scope) {
+  const std::set<std::string>& only = scope.only;
   const metadata::MirrorLink& link = session.link;
   KRONIKA_ASSIGN(const auto source, DescribeSource(session));
   KRONIKA_ASSIGN(const auto image, session.target.Image());
-  Sides sides{.link = link, .source = source, .image = *image, .only = only, .reverses = reverses};
+  Sides sides{
+      .link = link, .source = source, .image = *image, .only = only, .reverses = scope.reverses};
   if (link.state == metadata::LinkState::kEnded) return Compare(sides);
 
   broker::MirrorLinkReport copy;
@@ -31,6 +32,11 @@ Result<Differences> ReadAndCompare(Session& session, const std::set<std::string>
   const auto ours = ReadLocalOffsets(session);
   sides.local_offsets = session.ValueOrProblem("compare group offsets", ours);
   sides.offset_metadata_max = session.target.OffsetMetadataMax();
+  if (!scope.reads_producers) return Compare(sides);
+
+  auto producers = ReadTransactionalIds(session);
+  if (producers) producers->active = ReadActiveProducers(session, source, topics);
+  sides.producers = session.ValueOrProblem("compare producers", producers);
   return Compare(sides);
 }
 

@@ -5,10 +5,15 @@
 
 namespace kronika::mirror::control {
 
-// `only` and `reverses` are as in Sides. A link with a zero id does not exist yet. The source's end
+struct ComparisonScope {
+  std::set<std::string> only = {};  // as in Sides
+  bool reverses = false;            // likewise
+  bool reads_producers = false;
+};
+
+// A link with a zero id does not exist yet. The source's end
 // offsets are not compared. A part that cannot be read is a problem of the session, and is skipped.
-Result<Differences> ReadAndCompare(Session& session, const std::set<std::string>& only,
-                                   bool reverses);
+Result<Differences> ReadAndCompare(Session& session, const ComparisonScope& scope);
 
 // The late records of the link's topics whose mirror has ended.
 Result<Differences> ReadAndCompareEnded(Session& session);

@@ -53,6 +53,18 @@ constexpr auto kKindRows = std::to_array<KindRow>({
     {"behind", Effect::kPending, "the copy of {} has not caught up"},
     {"offsets_behind", Effect::kPending, "the latest offsets of {} are not copied"},
     {"setting_pending", Effect::kPending, "these settings differ from the source's: {}"},
+    {"open_transaction", Effect::kRestarts,
+     "these transactional ids have an open transaction, which the promotion aborts; most clients "
+     "then fail with a fatal error, so pause them between two transactions, or restart them: {}"},
+    {"transactional_id_collides", Effect::kRestarts,
+     "a promotion does not copy these transactional ids, since this cluster has given out their "
+     "producer ids too; restart their producers when they move: {}"},
+    {"transactional_id_in_use", Effect::kRestarts,
+     "these transactional ids have another producer here; a promotion does not copy those that "
+     "were used here since the link was created, and their producers must then restart: {}"},
+    {"producer_id_collides", Effect::kRestarts,
+     "this cluster has also assigned these producer ids, so restart their producers after a "
+     "promotion: {}"},
     {"created_after_end", Effect::kStays,
      "these topics exist only at the source, and the link has ended: {}"},
     {"topic_only_here", Effect::kStays, "these topics exist only in the mirroring cluster: {}"},
@@ -105,6 +117,8 @@ std::string_view NameOf(Effect effect) {
       return "loses";
     case Effect::kPending:
       return "pending";
+    case Effect::kRestarts:
+      return "restarts";
     case Effect::kStays:
       return "stays";
     case Effect::kLeftOut:

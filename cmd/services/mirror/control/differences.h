@@ -10,11 +10,12 @@
 namespace kronika::mirror::control {
 
 enum class Effect : std::uint8_t {
-  kBlocks,   // a promotion is refused
-  kLoses,    // a promotion is refused without --accept-loss
-  kPending,  // an active link removes the difference by itself
-  kStays,    // it is named, and remains after a promotion
-  kLeftOut,  // the link's settings ask for it
+  kBlocks,    // a promotion is refused
+  kLoses,     // a promotion is refused without --accept-loss
+  kPending,   // an active link removes the difference by itself
+  kRestarts,  // a producer may have to restart after a promotion
+  kStays,     // it is named, and remains after a promotion
+  kLeftOut,   // the link's settings ask for it
 };
 
 // In the order in which they are reported.
@@ -33,6 +34,10 @@ enum class DifferenceKind : std::uint8_t {
   kBehind,
   kOffsetsBehind,
   kSettingPending,
+  kOpenTransaction,
+  kTransactionalIdCollides,
+  kTransactionalIdInUse,
+  kProducerIdCollides,
   kCreatedAfterEnd,
   kTopicOnlyHere,
   kOffsetsOnlyHere,
@@ -49,7 +54,7 @@ enum class DifferenceKind : std::uint8_t {
 
 struct Difference {
   DifferenceKind kind = DifferenceKind::kTopicGone;
-  std::string subject = {};  // a topic, partition, group, ACL or quota, as users read it
+  std::string subject = {};  // a topic, partition, group, id, ACL or quota, as users read it
   bool operator==(const Difference&) const = default;
   static void Fields(auto& io, auto& self) { io(self.kind, self.subject); }
 };

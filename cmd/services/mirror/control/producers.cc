@@ -3,16 +3,15 @@
 
 #include "base/text/name_list.h"
 #include "broker/coordinator/transaction/records.h"
+#include "cmd/services/mirror/control/coordinator_batches.h"
+#include "proto/kafka/constants.h"
 #include "proto/kafka/describe_producers.h"
+#include "proto/kafka/describe_transactions.h"
 #include "proto/kafka/init_producer_id.h"
 
 namespace kronika::mirror::control {
 
 namespace {
-
-constexpr const char* kFencedNote =
-    "these transactional ids have an open transaction, which the promotion aborts; most clients "
-    "then fail with a fatal error, so pause them between two transactions, or restart them: ";
 
 bool IsAmong(const std::vector<metadata::ProducerIdRange>& ranges, std::int64_t id) {
   return std::ranges::any_of(ranges, [&](const auto& range) { return range.Contains(id); });
@@ -48,119 +47,57 @@ Result<bool> Adopt(client::Cluster& local, const client::TransactionInfo& info) 
   return std::unexpected(client::FromKafka(error, coordinator.Describe()));
 }
 
-// Whether the producer id belongs to the same transactional id here, as after a switch there and
-// back. It then collides with no other producer.
-Result<bool> HasSameProducerId(client::Cluster& local, const client::TransactionInfo& info) {
-  client::Coordinator coordinator(local, info.id, client::CoordinatorOf::kTransactionalId);
-  const auto here = client::DescribeTransaction(coordinator, local.RequestDeadline());
-  if (here) return here->producer.id == info.producer.id;
-  if (here.error().code == ErrorCode::kNotFound) return false;
-  return std::unexpected(here.error());
-}
+using ProducersOfIds = std::map<std::string, std::int64_t>;
 
-enum class Adoption : std::uint8_t { kCopied, kInUse, kColliding };
-
-Result<Adoption> AdoptUnlessColliding(client::Cluster& local, const client::TransactionInfo& info,
-                                      const std::vector<metadata::ProducerIdRange>& own,
-                                      bool dry_run) {
-  if (IsAmong(own, info.producer.id)) {
-    KRONIKA_ASSIGN(const bool returns, HasSameProducerId(local, info));
-    if (!returns) return Adoption::kColliding;
-  }
-  if (dry_run) return Adoption::kCopied;
-  KRONIKA_ASSIGN(const bool copied, Adopt(local, info));
-  return copied ? Adoption::kCopied : Adoption::kInUse;
-}
-
-}  // namespace
-
-Result<SourceTransactions> ReadTransactionalIds(Session& session, const Ends& ends,
-                                                bool whole_link) {
-  auto listed = client::ListTransactions(session.source, {});
-  SourceTransactions out;
-  if (!listed && listed.error().code == ErrorCode::kUnsupported) {
-    session.notes.emplace_back(
-        "the source cannot list transactional ids; restart transactional producers");
-    return out;
-  }
-  if (!listed) return listed;
-  for (client::TransactionInfo& each : *listed) {
-    // With only its offsets left to mark, a transaction may still belong to these topics.
-    const auto is_promoted = [&](const auto& where) { return ends.contains(where.topic); };
-    const auto is_internal = [](const auto& where) { return where.topic.starts_with("__"); };
-    const bool affected = std::ranges::any_of(each.partitions, is_promoted);
-    const bool ending = each.state.starts_with("Prepare");
-    if (ending && (affected || std::ranges::all_of(each.partitions, is_internal))) {
-      return Fail(
-          ErrorCode::kBusy,
-          fmt::format("transaction {} is in state {} at the source; retry when it has completed",
-                      each.id, each.state));
-    }
-    const bool stays = ending || (each.state == "Ongoing" && !affected && !whole_link);
-    if (!stays && each.producer.id >= 0 && each.producer.epoch >= 0) out.push_back(std::move(each));
+// Asks about many ids with each request. -1: the id is unknown. Those with an error are left out.
+ProducersOfIds DescribeInBatches(client::Cluster& cluster, const std::vector<std::string>& ids) {
+  constexpr std::size_t kIdsPerRequest = 500;
+  ProducersOfIds out;
+  for (const auto& at : FindCoordinators(cluster, ids, client::CoordinatorOf::kTransactionalId)) {
+    const auto describe = [&](const std::vector<std::string>& chunk) -> Status {
+      kafka::DescribeTransactionsRequest request;
+      request.transactional_ids.assign(chunk.begin(), chunk.end());
+      KRONIKA_ASSIGN(const auto response, cluster.CallAt(at.first, request));
+      for (const auto& each : response.transaction_states) {
+        if (each.error_code == kafka::KafkaError::kNone) {
+          out[each.transactional_id] = each.producer_id;
+        } else if (each.error_code == kafka::KafkaError::kTransactionalIdNotFound) {
+          out[each.transactional_id] = -1;
+        }
+      }
+      return {};
+    };
+    IgnoreError(InChunks(at.second, kIdsPerRequest, describe),
+                "the caller asks for each missing id");
   }
   return out;
 }
 
-Status AdoptTransactionalIds(Session& session, const SourceTransactions& ids, bool dry_run,
-                             broker::PromotionResponse& out) {
-  KRONIKA_ASSIGN(const auto image, session.target.Image());
-  const auto own = OwnProducerIdsBelow(*image, session.shared_producer_ids_end);
-  std::map<std::string, std::vector<std::string>> by_note;
-  std::vector<Result<Adoption>> results(ids.size(), Adoption::kCopied);
-  WriteConcurrently(session.local, ids.size(), [&](client::Cluster& local, std::size_t at) {
-    results[at] = AdoptUnlessColliding(local, ids[at], own, dry_run);
-    return results[at].has_value();
-  });
-  std::set<std::int64_t> copied;
-  for (std::size_t at = 0; at < ids.size(); ++at) {
-    const client::TransactionInfo& each = ids[at];
-    KRONIKA_ASSIGN(const Adoption adoption, results[at]);
-    if (adoption == Adoption::kColliding) {
-      out.forgotten_producers.push_back(each.producer.id);
-      by_note
-          ["restart the producers of these transactional ids, since this cluster has given out "
-           "their producer ids too: "]
-              .push_back(each.id);
-      continue;
-    }
-    if (adoption == Adoption::kInUse) {
-      by_note
-          ["these transactional ids are in use here, or were fenced by an earlier promotion, "
-           "and are not copied; restart their producers when they move: "]
-              .push_back(each.id);
-      continue;
-    }
-    ++out.transactional_ids;
-    copied.insert(each.producer.id);
-    if (each.state == "Ongoing") by_note[kFencedNote].push_back(each.id);
-  }
-  // The partitions forget their sequences, which no producer needs between two transactions.
-  std::erase_if(out.forgotten_producers, [&](std::int64_t id) { return copied.contains(id); });
-  for (const auto& [note, names] : by_note) session.notes.push_back(note + FirstNames(names));
-  return {};
-}
-
-std::vector<std::string> NameBusyProducers(Session& session, const Ends& ends, bool whole_link) {
-  const auto open =
-      client::ListTransactions(session.source, {"Ongoing", "PrepareCommit", "PrepareAbort"});
-  if (!open) return {"cannot list the source's open transactions: " + open.error().Describe()};
-  const auto is_promoted = [&](const auto& where) { return ends.contains(where.topic); };
+// A listing would miss the ids of a partition that is between two leaders, so each is named.
+Result<ProducersOfIds> ReadLocalProducers(client::Cluster& local, const SourceTransactions& ids) {
   std::vector<std::string> names;
-  for (const client::TransactionInfo& each : *open) {
-    if (whole_link || std::ranges::any_of(each.partitions, is_promoted)) names.push_back(each.id);
+  for (const client::TransactionInfo& each : ids) names.push_back(each.id);
+  ProducersOfIds out = DescribeInBatches(local, names);
+  for (const std::string& name : names) {
+    if (out.contains(name)) continue;
+    client::Coordinator coordinator(local, name, client::CoordinatorOf::kTransactionalId);
+    const auto here = client::DescribeTransaction(coordinator, local.RequestDeadline());
+    if (here) {
+      out[name] = here->producer.id;
+    } else if (here.error().code != ErrorCode::kNotFound) {
+      return std::unexpected(here.error());
+    }
   }
-  if (names.empty()) return {};
-  return {kFencedNote + FirstNames(names)};
+  std::erase_if(out, [](const auto& each) { return each.second < 0; });
+  return out;
 }
 
-Result<std::set<std::int64_t>> FindCollidingProducers(
-    Session& session, const client::ClusterInfo& source,
-    const std::vector<metadata::TopicPtr>& topics) {
+Status AddActiveProducers(Session& session, const client::ClusterInfo& source,
+                          const std::vector<metadata::TopicPtr>& topics,
+                          std::set<std::int64_t>& out) {
   KRONIKA_ASSIGN(const auto image, session.target.Image());
   const auto own = OwnProducerIdsBelow(*image, session.shared_producer_ids_end);
-  std::set<std::int64_t> out;
-  if (own.empty()) return out;
+  if (own.empty()) return {};
   std::map<std::int32_t, kafka::DescribeProducersRequest> by_leader;
   for (const metadata::TopicPtr& topic : topics) {
     const client::TopicInfo* original = FindOriginal(source, *topic);
@@ -183,7 +120,87 @@ Result<std::set<std::int64_t>> FindCollidingProducers(
       }
     }
   }
+  return {};
+}
+
+}  // namespace
+
+bool ListedProducers::Collides(const client::TransactionInfo& info) const {
+  const auto known = here.find(info.id);
+  return IsAmong(own, info.producer.id) &&
+         (known == here.end() || known->second != info.producer.id);
+}
+
+Result<ListedProducers> ReadTransactionalIds(Session& session) {
+  KRONIKA_ASSIGN(const auto image, session.target.Image());
+  ListedProducers out{.own = OwnProducerIdsBelow(*image, session.shared_producer_ids_end)};
+  auto listed = client::ListTransactions(session.source, {});
+  if (!listed && listed.error().code == ErrorCode::kUnsupported) {
+    session.notes.emplace_back(
+        "the source cannot list transactional ids; restart transactional producers");
+    return out;
+  }
+  KRONIKA_ASSIGN(out.transactions, std::move(listed));
+  std::erase_if(out.transactions,
+                [](const auto& each) { return each.producer.id < 0 || each.producer.epoch < 0; });
+  // Looking for a coordinator would create this topic.
+  if (image->FindTopic(kafka::kTransactionTopic)) {
+    KRONIKA_ASSIGN(out.here, ReadLocalProducers(session.local, out.transactions));
+  }
   return out;
+}
+
+std::set<std::int64_t> ReadActiveProducers(Session& session, const client::ClusterInfo& source,
+                                           const std::vector<metadata::TopicPtr>& topics) {
+  std::set<std::int64_t> out;
+  session.NoteFailure("list the producers that are forgotten",
+                      AddActiveProducers(session, source, topics, out));
+  return out;
+}
+
+Result<SourceTransactions> SelectMovingIds(const ListedProducers& producers, const Ends& ends,
+                                           bool whole_link) {
+  SourceTransactions out;
+  for (const client::TransactionInfo& each : producers.transactions) {
+    // With only its offsets left to mark, a transaction may still belong to these topics.
+    const auto is_promoted = [&](const auto& where) { return ends.contains(where.topic); };
+    const auto is_internal = [](const auto& where) { return where.topic.starts_with("__"); };
+    const bool affected = std::ranges::any_of(each.partitions, is_promoted);
+    const bool ending = each.state.starts_with("Prepare");
+    if (ending && (affected || std::ranges::all_of(each.partitions, is_internal))) {
+      return Fail(
+          ErrorCode::kBusy,
+          fmt::format("transaction {} is in state {} at the source; retry when it has completed",
+                      each.id, each.state));
+    }
+    const bool stays = ending || (each.state == "Ongoing" && !affected && !whole_link);
+    if (!stays) out.push_back(each);
+  }
+  return out;
+}
+
+Status AdoptTransactionalIds(Session& session, const ListedProducers& producers,
+                             SourceTransactions ids, bool dry_run, broker::PromotionResponse& out) {
+  std::erase_if(ids, [&](const auto& each) { return producers.Collides(each); });
+  std::vector<Result<bool>> results(ids.size(), true);
+  if (!dry_run) {
+    WriteConcurrently(session.local, ids.size(), [&](client::Cluster& local, std::size_t at) {
+      results[at] = Adopt(local, ids[at]);
+      return results[at].has_value();
+    });
+  }
+  std::vector<std::string> refused;
+  for (std::size_t at = 0; at < ids.size(); ++at) {
+    KRONIKA_ASSIGN(const bool copied, results[at]);
+    if (!copied) refused.push_back(ids[at].id);
+  }
+  out.transactional_ids += std::ssize(ids) - std::ssize(refused);
+  if (refused.empty()) return {};
+  session.notes.push_back(
+      "these transactional ids are in use here, or were fenced by an earlier promotion, and are "
+      "not copied; restart their producers when they move: " +
+      FirstNames(refused));
+  return {};
 }
 
 }  // namespace kronika::mirror::control

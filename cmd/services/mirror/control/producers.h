@@ -1,6 +1,9 @@
-// What a promotion does for producers that keep running: it gives each transactional id the
-// producer id and epoch that it has at the source (safety rule M4).
+// Reads the producers of both clusters for the comparison (comparison.h), and lets those that keep
+// running move: each transactional id gets the producer id and epoch that it has at the source
+// (safety rule M4).
 #pragma once
+
+#include <set>
 
 #include "broker/mirror/promotion.h"
 #include "cmd/client/transactions.h"
@@ -10,21 +13,32 @@ namespace kronika::mirror::control {
 
 using SourceTransactions = std::vector<client::TransactionInfo>;
 
+struct ListedProducers {
+  SourceTransactions transactions = {};  // all of the source's that have a producer
+  // For those of them that this cluster knows too: the producer id that they have here.
+  std::map<std::string, std::int64_t> here = {};
+  std::vector<metadata::ProducerIdRange> own = {};  // that both clusters may have given out
+  std::set<std::int64_t> active = {};               // those among `own` that the source's logs know
+
+  // Whether its producer id may be another producer's here. It is not if it belongs to the same
+  // transactional id, as after a switch there and back.
+  bool Collides(const client::TransactionInfo& info) const;
+};
+
+// All but `active`. This reads every transactional id of the source, so rounds do not call it.
+Result<ListedProducers> ReadTransactionalIds(Session& session);
+// For `active`, in the originals of `topics`. A failure is a problem of the session.
+std::set<std::int64_t> ReadActiveProducers(Session& session, const client::ClusterInfo& source,
+                                           const std::vector<metadata::TopicPtr>& topics);
+
 // The ids to copy when the topics of `ends` are promoted. Unless the whole link is, a transaction
 // that is open only in other topics goes on at the source. kBusy: markers are still being written.
-Result<SourceTransactions> ReadTransactionalIds(Session& session, const Ends& ends,
-                                                bool whole_link);
+Result<SourceTransactions> SelectMovingIds(const ListedProducers& producers, const Ends& ends,
+                                           bool whole_link);
 
-// Counts them in `out`, and names those that are fenced or skipped in the session's notes.
-Status AdoptTransactionalIds(Session& session, const SourceTransactions& ids, bool dry_run,
-                             broker::PromotionResponse& out);
-
-// Notes for a dry run that is refused, for example because the producers are still running.
-std::vector<std::string> NameBusyProducers(Session& session, const Ends& ends, bool whole_link);
-
-// The producers of `topics` at the source whose ids this cluster may have given out too.
-Result<std::set<std::int64_t>> FindCollidingProducers(
-    Session& session, const client::ClusterInfo& source,
-    const std::vector<metadata::TopicPtr>& topics);
+// Skips the ids that collide, and counts the copied ones in `out`. The session's notes name those
+// that a coordinator refuses.
+Status AdoptTransactionalIds(Session& session, const ListedProducers& producers,
+                             SourceTransactions ids, bool dry_run, broker::PromotionResponse& out);
 
 }  // namespace kronika::mirror::control

@@ -3,7 +3,6 @@
 
 #include "base/plural.h"
 #include "base/text/name_list.h"
-#include "cmd/services/mirror/control/producers.h"
 #include "cmd/services/mirror/control/topics.h"
 
 namespace kronika::mirror::control {
@@ -37,9 +36,14 @@ class Preparation {
     return whole_link() ? session_.link.state != metadata::LinkState::kEnded : !topics_.empty();
   }
 
-  std::vector<std::string> NotesOfRefusal() const {
+  // A dry run is usually refused while the producers still run, and that is when they matter.
+  std::vector<std::string> NotesOfRefusal() {
     std::vector<std::string> out;
-    if (request_.dry_run && !ends_.empty()) out = NameBusyProducers(session_, ends_, whole_link());
+    if (request_.dry_run && !ends_.empty()) {
+      const auto differences = CompareProducers();
+      if (session_.ValueOrProblem("compare producers", differences) != nullptr)
+        out = DescribeDifferences(*differences, Effect::kRestarts);
+    }
     out.insert(out.begin(), session_.problems.begin(), session_.problems.end());
     if (!settled_) out.insert(out.end(), early_losses_.begin(), early_losses_.end());
     return out;
@@ -63,12 +67,7 @@ class Preparation {
       session_.NoteFailure("copy topic configs", CopyTopicConfigs(session_, source, topics_));
       CopySettings(session_, settings_, rounds.group_configs());
     }
-    if (const auto colliding = FindCollidingProducers(session_, source, topics_)) {
-      out.forgotten_producers.assign(colliding->begin(), colliding->end());
-    } else {
-      session_.NoteFailure("list the producers that are forgotten",
-                           std::unexpected(colliding.error()));
-    }
+    producers_.active = ReadActiveProducers(session_, source, topics_);
     KRONIKA_TRY(AwaitQuiet(quiet_until));
     KRONIKA_TRY(AwaitCopy());
     return MoveClients(rounds, out);
@@ -112,6 +111,22 @@ class Preparation {
             .image = image,
             .only = {request_.topics.begin(), request_.topics.end()},
             .late = &late_};
+  }
+
+  // `active` stays: it was read during the quiet time.
+  Status ReadProducers() {
+    KRONIKA_ASSIGN(auto read, ReadTransactionalIds(session_));
+    read.active = std::move(producers_.active);
+    producers_ = std::move(read);
+    return {};
+  }
+
+  Result<Differences> CompareProducers() {
+    KRONIKA_TRY(ReadProducers());
+    KRONIKA_ASSIGN(const auto image, session_.target.Image());
+    Sides sides = SidesWith(*image);
+    sides.producers = &producers_;
+    return Compare(sides);
   }
 
   // Only the end of the whole link concerns the topics whose mirror has ended before.
@@ -229,14 +244,24 @@ class Preparation {
         NamesOf(*left));
   }
 
+  bool IsNoted(DifferenceKind kind) const {
+    using enum DifferenceKind;
+    if (kind == kProducerIdCollides) return false;  // the response has a field for these
+    if (kind == kTransactionalIdInUse) return request_.dry_run;  // else the coordinators decide
+    if (kind == kSettingPending) return !request_.dry_run;  // a dry run has not copied the settings
+    return EffectOf(kind) != Effect::kPending;              // the offsets are written next
+  }
+
   // Removes the copies of offsets that the source has deleted, and notes every difference that will
   // outlast the promotion. Losses are first judged here, so that one refusal has them all.
-  Status SettleDifferences(Rounds& rounds, const ListedOffsets& offsets) {
+  Status SettleDifferences(Rounds& rounds, const ListedOffsets& offsets,
+                           broker::PromotionResponse& out) {
     KRONIKA_TRY(ReadLateRecords(rounds));
     KRONIKA_ASSIGN(const auto image, session_.target.Image());
     Sides sides = SidesWith(*image);
     sides.copy = &copy_;
     sides.settings = &settings_;
+    sides.producers = &producers_;
     sides.source_offsets = &offsets;
     sides.offset_metadata_max = session_.target.OffsetMetadataMax();
     auto local = ReadLocalOffsets(session_);
@@ -251,12 +276,11 @@ class Preparation {
     KRONIKA_ASSIGN(auto differences, CompareOrRefuse(sides));
     settled_ = true;
     KRONIKA_TRY(CheckLosses(differences));
-    // The offsets are written next. A dry run has not copied the settings.
-    std::erase_if(differences, [&](const Difference& each) {
-      return EffectOf(each.kind) == Effect::kPending &&
-             (request_.dry_run || each.kind != DifferenceKind::kSettingPending);
-    });
-    for (const Effect effect : {Effect::kLoses, Effect::kPending, Effect::kStays, Effect::kLeftOut})
+    const std::set<std::int64_t> forgotten = FindCollidingProducerIds(sides);
+    out.forgotten_producers.assign(forgotten.begin(), forgotten.end());
+    std::erase_if(differences, [&](const Difference& each) { return !IsNoted(each.kind); });
+    for (const Effect effect :
+         {Effect::kLoses, Effect::kPending, Effect::kRestarts, Effect::kStays, Effect::kLeftOut})
       std::ranges::move(DescribeDifferences(differences, effect),
                         std::back_inserter(session_.notes));
     if (request_.dry_run && !stale.empty())
@@ -269,7 +293,8 @@ class Preparation {
 
   Status MoveClients(Rounds& rounds, broker::PromotionResponse& out) {
     // In this order, the offsets include those of every transaction that is listed as committed.
-    KRONIKA_ASSIGN(auto ids, ReadTransactionalIds(session_, ends_, whole_link()));
+    KRONIKA_TRY(ReadProducers());
+    KRONIKA_ASSIGN(auto ids, SelectMovingIds(producers_, ends_, whole_link()));
     const auto is_open = [](const auto& each) { return each.state == "Ongoing"; };
     SourceTransactions open;
     std::ranges::copy_if(ids, std::back_inserter(open), is_open);
@@ -280,7 +305,7 @@ class Preparation {
       return Refuse(
           "some groups would lose their offsets; allow the link to DESCRIBE them at the source");
     KRONIKA_TRY(CheckEndsUnchanged());
-    KRONIKA_TRY(SettleDifferences(rounds, offsets));
+    KRONIKA_TRY(SettleDifferences(rounds, offsets, out));
     GroupOffsets& groups = offsets.groups;
     KRONIKA_TRY(NoteWaitingGroups(groups));
     KeepOffsetsOf(ends_, groups);
@@ -293,10 +318,10 @@ class Preparation {
     }
     if (request_.is_switch && out.groups < std::ssize(groups))
       return Refuse("some groups have members or another type here, and would lose their offsets");
-    KRONIKA_TRY(AdoptTransactionalIds(session_, ids, request_.dry_run, out));
+    KRONIKA_TRY(AdoptTransactionalIds(session_, producers_, std::move(ids), request_.dry_run, out));
     KRONIKA_TRY(CheckStillWanted());
     // This fences their producers, so it comes as late as it can.
-    KRONIKA_TRY(AdoptTransactionalIds(session_, open, request_.dry_run, out));
+    KRONIKA_TRY(AdoptTransactionalIds(session_, producers_, open, request_.dry_run, out));
     if (!open.empty()) KRONIKA_TRY(CheckStillWanted());
     NoteRepeats(groups);
     return {};
@@ -378,6 +403,7 @@ class Preparation {
   Ends ends_;
   client::ClusterInfo source_;
   SourceSettings settings_;
+  ListedProducers producers_;
   broker::MirrorLinkReport copy_;
   std::vector<broker::LateRecords> late_;
   std::vector<std::string> early_losses_;
@@ -407,9 +433,6 @@ Result<broker::PromotionResponse> Promote(Session& session, Rounds& rounds,
   }
   if (preparation.has_work() && !request.dry_run)
     KRONIKA_TRY(session.target.Change(caller, {ended}));
-  const std::set<std::int64_t> forgotten(out.forgotten_producers.begin(),
-                                         out.forgotten_producers.end());
-  out.forgotten_producers.assign(forgotten.begin(), forgotten.end());
   out.notes = session.problems;
   out.notes.insert(out.notes.end(), session.notes.begin(), session.notes.end());
   return out;
