@@ -72,6 +72,26 @@ class Reversal(DifferencesTest):
         self.assertEqual([], self.back("verify")["differences"])
 
     @long_form
+    def test_the_abort_marker_of_an_empty_transaction_is_harmless_only_before_the_promotion(self):
+        def abort(topic):
+            producers[topic].end(commit=False).await_markers()
+        early, late = self.source_topic("early", records=10), self.mirrored_topic()
+        producers = {topic: stepped.FirstVersionProducer([self.source.port(0)], topic) for topic in (early, late)}
+        for topic, producer in producers.items():
+            producer.add(topic)
+        self.assertIn(f"restart them: {early}, {late}", str(self.link("promote", QUICK, "--dry-run")["notes"]))
+        abort(early)
+        self.link("promote", QUICK)
+        abort(late)
+        for topic in (early, late):
+            produce(self.cluster, topic, ["at-the-offset-of-the-late-marker"])
+        report = self.reverse()
+        self.assertEqual(([early], [late]), (report["continued"], [each["topic"] for each in report["copied_anew"]]))
+        self.back.await_copy(self.cluster, early, late)
+        for topic in (early, late):
+            self.assert_same_records(topic)
+
+    @long_form
     def test_a_topic_that_is_deleted_after_its_reversal_is_not_copied_back(self):
         other, topic = self.source_topic("other", records=1), self.mirrored_topic()
         self.link("promote", QUICK, "--topic", topic)
