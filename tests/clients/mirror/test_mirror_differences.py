@@ -1,6 +1,7 @@
 """Each difference between a link's source and the mirroring cluster is removed, or named by the commands."""
 
 import sys
+import threading
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
@@ -10,7 +11,7 @@ import members
 import results
 import stepped
 from cluster import Kronika, long_form
-from mirroring import NEEDS_ATTENTION, Link, MirrorTest, admin_of, end_of, produce, topics_of
+from mirroring import NEEDS_ATTENTION, REFUSED, Link, MirrorTest, admin_of, end_of, produce, topics_of
 
 QUICK = "--quiet-ms=100"
 
@@ -149,6 +150,21 @@ class Promotion(DifferencesTest):
         self.source.command("group", "delete", group)
         self.wait(lambda: group not in self.cluster.command("group", "list").stdout, "the group is removed")
 
+    def test_a_refused_dry_run_names_a_busy_producer(self):
+        topic = self.mirrored_topic()
+        producer, stopped = stepped.Producer([self.source.port(0)], self.name).write(topic, "k", "open"), threading.Event()
+
+        def keep_writing():
+            while not stopped.wait(0.05):
+                producer.write(topic, "k", "open")
+        writer = threading.Thread(target=keep_writing)
+        writer.start()
+        self.addCleanup(writer.join)
+        self.addCleanup(stopped.set)
+        report = self.link("promote", "--dry-run", exit_codes=(REFUSED,))
+        self.assertIn("still write", str(report["refusals"]))
+        self.assertRegex(str(report["notes"]), f"pause them between two transactions, or restart them: [^']*{self.name}")
+
     def test_an_open_transaction_that_holds_back_offsets(self):
         topic = self.source_topic("hanging")
         clients.python(backups.TRANSACTIONS, self.source.bootstrap, topic, "open")
@@ -156,6 +172,7 @@ class Promotion(DifferencesTest):
         self.await_status("notes", f"{topic}-0 (open transaction")
         self.await_status("problems", f"{topic}-0 (open transaction")
         self.await_health(f"has 1 problem (group offsets have not been copied for over a minute; they wait for {topic}-0")
+        self.assertRegex(self.cluster.get(0, "/metrics"), rf'kronika_mirror_offsets_held_seconds{{.*waits_for="{topic}-0".*}} [1-9]')
         self.assertIn(f"{topic}-0 (open transaction", str(self.link("failover", "--dry-run")["notes"]))
 
     def test_names_that_begin_with_two_underscores(self):

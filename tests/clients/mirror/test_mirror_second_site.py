@@ -1,5 +1,6 @@
 """A mirror between two Kronika clusters, and the way back. KRONIKA_TEST_MIRROR_REVERSE_MIB is the size of the large topic."""
 
+import re
 import shutil
 import sys
 import time
@@ -87,6 +88,27 @@ class SecondSite(MirrorTest):
         self.source_topic("plain", "delete.retention.ms=100")
         (note,) = [note for note in self.create_link("--dry-run")["notes"] if "tombstones_missed" in note]
         self.assertIn(f": {short}; raise that config at the source to at least 60000", note)
+
+    @long_form
+    def test_the_retention_that_create_names_lets_the_first_copy_pass(self):
+        def named(rate):
+            return re.findall(rf"tombstones_missed: {topic}; .* at least (\d+)", "\n".join(self.create_link(rate, "--dry-run")["notes"]))
+
+        def compacted():
+            produce(self.source, topic, ["last"])
+            return len(backups.records(self.source, topic)) < 21_000
+        topic = self.source_topic("users", "cleanup.policy=compact", "delete.retention.ms=100", "segment.ms=500",
+                                  "min.cleanable.dirty.ratio=0.01", "max.compaction.lag.ms=500")
+        produce(self.source, topic, [key for key in range(20_000) for _ in range(2)])
+        self.wait(compacted, "the log has gaps")
+        self.assertGreater(int(named("--rate=10KB")[0]), 200_000, "the estimate follows the size and the rate")
+        (enough,) = named("--rate=500KB")
+        self.create_link("--rate=500KB")
+        self.wait(lambda: self.link.column(topic, "stopped") == ["tombstones_missed"], "the first copy stops")
+        self.source.command("topic", "alter", topic, "-c", f"delete.retention.ms={enough}")
+        self.cluster.command("topic", "delete", topic)
+        self.link.await_copy(self.source, topic)
+        self.assertEqual([], self.link("verify")["differences"])
 
     def compacted_topic_with_a_key(self):
         topic = self.source_topic("users", "cleanup.policy=compact", "delete.retention.ms=3000", "segment.ms=500",
