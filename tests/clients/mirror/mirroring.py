@@ -102,11 +102,11 @@ def fill(cluster, topic, mebibytes):
 class Link:
     """`kronika mirror` for one link, through the admin port of `broker`."""
 
-    def __init__(self, cluster, name):
-        self.cluster, self.name, self.broker = cluster, name, 0
+    def __init__(self, cluster, name, program=BINARY):
+        self.cluster, self.name, self.program, self.broker = cluster, name, program, 0
 
     def run(self, verb, *options, exit_codes=(0,)):
-        done = run([BINARY, "mirror", verb, self.name, *options, "--admin", admin_of(self.cluster, self.broker)], 600, check=False)
+        done = run([self.program, "mirror", verb, self.name, *options, "--admin", admin_of(self.cluster, self.broker)], 600, check=False)
         if exit_codes and done.returncode not in exit_codes:
             raise AssertionError(f"{done.stdout[:5000]}{done.stderr}mirror {verb} {options}: exit code {done.returncode}, not {exit_codes}")
         return done
