@@ -44,7 +44,8 @@ Status ReserveGroups(Session& session, GroupOffsets groups, GroupOffsets& writte
 GroupOffsets KeepRemovable(const metadata::Image& image, GroupOffsets groups);
 
 // Removes those of `only_here` that a link has copied, once the source has confirmed for each group
-// that it lacks them. After `until` it starts no further request but the first, and returns the rest.
+// that it lacks them. After `until` it starts no further request but the first, and returns the
+// rest.
 Result<GroupOffsets> RemoveCopiedOffsets(Session& session, const GroupOffsets& only_here,
                                          client::Moment until);
 

@@ -46,7 +46,9 @@ TopicRelation RelationOf(const client::TopicInfo& original, const metadata::Mirr
   const metadata::TopicMirror* mirror = here && here->mirror ? &*here->mirror : nullptr;
   if (mirror != nullptr && mirror->link == link.id) return RelationToOwnMirror(original, *here);
   const bool is_copied = mirror != nullptr && mirror->source_topic == original.id;
-  if (!selects(original.name)) return is_copied ? kUnrelated : kNotSelected;
+  // Without its link, it may be a kept tail that shares only the original's name and id.
+  if (!selects(original.name))
+    return is_copied && FindMirrorLink(image, mirror->link) != nullptr ? kUnrelated : kNotSelected;
   const bool link_ended = link.state == metadata::LinkState::kEnded;
   if (!link_ended && !std::ranges::binary_search(link.ended_topics, original.name))
     return here ? kNameTaken : kMissing;
