@@ -14,17 +14,20 @@ struct PromotionRequest {
   std::int32_t quiet_ms = 2000;  // for how long the source's ends must not move
   std::int32_t timeout_ms = 30'000;
   bool accept_loss = false;
-  // These two are for a planned switch. It refuses where another promotion aborts a transaction or
-  // leaves a group's offsets behind.
-  bool is_switch = false;
+  // These two are for a planned switch (metadata/image/site_switch.h). It refuses where another
+  // promotion aborts a transaction or leaves a group's offsets behind.
+  std::uint64_t switch_attempt = 0;
   std::int64_t shared_producer_ids_end = INT64_MAX;  // see metadata::MirrorEnded
+
+  bool is_switch() const { return switch_attempt != 0; }
 
   // Earlier releases lack the fields from `accept_loss` on, so they are written only if needed.
   static void Fields(auto& io, auto& self) {
     io(self.link, self.topics, self.dry_run, self.quiet_ms, self.timeout_ms);
     constexpr bool kReads = requires { io.left(); };
-    if (kReads ? io.HasMore() : self.accept_loss || self.is_switch) io(self.accept_loss);
-    if (kReads ? io.HasMore() : self.is_switch) io(self.is_switch, self.shared_producer_ids_end);
+    if (kReads ? io.HasMore() : self.accept_loss || self.is_switch()) io(self.accept_loss);
+    if (kReads ? io.HasMore() : self.is_switch())
+      io(self.switch_attempt, self.shared_producer_ids_end);
     io.IgnoreRest();
   }
 };

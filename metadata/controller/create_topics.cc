@@ -18,6 +18,7 @@
 #include "metadata/controller/tiering_rules.h"
 #include "metadata/controller/topic_rules.h"
 #include "metadata/image/format_version.h"
+#include "metadata/image/mirror_lookup.h"
 #include "metadata/image/rights.h"
 #include "metadata/store/codec.h"
 
@@ -177,6 +178,14 @@ class TopicPlanner {
       return Refused(result, Refuse(RefusalCode::kPolicyViolation,
                                     fmt::format("One request may create {} partitions at most.",
                                                 kPartitionsPerRequestMax)));
+    }
+    if (const MirrorLink* link = FindLinkThatAwaits(image_, request.name);
+        link != nullptr && view_.caller.principal != TheCluster().principal) {
+      return Refused(result,
+                     Refuse(RefusalCode::kPolicyViolation,
+                            fmt::format("The name is reserved for mirror link {}, as long as "
+                                        "a kept tail of this topic exists.",
+                                        link->name)));
     }
     PlacementLoad load = load_;
     const auto placed = request.assignment.empty()

@@ -53,24 +53,19 @@ bool SameLinkSettings(const MirrorLink& known, MirrorLink wanted) {
   wanted.state = known.state;
   wanted.ended_topics = known.ended_topics;
   wanted.ended_floors = known.ended_floors;
+  wanted.switch_attempt = known.switch_attempt;
   return wanted == known;
 }
 
-Result<bool> CheckSwitchStep(const Image& image, const SiteSwitch& wanted) {
-  using enum SwitchPhase;
-  const SiteSwitch& now = image.site_switch;
-  if (now == wanted || (now.phase == kNone && wanted.phase == kNone)) return false;
+Result<bool> CheckSwitchStep(const Image& image, const SiteSwitchSet& record) {
+  const SiteSwitch& wanted = record.state;
+  const bool ends = wanted.phase == SwitchPhase::kNone;
+  if (image.site_switch == (ends ? SiteSwitch() : wanted)) return false;
   KRONIKA_TRY(NeedsFormatVersion(image, kVersionOfSiteSwitches));
-  if (now.phase != kNone && now.target_cluster != wanted.target_cluster)
-    return Refused("this cluster has been switched, or is being switched, to cluster " +
-                   now.target_cluster);
-  if (wanted.phase == kNone) return true;
-  if (wanted.target_cluster.empty() || wanted.listeners.empty())
+  if (image.site_switch != record.from)
+    return Refused("another command has changed the state of the switch");
+  if (!ends && (wanted.target_cluster.empty() || wanted.listeners.empty()))
     return Refused("a switch needs a target cluster and a listener to close");
-  // These two stop a command that another one has overtaken.
-  if (now.phase == kNone && wanted.phase != kDraining)
-    return Refused("the switch has been cancelled");
-  if (now.phase == kStandby) return Refused("the switch is complete");
   return true;
 }
 
@@ -99,6 +94,7 @@ class MirrorChangeCheck {
           "the replication factor must be between 1 and the number of brokers, {}", brokers));
     link.ended_topics.clear();
     link.ended_floors.clear();
+    link.switch_attempt = 0;
     return true;
   }
 
@@ -152,6 +148,8 @@ class MirrorChangeCheck {
       record.at_ms = -1;
       record.shared_producer_ids_end = INT64_MAX;
     }
+    if (record.switch_attempt != 0 && record.switch_attempt != link->switch_attempt)
+      return Refused("another command has cancelled the switch, or taken it over");
     if (record.topics.empty()) return link->state != LinkState::kEnded;
     for (const Uuid& id : std::exchange(record.topics, {})) {
       const TopicPtr topic = image_.FindStoredTopic(id);
@@ -183,8 +181,14 @@ class MirrorChangeCheck {
     return quota.value.has_value();
   }
 
-  Result<bool> operator()(SiteSwitchSet& record) const {
-    return CheckSwitchStep(image_, record.state);
+  Result<bool> operator()(SiteSwitchSet& record) const { return CheckSwitchStep(image_, record); }
+
+  Result<bool> operator()(SwitchAttemptSet& record) const {
+    KRONIKA_TRY(NeedsFormatVersion(image_, kVersionOfSiteSwitches));
+    KRONIKA_ASSIGN(const auto* link, Find(record.link));
+    if (link->state == LinkState::kEnded)
+      return Fail(ErrorCode::kNotFound, fmt::format("mirror link {} has ended", link->name));
+    return link->switch_attempt != record.attempt;
   }
 
   Result<bool> operator()(auto& /*record*/) const {

@@ -33,12 +33,6 @@ std::vector<Owned> OwnedBy(const PersistentMap<Owned, Uuid>& owners, const Uuid&
   return out;
 }
 
-// A cluster that stops mirroring the target of its switch serves applications again. This is part
-// of the same record, so that a failover needs no second step.
-void EndSwitchTo(Image& next, const MirrorLink& link) {
-  if (next.site_switch.target_cluster == link.source_cluster) next.site_switch = {};
-}
-
 }  // namespace
 
 Status ApplyRecord(Image& next, const MirrorLinkCreated& record) {
@@ -65,10 +59,7 @@ Status ApplyRecord(Image& next, const MirrorLinkPaused& record) {
 }
 
 Status ApplyRecord(Image& next, const MirrorLinkDeleted& record, const TopicOpener& open) {
-  if (const auto unended = UnendedLink(next, record.link)) {
-    RecordAbandonedLink(next);
-    if (next.site_switch.phase == SwitchPhase::kStandby) EndSwitchTo(next, **unended);
-  }
+  if (UnendedLink(next, record.link)) RecordAbandonedLink(next);
   if (!next.mirror_links.Erase(record.link)) return Void("deletes an unknown mirror link");
   for (const Uuid& id : OwnedBy(next.mirrored_topics, record.link)) {
     Topic& topic = *open(id);
@@ -135,7 +126,9 @@ Status ApplyRecord(Image& next, const MirrorEnded& record, const TopicOpener& op
   if (known->ended_topics.empty() && !link.ended_topics.empty()) RecordPartlyEndedLink(next);
   if (all) {
     link.state = LinkState::kEnded;
-    EndSwitchTo(next, link);
+    link.switch_attempt = record.switch_attempt;
+    // A standby serves applications again. So a failover needs no second step.
+    if (next.site_switch.target_cluster == link.source_cluster) next.site_switch = {};
   }
   if (all && record.state == MirrorState::kFailedOver) RecordAbandonedLink(next);
   StoreLink(next, std::move(link));
@@ -168,6 +161,16 @@ Status ApplyRecord(Image& next, const SiteSwitchSet& record) {
   if (next.format_version < kVersionOfSiteSwitches)
     return Void("a record of a later metadata version");
   next.site_switch = record.state.phase == SwitchPhase::kNone ? SiteSwitch() : record.state;
+  return {};
+}
+
+Status ApplyRecord(Image& next, const SwitchAttemptSet& record) {
+  if (next.format_version < kVersionOfSiteSwitches)
+    return Void("a record of a later metadata version");
+  KRONIKA_ASSIGN(const auto* known, UnendedLink(next, record.link));
+  MirrorLink link = *known;
+  link.switch_attempt = record.attempt;
+  StoreLink(next, std::move(link));
   return {};
 }
 

@@ -18,6 +18,7 @@ Status ApplyRecord(Image& next, const MirrorEnded& record, const TopicOpener& op
 Status ApplyRecord(Image& next, const MirrorAclSet& record);
 Status ApplyRecord(Image& next, const MirrorQuotaSet& record);
 Status ApplyRecord(Image& next, const SiteSwitchSet& record);
+Status ApplyRecord(Image& next, const SwitchAttemptSet& record);
 
 // No mirror may adopt the id of a deleted topic (safety rule M8).
 void RetireTopicId(Image& next, const Uuid& deleted);

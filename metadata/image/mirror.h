@@ -51,6 +51,8 @@ struct MirrorLink {
   std::vector<std::string> ended_topics = {};
   // From metadata version 17: TopicMirror::epoch_floor of each of them, which outlasts the topic.
   std::map<std::string, Term> ended_floors = {};
+  // From metadata version 17: the switch that may promote it, or has (site_switch.h); 0: none.
+  std::uint64_t switch_attempt = 0;
   bool operator==(const MirrorLink&) const = default;
   static void Fields(auto& io, auto& self) {
     io(self.name, self.id, self.bootstrap, self.source_cluster, self.profile, self.topics,
@@ -115,11 +117,12 @@ struct MirrorEnded {
   Uuid link = {};
   MirrorState state = MirrorState::kFailedOver;
   std::vector<Uuid> topics = {};  // empty: all of the link's, and the link ends too
-  // These two need metadata version 17.
+  // These three need metadata version 17.
   std::int64_t at_ms = -1;  // since 1970; -1: unknown
   // Of the producer ids that this cluster gave out, the source gave out none from this one on. A
   // promotion keeps their producers (safety rule M4).
   std::int64_t shared_producer_ids_end = INT64_MAX;
+  std::uint64_t switch_attempt = 0;  // unless it is 0, the link must have this one
   bool operator==(const MirrorEnded&) const = default;
 };
 

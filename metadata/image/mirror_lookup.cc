@@ -73,6 +73,20 @@ bool LinkOwns(const Image& image, const Uuid& link, const QuotaKey& quota) {
   return owner != nullptr && *owner == link;
 }
 
+const MirrorLink* FindLinkThatAwaits(const Image& image, const std::string& name) {
+  if (image.mirror_links.empty()) return nullptr;
+  const auto* last = image.topic_names.Floor(name + ".tail.");  // '.' follows '-'
+  if (last == nullptr || !last->first.starts_with(name + ".tail-")) return nullptr;
+  const MirrorLink* found = nullptr;
+  image.mirror_links.ForEach([&](const Uuid&, const auto& link) {
+    if (link->state == LinkState::kEnded || std::ranges::binary_search(link->ended_topics, name))
+      return;
+    const auto selects = CompileMirrorFilter(link->topics);
+    if (selects && (*selects)(name)) found = link.get();
+  });
+  return found;
+}
+
 std::vector<ProducerIdRange> OwnProducerIds(const Image& image) {
   std::vector<ProducerIdRange> out;
   std::int64_t first = 0;

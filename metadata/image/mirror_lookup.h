@@ -26,6 +26,10 @@ std::uint32_t NextMirrorPeriod(const Image& image, const Topic& topic);
 bool LinkOwns(const Image& image, const Uuid& link, const Acl& acl);
 bool LinkOwns(const Image& image, const Uuid& link, const QuotaKey& quota);
 
+// A link that is about to copy a topic of this name again, after a reversal has renamed the old one
+// to keep its tail. Null: there is none.
+const MirrorLink* FindLinkThatAwaits(const Image& image, const std::string& name);
+
 // The ids that this cluster may have given to producers, ascending (safety rule M4).
 std::vector<ProducerIdRange> OwnProducerIds(const Image& image);
 std::vector<ProducerIdRange> OwnProducerIdsBelow(const Image& image, std::int64_t end);

@@ -185,6 +185,10 @@ struct DescriberWithMirrors : Describer {
     return fmt::format("mirror link {}: {}", record.link.ToString(), (*this)(record.quota));
   }
   std::string operator()(const SiteSwitchSet& record) const { return Describe(record.state); }
+  std::string operator()(const SwitchAttemptSet& record) const {
+    return fmt::format("mirror link {}: attempt {} may switch it", record.link.ToString(),
+                       record.attempt);
+  }
 };
 
 }  // namespace
@@ -202,10 +206,11 @@ std::string Describe(const SiteSwitch& state) {
     case SwitchPhase::kNone:
       return "no switch to another cluster holds back transactions or closes listeners";
     case SwitchPhase::kDraining:
-      return fmt::format("switching to cluster {}: new transactions wait", state.target_cluster);
+      return fmt::format("switching link {} to cluster {}: new transactions wait", state.link,
+                         state.target_cluster);
     case SwitchPhase::kClosed:
-      return fmt::format("switching to cluster {}: new transactions wait, and {}",
-                         state.target_cluster, closed);
+      return fmt::format("switching link {} to cluster {}: new transactions wait, and {}",
+                         state.link, state.target_cluster, closed);
     case SwitchPhase::kStandby:
       return fmt::format("switched to cluster {}: until this cluster takes over again, {}",
                          state.target_cluster, closed);

@@ -284,13 +284,15 @@ struct AclRemoved {
   bool operator==(const AclRemoved&) const = default;
 };
 
-using Record = std::variant<
-    ClusterFounded, FormatVersionSet, BrokerRegistered, BrokerReplaced, TopicCreated, TopicDeleted,
-    ConfigSet, MembershipWished, MembershipDone, ProducerIdsAllocated, BrokerAdded, BrokerStateSet,
-    PartitionsAdded, AskedBy, VerifierSet, VerifierRemoved, AclAdded, AclRemoved, TopicHidden,
-    TopicUndeleted, BalanceModeSet, PinSet, QuotaSet, BucketMarked, BucketClaimed, FolderEmptied,
-    ClaimEnded, MirrorLinkCreated, MirrorLinkPaused, MirrorLinkDeleted, MirrorBegun, MirrorEnded,
-    MirrorAclSet, MirrorQuotaSet, DelegationTokenSet, DelegationTokenRemoved, SiteSwitchSet>;
+using Record =
+    std::variant<ClusterFounded, FormatVersionSet, BrokerRegistered, BrokerReplaced, TopicCreated,
+                 TopicDeleted, ConfigSet, MembershipWished, MembershipDone, ProducerIdsAllocated,
+                 BrokerAdded, BrokerStateSet, PartitionsAdded, AskedBy, VerifierSet,
+                 VerifierRemoved, AclAdded, AclRemoved, TopicHidden, TopicUndeleted, BalanceModeSet,
+                 PinSet, QuotaSet, BucketMarked, BucketClaimed, FolderEmptied, ClaimEnded,
+                 MirrorLinkCreated, MirrorLinkPaused, MirrorLinkDeleted, MirrorBegun, MirrorEnded,
+                 MirrorAclSet, MirrorQuotaSet, DelegationTokenSet, DelegationTokenRemoved,
+                 SiteSwitchSet, SwitchAttemptSet>;
 using Records = std::vector<Record>;
 
 // "serving", "drained", "leaving", "gone".

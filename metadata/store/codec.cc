@@ -295,8 +295,9 @@ struct EncoderWithMirrors : RecordEncoder {
   void operator()(const MirrorEnded& record) { Put(*out.mutable_mirror_ended(), record); }
   void operator()(const MirrorAclSet& record) { Put(*out.mutable_mirror_acl_set(), record); }
   void operator()(const MirrorQuotaSet& record) { Put(*out.mutable_mirror_quota_set(), record); }
-  void operator()(const SiteSwitchSet& record) {
-    Put(*out.mutable_site_switch_set(), record.state);
+  void operator()(const SiteSwitchSet& record) { Put(*out.mutable_site_switch_set(), record); }
+  void operator()(const SwitchAttemptSet& record) {
+    Put(*out.mutable_switch_attempt_set(), record);
   }
 };
 
@@ -314,6 +315,7 @@ Status TakeMirrorRecord(const wire::Record& in, Records& out) {
   if (in.has_mirror_ended()) return TakeAs<MirrorEnded>(in.mirror_ended(), out);
   if (in.has_mirror_acl_set()) return TakeAs<MirrorAclSet>(in.mirror_acl_set(), out);
   if (in.has_site_switch_set()) return TakeAs<SiteSwitchSet>(in.site_switch_set(), out);
+  if (in.has_switch_attempt_set()) return TakeAs<SwitchAttemptSet>(in.switch_attempt_set(), out);
   return TakeAs<MirrorQuotaSet>(in.mirror_quota_set(), out);
 }
 
@@ -388,6 +390,7 @@ Status TakeRecord(const wire::Record& in, Records& out) {
     case wire::Record::kMirrorAclSet:
     case wire::Record::kMirrorQuotaSet:
     case wire::Record::kSiteSwitchSet:
+    case wire::Record::kSwitchAttemptSet:
       return TakeMirrorRecord(in, out);
     case wire::Record::kDelegationTokenSet:
     case wire::Record::kDelegationTokenRemoved:

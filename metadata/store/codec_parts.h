@@ -79,7 +79,10 @@ void Put(wire::MirrorQuotaSet& out, const MirrorQuotaSet& record);
 bool Take(const wire::MirrorQuotaSet& in, MirrorQuotaSet& record);
 void Put(wire::SiteSwitch& out, const SiteSwitch& state);
 bool Take(const wire::SiteSwitch& in, SiteSwitch& state);
-bool Take(const wire::SiteSwitch& in, SiteSwitchSet& record);
+void Put(wire::SiteSwitchSet& out, const SiteSwitchSet& record);
+bool Take(const wire::SiteSwitchSet& in, SiteSwitchSet& record);
+void Put(wire::SwitchAttemptSet& out, const SwitchAttemptSet& record);
+bool Take(const wire::SwitchAttemptSet& in, SwitchAttemptSet& record);
 
 template <class Message>
 bool Parse(Message& message, Bytes bytes) {

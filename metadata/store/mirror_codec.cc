@@ -58,6 +58,7 @@ void Put(wire::MirrorLinkCreated& out, const MirrorLinkCreated& record) {
   stored.set_copies_acls(link.copies_acls);
   stored.set_copies_quotas(link.copies_quotas);
   stored.set_state(std::to_underlying(link.state));
+  stored.set_switch_attempt(link.switch_attempt);
   stored.mutable_ended_topics()->Add(link.ended_topics.begin(), link.ended_topics.end());
   for (const auto& [topic, floor] : link.ended_floors) {
     wire::EndedFloor& each = *stored.add_ended_floors();
@@ -81,6 +82,7 @@ bool Take(const wire::MirrorLinkCreated& in, MirrorLinkCreated& record) {
   link.copies_offsets = stored.copies_offsets();
   link.copies_acls = stored.copies_acls();
   link.copies_quotas = stored.copies_quotas();
+  link.switch_attempt = stored.switch_attempt();
   link.ended_topics.assign(stored.ended_topics().begin(), stored.ended_topics().end());
   for (const auto& each : stored.ended_floors())
     link.ended_floors[each.topic()] = {each.epoch_floor()};
@@ -119,12 +121,14 @@ void Put(wire::MirrorEnded& out, const MirrorEnded& record) {
   Put(*out.mutable_link(), record.link);
   out.set_state(std::to_underlying(record.state));
   for (const Uuid& topic : record.topics) Put(*out.add_topics(), topic);
+  out.set_switch_attempt(record.switch_attempt);
   if (record.at_ms >= 0) out.set_at_ms(record.at_ms);
   if (record.shared_producer_ids_end != INT64_MAX)
     out.set_shared_producer_ids_end(record.shared_producer_ids_end);
 }
 
 bool Take(const wire::MirrorEnded& in, MirrorEnded& record) {
+  record.switch_attempt = in.switch_attempt();
   if (in.has_at_ms()) record.at_ms = in.at_ms();
   if (in.has_shared_producer_ids_end())
     record.shared_producer_ids_end = in.shared_producer_ids_end();
@@ -159,16 +163,35 @@ void Put(wire::SiteSwitch& out, const SiteSwitch& state) {
   out.set_phase(std::to_underlying(state.phase));
   out.set_target_cluster(state.target_cluster);
   out.mutable_listeners()->Add(state.listeners.begin(), state.listeners.end());
+  out.set_link(state.link);
+  out.set_attempt(state.attempt);
 }
 
 bool Take(const wire::SiteSwitch& in, SiteSwitch& state) {
   state.target_cluster = in.target_cluster();
   state.listeners.assign(in.listeners().begin(), in.listeners().end());
+  state.link = in.link();
+  state.attempt = in.attempt();
   return TakeUpTo(in.phase(), SwitchPhase::kStandby, state.phase);
 }
 
-bool Take(const wire::SiteSwitch& in, SiteSwitchSet& record) {
-  return Take(in, record.state);
+void Put(wire::SiteSwitchSet& out, const SiteSwitchSet& record) {
+  Put(*out.mutable_state(), record.state);
+  Put(*out.mutable_from(), record.from);
+}
+
+bool Take(const wire::SiteSwitchSet& in, SiteSwitchSet& record) {
+  return Take(in.state(), record.state) && Take(in.from(), record.from);
+}
+
+void Put(wire::SwitchAttemptSet& out, const SwitchAttemptSet& record) {
+  Put(*out.mutable_link(), record.link);
+  out.set_attempt(record.attempt);
+}
+
+bool Take(const wire::SwitchAttemptSet& in, SwitchAttemptSet& record) {
+  record.attempt = in.attempt();
+  return Take(in.link(), record.link);
 }
 
 }  // namespace kronika::metadata

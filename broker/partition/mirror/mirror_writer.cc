@@ -77,7 +77,8 @@ MirrorPosition MirrorWriter::Position(std::uint32_t period) const {
   if (applied != nullptr) out.copied_at_ms = applied->copied_at_ms;
   const MirrorPeriod* known = proposed_.number == period ? &proposed_ : applied;
   if (known != nullptr) out.behind_since_ms = known->behind_since_ms;
-  // A reversed log is no first copy. Its last batch stands in for an unknown time of the switch (M3).
+  // A reversed log is no first copy. Its last batch stands in for an unknown time of the switch
+  // (M3).
   if (out.copied_at_ms < 0 && period == parts_.settings.period && parts_.settings.begins_at > 0) {
     out.copied_at_ms = parts_.producers.now_ms();
     if (out.behind_since_ms < 0) out.behind_since_ms = out.copied_at_ms;

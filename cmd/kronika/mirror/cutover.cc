@@ -34,16 +34,18 @@ std::vector<const broker::MirrorTopicReport*> AffectedTopics(const Invocation& c
   return out;
 }
 
-std::vector<std::string> UnwritablePartitions(const Invocation& call,
-                                              const broker::MirrorLinkReport& link) {
-  std::vector<std::string> out;
-  for (const auto* topic : AffectedTopics(call, link)) {
-    for (std::size_t number = 0; number < topic->partitions.size(); ++number) {
-      if (!topic->partitions[number].ended)
-        out.push_back(fmt::format("{}-{}", topic->name, number));
-    }
-  }
-  return out;
+// Updates `link`. The error says that the cut-over is decided all the same.
+Status AwaitWritable(const Invocation& call, broker::MirrorLinkReport& link) {
+  const auto writable = [&](const auto& now) { return UnwritablePartitions(call, now).empty(); };
+  auto last = call.admin.Await(call.name, client::Now() + call.admin.wait(), writable);
+  if (last) link = std::move(*last);
+  if (last && writable(link)) return {};
+  const std::string cause = last ? "these partitions do not accept writes yet: " +
+                                       FirstNames(UnwritablePartitions(call, link))
+                                 : "its progress is unknown: " + last.error().Describe();
+  return Fail(ErrorCode::kTimedOut,
+              "the change is committed, but " + cause +
+                  "; check `kronika cluster health`, and repeat this command to wait longer");
 }
 
 Table TransactionsTable(const Invocation& call, const broker::MirrorLinkReport& link) {
@@ -103,6 +105,19 @@ bool EndsLink(const Invocation& call, const broker::MirrorLinkReport& link) {
   return !call.arguments.Has("--topic") && link.link.state != metadata::LinkState::kEnded;
 }
 
+// Only the end of the whole link opens the listeners that a switch has closed.
+void NoteListeners(const Invocation& call, const broker::MirrorReport& before, Cutover& cutover) {
+  const metadata::SiteSwitch& state = before.site_switch;
+  const broker::MirrorLinkReport& link = before.links.front();
+  if (!state.closes_listeners() || state.target_cluster != link.link.source_cluster ||
+      !cutover.refusals.empty())
+    return;
+  cutover.notes.push_back((EndsLink(call, link)
+                               ? "this opens the listeners that a switch has closed: "
+                               : "these listeners stay closed until the whole link ends: ") +
+                          FirstNames(state.listeners));
+}
+
 std::vector<std::string> FailoverNotes(KnownLag lag, std::int64_t offsets_age_ms) {
   return {lag.records < 0 ? "the lag is unknown, because some partitions have stopped or have not "
                             "reached the source"
@@ -119,17 +134,16 @@ std::vector<std::string> FailoverNotes(KnownLag lag, std::int64_t offsets_age_ms
 
 }  // namespace
 
-Status AwaitWritable(const Invocation& call, broker::MirrorLinkReport& link) {
-  const auto writable = [&](const auto& now) { return UnwritablePartitions(call, now).empty(); };
-  auto last = call.admin.Await(call.name, client::Now() + call.admin.wait(), writable);
-  if (last) link = std::move(*last);
-  if (last && writable(link)) return {};
-  const std::string cause = last ? "these partitions do not accept writes yet: " +
-                                       FirstNames(UnwritablePartitions(call, link))
-                                 : "its progress is unknown: " + last.error().Describe();
-  return Fail(ErrorCode::kTimedOut,
-              "the change is committed, but " + cause +
-                  "; check `kronika cluster health`, and repeat this command to wait longer");
+std::vector<std::string> UnwritablePartitions(const Invocation& call,
+                                              const broker::MirrorLinkReport& link) {
+  std::vector<std::string> out;
+  for (const auto* topic : AffectedTopics(call, link)) {
+    for (std::size_t number = 0; number < topic->partitions.size(); ++number) {
+      if (!topic->partitions[number].ended)
+        out.push_back(fmt::format("{}-{}", topic->name, number));
+    }
+  }
+  return out;
 }
 
 Result<broker::PromotionRequest> ReadPromotion(const Invocation& call) {
@@ -164,14 +178,17 @@ std::vector<std::string> NotesOfPromotion(const broker::PromotionResponse& respo
 Result<int> PromoteLink(const Invocation& call) {
   const auto request = ReadPromotion(call);
   if (!request) return UsageError(request.error());
-  KRONIKA_ASSIGN(auto link, call.admin.Link(call.name));
+  KRONIKA_ASSIGN(auto report, call.admin.Report(call.name));
+  if (report.links.empty()) return std::unexpected(NoSuchLink(call.name));
+  broker::MirrorLinkReport& link = report.links.front();
   KRONIKA_ASSIGN(const auto response, call.admin.Promote(*request));
-  const Cutover cutover{.done = "Promoted",
-                        .would = "Would promote",
-                        .changed = !response.topics.empty() || EndsLink(call, link),
-                        .topics = response.topics,
-                        .refusals = response.refusals,
-                        .notes = NotesOfPromotion(response)};
+  Cutover cutover{.done = "Promoted",
+                  .would = "Would promote",
+                  .changed = !response.topics.empty() || EndsLink(call, link),
+                  .topics = response.topics,
+                  .refusals = response.refusals,
+                  .notes = NotesOfPromotion(response)};
+  NoteListeners(call, report, cutover);
   if (call.dry_run) {
     KRONIKA_ASSIGN(link, call.admin.Link(call.name));  // the copy has advanced meanwhile
   }
@@ -204,6 +221,7 @@ Result<int> FailOverLink(const Invocation& call) {
       for (const std::string& line : lines) cutover.notes.push_back("last known: " + line);
     }
   }
+  NoteListeners(call, report, cutover);
   if (cutover.changed && !call.dry_run) {
     const std::string warning = fmt::format(
         "the failover of {} cannot be undone, and records that were not copied stay only in the "

@@ -13,7 +13,8 @@ namespace kronika::cmd::mirrors {
 Result<broker::PromotionRequest> ReadPromotion(const Invocation& call);
 // The controller's notes, what was copied, and which producers have to restart.
 std::vector<std::string> NotesOfPromotion(const broker::PromotionResponse& response);
-// Blocks, and updates `link`. The error says that the cut-over is decided all the same.
-Status AwaitWritable(const Invocation& call, broker::MirrorLinkReport& link);
+// Those of the selected topics whose mirror has not ended in their log.
+std::vector<std::string> UnwritablePartitions(const Invocation& call,
+                                              const broker::MirrorLinkReport& link);
 
 }  // namespace kronika::cmd::mirrors

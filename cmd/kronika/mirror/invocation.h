@@ -32,6 +32,7 @@ Result<int> PromoteLink(const Invocation& call);
 Result<int> FailOverLink(const Invocation& call);
 Result<int> ReverseLink(const Invocation& call);
 Result<int> SwitchLink(const Invocation& call);
+Result<int> CancelSwitch(const Invocation& call);
 
 // Opens a JSON object with `link`, `dry_run` and `changed`.
 kafka::JsonText BeginOutcome(const Invocation& call, bool changed);

@@ -3,12 +3,14 @@
 
 #include <algorithm>
 
+#include "base/contains.h"
 #include "base/plural.h"
 #include "base/text/name_list.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/kronika/mirror/invocation.h"
 #include "cmd/kronika/mirror/report_view.h"
 #include "cmd/services/mirror/inspect_messages.h"
+#include "cmd/services/mirror/switch_messages.h"
 
 namespace kronika::cmd::mirrors {
 namespace {
@@ -163,6 +165,13 @@ Result<int> ResumeLink(const Invocation& call) {
 Result<int> DeleteLink(const Invocation& call) {
   KRONIKA_ASSIGN(const auto report, call.admin.Report(call.name));
   if (report.links.empty()) return PrintLinkChange(call, false, "does not exist");
+  if (!call.arguments.Has("--force")) {
+    KRONIKA_ASSIGN(const auto site, call.admin.InspectIfKnown(mirror::inspect::SiteRequest{}));
+    if (site && Contains(site->switched_links, call.name))
+      return Fail(ErrorCode::kInvalidArgument,
+                  "an interrupted switch still has to reverse this link; repeat `kronika mirror "
+                  "switch`, or add --force if the old source is lost");
+  }
   KRONIKA_TRY(call.admin.Change({metadata::MirrorLinkDeleted{report.links.front().link.id}}));
   // Lost and late records are not reported anywhere from now on.
   for (const auto& problem : ListProblems(report.links.front()))

@@ -72,7 +72,7 @@ Status MirrorAdmin::Change(const metadata::Records& records) const {
 }
 
 Result<broker::MirrorReport> MirrorAdmin::CurrentReport(const std::string& name) const {
-  // This changes nothing, but is answered only when this broker has caught up with the controller.
+  // This changes nothing, but its response waits for the metadata that the controller has.
   KRONIKA_TRY(Change({metadata::MirrorLinkDeleted{.link = {}}}));
   return Report(name);
 }

@@ -36,7 +36,7 @@ class MirrorAdmin {
       const std::string& name, client::Moment deadline,
       const std::function<bool(const broker::MirrorLinkReport&)>& reached) const;
   Status Change(const metadata::Records& records) const;
-  // As Report(), with all that the controller had decided before the call. Needs ALTER.
+  // As Report(), once this broker has had time to catch up with the controller. Needs ALTER.
   Result<broker::MirrorReport> CurrentReport(const std::string& name) const;
   Result<broker::PromotionResponse> Promote(const broker::PromotionRequest& request) const;
 

@@ -116,21 +116,22 @@ std::vector<Option> OptionsOfReverse() {
 std::vector<Option> OptionsOfSwitch() {
   std::vector<Option> out = OptionsOfReverse();
   std::ranges::find(out, "--source", &Option::name)->required = false;  // not with --cancel
-  out.insert(out.end(),
-             {{.name = "--listener",
-               .value = "NAME",
-               .help = "Listener of the source to close; repeatable; by default all but the link's",
-               .repeated = true},
-              {.name = "--drain-ms",
-               .value = "MS",
-               .help = "How long to wait for the source's open transactions",
-               .default_value = "10000"},
-              QuietOption("1000"),
-              kAcceptLoss,
-              kWait,
-              {.name = "--cancel", .help = "Take back a switch that has not promoted the standby"},
-              {.name = "--force",
-               .help = "With --cancel: reopen the source without asking the other cluster"}});
+  out.insert(
+      out.end(),
+      {{.name = "--listener",
+        .value = "NAME",
+        .help = "Listener of the source to close; repeatable; by default all but the link's",
+        .repeated = true},
+       {.name = "--drain-ms",
+        .value = "MS",
+        .help = "How long to wait for the source's open transactions",
+        .default_value = "10000"},
+       QuietOption("1000"),
+       kAcceptLoss,
+       kWait,
+       {.name = "--cancel", .help = "Take back a switch that has not promoted the standby"},
+       {.name = "--force",
+        .help = "With --cancel: reopen the source even if the standby may have taken over"}});
   return out;
 }
 
@@ -161,9 +162,10 @@ CommandList Verbs() {
           "switch",
           "Move the applications from a Kronika source to its standby, and reverse the link",
           OptionsOfSwitch()),
-      Verb<&DeleteLink>("delete",
-                        "Delete a link that mirrors no topics; records, ACLs and quotas stay",
-                        {kLinkName})};
+      Verb<&DeleteLink>(
+          "delete", "Delete a link that mirrors no topics; records, ACLs and quotas stay",
+          {kLinkName,
+           {.name = "--force", .help = "Even if an interrupted switch still needs it"}})};
 }
 
 }  // namespace

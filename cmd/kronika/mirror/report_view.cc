@@ -253,6 +253,8 @@ std::string StatusText(const broker::MirrorReport& report, bool with_partitions)
     out = (state.in_progress() ? "problem: " : "note: ") + Printable(metadata::Describe(state)) +
           "\n";
   }
+  if (report.site_switch.in_progress())
+    out += "If `kronika mirror switch` is no longer running, repeat it or add --cancel.\n";
   if (report.links.empty()) return out + "There are no mirror links.\n";
   for (const MirrorLinkReport& link : report.links) {
     if (!out.empty()) out += "\n";

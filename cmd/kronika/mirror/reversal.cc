@@ -115,18 +115,6 @@ Status CarryOutReversal(const MirrorAdmin& old, const ReversalPlan& plan) {
   return old.Change({metadata::MirrorLinkPaused{.link = link, .paused = false}});
 }
 
-std::string ReversalWarning(const ReversalFacts& facts, const ReversalPlan& plan) {
-  std::string out = fmt::format("cluster {} will refuse producers of {}", facts.old.cluster,
-                                Plural(plan.continued.size() + plan.copied_anew.size(), "topic"));
-  std::vector<std::string> names;
-  for (const auto& keep : plan.kept) names.push_back(keep.new_name);
-  if (names.empty()) return out;
-  return out +
-         "; those that differ from their copy are copied again, and their present records are kept "
-         "as " +
-         FirstNames(names);
-}
-
 void PrintReversal(const Invocation& call, const ReversalPlan& plan, const Remainder& remainder,
                    bool changed) {
   if (ForPeople(call.format)) {
@@ -202,6 +190,7 @@ Result<ReversalPlan> RehearseReversal(const Invocation& call, const OldSource& o
   KRONIKA_TRY(ReadOldEnds(old.admin, forward, facts));
   forward.link.state = metadata::LinkState::kEnded;
   for (broker::MirrorTopicReport& topic : forward.topics) {
+    for (auto& partition : topic.partitions) partition.ended = true;
     if (!StillMirrors(topic)) continue;
     topic.mirror.state = metadata::MirrorState::kPromoted;
     for (auto& partition : topic.partitions) partition = {.copied_end = 0, .ended = true};
@@ -210,6 +199,18 @@ Result<ReversalPlan> RehearseReversal(const Invocation& call, const OldSource& o
   KRONIKA_ASSIGN(auto plan, PlanReversal(facts));
   KRONIKA_TRY(CheckWayBack(old.admin, plan.link));
   return plan;
+}
+
+std::string ReversalWarning(const ReversalFacts& facts, const ReversalPlan& plan) {
+  std::string out = fmt::format("cluster {} will refuse producers of {}", facts.old.cluster,
+                                Plural(plan.continued.size() + plan.copied_anew.size(), "topic"));
+  std::vector<std::string> names;
+  for (const auto& keep : plan.kept) names.push_back(keep.new_name);
+  if (names.empty()) return out;
+  return out +
+         "; those that differ from their copy are copied again, and their present records are kept "
+         "as " +
+         FirstNames(names);
 }
 
 Status Reverse(const Invocation& call, const OldSource& old, const Reversal& reversal) {

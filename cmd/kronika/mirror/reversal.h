@@ -41,6 +41,7 @@ Result<Reversal> PrepareReversal(const Invocation& call, const OldSource& old);
 // The plan that would follow a promotion of the whole link, if its source took no more writes.
 // Changes nothing.
 Result<ReversalPlan> RehearseReversal(const Invocation& call, const OldSource& old);
+std::string ReversalWarning(const ReversalFacts& facts, const ReversalPlan& plan);
 Status Reverse(const Invocation& call, const OldSource& old, const Reversal& reversal);
 
 // Adds `continued`, `copied_anew` and `differences`.

@@ -12,6 +12,7 @@
 
 #include "base/contains.h"
 #include "base/plural.h"
+#include "base/rng.h"
 #include "base/text/name_list.h"
 #include "broker/mirror/promotion.h"
 #include "cmd/cli/terminal/printable.h"
@@ -27,10 +28,10 @@ namespace kronika::cmd::mirrors {
 namespace {
 
 constexpr client::Milliseconds kObstaclePoll{500};
+constexpr client::Milliseconds kTakeOverPoll{100};
 
-std::unexpected<Error> WithAdvice(const Error& error, std::string_view advice) {
-  return Fail(error.code, fmt::format("{}; {}", error.Describe(), advice));
-}
+constexpr std::string_view kInterruptionAdvice =
+    "the source may still be holding the applications back; repeat this command, or add --cancel";
 
 struct SwitchOutcome {
   bool changed = false;
@@ -55,58 +56,78 @@ class PlannedSwitch {
                 client::Milliseconds drain)
       : call_(call), old_(old), promotion_(std::move(promotion)), drain_(drain) {}
 
-  Result<SwitchOutcome> Run() {
-    KRONIKA_ASSIGN(const auto target, call_.admin.CurrentReport(call_.name));
-    KRONIKA_ASSIGN(const auto source, old_.admin.CurrentReport(""));
-    KRONIKA_ASSIGN(const SwitchStep step, FindNextStep(target, source));
-    state_ = source.site_switch;
-    state_.target_cluster = target.cluster;
+  const SwitchOutcome& outcome() const { return out_; }
+
+  Status Run() {
+    const auto source = old_.admin.CurrentReport("");
+    if (!source)
+      return WithAdvice(source.error(), "if the source is lost, use `kronika mirror failover`");
+    found_ = source->site_switch;
+    const auto target = call_.admin.CurrentReport(call_.name);
+    if (!target) return ErrorBeforeChanges(target.error());
+    KRONIKA_ASSIGN(const SwitchStep step, FindNextStep(*target, *source));
+    state_ = found_;
+    state_.target_cluster = target->cluster;
+    state_.link = call_.name;
+    state_.attempt = promotion_.switch_attempt;
     if (step == SwitchStep::kPromote) KRONIKA_TRY(CheckAndPromote());
     out_.listeners = state_.listeners;
     if (!out_.refusals.empty()) out_.plan = {};
-    if (step == SwitchStep::kNone || !out_.refusals.empty()) return out_;
+    if (step == SwitchStep::kNone || !out_.refusals.empty()) return {};
     out_.changed = true;
-    if (call_.dry_run) return out_;
-    if (const Status done = Complete(); !done)
-      return WithAdvice(done.error(),
-                        "the standby has taken over, so move the applications there, "
-                        "and repeat this command to complete the switch");
-    return out_;
+    if (!has_promoted_ && (step == SwitchStep::kReverse || !call_.dry_run))
+      out_.Note(
+          {"the standby had taken over already, so the notes of that promotion are not shown; "
+           "they may have named clients to restart"});
+    if (call_.dry_run) return {};
+    const Status done = Complete();
+    if (done) return {};
+    return WithAdvice(done.error(),
+                      "the standby has taken over, so move the applications there, "
+                      "and repeat this command to complete the switch");
   }
 
  private:
-  void Progress(std::string_view text) const {
-    if (ForPeople(call_.format)) PrintMessage(text);
+  Status ErrorBeforeChanges(const Error& error) const {
+    return found_.in_progress() ? WithAdvice(error, kInterruptionAdvice) : std::unexpected(error);
   }
 
   Status CheckAndPromote() {
-    const bool resumes = state_.in_progress();
-    if (const Status checked = Check(); !checked) {
-      if (!resumes) return checked;
-      return WithAdvice(checked.error(),
-                        "an earlier switch is still holding the applications "
-                        "back; repeat this command, or add --cancel");
-    }
+    const bool resumes = found_.in_progress();
+    if (const Status checked = Check(); !checked) return ErrorBeforeChanges(checked.error());
     if (call_.dry_run || (!resumes && !out_.refusals.empty())) return {};
     if (!resumes && !WarnAndAsk(Warning(), call_.arguments.Has("--yes")))
       return Fail(ErrorCode::kInvalidArgument, "nothing was changed");
-    SwitchSource source(call_, old_.admin, state_);
-    if (out_.refusals.empty()) {
-      if (const Status done = CloseAndPromote(source); !done)
-        out_.refusals = {done.error().Describe()};
+    // From here on, the promotion of an earlier run can no longer succeed.
+    const auto is_allowed = AllowAttempt(call_.admin, link_.link.id, state_.attempt);
+    if (!is_allowed) return ErrorBeforeChanges(is_allowed.error());
+    if (!*is_allowed) {
+      out_.refusals.clear();
+      return resumes ? Status() : Fail(ErrorCode::kBusy, "another command has just ended the link");
     }
+    SwitchSource source(old_.admin, found_, state_);
+    const Status done =
+        out_.refusals.empty() ? CloseAndPromote(source) : source.Enter(found_.phase);
+    if (!done) out_.refusals.push_back(done.error().Describe());
     if (out_.refusals.empty()) return {};
-    const Status taken_back = source.TakeBack();
-    if (taken_back) {
-      out_.Note({"the switch was taken back, and the applications go on at the source"});
-    } else if (taken_back.error().code == ErrorCode::kFenced) {
-      out_.refusals.clear();  // only the promotion's response was lost
-    } else {
-      PrintRefusals(out_.refusals);
-      return WithAdvice(taken_back.error(),
-                        "the source may still be holding the applications "
-                        "back; repeat this command, or add --cancel");
+    const Status taken_back = TakeBack(source);
+    if (taken_back) return {};
+    PrintRefusals(out_.refusals);
+    return WithAdvice(taken_back.error(), kInterruptionAdvice);
+  }
+
+  Status TakeBack(SwitchSource& source) {
+    KRONIKA_ASSIGN(const bool is_own, source.IsOwn());
+    if (!is_own) return {};
+    if (has_asked_to_promote_) {
+      KRONIKA_ASSIGN(const bool is_unpromoted, AllowAttempt(call_.admin, link_.link.id, 0));
+      if (!is_unpromoted) {
+        out_.refusals.clear();  // only the promotion's response was lost
+        return {};
+      }
     }
+    KRONIKA_TRY(source.Reopen());
+    out_.Note({"the switch was taken back, and the applications go on at the source"});
     return {};
   }
 
@@ -126,15 +147,23 @@ class PlannedSwitch {
       KRONIKA_ASSIGN(link_, call_.admin.Link(call_.name));
       KRONIKA_ASSIGN(const auto clients,
                      call_.admin.Inspect(mirror::inspect::ClientsRequest{.link = call_.name}));
-      if (!state_.in_progress()) {
+      if (!found_.in_progress()) {
         KRONIKA_ASSIGN(state_.listeners,
                        ChooseListeners(source, clients, call_.arguments.List("--listener")));
       }
-      KRONIKA_ASSIGN(auto compared, call_.admin.Inspect(mirror::inspect::CompareRequest{
-                                        .link = link_.link, .reads_late_records = true}));
+      const mirror::inspect::CompareRequest request{
+          .link = link_.link,
+          .reads_late_records = true,
+          .reads_producers = call_.dry_run,
+          .shared_producer_ids_end = SharedProducerIdsEnd(link_, target_, source)};
+      KRONIKA_ASSIGN(auto compared, call_.admin.Inspect(request));
+      // A switch waits for these.
+      std::erase_if(compared.differences, [](const auto& each) {
+        return each.kind == mirror::control::DifferenceKind::kOpenTransaction;
+      });
       auto [lasting, passing] =
-          FindObstacles(link_, clients, compared.differences, promotion_.accept_loss);
-      if (lasting.empty() && !passing.empty() && !state_.in_progress() &&
+          FindObstacles(link_, target_, clients, compared, promotion_.accept_loss);
+      if (lasting.empty() && !passing.empty() && !found_.in_progress() &&
           client::Now() < deadline) {
         notice({ErrorCode::kBusy, passing.front()});
         continue;
@@ -145,6 +174,7 @@ class PlannedSwitch {
       KRONIKA_ASSIGN(out_.plan, RehearseReversal(call_, old_));
       if (call_.dry_run) NoteDryRun(source, compared);
       NoteNewTopicIds();
+      NoteSuspectListener();
       return {};
     }
   }
@@ -155,8 +185,8 @@ class PlannedSwitch {
       if (StillMirrors(topic)) out_.topics.push_back(topic.name);
     }
     out_.differences = compared.differences;
-    out_.Note(compared.problems);
     out_.Note(DescribeDifferences(compared.differences, mirror::control::Effect::kLoses));
+    out_.Note(DescribeDifferences(compared.differences, mirror::control::Effect::kRestarts));
     out_.Note(DescribeLastingDifferences(compared.differences));
     out_.Note(link_.progress.notes);
     if (source.open_transactions.empty()) return;
@@ -178,8 +208,21 @@ class PlannedSwitch {
            FirstNames(names)});
   }
 
+  void NoteSuspectListener() {
+    for (const auto& [name, address] : target_.listeners) {
+      if (!Contains(old_.link_back.bootstrap, address) || !Contains(state_.listeners, name))
+        continue;
+      out_.Note(
+          {fmt::format("--source is the standby's listener {}; if the applications use it too, "
+                       "the next switch cannot close it",
+                       name)});
+    }
+  }
+
   Status CloseAndPromote(SwitchSource& source) {
-    Progress("holding back new transactions, and waiting for the open ones");
+    PrintMessage(
+        "holding back new transactions; if this command is interrupted, the applications wait "
+        "until you repeat or cancel it");
     paused_at_ = client::Now();
     KRONIKA_ASSIGN(const auto site, source.DrainAndClose(drain_));
     if (!site.open_transactions.empty()) {
@@ -189,23 +232,42 @@ class PlannedSwitch {
           SecondsText(drain_.count()), FirstNames(site.open_transactions))};
       return {};
     }
-    Progress("the source's listeners are closed; promoting the standby");
+    PrintMessage("the source's listeners are closed; promoting the standby");
     promotion_.shared_producer_ids_end = SharedProducerIdsEnd(link_, target_, site);
+    has_asked_to_promote_ = true;
     KRONIKA_ASSIGN(auto response, call_.admin.Promote(promotion_));
+    has_promoted_ = response.refusals.empty();
     out_.refusals = response.refusals;
     out_.topics = response.topics;
     out_.Note(NotesOfPromotion(response));
     return {};
   }
 
+  // A link that is gone has been reversed by another run.
+  Status AwaitTakeOver() const {
+    const client::Moment deadline = client::Now() + call_.admin.wait();
+    for (;; client::Pause(kTakeOverPoll)) {
+      KRONIKA_ASSIGN(const auto report, call_.admin.Report(call_.name));
+      if (report.links.empty()) return {};
+      const auto unwritable = UnwritablePartitions(call_, report.links.front());
+      if (unwritable.empty()) return {};
+      if (client::Now() >= deadline)
+        return Fail(ErrorCode::kTimedOut,
+                    "these partitions do not accept writes yet: " + FirstNames(unwritable));
+    }
+  }
+
   Status Complete() {
-    KRONIKA_ASSIGN(auto report, call_.admin.CurrentReport(call_.name));
-    if (!report.links.empty()) KRONIKA_TRY(AwaitWritable(call_, report.links.front()));
+    KRONIKA_TRY(AwaitTakeOver());
     if (paused_at_)
       out_.pause_ms =
           std::chrono::duration_cast<client::Milliseconds>(client::Now() - *paused_at_).count();
-    Progress("the standby has taken over: move the bootstrap name now; reversing the link");
+    PrintMessage("the standby has taken over: move the bootstrap name now; reversing the link");
     KRONIKA_ASSIGN(const auto reversal, PrepareReversal(call_, old_));
+    // After a failover, the old source may have records that were never copied.
+    if (!has_promoted_ && !reversal.plan.kept.empty() &&
+        !WarnAndAsk(ReversalWarning(reversal.facts, reversal.plan), call_.arguments.Has("--yes")))
+      return Fail(ErrorCode::kInvalidArgument, "the link was not reversed");
     KRONIKA_TRY(Reverse(call_, old_, reversal));
     out_.plan = reversal.plan;
     out_.differences = reversal.remainder.differences;
@@ -213,14 +275,20 @@ class PlannedSwitch {
     // Until they time out, the members that have moved would keep their groups from being copied.
     KRONIKA_TRY(old_.admin.Inspect(
         mirror::inspect::ClientsRequest{.link = reversal.plan.link.name, .removes_members = true}));
-    return SwitchSource(call_, old_.admin, state_).BecomeStandby();
+    KRONIKA_ASSIGN(const auto source, old_.admin.CurrentReport(""));
+    if (!source.site_switch.in_progress()) return {};
+    return SwitchSource(old_.admin, source.site_switch, source.site_switch)
+        .Enter(metadata::SwitchPhase::kStandby);
   }
 
   const Invocation& call_;
   const OldSource& old_;
   broker::PromotionRequest promotion_;
   const client::Milliseconds drain_;
-  metadata::SiteSwitch state_;  // its phase is the one at the start of this run
+  metadata::SiteSwitch found_;  // at the start of this run
+  metadata::SiteSwitch state_;  // of this run, but for the phase
+  bool has_asked_to_promote_ = false;
+  bool has_promoted_ = false;
   mirror::inspect::Site target_;
   broker::MirrorLinkReport link_;
   std::optional<client::Moment> paused_at_;
@@ -244,7 +312,6 @@ void PrintSwitchText(const Invocation& call, const SwitchOutcome& outcome) {
   PrintLine(fmt::format(
       "Switched link {}{}. The old source is now the standby, and keeps {} closed.", call.name,
       outcome.pause_ms < 0 ? "" : " after a pause of " + SecondsText(outcome.pause_ms), listeners));
-  PrintLine("Point the applications' bootstrap name at the cluster that has taken over.");
 }
 
 void PrintSwitchJson(const Invocation& call, const SwitchOutcome& outcome) {
@@ -259,55 +326,6 @@ void PrintSwitchJson(const Invocation& call, const SwitchOutcome& outcome) {
   PrintDocument(call.format, json.Take());
 }
 
-// False: there is nothing to take back.
-Result<bool> TakeSwitchBack(const Invocation& call, const MirrorAdmin& old) {
-  constexpr std::string_view kForceAdvice =
-      "if that cluster is lost, or will never take writes, add --force";
-  KRONIKA_ASSIGN(const auto report, old.CurrentReport(""));
-  const metadata::SiteSwitch& state = report.site_switch;
-  if (state.phase == metadata::SwitchPhase::kNone) return false;
-  SwitchSource source(call, old, state);
-  if (state.closes_listeners() && !call.arguments.Has("--force")) {
-    if (state.phase == metadata::SwitchPhase::kStandby)
-      return Fail(ErrorCode::kFenced, "the switch is complete; to undo it, switch back");
-    const auto target = call.admin.Report(call.name);
-    if (!target) return WithAdvice(target.error(), kForceAdvice);
-    if (target->cluster != state.target_cluster)
-      return Fail(ErrorCode::kInvalidArgument,
-                  "--admin must belong to the switch's target, cluster " + state.target_cluster);
-    KRONIKA_ASSIGN(const SwitchStep step, FindNextStep(*target, report));
-    const Status open = step == SwitchStep::kPromote
-                            ? source.CheckNotPromoted()
-                            : Fail(ErrorCode::kFenced, "the standby has taken over");
-    if (!open) {
-      return WithAdvice(open.error(),
-                        open.error().code == ErrorCode::kFenced
-                            ? "repeat the command without --cancel to complete the switch"
-                            : kForceAdvice);
-    }
-  }
-  if (!call.dry_run) KRONIKA_TRY(source.Reopen());
-  return true;
-}
-
-Result<int> CancelSwitch(const Invocation& call) {
-  const auto old = ReadOldAdmin(call);
-  if (!old) return UsageError(old.error());
-  KRONIKA_ASSIGN(const bool changed, TakeSwitchBack(call, *old));
-  if (!ForPeople(call.format)) {
-    kafka::JsonText json = BeginOutcome(call, changed && !call.dry_run);
-    json.EndObject();
-    PrintDocument(call.format, json.Take());
-  } else if (!changed) {
-    PrintLine("The cluster of --old-admin has no switch to cancel.");
-  } else {
-    PrintLine(call.dry_run
-                  ? "Would cancel the switch."
-                  : "Cancelled the switch. The source takes connections and transactions.");
-  }
-  return kExitOk;
-}
-
 }  // namespace
 
 Result<int> SwitchLink(const Invocation& call) {
@@ -320,11 +338,16 @@ Result<int> SwitchLink(const Invocation& call) {
   if (!old) return UsageError(old.error());
   auto promotion = ReadPromotion(call);
   if (!promotion) return UsageError(promotion.error());
-  promotion->is_switch = true;
+  promotion->switch_attempt = SystemEntropy() | 1;
   const auto drain_ms = ReadNumber(call.arguments, "--drain-ms", {.first = 0, .last = 3'600'000});
   if (!drain_ms) return UsageError(drain_ms.error());
-  KRONIKA_ASSIGN(const auto outcome,
-                 PlannedSwitch(call, *old, *promotion, client::Milliseconds(*drain_ms)).Run());
+  PlannedSwitch planned(call, *old, *promotion, client::Milliseconds(*drain_ms));
+  const Status done = planned.Run();
+  const SwitchOutcome& outcome = planned.outcome();
+  if (!done) {
+    for (const std::string& note : outcome.notes) PrintMessage("note: " + note);
+    return std::unexpected(done.error());
+  }
   ForPeople(call.format) ? PrintSwitchText(call, outcome) : PrintSwitchJson(call, outcome);
   PrintRefusals(outcome.refusals);
   return outcome.refusals.empty() ? kExitOk : kExitError;

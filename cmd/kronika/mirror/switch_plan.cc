@@ -45,6 +45,8 @@ Result<SwitchStep> FindNextStep(const broker::MirrorReport& target,
   if (state.phase != metadata::SwitchPhase::kNone &&
       (state.target_cluster != target.cluster || (is_standby && copies)))
     return RefuseSwitch("the source has another switch: " + metadata::Describe(state));
+  if (link != nullptr && state.in_progress() && link->name != state.link)
+    return RefuseSwitch("the source has another switch: " + metadata::Describe(state));
   if (copies) return SwitchStep::kPromote;
   const bool is_reversed = MirrorsCluster(source, target.cluster);
   if (is_standby) return SwitchStep::kNone;
@@ -87,15 +89,16 @@ Result<std::vector<std::string>> ChooseListeners(const mirror::inspect::Site& so
 }
 
 SwitchObstacles FindObstacles(const broker::MirrorLinkReport& link,
+                              const mirror::inspect::Site& target,
                               const mirror::inspect::LinkClients& clients,
-                              const mirror::control::Differences& differences, bool accept_loss) {
+                              const mirror::inspect::CompareResponse& compared, bool accept_loss) {
   using mirror::control::DifferenceKind;
   using mirror::control::Effect;
   if (link.link.state == metadata::LinkState::kPaused)
     return {.lasting = {"the link is paused; run `kronika mirror resume` first"}};
   mirror::control::Differences missing;
   mirror::control::Differences others;
-  for (const auto& each : differences)
+  for (const auto& each : compared.differences)
     (each.kind == DifferenceKind::kTopicMissing ? missing : others).push_back(each);
   SwitchObstacles out{.lasting = DescribeDifferences(others, Effect::kBlocks),
                       .passing = DescribeDifferences(missing, Effect::kBlocks)};
@@ -103,6 +106,13 @@ SwitchObstacles FindObstacles(const broker::MirrorLinkReport& link,
     if (!accept_loss)
       out.lasting.push_back(loss + "; to switch without these records, pass --accept-loss");
   }
+  // Their topics would stay read-only, and the producers that move would be in doubt (rule M9).
+  std::vector<std::string> links = target.unended_links;
+  std::erase(links, link.link.name);
+  if (!links.empty())
+    out.lasting.push_back("the standby has other links that have not ended: " + FirstNames(links) +
+                          "; end them first, or switch by hand");
+  out.passing.insert(out.passing.end(), compared.problems.begin(), compared.problems.end());
   if (link.lag_ms < 0 || link.lag_ms > kSwitchLagMsMax) {
     out.passing.push_back(
         fmt::format("the link's lag is {}, and must be below {}; see `kronika mirror status`",

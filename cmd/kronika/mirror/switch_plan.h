@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "broker/mirror/report.h"
-#include "cmd/services/mirror/control/differences.h"
+#include "cmd/services/mirror/inspect_messages.h"
 #include "cmd/services/mirror/switch_messages.h"
 
 namespace kronika::cmd::mirrors {
@@ -30,8 +30,9 @@ struct SwitchObstacles {
   std::vector<std::string> passing = {};  // these may go by themselves within seconds
 };
 SwitchObstacles FindObstacles(const broker::MirrorLinkReport& link,
+                              const mirror::inspect::Site& target,
                               const mirror::inspect::LinkClients& clients,
-                              const mirror::control::Differences& differences, bool accept_loss);
+                              const mirror::inspect::CompareResponse& compared, bool accept_loss);
 
 // For metadata::MirrorEnded. Only producers that return are known to have ids of the target.
 std::int64_t SharedProducerIdsEnd(const broker::MirrorLinkReport& link,

@@ -20,6 +20,11 @@ constexpr client::Milliseconds kSwitchPoll{50};
 
 }  // namespace
 
+std::unexpected<Error> WithAdvice(Error error, std::string_view advice) {
+  error.text += fmt::format("; {}", advice);
+  return std::unexpected(std::move(error));
+}
+
 Result<Site> ReadSite(const MirrorAdmin& cluster, std::string_view role, bool lists_transactions) {
   KRONIKA_ASSIGN(auto site,
                  cluster.InspectIfKnown(mirror::inspect::SiteRequest{lists_transactions}));
@@ -31,12 +36,17 @@ Result<Site> ReadSite(const MirrorAdmin& cluster, std::string_view role, bool li
                   metadata::kVersionOfSiteSwitches, role));
 }
 
+Result<bool> AllowAttempt(const MirrorAdmin& target, const Uuid& link, std::uint64_t attempt) {
+  const Status allowed = target.Change({metadata::SwitchAttemptSet{link, attempt}});
+  if (allowed || allowed.error().code == ErrorCode::kNotFound) return allowed.has_value();
+  return std::unexpected(allowed.error());
+}
+
 Status SwitchSource::Enter(SwitchPhase phase) {
-  metadata::SiteSwitch wanted = state_;
+  metadata::SiteSwitch wanted = phase == SwitchPhase::kNone ? metadata::SiteSwitch() : own_;
   wanted.phase = phase;
-  state_.phase = std::max(state_.phase, phase);
-  KRONIKA_TRY(source_.Change({metadata::SiteSwitchSet{wanted}}));
-  state_.phase = phase;
+  KRONIKA_TRY(source_.Change({metadata::SiteSwitchSet{.state = wanted, .from = known_}}));
+  known_ = std::move(wanted);
   return {};
 }
 
@@ -45,7 +55,7 @@ Result<Site> SwitchSource::AwaitBrokers(bool lists_transactions) {
   for (WaitNotice notice;; client::Pause(kSwitchPoll)) {
     KRONIKA_ASSIGN(auto site, ReadSite(source_, "source", lists_transactions));
     // The broker that answers has applied our change before it confirmed it.
-    if (site.site_switch.phase != state_.phase)
+    if (site.site_switch != known_)
       return Fail(ErrorCode::kBusy, "another command has changed the state of the switch");
     if (site.brokers_behind.empty()) return site;
     const Error late{ErrorCode::kTimedOut,
@@ -58,16 +68,15 @@ Result<Site> SwitchSource::AwaitBrokers(bool lists_transactions) {
 
 Result<Site> SwitchSource::DrainAndClose(client::Milliseconds drain) {
   const client::Moment deadline = client::Now() + drain;
-  KRONIKA_TRY(Enter(std::max(state_.phase, SwitchPhase::kDraining)));
+  KRONIKA_TRY(Enter(std::max(known_.phase, SwitchPhase::kDraining)));
   for (WaitNotice notice;;) {
     KRONIKA_ASSIGN(auto site, AwaitBrokers(/*lists_transactions=*/true));
-    const bool is_closed = state_.phase == SwitchPhase::kClosed;
+    const bool is_closed = known_.phase == SwitchPhase::kClosed;
     if (site.open_transactions.empty()) {
       if (is_closed) return site;
       KRONIKA_TRY(Enter(SwitchPhase::kClosed));
     } else if (is_closed) {
       // Its first record was under way at the last listing, and its producer is cut off now.
-      KRONIKA_TRY(CheckNotPromoted());
       KRONIKA_TRY(Enter(SwitchPhase::kDraining));
     } else {
       if (client::Now() >= deadline) return site;
@@ -77,32 +86,17 @@ Result<Site> SwitchSource::DrainAndClose(client::Milliseconds drain) {
   }
 }
 
-// The promotion of an interrupted command may still be running. The controller runs a link's
-// promotions one after the other, so a dry run is answered after it.
-Status SwitchSource::CheckNotPromoted() const {
-  const auto after_others =
-      call_.admin.Promote({.link = call_.name, .dry_run = true, .quiet_ms = 0, .timeout_ms = 1});
-  if (!after_others && after_others.error().code != ErrorCode::kNotFound)
-    return std::unexpected(after_others.error());
-  KRONIKA_ASSIGN(const auto target, call_.admin.CurrentReport(call_.name));
-  if (!target.links.empty() && target.links.front().link.state != metadata::LinkState::kEnded)
-    return {};
-  return Fail(ErrorCode::kFenced, "the standby has taken over");
-}
-
-Status SwitchSource::TakeBack() {
-  if (state_.closes_listeners()) KRONIKA_TRY(CheckNotPromoted());
-  return Reopen();
+Result<bool> SwitchSource::IsOwn() {
+  KRONIKA_ASSIGN(const auto report, source_.CurrentReport(""));
+  if (report.site_switch.attempt != own_.attempt) return false;
+  known_ = report.site_switch;
+  return true;
 }
 
 Status SwitchSource::Reopen() {
   KRONIKA_TRY(Enter(SwitchPhase::kNone));
   IgnoreError(AwaitBrokers(/*lists_transactions=*/false), "the others follow by themselves");
   return {};
-}
-
-Status SwitchSource::BecomeStandby() {
-  return Enter(SwitchPhase::kStandby);
 }
 
 }  // namespace kronika::cmd::mirrors

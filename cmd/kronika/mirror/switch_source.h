@@ -12,36 +12,38 @@
 
 namespace kronika::cmd::mirrors {
 
+std::unexpected<Error> WithAdvice(Error error, std::string_view advice);
+
 // kUnsupported: the cluster's release or metadata version has no switches.
 Result<mirror::inspect::Site> ReadSite(const MirrorAdmin& cluster, std::string_view role,
                                        bool lists_transactions = false);
 
+// Lets only `attempt` promote the target's link, or none if it is 0. False: the link has ended.
+Result<bool> AllowAttempt(const MirrorAdmin& target, const Uuid& link, std::uint64_t attempt);
+
 class SwitchSource {
  public:
-  // `state` has the present phase, and the target and listeners of all further ones.
-  SwitchSource(const Invocation& call, const MirrorAdmin& source, metadata::SiteSwitch state)
-      : call_(call), source_(source), state_(std::move(state)) {}
+  // `found` is the source's present state, and `own` the one to give it, whatever the phase.
+  SwitchSource(const MirrorAdmin& source, metadata::SiteSwitch found, metadata::SiteSwitch own)
+      : source_(source), known_(std::move(found)), own_(std::move(own)) {}
 
+  // Fails if another command has changed the state.
+  Status Enter(metadata::SwitchPhase phase);
   // Lets the open transactions end, and closes the listeners. The result has the transactional ids
   // that are still open after `drain`; the listeners are then open.
   Result<mirror::inspect::Site> DrainAndClose(client::Milliseconds drain);
-  // kFenced: the target has been promoted.
-  Status CheckNotPromoted() const;
-  // Lets the applications go on at the source, unless the target has been promoted.
-  Status TakeBack();
-  // The same without asking the target.
+  // Reads the state again, after a change with an unknown outcome. False: it is not this attempt's.
+  Result<bool> IsOwn();
+  // Only once no attempt can promote the target.
   Status Reopen();
-  Status BecomeStandby();
 
  private:
-  Status Enter(metadata::SwitchPhase phase);
-  // Once every broker that answers is in this phase.
+  // Once every broker that answers has the known state.
   Result<mirror::inspect::Site> AwaitBrokers(bool lists_transactions);
 
-  const Invocation& call_;
   const MirrorAdmin& source_;
-  // After a change with an unknown outcome, the later of the two phases.
-  metadata::SiteSwitch state_;
+  metadata::SiteSwitch known_;
+  const metadata::SiteSwitch own_;
 };
 
 }  // namespace kronika::cmd::mirrors

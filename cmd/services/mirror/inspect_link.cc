@@ -16,6 +16,7 @@ Result<CompareResponse> RunJob(const JobContext& context, const CompareRequest& 
   metadata::MirrorLink link = request.link;
   if (stored != nullptr) link.ended_floors = stored->ended_floors;
   control::Session session{link, source, local, *context.target};
+  session.shared_producer_ids_end = request.shared_producer_ids_end;
   const control::ComparisonScope scope{.only = {request.topics.begin(), request.topics.end()},
                                        .reverses = request.reverses,
                                        .reads_producers = request.reads_producers};

@@ -9,8 +9,8 @@
 namespace kronika::mirror::inspect {
 namespace {
 
-// Asks each leader once. A topic that this leaves incomplete is then read by itself, which waits for
-// an election and names an error.
+// Asks each leader once. A topic that this leaves incomplete is then read by itself, which waits
+// for an election and names an error.
 Result<control::Ends> ReadLocalEnds(client::Cluster& local, const std::vector<std::string>& names,
                                     bool stable) {
   const client::ClusterInfo info = local.Describe(names).value_or(client::ClusterInfo());

@@ -61,8 +61,10 @@ struct CompareRequest {
   bool reverses = false;
   bool reads_late_records = false;
   bool reads_producers = false;  // to name those that a promotion would interrupt
+  std::int64_t shared_producer_ids_end = INT64_MAX;  // see metadata::MirrorEnded
   static void Fields(auto& io, auto& self) {
-    io(self.link, self.topics, self.reverses, self.reads_late_records, self.reads_producers);
+    io(self.link, self.topics, self.reverses, self.reads_late_records, self.reads_producers,
+       self.shared_producer_ids_end);
     io.IgnoreRest();
   }
 };

@@ -47,6 +47,13 @@ Result<Site> RunJob(const JobContext& context, const SiteRequest& request) {
   });
   for (const auto& [first, end] : metadata::OwnProducerIds(image))
     out.own_producer_ids.push_back({first, end});
+  image.mirror_links.ForEach([&](const Uuid&, const auto& link) {
+    if (link->state != metadata::LinkState::kEnded) {
+      out.unended_links.push_back(link->name);
+    } else if (link->switch_attempt != 0) {
+      out.switched_links.push_back(link->name);
+    }
+  });
   if (image.format_version < metadata::kVersionOfSiteSwitches) return out;
   KRONIKA_ASSIGN(const auto applied, context.target->AskForSwitch());
   for (const auto& [broker, state] : applied) {

@@ -67,11 +67,8 @@ Result<broker::MirrorLinkReport> LinkTarget::Gather(const std::string& link) {
 }
 
 Status LinkTarget::Change(const metadata::Caller& caller, const metadata::Records& records) {
-  // Without time for a second attempt, a change is not passed on to the next controller. That one
-  // may have said by then that no promotion is under way (safety rule M11).
-  const Duration retries = role_ == Role::kController ? Duration(0) : kLinkChangeTime;
-  return OnLoop<void>([caller, records, retries](broker::Broker& here, auto done) {
-    broker::ChangeMirrors(here.admin(), caller, records, here.loop().Now() + retries,
+  return OnLoop<void>([caller, records](broker::Broker& here, auto done) {
+    broker::ChangeMirrors(here.admin(), caller, records, here.loop().Now() + kLinkChangeTime,
                           std::move(done));
   });
 }

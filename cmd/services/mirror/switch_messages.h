@@ -36,9 +36,11 @@ struct Site {
   std::vector<std::string> open_transactions = {};
   std::vector<AdvertisedListener> listeners = {};
   std::vector<IdRange> own_producer_ids = {};
+  std::vector<std::string> unended_links = {};
+  std::vector<std::string> switched_links = {};  // promoted by a switch that is not complete
   static void Fields(auto& io, auto& self) {
     io(self.metadata_version, self.site_switch, self.brokers_behind, self.open_transactions,
-       self.listeners, self.own_producer_ids);
+       self.listeners, self.own_producer_ids, self.unended_links, self.switched_links);
     io.IgnoreRest();
   }
 };

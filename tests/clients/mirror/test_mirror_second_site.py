@@ -82,6 +82,17 @@ class SecondSite(MirrorTest):
             self.assert_same_records(topic)
             produce(self.source, topic, ["home"])
 
+    def test_no_client_takes_the_name_of_a_topic_that_is_copied_again(self):
+        topic = self.mirrored_topic()
+        self.link("failover", "--yes")
+        produce(self.source, topic, ["never-copied"])
+        self.reverse()
+        self.back("pause")
+        self.source.command("topic", "delete", topic, check=False)  # if the link has been quicker
+        self.assertIn("reserved for mirror link", self.source.command("topic", "create", topic, check=False).stderr)
+        self.back("resume")
+        self.back.await_copy(self.cluster, topic)
+
     def test_create_names_a_topic_whose_tombstones_may_not_outlast_its_copy(self):
         short = self.source_topic("short", "cleanup.policy=compact", "delete.retention.ms=100")
         self.source_topic("usual", "cleanup.policy=compact")

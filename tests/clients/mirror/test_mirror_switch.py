@@ -156,7 +156,7 @@ class Switch(TwoListeners):
         producer.end(commit=False)
         self.assert_serves(self.east)
 
-        with self.start_switch("--quiet-ms=4000"):
+        with self.start_switch("--quiet-ms=15000"):
             self.await_phase("closed")
             self.wait(lambda: not any(self.east.accepting(CLIENTS)), "the listener is closed")
         self.switch(self.west)
@@ -164,22 +164,44 @@ class Switch(TwoListeners):
         self.assertIn("complete", self.cancel(exit_codes=(REFUSED,)).stderr)
         self.assert_serves(self.west)
 
-    def test_a_cancellation_waits_for_the_promotion_of_a_killed_command(self):
+    def kill_during_promotion(self, quiet_ms):
         def promotion_runs():
             return "in progress" in self.link.run("promote", "--dry-run", "--quiet-ms=0", "--wait-ms=1", exit_codes=None).stderr
-        with self.start_switch("--quiet-ms=5000") as command:
+        with self.start_switch(f"--quiet-ms={quiet_ms}") as command:
             self.wait(lambda: "promoting" in command.output() and promotion_runs(), "the promotion has begun")
+
+    def test_a_cancellation_stops_the_promotion_of_a_killed_command(self):
+        self.kill_during_promotion(15_000)
+        swapped = self.back.refusal("switch", "--old-admin", admin_of(self.west), "--cancel")
+        self.assertIn("swap", swapped)
+        self.cancel()
+        self.link("promote", "--dry-run", "--quiet-ms=0")  # It runs after the other one.
+        self.assertEqual("active", self.link.status()["state"])
+        self.assert_serves(self.east)
+
+    def test_after_the_promotion_only_a_repetition_helps(self):
+        self.kill_during_promotion(5000)
+        self.wait(lambda: self.link.status()["state"] == "ended", "the promotion has gone on")
         self.assertIn("has taken over", self.cancel(exit_codes=(REFUSED,)).stderr)
+        self.assertIn("interrupted switch", self.link.refusal("delete"))
         self.assertFalse(any(self.east.accepting(CLIENTS)))
         self.assertEqual([self.credits, self.debits], self.switch(self.west)["continued"])
         self.assert_standby(self.east)
+
+    def test_a_command_that_is_overtaken_takes_nothing_back(self):
+        first = self.start_switch("--quiet-ms=20000")
+        self.wait(lambda: "promoting" in first.output(), "the first command has closed the listener")
+        self.switch(self.west)
+        self.assertEqual(REFUSED, first.wait(SECONDS), first.output())
+        self.assert_standby(self.east)
+        self.assert_serves(self.west)
 
     def test_the_listener_stays_closed_over_a_restart_and_a_failover_opens_it(self):
         self.switch(self.west)
         self.east.stop()
         self.east.start()
         self.assert_standby(self.east)
-        self.back("failover", "--yes")
+        self.assertIn(f"closed: {CLIENTS}", " ".join(self.back("failover", "--yes")["notes"]))
         self.assert_serves(self.east)
 
     def test_mistakes_change_nothing(self):

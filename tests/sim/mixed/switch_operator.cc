@@ -42,7 +42,8 @@ void SwitchOperator::Start() {
   }
   if (phase == wanted_) return;
   const metadata::SiteSwitchSet record{
-      {.phase = wanted_, .target_cluster = "standby", .listeners = {"CLIENTS"}}};
+      {.phase = wanted_, .target_cluster = "standby", .listeners = {"CLIENTS"}},
+      asked.Image()->site_switch};
   broker::ChangeMirrors(asked.admin(), metadata::TheCluster(), {record},
                         asked.loop().Now() + kSwitchRequestTimeout, [](const Status&) {});
 }

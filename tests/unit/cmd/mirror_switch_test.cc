@@ -60,7 +60,8 @@ TEST(MirrorSwitch, NeverClosesTheListenerOfTheLink) {
 
 TEST(MirrorSwitch, WaitsOnlyForObstaclesThatCanPass) {
   const auto counts = [](std::int64_t lag_ms, DifferenceKind kind, bool accept_loss) {
-    const auto found = FindObstacles({.lag_ms = lag_ms}, {}, {{kind, "t"}}, accept_loss);
+    const auto found =
+        FindObstacles({.lag_ms = lag_ms}, {}, {}, {.differences = {{kind, "t"}}}, accept_loss);
     return std::pair(std::ssize(found.lasting), std::ssize(found.passing));
   };
   using Counts = std::pair<std::ptrdiff_t, std::ptrdiff_t>;
@@ -70,7 +71,12 @@ TEST(MirrorSwitch, WaitsOnlyForObstaclesThatCanPass) {
   EXPECT_EQ(counts(0, DifferenceKind::kStopped, true), Counts(1, 0));
   EXPECT_EQ(counts(0, DifferenceKind::kLateRecords, false), Counts(1, 0));
   EXPECT_EQ(counts(0, DifferenceKind::kLateRecords, true), Counts(0, 0));
-  EXPECT_EQ(FindObstacles({.lag_ms = 0}, {.groups_in_use = {"g"}}, {}, true).passing.size(), 1U);
+  EXPECT_EQ(FindObstacles({.lag_ms = 0}, {}, {.groups_in_use = {"g"}}, {}, true).passing.size(),
+            1U);
+  EXPECT_EQ(FindObstacles({.lag_ms = 0}, {}, {}, {.problems = {"unread"}}, true).passing.size(),
+            1U);
+  EXPECT_EQ(FindObstacles({.lag_ms = 0}, {.unended_links = {"other"}}, {}, {}, true).lasting.size(),
+            1U);
 }
 
 TEST(MirrorSwitch, ReturningProducersAreKeptUnlessBothClustersGaveOutTheirIds) {

@@ -31,7 +31,8 @@ MirrorLinkCreated LinkWithAllFields() {
                             false,
                             LinkState::kPaused,
                             {"e"},
-                            {{"e", {6}}}},
+                            {{"e", {6}}},
+                            4},
                            1000};
 }
 
@@ -68,8 +69,9 @@ Records OneOfEachKind() {
       MirrorLinkDeleted{TestUuid(7)},
       MirrorBegun{TestUuid(5),
                   {TestUuid(7), TestUuid(8), 2, MirrorState::kPromoted, {9}, {0, 4}, 5, 0}},
-      MirrorEnded{TestUuid(7), MirrorState::kPromoted, {TestUuid(5)}, 3, 1000},
-      SiteSwitchSet{{SwitchPhase::kClosed, "c", {"A", "B"}}},
+      MirrorEnded{TestUuid(7), MirrorState::kPromoted, {TestUuid(5)}, 3, 1000, 4},
+      SiteSwitchSet{{SwitchPhase::kClosed, "c", {"A", "B"}, "l", 4}, {SwitchPhase::kDraining}},
+      SwitchAttemptSet{TestUuid(7), 4},
       MirrorAclSet{TestUuid(7), {.name = "t", .principal = "User:a"}, false},
       MirrorQuotaSet{TestUuid(7), {{{.user = "a"}, QuotaType::kFetch}, 5}},
       PinSet{.topic = TestUuid(5), .pinned = true},

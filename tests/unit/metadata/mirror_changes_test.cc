@@ -412,17 +412,41 @@ TEST(MirrorFilters, TheyMatchWholeNamesAndExclusionsWin) {
   EXPECT_TRUE(CompileMirrorFilter({}).value()("any"));
 }
 
+TEST_F(MirrorChanges, OnlyTheLatestAttemptOfASwitchPromotes) {
+  const auto promote = [&](std::uint64_t attempt) {
+    return Change({MirrorEnded{.link = kLink, .state = kPromoted, .switch_attempt = attempt}});
+  };
+  EXPECT_EQ(Change({SwitchAttemptSet{kLink, 5}, SwitchAttemptSet{kLink, 0}}), 2);
+  EXPECT_EQ(promote(5), -1);
+  EXPECT_EQ(Change({SwitchAttemptSet{kLink, 7}}), 1);
+  EXPECT_EQ(promote(5), -1);
+  EXPECT_EQ(promote(7), 1);
+  EXPECT_EQ(promote(7), 0);
+  EXPECT_EQ(Change({SwitchAttemptSet{kLink, 0}}), -1) << "it is too late to cancel";
+}
+
+TEST_F(MirrorChanges, AKeptTailReservesItsNameForTheLink) {
+  EXPECT_EQ(Follow({AtSource("kept.tail-12345678")}), "");
+  EXPECT_EQ(FindLinkThatAwaits(image(), "kep"), nullptr);
+  EXPECT_NE(FindLinkThatAwaits(image(), "kept"), nullptr);
+  Commit({MirrorEnded{kLink}, MirrorEnded{kOtherLink}});
+  EXPECT_EQ(FindLinkThatAwaits(image(), "kept"), nullptr);
+}
+
 TEST_F(MirrorChanges, ASwitchTakesOnlyItsOwnNextStep) {
   using enum SwitchPhase;
-  const auto enter = [&](SwitchPhase phase, const std::string& target = "c") {
-    return Change({SiteSwitchSet{{phase, target, {"CLIENTS"}}}});
+  const auto state = [](SwitchPhase phase) {
+    return phase == kNone ? SiteSwitch() : SiteSwitch{phase, "c", {"CLIENTS"}, "l", 5};
   };
-  EXPECT_EQ(enter(kClosed), -1) << "it was cancelled, or never began";
+  const auto enter = [&](SwitchPhase phase, SwitchPhase from = kNone) {
+    return Change({SiteSwitchSet{state(phase), state(from)}});
+  };
+  EXPECT_EQ(enter(kClosed, kDraining), -1) << "it was cancelled";
   EXPECT_EQ(enter(kDraining), 1);
   EXPECT_EQ(enter(kDraining), 0);
-  EXPECT_EQ(enter(kNone, "another"), -1);
-  EXPECT_EQ(enter(kClosed), 1);
-  EXPECT_EQ(enter(kStandby), 1);
+  EXPECT_EQ(enter(kClosed, kDraining), 1);
+  EXPECT_EQ(enter(kNone, kDraining), -1) << "another command has closed the listeners";
+  EXPECT_EQ(enter(kStandby, kClosed), 1);
   EXPECT_EQ(enter(kDraining), -1);
   EXPECT_EQ(Change({MirrorEnded{kLink, kFailedOver, {kA}}}), 1);
   EXPECT_TRUE(image().site_switch.closes_listeners());

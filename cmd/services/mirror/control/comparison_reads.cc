@@ -45,7 +45,11 @@ Result<Differences> ReadAndCompareEnded(Session& session) {
   KRONIKA_ASSIGN(const auto source, DescribeSource(session));
   KRONIKA_ASSIGN(const auto image, session.target.Image());
   std::vector<broker::LateRecords> late;
-  KRONIKA_TRY(LateRecordWatch().Update(session, source, *image, late));
+  LateRecordWatch watch;
+  KRONIKA_TRY(watch.Update(session, source, *image, late));
+  if (!watch.unread().empty())
+    session.problems.push_back("cannot tell whether the source has late records in " +
+                               watch.unread());
   KRONIKA_ASSIGN(auto out,
                  Compare({.link = session.link, .source = source, .image = *image, .late = &late}));
   std::erase_if(out,

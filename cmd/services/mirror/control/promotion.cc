@@ -78,7 +78,12 @@ class Preparation {
 
   Status Pause() {
     client::Pause(kPromotionPoll);
-    KRONIKA_TRY(session_.target.Image());
+    KRONIKA_ASSIGN(const auto image, session_.target.Image());
+    // The controller would refuse the deciding record, and another attempt may be waiting.
+    const metadata::MirrorLink* link = FindMirrorLink(*image, session_.link.id);
+    if (request_.is_switch() &&
+        (link == nullptr || link->switch_attempt != request_.switch_attempt))
+      return Refuse("another command has cancelled the switch, or taken it over");
     return {};
   }
 
@@ -185,7 +190,7 @@ class Preparation {
 
   // In a switch, batches that were accepted before the listeners closed may still be committed.
   Status AwaitQuiet(client::Moment until) {
-    for (int retries = request_.is_switch ? kSwitchQuietRetries : 0;; --retries) {
+    for (int retries = request_.is_switch() ? kSwitchQuietRetries : 0;; --retries) {
       while (client::Now() < until) KRONIKA_TRY(Pause());
       if (retries == 0) return CheckEndsUnchanged();
       KRONIKA_ASSIGN(const auto now, ReadAllEnds());
@@ -299,7 +304,7 @@ class Preparation {
     SourceTransactions open;
     std::ranges::copy_if(ids, std::back_inserter(open), is_open);
     std::erase_if(ids, is_open);
-    if (request_.is_switch) KRONIKA_TRY(CheckNoneOpen(open));
+    if (request_.is_switch()) KRONIKA_TRY(CheckNoneOpen(open));
     KRONIKA_ASSIGN(auto offsets, ReadGroupOffsets(session_));
     if (!offsets.denied.empty())
       return Refuse(
@@ -316,7 +321,7 @@ class Preparation {
       GroupOffsets written;
       KRONIKA_ASSIGN(out.groups, WriteGroupOffsets(session_, groups, written));
     }
-    if (request_.is_switch && out.groups < std::ssize(groups))
+    if (request_.is_switch() && out.groups < std::ssize(groups))
       return Refuse("some groups have members or another type here, and would lose their offsets");
     KRONIKA_TRY(AdoptTransactionalIds(session_, producers_, std::move(ids), request_.dry_run, out));
     KRONIKA_TRY(CheckStillWanted());
@@ -335,7 +340,7 @@ class Preparation {
       if (groups.erase(group) > 0) names.push_back(group.first);
     }
     if (names.empty()) return {};
-    if (request_.is_switch) return Refuse(NoteOfGroupsInUse(names));
+    if (request_.is_switch()) return Refuse(NoteOfGroupsInUse(names));
     session_.notes.push_back(NoteOfGroupsInUse(names));
     return {};
   }
@@ -426,7 +431,8 @@ Result<broker::PromotionResponse> Promote(Session& session, Rounds& rounds,
                                      .notes = preparation.NotesOfRefusal()};
   metadata::MirrorEnded ended{.link = session.link.id,
                               .state = metadata::MirrorState::kPromoted,
-                              .shared_producer_ids_end = request.shared_producer_ids_end};
+                              .shared_producer_ids_end = request.shared_producer_ids_end,
+                              .switch_attempt = request.switch_attempt};
   for (const metadata::TopicPtr& topic : preparation.topics()) {
     out.topics.push_back(topic->name);
     if (!request.topics.empty()) ended.topics.push_back(topic->id);
