@@ -75,8 +75,14 @@ bool LinkOwns(const Image& image, const Uuid& link, const QuotaKey& quota) {
 
 const MirrorLink* FindLinkThatAwaits(const Image& image, const std::string& name) {
   if (image.mirror_links.empty()) return nullptr;
-  const auto* last = image.topic_names.Floor(name + ".tail.");  // '.' follows '-'
-  if (last == nullptr || !last->first.starts_with(name + ".tail-")) return nullptr;
+  // As `kronika mirror reverse` names it. No character of a topic's name follows '~'.
+  constexpr std::size_t kPrefixMax = 235;
+  constexpr std::size_t kSuffixSize = 8;
+  const std::string prefix = name.substr(0, kPrefixMax) + ".tail-";
+  const auto* last = image.topic_names.Floor(prefix + "~");
+  if (last == nullptr || !last->first.starts_with(prefix) ||
+      last->first.size() != prefix.size() + kSuffixSize)
+    return nullptr;
   const MirrorLink* found = nullptr;
   image.mirror_links.ForEach([&](const Uuid&, const auto& link) {
     if (link->state == LinkState::kEnded || std::ranges::binary_search(link->ended_topics, name))

@@ -98,6 +98,9 @@ class PlannedSwitch {
     if (call_.dry_run || (!resumes && !out_.refusals.empty())) return {};
     if (!resumes && !WarnAndAsk(Warning(), call_.arguments.Has("--yes")))
       return Fail(ErrorCode::kInvalidArgument, "nothing was changed");
+    KRONIKA_ASSIGN(const auto latest, old_.admin.CurrentReport(""));
+    if (latest.site_switch != found_)
+      return Fail(ErrorCode::kBusy, "another command is switching this link; nothing was changed");
     // From here on, the promotion of an earlier run can no longer succeed.
     const auto is_allowed = AllowAttempt(call_.admin, link_.link.id, state_.attempt);
     if (!is_allowed) return ErrorBeforeChanges(is_allowed.error());
@@ -119,12 +122,14 @@ class PlannedSwitch {
   Status TakeBack(SwitchSource& source) {
     KRONIKA_ASSIGN(const bool is_own, source.IsOwn());
     if (!is_own) return {};
-    if (has_asked_to_promote_) {
-      KRONIKA_ASSIGN(const bool is_unpromoted, AllowAttempt(call_.admin, link_.link.id, 0));
-      if (!is_unpromoted) {
-        out_.refusals.clear();  // only the promotion's response was lost
-        return {};
-      }
+    // Until this run has asked for a promotion, the applications need not wait for a lost target.
+    const auto is_unpromoted = AllowAttempt(call_.admin, link_.link.id, 0);
+    if (!is_unpromoted && has_asked_to_promote_) return std::unexpected(is_unpromoted.error());
+    if (!is_unpromoted.value_or(true)) {
+      if (!has_asked_to_promote_)
+        return Fail(ErrorCode::kFenced, "another command has promoted the standby, or failed over");
+      out_.refusals.clear();  // only the promotion's response was lost
+      return {};
     }
     KRONIKA_TRY(source.Reopen());
     out_.Note({"the switch was taken back, and the applications go on at the source"});
@@ -236,7 +241,8 @@ class PlannedSwitch {
     promotion_.shared_producer_ids_end = SharedProducerIdsEnd(link_, target_, site);
     has_asked_to_promote_ = true;
     KRONIKA_ASSIGN(auto response, call_.admin.Promote(promotion_));
-    has_promoted_ = response.refusals.empty();
+    // A repeated request finds the link ended, and has nothing to report.
+    has_promoted_ = response.refusals.empty() && (!response.topics.empty() || link_.topics.empty());
     out_.refusals = response.refusals;
     out_.topics = response.topics;
     out_.Note(NotesOfPromotion(response));

@@ -10,11 +10,8 @@ namespace {
 using metadata::SwitchPhase;
 
 // Makes sure that the target is not promoted, now or later. kFenced: it has taken over.
-Status PreventPromotion(const Invocation& call, const metadata::SiteSwitch& state) {
+Status PreventPromotion(const Invocation& call) {
   KRONIKA_ASSIGN(const auto target, call.admin.CurrentReport(call.name));
-  if (target.cluster != state.target_cluster)
-    return Fail(ErrorCode::kInvalidArgument,
-                "--admin must belong to the switch's target, cluster " + state.target_cluster);
   bool copies =
       !target.links.empty() && target.links.front().link.state != metadata::LinkState::kEnded;
   if (copies && !call.dry_run) {
@@ -35,7 +32,13 @@ Status CheckCancellation(const Invocation& call, const metadata::SiteSwitch& sta
   if (state.link != call.name)
     return Fail(ErrorCode::kInvalidArgument,
                 "the switch in progress is that of link " + state.link);
-  const Status prevented = PreventPromotion(call, state);
+  const auto target = call.admin.Report(call.name);
+  if (target && target->cluster != state.target_cluster && !is_forced)
+    return Fail(ErrorCode::kInvalidArgument,
+                "--admin must belong to the switch's target, cluster " + state.target_cluster);
+  Status prevented = Fail(ErrorCode::kInvalidArgument, "--admin belongs to another cluster");
+  if (!target) prevented = std::unexpected(target.error());
+  if (target && target->cluster == state.target_cluster) prevented = PreventPromotion(call);
   if (prevented) return {};
   const Error& error = prevented.error();
   if (is_forced) {
@@ -45,7 +48,7 @@ Status CheckCancellation(const Invocation& call, const metadata::SiteSwitch& sta
   if (error.code == ErrorCode::kFenced)
     return WithAdvice(error, "repeat the command without --cancel to complete the switch");
   // No promotion is asked for before the listeners are closed.
-  if (state.phase == SwitchPhase::kDraining && error.code != ErrorCode::kInvalidArgument) return {};
+  if (state.phase == SwitchPhase::kDraining) return {};
   return WithAdvice(error, "if that cluster is lost, or will never take writes, add --force");
 }
 

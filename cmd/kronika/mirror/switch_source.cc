@@ -88,7 +88,9 @@ Result<Site> SwitchSource::DrainAndClose(client::Milliseconds drain) {
 
 Result<bool> SwitchSource::IsOwn() {
   KRONIKA_ASSIGN(const auto report, source_.CurrentReport(""));
-  if (report.site_switch.attempt != own_.attempt) return false;
+  if (!report.site_switch.in_progress()) return false;
+  if (report.site_switch.attempt != own_.attempt)
+    return Fail(ErrorCode::kBusy, "the switch belongs to another command");
   known_ = report.site_switch;
   return true;
 }

@@ -32,7 +32,8 @@ class SwitchSource {
   // Lets the open transactions end, and closes the listeners. The result has the transactional ids
   // that are still open after `drain`; the listeners are then open.
   Result<mirror::inspect::Site> DrainAndClose(client::Milliseconds drain);
-  // Reads the state again, after a change with an unknown outcome. False: it is not this attempt's.
+  // Reads the state again, after a change with an unknown outcome. False: no switch is in
+  // progress. kBusy: that of another attempt is.
   Result<bool> IsOwn();
   // Only once no attempt can promote the target.
   Status Reopen();

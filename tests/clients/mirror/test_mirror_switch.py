@@ -196,6 +196,17 @@ class Switch(TwoListeners):
         self.assert_standby(self.east)
         self.assert_serves(self.west)
 
+    def test_a_failover_during_the_drain_keeps_the_source_held(self):
+        producer = self.producers("slow")[0].write(self.debits, "k", "slow")
+        command = self.start_switch(f"--drain-ms={SECONDS * 1000}")
+        self.await_phase("draining")
+        self.link("failover", "--yes")
+        self.assertIn("has taken over", self.cancel(exit_codes=(REFUSED,)).stderr)
+        producer.end(commit=False)
+        self.assertEqual(0, command.wait(SECONDS), command.output())
+        self.assertIn("had taken over already", command.output())
+        self.assert_standby(self.east)
+
     def test_the_listener_stays_closed_over_a_restart_and_a_failover_opens_it(self):
         self.switch(self.west)
         self.east.stop()
