@@ -138,6 +138,7 @@ class MirrorLinkWork : public testing::Test, public Target {
   }
   Result<broker::MirrorLinkReport> Gather(const std::string&) override {
     const metadata::TopicPtr topic = image_.FindTopic("t");
+    if (!topic) return broker::MirrorLinkReport{};
     return broker::MirrorLinkReport{.topics = {{"t", topic->id, *topic->mirror, {copy_}}}};
   }
   Status Change(const metadata::Caller&, const metadata::Records& records) override {

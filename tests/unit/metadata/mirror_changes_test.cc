@@ -416,7 +416,8 @@ TEST_F(MirrorChanges, OnlyTheLatestAttemptOfASwitchPromotes) {
   const auto promote = [&](std::uint64_t attempt) {
     return Change({MirrorEnded{.link = kLink, .state = kPromoted, .switch_attempt = attempt}});
   };
-  EXPECT_EQ(Change({SwitchAttemptSet{kLink, 5}, SwitchAttemptSet{kLink, 0}}), 2);
+  EXPECT_EQ(Change({SwitchAttemptSet{kLink, 5}}), 1);
+  EXPECT_EQ(Change({SwitchAttemptSet{kLink, 0}}), 1);
   EXPECT_EQ(promote(5), -1);
   EXPECT_EQ(Change({SwitchAttemptSet{kLink, 7}}), 1);
   EXPECT_EQ(promote(5), -1);

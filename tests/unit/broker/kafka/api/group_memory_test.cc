@@ -125,7 +125,9 @@ TEST_F(GroupMemoryTest, AStaticMemberReturnsToALargeClassicGroup) {
   ASSERT_EQ(JoinClassic("members", "host"), KafkaError::kNone);
   EXPECT_EQ(JoinClassic("members"), KafkaError::kGroupMaxSizeReached);
   EXPECT_EQ(JoinClassic("members", "other host"), KafkaError::kGroupMaxSizeReached);
-  EXPECT_EQ(JoinClassic("members", "host"), KafkaError::kNone);
+  kafka::JoinGroupRequest again = ClassicJoin("members", "host");
+  again.session_timeout_ms *= 3;  // it has to outlast the others, which do not join again
+  EXPECT_EQ(cluster.Call(again, 5).error_code, KafkaError::kNone);
 }
 
 }  // namespace
