@@ -453,7 +453,6 @@ TEST_F(MirrorChanges, ASwitchTakesOnlyItsOwnNextStep) {
   EXPECT_TRUE(image().site_switch.closes_listeners());
   EXPECT_EQ(Change({MirrorEnded{kLink}}), 1);
   EXPECT_EQ(image().site_switch, SiteSwitch());
-
   world_ = World::Registered(1, kVersionOfSiteSwitches - 1);
   EXPECT_EQ(enter(kDraining), -1);
 }
