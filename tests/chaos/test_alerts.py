@@ -14,6 +14,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import manual
 import object_stores
+import ports
 import results
 import stepped
 import tokens
@@ -21,7 +22,7 @@ import wire
 from certificates import THIS_MACHINE, replace
 from cluster import BINARY, SMALL_JOURNAL, Kronika, long_form
 from damage import alter_under_right_sums
-from process import ROOT, run, wait_for
+from process import ROOT, Process, run, wait_for
 from prometheus import MONITORING, MonitoredTest, needs_prometheus, promtool
 from secured import SecuredTest
 from speaker import Speaker
@@ -413,6 +414,30 @@ class Mirror(AlertTest):
         self.expect("KronikaMirrorLateRecords", 1)
         self.mirror("delete")
         self.expect_none("KronikaMirrorLateRecords")
+
+
+@long_form
+class Switch(AlertTest):
+    BROKERS = 1
+
+    @classmethod
+    def before_start(cls):
+        cls.cluster.found()
+        cls.cluster.configure(0, listeners=f"PLAINTEXT://127.0.0.1:{cls.cluster.port(0)},CLIENTS://127.0.0.1:{ports.free_port()}")
+
+    def test_an_interrupted_switch(self):
+        standby = Kronika(1, SMALL_JOURNAL, self.folder / "standby")
+        self.addCleanup(standby.stop)
+        standby.start()
+        self.cluster.command("topic", "create", "orders", "-p", "1")
+        stepped.Producer([self.cluster.port(0)], "slow").write("orders", "key", "open")
+        admin = ("--admin", f"127.0.0.1:{standby.admin_port(0)}")
+        run([BINARY, "mirror", "create", "link", *admin, "--source", f"127.0.0.1:{self.cluster.port(0)}"])
+        switch = [BINARY, "mirror", "switch", "link", *admin, "--old-admin", f"127.0.0.1:{self.cluster.admin_port(0)}"]
+        with Process([*switch, "--source", f"127.0.0.1:{standby.port(0)}", "--drain-ms=600000"], self.folder / "switch.log"):
+            self.expect("KronikaMirrorSwitchInterrupted", 1)
+        run([*switch, "--cancel"])
+        self.expect_none("KronikaMirrorSwitchInterrupted")
 
 
 if __name__ == "__main__":

@@ -5,6 +5,7 @@ The short form has clusters of one broker. The long form repeats its cases with 
 
 import json
 import sys
+import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
@@ -126,7 +127,8 @@ class Switch(TwoListeners):
     def test_a_returning_idempotent_producer_is_not_stored_twice(self):
         def send(cluster, sequence):
             with backups.leader_of(cluster, self.debits, 0) as leader:
-                return leader.produce(self.debits, wire.batch([b"once"], producer=(identity, 0, sequence)))
+                return leader.produce(self.debits, wire.batch([b"once"], now_ms, producer=(identity, 0, sequence)))
+        now_ms = int(time.time() * 1000)  # or retention would delete the records
         identity = stepped.ask(client_ports(self.east), "InitProducerId", 4, transactional_id=None)["producer_id"]
         self.assertEqual((0, 0), send(self.east, 0))
         self.switch(self.west)

@@ -175,7 +175,7 @@ TEST(ReleasedBytes, KindsOfPeerCalls) {
       rpc::All{});
   EXPECT_EQ(kinds,
             (std::vector<std::uint32_t>{7,  10, 11, 12, 13, 21, 22, 25, 40, 41, 42, 43, 44, 45,
-                                        46, 72, 50, 51, 52, 53, 59, 60, 61, 70, 81, 80, 71}));
+                                        46, 72, 50, 51, 52, 53, 59, 60, 61, 70, 81, 80, 82, 71}));
 }
 
 }  // namespace
