@@ -114,4 +114,19 @@ Json SortMembers(const Json& json) {
   return Json::Object(std::move(members));
 }
 
+Json RespellReals(const Json& json, std::string (*spell)(const Json& number)) {
+  if (json.is_number() && json.text().find_first_of(".eE") != std::string_view::npos)
+    return Json::Number(spell(json));
+  if (json.is_array()) {
+    Json array = Json::Array();
+    for (const Json& item : json.items()) array.Append(RespellReals(item, spell));
+    return array;
+  }
+  if (!json.is_object()) return json;
+  std::vector<JsonMember> members;
+  for (const auto& [name, value] : json.members())
+    members.push_back({name, RespellReals(value, spell)});
+  return Json::Object(std::move(members));
+}
+
 }  // namespace kronika::schema

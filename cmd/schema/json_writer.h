@@ -23,5 +23,7 @@ std::string IndentedJson(const Json& json);
 
 // A copy in which the members of every object are sorted by name.
 Json SortMembers(const Json& json);
+// A copy in which `spell` has given new digits to every number with a fraction or an exponent.
+Json RespellReals(const Json& json, std::string (*spell)(const Json& number));
 
 }  // namespace kronika::schema

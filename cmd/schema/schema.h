@@ -67,11 +67,17 @@ class Schema {
   virtual std::string TextToStore(Normalization normalization) const {
     return normalization == Normalization::kNone ? canonical_text() : NormalizedText();
   }
+  // The same with the numbers of a JSON Schema as they were written, which is what release 0.4
+  // stores. Nothing if that makes no difference.
+  virtual std::optional<std::string> TextAsSpelled(Normalization) const { return std::nullopt; }
   // `stored` has the same format.
   virtual Likeness LikenessOf(const Schema& stored, Normalization normalization) const;
   // What a registry answers for `format=serialized`: a Protobuf schema's FileDescriptorProto in
   // Base64. The other formats have no second form, and return nothing.
   virtual std::optional<std::string> SerializedText() const { return std::nullopt; }
+  // What a registry answers for `format=resolved`: an Avro schema with the types of its references
+  // written out. kInvalidArgument if that is too large or too deep.
+  virtual Result<std::string> ResolvedText() const { return canonical_text(); }
 
   // Empty if this schema can read all that `writer`, a schema of the same format, writes.
   // kBusy if the comparison takes more steps than its limit.

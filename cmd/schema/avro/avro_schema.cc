@@ -39,6 +39,15 @@ class AvroSchema final : public Schema {
   std::string NormalizedText() const override {
     return avro::SchemaText(*graph_, avro::TextForm::kNormalized);
   }
+  Result<std::string> ResolvedText() const override { return avro::ResolvedSchemaText(*graph_); }
+
+  Likeness LikenessOf(const Schema& stored, Normalization normalization) const override {
+    const bool normalize = normalization != Normalization::kNone;
+    const auto form = normalize ? avro::TextForm::kNormalized : avro::TextForm::kSorted;
+    if (!normalize && canonical_text_ == stored.canonical_text()) return Likeness::kIdentical;
+    if (!avro::HaveSameText(root(), *GraphOf(stored)->root, form)) return Likeness::kDifferent;
+    return normalize ? Likeness::kIdentical : Likeness::kSame;
+  }
 
   Result<std::vector<Incompatibility>> CheckReads(const Schema& writer, Policy) const override {
     return avro::FindIncompatibilities({.reader = root(), .writer = *GraphOf(writer)->root});
@@ -72,8 +81,11 @@ Result<std::shared_ptr<const Schema>> ParseAvro(const Source& source) {
   std::vector<std::shared_ptr<const avro::TypeGraph>> references;
   for (const Reference& reference : source.references)
     references.push_back(AvroSchema::GraphOf(*reference.schema));
-  KRONIKA_ASSIGN(auto graph, avro::ParseTypes(source.text, std::move(references), source.origin));
-  auto schema = std::make_shared<const AvroSchema>(std::move(graph));
+  KRONIKA_ASSIGN(const auto graph,
+                 avro::ParseTypes(source.text, std::move(references), source.origin));
+  auto schema = std::make_shared<const AvroSchema>(graph);
+  // Moving a definition to its first use makes the text deeper.
+  if (graph->uses_names_early) KRONIKA_TRY(CheckJson(schema->canonical_text()));
   // Printing can make numbers longer, and a stored text has to parse again.
   if (source.origin == Origin::kNew && schema->canonical_text().size() > kSchemaBytesMax) {
     return Fail(ErrorCode::kInvalidArgument,

@@ -1,10 +1,12 @@
-// From a schema's JSON to its types; see parser.h. The JSON's depth bounds the recursion.
+// From a schema's JSON to its types; see parser.h. A name that is used early is parsed at that
+// place, so the recursion is bounded by the depth of the canonical text.
 #include "cmd/schema/avro/parser.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <set>
 #include <utility>
 
@@ -33,14 +35,44 @@ bool IsNamespace(std::string_view text) {
          });
 }
 
-// An invalid logical type is ignored, as the specification requires.
-std::optional<Decimal> DecimalOf(const Json& source) {
-  if (source["logicalType"].text() != "decimal") return std::nullopt;
-  const std::int64_t precision = source["precision"].AsInteger().value_or(0);
-  const std::int64_t scale = source["scale"].AsInteger().value_or(0);
+// An invalid logical type is ignored, as the specification requires. `type` is bytes or a fixed.
+std::optional<Decimal> DecimalOf(const Type& type) {
+  if (type.logical_type != "decimal") return std::nullopt;
+  const Json* const given_scale = type.source->Find("scale");
+  const std::int64_t precision = (*type.source)["precision"].AsInteger().value_or(0);
+  const std::int64_t scale = given_scale != nullptr ? given_scale->AsInteger().value_or(-1) : 0;
   if (precision < 1 || precision > kDecimalDigitsMax || scale < 0 || scale > precision)
     return std::nullopt;
+  const double digits_of_fixed = std::log10(2) * (8.0 * type.size - 1);
+  if (type.kind == Kind::kFixed && static_cast<double>(precision) > digits_of_fixed)
+    return std::nullopt;
   return Decimal{.precision = static_cast<int>(precision), .scale = static_cast<int>(scale)};
+}
+
+// `space` is the namespace of the enclosing record.
+FullName DeclaredName(const Json& json, std::string_view space) {
+  if (json["namespace"].is_string()) space = json["namespace"].text();
+  return FullName::Of(json["name"].text(), space);
+}
+
+struct Declaration {
+  const Json* json = nullptr;
+  std::string_view space;
+};
+
+// The first declaration of each name in a type.
+void ListDeclarations(const Json& json, std::string_view space,
+                      std::map<FullName, Declaration>& out) {
+  for (const Json& branch : json.items()) ListDeclarations(branch, space, out);
+  const std::string_view kind = json["type"].text();
+  if (kind == "array" || kind == "map")
+    ListDeclarations(json[kind == "array" ? "items" : "values"], space, out);
+  const bool is_record = kind == "record" || kind == "error";
+  if (!is_record && kind != "enum" && kind != "fixed") return;
+  const FullName name = DeclaredName(json, space);
+  out.emplace(name, Declaration{&json, space});
+  if (!is_record) return;
+  for (const Json& field : json["fields"].items()) ListDeclarations(field["type"], name.space, out);
 }
 
 bool SameDefinition(const Type& a, const Type& b);
@@ -85,6 +117,27 @@ class TypeParser {
   // `space` is the namespace of the enclosing record.
   Result<const Type*> ParseType(const Json& json, std::string_view space) {
     if (json.is_string()) return Find(json.text(), space);
+    if (depth_ >= kDepthMax) {
+      return Invalid(fmt::format(
+          "with each type defined where it is first used, the schema has more than {} levels",
+          kDepthMax));
+    }
+    const std::size_t outer = depth_;
+    const std::string_view kind = json["type"].text();
+    depth_ += kind == "record" || kind == "error" ? 3 : 1;
+    auto type = ParseDeclaration(json, space);
+    depth_ = outer;
+    return type;
+  }
+
+ private:
+  // What is being parsed, for errors.
+  struct Place {
+    const Type* type = nullptr;
+    std::string_view field = {};
+  };
+
+  Result<const Type*> ParseDeclaration(const Json& json, std::string_view space) {
     if (json.is_array()) return ParseUnion(json, space);
     if (!json.is_object()) {
       return Invalid(fmt::format("a type must be a name, an object or an array, not {}{}",
@@ -101,16 +154,9 @@ class TypeParser {
     const auto primitive = PrimitiveNamed(name);
     if (!primitive) return Find(name, space);
     Type& type = Add(*primitive, &json);
-    if (type.kind == Kind::kBytes) type.decimal = DecimalOf(json);
+    if (type.kind == Kind::kBytes) type.decimal = DecimalOf(type);
     return &type;
   }
-
- private:
-  // What is being parsed, for errors.
-  struct Place {
-    const Type* type = nullptr;
-    std::string_view field = {};
-  };
 
   std::unexpected<Error> Invalid(std::string problem) const {
     if (place_.type != nullptr && place_.field.empty()) {
@@ -139,15 +185,20 @@ class TypeParser {
       const auto found = visible_.find(FullName::Of(name, candidate));
       if (found != visible_.end()) return found->second;
     }
+    if (declarations_.empty()) ListDeclarations(graph_.document, "", declarations_);
+    if (const auto later = declarations_.find(FullName::Of(name, space));
+        later != declarations_.end()) {
+      graph_.uses_names_early = true;
+      return ParseType(*later->second.json, later->second.space);
+    }
     if (Contains(std::array<std::string_view, 5>{"record", "enum", "fixed", "array", "map"},
                  name)) {
       return Invalid(fmt::format(
           R"(the type "{0}" must be declared in an object of its own: "type": {{"type": "{0}", ...}})",
           name));
     }
-    return Invalid(fmt::format(
-        "unknown type {}; define it before it is used, or add a reference to its schema",
-        Excerpt(FullName::Of(name, space).ToString())));
+    return Invalid(fmt::format("unknown type {}; define it, or add a reference to its schema",
+                               Excerpt(FullName::Of(name, space).ToString())));
   }
 
   Result<const Type*> ParseUnion(const Json& json, std::string_view space) {
@@ -203,8 +254,7 @@ class TypeParser {
     const Json& json = *type.source;
     if (!json["name"].is_string())
       return Invalid(fmt::format("the {} needs the attribute \"name\"", NameOf(type.kind)));
-    if (json["namespace"].is_string()) space = json["namespace"].text();
-    type.name = FullName::Of(json["name"].text(), space);
+    type.name = DeclaredName(json, space);
     KRONIKA_TRY(CheckName(type.name, "type name"));
     place_ = {.type = &type};
     if (type.name.space.empty() && PrimitiveNamed(type.name.name))
@@ -219,6 +269,9 @@ class TypeParser {
   }
 
   Result<const Type*> ParseNamed(Kind kind, const Json& json, std::string_view space) {
+    if (const auto known = visible_.find(DeclaredName(json, space));
+        known != visible_.end() && known->second->source == &json)
+      return known->second;  // it was used early
     const Place outer = place_;
     Type& type = Add(kind, &json);
     KRONIKA_TRY(ParseNames(type, space));
@@ -298,14 +351,16 @@ class TypeParser {
       return Invalid("a fixed needs the attribute \"size\", a whole number of bytes");
     type.size = static_cast<std::uint32_t>(size);
     type.takes_no_bytes = size == 0;
-    type.decimal = DecimalOf(*type.source);
+    type.decimal = DecimalOf(type);
     return {};
   }
 
   TypeGraph& graph_;
   const bool strict_;
   std::map<FullName, const Type*> visible_;
-  std::vector<FullName> open_;  // the definitions that enclose the current one
+  std::map<FullName, Declaration> declarations_;  // listed when a name is not visible
+  std::vector<FullName> open_;                    // the definitions that enclose the current one
+  std::size_t depth_ = 0;                         // of arrays and objects around the current type
   std::array<const Type*, std::to_underlying(Kind::kString) + 1> primitives_{};
   Place place_;
 };

@@ -1,9 +1,8 @@
 // Parses the text of an Avro schema.
 //
-// Pure. It accepts what Apache Avro's Java library accepts, including comments and a repeated,
-// identical definition of a name, but a name must be defined before it is used,
-// as the specification says. As before Avro 1.12, a namespace may contain hyphens. Names and
-// defaults are checked only in new schemas.
+// Pure. It accepts what Apache Avro's Java library accepts, including comments, a repeated,
+// identical definition of a name, and a name that is used before its definition. As before Avro
+// 1.12, a namespace may contain hyphens. Names and defaults are checked only in new schemas.
 #pragma once
 
 #include <memory>

@@ -24,6 +24,10 @@ constexpr std::string_view kTypeAttributes[] = {"type",    "name",    "namespace
                                                 "symbols", "aliases", "default"};
 constexpr std::string_view kFieldAttributes[] = {"name",    "type",  "doc",
                                                  "default", "order", "aliases"};
+constexpr std::string_view kLogicalTypesOfLong[] = {
+    "time-micros",          "timestamp-millis",       "timestamp-micros",
+    "timestamp-nanos",      "local-timestamp-millis", "local-timestamp-micros",
+    "local-timestamp-nanos"};
 
 bool HasKnownLogicalType(const Type& type) {
   const std::string_view name = type.logical_type;
@@ -31,39 +35,44 @@ bool HasKnownLogicalType(const Type& type) {
   if (name == "duration") return type.size == 12;
   if (name == "big-decimal") return type.kind == Kind::kBytes;
   if (name == "date" || name == "time-millis") return type.kind == Kind::kInt;
-  if (name == "time-micros" || name.starts_with("timestamp-") ||
-      name.starts_with("local-timestamp-"))
-    return type.kind == Kind::kLong;
+  if (Contains(kLogicalTypesOfLong, name)) return type.kind == Kind::kLong;
   return type.decimal.has_value();
 }
 
 // Java reads a number with a fraction or an exponent as a double, and prints that.
-Json Respelled(const Json& json) {
-  if (json.is_number() && json.text().find_first_of(".eE") != std::string_view::npos)
-    return Json::Number(RealToJson(json.AsDouble().value_or(0)));
-  if (json.is_array()) {
-    Json array = Json::Array();
-    for (const Json& item : json.items()) array.Append(Respelled(item));
-    return array;
-  }
-  if (!json.is_object()) return json;
-  std::vector<JsonMember> members;
-  for (const auto& [name, value] : json.members()) members.push_back({name, Respelled(value)});
-  return Json::Object(std::move(members));
+std::string SpellAsDouble(const Json& number) {
+  return RealToJson(number.AsDouble().value_or(0));
 }
+
+struct TextLimits {
+  std::size_t bytes_max = SIZE_MAX;
+  std::size_t depth_max = kDepthMax;
+};
 
 class SchemaPrinter {
  public:
   // The types in `known` are printed as their names.
-  SchemaPrinter(TextForm form, std::set<FullName> known, std::size_t bytes_max)
-      : normalize_(form == TextForm::kNormalized),
+  SchemaPrinter(TextForm form, std::set<FullName> known, TextLimits limits)
+      : sort_(form != TextForm::kCanonical),
+        normalize_(form == TextForm::kNormalized),
         known_(std::move(known)),
-        bytes_max_(bytes_max) {}
+        limits_(limits) {}
+
+  // Prints the named types inside `type` only as their names, and returns them.
+  std::vector<const Type*> PrintOutline(const Type& type) {
+    used_.emplace();
+    type.is_named() ? PrintDefinition(type, "", 0) : Print(type, "", 0);
+    return std::move(*used_);
+  }
 
   // `space` is the namespace of the enclosing record, and `depth` that of the JSON.
   void Print(const Type& type, std::string_view space, std::size_t depth) {
-    too_deep_ |= depth > kDepthMax;
+    too_deep_ |= depth > limits_.depth_max;
     if (exceeded()) return;
+    if (type.is_named() && used_) {
+      used_->push_back(&type);
+      return AppendJsonString(out_, type.Label());
+    }
     if (type.is_named()) {
       if (known_.insert(type.name).second) return PrintDefinition(type, space, depth);
       const bool hidden = type.name.space.empty() && known_.contains({space, type.name.name});
@@ -83,7 +92,7 @@ class SchemaPrinter {
     out_ += '}';
   }
 
-  bool exceeded() const { return too_deep_ || out_.size() > bytes_max_; }
+  bool exceeded() const { return too_deep_ || out_.size() > limits_.bytes_max; }
   const std::string& text() const { return out_; }
 
  private:
@@ -99,7 +108,7 @@ class SchemaPrinter {
 
   void PrintDefinition(const Type& type, std::string_view space, std::size_t depth) {
     const Json& source = *type.source;
-    out_ += fmt::format(R"({{"type":"{}")", normalize_ ? NameOf(type.kind) : source["type"].text());
+    out_ += fmt::format(R"({{"type":"{}")", sort_ ? NameOf(type.kind) : source["type"].text());
     PrintText("name", type.name.name);
     if (type.name.space != space) PrintText("namespace", type.name.space);
     const Json& doc = source["doc"];
@@ -116,7 +125,7 @@ class SchemaPrinter {
     }
     PrintProperties(PropertiesOf(type));
     std::vector<FullName> aliases = type.aliases;
-    if (normalize_) std::ranges::sort(aliases);
+    if (sort_) std::ranges::sort(aliases);
     PrintAliases(aliases, [&](const FullName& each) { return Spell(each, type.name.space, true); });
     out_ += '}';
   }
@@ -130,7 +139,7 @@ class SchemaPrinter {
     if (field.default_value != nullptr) PrintDefault(*field.type, *field.default_value);
     if (field.order != "ascending") PrintText("order", field.order);
     std::vector<std::string_view> aliases = field.aliases;
-    if (normalize_) std::ranges::sort(aliases);
+    if (sort_) std::ranges::sort(aliases);
     PrintAliases(aliases, std::identity());
     PrintProperties(PropertiesOf(*field.source, kFieldAttributes));
     out_ += '}';
@@ -150,7 +159,7 @@ class SchemaPrinter {
     for (const JsonMember& member : source.members()) {
       if (!Contains(reserved, std::string_view(member.name))) properties.push_back(&member);
     }
-    if (normalize_) std::ranges::sort(properties, {}, &JsonMember::name);
+    if (sort_) std::ranges::sort(properties, {}, &JsonMember::name);
     return properties;
   }
 
@@ -195,7 +204,8 @@ class SchemaPrinter {
   }
 
   void PrintValue(const Json& value) {
-    AppendJson(out_, normalize_ ? SortMembers(Respelled(value)) : Respelled(value));
+    const Json respelled = RespellReals(value, SpellAsDouble);
+    AppendJson(out_, sort_ ? SortMembers(respelled) : respelled);
   }
 
   void PrintKey(std::string_view name) {
@@ -209,9 +219,11 @@ class SchemaPrinter {
     AppendJsonString(out_, text);
   }
 
+  const bool sort_;
   const bool normalize_;
   std::set<FullName> known_;
-  const std::size_t bytes_max_;
+  const TextLimits limits_;
+  std::optional<std::vector<const Type*>> used_;  // only for an outline
   bool too_deep_ = false;
   std::string out_;
 };
@@ -227,16 +239,44 @@ std::string SchemaText(const TypeGraph& graph, TextForm form) {
     if (reference->root->is_named()) known.insert(reference->root->name);
   }
   if (!references.empty()) {
-    SchemaPrinter printer(form, known, kSchemaBytesMax);
+    SchemaPrinter printer(form, known, {.bytes_max = kSchemaBytesMax});
     printer.Print(*graph.root, "", 0);
     if (!printer.exceeded() && CheckJson(printer.text())) return printer.text();
   }
   for (const TypeGraph* reference : references) {
     for (const auto& [name, type] : reference->named) known.insert(name);
   }
-  SchemaPrinter printer(form, std::move(known), SIZE_MAX);
+  SchemaPrinter printer(form, std::move(known), {});
   printer.Print(*graph.root, "", 0);
   return printer.text();
+}
+
+Result<std::string> ResolvedSchemaText(const TypeGraph& graph) {
+  constexpr TextLimits kLimits{.bytes_max = std::size_t{16} << 20, .depth_max = 1000};
+  SchemaPrinter printer(TextForm::kCanonical, {}, kLimits);
+  printer.Print(*graph.root, "", 0);
+  if (!printer.exceeded()) return printer.text();
+  return Fail(ErrorCode::kInvalidArgument,
+              fmt::format("with its references written out it exceeds {} MiB or {} levels",
+                          kLimits.bytes_max >> 20, kLimits.depth_max));
+}
+
+// One named type at a time, so that it ends at the first that differs, and skips shared references.
+bool HaveSameText(const Type& first, const Type& second, TextForm form) {
+  std::vector<std::pair<const Type*, const Type*>> open = {{&first, &second}};
+  std::set<FullName> seen;
+  while (!open.empty()) {
+    const auto [a, b] = open.back();
+    open.pop_back();
+    if (a == b || (a->is_named() && !seen.insert(a->name).second)) continue;
+    if (a->fields.size() != b->fields.size()) return false;
+    SchemaPrinter left(form, {}, {}), right(form, {}, {});
+    const auto used_by_a = left.PrintOutline(*a), used_by_b = right.PrintOutline(*b);
+    if (left.text() != right.text() || used_by_a.size() != used_by_b.size()) return false;
+    for (std::size_t i = 0; i < used_by_a.size(); ++i)
+      open.emplace_back(used_by_a[i], used_by_b[i]);
+  }
+  return true;
 }
 
 }  // namespace kronika::schema::avro

@@ -12,9 +12,17 @@
 
 namespace kronika::schema::avro {
 
-// The normalized form also sorts aliases, properties and the members of their values.
-enum class TextForm : bool { kCanonical, kNormalized };
+enum class TextForm : std::uint8_t {
+  kCanonical,
+  kSorted,      // with sorted aliases, properties and members of their values
+  kNormalized,  // also without empty documentation of types, and with real defaults as such
+};
 
 std::string SchemaText(const TypeGraph& graph, TextForm form);
+// The canonical text with the types of all references written out. kInvalidArgument beyond 16 MiB
+// or 1,000 levels.
+Result<std::string> ResolvedSchemaText(const TypeGraph& graph);
+// Whether the two have the same text in this form, once their references are written out.
+bool HaveSameText(const Type& first, const Type& second, TextForm form);
 
 }  // namespace kronika::schema::avro

@@ -106,6 +106,7 @@ struct TypeGraph {
   std::deque<Type> types;
   std::map<FullName, const Type*> named;  // those that this schema defines
   const Type* root = nullptr;
+  bool uses_names_early = false;  // before their definitions
   std::vector<std::shared_ptr<const TypeGraph>> references;
 
   // The direct and indirect references, each once.

@@ -1,5 +1,5 @@
 # JSON Schemas.
 kronika_sources(kronika_schema UNIT json_schemas
   container_rules.cc json_schema.cc node_builder.cc node_equality.cc pattern_matcher.cc ref_resolver.cc scalar_rules.cc subset_prover.cc
-  value_set.cc)
+  union_index.cc value_set.cc)
 target_link_libraries(kronika_schema PRIVATE re2::re2)

@@ -3,10 +3,13 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <deque>
 #include <set>
 
 #include "base/buffer.h"
+#include "base/text/parse_number.h"
+#include "base/text/split.h"
 #include "base/text/utf8.h"
 #include "cmd/schema/json/node_builder.h"
 #include "cmd/schema/json/subset_prover.h"
@@ -20,11 +23,38 @@ constexpr std::size_t kDocumentsBytesMax = 4 * kSchemaBytesMax;
 // Of a payload that is converted, and so becomes a document in memory.
 constexpr JsonLimits kPayloadLimits{.bytes_max = std::size_t{4} << 20};
 
+// As Java's BigDecimal prints it: all digits are kept, and there is an exponent only if the number
+// is below 1e-6 or would need zeros before the point.
+std::string SpellAsBigDecimal(const Json& number) {
+  std::string_view text = number.text();
+  const bool negative = text.starts_with('-');
+  const std::size_t e = std::min(text.find_first_of("eE"), text.size());
+  std::string_view given_exponent = e < text.size() ? text.substr(e + 1) : "0";
+  if (given_exponent.starts_with('+')) given_exponent.remove_prefix(1);
+  const auto exponent = ParseWhole<std::int32_t>(given_exponent);
+  if (!exponent) return std::string(text);
+  text = text.substr(0, e).substr(negative ? 1 : 0);
+  std::string digits(TakePart(text, '.'));
+  digits += text;
+  digits.erase(0, std::min(digits.find_first_not_of('0'), digits.size() - 1));
+  const std::string_view sign = negative && digits != "0" ? "-" : "";
+  const std::int64_t scale = std::ssize(text) - *exponent;
+  const std::int64_t before_point = std::ssize(digits) - scale;
+  if (scale < 0 || before_point < -5) {
+    if (digits.size() > 1) digits.insert(1, ".");
+    return fmt::format("{}{}E{:+}", sign, digits, before_point - 1);
+  }
+  if (before_point <= 0) digits.insert(0, static_cast<std::size_t>(1 - before_point), '0');
+  if (scale > 0) digits.insert(digits.size() - static_cast<std::size_t>(scale), ".");
+  return fmt::format("{}{}", sign, digits);
+}
+
 class JsonSchema final : public Schema {
  public:
   JsonSchema(Json document, std::span<const Reference> references)
       : document_(std::move(document)),
-        canonical_text_(CompactJson(document_)),
+        canonical_text_(CompactJson(RespellReals(document_, SpellAsBigDecimal))),
+        is_respelled_(canonical_text_ != CompactJson(document_)),
         references_(references.begin(), references.end()) {}
 
   // Nodes take several times the memory of the text, so they are built for each use.
@@ -56,7 +86,21 @@ class JsonSchema final : public Schema {
 
   Format format() const override { return Format::kJson; }
   const std::string& canonical_text() const override { return canonical_text_; }
-  std::string NormalizedText() const override { return CompactJson(SortMembers(document_)); }
+  std::string NormalizedText() const override {
+    return CompactJson(SortMembers(RespellReals(document_, SpellAsBigDecimal)));
+  }
+  std::optional<std::string> TextAsSpelled(Normalization normalization) const override {
+    if (!is_respelled_) return std::nullopt;
+    return CompactJson(normalization == Normalization::kNone ? document_ : SortMembers(document_));
+  }
+
+  Likeness LikenessOf(const Schema& stored, Normalization normalization) const override {
+    if (canonical_text_.size() != stored.canonical_text().size() ||
+        Schema::LikenessOf(stored, normalization) == Likeness::kDifferent)
+      return Likeness::kDifferent;
+    const bool identical = TextAsSpelled(normalization) == stored.TextAsSpelled(normalization);
+    return identical ? Likeness::kIdentical : Likeness::kSame;
+  }
 
   Result<std::vector<Incompatibility>> CheckReads(const Schema& writer,
                                                   Policy policy) const override {
@@ -97,6 +141,7 @@ class JsonSchema final : public Schema {
  private:
   const Json document_;
   const std::string canonical_text_;
+  const bool is_respelled_;  // the canonical text has other digits than the document
   const std::vector<Reference> references_;
 };
 

@@ -93,7 +93,8 @@ struct Node : Assertions {
   enum class Kind : std::uint8_t { kPlain, kAnyOf, kOneOf, kNot, kIf };
 
   Kind kind = Kind::kPlain;
-  std::vector<const Node*> operands;  // of the other kinds; for kIf: if, then, else
+  std::vector<const Node*> operands;     // of the other kinds; for kIf: if, then, else
+  const Node* alternative_of = nullptr;  // the union that has it as an operand
   std::vector<const Node*> all_of;
   std::optional<std::vector<Literal>> literals;  // sorted by key
 

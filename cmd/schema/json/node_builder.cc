@@ -192,10 +192,6 @@ class NodeBuilder {
       return;
     }
     node_->has_default = Find("default") != nullptr;
-    if (origin_ == Origin::kNew) {
-      SubschemaMap("definitions");
-      SubschemaMap("$defs");
-    }
     // Before 2019-09, the keywords beside a $ref do not count.
     if (ReadRef("$ref", Draft::k4) && at_.resource->draft < Draft::k2019) return;
     for (const char* keyword : {"$recursiveRef", "$dynamicRef"}) {
@@ -350,6 +346,9 @@ class NodeBuilder {
       combination.kind = kind;
       combination.operands = std::move(operands);
       node_->all_of.push_back(&combination);
+      if (!combination.is_union()) return;
+      for (const Node* operand : combination.operands)
+        nodes_[operand->index].alternative_of = &combination;
     };
     if (Find("anyOf")) add(Node::Kind::kAnyOf, "/anyOf", SubschemaList("anyOf"));
     if (Find("oneOf")) add(Node::Kind::kOneOf, "/oneOf", SubschemaList("oneOf"));

@@ -90,30 +90,35 @@ Findings SubsetProver::CheckUnion(const ValueSet& writer, const Node& reader) {
       found.Add(Check(writer.OfTypes(rest & -rest), &reader));
     return found;
   }
+  const std::vector<std::size_t> candidates = unions_.Candidates(writer, reader);
   // An unchanged alternative is found without comparing the others in depth.
-  for (std::size_t i = 0; i < reader.operands.size() && Continues(found); ++i) {
+  for (const std::size_t i : candidates) {
+    if (!Continues(found)) break;
     for (const Node* node : writer.nodes()) {
-      if (equality_.AreEqual(*node, *reader.operands[i])) return CheckOnlyMatch(writer, reader, i);
+      if (equality_.AreEqual(*node, *reader.operands[i]))
+        return CheckOnlyMatch(writer, reader, i, candidates);
     }
   }
-  std::size_t candidates = 0;
-  for (std::size_t i = 0; i < reader.operands.size() && Continues({}); ++i) {
+  std::size_t overlapping = 0;
+  for (const std::size_t i : candidates) {
+    if (!Continues({})) break;
     if (writer.With(reader.operands[i]).Narrowed(1).types() == 0) continue;
     found = Check(writer, reader.operands[i]);
-    if (found.empty()) return CheckOnlyMatch(writer, reader, i);
-    ++candidates;
+    if (found.empty()) return CheckOnlyMatch(writer, reader, i, candidates);
+    ++overlapping;
   }
-  if (candidates == 1) return found;  // it is clear which alternative was meant
+  if (overlapping == 1) return found;  // it is clear which alternative was meant
   if (writer.IsEmpty()) return {};
   return {"SUM_TYPE_NARROWED", reader,
           fmt::format("no alternative of the reader's schema accepts {} that the writer's allows",
                       DescribeValues(writer))};
 }
 
-Findings SubsetProver::CheckOnlyMatch(const ValueSet& writer, const Node& reader,
-                                      std::size_t match) {
+Findings SubsetProver::CheckOnlyMatch(const ValueSet& writer, const Node& reader, std::size_t match,
+                                      const std::vector<std::size_t>& candidates) {
   if (reader.kind == Node::Kind::kAnyOf || lenient()) return {};
-  for (std::size_t i = 0; i < reader.operands.size() && Continues({}); ++i) {
+  for (const std::size_t i : candidates) {
+    if (!Continues({})) break;
     if (i == match || Excludes(writer, *reader.operands[i])) continue;
     return {"COMBINED_TYPE_SUBSCHEMAS_CHANGED", reader,
             fmt::format("a value of the writer's schema may match both the alternatives {} and {}, "

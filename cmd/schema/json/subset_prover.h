@@ -15,6 +15,7 @@
 
 #include "cmd/schema/json/findings.h"
 #include "cmd/schema/json/node_equality.h"
+#include "cmd/schema/json/union_index.h"
 #include "cmd/schema/json/value_set.h"
 #include "cmd/schema/schema.h"
 
@@ -41,7 +42,8 @@ class SubsetProver {
   Findings Prove(const ValueSet& writer, const Node& reader);
   Findings CheckKeywords(const ValueSet& writer, const Node& reader);
   Findings CheckUnion(const ValueSet& writer, const Node& reader);
-  Findings CheckOnlyMatch(const ValueSet& writer, const Node& reader, std::size_t match);
+  Findings CheckOnlyMatch(const ValueSet& writer, const Node& reader, std::size_t match,
+                          const std::vector<std::size_t>& candidates);
   Findings CheckNot(const ValueSet& writer, const Node& reader);
   Findings CheckIf(const ValueSet& writer, const Node& reader);
   bool Excludes(const ValueSet& writer, const Node& other);
@@ -49,6 +51,7 @@ class SubsetProver {
   const Policy policy_;
   Workspace workspace_;
   NodeEquality equality_{workspace_.budget};
+  UnionIndex unions_{workspace_};
   Results results_;
   std::vector<Results::iterator> assumed_;  // the goals that hold or are being proved, oldest first
   std::size_t depth_ = 0;

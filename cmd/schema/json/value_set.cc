@@ -118,18 +118,19 @@ bool ValueSet::Requires(std::string_view property) const {
 }
 
 const Node* ValueSet::OpenUnion() const {
-  const auto chosen = [&](const Node* alternative) { return Has(alternative); };
   for (const Node* node : nodes_) {
-    if (workspace_->budget.exhausted()) break;
-    if (node->is_union() && std::ranges::none_of(node->operands, chosen)) return node;
+    if (!node->is_union()) continue;
+    if (!workspace_->budget.Spend(1 + nodes_.size() / 16)) break;
+    if (std::ranges::find(nodes_, node, &Node::alternative_of) == nodes_.end()) return node;
   }
   return nullptr;
 }
 
 std::optional<std::vector<const Literal*>> ValueSet::Literals() const {
-  const auto listing =
-      std::ranges::find_if(nodes_, [](const Node* n) { return n->literals.has_value(); });
-  if (literal_ == nullptr && listing == nodes_.end()) return std::nullopt;
+  const auto listing = std::ranges::min_element(
+      nodes_, {}, [](const Node* n) { return n->literals ? n->literals->size() : SIZE_MAX; });
+  if (literal_ == nullptr && (listing == nodes_.end() || !(*listing)->literals))
+    return std::nullopt;
   std::vector<const Literal*> found;
   for (const Literal& literal :
        literal_ ? std::span(literal_, 1) : std::span(*(*listing)->literals)) {

@@ -45,16 +45,13 @@ void CompareValue(const Schema& schema, const Json& expected) {
   EXPECT_EQ(schema.JsonToPayload(schema.PayloadToJson(AsBytes(binary)).value(), ""), binary);
 }
 
-// Null if a library refuses the schema. They differ only in which names are visible: Avro 1.12
-// accepts a name before its definition, and unlike 1.11 does not find an enclosing record of the
-// null namespace from inside another namespace.
+// Null if a library refuses the schema. They differ only in which names are visible: unlike 1.11,
+// Avro 1.12 does not find an enclosing record of the null namespace from inside another namespace.
 Parsed CompareSchema(const Json& expected, const std::string& side) {
   const auto ours = Parse({.text = expected[side].text()});
   const Json& theirs = expected[side + "_text"];
   if (ours.has_value() != theirs.is_string()) {
-    EXPECT_TRUE(ours ? expected[side + "_error"].text().contains("Undefined schema")
-                     : ours.error().text.contains("unknown type"))
-        << side;
+    EXPECT_TRUE(ours && expected[side + "_error"].text().contains("Undefined schema")) << side;
   }
   if (!ours || !theirs.is_string()) return nullptr;
   EXPECT_EQ((*ours)->canonical_text(), theirs.text());

@@ -51,7 +51,8 @@ TEST(AvroPayload, DecimalsAreExactNumbers) {
   ExpectEncoding(type, R"({"d":-1.28})", "\2\x80");
   ExpectEncoding(type, R"({"d":0.00})", "\2\0"s);
   ExpectEncoding(type, R"({"d":""})", "\0"s);
-  ExpectEncoding(R"({"type":"fixed","name":"F","size":3,)" + logical, "-0.01", "\xFF\xFF\xFF");
+  ExpectEncoding(R"({"type":"fixed","name":"F","size":13,)" + logical, "-0.01",
+                 std::string(13, '\xFF'));
   const std::string large = R"({"d":1234567890123456789012345678.91})";
   EXPECT_EQ(Rewritten(type, large), large);
   EXPECT_EQ(Rewritten(type, R"({"d":1.5e2})"), R"({"d":150.00})");
@@ -59,6 +60,19 @@ TEST(AvroPayload, DecimalsAreExactNumbers) {
   EXPECT_EQ(Rewritten(type, R"({"d":0.125})"),
             "field d: 0.125 does not fit a decimal with precision 30 and scale 2");
   EXPECT_TRUE(Rewritten(type, R"({"d":1e28})").contains("does not fit"));
+}
+
+TEST(AvroPayload, AnInvalidDecimalIsBytes) {
+  const auto fixed = [](const std::string& attributes) {
+    return R"({"type":"fixed","name":"F","size":3,"logicalType":"decimal",)" + attributes + "}";
+  };
+  const std::string bytes = "\0\0A"s;
+  ExpectEncoding(fixed(R"("precision":6,"scale":2)"), "0.65", bytes);
+  ExpectEncoding(fixed(R"("precision":6)"), "65", bytes);
+  for (const char* invalid : {R"("precision":6,"scale":"2")", R"("precision":6,"scale":2.0)",
+                              R"("precision":6,"scale":null)", R"("precision":"6")",
+                              R"("precision":1,"scale":2)", R"("precision":7,"scale":2)"})
+    ExpectEncoding(fixed(invalid), R"("\u0000\u0000A")", bytes);
 }
 
 TEST(AvroPayload, InputMayOmitWrappersAndDefaults) {

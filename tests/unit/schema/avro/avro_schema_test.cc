@@ -93,6 +93,28 @@ TEST(AvroSchema, AcceptsWhatToolsWrite) {
   EXPECT_TRUE(Parse({.text = R"({"type":"bytes","logicalType":"decimal","precision":-1})"}));
 }
 
+TEST(AvroSchema, ADefinitionMovesToTheFirstUseOfItsName) {
+  const std::string later = Record(Field("back", R"(["null","R"])"), "Later");
+  EXPECT_EQ(Avro(Record(Field("a", R"("Later")") + "," + Field("b", later)))->canonical_text(),
+            Record(Field("a", later) + "," + Field("b", R"("Later")")));
+  const std::string inner = Record(Field("up", R"(["null","Outer"])"), "Inner");
+  const std::string outer = Record(Field("down", inner), "Outer");
+  const Parsed nested = Avro(Record(Field("a", R"("Inner")") + "," + Field("b", outer)));
+  EXPECT_EQ(Avro(nested->canonical_text())->canonical_text(), nested->canonical_text());
+  std::string chain = Field("last", Record("", "T5000"));
+  for (int i = 4999; i >= 0; --i) {
+    const std::string next = Field("n", "\"T" + std::to_string(i + 1) + "\"");
+    chain.insert(0, Field("f" + std::to_string(i), Record(next, "T" + std::to_string(i))) + ",");
+  }
+  EXPECT_TRUE(FailsWith(Parse({.text = Record(chain)}), "more than 100 levels"));
+}
+
+TEST(AvroSchema, TheResolvedTextIsBounded) {
+  const Reference types{"R", Avro(Chain(400, 1, ""))};
+  EXPECT_TRUE(Avro(R"("T300")", {types})->ResolvedText().value().contains(R"("name":"T0")"));
+  EXPECT_TRUE(FailsWith(Avro(R"("T399")", {types})->ResolvedText(), "1000 levels"));
+}
+
 TEST(AvroSchema, ReferencesProvideTheirTypesTransitively) {
   const std::string unit = R"({"type":"enum","name":"Unit","symbols":["EUR"]})";
   const Reference money{"m.Money", Avro(Record(Field("unit", unit), "m.Money"))};

@@ -70,7 +70,7 @@ TEST(JsonSchemaTest, AMalformedNewSchemaIsRefusedAndAStoredOneLoads) {
   constexpr std::pair<const char*, const char*> kCases[] = {
       {"[]", "#: a schema must be an object or a boolean, not an array"},
       {"{'properties':{'a':{'type':'int'}}}", "#/properties/a: the type \"int\" is not"},
-      {"{'$defs':{'a':{'required':true}}}", "#/$defs/a: required must list"},
+      {"{'$ref':'#/$defs/a','$defs':{'a':{'required':true}}}", "#/$defs/a: required must list"},
       {"{'maxLength':-1}", "#: maxLength must be a whole number"},
       {"{'items':{'$ref':'#/nope'}}", "#/items: the $ref #/nope has no target"},
       {"{'$ref':'https://example.com/a.json'}", "schemas are never fetched"},
@@ -217,6 +217,44 @@ TEST(JsonSchemaTest, WhatRestedOnAFailedAssumptionIsForgotten) {
   EXPECT_EQ(Rules(with("{'$ref':'#/b'}", "number"),
                   with("{'anyOf':[{'$ref':'#/b'},{'minLength':0}]}", "integer")),
             "TYPE_NARROWED #/a/properties/q");
+}
+
+TEST(JsonSchemaTest, AnUnusedDefinitionIsNotChecked) {
+  EXPECT_EQ(Problem(Read("{'$defs':{'a':{'type':'int'}},'definitions':{'b':{'required':true}}}")),
+            "");
+}
+
+TEST(JsonSchemaTest, NumbersAreSpelledAsConfluentsRegistrySpellsThem) {
+  constexpr std::pair<const char*, const char*> kCases[] = {
+      {"1e-6", "0.000001"}, {"0.0000001", "1E-7"},   {"1.50", "1.50"},       {"1e2", "1E+2"},
+      {"100.0", "100.0"},   {"1.0e1", "10"},         {"1E+0", "1"},          {"-0.0", "0.0"},
+      {"0e5", "0E+5"},      {"0.000", "0.000"},      {"0.00000000", "0E-8"}, {"12.5e-1", "1.25"},
+      {"5e-1", "0.5"},      {"-1.25e-7", "-1.25E-7"}};
+  for (const auto& [given, stored] : kCases) {
+    EXPECT_EQ(Read(fmt::format("{{'enum':[{}]}}", given)).value()->canonical_text(),
+              fmt::format(R"({{"enum":[{}]}})", stored));
+  }
+}
+
+TEST(JsonSchemaTest, ALargeUnionOfConstantsCanGrow) {
+  constexpr int kCount = 3000;
+  for (const char* form : {"{{'const':'c{0}','title':'{0}'}}", "{{'enum':[{0},'{0}']}}",
+                           "{{'type':'object','required':['a','t'],'properties':{{'a':{{'const':1}}"
+                           ",'t':{{'const':{0}}}}}}}"}) {
+    SCOPED_TRACE(form);
+    const auto one_of = [&](int first, int end, std::string_view more = "") {
+      std::string list;
+      for (int i = first; i < end; ++i)
+        list += (i > first ? "," : "") + fmt::format(fmt::runtime(form), i);
+      return Read(fmt::format("{{'oneOf':[{}{}]}}", list, more));
+    };
+    const Parsed old = one_of(1, kCount);
+    EXPECT_EQ(Rules(old, one_of(0, kCount + 1)), "");
+    EXPECT_TRUE(Rules(old, one_of(1, kCount - 1)).starts_with("SUM_TYPE_NARROWED #/oneOf"));
+    for (const std::string& overlap : {fmt::format(fmt::runtime(form), 7), std::string("{}")})
+      EXPECT_EQ(Rules(old, one_of(1, kCount, "," + overlap)),
+                "COMBINED_TYPE_SUBSCHEMAS_CHANGED #/oneOf");
+  }
 }
 
 TEST(JsonSchemaTest, WorkIsBounded) {
