@@ -25,15 +25,26 @@ class RecordSchema {
   virtual Result<std::string> RecordName(Bytes payload) const = 0;
 };
 
+// Each context of the registry has its own ids.
+struct SchemaId {
+  std::string_view context;  // empty: the default one
+  std::int32_t id = 0;
+};
+
 // The registry's schemas at one moment. Immutable; any thread.
 class SchemaTable {
  public:
   virtual ~SchemaTable() = default;
-  virtual std::optional<std::int32_t> IdOfGuid(const Uuid& guid) const = 0;
+  // The default one, unless the subject is an alias into another.
+  virtual std::string ContextOf(std::string_view subject) const = 0;
+  virtual std::optional<std::int32_t> IdOfGuid(std::string_view context,
+                                               const Uuid& guid) const = 0;
   // Whether a version of the subject has this id, and is not permanently deleted.
-  virtual bool SubjectHas(std::string_view subject, std::int32_t id) const = 0;
+  virtual bool SubjectHas(std::string_view subject, SchemaId id) const = 0;
+  // Whether the registry shows the schema to everybody who may write to the topic.
+  virtual bool IsUsedByTopic(std::string_view topic, SchemaId id) const = 0;
   // It may be slow the first time, so the loop does not call it. kNotFound: the id is unknown.
-  virtual Result<std::shared_ptr<const RecordSchema>> Parse(std::int32_t id) const = 0;
+  virtual Result<std::shared_ptr<const RecordSchema>> Parse(SchemaId id) const = 0;
 };
 
 // On the broker's loop.
@@ -43,6 +54,8 @@ class SchemaSource {
   virtual std::shared_ptr<const SchemaTable> table() const = 0;
   // Succeeds once table() has every schema that was registered before the call (safety rule R4).
   virtual void Confirm(Callback<void> done) = 0;
+  // If not, everybody may read every schema.
+  virtual bool enforces_acls() const = 0;
 
  protected:
   ~SchemaSource() = default;

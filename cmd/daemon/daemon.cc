@@ -327,7 +327,7 @@ Status Daemon::HostServices() {
       {*broker_, *log_,
        RegistryPortOf(options_, descriptors_,
                       {loop_, crypto_, *broker_, client_tls_.get(), oauth_keys_.get()}),
-       SchemaBytesWithin(memory_)});
+       SchemaBytesWithin(memory_), ThisBuild().version, ThisBuild().commit});
   services_->Add<web::Console>(
       {*broker_, source_, options_, *registry_, ThisBuild().version, dev_});
   services_->Add<surveyor::Surveyor>({*broker_, objects_.get(), *log_});

@@ -23,15 +23,18 @@ void CheckRoundTrip(std::string_view key, std::optional<std::string_view> value)
 }
 
 void CheckIndexes(const State& state) {
-  for (const std::string_view name : state.SubjectNames("", Showing::kAll)) {
+  for (const std::string_view name : state.SubjectNames(schema::kAnyContext, Showing::kAll)) {
     for (const Version* version : state.FindSubject(name)->List(Showing::kAll)) {
-      const StoredSchema* stored = state.FindId(version->id);
+      const StoredSchema* stored = state.FindId(version->schema());
       KRONIKA_CHECK(stored != nullptr && stored->UseBy(name) != nullptr);
       KRONIKA_CHECK(stored->content->text == version->content->text);
-      KRONIKA_CHECK(version->id <= state.highest_id());
-      KRONIKA_CHECK(state.FindGuid(stored->content->guid)->Find(version->id) != nullptr);
-      for (const auto& reference : stored->content->references)
-        KRONIKA_CHECK(state.FindReferrers(reference.target)->Find(version->id) != nullptr);
+      KRONIKA_CHECK(version->id <= state.FindContext(ContextOf(name)).highest_id);
+      KRONIKA_CHECK(state.FindContext(ContextOf(name)).exists());
+      KRONIKA_CHECK(state.FindGuid(stored->content->guid)->Find(version->schema()) != nullptr);
+      for (const auto& reference : stored->content->references) {
+        const IdSet* referrers = state.FindReferrers(stored->content->Qualified(reference.target));
+        KRONIKA_CHECK(referrers->Find(version->schema()) != nullptr);
+      }
     }
   }
 }
@@ -50,6 +53,11 @@ std::vector<std::string> Seeds() {
               R"({"p":["t"]},"properties":{"k":"v"},"sensitive":["k"]},"ruleSet":)"
               R"({"domainRules":[{"name":"r","params":{"a":"b"}}]}})",
           std::string(R"({"keytype":"CONFIG","subject":null})") + "\t" + R"({"alias":"a"})",
+          stored + R"({"keytype":"SCHEMA","subject":":.c:a","version":1})" + "\t" +
+              R"({"id":1,"schema":"x","references":[{"name":"n","subject":"a","version":1}]})",
+          std::string(R"({"keytype":"CONTEXT","context":".c"})") + "\t{}",
+          std::string(R"({"magic":0,"keytype":"NOOP","context":".c"})") + "\t" +
+              R"({"highestId":7,"jumps":1})",
           std::string(R"({"keytype":"MODE","subject":"a"})") + "\t" + R"({"mode":"IMPORT"})",
           std::string(R"({"magic":0,"keytype":"NOOP"})") + "\t" + R"({"highestId":7})"};
 }
@@ -60,9 +68,9 @@ void Run(std::string_view input) {
     const bool has_value = line.contains('\t');
     const std::string_view key = TakePart(line, '\t');
     const auto value = has_value ? std::optional(line) : std::nullopt;
-    const std::int32_t highest = state.highest_id();
+    const std::int32_t highest = state.FindContext("").highest_id;
     state.Apply(key, value, {});
-    KRONIKA_CHECK(state.highest_id() >= highest);
+    KRONIKA_CHECK(state.FindContext("").highest_id >= highest);
     CheckRoundTrip(key, value);
   }
   CheckIndexes(state);

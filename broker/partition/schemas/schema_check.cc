@@ -39,11 +39,11 @@ TaggedData SplitAtTag(const wal::RecordView& record, bool is_key) {
 }
 
 // None: the GUID is unknown.
-std::optional<std::int32_t> IdOfTag(Bytes tag, const SchemaTable& table) {
+std::optional<std::int32_t> IdOfTag(Bytes tag, const SchemaTable& table, std::string_view context) {
   if (tag.size() == kTagBytesWithGuid) {
     Uuid guid;
     std::memcpy(guid.bytes.data(), tag.data() + 1, guid.bytes.size());
-    return table.IdOfGuid(guid);
+    return table.IdOfGuid(context, guid);
   }
   std::uint32_t id = 0;
   for (const std::byte each : tag.subspan(1)) id = id << 8 | std::to_integer<std::uint32_t>(each);
@@ -57,6 +57,8 @@ std::string TopicSubject(std::string_view topic, bool is_key) {
 struct RecordFault {
   SchemaFault kind = SchemaFault::kNoSchemaId;
   std::string text;
+  // Set if the text, or the kind of fault, depends on what this schema contains.
+  std::optional<std::int32_t> reveals = std::nullopt;
 };
 
 // Checks the keys, or the values, of one batch. It looks each schema up once.
@@ -72,11 +74,10 @@ class PartCheck {
       return RecordFault{SchemaFault::kNoSchemaId,
                          "has no schema id; write it with a schema registry serializer"};
     }
-    const auto id = table_ != nullptr ? IdOfTag(data.tag, *table_) : std::nullopt;
+    const auto id = table_ != nullptr ? IdOfTag(data.tag, *table_, context_) : std::nullopt;
     if (!id)
       return RecordFault{SchemaFault::kUnknownSchema, "names a schema GUID that is not registered"};
-    const bool by_topic = part_.strategy == SubjectStrategy::kTopicName;
-    if (by_topic) {
+    if (by_topic_) {
       if (auto fault = CheckSubject(topic_subject_, *id)) return fault;
       if (!settings_.decodes_payloads) return std::nullopt;
     }
@@ -85,13 +86,24 @@ class PartCheck {
       return RecordFault{SchemaFault::kUnknownSchema,
                          fmt::format("has schema id {}, which is not registered", *id)};
     }
-    if (!schema) return CannotDecode(*id, schema.error());
-    const Bytes payload = PayloadOf(data);
-    if (auto fault = by_topic ? std::nullopt : CheckRecordName(**schema, *id, payload))
-      return fault;
-    const Status valid = settings_.decodes_payloads ? (*schema)->Validate(payload) : Status();
-    if (!valid) return CannotDecode(*id, valid.error());
-    return std::nullopt;
+    auto fault =
+        schema ? CheckPayload(**schema, *id, PayloadOf(data)) : CannotDecode(*id, schema.error());
+    if (fault && &schema != &too_many_) fault->reveals = id;
+    return fault;
+  }
+
+  InvalidRecord Describe(std::int32_t index, const RecordFault& fault) {
+    const std::string_view part = is_key_ ? "key" : "value";
+    InvalidRecord out{index, fmt::format("the {} {}", part, fault.text)};
+    if (!fault.reveals) return out;
+    const auto [own, added] = is_own_.try_emplace(*fault.reveals);
+    if (added) own->second = table_->IsUsedByTopic(settings_.topic, {context_, *fault.reveals});
+    if (own->second) return out;
+    out.discreet_text = fmt::format(
+        "the {} has schema id {}, and either does not match it or may not use it in this topic; "
+        "the broker's log has the cause",
+        part, *fault.reveals);
+    return out;
   }
 
  private:
@@ -108,13 +120,19 @@ class PartCheck {
             fmt::format("cannot be decoded with schema id {}: {}", id, text)};
   }
 
+  std::optional<RecordFault> CheckPayload(const RecordSchema& schema, std::int32_t id,
+                                          Bytes payload) {
+    if (auto fault = by_topic_ ? std::nullopt : CheckRecordName(schema, id, payload)) return fault;
+    const Status valid = settings_.decodes_payloads ? schema.Validate(payload) : Status();
+    if (!valid) return CannotDecode(id, valid.error());
+    return std::nullopt;
+  }
+
   std::optional<RecordFault> CheckSubject(std::string_view subject, std::int32_t id) {
     if (id == known_id_ && subject == known_subject_) return std::nullopt;
-    if (!table_->SubjectHas(subject, id)) {
-      // The record name of somebody else's schema is not the producer's to learn.
-      const std::string where = part_.strategy == SubjectStrategy::kTopicName
-                                    ? "the subject " + topic_subject_
-                                    : "the subject for its record name";
+    if (!table_->SubjectHas(subject, {context_, id})) {
+      const std::string where =
+          by_topic_ ? "the subject " + topic_subject_ : "the subject for its record name";
       return RecordFault{
           SchemaFault::kUnknownSchema,
           fmt::format("has schema id {}, which is not registered under {}", id, where)};
@@ -135,7 +153,7 @@ class PartCheck {
   const ParsedSchema& Parsed(std::int32_t id) {
     if (const auto found = parsed_.find(id); found != parsed_.end()) return found->second;
     if (parsed_.size() >= kParsedMax) return too_many_;
-    return parsed_.emplace(id, table_->Parse(id)).first->second;
+    return parsed_.emplace(id, table_->Parse({context_, id})).first->second;
   }
 
   Bytes PayloadOf(const TaggedData& data) {
@@ -152,9 +170,14 @@ class PartCheck {
   const bool is_key_;
   const metadata::ValidationSettings::Part part_ = is_key_ ? settings_.key : settings_.value;
   const std::string topic_subject_ = TopicSubject(settings_.topic, is_key_);
+  const bool by_topic_ = part_.strategy == SubjectStrategy::kTopicName;
+  // A record's name is known only from its schema, so it cannot choose the schema's context.
+  const std::string context_ =
+      part_.enabled && by_topic_ && table_ != nullptr ? table_->ContextOf(topic_subject_) : "";
   std::optional<std::int32_t> known_id_;  // with its subject: the last pair that was found
   std::string known_subject_;
   std::map<std::int32_t, ParsedSchema> parsed_;
+  std::map<std::int32_t, bool> is_own_;  // by id: whether the topic's subjects use it
   const ParsedSchema too_many_ =
       Fail(ErrorCode::kInvalidArgument,
            "the batch names too many different schemas; send smaller batches");
@@ -185,8 +208,10 @@ bool KnownIdsCheck::IsKnown(const wal::RecordView& record, bool is_key) {
           ? std::memcmp(tag.data(), last.data(), kTagBytesWithId) == 0
           : AsText(tag) == last)
     return true;
-  const auto id = IdOfTag(tag, table_);
-  if (!id || !table_.SubjectHas(TopicSubject(settings_.topic, is_key), *id)) return false;
+  const std::string subject = TopicSubject(settings_.topic, is_key);
+  const std::string context = table_.ContextOf(subject);
+  const auto id = IdOfTag(tag, table_, context);
+  if (!id || !table_.SubjectHas(subject, {context, *id})) return false;
   last = AsText(tag);
   return true;
 }
@@ -199,7 +224,7 @@ SchemaVerdict CheckSchemas(Bytes batch, const wal::BatchHeader& header,
   wal::RecordReader reader(batch, header);
   for (std::int32_t index = 0; index < header.record_count; ++index) {
     const auto record = reader.Next();
-    std::string_view part = "key";
+    PartCheck* part = &keys;
     std::optional<RecordFault> fault;
     if (!record) {
       ++out.invalid[std::to_underlying(SchemaFault::kInvalidPayload)];
@@ -209,13 +234,13 @@ SchemaVerdict CheckSchemas(Bytes batch, const wal::BatchHeader& header,
     if (!(*record)->value) continue;
     fault = keys.Check(**record);
     if (!fault) {
-      part = "value";
+      part = &values;
       fault = values.Check(**record);
     }
     if (!fault) continue;
     ++out.invalid.at(std::to_underlying(fault->kind));
     if (out.records.size() < wal::kNamedRecordsMax)
-      out.records.push_back({index, fmt::format("the {} {}", part, fault->text)});
+      out.records.push_back(part->Describe(index, *fault));
   }
   return out;
 }

@@ -52,6 +52,8 @@ class KnownIdsCheck final : public wal::RecordObserver {
 struct InvalidRecord {
   std::int32_t index = 0;  // within the batch
   std::string text;
+  // Replaces `text` for a producer who may not read every schema. Empty: `text` reveals nothing.
+  std::string discreet_text = {};
 };
 
 struct SchemaVerdict {

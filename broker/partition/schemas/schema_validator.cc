@@ -227,16 +227,22 @@ void SchemaValidator::FinishChecked(Item& item) {
   }
   counts.valid += static_cast<std::uint64_t>(item.batch.header.record_count - invalid);
   if (invalid == 0) return Finish(item);
-  const InvalidRecord& first = item.verdict.records.front();
-  std::string text =
-      fmt::format("record {} of the batch failed schema validation: {}", first.index, first.text);
+  const auto summary = [&first = item.verdict.records.front()] {
+    return fmt::format("record {} of the batch failed schema validation: {}", first.index,
+                       first.text);
+  };
   if (!counts.logged_at || scope_.Now() - *counts.logged_at >= kInvalidLogInterval) {
     counts.logged_at = scope_.Now();
     environment_.log.Info("topic {}: {} a batch in which {}", item.batch.validation->topic,
-                          item.done ? "rejected" : "accepted", text);
+                          item.done ? "rejected" : "accepted", summary());
+  }
+  if (const SchemaSource* registry = source(); registry == nullptr || registry->enforces_acls()) {
+    for (InvalidRecord& record : item.verdict.records) {
+      if (!record.discreet_text.empty()) record.text = record.discreet_text;
+    }
   }
   item.refusal = SchemaRefusal{.error = KafkaError::kInvalidRecord,
-                               .text = std::move(text),
+                               .text = summary(),
                                .records = std::move(item.verdict.records)};
   Finish(item);
 }

@@ -13,6 +13,8 @@
 //    behind it, so that none overtakes the retry.
 // 3. The loop decodes no payload and parses no schema.
 // 4. A topic that only counts never delays or rejects a batch.
+// 5. While ACLs are enforced, a refusal tells nothing about a schema that the topic's own subjects
+//    do not use. Only the log does.
 #pragma once
 
 #include <cstdint>

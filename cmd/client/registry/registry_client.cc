@@ -9,6 +9,7 @@
 #include "base/objects/http_client.h"
 #include "base/text/split.h"
 #include "cmd/schema/json_writer.h"
+#include "cmd/schema/subject_name.h"
 
 namespace kronika::client {
 namespace {
@@ -69,6 +70,11 @@ std::string SettingPath(RegistrySetting setting, std::string_view subject) {
                      subject.empty() ? "" : "/", PercentEncoded(subject));
 }
 
+std::optional<std::string> ReadSetting(RegistrySetting setting, const Json& body) {
+  const Json& value = body[setting == RegistrySetting::kMode ? "mode" : "compatibilityLevel"];
+  return value.is_string() ? std::optional(std::string(value.text())) : std::nullopt;
+}
+
 Json RequestBody(const SchemaText& schema) {
   Json body = Json::Object();
   body.Set("schema", Json::String(schema.text));
@@ -101,10 +107,12 @@ Result<RegisteredSchema> ReadRegisteredSchema(const Json& body) {
                        .guid = schema::ParseGuid(body["guid"].text()),
                        .has_data_rules = !rules["domainRules"].items().empty() ||
                                          !rules["encodingRules"].items().empty()};
+  const std::string subject = schema::NormalSubject(out.subject);
   for (const Json& reference : body["references"].items()) {
     out.schema.references.push_back(
         {.name = std::string(reference["name"].text()),
-         .subject = std::string(reference["subject"].text()),
+         .subject =
+             schema::QualifiedSubject(schema::ContextOf(subject), reference["subject"].text()),
          .version = AsInt32(reference["version"]).value_or(kLatestVersion)});
   }
   return out;
@@ -173,12 +181,19 @@ Result<RegisteredSchema> RegistryClient::GetVersion(std::string_view subject, st
   return ReadRegisteredSchema(body);
 }
 
-Result<RegisteredSchema> RegistryClient::GetById(const schema::SchemaId& id) const {
+Result<RegisteredSchema> RegistryClient::GetById(const schema::SchemaId& id,
+                                                 std::string_view subject) const {
   const auto* guid = std::get_if<schema::Guid>(&id);
   const std::string target = guid ? "/schemas/guids/" + schema::FormatGuid(*guid)
                                   : fmt::format("/schemas/ids/{}", std::get<std::int32_t>(id));
-  KRONIKA_ASSIGN(const Json body, Call("GET", target));
-  KRONIKA_ASSIGN(RegisteredSchema found, ReadRegisteredSchema(body));
+  const std::string query =
+      subject.empty() ? "" : "?referenceFormat=qualified&subject=" + PercentEncoded(subject);
+  auto body = Call("GET", target + query);
+  if (!body && !subject.empty() && !schema::IsQualified(subject) &&
+      (body.error().code == ErrorCode::kNotFound || body.error().code == ErrorCode::kDenied))
+    body = Call("GET", target + "?referenceFormat=qualified");
+  if (!body) return std::unexpected(body.error());
+  KRONIKA_ASSIGN(RegisteredSchema found, ReadRegisteredSchema(*body));
   if (!guid) found.id = std::get<std::int32_t>(id);
   return found;
 }
@@ -227,13 +242,25 @@ Result<std::vector<std::int32_t>> RegistryClient::Delete(std::string_view subjec
 
 Result<std::optional<std::string>> RegistryClient::GetSetting(RegistrySetting setting,
                                                               std::string_view subject) const {
-  const auto body = Call("GET", SettingPath(setting, subject));
+  // Without ownOnly, which other registries ignore, a config with only an alias has a level too.
+  const auto body =
+      Call("GET", SettingPath(setting, subject) + (subject.empty() ? "" : "?ownOnly=true"));
   if (!body && body.error().code == ErrorCode::kNotFound && !subject.empty()) return std::nullopt;
   if (!body) return std::unexpected(body.error());
-  const Json& value = (*body)[setting == RegistrySetting::kMode ? "mode" : "compatibilityLevel"];
-  if (value.is_string()) return std::string(value.text());
-  if (subject.empty()) return NotARegistry("contains no setting");
-  return std::nullopt;
+  auto value = ReadSetting(setting, *body);
+  if (!value && subject.empty()) return NotARegistry("contains no setting");
+  return value;
+}
+
+Result<std::optional<std::string>> RegistryClient::GetInheritedSetting(
+    RegistrySetting setting, std::string_view subject) const {
+  const std::string normal = schema::NormalSubject(subject);
+  if (!schema::IsQualified(normal)) return GetSetting(setting, "");
+  const std::string_view above =
+      schema::WithoutContext(normal).empty() ? schema::kGlobalContext : schema::ContextOf(normal);
+  KRONIKA_ASSIGN(const Json body,
+                 Call("GET", SettingPath(setting, above) + "?defaultToGlobal=true"));
+  return ReadSetting(setting, body);
 }
 
 Status RegistryClient::SetSetting(RegistrySetting setting, std::string_view subject,

@@ -36,8 +36,8 @@ struct SchemaText {
 };
 
 struct RegisteredSchema {
-  SchemaText schema;
-  std::string subject = {};  // empty, like `version`, if it was fetched by id
+  SchemaText schema;         // its references have their contexts
+  std::string subject = {};  // may be empty, like `version`, if it was fetched by id
   std::int32_t version = 0;
   std::int32_t id = 0;  // 0 if it was fetched by GUID and the registry does not say
   std::optional<schema::Guid> guid = {};
@@ -65,7 +65,9 @@ class RegistryClient {
                                                  Deleted deleted = Deleted::kHide) const;
   Result<RegisteredSchema> GetVersion(std::string_view subject, std::int32_t version,
                                       Deleted deleted = Deleted::kHide) const;
-  Result<RegisteredSchema> GetById(const schema::SchemaId& id) const;
+  // `subject` says in which context to look: a subject that has the id, or the context itself. If
+  // the subject lacks the id, the registry is asked without it.
+  Result<RegisteredSchema> GetById(const schema::SchemaId& id, std::string_view subject = {}) const;
 
   // Returns the id.
   Result<std::int32_t> Register(std::string_view subject, const SchemaText& schema,
@@ -86,6 +88,9 @@ class RegistryClient {
   // An empty subject means the global setting. Nothing if the subject has none of its own.
   Result<std::optional<std::string>> GetSetting(RegistrySetting setting,
                                                 std::string_view subject) const;
+  // What applies to a subject that has none of its own.
+  Result<std::optional<std::string>> GetInheritedSetting(RegistrySetting setting,
+                                                         std::string_view subject) const;
   Status SetSetting(RegistrySetting setting, std::string_view subject, std::string_view value,
                     bool force = false) const;
   Status ResetSetting(RegistrySetting setting, std::string_view subject) const;

@@ -7,18 +7,19 @@
 
 namespace kronika::client {
 
-Result<SchemaCache::Parsed> SchemaCache::Get(const schema::SchemaId& id) {
-  if (const auto known = by_id_.find(id); known != by_id_.end()) {
+Result<SchemaCache::Parsed> SchemaCache::Get(const schema::SchemaId& id, std::string_view subject) {
+  const std::pair key(id, std::string(subject));
+  if (const auto known = by_id_.find(key); known != by_id_.end()) {
     if (known->second.schema || Now() < known->second.expires_at) return known->second.schema;
   }
   ClearIfFull();
-  const auto found = client_.GetById(id);
+  const auto found = client_.GetById(id, subject);
   Result<Parsed> parsed = found ? Parse(found->schema) : std::unexpected(found.error());
-  if (parsed) return by_id_.insert_or_assign(id, Entry{parsed}).first->second.schema;
+  if (parsed) return by_id_.insert_or_assign(key, Entry{parsed}).first->second.schema;
   Error& error = parsed.error();
   error.text = fmt::format("schema {}: {}", schema::Describe(id), error.text);
   if (error.code != ErrorCode::kUnavailable && error.code != ErrorCode::kTimedOut)
-    by_id_.insert_or_assign(id, Entry{parsed, Now() + kFailureLifetime});
+    by_id_.insert_or_assign(key, Entry{parsed, Now() + kFailureLifetime});
   return parsed;
 }
 
@@ -28,9 +29,10 @@ Result<SchemaCache::Parsed> SchemaCache::Parse(const SchemaText& text, schema::O
   return Resolve(text, origin, walk);
 }
 
-Result<DecodedData> SchemaCache::Decode(Bytes data, std::optional<Bytes> header) {
+Result<DecodedData> SchemaCache::Decode(Bytes data, std::optional<Bytes> header,
+                                        std::string_view subject) {
   KRONIKA_ASSIGN(const schema::Framed framed, schema::Unframe(data, header));
-  KRONIKA_ASSIGN(const Parsed parsed, Get(framed.id));
+  KRONIKA_ASSIGN(const Parsed parsed, Get(framed.id, subject));
   std::string scratch;
   auto json = parsed->PayloadToJson(framed.Payload(scratch));
   if (!json) {

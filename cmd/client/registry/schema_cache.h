@@ -35,13 +35,14 @@ class SchemaCache {
 
   explicit SchemaCache(RegistryClient client) : client_(std::move(client)) {}
 
-  // The errors are those of RegistryClient and schema::Parse().
-  Result<Parsed> Get(const schema::SchemaId& id);
+  // The errors are those of RegistryClient and schema::Parse(). `subject` is as for GetById().
+  Result<Parsed> Get(const schema::SchemaId& id, std::string_view subject = {});
   Result<Parsed> Parse(const SchemaText& text, schema::Origin origin = schema::Origin::kStored);
 
   // A record's key or value as JSON; `header` is as for schema::Unframe(). Data that has no schema
   // id or does not match its schema fails with kInvalidArgument.
-  Result<DecodedData> Decode(Bytes data, std::optional<Bytes> header);
+  Result<DecodedData> Decode(Bytes data, std::optional<Bytes> header,
+                             std::string_view subject = {});
 
   const RegistryClient& client() const { return client_; }
 
@@ -61,7 +62,7 @@ class SchemaCache {
   void ClearIfFull();
 
   RegistryClient client_;
-  std::map<schema::SchemaId, Entry> by_id_;
+  std::map<std::pair<schema::SchemaId, std::string>, Entry> by_id_;
   std::map<std::pair<std::string, std::int32_t>, Parsed> by_version_;
   std::size_t text_bytes_ = 0;
 };

@@ -8,6 +8,7 @@
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/client/registry/schema_cache.h"
 #include "cmd/kronika/schema/schema_commands.h"
+#include "cmd/schema/subject_name.h"
 #include "cmd/schema/text_diff.h"
 
 namespace kronika::cmd {
@@ -116,16 +117,17 @@ void PrintSchema(const client::RegisteredSchema& found, Format format) {
 
 int SchemaShow(const Arguments& arguments, const RegistryClient& registry, Format format) {
   const bool by_id = arguments.Has("--id");
-  if (by_id == arguments.Has("SUBJECT") || (by_id && arguments.Has("--version")))
+  const std::string subject = schema::NormalSubject(arguments.Text("SUBJECT"));
+  const bool has_subject = !schema::WithoutContext(subject).empty();
+  if (by_id == has_subject || (by_id && arguments.Has("--version")))
     return UsageError(
         {ErrorCode::kInvalidArgument, "specify either a subject and version, or --id"});
   const auto version = ReadSchemaVersion(arguments, "--version");
   if (!version) return UsageError(version.error());
   const auto id = by_id ? ParseSchemaId(arguments.Text("--id"), "--id") : schema::SchemaId();
   if (!id) return UsageError(id.error());
-  const auto found = by_id ? registry.GetById(*id)
-                           : registry.GetVersion(arguments.Text("SUBJECT"),
-                                                 version->value_or(client::kLatestVersion),
+  const auto found = by_id ? registry.GetById(*id, subject)
+                           : registry.GetVersion(subject, version->value_or(client::kLatestVersion),
                                                  ReadDeleted(arguments));
   if (!found) return RegistryError(found.error());
   PrintSchema(*found, format);
@@ -236,8 +238,11 @@ int SchemaCompare(const Arguments& arguments, const RegistryClient& registry, Fo
   const auto from = ReadSchemaVersion(arguments, "--from"),
              to = ReadSchemaVersion(arguments, "--to");
   if (!from || !to) return UsageError(from ? to.error() : from.error());
-  const auto file = with_file ? ReadSchemaFile(arguments) : client::SchemaText();
+  auto file = with_file ? ReadSchemaFile(arguments) : client::SchemaText();
   if (!file) return UsageError(file.error());
+  const std::string context(schema::ContextOf(schema::NormalSubject(subject)));
+  for (auto& reference : file->references)
+    reference.subject = schema::QualifiedSubject(context, reference.subject);
   client::SchemaCache schemas(registry);
   const auto newer = with_file
                          ? Prepare(schemas, *file, {.label = arguments.Text("FILE")})
@@ -268,7 +273,10 @@ CommandList SchemaReadCommands() {
        .options = WithRegistryOptions(
            {{.name = "SUBJECT", .help = kSubjectArgument.help},
             {.name = "--version", .value = "N", .help = "This version instead of the latest"},
-            {.name = "--id", .value = "ID", .help = "The schema with this id or GUID"},
+            {.name = "--id",
+             .value = "ID",
+             .help =
+                 "The schema with this id or GUID; SUBJECT may then be its context, as in :.eu:"},
             kDeleted}),
        .run = &WithRegistry<SchemaShow>},
       {.noun = "schema",

@@ -58,7 +58,7 @@ int SchemaSetting(const Arguments& arguments, const RegistryClient& registry, Fo
                        fmt::format("'{}' is not one of {}", value, kKind.values), "--set"});
   const auto own = ChangeSetting(arguments, registry, kKind.setting);
   if (!own) return RegistryError(own.error());
-  const auto value = *own ? own : registry.GetSetting(kKind.setting, "");
+  const auto value = *own ? own : registry.GetInheritedSetting(kKind.setting, subject);
   if (!value) return RegistryError(value.error());
   if (arguments.Has(kDryRunOption.name)) PrintMessage("dry run: nothing was changed");
   Table table({{"SUBJECT", "subject"}, {kKind.title, kKind.key}, {"SOURCE", "source"}});

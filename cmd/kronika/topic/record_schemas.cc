@@ -81,7 +81,7 @@ Result<std::optional<client::DecodedData>> RecordDecoder::DecodePart(
     if (header.key == (is_key ? schema::kKeySchemaIdHeader : schema::kValueSchemaIdHeader))
       id_header = header.value;
   }
-  auto decoded = schemas_.Decode(*data, id_header);
+  auto decoded = schemas_.Decode(*data, id_header, topic_ + (is_key ? "-key" : "-value"));
   if (decoded) return std::move(*decoded);
   if (IsRegistryFailure(decoded.error().code)) return std::unexpected(decoded.error());
   if (++failures_ <= kFailuresReported) {
@@ -125,15 +125,15 @@ Result<std::optional<RecordEncoder::Target>> RecordEncoder::ReadTarget(const Arg
   }
   Target target{.name = std::move(name), .message = arguments.Text(message)};
   const std::string& text = arguments.Text(option);
-  if (text == "latest") {
-    target.subject = arguments.Text("TOPIC") + "-" + target.name;
-  } else if (text.starts_with("id:")) {
+  target.subject = arguments.Text("TOPIC") + "-" + target.name;
+  if (text.starts_with("id:")) {
+    target.version = std::nullopt;
     KRONIKA_ASSIGN(target.id, ParseSchemaId(text.substr(3), option));
   } else if (text.contains(':')) {
     KRONIKA_ASSIGN(auto chosen, ParseSubjectVersion(text, option));
     target.subject = std::move(chosen.subject);
     target.version = chosen.version;
-  } else {
+  } else if (text != "latest") {
     return Fail(ErrorCode::kInvalidArgument,
                 "'" + text + "' is not latest, SUBJECT:VERSION or id:ID", option);
   }
@@ -153,9 +153,9 @@ Status RecordEncoder::FetchSchemas() {
 
 Status RecordEncoder::Fetch(client::SchemaCache& schemas, Target& target) {
   const client::RegistryClient& registry = schemas.client();
-  KRONIKA_ASSIGN(const auto found, target.subject.empty()
-                                       ? registry.GetById(target.id)
-                                       : registry.GetVersion(target.subject, target.version));
+  KRONIKA_ASSIGN(const auto found, target.version
+                                       ? registry.GetVersion(target.subject, *target.version)
+                                       : registry.GetById(target.id, target.subject));
   // Fields that a rule encrypts would be written in the clear.
   if (found.has_data_rules) {
     return Fail(ErrorCode::kUnsupported,
@@ -167,7 +167,7 @@ Status RecordEncoder::Fetch(client::SchemaCache& schemas, Target& target) {
                 fmt::format("the schema's type is {}, so --{}-message does not apply",
                             Name(found.schema.format), target.name));
   }
-  if (!target.subject.empty()) target.id = found.id;
+  if (target.version) target.id = found.id;
   KRONIKA_ASSIGN(target.schema, schemas.Parse(found.schema));
   return {};
 }

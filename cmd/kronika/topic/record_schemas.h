@@ -65,9 +65,9 @@ class RecordEncoder {
 
  private:
   struct Target {
-    std::string name;          // "key" or "value"
-    std::string subject = {};  // empty: chosen by id
-    std::int32_t version = client::kLatestVersion;
+    std::string name;  // "key" or "value"
+    std::string subject = {};
+    std::optional<std::int32_t> version = client::kLatestVersion;  // none: chosen by id
     schema::SchemaId id = {};
     std::string message = {};
     client::SchemaCache::Parsed schema = {};

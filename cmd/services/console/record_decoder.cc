@@ -19,8 +19,8 @@ class RecordDecoder {
   RecordDecoder(std::size_t json_bytes_max, Inquiry& inquiry)
       : json_bytes_max_(json_bytes_max), inquiry_(inquiry) {}
 
-  void Decode(SchemaData& data) {
-    const auto json = ToJson(data);
+  void Decode(SchemaData& data, std::string_view subject) {
+    const auto json = ToJson(data, subject);
     if (!json) {
       data.problem = Sentence(json.error());
       return;
@@ -30,7 +30,7 @@ class RecordDecoder {
   }
 
  private:
-  Result<std::string> ToJson(SchemaData& data) {
+  Result<std::string> ToJson(SchemaData& data, std::string_view subject) {
     if (!data.payload) return Fail(ErrorCode::kBusy, "the data is too large for the console");
     KRONIKA_TRY(registry_);
     if (client::Now() >= deadline_) return GiveUp({ErrorCode::kTimedOut, "decoding took too long"});
@@ -41,7 +41,7 @@ class RecordDecoder {
       if (!client) return GiveUp(client.error());
       cache_.emplace(std::move(*client));
     }
-    const auto found = cache_->Get(data.id);
+    const auto found = cache_->Get(data.id, subject);
     (found ? known_ : unknown_).insert(data.id);
     if (!found) {
       const ErrorCode code = found.error().code;
@@ -77,8 +77,10 @@ void DecodeRecords(std::vector<RecordExcerpt>& records, std::size_t json_bytes_m
   RecordDecoder decoder(json_bytes_max, inquiry);
   // Values come first, so that keys that only look like ids cannot use up the limits.
   for (const auto part : {&RecordExcerpt::value, &RecordExcerpt::key}) {
+    const std::string subject =
+        inquiry.info().topics.front().name + (part == &RecordExcerpt::key ? "-key" : "-value");
     for (RecordExcerpt& record : records) {
-      if (auto& data = (record.*part).by_schema) decoder.Decode(*data);
+      if (auto& data = (record.*part).by_schema) decoder.Decode(*data, subject);
     }
   }
 }

@@ -58,7 +58,8 @@ std::optional<std::string> CompatibilityOf(const RegistryClient& registry,
                                            std::string_view subject) {
   const auto own = registry.GetSetting(client::RegistrySetting::kCompatibility, subject);
   if (!own || *own) return own.value_or(std::nullopt);
-  return registry.GetSetting(client::RegistrySetting::kCompatibility, "").value_or(std::nullopt);
+  return registry.GetInheritedSetting(client::RegistrySetting::kCompatibility, subject)
+      .value_or(std::nullopt);
 }
 
 // The references are part of the comparison, since a new version may change nothing else.

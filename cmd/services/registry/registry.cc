@@ -65,8 +65,14 @@ Registry::Registry(const host::Environment& environment, Parts parts)
       Follower::Environment{broker.loop(), parts_.log, jobs, client, broker.config().topic_defaults,
                             image, std::bind_front(&AskConfirmedIndex, std::ref(broker)),
                             parts_.schema_bytes_max / kParsedSchemasShare});
-  scheduler_ = std::make_unique<Scheduler>(Scheduler::Environment{
-      broker.loop(), broker.audit(), *follower_, jobs, client, image, parts_.schema_bytes_max});
+  scheduler_ = std::make_unique<Scheduler>(Scheduler::Environment{broker.loop(),
+                                                                  broker.audit(),
+                                                                  *follower_,
+                                                                  jobs,
+                                                                  client,
+                                                                  image,
+                                                                  parts_.schema_bytes_max,
+                                                                  {parts_.version, parts_.commit}});
   port_ = std::make_unique<HttpPort>(*parts_.port, broker.audit(),
                                      std::bind_front(&Registry::Serve, this));
 }
@@ -101,7 +107,7 @@ void Registry::Collect(broker::admin::MetricsText& out) const {
   out.Gauge("kronika_schema_registry_unreadable_records", state.unreadable_count(),
             "Records of _schemas that the registry cannot read.");
   out.Gauge("kronika_schema_registry_ignored_records", state.ignored_count(),
-            "Records of _schemas for unsupported features, such as contexts.");
+            "Records of _schemas for unsupported features, such as associations.");
   out.Gauge("kronika_schema_registry_read_age_seconds", std::chrono::duration<double>(age).count(),
             "Time since the registry last read _schemas; about a second at most when healthy.");
   out.Counter("kronika_schema_registry_write_conflicts_total",
@@ -143,6 +149,10 @@ std::shared_ptr<const broker::SchemaTable> Registry::table() const {
 
 void Registry::Confirm(Callback<void> done) {
   follower_->Confirm(parts_.broker.loop().Now() + Scheduler::kRequestTimeMax, std::move(done));
+}
+
+bool Registry::enforces_acls() const {
+  return parts_.broker.Image()->rights == metadata::RightsMode::kEnforce;
 }
 
 void Registry::Serve(HttpCall call, std::move_only_function<void(Reply)> respond) {

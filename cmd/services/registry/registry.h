@@ -30,6 +30,8 @@ class Registry final : public host::Service, public broker::SchemaSource {
     Log& log;
     std::optional<HttpPort::Setup> port;  // none: the registry is off
     std::size_t schema_bytes_max = 0;     // of all stored schemas
+    std::string_view version;
+    std::string_view commit;
   };
 
   Registry(const host::Environment& environment, Parts parts);
@@ -50,6 +52,7 @@ class Registry final : public host::Service, public broker::SchemaSource {
   // Only while it is on.
   std::shared_ptr<const broker::SchemaTable> table() const override;
   void Confirm(Callback<void> done) override;
+  bool enforces_acls() const override;
 
  private:
   void Serve(HttpCall call, std::move_only_function<void(Reply)> respond);

@@ -105,13 +105,13 @@ void Scheduler::Execute(Id id) {
   if (pending.request->lane == Lane::kWrites && view->history() != HistoryOf(*image))
     return Confirm(id);
   const auto execute = [request = pending.request, image, view, end = MomentOf(pending.deadline),
-                        bytes_max = environment_.schema_bytes_max] {
+                        bytes_max = environment_.schema_bytes_max, version = environment_.version] {
     const auto out_of_time = [end] { return client::Now() >= end; };
     if (view)
-      return registry::Execute(*request,
-                               {view->state(), view->parsed(), *image, out_of_time, bytes_max});
+      return registry::Execute(
+          *request, {view->state(), view->parsed(), *image, out_of_time, bytes_max, version});
     ParsedSchemas none;
-    return registry::Execute(*request, {State(), none, *image, out_of_time});
+    return registry::Execute(*request, {State(), none, *image, out_of_time, bytes_max, version});
   };
   environment_.jobs.Run(
       execute, [this, id, view](Outcome outcome) { OnExecuted(id, view, std::move(outcome)); });
@@ -119,7 +119,8 @@ void Scheduler::Execute(Id id) {
 
 void Scheduler::OnExecuted(Id id, const ViewPtr& view, Outcome outcome) {
   Pending& pending = pending_.at(id);
-  const bool missed = outcome.reply.status != 200 && outcome.reply.status != 400;
+  const bool missed =
+      outcome.is_fallback || (outcome.reply.status != 200 && outcome.reply.status != 400);
   if (missed && pending.request->freshness == Freshness::kUnlessHit && !pending.confirmed) {
     LeaveLane(pending);
     return Confirm(id);

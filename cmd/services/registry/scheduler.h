@@ -37,6 +37,7 @@ class Scheduler {
     client::ClientOptions client;
     std::function<metadata::ImagePtr()> image;
     std::size_t schema_bytes_max = 0;
+    ServerVersion version;
   };
   using Respond = std::move_only_function<void(Reply)>;
 

@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "cmd/services/registry/api/rights.h"
+
 namespace kronika::registry {
 namespace {
 
@@ -19,22 +21,37 @@ class ParsedRecordSchema final : public broker::RecordSchema {
   const SchemaPtr parsed_;
 };
 
-}  // namespace
-
-std::optional<std::int32_t> View::IdOfGuid(const Uuid& guid) const {
-  const IdSet* ids = state_.FindGuid(guid.bytes);
-  return ids == nullptr ? std::nullopt : std::optional(ids->Floor(INT32_MAX)->first);
+ContextId KeyOf(broker::SchemaId id) {
+  return {std::string(id.context), id.id};
 }
 
-bool View::SubjectHas(std::string_view subject, std::int32_t id) const {
-  const StoredSchema* stored = state_.FindId(id);
+}  // namespace
+
+std::string View::ContextOf(std::string_view subject) const {
+  return std::string(schema::ContextOf(state_.ResolveAlias(subject)));
+}
+
+std::optional<std::int32_t> View::IdOfGuid(std::string_view context, const Uuid& guid) const {
+  const IdSet* ids = state_.FindGuid(guid.bytes);
+  const auto* last = ids != nullptr ? ids->Floor(KeyOf({context, INT32_MAX})) : nullptr;
+  if (last == nullptr || last->first.context != context) return std::nullopt;
+  return last->first.id;
+}
+
+bool View::SubjectHas(std::string_view subject, broker::SchemaId id) const {
+  const StoredSchema* stored = state_.FindId(KeyOf(id));
   return stored != nullptr && stored->UseBy(state_.ResolveAlias(subject)) != nullptr;
 }
 
-Result<std::shared_ptr<const broker::RecordSchema>> View::Parse(std::int32_t id) const {
-  if (state_.FindId(id) == nullptr)
-    return Fail(ErrorCode::kNotFound, fmt::format("no schema has the id {}", id));
-  KRONIKA_ASSIGN(SchemaPtr parsed, parsed_->Stored(state_, id));
+bool View::IsUsedByTopic(std::string_view topic, broker::SchemaId id) const {
+  const auto is_own = [&](std::string_view subject) { return TopicOfSubject(subject) == topic; };
+  return state_.FindId(KeyOf(id)) != nullptr && IsReadableThroughUses(state_, KeyOf(id), is_own);
+}
+
+Result<std::shared_ptr<const broker::RecordSchema>> View::Parse(broker::SchemaId id) const {
+  if (state_.FindId(KeyOf(id)) == nullptr)
+    return Fail(ErrorCode::kNotFound, fmt::format("no schema has the id {}", id.id));
+  KRONIKA_ASSIGN(SchemaPtr parsed, parsed_->Stored(state_, KeyOf(id)));
   return std::make_shared<const ParsedRecordSchema>(std::move(parsed));
 }
 

@@ -32,9 +32,11 @@ class View final : public broker::SchemaTable {
   std::int64_t end() const { return end_; }  // the offset of the first record that it lacks
   ParsedSchemas& parsed() const { return *parsed_; }
 
-  std::optional<std::int32_t> IdOfGuid(const Uuid& guid) const override;
-  bool SubjectHas(std::string_view subject, std::int32_t id) const override;
-  Result<std::shared_ptr<const broker::RecordSchema>> Parse(std::int32_t id) const override;
+  std::string ContextOf(std::string_view subject) const override;
+  std::optional<std::int32_t> IdOfGuid(std::string_view context, const Uuid& guid) const override;
+  bool SubjectHas(std::string_view subject, broker::SchemaId id) const override;
+  bool IsUsedByTopic(std::string_view topic, broker::SchemaId id) const override;
+  Result<std::shared_ptr<const broker::RecordSchema>> Parse(broker::SchemaId id) const override;
 
  private:
   const History history_;

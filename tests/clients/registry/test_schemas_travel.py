@@ -35,6 +35,7 @@ class SchemasTravel(unittest.TestCase):
     def fill(cluster, *configs):
         """Returns {id: schema}. The topic orders validates its records, and has one."""
         schemas = {cluster.registries[0].register(subject, record(subject[0])): record(subject[0]) for subject in ("orders-value", "users")}
+        cluster.registries[0].register(":.eu:users", record("eu"))
         cluster.command("topic", "create", "orders", "-p", "1", "-c", "confluent.value.schema.validation=true", *configs)
         cluster.command("topic", "produce", "orders", stdin="\0\0\0\0\1\2\n")
         return schemas
@@ -42,12 +43,14 @@ class SchemasTravel(unittest.TestCase):
     def assert_served(self, cluster, schemas):
         for schema_id, schema in schemas.items():
             self.assertEqual(schema, cluster.registries[0].get(f"/schemas/ids/{schema_id}")["schema"])
+        self.assertEqual(record("eu"), cluster.registries[0].get("/contexts/.eu/schemas/ids/1")["schema"])
 
     def assert_taken_over(self, cluster, schemas):
         self.assert_served(cluster, schemas)
         first, second = (cluster.registries[0].register(name, record(name)) for name in ("first", "second"))
         self.assertGreater(first, SKIPPED_IDS)
         self.assertEqual(first + 1, second)
+        self.assertEqual(SKIPPED_IDS + 2, cluster.registries[0].register(":.eu:first", record("first")))
         cluster.command("topic", "produce", "orders", stdin="\0\0\0\0\1\4\n")
         self.assertIn("has no schema id", cluster.command("topic", "produce", "orders", stdin="plain\n", check=False).stderr)
         self.assertIn("only the schema registry", cluster.command("topic", "produce", "_schemas", "-K:", stdin="k:v\n", check=False).stderr)
@@ -112,7 +115,7 @@ class SchemasTravel(unittest.TestCase):
         create = [BINARY, "mirror", "create", "standby", "--source", backups.bootstrap_of(source), *admin]
         self.assertIn("add --topic _schemas", run([*create, "--topic", "orders", "--dry-run"]).stdout)
         self.assertNotIn("add --topic _schemas", run(create).stdout)
-        last = f"/schemas/ids/{max(schemas)}"
+        last = "/contexts/.eu/schemas/ids/1"
         wait_for(lambda: standby.registries[0].refusal("GET", last) is None, 60, "the schemas are copied")
         wait_for(lambda: standby.command("topic", "consume", "orders", check=False).stdout, 60, "the record is copied")
         self.assert_served(standby, schemas)

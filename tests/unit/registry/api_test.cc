@@ -48,7 +48,9 @@ TEST_F(RegistryApi, ErrorsHaveConfluentsCodes) {
            {"/schemas/guids/x", "40403"},
            {"/config/a", "40408"},
            {"/mode/a", "40409"},
-           {"/subjects/:.test:a/versions", "42208"},
+           {"/subjects/:.test:a/versions", "40401"},
+           {"/subjects/:*:a/versions", "42208"},
+           {"/contexts/a:b/subjects", "400"},
            {"/subjects?offset=-1", "400"},
            {"/associations/resources/-/orders", "404"},
            {"/subjects/a", "405"}})
@@ -156,7 +158,7 @@ TEST_F(RegistryApi, ASubjectsSettingsOverrideTheRegistrys) {
   Set("/config/a", R"({"normalize":true})");
   EXPECT_EQ(Get("/config/a?defaultToGlobal=true"),
             R"({"compatibilityLevel":"FULL","normalize":true})");
-  EXPECT_EQ(Ask("DELETE", "/config/a"), R"({"normalize":true})");
+  EXPECT_EQ(Ask("DELETE", "/config/a"), R"({"normalize":true,"compatibilityLevel":"FULL"})");
   Register("a", empty);
   Set("/config/other", R"({"alias":"a"})");
   EXPECT_EQ(Get("/subjects/other/versions"), "[1]");
@@ -220,6 +222,42 @@ TEST_F(RegistryApi, AnEarlierSchemaCanBecomeTheLatestAgain) {
   EXPECT_EQ(Register("a", empty, R"("version":-1)"), 3);
   EXPECT_EQ(Member("metadata"), R"({"properties":{"confluent:version":"3"}})");
   EXPECT_EQ(Register("a", empty, R"("version":-1)"), 3);
+}
+
+TEST_F(RegistryApi, NullClearsASettingAndEveryConfigHasALevel) {
+  Register("a", empty);
+  Set("/config/s", R"({"alias":"a","compatibilityGroup":"g"})");
+  EXPECT_EQ(Get("/config/s"),
+            R"({"alias":"a","compatibilityGroup":"g","compatibilityLevel":"BACKWARD"})");
+  EXPECT_EQ(Get("/config/s?ownOnly=true"), R"({"alias":"a","compatibilityGroup":"g"})");
+  EXPECT_EQ(
+      Ask("PUT", "/config/s", R"({"compatibility":"FULL","alias":null,"compatibilityLevel":null})"),
+      R"({"compatibilityGroup":"g","compatibility":"FULL"})");
+  EXPECT_EQ(Get("/subjects/s/versions"), "40401");
+  EXPECT_EQ(Ask("PUT", "/config/s", R"({"compatibility":null,"compatibilityGroup":null})"), "{}");
+  EXPECT_EQ(Get("/config/s"), R"({"compatibilityLevel":"BACKWARD"})");
+  Set("/mode/s", R"({"mode":"READONLY"})");
+  EXPECT_EQ(Ask("PUT", "/mode/s", "{}"), "42204");
+  Set("/mode/s", R"({"mode":null})");
+  EXPECT_EQ(Get("/mode/s"), "40409");
+}
+
+TEST_F(RegistryApi, SchemasAreListedByAliasAndByRuleType) {
+  Register("a", empty);
+  Append({SchemaKey("b", 1),
+          BodyOf(R"("int")", R"("id":2,"ruleSet":{"domainRules":[{"type":"CEL"}]})")});
+  Set("/config/s", R"({"alias":"a"})");
+  const auto listed = [&](const std::string& query) {
+    const Json list = schema::ParseJson(Get("/schemas?" + query)).value();
+    std::string out;
+    for (const Json& each : list.items())
+      out += std::string(each["subject"].text()) + ":" + CompactJson(each["aliases"]);
+    return out;
+  };
+  EXPECT_EQ(listed("subjectPrefix=s"), "");
+  EXPECT_EQ(listed("subjectPrefix=s&aliases=true"), R"(a:["s"])");
+  EXPECT_EQ(listed("ruleType=CEL"), "b:null");
+  EXPECT_EQ(listed("ruleType=ENCRYPT"), "");
 }
 
 }  // namespace

@@ -201,7 +201,7 @@ TEST_F(RegistryRights, AReaderSeesItsSubjectsAndWhatTheyReference) {
     EXPECT_EQ(outcome.reply.status, 200) << target;
   }
   EXPECT_EQ(Get("/schemas/ids/1/subjects"), "[]");
-  const std::string guid = schema::FormatGuid(state.FindId(3)->content->guid);
+  const std::string guid = schema::FormatGuid(state.FindId({.id = 3})->content->guid);
   for (const std::string& target : std::vector<std::string>{
            "/schemas/ids/3", "/schemas/guids/" + guid, "/subjects/secret-value/versions/1",
            "/subjects/missing/versions/1", "/subjects/common/versions", "/config"})
@@ -240,6 +240,32 @@ TEST_F(RegistryRights, AWriterCannotChooseAnIdInImportMode) {
   EXPECT_EQ(Register("orders-key", R"("long")", R"("id":500)"), 40301);
   Allow(Operation::kAlterConfigs, "");
   EXPECT_EQ(Register("orders-key", R"("long")", R"("id":500)"), 500);
+}
+
+TEST_F(RegistryRights, ASubjectInAContextTakesTheAclsOfItsTopic) {
+  image.format_version = kVersionOfContexts;
+  image.rights = metadata::RightsMode::kOff;
+  ASSERT_EQ(Register(":.hr:secret-value", R"("long")"), 1);
+  Set("/config/:.eu:", R"({"compatibility":"FULL"})");
+  image.rights = metadata::RightsMode::kEnforce;
+  Allow(Operation::kWrite, "orders");
+  Allow(Operation::kAlterConfigs, "orders");
+  EXPECT_EQ(Register(":.eu:orders-value", R"("long")"), 1);
+  EXPECT_EQ(Get("/contexts"), R"([".",".eu"])");
+  EXPECT_EQ(Get("/subjects"), R"([":.eu:orders-value","orders-value"])");
+  Get("/subjects/:.eu:orders-value/versions/1");
+  EXPECT_EQ(Get("/schemas/guids/" + Member("guid") + "/ids"), R"([{"context":".eu","id":1}])");
+  for (const auto target :
+       {"/schemas/ids/1?subject=:.hr:", "/contexts/.hr/subjects/secret-value/versions/1",
+        "/config/:.eu:", "/contexts/.eu/mode"})
+    EXPECT_EQ(Get(target), "40301") << target;
+  EXPECT_EQ(Register(":.new:orders-value", R"("long")"), 40301);
+  EXPECT_EQ(Register("orders-key", R"("long")", ReferenceTo("S", ":.hr:secret-value")), 40301);
+  EXPECT_EQ(Ask("PUT", "/config/orders-key", R"({"alias":":.hr:secret-value"})"), "40301");
+  EXPECT_EQ(Ask("PUT", "/config/:.eu:", R"({"compatibility":"NONE"})"), "40301");
+  EXPECT_EQ(Ask("DELETE", "/contexts/.eu"), "40301");
+  Allow(Operation::kAlterConfigs, "");
+  EXPECT_EQ(Register(":.new:orders-value", R"("long")"), 1);
 }
 
 TEST_F(RegistryRights, StoredBytesFollowRegistrationsAndDeletions) {

@@ -79,14 +79,12 @@ TEST_F(RegistryState, SubjectsAreDeletedAndClearedByTheirRecords) {
   EXPECT_EQ(Get("/schemas/ids/1"), "40403");
 }
 
-TEST_F(RegistryState, ContextsAndOtherTypesAreCountedAndNotServed) {
+TEST_F(RegistryState, OtherTypesAreCountedAndNotServed) {
   Append(ForeignSchema("a", 1, 1, R"("int")"));
-  Append(ForeignSchema(":.test:a", 1, 1, R"("long")"));
-  Append({R"({"keytype":"CONTEXT","context":".test","magic":0})", "{}"});
+  Append({R"({"keytype":"ASSOC","subject":"b","magic":0})", "{}"});
   Append({R"({"keytype":"NOOP","magic":0})", std::nullopt});
-  EXPECT_EQ(state.ignored_count(), 2u);
+  EXPECT_EQ(state.ignored_count(), 1u);
   EXPECT_EQ(state.unreadable_count(), 0u);
-  EXPECT_EQ(Get("/schemas/ids/1/schema"), R"("int")");
   EXPECT_EQ(Get("/subjects"), R"(["a"])");
 }
 

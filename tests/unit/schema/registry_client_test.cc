@@ -63,6 +63,21 @@ TEST_F(RegistryClientTest, TheCacheAsksOnceForKnownAndUnknownIds) {
   EXPECT_EQ(requests_, 2);
 }
 
+TEST_F(RegistryClientTest, TheSubjectChoosesTheContextOfAnIdAndOfItsReferences) {
+  const std::string by_id = "GET /schemas/ids/1?referenceFormat=qualified";
+  responses_ = {
+      {by_id, R"({"schema":"\"boolean\""})"},
+      {by_id + "&subject=t-value",
+       R"({"subject":":.a:t-value","schema":"\"E\"","references":[{"name":"E","subject":"e","version":1}]})"},
+      {"GET /subjects/%3A.a%3Ae/versions/1?deleted=true",
+       R"({"schema":"{\"type\":\"enum\",\"name\":\"E\",\"symbols\":[\"A\"]}"})"}};
+  SchemaCache cache(Client());
+  EXPECT_EQ(cache.Decode(AsBytes("\0\0\0\0\1\0"s), {}, "t-value").value().json, R"("A")");
+  EXPECT_EQ(cache.Decode(AsBytes("\0\0\0\0\1\0"s), {}, "t-key").value().json, "false")
+      << "some registries refuse a subject that lacks the id";
+  EXPECT_EQ(Client().GetById(1, ":.b:").error().code, ErrorCode::kNotFound);
+}
+
 TEST_F(RegistryClientTest, CircularReferencesEnd) {
   const std::string circular =
       R"({"schema":"\"A\"","references":[{"name":"A","subject":"a","version":1}]})";

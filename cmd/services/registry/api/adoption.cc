@@ -7,6 +7,7 @@
 
 #include "cmd/services/registry/api/call.h"
 #include "metadata/configs/schemas_topic.h"
+#include "metadata/image/format_version.h"
 #include "metadata/image/image.h"
 
 namespace kronika::registry {
@@ -36,7 +37,7 @@ class AdoptionProblems {
 
 ApiResult<AdoptionProblems> FindAdoptionProblems(Call& call) {
   AdoptionProblems out;
-  for (const auto& [offset, what] : call.state.UnservedRecords()) {
+  for (const auto& [offset, what] : call.state.UnreadableRecords()) {
     out.Add(what.key.value_or(VersionKey{}), what.id,
             fmt::format("the record at offset {} is not served: {}", offset, what.reason));
   }
@@ -45,15 +46,21 @@ ApiResult<AdoptionProblems> FindAdoptionProblems(Call& call) {
     if (std::string why = WhyUnsupported(config); !why.empty()) configs[subject] = std::move(why);
   });
   for (const auto& [subject, why] : configs) out.Add({subject, 0}, {}, "in the config, " + why);
-  std::set<std::int32_t> checked;
-  for (const std::string_view name : call.state.SubjectNames("", Showing::kAll)) {
+  const Status contexts_known = NeedsFormatVersion(call.image, kVersionOfContexts);
+  if (!contexts_known) {
+    for (const std::string_view context : call.state.NamedContexts())
+      out.Add({std::string(context), 0}, {},
+              "the context is read-only: " + contexts_known.error().text);
+  }
+  std::set<ContextId> checked;
+  for (const std::string_view name : call.state.SubjectNames(schema::kAnyContext, Showing::kAll)) {
     const auto versions = call.state.FindSubject(name)->List(Showing::kAll);
     for (const Version* each : std::views::reverse(versions)) {
-      if (!checked.insert(each->id).second) continue;
+      if (!checked.insert(each->schema()).second) continue;
       if (call.out_of_time())
         return Reject(Code::kTimedOut,
                       "Checking all schemas took too long; retry on an idle broker");
-      if (const auto parsed = call.parsed.Stored(call.state, each->id); !parsed)
+      if (const auto parsed = call.parsed.Stored(call.state, each->schema()); !parsed)
         out.Add({std::string(name), each->number}, each->id, parsed.error().text);
     }
   }

@@ -24,8 +24,9 @@ std::int64_t JumpsOfEmptySuccessor(const metadata::Image& image, const metadata:
 }
 
 // Each recovery may have lost ids, also those that were given out after the jump of the last one.
-std::int32_t HighestIdInUse(const State& state, const metadata::Image& image) {
+std::int32_t HighestDefaultId(const State& state, const metadata::Image& image) {
   const auto topic = image.FindTopic(metadata::kSchemasTopic);
+  const std::int32_t highest = state.FindContext("").highest_id;
   const IdWatermark& stored = state.watermark();
   // A restore from a bucket that lacks the topic's records gives a log that starts late.
   const bool lacks_start = stored.lineage.empty() && state.log_start() > 0;
@@ -35,14 +36,38 @@ std::int32_t HighestIdInUse(const State& state, const metadata::Image& image) {
       image.name_floors.Find(metadata::NameSlot(metadata::kSchemasTopic)) != nullptr;
   if (!topic || !(lacks_start || follows_deleted ||
                   metadata::MayHaveLostSchemas(image, *topic, stored.lineage)))
-    return state.highest_id();
-  const bool starts_anew =
-      state.highest_id() == 0 && (follows_deleted || image.generation.value > 1);
+    return highest;
+  const bool starts_anew = highest == 0 && (follows_deleted || image.generation.value > 1);
   const std::int64_t jumps =
       starts_anew ? JumpsOfEmptySuccessor(image, *topic)
                   : metadata::CountLineageChanges(image, *topic, stored.lineage, stored.generation);
-  const std::int64_t jumped = state.highest_id() + kIdJump * jumps;
+  const std::int64_t jumped = highest + kIdJump * jumps;
   return static_cast<std::int32_t>(std::min<std::int64_t>(jumped, INT32_MAX));
+}
+
+// Every write stores the default context's jumps, so they also cover a context that was lost whole.
+std::int32_t HighestIdInUse(const Call& call) {
+  const std::int32_t of_default = HighestDefaultId(call.state, call.image);
+  if (call.context().empty()) return of_default;
+  const Context context = call.state.FindContext(call.context());
+  const std::int64_t missed =
+      std::max<std::int64_t>(of_default / kIdJump - context.watermark.jumps, 0);
+  return static_cast<std::int32_t>(
+      std::min<std::int64_t>(context.highest_id + missed * kIdJump, INT32_MAX));
+}
+
+void AddWatermarks(Call& call, const metadata::Topic& topic) {
+  const std::string context(call.context());
+  const IdWatermark of_default{
+      context.empty() ? call.highest_id : HighestDefaultId(call.state, call.image),
+      metadata::SchemasLineage(call.image, topic),
+      static_cast<std::int64_t>(call.image.generation.value)};
+  if (of_default != call.state.watermark()) call.changes.emplace_back(of_default);
+  const Context stored = call.state.FindContext(context);
+  const ContextWatermark own{context, call.highest_id,
+                             static_cast<std::int32_t>(of_default.highest_id / kIdJump)};
+  const bool has_ids = stored.highest_id > 0 || call.highest_id != HighestIdInUse(call);
+  if (!context.empty() && has_ids && own != stored.watermark) call.changes.emplace_back(own);
 }
 
 ApiStatus CheckNeed(Call& call, Need need) {
@@ -64,8 +89,8 @@ ApiStatus CheckNeed(Call& call, Need need) {
 
 Response Handle(Call& call, const Request& request) {
   const Route& route = *request.route;
-  if (route.path.contains("subjects/"))
-    call.subject = std::string(call.state.ResolveAlias(call.subject));
+  if (route.path.contains("subjects/")) call.subject = call.state.ResolveAlias(call.subject);
+  if (request.lane == Lane::kWrites) call.highest_id = HighestIdInUse(call);
   KRONIKA_TRY(CheckNeed(call, route.need));
   if ((route.method == "POST" || route.method == "PUT") && !request.checks_all_schemas) {
     auto body = ParseMessage(request.body);
@@ -112,14 +137,15 @@ ApiStatus PlanEffect(Call& call, Outcome& out) {
     return {};
   }
   KRONIKA_TRY(CheckTopicIsWritable(call.image));
+  const Status contexts_known = NeedsFormatVersion(call.image, kVersionOfContexts);
+  if (!contexts_known && (!call.context().empty() || call.refers_to_context))
+    return Reject(Code::kNotPermitted, "Contexts are read-only: " + contexts_known.error().text);
   const auto topic = call.image.FindTopic(metadata::kSchemasTopic);
   if (!topic) {
     out.effect = Outcome::Effect::kCreateTopic;
     return {};
   }
-  const IdWatermark watermark{call.highest_id, metadata::SchemasLineage(call.image, *topic),
-                              static_cast<std::int64_t>(call.image.generation.value)};
-  if (watermark != call.state.watermark()) call.changes.emplace_back(watermark);
+  AddWatermarks(call, *topic);
   auto records = call.state.RecordsFor(call.changes);
   std::size_t bytes = 0;
   for (const auto& [key, value] : records)
@@ -142,22 +168,26 @@ Outcome Execute(const Request& request, const Snapshot& snapshot) {
             .image = snapshot.image,
             .out_of_time = snapshot.out_of_time,
             .schema_bytes_max = snapshot.schema_bytes_max,
+            .version = snapshot.version,
             .rights = Rights(snapshot.image, request.caller, snapshot.state),
             .query = Query(request.query),
+            .path_context = request.context,
             .subject = request.subject,
             .argument = request.argument};
-  if (request.lane == Lane::kWrites) call.highest_id = HighestIdInUse(call.state, call.image);
   Outcome out;
   const Response response = Handle(call, request);
   const ApiStatus planned = response ? PlanEffect(call, out) : std::unexpected(response.error());
   if (!planned) {
     out.reply = ErrorReply(planned.error());
+  } else if (response->is_null()) {
+    out.reply = {204, ""};
   } else if (request.route->path.ends_with("/schema")) {
     out.reply = {200, std::string((*response)["schema"].text())};
   } else {
     out.reply = {200, CompactJson(*response)};
   }
   out.subject = call.subject;
+  out.is_fallback = call.is_fallback;
   out.denial = call.rights.denial();
   return out;
 }

@@ -5,7 +5,7 @@
 // 1. Records are returned only if the topic is this registry's, which implies that all brokers know
 //    the conditional append (R8).
 // 2. They are valid only directly behind the records that the snapshot has seen (R1).
-// 3. They include the id watermark whenever that changes (R2, R3).
+// 3. They include the id watermarks whenever those change (R2, R3).
 #pragma once
 
 #include <functional>
@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "cmd/services/registry/api/call.h"
 #include "cmd/services/registry/api/rights.h"
 #include "cmd/services/registry/state/parsed_schemas.h"
 
@@ -43,7 +44,8 @@ struct Request {
   std::string_view name = {};  // of the route, for audit lines
   Freshness freshness = Freshness::kConfirmed;
   Lane lane = Lane::kQueries;
-  bool checks_all_schemas = false;  // so it may take minutes
+  bool checks_all_schemas = false;          // so it may take minutes
+  std::optional<std::string> context = {};  // of a path below /contexts
   std::string subject = {};
   std::string argument = {};
   std::string query = {};
@@ -62,6 +64,7 @@ struct Snapshot {
   std::function<bool()> out_of_time = [] { return false; };
   // Of all stored schemas, which every broker holds in memory.
   std::size_t schema_bytes_max = SIZE_MAX;
+  ServerVersion version = {};
 };
 
 struct Outcome {
@@ -76,6 +79,7 @@ struct Outcome {
   std::vector<Record> records = {};
   std::string subject = {};  // after aliases
   std::optional<Denial> denial = {};
+  bool is_fallback = false;  // as in Call
 };
 
 Outcome Execute(const Request& request, const Snapshot& snapshot);

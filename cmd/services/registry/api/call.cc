@@ -7,6 +7,33 @@
 #include "base/text/parse_number.h"
 
 namespace kronika::registry {
+namespace {
+
+// Nothing: the stored text.
+ApiResult<std::optional<std::string>> FormattedText(Call& call, const Version& version) {
+  const std::string_view format = call.query.Text("format");
+  const std::string_view type = version.content->type;
+  // Python's client caches the response to a descriptor, and later expects a descriptor there.
+  const std::string_view sent = call.body["schema"].text();
+  const bool serializes =
+      type == "PROTOBUF" && (format == "serialized" || (!sent.empty() && FromBase64(sent)));
+  if (!serializes && (type != "AVRO" || format != "resolved")) return std::nullopt;
+  const auto failure = [&](const Error& why) {
+    return Reject(Code::kInvalidSchema, fmt::format("Schema {} cannot be {}: {}", version.id,
+                                                    serializes ? "serialized" : format, why.text));
+  };
+  const auto parsed =
+      call.state.FindId(version.schema()) != nullptr
+          ? call.parsed.Stored(call.state, version.schema())
+          : call.parsed.Parse(call.state, *version.content, schema::Origin::kStored);
+  if (!parsed) return failure(parsed.error());
+  if (serializes) return (*parsed)->SerializedText();
+  auto resolved = (*parsed)->ResolvedText();
+  if (!resolved) return failure(resolved.error());
+  return std::move(*resolved);
+}
+
+}  // namespace
 
 ApiResult<std::int32_t> VersionArgument(const Call& call) {
   const auto number = ParseWhole<std::int32_t>(call.argument);
@@ -17,10 +44,20 @@ ApiResult<std::int32_t> VersionArgument(const Call& call) {
                             call.argument, INT32_MAX));
 }
 
-std::string_view SubjectPrefix(const Call& call) {
-  std::string_view prefix = call.query.Text("subjectPrefix");
-  if (prefix.starts_with(":*:") || prefix.starts_with(":.:")) prefix.remove_prefix(3);
-  return prefix;
+std::string SubjectParameter(const Call& call, std::string_view name) {
+  const std::string_view text = call.query.Text(name);
+  if (schema::IsQualified(text)) return schema::NormalSubject(text);
+  return call.path_context.value_or("").append(text);
+}
+
+std::vector<std::string> NamesakesOf(const State& state, std::string_view subject) {
+  std::vector<std::string> out;
+  if (subject.empty() || schema::IsQualified(subject)) return out;
+  for (const std::string_view context : state.NamedContexts()) {
+    std::string name = std::string(context).append(subject);
+    if (state.FindSubject(name) != nullptr) out.push_back(std::move(name));
+  }
+  return out;
 }
 
 // Some clients match the texts of these two errors, so they are Confluent's.
@@ -52,26 +89,19 @@ Response DescribeVersion(Call& call, std::string_view subject, const Version& ve
     out.Set("ts", Json::Integer(version.timestamp_ms));
     out.Set("deleted", Json::Bool(version.deleted));
   }
-  if (version.content->type != "PROTOBUF") return out;
-  // Python's client caches the response to a descriptor, and later expects a descriptor there.
-  const std::string_view sent = call.body["schema"].text();
-  const bool sent_descriptor = !sent.empty() && FromBase64(sent);
-  if (call.query.Text("format") != "serialized" && !sent_descriptor) return out;
-  const auto parsed =
-      call.state.FindId(version.id) != nullptr
-          ? call.parsed.Stored(call.state, version.id)
-          : call.parsed.Parse(call.state, *version.content, schema::Origin::kStored);
-  if (!parsed) {
-    return Reject(Code::kInvalidSchema, fmt::format("Schema {} cannot be serialized: {}",
-                                                    version.id, parsed.error().text));
+  if (call.query.Text("referenceFormat") == "qualified" && !version.content->context.empty()) {
+    Content qualified = *version.content;
+    for (auto& [name, target] : qualified.references) target = qualified.Qualified(target);
+    WriteContent(qualified, out);
   }
-  if (auto text = (*parsed)->SerializedText()) out.Set("schema", Json::String(std::move(*text)));
+  KRONIKA_ASSIGN(auto text, FormattedText(call, version));
+  if (text) out.Set("schema", Json::String(std::move(*text)));
   return out;
 }
 
 Json ConfigInForce(const State& state, std::string_view subject) {
   Json out = Json::Object({{"compatibilityLevel", Json::String("BACKWARD")}});
-  for (const std::string_view owner : {std::string_view(), subject}) {
+  for (const std::string_view owner : {schema::kGlobalContext, ContextOf(subject), subject}) {
     const Json* config = state.FindConfig(owner);
     if (config == nullptr) continue;
     for (const auto& [name, value] : config->members()) out.Set(name, value);
@@ -80,10 +110,15 @@ Json ConfigInForce(const State& state, std::string_view subject) {
 }
 
 std::string_view ModeInForce(const State& state, std::string_view subject) {
-  const std::string* global = state.FindMode("");
-  const std::string* own = state.FindMode(subject);
-  if (global != nullptr && (own == nullptr || *global == "READONLY_OVERRIDE")) return *global;
-  return own != nullptr ? std::string_view(*own) : "READWRITE";
+  constexpr std::string_view kOverride = "READONLY_OVERRIDE";
+  // It stops all writes, although named contexts inherit nothing else from the default one.
+  if (const std::string* of_default = state.FindMode(""); of_default && *of_default == kOverride)
+    return kOverride;
+  std::string_view out = "READWRITE";
+  for (const std::string_view owner : {schema::kGlobalContext, ContextOf(subject), subject}) {
+    if (const std::string* mode = state.FindMode(owner); mode && out != kOverride) out = *mode;
+  }
+  return out;
 }
 
 ApiStatus RequireWritableMode(const Call& call) {
@@ -100,7 +135,7 @@ std::vector<VersionKey> ReferrersOf(const State& state, const VersionKey& key, S
   std::vector<VersionKey> out;
   const IdSet* ids = state.FindReferrers(key);
   if (ids == nullptr) return out;
-  ids->ForEach([&](std::int32_t id, bool) {
+  ids->ForEach([&](const ContextId& id, bool) {
     state.FindId(id)->uses.ForEach([&](const VersionKey& use, bool) {
       if (Shows(showing, *state.FindVersion(use))) out.push_back(use);
     });

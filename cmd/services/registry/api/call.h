@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,14 @@
 namespace kronika::registry {
 
 inline constexpr std::int32_t kLatestVersion = -1;
+// Brokers serve the subjects of named contexts, and find a JSON Schema under any spelling of its
+// numbers.
+inline constexpr std::uint32_t kVersionOfContexts = 17;
+
+struct ServerVersion {
+  std::string_view version;
+  std::string_view commit;
+};
 
 struct Call {
   const State& state;
@@ -23,14 +32,23 @@ struct Call {
   const metadata::Image& image;
   const std::function<bool()>& out_of_time;
   std::size_t schema_bytes_max;
+  ServerVersion version;
   Rights rights;
   Query query;
-  std::string subject = {};     // empty: the path has none
-  std::string argument = {};    // the version, id or GUID in the path
-  Json body = {};               // an object, for POST and PUT
-  std::int32_t highest_id = 0;  // new ids are above it
+  std::optional<std::string> path_context = {};  // of a path below /contexts
+  std::string subject = {};                      // of the path; only a context if that has none
+  std::string argument = {};                     // the version, id or GUID in the path
+  Json body = {};                                // an object, for POST and PUT
+  std::int32_t highest_id = 0;                   // new ids of the subject's context are above it
   std::vector<Change> changes = {};
   bool adopts_topic = false;
+  bool refers_to_context = false;  // by a reference or an alias into a named context
+  // The response stands in for a closer match that a newer snapshot may have (R4).
+  bool is_fallback = false;
+
+  std::string_view context() const { return ContextOf(subject); }
+  // Whether the path has no subject, or only a context.
+  bool names_context() const { return schema::WithoutContext(subject).empty(); }
 };
 
 using Response = ApiResult<Json>;
@@ -38,19 +56,28 @@ using Response = ApiResult<Json>;
 // What several handlers need; call.cc.
 // The number in the path, or kLatestVersion.
 ApiResult<std::int32_t> VersionArgument(const Call& call);
-// The query's subjectPrefix, without the default context or the wildcard for all contexts.
-std::string_view SubjectPrefix(const Call& call);
+// A parameter of the query that names a subject or a prefix, within the context of the path.
+std::string SubjectParameter(const Call& call, std::string_view name);
+// The subjects of this name in the named contexts, which stand in for one of the default context.
+// Empty if `subject` has a context.
+std::vector<std::string> NamesakesOf(const State& state, std::string_view subject);
 ApiResult<const Subject*> RequireSubject(const Call& call, Showing showing);
 ApiResult<const Version*> RequireVersion(const Call& call, Showing showing);
-// The subject, version, id and content, with the text in the query's `format`.
+// The subject, version, id and content, in the query's `format` and `referenceFormat`.
 Response DescribeVersion(Call& call, std::string_view subject, const Version& version);
-// The subject's own settings over the registry's. Always has a compatibilityLevel.
+// The subject's own settings over its context's, and those over the global context's. Always has a compatibilityLevel.
 Json ConfigInForce(const State& state, std::string_view subject);
 std::string_view ModeInForce(const State& state, std::string_view subject);
 // kNotPermitted in the read-only modes.
 ApiStatus RequireWritableMode(const Call& call);
 // The versions that refer to `key` directly.
 std::vector<VersionKey> ReferrersOf(const State& state, const VersionKey& key, Showing showing);
+
+// contexts.cc
+Response ListContexts(Call& call);
+Response DeleteContext(Call& call);
+// Adds the record of the subject's context, unless that is the default one or has it.
+ApiStatus EnsureContext(Call& call);
 
 // schema_reads.cc
 Response GetSchemaById(Call& call);

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "cmd/schema/json_writer.h"
+#include "metadata/image/format_version.h"
 
 namespace kronika::registry {
 namespace {
@@ -33,7 +34,7 @@ ApiStatus CheckSize(const Content& content) {
 }
 
 bool SameAnnotations(const Content& wanted, const Content& stored) {
-  const bool numbered = wanted.metadata["properties"][kVersionProperty].is_string();
+  const bool numbered = IsNumbered(wanted);
   const auto comparable = [&](const Content& each) {
     return DigestOf(
         {.metadata = numbered ? each.metadata : WithProperty(each.metadata, kVersionProperty, ""),
@@ -46,6 +47,10 @@ bool SameAnnotations(const Content& wanted, const Content& stored) {
 }
 
 }  // namespace
+
+bool IsNumbered(const Content& content) {
+  return content.metadata["properties"][kVersionProperty].is_string();
+}
 
 Candidate::Candidate(Call& call, Content given)
     : call_(&call),
@@ -67,6 +72,7 @@ ApiResult<Candidate> Candidate::Read(Call& call) {
     content->text = latest->content->text;
     content->references = latest->content->references;
   }
+  content->context = call.context();
   Candidate out(call, std::move(*content));
   KRONIKA_TRY(out.ResolveReferences());
   auto parsed = call.parsed.Parse(call.state, out.given_, schema::Origin::kStored);
@@ -80,15 +86,16 @@ ApiStatus Candidate::ResolveReferences() {
   if (given_.references.size() > kReferencesMax)
     return InvalidSchema(fmt::format("it has more than {} references", kReferencesMax));
   for (auto& [name, target] : given_.references) {
-    const auto plain = WithoutContext(target.subject);
-    if (!plain || plain->empty())
-      return InvalidSchema(fmt::format("reference '{}' needs a subject without a context", name));
-    target.subject = std::string(*plain);
-    const Subject* subject = call_->state.FindSubject(target.subject);
+    const std::string qualified = given_.Qualified(target).subject;
+    if (schema::WithoutContext(qualified).empty())
+      return InvalidSchema(fmt::format("reference '{}' needs a subject", name));
+    if (given_.context.empty()) target.subject = qualified;
+    if (schema::IsQualified(qualified)) call_->refers_to_context = true;
+    const Subject* subject = call_->state.FindSubject(qualified);
     const Version* latest = subject != nullptr ? subject->Latest(Showing::kLive) : nullptr;
     if (target.version == kLatestVersion && latest != nullptr) target.version = latest->number;
     // A reference makes its target readable through this subject.
-    KRONIKA_TRY(call_->rights.RequireRead(target));
+    KRONIKA_TRY(call_->rights.RequireRead(VersionKey{qualified, target.version}));
   }
   return {};
 }
@@ -98,8 +105,16 @@ void Candidate::Complete(const Version* latest) {
                 .text = parsed_->TextToStore(normalization()),
                 .references = given_.references,
                 .metadata = given_.metadata,
-                .rule_set = given_.rule_set};
-  if (normalize_) std::ranges::sort(completed_.references, {}, &SchemaReference::name);
+                .rule_set = given_.rule_set,
+                .context = given_.context};
+  spelled_text_ = parsed_->TextAsSpelled(normalization());
+  // An older broker would not find the schema under another spelling.
+  if (spelled_text_ && !NeedsFormatVersion(call_->image, kVersionOfContexts))
+    completed_.text = *spelled_text_;
+  if (auto& references = completed_.references; normalize_) {
+    std::ranges::sort(references, {}, &SchemaReference::name);
+    references.erase(std::ranges::unique(references).begin(), references.end());
+  }
   if (latest != nullptr && given_.metadata.is_null() && !latest->content->metadata.is_null())
     completed_.metadata = WithProperty(latest->content->metadata, kVersionProperty, "");
   if (latest != nullptr && given_.rule_set.is_null())
@@ -109,12 +124,14 @@ void Candidate::Complete(const Version* latest) {
       MergeMetadata(config_["defaultMetadata"], completed_.metadata), config_["overrideMetadata"]);
 }
 
-bool Candidate::SameButForText(const Content& stored) const {
-  const bool same_references =
-      stored.references == given_.references ||
-      (normalize_ && std::ranges::is_permutation(stored.references, given_.references));
-  return stored.type == given_.type && same_references &&
-         (SameAnnotations(given_, stored) || SameAnnotations(completed_, stored));
+bool Candidate::HasSameReferences(const Content& stored) const {
+  return stored.references == given_.references ||
+         (normalize_ && (std::ranges::is_permutation(stored.references, given_.references) ||
+                         stored.references == completed_.references));
+}
+
+bool Candidate::HasSameAnnotations(const Version& version) const {
+  return SameAnnotations(given_, *version.content) || SameAnnotations(completed_, *version.content);
 }
 
 schema::Normalization Candidate::normalization() const {
@@ -124,20 +141,55 @@ schema::Normalization Candidate::normalization() const {
 
 ApiResult<const Version*> Candidate::FindAmong(const std::vector<const Version*>& versions,
                                                schema::Likeness least) const {
+  const auto find_where = [&](const auto& matches) {
+    std::vector<const Version*> chosen;
+    for (const Version* each : versions) {
+      if (each->content->type == given_.type && matches(*each)) chosen.push_back(each);
+    }
+    return FindBest(chosen, least);
+  };
+  KRONIKA_ASSIGN(const Version* found,
+                 find_where([&](const Version& each) { return HasSameAnnotations(each); }));
+  if (found == nullptr && IsNumbered(given_)) {
+    // A version that does not repeat its number has it all the same.
+    return find_where([&](const Version& each) {
+      const Json numbered =
+          WithProperty(each.content->metadata, kVersionProperty, std::to_string(each.number));
+      return !IsNumbered(*each.content) &&
+             SameAnnotations(given_, {.metadata = numbered, .rule_set = each.content->rule_set});
+    });
+  }
+  if (found == nullptr || IsNumbered(given_) || !IsNumbered(*found->content)) return found;
+  // It may be only a numbered copy of the version that is meant.
+  KRONIKA_ASSIGN(const Version* original, find_where([&](const Version& each) {
+                   return !IsNumbered(*each.content) &&
+                          each.content->text == found->content->text &&
+                          each.content->references == found->content->references &&
+                          SameAnnotations(*each.content, *found->content);
+                 }));
+  return original != nullptr ? original : found;
+}
+
+ApiResult<const Version*> Candidate::FindBest(const std::vector<const Version*>& versions,
+                                              schema::Likeness least) const {
+  const std::string& text = spelled_text_ ? *spelled_text_ : completed_.text;
   for (const Version* each : versions) {
     const Content& stored = *each->content;
-    if ((stored.text == completed_.text || stored.text == given_.text) && SameButForText(stored))
+    if ((stored.text == text || stored.text == given_.text) && HasSameReferences(stored))
       return each;
   }
   // Another registry, or another release, may have printed the same schema differently.
   const Version* best = nullptr;
   auto best_likeness = schema::Likeness::kDifferent;
   for (const Version* each : versions) {
-    if (!SameButForText(*each->content)) continue;
+    // Java's Avro serializer sends no references, because its classes have those types written out.
+    const bool written_out = !HasSameReferences(*each->content);
+    if (written_out && !given_.references.empty()) continue;
     KRONIKA_TRY(CheckTime());
-    const auto stored = call_->parsed.Stored(call_->state, each->id);
+    const auto stored = call_->parsed.Stored(call_->state, each->schema());
     if (!stored) continue;
-    const schema::Likeness likeness = parsed_->LikenessOf(**stored, normalization());
+    schema::Likeness likeness = parsed_->LikenessOf(**stored, normalization());
+    if (written_out) likeness = std::min(likeness, schema::Likeness::kEquivalent);
     if (likeness == schema::Likeness::kIdentical) return each;
     if (likeness < least || likeness <= best_likeness) continue;
     best = each;
@@ -149,7 +201,7 @@ ApiResult<const Version*> Candidate::FindAmong(const std::vector<const Version*>
 ApiStatus Candidate::CheckAsNew() const {
   KRONIKA_TRY(CheckSize(completed_));
   for (const auto& [name, target] : given_.references) {
-    if (!call_->state.FindVersion(target)->deleted) continue;
+    if (!call_->state.FindVersion(given_.Qualified(target))->deleted) continue;
     return InvalidSchema(
         fmt::format("reference '{}' names {}, which is deleted", name, Describe(target)));
   }
@@ -192,7 +244,7 @@ ApiResult<std::vector<std::string>> Candidate::CompareWith(const Version& versio
                               "unchecked, set the subject's compatibility to NONE",
                               version.number, why.text));
   };
-  const auto old = call_->parsed.Stored(call_->state, version.id);
+  const auto old = call_->parsed.Stored(call_->state, version.schema());
   if (!old) return cannot_compare(old.error());
   const auto policy = config_["compatibilityPolicy"].text() == "LENIENT" ? schema::Policy::kLenient
                                                                          : schema::Policy::kStrict;

@@ -3,6 +3,7 @@
 // Pure; the thread of its call.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,7 @@ namespace kronika::registry {
 
 // A metadata property that repeats the version's number, so that one text can be several versions.
 inline constexpr std::string_view kVersionProperty = "confluent:version";
+bool IsNumbered(const Content& content);
 
 class Candidate {
  public:
@@ -38,7 +40,10 @@ class Candidate {
   schema::Normalization normalization() const;
   ApiStatus ResolveReferences();
   void Complete(const Version* latest);
-  bool SameButForText(const Content& stored) const;
+  bool HasSameReferences(const Content& stored) const;
+  bool HasSameAnnotations(const Version& version) const;
+  ApiResult<const Version*> FindBest(const std::vector<const Version*>& versions,
+                                     schema::Likeness least) const;
   ApiResult<std::vector<std::string>> CompareWith(const Version& version,
                                                   std::string_view level) const;
   ApiStatus CheckTime() const;
@@ -48,6 +53,7 @@ class Candidate {
   bool normalize_;
   Content given_;
   Content completed_;
+  std::optional<std::string> spelled_text_;  // Schema::TextAsSpelled()
   SchemaPtr parsed_;
 };
 

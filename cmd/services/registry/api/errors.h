@@ -38,6 +38,7 @@ enum class Code : int {
   kInvalidSubject = 42208,
   kTooLarge = 42209,
   kInvalidRuleSet = 42210,
+  kContextNotEmpty = 42211,
   kStoreFailed = 50001,
   kTimedOut = 50002,
   kBusy = 503,

@@ -49,8 +49,10 @@ ApiResult<std::int32_t> NextVersion(const Call& call) {
 ApiResult<std::int32_t> IdFor(Call& call, const Content& content) {
   std::optional<std::int32_t> known;
   if (const IdSet* ids = call.state.FindGuid(content.digest)) {
-    ids->ForEach([&](std::int32_t id, bool) {
-      if (!known && call.state.FindId(id)->content->SameAs(content)) known = id;
+    ids->ForEach([&](const ContextId& id, bool) {
+      if (!known && id.context == content.context &&
+          call.state.FindId(id)->content->SameAs(content))
+        known = id.id;
     });
   }
   if (known) return *known;
@@ -65,7 +67,8 @@ Response AddVersion(Call& call, Content content, std::int32_t number, std::int32
                   fmt::format("Subject '{}' has {} versions; delete some permanently", call.subject,
                               kVersionsOfSubjectMax));
   }
-  if (const StoredSchema* known = call.state.FindId(id)) {
+  KRONIKA_TRY(EnsureContext(call));
+  if (const StoredSchema* known = call.state.FindId({content.context, id})) {
     content.guid = known->content->guid;
   } else if (call.state.schema_bytes() + SizeOf(content) > call.schema_bytes_max) {
     return Reject(
@@ -89,7 +92,7 @@ Response AddVersion(Call& call, Content content, std::int32_t number, std::int32
 
 // The text is stored as it came, because records may name the schema by its GUID.
 Response Import(Call& call, const Candidate& candidate, const Wanted& wanted) {
-  // The ids are the whole registry's.
+  // The ids are the whole context's.
   KRONIKA_TRY(call.rights.Require(metadata::Operation::kAlterConfigs, ""));
   if (!wanted.id) {
     return Reject(
@@ -98,9 +101,9 @@ Response Import(Call& call, const Candidate& candidate, const Wanted& wanted) {
   }
   Content content = candidate.given();
   content.Seal();
-  const StoredSchema* known = call.state.FindId(*wanted.id);
-  if (call.state.IsUnreadable(*wanted.id) ||
-      (known != nullptr && !known->content->SameAs(content))) {
+  const ContextId id{content.context, *wanted.id};
+  const StoredSchema* known = call.state.FindId(id);
+  if (call.state.IsUnreadable(id) || (known != nullptr && !known->content->SameAs(content))) {
     return Reject(Code::kNotPermitted,
                   fmt::format("Id {} already belongs to another schema, which may be soft-deleted",
                               *wanted.id));
@@ -151,11 +154,8 @@ Response RegisterNew(Call& call, const Candidate& candidate, const Wanted& wante
                               call.subject, number, wanted.version));
   }
   Content content = candidate.completed();
-  const auto is_numbered = [](const Content& each) {
-    return each.metadata["properties"][kVersionProperty].is_string();
-  };
   const bool inherits = candidate.given().metadata.is_null() && !live.empty();
-  if (wanted.version != 0 || is_numbered(content) || (inherits && is_numbered(*live[0]->content)))
+  if (wanted.version != 0 || IsNumbered(content) || (inherits && IsNumbered(*live[0]->content)))
     content.metadata = WithProperty(content.metadata, kVersionProperty, std::to_string(number));
   content.Seal();
   KRONIKA_ASSIGN(const std::int32_t id, IdFor(call, content));
@@ -168,6 +168,15 @@ ApiResult<std::vector<std::string>> TestAgainst(Call& call, std::vector<const Ve
   if (same != nullptr) return std::vector<std::string>();  // registering it would succeed
   KRONIKA_TRY(candidate.CheckAsNew());
   return candidate.Incompatibilities(std::move(versions));
+}
+
+Response LookUpInSubject(Call& call) {
+  KRONIKA_ASSIGN(const Subject* subject, RequireSubject(call, call.query.showing()));
+  KRONIKA_ASSIGN(const Candidate candidate, Candidate::Read(call));
+  KRONIKA_ASSIGN(const Version* found, candidate.FindAmong(subject->List(call.query.showing()),
+                                                           schema::Likeness::kApproximate));
+  if (found == nullptr) return Reject(Code::kSchemaNotFound, "Schema not found");
+  return DescribeVersion(call, call.subject, *found);
 }
 
 }  // namespace
@@ -202,13 +211,22 @@ Response Register(Call& call) {
                             call.subject));
 }
 
+// As with versions, the namesakes in other contexts stand in for a subject that lacks the schema.
 Response LookUp(Call& call) {
-  KRONIKA_ASSIGN(const Subject* subject, RequireSubject(call, call.query.showing()));
-  KRONIKA_ASSIGN(const Candidate candidate, Candidate::Read(call));
-  KRONIKA_ASSIGN(const Version* found, candidate.FindAmong(subject->List(call.query.showing()),
-                                                           schema::Likeness::kApproximate));
-  if (found == nullptr) return Reject(Code::kSchemaNotFound, "Schema not found");
-  return DescribeVersion(call, call.subject, *found);
+  Response own = LookUpInSubject(call);
+  if (own ||
+      (own.error().code != Code::kSubjectNotFound && own.error().code != Code::kSchemaNotFound))
+    return own;
+  for (std::string& namesake : NamesakesOf(call.state, call.subject)) {
+    if (call.out_of_time())
+      return Reject(Code::kTimedOut,
+                    "Searching all contexts took too long; name one in the subject");
+    call.subject = std::move(namesake);
+    Response found = LookUpInSubject(call);
+    call.is_fallback = found.has_value();
+    if (found || found.error().code == Code::kTimedOut) return found;
+  }
+  return own;
 }
 
 Response TestCompatibility(Call& call) {

@@ -20,8 +20,9 @@ Response GetRoot(Call&) {
   return Json::Object();
 }
 
-Response ListContexts(Call&) {
-  return Json::Array({Json::String(".")});
+Response GetServerVersion(Call& call) {
+  return Json::Object({{"version", Json::String(std::string(call.version.version))},
+                       {"commitId", Json::String(std::string(call.version.commit))}});
 }
 
 Response GetClusterId(Call& call) {
@@ -37,8 +38,9 @@ using enum Need;
 // clang-format off
 constexpr Route kRoutes[] = {
     {"GET", "", GetRoot, kByHandler, kNone},
-    {"GET", "contexts", ListContexts, kByHandler, kNone},
+    {"GET", "contexts", ListContexts, kByHandler, kConfirmed},
     {"GET", "v1/metadata/id", GetClusterId, kByHandler, kNone},
+    {"GET", "v1/metadata/version", GetServerVersion, kByHandler, kNone},
     {"GET", "schemas", ListSchemas, kByHandler, kConfirmed},
     {"GET", "schemas/types", ListSchemaTypes, kByHandler, kNone},
     {"GET", "schemas/ids/{argument}", GetSchemaById, kByHandler, kUnlessHit},
@@ -78,6 +80,9 @@ constexpr Route kRoutes[] = {
     {"POST", "kronika/adoption", Adopt, kAlterConfigs, kConfirmed, "adopt"},
 };
 // clang-format on
+// Every other path may follow /contexts/NAME, too.
+constexpr Route kDeleteContext{"DELETE",      "contexts/{context}", DeleteContext,
+                               kAlterConfigs, kConfirmed,           "delete-context"};
 
 // In a path, a plus sign is itself.
 std::string DecodeSegment(std::string_view segment) {
@@ -101,43 +106,58 @@ std::optional<PathValues> MatchPath(std::string_view pattern, std::string_view p
   return path.empty() ? std::optional(out) : std::nullopt;
 }
 
-ApiResult<std::string> ReadSubject(std::string_view segment, const Route& route) {
+// "eu", ".eu" and ":.eu:" are one context.
+ApiResult<std::string> ReadContext(std::string_view segment) {
   const std::string decoded = DecodeSegment(segment);
-  const auto subject = WithoutContext(decoded);
-  if (!subject)
-    return Reject(Code::kInvalidSubject, "Contexts are not supported; use a plain subject name");
-  // ":.:" alone names the default context, whose settings are the registry's.
-  if (subject->empty() && route.path.contains("subjects/"))
-    return Reject(Code::kInvalidSubject, "The subject is empty");
+  std::string_view name = decoded;
+  if (name.starts_with(':')) name.remove_prefix(1);
+  if (name.ends_with(':')) name.remove_suffix(1);
+  if (name.starts_with('.')) name.remove_prefix(1);
+  if (name.contains(':')) return Reject(Code::kBadRequest, "A context's name cannot have a colon");
+  return schema::NormalSubject(fmt::format(":.{}:", name));
+}
+
+ApiStatus CheckSubject(std::string_view subject, const Route& route) {
+  const std::string_view name = schema::WithoutContext(subject);
+  const bool of_schemas = route.path.contains("subjects/");
+  if (ContextOf(subject) == schema::kAnyContext)
+    return Reject(Code::kInvalidSubject, "The context * can only be used in 'subjectPrefix'");
+  if (name.empty() && of_schemas) return Reject(Code::kInvalidSubject, "The subject is empty");
   // Whatever another registry has stored can be read and deleted.
-  if (route.change.empty() || route.method == "DELETE") return std::string(*subject);
+  if (route.change.empty() || route.method == "DELETE") return {};
   const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7f; };
-  if (subject->size() > kSubjectBytesMax || !IsUtf8(*subject) ||
-      std::ranges::any_of(*subject, is_control)) {
+  if (subject.size() > kSubjectBytesMax || !IsUtf8(subject) ||
+      std::ranges::any_of(subject, is_control)) {
     return Reject(Code::kInvalidSubject,
                   fmt::format("A subject must be UTF-8 of at most {} bytes, without control "
                               "characters",
                               kSubjectBytesMax));
   }
-  if (*subject == "*" || *subject == "__GLOBAL" || *subject == "__EMPTY")
-    return Reject(Code::kInvalidSubject, fmt::format("The subject name {} is reserved", *subject));
-  return std::string(*subject);
+  if (name == "*" || name == "__GLOBAL" || name == "__EMPTY")
+    return Reject(Code::kInvalidSubject, fmt::format("The subject name {} is reserved", name));
+  if (ContextOf(subject) == schema::kGlobalContext && !name.empty())
+    return Reject(Code::kInvalidSubject, "The context .__GLOBAL has settings, but no subjects");
+  return {};
 }
 
 ApiResult<Request> RequestFor(const Route& route, const PathValues& values,
-                              std::string_view query) {
+                              const std::optional<std::string>& context, std::string_view query) {
   Request out{.route = &route,
               .name = route.change.empty() ? route.path : route.change,
               .freshness = route.freshness,
               .checks_all_schemas = route.path == "kronika/adoption",
+              .context = context,
               .argument = DecodeSegment(values.argument),
               .query = std::string(query)};
-  if (!values.subject.empty()) {
-    KRONIKA_ASSIGN(out.subject, ReadSubject(values.subject, route));
+  if (const std::string given = DecodeSegment(values.subject); schema::IsQualified(given)) {
+    out.subject = schema::NormalSubject(given);
+  } else if (!out.checks_all_schemas) {
+    out.subject = context.value_or("") + given;
   }
+  KRONIKA_TRY(CheckSubject(out.subject, route));
   if (route.handle == GetVersion && (out.argument == "latest" || out.argument.starts_with('-')))
     out.freshness = kConfirmed;
-  if (route.method == "GET" && route.freshness != kConfirmed && !query.contains("serialized"))
+  if (route.method == "GET" && route.freshness != kConfirmed && !query.contains("format="))
     out.lane = Lane::kLookups;
   if (!route.change.empty()) out.lane = Lane::kWrites;
   return out;
@@ -149,15 +169,20 @@ ApiResult<Request> RouteRequest(std::string_view method, std::string_view target
   std::string_view path = TakePart(target, '?');
   while (path.starts_with('/')) path.remove_prefix(1);
   if (method == "HEAD") method = "GET";
+  std::optional<std::string> context;
+  if (constexpr std::string_view kStart = "contexts/"; path.starts_with(kStart) && path != kStart) {
+    path.remove_prefix(kStart.size());
+    KRONIKA_ASSIGN(context, ReadContext(TakePart(path, '/')));
+    if (path.empty() && method == "DELETE") return RequestFor(kDeleteContext, {}, context, target);
+  }
   bool path_exists = false;
   for (const Route& route : kRoutes) {
     const auto values = MatchPath(route.path, path);
-    if (values && route.method == method) return RequestFor(route, *values, target);
+    if (values && route.method == method) return RequestFor(route, *values, context, target);
     path_exists = path_exists || values;
   }
   if (path_exists)
     return Reject(Code::kMethodNotAllowed, fmt::format("This path does not take {:.20}", method));
-  if (path.starts_with("contexts/")) return Reject(Code::kNoSuchPath, "Contexts are not supported");
   // Serializers ask for /associations first, and fall back to the topic's name after a 404.
   return Reject(Code::kNoSuchPath, "The schema registry has no such path");
 }

@@ -6,7 +6,7 @@
 
 namespace kronika::registry {
 
-// The right on the path's subject, or on the cluster if the path has none.
+// The right on the path's subject, or on the cluster if the path has none, or only a context.
 enum class Need : std::uint8_t {
   kByHandler,  // it filters its list, or follows references
   kRead,
@@ -18,7 +18,7 @@ enum class Need : std::uint8_t {
 struct Route {
   std::string_view method;
   // "{subject}" and "{argument}" each match one segment. A path that ends in "/schema" responds
-  // with only that member of its handler's response.
+  // with only that member of its handler's response. A null response has no body.
   std::string_view path;
   Response (*handle)(Call& call);
   Need need;

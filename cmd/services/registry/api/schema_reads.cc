@@ -1,7 +1,11 @@
 // The routes under /schemas; see call.h.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <iterator>
+#include <map>
 #include <ranges>
+#include <set>
 
 #include "base/text/parse_number.h"
 #include "cmd/services/registry/api/call.h"
@@ -17,49 +21,92 @@ std::unexpected<ApiError> NoSuchSchema(const Call& call) {
   return Reject(Code::kSchemaNotFound, fmt::format("Schema {:.40} not found", call.argument));
 }
 
-ApiResult<std::int32_t> RequireId(Call& call) {
-  const auto id = ParseWhole<std::int32_t>(call.argument);
-  if (!id) return NoSuchSchema(call);
-  if (call.state.FindId(*id) != nullptr) {
-    KRONIKA_TRY(call.rights.RequireReadOfId(*id));
-    return *id;
+// A version of `subject` that has the id; null if there is none, or the caller may not read it.
+const VersionKey* UseOf(const Call& call, std::int32_t id, std::string_view subject) {
+  const StoredSchema* stored = call.state.FindId({std::string(ContextOf(subject)), id});
+  return stored != nullptr && call.rights.MayRead(subject) ? stored->UseBy(subject) : nullptr;
+}
+
+// The query's subject, after its alias.
+std::string AskedSubject(const Call& call) {
+  std::string subject = SubjectParameter(call, "subject");
+  return call.rights.MayRead(subject) ? call.state.ResolveAlias(subject) : subject;
+}
+
+struct FoundId {
+  ContextId id;
+  const VersionKey* use = nullptr;  // by the query's subject
+};
+
+// A record does not name the context of its id, so deserializers send their subject. One without a
+// context stands for its namesakes too, and else for the default context.
+ApiResult<FoundId> RequireId(Call& call) {
+  const auto number = ParseWhole<std::int32_t>(call.argument);
+  if (!number) return NoSuchSchema(call);
+  const std::string subject = AskedSubject(call);
+  const VersionKey* use = UseOf(call, *number, subject);
+  if (use == nullptr) {
+    for (const std::string& namesake : NamesakesOf(call.state, subject)) {
+      if (use == nullptr) use = UseOf(call, *number, namesake);
+    }
   }
-  if (!call.state.IsUnreadable(*id)) return NoSuchSchema(call);
-  return Reject(Code::kSchemaNotFound,
-                fmt::format("Schema {} not found: its record in _schemas is unreadable", *id));
+  const ContextId id{std::string(ContextOf(use != nullptr ? use->subject : subject)), *number};
+  if (call.state.FindId(id) == nullptr) {
+    if (!call.state.IsUnreadable(id)) return NoSuchSchema(call);
+    return Reject(Code::kSchemaNotFound,
+                  fmt::format("Schema {} not found: its record in _schemas is unreadable", id.id));
+  }
+  KRONIKA_TRY(call.rights.RequireReadOfId(id));
+  if (use != nullptr || schema::WithoutContext(subject).empty()) return FoundId{id, use};
+  if (!id.context.empty()) return NoSuchSchema(call);
+  call.is_fallback = !call.state.NamedContexts().empty();
+  return FoundId{id};
 }
 
 // Those that the caller may read; at least one.
-ApiResult<std::vector<std::int32_t>> RequireIdsOfGuid(Call& call) {
+ApiResult<std::vector<ContextId>> RequireIdsOfGuid(Call& call) {
   const auto guid = schema::ParseGuid(call.argument);
   const IdSet* ids = guid ? call.state.FindGuid(*guid) : nullptr;
   if (ids == nullptr) return NoSuchSchema(call);
-  std::vector<std::int32_t> out;
+  std::vector<ContextId> out;
   ApiStatus allowed;
-  ids->ForEach([&](std::int32_t id, bool) {
+  ids->ForEach([&](const ContextId& id, bool) {
     if ((allowed = call.rights.RequireReadOfId(id))) out.push_back(id);
   });
   if (out.empty()) return std::unexpected(allowed.error());
   return out;
 }
 
-// The query's subject only chooses among the versions that have the id.
-Response DescribeId(Call& call, std::int32_t id) {
-  const StoredSchema& stored = *call.state.FindId(id);
-  const std::string_view subject = WithoutContext(call.query.Text("subject")).value_or("");
-  const VersionKey* use = stored.UseBy(subject);
-  if (use != nullptr && call.rights.MayRead(subject))
-    return DescribeVersion(call, subject, *call.state.FindVersion(*use));
-  return DescribeVersion(call, "", {.id = id, .content = stored.content});
+Response DescribeId(Call& call, const FoundId& found) {
+  if (found.use != nullptr)
+    return DescribeVersion(call, found.use->subject, *call.state.FindVersion(*found.use));
+  return DescribeVersion(call, "",
+                         {.id = found.id.id, .content = call.state.FindId(found.id)->content});
 }
 
 ApiResult<std::vector<const VersionKey*>> UsesOfId(Call& call) {
-  KRONIKA_ASSIGN(const std::int32_t id, RequireId(call));
+  KRONIKA_ASSIGN(const FoundId found, RequireId(call));
   const Showing showing = call.query.showing();
   std::vector<const VersionKey*> out;
-  call.state.FindId(id)->uses.ForEach([&](const VersionKey& use, bool) {
+  call.state.FindId(found.id)->uses.ForEach([&](const VersionKey& use, bool) {
     if (Shows(showing, *call.state.FindVersion(use)) && call.rights.MayRead(use.subject))
       out.push_back(&use);
+  });
+  return out;
+}
+
+// The subjects of GET /schemas, each with its aliases if the query asks for those. An alias that has
+// the prefix then brings its target into the list.
+std::map<std::string, std::set<std::string>> ListedSubjects(const Call& call, Showing showing) {
+  const std::string prefix = SubjectParameter(call, "subjectPrefix");
+  std::map<std::string, std::set<std::string>> out;
+  for (const std::string_view name : call.state.SubjectNames(prefix, showing))
+    out.try_emplace(std::string(name));
+  if (!call.query.Flag("aliases")) return out;
+  call.state.ForEachConfig([&](const std::string& alias, const Json&) {
+    if (!schema::MatchesPrefix(alias, prefix) || !call.rights.MayRead(alias)) return;
+    const std::string target = call.state.ResolveAlias(alias);
+    if (target != alias && call.state.FindSubject(target) != nullptr) out[target].insert(alias);
   });
   return out;
 }
@@ -67,24 +114,42 @@ ApiResult<std::vector<const VersionKey*>> UsesOfId(Call& call) {
 }  // namespace
 
 Response GetSchemaById(Call& call) {
-  if (!WithoutContext(call.query.Text("subject")))
-    return Reject(Code::kInvalidSubject, "Contexts are not supported");
-  KRONIKA_ASSIGN(const std::int32_t id, RequireId(call));
-  KRONIKA_ASSIGN(Json out, DescribeId(call, id));
-  if (call.query.Flag("fetchMaxId")) out.Set("maxId", Json::Integer(call.state.highest_id()));
+  KRONIKA_ASSIGN(FoundId found, RequireId(call));
+  if (found.use == nullptr && !found.id.context.empty()) {
+    // Clients take the context of the references from the subject of the response.
+    call.state.FindId(found.id)->uses.ForEach([&](const VersionKey& use, bool) {
+      if (found.use == nullptr && call.rights.MayRead(use.subject)) found.use = &use;
+    });
+  }
+  KRONIKA_ASSIGN(Json out, DescribeId(call, found));
+  if (call.query.Flag("fetchMaxId"))
+    out.Set("maxId", Json::Integer(call.state.FindContext(found.id.context).highest_id));
   return out;
 }
 
+// One GUID may mean other references in each context, so the query's subject chooses among them.
 Response GetSchemaByGuid(Call& call) {
   KRONIKA_ASSIGN(const auto ids, RequireIdsOfGuid(call));
-  return DescribeId(call, ids.front());
+  std::vector<std::string> subjects = {AskedSubject(call)};
+  if (!ids.back().context.empty())
+    std::ranges::move(NamesakesOf(call.state, subjects[0]), std::back_inserter(subjects));
+  for (const std::string& subject : subjects) {
+    for (const ContextId& id : ids) {
+      if (id.context != ContextOf(subject)) continue;
+      if (const VersionKey* use = UseOf(call, id.id, subject)) return DescribeId(call, {id, use});
+    }
+  }
+  const auto own = std::ranges::find(ids, ContextOf(subjects[0]), &ContextId::context);
+  return DescribeId(call, {own != ids.end() ? *own : ids.front()});
 }
 
 Response ListIdsOfGuid(Call& call) {
   KRONIKA_ASSIGN(const auto ids, RequireIdsOfGuid(call));
   Json out = Json::Array();
-  for (const std::int32_t id : ids)
-    out.Append(Json::Object({{"context", Json::String(".")}, {"id", Json::Integer(id)}}));
+  for (const auto& [context, id] : ids) {
+    out.Append(Json::Object({{"context", Json::String(std::string(schema::NameOfContext(context)))},
+                             {"id", Json::Integer(id)}}));
+  }
   return out;
 }
 
@@ -115,20 +180,28 @@ Response ListSchemas(Call& call) {
   const bool latest_only = call.query.Flag("latestOnly");
   Json out = Json::Array();
   std::size_t bytes = 0;
-  for (const std::string_view name : call.state.SubjectNames(SubjectPrefix(call), showing)) {
+  const std::string_view rule_type = call.query.Text("ruleType");
+  for (const auto& [name, aliases] : ListedSubjects(call, showing)) {
     if (!call.rights.MayRead(name)) continue;
     auto versions = call.state.FindSubject(name)->List(showing);
-    if (latest_only) versions.resize(1);
+    if (latest_only && !versions.empty()) versions.resize(1);
     for (const Version* version : std::views::reverse(versions)) {
+      if (!rule_type.empty() && !HasRuleOfType(version->content->rule_set, rule_type)) continue;
       if (page.offset > 0) {
         --page.offset;
         continue;
       }
       if (out.items().size() == std::min(page.limit, kListedSchemasMax)) return out;
-      bytes += SizeOf(*version->content);
+      KRONIKA_ASSIGN(Json described, DescribeVersion(call, name, *version));
+      Json names = Json::Array();
+      for (const std::string& alias : aliases) {
+        bytes += alias.size();
+        names.Append(Json::String(alias));
+      }
+      if (!aliases.empty()) described.Set("aliases", std::move(names));
+      bytes += std::max(SizeOf(*version->content), described["schema"].text().size());
       if (bytes > kListedBytesMax)
         return Reject(Code::kTooLarge, "The list is larger than 32 MiB; ask for a smaller 'limit'");
-      KRONIKA_ASSIGN(Json described, DescribeVersion(call, name, *version));
       out.Append(std::move(described));
     }
   }

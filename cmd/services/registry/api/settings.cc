@@ -1,9 +1,10 @@
-// The routes under /config and /mode, of one subject or of the whole registry; see call.h.
+// The routes under /config and /mode, of a subject or of a context; see call.h.
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 
 #include "cmd/schema/json_writer.h"
 #include "cmd/services/registry/api/call.h"
@@ -53,11 +54,56 @@ ApiResult<Json> ReadSetting(const schema::JsonMember& member) {
 // Whoever deletes the alias's versions deletes the target's, so both need the permission.
 ApiStatus CheckAlias(Call& call, std::string_view alias) {
   if (alias.empty()) return {};
-  if (call.subject.empty()) return Reject(Code::kInvalidConfig, "Only a subject can be an alias");
-  const std::string_view target = WithoutContext(alias).value_or("");
-  if (target.empty())
-    return Reject(Code::kInvalidConfig, "'alias' must name a subject without a context");
+  if (call.names_context()) return Reject(Code::kInvalidConfig, "Only a subject can be an alias");
+  const std::string target = schema::QualifiedSubject(call.context(), alias);
+  if (schema::WithoutContext(target).empty() || ContextOf(target) == schema::kAnyContext ||
+      ContextOf(target) == schema::kGlobalContext)
+    return Reject(Code::kInvalidConfig, "'alias' must name a subject");
+  call.refers_to_context = schema::IsQualified(target);
   return call.rights.Require(metadata::Operation::kAlterConfigs, target);
+}
+
+// These two always have settings, if only the defaults.
+bool NamesTopLevel(const Call& call) {
+  return call.subject.empty() || call.subject == schema::kGlobalContext;
+}
+
+// Clients expect a level in every config.
+Json WithLevel(const State& state, std::string_view subject, Json config) {
+  return config.Set("compatibilityLevel", ConfigInForce(state, subject)["compatibilityLevel"]);
+}
+
+// The members that the request leaves out keep their values, and those that are null are removed.
+ApiResult<Json> ChangedConfig(const Json& before, const Json& request) {
+  std::vector<schema::JsonMember> kept;
+  for (const auto& member : before.members()) {
+    const Json* given =
+        request.Find(member.name == "compatibilityLevel" ? "compatibility" : member.name);
+    if (given == nullptr || !given->is_null()) kept.push_back(member);
+  }
+  Json after = Json::Object(std::move(kept));
+  bool names_setting = false;
+  for (const auto& member : request.members()) {
+    KRONIKA_ASSIGN(const Json value, ReadSetting(member));
+    names_setting = names_setting || member.value.is_null() || !value.is_null();
+    if (!value.is_null())
+      after.Set(member.name == "compatibility" ? "compatibilityLevel" : member.name, value);
+  }
+  if (names_setting) return after;
+  return Reject(Code::kInvalidConfig, "The request sets nothing; give at least 'compatibility'");
+}
+
+// Of the subjects in the context that the path names.
+ApiStatus DeleteModesOfSubjects(Call& call) {
+  std::set<std::string> subjects;
+  call.state.ForEachMode([&](const std::string& subject, const std::string&) {
+    if (subject != call.subject && ContextOf(subject) == call.subject) subjects.insert(subject);
+  });
+  for (const std::string& subject : subjects) {
+    KRONIKA_TRY(call.rights.Require(metadata::Operation::kAlterConfigs, subject));
+    call.changes.emplace_back(ModeChange{.subject = subject});
+  }
+  return {};
 }
 
 Json ModeResponse(std::string_view mode) {
@@ -68,11 +114,13 @@ std::unexpected<ApiError> NothingSet(const Call& call, Code code, std::string_vi
   return Reject(code, fmt::format("Subject '{}' has no {} of its own", call.subject, what));
 }
 
-// Imported ids are the whole registry's, so no subject's rights suffice.
+// Imported ids are the whole context's, so no subject's rights suffice.
 ApiStatus CheckImportMayBegin(Call& call) {
   KRONIKA_TRY(call.rights.Require(metadata::Operation::kAlterConfigs, ""));
   if (call.query.Flag("force") || ModeInForce(call.state, call.subject) == "IMPORT") return {};
-  const bool in_use = call.subject.empty() ? !call.state.SubjectNames("", Showing::kLive).empty()
+  const std::string_view scope =
+      call.subject == schema::kGlobalContext ? schema::kAnyContext : call.subject;
+  const bool in_use = call.names_context() ? !call.state.SubjectNames(scope, Showing::kLive).empty()
                                            : RequireSubject(call, Showing::kLive).has_value();
   if (!in_use) return {};
   return Reject(Code::kNotPermitted,
@@ -93,51 +141,54 @@ std::string WhyUnsupported(const Json& config) {
 }
 
 Response GetConfig(Call& call) {
-  if (call.subject.empty() || call.query.Flag("defaultToGlobal"))
+  if (NamesTopLevel(call) || call.query.Flag("defaultToGlobal"))
     return ConfigInForce(call.state, call.subject);
-  if (const Json* own = call.state.FindConfig(call.subject)) return *own;
-  return NothingSet(call, Code::kNoSubjectConfig, "compatibility config");
+  const Json* own = call.state.FindConfig(call.subject);
+  if (own == nullptr) return NothingSet(call, Code::kNoSubjectConfig, "compatibility config");
+  return call.query.Flag("ownOnly") ? *own : WithLevel(call.state, call.subject, *own);
 }
 
-// Members that the request leaves out keep their values.
 Response SetConfig(Call& call) {
   const Json* before = call.state.FindConfig(call.subject);
-  Json after = before != nullptr ? *before : Json::Object();
-  Json accepted = Json::Object();
-  for (const auto& member : call.body.members()) {
-    KRONIKA_ASSIGN(const Json value, ReadSetting(member));
-    if (value.is_null()) continue;
-    after.Set(member.name == "compatibility" ? "compatibilityLevel" : member.name, value);
-    accepted.Set(member.name, value);
-  }
-  if (accepted.members().empty())
-    return Reject(Code::kInvalidConfig, "The request sets nothing; give at least 'compatibility'");
-  KRONIKA_TRY(CheckAlias(call, accepted["alias"].text()));
+  KRONIKA_ASSIGN(Json after, ChangedConfig(before != nullptr ? *before : Json(), call.body));
+  KRONIKA_TRY(CheckAlias(call, call.body["alias"].text()));
   if (CompactJson(after).size() > kConfigBytesMax)
     return Reject(Code::kInvalidConfig, "The config is larger than 64 KiB");
   KRONIKA_TRY(RequireWritableMode(call));
+  // The response is the whole config, with the level under the name that requests use.
+  Json out = Json::Object();
+  for (const auto& [name, value] : after.members()) {
+    const bool is_level = name == "compatibilityLevel";
+    if (is_level) out.Set("compatibility", value);
+    if (!is_level || call.body[name].is_string()) out.Set(name, value);
+  }
   if (before == nullptr || after != *before)
     call.changes.emplace_back(ConfigChange{call.subject, std::move(after)});
-  return accepted;
+  return out;
 }
 
 Response DeleteConfig(Call& call) {
   const Json* before = call.state.FindConfig(call.subject);
-  if (before == nullptr && !call.subject.empty())
+  if (before == nullptr && !NamesTopLevel(call))
     return NothingSet(call, Code::kSubjectNotFound, "compatibility config");
   KRONIKA_TRY(RequireWritableMode(call));
   if (before != nullptr) call.changes.emplace_back(ConfigChange{.subject = call.subject});
-  return call.subject.empty() ? ConfigInForce(call.state, "") : *before;
+  return WithLevel(call.state, call.subject, before != nullptr ? *before : Json::Object());
 }
 
 Response GetMode(Call& call) {
-  if (call.subject.empty() || call.query.Flag("defaultToGlobal"))
+  if (NamesTopLevel(call) || call.query.Flag("defaultToGlobal"))
     return ModeResponse(ModeInForce(call.state, call.subject));
   if (const std::string* own = call.state.FindMode(call.subject)) return ModeResponse(*own);
   return NothingSet(call, Code::kNoSubjectMode, "mode");
 }
 
 Response SetMode(Call& call) {
+  if (const Json* given = call.body.Find("mode"); given != nullptr && given->is_null()) {
+    if (call.state.FindMode(call.subject) != nullptr)
+      call.changes.emplace_back(ModeChange{.subject = call.subject});
+    return Json::Object({{"mode", Json()}});
+  }
   KRONIKA_ASSIGN(const Json mode,
                  ReadChoice({"mode", call.body["mode"]}, kModes, Code::kInvalidMode));
   if (mode.text() == "IMPORT") KRONIKA_TRY(CheckImportMayBegin(call));
@@ -149,9 +200,11 @@ Response SetMode(Call& call) {
 
 Response DeleteMode(Call& call) {
   const std::string* before = call.state.FindMode(call.subject);
-  if (before == nullptr && !call.subject.empty())
-    return NothingSet(call, Code::kSubjectNotFound, "mode");
-  if (before == nullptr) return ModeResponse("READWRITE");
+  const bool recursive = call.query.Flag("recursive");
+  if (recursive && call.names_context()) KRONIKA_TRY(DeleteModesOfSubjects(call));
+  if (before == nullptr && NamesTopLevel(call)) return ModeResponse("READWRITE");
+  if (before == nullptr && recursive) return Json::Object();
+  if (before == nullptr) return NothingSet(call, Code::kSubjectNotFound, "mode");
   call.changes.emplace_back(ModeChange{.subject = call.subject});
   return ModeResponse(*before);
 }

@@ -5,11 +5,30 @@
 #include "cmd/services/registry/api/call.h"
 
 namespace kronika::registry {
+namespace {
+
+// Turns to the first namesake that has the version, if the subject lacks it. Clients rely on that
+// for the references of a schema whose context they do not know.
+void FallBackToNamesake(Call& call, Showing showing) {
+  if (RequireVersion(call, showing)) return;
+  const std::string asked = call.subject;
+  for (std::string& namesake : NamesakesOf(call.state, asked)) {
+    call.subject = std::move(namesake);
+    call.is_fallback = RequireVersion(call, showing).has_value();
+    if (call.is_fallback) return;
+  }
+  call.subject = asked;
+}
+
+}  // namespace
 
 Response ListSubjects(Call& call) {
   KRONIKA_ASSIGN(const Page page, call.query.page());
   std::vector<Json> out;
-  for (const auto name : call.state.SubjectNames(SubjectPrefix(call), call.query.showing())) {
+  const bool has_prefix = call.path_context || !call.query.All("subjectPrefix").empty();
+  const std::string prefix =
+      has_prefix ? SubjectParameter(call, "subjectPrefix") : std::string(schema::kAnyContext);
+  for (const auto name : call.state.SubjectNames(prefix, call.query.showing())) {
     if (call.rights.MayRead(name)) out.push_back(Json::String(std::string(name)));
   }
   return page.Of(std::move(out));
@@ -30,6 +49,7 @@ Response ListVersions(Call& call) {
 
 Response GetVersion(Call& call) {
   KRONIKA_ASSIGN(const std::int32_t number, VersionArgument(call));
+  FallBackToNamesake(call, call.query.showing());
   KRONIKA_TRY(call.rights.RequireRead(VersionKey{call.subject, number}));
   KRONIKA_ASSIGN(const Version* version, RequireVersion(call, call.query.showing()));
   return DescribeVersion(call, call.subject, *version);
@@ -54,14 +74,15 @@ Response GetVersionByMetadata(Call& call) {
 Response ListReferrers(Call& call) {
   KRONIKA_ASSIGN(const Page page, call.query.page());
   KRONIKA_ASSIGN(const std::int32_t number, VersionArgument(call));
-  KRONIKA_ASSIGN(const Version* version,
-                 RequireVersion(call, number == kLatestVersion ? Showing::kLive : Showing::kAll));
-  std::set<std::int32_t> ids;
+  const Showing showing = number == kLatestVersion ? Showing::kLive : Showing::kAll;
+  FallBackToNamesake(call, showing);
+  KRONIKA_ASSIGN(const Version* version, RequireVersion(call, showing));
+  std::set<ContextId> ids;
   for (const VersionKey& referrer :
        ReferrersOf(call.state, {call.subject, version->number}, call.query.showing()))
-    ids.insert(call.state.FindVersion(referrer)->id);
+    ids.insert(call.state.FindVersion(referrer)->schema());
   std::vector<Json> out;
-  for (const std::int32_t id : ids) out.push_back(Json::Integer(id));
+  for (const ContextId& each : ids) out.push_back(Json::Integer(each.id));
   return page.Of(std::move(out));
 }
 

@@ -221,4 +221,11 @@ bool HasRules(const Json& rule_set) {
                              [&](auto list) { return !rule_set[list].items().empty(); });
 }
 
+bool HasRuleOfType(const Json& rule_set, std::string_view type) {
+  return std::ranges::any_of(kRuleLists, [&](auto list) {
+    return std::ranges::any_of(rule_set[list].items(),
+                               [&](const Json& rule) { return rule["type"].text() == type; });
+  });
+}
+
 }  // namespace kronika::registry

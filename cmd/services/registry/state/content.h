@@ -13,9 +13,11 @@
 #include "base/result.h"
 #include "cmd/schema/framing.h"
 #include "cmd/schema/json_document.h"
+#include "cmd/schema/subject_name.h"
 
 namespace kronika::registry {
 
+using schema::ContextOf;
 using schema::Guid;
 using schema::Json;
 
@@ -41,9 +43,16 @@ inline bool operator<(VersionView one, VersionView other) {
 // "version 2 of subject 'orders-value'"
 std::string Describe(const VersionKey& key);
 
+// Each context counts its ids by itself.
+struct ContextId {
+  std::string context = {};
+  std::int32_t id = 0;
+  auto operator<=>(const ContextId&) const = default;
+};
+
 struct SchemaReference {
   std::string name;
-  VersionKey target;
+  VersionKey target;  // as it was written; see Content::Qualified()
   bool operator==(const SchemaReference&) const = default;
 };
 
@@ -51,11 +60,16 @@ struct Content {
   std::string type = "AVRO";  // another registry may have stored a type that we cannot parse
   std::string text = {};
   std::vector<SchemaReference> references = {};
-  Json metadata = {};  // null, or as ReadMetadata() returns it
-  Json rule_set = {};  // null, or as another registry wrote it
-  Guid digest = {};    // DigestOf() the members above
-  Guid guid = {};      // the digest, unless another registry has stored a different one
+  Json metadata = {};        // null, or as ReadMetadata() returns it
+  Json rule_set = {};        // null, or as another registry wrote it
+  Guid digest = {};          // DigestOf() the members above
+  Guid guid = {};            // the digest, unless another registry has stored a different one
+  std::string context = {};  // of its id; not part of the digest
 
+  // The version that the target of one of its references means.
+  VersionKey Qualified(const VersionKey& target) const {
+    return {schema::QualifiedSubject(context, target.subject), target.version};
+  }
   // Computes `digest` and `guid`.
   void Seal();
   bool SameAs(const Content& other) const {
@@ -83,5 +97,6 @@ Json MergeMetadata(const Json& below, const Json& above);
 // An empty value removes the property.
 Json WithProperty(const Json& metadata, std::string_view name, std::string_view value);
 bool HasRules(const Json& rule_set);
+bool HasRuleOfType(const Json& rule_set, std::string_view type);
 
 }  // namespace kronika::registry

@@ -25,13 +25,13 @@ class ParsedSchemas::Resolution {
   Result<SchemaPtr> Run(const Content& content, schema::Origin origin) {
     KRONIKA_TRY(Collect(content, 1));
     std::size_t loaded_bytes = 0;
-    for (const std::int32_t id : order_) {
+    for (const ContextId& id : order_) {
       const ContentPtr& stored = state_.FindId(id)->content;
       SchemaPtr& parsed = nodes_[id].parsed;
       if (parsed = cache_.Cached(id, stored); !parsed) {
         auto fresh = ParseOne(*stored, schema::Origin::kStored);
         if (!fresh) {
-          return BadReferences(fmt::format("the referenced schema with id {} is invalid: {}", id,
+          return BadReferences(fmt::format("the referenced schema with id {} is invalid: {}", id.id,
                                            fresh.error().text));
         }
         parsed = std::move(*fresh);
@@ -60,20 +60,20 @@ class ParsedSchemas::Resolution {
     if (content.references.size() > kReferencesMax) return TooMany();
     std::size_t height = 0;
     for (const auto& [name, target] : content.references) {
-      const Version* version = state_.FindVersion(target);
+      const Version* version = state_.FindVersion(content.Qualified(target));
       if (version == nullptr) {
-        return BadReferences(
-            fmt::format("reference '{}' names {}, which does not exist", name, Describe(target)));
+        return BadReferences(fmt::format("reference '{}' names {}, which does not exist", name,
+                                         Describe(content.Qualified(target))));
       }
-      const auto [node, is_new] = nodes_.try_emplace(version->id);
+      const auto [node, is_new] = nodes_.try_emplace(version->schema());
       if (is_new) {
-        const Content& referenced = *state_.FindId(version->id)->content;
+        const Content& referenced = *state_.FindId(version->schema())->content;
         bytes_ += referenced.text.size();
         if (nodes_.size() > kReferencesMax || bytes_ > kReferencedBytesMax) return TooMany();
         if (depth > schema::kDepthMax) return too_deep();
         KRONIKA_ASSIGN(const std::size_t below, Collect(referenced, depth + 1));
         node->second.height = below + 1;
-        order_.push_back(version->id);
+        order_.push_back(version->schema());
       }
       if (node->second.height == 0)
         return BadReferences(fmt::format("{} refers to itself", Describe(target)));
@@ -97,19 +97,20 @@ class ParsedSchemas::Resolution {
     }
     std::vector<schema::Reference> references;
     for (const auto& [name, target] : content.references)
-      references.push_back({name, nodes_[state_.FindVersion(target)->id].parsed});
+      references.push_back(
+          {name, nodes_[state_.FindVersion(content.Qualified(target))->schema()].parsed});
     return schema::Parse(
         {.format = *format, .text = content.text, .references = references, .origin = origin});
   }
 
   ParsedSchemas& cache_;
   const State& state_;
-  std::map<std::int32_t, Node> nodes_;
-  std::vector<std::int32_t> order_;  // each behind its references
+  std::map<ContextId, Node> nodes_;
+  std::vector<ContextId> order_;  // each behind its references
   std::size_t bytes_ = 0;
 };
 
-Result<SchemaPtr> ParsedSchemas::Stored(const State& state, std::int32_t id) {
+Result<SchemaPtr> ParsedSchemas::Stored(const State& state, const ContextId& id) {
   const ContentPtr& content = state.FindId(id)->content;
   if (SchemaPtr cached = Cached(id, content)) return cached;
   Resolution resolution(*this, state);
@@ -123,7 +124,7 @@ Result<SchemaPtr> ParsedSchemas::Parse(const State& state, const Content& conten
   return Resolution(*this, state).Run(content, origin);
 }
 
-SchemaPtr ParsedSchemas::Cached(std::int32_t id, const ContentPtr& content) {
+SchemaPtr ParsedSchemas::Cached(const ContextId& id, const ContentPtr& content) {
   const std::lock_guard lock(mutex_);
   const auto found = by_id_.find(id);
   if (found == by_id_.end() || found->second->content != content) return nullptr;

@@ -5,9 +5,9 @@
 #pragma once
 
 #include <list>
+#include <map>
 #include <memory>
 #include <mutex>
-#include <unordered_map>
 
 #include "cmd/schema/schema.h"
 #include "cmd/services/registry/state/state.h"
@@ -26,25 +26,25 @@ class ParsedSchemas {
   explicit ParsedSchemas(std::size_t text_bytes_max = 16 << 20) : text_bytes_max_(text_bytes_max) {}
 
   // Both fail with kInvalidArgument. `id` is one of `state`.
-  Result<SchemaPtr> Stored(const State& state, std::int32_t id);
+  Result<SchemaPtr> Stored(const State& state, const ContextId& id);
   Result<SchemaPtr> Parse(const State& state, const Content& content, schema::Origin origin);
 
  private:
   struct Entry {
-    std::int32_t id = 0;
+    ContextId id;
     ContentPtr content;  // after a hard deletion or a recovery, an import may reuse the id
     SchemaPtr schema;
     std::size_t bytes = 0;
   };
   class Resolution;
 
-  SchemaPtr Cached(std::int32_t id, const ContentPtr& content);
+  SchemaPtr Cached(const ContextId& id, const ContentPtr& content);
   void Cache(Entry entry);
 
   const std::size_t text_bytes_max_;
   std::mutex mutex_;
   std::list<Entry> entries_;  // the most recently used first
-  std::unordered_map<std::int32_t, std::list<Entry>::iterator> by_id_;
+  std::map<ContextId, std::list<Entry>::iterator> by_id_;
   std::size_t text_bytes_ = 0;
 };
 

@@ -14,6 +14,7 @@ namespace {
 
 // Other registries write their NOOP keys in the opposite order, so compaction keeps ours apart.
 constexpr std::string_view kWatermarkKey = R"({"magic":0,"keytype":"NOOP"})";
+constexpr std::string_view kContextWatermarkKeyStart = R"({"magic":0,"keytype":"NOOP","context":)";
 constexpr std::size_t kMessageValuesMax = 100'000;
 
 std::optional<std::int32_t> AsInt32(const Json& json, std::int32_t least) {
@@ -44,6 +45,7 @@ Result<Change> DecodeSchema(VersionKey key, const Json& value) {
   if (!id) return Lacks("id");
   if (!value["schema"].is_string()) return Lacks("schema");
   KRONIKA_ASSIGN(Content content, ReadContent(value));
+  content.context = ContextOf(key.subject);
   content.Seal();
   if (const auto md5 = FromBase64(value["md5"].text()); md5 && md5->size() == content.guid.size())
     std::ranges::copy(*md5, content.guid.begin());
@@ -64,9 +66,25 @@ Result<Change> DecodeConfig(std::string subject, const Json& value) {
   return ConfigChange{std::move(subject), Json::Object(std::move(members))};
 }
 
-Result<Change> DecodeWatermark(const Json& value) {
+// Keys have the name of a context, such as ".eu".
+Result<std::string> DecodeContext(const Json& key) {
+  const std::string_view name = key["context"].text();
+  if (name.size() < 2 || !name.starts_with('.') || name.contains(':')) return Lacks("context");
+  return fmt::format(":{}:", name);
+}
+
+Result<Change> DecodeContextChange(const Json& key, const Json& value) {
+  KRONIKA_ASSIGN(std::string context, DecodeContext(key));
+  return ContextChange{std::move(context), !value.is_null()};
+}
+
+Result<Change> DecodeWatermark(const Json& key, const Json& value) {
   const auto highest = AsInt32(value["highestId"], 0);
   if (!highest) return Lacks("highestId");
+  if (key.Find("context") != nullptr) {
+    KRONIKA_ASSIGN(std::string context, DecodeContext(key));
+    return ContextWatermark{std::move(context), *highest, AsInt32(value["jumps"], 0).value_or(0)};
+  }
   return IdWatermark{.highest_id = *highest,
                      .lineage = std::string(value["lineage"].text()),
                      .generation = AsInt32(value["generation"], 1).value_or(1)};
@@ -90,6 +108,7 @@ Decoded DecodeByType(const Json& key, std::string subject, const Json& value) {
     if (!value.is_null() && value["mode"].text().empty()) return Lift(Lacks("mode"));
     return Lift(ModeChange{std::move(subject), std::string(value["mode"].text())});
   }
+  if (type == "CONTEXT") return Lift(DecodeContextChange(key, value));
   if (value.is_null()) return NoChange{};
   if (type == "DELETE_SUBJECT") {
     const auto version = AsInt32(value["version"], 0);
@@ -97,21 +116,18 @@ Decoded DecodeByType(const Json& key, std::string subject, const Json& value) {
     return Lift(SubjectDeletion{std::move(subject), version});
   }
   if (type == "CLEAR_SUBJECT") return Lift(SubjectClearing{std::move(subject)});
-  if (type == "NOOP") return Lift(DecodeWatermark(value));
+  if (type == "NOOP") return Lift(DecodeWatermark(key, value));
   return Unserved{.kind = Unserved::Kind::kOtherType};
 }
 
 Decoded DecodeParsed(const Json& key, std::optional<std::string_view> value_text) {
   if (!key["keytype"].is_string()) return Lift(Lacks("keytype"));
-  const auto subject = WithoutContext(key["subject"].text());
-  if (!subject) {
-    return Unserved{.kind = Unserved::Kind::kInContext, .reason = "contexts are not supported"};
-  }
-  if (!value_text) return DecodeByType(key, std::string(*subject), {});
+  std::string subject = schema::NormalSubject(key["subject"].text());
+  if (!value_text) return DecodeByType(key, std::move(subject), {});
   const auto value = ParseMessage(*value_text);
   if (!value) return Unserved{.reason = "its value is not valid JSON: " + value.error().text};
   if (!value->is_object()) return Unserved{.reason = "its value is not a JSON object"};
-  return DecodeByType(key, std::string(*subject), *value);
+  return DecodeByType(key, std::move(subject), *value);
 }
 
 Json SubjectOrNull(const std::string& subject) {
@@ -121,6 +137,10 @@ Json SubjectOrNull(const std::string& subject) {
 std::string KeyText(std::string_view type, std::string_view subject) {
   const std::string member = subject.empty() ? "" : R"(,"subject":)" + schema::QuoteJson(subject);
   return fmt::format(R"({{"keytype":"{}"{},"magic":0}})", type, member);
+}
+
+Json ContextName(std::string_view context) {
+  return Json::String(std::string(schema::NameOfContext(context)));
 }
 
 struct KeyEncoder {
@@ -137,6 +157,14 @@ struct KeyEncoder {
     return KeyText("CLEAR_SUBJECT", each.subject);
   }
   std::string operator()(const IdWatermark&) const { return std::string(kWatermarkKey); }
+  std::string operator()(const ContextChange& each) const {
+    return fmt::format(R"({{"keytype":"CONTEXT","tenant":"default","context":{},"magic":0}})",
+                       schema::CompactJson(ContextName(each.context)));
+  }
+  std::string operator()(const ContextWatermark& each) const {
+    return fmt::format("{}{}}}", kContextWatermarkKeyStart,
+                       schema::CompactJson(ContextName(each.context)));
+  }
 };
 
 // Null stands for a tombstone.
@@ -176,6 +204,15 @@ struct ValueEncoder {
                          {"lineage", Json::String(change.lineage)},
                          {"generation", Json::Integer(change.generation)}});
   }
+  Json operator()(const ContextChange& change) const {
+    if (!change.exists) return {};
+    return Json::Object(
+        {{"tenant", Json::String("default")}, {"context", ContextName(change.context)}});
+  }
+  Json operator()(const ContextWatermark& change) const {
+    return Json::Object(
+        {{"highestId", Json::Integer(change.highest_id)}, {"jumps", Json::Integer(change.jumps)}});
+  }
 };
 
 }  // namespace
@@ -196,13 +233,15 @@ Result<Json> ParseMessage(std::string_view text) {
 
 Decoded DecodeRecord(std::string_view key_text, std::optional<std::string_view> value) {
   const auto key = ParseMessage(key_text);
-  if (key && (*key)["keytype"].text() == "NOOP" && key_text != kWatermarkKey) return NoChange{};
+  const bool is_watermark =
+      key_text == kWatermarkKey || key_text.starts_with(kContextWatermarkKeyStart);
+  if (key && (*key)["keytype"].text() == "NOOP" && !is_watermark) return NoChange{};
   Decoded out = key ? DecodeParsed(*key, value) : Unserved{.reason = "its key is not valid JSON"};
   auto* unserved = std::get_if<Unserved>(&out);
   if (unserved == nullptr) return out;
   if (!value) return NoChange{};
   if (key && (*key)["keytype"].text() == "SCHEMA") {
-    unserved->key = {std::string((*key)["subject"].text()),
+    unserved->key = {schema::NormalSubject((*key)["subject"].text()),
                      AsInt32((*key)["version"], 0).value_or(0)};
   }
   if (unserved->kind == Unserved::Kind::kUnreadable) unserved->id = SalvageId(*value);
@@ -217,12 +256,6 @@ Record EncodeRecord(const Change& change) {
   const Json value = std::visit(ValueEncoder{}, change);
   if (value.is_null()) return {EncodeKey(change), std::nullopt};
   return {EncodeKey(change), schema::CompactJson(value)};
-}
-
-std::optional<std::string_view> WithoutContext(std::string_view subject) {
-  while (subject.starts_with(":.:")) subject.remove_prefix(3);
-  if (subject.starts_with(":.") || subject.starts_with(":*:")) return std::nullopt;
-  return subject;
 }
 
 }  // namespace kronika::registry

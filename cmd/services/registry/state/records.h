@@ -21,7 +21,7 @@ inline constexpr std::size_t kMessageBytesMax = std::size_t{4} << 20;
 // which takes far more memory than its text. kInvalidArgument.
 Result<Json> ParseMessage(std::string_view text);
 
-// An empty subject stands for the whole registry. A change without a value is a tombstone.
+// A subject that is only a context stands for that context. A change without a value is a tombstone.
 struct SchemaChange {
   VersionKey key;
   ContentPtr content = nullptr;
@@ -45,23 +45,34 @@ struct SubjectDeletion {
 struct SubjectClearing {
   std::string subject;
 };
-// Keeps the highest id beyond hard deletion and compaction (R2), and says in which history of the
-// topic it was reached (R3). It is a NOOP record, which other registries pass over.
+// Confluent's registry lists and searches only the named contexts that have this record.
+struct ContextChange {
+  std::string context;
+  bool exists = true;
+};
+// Keeps the default context's highest id beyond hard deletion and compaction (R2), and says in which
+// history of the topic it was reached (R3). It is a NOOP record, which other registries pass over.
 struct IdWatermark {
   std::int32_t highest_id = 0;
   std::string lineage = {};
   std::int64_t generation = 1;
   bool operator==(const IdWatermark&) const = default;
 };
+// The same for a named context, whose ids jump whenever those of the default context do.
+struct ContextWatermark {
+  std::string context = {};
+  std::int32_t highest_id = 0;
+  std::int32_t jumps = 0;  // of the default context, as far as `highest_id` includes them
+  bool operator==(const ContextWatermark&) const = default;
+};
 using Change = std::variant<SchemaChange, ConfigChange, ModeChange, SubjectDeletion,
-                            SubjectClearing, IdWatermark>;
+                            SubjectClearing, ContextChange, IdWatermark, ContextWatermark>;
 
 // A record that cannot be served.
 struct Unserved {
   enum class Kind : std::uint8_t {
     kUnreadable,
-    kInContext,  // of a subject in a named context, whose ids are counted apart
-    kOtherType,  // such as CONTEXT and ASSOC; no schema depends on it
+    kOtherType,  // such as ASSOC; no schema depends on it
   };
   Kind kind = Kind::kUnreadable;
   std::string reason = {};
@@ -81,8 +92,5 @@ struct Record {
 Decoded DecodeRecord(std::string_view key, std::optional<std::string_view> value);
 std::string EncodeKey(const Change& change);
 Record EncodeRecord(const Change& change);
-
-// Removes the default context's prefix, ":.:". None: the subject is in another context.
-std::optional<std::string_view> WithoutContext(std::string_view subject);
 
 }  // namespace kronika::registry

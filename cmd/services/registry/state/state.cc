@@ -27,6 +27,10 @@ void SetMember(auto& index, const auto& key, const auto& member, bool present) {
   set.empty() ? index.Erase(key) : index.Set(key, std::move(set));
 }
 
+void RaiseHighestId(Context& context, std::int32_t id) {
+  context.highest_id = std::max(context.highest_id, id);
+}
+
 }  // namespace
 
 const Version* Subject::Below(std::int64_t number, Showing showing) const {
@@ -48,6 +52,12 @@ std::vector<const Version*> Subject::List(Showing showing) const {
 const VersionKey* StoredSchema::UseBy(std::string_view subject) const {
   const auto* last = uses.Floor(VersionView{subject, INT32_MAX});
   return last != nullptr && last->first.subject == subject ? &last->first : nullptr;
+}
+
+void State::ChangeContext(std::string_view context, const auto& change) {
+  Context changed = FindContext(context);
+  change(changed);
+  contexts_.Set(std::string(context), std::move(changed));
 }
 
 void State::Apply(std::string_view key, std::optional<std::string_view> value, RecordPlace place) {
@@ -83,7 +93,8 @@ std::vector<Record> State::RecordsFor(const std::vector<Change>& changes) const 
 
 std::optional<Unserved> State::FindConflict(const Change& change) const {
   const auto* added = std::get_if<SchemaChange>(&change);
-  const StoredSchema* known = added != nullptr && added->content ? FindId(added->id) : nullptr;
+  if (added == nullptr || !added->content) return std::nullopt;
+  const StoredSchema* known = FindId({added->content->context, added->id});
   if (known == nullptr || known->content->text == added->content->text) return std::nullopt;
   return Unserved{.reason = fmt::format("id {} already belongs to another schema", added->id),
                   .key = added->key,
@@ -93,11 +104,13 @@ std::optional<Unserved> State::FindConflict(const Change& change) const {
 void State::TakeUnserved(std::string key, UnservedRecord record) {
   const Unserved& what = record.what;
   const bool unreadable = what.kind == Unserved::Kind::kUnreadable;
+  const std::string context(what.key ? ContextOf(what.key->subject) : std::string_view());
   if (unreadable && what.id) {
-    unreadable_ids_.Set(*what.id, true);
-    highest_id_ = std::max(highest_id_, *what.id);
-  } else if (unreadable && what.key && highest_id_ < INT32_MAX) {
-    ++highest_id_;  // the id that a registry most likely gave it
+    unreadable_ids_.Set({context, *what.id}, true);
+    ChangeContext(context, [&](Context& each) { RaiseHighestId(each, *what.id); });
+  } else if (unreadable && what.key && FindContext(context).highest_id < INT32_MAX) {
+    // The id that a registry most likely gave it.
+    ChangeContext(context, [](Context& each) { ++each.highest_id; });
   }
   (unreadable ? unreadable_ : ignored_)
       .Set(std::move(key), std::make_shared<const UnservedRecord>(std::move(record)));
@@ -106,13 +119,18 @@ void State::TakeUnserved(std::string key, UnservedRecord record) {
 void State::Take(const SchemaChange& change, RecordPlace place) {
   RemoveVersion(change.key);
   if (!change.content) return;
-  StoredSchema stored = CopyOrNew(FindId(change.id));
+  const ContextId id{change.content->context, change.id};
+  StoredSchema stored = CopyOrNew(FindId(id));
   if (!stored.content) {
     stored.content = change.content;
-    IndexId(change.id, *stored.content, true);
+    IndexId(id, *stored.content, true);
   }
   stored.uses.Set(change.key, true);
   Subject subject = CopyOrNew(FindSubject(change.key.subject));
+  ChangeContext(id.context, [&](Context& each) {
+    RaiseHighestId(each, id.id);
+    if (subject.versions.empty()) ++each.subject_count;
+  });
   const bool shares = stored.content->SameAs(*change.content);
   subject.versions.Set(change.key.version, {.number = change.key.version,
                                             .id = change.id,
@@ -120,8 +138,7 @@ void State::Take(const SchemaChange& change, RecordPlace place) {
                                             .deleted = change.deleted,
                                             .timestamp_ms = place.timestamp_ms});
   subjects_.Set(change.key.subject, std::move(subject));
-  ids_.Set(change.id, std::move(stored));
-  highest_id_ = std::max(highest_id_, change.id);
+  ids_.Set(id, std::move(stored));
 }
 
 void State::Take(const ConfigChange& change, RecordPlace) {
@@ -151,22 +168,41 @@ void State::Take(const SubjectClearing& change, RecordPlace) {
     for (const Version* each : subject.List(Showing::kDeleted))
       deleted.push_back({name, each->number});
   };
-  if (change.subject.empty()) subjects_.ForEach(collect);
-  if (const Subject* subject = FindSubject(change.subject)) collect(change.subject, *subject);
+  const bool of_all = change.subject.empty() || change.subject == schema::kGlobalContext;
+  if (schema::WithoutContext(change.subject).empty()) {
+    for (const auto name :
+         SubjectNames(of_all ? schema::kAnyContext : change.subject, Showing::kAll))
+      collect(std::string(name), *FindSubject(name));
+  } else if (const Subject* subject = FindSubject(change.subject)) {
+    collect(change.subject, *subject);
+  }
   for (const VersionKey& key : deleted) RemoveVersion(key);
 }
 
 void State::Take(const IdWatermark& change, RecordPlace) {
   watermark_ = change;
-  highest_id_ = std::max(highest_id_, change.highest_id);
+  ChangeContext("", [&](Context& each) { RaiseHighestId(each, change.highest_id); });
+}
+
+void State::Take(const ContextChange& change, RecordPlace) {
+  ChangeContext(change.context, [&](Context& each) { each.has_record = change.exists; });
+}
+
+void State::Take(const ContextWatermark& change, RecordPlace) {
+  ChangeContext(change.context, [&](Context& each) {
+    each.watermark = change;
+    RaiseHighestId(each, change.highest_id);
+  });
 }
 
 void State::RemoveVersion(const VersionKey& key) {
   const Version* version = FindVersion(key);
   if (version == nullptr) return;
-  const std::int32_t id = version->id;
+  const ContextId id = version->schema();
   Subject subject = *FindSubject(key.subject);
   subject.versions.Erase(key.version);
+  if (subject.versions.empty())
+    ChangeContext(id.context, [](Context& each) { --each.subject_count; });
   subject.versions.empty() ? subjects_.Erase(key.subject)
                            : subjects_.Set(key.subject, std::move(subject));
   StoredSchema stored = *FindId(id);
@@ -176,13 +212,13 @@ void State::RemoveVersion(const VersionKey& key) {
   ids_.Erase(id);
 }
 
-void State::IndexId(std::int32_t id, const Content& content, bool present) {
+void State::IndexId(const ContextId& id, const Content& content, bool present) {
   const std::size_t bytes = SizeOf(content);
   schema_bytes_ = present ? schema_bytes_ + bytes : schema_bytes_ - bytes;
   SetMember(guids_, content.guid, id, present);
   if (content.digest != content.guid) SetMember(guids_, content.digest, id, present);
   for (const auto& reference : content.references)
-    SetMember(referrers_, reference.target, id, present);
+    SetMember(referrers_, content.Qualified(reference.target), id, present);
 }
 
 const Version* State::FindVersion(VersionView key) const {
@@ -190,11 +226,24 @@ const Version* State::FindVersion(VersionView key) const {
   return subject == nullptr ? nullptr : subject->versions.Find(key.version);
 }
 
-std::string_view State::ResolveAlias(std::string_view subject) const {
+std::string State::ResolveAlias(std::string_view subject) const {
   const Json* config = FindConfig(subject);
-  const std::string_view alias =
-      config != nullptr ? WithoutContext((*config)["alias"].text()).value_or("") : "";
-  return alias.empty() ? subject : alias;
+  if (config == nullptr) return std::string(subject);
+  std::string target = schema::QualifiedSubject(ContextOf(subject), (*config)["alias"].text());
+  return schema::WithoutContext(target).empty() ? std::string(subject) : target;
+}
+
+Context State::FindContext(std::string_view context) const {
+  return CopyOrNew(contexts_.Find(context));
+}
+
+std::vector<std::string_view> State::NamedContexts() const {
+  std::vector<std::string_view> out;
+  contexts_.ForEach([&](const std::string& name, const Context& context) {
+    if (!name.empty() && context.exists()) out.push_back(name);
+  });
+  std::ranges::sort(out, {}, schema::NameOfContext);
+  return out;
 }
 
 const Json* State::FindConfig(std::string_view subject) const {
@@ -209,7 +258,7 @@ bool State::IsUnreadable(const VersionKey& key) const {
 std::vector<std::string_view> State::SubjectNames(std::string_view prefix, Showing showing) const {
   std::vector<std::string_view> out;
   subjects_.ForEach([&](const std::string& name, const Subject& subject) {
-    if (!name.starts_with(prefix)) return;
+    if (!schema::MatchesPrefix(name, prefix)) return;
     const bool live = subject.Latest(Showing::kLive) != nullptr;
     if (showing == Showing::kAll || live == (showing == Showing::kLive)) out.push_back(name);
   });
@@ -217,13 +266,9 @@ std::vector<std::string_view> State::SubjectNames(std::string_view prefix, Showi
   return out;
 }
 
-std::vector<UnservedRecord> State::UnservedRecords() const {
+std::vector<UnservedRecord> State::UnreadableRecords() const {
   std::vector<UnservedRecord> out;
-  const auto collect = [&](const std::string&, const auto& record) {
-    if (record->what.kind != Unserved::Kind::kOtherType) out.push_back(*record);
-  };
-  unreadable_.ForEach(collect);
-  ignored_.ForEach(collect);
+  unreadable_.ForEach([&](const std::string&, const auto& record) { out.push_back(*record); });
   std::ranges::sort(out, {}, &UnservedRecord::offset);
   return out;
 }

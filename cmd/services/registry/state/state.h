@@ -4,7 +4,7 @@
 // Pure. Invariants:
 // 1. An id keeps its first schema as long as any version uses it; a record that gives it another
 //    one is unreadable (R1).
-// 2. highest_id() never falls (R2), and covers the ids of unreadable records (R6).
+// 2. The highest id of a context never falls (R2), and covers the ids of unreadable records (R6).
 // 3. An id, a subject and an entry of an index exist only while some version needs them.
 #pragma once
 
@@ -28,6 +28,8 @@ struct Version {
   ContentPtr content;
   bool deleted = false;  // softly
   std::int64_t timestamp_ms = 0;
+
+  ContextId schema() const { return {content->context, id}; }
 };
 
 // Which versions a query sees.
@@ -47,7 +49,16 @@ struct Subject {
   std::vector<const Version*> List(Showing showing) const;
 };
 
-using IdSet = metadata::PersistentMap<std::int32_t, bool>;
+struct Context {
+  std::int32_t highest_id = 0;
+  std::size_t subject_count = 0;
+  bool has_record = false;  // a ContextChange
+  ContextWatermark watermark = {};
+
+  bool exists() const { return has_record || subject_count > 0; }
+};
+
+using IdSet = metadata::PersistentMap<ContextId, bool>;
 
 struct StoredSchema {
   ContentPtr content;
@@ -75,43 +86,47 @@ class State {
   void Apply(std::string_view key, std::optional<std::string_view> value, RecordPlace place);
 
   // Each returns null if there is none.
-  const StoredSchema* FindId(std::int32_t id) const { return ids_.Find(id); }
+  const StoredSchema* FindId(const ContextId& id) const { return ids_.Find(id); }
   const Subject* FindSubject(std::string_view name) const { return subjects_.Find(name); }
   const Version* FindVersion(VersionView key) const;
   // The ids whose GUID or digest this is.
   const IdSet* FindGuid(const Guid& guid) const { return guids_.Find(guid); }
   // The ids whose schemas refer to the version directly.
   const IdSet* FindReferrers(const VersionKey& key) const { return referrers_.Find(key); }
-  // What is set for this very subject; "" is the whole registry.
+  // What is set for this very subject or context.
   const Json* FindConfig(std::string_view subject) const;
   // The subject that `subject` is an alias of, or else itself.
-  std::string_view ResolveAlias(std::string_view subject) const;
+  std::string ResolveAlias(std::string_view subject) const;
   const std::string* FindMode(std::string_view subject) const { return modes_.Find(subject); }
+  // An empty one if it was never used.
+  Context FindContext(std::string_view context) const;
 
   // Whether an unreadable record occupies the id, or the version.
-  bool IsUnreadable(std::int32_t id) const { return unreadable_ids_.Find(id) != nullptr; }
+  bool IsUnreadable(const ContextId& id) const { return unreadable_ids_.Find(id) != nullptr; }
   bool IsUnreadable(const VersionKey& key) const;
 
   // The topic's records for `changes`. Another registry may have spelled a key differently; a
   // tombstone is repeated for each spelling, or compaction would bring that record back.
   std::vector<Record> RecordsFor(const std::vector<Change>& changes) const;
 
-  // Sorted.
+  // Sorted. `prefix` is as for schema::MatchesPrefix().
   std::vector<std::string_view> SubjectNames(std::string_view prefix, Showing showing) const;
-  // By offset; without those of other types.
-  std::vector<UnservedRecord> UnservedRecords() const;
+  // Those that exist, sorted by name; without the default one.
+  std::vector<std::string_view> NamedContexts() const;
+  // By offset.
+  std::vector<UnservedRecord> UnreadableRecords() const;
   void ForEachConfig(const auto& visit) const {
     configs_.ForEach([&](const std::string& subject, const auto& each) { visit(subject, *each); });
   }
+  void ForEachMode(const auto& visit) const { modes_.ForEach(visit); }
 
   std::int64_t log_start() const { return log_start_; }
-  std::int32_t highest_id() const { return highest_id_; }
   const IdWatermark& watermark() const { return watermark_; }
   std::size_t subject_count() const { return subjects_.size(); }
   std::size_t schema_count() const { return ids_.size(); }
   // The texts, references, metadata and rules of all ids.
   std::size_t schema_bytes() const { return schema_bytes_; }
-  // Of keys whose newest record is unreadable; and is in a context or of another type.
+  // Of keys whose newest record is unreadable; and is of another type.
   std::size_t unreadable_count() const { return unreadable_.size(); }
   std::size_t ignored_count() const { return ignored_.size(); }
 
@@ -122,6 +137,9 @@ class State {
     }
     std::size_t operator()(const VersionKey& key) const {
       return (*this)(key.subject) + static_cast<std::size_t>(key.version);
+    }
+    std::size_t operator()(const ContextId& key) const {
+      return (*this)(key.context) + static_cast<std::size_t>(key.id);
     }
     std::size_t operator()(const Guid& guid) const {
       std::size_t out = 0;
@@ -137,13 +155,17 @@ class State {
   void Take(const SubjectDeletion& change, RecordPlace place);
   void Take(const SubjectClearing& change, RecordPlace place);
   void Take(const IdWatermark& change, RecordPlace place);
+  void Take(const ContextChange& change, RecordPlace place);
+  void Take(const ContextWatermark& change, RecordPlace place);
+  void ChangeContext(std::string_view context, const auto& change);
   void NoteSpelling(const Change& change, std::string_view key, bool tombstone);
   void TakeUnserved(std::string key, UnservedRecord record);
   std::optional<Unserved> FindConflict(const Change& change) const;
   void RemoveVersion(const VersionKey& key);
-  void IndexId(std::int32_t id, const Content& content, bool present);
+  void IndexId(const ContextId& id, const Content& content, bool present);
 
-  SnapshotMap<std::int32_t, StoredSchema> ids_;
+  metadata::PersistentMap<std::string, Context> contexts_;
+  SnapshotMap<ContextId, StoredSchema, Hash> ids_;
   SnapshotMap<std::string, Subject, Hash> subjects_;
   SnapshotMap<Guid, IdSet, Hash> guids_;
   SnapshotMap<VersionKey, IdSet, Hash> referrers_;
@@ -153,9 +175,8 @@ class State {
   // By the record's key, so that a later record replaces one here as it does in compaction.
   UnservedMap unreadable_;
   UnservedMap ignored_;
-  SnapshotMap<std::int32_t, bool> unreadable_ids_;
+  SnapshotMap<ContextId, bool, Hash> unreadable_ids_;
   std::int64_t log_start_;
-  std::int32_t highest_id_ = 0;
   std::size_t schema_bytes_ = 0;
   IdWatermark watermark_;
 };

@@ -24,21 +24,30 @@ struct FakeRecordSchema final : RecordSchema {
   }
 };
 
-// A GUID is 16 times the id's byte.
+// A GUID is 16 times the id's byte. The subject t-value may be an alias into the context ":.a:".
 struct FakeSchemaTable final : SchemaTable {
-  bool Has(std::int32_t id) const {
-    return std::ranges::any_of(versions, [id](const auto& each) { return each.second == id; });
+  bool Has(SchemaId id) const {
+    return std::ranges::any_of(versions,
+                               [&](const auto& each) { return SubjectHas(each.first, id); });
   }
-  std::optional<std::int32_t> IdOfGuid(const Uuid& guid) const override {
-    return Has(guid.bytes[15]) ? std::optional<std::int32_t>(guid.bytes[15]) : std::nullopt;
+  std::string ContextOf(std::string_view subject) const override {
+    return subject == "t-value" && has_alias ? ":.a:" : "";
   }
-  bool SubjectHas(std::string_view subject, std::int32_t id) const override {
-    return versions.contains({std::string(subject), id});
+  std::optional<std::int32_t> IdOfGuid(std::string_view context, const Uuid& guid) const override {
+    const std::int32_t id = guid.bytes[15];
+    return Has({context, id}) ? std::optional(id) : std::nullopt;
   }
-  Result<std::shared_ptr<const RecordSchema>> Parse(std::int32_t id) const override {
+  bool SubjectHas(std::string_view subject, SchemaId id) const override {
+    return id.context == ContextOf(subject) && versions.contains({std::string(subject), id.id});
+  }
+  bool IsUsedByTopic(std::string_view topic, SchemaId id) const override {
+    return SubjectHas(std::string(topic) + "-value", id);
+  }
+  Result<std::shared_ptr<const RecordSchema>> Parse(SchemaId id) const override {
     if (!Has(id)) return Fail(ErrorCode::kNotFound, "unknown");
     return std::make_shared<FakeRecordSchema>();
   }
+  bool has_alias = false;
   std::set<std::pair<std::string, std::int32_t>> versions;
 };
 
@@ -48,6 +57,7 @@ struct FakeSchemaSource final : SchemaSource {
     if (confirms_at_once) return done({});
     confirmations.push_back(std::move(done));
   }
+  bool enforces_acls() const override { return enforces; }
   void Register(const std::string& subject, std::int32_t id) {
     auto next = std::make_shared<FakeSchemaTable>(*current);
     next->versions.emplace(subject, id);
@@ -55,6 +65,7 @@ struct FakeSchemaSource final : SchemaSource {
   }
   std::shared_ptr<const FakeSchemaTable> current = std::make_shared<FakeSchemaTable>();
   bool confirms_at_once = true;
+  bool enforces = false;
   std::deque<Callback<void>> confirmations;
 };
 
@@ -201,6 +212,33 @@ TEST_F(SchemaValidation, RecordNameStrategiesNameTheSubject) {
   Configure({{.value = {true, SubjectStrategy::kTopicRecordName}}});
   EXPECT_EQ(Write({WithSchemaId(4, "a")}).error, kInvalidRecord);
   EXPECT_EQ(Write({WithSchemaId(4, "b")}).error, kNone);
+}
+
+TEST_F(SchemaValidation, ARefusalTellsNothingAboutTheSchemasOfOthers) {
+  registry_.Register("b", 4);
+  registry_.Register("b", 1);
+  Configure({{.value = {true, SubjectStrategy::kRecordName}, .decodes_payloads = true}});
+  const std::vector values = {WithSchemaId(4, "bad secret"), WithSchemaId(4, "other name"),
+                              WithSchemaId(1, "bad own")};
+  EXPECT_TRUE(Write(values).text.contains("bad secret")) << "without ACLs anybody may read it";
+  registry_.enforces = true;
+  const AppendResult result = Write(values);
+  ASSERT_EQ(result.records.size(), 3U);
+  EXPECT_FALSE((result.text + result.records[0].text).contains("secret"));
+  EXPECT_EQ(result.records[0].text, result.records[1].text) << "not even the kind of fault";
+  EXPECT_TRUE(result.records[2].text.contains("bad own"));
+}
+
+TEST_F(SchemaValidation, IdsAreThoseOfTheContextOfTheSubject) {
+  auto aliased = std::make_shared<FakeSchemaTable>(*registry_.current);
+  aliased->has_alias = true;
+  registry_.current = aliased;
+  for (const bool decodes : {false, true}) {
+    Configure({{.value = {.enabled = true}, .decodes_payloads = decodes}});
+    EXPECT_EQ(Write({WithSchemaId(1), WithSchemaGuid(1)}).error, kNone);
+    EXPECT_EQ(Write({WithSchemaGuid(2)}).error, kInvalidRecord);
+  }
+  EXPECT_EQ(charges_, 3) << "the first batch needs no job";
 }
 
 TEST_F(SchemaValidation, R4AnUnknownIdWaitsForAConfirmedRead) {
