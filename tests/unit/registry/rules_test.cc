@@ -143,9 +143,9 @@ TEST_F(RegistryRules, ChainsAndCyclesOfReferencesAreBounded) {
   for (int id = 1; id <= 101; ++id) store(id, id - 1);
   store(200, 201);
   store(201, 200);
-  EXPECT_TRUE(parsed.Stored(state, 20));
-  EXPECT_TRUE(parsed.Stored(state, 101).error().text.contains("100 levels"));
-  EXPECT_TRUE(parsed.Stored(state, 200).error().text.contains("refers to itself"));
+  EXPECT_TRUE(parsed.Stored(state, {.id = 20}));
+  EXPECT_TRUE(parsed.Stored(state, {.id = 101}).error().text.contains("100 levels"));
+  EXPECT_TRUE(parsed.Stored(state, {.id = 200}).error().text.contains("refers to itself"));
 }
 
 TEST_F(RegistryRules, AnUnreadableRecordKeepsItsIdAndVersion) {
