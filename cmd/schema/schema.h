@@ -61,6 +61,10 @@ class Schema {
   virtual const std::string& canonical_text() const = 0;
   // The size of its text, and of all that it has copied from other schemas.
   virtual std::size_t LoadedBytes() const { return canonical_text().size(); }
+  // The part of LoadedBytes() that lies in the ImportCache of its Source, and is counted there.
+  virtual std::size_t SharedBytes() const { return 0; }
+  // Whether release 0.4 cannot parse its canonical text.
+  virtual bool NeedsNewParser() const { return false; }
   // The canonical text without differences that have no meaning, such as the order of options.
   virtual std::string NormalizedText() const = 0;
   // What a registry stores when a client sends this schema.
@@ -104,11 +108,14 @@ struct Reference {
 // A stored schema skips the checks that registries apply only to new ones, so that old ones load.
 enum class Origin : std::uint8_t { kNew, kStored };
 
+class ImportCache;
+
 struct Source {
   Format format = Format::kAvro;
   std::string_view text;
   std::span<const Reference> references;  // the direct ones; each keeps its own
   Origin origin = Origin::kNew;
+  ImportCache* imports = nullptr;  // without one, each Protobuf schema copies its imports
 };
 
 // Fails with kInvalidArgument, and names the place in the text and the rule.

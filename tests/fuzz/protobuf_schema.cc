@@ -1,6 +1,6 @@
 // Fuzz target: Protobuf schemas and payloads. The first byte says what the input is: the text of a
-// schema, a FileDescriptorProto, a payload, or a payload's JSON. A schema that is accepted keeps
-// its canonical text through its serialized form and reads itself; a payload from JSON is valid.
+// schema, a FileDescriptorProto, a payload, or a payload's JSON. A schema that is accepted is found
+// again by its text, and reads itself and its serialized form; a payload from JSON is valid.
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/text/base64.h"
@@ -39,7 +39,14 @@ void CheckSchema(std::string_view text) {
   if (!parsed) return;
   const schema::Schema& read = **parsed;
   const auto again = Read(*read.SerializedText());
-  KRONIKA_CHECK(again && (*again)->canonical_text() == read.canonical_text());
+  KRONIKA_CHECK(again && (*again)->CheckReads(read, schema::Policy::kStrict)->empty());
+  // The serialized form lacks unresolved options and imports.
+  const std::string& text = read.canonical_text();
+  if (!text.contains("option ") && !text.contains('[') && !text.contains("import "))
+    KRONIKA_CHECK((*again)->canonical_text() == text);
+  const auto reread = Read(text);
+  KRONIKA_CHECK(reread && (*reread)->LikenessOf(read, schema::Normalization::kNone) ==
+                              schema::Likeness::kIdentical);
   KRONIKA_CHECK(read.CheckReads(read, schema::Policy::kStrict)->empty());
   KRONIKA_CHECK(read.CheckReads(Known(), schema::Policy::kStrict).has_value());
   KRONIKA_CHECK(!read.NormalizedText().empty());
@@ -53,6 +60,8 @@ std::vector<std::string> Seeds() {
   return {"0" + std::string(kProto3),
           "0" + std::string(kProto2),
           R"(0import "confluent/meta.proto"; option (confluent.file_meta) = { tags: ["a"] };)",
+          R"(0syntax = "proto3"; package a-b.1c; import "x"; message A { map<bool, A> a_b = 1;
+             bool ab = 2 [(x.y).z = { n: [1, -2.5] m <s: "t"> [e.f]: E }]; message N {} })",
           "1" + *FromBase64(*(*Read(kProto2))->SerializedText()),
           "2" + *Known().JsonToPayload(json, ""),
           "3" + json};

@@ -54,11 +54,12 @@ Result<SchemaCache::Parsed> SchemaCache::Resolve(const SchemaText& text, schema:
     KRONIKA_ASSIGN(Parsed parsed, Resolve(reference, walk));
     references.push_back({.name = reference.name, .schema = std::move(parsed)});
   }
-  KRONIKA_ASSIGN(
-      Parsed parsed,
-      schema::Parse(
-          {.format = text.format, .text = text.text, .references = references, .origin = origin}));
-  text_bytes_ += parsed->LoadedBytes();
+  KRONIKA_ASSIGN(Parsed parsed, schema::Parse({.format = text.format,
+                                               .text = text.text,
+                                               .references = references,
+                                               .origin = origin,
+                                               .imports = &imports_}));
+  text_bytes_ += parsed->LoadedBytes() - parsed->SharedBytes();
   return parsed;
 }
 
@@ -66,7 +67,7 @@ Result<SchemaCache::Parsed> SchemaCache::Resolve(const SchemaReference& referenc
   std::pair key(reference.subject, reference.version);
   if (const auto known = by_version_.find(key); known != by_version_.end()) return known->second;
   if (walk.depth == schema::kDepthMax || ++walk.fetched > kReferencesMax ||
-      text_bytes_ > 2 * kTextBytesMax) {
+      LoadedBytes() > 2 * kTextBytesMax) {
     return Fail(
         ErrorCode::kInvalidArgument,
         fmt::format("the references are circular, or exceed {} levels, {} schemas or {} MiB",
@@ -87,9 +88,10 @@ Result<SchemaCache::Parsed> SchemaCache::Resolve(const SchemaReference& referenc
 }
 
 void SchemaCache::ClearIfFull() {
-  if (by_id_.size() + by_version_.size() < kEntriesMax && text_bytes_ < kTextBytesMax) return;
+  if (by_id_.size() + by_version_.size() < kEntriesMax && LoadedBytes() < kTextBytesMax) return;
   by_id_.clear();
   by_version_.clear();
+  imports_ = {};
   text_bytes_ = 0;
 }
 

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "cmd/client/registry/registry_client.h"
+#include "cmd/schema/protobuf/import_cache.h"
 
 namespace kronika::client {
 
@@ -59,12 +60,14 @@ class SchemaCache {
 
   Result<Parsed> Resolve(const SchemaText& text, schema::Origin origin, Walk& walk);
   Result<Parsed> Resolve(const SchemaReference& reference, Walk& walk);
+  std::size_t LoadedBytes() const { return text_bytes_ + imports_.bytes(); }
   void ClearIfFull();
 
   RegistryClient client_;
   std::map<std::pair<schema::SchemaId, std::string>, Entry> by_id_;
   std::map<std::pair<std::string, std::int32_t>, Parsed> by_version_;
-  std::size_t text_bytes_ = 0;
+  schema::ImportCache imports_;
+  std::size_t text_bytes_ = 0;  // without those in imports_
 };
 
 }  // namespace kronika::client

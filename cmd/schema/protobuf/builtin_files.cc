@@ -20,7 +20,7 @@ struct BuiltinFile {
 };
 
 constexpr BuiltinFile kBuiltinFiles[] = {
-    {"confluent/meta.proto", R"(
+    {kMetaFile, R"(
       import "google/protobuf/descriptor.proto";
       message Meta {
         string doc = 1; map<string, string> params = 2; repeated string tags = 3;
@@ -123,7 +123,7 @@ constexpr std::string_view kNewerOptions = R"(
 pb::FileDescriptorProto ReadOwnText(std::string_view text) {
   auto file = ReadProtoFile(text);
   KRONIKA_CHECK(file.has_value());
-  return *std::move(file);
+  return std::move(*file->declarations);
 }
 
 void AddNewerOptions(pb::FileDescriptorProto& descriptor_file) {

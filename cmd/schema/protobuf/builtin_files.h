@@ -14,6 +14,9 @@ namespace kronika::schema {
 
 // Declares the standard options. Ours also has those that were added after Protobuf 3.21.
 inline constexpr std::string_view kDescriptorFile = "google/protobuf/descriptor.proto";
+// Declares the options confluent.file_meta, confluent.field_meta and so on, all with one number.
+inline constexpr std::string_view kMetaFile = "confluent/meta.proto";
+inline constexpr int kMetaOptionNumber = 1088;
 
 std::optional<pb::FileDescriptorProto> FindBuiltinFile(const std::string& path);
 

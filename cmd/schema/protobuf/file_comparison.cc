@@ -9,7 +9,8 @@
 #include <set>
 #include <string_view>
 
-#include "cmd/schema/protobuf/file_pool.h"
+#include "cmd/schema/protobuf/declarations.h"
+#include "cmd/schema/protobuf/stand_in_names.h"
 
 namespace kronika::schema {
 namespace {
@@ -87,7 +88,8 @@ class FileComparison {
 
   void Report(std::string rule, std::string path, std::string description) {
     if (found_.size() < kProtoFindingsMax)
-      found_.push_back({std::move(rule), std::move(path), std::move(description)});
+      found_.push_back(
+          {std::move(rule), RealNames(std::move(path)), RealNames(std::move(description))});
   }
 
   void Schedule(Pair<pb::Descriptor> messages) {
@@ -174,9 +176,9 @@ class FileComparison {
     }
   }
 
-  bool AreSameType(Pair<pb::Descriptor> types) const {
-    if (types.reader->full_name() == types.writer->full_name()) return true;
-    return types.reader->file() == &files_.reader && types.writer->file() == &files_.writer &&
+  // A type may move to another file or package. Its fields are compared in any case.
+  static bool AreSameType(Pair<pb::Descriptor> types) {
+    return types.reader->full_name() == types.writer->full_name() ||
            NameInPackage(*types.reader) == NameInPackage(*types.writer);
   }
 

@@ -164,7 +164,17 @@ Status CheckProtoFile(const pb::FileDescriptorProto& file) {
   return DeclarationCounter().Add(file, file.package().size());
 }
 
-Status OptionCosts::Add(pb::FileDescriptorProto& file) {
+OptionCosts::OptionCosts(const OptionCosts* below)
+    : below_(below),
+      options_(below ? below->options_ : Reach()),
+      fields_max_(below ? below->fields_max_ : 0) {}
+
+OptionCosts::Reach OptionCosts::ReachOf(const std::string& path) const {
+  if (const auto found = files_.find(path); found != files_.end()) return found->second;
+  return below_ ? below_->ReachOf(path) : Reach();
+}
+
+void OptionCosts::AddImport(const pb::FileDescriptorProto& file) {
   FileShape shape;
   AddToShape(file, shape);
   Reach reach{
@@ -174,19 +184,24 @@ Status OptionCosts::Add(pb::FileDescriptorProto& file) {
   const auto join = [](Reach& into, const Reach& other) {
     into = {std::max(into.fields_max, other.fields_max), into.has_any || other.has_any};
   };
-  for (const std::string& import : file.dependency()) join(reach, files_[import]);
+  for (const std::string& import : file.dependency()) join(reach, ReachOf(import));
   files_[file.name()] = reach;
   if (shape.declares_options) join(options_, reach);
   fields_max_ = std::max(fields_max_, shape.fields_max);
+}
+
+Status OptionCosts::Add(pb::FileDescriptorProto& file) {
+  AddImport(file);
   // The value of an Any can be of every type in the pool.
   const std::size_t fields = options_.has_any ? fields_max_ : options_.fields_max;
   std::size_t largest = 0;
+  std::size_t total = 0;
   ForEachOptions(file, [&](const pb::Message& options) {
     const std::size_t bytes = options.ByteSizeLong() / 2 * kOptionBytesPerField * fields;
     largest = std::max(largest, bytes);
-    total_bytes_ += bytes;
+    total += bytes;
   });
-  if (largest <= kOptionMemoryBytesMax && total_bytes_ <= kOptionWorkBytesMax) return {};
+  if (largest <= kOptionMemoryBytesMax && total <= kOptionWorkBytesMax) return {};
   return Fail(ErrorCode::kInvalidArgument,
               fmt::format("the options could take too much memory, since they can hold messages "
                           "with {} fields; shorten them, or declare extensions in a file that "

@@ -24,7 +24,12 @@ Status CheckProtoFile(const pb::FileDescriptorProto& file);
 // make a message, which has room for every field of its type.
 class OptionCosts {
  public:
-  // For each file before it is built, after its imports.
+  // Continues from the files of `below`, which may be null, and outlives this object.
+  explicit OptionCosts(const OptionCosts* below);
+
+  // For each import, after its own imports. Nothing reads the options of an import.
+  void AddImport(const pb::FileDescriptorProto& file);
+  // For the schema's own file, before it is built.
   Status Add(pb::FileDescriptorProto& file);
 
  private:
@@ -33,10 +38,12 @@ class OptionCosts {
     bool has_any = false;
   };
 
+  Reach ReachOf(const std::string& path) const;
+
+  const OptionCosts* below_;
   std::map<std::string, Reach> files_;
   Reach options_;  // of the files with extensions, which may be options or parts of them
   std::size_t fields_max_ = 0;
-  std::size_t total_bytes_ = 0;
 };
 
 // Calls `visit` with the options of each declaration that has any.

@@ -6,15 +6,19 @@
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/dynamic_message.h>
+#include <google/protobuf/stubs/logging.h>
 
 #include <algorithm>
 #include <climits>
 #include <functional>
 #include <map>
 #include <numeric>
+#include <tuple>
 #include <vector>
 
+#include "cmd/schema/protobuf/file_repairs.h"
 #include "cmd/schema/protobuf/option_printer.h"
+#include "cmd/schema/protobuf/stand_in_names.h"
 
 namespace kronika::schema {
 namespace {
@@ -39,8 +43,8 @@ bool IsGroup(const pb::FieldDescriptor& field) {
 class MessageQueue {
  public:
   MessageQueue(std::vector<const pb::Descriptor*> messages, const Fields& fields,
-               const Fields& extensions)
-      : messages_(std::move(messages)) {
+               const Fields& extensions, MapEntries entries)
+      : messages_(std::move(messages)), messages_first_(entries == MapEntries::kLast) {
     for (const Fields* list : {&fields, &extensions}) {
       for (const pb::FieldDescriptor* field : *list) {
         if (!field->is_map() && !IsGroup(*field)) continue;
@@ -49,10 +53,19 @@ class MessageQueue {
           messages_[index] = nullptr;
       }
     }
+    if (entries == MapEntries::kInPlace) SpellOutEntries(fields);
+  }
+
+  // Whether the field is printed as `map<...>`, and not with an entry that is spelled out.
+  bool ImpliesEntry(const pb::FieldDescriptor& field) const {
+    if (!field.is_map()) return false;
+    const std::size_t index = field.message_type()->index();
+    return index >= messages_.size() || messages_[index] != field.message_type();
   }
 
   // Returns the messages that precede the next map or group.
   std::vector<const pb::Descriptor*> TakeBeforeField() {
+    if (messages_first_) return TakeRest();
     std::vector<const pb::Descriptor*> due;
     while (next_ < messages_.size() && messages_[next_] != nullptr)
       due.push_back(messages_[next_++]);
@@ -69,22 +82,33 @@ class MessageQueue {
   }
 
  private:
+  void SpellOutEntries(const Fields& fields) {
+    std::size_t end = messages_.size();  // behind the last message
+    while (end > 0 && messages_[end - 1] == nullptr) --end;
+    for (const pb::FieldDescriptor* field : fields) {
+      const pb::Descriptor* entry = field->is_map() ? field->message_type() : nullptr;
+      if (entry != nullptr && static_cast<std::size_t>(entry->index()) < end)
+        messages_[entry->index()] = entry;
+    }
+  }
+
   std::vector<const pb::Descriptor*> messages_;  // null where a field declares the type
+  const bool messages_first_;
   std::size_t next_ = 0;
 };
 
 std::string TypeText(const pb::FieldDescriptor& field) {
-  if (field.is_map()) {
-    const pb::Descriptor& entry = *field.message_type();
-    return fmt::format("map<{}, {}>", TypeText(*entry.map_key()), TypeText(*entry.map_value()));
-  }
   if (field.message_type() != nullptr) return "." + field.message_type()->full_name();
   if (field.enum_type() != nullptr) return "." + field.enum_type()->full_name();
   return field.type_name();
 }
 
+std::string MapText(const pb::Descriptor& entry) {
+  return fmt::format("map<{}, {}>", TypeText(*entry.map_key()), TypeText(*entry.map_value()));
+}
+
 std::string_view LabelText(const pb::FieldDescriptor& field) {
-  if (field.is_map() || field.real_containing_oneof() != nullptr) return "";
+  if (field.real_containing_oneof() != nullptr) return "";
   if (field.is_repeated()) return "repeated ";
   if (field.is_required()) return "required ";
   return field.has_optional_keyword() ? "optional " : "";
@@ -98,15 +122,27 @@ std::string DefaultText(const pb::FieldDescriptor& field) {
   return declaration.default_value();
 }
 
-// The JSON name of a field that sets none. Some compilers write it into every descriptor.
-std::string DefaultJsonName(const std::string& name) {
-  std::string out;
-  bool after_underscore = false;
-  for (const char c : name) {
-    if (c != '_') out += after_underscore && c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c;
-    after_underscore = c == '_';
-  }
+template <class T, class Key>
+std::vector<T> SortedBy(const std::vector<T>& items, Key key) {
+  // Equal keys keep their order. clang refuses the stable_sort of libstdc++ 12.
+  std::vector<std::size_t> order(items.size());
+  std::iota(order.begin(), order.end(), std::size_t{0});
+  std::ranges::sort(order, [&](std::size_t one, std::size_t other) {
+    const auto first = std::invoke(key, items[one]);
+    const auto second = std::invoke(key, items[other]);
+    return first < second || (!(second < first) && one < other);
+  });
+  std::vector<T> out;
+  out.reserve(items.size());
+  for (const std::size_t at : order) out.push_back(items[at]);
   return out;
+}
+
+bool IsDroppedByConfluent(const std::string& option) {
+  const std::string_view name = std::string_view(option).substr(0, option.find(' '));
+  if (name.starts_with('(')) return !name.starts_with("(confluent.");
+  return name == "lazy" || name == "unverified_lazy" || name == "weak" ||
+         name == "message_set_wire_format" || name == "php_generic_services";
 }
 
 std::string InBrackets(const std::vector<std::string>& options) {
@@ -121,8 +157,8 @@ std::string RangeText(int first, int last, int max) {
 
 class FilePrinter {
  public:
-  FilePrinter(const pb::FileDescriptor& file, DeclarationOrder order)
-      : file_(file), sorted_(order == DeclarationOrder::kSorted) {}
+  FilePrinter(const pb::FileDescriptor& file, PrintStyle style)
+      : file_(file), style_(style), factory_(file.pool()) {}
 
   std::string Print() {
     using File = pb::FileDescriptor;
@@ -134,7 +170,7 @@ class FilePrinter {
     PrintOptionLines(file_.options());
     const Fields extensions = ListOf(file_, file_.extension_count(), &File::extension);
     MessageQueue messages(ListOf(file_, file_.message_type_count(), &File::message_type), {},
-                          extensions);
+                          extensions, style_.entries);
     if (std::ranges::none_of(extensions, [](const auto* field) { return IsGroup(*field); }))
       PrintMessages(messages.TakeRest());
     PrintExtensions(extensions, messages);
@@ -163,27 +199,29 @@ class FilePrinter {
   }
 
   template <class T, class Key>
-  std::vector<T> Ordered(std::vector<T> items, Key key) const {
-    if (!sorted_) return items;
-    // Equal keys keep their order. clang refuses the stable_sort of libstdc++ 12.
-    std::vector<std::size_t> order(items.size());
-    std::iota(order.begin(), order.end(), std::size_t{0});
-    std::ranges::sort(order, [&](std::size_t one, std::size_t other) {
-      const auto first = std::invoke(key, items[one]);
-      const auto second = std::invoke(key, items[other]);
-      return first < second || (!(second < first) && one < other);
-    });
-    std::vector<T> out;
-    for (const std::size_t at : order) out.push_back(items[at]);
-    return out;
+  std::vector<T> Ordered(const std::vector<T>& items, Key key) const {
+    return style_.order >= DeclarationOrder::kSorted ? SortedBy(items, key) : items;
+  }
+  template <class T, class Key>
+  std::vector<T> Grouped(const std::vector<T>& items, Key key) const {
+    return style_.order == DeclarationOrder::kGrouped ? SortedBy(items, key) : items;
+  }
+  Fields InOrder(const Fields& fields) const {
+    const auto kind = [](const pb::FieldDescriptor* field) {
+      return field->real_containing_oneof() != nullptr ? (IsGroup(*field) ? 2 : 1)
+                                                       : (IsGroup(*field) ? 3 : 0);
+    };
+    return Ordered(Grouped(fields, kind), &pb::FieldDescriptor::number);
   }
   template <class T>
-  std::vector<const T*> ByName(std::vector<const T*> items) const {
-    return Ordered(std::move(items), &T::name);
+  std::vector<const T*> ByName(const std::vector<const T*>& items) const {
+    return Ordered(items, &T::name);
   }
 
   std::vector<std::string> Options(const pb::Message& options) {
-    return PrintOptions(options, *file_.pool(), factory_);
+    std::vector<std::string> printed = PrintOptions(options, *file_.pool(), factory_);
+    if (style_.options != PrintedOptions::kAll) std::erase_if(printed, IsDroppedByConfluent);
+    return printed;
   }
   void PrintOptionLines(const pb::Message& options) {
     for (const std::string& option : Options(options)) Line(fmt::format("option {};", option));
@@ -196,7 +234,9 @@ class FilePrinter {
       kinds[file_.weak_dependency(i)->name()] = "weak ";
     for (int i = 0; i < file_.public_dependency_count(); ++i)
       kinds[file_.public_dependency(i)->name()] = "public ";
-    for (const File* import : ByName(ListOf(file_, file_.dependency_count(), &File::dependency)))
+    const auto imports = Grouped(ListOf(file_, file_.dependency_count(), &File::dependency),
+                                 [&](const File* import) { return kinds[import->name()]; });
+    for (const File* import : ByName(imports))
       Line(fmt::format("import {}{};", kinds[import->name()], QuoteProtoString(import->name())));
   }
 
@@ -212,17 +252,16 @@ class FilePrinter {
     using Type = pb::Descriptor;
     PrintOptionLines(message.options());
     PrintReserved(message, 1, pb::FieldDescriptor::kMaxNumber);
-    const Fields fields =
-        Ordered(ListOf(message, message.field_count(), &Type::field), &pb::FieldDescriptor::number);
+    const Fields fields = InOrder(ListOf(message, message.field_count(), &Type::field));
     const Fields extensions = ListOf(message, message.extension_count(), &Type::extension);
     MessageQueue nested(ListOf(message, message.nested_type_count(), &Type::nested_type), fields,
-                        extensions);
+                        extensions, style_.entries);
     std::vector<bool> oneof_printed(message.oneof_decl_count());
     for (const pb::FieldDescriptor* field : fields) {
       const pb::OneofDescriptor* oneof = field->real_containing_oneof();
       if (oneof == nullptr) {
         PrintMessagesBefore({field}, nested);
-        PrintField(*field);
+        PrintField(*field, nested);
       } else if (!oneof_printed[oneof->index()]) {
         oneof_printed[oneof->index()] = true;
         PrintOneof(*oneof, nested);
@@ -243,27 +282,31 @@ class FilePrinter {
 
   void PrintMessagesBefore(const Fields& fields, MessageQueue& messages) {
     for (const pb::FieldDescriptor* field : fields) {
-      if (field->is_map() || IsGroup(*field)) PrintMessages(messages.TakeBeforeField());
+      if (messages.ImpliesEntry(*field) || IsGroup(*field))
+        PrintMessages(messages.TakeBeforeField());
     }
   }
 
   void PrintOneof(const pb::OneofDescriptor& oneof, MessageQueue& nested) {
-    const Fields fields = Ordered(ListOf(oneof, oneof.field_count(), &pb::OneofDescriptor::field),
-                                  &pb::FieldDescriptor::number);
+    const Fields fields = InOrder(ListOf(oneof, oneof.field_count(), &pb::OneofDescriptor::field));
     PrintMessagesBefore(fields, nested);
     Open("oneof " + oneof.name());
     PrintOptionLines(oneof.options());
-    for (const pb::FieldDescriptor* field : fields) PrintField(*field);
+    for (const pb::FieldDescriptor* field : fields) PrintField(*field, nested);
     Close();
   }
 
-  void PrintField(const pb::FieldDescriptor& field) {
+  void PrintField(const pb::FieldDescriptor& field, const MessageQueue& messages) {
     std::vector<std::string> options = Options(field.options());
-    if (field.json_name() != DefaultJsonName(field.name()))
+    if (field.json_name() != DefaultJsonName(RealNames(field.name())))
       options.insert(options.begin(), "json_name = " + QuoteProtoString(field.json_name()));
     if (field.has_default_value())
       options.insert(options.begin(), "default = " + DefaultText(field));
     const std::string tail = fmt::format("= {}{}", field.number(), InBrackets(options));
+    if (messages.ImpliesEntry(field)) {
+      Line(fmt::format("{} {} {};", MapText(*field.message_type()), field.name(), tail));
+      return;
+    }
     if (!IsGroup(field)) {
       Line(fmt::format("{}{} {} {};", LabelText(field), TypeText(field), field.name(), tail));
       return;
@@ -277,10 +320,11 @@ class FilePrinter {
     const auto key = [](const pb::FieldDescriptor* field) {
       return std::pair(std::string_view(field->containing_type()->full_name()), field->number());
     };
-    for (const pb::FieldDescriptor* field : Ordered(extensions, key)) {
+    const auto extended = [&](const pb::FieldDescriptor* field) { return key(field).first; };
+    for (const pb::FieldDescriptor* field : Ordered(Grouped(extensions, extended), key)) {
       PrintMessagesBefore({field}, messages);
       Open("extend ." + field->containing_type()->full_name());
-      PrintField(*field);
+      PrintField(*field, messages);
       Close();
     }
   }
@@ -303,9 +347,10 @@ class FilePrinter {
     Open("enum " + type.name());
     PrintOptionLines(type.options());
     PrintReserved(type, 0, INT_MAX);
-    // The first value is the default, so it stays first.
-    const auto key = [](const pb::EnumValueDescriptor* value) {
-      return std::pair(value->index() != 0, value->number());
+    const bool fully = style_.order == DeclarationOrder::kFullySorted;
+    const auto key = [fully](const pb::EnumValueDescriptor* value) {
+      return std::tuple(fully || value->index() != 0, value->number(),
+                        fully ? std::string_view(value->name()) : std::string_view());
     };
     for (const auto* value :
          Ordered(ListOf(type, type.value_count(), &pb::EnumDescriptor::value), key)) {
@@ -336,7 +381,7 @@ class FilePrinter {
   }
 
   const pb::FileDescriptor& file_;
-  const bool sorted_;
+  const PrintStyle style_;
   pb::DynamicMessageFactory factory_;
   std::string out_;
   std::size_t depth_ = 0;
@@ -344,8 +389,9 @@ class FilePrinter {
 
 }  // namespace
 
-std::string PrintProtoFile(const pb::FileDescriptor& file, DeclarationOrder order) {
-  return FilePrinter(file, order).Print();
+std::string PrintProtoFile(const pb::FileDescriptor& file, PrintStyle style) {
+  const pb::LogSilencer silencer;
+  return RealNames(FilePrinter(file, style).Print());
 }
 
 }  // namespace kronika::schema

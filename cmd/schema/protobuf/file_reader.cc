@@ -12,6 +12,9 @@
 #include "base/text/base64.h"
 #include "base/text/utf8.h"
 #include "cmd/schema/protobuf/file_limits.h"
+#include "cmd/schema/protobuf/file_repairs.h"
+#include "cmd/schema/protobuf/raw_options.h"
+#include "cmd/schema/protobuf/stand_in_names.h"
 
 namespace kronika::schema {
 namespace {
@@ -59,14 +62,23 @@ Result<pb::FileDescriptorProto> ReadDescriptor(const std::string& bytes) {
     const auto* field = options.GetDescriptor()->FindFieldByName("uninterpreted_option");
     uninterpreted = uninterpreted || options.GetReflection()->FieldSize(options, field) > 0;
   });
+  RemoveRawOptions(file);
+  PutStandIns(file);
   if (!uninterpreted) return file;
   return Fail(ErrorCode::kInvalidArgument,
               "the FileDescriptorProto has uninterpreted options; send the schema as text");
 }
 
+void FindSpelledEntries(const pb::DescriptorProto& message, const std::string& scope,
+                        std::set<std::string>& names) {
+  const std::string name = scope.empty() ? message.name() : scope + "." + message.name();
+  if (IsSpelledOutEntry(message)) names.insert(name);
+  for (const auto& nested : message.nested_type()) FindSpelledEntries(nested, name, names);
+}
+
 }  // namespace
 
-Result<pb::FileDescriptorProto> ReadProtoFile(std::string_view text) {
+Result<ProtoSource> ReadProtoFile(std::string_view text) {
   constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
   constexpr std::string_view kBlanks = " \t\r\n";
   if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
@@ -75,11 +87,20 @@ Result<pb::FileDescriptorProto> ReadProtoFile(std::string_view text) {
     return Fail(ErrorCode::kInvalidArgument, "the schema is empty");
   // Every statement of a .proto file has a character that Base64 lacks.
   const auto bytes = FromBase64(text.substr(first, text.find_last_not_of(kBlanks) + 1 - first));
-  KRONIKA_ASSIGN(auto file, bytes ? ReadDescriptor(*bytes) : ReadText(text));
+  if (bytes ? bytes->contains(kStandInMark) : text.contains(kStandInMark))
+    return Fail(ErrorCode::kInvalidArgument, fmt::format("the word {} is reserved", kStandInMark));
+  const std::string prepared = bytes ? "" : WithStandIns(text);
+  KRONIKA_ASSIGN(auto file, bytes ? ReadDescriptor(*bytes) : ReadText(prepared));
   file.clear_name();
   delete file.release_source_code_info();  // clearing it would keep its memory
   KRONIKA_TRY(CheckProtoFile(file));
-  return file;
+  ProtoSource out{.declarations = {}, .form = {.is_text = !bytes}};
+  out.has_stand_ins = RepairProtoFile(file) || prepared.contains(kStandInMark) ||
+                      file.package().contains(kStandInMark);
+  for (const auto& message : file.message_type())
+    FindSpelledEntries(message, file.package(), out.form.spelled_entries);
+  out.declarations = std::make_shared<pb::FileDescriptorProto>(std::move(file));
+  return out;
 }
 
 }  // namespace kronika::schema

@@ -4,6 +4,9 @@
 // Pure; any thread.
 #pragma once
 
+#include <memory>
+#include <set>
+#include <string>
 #include <string_view>
 
 #include "base/result.h"
@@ -11,8 +14,21 @@
 
 namespace kronika::schema {
 
-// The file is within the limits of file_limits.h and has no name. Its types and options are not
-// resolved yet. Fails with kInvalidArgument, and names the line and column or the limit.
-Result<pb::FileDescriptorProto> ReadProtoFile(std::string_view text);
+// What a schema's descriptors do not show of the form in which it came.
+struct ProtoForm {
+  bool is_text = false;
+  std::set<std::string> spelled_entries = {};  // the entries of maps that a text declares itself
+};
+
+struct ProtoSource {
+  // Within the limits of file_limits.h, repaired by file_repairs.h, and without a name. Its types
+  // and options are not resolved yet.
+  std::shared_ptr<pb::FileDescriptorProto> declarations;
+  ProtoForm form = {};
+  bool has_stand_ins = false;
+};
+
+// Fails with kInvalidArgument, and names the line and column or the limit.
+Result<ProtoSource> ReadProtoFile(std::string_view text);
 
 }  // namespace kronika::schema

@@ -5,11 +5,13 @@
 namespace google::protobuf {
 class Descriptor;
 class DescriptorPool;
+class DescriptorProto;
 class FieldDescriptor;
 class FileDescriptor;
 class FileDescriptorProto;
 class Message;
 class MessageFactory;
+class UninterpretedOption;
 }  // namespace google::protobuf
 
 namespace kronika::schema {

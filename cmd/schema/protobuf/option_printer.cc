@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "base/text/utf8.h"
+#include "cmd/schema/protobuf/raw_options.h"
 
 namespace kronika::schema {
 namespace {
@@ -53,6 +54,7 @@ std::vector<std::string> PrintOptions(const pb::Message& options, const pb::Desc
       printed.push_back(name + " = " +
                         PrintOptionValue(known, *field, field->is_repeated() ? i : -1));
   }
+  for (std::string& raw : RawOptionsOf(options)) printed.push_back(std::move(raw));
   return printed;
 }
 

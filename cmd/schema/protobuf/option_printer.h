@@ -11,8 +11,8 @@
 
 namespace kronika::schema {
 
-// Returns "name = value" for each option that `pool` declares, in the order of their numbers.
-// `factory` makes the pool's messages.
+// Returns "name = value" for each option that `pool` declares, in the order of their numbers, and
+// then for each raw one (raw_options.h). `factory` makes the pool's messages.
 std::vector<std::string> PrintOptions(const pb::Message& options, const pb::DescriptorPool& pool,
                                       pb::MessageFactory& factory);
 

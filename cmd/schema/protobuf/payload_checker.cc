@@ -11,6 +11,9 @@
 #include <tuple>
 
 #include "base/text/utf8.h"
+#include "cmd/schema/protobuf/declarations.h"
+#include "cmd/schema/protobuf/stand_in_names.h"
+#include "cmd/schema/schema.h"
 
 namespace kronika::schema {
 namespace {
@@ -87,6 +90,7 @@ class PayloadChecker::Walk {
       if (number == 0 || tag > UINT32_MAX) return Refuse("a field number is invalid");
       if (wire_type == kWireEndGroup && number == group) break;
       const Field* field = Find(message, number);
+      has_unknown_fields = has_unknown_fields || field == nullptr;
       std::string_view content;
       if (!TakeValue(field, {number, wire_type}, bytes, content)) return Within(field, number);
       if (field != nullptr && field->required >= 0) seen[field->required] = true;
@@ -103,6 +107,7 @@ class PayloadChecker::Walk {
   }
 
   std::size_t cost = 0;
+  bool has_unknown_fields = false;
   std::string problem;
   std::string path;
 
@@ -112,12 +117,14 @@ class PayloadChecker::Walk {
     std::uint8_t wire_type;
   };
 
-  static const Field* Find(const Message& message, int number) {
+  const Field* Find(const Message& message, int number) const {
     const auto& fields = message.fields;
     const auto guess = static_cast<std::size_t>(number - 1);
     if (guess < fields.size() && fields[guess].number == number) return &fields[guess];
     const auto found = std::ranges::lower_bound(fields, number, {}, &Field::number);
-    return found != fields.end() && found->number == number ? &*found : nullptr;
+    if (found != fields.end() && found->number == number) return &*found;
+    if (message.extendable_name.empty()) return nullptr;
+    return checker_.FindExtension(message.extendable_name, number);
   }
 
   // `field` is null for an unknown one. `content` gets the bytes of a value that has a length.
@@ -132,15 +139,14 @@ class PayloadChecker::Walk {
       return Refuse("a group or an extension has no JSON form");
     cost += kBytesPerValue + (field != nullptr ? field->descriptor->name().size() : 0);
     if (tag.wire_type == kWireStartGroup)
-      return TakeMessage(field ? checker_.messages_[field->message] : unknown_, bytes, tag.number);
+      return TakeMessage(field ? *field->message : unknown_, bytes, tag.number);
     if (tag.wire_type != kWireLength) return TakeNumber(field, tag.wire_type, bytes);
     std::uint64_t length = 0;
     if (!TakeVarint(bytes, length) || length > bytes.size())
       return Refuse("the value is longer than the remaining data");
     std::string_view rest = content = bytes.substr(0, length);
     bytes.remove_prefix(length);
-    if (field != nullptr && field->message >= 0)
-      return TakeMessage(checker_.messages_[field->message], rest);
+    if (field != nullptr && field->message != nullptr) return TakeMessage(*field->message, rest);
     cost += length;
     while (packed && !rest.empty()) {
       if (!TakeNumber(field, field->wire_type, rest)) return false;
@@ -173,9 +179,8 @@ class PayloadChecker::Walk {
   bool CheckAny(std::string_view type_url, std::string_view value) {
     if (any_values_ == AnyValues::kBytes || (type_url.empty() && value.empty())) return true;
     const std::string_view name = type_url.substr(type_url.rfind('/') + 1);
-    const auto found = checker_.index_by_name_.find(name);
-    if (found != checker_.index_by_name_.end())
-      return TakeMessage(checker_.messages_[found->second], value);
+    if (const Message* message = checker_.FindMessage(StandInForName(name)))
+      return TakeMessage(*message, value);
     return Refuse(ToUtf8(fmt::format(
         "the Any holds a {:.200}, which the schema neither declares nor imports", name)));
   }
@@ -198,47 +203,73 @@ class PayloadChecker::Walk {
   std::size_t depth_ = 0;
 };
 
-PayloadChecker::PayloadChecker(const FilePool& pool) {
-  std::vector<const pb::Descriptor*> types;
-  for (const pb::FileDescriptor* file : pool.files()) {
-    for (const pb::Descriptor* type : MessagesOf(*file)) {
-      index_by_name_[type->full_name()] = static_cast<int>(types.size());
-      types.push_back(type);
+PayloadChecker::PayloadChecker(const std::vector<const pb::FileDescriptor*>& files,
+                               const PayloadChecker* below)
+    : below_(below) {
+  // A file follows its imports, so the types of its fields are known by then.
+  for (const pb::FileDescriptor* file : files) {
+    const std::vector<const pb::Descriptor*> types = MessagesOf(*file);
+    for (const pb::Descriptor* type : types) messages_.try_emplace(type->full_name());
+    for (const pb::Descriptor* type : types) AddFields(*type);
+    for (const pb::FieldDescriptor* field : FieldsOf(*file)) {
+      if (!field->is_extension()) continue;
+      const std::string_view extended = field->containing_type()->full_name();
+      extensions_.try_emplace({extended, field->number()}, FieldFor(*field));
     }
   }
-  for (const pb::Descriptor* type : types) AddFields(*type);
 }
 
 void PayloadChecker::AddFields(const pb::Descriptor& type) {
-  std::vector<const pb::FieldDescriptor*> declared;
-  type.file()->pool()->FindAllExtensions(&type, &declared);
-  for (int i = 0; i < type.field_count(); ++i) declared.push_back(type.field(i));
-  std::ranges::sort(declared, {}, &pb::FieldDescriptor::number);
-  Message& message = messages_.emplace_back();
+  Message& message = messages_.at(type.full_name());
   message.is_any = type.full_name() == "google.protobuf.Any";
   message.has_json_form = !type.options().message_set_wire_format() && !ImitatesWellKnownType(type);
-  for (const pb::FieldDescriptor* field : declared) {
-    const pb::Descriptor* nested = field->message_type();
-    message.fields.push_back({
-        .number = field->number(),
-        .wire_type = static_cast<std::uint8_t>(
-            pb::internal::WireFormat::WireTypeForFieldType(field->type())),
-        .packable = field->is_packable(),
-        .utf8 = field->type() == pb::FieldDescriptor::TYPE_STRING &&
-                field->file()->syntax() == pb::FileDescriptor::SYNTAX_PROTO3,
-        .message = nested ? index_by_name_.at(nested->full_name()) : -1,
-        .required = field->is_required() ? message.required_count++ : -1,
-        .descriptor = field,
-    });
+  if (type.extension_range_count() > 0) message.extendable_name = type.full_name();
+  for (int i = 0; i < type.field_count(); ++i) message.fields.push_back(FieldFor(*type.field(i)));
+  std::ranges::sort(message.fields, {}, &Field::number);
+  for (Field& field : message.fields) {
+    if (field.descriptor->is_required()) field.required = message.required_count++;
   }
+}
+
+PayloadChecker::Field PayloadChecker::FieldFor(const pb::FieldDescriptor& field) const {
+  const pb::Descriptor* nested = field.message_type();
+  return {
+      .number = field.number(),
+      .wire_type =
+          static_cast<std::uint8_t>(pb::internal::WireFormat::WireTypeForFieldType(field.type())),
+      .packable = field.is_packable(),
+      .utf8 = field.type() == pb::FieldDescriptor::TYPE_STRING &&
+              field.file()->syntax() == pb::FileDescriptor::SYNTAX_PROTO3,
+      .message = nested ? FindMessage(nested->full_name()) : nullptr,
+      .descriptor = &field,
+  };
+}
+
+const PayloadChecker::Message* PayloadChecker::FindMessage(std::string_view name) const {
+  if (const auto found = messages_.find(name); found != messages_.end()) return &found->second;
+  return below_ ? below_->FindMessage(name) : nullptr;
+}
+
+const PayloadChecker::Field* PayloadChecker::FindExtension(std::string_view message,
+                                                           int number) const {
+  const auto found = extensions_.find({message, number});
+  if (found != extensions_.end()) return &found->second;
+  return below_ ? below_->FindExtension(message, number) : nullptr;
+}
+
+PayloadChecker::Fit PayloadChecker::FitOf(const pb::Descriptor& type,
+                                          std::string_view bytes) const {
+  Walk walk(*this, AnyValues::kBytes);
+  if (!walk.TakeMessage(*FindMessage(type.full_name()), bytes)) return Fit::kInvalid;
+  return walk.has_unknown_fields ? Fit::kWithUnknownFields : Fit::kExact;
 }
 
 Result<std::size_t> PayloadChecker::Check(const pb::Descriptor& type, std::string_view bytes,
                                           AnyValues any_values) const {
   Walk walk(*this, any_values);
-  if (walk.TakeMessage(messages_[index_by_name_.at(type.full_name())], bytes)) return walk.cost;
+  if (walk.TakeMessage(*FindMessage(type.full_name()), bytes)) return walk.cost;
   return Fail(ErrorCode::kInvalidArgument,
-              fmt::format("{}{}: {}", type.full_name(), walk.path, walk.problem));
+              RealNames(fmt::format("{}{}: {}", type.full_name(), walk.path, walk.problem)));
 }
 
 }  // namespace kronika::schema

@@ -13,10 +13,11 @@
 #include <cstdint>
 #include <map>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
-#include "cmd/schema/protobuf/file_pool.h"
+#include "cmd/schema/protobuf/library.h"
 
 namespace kronika::schema {
 
@@ -26,8 +27,14 @@ class PayloadChecker {
   // kMessages also refuses what Google's converter to JSON drops, misreads or never finishes.
   enum class AnyValues : std::uint8_t { kBytes, kMessages };
 
-  // `pool` outlives the checker.
-  explicit PayloadChecker(const FilePool& pool);
+  // `below` checks the imports that are not among `files`, and may be null. Both outlive it.
+  PayloadChecker(const std::vector<const pb::FileDescriptor*>& files, const PayloadChecker* below);
+  PayloadChecker(const PayloadChecker&) = delete;
+  PayloadChecker& operator=(const PayloadChecker&) = delete;
+
+  // How well bytes fit a type, from the worst to the best.
+  enum class Fit : std::uint8_t { kInvalid, kWithUnknownFields, kExact };
+  Fit FitOf(const pb::Descriptor& type, std::string_view bytes) const;
 
   // Returns about how many bytes the message takes in memory and as JSON.
   // Fails with kInvalidArgument, and names the field.
@@ -36,26 +43,33 @@ class PayloadChecker {
 
  private:
   class Walk;
+  struct Message;
   struct Field {
     int number = 0;
     std::uint8_t wire_type = 0;
     bool packable = false;
     bool utf8 = false;
-    int message = -1;   // the index of its type in messages_
+    const Message* message = nullptr;
     int required = -1;  // its index among the required fields of its message
     const pb::FieldDescriptor* descriptor = nullptr;
   };
   struct Message {
-    std::vector<Field> fields;  // by number, with extensions
+    std::vector<Field> fields;         // by number
+    std::string_view extendable_name;  // empty if it has no range for extensions
     int required_count = 0;
     bool is_any = false;
     bool has_json_form = true;
   };
 
   void AddFields(const pb::Descriptor& type);
+  Field FieldFor(const pb::FieldDescriptor& field) const;
+  // Both also search below, and return null if there is none.
+  const Message* FindMessage(std::string_view name) const;
+  const Field* FindExtension(std::string_view message, int number) const;
 
-  std::vector<Message> messages_;
-  std::map<std::string_view, int> index_by_name_;
+  const PayloadChecker* const below_;
+  std::map<std::string_view, Message> messages_;
+  std::map<std::pair<std::string_view, int>, Field> extensions_;  // by what they extend
 };
 
 // Reads a varint from the front of `bytes`. Returns false if it is cut off or too long.

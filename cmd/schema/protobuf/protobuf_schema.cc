@@ -4,81 +4,86 @@
 #include <fmt/format.h>
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/descriptor.pb.h>
-#include <google/protobuf/dynamic_message.h>
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/stubs/logging.h>
-#include <google/protobuf/util/json_util.h>
-#include <google/protobuf/util/type_resolver.h>
-#include <google/protobuf/util/type_resolver_util.h>
 
+#include <algorithm>
 #include <map>
+#include <optional>
+#include <set>
 
 #include "base/buffer.h"
 #include "base/text/base64.h"
 #include "base/text/utf8.h"
-#include "cmd/schema/json_document.h"
-#include "cmd/schema/json_writer.h"
 #include "cmd/schema/protobuf/file_comparison.h"
+#include "cmd/schema/protobuf/file_identity.h"
 #include "cmd/schema/protobuf/file_pool.h"
-#include "cmd/schema/protobuf/file_printer.h"
 #include "cmd/schema/protobuf/file_reader.h"
-#include "cmd/schema/protobuf/payload_checker.h"
+#include "cmd/schema/protobuf/json_mapping.h"
+#include "cmd/schema/protobuf/raw_options.h"
+#include "cmd/schema/protobuf/stand_in_names.h"
 
 namespace kronika::schema {
 namespace {
 
-// Of a message that is converted to or from JSON, in memory.
-constexpr std::size_t kConvertedBytesMax = std::size_t{64} << 20;
-constexpr const char* kTypeUrlPrefix = "type.googleapis.com";
-
-std::unexpected<Error> InvalidPayload(std::string_view text) {
-  return Fail(ErrorCode::kInvalidArgument, ToUtf8(text.substr(0, 1000)));
+// Confluent's clients take the messages of a file that only re-exports another from that one.
+std::optional<MessageIndexes> ReexportedMessages(const pb::FileDescriptor& file) {
+  const int declarations = file.message_type_count() + file.enum_type_count() +
+                           file.extension_count() + file.service_count();
+  if (declarations > 0 || file.dependency_count() != 1 || file.public_dependency_count() != 1)
+    return std::nullopt;
+  return MessageIndexes(*file.dependency(0), {});
 }
 
-// Takes a zigzag varint that is not negative.
-std::optional<int> TakeIndex(std::string_view& payload) {
-  std::uint64_t value = 0;
-  if (!TakeVarint(payload, value) || value % 2 != 0 || value > INT32_MAX) return std::nullopt;
-  return static_cast<int>(value / 2);
-}
-
-const pb::Descriptor* NestedMessage(const pb::Descriptor& parent, int index) {
-  if (index >= parent.nested_type_count()) return nullptr;
-  if (!parent.nested_type(index)->options().map_entry()) return parent.nested_type(index);
-  // No record is a map's entry. Serializers that work from the text do not count those.
-  for (int i = 0; i < parent.nested_type_count(); ++i) {
-    if (!parent.nested_type(i)->options().map_entry() && index-- == 0) return parent.nested_type(i);
+// A client could not build a descriptor that names a file which it cannot fetch.
+void RemoveMissingImports(pb::FileDescriptorProto& file, const FilePool& pool) {
+  std::set<std::string_view> missing;
+  for (const PoolFile* import : pool.Imports()) {
+    if (import->is_missing) missing.insert(import->descriptor->name());
   }
-  return nullptr;
-}
-
-void AppendIndexes(pb::io::CodedOutputStream& out, const pb::Descriptor& type) {
-  std::vector<int> indexes;
-  for (const auto* level = &type; level != nullptr; level = level->containing_type())
-    indexes.insert(indexes.begin(), level->index());
-  if (indexes == std::vector{0}) indexes.clear();
-  out.WriteVarint64(2 * indexes.size());
-  for (const int index : indexes) out.WriteVarint32(2 * index);
+  for (int at = file.dependency_size() - 1; at >= 0; --at) {
+    if (!missing.contains(file.dependency(at))) continue;
+    file.mutable_dependency()->DeleteSubrange(at, 1);
+    for (auto* list : {file.mutable_public_dependency(), file.mutable_weak_dependency()}) {
+      list->erase(std::remove(list->begin(), list->end(), at), list->end());
+      for (int& index : *list) index -= index > at ? 1 : 0;
+    }
+  }
 }
 
 class ProtobufSchema final : public Schema {
  public:
-  explicit ProtobufSchema(FilePool pool)
+  ProtobufSchema(FilePool pool, const ProtoForm& form, std::string_view text, bool shares_imports)
       : pool_(std::move(pool)),
-        checker_(pool_),
-        canonical_text_(PrintProtoFile(pool_.file(), DeclarationOrder::kAsWritten)) {}
+        identity_(pool_.file(), form, text),
+        reexported_(ReexportedMessages(pool_.file())),
+        shares_imports_(shares_imports) {
+    for (const PoolFile* import : pool_.Imports()) import_bytes_ += import->bytes;
+  }
 
+  static const ProtobufSchema& Of(const Schema& schema) {
+    return static_cast<const ProtobufSchema&>(schema);
+  }
   const FilePool& pool() const { return pool_; }
 
   Format format() const override { return Format::kProtobuf; }
-  const std::string& canonical_text() const override { return canonical_text_; }
+  const std::string& canonical_text() const override { return identity_.canonical_text(); }
 
-  std::size_t LoadedBytes() const override { return canonical_text_.size() + pool_.bytes(); }
+  std::size_t LoadedBytes() const override {
+    return canonical_text().size() + pool_.root().bytes + import_bytes_;
+  }
+  std::size_t SharedBytes() const override { return shares_imports_ ? import_bytes_ : 0; }
 
-  std::string NormalizedText() const override {
-    const pb::LogSilencer silencer;
-    return PrintProtoFile(pool_.file(), DeclarationOrder::kSorted);
+  bool NeedsNewParser() const override {
+    return pool_.root().needs_new_parser ||
+           std::ranges::any_of(pool_.Imports(), &PoolFile::needs_new_parser);
+  }
+
+  std::string NormalizedText() const override { return TextToStore(Normalization::kByConfig); }
+  std::string TextToStore(Normalization normalization) const override {
+    return identity_.TextToStore(normalization);
+  }
+  Likeness LikenessOf(const Schema& stored, Normalization normalization) const override {
+    return identity_.LikenessOf(Of(stored).identity_, normalization);
   }
 
   std::optional<std::string> SerializedText() const override {
@@ -86,151 +91,89 @@ class ProtobufSchema final : public Schema {
     pb::FileDescriptorProto file;
     pool_.file().CopyTo(&file);
     pool_.file().CopyJsonNameTo(&file);
+    identity_.indexes().Renumber(file, identity_.numbering());
+    RemoveMissingImports(file, pool_);
+    RemoveRawOptions(file);
+    PutRealNames(file);
     return ToBase64(file.SerializePartialAsString());
   }
 
   Result<std::vector<Incompatibility>> CheckReads(const Schema& writer, Policy) const override {
-    return CompareProtoFiles({.reader = pool_.file(),
-                              .writer = static_cast<const ProtobufSchema&>(writer).pool_.file()});
+    return CompareProtoFiles({.reader = pool_.file(), .writer = Of(writer).pool_.file()});
   }
 
   Result<std::string> RecordName(std::span<const std::byte> payload) const override {
     std::string_view bytes = AsText(payload);
     KRONIKA_ASSIGN(const pb::Descriptor* type, TakeMessageType(bytes));
-    return type->full_name();
+    return RealNames(type->full_name());
   }
 
   Status Validate(std::span<const std::byte> payload) const override {
     std::string_view bytes = AsText(payload);
     KRONIKA_ASSIGN(const pb::Descriptor* type, TakeMessageType(bytes));
-    KRONIKA_TRY(checker_.Check(*type, bytes, PayloadChecker::AnyValues::kBytes));
+    KRONIKA_TRY(pool_.checker().Check(*type, bytes, PayloadChecker::AnyValues::kBytes));
     return {};
   }
 
   Result<std::string> PayloadToJson(std::span<const std::byte> payload) const override {
-    const pb::LogSilencer silencer;
     std::string_view bytes = AsText(payload);
     KRONIKA_ASSIGN(const pb::Descriptor* type, TakeMessageType(bytes));
-    pb::DynamicMessageFactory factory;
-    KRONIKA_ASSIGN(const auto message, Decode(*type, bytes, factory));
-    message->DiscardUnknownFields();  // the converter would take a group's fields for its parent's
-    // Serializing merges repeated occurrences of a field, which the converter would print twice.
-    pb::util::JsonPrintOptions options;
-    options.preserve_proto_field_names = true;
-    std::string json;
-    const auto status = pb::util::BinaryToJsonString(NewResolver().get(), TypeUrl(*type),
-                                                     Encode(*message), &json, options);
-    if (!status.ok()) return ConversionError(*type, status);
-    if (Status valid = CheckJson(json, {.bytes_max = json.size(), .depth_max = 3 * kDepthMax});
-        !valid)
-      return InvalidPayload(
-          fmt::format("{} has no JSON form: {}", type->full_name(), valid.error().text));
-    return json;
+    return MessageToJson(pool_, *type, bytes);
   }
 
   Result<std::string> JsonToPayload(std::string_view json, std::string_view name) const override {
-    const pb::LogSilencer silencer;
     KRONIKA_ASSIGN(const pb::Descriptor* type, FindMessageType(name));
-    // The converter accepts more than JSON, and its syntax errors name no place.
-    KRONIKA_ASSIGN(const Json document, ParseJson(json, {.bytes_max = kConvertedBytesMax / 4}));
-    std::string bytes;
-    const auto status = pb::util::JsonToBinaryString(NewResolver().get(), TypeUrl(*type),
-                                                     CompactJson(document), &bytes);
-    if (!status.ok()) return ConversionError(*type, status);
-    // Equal keys must get equal bytes, whatever the order of their members.
-    pb::DynamicMessageFactory factory;
-    KRONIKA_ASSIGN(const auto message, Decode(*type, bytes, factory));
-    return Encode(*message, type);
+    KRONIKA_ASSIGN(const std::string bytes, JsonToMessage(pool_, *type, json));
+    return indexes().Encode(*type, identity_.numbering()) + bytes;
   }
 
  private:
+  const MessageIndexes& indexes() const { return reexported_ ? *reexported_ : identity_.indexes(); }
+
+  // Another numbering wins if the schema's own names no type, or if the text is ambiguous and the
+  // data fits the other type better.
   Result<const pb::Descriptor*> TakeMessageType(std::string_view& payload) const {
-    const pb::FileDescriptor& file = pool_.file();
-    const auto count = TakeIndex(payload);
-    const pb::Descriptor* type = nullptr;
-    for (int level = 0; level < std::max(count.value_or(1), 1); ++level) {
-      const auto index = count.value_or(0) == 0 ? count : TakeIndex(payload);
-      if (!index) return InvalidPayload("the payload does not begin with Protobuf message indexes");
-      const pb::Descriptor* parent = type;
-      if (parent != nullptr) {
-        type = NestedMessage(*parent, *index);
-      } else if (*index < file.message_type_count()) {
-        type = file.message_type(*index);
-      }
-      if (type != nullptr) continue;
-      return InvalidPayload(fmt::format("{} has no message with the index {}",
-                                        parent ? parent->full_name() : "the schema", *index));
-    }
-    return type;
+    std::string_view rest = payload;
+    auto type = indexes().Take(payload, identity_.numbering());
+    if (type && !identity_.is_ambiguous()) return type;
+    const bool by_text = identity_.numbering() == Numbering::kText;
+    auto other = indexes().Take(rest, by_text ? Numbering::kDescriptor : Numbering::kWithoutMaps);
+    if (!other || (type && *type == *other)) return type;
+    payload = rest;
+    const PayloadChecker& checker = pool_.checker();
+    return !type || checker.FitOf(**other, rest) > checker.FitOf(**type, rest) ? other : type;
   }
 
   // `name` may lack the package.
   Result<const pb::Descriptor*> FindMessageType(std::string_view name) const {
-    const pb::FileDescriptor& file = pool_.file();
-    if (file.message_type_count() == 0) return InvalidPayload("the schema declares no message");
+    const pb::FileDescriptor& file = indexes().file();
+    if (file.message_type_count() == 0)
+      return Fail(ErrorCode::kInvalidArgument, "the schema declares no message");
     if (name.empty()) return file.message_type(0);
     for (const auto& full_name : {std::string(name), fmt::format("{}.{}", file.package(), name)}) {
-      const pb::Descriptor* type = file.pool()->FindMessageTypeByName(full_name);
+      const pb::Descriptor* type = file.pool()->FindMessageTypeByName(StandInForName(full_name));
       if (type != nullptr && type->file() == &file && !type->options().map_entry()) return type;
     }
-    return InvalidPayload(fmt::format("the schema has no message {}; its first message is {}", name,
-                                      file.message_type(0)->full_name()));
-  }
-
-  Result<std::unique_ptr<pb::Message>> Decode(const pb::Descriptor& type, std::string_view bytes,
-                                              pb::MessageFactory& factory) const {
-    KRONIKA_ASSIGN(const auto cost,
-                   checker_.Check(type, bytes, PayloadChecker::AnyValues::kMessages));
-    if (cost > kConvertedBytesMax) {
-      return InvalidPayload(fmt::format("this {} would take more than {} MiB of memory to convert",
-                                        type.full_name(), kConvertedBytesMax >> 20));
-    }
-    std::unique_ptr<pb::Message> message(factory.GetPrototype(&type)->New());
-    if (message->ParsePartialFromArray(bytes.data(), static_cast<int>(bytes.size())))
-      return message;
-    return InvalidPayload(fmt::format("the payload is no valid {}", type.full_name()));
-  }
-
-  // With a type, the message follows that type's indexes.
-  static std::string Encode(const pb::Message& message, const pb::Descriptor* type = nullptr) {
-    std::string bytes;
-    {
-      pb::io::StringOutputStream stream(&bytes);
-      pb::io::CodedOutputStream out(&stream);
-      out.SetSerializationDeterministic(true);
-      if (type != nullptr) AppendIndexes(out, *type);
-      message.SerializePartialToCodedStream(&out);
-    }
-    return bytes;
-  }
-
-  std::unique_ptr<pb::util::TypeResolver> NewResolver() const {
-    return std::unique_ptr<pb::util::TypeResolver>(
-        pb::util::NewTypeResolverForDescriptorPool(kTypeUrlPrefix, pool_.file().pool()));
-  }
-
-  static std::string TypeUrl(const pb::Descriptor& type) {
-    return fmt::format("{}/{}", kTypeUrlPrefix, type.full_name());
-  }
-
-  static std::unexpected<Error> ConversionError(const pb::Descriptor& type,
-                                                const pb::util::Status& status) {
-    return InvalidPayload(fmt::format("{}: {}", type.full_name(), status.message().ToString()));
+    return Fail(ErrorCode::kInvalidArgument,
+                ToUtf8(fmt::format("the schema has no message {:.400}; its first message is {}",
+                                   name, RealNames(file.message_type(0)->full_name()))));
   }
 
   const FilePool pool_;
-  const PayloadChecker checker_;
-  const std::string canonical_text_;
+  const FileIdentity identity_;
+  const std::optional<MessageIndexes> reexported_;
+  const bool shares_imports_;
+  std::size_t import_bytes_ = 0;
 };
 
 // A reference's own imports are visible too, unless a direct reference has the same name.
-std::map<std::string_view, const pb::FileDescriptor*> ReferencedFiles(const Source& source) {
-  std::map<std::string_view, const pb::FileDescriptor*> files;
+std::map<std::string_view, const PoolFile*> ReferencedFiles(const Source& source) {
+  std::map<std::string_view, const PoolFile*> files;
   for (const Reference& reference : source.references) {
-    const FilePool& pool = static_cast<const ProtobufSchema&>(*reference.schema).pool();
-    files.insert_or_assign(reference.name, &pool.file());
-    for (const pb::FileDescriptor* import : pool.files()) {
-      if (import != &pool.file()) files.emplace(import->name(), import);
+    const FilePool& pool = ProtobufSchema::Of(*reference.schema).pool();
+    files.insert_or_assign(reference.name, &pool.root());
+    for (const PoolFile* import : pool.Imports()) {
+      if (!import->is_missing) files.emplace(import->descriptor->name(), import);
     }
   }
   return files;
@@ -241,14 +184,19 @@ std::map<std::string_view, const pb::FileDescriptor*> ReferencedFiles(const Sour
 Result<std::shared_ptr<const Schema>> ParseProtobuf(const Source& source) {
   const pb::LogSilencer silencer;  // the library would write its warnings to standard error
   const auto files = ReferencedFiles(source);
+  const auto referenced = [&](const std::string& path) {
+    const auto found = files.find(path);
+    return found == files.end() ? nullptr : found->second;
+  };
+  ImportCache own_cache;
+  ImportCache& cache = source.imports != nullptr ? *source.imports : own_cache;
   const auto build = [&](std::string_view text) -> Result<std::shared_ptr<const Schema>> {
-    const auto imports = [&](const std::string& path) {
-      const auto found = files.find(path);
-      return found == files.end() ? nullptr : found->second;
-    };
-    KRONIKA_ASSIGN(auto file, ReadProtoFile(text));
-    KRONIKA_ASSIGN(auto pool, FilePool::Build(std::move(file), imports, source.origin));
-    return std::make_shared<const ProtobufSchema>(std::move(pool));
+    auto read = ReadProtoFile(text);
+    auto pool = read ? FilePool::Build(*read, referenced, source.origin, cache)
+                     : std::unexpected(read.error());
+    if (!pool) return Fail(pool.error().code, RealNames(pool.error().text));
+    return std::make_shared<const ProtobufSchema>(*std::move(pool), read->form, text,
+                                                  source.imports != nullptr);
   };
   KRONIKA_ASSIGN(const auto schema, build(source.text));
   if (source.origin == Origin::kStored) return schema;

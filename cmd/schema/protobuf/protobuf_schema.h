@@ -1,8 +1,7 @@
 // Protobuf schemas, on Google's parser and descriptors (decision 0075).
 //
-// A payload begins with the position of its message type: a count, then the index of a top-level
-// message and of each message nested in it, all as zigzag varints. A count of 0 means the first
-// message. Its JSON is Protobuf's own mapping, with the field names of the schema.
+// A payload begins with the position of its message type (message_indexes.h). Its JSON is
+// Protobuf's own mapping, with the field names of the schema.
 //
 // Pure; any thread.
 #pragma once

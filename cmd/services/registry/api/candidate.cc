@@ -14,6 +14,8 @@ namespace {
 // Of the metadata and the rule set together, as JSON.
 constexpr std::size_t kAnnotationBytesMax = 256 << 10;
 constexpr std::size_t kIncompatibilitiesMax = 20;
+// From this metadata version, every broker reads the schemas that need the new parser.
+constexpr std::uint32_t kVersionOfProtobufLeniency = 17;
 
 std::unexpected<ApiError> InvalidSchema(std::string_view why) {
   return Reject(Code::kInvalidSchema, fmt::format("Invalid schema: {}", why));
@@ -198,6 +200,15 @@ ApiResult<const Version*> Candidate::FindBest(const std::vector<const Version*>&
   return best;
 }
 
+ApiStatus Candidate::CheckAllBrokersParse() const {
+  const Status known = NeedsFormatVersion(call_->image, kVersionOfProtobufLeniency);
+  if (known || !parsed_->NeedsNewParser()) return {};
+  return InvalidSchema(
+      "older brokers cannot parse a hyphen in the package, fields with similar names, -inf, or an "
+      "import without a reference: " +
+      known.error().text);
+}
+
 ApiStatus Candidate::CheckAsNew() const {
   KRONIKA_TRY(CheckSize(completed_));
   for (const auto& [name, target] : given_.references) {
@@ -205,6 +216,7 @@ ApiStatus Candidate::CheckAsNew() const {
     return InvalidSchema(
         fmt::format("reference '{}' names {}, which is deleted", name, Describe(target)));
   }
+  KRONIKA_TRY(CheckAllBrokersParse());
   if (config_["validateNewSchemas"] == Json::Bool(false)) return {};
   const auto strict = call_->parsed.Parse(call_->state, given_, schema::Origin::kNew);
   if (!strict) return InvalidSchema(strict.error().text);

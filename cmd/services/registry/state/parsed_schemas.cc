@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <map>
+#include <utility>
 
 namespace kronika::registry {
 namespace {
@@ -17,6 +18,35 @@ std::unexpected<Error> BadReferences(std::string text) {
 
 }  // namespace
 
+struct ParsedSchemas::Entry {
+  Entry(ParsedSchemas& owner, ContextId schema_id, ContentPtr stored, SchemaPtr parsed,
+        std::vector<EntryPtr> direct_references)
+      : cache(owner),
+        id(std::move(schema_id)),
+        content(std::move(stored)),
+        schema(std::move(parsed)),
+        references(std::move(direct_references)),
+        bytes(schema->LoadedBytes() - schema->SharedBytes() + kEntryOverheadBytes) {
+    const std::lock_guard lock(cache.mutex_);
+    cache.text_bytes_ += bytes;
+  }
+  Entry(const Entry&) = delete;
+  Entry& operator=(const Entry&) = delete;
+  ~Entry() {
+    const std::lock_guard lock(cache.mutex_);
+    cache.text_bytes_ -= bytes;
+    const auto slot = cache.by_id_.find(id);
+    if (slot != cache.by_id_.end() && slot->second.entry.expired()) cache.by_id_.erase(slot);
+  }
+
+  ParsedSchemas& cache;
+  const ContextId id;
+  const ContentPtr content;  // after a hard deletion or a recovery, an import may reuse the id
+  const SchemaPtr schema;
+  const std::vector<EntryPtr> references;
+  const std::size_t bytes;
+};
+
 // The schemas that one schema needs. Each is visited once, however many paths lead to it.
 class ParsedSchemas::Resolution {
  public:
@@ -27,29 +57,42 @@ class ParsedSchemas::Resolution {
     std::size_t loaded_bytes = 0;
     for (const ContextId& id : order_) {
       const ContentPtr& stored = state_.FindId(id)->content;
-      SchemaPtr& parsed = nodes_[id].parsed;
-      if (parsed = cache_.Cached(id, stored); !parsed) {
+      EntryPtr& entry = nodes_[id].entry;
+      if (entry = cache_.Cached(id, stored); !entry) {
         auto fresh = ParseOne(*stored, schema::Origin::kStored);
         if (!fresh) {
           return BadReferences(fmt::format("the referenced schema with id {} is invalid: {}", id.id,
                                            fresh.error().text));
         }
-        parsed = std::move(*fresh);
-        cache_.Cache({id, stored, parsed, parsed->LoadedBytes()});
+        entry = Cache(id, stored, std::move(*fresh));
       }
       // A schema that copies what it imports counts with those copies.
-      loaded_bytes += parsed->LoadedBytes();
+      loaded_bytes += entry->schema->LoadedBytes();
       if (loaded_bytes > kReferencedBytesMax) return TooMany();
     }
     return ParseOne(content, origin);
   }
-  std::size_t referenced_bytes() const { return bytes_; }
+
+  // For a schema whose references have been parsed.
+  EntryPtr Cache(const ContextId& id, const ContentPtr& content, SchemaPtr parsed) {
+    std::vector<EntryPtr> references;
+    for (const SchemaReference& reference : content->references)
+      references.push_back(EntryOf(*content, reference));
+    auto entry = std::make_shared<const Entry>(cache_, id, content, std::move(parsed),
+                                               std::move(references));
+    cache_.Cache(entry);
+    return entry;
+  }
 
  private:
   struct Node {
     std::size_t height = 0;  // 0 while its references are being collected
-    SchemaPtr parsed;
+    EntryPtr entry;
   };
+
+  const EntryPtr& EntryOf(const Content& content, const SchemaReference& reference) const {
+    return nodes_.at(state_.FindVersion(content.Qualified(reference.target))->schema()).entry;
+  }
 
   // Returns the length of the longest chain of references that starts here.
   Result<std::size_t> Collect(const Content& content, std::size_t depth) {
@@ -96,11 +139,13 @@ class ParsedSchemas::Resolution {
                               content.type));
     }
     std::vector<schema::Reference> references;
-    for (const auto& [name, target] : content.references)
-      references.push_back(
-          {name, nodes_[state_.FindVersion(content.Qualified(target))->schema()].parsed});
-    return schema::Parse(
-        {.format = *format, .text = content.text, .references = references, .origin = origin});
+    for (const SchemaReference& reference : content.references)
+      references.push_back({reference.name, EntryOf(content, reference)->schema});
+    return schema::Parse({.format = *format,
+                          .text = content.text,
+                          .references = references,
+                          .origin = origin,
+                          .imports = &cache_.imports_});
   }
 
   ParsedSchemas& cache_;
@@ -112,11 +157,10 @@ class ParsedSchemas::Resolution {
 
 Result<SchemaPtr> ParsedSchemas::Stored(const State& state, const ContextId& id) {
   const ContentPtr& content = state.FindId(id)->content;
-  if (SchemaPtr cached = Cached(id, content)) return cached;
+  if (const EntryPtr cached = Cached(id, content)) return cached->schema;
   Resolution resolution(*this, state);
   KRONIKA_ASSIGN(SchemaPtr parsed, resolution.Run(*content, schema::Origin::kStored));
-  Cache({id, content, parsed, parsed->LoadedBytes() + resolution.referenced_bytes()});
-  return parsed;
+  return resolution.Cache(id, content, std::move(parsed))->schema;
 }
 
 Result<SchemaPtr> ParsedSchemas::Parse(const State& state, const Content& content,
@@ -124,28 +168,50 @@ Result<SchemaPtr> ParsedSchemas::Parse(const State& state, const Content& conten
   return Resolution(*this, state).Run(content, origin);
 }
 
-SchemaPtr ParsedSchemas::Cached(const ContextId& id, const ContentPtr& content) {
+std::size_t ParsedSchemas::bytes() {
   const std::lock_guard lock(mutex_);
-  const auto found = by_id_.find(id);
-  if (found == by_id_.end() || found->second->content != content) return nullptr;
-  entries_.splice(entries_.begin(), entries_, found->second);
-  return found->second->schema;
+  return text_bytes_ + imports_.bytes();
 }
 
-void ParsedSchemas::Cache(Entry entry) {
-  std::list<Entry> evicted;  // destroyed outside the lock
+ParsedSchemas::EntryPtr ParsedSchemas::Cached(const ContextId& id, const ContentPtr& content) {
+  EntryPtr entry;
   const std::lock_guard lock(mutex_);
-  const auto evict = [&](std::list<Entry>::iterator old) {
-    text_bytes_ -= old->bytes;
-    by_id_.erase(old->id);
-    evicted.splice(evicted.end(), entries_, old);
-  };
-  if (const auto old = by_id_.find(entry.id); old != by_id_.end()) evict(old->second);
-  entry.bytes += kEntryOverheadBytes;
-  text_bytes_ += entry.bytes;
-  entries_.push_front(std::move(entry));
-  by_id_[entries_.front().id] = entries_.begin();
-  while (text_bytes_ > text_bytes_max_ && entries_.size() > 1) evict(std::prev(entries_.end()));
+  const auto slot = by_id_.find(id);
+  if (slot == by_id_.end()) return nullptr;
+  entry = slot->second.entry.lock();
+  if (!entry || entry->content != content) return nullptr;
+  MarkUsed(slot->second, entry);
+  return entry;
+}
+
+void ParsedSchemas::Cache(const EntryPtr& entry) {
+  {
+    EntryPtr replaced;
+    const std::lock_guard lock(mutex_);
+    Slot& slot = by_id_[entry->id];
+    if (slot.in_recent) replaced = std::exchange(**slot.in_recent, entry);
+    slot.entry = entry;
+    MarkUsed(slot, entry);
+  }
+  while (TakeEvicted() != nullptr) {
+  }
+}
+
+void ParsedSchemas::MarkUsed(Slot& slot, const EntryPtr& entry) {
+  if (slot.in_recent) {
+    recent_.splice(recent_.begin(), recent_, *slot.in_recent);
+  } else {
+    slot.in_recent = recent_.insert(recent_.begin(), entry);
+  }
+}
+
+ParsedSchemas::EntryPtr ParsedSchemas::TakeEvicted() {
+  const std::lock_guard lock(mutex_);
+  if (text_bytes_ + imports_.bytes() <= text_bytes_max_ || recent_.size() <= 1) return nullptr;
+  EntryPtr oldest = std::move(recent_.back());
+  recent_.pop_back();
+  by_id_.at(oldest->id).in_recent.reset();
+  return oldest;
 }
 
 }  // namespace kronika::registry

@@ -8,7 +8,9 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 
+#include "cmd/schema/protobuf/import_cache.h"
 #include "cmd/schema/schema.h"
 #include "cmd/services/registry/state/state.h"
 
@@ -22,30 +24,39 @@ inline constexpr std::size_t kReferencedBytesMax = std::size_t{16} << 20;
 
 class ParsedSchemas {
  public:
-  // The cache is measured in the text of its schemas and of their references.
+  // The cache is measured in the text of its schemas. What several refer to is counted once.
   explicit ParsedSchemas(std::size_t text_bytes_max = 16 << 20) : text_bytes_max_(text_bytes_max) {}
 
   // Both fail with kInvalidArgument. `id` is one of `state`.
   Result<SchemaPtr> Stored(const State& state, const ContextId& id);
   Result<SchemaPtr> Parse(const State& state, const Content& content, schema::Origin origin);
 
+  // What counts towards the limit.
+  std::size_t bytes();
+
  private:
-  struct Entry {
-    ContextId id;
-    ContentPtr content;  // after a hard deletion or a recovery, an import may reuse the id
-    SchemaPtr schema;
-    std::size_t bytes = 0;
+  // An entry lives while it is in `recent_`, or another entry refers to it. Its destructor takes
+  // the lock, so none is released under the lock.
+  struct Entry;
+  using EntryPtr = std::shared_ptr<const Entry>;
+  struct Slot {
+    std::weak_ptr<const Entry> entry;
+    std::optional<std::list<EntryPtr>::iterator> in_recent;
   };
   class Resolution;
 
-  SchemaPtr Cached(const ContextId& id, const ContentPtr& content);
-  void Cache(Entry entry);
+  EntryPtr Cached(const ContextId& id, const ContentPtr& content);
+  void Cache(const EntryPtr& entry);
+  void MarkUsed(Slot& slot, const EntryPtr& entry);
+  // Null if the cache is within its limit.
+  EntryPtr TakeEvicted();
 
   const std::size_t text_bytes_max_;
+  schema::ImportCache imports_;
   std::mutex mutex_;
-  std::list<Entry> entries_;  // the most recently used first
-  std::map<ContextId, std::list<Entry>::iterator> by_id_;
-  std::size_t text_bytes_ = 0;
+  std::size_t text_bytes_ = 0;  // of all entries that live
+  std::map<ContextId, Slot> by_id_;
+  std::list<EntryPtr> recent_;  // the most recently used first; destroyed before the members above
 };
 
 }  // namespace kronika::registry

@@ -12,8 +12,8 @@ namespace {
 
 using namespace std::string_literals;
 
-std::shared_ptr<const Schema> Read(std::string_view text) {
-  return Parse({.format = Format::kProtobuf, .text = text}).value();
+std::shared_ptr<const Schema> Read(std::string_view text, Origin origin = Origin::kNew) {
+  return Parse({.format = Format::kProtobuf, .text = text, .origin = origin}).value();
 }
 
 std::string Text(const Result<std::string>& result) {
@@ -61,6 +61,73 @@ TEST_F(ProtobufPayloadTest, IndexesSelectTheMessage) {
   EXPECT_EQ(NameOf("\4\0\4"s), "shop.Order has no message with the index 2");
   for (const std::string& payload : {""s, "\1"s, "\2"s, "\xfe\xff\xff\xff\x07\0"s})
     EXPECT_EQ(NameOf(payload), "the payload does not begin with Protobuf message indexes");
+}
+
+// As release 0.4.0 printed it. Java's serializer counted Created as 0, and the others as 1.
+constexpr std::string_view kAmbiguous = R"(syntax = "proto3";
+
+message Order {
+  map<string, string> labels = 1;
+  message Created {
+    string customer = 1;
+  }
+  message Cancelled {
+    string reason = 1;
+    int32 code = 2;
+  }
+}
+)";
+
+TEST_F(ProtobufPayloadTest, RecordsOfAnAmbiguousTextAreReadByWhatFits) {
+  schema_ = Read(kAmbiguous, Origin::kStored);
+  EXPECT_EQ(NameOf("\4\0\0"s), "Order.Created");
+  EXPECT_EQ(NameOf("\4\0\4"s), "Order.Cancelled");
+  EXPECT_EQ(NameOf("\4\0\2\x0a\1x"s), "Order.Created");  // both fit
+  EXPECT_EQ(ToJson("\4\0\2\x0a\1x\x10\7"s), R"({"reason":"x","code":7})");
+  EXPECT_EQ(Problem("\4\0\2\x08\1"s).substr(0, 22), "Order.Created.customer");
+  EXPECT_EQ(schema_->JsonToPayload("{}", "Order.Created"), "\4\0\2"s);
+  // A new schema has only one reading.
+  schema_ = Read(kAmbiguous);
+  EXPECT_EQ(NameOf("\4\0\2\x0a\1x\x10\7"s), "Order.Created");
+}
+
+TEST_F(ProtobufPayloadTest, AnotherRegistrysTextIsCountedAsItStands) {
+  std::string confluents(kAmbiguous);
+  confluents.insert(confluents.find("  message Created"), "\n");
+  const auto stored = Read(confluents, Origin::kStored);
+  for (const auto& each : {stored, Read(*stored->SerializedText())}) {
+    schema_ = each;
+    EXPECT_EQ(NameOf("\4\0\0"s), "Order.Created");
+    EXPECT_EQ(NameOf("\4\0\2\x0a\1x"s), "Order.Cancelled");
+    EXPECT_EQ(schema_->JsonToPayload("{}", "Order.Cancelled"), "\4\0\2"s);
+  }
+  schema_ = stored;
+  EXPECT_EQ(NameOf("\4\0\4"s), "Order.Cancelled");  // by a serializer that counts the entry
+}
+
+TEST_F(ProtobufPayloadTest, AFileThatOnlyReexportsAnotherHasItsMessages) {
+  schema_ = Read("import public 'google/type/datetime.proto';");
+  EXPECT_EQ(NameOf("\2\2"s), "google.type.TimeZone");
+  EXPECT_EQ(schema_->JsonToPayload(R"({"id":"a"})", "TimeZone"), "\2\2\x0a\1a"s);
+}
+
+TEST_F(ProtobufPayloadTest, SimilarFieldsAndHyphensConvert) {
+  schema_ = Read(R"(syntax = "proto3"; package my-db; import "google/protobuf/any.proto";
+    message Value { bool deleted = 1; string __deleted = 2; int32 user_name = 3; int32 userName = 4;
+                    map<string, Value> username = 5; google.protobuf.Any any = 6; })");
+  const std::string json =
+      R"({"deleted":true,"__deleted":"no","user_name":3,"userName":4,"username":{"k":{}},)"
+      R"("any":{"@type":"type.googleapis.com/my-db.Value","__deleted":"yes"}})";
+  EXPECT_EQ(ToJson(Text(schema_->JsonToPayload(json, "my-db.Value"))), json);
+  EXPECT_EQ(NameOf("\0"s), "my-db.Value");
+  EXPECT_EQ(Problem("\0\x12\1\xff"s), "my-db.Value.__deleted: the string is not UTF-8");
+}
+
+TEST_F(ProtobufPayloadTest, AnExtensionOfAnImportedMessageIsChecked) {
+  schema_ = Read(R"(import "google/protobuf/descriptor.proto";
+                    message A { optional google.protobuf.FileOptions options = 1; }
+                    extend google.protobuf.FileOptions { optional string x = 1000; })");
+  EXPECT_TRUE(Problem("\0\x0a\3\xc0\x3e\1"s).starts_with("A.options.x: the wire type is 0"));
 }
 
 TEST_F(ProtobufPayloadTest, JsonBecomesAPayloadAndComesBack) {

@@ -50,15 +50,21 @@ message Order {
   reserved "old";
   string id = 1 [json_name = "ID", (confluent.field_meta) = { doc: "Größe \"1\"" tags: "PII" }];
   optional .google.protobuf.Timestamp at = 3 [debug_redact = true];
+  repeated .shop.Order.LinesEntry lines = 2;
   message Line {
     int32 count = 1;
   }
-  map<string, .shop.Order.Line> lines = 2;
+  message LinesEntry {
+    option map_entry = true;
+    string key = 1;
+    .shop.Order.Line value = 2;
+  }
+  message Note {
+  }
+  map<int32, bool> flags = 6;
   oneof payment {
     string card = 5;
     .shop.State state = 4;
-  }
-  message Note {
   }
 }
 
@@ -140,7 +146,8 @@ TEST(ProtobufSchemaTest, ReferencesGiveImportsAndReplaceBuiltInFiles) {
       "middle.proto",
       *Proto3("import 'google/type/date.proto'; message M { own.Day d = 1; }", {date})};
   EXPECT_TRUE(Proto3("import 'middle.proto'; message A { M m = 1; }", {middle}));
-  EXPECT_TRUE(Refused(Proto3("import 'middle.proto';"), "\"middle.proto\" is not built in"));
+  EXPECT_TRUE(Refused(Proto3("import 'middle.proto'; message A { M m = 1; }"),
+                      "\"middle.proto\" is not built in"));
   const Reference circle{"a.proto", *Proto3("import 'a.proto';", {{"a.proto", *Proto3("")}})};
   EXPECT_TRUE(Refused(Proto3("import 'a.proto';", {circle}), "imports itself"));
 }
@@ -153,11 +160,94 @@ TEST(ProtobufSchemaTest, AnErrorNamesItsPlace) {
   EXPECT_TRUE(Refused(Read("////"), "nor a FileDescriptorProto"));
 }
 
-TEST(ProtobufSchemaTest, OnlyAStoredSchemaMayHaveUnknownOptions) {
-  constexpr std::string_view kText =
-      "option (unknown) = 1; enum E { option allow_alias = true; A = 0; B = 0; }";
-  EXPECT_TRUE(Refused(Read(kText), "(unknown)"));
-  EXPECT_TRUE(Read(kText, {}, Origin::kStored));
+TEST(ProtobufSchemaTest, OnlyAStoredSchemaMayHaveOptionsThatDoNotApply) {
+  constexpr std::string_view kText = R"(message A { optional string a = 1 [packed = true]; }
+                                        enum E { option allow_alias = true; B = 0; C = 0; })";
+  EXPECT_TRUE(Refused(Read(kText), "packed"));
+  EXPECT_TRUE(TextOf(Read(kText, {}, Origin::kStored)).contains("a = 1 [packed = true];"));
+}
+
+TEST(ProtobufSchemaTest, ConnectsOptionsGetTheirImport) {
+  const auto column = [](std::string_view import, std::string_view params) {
+    return TextOf(Proto3(
+        fmt::format("{} message A {{ int32 a = 1 [(confluent.field_meta) = {{ params: [{}] }}]; }}",
+                    import, params)));
+  };
+  const std::string stored = column("", R"({ value: "int16", key: "connect.type" })");
+  EXPECT_EQ(stored,
+            column("import 'confluent/meta.proto';", "{ key: 'connect.type' value: 'int16' }"));
+  EXPECT_TRUE(stored.contains(R"(params { key: "connect.type" value: "int16" })")) << stored;
+  // The same option, with `doc: "d"`, in a descriptor without the import.
+  using namespace std::string_literals;
+  const std::string descriptor = "\x22\x0b\x0a\1A\x3a\6\x82\x44\3\x0a\1d"s;
+  EXPECT_TRUE(TextOf(Read(ToBase64(descriptor))).contains(R"(message_meta) = { doc: "d" })"));
+}
+
+TEST(ProtobufSchemaTest, AnOptionIsFoundBeyondAScopeOfItsName) {
+  const auto schema = Proto3("package io.confluent; option (confluent.file_meta).doc = 'd';");
+  EXPECT_TRUE(TextOf(schema).contains(R"((confluent.file_meta) = { doc: "d" })")) << TextOf(schema);
+}
+
+TEST(ProtobufSchemaTest, AnOptionThatCannotBeResolvedIsKeptInOneSpelling) {
+  const auto with = [](std::string_view options) {
+    return TextOf(Proto3(fmt::format("message A {{ int32 a = 1 [{}]; }}", options)));
+  };
+  const std::string stored = with(
+      "(v.rules).n = {min: 0x10; in: 1, in: 2.50 s <t: 'a' 'b'> [x.y]: [-1]}, "
+      "deprecated = true, (other) = -inf");
+  EXPECT_TRUE(stored.contains(R"([deprecated = true, (other) = -inf, (v.rules).n = )"
+                              R"({ [x.y]: -1 in: [1, 2.5] min: 16 s: { t: "ab" } }])"))
+      << stored;
+  EXPECT_EQ(TextOf(Read(stored)), stored);
+  EXPECT_NE(with("(scale) = 2"), with("(scale) = 4"));
+  EXPECT_TRUE(with("(odd) = { : ] 1 }").contains("(odd) = { : ] 1 }"));
+  EXPECT_TRUE(with(Times(30, "(o{}) = 1, ") + "(last) = 1").contains("(o20030) = 1"));
+}
+
+TEST(ProtobufSchemaTest, AnImportForOptionsNeedsNoReference) {
+  const auto schema = Proto3(R"(import "validate.proto"; import public "google/type/date.proto";
+                                message A { int32 a = 1 [(validate.rules).int32.gt = 0]; })");
+  ASSERT_TRUE(TextOf(schema).contains(R"(import "validate.proto";)")) << TextOf(schema);
+  EXPECT_EQ(TextOf(Read(*(*schema)->SerializedText())),
+            TextOf(Proto3("import public 'google/type/date.proto'; message A { int32 a = 1; }")));
+  EXPECT_TRUE(Refused(Proto3(Times(101, "import '{}';")), "100 others have no reference"));
+}
+
+TEST(ProtobufSchemaTest, SimilarFieldsAndHyphensKeepTheirNames) {
+  constexpr std::string_view kText = R"(syntax = "proto3";
+package my-db.2024.order-lines;
+
+message Value {
+  bool deleted = 1;
+  optional string __deleted = 2;
+  .my-db.2024.order-lines.Value user_name = 3;
+  map<string, .my-db.2024.order-lines.Value> username = 4;
+}
+)";
+  const auto schema = Read(kText);
+  ASSERT_EQ(TextOf(schema), kText);
+  EXPECT_EQ(TextOf(Read(*(*schema)->SerializedText())), kText);
+  EXPECT_EQ(TextOf(Proto3("package a-b; /* c-d.e */ option go_package = 'f-g.h'; // 'i")),
+            "syntax = \"proto3\";\npackage a-b;\n\noption go_package = \"f-g.h\";\n");
+  EXPECT_TRUE(Refused(Proto3("package a-b; message A { B b = 1; }"), "a-b.A.b: \"B\" is not"));
+  EXPECT_TRUE(Refused(Proto3("message A { bool a = 1; bool a = 2; }"), "already defined"));
+  EXPECT_TRUE(Read("message A { optional double a = 1 [default = -1.5e-3]; }"));
+}
+
+TEST(ProtobufSchemaTest, WhatConfluentPrintsLoads) {
+  EXPECT_EQ(TextOf(Proto3("enum E { LOST = -1; NEW = 0; }")),
+            TextOf(Proto3("enum E { NEW = 0; LOST = -1; }")));
+  EXPECT_EQ(TextOf(Proto3("message A { repeated .A.tagsEntry tags = 1; message tagsEntry {"
+                          "option map_entry = true; string key = 1; int32 value = 2; } }")),
+            TextOf(Proto3("message A { map<string, int32> tags = 1; }")));
+}
+
+TEST(ProtobufSchemaTest, ANameOfAnImportCannotBeDeclaredAgain) {
+  const Reference base{"base", *Proto3("package a.b; message M {} enum E { V = 0; }")};
+  for (const char* text : {"package a.b; message M {}", "package a.b; message V {}",
+                           "package a; message b {}", "package a.b.M;"})
+    EXPECT_TRUE(Refused(Proto3(fmt::format("import 'base'; {}", text), {base}), "already defined"));
+  EXPECT_TRUE(Proto3("import 'base'; package a.b.c; message M {}", {base}));
 }
 
 TEST(ProtobufSchemaTest, InputPastALimitIsRefusedBeforeTheLibrarySeesIt) {
@@ -233,6 +323,17 @@ TEST(ProtobufSchemaTest, RequiredFieldsPackagesAndImportedTypesAreCompared) {
       "FIELD_SCALAR_KIND_CHANGED B.x;");
 }
 
+TEST(ProtobufSchemaTest, ATypeMayMoveToAnotherPackageOrOutOfAnImport) {
+  const auto importing = [](const char* package, const char* field) {
+    return Proto3(fmt::format("import 'b'; message A {{ {}.B b = 1; }}", package),
+                  {{"b", *Proto3(fmt::format("package {}; message B {{ {} }}", package, field))}});
+  };
+  const auto writer = importing("one", "int32 x = 1;");
+  EXPECT_EQ(Rules(writer, importing("two", "int32 x = 1;")), "");
+  EXPECT_EQ(Rules(writer, Proto3("message A { B b = 1; } message B { int32 x = 1; }")), "");
+  EXPECT_EQ(Rules(writer, importing("two", "bytes x = 1;")), "FIELD_SCALAR_KIND_CHANGED two.B.x;");
+}
+
 TEST(ProtobufSchemaTest, AGroupOfItsOwnMessageIsRefused) {
   for (const Origin origin : {Origin::kNew, Origin::kStored})
     EXPECT_TRUE(Refused(Read("IhIKAU0SDQoBbRgBIAEoCjICLk0=", {}, origin), "a type of its own"));
@@ -244,7 +345,7 @@ TEST(ProtobufSchemaTest, OptionsCannotMakeManyWideMessages) {
          extend google.protobuf.FileOptions {{ optional W w = 50000; }} option (w) = {{ {} }};)",
       Times(4000, "repeated int32 f{0} = {0};"), Times(2000, "r{{}}"));
   EXPECT_TRUE(Refused(Read(text), "too much memory"));
-  EXPECT_FALSE(TextOf(Read(text, {}, Origin::kStored)).contains("option (w)"));
+  EXPECT_TRUE(TextOf(Read(text, {}, Origin::kStored)).contains("option (w) = { r: [{ }, { }"));
 }
 
 TEST(ProtobufSchemaTest, AnImportCountsTowardsTheLoadedBytes) {

@@ -1,0 +1,18 @@
+// Lists of what a built .proto file declares, at any depth.
+//
+// Pure; any thread.
+#pragma once
+
+#include <vector>
+
+#include "cmd/schema/protobuf/library.h"
+
+namespace kronika::schema {
+
+// Each before those that are nested in it.
+std::vector<const pb::Descriptor*> MessagesOf(const pb::FileDescriptor& file);
+
+// Of all messages, and the extensions.
+std::vector<const pb::FieldDescriptor*> FieldsOf(const pb::FileDescriptor& file);
+
+}  // namespace kronika::schema

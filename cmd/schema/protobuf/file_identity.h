@@ -1,0 +1,58 @@
+// FileIdentity decides which stored Protobuf schema stands for one that a client has sent, and in
+// which numbering (message_indexes.h) the records of a stored one are read. Decision 0075 has the
+// reasons.
+//
+// A text is *ambiguous* if clients that count in it get other indexes than protoc. Only groups make
+// our texts so. Release 0.4.0 also printed such maps, and other registries store them.
+//
+// Any thread.
+#pragma once
+
+#include <array>
+#include <mutex>
+#include <string>
+#include <string_view>
+
+#include "cmd/schema/protobuf/file_printer.h"
+#include "cmd/schema/protobuf/message_indexes.h"
+#include "cmd/schema/schema.h"
+
+namespace kronika::schema {
+
+class FileIdentity {
+ public:
+  // `file` was read from `text`, and outlives the object.
+  FileIdentity(const pb::FileDescriptor& file, const ProtoForm& form, std::string_view text);
+
+  const MessageIndexes& indexes() const { return indexes_; }
+  const std::string& canonical_text() const { return canonical_text_; }
+
+  // For a stored schema.
+  bool is_ambiguous() const { return is_ambiguous_; }
+  Numbering numbering() const { return numbering_; }
+
+  // For a schema that a client has sent; see Schema.
+  std::string TextToStore(Normalization normalization) const;
+  Likeness LikenessOf(const FileIdentity& stored, Normalization normalization) const;
+
+ private:
+  struct LazyDigest {
+    std::once_flag computed;
+    std::string value;
+  };
+
+  Numbering NumberingOfSender(Normalization normalization) const;
+  // Of all that tells schemas apart, except the indexes.
+  const std::string& Digest(bool normalized, PrintedOptions options) const;
+
+  const pb::FileDescriptor& file_;
+  const MessageIndexes indexes_;
+  const std::string canonical_text_;
+  const bool is_text_;
+  const bool states_indexes_;  // it comes from generated code, whose maps have their entries
+  const bool is_ambiguous_;
+  Numbering numbering_ = Numbering::kDescriptor;
+  mutable std::array<LazyDigest, 4> digests_;
+};
+
+}  // namespace kronika::schema

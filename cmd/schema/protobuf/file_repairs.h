@@ -1,0 +1,25 @@
+// Adjusts the declarations that Confluent's registry stores and the linked library would refuse.
+// None of it changes the bytes of a record.
+//
+// Pure; any thread.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "cmd/schema/protobuf/library.h"
+
+namespace kronika::schema {
+
+// Gives similar proto3 fields their stand-ins (stand_in_names.h), names the entry of each map as
+// protoc does, and moves the zero of a proto3 enum to its front. Returns whether a field has got a
+// stand-in.
+bool RepairProtoFile(pb::FileDescriptorProto& file);
+
+// Whether a text has declared this message with `option map_entry = true`, as Java's clients do.
+bool IsSpelledOutEntry(const pb::DescriptorProto& message);
+
+// The JSON name of a field that sets none. Some compilers write it into every descriptor.
+std::string DefaultJsonName(std::string_view field_name);
+
+}  // namespace kronika::schema

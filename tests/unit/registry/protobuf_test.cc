@@ -1,0 +1,228 @@
+// Protobuf schemas in the registry: which texts are one schema, how the served text numbers nested
+// messages, and what a shared import costs.
+#include <fmt/format.h>
+
+#include "base/buffer.h"
+#include "tests/unit/registry/registry_world.h"
+
+namespace kronika::registry::protobuf_test {
+namespace {
+
+constexpr std::string_view kProtobuf = R"("schemaType":"PROTOBUF")";
+constexpr std::string_view kLabels = "map<string, string> labels = 1;";
+constexpr std::string_view kCreated = "message Created { string id = 1; }";
+
+std::string Order(std::string_view first, std::string_view second = "") {
+  return fmt::format("syntax = 'proto3'; message Order {{ {} {} }}", first, second);
+}
+
+// As Java's serializer sends a class that was generated from Order(kLabels, kCreated).
+std::string JavasOrder() {
+  return Order(
+      "repeated .Order.LabelsEntry labels = 1; message LabelsEntry {"
+      "option map_entry = true; string key = 1; string value = 2; }",
+      kCreated);
+}
+
+// As the other serializers send one.
+std::string DescriptorOf(std::string_view text) {
+  return *schema::Parse({.format = schema::Format::kProtobuf, .text = text})
+              .value()
+              ->SerializedText();
+}
+
+class RegistryProtobuf : public RegistryWorld {
+ protected:
+  // These return the id, or the error code.
+  int Add(std::string_view text, const std::string& query = "", const std::string& subject = "s") {
+    return IdOf(Ask("POST", "/subjects/" + subject + "/versions" + query, BodyOf(text, kProtobuf)));
+  }
+  int Find(std::string_view text, const std::string& query = "") {
+    return IdOf(Ask("POST", "/subjects/s" + query, BodyOf(text, kProtobuf)));
+  }
+
+  // As another registry or an earlier release has.
+  void Store(int id, std::string_view text) {
+    Append({SchemaKey("s", id), BodyOf(text, fmt::format(R"({},"id":{})", kProtobuf, id))});
+  }
+
+  // The index of Created for a reader of the served text.
+  int IndexInText(int id) {
+    Get(fmt::format("/schemas/ids/{}", id));
+    std::string text = Member("schema");
+    text.resize(text.find("message Created"));
+    return text.contains("message LabelsEntry") ? 1 : 0;
+  }
+
+ private:
+  int IdOf(const std::string& code) {
+    return std::stoi(outcome.reply.status == 200 ? Member("id") : code);
+  }
+};
+
+TEST_F(RegistryProtobuf, ConfluentsOrderOfDeclarationsIsTheSameSchema) {
+  const std::string oneof = "oneof o { bool a = 1; }";
+  Store(1, Order("bool b = 2; bool c = 3;", oneof));
+  EXPECT_EQ(Add(Order(oneof, "bool b = 2; bool c = 3;")), 1);
+  EXPECT_EQ(Add(DescriptorOf(Order("bool b = 2;" + oneof, "bool c = 3;"))), 1);
+  EXPECT_EQ(Find(Order(oneof, "bool c = 3; bool b = 2;")), 40403);
+  EXPECT_EQ(Find(Order(oneof, "bool c = 3; bool b = 2;"), "?normalize=true"), 1);
+  Store(2, "import 'google/type/date.proto'; import public 'google/type/money.proto';");
+  EXPECT_EQ(Find("import public 'google/type/money.proto'; import 'google/type/date.proto';"), 2);
+  Store(3, "enum E { A = 1; C = 3; }");
+  EXPECT_EQ(Find("enum E { C = 3; A = 1; }"), 40403);
+  EXPECT_EQ(Find("enum E { C = 3; A = 1; }", "?normalize=true"), 3);
+}
+
+TEST_F(RegistryProtobuf, VersionsThatAnEarlierReleaseKeptApartAreEachFound) {
+  Store(1, Order("oneof o { bool a = 1; }", "bool b = 2;"));
+  Store(2, Order("bool b = 2;", "oneof o { bool a = 1; }"));
+  EXPECT_EQ(Find(Order("oneof o {bool a=1;}", "bool b=2;")), 1);
+  EXPECT_EQ(Find(Order("bool b=2;", "oneof o {bool a=1;}")), 2);
+}
+
+TEST_F(RegistryProtobuf, AChangedOptionIsANewVersion) {
+  const auto price = [](std::string_view option, int scale) {
+    return Order(
+        fmt::format("bytes price = 1 [({}) = {{ params: [{{ key: 'scale', value: '{}' }}] }}];",
+                    option, scale));
+  };
+  Store(1, price("confluent.field_meta", 2));
+  EXPECT_EQ(Add(price("confluent.field_meta", 2) + " "), 1);
+  EXPECT_EQ(Add(price("confluent.field_meta", 4)), 2);
+  EXPECT_EQ(Add(price("unknown", 2)), 3);
+  EXPECT_EQ(Add(price("unknown", 4), "?normalize=true"), 4);
+}
+
+TEST_F(RegistryProtobuf, ADescriptorFindsTheTextFromWhichConfluentDroppedItsOptions) {
+  const auto with = [](std::string_view options) {
+    return fmt::format(R"(import "google/protobuf/descriptor.proto";
+                          extend google.protobuf.FileOptions {{ optional int32 x = 5000; }} {})",
+                       options);
+  };
+  Store(1, with(""));
+  EXPECT_EQ(Find(with("option (x) = 1;")), 40403);
+  EXPECT_EQ(Find(DescriptorOf(with("option (x) = 1;"))), 1);
+  Set("/mode/s", R"({"mode":"READONLY"})");
+  EXPECT_EQ(Add(DescriptorOf(with("option (x) = 1;"))), 1);
+  Set("/mode/s", R"({"mode":"READWRITE"})");
+  EXPECT_EQ(Add(DescriptorOf(with("option (x) = 1;"))), 2);
+}
+
+TEST_F(RegistryProtobuf, EveryFormOfASchemaGetsATextThatCountsAsProtocDoes) {
+  EXPECT_EQ(Add(Order(kLabels, kCreated)), 1);
+  EXPECT_EQ(IndexInText(1), 1);
+  EXPECT_EQ(Add(Member("schema")), 1);
+  EXPECT_EQ(Add(JavasOrder()), 1);
+  EXPECT_EQ(Add(DescriptorOf(Order(kLabels, kCreated))), 1);
+  // Generated code with other indexes needs its own text.
+  EXPECT_EQ(Find(DescriptorOf(Order(kCreated, kLabels))), 40403);
+  EXPECT_EQ(Find(Order(kCreated, kLabels)), 1);
+  EXPECT_EQ(Add(DescriptorOf(Order(kCreated, kLabels))), 2);
+  EXPECT_EQ(IndexInText(2), 0);
+  EXPECT_EQ(Find(Order(kCreated, kLabels)), 2);
+  EXPECT_EQ(Find(Order(kLabels, kCreated)), 1);
+}
+
+TEST_F(RegistryProtobuf, ANormalizedTextCountsAsItsSenderDoes) {
+  EXPECT_EQ(Add(JavasOrder(), "?normalize=true"), 1);
+  EXPECT_EQ(IndexInText(1), 0);
+  EXPECT_EQ(Add(Order(kLabels, kCreated), "?normalize=true"), 1);
+  const std::string descriptor = DescriptorOf(Order(kLabels, kCreated));
+  EXPECT_EQ(Find(descriptor, "?normalize=true"), 1);
+  EXPECT_EQ(Add(descriptor, "?normalize=true"), 2);
+  EXPECT_EQ(IndexInText(2), 1);
+  EXPECT_EQ(Find(descriptor, "?normalize=true"), 2);
+  EXPECT_EQ(Find(JavasOrder(), "?normalize=true"), 1);
+  // A client does not know of the subject's config.
+  Set("/config/s", R"({"normalize":true})");
+  EXPECT_EQ(Add(JavasOrder()), 2);
+}
+
+TEST_F(RegistryProtobuf, TheAmbiguousTextOfAnEarlierReleaseIsFoundUntilItIsDeleted) {
+  Store(1,
+        "syntax = \"proto3\";\n\nmessage Order {\n  map<string, string> labels = 1;\n"
+        "  message Created {\n    string id = 1;\n  }\n}\n");
+  const std::string source = Order(kLabels, kCreated);
+  for (const std::string& sent : {source, JavasOrder(), DescriptorOf(source)}) {
+    EXPECT_EQ(Add(sent), 1);
+    EXPECT_EQ(Add(sent, "?normalize=true"), 1);
+  }
+  EXPECT_EQ(IndexInText(1), 0);
+  Ask("DELETE", "/subjects/s/versions/1");
+  EXPECT_EQ(Add(JavasOrder()), 2);
+  EXPECT_EQ(IndexInText(2), 1);
+}
+
+TEST_F(RegistryProtobuf, ConfluentsTextServesGeneratedCodeOnlyIfTheyCountAlike) {
+  Store(1, Order(kLabels, kCreated));
+  EXPECT_EQ(Add(Order(kCreated, kLabels)), 1);
+  EXPECT_EQ(Add(DescriptorOf(Order(kCreated, kLabels))), 1);
+  EXPECT_EQ(Add(JavasOrder(), "?normalize=true"), 1);
+  EXPECT_EQ(Find(JavasOrder()), 1) << "as in release 0.4.0";
+  EXPECT_EQ(Add(JavasOrder()), 2);
+}
+
+TEST_F(RegistryProtobuf, WhatAnOlderBrokerCannotParseWaitsForTheMetadataVersion) {
+  const std::string texts[] = {"package a-b;", "import 'x';", Order("bool a = 1; bool __a = 2;")};
+  image.format_version = 16;
+  for (const std::string& text : texts) EXPECT_EQ(Add(text), 42201) << text;
+  EXPECT_TRUE(Member("message").contains("kronika cluster upgrade"));
+  Set("/mode/imported", R"({"mode":"IMPORT"})");
+  EXPECT_EQ(Register("imported", texts[0], fmt::format(R"({},"id":9)", kProtobuf)), 42201);
+  image.format_version = 17;
+  int id = 0;
+  for (const std::string& text : texts) {
+    ++id;
+    EXPECT_EQ(Add(text, "", std::to_string(id)), id) << text;
+  }
+}
+
+class RegistryImports : public RegistryWorld {
+ protected:
+  // Ids 2 to `count` + 1 import one large file, and every other one a built-in file too.
+  void StoreImporters(int count) {
+    std::string large = "syntax = 'proto3'; package common;";
+    for (int i = 0; i < 1000; ++i) large += fmt::format("message Type{} {{ string text = 1; }}", i);
+    ASSERT_EQ(Register("common", large, kProtobuf), 1);
+    for (int id = 2; id <= count + 1; ++id) {
+      const std::string text =
+          fmt::format("syntax = 'proto3'; {} import 'c'; message M{} {{ common.Type1 a = 1; }}",
+                      id % 2 == 0 ? "import 'google/type/date.proto';" : "", id);
+      Append({SchemaKey(std::to_string(id), 1),
+              BodyOf(text, fmt::format(R"({},"id":{},"references":[{}])", kProtobuf, id,
+                                       R"({"name":"c","subject":"common","version":1})"))});
+    }
+  }
+};
+
+TEST_F(RegistryImports, ASharedImportIsCountedOnce) {
+  StoreImporters(1000);
+  ParsedSchemas cache(1 << 20);
+  const SchemaPtr first = cache.Stored(state, {.id = 2}).value();
+  const std::size_t with_one = cache.bytes();
+  EXPECT_GT(with_one, 80'000U);
+  for (int id = 3; id <= 1001; ++id) ASSERT_TRUE(cache.Stored(state, {.id = id}));
+  EXPECT_LT(cache.bytes(), with_one + std::size_t{1000} * 500);
+  EXPECT_EQ(cache.Stored(state, {.id = 2}), first) << "nothing was evicted";
+}
+
+TEST_F(RegistryImports, AFullCacheKeepsWhatItsSchemasImport) {
+  StoreImporters(300);
+  constexpr std::size_t kBytesMax = 160'000;
+  SchemaPtr last;
+  {
+    ParsedSchemas cache(kBytesMax);
+    const std::weak_ptr<const schema::Schema> first = cache.Stored(state, {.id = 2}).value();
+    const std::weak_ptr<const schema::Schema> common = cache.Stored(state, {.id = 1}).value();
+    for (int id = 3; id <= 301; ++id) last = cache.Stored(state, {.id = id}).value();
+    EXPECT_LE(cache.bytes(), kBytesMax);
+    EXPECT_TRUE(first.expired());
+    EXPECT_FALSE(common.expired());
+  }
+  const std::string payload("\0\x0a\3\x0a\1x", 6);
+  EXPECT_EQ(last->PayloadToJson(AsBytes(payload)), R"({"a":{"text":"x"}})");
+}
+
+}  // namespace
+}  // namespace kronika::registry::protobuf_test
