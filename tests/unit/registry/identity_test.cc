@@ -89,6 +89,16 @@ TEST_F(RegistryIdentity, NumbersStayAsTheyAreSpelledWhileOlderBrokersMayRun) {
   EXPECT_EQ(Member("schema"), R"({"minimum":1e-6})");
 }
 
+TEST_F(RegistryIdentity, ATypeIsUsedBeforeItsDefinitionOnlyOnceAllBrokersParseThat) {
+  const std::string early = AvroRecord(
+      R"({"name":"home","type":"Address"},{"name":"work","type":)" + address + "}", "Customer");
+  image.format_version = kVersionOfContexts - 1;
+  EXPECT_EQ(Register("a", early), 42201);
+  image.format_version = kVersionOfContexts;
+  EXPECT_EQ(Register("a", early), 1);
+  EXPECT_EQ(Member("schema"), Customer(address));
+}
+
 TEST_F(RegistryIdentity, VersionsThatAnEarlierReleaseKeptApartAreEachFound) {
   Register("address", address);
   const std::pair<std::string, std::string> versions[] = {{Customer(address), ""},

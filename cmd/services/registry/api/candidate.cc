@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t kAnnotationBytesMax = 256 << 10;
 constexpr std::size_t kIncompatibilitiesMax = 20;
 // From this metadata version, every broker reads the schemas that need the new parser.
-constexpr std::uint32_t kVersionOfProtobufLeniency = 17;
+constexpr std::uint32_t kVersionOfNewParsers = 17;
 
 std::unexpected<ApiError> InvalidSchema(std::string_view why) {
   return Reject(Code::kInvalidSchema, fmt::format("Invalid schema: {}", why));
@@ -201,11 +201,11 @@ ApiResult<const Version*> Candidate::FindBest(const std::vector<const Version*>&
 }
 
 ApiStatus Candidate::CheckAllBrokersParse() const {
-  const Status known = NeedsFormatVersion(call_->image, kVersionOfProtobufLeniency);
+  const Status known = NeedsFormatVersion(call_->image, kVersionOfNewParsers);
   if (known || !parsed_->NeedsNewParser()) return {};
   return InvalidSchema(
-      "older brokers cannot parse a hyphen in the package, fields with similar names, -inf, or an "
-      "import without a reference: " +
+      "older brokers cannot parse a hyphen in the package, fields with similar names, -inf, an "
+      "import without a reference, or an Avro type that is used before its definition: " +
       known.error().text);
 }
 

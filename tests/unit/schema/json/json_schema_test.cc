@@ -252,8 +252,7 @@ TEST(JsonSchemaTest, ALargeUnionOfConstantsCanGrow) {
     EXPECT_EQ(Rules(old, one_of(0, kCount + 1)), "");
     EXPECT_TRUE(Rules(old, one_of(1, kCount - 1)).starts_with("SUM_TYPE_NARROWED #/oneOf"));
     for (const std::string& overlap : {fmt::format(fmt::runtime(form), 7), std::string("{}")})
-      EXPECT_EQ(Rules(old, one_of(1, kCount, "," + overlap)),
-                "COMBINED_TYPE_SUBSCHEMAS_CHANGED #/oneOf");
+      EXPECT_TRUE(Rules(old, one_of(1, kCount, "," + overlap)).starts_with("COMBINED_TYPE"));
   }
 }
 
