@@ -236,6 +236,8 @@ TEST_F(RegistryApi, NullClearsASettingAndEveryConfigHasALevel) {
   EXPECT_EQ(Get("/subjects/s/versions"), "40401");
   EXPECT_EQ(Ask("PUT", "/config/s", R"({"compatibility":null,"compatibilityGroup":null})"), "{}");
   EXPECT_EQ(Get("/config/s"), R"({"compatibilityLevel":"BACKWARD"})");
+  Set("/config/s", R"({"compatibilityLevel":"FULL"})");
+  EXPECT_EQ(Ask("PUT", "/config/s", R"({"compatibilityLevel":null})"), "{}");
   Set("/mode/s", R"({"mode":"READONLY"})");
   EXPECT_EQ(Ask("PUT", "/mode/s", "{}"), "42204");
   Set("/mode/s", R"({"mode":null})");

@@ -53,10 +53,13 @@ TEST_F(RegistryContexts, TheSubjectOfARequestChoosesTheContextOfAnId) {
   for (const auto& [query, size] : std::vector<std::pair<std::string, int>>{
            {"", 1}, {"x", 1}, {":.a:", 2}, {":.a:x", 2}, {"y", 3}, {"t-value", 2}}) {
     EXPECT_EQ(Get("/schemas/ids/1/schema?subject=" + query), Fixed(size)) << query;
-    EXPECT_FALSE(outcome.is_fallback) << query;
+    EXPECT_EQ(outcome.is_fallback, query == "y") << query;
   }
   EXPECT_EQ(Get("/contexts/.b/schemas/ids/1/subjects"), R"([":.b:y"])");
   EXPECT_EQ(Get("/schemas/ids/1?subject=:.a:y"), "40403");
+  Register("other", Fixed(4));
+  Register(":.a:other", Fixed(5));
+  EXPECT_EQ(Get("/schemas/ids/2/schema?subject=t-value"), Fixed(5)) << "the context of its alias";
   EXPECT_EQ(Get("/schemas/ids/1?subject=:.none:"), "40403");
   EXPECT_EQ(Get("/schemas/ids/1/schema?subject=new"), Fixed(1));
   EXPECT_TRUE(outcome.is_fallback) << "a context may have just got that subject (R4)";

@@ -264,6 +264,9 @@ TEST_F(RegistryRights, ASubjectInAContextTakesTheAclsOfItsTopic) {
   EXPECT_EQ(Ask("PUT", "/config/orders-key", R"({"alias":":.hr:secret-value"})"), "40301");
   EXPECT_EQ(Ask("PUT", "/config/:.eu:", R"({"compatibility":"NONE"})"), "40301");
   EXPECT_EQ(Ask("DELETE", "/contexts/.eu"), "40301");
+  EXPECT_EQ(Ask("PUT", "/config/:.new:orders-value", R"({"normalize":true})"), "40301");
+  EXPECT_EQ(Ask("PUT", "/mode/:.new:orders-value", R"({"mode":"READONLY"})"), "40301");
+  Set("/config/:.eu:orders-value", R"({"normalize":true})");
   Allow(Operation::kAlterConfigs, "");
   EXPECT_EQ(Register(":.new:orders-value", R"("long")"), 1);
 }

@@ -76,6 +76,8 @@ std::vector<VersionKey> ReferrersOf(const State& state, const VersionKey& key, S
 // contexts.cc
 Response ListContexts(Call& call);
 Response DeleteContext(Call& call);
+// Only an administrator may use a named context that has neither schemas nor settings.
+ApiStatus RequireUsableContext(Call& call);
 // Adds the record of the subject's context, unless that is the default one or has it.
 ApiStatus EnsureContext(Call& call);
 

@@ -49,21 +49,25 @@ Response DeleteContext(Call& call) {
   return Json();
 }
 
+// A new context escapes the default one's mode and compatibility level, and multiplies the subjects
+// that the ACLs of one topic cover.
+ApiStatus RequireUsableContext(Call& call) {
+  const std::string_view name = call.context();
+  if (name.empty() || call.state.FindContext(name).exists() ||
+      call.state.FindConfig(name) != nullptr || call.state.FindMode(name) != nullptr)
+    return {};
+  const auto allowed = call.rights.Require(metadata::Operation::kAlterConfigs, "");
+  if (allowed) return {};
+  return Reject(allowed.error().code,
+                fmt::format("Context '{}' does not exist, and {}", schema::NameOfContext(name),
+                            allowed.error().message));
+}
+
 ApiStatus EnsureContext(Call& call) {
   const std::string_view name = call.context();
   const Context context = call.state.FindContext(name);
   if (name.empty() || context.has_record) return {};
-  // A new context escapes the default one's mode and compatibility level, so a producer may begin
-  // only one that an administrator has given a setting.
-  if (!context.exists() && call.state.FindConfig(name) == nullptr &&
-      call.state.FindMode(name) == nullptr) {
-    if (const auto allowed = call.rights.Require(metadata::Operation::kAlterConfigs, "");
-        !allowed) {
-      return Reject(allowed.error().code,
-                    fmt::format("Context '{}' does not exist, and {}", schema::NameOfContext(name),
-                                allowed.error().message));
-    }
-  }
+  KRONIKA_TRY(RequireUsableContext(call));
   if (!context.exists() && call.state.NamedContexts().size() >= kContextsMax) {
     return Reject(Code::kTooLarge,
                   fmt::format("The registry has {} contexts; delete some", kContextsMax));

@@ -39,7 +39,7 @@ struct FoundId {
 };
 
 // A record does not name the context of its id, so deserializers send their subject. One without a
-// context stands for its namesakes too, and else for the default context.
+// context stands for its namesakes too, and else for the context of its alias or the default one.
 ApiResult<FoundId> RequireId(Call& call) {
   const auto number = ParseWhole<std::int32_t>(call.argument);
   if (!number) return NoSuchSchema(call);
@@ -49,6 +49,7 @@ ApiResult<FoundId> RequireId(Call& call) {
     for (const std::string& namesake : NamesakesOf(call.state, subject)) {
       if (use == nullptr) use = UseOf(call, *number, namesake);
     }
+    call.is_fallback = use != nullptr;
   }
   const ContextId id{std::string(ContextOf(use != nullptr ? use->subject : subject)), *number};
   if (call.state.FindId(id) == nullptr) {
@@ -58,7 +59,7 @@ ApiResult<FoundId> RequireId(Call& call) {
   }
   KRONIKA_TRY(call.rights.RequireReadOfId(id));
   if (use != nullptr || schema::WithoutContext(subject).empty()) return FoundId{id, use};
-  if (!id.context.empty()) return NoSuchSchema(call);
+  if (schema::IsQualified(SubjectParameter(call, "subject"))) return NoSuchSchema(call);
   call.is_fallback = !call.state.NamedContexts().empty();
   return FoundId{id};
 }
@@ -136,7 +137,10 @@ Response GetSchemaByGuid(Call& call) {
   for (const std::string& subject : subjects) {
     for (const ContextId& id : ids) {
       if (id.context != ContextOf(subject)) continue;
-      if (const VersionKey* use = UseOf(call, id.id, subject)) return DescribeId(call, {id, use});
+      const VersionKey* use = UseOf(call, id.id, subject);
+      if (use == nullptr) continue;
+      call.is_fallback = subject != subjects[0];
+      return DescribeId(call, {id, use});
     }
   }
   const auto own = std::ranges::find(ids, ContextOf(subjects[0]), &ContextId::context);

@@ -75,11 +75,13 @@ Json WithLevel(const State& state, std::string_view subject, Json config) {
 
 // The members that the request leaves out keep their values, and those that are null are removed.
 ApiResult<Json> ChangedConfig(const Json& before, const Json& request) {
+  const auto is_null = [&](std::string_view name) {
+    return request.Find(name) != nullptr && request[name].is_null();
+  };
   std::vector<schema::JsonMember> kept;
   for (const auto& member : before.members()) {
-    const Json* given =
-        request.Find(member.name == "compatibilityLevel" ? "compatibility" : member.name);
-    if (given == nullptr || !given->is_null()) kept.push_back(member);
+    if (!is_null(member.name) && (member.name != "compatibilityLevel" || !is_null("compatibility")))
+      kept.push_back(member);
   }
   Json after = Json::Object(std::move(kept));
   bool names_setting = false;
@@ -149,6 +151,7 @@ Response GetConfig(Call& call) {
 }
 
 Response SetConfig(Call& call) {
+  KRONIKA_TRY(RequireUsableContext(call));
   const Json* before = call.state.FindConfig(call.subject);
   KRONIKA_ASSIGN(Json after, ChangedConfig(before != nullptr ? *before : Json(), call.body));
   KRONIKA_TRY(CheckAlias(call, call.body["alias"].text()));
@@ -184,6 +187,7 @@ Response GetMode(Call& call) {
 }
 
 Response SetMode(Call& call) {
+  KRONIKA_TRY(RequireUsableContext(call));
   if (const Json* given = call.body.Find("mode"); given != nullptr && given->is_null()) {
     if (call.state.FindMode(call.subject) != nullptr)
       call.changes.emplace_back(ModeChange{.subject = call.subject});
