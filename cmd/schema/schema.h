@@ -71,8 +71,8 @@ class Schema {
   virtual std::string TextToStore(Normalization normalization) const {
     return normalization == Normalization::kNone ? canonical_text() : NormalizedText();
   }
-  // The same with the numbers of a JSON Schema as they were written, which is what release 0.4
-  // stores. Nothing if that makes no difference.
+  // The same as release 0.4 stores it: with a JSON Schema's numbers as they were written, or
+  // without Protobuf's placeholders. Nothing if that makes no difference.
   virtual std::optional<std::string> TextAsSpelled(Normalization) const { return std::nullopt; }
   // `stored` has the same format.
   virtual Likeness LikenessOf(const Schema& stored, Normalization normalization) const;

@@ -2,14 +2,16 @@
 // which numbering (message_indexes.h) the records of a stored one are read. Decision 0075 has the
 // reasons.
 //
-// A text is *ambiguous* if clients that count in it get other indexes than protoc. Only groups make
-// our texts so. Release 0.4.0 also printed such maps, and other registries store them.
+// A text is *ambiguous* if clients that count in it get other indexes than protoc. Release 0.4.0
+// and other registries store such texts. We do for groups, and for a source file that is sent with
+// `normalize`, because its producers may count in either way.
 //
 // Any thread.
 #pragma once
 
 #include <array>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -33,6 +35,8 @@ class FileIdentity {
 
   // For a schema that a client has sent; see Schema.
   std::string TextToStore(Normalization normalization) const;
+  // Instead of a text with placeholders, which release 0.4.0 takes for messages.
+  std::optional<std::string> TextForOlderBrokers(Normalization normalization) const;
   Likeness LikenessOf(const FileIdentity& stored, Normalization normalization) const;
 
  private:
@@ -42,14 +46,15 @@ class FileIdentity {
   };
 
   Numbering NumberingOfSender(Normalization normalization) const;
+  PrintStyle StyleToStore(Normalization normalization) const;
   // Of all that tells schemas apart, except the indexes.
   const std::string& Digest(bool normalized, PrintedOptions options) const;
 
   const pb::FileDescriptor& file_;
   const MessageIndexes indexes_;
-  const std::string canonical_text_;
   const bool is_text_;
   const bool states_indexes_;  // it comes from generated code, whose maps have their entries
+  const std::string canonical_text_;
   const bool is_ambiguous_;
   Numbering numbering_ = Numbering::kDescriptor;
   mutable std::array<LazyDigest, 4> digests_;

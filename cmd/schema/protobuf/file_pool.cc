@@ -133,7 +133,7 @@ Result<FilePool> FilePool::Build(const ProtoSource& source, const ReferencedFile
   layer->Add({.descriptor = *built,
               .digest = ProtoDigest(bytes),
               .bytes = bytes.size(),
-              .needs_new_parser = source.has_stand_ins});
+              .needs_new_parser = source.is_repaired});
   layer->Finish();
   return FilePool(std::move(layer));
 }

@@ -53,15 +53,22 @@ class MessageQueue {
           messages_[index] = nullptr;
       }
     }
-    if (entries == MapEntries::kInPlace) SpellOutEntries(fields);
+    if (entries != MapEntries::kSpelledOut && entries != MapEntries::kPlaceholders) return;
+    const bool has_room = entries == MapEntries::kPlaceholders &&
+                          std::ranges::none_of(fields, PreventsPlaceholders) &&
+                          std::ranges::none_of(extensions, PreventsPlaceholders);
+    has_placeholders_ = KeepPlacesOfEntries(fields) && has_room;
+    messages_first_ = has_placeholders_;
   }
 
   // Whether the field is printed as `map<...>`, and not with an entry that is spelled out.
   bool ImpliesEntry(const pb::FieldDescriptor& field) const {
-    if (!field.is_map()) return false;
+    if (!field.is_map() || has_placeholders_) return field.is_map();
     const std::size_t index = field.message_type()->index();
     return index >= messages_.size() || messages_[index] != field.message_type();
   }
+
+  bool has_placeholders() const { return has_placeholders_; }
 
   // Returns the messages that precede the next map or group.
   std::vector<const pb::Descriptor*> TakeBeforeField() {
@@ -82,18 +89,30 @@ class MessageQueue {
   }
 
  private:
-  void SpellOutEntries(const Fields& fields) {
+  // A group cannot move behind the messages, and a placeholder needs its name.
+  static bool PreventsPlaceholders(const pb::FieldDescriptor* field) {
+    if (!field->is_map()) return IsGroup(*field);
+    const std::string name = PlaceholderName(field->message_type()->full_name());
+    return field->file()->pool()->FindFileContainingSymbol(name) != nullptr;
+  }
+
+  // Queues the entries that precede a message. Returns whether there is any.
+  bool KeepPlacesOfEntries(const Fields& fields) {
     std::size_t end = messages_.size();  // behind the last message
     while (end > 0 && messages_[end - 1] == nullptr) --end;
+    bool found = false;
     for (const pb::FieldDescriptor* field : fields) {
       const pb::Descriptor* entry = field->is_map() ? field->message_type() : nullptr;
-      if (entry != nullptr && static_cast<std::size_t>(entry->index()) < end)
-        messages_[entry->index()] = entry;
+      if (entry == nullptr || static_cast<std::size_t>(entry->index()) >= end) continue;
+      messages_[entry->index()] = entry;
+      found = true;
     }
+    return found;
   }
 
   std::vector<const pb::Descriptor*> messages_;  // null where a field declares the type
-  const bool messages_first_;
+  bool messages_first_;
+  bool has_placeholders_ = false;
   std::size_t next_ = 0;
 };
 
@@ -172,9 +191,9 @@ class FilePrinter {
     MessageQueue messages(ListOf(file_, file_.message_type_count(), &File::message_type), {},
                           extensions, style_.entries);
     if (std::ranges::none_of(extensions, [](const auto* field) { return IsGroup(*field); }))
-      PrintMessages(messages.TakeRest());
+      PrintMessages(messages.TakeRest(), messages);
     PrintExtensions(extensions, messages);
-    PrintMessages(messages.TakeRest());
+    PrintMessages(messages.TakeRest(), messages);
     for (const auto* type : ByName(ListOf(file_, file_.enum_type_count(), &File::enum_type)))
       PrintEnum(*type);
     for (const auto* service : ByName(ListOf(file_, file_.service_count(), &File::service)))
@@ -240,10 +259,12 @@ class FilePrinter {
       Line(fmt::format("import {}{};", kinds[import->name()], QuoteProtoString(import->name())));
   }
 
-  void PrintMessages(const std::vector<const pb::Descriptor*>& messages) {
+  void PrintMessages(const std::vector<const pb::Descriptor*>& messages,
+                     const MessageQueue& queue) {
     for (const pb::Descriptor* message : messages) {
-      Open("message " + message->name());
-      PrintBody(*message);
+      const bool is_placeholder = queue.has_placeholders() && message->options().map_entry();
+      Open("message " + (is_placeholder ? PlaceholderName(message->name()) : message->name()));
+      if (!is_placeholder) PrintBody(*message);
       Close();
     }
   }
@@ -275,7 +296,7 @@ class FilePrinter {
                        range->options_ ? InBrackets(Options(*range->options_)) : ""));
     }
     PrintExtensions(extensions, nested);
-    PrintMessages(nested.TakeRest());
+    PrintMessages(nested.TakeRest(), nested);
     for (const auto* type : ByName(ListOf(message, message.enum_type_count(), &Type::enum_type)))
       PrintEnum(*type);
   }
@@ -283,7 +304,7 @@ class FilePrinter {
   void PrintMessagesBefore(const Fields& fields, MessageQueue& messages) {
     for (const pb::FieldDescriptor* field : fields) {
       if (messages.ImpliesEntry(*field) || IsGroup(*field))
-        PrintMessages(messages.TakeBeforeField());
+        PrintMessages(messages.TakeBeforeField(), messages);
     }
   }
 

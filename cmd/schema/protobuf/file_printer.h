@@ -27,7 +27,9 @@ enum class DeclarationOrder : std::uint8_t {
 
 // Where the types that maps declare stand among the nested messages; see message_indexes.h.
 enum class MapEntries : std::uint8_t {
-  kInPlace,  // those that precede a message are spelled out, so every reader counts them
+  kSpelledOut,  // those that precede a message, so that every reader counts them; protoc refuses it
+  // An empty message keeps the place of each of those, and the maps follow all messages.
+  kPlaceholders,
   kImplied,  // in place only for protoc, as release 0.4.0 printed them
   kLast,     // behind all messages, whose indexes change
 };
@@ -37,7 +39,7 @@ enum class PrintedOptions : std::uint8_t { kAll, kKeptByConfluent };
 
 struct PrintStyle {
   DeclarationOrder order = DeclarationOrder::kAsWritten;
-  MapEntries entries = MapEntries::kInPlace;
+  MapEntries entries = MapEntries::kSpelledOut;
   PrintedOptions options = PrintedOptions::kAll;
 };
 

@@ -95,8 +95,9 @@ Result<ProtoSource> ReadProtoFile(std::string_view text) {
   delete file.release_source_code_info();  // clearing it would keep its memory
   KRONIKA_TRY(CheckProtoFile(file));
   ProtoSource out{.declarations = {}, .form = {.is_text = !bytes}};
-  out.has_stand_ins = RepairProtoFile(file) || prepared.contains(kStandInMark) ||
-                      file.package().contains(kStandInMark);
+  out.form.has_placeholders = ReplacePlaceholders(file);
+  out.is_repaired = RepairProtoFile(file) || prepared.contains(kStandInMark) ||
+                    file.package().contains(kStandInMark);
   for (const auto& message : file.message_type())
     FindSpelledEntries(message, file.package(), out.form.spelled_entries);
   out.declarations = std::make_shared<pb::FileDescriptorProto>(std::move(file));

@@ -18,6 +18,7 @@ namespace kronika::schema {
 struct ProtoForm {
   bool is_text = false;
   std::set<std::string> spelled_entries = {};  // the entries of maps that a text declares itself
+  bool has_placeholders = false;               // for the entries that precede a message
 };
 
 struct ProtoSource {
@@ -25,7 +26,7 @@ struct ProtoSource {
   // and options are not resolved yet.
   std::shared_ptr<pb::FileDescriptorProto> declarations;
   ProtoForm form = {};
-  bool has_stand_ins = false;
+  bool is_repaired = false;
 };
 
 // Fails with kInvalidArgument, and names the line and column or the limit.

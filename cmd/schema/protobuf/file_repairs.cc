@@ -4,6 +4,7 @@
 #include <google/protobuf/descriptor.pb.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 
@@ -45,17 +46,18 @@ std::map<std::string, MapDeclaration> MapsOf(pb::DescriptorProto& message) {
 }
 
 // Confluent's normalization sorts negative values to the front.
-void MoveZeroToFront(pb::EnumDescriptorProto& type) {
+bool MoveZeroToFront(pb::EnumDescriptorProto& type) {
   auto& values = *type.mutable_value();
   const auto zero = std::ranges::find(values, 0, &pb::EnumValueDescriptorProto::number);
-  if (zero == values.end()) return;
+  if (zero == values.end() || zero == values.begin()) return false;
   for (auto at = static_cast<int>(zero - values.begin()); at > 0; --at)
     values.SwapElements(at, at - 1);
+  return true;
 }
 
 bool RepairMessage(pb::DescriptorProto& message, bool is_proto3) {
   const auto maps = MapsOf(message);
-  bool has_stand_in = false;
+  bool changed = false;
   std::set<std::string> names;
   std::set<std::string> folded_names;
   for (pb::FieldDescriptorProto& field : *message.mutable_field()) {
@@ -64,29 +66,67 @@ bool RepairMessage(pb::DescriptorProto& message, bool is_proto3) {
     if (folded_names.insert(FoldedName(field.name())).second) continue;
     if (!field.has_json_name()) field.set_json_name(DefaultJsonName(field.name()));
     *field.mutable_name() += StandInSuffix(field.number());
-    has_stand_in = true;
+    changed = true;
   }
   for (const auto& [name, map] : maps) {
-    if (map.field == nullptr) continue;
+    if (map.field == nullptr || EntryNameOf(*map.field) == name) continue;
     map.entry->set_name(EntryNameOf(*map.field));
     std::string& type_name = *map.field->mutable_type_name();
     type_name.replace(type_name.size() - name.size(), name.size(), map.entry->name());
+    changed = true;
   }
   for (pb::DescriptorProto& nested : *message.mutable_nested_type())
-    has_stand_in = RepairMessage(nested, is_proto3) || has_stand_in;
-  if (is_proto3) std::ranges::for_each(*message.mutable_enum_type(), MoveZeroToFront);
-  return has_stand_in;
+    changed = RepairMessage(nested, is_proto3) || changed;
+  for (pb::EnumDescriptorProto& type : *message.mutable_enum_type())
+    changed = (is_proto3 && MoveZeroToFront(type)) || changed;
+  return changed;
+}
+
+// Only entries behind the last message can leave their place without shifting one.
+bool ReplacePlaceholdersIn(pb::DescriptorProto& message) {
+  auto& nested = *message.mutable_nested_type();
+  bool found = false;
+  for (pb::DescriptorProto& each : nested) found = ReplacePlaceholdersIn(each) || found;
+  std::map<std::string, int> entries;  // by the name of their placeholder
+  int end = nested.size();             // behind the last message
+  for (; end > 0 && nested[end - 1].options().map_entry(); --end)
+    entries[PlaceholderName(nested[end - 1].name())] = end - 1;
+  std::set<int, std::greater<>> replaced;
+  for (int at = 0; at < end; ++at) {
+    const auto entry = entries.find(nested[at].name());
+    if (entry == entries.end()) continue;
+    pb::DescriptorProto empty;
+    empty.set_name(entry->first);
+    if (nested[at].ByteSizeLong() != empty.ByteSizeLong()) continue;
+    nested.SwapElements(at, entry->second);
+    replaced.insert(entry->second);
+    entries.erase(entry);
+  }
+  for (const int at : replaced) nested.DeleteSubrange(at, 1);
+  return found || !replaced.empty();
 }
 
 }  // namespace
 
 bool RepairProtoFile(pb::FileDescriptorProto& file) {
   const bool is_proto3 = file.syntax() == "proto3";
-  bool has_stand_in = false;
+  bool changed = false;
   for (pb::DescriptorProto& message : *file.mutable_message_type())
-    has_stand_in = RepairMessage(message, is_proto3) || has_stand_in;
-  if (is_proto3) std::ranges::for_each(*file.mutable_enum_type(), MoveZeroToFront);
-  return has_stand_in;
+    changed = RepairMessage(message, is_proto3) || changed;
+  for (pb::EnumDescriptorProto& type : *file.mutable_enum_type())
+    changed = (is_proto3 && MoveZeroToFront(type)) || changed;
+  return changed;
+}
+
+std::string PlaceholderName(std::string_view entry_name) {
+  return std::string(entry_name) + "Placeholder";
+}
+
+bool ReplacePlaceholders(pb::FileDescriptorProto& file) {
+  bool found = false;
+  for (pb::DescriptorProto& message : *file.mutable_message_type())
+    found = ReplacePlaceholdersIn(message) || found;
+  return found;
 }
 
 bool IsSpelledOutEntry(const pb::DescriptorProto& message) {

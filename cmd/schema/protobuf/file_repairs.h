@@ -12,9 +12,13 @@
 namespace kronika::schema {
 
 // Gives similar proto3 fields their stand-ins (stand_in_names.h), names the entry of each map as
-// protoc does, and moves the zero of a proto3 enum to its front. Returns whether a field has got a
-// stand-in.
+// protoc does, and moves the zero of a proto3 enum to its front. Returns whether it changed any.
 bool RepairProtoFile(pb::FileDescriptorProto& file);
+
+// Of the empty message that keeps the index of a map's entry in our texts (file_printer.h).
+std::string PlaceholderName(std::string_view entry_name);
+// Puts the entries back in those places. Returns whether there was any.
+bool ReplacePlaceholders(pb::FileDescriptorProto& file);
 
 // Whether a text has declared this message with `option map_entry = true`, as Java's clients do.
 bool IsSpelledOutEntry(const pb::DescriptorProto& message);

@@ -44,8 +44,9 @@ MessageIndexes::MessageIndexes(const pb::FileDescriptor& file, const ProtoForm& 
     for (int i = 0; i < (parent ? parent->nested_type_count() : file.message_type_count()); ++i) {
       const pb::Descriptor* type = parent ? parent->nested_type(i) : file.message_type(i);
       const bool is_implied = type->options().map_entry() || groups.contains(type->full_name());
-      const bool in_text =
-          !is_implied || !form.is_text || form.spelled_entries.contains(type->full_name());
+      const bool in_text = !is_implied || !form.is_text ||
+                           (form.has_placeholders && type->options().map_entry()) ||
+                           form.spelled_entries.contains(type->full_name());
       auto& [descriptor, text, without_maps] = scopes_[at].members;
       descriptor.push_back(scopes_.size());
       if (in_text) text.push_back(scopes_.size());

@@ -8,7 +8,8 @@
 //     map<string, string> labels = 1;         0           -          -
 //     message Created {}                      1           0          0
 //
-// A text that spells the map's entry out as a message makes kText equal to kDescriptor.
+// A text that spells the map's entry out, or has a placeholder for it, makes kText equal to
+// kDescriptor.
 //
 // Immutable; any thread.
 #pragma once

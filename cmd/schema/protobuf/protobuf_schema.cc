@@ -79,6 +79,9 @@ class ProtobufSchema final : public Schema {
   }
 
   std::string NormalizedText() const override { return TextToStore(Normalization::kByConfig); }
+  std::optional<std::string> TextAsSpelled(Normalization normalization) const override {
+    return identity_.TextForOlderBrokers(normalization);
+  }
   std::string TextToStore(Normalization normalization) const override {
     return identity_.TextToStore(normalization);
   }

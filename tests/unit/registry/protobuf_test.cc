@@ -33,6 +33,8 @@ std::string DescriptorOf(std::string_view text) {
 
 class RegistryProtobuf : public RegistryWorld {
  protected:
+  RegistryProtobuf() { image.format_version = 17; }
+
   // These return the id, or the error code.
   int Add(std::string_view text, const std::string& query = "", const std::string& subject = "s") {
     return IdOf(Ask("POST", "/subjects/" + subject + "/versions" + query, BodyOf(text, kProtobuf)));
@@ -112,16 +114,31 @@ TEST_F(RegistryProtobuf, ADescriptorFindsTheTextFromWhichConfluentDroppedItsOpti
 TEST_F(RegistryProtobuf, EveryFormOfASchemaGetsATextThatCountsAsProtocDoes) {
   EXPECT_EQ(Add(Order(kLabels, kCreated)), 1);
   EXPECT_EQ(IndexInText(1), 1);
-  EXPECT_EQ(Add(Member("schema")), 1);
+  const std::string served = Member("schema");
+  EXPECT_FALSE(served.contains("map_entry")) << "protoc and Go's client would refuse it";
+  EXPECT_EQ(Add(served + " "), 1);
   EXPECT_EQ(Add(JavasOrder()), 1);
   EXPECT_EQ(Add(DescriptorOf(Order(kLabels, kCreated))), 1);
-  // Generated code with other indexes needs its own text.
+  // Code with other indexes needs its own text.
   EXPECT_EQ(Find(DescriptorOf(Order(kCreated, kLabels))), 40403);
-  EXPECT_EQ(Find(Order(kCreated, kLabels)), 1);
-  EXPECT_EQ(Add(DescriptorOf(Order(kCreated, kLabels))), 2);
+  EXPECT_EQ(Add(Order(kCreated, kLabels)), 2);
   EXPECT_EQ(IndexInText(2), 0);
-  EXPECT_EQ(Find(Order(kCreated, kLabels)), 2);
+  EXPECT_EQ(Find(DescriptorOf(Order(kCreated, kLabels))), 2);
   EXPECT_EQ(Find(Order(kLabels, kCreated)), 1);
+}
+
+TEST_F(RegistryProtobuf, APlaceholderThatIsNoLongerInOurOrderIsAMessage) {
+  const std::string edited =
+      Order("message LabelsEntryPlaceholder {}" + std::string(kLabels), kCreated);
+  EXPECT_EQ(Add(edited), 1);
+  const std::string payload("\4\0\4", 3);
+  EXPECT_EQ(parsed.Stored(state, {.id = 1}).value()->RecordName(AsBytes(payload)), "Order.Created");
+}
+
+TEST_F(RegistryProtobuf, PlaceholdersWaitForTheMetadataVersion) {
+  image.format_version = 16;
+  EXPECT_EQ(Add(Order(kLabels, kCreated)), 1);
+  EXPECT_EQ(IndexInText(1), 0);
 }
 
 TEST_F(RegistryProtobuf, ANormalizedTextCountsAsItsSenderDoes) {
@@ -129,14 +146,22 @@ TEST_F(RegistryProtobuf, ANormalizedTextCountsAsItsSenderDoes) {
   EXPECT_EQ(IndexInText(1), 0);
   EXPECT_EQ(Add(Order(kLabels, kCreated), "?normalize=true"), 1);
   const std::string descriptor = DescriptorOf(Order(kLabels, kCreated));
-  EXPECT_EQ(Find(descriptor, "?normalize=true"), 1);
+  EXPECT_EQ(Find(descriptor, "?normalize=true"), 40403);
   EXPECT_EQ(Add(descriptor, "?normalize=true"), 2);
   EXPECT_EQ(IndexInText(2), 1);
-  EXPECT_EQ(Find(descriptor, "?normalize=true"), 2);
   EXPECT_EQ(Find(JavasOrder(), "?normalize=true"), 1);
   // A client does not know of the subject's config.
   Set("/config/s", R"({"normalize":true})");
   EXPECT_EQ(Add(JavasOrder()), 2);
+  Ask("DELETE", "/subjects/s/versions/1");
+  EXPECT_EQ(Find(JavasOrder(), "?normalize=true"), 40403);
+}
+
+TEST_F(RegistryProtobuf, ANormalizedSourceFileIsFoundByBothKindsOfProducers) {
+  EXPECT_EQ(Add(Order(kLabels, kCreated), "?normalize=true"), 1);
+  EXPECT_EQ(IndexInText(1), 0);
+  EXPECT_EQ(Find(JavasOrder(), "?normalize=true"), 1);
+  EXPECT_EQ(Find(DescriptorOf(Order(kLabels, kCreated)), "?normalize=true"), 1);
 }
 
 TEST_F(RegistryProtobuf, TheAmbiguousTextOfAnEarlierReleaseIsFoundUntilItIsDeleted) {
@@ -155,7 +180,7 @@ TEST_F(RegistryProtobuf, TheAmbiguousTextOfAnEarlierReleaseIsFoundUntilItIsDelet
 }
 
 TEST_F(RegistryProtobuf, ConfluentsTextServesGeneratedCodeOnlyIfTheyCountAlike) {
-  Store(1, Order(kLabels, kCreated));
+  Store(1, Order(kLabels, "\n\n  " + std::string(kCreated)));
   EXPECT_EQ(Add(Order(kCreated, kLabels)), 1);
   EXPECT_EQ(Add(DescriptorOf(Order(kCreated, kLabels))), 1);
   EXPECT_EQ(Add(JavasOrder(), "?normalize=true"), 1);

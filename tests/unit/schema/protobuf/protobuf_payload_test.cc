@@ -86,6 +86,9 @@ TEST_F(ProtobufPayloadTest, RecordsOfAnAmbiguousTextAreReadByWhatFits) {
   EXPECT_EQ(ToJson("\4\0\2\x0a\1x\x10\7"s), R"({"reason":"x","code":7})");
   EXPECT_EQ(Problem("\4\0\2\x08\1"s).substr(0, 22), "Order.Created.customer");
   EXPECT_EQ(schema_->JsonToPayload("{}", "Order.Created"), "\4\0\2"s);
+  // So is a source file that was imported.
+  schema_ = Read("// Orders.\n" + std::string(kAmbiguous), Origin::kStored);
+  EXPECT_EQ(NameOf("\4\0\2\x0a\1x"s), "Order.Created");
   // A new schema has only one reading.
   schema_ = Read(kAmbiguous);
   EXPECT_EQ(NameOf("\4\0\2\x0a\1x\x10\7"s), "Order.Created");
