@@ -6,6 +6,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import results
+from cluster import BINARY
 from process import run
 from registry_fixture import RegistryTest, record
 from schema_clients import PYTHON, needs_python
@@ -51,7 +52,7 @@ class Contexts(RegistryTest):
 
     def test_the_commands_and_the_deletion_of_a_context(self):
         def schema(*words):
-            return json.loads(self.cluster.command("schema", *words, *self.at_registry, "--format=json").stdout)
+            return json.loads(run([BINARY, "schema", *words, *self.at_registry, "--format=json"]).stdout)
 
         self.registry.register(":.gone:a", record("a"))
         self.registry.call("PUT", "/contexts/.gone/config", {"compatibility": "FULL"})

@@ -108,9 +108,9 @@ TEST_F(RegistryApi, ARefusalNamesTheFieldAndTheRule) {
 TEST_F(RegistryApi, NormalizingIgnoresTheOrderOfProperties) {
   const std::string one = R"({"type":"string","b":"1","a":"2"})";
   const std::string other = R"({"type":"string","a":"2","b":"1"})";
-  EXPECT_NE(Register("plain", one), Register("plain", other));
+  EXPECT_NE(Register("plain", one), Register("another", other));
   Set("/config", R"({"normalize":true})");
-  EXPECT_EQ(Register("normal", one), Register("normal", other));
+  EXPECT_EQ(Register("normal", one), Register("also-normal", other));
 }
 
 TEST_F(RegistryApi, DeletionIsSoftFirst) {
