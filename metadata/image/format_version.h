@@ -108,6 +108,9 @@ inline constexpr std::uint32_t kVersionOfLinkEvents = 17;
 inline constexpr std::uint32_t kVersionOfMirrorComparisons = 17;
 // A cluster can hand its applications over to its mirror (site_switch.h).
 inline constexpr std::uint32_t kVersionOfSiteSwitches = 17;
+// The registry serves the subjects of named contexts, and finds a JSON Schema under any spelling of
+// its numbers.
+inline constexpr std::uint32_t kVersionOfContexts = 17;
 
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);

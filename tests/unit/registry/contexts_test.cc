@@ -11,7 +11,7 @@ namespace {
 
 class RegistryContexts : public RegistryWorld {
  protected:
-  RegistryContexts() { image.format_version = kVersionOfContexts; }
+  RegistryContexts() { image.format_version = metadata::kVersionOfContexts; }
 
   static std::string NeedsPart(std::string_view subject) {
     return fmt::format(R"("references":[{{"name":"Part","subject":"{}","version":1}}])", subject);
@@ -170,7 +170,7 @@ TEST_F(RegistryContexts, R6AnUnreadableRecordKeepsItsIdInItsContext) {
 
 TEST_F(RegistryContexts, R8TheyAreOnlyServedUntilAllBrokersKnowThem) {
   Append({SchemaKey(":.a:part", 1), BodyOf(Fixed(1), R"("id":4)")});
-  image.format_version = kVersionOfContexts - 1;
+  image.format_version = metadata::kVersionOfContexts - 1;
   EXPECT_EQ(Get("/contexts/.a/schemas/ids/4/schema"), Fixed(1));
   EXPECT_EQ(Register(":.a:part", Fixed(1)), 4);
   EXPECT_EQ(Register(":.a:new", Fixed(2)), 42205);
@@ -181,7 +181,7 @@ TEST_F(RegistryContexts, R8TheyAreOnlyServedUntilAllBrokersKnowThem) {
   EXPECT_EQ(log.size(), 1u);
   Get("/kronika/adoption");
   EXPECT_EQ(Member("problemCount"), "1");
-  image.format_version = kVersionOfContexts;
+  image.format_version = metadata::kVersionOfContexts;
   Get("/kronika/adoption");
   EXPECT_EQ(Member("problemCount"), "0");
   EXPECT_EQ(Register(":.a:new", Fixed(2)), 5);

@@ -10,7 +10,7 @@ namespace {
 
 class RegistryIdentity : public RegistryWorld {
  protected:
-  RegistryIdentity() { image.format_version = kVersionOfContexts; }
+  RegistryIdentity() { image.format_version = metadata::kVersionOfContexts; }
 
   // The version, or the error code.
   int Find(const std::string& subject, std::string_view text, std::string_view more = {}) {
@@ -84,7 +84,7 @@ TEST_F(RegistryIdentity, TheSpellingOfAnExponentMakesNoNewJsonSchema) {
 }
 
 TEST_F(RegistryIdentity, NumbersStayAsTheyAreSpelledWhileOlderBrokersMayRun) {
-  image.format_version = kVersionOfContexts - 1;
+  image.format_version = metadata::kVersionOfContexts - 1;
   ASSERT_EQ(Register("a", R"({ "minimum": 1e-6 })", json), 1);
   EXPECT_EQ(Member("schema"), R"({"minimum":1e-6})");
 }
@@ -92,9 +92,9 @@ TEST_F(RegistryIdentity, NumbersStayAsTheyAreSpelledWhileOlderBrokersMayRun) {
 TEST_F(RegistryIdentity, ATypeIsUsedBeforeItsDefinitionOnlyOnceAllBrokersParseThat) {
   const std::string early = AvroRecord(
       R"({"name":"home","type":"Address"},{"name":"work","type":)" + address + "}", "Customer");
-  image.format_version = kVersionOfContexts - 1;
+  image.format_version = metadata::kVersionOfContexts - 1;
   EXPECT_EQ(Register("a", early), 42201);
-  image.format_version = kVersionOfContexts;
+  image.format_version = metadata::kVersionOfContexts;
   EXPECT_EQ(Register("a", early), 1);
   EXPECT_EQ(Member("schema"), Customer(address));
 }

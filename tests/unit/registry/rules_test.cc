@@ -243,7 +243,7 @@ TEST_F(RegistryRights, AWriterCannotChooseAnIdInImportMode) {
 }
 
 TEST_F(RegistryRights, ASubjectInAContextTakesTheAclsOfItsTopic) {
-  image.format_version = kVersionOfContexts;
+  image.format_version = metadata::kVersionOfContexts;
   image.rights = metadata::RightsMode::kOff;
   ASSERT_EQ(Register(":.hr:secret-value", R"("long")"), 1);
   Set("/config/:.eu:", R"({"compatibility":"FULL"})");

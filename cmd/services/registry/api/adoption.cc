@@ -46,7 +46,7 @@ ApiResult<AdoptionProblems> FindAdoptionProblems(Call& call) {
     if (std::string why = WhyUnsupported(config); !why.empty()) configs[subject] = std::move(why);
   });
   for (const auto& [subject, why] : configs) out.Add({subject, 0}, {}, "in the config, " + why);
-  const Status contexts_known = NeedsFormatVersion(call.image, kVersionOfContexts);
+  const Status contexts_known = NeedsFormatVersion(call.image, metadata::kVersionOfContexts);
   if (!contexts_known) {
     for (const std::string_view context : call.state.NamedContexts())
       out.Add({std::string(context), 0}, {},

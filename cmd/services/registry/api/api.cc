@@ -137,7 +137,7 @@ ApiStatus PlanEffect(Call& call, Outcome& out) {
     return {};
   }
   KRONIKA_TRY(CheckTopicIsWritable(call.image));
-  const Status contexts_known = NeedsFormatVersion(call.image, kVersionOfContexts);
+  const Status contexts_known = NeedsFormatVersion(call.image, metadata::kVersionOfContexts);
   if (!contexts_known && (!call.context().empty() || call.refers_to_context))
     return Reject(Code::kNotPermitted, "Contexts are read-only: " + contexts_known.error().text);
   const auto topic = call.image.FindTopic(metadata::kSchemasTopic);

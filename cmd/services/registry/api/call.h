@@ -13,13 +13,11 @@
 #include "cmd/services/registry/api/query.h"
 #include "cmd/services/registry/api/rights.h"
 #include "cmd/services/registry/state/parsed_schemas.h"
+#include "metadata/image/format_version.h"
 
 namespace kronika::registry {
 
 inline constexpr std::int32_t kLatestVersion = -1;
-// Brokers serve the subjects of named contexts, and find a JSON Schema under any spelling of its
-// numbers.
-inline constexpr std::uint32_t kVersionOfContexts = 17;
 
 struct ServerVersion {
   std::string_view version;

@@ -111,7 +111,7 @@ void Candidate::Complete(const Version* latest) {
                 .context = given_.context};
   spelled_text_ = parsed_->TextAsSpelled(normalization());
   // An older broker would not find the schema under another spelling.
-  if (spelled_text_ && !NeedsFormatVersion(call_->image, kVersionOfContexts))
+  if (spelled_text_ && !NeedsFormatVersion(call_->image, metadata::kVersionOfContexts))
     completed_.text = *spelled_text_;
   if (auto& references = completed_.references; normalize_) {
     std::ranges::sort(references, {}, &SchemaReference::name);
