@@ -8,6 +8,7 @@ option(KRONIKA_JEMALLOC "Link jemalloc into the daemon" OFF)
 option(KRONIKA_FUZZ "Build libFuzzer targets (clang only)" OFF)
 option(KRONIKA_PRECOMPILE "Read the common headers once for all files" ON)
 option(KRONIKA_UNITS "Compile many files as one unit" ON)
+option(KRONIKA_FAST_COMPILE "Optimise tests and code off the path of a record less; otherwise CMAKE_CXX_FLAGS apply to all" OFF)
 option(KRONIKA_DAEMON_ONLY "Give the program only the commands start, format and config" OFF)
 set(KRONIKA_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined")
 
@@ -23,19 +24,11 @@ include(deploy/cmake/tests.cmake)
 include(deploy/cmake/units.cmake)
 
 # The units on the path of a record get full optimisation, and so do the fakes, in which the simulator spends its time. For the others,
-# -O1 compiles a fifth faster than -O2, and without tables of source lines another tenth.
+# -O1 compiles a fifth faster than -O2.
 set(KRONIKA_HOT_UNITS base runtime record_messages wal partition_log raft_core raft net requests partitions coordinators fakes
   avro_validator)
-if(CMAKE_CXX_FLAGS MATCHES -O2 AND NOT KRONIKA_PGO)
-  set(KRONIKA_COLD_FLAGS -O1 -g0)
-  # Code that mostly calls functions and moves strings gains little from these passes, and they take a sixth of its compile time.
-  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-    list(APPEND KRONIKA_COLD_FLAGS
-      -fno-tree-pta -fno-ipa-modref -fno-tree-dse -fno-dse                  # alias analysis and dead stores
-      -fno-tree-dominator-opts -fno-thread-jumps -fno-if-conversion -fno-if-conversion2 -fno-shrink-wrap  # branches
-      -fno-tree-loop-optimize -fno-move-loop-invariants -fno-tree-sink      # loops and code motion
-      -fno-tree-bit-ccp -fno-tree-slsr -fno-tree-reassoc -fno-forward-propagate -fno-cprop-registers)     # arithmetic and copies
-  endif()
+if(KRONIKA_FAST_COMPILE AND CMAKE_CXX_FLAGS MATCHES -O2 AND NOT KRONIKA_PGO)
+  set(KRONIKA_COLD_FLAGS -O1)
   # From g++ 13 on, -O2 implies these options, and a unit without them cannot use the precompiled headers.
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13 AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
     list(APPEND KRONIKA_COLD_FLAGS -munroll-only-small-loops -mvzeroupper)
@@ -113,6 +106,9 @@ function(kronika_wraps_uninstrumented target)
   endif()
 endfunction()
 
+# All generated headers and sources, which an editor needs.
+add_custom_target(generated_code)
+
 # kronika_library(NAME [SOURCES a.cc ...] [DEPS lib ...]): a static library. Other folders add their files with kronika_sources.
 function(kronika_library name)
   cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
@@ -133,7 +129,10 @@ function(kronika_protobuf name file)
     COMMAND ${CMAKE_COMMAND} -E make_directory ${out}
     COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR}/${folder} --cpp_out=${out} ${stem}.proto
     DEPENDS ${CMAKE_SOURCE_DIR}/${file})
+  add_custom_target(${name}_generated DEPENDS ${out}/${stem}.pb.cc)
+  add_dependencies(generated_code ${name}_generated)
   add_library(${name} STATIC ${out}/${stem}.pb.cc)
+  add_dependencies(${name} ${name}_generated)
   target_include_directories(${name} SYSTEM PUBLIC ${CMAKE_BINARY_DIR}/generated)
   # The code needs only the lite library. But cmd/schema needs the full one, which defines the same symbols again.
   target_link_libraries(${name} PUBLIC protobuf::libprotobuf)

@@ -32,6 +32,7 @@ add_custom_target(kronika_messages DEPENDS ${sources} ${record_sources} ${genera
 kronika_library(kronika_kafka_proto SOURCES ${sources} json.cc DEPS kronika_base)
 kronika_sources(kronika_kafka_proto UNIT record_messages ${record_sources} wire.cc frame.cc)
 add_dependencies(kronika_kafka_proto kronika_messages)
+add_dependencies(generated_code kronika_messages)
 target_include_directories(kronika_kafka_proto PUBLIC ${CMAKE_BINARY_DIR}/generated)
 
 # Every message's layout as data, and its ToJson; tests and the simulator only.

@@ -19,7 +19,7 @@ if(KRONIKA_TEST_BUILD)
     foreach(test librdkafka_test rdkafka_groups_test)
       add_executable(${test} ${test}.cc)
       add_dependencies(cluster_programs ${test})
-      target_compile_options(${test} PRIVATE -O0 -g0)
+      target_compile_options(${test} PRIVATE "$<$<BOOL:${KRONIKA_FAST_COMPILE}>:-O0;-g0>")
       target_link_libraries(${test} PRIVATE kronika_flags PkgConfig::RDKAFKA GTest::gtest GTest::gtest_main)
       add_test(NAME ${test} COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/tests/support/with_cluster.py
                --set "broker_defaults={group.initial.rebalance.delay.ms: 200}" $<TARGET_FILE:${test}>)

@@ -8,8 +8,7 @@ import shlex
 from pathlib import Path
 
 INCLUDED = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
-# Options that only tune g++'s optimizer: see KRONIKA_COLD_FLAGS.
-GCC_ONLY = re.compile(r"--param|-munroll-|-fno-(tree|ipa|dse|thread-jumps|if-conversion|shrink-wrap|move-loop|forward-propagate|cprop)")
+GCC_ONLY = re.compile(r"--param|-munroll-")
 
 
 def compilations_of(tree):

@@ -12,3 +12,4 @@ kronika_sources(kronika_broker UNIT requests
   token_rules.cc
   share_group_rules.cc transaction_rules.cc ${generated}/needs.cc)
 add_dependencies(kronika_broker kronika_needs)
+add_dependencies(generated_code kronika_needs)
