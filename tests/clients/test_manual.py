@@ -23,7 +23,7 @@ from cluster import BINARY, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest, Kronika
 from process import ROOT, Process, run, wait_for
 from secured import ROOT_USER, Secured
 
-PAGES = sorted(page.name for page in manual.pages(os.environ.get("KRONIKA_PAGE", "*.md")))
+PAGES = sorted(manual.names(os.environ.get("KRONIKA_PAGE", "*.md")))
 STAGED = ("start.md", "operate.md", "install.md", "security.md", "clients.md", "recover.md", "containers.md",
           "schema-registry.md", "schema-commands.md", "schemas.md")
 SECURED = ("encryption.md", "login.md", "rights.md")

@@ -7,6 +7,7 @@ from process import ROOT
 
 DOCS = ROOT / "docs"
 SECTIONS = ("start", "develop", "operate", "secure", "reference")
+FORWARDING = "<!-- forwarding page -->\n"
 HEADING_OR_BLOCK = re.compile(r"^#+ (?P<heading>[^\n]+)$|^ *```(?P<language>\w*)\n(?P<text>.*?)^ *```$", re.MULTILINE | re.DOTALL)
 
 
@@ -17,15 +18,21 @@ class Block(NamedTuple):
 
 
 def pages(pattern):
-    found = sorted(page for section in SECTIONS for page in (DOCS / section).glob(pattern))
+    """The pages that match, those of the guide first. Pages that only forward old links are left out."""
+    found = [page for section in SECTIONS for page in sorted((DOCS / section).glob("*.md"))
+             if page.match(pattern) and not page.read_text().startswith(FORWARDING)]
     assert found, f"the manual has no page {pattern}"
     return found
 
 
 def path(page):
-    """Finds a page by its file name, which is unique among the sections."""
-    (found,) = pages(page)
-    return found
+    """Finds a page by its file name, or as reference/NAME.md where the guide has a page of that name too."""
+    return pages(page)[0]
+
+
+def names(pattern):
+    """The shortest names by which `path` finds the pages that match."""
+    return [page.name if path(page.name) == page else str(page.relative_to(DOCS)) for page in pages(pattern)]
 
 
 def blocks(page):

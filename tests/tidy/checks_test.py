@@ -381,6 +381,16 @@ class Links(TreeTest):
     def test_a_page_missing_from_the_index(self):
         self.assert_one(self.problems(links, docs__start__b_md="# B\n"), "add it to docs/README.md")
 
+    def test_only_releases_cite_a_forwarding_page(self):
+        self.write("docs/start/old.md", f"{links.FORWARDING}[A](a.md)\n")
+        self.write(links.RELEASED, "docs/start/old.md\n")
+        self.assertEqual([], self.problems(links))
+        for name, text in (("docs/b.md", "[old](start/old.md)"), ("deploy/alerts.yml", "docs/start/old.md"),
+                           ("cmd/a.cc", '"see docs/start/old.md"')):
+            self.write(name, f"{text}\n")
+            self.assert_one(self.problems(links), f"{name}:1: docs/start/old.md only forwards")
+            self.write(name, "")
+
 
 class Planted(TreeTest):
     def test_without_a_release_it_skips(self):

@@ -23,7 +23,7 @@ def scripts_of(page):
 class Pages(unittest.TestCase):
     def test_each_has_a_case(self):
         self.assertEqual({each.PAGE for each in PageTest.__subclasses__()},
-                         {page.name for page in manual.pages("*.md") if scripts_of(page.name)})
+                         {page for page in manual.names("*.md") if scripts_of(page)})
 
 
 class PageTest(MirrorTest):
