@@ -71,13 +71,13 @@ std::string_view ActionFor(std::string_view name, std::string_view value, const 
   if (options.HasSecurity() && options.kerberos.keytab.empty() &&
       (name == "sasl.kerberos.service.name" || name.ends_with(".gssapi.sasl.jaas.config")))
     return "Kerberos is off; to enable it, list GSSAPI in sasl.enabled.mechanisms "
-           "(docs/secure/kerberos.md)";
+           "(docs/secure/login.md#kerberos)";
   if (options.HasSecurity() &&
       (name.ends_with("ssl.keystore.key") || name.ends_with("ssl.truststore.certificates")))
     return "inline PEM is not read; save it to a file, and set the location of the store";
   if (name.starts_with("delegation.token.") && name.ends_with(".key"))
     return "an inline secret is not read; save it to a file, and set "
-           "kronika.delegation_token_secret_file (docs/secure/delegation-tokens.md)";
+           "kronika.delegation_token_secret_file (docs/secure/login.md#delegation-tokens)";
   if (name != "log.dirs" && name != "log.dir" && name != "broker.rack") return "";
   if (value.contains(" #") || value.contains("\t#"))
     return "the text after # is part of the value, as in Kafka; put the comment on its own line";

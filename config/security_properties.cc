@@ -107,7 +107,7 @@ class SecurityTranslation {
     if (Take(store + ".type") == "PEM" || path.empty()) return path;
     out_.warnings.push_back(fmt::format(
         "{0}.location: ignored, because only PEM stores are supported; convert the store "
-        "(docs/secure/encryption.md) and set {0}.type=PEM",
+        "(docs/reference/security.md#coming-from-kafka) and set {0}.type=PEM",
         store));
     return "";
   }

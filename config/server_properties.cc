@@ -317,7 +317,7 @@ class Translation {
       return;
     out_.warnings.push_back(fmt::format(
         "listener.security.protocol.map: the protocol of {} has no effect; to secure connections "
-        "between brokers, set kronika.peer_tls=require (docs/secure/encryption.md)",
+        "between brokers, set kronika.peer_tls=require (docs/secure/security.md)",
         name));
   }
 

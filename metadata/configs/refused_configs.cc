@@ -39,7 +39,7 @@ constexpr RefusedConfig kRefusedConfigs[] = {
      "tiered storage needs no plug-in: set storage_url in the node configuration file "
      "(docs/operate/tiered-storage.md)"},
     {"sasl.*", "configure authentication in the node configuration file (docs/secure/login.md)"},
-    {"ssl.*", "configure TLS in the node configuration file (docs/secure/encryption.md)"},
+    {"ssl.*", "configure TLS in the node configuration file (docs/secure/security.md)"},
     {"transaction.partition.verification.enable",
      "leaders always verify a new transaction with the coordinator"},
 };

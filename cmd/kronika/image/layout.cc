@@ -110,7 +110,7 @@ void CheckPeerProtection(Settings& settings, const Surroundings& surroundings) {
     settings.Refuse("listeners",
                     fmt::format("{} protects traffic between brokers with {}, for which Kronika "
                                 "needs its own certificates; set KRONIKA_PEER_TLS=require "
-                                "(docs/secure/encryption.md), or use PLAINTEXT between brokers",
+                                "(docs/secure/security.md), or use PLAINTEXT between brokers",
                                 each.name, Name(each.protocol)));
   }
 }

@@ -71,9 +71,9 @@ void AwaitChange(Cluster& cluster, const Change& change) {
 // An administrator usually may not see the tokens of other users, so none are counted.
 void WarnIfTokensRemain(Cluster& cluster, const std::string& user) {
   if (!client::HasDelegationTokensEnabled(cluster)) return;
-  PrintMessage(
-      "note: any delegation tokens of " + user +
-      " stay valid until they expire; docs/secure/delegation-tokens.md says how to end them");
+  PrintMessage("note: any delegation tokens of " + user +
+               " stay valid until they expire; docs/reference/security.md#how-tokens-end says how "
+               "to end them");
 }
 
 // What the options leave out stays as it was `before`.

@@ -1,7 +1,7 @@
 """Every advertised API with every right on every type of resource: the answer, and what changes, equal Apache Kafka's.
 
     KRONIKA_TEST_PEER=kafka REWRITE=1 test_rights_matrix.py    records rights/kafka.txt anew
-    REWRITE=1 test_rights_matrix.py Tables                     writes the table of docs/secure/rights.md
+    REWRITE=1 test_rights_matrix.py Tables                     writes the table of docs/reference/security.md
 
 All callers are one user. Each comes from a loopback address of its own, for which its ACLs are made. The short form leaves out the
 changes by callers with a DENY that does not matter to the request.
@@ -217,7 +217,7 @@ class Tables(unittest.TestCase):
         self.assertEqual(set(), needed - matter - undelete - restore - tokens - internal)
 
     def test_the_page_has_the_rights_of_the_schemas(self):
-        file = ROOT / "docs/secure/rights.md"
+        file = ROOT / "docs/reference/security.md"
         wanted = "| API | operation | on | or on the cluster | note |\n|---|---|---|---|---|\n"
         wanted += "".join(f"| {api} | {' | '.join(need)} |\n" for api in APIS for need in needs_of(api) or [("none", "", "", "")])
         told = page.find_table("What each API needs", file.read_text())[1]
