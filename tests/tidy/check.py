@@ -6,6 +6,7 @@ Exit codes: 0 clean, 1 problems, 2 usage, 77 cannot be checked here (the reason 
 
 import argparse
 import importlib
+import os
 import sys
 from pathlib import Path
 
@@ -20,7 +21,7 @@ GROUPS = {"lint": ("older_files", *LINTERS)}
 
 
 def run(name, tree, arguments):
-    check = LINTERS[name](arguments.long) if name in LINTERS else importlib.import_module(name)
+    check = LINTERS[name](arguments.long, arguments.sample) if name in LINTERS else importlib.import_module(name)
     if hasattr(check, "skip") and (reason := check.skip(tree)):
         print(reason)
         return 77
@@ -39,6 +40,8 @@ def main():
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--record", action="store_true", help="also record passes and lower baselines; commit the files that change")
     mode.add_argument("--long", action="store_true", help="ignore recorded passes, and run the static analyzer")
+    parser.add_argument("--sample", action="store_true", default=bool(os.environ.get("CI")),
+                        help="also lint a sample of the files that have a pass, drawn from the commit id (default if CI is set)")
     arguments = parser.parse_args()
     tree = Tree(arguments.root.resolve())
     codes = [run(name, tree, arguments) for chosen in arguments.checks for name in GROUPS.get(chosen, (chosen,))]

@@ -1,6 +1,6 @@
 """Shows that every tidy check can fail: small trees with one fault each, and a clean one."""
 
-import json
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -9,7 +9,6 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 import arrows  # noqa: E402
 import citations  # noqa: E402
-import clang  # noqa: E402
 import classes  # noqa: E402
 import deletions  # noqa: E402
 import format as form  # noqa: E402
@@ -35,6 +34,11 @@ class TreeTest(unittest.TestCase):
         path = self.root / name
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(content if isinstance(content, bytes) else content.encode())
+
+    def git(self, *commands):
+        for command in commands:
+            subprocess.run(f"git -c user.name=test -c user.email=test@localhost -c commit.gpgsign=false {command}".split(),
+                           cwd=self.root, capture_output=True, check=True)
 
     def record(self, check):
         return list(check.record(Tree(self.root)))
@@ -151,8 +155,14 @@ class Sizes(TreeTest):
                         "a.h:3: a function of 82 lines")
 
     def test_a_table_is_no_long_function(self):
-        rows = "".join(f"    case {i}:\n      return {i};\n" for i in range(60))
+        rows = "".join(f"    case {i}:\n      return {i};\n" for i in range(600))
         self.assertEqual([], self.problems(sizes, a_cc=f"int F(int a) {{\n  switch (a) {{\n{rows}  }}\n}}\n"))
+
+    def test_only_the_lines_around_a_table_count(self):
+        rows = '    {"key",\n     [](Options& o) { return Set(o); }},\n' * 300
+        for table in (f"constexpr Key kKeys[] = {{\n{rows}}};\n", f"const auto kKeys = std::to_array<Key>({{\n{rows}}});\n"):
+            self.assertEqual([], self.problems(sizes, a_cc=table))
+            self.assert_one(self.problems(sizes, a_cc=table + "int a;\n" * 500 + table), "504 lines")
 
     def test_many_parameters(self):
         self.assert_one(self.problems(sizes, a_cc="void F(int a, std::map<int, int> b, int c, int d, int e, int f) {}\n"),
@@ -203,53 +213,6 @@ class PrivateNames(TreeTest):
         self.assert_one(self.of_two("constexpr int kA = 1;", "constexpr int kA = 1;", "base__net"), "base/a.cc has a `kA`")
 
 
-class Clang(TreeTest):
-    def compiled(self, text):
-        """The problems of broker/a.cc with this text, compiled as build/dev would."""
-        source = self.root / "broker" / "a.cc"
-        self.write("build/dev/compile_commands.json", json.dumps([
-            {"directory": str(self.root / "build/dev"), "file": str(source),
-             "command": f"/usr/bin/cmake -E env A=b /usr/bin/g++ -std=c++23 -Wall -DNAME='\"$x\"' -o a.o -c {source}"}]))
-        if clang.skip(Tree(self.root)):
-            self.skipTest(clang.skip(Tree(self.root)))
-        return self.problems(clang, broker__a_cc=text)
-
-    def test_without_a_build_it_skips(self):
-        self.assertIn("not", clang.skip(Tree(self.root)))
-
-    def test_clean_and_changed(self):
-        self.assertEqual([], self.compiled("// Purpose.\nconst char* a = NAME;\n"))
-        self.assert_one(self.compiled("// Purpose.\nint F() { return 1 }\n"),
-                        "broker/a.cc:2: expected ';'")
-
-    def test_a_file_of_a_unit_is_seen_alone(self):
-        unit = self.root / "build/dev/units/broker_1.cc"
-        self.write(unit, '#include "broker/a.cc"\n#include "broker/b.cc"\n')
-        command = f"g++ --param=a=1 -fno-tree-pta -I{self.root}"
-        self.write("build/dev/compile_commands.json", json.dumps([{"file": str(unit), "command": command}]))
-        if reason := clang.skip(Tree(self.root)):
-            self.skipTest(reason)
-        self.write("broker/a.h", "int A();\n")
-        self.assert_one(self.problems(clang, broker__a_cc='#include "broker/a.h"\n', broker__b_cc="int b = A();\n"),
-                        "broker/b.cc:1: use of undeclared identifier 'A'")
-
-    def test_a_header_that_is_read_once_serves_only_who_includes_it(self):
-        users = {f"broker__a{number}_cc": f'#include "broker/a.h"\nint a{number} = A();\n' for number in range(clang.FILES_MIN)}
-        self.write("build/dev/compile_commands.json", json.dumps([
-            {"file": str(self.root / f"broker/{name}.cc"), "command": f"g++ -I{self.root}"}
-            for name in ("b", *(f"a{number}" for number in range(clang.FILES_MIN)))]))
-        if reason := clang.skip(Tree(self.root)):
-            self.skipTest(reason)
-        self.write("broker/a.h", "#pragma once\nint A();\n")
-        self.assert_one(self.problems(clang, broker__b_cc="int b = A();\n", **users), "broker/b.cc:1: use of undeclared identifier 'A'")
-        self.assertTrue((self.root / "build/clang/broker@a.0.pch").exists())
-        self.write("broker/a.h", "#pragma once\nint A(B);\n")
-        self.assertIn("broker/a.h:2: unknown type name 'B'", self.problems(clang))
-
-    def test_what_only_clang_says(self):
-        self.assert_one(self.compiled("// Purpose.\nclass B {\n  int unused_ = 0;\n};\n"), "broker/a.cc:3: private field")
-
-
 class Heaps(TreeTest):
     def members(self, count):
         return "".join(f"void Big::F{number}() {{\n}}\n" for number in range(count))
@@ -257,6 +220,14 @@ class Heaps(TreeTest):
     def test_files_of_a_folder(self):
         self.assertEqual([], self.problems(heaps, **{f"base__f{number}_h": "" for number in range(heaps.LIMITS["files"])}))
         self.assert_one(self.problems(heaps, base__more_h=""), "files of base: 41, at most 40")
+
+    def test_folders_of_tests_have_no_limit(self):
+        self.assertEqual([], self.problems(heaps, **{f"tests__chaos__f{number}_py": "" for number in range(heaps.LIMITS["files"] + 1)}))
+
+    def test_a_struct_that_is_a_table_grows_freely(self):
+        self.write(heaps.EXCEPTIONS, "data members of wal:Big: any, one field for each key\n")
+        self.assertEqual([], self.of_class("int a;", 99) + self.record(heaps) + self.of_class("int a;", 100))
+        self.assert_one(self.of_class("void F();", 41), "functions of wal:Big")
 
     def of_class(self, member, count, keyword="class"):
         return self.problems(heaps, wal__a_h=f"{keyword} Big {{\n" + f"  {member}\n" * count + "};\n")

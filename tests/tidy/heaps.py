@@ -2,6 +2,7 @@
 
 Every declared function counts, however short, unless it is deleted or defaulted. What exceeds a limit is listed in heaps_exceptions.txt
 with its exact size and the reason. `--record` lowers those sizes and removes exceptions that are no longer needed.
+A struct that is a table, with one field for each key, has the size "any". Folders of tests have no limit.
 """
 
 import re
@@ -15,16 +16,18 @@ from tree import CODE
 LIMITS = {"files": 40, "functions": 40, "public functions": 30, "data members": 30, "source files": 2}
 EXCEPTIONS = "tests/tidy/heaps_exceptions.txt"
 
-# One file for each API, decision or script: their number is not ours to choose.
-LISTS = ("broker/kafka/api", "proto/kafka", "docs/decisions", "tests/scripts/raft/cases")
+# One file for each API or decision: their number is not ours to choose.
+LISTS = ("broker/kafka/api", "proto/kafka", "docs/decisions")
 
 MEMBER = re.compile(r"((?:\w+::)*\w+)::(?:~?\w+|operator\S*)$")
 EXCEPTION = re.compile(r"^(?P<what>[a-z ]+) of (?P<name>\S+): (?P<size>\d+), (?P<reason>\S.*)\n?", re.MULTILINE)
+TABLE = re.compile(r"^(data members) of (\S+): any, \S", re.MULTILINE)
 
 
 def measure(tree):
     """{(what, name): size}. A class is named "top folder:class"; of classes with one name, the largest counts."""
-    sizes = Counter(("files", folder or ".") for name in tree.names if (folder := name.rpartition("/")[0]) not in LISTS)
+    folders = (name.rpartition("/")[0] for name in tree.names if not name.startswith("tests/"))
+    sizes = Counter(("files", folder or ".") for folder in folders if folder not in LISTS)
     for name in tree.files(CODE):
         top, text = name.partition("/")[0], tree.text(name)
         for owner, counts in members(text):
@@ -36,13 +39,17 @@ def measure(tree):
     return sizes
 
 
+def exceptions(tree):
+    return tree.text(EXCEPTIONS) if EXCEPTIONS in tree.names else ""
+
+
 def excesses(tree):
-    return {(what, name): size for (what, name), size in measure(tree).items() if size > LIMITS[what]}
+    tables = TABLE.findall(exceptions(tree))
+    return {(what, name): size for (what, name), size in measure(tree).items() if size > LIMITS[what] and (what, name) not in tables}
 
 
 def compare(tree, sizes):
-    listed = EXCEPTION.findall(tree.text(EXCEPTIONS)) if EXCEPTIONS in tree.names else []
-    allowed = {(what, name): int(size) for what, name, size, _ in listed}
+    allowed = {(what, name): int(size) for what, name, size, _ in EXCEPTION.findall(exceptions(tree))}
     for what, name in sorted({*sizes, *allowed}):
         size, limit = sizes.get((what, name), 0), allowed.get((what, name), LIMITS.get(what))
         if size > limit:

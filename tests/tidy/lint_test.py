@@ -1,14 +1,17 @@
-"""Shows that each linter can fail, and that neither a recorded pass nor the list of older files hides a new finding."""
+"""Shows that clang and each linter can fail, and that neither a recorded pass nor a list of older files hides a new finding."""
 
 import json
+import os
 import subprocess
 import sys
 import unittest
 from pathlib import Path
 from unittest import mock
 
+import clang
 import older_files
 import records
+import words
 from checks_test import TreeTest
 from lint_cpp import Cpp
 from lint_others import Go, JavaScript, Python, Shell
@@ -32,6 +35,53 @@ class LintTest(TreeTest):
         with mock.patch.object(self.linter, "findings", return_value=[]) as findings:
             self.lint(**files)
         return sorted(call.args[1] for call in findings.call_args_list)
+
+
+class Clang(TreeTest):
+    def compiled(self, text):
+        """The problems of broker/a.cc with this text, compiled as build/dev would."""
+        source = self.root / "broker" / "a.cc"
+        self.write("build/dev/compile_commands.json", json.dumps([
+            {"directory": str(self.root / "build/dev"), "file": str(source),
+             "command": f"/usr/bin/cmake -E env A=b /usr/bin/g++ -std=c++23 -Wall -DNAME='\"$x\"' -o a.o -c {source}"}]))
+        if clang.skip(Tree(self.root)):
+            self.skipTest(clang.skip(Tree(self.root)))
+        return self.problems(clang, broker__a_cc=text)
+
+    def test_without_a_build_it_skips(self):
+        self.assertIn("not", clang.skip(Tree(self.root)))
+
+    def test_clean_and_changed(self):
+        self.assertEqual([], self.compiled("// Purpose.\nconst char* a = NAME;\n"))
+        self.assert_one(self.compiled("// Purpose.\nint F() { return 1 }\n"),
+                        "broker/a.cc:2: expected ';'")
+
+    def test_a_file_of_a_unit_is_seen_alone(self):
+        unit = self.root / "build/dev/units/broker_1.cc"
+        self.write(unit, '#include "broker/a.cc"\n#include "broker/b.cc"\n')
+        command = f"g++ --param=a=1 -I{self.root}"
+        self.write("build/dev/compile_commands.json", json.dumps([{"file": str(unit), "command": command}]))
+        if reason := clang.skip(Tree(self.root)):
+            self.skipTest(reason)
+        self.write("broker/a.h", "int A();\n")
+        self.assert_one(self.problems(clang, broker__a_cc='#include "broker/a.h"\n', broker__b_cc="int b = A();\n"),
+                        "broker/b.cc:1: use of undeclared identifier 'A'")
+
+    def test_a_header_that_is_read_once_serves_only_who_includes_it(self):
+        users = {f"broker__a{number}_cc": f'#include "broker/a.h"\nint a{number} = A();\n' for number in range(clang.FILES_MIN)}
+        self.write("build/dev/compile_commands.json", json.dumps([
+            {"file": str(self.root / f"broker/{name}.cc"), "command": f"g++ -I{self.root}"}
+            for name in ("b", *(f"a{number}" for number in range(clang.FILES_MIN)))]))
+        if reason := clang.skip(Tree(self.root)):
+            self.skipTest(reason)
+        self.write("broker/a.h", "#pragma once\nint A();\n")
+        self.assert_one(self.problems(clang, broker__b_cc="int b = A();\n", **users), "broker/b.cc:1: use of undeclared identifier 'A'")
+        self.assertTrue((self.root / "build/clang/broker@a.0.pch").exists())
+        self.write("broker/a.h", "#pragma once\nint A(B);\n")
+        self.assertIn("broker/a.h:2: unknown type name 'B'", self.problems(clang))
+
+    def test_what_only_clang_says(self):
+        self.assert_one(self.compiled("// Purpose.\nclass B {\n  int unused_ = 0;\n};\n"), "broker/a.cc:3: private field")
 
 
 class ClangTidy(LintTest):
@@ -121,6 +171,43 @@ class Passes(LintTest):
             self.assertEqual((problems, problems), (len(self.record(self.linter)), len(self.lint())), text)
 
 
+class Sample(LintTest):
+    def setUp(self):
+        super().setUp()
+        self.use(Python(sampling=True))
+        self.git("init", "commit --allow-empty -m first")
+
+    def forge_passes(self):
+        tree = Tree(self.root)
+        records.write(tree, Python.name, self.linter.digests(tree))
+
+    def test_ci_finds_a_forged_pass(self):
+        self.write("tests/a.py", "import os\n")
+        self.forge_passes()
+        for ci, code in (("", 0), ("true", 1)):
+            done = subprocess.run([sys.executable, HERE / "check.py", Python.name, "--root", self.root], env=os.environ | {"CI": ci},
+                                  capture_output=True, text=True, check=False)
+            self.assertEqual(code, done.returncode, done.stdout)
+
+    def test_the_commit_id_draws_one_batch(self):
+        for number in range(20):
+            self.write(f"tests/{number}/a.py", "")
+        self.forge_passes()
+        drawn = set()
+        for _ in range(12):
+            self.git("commit --allow-empty -m next")
+            [batch] = self.linted_batches()
+            self.assertEqual([batch], self.linted_batches())
+            drawn.update(batch)
+        self.assertGreater(len(drawn), 1)
+
+    def test_a_missing_linter_is_a_skip_despite_the_passes(self):
+        self.write("tests/a.py", "")
+        self.forge_passes()
+        with mock.patch.object(self.linter, "missing", return_value="not installed"):
+            self.assertEqual("not installed", self.linter.skip(Tree(self.root)))
+
+
 class Languages(LintTest):
     def test_annotations_outside_tests(self):
         self.use(Python())
@@ -151,11 +238,6 @@ class Languages(LintTest):
 
 
 class OlderFiles(TreeTest):
-    def git(self, *commands):
-        for command in commands:
-            subprocess.run(f"git -c user.name=test -c user.email=test@localhost -c commit.gpgsign=false {command}".split(),
-                           cwd=self.root, capture_output=True, check=True)
-
     def test_edits_by_hand_are_rejected_without_git(self):
         older_files.write(Tree(self.root), {"a.cc": 1})
         self.assertEqual([], self.problems(older_files, a_cc="", b_cc=""))
@@ -173,6 +255,36 @@ class OlderFiles(TreeTest):
         self.assertEqual(2, len(self.problems(older_files)))
         self.assertEqual([], self.record(older_files))
         self.assertEqual({"c.cc": 1}, older_files.read(Tree(self.root)))
+
+
+class Vocabulary(TreeTest):
+    def setUp(self):
+        super().setUp()
+        self.write("old.h", "// It tells.\nstruct Wish {\n  void Look();\n  LifeBook book;\n  int life, told_;\n};\n")
+        older_files.write(Tree(self.root), {"old.h": None}, older_files.VOCABULARY)
+
+    def test_forms_and_parts_of_names_in_a_new_file(self):
+        for text in ("// It tells.", "// Two lives.", "void Look();", "int told_;", "void TellPeers();", "int kLookInterval;", "NOT_TOLD",
+                     "a.wished_voters", 'Log("life is over");', "void LookUpdated();", "// A lookup looks at it."):
+            self.assert_one(self.problems(words, new_cc=f"\n{text}\n"), "new.cc:2: ")
+        self.assert_one(self.problems(words, new_cc="", new_md="Look at it.\n"), "private vocabulary")
+
+    def test_ordinary_terms(self):
+        self.assertEqual([], self.problems(words, new_cc="// A look-up looks up its lifetime or life cycle, and outlives a satellite.\n"
+                                                         "Lookup LookUpKey(Lifetime lifetime, int look_up_ms);\n"))
+
+    def test_older_names(self):
+        for text in ("LifeBook book;", "Wish w;", "w.Look();", "w->life", "&Wish::Look", 'json["life"]', "// See `Look`.",
+                     "void Look() override;  // older name"):
+            self.assertEqual([], self.problems(words, new_cc=text))
+
+    def test_a_moved_file_is_not_new_but_a_copy_is(self):
+        self.git("init", "add .", "commit -m first", "mv old.h moved.h")
+        self.assertEqual([], self.problems(words))
+        self.assert_one(self.problems(older_files), "old.h: listed")
+        self.assertEqual([], self.record(older_files))
+        self.assertEqual({"moved.h": None}, older_files.read(Tree(self.root), older_files.VOCABULARY))
+        self.assertIn("copy.h:1: 'tells'", self.problems(words, copy_h=(self.root / "moved.h").read_text())[0])
 
 
 if __name__ == "__main__":

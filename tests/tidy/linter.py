@@ -1,10 +1,12 @@
 """What all linters share: which files they read, what fails, and how passes are recorded (decision 0061).
 
 A pass is a digest of a file's name, its content and the linter's configuration. A file that has one is not linted again in the short form.
+Authors write the passes, so CI distrusts a sample of them, which it draws from the commit id.
 """
 
 import hashlib
 import os
+import random
 import re
 import shutil
 import subprocess
@@ -57,8 +59,9 @@ class Linter:
     settings = ()
     reads_older_files = False
 
-    def __init__(self, long_form=False):
+    def __init__(self, long_form=False, sampling=False):
         self.long_form = long_form
+        self.sampling = sampling
 
     def batches(self, tree, names):
         """Divides `names` into lists that are linted together."""
@@ -82,10 +85,18 @@ class Linter:
     def valid_passes(self, tree, digests):
         return {} if self.long_form else dict(records.read(tree, self.name).items() & digests.items())
 
+    def sample(self, tree, passes):
+        """The files to lint despite their passes: one that the commit id draws, and the rest of its batch, which costs little more."""
+        commit = older_files.git(tree, "rev-parse", "--verify", "--quiet", "HEAD") if self.sampling and passes else None
+        if not commit:
+            return []
+        drawn = random.Random(commit[0]).choice(sorted(passes))
+        return next(batch for batch in self.batches(tree, sorted(passes)) if drawn in batch)
+
     def skip(self, tree):
         if reason := self.missing(tree):
             digests = self.digests(tree)
-            return reason if self.valid_passes(tree, digests) != digests else None
+            return reason if self.sampling or self.valid_passes(tree, digests) != digests else None
         return None
 
     def results(self, tree, names):
@@ -99,6 +110,8 @@ class Linter:
     def check(self, tree, recording=False):
         older, digests = older_files.read(tree), self.digests(tree)
         passes = self.valid_passes(tree, digests)
+        for name in self.sample(tree, passes):
+            del passes[name]
         found, reported = defaultdict(set), set()
         for batch, result in self.results(tree, sorted(digests.keys() - passes.keys())):
             try:

@@ -1,6 +1,6 @@
-"""The list of files that are older than their linter, each with the number of findings that it may keep.
+"""Two lists of files that are older than a rule: than their linter, each with the findings that it may keep, and than vocabulary.py.
 
-The list never grows. No command adds a file or raises a number, and a checksum rejects edits by hand, without any need for git's history.
+A list never grows. No command adds a file or raises a number, and a checksum rejects edits by hand, without any need for git's history.
 `--record` follows git's renames and drops deleted files.
 """
 
@@ -11,6 +11,7 @@ import subprocess
 import records
 
 TABLE = "older_files"
+VOCABULARY = "older_vocabulary"
 CHECKSUM = "(checksum)"
 NOT_COUNTED = "-"
 
@@ -19,17 +20,17 @@ def checksum(table):
     return hashlib.sha256("".join(f"{name} {value}\n" for name, value in sorted(table.items())).encode()).hexdigest()
 
 
-def read(tree):
+def read(tree, which=TABLE):
     """{name: tolerated findings, or None if they have not been counted}"""
-    table = records.read(tree, TABLE)
+    table = records.read(tree, which)
     if table and table.pop(CHECKSUM, None) != checksum(table):
-        raise SystemExit(f"{records.FOLDER}/{TABLE}.txt was edited by hand. Restore it; after a move, run {records.command(TABLE)}")
+        raise SystemExit(f"{records.FOLDER}/{which}.txt was edited by hand. Restore it; after a move, run {records.command(TABLE)}")
     return {name: None if value == NOT_COUNTED else int(value) for name, value in table.items()}
 
 
-def write(tree, older):
+def write(tree, older, which=TABLE):
     table = {name: NOT_COUNTED if count is None else count for name, count in older.items()}
-    records.write(tree, TABLE, table | {CHECKSUM: checksum(table)})
+    records.write(tree, which, table | {CHECKSUM: checksum(table)}, writer=TABLE)
 
 
 def lower(tree, counts):
@@ -65,10 +66,11 @@ def current_name(tree, name):
 
 
 def check(tree):
-    for name in sorted(read(tree).keys() - set(tree.names)):
-        yield f"{name}: listed as older than the lint, but moved or deleted: stage that change, then run {records.command(TABLE)}"
+    for name in sorted({*read(tree), *read(tree, VOCABULARY)} - set(tree.names)):
+        yield f"{name}: listed as an older file, but moved or deleted: stage that change, then run {records.command(TABLE)}"
 
 
 def record(tree):
-    write(tree, {moved: count for name, count in read(tree).items() if (moved := current_name(tree, name))})
+    for which in (TABLE, VOCABULARY):
+        write(tree, {moved: count for name, count in read(tree, which).items() if (moved := current_name(tree, name))}, which)
     return check(tree)

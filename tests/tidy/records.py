@@ -17,10 +17,10 @@ def read(tree, check):
     return dict(line.rsplit(" ", 1) for line in lines if " " in line and not line.startswith("#"))
 
 
-def write(tree, check, table):
+def write(tree, check, table, writer=None):
     """Replaces the table atomically, so that an interrupted run leaves a valid one."""
     path = path_of(tree, check)
     path.parent.mkdir(parents=True, exist_ok=True)
-    lines = [f"# Written by {command(check)}. Do not edit.", *(f"{name} {value}" for name, value in sorted(table.items()))]
+    lines = [f"# Written by {command(writer or check)}. Do not edit.", *(f"{name} {value}" for name, value in sorted(table.items()))]
     path.with_suffix(".new").write_text("\n".join(lines) + "\n")
     path.with_suffix(".new").replace(path)

@@ -2,6 +2,7 @@
 
 The limits hold for every file. Beyond that a ratchet: the length of a file that is near its limit is recorded and may not grow,
 so that the file is split by role while that is still easy. `--record` enters and lowers lengths, and never raises one.
+The rows of a table count neither for a file nor for a function.
 """
 
 import re
@@ -19,11 +20,19 @@ FUNCTION_REASON = "give a part of it a name of its own"
 PARAMETERS_REASON = "pass a struct with designated initialisers"
 
 ACCESS_LABEL = re.compile(r"^(\s*(public|private|protected)\s*:)+")
-# A table is no long function: a case and the return on its next line count as one line.
-TABLE_ROW = re.compile(r"^[ \t]*case [^\n;]*:[ \t]*\n[ \t]*return [^\n;]*;", re.MULTILINE)
+# A table is the initialiser of a constant array or container, or the cases of a switch that only return.
+TABLE = re.compile(r"^(?P<indent> *)(?:static |inline )*const(?:expr)? [^;(){}]*\bk[A-Z]\w*(?:\[\w*\])?[^;(){}\n]*\(?\{+\n"
+                   r"(?P<rows>(?:(?P=indent) .*\n|\n)*)(?P=indent)\}+\)?;", re.MULTILINE)
+CASES = re.compile(r"^(?: *case [^\n;]*:\s)+ *return [^\n;]*;\n", re.MULTILINE)
 CONTROL = re.compile(r"^\s*(?:else\s+)?(if|for|while|switch|catch|do|else|return|case|default)\b")
 NOT_A_FUNCTION = re.compile(r"^\s*(namespace|class|struct|union|enum|extern)\b|=\s*$|\[[^\]]*\]\s*(\([^()]*\))?\s*$")
 MACRO_LINE = re.compile(r"^[ \t]*#.*?(?<!\\)$", re.MULTILINE | re.DOTALL)
+
+
+def table_lines(code):
+    """How many lines of `code`, whose strings and comments are blank, are rows of tables."""
+    rows = [table["rows"] for table in TABLE.finditer(code)] + CASES.findall(TABLE.sub("", code))
+    return sum(text.count("\n") for text in rows)
 
 
 def header_parameters(header):
@@ -82,14 +91,21 @@ def functions(source):
             found = stack.pop()
             if found is not None:
                 begin, parameters, header = found
-                length = code.count("\n", begin, position) + 1 - len(TABLE_ROW.findall(code[begin:position]))
+                length = code.count("\n", begin, position) + 1 - table_lines(code[begin:position])
                 yield code.count("\n", 0, begin) + 1, length, parameters, header
             if not any(entry is not None for entry in stack):
                 header_start = position + 1
 
 
 def long_files(tree):
-    return {name: lines for name in tree.files(CODE + (".py", ".sh")) if (lines := len(tree.lines(name))) > RATCHET_FROM_LINES}
+    lengths = {}
+    for name in tree.files(CODE + (".py", ".sh")):
+        lines = len(tree.lines(name))
+        if lines > RATCHET_FROM_LINES and name.endswith(CODE):
+            lines -= table_lines(blank(tree.text(name)))
+        if lines > RATCHET_FROM_LINES:
+            lengths[name] = lines
+    return lengths
 
 
 def record(tree):

@@ -1,7 +1,8 @@
-"""The language of the repository: no leftovers, nothing that only one machine has."""
+"""The language of the repository: no leftovers, nothing that only one machine has, and no private vocabulary in newer files."""
 
 import re
 
+import vocabulary
 from tree import TEXT
 
 # These files have to name what they refuse; the last one, to the program `ip`.
@@ -29,3 +30,4 @@ def check(tree):
                 match = pattern.search(line)
                 if match:
                     yield f"{name}:{number}: '{match.group()}': {reason}"
+    yield from vocabulary.check(tree)
