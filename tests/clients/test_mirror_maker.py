@@ -174,7 +174,7 @@ class FromKafka(WithKafka):
     def test_the_cut_over_of_the_manual(self):
         source, target, topic, group = self.start_kafka(), self.cluster.bootstrap, "payments", "ledger"
         self.prepare(source, topic, group)
-        (settings,) = manual.under("from-kafka.md", "With MirrorMaker 2")
+        (settings,) = manual.under("mirrors.md", "With MirrorMaker 2")
         self.start_mirror(settings.replace("kafka1:9092", source).replace("host1:9092", target))
         offsets = self.wait(lambda: len(found := members.committed(target, group)) == PARTITIONS and found, "the group is in Kronika")
         self.assertTrue(all(name == topic and 0 < offset <= 200 for (name, _), offset in offsets.items()), offsets)
