@@ -6,7 +6,7 @@ set_target_properties(kronika PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/kronika" 
 target_link_options(kronika PRIVATE LINKER:--disable-new-dtags)
 
 install(TARGETS kronika RUNTIME DESTINATION bin)
-install(FILES ../README.md ../CONTRIBUTING.md ../SECURITY.md ../LICENSE DESTINATION share/doc/kronika)
+install(FILES ../README.md ../CHANGELOG.md ../CONTRIBUTING.md ../SECURITY.md ../LICENSE DESTINATION share/doc/kronika)
 # The manual links to these.
 foreach(folder bench broker metadata raft wal wal/log tests/clients/matrix)
   install(FILES ../${folder}/README.md DESTINATION share/doc/kronika/${folder})

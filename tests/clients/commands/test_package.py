@@ -83,9 +83,8 @@ class Package(unittest.TestCase):
         packaged = run(["dpkg-deb", "--field", self.deb, "Version"]).stdout.strip()
         self.assertEqual(version, packaged.partition("+git")[0])
         self.assertEqual(f"kronika-{packaged}", Path(self.tarball).name.partition("-linux-")[0])
-        page = manual.path("upgrade.md").read_text()
-        self.assertIn(f"\n| {version} | `kronika {version}` |", page)
-        self.assertIn(f"\n### {version}\n", page)
+        self.assertIn(f"\n| {version} | `kronika {version}` |", manual.path("upgrade.md").read_text())
+        self.assertEqual(version, re.search(r"(?m)^## (.+)", (ROOT / "CHANGELOG.md").read_text())[1])
 
     def test_the_deb_has_its_libraries_and_a_valid_node_file(self):
         run(["dpkg-deb", "--extract", self.deb, self.folder])
