@@ -218,7 +218,7 @@ class SourceLoader {
         continue;
       report_.warnings.push_back(
           fmt::format("AWS_USE_FIPS_ENDPOINT is ignored, and {} is used; set {}{} to a FIPS "
-                      "endpoint (docs/operate/bucket.md)",
+                      "endpoint (docs/reference/buckets.md)",
                       endpoint, is_properties_ ? "kronika." : "", key));
     }
   }

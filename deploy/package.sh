@@ -132,7 +132,7 @@ elif [[ -z $build ]]; then
 fi
 [[ -x $build/kronika ]] || die "$build has no program kronika; leave --from out to build it"
 [[ -e $build/cmd/services/console/node_modules/preact ]] ||
-  say "this build lacks the console's page; docs/operate/console.md says how to get it"
+  say "this build lacks the console's page; docs/reference/console.md says how to get it"
 describe_target
 version="$(version_of_source)"
 stage="$(mktemp -d)"

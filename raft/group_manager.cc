@@ -398,7 +398,7 @@ void GroupManager::Diverged(const Divergence& divergence) {
   if (!divergence_told_.Next(loop_.Now())) return;
   log_.Error(
       "{}: the log of broker {} diverges from this broker's at Raft index {}, so neither will vote "
-      "for the other. See \"An older copy was let in\" in recover.md",
+      "for the other. See \"An older copy was let in\" in docs/operate/recover.md",
       hooks_.NameOf(divergence.group), divergence.peer.value, divergence.from.value);
 }
 

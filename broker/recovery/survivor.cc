@@ -53,7 +53,7 @@ std::string Survivor::WhyHeld() const {
   if (HasOtherHistory()) {
     return "quarantined (held): a stale copy of another broker joined the cluster, and this data "
            "directory may have the only copy of some acknowledged records. Keep it, and see \"An "
-           "older copy was let in\" in recover.md";
+           "older copy was let in\" in docs/operate/recover.md";
   }
   if (hold_->generation <= generation()) {
     return "quarantined (held) as a copy: this broker stays inactive until you run `kronika "
@@ -136,7 +136,7 @@ raft::HelloVerdict Survivor::CheckHistory(const raft::PeerHello& peer) {
     } else if (fork_told_.Next(environment_.loop.Now())) {
       environment_.log.Error(
           "{}. Replication between them stops until one is quarantined; see \"An older copy was "
-          "let in\" in recover.md",
+          "let in\" in docs/operate/recover.md",
           finding);
     }
     return Fail(ErrorCode::kUnavailable, finding);
@@ -154,7 +154,8 @@ void Survivor::NoteHeld(const raft::PeerHello& peer) {
       batch.Put(key, "");
     environment_.log.Error(
         "broker {} is quarantined: its log diverges from the cluster's, and it may have the only "
-        "copy of some acknowledged records. See \"An older copy was let in\" in recover.md",
+        "copy of some acknowledged records. See \"An older copy was let in\" in "
+        "docs/operate/recover.md",
         peer.broker.value);
   } else {
     held_peers_.erase(peer.broker);

@@ -38,8 +38,8 @@ void ReplicaRepairs::Look() {
       Wait(group,
            "the partition has no leader. If this persists, a majority of its replicas are corrupt "
            "or missing: stop the broker, then restore any files that were moved, or copy the "
-           "corrupt segment from another broker (\"Damage\" in check.md). As a last resort, see "
-           "`kronika cluster recover --dry-run`");
+           "corrupt segment from another broker (\"Damage\" in docs/operate/check.md). As a last "
+           "resort, see `kronika cluster recover --dry-run`");
       continue;
     }
     return AskLeader({group, damaged, environment_.loop.Now()}, state->leader);

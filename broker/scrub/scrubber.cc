@@ -161,7 +161,7 @@ void Scrubber::Note(GroupId group, BrokerId peer, const ReplicaComparison::Outco
   const Finding finding = environment_.FindingOf(group, Finding::Kind::kDiffers);
   environment_.log.Error(
       "{}-{} differs from its replica on broker {}, starting at {} {}, although both have valid "
-      "checksums. See \"Replicas that differ\" in check.md",
+      "checksums. See \"Replicas that differ\" in docs/operate/check.md",
       finding.topic, finding.partition, peer.value, group == kMetadataGroup ? "index" : "offset",
       found.offset);
   std::erase_if(differences, [this](const auto& each) { return !Stands(each.first, each.second); });

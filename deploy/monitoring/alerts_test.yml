@@ -19,7 +19,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a is unreachable
-              runbook: docs/operate/alerts.md#kronikabrokerdown
+              runbook: docs/reference/alerts.md#kronikabrokerdown
 
   - interval: 1m
     input_series:
@@ -33,7 +33,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a is running but not ready
-              runbook: docs/operate/alerts.md#kronikabrokernotready
+              runbook: docs/reference/alerts.md#kronikabrokernotready
 
   - interval: 1m
     input_series:
@@ -47,7 +47,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a restarted 3 times in 30 minutes
-              runbook: docs/operate/alerts.md#kronikabrokerrestarting
+              runbook: docs/reference/alerts.md#kronikabrokerrestarting
 
   - interval: 1m
     input_series:
@@ -61,7 +61,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, peer: "3"}
             exp_annotations:
               summary: Broker a has no connection to broker 3
-              runbook: docs/operate/alerts.md#kronikapeerdisconnected
+              runbook: docs/reference/alerts.md#kronikapeerdisconnected
 
   # One broker that reports an active controller is enough, also one with the id 0.
   - interval: 1m
@@ -76,7 +76,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika}
             exp_annotations:
               summary: No broker of kronika reports an active controller
-              runbook: docs/operate/alerts.md#kronikanocontroller
+              runbook: docs/reference/alerts.md#kronikanocontroller
 
   # A cluster without a ready broker is believed; a broker that is cut off from ready ones is not.
   - interval: 1m
@@ -95,7 +95,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika}
             exp_annotations:
               summary: 4 partitions of kronika have no leader
-              runbook: docs/operate/alerts.md#kronikapartitionsleaderless
+              runbook: docs/reference/alerts.md#kronikapartitionsleaderless
 
   - interval: 1m
     input_series:
@@ -113,7 +113,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika}
             exp_annotations:
               summary: 4 partitions of kronika reject writes with acks=all
-              runbook: docs/operate/alerts.md#kronikapartitionsunwritable
+              runbook: docs/reference/alerts.md#kronikapartitionsunwritable
 
   - interval: 1m
     input_series:
@@ -131,7 +131,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika}
             exp_annotations:
               summary: 4 partitions of kronika have fewer in-sync replicas than min.insync.replicas
-              runbook: docs/operate/alerts.md#kronikapartitionsunderminisr
+              runbook: docs/reference/alerts.md#kronikapartitionsunderminisr
 
   - interval: 1m
     input_series:
@@ -149,7 +149,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika}
             exp_annotations:
               summary: 4 partitions of kronika have a replica that is not in sync
-              runbook: docs/operate/alerts.md#kronikapartitionsunderreplicated
+              runbook: docs/reference/alerts.md#kronikapartitionsunderreplicated
 
   - interval: 1m
     input_series:
@@ -165,7 +165,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Less than 15% of the disk of broker a is free
-              runbook: docs/operate/alerts.md#kronikadiskfilling
+              runbook: docs/reference/alerts.md#kronikadiskfilling
 
   - interval: 1m
     input_series:
@@ -181,7 +181,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Less than 15% of the inodes of broker a are free
-              runbook: docs/operate/alerts.md#kronikainodesfilling
+              runbook: docs/reference/alerts.md#kronikainodesfilling
 
   - interval: 1m
     input_series:
@@ -195,7 +195,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a, resource: inodes}
             exp_annotations:
               summary: Broker a cannot write because its disk has run out of inodes
-              runbook: docs/operate/alerts.md#kronikadiskshortage
+              runbook: docs/reference/alerts.md#kronikadiskshortage
 
   - interval: 1m
     input_series:
@@ -209,7 +209,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a rejects writes because its disk is nearly full
-              runbook: docs/operate/alerts.md#kronikadisklow
+              runbook: docs/reference/alerts.md#kronikadisklow
 
   - interval: 1m
     input_series:
@@ -223,7 +223,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
               summary: 2 replicas on broker a are corrupt and have not been repaired
-              runbook: docs/operate/alerts.md#kronikareplicadamaged
+              runbook: docs/reference/alerts.md#kronikareplicadamaged
 
   - interval: 1m
     input_series:
@@ -242,14 +242,14 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
               summary: 3 replicas on broker a are corrupt and have not been repaired
-              runbook: docs/operate/alerts.md#kronikareplicadamaged
+              runbook: docs/reference/alerts.md#kronikareplicadamaged
       - alertname: KronikaReplicasDiffer
         eval_time: 1m
         exp_alerts:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
               summary: 2 replicas on broker a have diverged from their peers
-              runbook: docs/operate/alerts.md#kronikareplicasdiffer
+              runbook: docs/reference/alerts.md#kronikareplicasdiffer
       - {alertname: KronikaScrubberBehind, eval_time: 59m, exp_alerts: []}
       - alertname: KronikaScrubberBehind
         eval_time: 60m
@@ -257,7 +257,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a has not finished checking its replicas for corruption in three scrub intervals
-              runbook: docs/operate/alerts.md#kronikascrubberbehind
+              runbook: docs/reference/alerts.md#kronikascrubberbehind
 
   # Leaders that move, a single burst and other APIs raise nothing.
   - interval: 1m
@@ -274,7 +274,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, error: MESSAGE_TOO_LARGE}
             exp_annotations:
               summary: Producers of kronika keep getting MESSAGE_TOO_LARGE
-              runbook: docs/operate/alerts.md#kronikaproduceerrors
+              runbook: docs/reference/alerts.md#kronikaproduceerrors
 
   # 2% are slow at a, and 0.5% at b.
   - interval: 1m
@@ -293,7 +293,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, api: Produce}
             exp_annotations:
               summary: Over 1% of the Produce requests at broker a take more than a second
-              runbook: docs/operate/alerts.md#kronikaproduceslow
+              runbook: docs/reference/alerts.md#kronikaproduceslow
 
   - interval: 1m
     input_series:
@@ -307,7 +307,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a is rejecting client connections
-              runbook: docs/operate/alerts.md#kronikaconnectionsrefused
+              runbook: docs/reference/alerts.md#kronikaconnectionsrefused
 
   - interval: 1m
     input_series:
@@ -321,7 +321,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: 7 connections of broker a are waiting for request memory
-              runbook: docs/operate/alerts.md#kronikarequestmemoryfull
+              runbook: docs/reference/alerts.md#kronikarequestmemoryfull
 
   - interval: 1m
     input_series:
@@ -341,7 +341,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, group: slow}
             exp_annotations:
               summary: The lag of consumer group slow keeps growing
-              runbook: docs/operate/alerts.md#kronikaconsumergroupfallsbehind
+              runbook: docs/reference/alerts.md#kronikaconsumergroupfallsbehind
 
   - interval: 1m
     input_series:
@@ -355,7 +355,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, set: peer}
             exp_annotations:
               summary: The peer certificate of broker a expires in less than 14 days
-              runbook: docs/operate/alerts.md#kronikacertificateexpiring
+              runbook: docs/reference/alerts.md#kronikacertificateexpiring
 
   - interval: 1m
     input_series:
@@ -369,7 +369,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, set: peer}
             exp_annotations:
               summary: A peer CA certificate of broker a expires in less than 30 days
-              runbook: docs/operate/alerts.md#kronikaauthorityexpiring
+              runbook: docs/reference/alerts.md#kronikaauthorityexpiring
 
   - interval: 1m
     input_series:
@@ -383,7 +383,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, set: peer}
             exp_annotations:
               summary: Broker a cannot use its new peer TLS files
-              runbook: docs/operate/alerts.md#kronikatlsfilesrefused
+              runbook: docs/reference/alerts.md#kronikatlsfilesrefused
 
   - interval: 1m
     input_series:
@@ -397,7 +397,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a cannot use its new OAuth keys
-              runbook: docs/operate/alerts.md#kronikaoauthkeysrefused
+              runbook: docs/reference/alerts.md#kronikaoauthkeysrefused
 
   - interval: 1m
     input_series:
@@ -411,7 +411,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a has not fetched its OAuth keys for a day
-              runbook: docs/operate/alerts.md#kronikaoauthkeysold
+              runbook: docs/reference/alerts.md#kronikaoauthkeysold
 
   - interval: 1m
     input_series:
@@ -425,7 +425,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Authentication keeps failing at broker a
-              runbook: docs/operate/alerts.md#kronikaloginsfailing
+              runbook: docs/reference/alerts.md#kronikaloginsfailing
 
   - interval: 1m
     input_series:
@@ -441,7 +441,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, topic: t}
             exp_annotations:
               summary: Producers keep sending records that fail schema validation to topic t
-              runbook: docs/operate/alerts.md#kronikainvalidrecords
+              runbook: docs/reference/alerts.md#kronikainvalidrecords
       - {alertname: KronikaRecordsNotValidated, eval_time: 4m, exp_alerts: []}
       - alertname: KronikaRecordsNotValidated
         eval_time: 8m
@@ -449,7 +449,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: b, topic: v}
             exp_annotations:
               summary: Broker b cannot validate the records of topic v
-              runbook: docs/operate/alerts.md#kronikarecordsnotvalidated
+              runbook: docs/reference/alerts.md#kronikarecordsnotvalidated
 
   - interval: 1m
     input_series:
@@ -467,7 +467,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, state: dead_letter_due}
             exp_annotations:
               summary: Broker a cannot write to a dead-letter topic
-              runbook: docs/operate/alerts.md#kronikadeadlettersstuck
+              runbook: docs/reference/alerts.md#kronikadeadlettersstuck
       - {alertname: KronikaShareGroupStopped, eval_time: 14m, exp_alerts: []}
       - alertname: KronikaShareGroupStopped
         eval_time: 16m
@@ -475,7 +475,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: A share group gets no new records from broker a
-              runbook: docs/operate/alerts.md#kronikasharegroupstopped
+              runbook: docs/reference/alerts.md#kronikasharegroupstopped
 
   - interval: 1m
     input_series:
@@ -489,7 +489,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a cannot commit or abort a transaction
-              runbook: docs/operate/alerts.md#kronikatransactionstuck
+              runbook: docs/reference/alerts.md#kronikatransactionstuck
 
   - interval: 1m
     input_series:
@@ -503,7 +503,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Tiered storage uploads of broker a are not keeping up
-              runbook: docs/operate/alerts.md#kronikauploadsstalled
+              runbook: docs/reference/alerts.md#kronikauploadsstalled
 
   - interval: 1m
     input_series:
@@ -517,7 +517,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a cannot read records from the bucket
-              runbook: docs/operate/alerts.md#kronikabucketreadsfailing
+              runbook: docs/reference/alerts.md#kronikabucketreadsfailing
 
   - interval: 1m
     input_series:
@@ -531,7 +531,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a finds objects missing from the bucket
-              runbook: docs/operate/alerts.md#kronikaobjectslost
+              runbook: docs/reference/alerts.md#kronikaobjectslost
 
   - interval: 1m
     input_series:
@@ -545,7 +545,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, reason: clock}
             exp_annotations:
               summary: Broker a has paused retention and compaction
-              runbook: docs/operate/alerts.md#kronikadeletionspaused
+              runbook: docs/reference/alerts.md#kronikadeletionspaused
 
   - interval: 1m
     input_series:
@@ -559,7 +559,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a cannot reach the cluster's bucket
-              runbook: docs/operate/alerts.md#kronikabucketunreached
+              runbook: docs/reference/alerts.md#kronikabucketunreached
 
   - interval: 1m
     input_series:
@@ -573,7 +573,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a has stopped deleting objects because ownership of the bucket is disputed
-              runbook: docs/operate/alerts.md#kronikabucketdisputed
+              runbook: docs/reference/alerts.md#kronikabucketdisputed
 
   - interval: 1m
     input_series:
@@ -587,7 +587,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a}
             exp_annotations:
               summary: Broker a has not uploaded a complete metadata backup (survey) recently
-              runbook: docs/operate/alerts.md#kronikasurveyold
+              runbook: docs/reference/alerts.md#kronikasurveyold
 
   - interval: 1m
     input_series:
@@ -601,7 +601,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, kind: repair_blocked}
             exp_annotations:
               summary: Broker a reports repair_blocked
-              runbook: docs/operate/alerts.md#kronikahealthwarning
+              runbook: docs/reference/alerts.md#kronikahealthwarning
 
   - interval: 1m
     input_series:
@@ -619,7 +619,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, link: east}
             exp_annotations:
               summary: Mirror east is more than a minute behind its source on broker a
-              runbook: docs/operate/alerts.md#kronikamirrorlag
+              runbook: docs/reference/alerts.md#kronikamirrorlag
 
   - interval: 1m
     input_series:
@@ -633,7 +633,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a, kind: switch_in_progress}
             exp_annotations:
               summary: A planned switch has held back the applications of broker a for two minutes
-              runbook: docs/operate/alerts.md#kronikamirrorswitchinterrupted
+              runbook: docs/reference/alerts.md#kronikamirrorswitchinterrupted
 
   - interval: 1m
     input_series:
@@ -647,7 +647,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a, link: east}
             exp_annotations:
               summary: Mirror east has stopped copying partitions on broker a
-              runbook: docs/operate/alerts.md#kronikamirrorstopped
+              runbook: docs/reference/alerts.md#kronikamirrorstopped
 
   - interval: 1m
     input_series:
@@ -661,7 +661,7 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a, link: east}
             exp_annotations:
               summary: Mirror east lacks records that its source has deleted
-              runbook: docs/operate/alerts.md#kronikamirrorlostrecords
+              runbook: docs/reference/alerts.md#kronikamirrorlostrecords
 
   - interval: 1m
     input_series:
@@ -675,7 +675,7 @@ tests:
           - exp_labels: {severity: warning, job: kronika, instance: a, link: east, waits_for: jobs-0}
             exp_annotations:
               summary: Mirror east copies no group offsets, because they wait for partition jobs-0
-              runbook: docs/operate/alerts.md#kronikamirroroffsetsheld
+              runbook: docs/reference/alerts.md#kronikamirroroffsetsheld
 
   - interval: 1m
     input_series:
@@ -689,4 +689,4 @@ tests:
           - exp_labels: {severity: critical, job: kronika, instance: a, link: east}
             exp_annotations:
               summary: Mirror east has ended without records that its source has
-              runbook: docs/operate/alerts.md#kronikamirrorlaterecords
+              runbook: docs/reference/alerts.md#kronikamirrorlaterecords

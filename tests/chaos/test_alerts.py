@@ -42,7 +42,7 @@ class Rules(unittest.TestCase):
             return set(re.findall(pattern, file.read_text()))
         rules = names(r"- alert: (\w+)", MONITORING / "alerts.yml")
         self.assertEqual(rules, names(r"- alertname: (\w+)", MONITORING / "alerts_test.yml"))
-        self.assertEqual(rules, names(r"\n## (Kronika\w+)", ROOT / "docs/operate/alerts.md"))
+        self.assertEqual(rules, names(r"\n## (Kronika\w+)", ROOT / "docs/reference/alerts.md"))
         self.assertEqual(rules, names(r'self\.expect\("(\w+)"', Path(__file__)))
 
 

@@ -1,17 +1,25 @@
-"""What real brokers serve at /metrics: its form, its values, the table in docs/operate/monitor.md, and the dashboards' queries."""
+"""What real brokers serve at /metrics: its form, its values, the tables of docs/reference/metrics.md, and the dashboards' queries.
 
+REWRITE=1 writes those tables.
+"""
+
+import contextlib
 import os
 import re
 import sys
+import tempfile
 import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+import metrics_page
+import ports
 import results
 import wire
 from cluster import BINARY, SMALL_JOURNAL
 from process import ROOT, run, wait_for
 from prometheus import MONITORING, MonitoredTest, promtool
+from secured import Secured
 from speaker import Speaker
 
 BATCH = wire.batch([b"one", b"two", b"three"])
@@ -55,21 +63,32 @@ class Metrics(MonitoredTest):
         for page in self.pages():
             self.assertEqual("", promtool("check", "metrics", stdin=page))
 
-    def test_the_docs_list_the_names_labels_and_types_that_are_served(self):
-        self.busy_topic()
-        served = set()
-        for line in "".join(self.pages()).splitlines():
-            if line.startswith("# TYPE"):
-                name, kind = line.split()[2:]
-                if name.startswith("kronika_mirror_"):  # they have no samples without a link
-                    served.add((name + ("{link,waits_for}" if name.endswith("_held_seconds") else "{link}"), kind))
-                if name == "kronika_schema_validation_records_total":  # nor this without a topic that validates
-                    served.add((name + "{topic,result}", kind))
-            elif not line.startswith("#"):
-                labels = ",".join(label for label in re.findall(r'[{,](\w+)="', line) if label != "le")
-                served.add((f"{name}{{{labels}}}" if labels else name, kind))
-        page = (ROOT / "docs/operate/monitor.md").read_text()
-        self.assertCountEqual(served, re.findall(r"^\| `(\S+)` \| (counter|gauge|histogram) \|", page, re.MULTILINE))
+    def secured_mirror(self, topic):
+        """A broker with the samples that this cluster lacks: those of TLS, schema validation and a mirror link."""
+        other = Secured(1, {"schema_registry_listener": f"127.0.0.1:{ports.free_port()}"}, Path(tempfile.mkdtemp(dir=self.folder)))
+        self.addCleanup(other.stop)
+        other.start()
+        other.command("topic", "create", "validated", "-c", "confluent.value.schema.validation=true",
+                      "-c", "kronika.schema.validation.action=count")
+        other.command("topic", "produce", "validated", stdin="no schema\n")
+        run([BINARY, "mirror", "create", "link", "--topic", topic, "--admin", f"127.0.0.1:{other.admin_port(0)}",
+             "--source", f"127.0.0.1:{self.cluster.port(0)}"])
+        return other
+
+    def test_the_docs_have_the_names_labels_types_and_help_texts_that_are_served(self):
+        other = self.secured_mirror(self.busy_topic())
+        metrics = {}
+
+        def all_have_samples():
+            metrics.update(metrics_page.parse([*self.pages(), other.get(0, "/metrics")]))
+            return all(metric.labels is not None for metric in metrics.values())
+        with contextlib.suppress(AssertionError):  # the next line names them
+            wait_for(all_have_samples, 30, "every metric has a sample")
+        self.assertEqual([], [name for name, metric in metrics.items() if metric.labels is None], "only a sample shows a metric's labels")
+        expected = metrics_page.with_tables(metrics_page.PAGE.read_text(), metrics)
+        if os.environ.get("REWRITE") == "1":
+            metrics_page.PAGE.write_text(expected)
+        self.assertEqual(expected.splitlines(), metrics_page.PAGE.read_text().splitlines(), "REWRITE=1 writes the tables")
 
     def test_every_dashboard_query_returns_data(self):
         topic = self.busy_topic()

@@ -137,7 +137,7 @@ int Conclude(const CheckState& state, Format format) {
   std::string_view verdict = "all replicas match, and none is corrupt";
   if (state.count("repaired") > 0) verdict = "all replicas match, and all corruption was repaired";
   if (!whole) verdict = "some replicas could not be checked, for the reasons listed";
-  if (wrong) verdict = "some replicas differ or are corrupt; see check.md in the manual";
+  if (wrong) verdict = "some replicas differ or are corrupt; see docs/operate/check.md";
   std::string summary =
       fmt::format("{} on {}, {} bytes read: {}", Plural(state.replicas_done, "replica"),
                   Plural(state.brokers, "broker"), state.bytes_read, verdict);

@@ -141,7 +141,7 @@ std::vector<std::string> NotesOn(const RecoveryPlan& plan) {
   if (!lost.empty()) {
     out.emplace_back(
         "Their corrupt replicas will be deleted, with any records that they still contain. To save "
-        "those records first, see check.md in the manual.");
+        "those records first, see docs/reference/storage.md#all-replicas-are-fenced.");
   }
   if (!plan.image->ownership.marks.empty()) {
     out.push_back(fmt::format(

@@ -102,7 +102,7 @@ class BucketCheck {
     return Fail(
         ErrorCode::kNotFound,
         "the cluster's ownership markers are not below this prefix: compare storage_url with "
-        "`kronika storage status`, or copy the objects as docs/operate/bucket-move.md describes");
+        "`kronika storage status`, or copy the objects as docs/reference/buckets.md describes");
   }
 
   Status Read() {

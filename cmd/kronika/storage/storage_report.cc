@@ -64,7 +64,7 @@ void AddBrokerStorage(const std::vector<BrokerStorageLines>& all, ShownStorage& 
   if (locations.size() <= 1) return;
   out.problems.push_back(fmt::format(
       "the brokers have different storage_url ({}): correct their node configuration files, or "
-      "finish the move as docs/operate/bucket-move.md describes",
+      "finish the move as docs/reference/buckets.md describes",
       fmt::join(locations, ", ")));
 }
 

@@ -1,4 +1,4 @@
-// Console: the web page of the admin port (docs/operate/console.md, decisions 0021 and 0048).
+// Console: the web page of the admin port (docs/reference/console.md, decisions 0021 and 0048).
 //
 //   /, /console           lead to /console/
 //   /console/FILE         page_files.h

@@ -1,4 +1,4 @@
-"""Each metric of share groups counts what docs/operate/monitor.md says. They are a broker's, so one story runs on a broker of its own."""
+"""Each metric of share groups counts what docs/reference/metrics.md says. They are a broker's, so one story runs on a broker of its own."""
 
 import re
 import sys

@@ -188,7 +188,7 @@ class Owner(unittest.TestCase):
 
     @repeats("BucketOwnerTest")
     def test_a_move_to_another_bucket_leaves_no_hole(self):
-        """As docs/operate/bucket-move.md says. With the long interval both buckets take uploads at once; with the short one they do not."""
+        """As docs/reference/buckets.md says. With the long interval both buckets take uploads at once; with the short one they do not."""
         for interval in (100, 600_000):
             with self.subTest(interval=interval), object_stores.Garage() as target:
                 self.move(target, PERIODS.replace("interval.ms: 100", f"interval.ms: {interval}"))
