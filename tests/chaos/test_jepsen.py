@@ -103,7 +103,7 @@ class Findings(ClusterTest):
             self.assert_committed(topic, expected)
 
     def test_kafka_a_late_end_txn_with_the_same_epoch_ends_the_next_transaction(self):
-        """The limit of the first version that docs/develop/transactions.md names. This producer is told, and nothing hangs."""
+        """The limit of the first version that docs/reference/groups.md names. This producer is told, and nothing hangs."""
         producer = self.producer(FirstVersionProducer).write(self.left, "", "earlier")
         late = copy.deepcopy(producer)
         producer.end(False).write(self.left, "", "first half")
