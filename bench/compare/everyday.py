@@ -1,4 +1,4 @@
-"""The load that applications make: keys, default batches, many busy partitions, a cloud volume. bench/README.md describes the rows.
+"""The load that applications make: keys, default batches, many busy partitions, a cloud volume. bench/compare/README.md describes the rows.
 
 Most rows need root. Set KRONIKA_BIN to measure another binary than build/release/kronika.
 """

@@ -1,4 +1,4 @@
-"""The rows of `bench/run.sh everyday`, and the clusters that they run on. bench/README.md describes them."""
+"""The rows of `bench/run.sh everyday`, and the clusters that they run on. bench/compare/README.md describes them."""
 
 from dataclasses import dataclass
 

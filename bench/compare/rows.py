@@ -75,7 +75,7 @@ SCENARIOS = (
     Load("compaction", "compaction of 6 million small keys, one replica", 1, metrics=("records_per_s",),
          bars=(Bar("records_per_s", 2, True),)),
 )
-# The row 'workers' runs these again with so many; see bench/README.md.
+# The row 'workers' runs these again with so many; see bench/compare/README.md.
 WORKERS, WORKERS_LOADS = 4, ("saturated", "small")
 
 
