@@ -58,7 +58,7 @@ std::string_view ActionFor(std::string_view name, std::string_view value, const 
       (name == "process.roles" && value == "broker"))
     return "brokers form a cluster without ZooKeeper or separate controllers; give each a "
            "kronika.peer_listener=HOST:PORT, and list them in `kronika format --brokers "
-           "ID@HOST:PORT,...` before the first start (docs/operate/operate.md)";
+           "ID@HOST:PORT,...` before the first start (docs/start/install.md)";
   if (name == "process.roles" && value == "controller")
     return "there are no dedicated controllers; leave this node out, or add a client listener to "
            "run it as a broker";

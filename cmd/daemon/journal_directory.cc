@@ -25,7 +25,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::string_view kJournalEntry = "journal";
-constexpr std::string_view kJournalDevicePage = "docs/operate/journal-device.md";
+constexpr std::string_view kJournalDevicePage =
+    "docs/reference/hosts.md#the-journal-on-its-own-device";
 
 std::unexpected<Error> StampWriteError(const fs::path& path) {
   return std::unexpected(ErrnoIoError(errno, "cannot write", path));

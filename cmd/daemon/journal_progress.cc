@@ -37,7 +37,7 @@ Status JournalProgress::Check(const std::string& data_dir, std::uint64_t sequenc
       fmt::format("the journal is older than the data directory {}: it ends at write {}, "
                   "but had reached write {}. Put the current journal back. If it is "
                   "permanently lost, move both aside and run `{}`; for a single broker, see "
-                  "docs/operate/journal-device.md",
+                  "docs/reference/hosts.md#stale-copies",
                   data_dir, sequence, noted, metadata::ReplaceCommand(broker)),
       "journal");
 }

@@ -1,4 +1,4 @@
-# The chart's values; docs/operate/kubernetes.md has examples.
+# The chart's values; docs/operate/kubernetes.md and docs/reference/containers.md have examples.
 image: kronika:local
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
@@ -69,7 +69,7 @@ stopWaitSeconds: 300
 # How long clients may cache a pod's previous address. No broker is stopped sooner than this after the previous one became ready.
 dnsCacheSeconds: 35
 
-# A broker's memory budget is three quarters of limits.memory, or of the node's memory if there is no limit (docs/operate/operate.md).
+# A broker's memory budget is three quarters of limits.memory, or of the node's memory if there is no limit (docs/reference/hosts.md).
 resources:
   requests:
     cpu: 500m

@@ -3,7 +3,7 @@ node_id: 1
 data_dir: /var/lib/kronika
 
 # The broker listens on this machine only. A cluster of several hosts needs these lines, with the host's own name.
-# /usr/share/doc/kronika/docs/secure/security.md explains the certificates; docs/operate/operate.md sets up a cluster without TLS.
+# /usr/share/doc/kronika/docs/secure/security.md explains the certificates; docs/start/install.md sets up a cluster without TLS.
 # listeners: SASL_SSL://0.0.0.0:9094
 # advertised_listeners: SASL_SSL://host1:9094
 # peer_listener: 0.0.0.0:9192

@@ -124,7 +124,7 @@ std::optional<BootstrapStep> Bootstrap::FollowExistingCluster() {
   return BootstrapWait{fmt::format(
       "broker {} already belongs to a cluster, so no new one is created; waiting for that cluster "
       "to have a quorum. If most voters have lost their data, run `kronika cluster recover`, or "
-      "stop all brokers and empty all data directories (docs/operate/bootstrap.md)",
+      "stop all brokers and empty all data directories (docs/reference/hosts.md)",
       member->broker.value)};
 }
 

@@ -1,5 +1,5 @@
 """gRPC between brokers: a cluster changes over and back under load, with and without TLS, and runs behind the proxies of
-docs/operate/grpc.md.
+docs/reference/hosts.md.
 
 The layers grpc and grpc_tls of the long form run the other chaos tests with it.
 """
@@ -115,7 +115,7 @@ class BehindProxy:
         peers = ",".join(f"{broker + 1}@{address}" for broker, address in enumerate(addresses))
         cluster.found()
         (cluster.dir / "founding").write_text(run([BINARY, "format", "--brokers", peers]).stdout)
-        (example,) = [block.text for block in manual.blocks("grpc.md") if block.language == cls.PROGRAM]
+        (example,) = [block.text for block in manual.blocks("hosts.md") if block.language == cls.PROGRAM]
         declared = re.search(r"package (\w+);.*service (\w+) {.*rpc (\w+)", (ROOT / "proto" / "peer.proto").read_text(), re.DOTALL)
         routes = ""
         for broker, address in enumerate(addresses):

@@ -1,4 +1,4 @@
-"""Brokers on hosts of their own, set up by docs/operate/operate.md alone, with 100 ms of delay each way between them.
+"""Brokers on hosts of their own, set up by docs/start/install.md alone, with 100 ms of delay each way between them.
 
 Three and four of them, and five in the long form, are ready within 10 s of their start. After a cut that nobody is told of (60 s in the
 long form) all is well 5 s after its end. A broker that comes back on another host and another port finds the others, and is found.
@@ -47,7 +47,7 @@ class Hosts(unittest.TestCase):
         self.network = hosts.Network([*names, f"host{count + 1}"], DELAY_MS)
         self.addCleanup(self.network.close)
         self.addCleanup(self.stop)
-        node_file, founding, self.on_every_host = manual.under("operate.md", "Each broker on its own host")
+        node_file, founding, self.on_every_host = manual.under("install.md", "Three hosts")
         all_of_them = ",".join(f"{number}@{name}:9192" for number, name in enumerate(names, 1))
         run(["bash", "-ec", f"cd {self.folder}; " + re.sub(r"(--brokers) \S+", rf"\1 {all_of_them}", founding)],
             environment=self.environment(1))

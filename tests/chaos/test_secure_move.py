@@ -74,7 +74,7 @@ class SecureMove(unittest.TestCase):
         former = self.former_ports()
         # The program of 046486f finds its peers only at the ports of the founding.
         self.cluster = cluster = Operator(self.folder, former[0] - ports.OFFSETS[1] if EARLIER else None)
-        cluster.edit(manual.under("operate.md", "Each broker on its own host")[0])
+        cluster.edit(manual.under("install.md", "Three hosts")[0])
         for broker in range(BROKERS):
             cluster.configure(broker, cluster_peers=cluster.here("1@host1:9192,2@host2:9192,3@host3:9192"),
                               broker_defaults="{group.initial.rebalance.delay.ms: 0}")

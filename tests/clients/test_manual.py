@@ -197,7 +197,7 @@ class Operate(ClusterTest):
 
     def test_the_page_from_top_to_bottom(self):
         self.terminal = Terminal(self.folder, self.cluster.port(0))
-        self.followed = ["Each broker on its own host"]  # by tests/chaos/test_hosts.py
+        self.followed = []
         self.terminal.type("kronika topic create kept -p 4 -r 3; seq 100 | kronika topic produce kept")
         self.wait_until_healthy(3)
         self.follow("A rolling restart", start=lambda: self.cluster.restart(0))

@@ -60,3 +60,8 @@ def needs_two_clusters(block):
 def headings(page):
     """The headings that have a shell block, in the page's order."""
     return list(dict.fromkeys(block.heading for block in blocks(page) if block.language == "sh"))
+
+
+def chart_values():
+    """The examples of the Helm chart's values."""
+    return [block for page in ("kubernetes.md", "reference/containers.md") for block in blocks(page) if block.language == "yaml"]

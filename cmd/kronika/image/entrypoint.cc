@@ -65,7 +65,7 @@ Status CheckPlan(const StartPlan& plan) {
   if (!plan.problems.empty())
     return Fail(ErrorCode::kInvalidArgument,
                 "the broker was not started. The variable for a property a.b is KAFKA_A_B, and for "
-                "kronika.key it is KRONIKA_KEY; see docs/start/drop-in.md");
+                "kronika.key it is KRONIKA_KEY; see docs/reference/containers.md");
   const auto text = ReadFileBytes(plan.options.data_dir + "/identity");
   if (!text) return {};
   // The broker reports a damaged file, with advice.

@@ -1,4 +1,4 @@
-// `kronika entrypoint`: how the container image starts a broker; see docs/start/drop-in.md.
+// `kronika entrypoint`: how the container image starts a broker (docs/reference/containers.md).
 #pragma once
 
 #include "cmd/cli/command.h"

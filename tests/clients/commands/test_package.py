@@ -83,7 +83,7 @@ class Package(unittest.TestCase):
         packaged = run(["dpkg-deb", "--field", self.deb, "Version"]).stdout.strip()
         self.assertEqual(version, packaged.partition("+git")[0])
         self.assertEqual(f"kronika-{packaged}", Path(self.tarball).name.partition("-linux-")[0])
-        self.assertIn(f"\n| {version} | `kronika {version}` |", manual.path("upgrade.md").read_text())
+        self.assertIn(f"\n| {version} | `kronika {version}` |", manual.path("cluster.md").read_text())
         self.assertEqual(version, re.search(r"(?m)^## (.+)", (ROOT / "CHANGELOG.md").read_text())[1])
 
     def test_the_deb_has_its_libraries_and_a_valid_node_file(self):
@@ -120,7 +120,8 @@ class Package(unittest.TestCase):
         self.assertRegex(refused.stderr, f"topics/restored-0.*chown -R {NOBODY} {data}")
 
     def test_each_section_of_the_page_is_followed(self):
-        self.assertEqual(["The tarball", "The Debian package", "The service", "Removal"], manual.headings("install.md"))
+        """tests/chaos/test_hosts.py follows "Three hosts"."""
+        self.assertEqual(["The Debian package", "The tarball", "Three hosts", "A single broker", "Removal"], manual.headings("install.md"))
 
     @bounds.three_tries
     def test_debian_12(self):
@@ -167,7 +168,7 @@ class Package(unittest.TestCase):
         def pid():
             return int(machine.type("systemctl show --value -p MainPID kronika"))
 
-        self.assertRegex(machine.type(*manual.under("install.md", "The service")), "(?m)^ok$")
+        self.assertRegex(machine.type(*manual.under("install.md", "A single broker")), "(?m)^ok$")
         machine.type("kronika topic create kept; echo hello | kcat -b 127.0.0.1:9092 -P -t kept")
         first = pid()
         self.assertEqual("kronika\n", machine.type(f"stat -c %U /proc/{first}"))

@@ -1,4 +1,4 @@
-"""The Helm chart under Kubernetes' own API server and controllers, its pods under runc; the values are those of docs/operate/kubernetes.md.
+"""The Helm chart under Kubernetes' own API server and controllers, its pods under runc; the values are those of the manual.
 
 Long form only. conda-forge has the programs: kubernetes-helm, kubernetes-server and etcd.
 Seen to fail: if prepare.sh does not note `started`, in the case of two lost volumes.
@@ -180,7 +180,7 @@ class Chart(unittest.TestCase):
         self.assertEqual(list(broker_ids), list(self.brokers()))
 
     def test_each_documented_set_of_values_is_accepted(self):
-        for values in ["", *(block.text for block in manual.blocks("kubernetes.md") if block.language == "yaml")]:
+        for values in ["", *(block.text for block in manual.chart_values())]:
             with self.subTest(values):
                 self.assertEqual("", self.helm("install", "--no-hooks", "-f", "-", stdin=values).stderr)
                 self.assertEqual("", self.helm("upgrade", "--no-hooks", "--set", "image=kronika:next,replicas=4").stderr)
@@ -298,7 +298,7 @@ class Chart(unittest.TestCase):
         for name, data in given.items():
             self.ask("POST", f"{API}/secrets", {"metadata": {"name": name}, "stringData": data})
         sections = ("Values", "Users and monitoring", "Your own certificate", "Zones", "External clients")
-        documented = {block.heading: block.text for block in manual.blocks("kubernetes.md") if block.language == "yaml"}
+        documented = {block.heading: block.text for block in manual.chart_values()}
         self.install(values="".join(documented[each] for each in sections))
         self.authority = certificate
         self.assertEqual({"north"}, {each["rack"] for each in self.brokers().values()})

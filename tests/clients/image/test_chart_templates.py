@@ -1,4 +1,4 @@
-"""What `helm template` makes of the values in docs/operate/kubernetes.md. No cluster is involved."""
+"""What `helm template` makes of the values in the manual. No cluster is involved."""
 
 import shutil
 import sys
@@ -22,7 +22,8 @@ BROKERS, MEMBERS, USERS = "StatefulSet/kronika", "Job/kronika-members", "Job/kro
 
 
 def render(*words, sections=(), chart=CHART):
-    values = "".join(manual.under("kubernetes.md", each)[0] for each in sections)
+    documented = {block.heading: block.text for block in manual.chart_values()}
+    values = "".join(documented[each] for each in sections)
     text = run(["helm", "template", "kronika", chart, "-f", "-", *words], stdin=values).stdout
     return {f"{each['kind']}/{each['metadata']['name']}": each for each in yaml.safe_load_all(text) if each}
 

@@ -1,4 +1,4 @@
-"""The image in place of a Kafka image (docs/start/drop-in.md). The short form runs only its entrypoint, without a container."""
+"""The image in place of a Kafka image (docs/reference/containers.md). The short form runs only its entrypoint, without a container."""
 
 import json
 import os

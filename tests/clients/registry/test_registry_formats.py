@@ -109,7 +109,7 @@ class Formats(RegistryTest):
             self.registry.call("PUT", f"/mode/{name}", {"mode": "IMPORT"})
             self.registry.register(name, f'syntax = "proto3";\n\nmessage Order {{\n{body}}}\n', "PROTOBUF", id=schema_id)
         self.registry.register("new", f'syntax = "proto3"; message Order {{ {labels} {nested} }}', "PROTOBUF")
-        (function,) = manual.under("upgrade.md", "Nested Protobuf records")
+        (function,) = manual.under("cluster.md", "Nested Protobuf records")
         script = f"{function}affected_versions {self.registry.url}"
         self.assertEqual("ambiguous version 1\n", run(["env", "no_proxy=127.0.0.1", "sh", "-c", script], 600).stdout)
 

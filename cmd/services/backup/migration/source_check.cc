@@ -87,7 +87,7 @@ void CheckSourceTenants(const Settings& settings, Differences& out) {
     } else if (key.type == metadata::QuotaType::kRequest) {
       out[{Severity::kWarning, "quota", "quota",
            "request_percentage has a different scale in Kronika; review it "
-           "(docs/operate/quotas.md)"}]
+           "(docs/reference/cluster.md#quotas)"}]
           .insert(Describe(key.entity));
     }
   }
