@@ -352,6 +352,10 @@ class Links(TreeTest):
     def test_a_page_missing_from_the_index(self):
         self.assert_one(self.problems(links, docs__start__b_md="# B\n"), "add it to docs/README.md")
 
+    def test_a_message_cites_a_page_by_its_path(self):
+        self.assertEqual([], self.problems(links, cmd__a_cc='"see docs/start/a.md"  // and README.md\n'))
+        self.assert_one(self.problems(links, cmd__a_cc='\n"see a.md"\n'), "cmd/a.cc:2: cite a.md by its path")
+
     def test_only_releases_cite_a_forwarding_page(self):
         self.write("docs/start/old.md", f"{links.FORWARDING}[A](a.md)\n")
         self.write(links.RELEASED, "docs/start/old.md\n")

@@ -18,6 +18,7 @@ HEADING = re.compile(r"^#+ (.+)$", re.MULTILINE)
 HTML_ANCHOR = re.compile(r'<a (?:id|name)="([^"]+)"')
 LINK = re.compile(r"\]\((?![a-z]+:)([^)\s]+)\)")
 PRINTED = re.compile(r"(?:(?<![\w/])|(?<=doc/kronika/))docs/[\w/-]+\.md(?:#[\w-]+)?")
+BARE = re.compile(r"(?<![\w/.-])[a-z][a-z-]*\.md\b")
 
 
 def prose(text):
@@ -47,12 +48,22 @@ def links(tree, name):
             yield number, path, anchor
 
 
+def bare_names(tree, name):
+    """A message that cites a page without its directory cannot be checked, and may lead to a forwarding page."""
+    text = tree.text(name)
+    for match in BARE.finditer(text) if ".md" in text else ():
+        number = text.count("\n", 0, match.start()) + 1
+        yield f"{name}:{number}: cite {match.group()} by its path, which begins with docs/"
+
+
 def check(tree):
     pages = {name: anchors(tree.text(name)) for name in tree.files((".md",))}
     forwarding = {name for name in pages if tree.text(name).startswith(FORWARDING)}
     for name in tree.names:
         if name.startswith("tests/") and name not in pages and name != RELEASED:
             continue
+        if name not in pages:
+            yield from bare_names(tree, name)
         for number, path, anchor in links(tree, name):
             if not (tree.root / path).exists():
                 yield f"{name}:{number}: broken link: {path} does not exist"
