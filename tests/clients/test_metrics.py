@@ -17,7 +17,7 @@ import ports
 import results
 import wire
 from cluster import BINARY, SMALL_JOURNAL
-from process import ROOT, run, wait_for
+from process import run, wait_for
 from prometheus import MONITORING, MonitoredTest, promtool
 from secured import Secured
 from speaker import Speaker
