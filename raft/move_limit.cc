@@ -4,34 +4,41 @@
 #include <chrono>
 
 namespace kronika::raft {
+namespace {
 
-using Seconds = std::chrono::duration<double>;
+constexpr auto kUnlimitedRate = static_cast<double>(kNoRate);
 
-// Fills up for the time that passed, then says when there is something left.
-Duration MoveLimit::Budget::Wait(Instant now) {
-  if (rate == kNoRate) return Duration::zero();
-  const auto full = static_cast<double>(rate);
-  left = std::min(full, left + full * Seconds(now - at).count());
-  at = now;
-  if (left > 0) return Duration::zero();
-  return std::chrono::ceil<Duration>(Seconds((1 - left) / full));
+Duration WaitForTokens(TokenBucket& bucket, Instant now) {
+  if (bucket.rate() == kUnlimitedRate) return Duration::zero();
+  bucket.Refill(now);
+  const double tokens = bucket.Tokens(now);
+  if (tokens > 0) return Duration::zero();
+  return std::chrono::ceil<Duration>(std::chrono::duration<double>((1 - tokens) / bucket.rate()));
+}
+
+}  // namespace
+
+TokenBucket MoveLimit::Unlimited() {
+  return {kUnlimitedRate, std::chrono::seconds(1), Instant{}};
 }
 
 void MoveLimit::Set(MoveRates rates) {
-  all_.rate = rates.all;
-  for (auto& [broker, budget] : to_) budget.rate = kNoRate;
-  for (const auto& [broker, rate] : rates.to) to_[broker].rate = rate;
+  all_.set_rate(static_cast<double>(rates.all));
+  for (auto& [broker, bucket] : to_) bucket.set_rate(kUnlimitedRate);
+  for (const auto& [broker, rate] : rates.to)
+    to_.try_emplace(broker, Unlimited()).first->second.set_rate(static_cast<double>(rate));
 }
 
 Duration MoveLimit::WaitFor(BrokerId to, Instant now) {
   const auto own = to_.find(to);
-  return std::max(all_.Wait(now), own == to_.end() ? Duration::zero() : own->second.Wait(now));
+  return std::max(WaitForTokens(all_, now),
+                  own == to_.end() ? Duration::zero() : WaitForTokens(own->second, now));
 }
 
 void MoveLimit::Spend(BrokerId to, std::size_t bytes) {
   bytes_ += bytes;
-  const auto spend = [&](Budget& budget) {
-    if (budget.rate != kNoRate) budget.left -= static_cast<double>(bytes);
+  const auto spend = [&](TokenBucket& bucket) {
+    if (bucket.rate() != kUnlimitedRate) bucket.Take(static_cast<double>(bytes));
   };
   spend(all_);
   if (const auto own = to_.find(to); own != to_.end()) spend(own->second);

@@ -11,7 +11,7 @@
 #include <map>
 
 #include "base/ids.h"
-#include "base/loop.h"
+#include "base/token_bucket.h"
 
 namespace kronika::raft {
 
@@ -34,14 +34,10 @@ class MoveLimit {
   std::uint64_t bytes() const { return bytes_; }
 
  private:
-  struct Budget {
-    std::int64_t rate = kNoRate;
-    double left = 0;
-    Instant at;
-    Duration Wait(Instant now);
-  };
-  Budget all_;
-  std::map<BrokerId, Budget> to_;
+  static TokenBucket Unlimited();
+
+  TokenBucket all_ = Unlimited();
+  std::map<BrokerId, TokenBucket> to_;
   std::uint64_t bytes_ = 0;
 };
 

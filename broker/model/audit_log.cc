@@ -1,7 +1,6 @@
 // Lines and their allowance; see audit_log.h.
 #include "broker/model/audit_log.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -82,12 +81,7 @@ AuditCounts AuditLog::counts(AuditEvent event) const {
 }
 
 bool AuditLog::TakeLine(Kind& kind) {
-  constexpr Duration kLine = kSecond / kLinesPerSecond;
-  const Instant whole_at = std::max(kind.whole_at, loop_->Now()) + kLine;
-  if (whole_at - loop_->Now() <= kLine * kLinesAtOnce) {
-    kind.whole_at = whole_at;
-    return true;
-  }
+  if (kind.lines.TryTake(loop_->Now())) return true;
   ++kind.counts.left_out;
   ++kind.untold;
   if (timer_.value == 0) timer_ = loop_->RunAfter(kSecond, [this] { TellLeftOut(); });

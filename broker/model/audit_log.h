@@ -19,6 +19,7 @@
 
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/token_bucket.h"
 
 namespace kronika::broker {
 
@@ -67,7 +68,7 @@ class AuditLog {
   struct Kind {
     AuditCounts counts;
     std::uint64_t untold = 0;
-    Instant whole_at;  // when the allowance is whole again
+    TokenBucket lines{kLinesPerSecond, std::chrono::seconds(kLinesAtOnce / kLinesPerSecond), {}};
   };
 
   bool TakeLine(Kind& kind);

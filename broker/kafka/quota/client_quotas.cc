@@ -13,6 +13,8 @@ using metadata::QuotaKey;
 using metadata::QuotaType;
 
 constexpr Duration kRefusalDelayMax = std::chrono::seconds(1);
+// The burst that Kafka's windows allow.
+constexpr Duration kQuotaBurst = std::chrono::seconds(10);
 constexpr int kSweptPerNewBudget = 4;
 // Nobody reaches it, and a bucket's arithmetic stays finite.
 constexpr double kRateMax = 1e18;
@@ -53,9 +55,11 @@ std::shared_ptr<QuotaBudget> ClientQuotas::BudgetOf(const QuotaEntity& client,
   }
   std::shared_ptr<QuotaBudget>& budget = budgets_[owner];
   if (budget == nullptr)
-    budget = std::make_shared<QuotaBudget>(QuotaBudget{owner, {}, TokenBucket(rate, loop_.Now())});
+    budget = std::make_shared<QuotaBudget>(
+        QuotaBudget{owner, {}, TokenBucket(rate, kQuotaBurst, loop_.Now())});
   budget->matched = matched.entity;
-  budget->bucket.SetRate(rate, loop_.Now());
+  budget->bucket.Refill(loop_.Now());
+  budget->bucket.set_rate(rate);
   return budget;
 }
 

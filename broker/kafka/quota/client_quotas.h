@@ -14,7 +14,7 @@
 #include <map>
 #include <memory>
 
-#include "broker/kafka/quota/token_bucket.h"
+#include "base/token_bucket.h"
 #include "broker/model/metadata_view.h"
 
 namespace kronika::broker {
