@@ -9,15 +9,10 @@
 #include <vector>
 
 #include "cmd/cli/client_arguments.h"
+#include "cmd/cli/offset_planner.h"
 #include "cmd/client/consumer_groups.h"
 
 namespace kronika::cmd {
-
-struct SeekTarget {
-  enum class To { kEarliest, kLatest, kCurrent, kOffset, kShift, kTime };
-  To to = To::kEarliest;
-  std::int64_t number = 0;  // of kOffset, kShift and kTime (milliseconds since 1970)
-};
 
 struct OffsetMove {
   client::TopicPartition where;

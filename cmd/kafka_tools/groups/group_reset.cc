@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <set>
+#include "cmd/cli/offset_planner.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/terminal/time_text.h"
@@ -29,21 +30,23 @@ constexpr auto kScenarios = std::to_array<std::string_view>(
 
 // Where the offsets go.
 struct Scenario {
-  std::string_view option;
-  std::int64_t number = 0;  // an offset, a shift, or a timestamp for ListOffsets
-  OffsetsByGroup file = {};
+  SeekTarget target;
+  std::optional<OffsetsByGroup> file = {};  // has each partition's target, with --from-file
 };
 
-Result<std::int64_t> ReadScenarioNumber(const Arguments& arguments, std::string_view option) {
-  if (option == "--to-earliest") return client::kStartOfLog;
-  if (option == "--to-latest" || option == "--to-current") return client::kEndOfLog;
-  if (option == "--to-offset" || option == "--shift-by")
-    return OptionalNumber(arguments, option, 0);
+Result<SeekTarget> ReadScenarioTarget(const Arguments& arguments, std::string_view option) {
+  using enum SeekTarget::To;
+  if (option == "--to-earliest") return SeekTarget{kEarliest};
+  if (option == "--to-latest") return SeekTarget{kLatest};
+  if (option == "--to-current") return SeekTarget{kCurrent};
+  if (option == "--to-offset" || option == "--shift-by") {
+    KRONIKA_ASSIGN(const auto number, OptionalNumber(arguments, option, 0));
+    return SeekTarget{option == "--to-offset" ? kOffset : kShift, number};
+  }
   const bool ago = option == "--by-duration";
   KRONIKA_ASSIGN(const auto ms, ago ? ParseDuration(arguments.Text(option))
                                     : ParseDateTime(arguments.Text(option)));
-  // Negative timestamps mean the ends of the log.
-  return std::max<std::int64_t>(0, ago ? client::WallMilliseconds() - ms : ms);
+  return SeekTarget{kTime, ago ? client::WallMilliseconds() - ms : ms};
 }
 
 Result<Scenario> ReadScenario(const Arguments& arguments) {
@@ -59,10 +62,10 @@ Result<Scenario> ReadScenario(const Arguments& arguments) {
         const auto file,
         ReadOffsetsCsv(arguments.Text(*given),
                        groups.size() == 1 ? std::optional(groups.front()) : std::nullopt));
-    return Scenario{.option = *given, .file = file};
+    return Scenario{.target = {SeekTarget::To::kOffset}, .file = file};
   }
-  KRONIKA_ASSIGN(const auto number, ReadScenarioNumber(arguments, *given));
-  return Scenario{.option = *given, .number = number};
+  KRONIKA_ASSIGN(const auto target, ReadScenarioTarget(arguments, *given));
+  return Scenario{target};
 }
 
 std::vector<TopicPartition> PartitionsInJavaOrder(const CommittedOffsets& offsets) {
@@ -92,9 +95,11 @@ Status CheckExistence(client::Cluster& cluster, const CommittedOffsets& offsets)
       fmt::format("The partitions \"{}\" do not exist", fmt::join(missing, ","))));
 }
 
-class Planner {
+// Chooses a group's partitions, and prints the errors and warnings of Kafka's tool.
+class GroupReset {
  public:
-  Planner(client::Cluster& cluster, const Arguments& arguments, GroupKind kind, Scenario scenario)
+  GroupReset(client::Cluster& cluster, const Arguments& arguments, GroupKind kind,
+             Scenario scenario)
       : cluster_(cluster), arguments_(arguments), kind_(kind), scenario_(std::move(scenario)) {}
 
   // The new offsets of `group`; none, and a printed reason, for one that cannot be reset.
@@ -129,8 +134,8 @@ class Planner {
  private:
   // The partitions to reset, each with the file's offset, the committed one, or -1.
   Result<CommittedOffsets> Scope(client::Coordinator& coordinator) {
-    if (scenario_.option == "--from-file") {
-      const CommittedOffsets& listed = scenario_.file[coordinator.group()];
+    if (scenario_.file) {
+      const CommittedOffsets& listed = (*scenario_.file)[coordinator.group()];
       if (listed.empty())
         PrintLine(fmt::format("\nError: No reset plan for group {} found",
                               Printable(coordinator.group())));
@@ -145,28 +150,26 @@ class Planner {
   }
 
   Result<std::int64_t> NewOffset(const TopicPartition& where, std::int64_t old) {
-    const std::string_view option = scenario_.option;
-    if (option == "--from-file") return WithinLog(where, old);
-    if (option == "--to-offset") return WithinLog(where, scenario_.number);
-    if (option == "--to-current" && old >= 0) return old;
-    if (option == "--shift-by") {
-      if (old >= 0) return WithinLog(where, old + std::min(scenario_.number, INT64_MAX - old));
+    using enum SeekTarget::To;
+    const SeekTarget target = scenario_.file ? SeekTarget{kOffset, old} : scenario_.target;
+    if (target.to == kShift && old < 0) {
       return BadInput(fmt::format(
           "Cannot shift offset for partition {} since there is no current committed offset",
           where.Describe()));
     }
-    const auto offset = OffsetAt(where, scenario_.number);
-    if (!offset || *offset >= 0) return offset;
-    PrintLine(fmt::format(
-        "\nWarn: Partition {} from topic {} is empty. Falling back to latest known offset.",
-        where.partition, where.topic));
-    return OffsetAt(where, client::kEndOfLog);
+    KRONIKA_ASSIGN(const auto resolved, planner_.Resolve(where, target, old));
+    if (resolved.fell_back_to_end) {
+      PrintLine(fmt::format(
+          "\nWarn: Partition {} from topic {} is empty. Falling back to latest known offset.",
+          where.partition, where.topic));
+    }
+    // Kafka's tool keeps a current offset even if it lies outside the log.
+    if (target.to != kOffset && target.to != kShift) return resolved.offset;
+    return WithinLog(where, resolved.offset);
   }
 
   Result<std::int64_t> WithinLog(const TopicPartition& where, std::int64_t wanted) {
-    KRONIKA_ASSIGN(const auto start, OffsetAt(where, client::kStartOfLog));
-    KRONIKA_ASSIGN(const auto end, OffsetAt(where, client::kEndOfLog));
-    const std::int64_t offset = std::min(std::max(wanted, start), end);
+    KRONIKA_ASSIGN(const auto offset, planner_.Clamp(where, wanted));
     if (offset != wanted) {
       PrintToolWarning(fmt::format(
           "New offset ({}) is {} offset for topic partition {}. Value will be set to {}", wanted,
@@ -176,23 +179,11 @@ class Planner {
     return offset;
   }
 
-  Result<std::int64_t> OffsetAt(const TopicPartition& where, std::int64_t timestamp) {
-    const auto [entry, is_new] = listed_.try_emplace({where.topic, timestamp});
-    client::KnownOffsets& known = entry->second;
-    if (is_new)
-      known =
-          client::ListKnownOffsets(cluster_, where.topic, timestamp, cluster_.RequestDeadline());
-    if (known.offsets.contains(where.partition)) return known.offsets[where.partition];
-    return std::unexpected(
-        known.error.value_or(client::FromKafka(KafkaError::kLeaderNotAvailable, where.Describe())));
-  }
-
   client::Cluster& cluster_;
   const Arguments& arguments_;
   GroupKind kind_;
   Scenario scenario_;
-  std::map<std::pair<std::string, std::int64_t>, client::KnownOffsets>
-      listed_;  // by topic and timestamp
+  OffsetPlanner planner_{cluster_};
 };
 
 Status Commit(client::Cluster& cluster, GroupKind kind, const OffsetsByGroup& plans) {
@@ -236,11 +227,11 @@ UseCheck CheckOneScenario(const Arguments& arguments) {
 Status ResetChosenGroups(client::Cluster& cluster, const Arguments& arguments, GroupKind kind) {
   KRONIKA_ASSIGN(const auto scenario, ReadScenario(arguments));
   KRONIKA_ASSIGN(const auto groups, ChosenGroups(cluster, arguments, kind));
-  Planner planner(cluster, arguments, kind, scenario);
+  GroupReset reset(cluster, arguments, kind, scenario);
   OffsetsByGroup plans;
   PaddedRows rows;
   for (const std::string& group : InJavaOrder(groups)) {
-    KRONIKA_ASSIGN(auto plan, planner.Plan(group));
+    KRONIKA_ASSIGN(auto plan, reset.Plan(group));
     for (const TopicPartition& where : PartitionsInJavaOrder(plan))
       rows.push_back({group, where.topic, std::to_string(where.partition),
                       std::to_string(plan[where].offset)});
