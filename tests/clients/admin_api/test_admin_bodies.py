@@ -193,7 +193,7 @@ class Bodies(SampleCluster):
         wait_for(lambda: "--accept-loss" in send(self.port, "POST", replace).text, SECONDS, "the new directory asks to join")
         self.post(replace, f"{replace}&accept_loss=1", f"{replace}&accept_loss=1")
         self.cluster.command("topic", "delete", "scratch", "--now")
-        self.await_body("/v1/brokers", r"^1 .* yes yes 3 2 .*\n2 .* yes yes 3 1 .*\n3 .* yes yes 3 0 ")
+        self.await_body("/v1/brokers", r"^1 .* yes yes 3 2 .*\n2 .* yes yes 3 1 .*\n3 .* serving yes yes 3 0 ")
 
     def new_broker(self):
         self.post(f"/v1/brokers/4/add?uuid={NEW_DIRECTORY}", f"/v1/brokers/4/add?uuid={NEW_DIRECTORY}")
