@@ -36,8 +36,9 @@ MASKS = (
     (r"127\.0\.0\.1:\d+", "ADDRESS"), (UUID, "UUID"),
     (rf'"({VARYING})":-?\d+', r'"\1":N'), (r'"(version|io)":"[^"]+"', r'"\1":TEXT'),
     (r"broker \d heard from it \d+ ms ago", "broker N heard from it N ms ago"), (r'"generation":\d+,"members"', '"generation":N,"members"'),
-    # The first pinned topic is the one with the lowest id.
-    (r'(pinned_topic(?: |":"))(orders|scratch|__consumer_offsets)', r"\1TOPIC"),
+    # Topics are listed in the order of their random ids.
+    (r'(pinned_topic |"pinned_topic":"|partition move )(orders|scratch|__consumer_offsets)', r"\1TOPIC"),
+    (r"\w+-\d( \(3\))?(, \w+-\d( \(3\))?)+", lambda names: ", ".join(sorted(names[0].split(", ")))),
     (r'"(bytes_per_second|source_end_age_seconds|lag_seconds)":[\d.]+', r'"\1":N'),
     (r'"leader":\d,"copied_end"', '"leader":N,"copied_end"'),
     # Any broker may lead the metadata group.
