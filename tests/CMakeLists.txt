@@ -18,6 +18,12 @@ if(KRONIKA_TEST_BUILD)
       rapidcheck)
   endif()
 
+  if(NOT KRONIKA_UNITS)
+    add_library(editor_only OBJECT EXCLUDE_FROM_ALL)
+    target_compile_definitions(editor_only PRIVATE HANDLE_ALL=1)  # without which unhandled_api.cc fails to compile, on purpose
+    kronika_editor_sources(mutation/switch.cc support/cpp/daemon_commands.cc unit/proto/unhandled_api.cc DEPS kronika_cmd GTest::gtest)
+  endif()
+
   # What the tests with real brokers run of this tree. They start as soon as these are built.
   add_custom_target(cluster_programs)
   add_dependencies(cluster_programs kronika unit_base)

@@ -32,6 +32,16 @@ function(kronika_test_program name)
   endforeach()
 endfunction()
 
+# kronika_editor_sources(a.cc ... [DEPS lib ...]): files that only other build trees or scripts compile. This enters them into
+# compile_commands.json of the preset `debug`, where clangd finds their flags.
+function(kronika_editor_sources)
+  cmake_parse_arguments(ARG "" "" "DEPS" ${ARGN})
+  if(TARGET editor_only)
+    target_sources(editor_only PRIVATE ${ARG_UNPARSED_ARGUMENTS})
+    target_link_libraries(editor_only PRIVATE ${ARG_DEPS})
+  endif()
+endfunction()
+
 # kronika_add_test(PROGRAM LABEL [VARIABLE=value ...])
 function(kronika_add_test program label)
   set(environment ${ARGN})

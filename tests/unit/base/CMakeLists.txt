@@ -6,4 +6,6 @@ kronika_test(unit_base
   token_bucket_test.cc)
 if(KRONIKA_SANITIZE MATCHES address)
   kronika_test(unit_base SANITIZED poison_test.cc)
+else()
+  kronika_editor_sources(poison_test.cc)
 endif()
