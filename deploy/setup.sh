@@ -2,9 +2,9 @@
 # Installs what building Kronika needs, and with --tests also what its tests need, from the distribution's
 # own packages (Debian 12, Debian 13, Ubuntu 24.04). With --client also kcat, a stock client to try it with.
 # With --tests it ends with tests/fetch.sh, which gets what no distribution has.
-# With --cross also the compiler and emulator for arm64. --list-libraries only prints the libraries' packages.
+# With --cross also the compiler and emulator for arm64, and with --image Buildah. --list-libraries only prints the libraries' packages.
 #
-#   deploy/setup.sh [--client] [--tests] [--cross] | --list-libraries
+#   deploy/setup.sh [--client] [--tests] [--cross] [--image] | --list-libraries
 #
 # Safe to repeat: what is there is left alone, and when nothing is missing it takes a fraction of a second and
 # neither needs root nor the network. Missing packages are installed with apt-get, through sudo unless root.
@@ -27,6 +27,7 @@ test_needs="
   clang-19=clang++-19 libclang-rt-19-dev clang-tidy-19=clang-tidy-19 clang-format-19=clang-format-19 llvm-19 python3-cryptography
 "
 cross_needs="g++-aarch64-linux-gnu qemu-user-static"
+image_needs="buildah=buildah"
 # The console's page is built with these; without them the program has no page.
 page_needs="nodejs=node npm=npm"
 client_needs="kcat|kafkacat=kcat"
@@ -49,15 +50,16 @@ list_libraries() {
   for need in $build_needs $test_needs; do [[ $need != *-dev || $need == libclang* ]] || echo "$need"; done
 }
 
-with_tests=false with_client=false with_cross=false
+with_tests=false with_client=false with_cross=false with_image=false
 for argument in "$@"; do
   case $argument in
     --tests) with_tests=true ;;
     --client) with_client=true ;;
     --cross) with_cross=true ;;
+    --image) with_image=true ;;
     --list-libraries) list_libraries; exit 0 ;;
     -h | --help) sed -n '2,12s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; exit 0 ;;
-    *) echo "setup: unknown argument '$argument'; usage: deploy/setup.sh [--client] [--tests] [--cross]" >&2; exit 2 ;;
+    *) echo "setup: unknown argument '$argument'; usage: deploy/setup.sh [--client] [--tests] [--cross] [--image]" >&2; exit 2 ;;
   esac
 done
 
@@ -82,6 +84,7 @@ collect() {
 collect "$build_needs" required
 collect "$page_needs" optional
 if $with_cross; then collect "$cross_needs" required; fi
+if $with_image; then collect "$image_needs" required; fi
 if $with_client && ! $with_tests; then collect "$client_needs" optional; fi
 if $with_tests; then
   collect "$test_needs" required

@@ -1,0 +1,55 @@
+# Tests each change, and makes the files of a release for a tag. The scripts in .ci do the work; see docs/internals/releasing.md.
+name: CI
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+env:
+  # The checkout belongs to the runner's user, and the container runs as root.
+  GIT_CONFIG_COUNT: 1
+  GIT_CONFIG_KEY_0: safe.directory
+  GIT_CONFIG_VALUE_0: "*"
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    container:
+      image: buildpack-deps:bookworm-scm  # Debian 12 with git
+      options: --init --privileged  # Tests mount file systems and create network namespaces.
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+      - run: .ci/run
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: test-results
+          path: build/results
+
+  release:
+    if: github.ref_type == 'tag'
+    needs: test
+    runs-on: ubuntu-24.04
+    container:
+      image: buildpack-deps:bookworm-scm
+      options: --init --privileged  # for Buildah, and to register the arm64 emulator
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v4
+      - uses: azure/setup-helm@v4
+      - run: .ci/release "$GITHUB_REF_NAME"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: kronika-${{ github.ref_name }}
+          path: build/artifacts
+          if-no-files-found: error
