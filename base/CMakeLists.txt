@@ -40,6 +40,15 @@ find_package(spdlog REQUIRED)
 kronika_library(kronika_spdlog_log SOURCES runtime/spdlog_log.cc DEPS kronika_base)
 target_link_libraries(kronika_spdlog_log PRIVATE spdlog::spdlog)
 
+# The stack trace of a crash. libbacktrace comes with g++, and only g++ finds its header without help.
+pkg_check_modules(ABSL_SYMBOLIZE REQUIRED IMPORTED_TARGET absl_symbolize)
+execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libbacktrace.a OUTPUT_VARIABLE libbacktrace)
+cmake_path(GET libbacktrace PARENT_PATH libbacktrace_folder)
+add_library(kronika_crash_trace STATIC runtime/crash_trace.cc)
+target_link_libraries(kronika_crash_trace PRIVATE kronika_flags PkgConfig::ABSL_SYMBOLIZE backtrace)
+target_compile_options(kronika_crash_trace PRIVATE -idirafter${libbacktrace_folder}/include)
+target_compile_definitions(kronika_crash_trace PRIVATE KRONIKA_SANITIZED=$<BOOL:${KRONIKA_SANITIZE}>)
+
 # The real object store. Of libcurl only the headers are needed: it is loaded when a bucket is used.
 find_package(CURL 7.88 REQUIRED)
 find_package(pugixml REQUIRED)

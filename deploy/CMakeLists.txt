@@ -18,11 +18,17 @@ install(DIRECTORY ../docs DESTINATION share/doc/kronika)
 install(FILES ../config/kronika.yaml DESTINATION share/kronika)
 install(DIRECTORY monitoring DESTINATION share/kronika)
 
+# The program itself writes its man pages and its completion scripts.
+if(CMAKE_CROSSCOMPILING)
+  set(emulator "\"${CMAKE_CROSSCOMPILING_EMULATOR}\"")
+endif()
+set(man ${CMAKE_CURRENT_BINARY_DIR}/man1)
+install(CODE "file(MAKE_DIRECTORY \"${man}\")
+              execute_process(COMMAND ${emulator} \"$<TARGET_FILE:kronika>\" __man \"${man}\" COMMAND_ERROR_IS_FATAL ANY)")
+install(DIRECTORY ${man} DESTINATION share/man)
+
 function(kronika_install_completion shell folder name)
   set(script ${CMAKE_CURRENT_BINARY_DIR}/completion.${shell})
-  if(CMAKE_CROSSCOMPILING)
-    set(emulator "\"${CMAKE_CROSSCOMPILING_EMULATOR}\"")
-  endif()
   install(CODE "execute_process(COMMAND ${emulator} \"$<TARGET_FILE:kronika>\" completion ${shell} OUTPUT_FILE \"${script}\"
                                 COMMAND_ERROR_IS_FATAL ANY)")
   install(FILES ${script} DESTINATION ${folder} RENAME ${name})

@@ -82,7 +82,10 @@ install_into() {
   local prefix=$1 left_out=$2 name path owners listed packages="" package
   # One question for all: dpkg compares each pattern with every file of the machine.
   if [[ -n $sysroot ]]; then owners="$(<"$sysroot/owners")"; else owners="$(dpkg-query --search '*/lib*.so*' | sed '/^diversion /d')"; fi
-  cmake --install "$build" --strip --prefix "$prefix" >/dev/null
+  cmake --install "$build" --prefix "$prefix" >/dev/null
+  # Not stripped: the stack trace of a crash takes its files and lines from the program.
+  "$(sed -n 's/^CMAKE_OBJCOPY:FILEPATH=//p' "$build/CMakeCache.txt")" --compress-debug-sections=zlib "$prefix/bin/kronika"
+  install -D -m 644 /usr/share/doc/libgcc-s1/copyright "$prefix/share/doc/kronika/licences/gcc"  # for libbacktrace
   listed="$(libraries "${@:3}")"
   for name in "${@:3}"; do [[ $listed == *"$name => "* ]] || die "$name is not installed; deploy/setup.sh installs it"; done
   while read -r name _ path _; do
@@ -110,6 +113,7 @@ make_deb() {
   install -D -m 644 -t "$tree/etc/kronika" "$parts/kronika.yaml"
   install -D -m 644 "$parts/logrotate" "$tree/etc/logrotate.d/kronika"
   install -m 644 "$parts/copyright" "$tree/usr/share/doc/kronika/"
+  gzip -9n "$tree"/usr/share/man/man1/*
   install -D -m 755 -t "$tree/DEBIAN" "$parts"/{postinst,prerm,postrm}
   (cd "$tree" && find etc -type f -printf '/%p\n' >DEBIAN/conffiles && find usr -type f -exec md5sum {} + >DEBIAN/md5sums)
   sed -e "s/@VERSION@/$version/" -e "s/@ARCHITECTURE@/$architecture/" -e "s/@KIB@/$(du -sk "$tree" | cut -f 1)/" \

@@ -39,7 +39,7 @@ optional_needs="
   debootstrap buildah umoci runc=runc
   krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit python3-gssapi
   python3-snappy python3-lz4 python3-zstandard python3-venv golang-go=go shellcheck=shellcheck
-  chromium=chromium chromium-driver=chromedriver python3-selenium python3-yaml zsh=zsh fish=fish mold=mold
+  chromium=chromium chromium-driver=chromedriver python3-selenium python3-yaml zsh=zsh fish=fish man-db=man mold=mold
 "
 
 say() { echo "setup: $*"; }

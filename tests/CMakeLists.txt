@@ -1,7 +1,7 @@
 if(KRONIKA_TEST_BUILD)
   find_package(rapidcheck REQUIRED)
   add_custom_target(test_programs)
-  kronika_test_program(unit_base LAYER unit DEPS kronika_fakes kronika_rocks_kv kronika_spdlog_log)
+  kronika_test_program(unit_base LAYER unit DEPS kronika_fakes kronika_rocks_kv kronika_spdlog_log kronika_crash_trace)
   kronika_test_program(unit_proto LAYER unit DEPS kronika_kafka_layouts kronika_kmsgc)
   kronika_test_program(unit_wal LAYER unit SHARDS 2 DEPS kronika_fakes kronika_wal)
   kronika_test_program(unit_raft LAYER unit DEPS kronika_fakes kronika_raft)

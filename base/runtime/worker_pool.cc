@@ -5,13 +5,16 @@
 
 #include <utility>
 
+#include "base/runtime/crash_trace.h"
+
 namespace kronika {
 
 WorkerPool::WorkerPool(std::string name, std::size_t threads) : wakes_(threads) {
-  // Signals are for the main thread: the workers are born with all of them blocked.
+  // Signals are for the main thread: the workers are born with all blocked but their own crashes.
   sigset_t all;
   sigset_t before;
   sigfillset(&all);
+  for (const int signal : kCrashSignals) sigdelset(&all, signal);
   pthread_sigmask(SIG_SETMASK, &all, &before);
   for (std::size_t i = 0; i < threads; ++i) {
     threads_.emplace_back([this, i] { Run(i); });

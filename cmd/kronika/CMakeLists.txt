@@ -13,7 +13,7 @@ target_link_libraries(kronika_version PRIVATE kronika_flags)
 # The commands that set up a broker.
 kronika_sources(kronika_cmd
   cluster/admin_port.cc cluster/broker_target.cc cluster/config.cc cluster/first_administrator.cc cluster/format.cc cluster/founding.cc
-  cluster/report_format.cc aliases.cc completion.cc)
+  cluster/report_format.cc aliases.cc completion.cc man_pages.cc)
 kronika_sources(kronika_commands UNIT client_commands
   topic/config_edits.cc topic/format_string.cc topic/partition.cc topic/record_printer.cc topic/topic.cc topic/topic_change.cc
   topic/topic_consume.cc topic/topic_consume_group.cc topic/topic_consume_share.cc topic/topic_describe.cc topic/topic_records.cc
@@ -42,6 +42,7 @@ add_executable(kronika main.cc)
 target_compile_options(kronika PRIVATE ${KRONIKA_COLD_FLAGS})
 kronika_precompile(kronika library)
 kronika_link_hot_first(kronika)
+target_link_libraries(kronika PRIVATE kronika_crash_trace)
 if(KRONIKA_DAEMON_ONLY)
   target_sources(kronika PRIVATE ${CMAKE_SOURCE_DIR}/tests/support/cpp/daemon_commands.cc)
   target_link_libraries(kronika PRIVATE kronika_cmd CLI11::CLI11)

@@ -10,12 +10,14 @@
 #include <map>
 #include <span>
 
+#include "base/runtime/crash_trace.h"
 #include "cmd/cli/build_info.h"
 #include "cmd/cli/command.h"
 #include "cmd/cli/profiles.h"
 #include "cmd/kafka_tools/tool.h"
 #include "cmd/kronika/aliases.h"
 #include "cmd/kronika/completion.h"
+#include "cmd/kronika/man_pages.h"
 #include "metadata/configs/config_definition.h"
 
 namespace kronika::cmd {
@@ -148,6 +150,7 @@ int Run(int count, char** words) {
   const CommandList commands = AllCommands();
   if (count > 2 && words[1] == kCompleteWord)
     return PrintCompletions(commands, {words + 2, words + count});
+  if (count == 3 && words[1] == kManPagesWord) return WriteManPages(commands, words[2]);
   CLI::App app("Kronika: a Kafka-compatible replicated log broker", "kronika");
   app.set_version_flag("--version", DescribeBuild());
   app.require_subcommand(1);
@@ -221,6 +224,7 @@ int RunByName(int count, char** words) {
 }  // namespace kronika::cmd
 
 int main(int count, char** words) {
+  kronika::InstallCrashTrace(kronika::cmd::DescribeBuild().c_str());
   // The reader of a pipe or terminal may go away; a file has to take everything.
   const bool to_a_file = ::lseek(STDOUT_FILENO, 0, SEEK_CUR) >= 0;
   const int code = kronika::cmd::RunByName(count, words);

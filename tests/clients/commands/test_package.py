@@ -6,7 +6,9 @@ systems of Debian 12 and 13 that have no compiler, under the real service unit.
 
 import os
 import re
+import resource
 import shutil
+import signal
 import sys
 import tempfile
 import time
@@ -92,6 +94,44 @@ class Package(unittest.TestCase):
         run([self.folder / "usr/bin/kronika", "config", "check", self.folder / "etc/kronika/kronika.yaml"])
         self.assertIn("kronika", (self.folder / "usr/share/bash-completion/completions/kronika").read_text())
         self.assertTrue(list(self.folder.glob("usr/share/doc/kronika/licences/librocksdb*")))
+
+    def test_a_crash_of_the_packaged_broker_prints_files_and_lines(self):
+        run(["dpkg-deb", "--extract", self.deb, self.folder])
+        program, node_file, founding = self.folder / "usr/bin/kronika", self.folder / "kronika.yaml", self.folder / "founding"
+        peer, admin, listener = (f"127.0.0.1:{ports.free_port()}" for _ in range(3))
+        node_file.write_text(f"node_id: 1\ndata_dir: {self.folder}/data\npeer_listener: {peer}\nadmin_listener: {admin}\n"
+                             f"listeners: PLAINTEXT://{listener}\n")
+        founding.write_text(run([program, "format", "--brokers", f"1@{peer}"]).stdout)
+        founding.chmod(0o600)
+        run([program, "format", "--config", node_file, "--from", founding])
+        broker = self.enterContext(Process([program, "start", "--config", node_file], self.folder / "log"))
+        wait_for(lambda: listener in broker.output(), 60, "the broker listens")
+        resource.prlimit(broker.pid, resource.RLIMIT_CORE, (0, 0))
+        os.kill(broker.pid, signal.SIGSEGV)
+        self.assertEqual(-signal.SIGSEGV, broker.wait(30))
+        trace = broker.output().partition("fatal signal SIGSEGV")[2]
+        self.assertRegex(trace, r"(?s)kronika::.* at \S*cmd/daemon/\w+\.cc:[1-9].* at \S*cmd/kronika/main\.cc:[1-9]")
+
+    @clients.needs("man")
+    def test_the_man_pages_have_every_command_and_option_of_the_help(self):
+        def complete(*words):
+            return [line.split("\t")[0] for line in run([BINARY, "__complete", *words]).stdout.splitlines()]
+
+        def page(name):
+            shown = run(["env", "MANWIDTH=1000", "LC_ALL=C.UTF-8", "man", "--warnings", "-M", self.folder / "usr/share/man", name])
+            self.assertEqual("", shown.stderr, name)
+            return shown.stdout
+
+        run(["dpkg-deb", "--extract", self.deb, self.folder])
+        self.assertIn("/share/man/man1/kronika-topic.1\n", run(["tar", "-tzf", self.tarball]).stdout)
+        index = page("kronika")
+        for noun in (word for word in complete("") if not word.startswith("-")):
+            self.assertIn(f"kronika-{noun}(1)", index)
+            text, usage = page(f"kronika-{noun}"), run([BINARY, noun, "--help"]).stdout
+            for words in [(noun, verb) for verb in complete(noun, "")] if "SUBCOMMAND" in usage else [(noun,)]:
+                usage = run([BINARY, *words, "--help"]).stdout
+                for expected in (" ".join(words), usage.splitlines()[0], *set(re.findall(r"--[a-z][a-z-]*", usage)) - {"--help"}):
+                    self.assertIn(expected, text, words)
 
     @clients.needs("systemd-analyze")
     def test_the_unit_is_hardened(self):

@@ -9,3 +9,6 @@ if(KRONIKA_SANITIZE MATCHES address)
 else()
   kronika_editor_sources(poison_test.cc)
 endif()
+if(NOT KRONIKA_SANITIZE)  # A sanitizer reports crashes itself.
+  kronika_test(unit_base crash_trace_test.cc)
+endif()
