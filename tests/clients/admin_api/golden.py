@@ -11,7 +11,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 REWRITE = os.environ.get("REWRITE") == "1"
 # Pages move, and tests/tidy/links.py checks the links to them.
-PAGE = (r"docs/[\w/-]+\.md(#[\w-]+)?", "docs/PAGE")
+PAGE = (r"docs/[\w/-]+\.md(#[\w-]+)?|\w+\.md in the manual", "docs/PAGE")
 
 
 def masked(text, masks):
