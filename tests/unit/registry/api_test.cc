@@ -64,6 +64,7 @@ TEST_F(RegistryApi, ErrorsHaveConfluentsCodes) {
   EXPECT_EQ(Register("a%00", empty), 42208);
   EXPECT_EQ(Ask("PUT", "/config", R"({"compatibility":"SOME"})"), "42203");
   EXPECT_EQ(Ask("PUT", "/config", R"({"validateFields":true})"), "42203");
+  EXPECT_EQ(Ask("PUT", "/config", R"({"compatibilty":null})"), "42203");
   EXPECT_EQ(Ask("PUT", "/mode", R"({"mode":"SOME"})"), "42204");
 }
 

@@ -17,6 +17,10 @@ constexpr std::string_view kLevels[] = {
     "FULL", "FULL_TRANSITIVE"};
 constexpr std::string_view kPolicies[] = {"STRICT", "LENIENT"};
 constexpr std::string_view kModes[] = {"READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT"};
+constexpr std::string_view kSettings[] = {
+    "compatibility",   "compatibilityLevel", "compatibilityPolicy", "compatibilityGroup",
+    "normalize",       "validateNewSchemas", "validateFields",      "alias",
+    "defaultMetadata", "overrideMetadata",   "defaultRuleSet",      "overrideRuleSet"};
 constexpr std::size_t kConfigBytesMax = 64 << 10;
 
 ApiResult<Json> ReadChoice(const schema::JsonMember& member, std::span<const std::string_view> all,
@@ -87,7 +91,8 @@ ApiResult<Json> ChangedConfig(const Json& before, const Json& request) {
   bool names_setting = false;
   for (const auto& member : request.members()) {
     KRONIKA_ASSIGN(const Json value, ReadSetting(member));
-    names_setting = names_setting || member.value.is_null() || !value.is_null();
+    names_setting = names_setting || !value.is_null() ||
+                    (member.value.is_null() && std::ranges::count(kSettings, member.name) > 0);
     if (!value.is_null())
       after.Set(member.name == "compatibility" ? "compatibilityLevel" : member.name, value);
   }
