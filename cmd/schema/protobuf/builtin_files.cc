@@ -137,6 +137,10 @@ void AddNewerOptions(pb::FileDescriptorProto& descriptor_file) {
       if (!library_has_them) message.MergeFrom(added);
     }
   }
+  // Files without an edition also extend it, to declare the features of a language.
+  if (std::ranges::count(descriptor_file.message_type(), "FeatureSet", &pb::DescriptorProto::name))
+    return;
+  descriptor_file.MergeFrom(ReadOwnText("message FeatureSet { extensions 1000 to 10000; }"));
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "cmd/schema/protobuf/declarations.h"
+#include "cmd/schema/protobuf/file_repairs.h"
 #include "cmd/schema/protobuf/stand_in_names.h"
 
 namespace kronika::schema {
@@ -69,9 +70,12 @@ class FileComparison {
       if (writer->options().map_entry()) continue;
       const pb::Descriptor* reader = files_.reader.pool()->FindMessageTypeByName(
           fmt::format("{}{}{}", package, package.empty() ? "" : ".", NameInPackage(*writer)));
+      // It became a message if somebody registered an edited copy of the served text.
+      const bool is_placeholder =
+          writer->field_count() == 0 && writer->name().ends_with(PlaceholderName("Entry"));
       if (reader != nullptr) {
         Schedule({reader, writer});
-      } else {
+      } else if (!is_placeholder) {
         Report("MESSAGE_REMOVED", writer->full_name(), "the reader's schema lacks this message");
       }
     }

@@ -3,13 +3,14 @@
 // reasons.
 //
 // A text is *ambiguous* if clients that count in it get other indexes than protoc. Release 0.4.0
-// and other registries store such texts. We do for groups, and for a source file that is sent with
-// `normalize`, because its producers may count in either way.
+// and other registries store such texts. We do for groups; for a source file that is sent with
+// `normalize`, because its producers may count in either way; and for the text of Go's serializer.
 //
 // Any thread.
 #pragma once
 
 #include <array>
+#include <cstdint>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -40,11 +41,16 @@ class FileIdentity {
   Likeness LikenessOf(const FileIdentity& stored, Normalization normalization) const;
 
  private:
+  // What wrote a text. Confluent's Java code and Go's serializer move every map in front of the
+  // messages, so their texts do not show how protoc counts.
+  enum class Printer : std::uint8_t { kOther, kConfluent, kGo };
+
   struct LazyDigest {
     std::once_flag computed;
     std::string value;
   };
 
+  static Printer PrinterOf(std::string_view text);
   Numbering NumberingOfSender(Normalization normalization) const;
   PrintStyle StyleToStore(Normalization normalization) const;
   // Of all that tells schemas apart, except the indexes.
@@ -54,9 +60,12 @@ class FileIdentity {
   const MessageIndexes indexes_;
   const bool is_text_;
   const bool states_indexes_;  // it comes from generated code, whose maps have their entries
+  const bool has_placeholders_;
+  const Printer printer_;
   const std::string canonical_text_;
   const bool is_ambiguous_;
   Numbering numbering_ = Numbering::kDescriptor;
+  std::string confluents_text_;  // kept only if it is ambiguous
   mutable std::array<LazyDigest, 4> digests_;
 };
 

@@ -53,9 +53,8 @@ class MessageQueue {
           messages_[index] = nullptr;
       }
     }
-    if (entries != MapEntries::kSpelledOut && entries != MapEntries::kPlaceholders) return;
-    const bool has_room = entries == MapEntries::kPlaceholders &&
-                          std::ranges::none_of(fields, PreventsPlaceholders) &&
+    if (entries != MapEntries::kPlaceholders) return;
+    const bool has_room = std::ranges::none_of(fields, PreventsPlaceholders) &&
                           std::ranges::none_of(extensions, PreventsPlaceholders);
     has_placeholders_ = KeepPlacesOfEntries(fields) && has_room;
     messages_first_ = has_placeholders_;

@@ -27,8 +27,8 @@ enum class DeclarationOrder : std::uint8_t {
 
 // Where the types that maps declare stand among the nested messages; see message_indexes.h.
 enum class MapEntries : std::uint8_t {
-  kSpelledOut,  // those that precede a message, so that every reader counts them; protoc refuses it
-  // An empty message keeps the place of each of those, and the maps follow all messages.
+  // An empty message keeps the place of each that precedes a message, and the maps follow all
+  // messages. Where that is impossible, the entry is spelled out, which protoc refuses.
   kPlaceholders,
   kImplied,  // in place only for protoc, as release 0.4.0 printed them
   kLast,     // behind all messages, whose indexes change
@@ -39,7 +39,7 @@ enum class PrintedOptions : std::uint8_t { kAll, kKeptByConfluent };
 
 struct PrintStyle {
   DeclarationOrder order = DeclarationOrder::kAsWritten;
-  MapEntries entries = MapEntries::kSpelledOut;
+  MapEntries entries = MapEntries::kPlaceholders;
   PrintedOptions options = PrintedOptions::kAll;
 };
 

@@ -7,6 +7,7 @@
 #include <google/protobuf/io/tokenizer.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
+#include <algorithm>
 #include <string>
 
 #include "base/text/base64.h"
@@ -69,6 +70,11 @@ Result<pb::FileDescriptorProto> ReadDescriptor(const std::string& bytes) {
               "the FileDescriptorProto has uninterpreted options; send the schema as text");
 }
 
+// The linked library lacks that message; see builtin_files.cc.
+bool ExtendsFeatureSet(const pb::FieldDescriptorProto& extension) {
+  return extension.extendee().ends_with("google.protobuf.FeatureSet");
+}
+
 void FindSpelledEntries(const pb::DescriptorProto& message, const std::string& scope,
                         std::set<std::string>& names) {
   const std::string name = scope.empty() ? message.name() : scope + "." + message.name();
@@ -90,14 +96,18 @@ Result<ProtoSource> ReadProtoFile(std::string_view text) {
   if (bytes ? bytes->contains(kStandInMark) : text.contains(kStandInMark))
     return Fail(ErrorCode::kInvalidArgument, fmt::format("the word {} is reserved", kStandInMark));
   const std::string prepared = bytes ? "" : WithStandIns(text);
-  KRONIKA_ASSIGN(auto file, bytes ? ReadDescriptor(*bytes) : ReadText(prepared));
+  auto read = bytes ? ReadDescriptor(*bytes) : ReadText(prepared);
+  const std::string repaired = read || bytes ? prepared : RepairConfluentsText(prepared);
+  if (repaired != prepared) read = ReadText(repaired);
+  KRONIKA_ASSIGN(auto file, std::move(read));
   file.clear_name();
   delete file.release_source_code_info();  // clearing it would keep its memory
   KRONIKA_TRY(CheckProtoFile(file));
   ProtoSource out{.declarations = {}, .form = {.is_text = !bytes}};
   out.form.has_placeholders = ReplacePlaceholders(file);
   out.is_repaired = RepairProtoFile(file) || prepared.contains(kStandInMark) ||
-                    file.package().contains(kStandInMark);
+                    file.package().contains(kStandInMark) || repaired != prepared ||
+                    std::ranges::any_of(file.extension(), ExtendsFeatureSet);
   for (const auto& message : file.message_type())
     FindSpelledEntries(message, file.package(), out.form.spelled_entries);
   out.declarations = std::make_shared<pb::FileDescriptorProto>(std::move(file));

@@ -24,6 +24,10 @@ std::string FoldedName(std::string name) {
   return name;
 }
 
+bool IsEntry(const pb::DescriptorProto& message) {
+  return message.options().map_entry() || IsSpelledOutEntry(message);
+}
+
 struct MapDeclaration {
   pb::DescriptorProto* entry = nullptr;
   pb::FieldDescriptorProto* field = nullptr;
@@ -33,8 +37,7 @@ struct MapDeclaration {
 std::map<std::string, MapDeclaration> MapsOf(pb::DescriptorProto& message) {
   std::map<std::string, MapDeclaration> maps;
   for (pb::DescriptorProto& nested : *message.mutable_nested_type()) {
-    if (nested.options().map_entry() || IsSpelledOutEntry(nested))
-      maps[nested.name()].entry = &nested;
+    if (IsEntry(nested)) maps[nested.name()].entry = &nested;
   }
   for (pb::FieldDescriptorProto& field : *message.mutable_field()) {
     const auto found = maps.find(field.type_name().substr(field.type_name().rfind('.') + 1));
@@ -89,7 +92,7 @@ bool ReplacePlaceholdersIn(pb::DescriptorProto& message) {
   for (pb::DescriptorProto& each : nested) found = ReplacePlaceholdersIn(each) || found;
   std::map<std::string, int> entries;  // by the name of their placeholder
   int end = nested.size();             // behind the last message
-  for (; end > 0 && nested[end - 1].options().map_entry(); --end)
+  for (; end > 0 && IsEntry(nested[end - 1]); --end)
     entries[PlaceholderName(nested[end - 1].name())] = end - 1;
   std::set<int, std::greater<>> replaced;
   for (int at = 0; at < end; ++at) {
@@ -106,7 +109,50 @@ bool ReplacePlaceholdersIn(pb::DescriptorProto& message) {
   return found || !replaced.empty();
 }
 
+// The value of `default` in a line of Confluent's printer, which is empty if the line has none.
+std::string_view DefaultIn(std::string_view line) {
+  constexpr std::string_view kName = "default = ";
+  const std::size_t at = line.find(kName);
+  if (at == std::string_view::npos || (at > 0 && line[at - 1] != '[')) return {};
+  line.remove_prefix(at + kName.size());
+  return line.substr(0, line.find_first_of(",]\n"));
+}
+
 }  // namespace
+
+std::string RepairConfluentsText(std::string_view text) {
+  constexpr std::size_t kIntegerDigitsMax = 19;
+  std::string out;
+  std::string_view field;  // the first line of the statement
+  while (!text.empty()) {
+    std::string_view line = text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1);
+    text.remove_prefix(line.size());
+    const std::string_view indent = line.substr(0, line.find_first_not_of(' '));
+    out += indent;
+    line.remove_prefix(indent.size());
+    if (line.ends_with(" {}\n") && (line.starts_with("extend ") || line.starts_with("oneof ")))
+      line = "\n";
+    if (field.empty()) field = line;
+    const auto has_type = [&](std::string_view type) {
+      const std::string_view labeled = field.substr(field.find(' ') + 1);
+      return field.starts_with(type) || labeled.starts_with(type);
+    };
+    std::string repaired(line);
+    if (const std::string_view value = DefaultIn(line); !value.empty()) {
+      const auto at = static_cast<std::size_t>(value.data() - line.data());
+      if (has_type("bytes ") && value.front() != '"') {
+        repaired.insert(at + value.size(), "\"").insert(at, "\"");
+      } else if ((has_type("double ") || has_type("float ")) && value.size() > kIntegerDigitsMax &&
+                 value.find_first_not_of("-0123456789") == std::string_view::npos) {
+        repaired.insert(at + value.size(), ".0");
+      }
+    }
+    out += repaired;
+    const bool continues = field.ends_with("[\n") && !line.ends_with(";\n");
+    if (!continues) field = {};
+  }
+  return out;
+}
 
 bool RepairProtoFile(pb::FileDescriptorProto& file) {
   const bool is_proto3 = file.syntax() == "proto3";

@@ -15,6 +15,10 @@ namespace kronika::schema {
 // protoc does, and moves the zero of a proto3 enum to its front. Returns whether it changed any.
 bool RepairProtoFile(pb::FileDescriptorProto& file);
 
+// Corrects what Confluent's printer writes and protoc cannot parse: a bytes field's default without
+// quotes, a large floating-point default as an integer, and an empty `extend` or `oneof`.
+std::string RepairConfluentsText(std::string_view text);
+
 // Of the empty message that keeps the index of a map's entry in our texts (file_printer.h).
 std::string PlaceholderName(std::string_view entry_name);
 // Puts the entries back in those places. Returns whether there was any.

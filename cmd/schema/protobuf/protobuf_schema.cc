@@ -50,6 +50,20 @@ void RemoveMissingImports(pb::FileDescriptorProto& file, const FilePool& pool) {
   }
 }
 
+// A descriptor's options have no names, so they would be lost without the file that declares them.
+Status CheckImportsOfDescriptor(const FilePool& pool) {
+  for (const PoolFile* import : pool.Imports()) {
+    for (int i = 0; import->is_missing && i < pool.file().dependency_count(); ++i) {
+      if (pool.file().dependency(i) != import->descriptor) continue;
+      return Fail(ErrorCode::kInvalidArgument,
+                  ToUtf8(fmt::format("the import \"{:.200}\" is not built in; register it, and add "
+                                     "a reference with this name",
+                                     import->descriptor->name())));
+    }
+  }
+  return {};
+}
+
 class ProtobufSchema final : public Schema {
  public:
   ProtobufSchema(FilePool pool, const ProtoForm& form, std::string_view text, bool shares_imports)
@@ -198,10 +212,14 @@ Result<std::shared_ptr<const Schema>> ParseProtobuf(const Source& source) {
     auto pool = read ? FilePool::Build(*read, referenced, source.origin, cache)
                      : std::unexpected(read.error());
     if (!pool) return Fail(pool.error().code, RealNames(pool.error().text));
+    if (!read->form.is_text && source.origin == Origin::kNew)
+      KRONIKA_TRY(CheckImportsOfDescriptor(*pool));
     return std::make_shared<const ProtobufSchema>(*std::move(pool), read->form, text,
                                                   source.imports != nullptr);
   };
-  KRONIKA_ASSIGN(const auto schema, build(source.text));
+  // Confluent's registry stores no text for a file that declares nothing.
+  const bool is_empty_file = source.text.empty() && source.origin == Origin::kStored;
+  KRONIKA_ASSIGN(const auto schema, build(is_empty_file ? ";" : source.text));
   if (source.origin == Origin::kStored) return schema;
   // A registry stores the canonical text, so that is the schema: it must parse, and fit.
   const std::string& text = schema->canonical_text();

@@ -89,6 +89,7 @@ class Formats(RegistryTest):
         files = generate("protobuf_files.py", self.registry.url, self.folder, SEED, "300" if LONG_FORM else "10")
         for file in files:
             served = self.registry.get(f"/schemas/ids/{file['id']}")["schema"]
+            self.assertNotIn("map_entry", served, "protoc and Go's deserializer refuse it")
             for text in (served, file["source"]):
                 target, body = f"/subjects/{file['subject']}/versions{file['query']}", {"schemaType": "PROTOBUF", "schema": text}
                 self.assertEqual(file["id"], self.registry.call("POST", target, body)["id"], text)

@@ -24,6 +24,28 @@ std::string JavasOrder() {
       kCreated);
 }
 
+// As Go's serializer sends one, wherever its source file has the map.
+constexpr std::string_view kGosOrder = R"(syntax = "proto3";
+
+message Order {
+  bool paid = 2;
+
+  map<string, string> labels = 1;
+
+  message Created {
+    string id = 1;
+  }
+}
+)";
+
+// As Confluent's registry and its Maven plug-in print it, wherever the source file has the map.
+std::string ConfluentsOrder(std::string_view first_field = "") {
+  return fmt::format(
+      "syntax = \"proto3\";\n\nmessage Order {{\n{}  {}\n\n"
+      "  message Created {{\n    string id = 1;\n  }}\n}}\n",
+      first_field, kLabels);
+}
+
 // As the other serializers send one.
 std::string DescriptorOf(std::string_view text) {
   return *schema::Parse({.format = schema::Format::kProtobuf, .text = text})
@@ -127,12 +149,46 @@ TEST_F(RegistryProtobuf, EveryFormOfASchemaGetsATextThatCountsAsProtocDoes) {
   EXPECT_EQ(Find(Order(kLabels, kCreated)), 1);
 }
 
+TEST_F(RegistryProtobuf, GeneratedCodeGetsATextThatProtocAndGoCanParse) {
+  int id = 0;
+  for (const std::string& sent : {JavasOrder(), DescriptorOf(Order(kLabels, kCreated))}) {
+    id = Add(sent, "", std::to_string(id));
+    EXPECT_EQ(id, 1);
+    EXPECT_EQ(IndexInText(id), 1);
+    EXPECT_FALSE(Member("schema").contains("map_entry"));
+  }
+}
+
+TEST_F(RegistryProtobuf, GosTextGetsNoPlaceholderBecauseItsIndexesAreUnknown) {
+  EXPECT_EQ(Add(kGosOrder), 1);
+  EXPECT_EQ(IndexInText(1), 0);
+  EXPECT_EQ(Add("// A source file.\n" + std::string(kGosOrder), "", "t"), 2);
+  EXPECT_EQ(IndexInText(2), 1);
+}
+
+TEST_F(RegistryProtobuf, ATextWhoseMapsAClientHasMovedFindsItsSourceFile) {
+  const std::string fields = fmt::format("bool paid = 2; {}", kLabels);
+  EXPECT_EQ(Add(Order(kCreated, fields)), 1);
+  EXPECT_EQ(Add(kGosOrder), 1);
+  EXPECT_EQ(Add(ConfluentsOrder("  bool paid = 2;\n")), 1);
+  EXPECT_EQ(Find(Order(fields, kCreated)), 40403);
+}
+
+TEST_F(RegistryProtobuf, ConfluentsRecordOfAnEmptyFileCanBeImported) {
+  Append({SchemaKey("empty", 1), R"({"id":1,"schemaType":"PROTOBUF"})"});
+  EXPECT_EQ(state.unreadable_count(), 0U);
+  const std::string_view references = R"([{"name":"e","subject":"empty","version":1}])";
+  EXPECT_EQ(
+      Register("s", "import 'e';", fmt::format(R"({},"references":{})", kProtobuf, references)), 2);
+}
+
 TEST_F(RegistryProtobuf, APlaceholderThatIsNoLongerInOurOrderIsAMessage) {
   const std::string edited =
       Order("message LabelsEntryPlaceholder {}" + std::string(kLabels), kCreated);
   EXPECT_EQ(Add(edited), 1);
   const std::string payload("\4\0\4", 3);
   EXPECT_EQ(parsed.Stored(state, {.id = 1}).value()->RecordName(AsBytes(payload)), "Order.Created");
+  EXPECT_EQ(Add(Order(kLabels, kCreated)), 2) << "which may be removed";
 }
 
 TEST_F(RegistryProtobuf, PlaceholdersWaitForTheMetadataVersion) {
@@ -144,7 +200,7 @@ TEST_F(RegistryProtobuf, PlaceholdersWaitForTheMetadataVersion) {
 TEST_F(RegistryProtobuf, ANormalizedTextCountsAsItsSenderDoes) {
   EXPECT_EQ(Add(JavasOrder(), "?normalize=true"), 1);
   EXPECT_EQ(IndexInText(1), 0);
-  EXPECT_EQ(Add(Order(kLabels, kCreated), "?normalize=true"), 1);
+  EXPECT_EQ(Find(Order(kLabels, kCreated), "?normalize=true"), 1);
   const std::string descriptor = DescriptorOf(Order(kLabels, kCreated));
   EXPECT_EQ(Find(descriptor, "?normalize=true"), 40403);
   EXPECT_EQ(Add(descriptor, "?normalize=true"), 2);
@@ -174,18 +230,68 @@ TEST_F(RegistryProtobuf, TheAmbiguousTextOfAnEarlierReleaseIsFoundUntilItIsDelet
     EXPECT_EQ(Add(sent, "?normalize=true"), 1);
   }
   EXPECT_EQ(IndexInText(1), 0);
+  EXPECT_EQ(Add(Order(kCreated, kLabels)), 2);
   Ask("DELETE", "/subjects/s/versions/1");
-  EXPECT_EQ(Add(JavasOrder()), 2);
-  EXPECT_EQ(IndexInText(2), 1);
+  EXPECT_EQ(Add(JavasOrder()), 3);
+  EXPECT_EQ(IndexInText(3), 1);
+}
+
+TEST_F(RegistryProtobuf, ALookUpOfAnEarlierReleaseStillFindsAnImportedTextOfJava) {
+  Store(1, JavasOrder() + " ");
+  EXPECT_EQ(Find(JavasOrder(), "?normalize=true"), 1);
+  EXPECT_EQ(Add(JavasOrder(), "?normalize=true"), 2);
 }
 
 TEST_F(RegistryProtobuf, ConfluentsTextServesGeneratedCodeOnlyIfTheyCountAlike) {
-  Store(1, Order(kLabels, "\n\n  " + std::string(kCreated)));
+  Store(1, ConfluentsOrder());
   EXPECT_EQ(Add(Order(kCreated, kLabels)), 1);
   EXPECT_EQ(Add(DescriptorOf(Order(kCreated, kLabels))), 1);
   EXPECT_EQ(Add(JavasOrder(), "?normalize=true"), 1);
   EXPECT_EQ(Find(JavasOrder()), 1) << "as in release 0.4.0";
+  const std::string descriptor = DescriptorOf(Order(kLabels, kCreated));
+  EXPECT_EQ(Find(descriptor, "?normalize=true"), 1) << "as in Confluent's registry";
+  EXPECT_EQ(Add(descriptor, "?normalize=true"), 2);
   EXPECT_EQ(Add(JavasOrder()), 2);
+}
+
+TEST_F(RegistryProtobuf, ConfluentsTextIsCountedAsItStandsIfItsSenderNormalizes) {
+  EXPECT_EQ(Add(ConfluentsOrder(), "?normalize=true"), 1);
+  EXPECT_EQ(parsed.Stored(state, {.id = 1}).value()->JsonToPayload("{}", "Order.Created"),
+            std::string("\4\0\0", 3));
+  EXPECT_EQ(Add(DescriptorOf(Order(kCreated, kLabels)), "?normalize=true"), 1);
+}
+
+TEST_F(RegistryProtobuf, OnlyConfluentsLayoutIsCountedAsItStands) {
+  int id = 0;
+  const auto index_with = [&](std::string_view last_lines) {
+    std::string text = ConfluentsOrder();
+    Store(++id, text.insert(text.size() - 2, last_lines));
+    return parsed.Stored(state, {.id = id}).value()->JsonToPayload("{}", "Order.Created")->back() /
+           2;
+  };
+  EXPECT_EQ(index_with("  message B {\n    bool b = 1 [json_name = \"a // b\"];\n  }\n"), 0);
+  for (const char* lines : {"  // A comment.\n", "\n  message B {}\n", "  bool b = 2;\n",
+                            "  message B { bool b = 1; }\n"})
+    EXPECT_EQ(index_with(lines), 1) << lines;
+}
+
+TEST_F(RegistryProtobuf, NormalizingDoesNotMergeSourceFilesWithOtherIndexes) {
+  Set("/config/s", R"({"normalize":true})");
+  EXPECT_EQ(Add(Order(kCreated, kLabels)), 1);
+  EXPECT_EQ(Find(Order(kLabels, kCreated)), 1);
+  EXPECT_EQ(Add(Order(kLabels, kCreated)), 2);
+  EXPECT_EQ(Find(DescriptorOf(Order(kLabels, kCreated))), 2);
+}
+
+TEST_F(RegistryProtobuf, CodeThatWasGeneratedFromTheServedTextFindsIt) {
+  EXPECT_EQ(Add(Order(fmt::format("bool paid = 2; {}", kLabels), kCreated)), 1);
+  const std::string sent =
+      Order(fmt::format("bool paid = 2; repeated LabelsEntry labels = 1;"
+                        "message LabelsEntryPlaceholder {{}} {}",
+                        kCreated),
+            "message LabelsEntry { option map_entry = true; string key = 1; string value = 2; }");
+  EXPECT_EQ(Find(sent), 1);
+  EXPECT_EQ(Find(sent, "?normalize=true"), 1);
 }
 
 TEST_F(RegistryProtobuf, WhatAnOlderBrokerCannotParseWaitsForTheMetadataVersion) {

@@ -43,7 +43,9 @@ Result<Change> DecodeSchema(VersionKey key, const Json& value) {
   if (value.is_null()) return SchemaChange{.key = std::move(key)};
   const auto id = AsInt32(value["id"], 0);
   if (!id) return Lacks("id");
-  if (!value["schema"].is_string()) return Lacks("schema");
+  // Confluent's registry omits the text of a .proto file that declares nothing.
+  if (!value["schema"].is_string() && value["schemaType"].text() != "PROTOBUF")
+    return Lacks("schema");
   KRONIKA_ASSIGN(Content content, ReadContent(value));
   content.context = ContextOf(key.subject);
   content.Seal();

@@ -50,17 +50,14 @@ message Order {
   reserved "old";
   string id = 1 [json_name = "ID", (confluent.field_meta) = { doc: "Größe \"1\"" tags: "PII" }];
   optional .google.protobuf.Timestamp at = 3 [debug_redact = true];
-  repeated .shop.Order.LinesEntry lines = 2;
   message Line {
     int32 count = 1;
   }
-  message LinesEntry {
-    option map_entry = true;
-    string key = 1;
-    .shop.Order.Line value = 2;
+  message LinesEntryPlaceholder {
   }
   message Note {
   }
+  map<string, .shop.Order.Line> lines = 2;
   map<int32, bool> flags = 6;
   oneof payment {
     string card = 5;
@@ -213,6 +210,13 @@ TEST(ProtobufSchemaTest, AnImportForOptionsNeedsNoReference) {
   EXPECT_TRUE(Refused(Proto3(Times(101, "import '{}';")), "100 others have no reference"));
 }
 
+TEST(ProtobufSchemaTest, ADescriptorNeedsItsReferencesBecauseItsOptionsHaveNoNames) {
+  const Reference options{"options.proto", *Proto3("")};
+  const std::string descriptor = *(*Proto3("import 'options.proto';", {options}))->SerializedText();
+  EXPECT_TRUE(Read(descriptor, {options}));
+  EXPECT_TRUE(Refused(Read(descriptor), "add a reference"));
+}
+
 TEST(ProtobufSchemaTest, SimilarFieldsAndHyphensKeepTheirNames) {
   constexpr std::string_view kText = R"(syntax = "proto3";
 package my-db.2024.order-lines;
@@ -240,6 +244,37 @@ TEST(ProtobufSchemaTest, WhatConfluentPrintsLoads) {
   EXPECT_EQ(TextOf(Proto3("message A { repeated .A.tagsEntry tags = 1; message tagsEntry {"
                           "option map_entry = true; string key = 1; int32 value = 2; } }")),
             TextOf(Proto3("message A { map<string, int32> tags = 1; }")));
+}
+
+TEST(ProtobufSchemaTest, WhatConfluentMisprintsLoads) {
+  EXPECT_EQ(TextOf(Read(R"(message A {
+  optional bytes a = 1 [default = a-b.c];
+  optional bytes default = 2 [
+    deprecated = true,
+    default = 12
+  ];
+  optional double c = 3 [default = -100000000000000000000000];
+  optional uint64 d = 4 [default = 18446744073709551615];
+  oneof o {
+    bytes e = 5 [default = true];
+    bool f = 6 [default = true];
+  }
+  oneof empty {}
+}
+extend A {}
+)")),
+            TextOf(Read(R"(message A { optional bytes a = 1 [default = "a-b.c"];
+              optional bytes default = 2 [default = "12", deprecated = true];
+              optional double c = 3 [default = -1e23];
+              optional uint64 d = 4 [default = 0xffffffffffffffff];
+              oneof o { bytes e = 5 [default = "true"]; bool f = 6 [default = true]; } })")));
+}
+
+TEST(ProtobufSchemaTest, AFileCanDeclareTheFeaturesOfALanguage) {
+  const auto schema = Read(R"(import "google/protobuf/descriptor.proto"; message Mine {}
+                              extend google.protobuf.FeatureSet { optional Mine mine = 9995; })");
+  ASSERT_TRUE(schema) << TextOf(schema);
+  EXPECT_TRUE((*schema)->NeedsNewParser());
 }
 
 TEST(ProtobufSchemaTest, ANameOfAnImportCannotBeDeclaredAgain) {
