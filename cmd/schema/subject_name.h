@@ -17,7 +17,7 @@ inline constexpr std::string_view kGlobalContext = ":.__GLOBAL:";
 
 // Whether it begins with a context, which may be the default one, ":.:".
 bool IsQualified(std::string_view subject);
-// The one spelling: without ":.:", and with a colon behind a context. The functions below expect it.
+// The one spelling, which the functions below expect: no ":.:", and a colon behind a context.
 std::string NormalSubject(std::string_view subject);
 
 std::string_view ContextOf(std::string_view subject);

@@ -1,5 +1,5 @@
-// Which Avro and JSON Schema texts the registry takes for one schema. The expected answers are those
-// of Confluent Schema Registry 8.3.1, except where release 0.4 has stored something.
+// Which Avro and JSON Schema texts the registry takes for one schema. The expected answers are
+// those of Confluent Schema Registry 8.3.1, except where release 0.4 has stored something.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 

@@ -63,7 +63,8 @@ ApiResult<const Subject*> RequireSubject(const Call& call, Showing showing);
 ApiResult<const Version*> RequireVersion(const Call& call, Showing showing);
 // The subject, version, id and content, in the query's `format` and `referenceFormat`.
 Response DescribeVersion(Call& call, std::string_view subject, const Version& version);
-// The subject's own settings over its context's, and those over the global context's. Always has a compatibilityLevel.
+// The subject's own settings over its context's, and those over the global context's. Always has a
+// compatibilityLevel.
 Json ConfigInForce(const State& state, std::string_view subject);
 std::string_view ModeInForce(const State& state, std::string_view subject);
 // kNotPermitted in the read-only modes.

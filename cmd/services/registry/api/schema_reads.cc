@@ -96,8 +96,8 @@ ApiResult<std::vector<const VersionKey*>> UsesOfId(Call& call) {
   return out;
 }
 
-// The subjects of GET /schemas, each with its aliases if the query asks for those. An alias that has
-// the prefix then brings its target into the list.
+// The subjects of GET /schemas, each with its aliases if the query asks for those. An alias that
+// has the prefix then brings its target into the list.
 std::map<std::string, std::set<std::string>> ListedSubjects(const Call& call, Showing showing) {
   const std::string prefix = SubjectParameter(call, "subjectPrefix");
   std::map<std::string, std::set<std::string>> out;

@@ -21,7 +21,8 @@ inline constexpr std::size_t kMessageBytesMax = std::size_t{4} << 20;
 // which takes far more memory than its text. kInvalidArgument.
 Result<Json> ParseMessage(std::string_view text);
 
-// A subject that is only a context stands for that context. A change without a value is a tombstone.
+// A subject that is only a context stands for that context. A change without a value is a
+// tombstone.
 struct SchemaChange {
   VersionKey key;
   ContentPtr content = nullptr;
@@ -50,8 +51,8 @@ struct ContextChange {
   std::string context;
   bool exists = true;
 };
-// Keeps the default context's highest id beyond hard deletion and compaction (R2), and says in which
-// history of the topic it was reached (R3). It is a NOOP record, which other registries pass over.
+// Keeps the default context's highest id beyond hard deletion and compaction (R2), and says in
+// which history of the topic it was reached (R3). It is a NOOP record, which other registries skip.
 struct IdWatermark {
   std::int32_t highest_id = 0;
   std::string lineage = {};
