@@ -40,12 +40,11 @@ void CheckSchema(std::string_view text) {
   const schema::Schema& read = **parsed;
   const auto again = Read(*read.SerializedText());
   KRONIKA_CHECK(again && (*again)->CheckReads(read, schema::Policy::kStrict)->empty());
-  // The serialized form lacks placeholders, and unresolved options and imports.
-  const std::string& text = read.canonical_text();
-  if (!text.contains("Placeholder") && !text.contains("option ") && !text.contains('[') &&
-      !text.contains("import "))
-    KRONIKA_CHECK((*again)->canonical_text() == text);
-  const auto reread = Read(text);
+  // The serialized form lacks unresolved options and imports.
+  const std::string& stored = read.canonical_text();
+  if (!stored.contains("option ") && !stored.contains('[') && !stored.contains("import "))
+    KRONIKA_CHECK((*again)->canonical_text() == stored);
+  const auto reread = Read(stored);
   KRONIKA_CHECK(reread && (*reread)->LikenessOf(read, schema::Normalization::kNone) ==
                               schema::Likeness::kIdentical);
   KRONIKA_CHECK(read.CheckReads(read, schema::Policy::kStrict)->empty());
