@@ -5,10 +5,10 @@
 #pragma once
 
 #include <list>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <unordered_map>
 
 #include "cmd/schema/protobuf/import_cache.h"
 #include "cmd/schema/schema.h"
@@ -43,6 +43,11 @@ class ParsedSchemas {
     std::weak_ptr<const Entry> entry;
     std::optional<std::list<EntryPtr>::iterator> in_recent;
   };
+  struct IdHash {
+    std::size_t operator()(const ContextId& key) const {
+      return std::hash<std::string>{}(key.context) + static_cast<std::size_t>(key.id);
+    }
+  };
   class Resolution;
 
   EntryPtr Cached(const ContextId& id, const ContentPtr& content);
@@ -55,7 +60,7 @@ class ParsedSchemas {
   schema::ImportCache imports_;
   std::mutex mutex_;
   std::size_t text_bytes_ = 0;  // of all entries that live
-  std::map<ContextId, Slot> by_id_;
+  std::unordered_map<ContextId, Slot, IdHash> by_id_;
   std::list<EntryPtr> recent_;  // the most recently used first; destroyed before the members above
 };
 
