@@ -80,9 +80,13 @@ const MirrorLink* FindLinkThatAwaits(const Image& image, const std::string& name
   constexpr std::size_t kSuffixSize = 8;
   const std::string prefix = name.substr(0, kPrefixMax) + ".tail-";
   const auto* last = image.topic_names.Floor(prefix + "~");
-  if (last == nullptr || !last->first.starts_with(prefix) ||
-      last->first.size() != prefix.size() + kSuffixSize)
-    return nullptr;
+  const auto has_prefix = [&] { return last != nullptr && last->first.starts_with(prefix); };
+  while (has_prefix() && last->first.size() != prefix.size() + kSuffixSize) {
+    std::string before = last->first;
+    --before.back();
+    last = image.topic_names.Floor(before + "~");
+  }
+  if (!has_prefix()) return nullptr;
   const MirrorLink* found = nullptr;
   image.mirror_links.ForEach([&](const Uuid&, const auto& link) {
     if (link->state == LinkState::kEnded || std::ranges::binary_search(link->ended_topics, name))

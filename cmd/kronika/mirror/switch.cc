@@ -116,6 +116,8 @@ class PlannedSwitch {
     const Status taken_back = TakeBack(source);
     if (taken_back) return {};
     PrintRefusals(out_.refusals);
+    if (taken_back.error().code == ErrorCode::kFenced)
+      return WithAdvice(taken_back.error(), "repeat this command to complete the switch");
     return WithAdvice(taken_back.error(), kInterruptionAdvice);
   }
 

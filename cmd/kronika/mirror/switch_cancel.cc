@@ -48,7 +48,13 @@ Status CheckCancellation(const Invocation& call, const metadata::SiteSwitch& sta
   if (error.code == ErrorCode::kFenced)
     return WithAdvice(error, "repeat the command without --cancel to complete the switch");
   // No promotion is asked for before the listeners are closed.
-  if (state.phase == SwitchPhase::kDraining) return {};
+  if (state.phase == SwitchPhase::kDraining) {
+    PrintMessage(
+        "warning: the standby cannot be asked; make sure that nobody has failed over to "
+        "it, or both clusters accept writes: " +
+        error.Describe());
+    return {};
+  }
   return WithAdvice(error, "if that cluster is lost, or will never take writes, add --force");
 }
 

@@ -209,6 +209,18 @@ class Switch(TwoListeners):
         self.assertIn("had taken over already", command.output())
         self.assert_standby(self.east)
 
+    def test_a_drain_that_runs_out_after_a_failover_is_not_taken_back(self):
+        producer = self.producers("slow")[0].write(self.debits, "k", "slow")
+        command = self.start_switch("--drain-ms=15000")
+        self.await_phase("draining")
+        self.link("failover", "--yes")
+        self.assertEqual(REFUSED, command.wait(SECONDS), command.output())
+        self.assertIn("repeat this command to complete the switch", command.output())
+        self.await_phase("draining")
+        producer.end(commit=False)
+        self.switch(self.west)
+        self.assert_standby(self.east)
+
     def test_the_listener_stays_closed_over_a_restart_and_a_failover_opens_it(self):
         self.switch(self.west)
         self.east.stop()

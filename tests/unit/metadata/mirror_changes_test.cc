@@ -427,7 +427,9 @@ TEST_F(MirrorChanges, OnlyTheLatestAttemptOfASwitchPromotes) {
 }
 
 TEST_F(MirrorChanges, AKeptTailReservesItsNameForTheLink) {
-  EXPECT_EQ(Follow({AtSource("kept.tail-12345678")}), "");
+  EXPECT_EQ(Follow({AtSource("kept.tail-12345678"), AtSource("kept.tail-lights"),
+                    AtSource("kep.tail-lights")}),
+            "");
   EXPECT_EQ(FindLinkThatAwaits(image(), "kep"), nullptr);
   EXPECT_NE(FindLinkThatAwaits(image(), "kept"), nullptr);
   Commit({MirrorEnded{kLink}, MirrorEnded{kOtherLink}});
