@@ -1,5 +1,5 @@
-# The admin port: health, status, metrics, and the login before them.
-kronika_sources(kronika_broker UNIT node
-  broker_list.cc check_answers.cc cluster_news.cc guard.cc long_answer.cc report_json.cc routes.cc state_report.cc)
+# The admin port: its HTTP server, the login, and the routes.
+kronika_sources(kronika_broker UNIT node cluster_news.cc guard.cc http_message.cc)
+kronika_sources(kronika_broker UNIT admin openapi.cc parameters.cc route.cc router.cc)
 kronika_sources(kronika_broker UNIT http http.cc)
 add_subdirectory(metrics)

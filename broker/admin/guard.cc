@@ -132,7 +132,7 @@ HttpAnswer Guard::ByPassword(const HttpRequest& request, std::string_view author
     login.token.emplace();
     if (!KnowsEnoughFor(request))
       return Reject(request, login, {503, "the broker is behind", kBehind});
-    return {.later = [this, request, login](const Tell& tell) {
+    return {.later = [this, request, login](const Responder& tell) {
       VerifyToken(request, login, false, tell);
     }};
   }
@@ -145,7 +145,7 @@ HttpAnswer Guard::ByPassword(const HttpRequest& request, std::string_view author
   const PasswordAttempt attempt{.user = login.user,
                                 .password = std::move(credentials->password),
                                 .host = std::string(request.address)};
-  return {.later = [this, request, login, attempt](const Tell& tell) {
+  return {.later = [this, request, login, attempt](const Responder& tell) {
     const auto done = [this, request, login, tell](Result<ScramVerifier> matched) {
       tell(OnChecked(request, login, std::move(matched)));
     };
@@ -165,7 +165,7 @@ HttpAnswer Guard::OnChecked(const HttpRequest& request, Login login,
 }
 
 void Guard::VerifyToken(const HttpRequest& request, const Login& login, bool keys_are_current,
-                        const Tell& tell) {
+                        const Responder& tell) {
   KeySource& source = *environment_.token_keys;
   const auto grant = std::make_shared<Result<TokenGrant>>();
   const auto verify = [grant, keys = source.keys(), rules = source.rules(),
@@ -199,7 +199,7 @@ void Guard::VerifyToken(const HttpRequest& request, const Login& login, bool key
 
 HttpAnswer Guard::RejectLater(const HttpRequest& request, const Login& tried,
                               const Failure& failure) {
-  return {.later = [this, request, tried, failure](Tell tell) {
+  return {.later = [this, request, tried, failure](Responder tell) {
     environment_.loop.RunAfter(options_.failure_delay, [this, request, tried, failure, tell] {
       tell(Reject(request, tried, failure));
     });
@@ -312,7 +312,7 @@ void Guard::TraceDenial(AuditEvent event, const HttpRequest& request,
                         std::string_view principal) const {
   const auto operation = OperationOf(NeedFor(request));
   // Not the client's own path: equal denials share a line, and made-up paths would flood the log.
-  const Route* route = options_.port.has_routes ? RouteOf(request) : nullptr;
+  const RouteSpec* route = options_.port.has_routes ? RouteOf(request) : nullptr;
   const std::string api = route != nullptr ? fmt::format("{} {}", route->method, route->path) : "";
   environment_.audit.Write(
       event, {{"principal", principal},

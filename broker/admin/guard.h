@@ -1,4 +1,4 @@
-// Guard: the login and the rights of the admin port (docs/reference/status.md, decision 0028), and
+// Guard: the login and the rights of the admin port (decision 0028), and
 // the login of the schema registry's port.
 //
 // Called on the broker's loop. Invariants:
@@ -22,7 +22,7 @@
 #include "base/crypto/principal_rules.h"
 #include "base/crypto/scram.h"
 #include "base/loop.h"
-#include "broker/admin/routes.h"
+#include "broker/admin/route.h"
 #include "broker/kafka/login/key_source.h"
 #include "broker/model/audit_log.h"
 #include "metadata/image/image.h"
@@ -87,7 +87,7 @@ class Guard {
   HttpAnswer ByPassword(const HttpRequest& request, std::string_view authorization);
   HttpAnswer OnChecked(const HttpRequest& request, Login login, Result<ScramVerifier> matched);
   void VerifyToken(const HttpRequest& request, const Login& login, bool keys_are_current,
-                   const Tell& tell);
+                   const Responder& tell);
   HttpAnswer RejectLater(const HttpRequest& request, const Login& tried, const Failure& failure);
   HttpAnswer Accept(const HttpRequest& request, Login login);
   HttpAnswer Reject(const HttpRequest& request, const Login& tried, const Failure& failure);

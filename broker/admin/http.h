@@ -19,7 +19,7 @@
 #include "base/crypto/security_protocol.h"
 #include "base/loop.h"
 #include "base/result.h"
-#include "broker/admin/routes.h"
+#include "broker/admin/http_message.h"
 
 namespace boost::asio {
 class io_context;

@@ -1,211 +1,320 @@
-// Routes: which right each path of the admin port needs, and which answer it gets. Knows no HTTP
-// library.
-//
-// Called on the broker's loop.
-//   GET /livez         200 while the loop turns
-//   GET /readyz        200 when clients are served, else 503 with the reason
-//   GET /readyz/replicas   200 once it was ready and its replicas have caught up, until it stops
-//   GET /v1/status     JSON (status.h), all or a part (status_query.h)
-//   GET /metrics       Prometheus text (metrics.h)
-//   GET /metrics/clients   the same for the metrics that clients pushed
-//   GET /v1/founding   the founding text of the cluster as it is now
-// For `kronika broker`:
-//   GET  /v1/brokers               one line a broker, by id, with a word for each, "-" for none:
-//                                  id, address, state, alive (yes, no), votes (yes, no), replicas,
-//                                  leads, directory; the rack is the rest of the line
-//   GET  /v1/brokers/N/state       what is left to do, one word and its value a line: state, leads,
-//                                  replicas, bytes, stuck, alone; then the reasons of what is stuck
-//   GET  /v1/brokers/N/can-stop    200, or 409 and what would halt
-//   POST /v1/brokers/N/add[?uuid=U]   the directory that asks to join as broker N is let in, or U;
-//                                  "added U" or "known U"
-//   POST /v1/brokers/N/replace?uuid=U[&accept_loss=P]   broker N lost its disk and is now directory
-//                                  U; P partitions may end with the old one
-//   POST /v1/brokers/N/drain[?accept_offline=P]   P partitions may be offline meanwhile
-//   POST /v1/brokers/N/undrain
-//   POST /v1/brokers/N/decommission
-// For `kronika cluster check`; docs/operate/check.md has their answers:
-//   POST /v1/check?rate=N    begins a check on all brokers; the body names a topic, or is empty
-//   GET  /v1/check/ID        how far it is, and its findings
-//   POST /v1/check/digest    one digest; the bytes are those of scrub/messages.h
-// For `kronika cluster balance`; docs/operate/balance.md has their answers:
-//   GET  /v1/balance                          the plan
-//   POST /v1/balance/mode/M
-//   POST /v1/balance/release[?partition=N]    the body names the topic
-// For `kronika storage`; docs/operate/bucket-owner.md has their answers:
-//   GET  /v1/storage          what each broker may do to the bucket
-//   GET  /v1/storage/losses   the records that a claim would hide from a restore
-//   POST /v1/storage/claim[/own][?without-marks]
-// For `kronika mirror`; the bodies are binary, and cmd/services/mirror answers all but the first:
-//   POST /v1/mirror/change    the body is a batch of the records of metadata/image/mirror.h
-//   GET  /v1/mirror/status[?link=NAME]
-//   POST /v1/mirror/promote
-//   POST /v1/mirror/inspect/STEP
-// For `kronika cluster recover`, in this order. All are POST: a survey holds users' verifiers.
-//   /v1/recovery/survey     what the broker holds (broker/recovery/survey.h)
-//   /v1/recovery/hold/G     it takes part in nothing until generation G begins
-//   /v1/recovery/plan/P     the body is the part of that generation's first image from byte P on
-//   /v1/recovery/begin      it goes on with that image
-// can-stop, GET /v1/balance and GET /v1/storage take ?format=json.
-// The console, at / and /console/, is answered by cmd/services/console.
+// The routes of the admin port. Each is declared here once, with its method, path, right, request
+// and response. The guard, the router, the commands, the console and the OpenAPI document all go
+// by these declarations. See "Adding an admin route" in broker/README.md.
 #pragma once
 
-#include <functional>
-#include <memory>
-#include <optional>
-#include <span>
-#include <string>
-#include <string_view>
-#include <vector>
+#include <tuple>
 
-#include "base/result.h"
-#include "broker/model/addition_request.h"
-#include "broker/model/broker_entry.h"
-#include "broker/model/metrics.h"
-#include "broker/model/replacement_request.h"
-#include "broker/model/state_request.h"
-#include "broker/model/status.h"
-#include "broker/model/status_query.h"
-#include "metadata/acl/caller.h"
+#include "broker/admin/route.h"
+#include "broker/api/balance.h"
+#include "broker/api/brokers.h"
+#include "broker/api/check.h"
+#include "broker/api/health.h"
+#include "broker/api/mirrors.h"
+#include "broker/api/recovery.h"
+#include "broker/api/status.h"
+#include "broker/api/storage.h"
+#include "broker/mirror/report.h"
 
-namespace kronika::broker::admin {
+namespace kronika::broker::admin::route {
 
-struct Readiness {
-  bool ready = false;
-  std::string reason = {};  // why not; if it is: what people should know all the same
-};
+inline constexpr std::string_view kPrometheusType = "text/plain; version=0.0.4; charset=utf-8";
+inline constexpr std::string_view kPlainTextType = "text/plain; charset=utf-8";
+inline constexpr std::string_view kChangeErrors =
+    "409: the change is rejected. 503: there is no controller.";
+inline constexpr std::string_view kClaimErrors =
+    "409: the claim is rejected. 503: there is no controller, or the bucket cannot be listed or "
+    "written; try again.";
 
-struct HttpHeader {
-  std::string_view name;
-  std::string_view value;
-};
+// Probes, metrics and status.
+inline constexpr Route<api::NoParameters, api::Readiness> kLive{
+    "GET",
+    "/livez",
+    Need::kNothing,
+    {.name = "isLive", .summary = "Succeeds while the broker's event loop is running."}};
+inline constexpr Route<api::NoParameters, api::Readiness> kReady{
+    "GET",
+    "/readyz",
+    Need::kNothing,
+    {.name = "isReady",
+     .summary = "Succeeds when the broker serves clients. After startup it also waits up to 10 s "
+                "for partitions with a running quorum to elect leaders. Either response lists "
+                "unreachable brokers, with address and cause.",
+     .negative_status = 503}};
+inline constexpr Route<api::NoParameters, api::Readiness> kCaughtUp{
+    "GET",
+    "/readyz/replicas",
+    Need::kNothing,
+    {.name = "isCaughtUp",
+     .summary = "Like /readyz, but fails until the broker's voting replicas are in sync and have "
+                "caught up with what their leaders had committed after it started. Leaderless "
+                "partitions delay this by 10 s. It then succeeds, even without a quorum, until the "
+                "broker stops, is quarantined or decommissioned, or its disk hangs.",
+     .negative_status = 503}};
+inline constexpr Route<api::NoParameters, api::Document> kMetrics{
+    "GET",
+    "/metrics",
+    Need::kDescribe,
+    {.name = "getMetrics",
+     .summary = "The broker's metrics, in Prometheus text format.",
+     .media_type = kPrometheusType}};
+inline constexpr Route<api::NoParameters, api::Document> kClientMetrics{
+    "GET",
+    "/metrics/clients",
+    Need::kDescribe,
+    {.name = "getClientMetrics",
+     .summary = "The metrics that clients pushed to this broker, in Prometheus text format.",
+     .media_type = kPrometheusType}};
+inline constexpr Route<api::NoParameters, api::Document> kOpenApi{
+    "GET",
+    "/v1/openapi.json",
+    Need::kLogin,
+    {.name = "getOpenApi",
+     .summary = "The OpenAPI document of the admin port.",
+     .media_type = kJsonType}};
+inline constexpr Route<api::StatusQuery, api::BrokerStatus> kStatus{
+    "GET",
+    "/v1/status",
+    Need::kDescribe,
+    {.name = "getStatus",
+     .summary =
+         "The state of this broker. Lists are collected in steps, so their items are not from a "
+         "single instant. On a large broker the full response is several megabytes."}};
+inline constexpr Route<api::NoParameters, api::ClusterHealth> kHealth{
+    "GET",
+    "/v1/health",
+    Need::kDescribe,
+    {.name = "getHealth",
+     .summary = "The health of the whole cluster, as `kronika cluster health --format json` prints "
+                "it. The status is 200 for an unhealthy cluster, too. It asks every broker, so do "
+                "not use it as a probe.",
+     .errors = "503: this broker does not serve clients, and so cannot judge the cluster."}};
 
-struct HttpAnswer;
-using Tell = std::function<void(HttpAnswer)>;
+// Brokers.
+inline constexpr Route<api::NoParameters, api::Founding> kFounding{
+    "GET",
+    "/v1/founding",
+    Need::kAlter,
+    {.name = "getFounding",
+     .summary = "The cluster's current founding text (`kronika cluster founding`)."}};
+inline constexpr Route<api::NoParameters, api::Brokers> kBrokers{
+    "GET",
+    "/v1/brokers",
+    Need::kDescribe,
+    {.name = "listBrokers", .summary = "The brokers of the cluster (`kronika broker list`)."}};
+inline constexpr Route<api::BrokerRequest, api::StateSummary> kBrokerState{
+    "GET",
+    "/v1/brokers/*/state",
+    Need::kDescribe,
+    {.name = "getBrokerState",
+     .summary = "The progress of draining or decommissioning a broker. Any broker can be asked.",
+     .errors = "404: there is no such broker. 503: the queried broker is starting."}};
+inline constexpr Route<api::BrokerRequest, api::StopVerdict> kCanStop{
+    "GET",
+    "/v1/brokers/*/can-stop",
+    Need::kDescribe,
+    {.name = "canStopBroker",
+     .summary = "Whether a broker can stop without making a partition unavailable (`kronika broker "
+                "can-stop`).",
+     .errors = "404: there is no such broker. 503: the queried broker is not ready, or there is no "
+               "controller.",
+     .negative_status = 409}};
+inline constexpr Route<api::AddRequest, api::Addition> kAddBroker{
+    "POST",
+    "/v1/brokers/*/add",
+    Need::kAlter,
+    {.name = "addBroker",
+     .summary = "Admits a data directory as a new broker (`kronika broker add`).",
+     .errors = kChangeErrors}};
+inline constexpr Route<api::ReplaceRequest, api::Replacement> kReplaceBroker{
+    "POST",
+    "/v1/brokers/*/replace",
+    Need::kAlter,
+    {.name = "replaceBroker",
+     .summary = "Replaces a broker's lost data directory (`kronika broker replace`).",
+     .errors = kChangeErrors}};
+inline constexpr Route<api::StateChangeRequest, api::Accepted> kDrain{
+    "POST",
+    "/v1/brokers/*/drain",
+    Need::kAlter,
+    {.name = "drainBroker",
+     .summary = "Begins to transfer leadership away from a broker (`kronika broker drain`).",
+     .errors = kChangeErrors}};
+inline constexpr Route<api::StateChangeRequest, api::Accepted> kUndrain{
+    "POST",
+    "/v1/brokers/*/undrain",
+    Need::kAlter,
+    {.name = "undrainBroker",
+     .summary =
+         "Returns a broker to service, or cancels its decommission (`kronika broker undrain`).",
+     .errors = kChangeErrors}};
+inline constexpr Route<api::StateChangeRequest, api::Accepted> kDecommission{
+    "POST",
+    "/v1/brokers/*/decommission",
+    Need::kAlter,
+    {.name = "decommissionBroker",
+     .summary = "Begins to remove a broker from the cluster (`kronika broker decommission`).",
+     .errors = kChangeErrors}};
 
-struct HttpAnswer {
-  int status = 200;
-  std::string_view content_type = "text/plain; charset=utf-8";
-  std::string body = {};
-  // Set: the answer is not known yet; called once with whom to tell.
-  std::function<void(Tell)> later = {};
-  std::vector<HttpHeader> headers = {};  // of texts that last as long as the program
-};
+// Checks of replicas.
+inline constexpr Route<api::BeginCheckRequest, api::ReplicaCheck> kBeginCheck{
+    "POST",
+    "/v1/check",
+    Need::kAlter,
+    {.name = "beginCheck",
+     .summary = "Starts a check of the replicas on all brokers (`kronika cluster check`).",
+     .errors =
+         "400: the rate is too low. 409: this broker is quarantined. 410: there is no such topic.",
+     .invalid_query = api::BeginCheckRequest::kInvalidQuery}};
+inline constexpr Route<api::OpaqueRequest, api::Document> kDigest{
+    "POST",
+    "/v1/check/digest",
+    Need::kRecover,
+    {.name = "getDigest", .summary = "Internal: one step of `kronika cluster check --held`."}};
+inline constexpr Route<api::CheckRequest, api::ReplicaCheck> kCheck{
+    "GET",
+    "/v1/check/*",
+    Need::kDescribe,
+    {.name = "getCheck", .summary = "The progress and the findings of a check."}};
 
-// Any thread.
-HttpAnswer StatusAnswer(const BrokerStatus& status, const StatusQuery& query);
-HttpAnswer MetricsAnswer(MetricsText metrics);
+// The balancer.
+inline constexpr Route<api::NoParameters, api::BalancePlan> kBalance{
+    "GET",
+    "/v1/balance",
+    Need::kDescribe,
+    {.name = "getBalance",
+     .summary = "The balancer's plan (`kronika cluster balance`).",
+     .errors = "503: there is no controller."}};
+inline constexpr Route<api::BalanceModeRequest, api::Accepted> kSetBalanceMode{
+    "POST",
+    "/v1/balance/mode/*",
+    Need::kAlter,
+    {.name = "setBalanceMode", .summary = "Sets the balancer's mode.", .errors = kChangeErrors}};
+inline constexpr Route<api::ReleaseRequest, api::Accepted> kReleasePins{
+    "POST",
+    "/v1/balance/release",
+    Need::kAlter,
+    {.name = "releasePins",
+     .summary = "Lets the balancer move a topic's manually assigned partitions.",
+     .errors = kChangeErrors,
+     .invalid_query = api::ReleaseRequest::kInvalidQuery}};
 
-// kJson: the query has format=json. Errors are text either way.
-enum class BodyFormat : std::uint8_t { kText, kJson };
+// Tiered storage.
+inline constexpr Route<api::NoParameters, api::Storage> kStorage{
+    "GET",
+    "/v1/storage",
+    Need::kDescribe,
+    {.name = "getStorage",
+     .summary = "What each broker may do to the bucket (`kronika storage status`)."}};
+inline constexpr Route<api::NoParameters, api::ClaimLosses> kClaimLosses{
+    "GET",
+    "/v1/storage/losses",
+    Need::kAlter,
+    {.name = "getClaimLosses",
+     .summary = "The records that a claim would hide from a restore.",
+     .errors =
+         "409: a claim through this broker would be refused. 503: the bucket cannot be read."}};
+inline constexpr Route<api::ClaimRequest, api::Accepted> kClaim{
+    "POST",
+    "/v1/storage/claim",
+    Need::kAlter,
+    {.name = "claimStorage",
+     .summary =
+         "Makes this cluster the owner of its objects and of those that it was restored from "
+         "(`kronika storage claim`). It does not check for data loss; /v1/storage/losses does.",
+     .errors = kClaimErrors,
+     .invalid_query = api::ClaimRequest::kInvalidQuery}};
+inline constexpr Route<api::ClaimRequest, api::Accepted> kClaimOwn{
+    "POST",
+    "/v1/storage/claim/own",
+    Need::kAlter,
+    {.name = "claimOwnStorage",
+     .summary = "Claims only this cluster's own objects (`kronika storage claim --own-only`).",
+     .errors = kClaimErrors,
+     .invalid_query = api::ClaimRequest::kInvalidQuery}};
 
-// One step of `kronika cluster recover`.
-struct RecoveryRequest {
-  enum class Step : std::uint8_t { kSurvey, kHold, kPlan, kBegin };
-  Step step = Step::kSurvey;
-  Generation generation{0};    // of kHold
-  std::uint64_t position = 0;  // of kPlan: where `bytes` belong
-  std::string_view bytes = {};
-};
+// Mirrors. cmd/services/mirror responds to the last two.
+inline constexpr Route<api::MirrorsRequest, api::Mirrors> kMirrors{
+    "GET",
+    "/v1/mirrors",
+    Need::kDescribe,
+    {.name = "getMirrors",
+     .summary =
+         "The state of the mirror links, as `kronika mirror status --format json` prints it.",
+     .errors = "404: there is no such link."}};
+inline constexpr Route<api::MirrorsRequest, MirrorReport> kMirrorReport{
+    "GET",
+    "/v1/mirror/status",
+    Need::kDescribe,
+    {.name = "getMirrorReport",
+     .summary = "Internal: all that `kronika mirror` has to know about the links.",
+     .invalid_query = api::MirrorsRequest::kInvalidQuery}};
+inline constexpr Route<api::OpaqueRequest, api::Document> kChangeMirrors{
+    "POST",
+    "/v1/mirror/change",
+    Need::kAlter,
+    {.name = "changeMirrors",
+     .summary = "Internal: creates, changes or deletes a link.",
+     .media_type = kPlainTextType}};
+inline constexpr Route<api::OpaqueRequest, api::Document> kPromote{
+    "POST",
+    "/v1/mirror/promote",
+    Need::kAlter,
+    {.name = "promoteMirror", .summary = "Internal: `kronika mirror promote` and `failover`."}};
+inline constexpr Route<api::InspectionRequest, api::Document> kInspect{
+    "POST",
+    "/v1/mirror/inspect/*",
+    Need::kAlter,
+    {.name = "inspectMirror",
+     .summary = "Internal: the steps of `kronika mirror` that ask the source or read records."}};
 
-// One step of `kronika cluster check`.
-struct CheckRequest {
-  enum class Step : std::uint8_t { kBegin, kReport, kDigest };
-  Step step = Step::kBegin;
-  std::uint64_t number = 0;    // of kBegin: bytes a second; of kReport: the check's id
-  std::string_view body = {};  // of kBegin: a topic, or nothing; of kDigest: the question
-};
+// The steps of `kronika cluster recover`, in their order. All are POST, because a survey
+// has users' verifiers.
+inline constexpr Route<api::NoParameters, api::Document> kSurvey{
+    "POST",
+    "/v1/recovery/survey",
+    Need::kRecover,
+    {.name = "surveyBroker", .summary = "Internal: what this broker has on its disk."}};
+inline constexpr Route<api::HoldRequest, api::Accepted> kHold{
+    "POST",
+    "/v1/recovery/hold/*",
+    Need::kRecover,
+    {.name = "holdBroker",
+     .summary = "Internal: quarantines this broker until a generation begins."}};
+inline constexpr Route<api::PlanPart, api::Accepted> kUploadPlan{
+    "POST",
+    "/v1/recovery/plan/*",
+    Need::kRecover,
+    {.name = "uploadRecoveryPlan",
+     .summary = "Internal: a part of that generation's first metadata."}};
+inline constexpr Route<api::NoParameters, api::Accepted> kBeginGeneration{
+    "POST",
+    "/v1/recovery/begin",
+    Need::kRecover,
+    {.name = "beginGeneration", .summary = "Internal: this broker goes on with that metadata."}};
 
-// One step of `kronika cluster balance`.
-struct BalanceRequest {
-  enum class Step : std::uint8_t { kDescribe, kSetMode, kRelease };
-  Step step = Step::kDescribe;
-  std::string name = {};        // of the mode, or of the topic
-  std::int32_t partition = -1;  // of kRelease; -1: all
-};
+// cmd/services/console responds to these. Its other views are judged by the requests that they
+// make for their visitor.
+inline constexpr RouteSpec kRoot{"GET", "/", Need::kLogin};
+inline constexpr RouteSpec kConsole{"GET", "/console", Need::kLogin};
+inline constexpr RouteSpec kClusterView{kAnyMethod, "/console/api/cluster", Need::kDescribe};
+inline constexpr RouteSpec kMirrorsView{kAnyMethod, "/console/api/mirrors", Need::kDescribe};
+inline constexpr RouteSpec kConsolePath{kAnyMethod, "/console/*", Need::kLogin};
 
-// One step of `kronika storage`.
-struct StorageRequest {
-  enum class Step : std::uint8_t { kStatus, kPreviewClaim, kClaim, kClaimOwn };
-  Step step = Step::kStatus;
-  bool without_marks = false;
-};
+// The first route that matches a request decides.
+inline constexpr auto kAll = std::tie(
+    kLive, kReady, kCaughtUp, kMetrics, kClientMetrics, kOpenApi, kStatus, kHealth, kFounding,
+    kBrokers, kBrokerState, kCanStop, kAddBroker, kReplaceBroker, kDrain, kUndrain, kDecommission,
+    kBeginCheck, kDigest, kCheck, kBalance, kSetBalanceMode, kReleasePins, kStorage, kClaimLosses,
+    kClaim, kClaimOwn, kMirrors, kMirrorReport, kChangeMirrors, kPromote, kInspect, kSurvey, kHold,
+    kUploadPlan, kBeginGeneration, kRoot, kConsole, kClusterView, kMirrorsView, kConsolePath);
 
-// What the broker tells; read at each request.
-class Source {
- public:
-  virtual ~Source() = default;
-  virtual Readiness Ready() const = 0;
-  virtual Readiness CaughtUp() const = 0;
-  virtual HttpAnswer CanStop(BrokerId, BodyFormat, const metadata::Caller&) const = 0;
-  // StatusAnswer() and MetricsAnswer(), now or later.
-  virtual HttpAnswer Describe(const StatusQuery& query) const = 0;
-  virtual HttpAnswer Metrics() const = 0;
-  virtual HttpAnswer ClientMetrics() const = 0;
-  virtual HttpAnswer FoundingText() const = 0;
-  // Now or later; not at all if the broker stops meanwhile. The error is for people.
-  virtual void Brokers(Callback<std::vector<BrokerEntry>> done) const = 0;
-  virtual HttpAnswer AddBroker(const AdditionRequest&, const metadata::Caller&) const = 0;
-  // None: there is no such broker, or this one is starting.
-  virtual std::optional<StateSummary> StateOf(BrokerId) const = 0;
-  virtual HttpAnswer ChangeState(const StateRequest&, const metadata::Caller&) const = 0;
-  // The operator's word, passed on to the controller.
-  virtual HttpAnswer ReplaceBroker(const ReplacementRequest&, const metadata::Caller&) const = 0;
-  virtual HttpAnswer Check(const CheckRequest&) const = 0;
-  virtual HttpAnswer Balance(const BalanceRequest&, const metadata::Caller&) const = 0;
-  virtual HttpAnswer Storage(const StorageRequest&, const metadata::Caller&) const = 0;
-  virtual HttpAnswer ChangeMirrors(std::string_view records, const metadata::Caller&) const = 0;
-  virtual HttpAnswer Recover(const RecoveryRequest&, const metadata::Caller&) const = 0;
-};
+// Calls `visit(route)` for each route that has a request and a response.
+void ForEachTyped(auto visit) {
+  const auto one = [&]<class T>(const T& each) {
+    if constexpr (!std::same_as<T, RouteSpec>) visit(each);
+  };
+  std::apply([&](const auto&... all) { (one(all), ...); }, kAll);
+}
 
-struct Login;  // guard.h
-
-// What it points to lasts until the answer is known, as long as somebody holds the Tell.
-struct HttpRequest {
-  std::string_view method;
-  std::string_view target;  // path and query
-  bool from_this_machine = false;
-  std::vector<HttpHeader> headers = {};
-  std::string_view body = {};
-  std::string_view address = {};  // the client's, numeric and without the port
-  bool encrypted = false;
-  std::string_view certificate_subject = {};      // of the client's verified certificate
-  std::shared_ptr<const Login>* login = nullptr;  // the connection's place for the guard
-  // Set by the guard.
-  metadata::Caller caller = {};
-  bool authorized = false;  // a login as a super user, or with a right that is enforced
-
-  std::string_view path() const { return target.substr(0, target.find('?')); }
-  // The value of the first header with this name, in whatever case it was written.
-  std::optional<std::string_view> Header(std::string_view name) const;
-};
-
-using Handler = std::function<HttpAnswer(const HttpRequest&)>;
-
-bool SameButForCase(std::string_view one, std::string_view other);
-
-// kDescribe and kAlter are a login with that right on the cluster. kRecover is kAlter, but on the
-// broker's own machine by the users and rights that it knows, however old: nobody can confirm them.
-enum class Need { kNothing, kLogin, kDescribe, kAlter, kRecover };
-
-struct Route {
-  using Function = HttpAnswer (*)(const HttpRequest&, const Source&);
-  // No aggregate, so that a row without its need does not compile.
-  constexpr Route(std::string_view method_in, std::string_view path_in, Need need_in,
-                  Function answer_in)
-      : method(method_in), path(path_in), need(need_in), answer(answer_in) {}
-
-  std::string_view method;
-  std::string_view path;  // one "*" stands for any text
-  Need need;
-  Function answer;  // null: a service responds (cmd/services/host)
-};
-
-std::span<const Route> Routes();
-// Null: there is none.
-const Route* RouteOf(const HttpRequest& request);
-// A path without a route needs a login.
-Need NeedOf(const HttpRequest& request);
-// For a request that the guard has admitted.
-HttpAnswer Answer(const HttpRequest& request, const Source& source, const Handler& services = {});
-
-}  // namespace kronika::broker::admin
+}  // namespace kronika::broker::admin::route

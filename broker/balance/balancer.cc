@@ -5,7 +5,7 @@
 #include <ranges>
 
 #include "base/contains.h"
-#include "broker/balance/plan_text.h"
+#include "broker/balance/plan_report.h"
 #include "metadata/configs/live_configs.h"
 
 namespace kronika::broker {
@@ -37,10 +37,10 @@ struct Balancer::Round {
   metadata::BalanceFacts facts;
   std::uint64_t plans_ended = 0;
   Instant began;
-  std::vector<Done<std::string>> askers;
+  std::vector<Done<api::BalancePlan>> askers;
   LoadReports::Encoded reports;
   std::shared_ptr<metadata::BalancePlan> plan;
-  std::string text;
+  api::BalancePlan report;
   std::vector<BalanceWarning> warnings;
   std::size_t moves_left = 0;
 
@@ -50,7 +50,7 @@ struct Balancer::Round {
     constexpr std::size_t kMovesKeptMax = 10'000;
     const CopyProgress progress = LoadReports::Decode(reports, facts);
     plan = std::make_shared<metadata::BalancePlan>(metadata::PlanBalance(facts));
-    if (!askers.empty()) text = PlanText(facts, *plan, progress);
+    if (!askers.empty()) report = ReportOf(facts, *plan, progress);
     warnings = WarningsOf(facts, *plan);
     facts.bytes.clear();
     moves_left = plan->under_way.size() + plan->ready;
@@ -69,7 +69,7 @@ Balancer::Balancer(LoadReports::Environment environment, ControllerService& serv
   scope_.RunAfterPeriod(kIdlePeriod, [this] { OnTimer(); });
 }
 
-void Balancer::Describe(Callback<std::string> done) {
+void Balancer::Describe(Callback<api::BalancePlan> done) {
   if (scope_.ended()) return done(Fail(ErrorCode::kNotLeader, "this broker is stopping"));
   askers_.push_back(std::move(done));
   Advance();
@@ -164,7 +164,7 @@ void Balancer::EndRound(Round& round) {
     if (round.plan->ready > 0) schedule_.emplace(round.plan);
     ProposeMoves();
   }
-  for (auto& done : std::exchange(round.askers, {})) done(round.text);
+  for (auto& done : std::exchange(round.askers, {})) done(round.report);
 }
 
 void Balancer::SetAsideFailedMoves(const Round& round) {

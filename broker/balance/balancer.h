@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "broker/balance/load_reports.h"
-#include "broker/balance/plan_text.h"
+#include "broker/balance/plan_report.h"
 #include "broker/balance/presence.h"
 #include "broker/controller/controller_service.h"
 #include "metadata/balance/evening_pause.h"
@@ -38,8 +38,8 @@ class Balancer {
  public:
   Balancer(LoadReports::Environment environment, ControllerService& service, Log& log);
 
-  // The text (plan_text.h) of a plan that is made after the call. kNotLeader.
-  void Describe(Callback<std::string> done);
+  // A plan that is made after the call. kNotLeader.
+  void Describe(Callback<api::BalancePlan> done);
   const BalanceCounters& counters() const { return counters_; }
   // Of the current plan, so empty unless this broker is the controller.
   const std::vector<BalanceWarning>& warnings() const { return warnings_; }
@@ -78,7 +78,7 @@ class Balancer {
   std::optional<Instant> planned_at_;  // none: a round is due
   std::optional<metadata::MoveSchedule> schedule_;
   std::deque<std::pair<Instant, GroupId>> resting_;  // until when; the oldest first
-  std::vector<Done<std::string>> askers_;
+  std::vector<Done<api::BalancePlan>> askers_;
   std::map<GroupId, FailedMove> set_aside_;
   std::vector<BrokerId> unfit_;
   std::vector<BrokerId> cordoned_;

@@ -50,7 +50,7 @@ void BucketClaim::Run(Options options, Commit commit, Callback<void> done) {
   List(0);
 }
 
-void BucketClaim::Preview(Callback<std::string> done) const {
+void BucketClaim::Preview(Callback<api::ClaimLosses> done) const {
   if (!previewer_)
     return done(Fail(ErrorCode::kUnavailable, "this broker is starting; retry shortly"));
   previewer_(std::move(done));

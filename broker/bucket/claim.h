@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/lifetime.h"
+#include "broker/api/storage.h"
 #include "broker/bucket/environment.h"
 #include "broker/bucket/marks.h"
 
@@ -27,16 +28,16 @@ class BucketClaim {
     bool without_marks = false;
   };
   using Commit = std::function<void(const metadata::BucketClaimed&, Callback<void>)>;
-  using Previewer = std::function<void(Callback<std::string>)>;
+  using Previewer = std::function<void(Callback<api::ClaimLosses>)>;
 
   explicit BucketClaim(const BucketEnvironment& environment) : environment_(environment) {}
 
   // kBusy, inside the call: one is under way.
   void Run(Options options, Commit commit, Callback<void> done);
 
-  // What a claim would hide from a restore, in the lines of docs/operate/bucket-owner.md. That
-  // takes the bucket's surveys, so the daemon's surveyor does the work.
-  void Preview(Callback<std::string> done) const;
+  // What a claim would hide from a restore. That takes the bucket's surveys, so the daemon's
+  // surveyor does the work.
+  void Preview(Callback<api::ClaimLosses> done) const;
   void SetPreviewer(Previewer previewer) { previewer_ = std::move(previewer); }
 
  private:

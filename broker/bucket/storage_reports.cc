@@ -12,8 +12,10 @@
 #include "base/contains.h"
 #include "base/plural.h"
 #include "base/steps.h"
+#include "broker/api/released_text.h"
 #include "broker/bucket/bucket_parts.h"
 #include "broker/rpc/peer_calls.h"
+#include "broker/rpc/report_payload.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/configs/topic_configs.h"
 #include "proto/controller.pb.h"
@@ -26,25 +28,19 @@ constexpr Duration kStorageReportTimeout = std::chrono::seconds(3);
 constexpr std::size_t kPrefixesListedMax = 100;
 constexpr std::string_view kNoStore = "storage_url is not set in its node configuration file";
 
-std::string_view YesOrNo(bool value) {
-  return value ? "yes" : "no";
-}
-
-std::string LinesOfMetadata(const BucketParts& parts) {
+api::Storage StorageInMetadata(const BucketParts& parts) {
   const metadata::ImagePtr image = parts.environment.image();
-  std::string out =
-      fmt::format("cluster {} {}\n", image->cluster.ToString(), image->released.size());
-  if (!image->ownership.marks.empty()) out += "marked\n";
+  api::Storage out{.cluster = image->cluster.ToString(),
+                   .released_count = image->released.size(),
+                   .marked = !image->ownership.marks.empty()};
   for (const auto& [cluster, folders] : OriginsOf(*image)) {
     const std::string_view why = parts.owner ? parts.owner->WhyNoDeletes(cluster) : kNoStore;
-    out +=
-        fmt::format("origin {} {} {} {} {}\n", cluster.ToString(), folders,
-                    YesOrNo(image->ownership.claimed.contains(cluster)), YesOrNo(why.empty()), why);
+    out.origins.push_back({cluster.ToString(), folders, image->ownership.claimed.contains(cluster),
+                           why.empty(), api::UnlessEmpty(why)});
   }
-  std::size_t listed = 0;
   image->released.ForEach([&](const metadata::TopicFolder& folder, Index) {
-    if (++listed <= kPrefixesListedMax)
-      out += fmt::format("released {}\n", wal::TopicPrefix(folder.cluster, folder.topic));
+    if (out.released.size() < kPrefixesListedMax)
+      out.released.push_back(wal::TopicPrefix(folder.cluster, folder.topic));
   });
   return out;
 }
@@ -66,20 +62,56 @@ std::string StorageProblems(const BucketParts& parts) {
   return line;
 }
 
-// The `state` line of docs/operate/bucket-owner.md, behind the broker's id.
-std::string StateOfStore(const BucketParts& parts, const TierTotals& totals) {
-  if (parts.owner) {
-    const bool uploads = parts.owner->MayUpload() && parts.owner->problem().empty() &&
-                         parts.tiering->upload_problem().empty();
-    return fmt::format("{} {} {} {}", YesOrNo(uploads), totals.bucket_only_offsets,
-                       parts.tiering->counters().lost_objects, StorageProblems(parts));
+api::BrokerStorage StorageWithoutBucket(const BucketParts& parts, const TierTotals& totals) {
+  api::BrokerStorage out{.may_upload = false,
+                         .may_delete = false,
+                         .why_not = std::string(kNoStore),
+                         .uploads = false,
+                         .bucket_only_offsets = 0};
+  if (!NeedsBucket(*parts.environment.image(), totals)) return out;
+  out.bucket_only_offsets = totals.bucket_only_offsets;
+  out.problem = fmt::format(
+      "{}, but topics still use the bucket, which has the only copy of {} of the partitions that "
+      "this broker leads: set storage_url again. A deleted topic uses the bucket until `kronika "
+      "topic delete NAME --now`",
+      kNoStore, Plural(totals.bucket_only_offsets, "record"));
+  return out;
+}
+
+api::BrokerStorage StorageWithBucket(const BucketParts& parts, const TierTotals& totals) {
+  const OwnerWatch& owner = *parts.owner;
+  const TierCounters& counters = parts.tiering->counters();
+  std::string why(owner.WhyNoDeletes(parts.environment.image()->cluster));
+  const bool deletes = why.empty();
+  if (!owner.problem().empty()) why += (deletes ? "" : "; ") + owner.problem();
+  std::ranges::replace(why, '\n', ' ');
+  return {.location = std::string(parts.environment.store->location()),
+          .may_upload = owner.MayUpload(),
+          .may_delete = deletes,
+          .remote_bytes = totals.remote_bytes,
+          .pending_bytes = totals.pending_bytes,
+          .upload_lag_ms = totals.upload_lag_ms,
+          .errors = counters.upload_errors + counters.read_errors,
+          .why_not = api::UnlessEmpty(why),
+          .uploads = owner.MayUpload() && owner.problem().empty() &&
+                     parts.tiering->upload_problem().empty(),
+          .bucket_only_offsets = totals.bucket_only_offsets,
+          .lost_objects = counters.lost_objects,
+          .problem = api::UnlessEmpty(StorageProblems(parts))};
+}
+
+// A broker of an earlier release sends only the lines.
+api::BrokerStorage StorageOfPeer(BrokerId id, const Result<wire::StorageReport>& response) {
+  Result<api::BrokerStorage> out;
+  if (!response) {
+    out = std::unexpected(response.error());
+  } else if (response->report().empty()) {
+    out = api::FromPeerText(id, response->lines());
+  } else {
+    out = ReadPayload<api::BrokerStorage>(AsBytes(response->report()), kMalformedReport);
   }
-  if (!NeedsBucket(*parts.environment.image(), totals)) return "no 0 -";
-  return fmt::format(
-      "no {0} - {1}, but topics still use the bucket, which has the only copy of {2} of the "
-      "partitions that this broker leads: set storage_url again. A deleted topic uses the bucket "
-      "until `kronika topic delete NAME --now`",
-      totals.bucket_only_offsets, kNoStore, Plural(totals.bucket_only_offsets, "record"));
+  if (out) return std::move(*out);
+  return {.broker = id, .why_not = "the broker is not responding: " + out.error().text};
 }
 
 }  // namespace
@@ -126,26 +158,14 @@ void StorageReports::Make(Callback<Slice> done) {
 }
 
 Slice StorageReports::Encode(const TierTotals& totals) const {
+  api::BrokerStorage own =
+      parts_.owner ? StorageWithBucket(parts_, totals) : StorageWithoutBucket(parts_, totals);
+  own.broker = environment_.self;
   wire::StorageReport report;
-  // A line of its own, which earlier brokers pass on and earlier commands ignore.
-  const std::string state =
-      fmt::format("\nstate {} {}", environment_.self.value, StateOfStore(parts_, totals));
-  if (!parts_.owner) {
-    report.set_lines(fmt::format("- no no - - - - {}{}", kNoStore, state));
-    return Slice::CopyOf(EncodePayload(report));
-  }
-  const OwnerWatch& owner = *parts_.owner;
-  const TierCounters& counters = parts_.tiering->counters();
-  std::string why(owner.WhyNoDeletes(parts_.environment.image()->cluster));
-  const bool deletes = why.empty();
-  if (!owner.problem().empty()) why += (deletes ? "" : "; ") + owner.problem();
-  std::ranges::replace(why, '\n', ' ');
-  report.set_location(parts_.environment.store->location());
-  report.set_finds_marks(owner.FindsMarks());
-  report.set_lines(fmt::format("{} {} {} {} {} {} {} {}{}", report.location(),
-                               YesOrNo(owner.MayUpload()), YesOrNo(deletes), totals.remote_bytes,
-                               totals.pending_bytes, totals.upload_lag_ms,
-                               counters.upload_errors + counters.read_errors, why, state));
+  report.set_location(own.location.value_or(""));
+  report.set_finds_marks(parts_.owner && parts_.owner->FindsMarks());
+  report.set_lines(api::ToPeerText(own));
+  report.set_report(WritePayload(own));
   return Slice::CopyOf(EncodePayload(report));
 }
 
@@ -168,16 +188,13 @@ void StorageReports::Collect(std::function<void(Collected)> done) {
 
 StorageReports::Collected StorageReports::Join(
     const std::map<BrokerId, Result<Slice>>& answers) const {
-  Collected out{.lines = LinesOfMetadata(parts_)};
+  Collected out{.report = StorageInMetadata(parts_)};
   if (!parts_.owner)
     out.obstacle = "storage_url is not set in this broker's node configuration file";
   for (const auto& [id, answer] : answers) {
     const auto report = answer ? DecodePayload<wire::StorageReport>(answer->bytes())
                                : std::unexpected(answer.error());
-    out.lines +=
-        fmt::format("broker {} {}\n", id.value,
-                    report ? report->lines()
-                           : "- - - - - - - the broker is not responding: " + report.error().text);
+    out.report.brokers.push_back(StorageOfPeer(id, report));
     if (report && report->finds_marks() && parts_.owner && !parts_.owner->FindsMarks()) {
       out.obstacle = fmt::format(
           "broker {} finds the ownership markers in {}, but this broker finds none in {}: compare "

@@ -1,5 +1,5 @@
 // StorageReports: what each broker tells `kronika storage status` of its store, and their
-// collection by the broker that was asked. docs/operate/bucket-owner.md has the lines.
+// collection by the broker that was asked.
 //
 // On the broker's loop. A report walks the replicas in steps.
 #pragma once
@@ -7,6 +7,7 @@
 #include <map>
 
 #include "base/scope.h"
+#include "broker/api/storage.h"
 #include "broker/model/tier_status.h"
 #include "broker/replicas/log_walk.h"
 #include "metadata/image/image.h"
@@ -40,14 +41,14 @@ class StorageReports {
     BrokerId self;
   };
   struct Collected {
-    std::string lines;
+    api::Storage report;
     // Why a claim through this broker would go to the wrong place; empty: it would not.
     std::string obstacle;
   };
 
   StorageReports(Environment environment, const BucketParts& parts);
 
-  // A broker that does not answer has a line that says so.
+  // A broker that does not answer has an entry that says so.
   void Collect(std::function<void(Collected)> done);
 
  private:

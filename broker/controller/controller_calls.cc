@@ -4,6 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "broker/api/released_text.h"
+#include "broker/rpc/report_payload.h"
 #include "metadata/identity/identity.h"
 #include "metadata/image/format_version.h"
 #include "proto/controller.pb.h"  // operations.h only declares the messages that Register() decodes
@@ -144,10 +146,11 @@ void ControllerCalls::Run(op::DescribeBalance, const Requester& who, Nothing,
   const auto nothing = [](const metadata::ControllerView&) { return metadata::Records{}; };
   auto describe = [this, done = std::move(done)](const Result<Index>& allowed) mutable {
     if (!allowed) return done(std::unexpected(allowed.error()));
-    describe_balance_([done = std::move(done)](const Result<std::string>& lines) mutable {
-      if (!lines) return done(std::unexpected(lines.error()));
+    describe_balance_([done = std::move(done)](const Result<api::BalancePlan>& plan) mutable {
+      if (!plan) return done(std::unexpected(plan.error()));
       wire::BalanceText text;
-      text.set_lines(*lines);
+      text.set_lines(api::ToText(*plan));
+      text.set_report(WritePayload(*plan));
       done(Slice::CopyOf(EncodePayload(text)));
     });
   };

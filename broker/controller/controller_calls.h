@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/rng.h"
+#include "broker/api/balance.h"
 #include "broker/controller/controller_service.h"
 #include "broker/controller/requester.h"
 #include "broker/rpc/operations.h"
@@ -69,7 +70,7 @@ class ControllerCalls {
   using AddBroker = std::function<void(const Requester&, const AdditionRequest&, Callback<Slice>)>;
   void SetAdditions(AddBroker add) { add_broker_ = std::move(add); }
   // Who answers op::DescribeBalance.
-  void SetBalancer(std::function<void(Callback<std::string>)> describe) {
+  void SetBalancer(std::function<void(Callback<api::BalancePlan>)> describe) {
     describe_balance_ = std::move(describe);
   }
   // Lets other brokers ask for the operations that are registered.
@@ -108,7 +109,7 @@ class ControllerCalls {
   CheckReplacement check_replacement_;
   CheckState check_state_;
   AddBroker add_broker_;
-  std::function<void(Callback<std::string>)> describe_balance_;
+  std::function<void(Callback<api::BalancePlan>)> describe_balance_;
   std::function<raft::Lives(const metadata::BrokerRegistered&)> lives_;
   std::map<CallKind, Registered> operations_;
 };

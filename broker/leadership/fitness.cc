@@ -41,7 +41,7 @@ std::string DescribeShortDisk(BrokerId broker, const std::optional<DiskShortage>
                      shortage->Describe(), advice);
 }
 
-// cmd/cli/health.cc matches "broker N serves no clients".
+// The commands of release 0.4.0 match "broker N serves no clients".
 std::string DescribeHang(BrokerId broker, std::string_view what, const std::string& oldest_call) {
   return fmt::format(
       "broker {0} serves no clients because {1} hangs{2}; check its disk, and run `kronika broker "

@@ -7,6 +7,7 @@
 #include <ranges>
 #include <utility>
 
+#include "base/contains.h"
 #include "base/plural.h"
 #include "broker/balance/balancer.h"
 #include "broker/bucket/bucket_parts.h"
@@ -155,15 +156,22 @@ WarningLines CordonBlocksTopics(Broker& broker) {
 }
 
 // Each speaks for itself, unless it hangs and so answers no client.
-WarningLines BrokersUnfit(Broker& broker) {
-  WarningLines out;
+HealthWarnings BrokersUnfit(Broker& broker) {
+  HealthWarnings out;
   constexpr std::uint64_t kPlentyBytes = 64 << 20;
   for (UnfitBroker& each : broker.fitness().Unfit()) {
     // A segment's write that is overdue makes a disk count as short, until it counts as hanging.
     if (each.reason == UnfitReason::kShortDisk && broker.disk().usable_bytes() >= kPlentyBytes)
       continue;
-    if (each.broker == broker.config().self.broker || broker.fitness().Of(each.broker).Hangs())
-      out.push_back(std::move(each.text));
+    if (each.broker != broker.config().self.broker && !broker.fitness().Of(each.broker).Hangs())
+      continue;
+    std::string_view condition;
+    if (Contains(kHangReasons, each.reason)) condition = "disk_hangs";
+    if (each.reason == UnfitReason::kShortDisk && each.broker == broker.config().self.broker &&
+        broker.fitness().shortage())
+      condition = "disk_shortage";
+    out.push_back(
+        {.text = std::move(each.text), .condition = condition, .broker = each.broker.value});
   }
   return out;
 }
@@ -195,37 +203,44 @@ WarningLines SwitchInProgress(Broker& broker) {
           "; if `kronika mirror switch` is no longer running, repeat it or add --cancel"};
 }
 
+template <WarningLines (*kFind)(Broker&)>
+HealthWarnings AsWarnings(Broker& broker) {
+  HealthWarnings out;
+  for (std::string& line : kFind(broker)) out.push_back({.text = std::move(line)});
+  return out;
+}
+
 // The names are an interface: they stay.
-constexpr std::pair<std::string_view, WarningLines (*)(Broker&)> kWarningKinds[] = {
-    {"objects_lost", ObjectsLost},
+constexpr std::pair<std::string_view, HealthWarnings (*)(Broker&)> kWarningKinds[] = {
+    {"objects_lost", AsWarnings<ObjectsLost>},
     {"broker_unfit", BrokersUnfit},
-    {"repair_blocked", BalancerObstacles<metadata::ObstacleKind::kBlockedRepair>},
-    {"repair_throttled", BalancerObstacles<metadata::ObstacleKind::kThrottledRepair>},
-    {"move_set_aside", BalancerObstacles<metadata::ObstacleKind::kMoveSetAside>},
-    {"bucket_reads_failing", BucketReadsFailing},
-    {"uploads_failing", UploadsFailing},
-    {"dead_letters_stuck", DeadLettersStuck},
-    {"cordon_blocks_topics", CordonBlocksTopics},
-    {"memory_overcommitted", MemoryOvercommitted},
-    {"oauth_keys_failing", OauthKeysFailing},
-    {"kerberos_failing", KerberosFailing},
-    {"token_secret_differs", TokenSecretDiffers},
-    {"schema_registry", SchemaRegistryFailing},
-    {"schema_validation_failing", SchemaValidationFailing},
-    {"mirror_stopped", MirrorWarnings<MirrorWarning::kStopped>},
-    {"mirror_failing", MirrorWarnings<MirrorWarning::kFailing>},
-    {"mirror_lost_records", MirrorWarnings<MirrorWarning::kLostRecords>},
-    {"mirror_late_records", MirrorWarnings<MirrorWarning::kLateRecords>},
-    {"switch_in_progress", SwitchInProgress},
-    {"telemetry_dropped", TelemetryDropped},
-    {"deletions_paused", DeletionsPaused}};
+    {"repair_blocked", AsWarnings<BalancerObstacles<metadata::ObstacleKind::kBlockedRepair>>},
+    {"repair_throttled", AsWarnings<BalancerObstacles<metadata::ObstacleKind::kThrottledRepair>>},
+    {"move_set_aside", AsWarnings<BalancerObstacles<metadata::ObstacleKind::kMoveSetAside>>},
+    {"bucket_reads_failing", AsWarnings<BucketReadsFailing>},
+    {"uploads_failing", AsWarnings<UploadsFailing>},
+    {"dead_letters_stuck", AsWarnings<DeadLettersStuck>},
+    {"cordon_blocks_topics", AsWarnings<CordonBlocksTopics>},
+    {"memory_overcommitted", AsWarnings<MemoryOvercommitted>},
+    {"oauth_keys_failing", AsWarnings<OauthKeysFailing>},
+    {"kerberos_failing", AsWarnings<KerberosFailing>},
+    {"token_secret_differs", AsWarnings<TokenSecretDiffers>},
+    {"schema_registry", AsWarnings<SchemaRegistryFailing>},
+    {"schema_validation_failing", AsWarnings<SchemaValidationFailing>},
+    {"mirror_stopped", AsWarnings<MirrorWarnings<MirrorWarning::kStopped>>},
+    {"mirror_failing", AsWarnings<MirrorWarnings<MirrorWarning::kFailing>>},
+    {"mirror_lost_records", AsWarnings<MirrorWarnings<MirrorWarning::kLostRecords>>},
+    {"mirror_late_records", AsWarnings<MirrorWarnings<MirrorWarning::kLateRecords>>},
+    {"switch_in_progress", AsWarnings<SwitchInProgress>},
+    {"telemetry_dropped", AsWarnings<TelemetryDropped>},
+    {"deletions_paused", AsWarnings<DeletionsPaused>}};
 
 }  // namespace
 
 HealthWarnings FindHealthWarnings(Broker& broker) {
   HealthWarnings out;
   for (const auto& [kind, find] : kWarningKinds) {
-    for (std::string& line : find(broker)) out.push_back({kind, std::move(line)});
+    for (HealthWarning& each : find(broker)) out.emplace_back(std::move(each)).kind = kind;
   }
   return out;
 }

@@ -13,9 +13,9 @@
 #include "base/result.h"
 #include "base/runtime/asio_loop.h"
 #include "broker/admin/http.h"
-#include "broker/admin/routes.h"
 #include "broker/kafka/dispatcher.h"
 #include "broker/kafka/request/services.h"
+#include "broker/model/metrics.h"
 #include "broker/net/listener.h"
 
 namespace kronika::broker {

@@ -97,7 +97,8 @@ class Judgement {
                .short_of_disk = {view_.short_of_disk.begin(), view_.short_of_disk.end()},
                .partitions = std::move(problems_),
                .catching_up = SumByBroker(view_.catch_ups),
-               .warnings = view_.warnings};
+               .warnings = view_.warnings,
+               .hanging = view_.hanging};
     AddReasons(out);
     return out;
   }
@@ -200,11 +201,9 @@ class Judgement {
                             (named ? " does not respond" : " is missing"));
     }
     for (const auto broker : out.short_of_disk) {
-      // Only the broker knows that it lacks inodes or quota (broker/leadership/fitness.cc).
-      const std::string own = "broker " + std::to_string(broker) + " is low on disk space: ";
-      const auto warning = std::ranges::find_if(
-          view_.warnings, [&](const std::string& line) { return line.starts_with(own); });
-      out.reasons.push_back(warning != view_.warnings.end() ? *warning : DiskAdvice(broker));
+      // Only the broker knows that it lacks inodes or quota.
+      const auto cause = view_.shortages.find(broker);
+      out.reasons.push_back(cause != view_.shortages.end() ? cause->second : DiskAdvice(broker));
     }
     for (const auto broker : view_.awaiting_vote) {
       out.reasons.push_back("broker " + std::to_string(broker) +
@@ -248,6 +247,19 @@ class Judgement {
 
 Health Judge(const HealthView& view) {
   return Judgement(view).Make();
+}
+
+broker::api::ClusterHealth ReportOf(Health health, std::int32_t controller) {
+  broker::api::ClusterHealth out{.is_healthy = health.reasons.empty(),
+                                 .reasons = std::move(health.reasons),
+                                 .controller = controller,
+                                 .brokers_missing = std::move(health.missing),
+                                 .brokers_short_of_disk = std::move(health.short_of_disk),
+                                 .catching_up = std::move(health.catching_up),
+                                 .warnings = std::move(health.warnings)};
+  for (PartitionProblem& each : health.partitions)
+    out.partitions.push_back({std::move(each.topic), each.partition, std::move(each.text)});
+  return out;
 }
 
 std::vector<std::string> Warnings(const WarningView& view) {
@@ -314,11 +326,8 @@ std::vector<std::string> MissingAdvice(const Health& health) {
   std::vector<std::string> out;
   Numbers stopped;
   for (const auto broker : health.missing) {
-    // As its peers word it (broker/leadership/fitness.cc).
-    const std::string hangs = "broker " + std::to_string(broker) + " serves no clients";
-    const auto warning = std::ranges::find_if(
-        health.warnings, [&](const std::string& line) { return line.starts_with(hangs); });
-    warning == health.warnings.end() ? stopped.push_back(broker) : out.push_back(*warning);
+    const auto hang = health.hanging.find(broker);
+    hang == health.hanging.end() ? stopped.push_back(broker) : out.push_back(hang->second);
   }
   if (stopped.empty()) return out;
   const bool one = stopped.size() == 1;

@@ -9,17 +9,13 @@
 #include <string>
 #include <vector>
 
+#include "broker/api/health.h"
 #include "cmd/client/net/cluster.h"
 
 namespace kronika::cmd {
 
 // A broker that is sent what it missed from the segments of leaders.
-struct CatchUp {
-  std::int32_t broker = 0;
-  std::int64_t partitions = 0;
-  std::int64_t bytes_left = 0;
-  std::int64_t seconds_left = -1;  // -1: not known yet, or producers write faster
-};
+using CatchUp = broker::api::BrokerCatchingUp;
 
 struct HealthView {
   client::ClusterInfo info;
@@ -36,6 +32,9 @@ struct HealthView {
   std::map<std::int32_t, std::size_t> damaged = {};
   std::vector<std::string> warnings = {};     // as the brokers report them
   std::set<std::int32_t> awaiting_vote = {};  // replaced brokers that are not yet voters again
+  // By broker, the warning that explains why its disk hangs, or what its disk lacks.
+  std::map<std::int32_t, std::string> hanging = {};
+  std::map<std::int32_t, std::string> shortages = {};
 };
 
 struct PartitionProblem {
@@ -51,11 +50,13 @@ struct Health {
   std::vector<std::int32_t> missing;  // brokers that do not answer, or hold replicas and are gone
   std::vector<std::int32_t> short_of_disk;
   std::vector<PartitionProblem> partitions;
-  std::vector<CatchUp> catching_up = {};   // by broker; no fault by itself
-  std::vector<std::string> warnings = {};  // the brokers'; they make no cluster unhealthy
+  std::vector<CatchUp> catching_up = {};             // by broker; no fault by itself
+  std::vector<std::string> warnings = {};            // the brokers'; they make no cluster unhealthy
+  std::map<std::int32_t, std::string> hanging = {};  // as in HealthView
 };
 
 Health Judge(const HealthView& view);
+broker::api::ClusterHealth ReportOf(Health health, std::int32_t controller);
 
 // What is well now, and was hardly meant to be as it is. It makes no cluster unhealthy.
 struct WarningView {

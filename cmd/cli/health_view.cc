@@ -7,6 +7,8 @@
 
 #include "base/contains.h"
 #include "base/plural.h"
+#include "base/text/parse_number.h"
+#include "base/text/split.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/moves.h"
@@ -66,6 +68,13 @@ void ForgetAdded(client::Cluster& cluster, HealthView& view) {
   }
 }
 
+// Release 0.4.0 says only in words whose disk hangs.
+std::optional<std::int32_t> HangingInReleasedWarning(std::string_view text) {
+  if (TakePart(text, ' ') != "broker") return std::nullopt;
+  const auto broker = ParseWhole<std::int32_t>(TakePart(text, ' '));
+  return text.starts_with("serves no clients") ? broker : std::nullopt;
+}
+
 // Kafka's brokers, and Kronika's of earlier releases, tell of none.
 void AskForCatchUpsAndWarnings(client::Cluster& cluster, std::int32_t leader, HealthView& view) {
   const auto connection = cluster.To(leader);
@@ -80,6 +89,10 @@ void AskForCatchUpsAndWarnings(client::Cluster& cluster, std::int32_t leader, He
     view.catch_ups.push_back({each.broker_id, each.partitions, each.bytes_left, each.seconds_left});
   for (const auto& each : answer->warnings) {
     if (!Contains(view.warnings, each.text)) view.warnings.push_back(each.text);
+    if (each.condition == "disk_shortage") view.shortages.emplace(each.broker_id, each.text);
+    if (each.condition == "disk_hangs") view.hanging.emplace(each.broker_id, each.text);
+    if (const auto hanging = HangingInReleasedWarning(each.text); hanging && each.broker_id < 0)
+      view.hanging.emplace(*hanging, each.text);
   }
 }
 

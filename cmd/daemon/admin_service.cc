@@ -35,12 +35,8 @@ AdminService::AdminService(Parts parts, const config::Options& options)
              GuardOptionsOf(options)) {}
 
 HttpAnswer AdminService::Route(const HttpRequest& request) const {
-  if (stopped_) return {.status = 503, .body = "stopping\n"};
-  if (const auto* route = broker::admin::RouteOf(request))
-    parts_.broker.loop().NameTurn(route->path);
-  return broker::admin::Answer(request, parts_.source, [this](const HttpRequest& asked) {
-    return parts_.services.Answer(asked);
-  });
+  return parts_.router.Answer(
+      request, [this](const HttpRequest& asked) { return parts_.services.Answer(asked); });
 }
 
 }  // namespace kronika::cmd

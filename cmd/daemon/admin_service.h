@@ -1,11 +1,12 @@
 // AdminService: what answers a broker's admin port.
 //
-//   request ──▶ guard ──▶ table of routes ──▶ the broker's source, or a service
+//   request ──▶ guard ──▶ router ──▶ a handler, or a service
 //
 // On the broker's loop; it lives as long as the loop turns.
 #pragma once
 
 #include "broker/admin/guard.h"
+#include "broker/admin/router.h"
 #include "cmd/services/host/service_host.h"
 #include "config/options.h"
 
@@ -24,7 +25,7 @@ class AdminService {
   // All of it outlives the service.
   struct Parts {
     broker::Broker& broker;
-    const broker::admin::Source& source;
+    const broker::admin::Router& router;
     CryptoPool& crypto;
     host::ServiceHost& services;
   };
@@ -40,14 +41,11 @@ class AdminService {
   void OnHandshakeFailed(const std::string& address, const Error& why) const {
     guard_.TraceHandshake(address, why);
   }
-  // A request whose password is still being hashed reaches no route any more.
-  void Stop() { stopped_ = true; }
 
  private:
   broker::admin::HttpAnswer Route(const broker::admin::HttpRequest& request) const;
 
   const Parts parts_;
-  bool stopped_ = false;
   broker::admin::Guard guard_;
 };
 

@@ -25,6 +25,7 @@
 #include "cmd/daemon/peer_security.h"
 #include "cmd/daemon/port_setup.h"
 #include "cmd/services/console/console.h"
+#include "cmd/services/health/health_service.h"
 #include "cmd/services/mirror/mirror_services.h"
 #include "cmd/services/registry/registry.h"
 #include "cmd/services/surveyor/surveyor.h"
@@ -118,7 +119,6 @@ Daemon::Daemon(const config::Options& options, const DescriptorShares& descripto
       log_(std::move(log)),
       rng_(SystemEntropy()),
       process_nonce_(metadata::DrawNonce(rng_)),
-      source_(options.node_id, std::string(ThisBuild().version), std::string(ThisBuild().commit)),
       service_threads_(service_threads),
       dev_(dev) {
   log_->Info("the memory budget is {} MiB", memory_.total >> 20);
@@ -180,7 +180,6 @@ Status Daemon::Open() {
                                                 .oauth_keys = oauth_keys_.get(),
                                                 .kerberos = login_keys_.kerberos.get()},
                                                ServerOptionsOf(options_, settings_, descriptors_)));
-  source_.Attach(server_.get());
   server_->AlsoCollect([this](auto& out) {
     CollectMemoryBudget(out, memory_);
     out.Single(kLinesDropped, static_cast<double>(log_->dropped()));
@@ -194,9 +193,12 @@ Status Daemon::Open() {
   KRONIKA_TRY(OpenPeers());
   objects_ = MakeObjectStore(options_.storage, loop_, *log_);
   MakeBroker(peer_address);
+  handlers_ = std::make_unique<broker::Handlers>(
+      broker::Handlers::Parts{*broker_, *server_, std::string(ThisBuild().version),
+                              std::string(ThisBuild().commit), directory_->journal.why});
   KRONIKA_TRY(HostServices());
   admin_ = std::make_unique<AdminService>(
-      AdminService::Parts{*broker_, source_, crypto_, *services_}, options_);
+      AdminService::Parts{*broker_, handlers_->router(), crypto_, *services_}, options_);
   broker_->Start([this](Status started) { OnStarted(std::move(started)); });
   return {};
 }
@@ -315,7 +317,6 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
                             .check_journal_end = check_end,
                             .on_disk_accepted = accept,
                             .on_site_switch = std::bind_front(&Daemon::FollowSwitch, this)});
-  source_.Attach(broker_.get(), directory_->journal.why);
 }
 
 Status Daemon::HostServices() {
@@ -329,7 +330,8 @@ Status Daemon::HostServices() {
                       {loop_, crypto_, *broker_, client_tls_.get(), oauth_keys_.get()}),
        SchemaBytesWithin(memory_), ThisBuild().version, ThisBuild().commit});
   services_->Add<web::Console>(
-      {*broker_, source_, options_, *registry_, ThisBuild().version, dev_});
+      {*broker_, *handlers_, options_, *registry_, ThisBuild().version, dev_});
+  services_->Add<health::HealthService>({*handlers_, options_});
   services_->Add<surveyor::Surveyor>({*broker_, objects_.get(), *log_});
   mirror::AddServices(*services_, {*broker_, *log_, options_.mirror_profiles_dir});
   Status listening = registry_->Listen();
@@ -418,7 +420,7 @@ void Daemon::BeginStop() {
   if (stopping_) return;
   stopping_ = true;
   log_->Info("stopping");
-  source_.SetStopping();
+  if (handlers_) handlers_->SetStopping();
   if (services_) services_->Stop();
   if (!broker_ || !broker_->started()) return EndService();
   // Clients are served meanwhile: they learn the new leader of a partition that has moved.
@@ -427,9 +429,8 @@ void Daemon::BeginStop() {
 
 void Daemon::EndService() {
   if (server_) server_->Stop();
-  if (admin_) admin_->Stop();
   if (relay_) relay_->ServeWith(nullptr);
-  source_.EndAnswers();
+  if (handlers_) handlers_->Stop();
   if (!broker_ || !broker_->started()) return loop_.Stop();
   loop_.RunAfter(kStopMax, [this] {
     log_->Warn(

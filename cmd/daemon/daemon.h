@@ -18,8 +18,8 @@
 #include "base/runtime/asio_loop.h"
 #include "base/runtime/spdlog_log.h"
 #include "base/workers.h"
+#include "broker/handlers/handlers.h"
 #include "broker/node/broker.h"
-#include "broker/node/broker_source.h"
 #include "broker/node/server.h"
 #include "cmd/daemon/data_directory.h"
 #include "cmd/daemon/descriptors.h"
@@ -83,7 +83,6 @@ class Daemon {
   std::unique_ptr<TlsReloader> client_tls_;  // none: no listener has TLS, nor has the admin port
   SeededRng rng_;
   const std::uint64_t process_nonce_;
-  broker::BrokerSource source_;
   host::ServiceThreads& service_threads_;
   const bool dev_;
   std::unique_ptr<DataDirectory> directory_;
@@ -92,6 +91,7 @@ class Daemon {
   std::unique_ptr<broker::Broker> broker_;
   std::unique_ptr<JournalProgress> journal_progress_;
   std::unique_ptr<broker::Server> server_;
+  std::unique_ptr<broker::Handlers> handlers_;
   std::unique_ptr<broker::ConsoleRelay> relay_;
   std::unique_ptr<host::ServiceHost> services_;
   registry::Registry* registry_ = nullptr;  // one of the services

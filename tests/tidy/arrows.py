@@ -23,10 +23,10 @@ MAY_INCLUDE = {
 }
 # The order inside a folder, from the top down: a subfolder includes only those behind it. No folders include each other in a circle.
 ORDER = {
-    "broker": ("node", "admin", "recovery", "kafka", "mirror", "bucket", "balance", "scrub", "replicas", "membership", "coordinator",
-               "controller", "leadership", "partition", "tiering", "share", "rpc", "net", "model"),
+    "broker": ("handlers", "console", "node", "admin", "recovery", "kafka", "mirror", "bucket", "balance", "scrub", "replicas",
+               "membership", "coordinator", "controller", "leadership", "partition", "tiering", "share", "rpc", "net", "model", "api"),
     "cmd": ("kronika", "kafka_tools", "daemon", "services", "verify", "cli", "client", "schema"),
-    "cmd/services": ("console", "registry", "mirror", "surveyor", "backup", "host"),
+    "cmd/services": ("console", "health", "registry", "mirror", "surveyor", "backup", "host"),
     "metadata": ("identity", "balance", "controller", "store", "configs", "image", "acl"),
 }
 
@@ -58,7 +58,7 @@ HEAVY = {
                                                "broker/net/acceptor.h", "broker/net/listener.cc",
                                                "broker/admin/http.cc", "cmd/client/net/http_response.cc")),
     "CLI11": (r"CLI/", ("cmd/kronika/main.cc", "tests/sim/main.cc", "proto/kmsgc/main.cc")),
-    "nlohmann-json": (r"nlohmann/", ("broker/model/status.cc", "cmd/kronika/topic/input_record.cc", "cmd/kafka_tools/partition_list.cc",
+    "nlohmann-json": (r"nlohmann/", ("cmd/kronika/topic/input_record.cc", "cmd/kafka_tools/partition_list.cc",
                                      "cmd/schema/json_parser.cc")),
     "libcurl": (r"curl/|base/objects/curl_library", ("base/objects/curl_library.h", "base/objects/curl_library.cc",
                                                      "base/objects/http_client.cc")),

@@ -9,7 +9,7 @@
 namespace kronika::broker {
 namespace {
 
-using admin::ConsumerGroupSummary;
+using api::ConsumerGroupSummary;
 
 // What a step counts for a group beside its offsets and members.
 constexpr std::size_t kSummaryAsOffsets = 8;
@@ -55,7 +55,7 @@ std::vector<PartitionId> CommittedPartitions(const std::vector<Coordinated>& all
   return out;
 }
 
-ConsumerGroupWalk::ConsumerGroupWalk(admin::StatusQuery query)
+ConsumerGroupWalk::ConsumerGroupWalk(api::StatusQuery query)
     : query_(std::move(query)),
       from_(std::max(query_.consumer_group.value_or(""),
                      query_.after ? NameAfter(*query_.after) : "")) {}

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "base/loop.h"
+#include "broker/api/status.h"
 #include "broker/coordinator/group/coordinator.h"
 #include "broker/leadership/watermarks.h"
-#include "broker/model/status.h"
 
 namespace kronika::broker {
 
@@ -31,16 +31,16 @@ class ConsumerGroupWalk {
   // Roughly; a group is never divided.
   static constexpr std::size_t kOffsetsPerStep = 4'096;
 
-  explicit ConsumerGroupWalk(admin::StatusQuery query = {});
+  explicit ConsumerGroupWalk(api::StatusQuery query = {});
   // True: it was the last. Coordinators may come and go between two steps.
   bool Step(const std::vector<Coordinated>& all, const metadata::Image& image,
             const Watermarks& watermarks, Instant now);
-  std::vector<admin::ConsumerGroupSummary> Take() { return std::move(found_); }
+  std::vector<api::ConsumerGroupSummary> Take() { return std::move(found_); }
 
  private:
-  const admin::StatusQuery query_;
+  const api::StatusQuery query_;
   std::string from_;  // the groups before it are done
-  std::vector<admin::ConsumerGroupSummary> found_;
+  std::vector<api::ConsumerGroupSummary> found_;
 };
 
 }  // namespace kronika::broker

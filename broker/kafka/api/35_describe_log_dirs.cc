@@ -70,7 +70,10 @@ void Answer(const Services& services, const RequestContext&,
   if (request->include_catch_ups) AddCatchUps(services, response);
   if (request->include_warnings) {
     for (HealthWarning& each : services.health_warnings())
-      response.warnings.push_back({.kind = std::string(each.kind), .text = std::move(each.text)});
+      response.warnings.push_back({.kind = std::string(each.kind),
+                                   .text = std::move(each.text),
+                                   .condition = std::string(each.condition),
+                                   .broker_id = each.broker});
   }
   const auto image = services.metadata->Image();
   directory.is_cordoned = metadata::IsCordoned(*image, services.broker);

@@ -22,11 +22,11 @@ int Replace(const Arguments& arguments) {
   if (!losses) return UsageError(losses.error());
   if (arguments.Has("--dry-run"))
     return PreviewChange(*target, "get empty replicas in directory " + directory->ToString());
-  const auto told =
-      Post(*target, fmt::format("replace?uuid={}{}", directory->ToString(),
-                                *losses > 0 ? fmt::format("&accept_loss={}", *losses) : ""));
-  if (!told) return told.error();
-  if (told->find('\n') + 1 < told->size()) {
+  const auto done =
+      CallAdmin(target->admin, route::kReplaceBroker,
+                {target->id, *directory, static_cast<std::uint32_t>(*losses)}, kPlainRefusal);
+  if (!done) return ChangeError(done.error());
+  if (done->was_replaced) {
     std::printf("broker %s already has directory %s; nothing was changed\n", target->broker.c_str(),
                 directory->ToString().c_str());
     return kExitOk;

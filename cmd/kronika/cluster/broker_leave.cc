@@ -10,7 +10,6 @@
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/progress.h"
 #include "cmd/cli/terminal/wait_notice.h"
-#include "cmd/kronika/cluster/admin_port.h"
 #include "cmd/kronika/cluster/broker_members.h"
 #include "cmd/kronika/cluster/broker_target.h"
 
@@ -25,42 +24,10 @@ constexpr Milliseconds kLeaveSilenceMax{30'000};
 // A step that is stuck for so long needs the operator.
 constexpr Milliseconds kStuckMax{10'000};
 
-constexpr LineFormat kStateReport[] = {
-    {"state", "[a-z]+", true}, {"leads|replicas|bytes|stuck|alone", R"(\d+)", true}, kAnyOtherLine};
-
-// As broker/admin/routes.h tells it.
-struct Rest {
-  std::string state;
-  std::int64_t leads = 0;
-  std::int64_t replicas = 0;
-  std::int64_t bytes = 0;
-  std::int64_t stuck = 0;
-  std::int64_t alone = 0;
-  std::string reasons;  // lines
-};
+using Rest = api::StateSummary;
 
 Result<Rest> AskRest(const Target& target) {
-  KRONIKA_ASSIGN(
-      const auto answer,
-      AskAdminPort(target.admin.address, fmt::format("GET /v1/brokers/{}/state", target.broker),
-                   target.admin.security));
-  if (answer.status != 200) return Fail(ErrorCode::kUnavailable, answer.body);
-  KRONIKA_TRY(CheckReportFormat(answer.body, kStateReport, target.admin.address));
-  char state[16] = "";
-  int read = 0;
-  long long leads = 0, replicas = 0, bytes = 0, stuck = 0, alone = 0;
-  const int values =
-      std::sscanf(answer.body.c_str(),
-                  "state %15s leads %lld replicas %lld bytes %lld stuck %lld alone %lld\n%n", state,
-                  &leads, &replicas, &bytes, &stuck, &alone, &read);
-  if (values != 6) return BadReport("lacks a part of the broker's state", target.admin.address);
-  return Rest{.state = state,
-              .leads = leads,
-              .replicas = replicas,
-              .bytes = bytes,
-              .stuck = stuck,
-              .alone = alone,
-              .reasons = answer.body.substr(static_cast<std::size_t>(read))};
+  return CallAdmin(target.admin, route::kBrokerState, {target.id}, kPlainRefusal);
 }
 
 // A drain moves leaders; a decommission moves replicas, whose bytes take the time.
@@ -68,8 +35,9 @@ class RestPace {
  public:
   std::vector<Fact> FactsOf(const Rest& rest) {
     const bool copies = rest.state == "leaving" || rest.state == "gone";
-    bytes_.Note(rest.bytes, client::Now());
-    steps_.Note(copies ? rest.replicas : rest.leads - rest.alone, client::Now());
+    bytes_.Note(static_cast<std::int64_t>(rest.bytes), client::Now());
+    steps_.Note(static_cast<std::int64_t>(copies ? rest.replicas : rest.leads - rest.alone),
+                client::Now());
     std::vector<Fact> out{{"led", std::to_string(rest.leads)},
                           {"replicas", std::to_string(rest.replicas)},
                           {"bytes", std::to_string(rest.bytes)}};
@@ -104,8 +72,8 @@ Result<Rest> AwaitRest(const Target& target, Done&& done) {
         progress.Finish();
         return rest;
       }
-      if (rest->stuck > 0) {
-        notice({ErrorCode::kUnavailable, rest->reasons.substr(0, rest->reasons.find('\n')),
+      if (!rest->reasons.empty()) {
+        notice({ErrorCode::kUnavailable, rest->reasons.front(),
                 fmt::format("{} cannot make progress", rest->stuck)});
       }
     } else if (client::Now() - heard > kLeaveSilenceMax || client::IsDenied(rest) ||
@@ -144,8 +112,9 @@ int TellDrained(const std::string& broker, const Rest& rest) {
   if (rest.leads > rest.alone) {
     std::fprintf(
         stderr,
-        "kronika: broker %s still leads partitions that no other replica can take over now:\n%s",
-        broker.c_str(), rest.reasons.c_str());
+        "kronika: broker %s still leads partitions that no other replica can take over now:\n",
+        broker.c_str());
+    for (const std::string& reason : rest.reasons) std::fprintf(stderr, "%s\n", reason.c_str());
     return kExitError;
   }
   std::printf(
@@ -163,8 +132,9 @@ int Drain(const Arguments& arguments) {
   if (!offline) return UsageError(offline.error());
   if (arguments.Has("--dry-run"))
     return PreviewChange(*target, "transfer its leadership to other brokers");
-  const std::string accepted = *offline > 0 ? fmt::format("?accept_offline={}", *offline) : "";
-  if (const auto told = Post(*target, "drain" + accepted); !told) return told.error();
+  const auto begun = CallAdmin(target->admin, route::kDrain,
+                               {target->id, static_cast<std::uint32_t>(*offline)}, kPlainRefusal);
+  if (!begun) return ChangeError(begun.error());
   if (arguments.Has("--no-wait")) {
     std::printf("broker %s is transferring leadership; run the command again to see the progress\n",
                 target->broker.c_str());
@@ -181,7 +151,8 @@ int Undrain(const Arguments& arguments) {
     return PreviewChange(*target, "stay in the cluster and be eligible for leadership again");
   const auto before = AskRest(*target);
   if (IsBadReport(before)) return OperationError(before.error());
-  if (const auto told = Post(*target, "undrain"); !told) return told.error();
+  const auto done = CallAdmin(target->admin, route::kUndrain, {target->id}, kPlainRefusal);
+  if (!done) return ChangeError(done.error());
   const auto dead = IsKnownDead(*target);
   if (!dead) return OperationError(dead.error());
   if (*dead) {
@@ -207,13 +178,10 @@ int Decommission(const Arguments& arguments) {
   if (arguments.Has("--dry-run"))
     return PreviewChange(*target,
                          "move its replicas to other brokers and leave the cluster permanently");
-  const auto told = Post(*target, "decommission");
-  if (!told) return told.error();
+  const auto begun = CallAdmin(target->admin, route::kDecommission, {target->id}, kPlainRefusal);
+  if (!begun) return ChangeError(begun.error());
   const char* broker = target->broker.c_str();
-  if (const std::size_t advice = told->find('\n') + 1; advice < told->size()) {
-    std::fprintf(stderr, "kronika: note: %.*s\n",
-                 static_cast<int>(told->find('\n', advice) - advice), told->c_str() + advice);
-  }
+  for (const std::string& note : begun->notes) PrintMessage("note: " + note);
   if (arguments.Has("--no-wait")) {
     std::printf("broker %s is being decommissioned; run the command again to see the progress\n",
                 broker);

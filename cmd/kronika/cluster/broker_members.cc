@@ -7,12 +7,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <sstream>
+#include <optional>
 
+#include "base/plural.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/wait_notice.h"
 #include "cmd/cli/watch.h"
-#include "cmd/kronika/cluster/admin_port.h"
+#include "cmd/kronika/admin/report_table.h"
 #include "cmd/kronika/cluster/broker_target.h"
 
 namespace kronika::cmd {
@@ -30,64 +31,31 @@ constexpr std::string_view kOnlyPreview =
     "nothing was changed; the cluster validates the request only without --dry-run, and may still "
     "reject it";
 
-constexpr LineFormat kBrokersReport[] = {
-    {R"(\d+)", R"(\S+ \S+ (yes|no) (yes|no) \d+ \d+ \S+ .+)", true}};
-constexpr LineFormat kAdditionReport[] = {{"added|known", R"(\S+)", true}, kAnyOtherLine};
+using Member = api::BrokerEntry;
 
-// As broker/admin/routes.h tells it; "-" is empty.
-struct Member {
-  std::string id, address, state, alive, votes, replicas, leads, directory, rack;
-  // It has registered, and the controller hears it.
-  bool there() const { return !address.empty() && state != "joining" && alive == "yes"; }
-};
-
-Result<std::vector<Member>> AskMembers(const AdminAccess& admin) {
-  KRONIKA_ASSIGN(const auto answer, AskAdminPort(admin.address, "GET /v1/brokers", admin.security));
-  if (answer.status == 404) {
-    return Fail(ErrorCode::kUnsupported,
-                "the broker's release does not support this command: upgrade it",
-                admin.address.Describe());
-  }
-  if (answer.status != 200) return Fail(ErrorCode::kUnavailable, answer.FirstLine());
-  KRONIKA_TRY(CheckReportFormat(answer.body, kBrokersReport, admin.address));
-  std::vector<Member> out;
-  std::istringstream lines(answer.body);
-  for (Member next; lines >> next.id >> next.address >> next.state >> next.alive >> next.votes >>
-                    next.replicas >> next.leads >> next.directory;) {
-    std::getline(lines >> std::ws, next.rack);
-    for (std::string* word : {&next.address, &next.rack}) {
-      if (*word == "-") word->clear();
-    }
-    out.push_back(next);
-  }
-  return out;
+Result<api::Brokers> AskMembers(const AdminAccess& admin) {
+  return CallAdmin(admin, route::kBrokers, {}, kPlainRefusal);
 }
 
-Result<Member> AskMember(const Target& target) {
-  KRONIKA_ASSIGN(const auto members, AskMembers(target.admin));
-  const auto found = std::ranges::find(members, target.broker, &Member::id);
-  if (found != members.end()) return *found;
-  return Fail(ErrorCode::kNotFound,
-              "there is no broker " + target.broker + "; `kronika broker list` lists them");
+// Empty: the cluster has no such broker.
+Result<std::optional<Member>> AskMember(const Target& target) {
+  KRONIKA_ASSIGN(const auto all, AskMembers(target.admin));
+  const auto found = std::ranges::find(all.brokers, target.id, &Member::id);
+  return found == all.brokers.end() ? std::nullopt : std::optional(*found);
 }
 
 int ShowMembers(const AdminAccess& admin, Format format) {
-  const auto members = AskMembers(admin);
-  if (!members) return OperationError(members.error());
-  Table table({{"BROKER", "broker", CellKind::kNumber},
-               {"ADDRESS", "address"},
-               {"STATE", "state"},
-               {"RACK", "rack"},
-               {"ALIVE", "alive", CellKind::kYesOrNo},
-               {"VOTES", "votes", CellKind::kYesOrNo},
-               {"REPLICAS", "replicas", CellKind::kNumber},
-               {"LEADS", "leads", CellKind::kNumber},
-               {"DIRECTORY", "directory"}});
-  for (const auto& each : *members) {
-    table.Add({each.id, each.address, each.state, each.rack, each.alive, each.votes, each.replicas,
-               each.leads, each.directory});
-  }
-  Print(format, table);
+  const auto all = AskMembers(admin);
+  if (!all) return OperationError(all.error());
+  Print(format, TableOf(all->brokers, {{"BROKER", "broker", CellKind::kNumber},
+                                       {"ADDRESS", "address"},
+                                       {"STATE", "state"},
+                                       {"RACK", "rack"},
+                                       {"ALIVE", "alive", CellKind::kYesOrNo},
+                                       {"VOTES", "votes", CellKind::kYesOrNo},
+                                       {"REPLICAS", "replicas", CellKind::kNumber},
+                                       {"LEADS", "leads", CellKind::kNumber},
+                                       {"DIRECTORY", "directory"}}));
   return kExitOk;
 }
 
@@ -100,9 +68,8 @@ int BrokerList(const Arguments& arguments) {
 }
 
 // What a new broker is waited for.
-Error WhyNotThere(const std::vector<Member>& members, const std::string& broker) {
-  for (const auto& each : members) {
-    if (each.id != broker || each.alive != "yes") continue;
+Error WhyNotThere(bool alive, const std::string& broker) {
+  if (alive) {
     return {ErrorCode::kUnavailable,
             fmt::format("broker {} is replicating the cluster metadata", broker)};
   }
@@ -113,23 +80,20 @@ Error WhyNotThere(const std::vector<Member>& members, const std::string& broker)
           broker)};
 }
 
-Status AwaitMember(const AdminAccess& admin, const std::string& broker) {
+Status AwaitMember(const Target& target) {
   WaitNotice notice;
   client::Moment answered = client::Now();
   client::Moment alive = answered;
   for (;;) {
-    const auto members = AskMembers(admin);
-    if (client::IsDenied(members) || IsBadReport(members)) return std::unexpected(members.error());
+    const auto known = AskMember(target);
+    if (client::IsDenied(known) || IsBadReport(known)) return std::unexpected(known.error());
     const client::Moment now = client::Now();
-    if (members) {
-      answered = now;
-      for (const auto& each : *members) {
-        if (each.id != broker) continue;
-        if (each.there()) return {};
-        if (each.alive == "yes") alive = now;
-      }
-    }
-    const Error why = members ? WhyNotThere(*members, broker) : members.error();
+    const Member member = known.value_or(std::nullopt).value_or(Member{});
+    // It has registered, and the controller hears it.
+    if (member.alive && !member.address.empty() && member.state != "joining") return {};
+    if (known) answered = now;
+    if (member.alive) alive = now;
+    const Error why = known ? WhyNotThere(member.alive, target.broker) : known.error();
     if (now - answered > kJoinSilenceMax || now - alive > kAwayMax) {
       return Fail(
           ErrorCode::kTimedOut,
@@ -142,34 +106,32 @@ Status AwaitMember(const AdminAccess& admin, const std::string& broker) {
 
 int PreviewAddition(const Target& target) {
   const auto known = AskMember(target);
-  if (!known && known.error().code != ErrorCode::kNotFound) return OperationError(known.error());
-  PrintLine(fmt::format(
-      "broker {} {}\n{}", target.broker,
-      known ? "is already known to the cluster, as " + known->state : "is new, and would be added",
-      kOnlyPreview));
+  if (!known) return OperationError(known.error());
+  PrintLine(fmt::format("broker {} {}\n{}", target.broker,
+                        *known ? "is already known to the cluster, as " + (*known)->state
+                               : "is new, and would be added",
+                        kOnlyPreview));
   return kExitOk;
 }
 
 int BrokerAdd(const Arguments& arguments) {
   const auto target = ReadTarget(arguments);
   if (!target) return UsageError(target.error());
-  std::string query;
+  api::AddRequest request{.broker = target->id};
   if (arguments.Has("--uuid")) {
     const auto directory = ReadDirectory(arguments);
     if (!directory) return UsageError(directory.error());
-    query = "?uuid=" + directory->ToString();
+    request.directory = *directory;
   }
   if (arguments.Has("--dry-run")) return PreviewAddition(*target);
-  const auto told = Post(*target, "add" + query, kAdditionReport);
-  if (!told) return told.error();
+  const auto added = CallAdmin(target->admin, route::kAddBroker, request, kPlainRefusal);
+  if (!added) return ChangeError(added.error());
   const std::string& broker = target->broker;
-  const bool known = told->starts_with("known ");
   PrintLine(fmt::format("broker {} {}, with directory {}", broker,
-                        known ? "was already a member of the cluster" : "was added",
-                        told->substr(6, told->find('\n') - 6)));
+                        added->was_member ? "was already a member of the cluster" : "was added",
+                        added->directory.ToString()));
   if (arguments.Has("--no-wait")) return kExitOk;
-  if (const Status joined = AwaitMember(target->admin, broker); !joined)
-    return OperationError(joined.error());
+  if (const Status joined = AwaitMember(*target); !joined) return OperationError(joined.error());
   PrintLine(
       fmt::format("broker {0} has joined. New topics use it; `kronika cluster balance` shows when "
                   "it gets its share of existing partitions",
@@ -182,16 +144,20 @@ int BrokerAdd(const Arguments& arguments) {
 Result<bool> IsKnownDead(const Target& target) {
   const auto member = AskMember(target);
   if (IsBadReport(member)) return std::unexpected(member.error());
-  return member && member->alive == "no";
+  return member && *member && !(*member)->alive;
 }
 
 int PreviewChange(const Target& target, std::string_view act) {
-  const auto member = AskMember(target);
-  if (!member) return OperationError(member.error());
-  PrintLine(fmt::format("broker {} ({}, {}) has {} and leads {}; it would {}\n{}", member->id,
-                        member->state, member->alive == "yes" ? "alive" : "not alive",
-                        member->replicas + (member->replicas == "1" ? " replica" : " replicas"),
-                        member->leads, act, kOnlyPreview));
+  const auto known = AskMember(target);
+  if (!known) return OperationError(known.error());
+  const std::optional<Member>& member = *known;
+  if (!member) {
+    return OperationError({ErrorCode::kNotFound, "there is no broker " + target.broker +
+                                                     "; `kronika broker list` lists them"});
+  }
+  PrintLine(fmt::format("broker {} ({}, {}) has {} and leads {}; it would {}\n{}", target.broker,
+                        member->state, member->alive ? "alive" : "not alive",
+                        Plural(member->replicas, "replica"), member->leads, act, kOnlyPreview));
   return kExitOk;
 }
 

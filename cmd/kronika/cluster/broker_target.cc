@@ -1,14 +1,11 @@
 // See broker_target.h.
 #include "cmd/kronika/cluster/broker_target.h"
 
-#include <fmt/format.h>
-
 #include <cstdint>
 #include <cstdio>
 #include <utility>
 
 #include "cmd/cli/client_arguments.h"
-#include "cmd/kronika/cluster/admin_port.h"
 
 namespace kronika::cmd {
 
@@ -35,7 +32,7 @@ Result<AdminAccess> ReadAdmin(const Arguments& arguments) {
 Result<Target> ReadTarget(const Arguments& arguments) {
   KRONIKA_ASSIGN(auto id, ReadNumber(arguments, "BROKER", {.first = 0, .last = INT32_MAX}));
   KRONIKA_ASSIGN(const auto admin, ReadAdmin(arguments));
-  return Target{std::to_string(id), admin};
+  return Target{BrokerId{static_cast<std::int32_t>(id)}, std::to_string(id), admin};
 }
 
 Result<Uuid> ReadDirectory(const Arguments& arguments) {
@@ -46,19 +43,10 @@ Result<Uuid> ReadDirectory(const Arguments& arguments) {
               "--uuid");
 }
 
-std::expected<std::string, int> Post(const Target& target, std::string_view what,
-                                     ReportFormat format) {
-  auto answer =
-      AskAdminPort(target.admin.address, fmt::format("POST /v1/brokers/{}/{}", target.broker, what),
-                   target.admin.security);
-  if (!answer) return std::unexpected(OperationError(answer.error()));
-  if (answer->status != 200) {
-    std::fprintf(stderr, "kronika: %s", answer->body.c_str());
-    return std::unexpected(kExitError);
-  }
-  if (const Status valid = CheckReportFormat(answer->body, format, target.admin.address); !valid)
-    return std::unexpected(OperationError(valid.error()));
-  return std::move(answer->body);
+int ChangeError(const Error& error) {
+  if (!error.where.empty()) return OperationError(error);
+  std::fprintf(stderr, "kronika: %s\n", error.text.c_str());
+  return kExitError;
 }
 
 }  // namespace kronika::cmd

@@ -1,8 +1,7 @@
-// What the `kronika broker` commands share: which broker they are about, and telling it to the
-// admin port of a live one. Main thread; blocks as admin_port.h does.
+// What the `kronika broker` commands share: the broker that they are about, and the admin port
+// that they ask. Main thread.
 #pragma once
 
-#include <expected>
 #include <string>
 #include <string_view>
 
@@ -11,17 +10,13 @@
 #include "base/result.h"
 #include "cmd/cli/command.h"
 #include "cmd/client/net/security.h"
-#include "cmd/kronika/cluster/report_format.h"
+#include "cmd/kronika/admin/admin_api.h"
 
 namespace kronika::cmd {
 
-struct AdminAccess {
-  HostPort address;
-  client::Security security;
-};
-
 struct Target {
-  std::string broker;
+  BrokerId id;
+  std::string broker;  // the id as text
   AdminAccess admin;
 };
 
@@ -35,8 +30,7 @@ Result<Target> ReadTarget(const Arguments& arguments);
 // --uuid.
 Result<Uuid> ReadDirectory(const Arguments& arguments);
 
-// The answer to POST /v1/brokers/BROKER/`what`; else the exit code, and people were told why.
-std::expected<std::string, int> Post(const Target& target, std::string_view what,
-                                     ReportFormat format = kOkReport);
+// Prints why a change failed, and gives the exit code. The broker's reasons may have several lines.
+int ChangeError(const Error& error);
 
 }  // namespace kronika::cmd

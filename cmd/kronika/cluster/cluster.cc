@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "base/plural.h"
+#include "broker/api/json.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/health_view.h"
 #include "cmd/cli/terminal/printable.h"
@@ -49,18 +50,6 @@ Table ProblemTable(const Health& health) {
       {{"TOPIC", "topic"}, {"PARTITION", "partition", CellKind::kNumber}, {"PROBLEM", "problem"}});
   for (const auto& each : health.partitions) {
     table.Add({each.topic, std::to_string(each.partition), each.text});
-  }
-  return table;
-}
-
-Table CatchUpTable(const Health& health) {
-  Table table({{"BROKER", "broker", CellKind::kNumber},
-               {"PARTITIONS", "partitions", CellKind::kNumber},
-               {"BYTES", "bytes_left", CellKind::kNumber},
-               {"SECONDS", "seconds_left", CellKind::kNumber}});
-  for (const auto& each : health.catching_up) {
-    table.Add({std::to_string(each.broker), std::to_string(each.partitions),
-               std::to_string(each.bytes_left), std::to_string(each.seconds_left)});
   }
   return table;
 }
@@ -129,21 +118,6 @@ void TellWarnings(const std::vector<std::string>& warnings) {
                warnings.size() - kTold);
 }
 
-void PrintHealthJson(Format format, const ClusterInfo& info, const Health& health) {
-  kafka::JsonText json;
-  json.BeginObject();
-  AddField(json, "is_healthy", health.reasons.empty());
-  AddList(json, "unhealthy_reasons", health.reasons);
-  AddField(json, "controller", info.controller);
-  AddList(json, "brokers_missing", health.missing);
-  AddList(json, "brokers_short_of_disk", health.short_of_disk);
-  AddField(json, "partitions", ProblemTable(health));
-  AddField(json, "catching_up", CatchUpTable(health));
-  AddList(json, "warnings", health.warnings);
-  json.EndObject();
-  PrintDocument(format, json.Take());
-}
-
 // --expect-brokers is for clusters that do not tell of brokers which are away and hold nothing, as
 // Kafka before 4.0, and for such that were never there.
 int ShowHealth(const Arguments& arguments, Cluster& cluster, Format format) {
@@ -159,7 +133,7 @@ int ShowHealth(const Arguments& arguments, Cluster& cluster, Format format) {
   Health health = *judged;
   for (auto& each : LookForWarnings(cluster, *info)) health.warnings.push_back(std::move(each));
   if (!ForPeople(format)) {
-    PrintHealthJson(format, *info, health);
+    PrintDocument(format, broker::api::ToJson(ReportOf(health, info->controller)));
   } else {
     PrintLine(FirstLineOf(health));
     for (const auto& reason : health.reasons) PrintLine("  " + reason);

@@ -1,17 +1,17 @@
 // `kronika cluster check`: every broker reads its replicas against their sums and compares them
 // with its peers', now. With --held, a broker that speaks to no other is compared with the cluster.
 //
-// Main thread. The lines of the admin port are in docs/operate/check.md.
+// Main thread.
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <sstream>
+#include <map>
 
+#include "base/contains.h"
 #include "base/plural.h"
 #include "broker/scrub/messages.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/progress.h"
-#include "cmd/kronika/cluster/admin_port.h"
 #include "cmd/kronika/cluster/held_comparison.h"
 
 namespace kronika::cmd {
@@ -21,16 +21,11 @@ constexpr auto kAskAgainMax = std::chrono::milliseconds(500);
 // A broker whose link was down for a moment is still at work.
 constexpr auto kUnreachedMax = std::chrono::seconds(10);
 
-// A line of an unknown kind might be a finding, so none is admitted.
-constexpr LineFormat kCheckReport[] = {
-    {"check", R"(\d+)", true},
-    {"running|done", R"(\d+ \d+ \d+ \d+ \d+)"},
-    {"unreached", R"(\d+ .*)"},
-    {"differs|damaged|repaired|not-compared", R"(\d+ -?\d+ .* -?\d+ -?\d+ .*)"}};
+constexpr std::string_view kFindingKinds[] = {"differs", "damaged", "repaired", "not-compared"};
 
 // What all brokers say of a check at one moment.
 struct CheckState {
-  std::string id;
+  std::uint64_t id = 0;
   std::uint64_t brokers = 0;
   std::uint64_t running = 0;
   std::uint64_t replicas_done = 0;
@@ -51,61 +46,37 @@ struct CheckState {
   }
 };
 
-void TakeLine(const std::string& line, CheckState& state) {
-  std::istringstream words(line);
-  const auto number = [&] {
-    std::int64_t value = -1;
-    words >> value;
-    return value;
-  };
-  const auto cell = [&] {
-    const std::int64_t value = number();
-    return value < 0 ? "" : std::to_string(value);
-  };
-  std::string kind;
-  words >> kind;
-  if (kind == "check") return void(words >> state.id);
-  const std::string broker = cell();
-  if (kind == "running" || kind == "done") {
-    ++state.brokers;
-    state.running += kind == "running" ? 1 : 0;
-    for (std::uint64_t* sum :
-         {&state.replicas_done, &state.replicas, &state.bytes_read, &state.left_out})
-      *sum += static_cast<std::uint64_t>(std::max<std::int64_t>(number(), 0));
-    return;
+void AddBrokerCheck(const api::BrokerCheck& check, CheckState& state) {
+  const auto cell = [](std::int64_t value) { return value < 0 ? "" : std::to_string(value); };
+  const std::string broker = cell(check.broker.value);
+  if (check.unreached) {
+    ++state.counts["unreached"];
+    return state.findings.Add({"unreached", "", "", "", broker, "", *check.unreached});
   }
-  std::string peer, topic, partition, offset, text;
-  if (kind != "unreached") {
-    peer = cell();
-    words >> topic;
-    partition = cell();
-    offset = cell();
+  ++state.brokers;
+  state.running += check.done ? 0 : 1;
+  state.replicas_done += check.replicas_done;
+  state.replicas += check.replicas;
+  state.bytes_read += check.bytes_read;
+  state.left_out += check.findings_left_out;
+  for (const api::CheckFinding& each : check.findings) {
+    ++state.counts[each.kind];
+    state.findings.Add({each.kind, each.topic, cell(each.partition), cell(each.offset), broker,
+                        cell(each.peer.value), each.detail});
   }
-  std::getline(words >> std::ws, text);
-  ++state.counts[kind];
-  state.findings.Add({kind, topic, partition, offset, broker, peer, text});
 }
 
-Result<CheckState> AskState(const AdminAccess& admin, std::string_view request,
-                            std::string_view body = {}) {
-  KRONIKA_ASSIGN(const auto answer,
-                 AskAdminPort(admin.address, request, admin.security, {.body = body}));
-  if (answer.status != 200) {
-    const bool earlier = answer.status == 404 || answer.status == 405;
-    const std::string why = answer.FirstLine();
-    if (answer.status == 410) return Fail(ErrorCode::kNotFound, why, std::string(body));
-    return Fail(ErrorCode::kUnavailable,
-                earlier
-                    ? "this broker runs an earlier release, which cannot check replicas: upgrade it"
-                    : why,
-                admin.address.Describe());
+Result<CheckState> StateOf(const Result<api::ReplicaCheck>& check, const HostPort& admin) {
+  if (!check) return std::unexpected(check.error());
+  const auto id = ParseWhole<std::uint64_t>(check->id);
+  if (!id || check->brokers.empty()) return BadReport("names no broker", admin);
+  CheckState state{.id = *id};
+  for (const api::BrokerCheck& each : check->brokers) AddBrokerCheck(each, state);
+  // A finding of an unknown kind might be a corruption.
+  for (const auto& [kind, count] : state.counts) {
+    if (kind != "unreached" && !Contains(kFindingKinds, kind))
+      return BadReport("has the unknown finding '" + kind + "'", admin);
   }
-  KRONIKA_TRY(CheckReportFormat(answer.body, kCheckReport, admin.address));
-  CheckState state;
-  std::istringstream lines(answer.body);
-  for (std::string line; std::getline(lines, line);) TakeLine(line, state);
-  if (state.brokers + state.count("unreached") == 0)
-    return BadReport("names no broker", admin.address);
   return state;
 }
 
@@ -123,7 +94,7 @@ Result<CheckState> Follow(const AdminAccess& admin, CheckState state) {
                      {"bytes_read", std::to_string(state.bytes_read)}});
     }
     client::Pause(pause);
-    KRONIKA_ASSIGN(state, AskState(admin, "GET /v1/check/" + state.id));
+    KRONIKA_ASSIGN(state, StateOf(CallAdmin(admin, route::kCheck, {state.id}), admin.address));
     if (state.brokers >= brokers) all_answered = client::Now();
   }
   progress.Finish();
@@ -186,8 +157,12 @@ int CheckCluster(const Arguments& arguments) {
                         : 0;
   if (!rate) return UsageError(rate.error());
   if (arguments.Has("--held")) return CheckHeld(arguments, *admin, *format);
-  auto state =
-      AskState(*admin, fmt::format("POST /v1/check?rate={}", *rate), arguments.Text("TOPIC"));
+  const std::string& topic = arguments.Text("TOPIC");
+  auto begun = CallAdmin(*admin, route::kBeginCheck, {topic, static_cast<std::uint64_t>(*rate)},
+                         {.rejected = ErrorCode::kUnavailable});
+  if (!begun && begun.error().code == ErrorCode::kNotFound && !topic.empty())
+    begun.error().where = topic;
+  auto state = StateOf(begun, admin->address);
   if (state) state = Follow(*admin, std::move(*state));
   return state ? Conclude(*state, *format) : OperationError(state.error());
 }

@@ -7,14 +7,10 @@
 
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/command.h"
-#include "cmd/kronika/cluster/admin_port.h"
 #include "cmd/kronika/cluster/broker_target.h"
 
 namespace kronika::cmd {
 namespace {
-
-constexpr LineFormat kFoundingReport[] = {
-    {"cluster", R"(\S+)", true}, {"voter", R"(\d+ \S+ \S+.*)", true}, kAnyOtherLine};
 
 int PrintFounding(const Arguments& arguments) {
   const auto admin = ReadAdmin(arguments);
@@ -28,17 +24,8 @@ int PrintFounding(const Arguments& arguments) {
 }  // namespace
 
 Result<std::string> AskFoundingText(const HostPort& admin, const client::Security& security) {
-  KRONIKA_ASSIGN(auto answer, AskAdminPort(admin, "GET /v1/founding", security));
-  if (answer.status == 404) {
-    return Fail(ErrorCode::kUnsupported,
-                "the broker's release does not serve the founding text (the cluster's id and "
-                "brokers): use an upgraded broker",
-                admin.Describe());
-  }
-  if (answer.status != 200)
-    return Fail(ErrorCode::kUnavailable, answer.FirstLine(), admin.Describe());
-  KRONIKA_TRY(CheckReportFormat(answer.body, kFoundingReport, admin));
-  return std::move(answer.body);
+  KRONIKA_ASSIGN(auto founding, CallAdmin({admin, security}, route::kFounding));
+  return std::move(founding.text);
 }
 
 CommandList FoundingCommands() {

@@ -6,8 +6,6 @@
 
 #include "broker/scrub/messages.h"
 #include "cmd/cli/terminal/progress.h"
-#include "cmd/kronika/cluster/admin_port.h"
-#include "cmd/kronika/cluster/founding.h"
 #include "cmd/kronika/cluster/survivor_ports.h"
 
 namespace kronika::cmd {
@@ -16,17 +14,9 @@ namespace {
 // kNotFound: no such partition is known there; kBusy: this one cannot be asked about now.
 Result<broker::DigestAnswer> AskDigest(const AdminAccess& admin,
                                        const broker::DigestQuestion& question) {
-  KRONIKA_ASSIGN(const auto answer,
-                 AskAdminPort(admin.address, "POST /v1/check/digest", admin.security,
-                              {.body = EncodePayload(question)}));
-  if (answer.status == 200)
-    return broker::DecodePayload<broker::DigestAnswer>(AsBytes(answer.body));
-  const std::string why = answer.FirstLine();
-  if (answer.status == 410) return Fail(ErrorCode::kNotFound, why);
-  if (answer.status == 503) return Fail(ErrorCode::kBusy, why, admin.address.Describe());
-  return Fail(ErrorCode::kUnsupported,
-              answer.status == 405 ? "the broker runs an earlier release; upgrade it" : why,
-              admin.address.Describe());
+  KRONIKA_ASSIGN(const auto digest, CallAdmin(admin, route::kDigest, {EncodePayload(question)},
+                                              {.unavailable = ErrorCode::kBusy}));
+  return broker::DecodePayload<broker::DigestAnswer>(AsBytes(digest.render()));
 }
 
 class PartitionComparison {
@@ -93,16 +83,15 @@ Result<broker::Survey> SurveyOfHeld(const AdminAccess& cluster, const HostPort& 
     return Fail(ErrorCode::kInvalidArgument,
                 "this broker is not quarantined: run the check without --held", held.Describe());
   }
-  KRONIKA_ASSIGN(const auto ready, AskAdminPort(cluster.address, "GET /readyz", cluster.security));
-  if (ready.status != 200) {
+  KRONIKA_ASSIGN(const auto readiness, CallAdmin(cluster, route::kReady));
+  if (!readiness.ready) {
     return Fail(ErrorCode::kInvalidArgument,
-                "--admin must be a broker that is ready; this one reports: " + ready.FirstLine(),
+                "--admin must be a broker that is ready; this one reports: " + readiness.reason,
                 cluster.address.Describe());
   }
-  KRONIKA_TRY(CheckReportFormat(ready.body, kOkReport, cluster.address));
-  const auto founding = AskFoundingText(cluster.address, cluster.security);
+  const auto founding = CallAdmin(cluster, route::kFounding);
   if (IsBadReport(founding)) return std::unexpected(founding.error());
-  if (founding && !founding->contains(surveys.front().cluster.ToString())) {
+  if (founding && founding->cluster != surveys.front().cluster.ToString()) {
     return Fail(ErrorCode::kInvalidArgument,
                 "the brokers of --admin and --held belong to different clusters");
   }

@@ -7,7 +7,7 @@
 #include <cstdio>
 
 #include "cmd/cli/terminal/wait_notice.h"
-#include "cmd/kronika/cluster/admin_port.h"
+#include "cmd/kronika/admin/admin_api.h"
 
 namespace kronika::cmd {
 namespace {
@@ -16,31 +16,14 @@ constexpr std::size_t kPartBytes = 512 << 10;  // the port takes bodies of 1 MiB
 // Of a step that writes for each of very many partitions.
 constexpr auto kPatience = std::chrono::minutes(10);
 constexpr auto kLookAgain = std::chrono::milliseconds(100);
+// A broker that responds at all must not be taken for one that is unreachable.
+const CallOptions kRecoveryStep{.unavailable = ErrorCode::kBusy, .rejected = ErrorCode::kBusy};
 
 }  // namespace
 
-Result<std::string> SurvivorPorts::Post(const HostPort& admin, std::string_view step,
-                                        std::string_view body) const {
-  AdminContent content{.body = body};
-  if (step == "begin") content.patience = kPatience;
-  KRONIKA_ASSIGN(auto answer, AskAdminPort(admin, fmt::format("POST /v1/recovery/{}", step),
-                                           security_, content));
-  if (answer.status == 200) {
-    // A survey has a checksum.
-    if (step != "survey") KRONIKA_TRY(CheckReportFormat(answer.body, kOkReport, admin));
-    return std::move(answer.body);
-  }
-  if (answer.status == 404 || answer.status == 405) {
-    return Fail(ErrorCode::kUnsupported,
-                "this broker's release does not support recovery: upgrade it to this release and "
-                "restart it",
-                admin.Describe());
-  }
-  return Fail(ErrorCode::kBusy, answer.FirstLine(), admin.Describe());
-}
-
 Result<broker::Survey> SurvivorPorts::SurveyAt(const HostPort& admin) const {
-  KRONIKA_ASSIGN(const auto bytes, Post(admin, "survey"));
+  KRONIKA_ASSIGN(const auto sent, CallAdmin({admin, security_}, route::kSurvey, {}, kRecoveryStep));
+  const std::string bytes = sent.render();
   auto survey = broker::DecodeSurvey(AsBytes(bytes));
   if (!survey) survey.error().where = admin.Describe();
   return survey;
@@ -93,7 +76,8 @@ Result<std::vector<broker::Survey>> SurvivorPorts::Hold(const std::vector<Broker
                                                         Generation generation) {
   for (const BrokerId survivor : survivors) {
     fmt::print(stderr, "quarantining broker {}\n", survivor.value);
-    KRONIKA_TRY(Post(found_.at(survivor), fmt::format("hold/{}", generation.value)));
+    KRONIKA_TRY(
+        CallAdmin({found_.at(survivor), security_}, route::kHold, {generation}, kRecoveryStep));
   }
   std::vector<broker::Survey> out;
   for (const BrokerId survivor : survivors) {
@@ -107,14 +91,15 @@ Status SurvivorPorts::Begin(const std::vector<BrokerId>& survivors, const metada
   const std::string plan = broker::EncodeImage(first);
   for (const BrokerId survivor : survivors) {
     for (std::size_t at = 0; at < plan.size(); at += kPartBytes) {
-      KRONIKA_TRY(Post(found_.at(survivor), fmt::format("plan/{}", at),
-                       std::string_view(plan).substr(at, kPartBytes)));
+      KRONIKA_TRY(CallAdmin({found_.at(survivor), security_}, route::kUploadPlan,
+                            {at, plan.substr(at, kPartBytes)}, kRecoveryStep));
     }
   }
   for (const BrokerId survivor : survivors) {
     fmt::print(stderr, "starting recovery generation {} on broker {}\n", first.generation.value,
                survivor.value);
-    KRONIKA_TRY(Post(found_.at(survivor), "begin"));
+    KRONIKA_TRY(CallAdmin({found_.at(survivor), security_}, route::kBeginGeneration, {},
+                          {kPatience, ErrorCode::kBusy, ErrorCode::kBusy}));
   }
   return {};
 }

@@ -32,8 +32,6 @@ class SurvivorPorts {
   Status Begin(const std::vector<BrokerId>& survivors, const metadata::Image& first);
 
  private:
-  Result<std::string> Post(const HostPort& admin, std::string_view step,
-                           std::string_view body = {}) const;
   Result<broker::Survey> SurveyAt(const HostPort& admin) const;
   Result<broker::Survey> SurveyWhenSettled(BrokerId survivor, Generation generation) const;
 

@@ -2,7 +2,6 @@
 #include "cmd/kronika/mirror/mirror_admin.h"
 
 #include "cmd/cli/terminal/wait_notice.h"
-#include "cmd/kronika/cluster/admin_port.h"
 #include "metadata/store/codec.h"
 
 namespace kronika::cmd::mirrors {
@@ -17,37 +16,30 @@ Error NoSuchLink(const std::string& name) {
           "link " + name};
 }
 
-Result<std::string> MirrorAdmin::Send(const std::string& request, std::string_view body) const {
+template <class Request, class Response>
+Result<Response> MirrorAdmin::Send(const broker::admin::Route<Request, Response>& route,
+                                   const Request& request, client::Milliseconds patience) const {
   const client::Moment deadline = client::Now() + wait_;
-  // Only requests that involve the source can take long.
-  const bool quick = request.starts_with("GET ") || request.ends_with("/change");
-  const AdminContent content{.body = body,
-                             .patience = quick ? kDefaultWait : wait_ + kResponseTime};
   for (WaitNotice notice;; client::Pause(kPollPause)) {
-    KRONIKA_ASSIGN(auto answer, AskAdminPort(access_.address, request, access_.security, content));
-    if (answer.status == 200) return std::move(answer.body);
-    const Error error{answer.status == 404 ? ErrorCode::kNotFound : ErrorCode::kInvalidArgument,
-                      answer.FirstLine(), access_.address.Describe()};
-    if (answer.status != 503 || client::Now() >= deadline) return std::unexpected(error);
-    notice(error);
+    auto response = CallAdmin(access_, route, request, {patience, ErrorCode::kBusy});
+    if (response || response.error().code != ErrorCode::kBusy || client::Now() >= deadline)
+      return response;
+    notice(response.error());
   }
 }
 
+Result<api::Document> MirrorAdmin::SendInspection(const api::InspectionRequest& request) const {
+  return Send(route::kInspect, request, wait_ + kResponseTime);
+}
+
 Result<broker::MirrorReport> MirrorAdmin::Report(const std::string& name) const {
-  const std::string all = "GET /v1/mirror/status";
-  const auto not_found = [](const auto& result) {
-    return !result && result.error().code == ErrorCode::kNotFound;
-  };
-  auto report = Call<broker::MirrorReport>(name.empty() ? all : all + "?link=" + name);
-  // Status 404 also means an unknown route, so it does not prove that the link is missing.
-  if (not_found(report) && !name.empty()) {
-    report = Call<broker::MirrorReport>(all);
-    if (report)
-      std::erase_if(report->links, [&](const auto& each) { return each.link.name != name; });
-  }
-  if (!not_found(report)) return report;
-  return Fail(ErrorCode::kUnsupported, "this broker does not support mirrors; upgrade it",
-              access_.address.Describe());
+  auto report = Send(route::kMirrorReport, api::MirrorsRequest{name}, kDefaultWait);
+  if (report || report.error().code != ErrorCode::kNotFound || name.empty()) return report;
+  // A proxy sends status 404, too, so it does not prove that the link is missing.
+  report = Send(route::kMirrorReport, api::MirrorsRequest{}, kDefaultWait);
+  if (report)
+    std::erase_if(report->links, [&](const auto& each) { return each.link.name != name; });
+  return report;
 }
 
 Result<broker::MirrorLinkReport> MirrorAdmin::Link(const std::string& name) const {
@@ -66,8 +58,10 @@ Result<broker::MirrorLinkReport> MirrorAdmin::Await(
 }
 
 Status MirrorAdmin::Change(const metadata::Records& records) const {
-  KRONIKA_ASSIGN(const auto body, Send("POST /v1/mirror/change", metadata::EncodeRecords(records)));
-  if (body.empty()) return {};
+  KRONIKA_ASSIGN(const auto response,
+                 Send(route::kChangeMirrors, api::OpaqueRequest{metadata::EncodeRecords(records)},
+                      kDefaultWait));
+  if (response.render().empty()) return {};
   return BadReport("to a change of a mirror should be empty", access_.address);
 }
 
@@ -79,7 +73,8 @@ Result<broker::MirrorReport> MirrorAdmin::CurrentReport(const std::string& name)
 
 Result<broker::PromotionResponse> MirrorAdmin::Promote(
     const broker::PromotionRequest& request) const {
-  return Call<broker::PromotionResponse>("POST /v1/mirror/promote", broker::WritePayload(request));
+  return Decode<broker::PromotionResponse>(Send(
+      route::kPromote, api::OpaqueRequest{broker::WritePayload(request)}, wait_ + kResponseTime));
 }
 
 }  // namespace kronika::cmd::mirrors

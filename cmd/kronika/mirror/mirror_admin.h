@@ -40,28 +40,33 @@ class MirrorAdmin {
   Result<broker::MirrorReport> CurrentReport(const std::string& name) const;
   Result<broker::PromotionResponse> Promote(const broker::PromotionRequest& request) const;
 
-  template <class Response>
-  Result<Response> Call(const std::string& request, std::string_view body = {}) const {
-    KRONIKA_ASSIGN(const auto bytes, Send(request, body));
-    return broker::ReadPayload<Response>(
-        AsBytes(bytes), "malformed response; use `kronika mirror` of the broker's release");
-  }
   template <class Request>
   Result<typename Request::Response> Inspect(const Request& request) const {
-    return Call<typename Request::Response>("POST " + std::string(Request::kPath),
-                                            broker::WritePayload(request));
+    const std::string step(Request::kPath.substr(Request::kPath.rfind('/') + 1));
+    return Decode<typename Request::Response>(
+        SendInspection({step, broker::WritePayload(request)}));
   }
   // For a route that earlier releases lack. Empty: this broker does.
   template <class Request>
   Result<std::optional<typename Request::Response>> InspectIfKnown(const Request& request) const {
     auto response = Inspect(request);
     if (response) return std::optional(std::move(*response));
-    if (response.error().code == ErrorCode::kNotFound) return std::nullopt;
+    if (response.error().code == ErrorCode::kUnsupported) return std::nullopt;
     return std::unexpected(std::move(response).error());
   }
 
  private:
-  Result<std::string> Send(const std::string& request, std::string_view body) const;
+  template <class Response>
+  static Result<Response> Decode(const Result<api::Document>& response) {
+    if (!response) return std::unexpected(response.error());
+    return broker::ReadPayload<Response>(
+        AsBytes(response->render()),
+        "malformed response; use `kronika mirror` of the broker's release");
+  }
+  Result<api::Document> SendInspection(const api::InspectionRequest& request) const;
+  template <class Request, class Response>
+  Result<Response> Send(const broker::admin::Route<Request, Response>& route,
+                        const Request& request, client::Milliseconds patience) const;
 
   AdminAccess access_;
   client::Milliseconds wait_;

@@ -5,11 +5,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <map>
 #include <set>
 
 #include "base/plural.h"
-#include "base/text/name_list.h"
+#include "broker/api/json.h"
 #include "cmd/cli/terminal/printable.h"
 #include "metadata/image/mirror_lookup.h"
 
@@ -20,81 +19,8 @@ using broker::MirrorLinkReport;
 using broker::MirrorPartitionReport;
 using broker::MirrorTopicReport;
 
-constexpr std::size_t kProblemLinesMax = 20;
-
-std::int64_t PartitionLag(const MirrorPartitionReport& partition) {
-  if (partition.ended) return 0;
-  if (partition.source_end < 0 || partition.copied_end < 0) return -1;
-  return std::max<std::int64_t>(0, partition.source_end - partition.copied_end);
-}
-
 std::string KnownText(std::int64_t number) {
   return number < 0 ? "unknown" : std::to_string(number);
-}
-
-void AddTextOrNull(kafka::JsonText& json, std::string_view key, std::string_view text) {
-  json.Key(key);
-  text.empty() ? json.Null() : json.Value(text);
-}
-
-void WriteTopic(kafka::JsonText& json, const MirrorTopicReport& topic) {
-  json.BeginObject();
-  AddField(json, "name", topic.name);
-  AddField(json, "state", metadata::NameOf(topic.mirror.state));
-  AddField(json, "id_adopted", topic.id == topic.mirror.source_topic);
-  AddKnown(json, "lag_records", LagOf({&topic, 1}).records);
-  json.Key("partitions");
-  json.BeginArray();
-  for (std::int32_t number = 0; const auto& partition : topic.partitions) {
-    json.BeginObject();
-    AddField(json, "partition", number++);
-    AddKnown(json, "leader", partition.leader);
-    AddKnown(json, "copied_end", partition.copied_end);
-    AddKnown(json, "source_end", partition.source_end);
-    AddSeconds(json, "source_end_age_seconds", partition.source_end_age_ms);
-    AddKnown(json, "lag_records", PartitionLag(partition));
-    AddSeconds(json, "lag_seconds", partition.lag_ms);
-    AddField(json, "lost_records", partition.lost_records);
-    AddField(json, "ended", partition.ended);
-    AddTextOrNull(json, "stopped", broker::NameOf(partition.stop));
-    AddTextOrNull(json, "problem", partition.problem);
-    json.EndObject();
-  }
-  json.EndArray();
-  json.EndObject();
-}
-
-void WriteLink(kafka::JsonText& json, const MirrorLinkReport& link, std::int64_t now_ms) {
-  json.BeginObject();
-  AddField(json, "name", link.link.name);
-  AddField(json, "state", metadata::NameOf(link.link.state));
-  AddField(json, "source", fmt::format("{}", fmt::join(link.link.bootstrap, ",")));
-  AddField(json, "source_cluster_id", link.link.source_cluster);
-  AddKnown(json, "lag_records", link.lag_records);
-  AddSeconds(json, "lag_seconds", link.lag_ms);
-  AddField(json, "bytes_per_second", link.bytes_per_second);
-  AddField(json, "throttled", link.throttled);
-  AddSeconds(json, "seconds_left", link.time_left_ms);
-  AddField(json, "groups", link.progress.groups);
-  AddSeconds(json, "offsets_age_seconds", OffsetsAgeMs(link, now_ms));
-  AddList(json, "problems", ListProblems(link));
-  AddList(json, "notes", link.progress.notes);
-  json.Key("late_records");
-  json.BeginArray();
-  for (const broker::LateRecords& late : link.progress.late) {
-    json.BeginObject();
-    AddField(json, "topic", late.topic);
-    AddField(json, "partition", late.partition);
-    AddField(json, "from", late.from);
-    AddField(json, "to", late.to);
-    json.EndObject();
-  }
-  json.EndArray();
-  json.Key("topics");
-  json.BeginArray();
-  for (const MirrorTopicReport& topic : link.topics) WriteTopic(json, topic);
-  json.EndArray();
-  json.EndObject();
 }
 
 Table TopicsTable(const MirrorLinkReport& link) {
@@ -182,63 +108,6 @@ Result<std::vector<MirrorTopicReport>> SelectTopics(const MirrorLinkReport& link
   return out;
 }
 
-KnownLag LagOf(std::span<const MirrorTopicReport> topics) {
-  KnownLag out;
-  for (const MirrorTopicReport& topic : topics) {
-    if (!StillMirrors(topic)) continue;
-    for (const MirrorPartitionReport& partition : topic.partitions) {
-      const std::int64_t lag = PartitionLag(partition);
-      if (lag < 0) return {.records = -1, .age_ms = -1};
-      out.records += lag;
-      out.age_ms = std::max(out.age_ms, partition.source_end_age_ms);
-    }
-  }
-  return out;
-}
-
-std::int64_t OffsetsAgeMs(const MirrorLinkReport& link, std::int64_t now_ms) {
-  const std::int64_t at_ms = link.progress.offsets_at_ms;
-  return at_ms < 0 ? -1 : std::max<std::int64_t>(0, now_ms - at_ms);
-}
-
-std::vector<std::string> ListProblems(const MirrorLinkReport& link) {
-  std::map<std::pair<broker::MirrorStop, std::string_view>, std::vector<std::string>,
-           std::greater<>>
-      by_cause;
-  std::vector<std::string> lost;
-  for (const MirrorTopicReport& topic : link.topics) {
-    for (std::size_t number = 0; number < topic.partitions.size(); ++number) {
-      const MirrorPartitionReport& each = topic.partitions[number];
-      if (each.lost_records > 0)
-        lost.push_back(fmt::format("{}-{} ({})", topic.name, number, each.lost_records));
-      if (!each.ended && (each.stop != broker::MirrorStop::kNone || !each.problem.empty()))
-        by_cause[{each.stop, each.problem}].push_back(fmt::format("{}-{}", topic.name, number));
-    }
-  }
-  std::vector<std::string> out;
-  for (const auto& [cause, names] : by_cause) {
-    if (out.size() == kProblemLinesMax) {
-      out.push_back(
-          fmt::format("and {} more; --partitions shows all", by_cause.size() - out.size()));
-      break;
-    }
-    const std::string_view stop = broker::NameOf(cause.first);
-    out.push_back(fmt::format("{}{}: {}", FirstNames(names),
-                              stop.empty() ? "" : fmt::format(" stopped ({})", stop),
-                              cause.second));
-  }
-  if (!lost.empty())
-    out.push_back("the source deleted records before they were copied: " + FirstNames(lost));
-  std::vector<std::string> late;
-  for (const broker::LateRecords& each : link.progress.late)
-    late.push_back(fmt::format("{}-{} (offsets {} to {})", each.topic, each.partition, each.from,
-                               each.to - 1));
-  if (!late.empty())
-    out.push_back("the source has late records that were never copied: " + FirstNames(late));
-  out.insert(out.end(), link.progress.problems.begin(), link.progress.problems.end());
-  return out;
-}
-
 Table DifferencesTable(const mirror::control::Differences& differences) {
   Table table({{"KIND", "kind"}, {"EFFECT", "effect"}, {"SUBJECT", "subject"}});
   for (const auto& [kind, subject] : differences)
@@ -267,25 +136,7 @@ std::string StatusText(const broker::MirrorReport& report, bool with_partitions)
 }
 
 std::string StatusJson(const broker::MirrorReport& report) {
-  kafka::JsonText json;
-  json.BeginObject();
-  json.Key("links");
-  json.BeginArray();
-  for (const MirrorLinkReport& link : report.links) WriteLink(json, link, report.now_ms);
-  json.EndArray();
-  json.Key("switch");
-  if (const metadata::SiteSwitch& state = report.site_switch;
-      state.phase == metadata::SwitchPhase::kNone) {
-    json.Null();
-  } else {
-    json.BeginObject();
-    AddField(json, "phase", NameOf(state.phase));
-    AddField(json, "target_cluster", state.target_cluster);
-    AddList(json, "listeners", state.listeners);
-    json.EndObject();
-  }
-  json.EndObject();
-  return json.Take();
+  return broker::api::ToJson(SummaryOf(report));
 }
 
 void AddKnown(kafka::JsonText& json, std::string_view key, std::int64_t number) {

@@ -1,37 +1,26 @@
-// Summaries of a link's report, and its text and JSON. Pure; linear in the number of partitions.
+// The text and the JSON of a link's report. Pure; linear in the number of partitions.
 #pragma once
 
 #include <span>
 #include <string>
 #include <vector>
 
-#include "broker/mirror/report.h"
+#include "broker/mirror/report_summary.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/services/mirror/control/differences.h"
 
 namespace kronika::cmd::mirrors {
 
-inline bool StillMirrors(const broker::MirrorTopicReport& topic) {
-  return topic.mirror.state == metadata::MirrorState::kMirroring;
-}
+using broker::KnownLag;
+using broker::LagOf;
+using broker::StillMirrors;
+
 // Null: the link has no such topic.
 const broker::MirrorTopicReport* FindTopicReport(const broker::MirrorLinkReport& link,
                                                  const std::string& name);
 // The link's topics of these names, or all without names. kNotFound.
 Result<std::vector<broker::MirrorTopicReport>> SelectTopics(const broker::MirrorLinkReport& link,
                                                             const std::vector<std::string>& names);
-
-// Of the topics that still mirror. -1 if it is unknown for one partition.
-struct KnownLag {
-  std::int64_t records = 0;
-  std::int64_t age_ms = 0;  // of the oldest observation
-};
-KnownLag LagOf(std::span<const broker::MirrorTopicReport> topics);
-// -1: no offsets were copied.
-std::int64_t OffsetsAgeMs(const broker::MirrorLinkReport& link, std::int64_t now_ms);
-
-// All that needs an operator, with one line for all partitions that have the same problem.
-std::vector<std::string> ListProblems(const broker::MirrorLinkReport& link);
 
 // For JSON: the kind, effect and subject of each.
 Table DifferencesTable(const mirror::control::Differences& differences);

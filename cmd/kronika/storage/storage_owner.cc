@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <map>
-#include <sstream>
 
 #include "base/plural.h"
 #include "base/text/name_list.h"
@@ -19,14 +18,11 @@
 namespace kronika::cmd {
 namespace {
 
-// It is empty if the claim hides nothing. A line of an unknown kind might be a loss.
-constexpr LineFormat kLossesReport[] = {{"orphaned|newer", R"(\S+ -?\d+ \d+)"}};
-
 void PrintStorageForPeople(const ShownStorage& shown, Format format) {
-  Print(format, shown.brokers);
+  Print(format, shown.BrokerTable());
   if (!shown.origins.empty()) {
     PrintLine("");
-    Print(format, shown.origins);
+    Print(format, shown.OriginTable());
   }
   if (format == Format::kTable && !shown.notes.empty()) {
     PrintLine("");
@@ -44,8 +40,8 @@ void PrintStorageDocument(const ShownStorage& shown, Format format) {
   kafka::JsonText json;
   json.BeginObject();
   AddField(json, "cluster", shown.cluster);
-  AddField(json, "brokers", shown.brokers);
-  AddField(json, "origins", shown.origins);
+  AddField(json, "brokers", shown.BrokerTable());
+  AddField(json, "origins", shown.OriginTable());
   AddField(json, "released_count", shown.released_count);
   AddList(json, "released", shown.released);
   AddList(json, "problems", shown.problems);
@@ -82,30 +78,26 @@ std::string WhatAClaimAllows(const ShownStorage& shown, bool own_only, bool with
         shown.bucket_only_offsets);
   }
   if (own_only) return out;
-  for (const std::string& origin : shown.origin_ids) {
+  for (const api::StorageOrigin& origin : shown.origins) {
     out += fmt::format(
         " It will also delete from the topics that it adopted from cluster {}, later uploads "
         "included, as retention or deletion requires. If that cluster still runs, it stops "
         "uploading and loses those records; --own-only leaves it alone.",
-        origin);
+        origin.cluster);
   }
   return out;
 }
 
 // True: the claim would orphan topics.
-bool WarnOfHiddenRecords(const std::string& preview, const std::string& cluster) {
+bool WarnOfHiddenRecords(const api::ClaimLosses& preview, const std::string& cluster) {
   struct Hidden {
     std::vector<std::string> topics;
     std::int64_t offsets = 0;
   };
   std::map<std::string, Hidden> by_kind;
-  std::string survey;
-  std::istringstream lines(preview);
-  for (std::string line, kind, topic; std::getline(lines, line);) {
-    std::int64_t offsets = 0;
-    std::istringstream(line) >> kind >> topic >> offsets >> survey;
-    by_kind[kind].topics.push_back(topic);
-    by_kind[kind].offsets += offsets;
+  for (const api::ClaimLoss& each : preview.losses) {
+    by_kind[each.kind].topics.push_back(each.topic);
+    by_kind[each.kind].offsets += each.offsets;
   }
   for (const auto& [kind, hidden] : by_kind) {
     PrintMessage(fmt::format(
@@ -114,14 +106,19 @@ bool WarnOfHiddenRecords(const std::string& preview, const std::string& cluster)
         Plural(hidden.offsets, "record"),
         kind == "orphaned" ? "of topics that the bucket has and this cluster does not know"
                            : "that are newer than this cluster's uploads",
-        FirstNames(hidden.topics), cluster, survey));
+        FirstNames(hidden.topics), cluster, preview.losses.back().survey));
   }
   return by_kind.contains("orphaned");
 }
 
 Status CheckClaimLosses(const AdminAccess& admin, const std::string& cluster, bool accepts_loss) {
-  const auto preview = AskAboutStorage(admin, "GET /v1/storage/losses", kLossesReport);
+  const auto preview = CallAdmin(admin, route::kClaimLosses);
   if (preview) {
+    // A loss of an unknown kind might be graver than those below.
+    for (const api::ClaimLoss& each : preview->losses) {
+      if (each.kind != "orphaned" && each.kind != "newer")
+        return BadReport("has the unknown loss '" + each.kind + "'", admin.address);
+    }
     if (!WarnOfHiddenRecords(*preview, cluster) || accepts_loss) return {};
     return Fail(ErrorCode::kInvalidArgument,
                 "nothing was claimed: restore those topics into a new cluster, or discard them "
@@ -160,10 +157,7 @@ int ClaimStorage(const Arguments& arguments) {
     return kExitOk;
   }
   const auto claimed =
-      AskAboutStorage(*admin,
-                      fmt::format("POST /v1/storage/claim{}{}", own_only ? "/own" : "",
-                                  without_marks ? "?without-marks" : ""),
-                      kOkReport);
+      CallAdmin(*admin, own_only ? route::kClaimOwn : route::kClaim, {without_marks});
   if (!claimed) return OperationError(claimed.error());
   PrintLine("claimed; deletion of unneeded objects begins after kronika.storage.delete.grace.ms");
   return kExitOk;

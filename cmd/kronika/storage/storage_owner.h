@@ -1,6 +1,6 @@
 // `kronika storage status` and `kronika storage claim`.
 //
-// Main thread. The lines of the admin port are in docs/operate/bucket-owner.md.
+// Main thread.
 #pragma once
 
 #include "cmd/cli/command.h"

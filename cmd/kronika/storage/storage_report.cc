@@ -4,60 +4,29 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <array>
 #include <set>
-#include <sstream>
+#include <utility>
 
-#include "base/text/parse_number.h"
-#include "cmd/kronika/cluster/admin_port.h"
+#include "cmd/kronika/admin/report_table.h"
 
 namespace kronika::cmd {
 namespace {
 
-constexpr LineFormat kStorageReport[] = {
-    {"cluster", R"(\S+ \d+)", true},
-    {"broker", R"(\d+ .+ (yes|no|-) (yes|no|-)( (-?\d+|-)){4}( .*)?)", true},
-    {"state", R"(\d+ (yes|no) \d+ (\d+|-)( .*)?)"},
-    {"origin", R"(\S+ \d+ (yes|no) (yes|no)( .*)?)"},
-    {"released", R"(\S+)"},
-    kAnyOtherLine};
-
-// Words; the last field is the rest of the line.
-template <std::size_t kCount>
-std::array<std::string, kCount> StorageFields(std::istream& words) {
-  std::array<std::string, kCount> out;
-  for (std::size_t at = 0; at + 1 < kCount; ++at) {
-    words >> out.at(at);
-    if (out.at(at) == "-") out.at(at).clear();
-  }
-  std::getline(words >> std::ws, out.back());
-  return out;
-}
-
-struct BrokerStorageLines {
-  std::array<std::string, 9> broker;
-  std::array<std::string, 5> state = {};  // empty: it is silent, or of an earlier release
-};
-
-void AddBrokerStorage(const std::vector<BrokerStorageLines>& all, ShownStorage& out) {
+void JudgeBrokerStorage(ShownStorage& out) {
   std::set<std::string> locations;
-  for (const BrokerStorageLines& lines : all) {
-    const auto& [id, location, may_upload, may_delete, bytes, pending, lag, errors, why] =
-        lines.broker;
-    auto [state_id, uploads, bucket_only, lost, problem] = lines.state;
-    if (state_id.empty()) {
-      uploads = may_upload;
-      if (may_upload != "yes") problem = why;
+  for (api::BrokerStorage& each : out.brokers) {
+    // It is silent, or of an earlier release.
+    if (!each.uploads.has_value()) {
+      each.uploads = each.may_upload;
+      if (!each.may_upload.value_or(false)) each.problem = each.why_not;
     }
-    out.brokers.Add({id, location, uploads, may_delete, bytes, pending, lag, errors, lost,
-                     bucket_only, may_upload, why});
-    out.has_marks = out.has_marks || may_upload == "yes";
-    out.bucket_only_offsets += ParseWhole<std::int64_t>(bucket_only).value_or(0);
-    if (!may_upload.empty()) locations.insert(location.empty() ? "none" : location);
-    if (!problem.empty()) {
-      out.problems.push_back(fmt::format("broker {}: {}", id, problem));
-    } else if (!why.empty()) {
-      out.notes.push_back(fmt::format("broker {}: {}", id, why));
+    out.has_marks = out.has_marks || each.may_upload.value_or(false);
+    out.bucket_only_offsets += each.bucket_only_offsets.value_or(0);
+    if (each.may_upload.has_value()) locations.insert(each.location.value_or("none"));
+    if (each.problem) {
+      out.problems.push_back(fmt::format("broker {}: {}", each.broker.value, *each.problem));
+    } else if (each.why_not) {
+      out.notes.push_back(fmt::format("broker {}: {}", each.broker.value, *each.why_not));
     }
   }
   out.is_given_up = out.problems.empty() && locations == std::set<std::string>{"none"};
@@ -70,44 +39,40 @@ void AddBrokerStorage(const std::vector<BrokerStorageLines>& all, ShownStorage& 
 
 }  // namespace
 
-Result<std::string> AskAboutStorage(const AdminAccess& admin, std::string_view request,
-                                    ReportFormat format) {
-  KRONIKA_ASSIGN(auto answer, AskAdminPort(admin.address, request, admin.security));
-  if (answer.status == 200) {
-    KRONIKA_TRY(CheckReportFormat(answer.body, format, admin.address));
-    return std::move(answer.body);
-  }
-  // A proxy's 404 must not count: a claim skips its check for losses on an earlier release.
-  if (answer.IsUnknownRoute() || (answer.status == 405 && request.starts_with("POST "))) {
-    return Fail(ErrorCode::kUnsupported,
-                "this broker runs an earlier release, without tiered storage",
-                admin.address.Describe());
-  }
-  return Fail(answer.status == 409 ? ErrorCode::kInvalidArgument : ErrorCode::kUnavailable,
-              answer.FirstLine(), admin.address.Describe());
+Table ShownStorage::BrokerTable() const {
+  return TableOf(brokers,
+                 {{"BROKER", "broker", CellKind::kNumber},
+                  {"LOCATION", "location"},
+                  {"UPLOADS", "uploads", CellKind::kYesOrNo},
+                  {"DELETES", "may_delete", CellKind::kYesOrNo},
+                  {"IN-BUCKET", "remote_bytes", CellKind::kBytes},
+                  {"PENDING", "pending_bytes", CellKind::kBytes},
+                  {"LAG-MS", "upload_lag_ms", CellKind::kNumber},
+                  {"ERRORS", "errors", CellKind::kNumber},
+                  {"LOST-OBJECTS", "lost_objects", CellKind::kNumber},
+                  {"RECORDS-ONLY-THERE", "bucket_only_offsets", CellKind::kNumber, ShownIn::kWide},
+                  {"MAY-UPLOAD", "may_upload", CellKind::kYesOrNo, ShownIn::kWide},
+                  {"WHY-NOT", "why_not", CellKind::kText, ShownIn::kWide}});
+}
+
+Table ShownStorage::OriginTable() const {
+  return TableOf(origins, {{"RESTORED-FROM", "cluster"},
+                           {"FOLDERS", "folders", CellKind::kNumber},
+                           {"CLAIMED", "claimed", CellKind::kYesOrNo},
+                           {"DELETES", "may_delete", CellKind::kYesOrNo},
+                           {"WHY-NOT", "why_not", CellKind::kText, ShownIn::kWide}});
 }
 
 Result<ShownStorage> ReadStorageReport(const AdminAccess& admin) {
-  KRONIKA_ASSIGN(const auto text, AskAboutStorage(admin, "GET /v1/storage", kStorageReport));
-  ShownStorage out;
-  std::vector<BrokerStorageLines> brokers;
-  std::istringstream lines(text);
-  for (std::string line, kind; std::getline(lines, line);) {
-    std::istringstream words(line);
-    words >> kind;
-    if (kind == "cluster") words >> out.cluster >> out.released_count;
-    if (kind == "marked") out.has_marks = true;
-    if (kind == "released") words >> out.released.emplace_back();
-    if (kind == "broker") brokers.push_back({StorageFields<9>(words)});
-    if (kind == "state" && !brokers.empty()) brokers.back().state = StorageFields<5>(words);
-    if (kind != "origin") continue;
-    const auto row = StorageFields<5>(words);
-    out.origin_ids.push_back(row.front());
-    if (!row.back().empty())
-      out.notes.push_back(fmt::format("origin {}: {}", row.front(), row.back()));
-    out.origins.Add(std::vector(row.begin(), row.end()));
+  KRONIKA_ASSIGN(auto report, CallAdmin(admin, route::kStorage));
+  if (report.brokers.empty()) return BadReport("names no broker", admin.address);
+  ShownStorage out{std::move(report)};
+  out.has_marks = out.marked;
+  for (const api::StorageOrigin& each : out.origins) {
+    if (each.why_not)
+      out.notes.push_back(fmt::format("origin {}: {}", each.cluster, *each.why_not));
   }
-  AddBrokerStorage(brokers, out);
+  JudgeBrokerStorage(out);
   return out;
 }
 

@@ -18,7 +18,7 @@
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/interrupt.h"
 #include "cmd/cli/terminal/wait_notice.h"
-#include "cmd/kronika/cluster/admin_port.h"
+#include "cmd/kronika/admin/admin_api.h"
 #include "cmd/kronika/tools/child_process.h"
 #include "cmd/kronika/tools/dev_folder.h"
 
@@ -183,10 +183,9 @@ Status CheckRegistryPorts(std::vector<DevBroker>& brokers, bool chosen) {
 
 Status CheckReady(const DevBroker& broker) {
   const std::string name = fmt::format("broker {}", broker.id);
-  const auto answer = AskAdminPort(broker.admin, "GET /readyz");
-  if (!answer) return Fail(ErrorCode::kUnavailable, "it is starting", name);
-  if (answer->status != 200) return Fail(ErrorCode::kUnavailable, answer->FirstLine(), name);
-  return CheckReportFormat(answer->body, kOkReport, broker.admin);
+  const auto readiness = CallAdmin({broker.admin, {}}, route::kReady);
+  if (readiness && readiness->ready) return {};
+  return Fail(ErrorCode::kUnavailable, readiness ? readiness->reason : "it is starting", name);
 }
 
 // Only when each broker tells clients of all does the next topic get all its replicas.

@@ -13,7 +13,7 @@
 #include <optional>
 #include <string>
 
-#include "broker/admin/routes.h"
+#include "broker/admin/http_message.h"
 #include "config/options.h"
 
 namespace kronika::web {

@@ -82,7 +82,7 @@ JobResult RunJob(const Job& job) {
   if (client::Now() >= job.deadline) return {.answer = TooBusy()};
   auto form = ParseForm(job.form);
   if (!form) return Failure(form.error(), false);
-  const Question question{.form = std::move(*form), .local = job.local};
+  const Question question{.form = std::move(*form), .local = job.local, .admin = job.admin};
   const bool changes = job.route->kind == Route::Kind::kChange;
   Inquiry inquiry(job.brokers, job.deadline, job.visitor,
                   job.route->kind == Route::Kind::kView ? kViewCallMax : kChangeCallMax);

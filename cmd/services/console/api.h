@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/admin/routes.h"
+#include "broker/admin/http_message.h"
 #include "cmd/services/console/views.h"
 
 namespace kronika::web {
@@ -31,7 +31,8 @@ struct Job {
   LocalFacts local;
   std::vector<HostPort> brokers;
   Visitor visitor;
-  client::Moment deadline = client::Now() + kTimeMax;
+  AdminCalls admin;
+  client::Moment deadline;
 };
 
 struct JobResult {

@@ -7,7 +7,7 @@
 #include <span>
 #include <vector>
 
-#include "broker/node/console_query.h"
+#include "broker/console/console_query.h"
 
 namespace kronika::web {
 

@@ -19,8 +19,12 @@ void AddDisk(std::int32_t broker, Inquiry& inquiry, Json& out) {
   out.Set("usable_bytes", answer->results.front().usable_bytes);
 }
 
-void AddBrokers(const LocalFacts& local, const cmd::Health& health, Inquiry& inquiry, Json& out) {
-  out.Objects("brokers", local.brokers, [&](const broker::admin::BrokerEntry& broker) {
+void AddBrokers(const Question& question, const cmd::Health& health, Inquiry& inquiry, Json& out) {
+  const LocalFacts& local = question.local;
+  // A broker that is starting has no list, which the reasons say.
+  const auto all =
+      question.admin.Call<broker::admin::route::kBrokers>().value_or(broker::api::Brokers{});
+  out.Objects("brokers", all.brokers, [&](const broker::api::BrokerEntry& broker) {
     const std::int32_t id = broker.id.value;
     out.Set("id", id);
     out.Set("address", broker.address);
@@ -72,7 +76,7 @@ Status ShowCluster(const Question& question, Inquiry& inquiry, Json& out) {
   std::vector<std::string> catching_up;
   for (const auto& each : health.catching_up) catching_up.push_back(cmd::DescribeCatchUp(each));
   out.Set("catching_up", catching_up);
-  AddBrokers(local, health, inquiry, out);
+  AddBrokers(question, health, inquiry, out);
   std::ranges::sort(health.partitions, {}, [](const cmd::PartitionProblem& each) {
     return std::tie(each.writable, each.topic, each.partition);
   });

@@ -3,7 +3,7 @@
 
 #include <array>
 
-#include "broker/mirror/mirrors.h"
+#include "broker/handlers/handlers.h"
 #include "broker/model/audit_log.h"
 #include "broker/node/broker.h"
 #include "cmd/services/console/access.h"
@@ -56,14 +56,14 @@ HttpAnswer AnswerFile(std::string_view name) {
 }
 
 // This broker first; the others are for when it does not serve clients.
-std::vector<HostPort> WhomToAsk(const config::Options& options, const LocalFacts& local,
+std::vector<HostPort> WhomToAsk(const config::Options& options, const broker::api::Brokers& others,
                                 bool relayed) {
   HostPort own = (relayed ? options.advertised_listeners : options.listeners).front().address;
   if (own.wildcard()) own.host = own.host == "::" ? "::1" : "127.0.0.1";
   std::vector<HostPort> out{own};
-  for (const auto& broker : local.brokers) {
+  for (const auto& broker : others.brokers) {
     const auto address = HostPort::Parse(broker.address);
-    if (address && broker.alive && broker.id != local.self) out.push_back(*address);
+    if (address && broker.alive && broker.id != options.node_id) out.push_back(*address);
   }
   return out;
 }
@@ -109,28 +109,34 @@ HttpAnswer Console::AnswerRoute(std::string_view name, const HttpRequest& reques
     visitor.relays_all = true;  // so that the controller's audit line names the visitor
   }
   if (waiting_.size() >= kRequestsMax) return TooBusy();
-  const auto readiness = parts_.source.Ready();
+  const auto readiness = parts_.handlers.Ready();
   LocalFacts local{.self = parts_.options.node_id,
                    .version = parts_.version,
                    .ready = readiness.ready,
                    .reason = readiness.reason,
                    .rights = image != nullptr ? NameOf(image->rights) : ""};
+  const client::Moment deadline = client::Now() + Job::kTimeMax;
+  AdminCalls admin{bridge(), &parts_.handlers.router(), request.caller, visitor.sees_cluster,
+                   deadline};
   Job job{.route = route,
           .form = std::string(request.body),
           .local = std::move(local),
-          .visitor = std::move(visitor)};
-  return {.later = [this, job = std::move(job)](Tell tell) mutable {
-    if (job.route->view == &ShowMirrors) return StartMirrorsJob(std::move(job), std::move(tell));
+          .visitor = std::move(visitor),
+          .admin = std::move(admin),
+          .deadline = deadline};
+  return {.later = [this, job = std::move(job)](const Responder& tell) {
+    const auto start =
+        [this, job,
+         tell](const std::expected<broker::api::Brokers, broker::admin::HttpError>& all) {
+          if (waiting_.size() >= kRequestsMax) return tell(TooBusy());  // others came meanwhile
+          Job next = job;
+          next.brokers = WhomToAsk(parts_.options, all.value_or(broker::api::Brokers{}),
+                                   job.visitor.relays_all);
+          StartJob(std::move(next), tell);
+        };
     // The list takes the loop a walk through all partitions, so it is made only where it is used.
-    const bool lists = job.route->view == &ShowCluster || !job.local.ready;
-    auto start = [this, job = std::move(job), tell = std::move(tell)](
-                     Result<std::vector<broker::admin::BrokerEntry>> brokers) mutable {
-      if (waiting_.size() >= kRequestsMax) return tell(TooBusy());  // others came meanwhile
-      if (brokers) job.local.brokers = std::move(*brokers);
-      job.brokers = WhomToAsk(parts_.options, job.local, job.visitor.relays_all);
-      StartJob(std::move(job), std::move(tell));
-    };
-    lists ? parts_.source.Brokers(std::move(start)) : start({});
+    if (job.local.ready) return start({});
+    parts_.handlers.router().Call(broker::admin::route::kBrokers, {{}, job.visitor.caller, start});
   }};
 }
 
@@ -168,21 +174,7 @@ SchemaAccess Console::SchemaAccessOf(const metadata::Caller& caller, const metad
           .may_register = may(metadata::Operation::kAlter)};
 }
 
-// The admin port has checked DESCRIBE on the cluster (broker/admin/routes.cc).
-void Console::StartMirrorsJob(Job job, Tell tell) {
-  broker::Mirrors* mirrors = parts_.broker.mirrors();
-  if (mirrors == nullptr) return tell(Refusal(503, "The broker is starting."));
-  auto start = [this, job = std::move(job),
-                tell = std::move(tell)](Result<broker::MirrorReport> report) mutable {
-    if (!report) return tell(Refusal(503, Sentence(report.error())));
-    if (waiting_.size() >= kRequestsMax) return tell(TooBusy());
-    job.local.mirrors = std::move(*report);
-    StartJob(std::move(job), std::move(tell));
-  };
-  mirrors->Gather("", std::move(start));
-}
-
-void Console::StartJob(Job job, Tell tell) {
+void Console::StartJob(Job job, Responder tell) {
   const std::uint64_t id = ++last_request_;
   waiting_[id] = {.route = job.route, .caller = job.visitor.caller, .tell = std::move(tell)};
   Submit([job = std::move(job)] { return RunJob(job); },

@@ -21,7 +21,8 @@
 
 namespace kronika::broker {
 class Broker;
-}
+class Handlers;
+}  // namespace kronika::broker
 
 namespace kronika::metadata {
 class Image;
@@ -47,7 +48,7 @@ class Console final : public host::Service {
   // All of it outlives the console.
   struct Parts {
     broker::Broker& broker;
-    const broker::admin::Source& source;
+    broker::Handlers& handlers;
     const config::Options& options;
     registry::Registry& registry;
     std::string_view version;  // it outlives the jobs, too
@@ -61,19 +62,18 @@ class Console final : public host::Service {
   std::optional<HttpAnswer> Answer(const HttpRequest& request) override;
 
  private:
-  using Tell = broker::admin::Tell;
+  using Responder = broker::admin::Responder;
   struct Waiting {
     const Route* route = nullptr;
     metadata::Caller caller;
-    Tell tell;
+    Responder tell;
   };
 
   HttpAnswer AnswerRoute(std::string_view name, const HttpRequest& request,
                          const metadata::Image* image);
   Visitor VisitorOf(const HttpRequest& request, const metadata::Image* image);
   SchemaAccess SchemaAccessOf(const metadata::Caller& caller, const metadata::Image* image);
-  void StartMirrorsJob(Job job, Tell tell);
-  void StartJob(Job job, Tell tell);
+  void StartJob(Job job, Responder tell);
   void Audit(const Waiting& request, const JobResult& result) const;
 
   const Parts parts_;

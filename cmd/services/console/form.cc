@@ -7,7 +7,7 @@
 #include <ranges>
 
 #include "base/text/parse_number.h"
-#include "broker/model/status_query.h"
+#include "base/text/query.h"
 
 namespace kronika::web {
 namespace {
@@ -105,13 +105,7 @@ bool Filter::Matches(std::string_view text) const {
 
 Result<Form> ParseForm(std::string_view text) {
   Form out;
-  for (const auto part : std::views::split(text, '&')) {
-    const std::string_view pair(part.begin(), part.end());
-    const std::size_t equals = pair.find('=');
-    const std::string value =
-        equals == pair.npos ? "" : broker::admin::DecodeFormValue(pair.substr(equals + 1));
-    KRONIKA_TRY(Set(out, pair.substr(0, equals), value));
-  }
+  for (const auto& [name, value] : ParseQuery(text)) KRONIKA_TRY(Set(out, name, value));
   return out;
 }
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/node/console_query.h"
+#include "broker/console/console_query.h"
 #include "cmd/cli/health.h"
 #include "cmd/client/consumer_groups.h"
 #include "cmd/services/console/schema_access.h"

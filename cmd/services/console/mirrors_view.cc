@@ -91,7 +91,7 @@ void AddMirrorRow(const MirrorRow& row, Json& out) {
 }  // namespace
 
 Status ShowMirrors(const Question& question, Inquiry& /*inquiry*/, Json& out) {
-  const broker::MirrorReport& report = question.local.mirrors;
+  KRONIKA_ASSIGN(const auto report, question.admin.Call<broker::admin::route::kMirrorReport>());
   out.Objects("links", report.links,
               [&](const auto& link) { AddMirrorLink(link, report.now_ms, out); });
   const Filter filter(question.form.filter);

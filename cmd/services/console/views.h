@@ -6,8 +6,7 @@
 
 #include <vector>
 
-#include "broker/mirror/report.h"
-#include "broker/model/broker_entry.h"
+#include "cmd/services/console/admin_calls.h"
 #include "cmd/services/console/form.h"
 #include "cmd/services/console/inquiry.h"
 #include "cmd/services/console/json.h"
@@ -21,13 +20,12 @@ struct LocalFacts {
   bool ready = false;
   std::string reason;       // as /readyz tells it
   std::string_view rights;  // the mode; empty while the broker starts
-  std::vector<broker::admin::BrokerEntry> brokers;
-  broker::MirrorReport mirrors = {};  // only for ShowMirrors
 };
 
 struct Question {
   Form form;
   LocalFacts local;
+  AdminCalls admin;
 };
 
 using View = Status (*)(const Question& question, Inquiry& inquiry, Json& out);

@@ -9,8 +9,9 @@
 #include <span>
 #include <string_view>
 
-#include "broker/admin/routes.h"
-#include "broker/node/console_relay.h"
+#include "broker/admin/http_message.h"
+#include "broker/console/console_relay.h"
+#include "broker/model/metrics.h"
 #include "cmd/client/net/connection.h"
 #include "cmd/services/host/loop_bridge.h"
 #include "cmd/services/host/service_threads.h"
@@ -18,7 +19,7 @@
 
 namespace kronika::host {
 
-// In a list of APIs, this stands for the queries of broker/node/console_query.h.
+// In a list of APIs, this stands for the queries of broker/console/console_query.h.
 inline constexpr kafka::ApiKey kBrokerQueries{-1};
 
 struct ServiceSpec {

@@ -5,10 +5,8 @@
 
 #include <utility>
 
-#include "broker/admin/long_answer.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/node/broker.h"
-#include "broker/rpc/payload_fields.h"
 #include "cmd/services/mirror/source_connection.h"
 #include "cmd/services/mirror/source_profile.h"
 
@@ -16,30 +14,6 @@ namespace kronika::mirror {
 namespace {
 
 constexpr std::int32_t kMetadataChannel = -1;
-
-class ReportAnswer final : public broker::admin::LongAnswer {
- public:
-  explicit ReportAnswer(broker::MirrorReport report) : report_(std::move(report)) {}
-
-  bool Gather() override { return true; }
-  std::size_t items() const override {
-    std::size_t out = 0;
-    for (const broker::MirrorLinkReport& link : report_.links) {
-      for (const broker::MirrorTopicReport& topic : link.topics) out += topic.partitions.size();
-    }
-    return out;
-  }
-  broker::admin::HttpAnswer Write() override {
-    return {.content_type = "application/octet-stream", .body = broker::WritePayload(report_)};
-  }
-
- private:
-  const broker::MirrorReport report_;
-};
-
-broker::admin::HttpAnswer AnswerWithError(const Error& error) {
-  return {.status = error.code == ErrorCode::kNotFound ? 404 : 503, .body = error.text + "\n"};
-}
 
 }  // namespace
 
@@ -59,29 +33,6 @@ void FetchService::Start() {
 void FetchService::Stop() {
   if (broker::Mirrors* mirrors = parts_.broker.mirrors()) mirrors->SetSource(nullptr);
   links_.clear();
-}
-
-std::optional<broker::admin::HttpAnswer> FetchService::Answer(
-    const broker::admin::HttpRequest& request) {
-  using broker::admin::HttpAnswer;
-  constexpr std::string_view kLinkParameter = "?link=";
-  if (request.path() != "/v1/mirror/status") return std::nullopt;
-  std::string_view query = request.target.substr(request.path().size());
-  if (query.starts_with(kLinkParameter)) {
-    query.remove_prefix(kLinkParameter.size());
-  } else if (!query.empty()) {
-    return HttpAnswer{.status = 400, .body = "the only parameter is link=NAME\n"};
-  }
-  broker::Mirrors* mirrors = parts_.broker.mirrors();
-  if (mirrors == nullptr) return HttpAnswer{.status = 503, .body = "the broker is starting\n"};
-  auto gather = [&loop = parts_.broker.loop(), mirrors,
-                 link = std::string(query)](const broker::admin::Tell& tell) {
-    mirrors->Gather(link, [&loop, tell](Result<broker::MirrorReport> report) {
-      if (!report) return tell(AnswerWithError(report.error()));
-      WriteAndTell(loop, std::make_shared<ReportAnswer>(std::move(*report)), tell);
-    });
-  };
-  return HttpAnswer{.later = std::move(gather)};
 }
 
 void FetchService::RunOnChannel(const metadata::MirrorLink& link, std::int32_t id, auto job,

@@ -1,4 +1,4 @@
-// FetchService is the broker's MirrorSource, and serves GET /v1/mirror/status.
+// FetchService is the broker's MirrorSource.
 //
 // Called on the broker's loop. Each link has a *channel*, which is a thread and a connection, for
 // every source broker that it fetches from, and one more for metadata. The threads of a released
@@ -25,8 +25,6 @@ class FetchService final : public host::Service, private broker::MirrorSource {
 
   void Start() override;
   void Stop() override;
-  std::optional<broker::admin::HttpAnswer> Answer(
-      const broker::admin::HttpRequest& request) override;
 
  private:
   struct Channel {

@@ -62,7 +62,7 @@ void InspectService::Stop() {
 template <class Request>
 broker::admin::HttpAnswer InspectService::StartJob(const broker::admin::HttpRequest& request) {
   auto start = [this, caller = request.caller,
-                body = std::string(request.body)](broker::admin::Tell tell) {
+                body = std::string(request.body)](broker::admin::Responder tell) {
     if (!running_) return tell({.status = 503, .body = "the broker is starting or stopping\n"});
     if (waiting_.size() >= inspect::kJobsMax)
       return tell({.status = 503, .body = "too many mirror commands are running\n"});

@@ -32,7 +32,7 @@ class InspectService final : public host::Service {
   bool running_ = false;
   std::uint64_t last_job_ = 0;
   // Kept out of the jobs, since a connection must be destroyed on the loop.
-  std::map<std::uint64_t, broker::admin::Tell> waiting_;
+  std::map<std::uint64_t, broker::admin::Responder> waiting_;
 };
 
 }  // namespace kronika::mirror

@@ -215,7 +215,8 @@ std::optional<broker::admin::HttpAnswer> LinkService::Answer(
   if (!running_)
     return PromotionAnswer(
         Fail(ErrorCode::kUnavailable, "the broker is starting or stopping; retry"));
-  auto later = [this, order = Order{request.caller, std::move(*asked)}](broker::admin::Tell tell) {
+  auto later = [this,
+                order = Order{request.caller, std::move(*asked)}](broker::admin::Responder tell) {
     Forward(order, [tell = std::move(tell)](const Result<Slice>& response) {
       tell(PromotionAnswer(response));
     });

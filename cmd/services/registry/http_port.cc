@@ -92,7 +92,7 @@ HttpAnswer HttpPort::Answer(const HttpRequest& request) const {
                                 "or application/json"}),
                     type);
   }
-  return {.later = [this, request, type](const broker::admin::Tell& tell) {
+  return {.later = [this, request, type](const broker::admin::Responder& tell) {
     serve_({std::string(request.method), std::string(request.target), std::string(request.body),
             request.caller},
            [tell, type](Reply reply) { tell(AnswerOf(std::move(reply), type)); });

@@ -42,8 +42,9 @@ Result<backup::ListedSurveys> SurveysToCompare(const backup::Bucket& bucket,
 
 }  // namespace
 
-Result<std::string> DescribeClaimLosses(const backup::Bucket& bucket, const metadata::Image& image,
-                                        client::Cluster& cluster) {
+Result<broker::api::ClaimLosses> DescribeClaimLosses(const backup::Bucket& bucket,
+                                                     const metadata::Image& image,
+                                                     client::Cluster& cluster) {
   KRONIKA_ASSIGN(const auto listed, SurveysToCompare(bucket, image));
   KRONIKA_ASSIGN(const auto newest, ReadLastSurvey(bucket, listed));
   if (!listed.empty() && newest.number == 0)
@@ -54,9 +55,9 @@ Result<std::string> DescribeClaimLosses(const backup::Bucket& bucket, const meta
            image.released.Find(metadata::TopicFolder{image.cluster, id}) != nullptr;
   };
   KRONIKA_ASSIGN(const auto orphans, FindUnknownTopics(bucket, image.cluster, newest, is_known));
-  std::string out;
+  broker::api::ClaimLosses out;
   for (const backup::OrphanedTopic& topic : orphans)
-    out += fmt::format("orphaned {} {} {}\n", topic.name, topic.offsets, topic.survey);
+    out.losses.push_back({"orphaned", topic.name, topic.offsets, topic.survey});
   const client::Moment deadline = cluster.RequestDeadline();
   for (const backup::StoredTopic& topic : newest.survey.contents.topics) {
     const backup::SurveyedTopic& surveyed = newest.survey.topics.at(topic.name);
@@ -64,7 +65,7 @@ Result<std::string> DescribeClaimLosses(const backup::Bucket& bucket, const meta
     const metadata::TopicPtr own = image.FindTopic(surveyed.id);  // null: it is deleted here
     const std::int64_t newer =
         own ? CountNewerOffsets(topic, *own, cluster, deadline) : topic.CountOffsets();
-    if (newer > 0) out += fmt::format("newer {} {} {}\n", topic.name, newer, newest.number);
+    if (newer > 0) out.losses.push_back({"newer", topic.name, newer, newest.number});
   }
   return out;
 }

@@ -4,16 +4,15 @@
 // any other is its own. Such a cluster's uploads end where the two histories parted, or earlier.
 #pragma once
 
-#include <string>
-
+#include "broker/api/storage.h"
 #include "cmd/client/net/cluster.h"
 #include "cmd/services/backup/bucket/bucket.h"
 #include "metadata/image/image.h"
 
 namespace kronika::surveyor {
 
-// The `orphaned` and `newer` lines of docs/operate/bucket-owner.md.
-Result<std::string> DescribeClaimLosses(const backup::Bucket& bucket, const metadata::Image& image,
-                                        client::Cluster& cluster);
+Result<broker::api::ClaimLosses> DescribeClaimLosses(const backup::Bucket& bucket,
+                                                     const metadata::Image& image,
+                                                     client::Cluster& cluster);
 
 }  // namespace kronika::surveyor

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "broker/node/console_query.h"
+#include "broker/console/console_query.h"
 #include "cmd/client/share_groups.h"
 #include "proto/kafka/list_groups.h"
 

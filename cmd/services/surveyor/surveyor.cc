@@ -163,7 +163,7 @@ class Surveyor::Rounds {
     return CheckNothingStale(last_);
   }
 
-  Result<std::string> PreviewClaim() const {
+  Result<broker::api::ClaimLosses> PreviewClaim() const {
     KRONIKA_ASSIGN(const auto image, Image());
     client::Cluster cluster(RelayOptions());
     return DescribeClaimLosses(bucket_, *image, cluster);
@@ -257,7 +257,7 @@ void Surveyor::Start() {
   rounds_ = std::make_shared<Rounds>(parts_, bridge(), RelayAs(metadata::TheCluster(), listener));
   scope_.Post([this] { Look(); });
   parts_.broker.bucket_parts().claim->SetPreviewer(
-      scope_.Guard([this](Done<std::string> done) { PreviewClaim(std::move(done)); }));
+      scope_.Guard([this](Done<broker::api::ClaimLosses> done) { PreviewClaim(std::move(done)); }));
 }
 
 void Surveyor::Stop() {
@@ -272,18 +272,18 @@ void Surveyor::Collect(broker::admin::MetricsText& out) const {
   out.Single(kSurveyOverdue, age > 3 * pause_ ? 1 : 0);
 }
 
-void Surveyor::PreviewClaim(Callback<std::string> done) {
+void Surveyor::PreviewClaim(Callback<broker::api::ClaimLosses> done) {
   const metadata::ImagePtr image = parts_.broker.Image();
   if (parts_.broker.bucket_parts().owner->MayUpload() &&
       image->ownership.generation == image->generation)
-    return done(std::string());
+    return done(broker::api::ClaimLosses{});
   if (previewed_)
     return done(Fail(ErrorCode::kBusy,
                      "another `kronika storage claim` is in progress; retry when it has finished"));
   previewed_ = std::move(done);
   Submit([rounds = rounds_] { return rounds->PreviewClaim(); },
-         scope_.Guard([this](const Result<std::string>& lines) {
-           std::exchange(previewed_, nullptr)(lines);
+         scope_.Guard([this](const Result<broker::api::ClaimLosses>& losses) {
+           std::exchange(previewed_, nullptr)(losses);
          }));
 }
 

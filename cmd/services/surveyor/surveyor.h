@@ -47,7 +47,7 @@ class Surveyor final : public host::Service {
  private:
   class Rounds;
 
-  void PreviewClaim(Callback<std::string> done);
+  void PreviewClaim(Callback<broker::api::ClaimLosses> done);
   void Look();
   void OnRound(const Status& done, Duration gathering);
 
@@ -58,8 +58,8 @@ class Surveyor final : public host::Service {
   backup::SurveyName::History history_;  // when the last round began
   Duration pause_min_{};
   Duration pause_{};
-  std::uint64_t failures_ = 0;   // in a row
-  Done<std::string> previewed_;  // of the preview under way
+  std::uint64_t failures_ = 0;                // in a row
+  Done<broker::api::ClaimLosses> previewed_;  // of the preview under way
   Scope scope_;
 };
 

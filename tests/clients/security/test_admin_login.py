@@ -27,6 +27,9 @@ ROUTES = {
     "/metrics": ("GET /metrics", DESCRIBE, 200),
     "/metrics/clients": ("GET /metrics/clients", DESCRIBE, 200),
     "/v1/status": ("GET /v1/status?only=brokers", DESCRIBE, 200),
+    "/v1/openapi.json": ("GET /v1/openapi.json", ANY_LOGIN, 200),
+    "/v1/health": ("GET /v1/health", DESCRIBE, 200),
+    "/v1/mirrors": ("GET /v1/mirrors", DESCRIBE, 200),
     "/v1/founding": ("GET /v1/founding", ALTER, 200),
     "/v1/brokers": ("GET /v1/brokers", DESCRIBE, 200),
     "/v1/brokers/*/state": ("GET /v1/brokers/1/state", DESCRIBE, 200),
@@ -105,7 +108,7 @@ class OnlySecureListeners(AdminTest):
         return json.loads(text) if status == 200 else status
 
     def test_every_route_with_every_right(self):
-        table = re.findall(r'"(/\S*)", Need::', (ROOT / "broker/admin/routes.cc").read_text())
+        table = re.findall(r'"(/\S*)",\s+Need::', (ROOT / "broker/admin/routes.h").read_text())
         self.assertCountEqual(table, ["/livez", "/readyz", "/readyz/replicas", *ROUTES])
         for right in ("none", *OPERATIONS[2:]):
             self.cluster.allow(f"User:CN={right}", *(("all", "topic", "*") if right == "none" else (right, "cluster")))

@@ -1,6 +1,6 @@
 # The folders mirror broker/. A unit takes the tests that use the same headers.
 kronika_test(unit_broker
-  admin/routes_test.cc admin/guard_test.cc admin/http_test.cc admin/long_answer_test.cc controller/controller_calls_test.cc
+  admin/routes_test.cc admin/guard_test.cc admin/http_test.cc admin/reports_test.cc controller/controller_calls_test.cc
   controller/controller_deletions_test.cc
   rpc/controller_link_test.cc leadership/watermarks_test.cc leadership/leader_choice_test.cc leadership/leader_moves_test.cc
   coordinator/group/group_report_test.cc membership/membership_test.cc membership/admission_test.cc membership/exclusion_test.cc

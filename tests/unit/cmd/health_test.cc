@@ -218,10 +218,10 @@ TEST(HealthWarnings, TheFirstLineCountsThemAndTheVerdictStays) {
 TEST(MissingAdviceTest, ABrokerWhoseDiskHangsIsNotToBeStarted) {
   HealthView view = Well();
   view.away = {2, 3};
-  view.warnings = {"broker 3 serves no clients because the write of its journal hangs"};
+  view.hanging = {{3, "its journal hangs"}};
   const Reasons advice = MissingAdvice(Judge(view));
   ASSERT_EQ(advice.size(), 2U);
-  EXPECT_EQ(advice[0], view.warnings[0]);
+  EXPECT_EQ(advice[0], "its journal hangs");
   EXPECT_TRUE(advice[1].starts_with("broker 2 does not respond: start it again"));
 }
 

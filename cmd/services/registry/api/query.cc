@@ -4,17 +4,10 @@
 #include <absl/strings/match.h>
 
 #include "base/text/parse_number.h"
-#include "base/text/split.h"
-#include "broker/model/status_query.h"
 
 namespace kronika::registry {
 
-Query::Query(std::string_view text) {
-  for (std::string_view pair : SplitAt(text, '&')) {
-    const std::string_view name = TakePart(pair, '=');
-    parameters_.emplace_back(name, broker::admin::DecodeFormValue(pair));
-  }
-}
+Query::Query(std::string_view text) : parameters_(ParseQuery(text)) {}
 
 std::string_view Query::Text(std::string_view name) const {
   const auto all = All(name);

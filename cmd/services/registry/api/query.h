@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/text/query.h"
 #include "cmd/services/registry/api/errors.h"
 #include "cmd/services/registry/state/state.h"
 
@@ -40,7 +41,7 @@ class Query {
   ApiResult<Page> page() const;
 
  private:
-  std::vector<std::pair<std::string, std::string>> parameters_;
+  std::vector<QueryParameter> parameters_;
 };
 
 }  // namespace kronika::registry

@@ -6,9 +6,9 @@
 
 #include <algorithm>
 
+#include "base/text/query.h"
 #include "base/text/split.h"
 #include "base/text/utf8.h"
-#include "broker/model/status_query.h"
 #include "metadata/image/image.h"
 
 namespace kronika::registry {
@@ -86,7 +86,7 @@ constexpr Route kDeleteContext{"DELETE",      "contexts/{context}", DeleteContex
 
 // In a path, a plus sign is itself.
 std::string DecodeSegment(std::string_view segment) {
-  return broker::admin::DecodeFormValue(absl::StrReplaceAll(std::string(segment), {{"+", "%2B"}}));
+  return DecodeFormValue(absl::StrReplaceAll(std::string(segment), {{"+", "%2B"}}));
 }
 
 struct PathValues {

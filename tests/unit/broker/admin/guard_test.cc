@@ -80,7 +80,8 @@ class GuardTest : public testing::Test {
 };
 
 TEST_F(GuardTest, OnlyTheTwoProbesNeedNoLogin) {
-  for (const Route& route : Routes()) {
+  for (const RouteSpec* each : Routes()) {
+    const RouteSpec& route = *each;
     request.method = route.method;
     request.target = route.path;
     const bool probe =

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/admin/state_report.h"
+#include "broker/handlers/state_report.h"
 #include "broker/rpc/calls.h"
 #include "metadata/controller/moves.h"
 #include "tests/unit/metadata/world.h"
@@ -43,7 +43,7 @@ class AbsenceCheckTest : public testing::Test, public LeadershipView {
   void Set(BrokerId broker, BrokerState state) {
     world_.Must({metadata::BrokerStateSet{.broker = broker, .state = state}});
   }
-  admin::StateSummary Report(BrokerId broker) {
+  api::StateSummary Report(BrokerId broker) {
     return DescribeStates({*world_.image, *this, [](GroupId) { return 100; }}, {broker}).front();
   }
 

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/admin/broker_list.h"
+#include "broker/handlers/broker_list.h"
 #include "broker/rpc/calls.h"
 #include "tests/unit/metadata/world.h"
 

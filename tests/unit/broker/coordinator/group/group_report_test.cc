@@ -26,7 +26,7 @@ class GroupReportTest : public testing::Test {
     world_.local[partition].status = {.leads = true, .high_watermark = high_watermark};
   }
   std::vector<Coordinated> all() const { return {{&coordinator_, &map_}}; }
-  std::vector<admin::ConsumerGroupSummary> Summaries(const std::vector<Coordinated>& of) const {
+  std::vector<api::ConsumerGroupSummary> Summaries(const std::vector<Coordinated>& of) const {
     ConsumerGroupWalk walk;
     while (!walk.Step(of, image_, watermarks_, loop_.Now())) continue;
     return walk.Take();
@@ -108,7 +108,7 @@ TEST_F(GroupReportTest, TheGroupsOfAllCoordinatorsComeByNameAndInSteps) {
   for (const char* group : {"b", "c"}) commit_a_steps_worth(group);
   const std::vector<Coordinated> both{{&coordinator_, &map_}, {&other, &other_map}};
   int steps = 0;
-  const auto names = [&](const admin::StatusQuery& query) {
+  const auto names = [&](const api::StatusQuery& query) {
     ConsumerGroupWalk walk(query);
     for (steps = 1; !walk.Step(both, image_, watermarks_, loop_.Now());) ++steps;
     std::string out;

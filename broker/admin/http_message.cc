@@ -1,0 +1,21 @@
+// See http_message.h.
+#include "broker/admin/http_message.h"
+
+#include <algorithm>
+#include <cctype>
+
+namespace kronika::broker::admin {
+
+bool SameButForCase(std::string_view one, std::string_view other) {
+  const auto lower = [](unsigned char letter) { return std::tolower(letter); };
+  return std::ranges::equal(one, other, {}, lower, lower);
+}
+
+std::optional<std::string_view> HttpRequest::Header(std::string_view name) const {
+  for (const auto& header : headers) {
+    if (SameButForCase(header.name, name)) return header.value;
+  }
+  return std::nullopt;
+}
+
+}  // namespace kronika::broker::admin

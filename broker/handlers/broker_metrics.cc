@@ -1,0 +1,436 @@
+// The broker's own metrics; see handlers.h. The names are an interface: they stay.
+#include <algorithm>
+#include <map>
+
+#include "base/steps.h"
+#include "broker/admin/metrics/cluster_metrics.h"
+#include "broker/admin/metrics/scrub_metrics.h"
+#include "broker/admin/metrics/share_metrics.h"
+#include "broker/admin/metrics/storage_metrics.h"
+#include "broker/admin/metrics/topic_metrics.h"
+#include "broker/admin/metrics/validation_metrics.h"
+#include "broker/balance/balancer.h"
+#include "broker/bucket/bucket_parts.h"
+#include "broker/coordinator/share/share_parts.h"
+#include "broker/coordinator/transaction/transactions.h"
+#include "broker/handlers/handlers.h"
+#include "broker/leadership/replica_walk.h"
+#include "broker/mirror/mirrors.h"
+#include "broker/node/health_warnings.h"
+#include "metadata/configs/live_configs.h"
+
+namespace kronika::broker {
+namespace {
+
+using admin::MetricFamily;
+using admin::MetricType;
+
+constexpr MetricFamily kBuild{"kronika_build_info", MetricType::kGauge,
+                              "Always 1; the labels give the broker's version and commit."};
+constexpr MetricFamily kGroups{"kronika_groups", MetricType::kGauge,
+                               "Partition and metadata replicas on this broker, by Raft role."};
+constexpr MetricFamily kGained{"kronika_leaderships_gained_total", MetricType::kCounter,
+                               "Times that a replica on this broker became leader, by cause."};
+constexpr MetricFamily kHandedOver{"kronika_leaderships_handed_over_total", MetricType::kCounter,
+                                   "Leadership transfers to other brokers, by reason."};
+constexpr MetricFamily kPartitionsLeft{
+    "kronika_catch_up_partitions_left", MetricType::kGauge,
+    "Partitions led by this broker for which the peer needs a snapshot."};
+constexpr MetricFamily kBytesLeft{"kronika_catch_up_bytes_left", MetricType::kGauge,
+                                  "Snapshot bytes that remain to be sent to the peer."};
+constexpr MetricFamily kSecondsLeft{"kronika_catch_up_seconds_left", MetricType::kGauge,
+                                    "Estimated time until the peer catches up; -1 if unknown or if "
+                                    "it is not gaining on producers."};
+constexpr MetricFamily kConnected{"kronika_peer_connected", MetricType::kGauge,
+                                  "1 while the heartbeat connection to the peer broker is up."};
+constexpr MetricFamily kFramesIn{"kronika_peer_frames_received_total", MetricType::kCounter,
+                                 "Network frames received from the peer broker."};
+constexpr MetricFamily kFramesOut{"kronika_peer_frames_sent_total", MetricType::kCounter,
+                                  "Network frames sent to the peer broker."};
+constexpr MetricFamily kUndecodable{"kronika_peer_frames_undecodable_total", MetricType::kCounter,
+                                    "Frames from the peer broker that could not be decoded."};
+constexpr MetricFamily kDamaged{"kronika_peer_frames_damaged_total", MetricType::kCounter,
+                                "Frames from the peer that did not match their checksum."};
+constexpr MetricFamily kMisdirected{
+    "kronika_peer_messages_misdirected_total", MetricType::kCounter,
+    "Raft messages for a replica that is assigned to this broker but missing."};
+constexpr MetricFamily kNotYet{
+    "kronika_peer_messages_not_yet_total", MetricType::kCounter,
+    "Raft messages that arrived before this broker had the metadata for their replica."};
+
+constexpr MetricFamily kConsumerGroups{"kronika_consumer_groups", MetricType::kGauge,
+                                       "Consumer groups that this broker coordinates."};
+constexpr MetricFamily kMembers{"kronika_consumer_group_members", MetricType::kGauge,
+                                "Members of a consumer group that this broker coordinates."};
+constexpr MetricFamily kLag{"kronika_consumer_group_lag", MetricType::kGauge,
+                            "Lag of a consumer group in records, summed over partitions."};
+constexpr MetricFamily kLagMax{"kronika_consumer_group_lag_max", MetricType::kGauge,
+                               "Largest lag of a consumer group on one partition, in records."};
+constexpr MetricFamily kLagAge{"kronika_consumer_group_lag_age_seconds", MetricType::kGauge,
+                               "Age of the oldest high watermark used for the group's lag."};
+
+constexpr MetricFamily kDecisions{"kronika_transactions_total", MetricType::kCounter,
+                                  "Transactions ended by this coordinator, by outcome."};
+
+void CollectTransactions(admin::MetricsText& out, const Transactions& transactions) {
+  const TransactionGauges gauges = transactions.Gauges();
+  out.Gauge("kronika_transactional_ids", gauges.ids,
+            "Transactional ids that this broker coordinates.");
+  out.Gauge("kronika_transactions_open", gauges.open,
+            "Transactions of this coordinator that are ongoing or still writing markers.");
+  out.Gauge("kronika_transaction_oldest_seconds", static_cast<double>(gauges.oldest_ms) / 1000,
+            "Age of the oldest open transaction.");
+  out.Gauge("kronika_transaction_overdue_seconds", static_cast<double>(gauges.overdue_ms) / 1000,
+            "Longest time that a transaction has stayed open after its commit, abort or timeout.");
+  out.Gauge("kronika_transaction_markers_pending", gauges.markers_pending,
+            "Transaction markers that partition leaders have not acknowledged yet.");
+  const TransactionCounters& counters = transactions.counters();
+  out.Family(kDecisions);
+  out.Sample({{"outcome", "commit"}}, static_cast<double>(counters.commits));
+  out.Sample({{"outcome", "abort"}}, static_cast<double>(counters.aborts - counters.timeouts));
+  out.Sample({{"outcome", "timeout"}}, static_cast<double>(counters.timeouts));
+  out.Counter("kronika_transaction_decisions_resumed_total", counters.resumed,
+              "Commits and aborts that were resumed after a change of transaction coordinator.");
+}
+
+using ConsumerGroups = std::vector<api::ConsumerGroupSummary>;
+
+template <class Value>
+void PerConsumerGroup(admin::MetricsText& out, const MetricFamily& family,
+                      const ConsumerGroups& groups, Value&& value) {
+  out.Family(family);
+  for (const auto& group : groups) {
+    if (const std::optional<double> sample = value(group))
+      out.Sample({{"group", group.id}}, *sample);
+  }
+}
+
+void CollectConsumerGroups(admin::MetricsText& out, const ConsumerGroups& groups) {
+  using Group = api::ConsumerGroupSummary;
+  using Sample = std::optional<double>;
+  std::map<std::string, int> states;
+  for (const auto& group : groups) ++states[group.state];
+  out.Family(kConsumerGroups);
+  for (const auto& [state, count] : states) out.Sample({{"state", state}}, count);
+  PerConsumerGroup(out, kMembers, groups,
+                   [](const Group& group) -> Sample { return static_cast<double>(group.members); });
+  const auto if_known = [](const Group& group, double value) {
+    return group.lag_age_ms < 0 ? std::nullopt : Sample(value);
+  };
+  PerConsumerGroup(out, kLag, groups, [&](const Group& group) {
+    return if_known(group, static_cast<double>(group.lag));
+  });
+  PerConsumerGroup(out, kLagMax, groups, [&](const Group& group) {
+    return if_known(group, static_cast<double>(group.lag_max));
+  });
+  PerConsumerGroup(out, kLagAge, groups, [&](const Group& group) {
+    return if_known(group, static_cast<double>(group.lag_age_ms) / 1000);
+  });
+}
+
+void CollectCoordinators(admin::MetricsText& out, const GroupCoordinator& coordinator) {
+  const CoordinatorCounters counters = coordinator.counters();
+  out.Gauge("kronika_consumer_group_memory_bytes", coordinator.MemoryBytes(),
+            "Estimated memory used by groups and committed offsets.");
+  out.Counter("kronika_consumer_group_commits_total", counters.commits,
+              "Offset commits by consumer groups.");
+  out.Counter("kronika_consumer_group_generations_total", counters.generations,
+              "Completed consumer group rebalances.");
+  out.Counter("kronika_consumer_group_members_expired_total", counters.expired_members,
+              "Group members removed because their session timed out.");
+  out.Counter("kronika_consumer_group_offsets_expired_total", counters.expired_offsets,
+              "Committed offsets removed because they expired.");
+}
+
+template <class Value>
+void PerPeer(admin::MetricsText& out, const MetricFamily& family,
+             const std::vector<raft::PeerSnapshot>& peers, Value&& value) {
+  out.Family(family);
+  for (const auto& peer : peers) {
+    out.Sample({{"peer", std::to_string(peer.id.value)}}, static_cast<double>(value(peer)));
+  }
+}
+
+void CollectPeers(admin::MetricsText& out, const std::vector<raft::PeerSnapshot>& peers) {
+  using Peer = raft::PeerSnapshot;
+  PerPeer(out, kConnected, peers, [](const Peer& peer) { return peer.connected ? 1 : 0; });
+  PerPeer(out, kFramesIn, peers, [](const Peer& peer) { return peer.counters.frames_in; });
+  PerPeer(out, kFramesOut, peers, [](const Peer& peer) { return peer.counters.frames_out; });
+  PerPeer(out, kUndecodable, peers, [](const Peer& peer) { return peer.counters.undecodable; });
+  PerPeer(out, kDamaged, peers, [](const Peer& peer) { return peer.counters.damaged; });
+  PerPeer(out, kMisdirected, peers, [](const Peer& peer) { return peer.counters.misdirected; });
+  PerPeer(out, kNotYet, peers, [](const Peer& peer) { return peer.counters.not_yet; });
+}
+
+void CollectCatchUps(admin::MetricsText& out, const std::vector<raft::PeerSnapshot>& peers,
+                     const std::vector<raft::CatchUp>& catch_ups) {
+  using Peer = raft::PeerSnapshot;
+  const auto of = [&](const Peer& peer) {
+    const auto found = std::ranges::find(catch_ups, peer.id, &raft::CatchUp::broker);
+    return found == catch_ups.end() ? raft::CatchUp{.seconds_left = 0} : *found;
+  };
+  PerPeer(out, kPartitionsLeft, peers, [&](const Peer& peer) { return of(peer).partitions; });
+  PerPeer(out, kBytesLeft, peers, [&](const Peer& peer) { return of(peer).bytes_left; });
+  PerPeer(out, kSecondsLeft, peers, [&](const Peer& peer) { return of(peer).seconds_left; });
+}
+
+void CollectJournal(admin::MetricsText& out, const wal::JournalStatus& journal) {
+  out.Counter("kronika_journal_commits_total", journal.commits,
+              "Batched writes to the journal (write-ahead log), with one disk sync each.");
+  out.Counter("kronika_journal_bytes_written_total", journal.bytes_written,
+              "Bytes written to the journal (write-ahead log).");
+  out.Counter("kronika_journal_bytes_referenced_total", journal.bytes_referenced,
+              "Bytes written directly to segments, with only a reference in the journal.");
+  out.Counter("kronika_journal_segment_timeouts_total", journal.run_timeouts,
+              "Direct segment writes that took over 1 s and fell back to the journal.");
+  out.Counter("kronika_journal_throttled_seconds_total",
+              std::chrono::duration<double>(journal.throttled).count(),
+              "Time that journal writes were delayed so that a checkpoint could keep up.");
+  out.Gauge("kronika_journal_small_runs", journal.small_runs ? 1 : 0,
+            "1 while small batches are written directly to segments to save disk bandwidth.");
+  out.Counter("kronika_journal_files_recycled_total", journal.files_recycled,
+              "Journal files freed for reuse.");
+  out.Gauge("kronika_journal_files", journal.files, "Number of journal (write-ahead log) files.");
+  out.Gauge("kronika_journal_files_free", journal.files_free, "Journal files available for reuse.");
+  out.Gauge("kronika_journal_bytes_unreleased", journal.bytes_unreleased,
+            "Bytes in the journal that a checkpoint has not released yet.");
+  out.Gauge("kronika_journal_writes_waiting", journal.writes_waiting,
+            "Writes waiting for the next journal sync.");
+}
+
+void CollectLeaderships(admin::MetricsText& out, const raft::LeadershipCounters& gained,
+                        const TransferCounters& transfers) {
+  out.Family(kGained);
+  out.Sample({{"by", "election"}}, static_cast<double>(gained.by_election));
+  out.Sample({{"by", "transfer"}}, static_cast<double>(gained.by_transfer));
+  out.Family(kHandedOver);
+  for (const auto reason :
+       {TransferReason::kElection, TransferReason::kReturn, TransferReason::kStop,
+        TransferReason::kDisk, TransferReason::kDrain, TransferReason::kUnfit}) {
+    out.Sample({{"why", Name(reason)}},
+               static_cast<double>(transfers.completed[std::to_underlying(reason)]));
+  }
+  out.Counter("kronika_leadership_transfers_failed_total", transfers.failed,
+              "Failed leadership transfers from this broker.");
+}
+
+void CollectCompaction(admin::MetricsText& out, const CompactionCounters& counters) {
+  out.Gauge("kronika_compaction_running", counters.running ? 1 : 0,
+            "1 while log compaction is running.");
+  out.Counter("kronika_compaction_passes_total", counters.passes,
+              "Completed log compaction passes.");
+  out.Counter("kronika_compaction_failed_total", counters.failed, "Failed log compaction passes.");
+  out.Counter("kronika_compaction_bytes_read_total", counters.bytes_read,
+              "Segment bytes read by log compaction.");
+  out.Counter("kronika_compaction_bytes_kept_total", counters.bytes_kept,
+              "Segment bytes retained by log compaction.");
+  out.Counter("kronika_compaction_records_removed_total", counters.records_removed,
+              "Records removed by log compaction.");
+}
+
+void CollectReplicas(admin::MetricsText& out, Broker& broker) {
+  out.Gauge("kronika_replicas_fenced", broker.replicas().fenced().size(),
+            "Replicas taken offline because their data is corrupt or missing.");
+  out.Counter("kronika_replicas_repaired_total", broker.repairs().completed(),
+              "Corrupt replicas that were rebuilt from other replicas.");
+  if (const ScrubParts* scrub = broker.scrub()) CollectScrubber(out, *scrub);
+  if (const Mirrors* mirrors = broker.mirrors())
+    CollectMirrors(out, mirrors->Summaries(), broker.loop().WallNowMs());
+  out.Counter("kronika_produce_duplicates_total", broker.replicas().counters().duplicates,
+              "Duplicate batches from idempotent producers that were not appended again.");
+  CollectCompaction(out, broker.replicas().compaction());
+  const RetentionCounters& retention = broker.replicas().retention();
+  out.Counter(
+      "kronika_retention_segments_total", retention.segments,
+      "Segments deleted by retention.ms and retention.bytes in partitions led by this broker.");
+  out.Counter("kronika_retention_bytes_total", retention.bytes,
+              "Bytes deleted by retention, counted on the leader only.");
+}
+
+void CollectBalancer(admin::MetricsText& out, const BalanceCounters& counters) {
+  out.Counter("kronika_balance_moves_total", counters.moves,
+              "Partition reassignments started by the balancer on this broker.");
+  out.Gauge("kronika_balance_moves_left", counters.plan.moves_left,
+            "Reassignments in the balancer's plan that are in progress or ready to start.");
+  out.Gauge("kronika_balance_obstacles", counters.plan.obstacles,
+            "Problems that block the balancer's plan; see `kronika cluster balance`.");
+  out.Gauge("kronika_balance_waiting", counters.plan.waits ? 1 : 0,
+            "1 while the balancer is enabled but waiting; see `kronika cluster balance`.");
+}
+
+void CollectInstalls(admin::MetricsText& out, Broker& broker) {
+  const raft::InstallCounters& installs = broker.groups().snapshots().installs();
+  out.Counter("kronika_installs_sent_total", installs.sent,
+              "Snapshots sent successfully to replicas on other brokers.");
+  out.Counter("kronika_installs_sent_partial_total", installs.sent_partial,
+              "Snapshots sent that contained only the data that the replica was missing.");
+  out.Counter("kronika_install_sent_bytes_total", installs.sent_bytes,
+              "Snapshot bytes sent to other brokers.");
+  out.Counter("kronika_move_bytes_sent_total", broker.groups().snapshots().moved_bytes(),
+              "Bytes sent to new replicas during partition reassignments.");
+  out.Counter("kronika_installs_received_total", installs.received,
+              "Snapshots received and applied by replicas on this broker.");
+  out.Counter("kronika_installs_failed_total", installs.failed,
+              "Failed snapshot transfers from this broker.");
+}
+
+// The controller says who is alive. Without one its last word grows old, and this broker goes by
+// whom it hears itself.
+std::map<BrokerId, raft::DiskRoom> AliveBrokers(Broker& broker) {
+  // A broker that leads anything speaks to all others every 5 s.
+  constexpr Duration kSilenceMax = std::chrono::seconds(8);
+  const bool has_controller = broker.ControllerId() != kNoBroker;
+  const raft::GroupManager& groups = broker.groups();
+  std::map<BrokerId, raft::DiskRoom> out{{broker.config().self.broker, broker.disk().room()}};
+  for (const auto& peer : groups.peers().All()) {
+    const bool alive = has_controller ? broker.leadership().IsLive(peer.id)
+                                      : groups.peers().HeardWithin(peer.id, kSilenceMax);
+    if (alive) out.emplace(peer.id, groups.peers().RoomOf(peer.id));
+  }
+  return out;
+}
+
+// Adds those whose cost grows with partitions or consumer groups to the others.
+class GrowingMetrics {
+ public:
+  GrowingMetrics(Broker& broker, admin::MetricsText others)
+      : broker_(broker), out_(std::move(others)), partition_walk_(*broker.Image()) {}
+
+  // True after the last step.
+  bool Gather() {
+    const metadata::ImagePtr image = broker_.Image();
+    partitions_done_ = partitions_done_ || GatherPartitions(*image);
+    roles_done_ = roles_done_ || (partitions_done_ && GatherRoles(*image));
+    if (!roles_done_ || !group_walk_.Step(broker_.CoordinatedHere(), *image, broker_.watermarks(),
+                                          broker_.loop().Now()))
+      return false;
+    groups_ = group_walk_.Take();
+    return true;
+  }
+  api::Document Take() {
+    const std::size_t items = groups_.size();
+    auto render = [out = std::move(out_), groups = std::move(groups_)]() mutable {
+      CollectConsumerGroups(out, groups);
+      return out.Take();
+    };
+    return {std::move(render), items};
+  }
+
+ private:
+  bool GatherPartitions(const metadata::Image& image) {
+    const BrokerId self = broker_.config().self.broker;
+    const ClusterView view{.self = self,
+                           .image = image,
+                           .leadership = broker_.leadership(),
+                           .replicas = broker_.replicas(),
+                           .alive = AliveBrokers(broker_),
+                           .topic_defaults = metadata::TopicDefaultsInForce(
+                               image, self, broker_.config().topic_defaults)};
+    const auto visit = [&](const metadata::TopicPtr& topic, SomePartitions partitions) {
+      CountPartitions(view, *topic, partitions, counts_);
+      largest_.Add(broker_.replicas(), *topic, partitions);
+    };
+    if (!partition_walk_.Step(image, visit)) return false;
+    CollectCluster(out_, view, counts_);
+    largest_.Collect(out_);
+    return true;
+  }
+  bool GatherRoles(const metadata::Image& image) {
+    const auto visit = [this](raft::Group& group, const metadata::PartitionRef&) {
+      ++roles_[RoleOf(group.status())];
+      Replica* led = group.status().serving ? broker_.replicas().FindGroup(group.id()) : nullptr;
+      if (led == nullptr) return;
+      tiers_.Add(*led);
+      const PartitionStatus status = led->Status();
+      share_lags_.Add(led->log().shares(), {status.log_start_offset, status.high_watermark});
+    };
+    if (!replica_walk_.Step(broker_.groups(), image, visit)) return false;
+    out_.Family(kGroups);
+    for (const auto& [role, count] : roles_) out_.Sample({{"role", role}}, count);
+    share_lags_.Collect(out_);
+    CollectStorage(out_, broker_.bucket_parts(), tiers_);
+    return true;
+  }
+
+  Broker& broker_;
+  admin::MetricsText out_;
+  PartitionWalk partition_walk_;
+  bool partitions_done_ = false;
+  PartitionCounts counts_;
+  LargestTopics largest_;
+  ReplicaWalk replica_walk_;
+  bool roles_done_ = false;
+  std::map<std::string_view, int> roles_;
+  ShareLags share_lags_;
+  TierTotals tiers_;
+  ConsumerGroupWalk group_walk_;
+  ConsumerGroups groups_;
+};
+
+void GetClientMetrics(Handlers& handlers,
+                      const admin::ExchangeOf<admin::route::kClientMetrics>& call) {
+  const Dispatcher* dispatcher = handlers.parts().server.dispatcher();
+  if (dispatcher == nullptr || !handlers.broker().started())
+    return call.respond(api::Document::Of(FormatClientMetrics({}).Take()));
+  const InstanceTable& table = dispatcher->telemetry().table();
+  auto render = [metrics = table.AllMetrics()] { return FormatClientMetrics(metrics).Take(); };
+  call.respond(api::Document{std::move(render), table.totals().series});
+}
+
+void GetMetrics(Handlers& handlers, const admin::ExchangeOf<admin::route::kMetrics>& call) {
+  Broker& broker = handlers.broker();
+  const BrokerId self = broker.config().self.broker;
+  admin::MetricsText out;
+  out.Family(kBuild);
+  out.Sample({{"version", handlers.parts().version}, {"commit", handlers.parts().commit}}, 1);
+  out.Gauge("kronika_broker_id", self.value, "This broker's node_id.");
+  handlers.parts().server.Collect(out);
+  out.Gauge("kronika_ready", handlers.Ready().ready ? 1 : 0,
+            "1 while the broker is ready to serve clients.");
+  if (!broker.started()) return call.respond(api::Document::Of(out.Take()));
+  const api::BrokerStatus status = handlers.Overview();
+  out.Gauge("kronika_controller_id", status.controller.value,
+            "Id of the active controller, or -1 if this broker knows none.");
+  out.Gauge("kronika_is_controller", status.controller == self ? 1 : 0,
+            "1 while this broker is the active controller.");
+  out.Gauge("kronika_brokers_listed", status.brokers.size(),
+            "Brokers listed in this broker's Metadata responses.");
+  CollectJournal(out, broker.journal().status());
+  out.Counter("kronika_checkpoints_total", status.checkpoints.completed,
+              "Completed checkpoints, which flush replica state and free journal space.");
+  out.Counter("kronika_checkpoints_given_up_total", status.checkpoints.given_up,
+              "Checkpoints that were aborted because a step failed.");
+  CollectReplicas(out, broker);
+  out.Gauge("kronika_tail_cache_bytes", broker.replicas().tail_cache_bytes(),
+            "Memory used to cache the newest records of all partitions.");
+  out.Gauge("kronika_share_read_bytes", broker.share_parts().for_partitions.window_bytes,
+            "Memory used by records that were read ahead for share groups.");
+  CollectSchemaValidation(out, *broker.replicas().counters().schemas);
+  CollectHealthWarnings(out, broker);
+  CollectLeaderships(out, broker.groups().leaderships_gained(), broker.transfers().counters());
+  CollectDiskAndFitness(out, broker);
+  CollectInstalls(out, broker);
+  if (const Balancer* balancer = broker.balancer()) CollectBalancer(out, balancer->counters());
+  CollectCoordinators(out, broker.group_coordinator());
+  CollectTransactions(out, broker.transactions());
+  const ShareParts& shares = broker.share_parts();
+  CollectShareCounts(out, shares.for_partitions.counts, shares.sessions.size());
+  const auto peers = broker.groups().peers().All();
+  CollectPeers(out, peers);
+  CollectCatchUps(out, peers, broker.groups().snapshots().CatchUps());
+  RunInSteps(broker.loop(), handlers.watch(), "/metrics",
+             [call, rest = std::make_unique<GrowingMetrics>(broker, std::move(out))] {
+               if (!rest->Gather()) return false;
+               call.respond(rest->Take());
+               return true;
+             });
+}
+
+}  // namespace
+
+void ServeMetrics(Handlers& handlers) {
+  handlers.Serve(admin::route::kMetrics, Handlers::Requires::kNothing, &GetMetrics);
+  handlers.Serve(admin::route::kClientMetrics, Handlers::Requires::kNothing, &GetClientMetrics);
+}
+
+}  // namespace kronika::broker

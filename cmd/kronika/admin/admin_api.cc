@@ -1,0 +1,49 @@
+// See admin_api.h.
+#include "cmd/kronika/admin/admin_api.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace kronika::cmd {
+namespace {
+
+// Only the broker's own 404 counts, and not a proxy's: a command may skip a check that an earlier
+// release cannot make.
+bool IsUnknownRoute(const AdminAnswer& answer) {
+  if (answer.status == 405) return true;
+  return answer.status == 404 &&
+         (answer.body.starts_with("try /") || answer.body.starts_with("no service on this broker"));
+}
+
+}  // namespace
+
+Result<AdminAnswer> SendToRoute(const AdminAccess& admin, const broker::admin::RouteSpec& spec,
+                                const broker::admin::ParameterWriter& request,
+                                const CallOptions& options) {
+  KRONIKA_ASSIGN(auto answer,
+                 AskAdminPort(admin.address, fmt::format("{} {}", spec.method, request.target()),
+                              admin.security, {request.body(), options.patience}));
+  if (answer.status == 200 || answer.status == spec.negative_status) return answer;
+  if (IsUnknownRoute(answer)) {
+    return Fail(ErrorCode::kUnsupported,
+                "this broker runs an earlier release, which does not support this command: "
+                "upgrade it",
+                admin.address.Describe());
+  }
+  if (answer.body.ends_with('\n')) answer.body.pop_back();
+  Error error = broker::admin::HttpError{answer.status, std::move(answer.body)}.ToError();
+  if (error.code == ErrorCode::kUnavailable) error.code = options.unavailable;
+  if (answer.status == 400 || answer.status == 404 || answer.status == 409)
+    error.code = options.rejected.value_or(error.code);
+  error.where = options.where.value_or(admin.address.Describe());
+  return std::unexpected(std::move(error));
+}
+
+Result<schema::Json> ParseReport(std::string_view body) {
+  auto json = schema::ParseJson(body, {.bytes_max = body.size()});
+  if (json && body.ends_with('\n')) return json;
+  return Fail(ErrorCode::kCorruption, "is not complete JSON");
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,82 @@
+// Calls the routes of a broker's admin port (broker/admin/routes.h) with their request and response
+// types. It asks for JSON, and reads the line formats with which earlier releases respond.
+//
+// Main thread; blocks.
+#pragma once
+
+#include <string_view>
+#include <type_traits>
+
+#include "broker/admin/parameters.h"
+#include "broker/admin/routes.h"
+#include "broker/api/released_text.h"
+#include "broker/rpc/payload_fields.h"
+#include "cmd/kronika/admin/admin_port.h"
+#include "cmd/kronika/admin/json_reader.h"
+
+namespace kronika::cmd {
+
+namespace api = broker::api;
+namespace route = broker::admin::route;
+
+struct AdminAccess {
+  HostPort address;
+  client::Security security;
+};
+
+struct CallOptions {
+  client::Milliseconds patience = AdminContent{}.patience;
+  // The code of a status such as 503, for a caller that must not take it for a failed connection.
+  ErrorCode unavailable = ErrorCode::kUnavailable;
+  // The code of the statuses 400, 404 and 409, for a command whose released messages have another.
+  std::optional<ErrorCode> rejected = {};
+  std::optional<std::string> where = {};  // of a refusal; by default the port's address
+};
+// For a refusal that says by itself what it is about.
+inline const CallOptions kPlainRefusal{.where = ""};
+
+// The response with status 200 or the route's negative status. Errors: as for CallAdmin().
+Result<AdminAnswer> SendToRoute(const AdminAccess& admin, const broker::admin::RouteSpec& spec,
+                                const broker::admin::ParameterWriter& request,
+                                const CallOptions& options);
+// kCorruption, with a text that continues "the response ".
+Result<schema::Json> ParseReport(std::string_view body);
+
+template <api::Report Response>
+Status ReadReport(std::string_view body, Response& out) {
+  if constexpr (api::HasReleasedText<Response>) {
+    if (!body.starts_with('{')) return api::FromText(body, out);
+  }
+  KRONIKA_ASSIGN(const auto json, ParseReport(body));
+  if (ReadJson(json, out)) return {};
+  return Fail(ErrorCode::kCorruption, "does not have the expected members");
+}
+
+// kUnsupported: the broker's release lacks the route. kCorruption: the response cannot be trusted.
+// Also the errors of AskAdminPort() and of HttpError::ToError().
+template <class Request, class Response>
+Result<Response> CallAdmin(const AdminAccess& admin,
+                           const broker::admin::Route<Request, Response>& route,
+                           const std::type_identity_t<Request>& request = {},
+                           const CallOptions& options = {}) {
+  broker::admin::ParameterWriter parameters(route);
+  Request::Parameters(parameters, request);
+  KRONIKA_ASSIGN(auto answer, SendToRoute(admin, route, parameters, options));
+  if constexpr (std::same_as<Response, api::Document>) {
+    return api::Document::Of(std::move(answer.body));
+  } else if constexpr (api::Report<Response>) {
+    Response out;
+    if (const Status read = ReadReport(answer.body, out); !read)
+      return BadReport(read.error().text, admin.address);
+    if constexpr (requires { out.positive(); }) {
+      if (out.positive() != (answer.status == 200))
+        return BadReport("does not agree with its HTTP status", admin.address);
+    }
+    return out;
+  } else {
+    return broker::ReadPayload<Response>(
+        AsBytes(answer.body), "malformed response; use the command of the broker's release");
+  }
+}
+
+}  // namespace kronika::cmd
