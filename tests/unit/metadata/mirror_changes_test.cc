@@ -427,9 +427,11 @@ TEST_F(MirrorChanges, OnlyTheLatestAttemptOfASwitchPromotes) {
 }
 
 TEST_F(MirrorChanges, AKeptTailReservesItsNameForTheLink) {
-  EXPECT_EQ(Follow({AtSource("kept.tail-12345678"), AtSource("kept.tail-lights"),
-                    AtSource("kep.tail-lights")}),
-            "");
+  TopicToFollow namesake = AtSource("x");
+  namesake.name = "kept.tail-lights";
+  TopicToFollow alone = AtSource("y");
+  alone.name = "kep.tail-lights";
+  EXPECT_EQ(Follow({AtSource("kept.tail-12345678"), namesake, alone}), "");
   EXPECT_EQ(FindLinkThatAwaits(image(), "kep"), nullptr);
   EXPECT_NE(FindLinkThatAwaits(image(), "kept"), nullptr);
   Commit({MirrorEnded{kLink}, MirrorEnded{kOtherLink}});

@@ -182,7 +182,7 @@ TEST(AdminReports, TheBalanceJsonHasTheDocumentedNames) {
 }
 
 TEST(AdminReports, JsonIsValidUtf8) {
-  EXPECT_EQ(ToJson(Accepted{{"a\xff"}}), "{\"notes\":[\"a\xEF\xBF\xBD\"]}");
+  EXPECT_EQ(ToJson(Accepted{{"a\xff"}}), R"({"notes":["a?"]})");
 }
 
 }  // namespace
