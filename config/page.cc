@@ -56,7 +56,7 @@ unsupported values are rejected with an explanation.
 
 Configs marked "no effect" are accepted and stored for compatibility with Kafka tools. The last
 column names the broker config that sets the default for all topics; a change applies immediately.
-[Schema validation](../develop/schema-validation.md#topic-configs) has further topic configs.
+[Schema validation](../reference/schemas.md#topic-configs) has further topic configs.
 
 | config | default | effect | description | broker default |
 |---|---|---|---|---|

@@ -25,7 +25,7 @@ from secured import ROOT_USER, Secured
 
 PAGES = sorted(manual.names(os.environ.get("KRONIKA_PAGE", "*.md")))
 STAGED = ("start.md", "operate.md", "install.md", "security.md", "clients.md", "recover.md", "containers.md",
-          "schema-registry.md", "schema-commands.md", "schemas.md")
+          "schema-registry.md", "reference/schemas.md", "schemas.md")
 SECURED = ("login.md", "rights.md", "reference/security.md")
 _, PEER_OFFSET, ADMIN_OFFSET = ports.OFFSETS
 

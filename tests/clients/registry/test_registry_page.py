@@ -45,11 +45,16 @@ class PageTest(RegistryTest):
 @needs_python
 class Python(PageTest):
     def test_the_page_from_top_to_bottom(self):
-        self.assertEqual(["A topic with a schema", "Reading records without a program", "Changing a schema"], manual.headings(PAGE))
+        self.assertEqual(["A topic with a schema", "Reading records without a program", "Changing a schema", "Validating records"],
+                         manual.headings(PAGE))
         self.expect_program("Python", ["order 1 tea"])
         self.assertEqual('{"id":1,"item":"tea"}\n', self.terminal.type(*manual.under(PAGE, "Reading records without a program")))
         self.terminal.type(*manual.under(PAGE, "Changing a schema"))
         self.assertEqual([1, 2], self.registry.get("/subjects/orders-value/versions"))
+        count, reject = manual.under(PAGE, "Validating records")
+        self.terminal.type(f"{count}echo counted | kronika topic produce orders")
+        self.terminal.type(reject)
+        self.assertIn("INVALID_RECORD", self.terminal.type("! echo rejected | kronika topic produce orders 2>&1"))
 
 
 @long_form

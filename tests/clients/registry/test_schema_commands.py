@@ -44,7 +44,7 @@ class Commands(CommandTest):
         return topic, schema and self.registry.register(f"{topic}-value", schema, schema_type)
 
     def test_the_manual(self):
-        (script,) = (block.text for block in manual.blocks("schema-commands.md") if block.language == "sh")
+        (script,) = (block.text for block in manual.blocks("reference/schemas.md") if block.language == "sh")
         printed = run(["env", "-C", self.folder, "bash", "-ec", script], environment=self.environment()).stdout
         self.assertIn('{"id":1}', printed.splitlines())
         self.assertIn('+      "name": "note",', printed.splitlines())
