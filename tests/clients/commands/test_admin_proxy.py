@@ -1,10 +1,15 @@
-"""The commands of the admin port behind an HTTP proxy: they accept any valid framing, and fail on a report that is not complete."""
+"""The commands of the admin port behind an HTTP proxy: they accept any valid framing, and fail on a report that is not complete.
+
+One proxy drops the Accept header, so that the commands get the line formats, as from an earlier release. The other passes it on.
+"""
 
 import http.client
 import http.server
+import json
 import sys
 import threading
 from pathlib import Path
+from typing import ClassVar
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import results
@@ -26,6 +31,22 @@ CANNED = {
     f"/v1/brokers/2/replace?uuid={DIRECTORY}": "ok\n",
     "/v1/storage/claim": "ok\n",
     "/v1/storage/losses": "newer orders 12 3\n"}
+ACCEPTED = {"notes": []}
+DRAINED = {"id": 1, "state": "drained", "leads": 0, "replicas": 1, "bytes": 9, "stuck": 0, "alone": 0, "reasons": []}
+CAN_STOP = {"broker": 1, "can_stop": True, "should_wait": False, "message": "broker 1 can stop\n"}
+LOSS = {"kind": "newer", "topic": "orders", "offsets": 12, "survey": 3}
+CANNED_JSON = {
+    "/v1/brokers/1/add": {"directory": DIRECTORY, "was_member": True},
+    "/v1/brokers/1/can-stop": CAN_STOP,
+    "/v1/brokers/1/can-stop?format=json": CAN_STOP,
+    "/v1/brokers/1/drain": ACCEPTED,
+    "/v1/brokers/1/state": DRAINED,
+    "/v1/brokers/1/undrain": ACCEPTED,
+    "/v1/brokers/2/decommission": ACCEPTED,
+    "/v1/brokers/2/state": DRAINED | {"id": 2, "state": "gone", "replicas": 0, "bytes": 0},
+    f"/v1/brokers/2/replace?uuid={DIRECTORY}": {"was_replaced": False},
+    "/v1/storage/claim": ACCEPTED,
+    "/v1/storage/losses": {"losses": [LOSS]}}
 # Each command, and the paths that it reads.
 COMMANDS = {
     "broker list": ("/v1/brokers",),
@@ -64,9 +85,19 @@ def first_line(body):
     return body[:body[:-1].find(b"\n") + 1]
 
 
+def json_line(report):
+    return json.dumps(report) + "\n"
+
+
+def with_member(body):
+    """The report of a later release, if the body is JSON."""
+    return json_line(json.loads(body) | {"later": [{"member": None}]}).encode() if body.startswith(b"{") else body
+
+
 VALID = {
     "header names in lower case": sized,
     "chunks": chunked,
+    "an unknown JSON member": lambda body: sized(with_member(body)),
     "an interim response": lambda body: b"HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n" + sized(body),
     "ended by the close, with the broker's length": lambda body: response(body, {LENGTH: len(body)})}
 DAMAGED = {
@@ -76,6 +107,7 @@ DAMAGED = {
     "shortened by the proxy": lambda body: sized(first_line(body), {LENGTH: len(body)}),
     "cut within a line": lambda body: sized(body[:-1]),
     "a login page": lambda _: sized(b"<html>Sign in</html>\n"),
+    "a gateway's JSON": lambda _: sized(b'{"error":"Sign in"}\n'),
     "the proxy's 404": lambda _: sized(b"no route\n", status="404 Not Found"),
     "empty": lambda _: sized(b"")}
 
@@ -86,13 +118,14 @@ class Relay(http.server.BaseHTTPRequestHandler):
         request = self.rfile.read(int(self.headers["Content-Length"]))
         path = self.path.partition("?")[0]
         proxy.paths.append(path)
-        if self.path in CANNED:
-            body = CANNED[self.path].encode()
+        if self.path in proxy.canned:
+            body = proxy.canned[self.path].encode()
         else:
             broker = http.client.HTTPConnection("127.0.0.1", proxy.broker_port, timeout=60)
-            broker.request(self.command, self.path, request)
+            broker.request(self.command, self.path, request, {name: self.headers[name] for name in proxy.passed if name in self.headers})
             body = broker.getresponse().read()
             broker.close()
+        proxy.bodies[path] = body
         self.wfile.write((proxy.frame if proxy.only in (None, path) else sized)(body))
 
     do_GET = do_POST = relay
@@ -103,6 +136,8 @@ class Relay(http.server.BaseHTTPRequestHandler):
 
 class BehindProxy(ClusterTest):
     BROKERS = 1
+    PASSED_HEADERS = ()
+    CANNED_BODIES: ClassVar = CANNED
 
     @classmethod
     def missing(cls):
@@ -113,6 +148,7 @@ class BehindProxy(ClusterTest):
         super().setUpClass()
         cls.proxy = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Relay)
         cls.proxy.broker_port = cls.cluster.admin_port(0)
+        cls.proxy.passed, cls.proxy.canned, cls.proxy.bodies = cls.PASSED_HEADERS, cls.CANNED_BODIES, {}
         threading.Thread(target=cls.proxy.serve_forever, daemon=True).start()
         cls.addClassCleanup(cls.proxy.server_close)
         cls.addClassCleanup(cls.proxy.shutdown)
@@ -168,6 +204,35 @@ class BehindProxy(ClusterTest):
         broker.request("GET", "/v1/brokers")
         answer = broker.getresponse()
         self.assertEqual(str(len(answer.read())), answer.headers[LENGTH])
+
+
+class BehindProxyWithJson(BehindProxy):
+    PASSED_HEADERS = ("Accept",)
+    CANNED_BODIES: ClassVar = {target: json_line(report) for target, report in CANNED_JSON.items()}
+
+    def test_the_commands_get_json(self):
+        for command, paths in COMMANDS.items():
+            self.through(command, sized)
+            for path in set(paths) - {"/v1/mirror/status"}:
+                with self.subTest(command=command, path=path):
+                    self.assertIsInstance(json.loads(self.proxy.bodies[path]), dict)
+
+    def test_a_json_check_passes_only_with_evidence(self):
+        clean = {"broker": 1, "unreached": None, "done": True, "replicas_done": 1, "replicas": 1, "bytes_read": 9, "findings_left_out": 0}
+        damaged = {"finding": "damaged", "topic": "t", "partition": 0, "offset": 5, "peer": -1, "detail": "a bad checksum"}
+        for brokers, code in (([clean | {"findings": []}], 0), ([clean | {"findings": [damaged]}], 10), ([], 1), ([clean], 1),
+                              ([clean | {"findings": "none"}], 1), ([clean | {"findings": [damaged | {"finding": "unheard-of"}]}], 1)):
+            with self.subTest(brokers=brokers):
+                body = json_line({"id": "1", "brokers": brokers}).encode()
+                self.assertEqual(code, self.through("cluster check", lambda _, text=body: sized(text)).returncode)
+
+    def test_a_claim_needs_a_list_of_known_losses(self):
+        for report, code in (({"losses": []}, 0), ({"losses": [LOSS | {"kind": "orphaned"}]}, 1), ({}, 1), ({"losses": None}, 1),
+                             ({"losses": [LOSS | {"kind": "unheard-of"}]}, 1)):
+            with self.subTest(report=report):
+                body = json_line(report).encode()
+                done = self.through("storage claim --yes", lambda _, text=body: sized(text), "/v1/storage/losses")
+                self.assertEqual((code, code == 0), (done.returncode, "/v1/storage/claim" in self.proxy.paths), done.stderr)
 
 
 if __name__ == "__main__":
