@@ -56,6 +56,8 @@ python_packages "$clients/python" "$matrix/python/requirements.txt" ||
   echo "fetch: no clients for Python; their rows of the matrix skip"
 python_packages "$clients/serializers" "$root/tests/clients/registry/python/requirements.txt" ||
   echo "fetch: no serializers for Python; the schema registry's tests with clients skip"
+python_packages "$clients/openapi" "$root/tests/clients/admin_api/requirements.txt" ||
+  echo "fetch: no OpenAPI tools; the test of a generated client skips"
 python_packages "$clients/linters" "$root/tests/tidy/requirements.txt" || echo "fetch: no ruff and mypy; Python is not linted"
 
 object_stores() {  # pins
