@@ -47,7 +47,8 @@ cmake_path(GET libbacktrace PARENT_PATH libbacktrace_folder)
 add_library(kronika_crash_trace STATIC runtime/crash_trace.cc)
 target_link_libraries(kronika_crash_trace PRIVATE kronika_flags PkgConfig::ABSL_SYMBOLIZE backtrace)
 target_compile_options(kronika_crash_trace PRIVATE -idirafter${libbacktrace_folder}/include)
-target_compile_definitions(kronika_crash_trace PRIVATE KRONIKA_SANITIZED=$<BOOL:${KRONIKA_SANITIZE}>)
+string(COMPARE NOTEQUAL "${KRONIKA_SANITIZE}" "" sanitized)
+target_compile_definitions(kronika_crash_trace PRIVATE KRONIKA_SANITIZED=${sanitized})
 
 # The real object store. Of libcurl only the headers are needed: it is loaded when a bucket is used.
 find_package(CURL 7.88 REQUIRED)
