@@ -1,5 +1,6 @@
 """The console in a browser: each view, the keyboard, themes, users' text, many partitions, and brokers that are down."""
 
+import json
 import sys
 import time
 from pathlib import Path
@@ -8,10 +9,10 @@ from typing import ClassVar
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import results
-from browser import CHANGES, ENTER, ESCAPE, MARKUP, BrowserTest
-from cluster import LONG_FORM
+from browser import CHANGES, ENTER, ESCAPE, MARKUP, SECONDS, BrowserTest
+from cluster import BINARY, LONG_FORM
 from members import ShareWorker
-from process import Process
+from process import Process, run
 
 HOUR_AGO = int(time.time()) - 3600
 
@@ -247,6 +248,55 @@ class ManyPartitions(BrowserTest):
         self.click("Live tail")
         self.produce(topic, [{"value": b"new", "partition": last}])
         self.until(lambda: self.rows("Records", "Partition", "Value")[0] == (str(last), "new"), "the tail has the new record")
+
+
+class Balance(BrowserTest):
+    def admin(self, *words):
+        return run([BINARY, *words, "--admin", f"127.0.0.1:{self.admin_port}"], SECONDS).stdout
+
+    def facts(self):
+        return dict(self.browser.execute_script(
+            "return [...document.querySelectorAll('.facts div')].map(fact => [...fact.children].map(each => each.textContent))"))
+
+    def test_no_moves_a_long_plan_and_no_controller(self):
+        self.open("cluster")
+        self.click("Balance")
+        self.expect_text("No reassignment is in progress or planned")
+        self.assertEqual({"Mode": "full", "Moving": "0", "Planned": "0", "Bytes left": "0 B", "Time left": "–", "Pinned partitions": "0"},
+                         self.facts())
+        self.assertNotRegex(self.text(), "Obstacle|first pinned|are listed")
+        self.screenshot("balance-empty")
+
+        # Broker 1 gets every partition, and broker 2 is then due half of them. In the mode `off` that plan stands still.
+        self.admin("cluster", "balance", "--mode", "off")
+        for broker in "23":
+            self.cluster.command("config", "set", "--broker", broker, "cordoned.log.dirs=*")
+        topic, pinned = self.create("uneven", 260, "-r", "1"), self.create("pinned", 1, "-r", "1")
+        self.cluster.command("partition", "move", pinned, "--to", "1", "--wait")
+        self.cluster.command("config", "set", "--broker", "2", "--reset", "cordoned.log.dirs")
+        self.until(lambda: int(self.facts()["Planned"]) > 100, "more moves are planned than a report lists")
+        plan = json.loads(self.admin("cluster", "balance", "--format", "json"))
+        self.assertEqual({"Mode": "off", "Moving": "0", "Planned": str(plan["planned"]), "Pinned partitions": "1"},
+                         {title: value for title, value in self.facts().items() if "left" not in title})
+        self.expect_text("Waiting: the balancer mode is off", ".notice.warn")
+        self.expect_text("Obstacle: broker 3 is cordoned", ".notice.warn")
+        self.expect_text(f"kronika cluster balance --release {pinned}")
+        self.expect_text(f"The plan has {plan['planned'] - 100} more reassignments")
+        self.expect_rows([("Broker 1", "261", "0", "261"), ("Broker 2", "0", "0", "0"), ("Broker 3", "0", "0", "0")],
+                         "Broker load", "Broker", "Replicas", "Learners", "Preferred leaders")
+        self.assertRegex(self.rows("Broker load", "Disk used")[0], r"^\d+ %$")
+        moves = [(topic, str(move["partition"]), "1", "2", "replicas", "planned") for move in plan["moves"]]
+        columns = ("Topic", "Partition", "From", "To", "Reason", "State")
+        self.expect_rows(moves[:50], "Plan", *columns)
+        self.expect_readable("balance")
+        self.click("Next")
+        self.expect_rows(moves[50:], "Plan", *columns)
+
+        for broker in (1, 2):
+            self.cluster.kill(broker)
+        self.expect_text("no controller can be reached", "[role=alert]")
+        self.expect_text("out of date", "[role=alert]")
+        self.screenshot("balance-no-controller")
 
 
 @clients.needs_kafka_python()

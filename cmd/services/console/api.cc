@@ -18,6 +18,7 @@ constexpr Route kRoutes[] = {
     {"configs", &ShowConfigs},
     {"traffic", &ShowTraffic},
     {"moves", &ShowMoves},
+    {"balance", &ShowBalance},
     {"mirrors", &ShowMirrors},
     {"topics", &ShowTopics},
     {"deleted", &ShowDeletedTopics},

@@ -42,6 +42,7 @@ Status ShowMembers(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowTraffic(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowLag(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowMoves(const Question& question, Inquiry& inquiry, Json& out);
+Status ShowBalance(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowMirrors(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowDeletedTopics(const Question& question, Inquiry& inquiry, Json& out);
 Status ShowTransactions(const Question& question, Inquiry& inquiry, Json& out);

@@ -148,6 +148,9 @@ class Visitors(VisitorTest):
         for route, form in (("users", {}), ("acls", {}), ("moves", {}), ("traffic", {"broker": 2}),
                             ("traffic", {"topic": CHARTED}), ("groups", {"topic": CHARTED})):
             self.assertIn("kronika acl add", self.ask(route, form, self.login)[1])
+        self.open("balance")
+        self.expect_text("you lack the DESCRIBE permission", "[role=alert]")
+        self.assertEqual(403, self.ask("balance", {}, self.login)[0])
         self.cluster.allow("User:alice", "write", "topic", topic)
         self.assertEqual("0", self.view("write-record", topic=topic, text="allowed")["offset"])
 
@@ -225,6 +228,10 @@ class Visitors(VisitorTest):
         self.expect_rows([("Broker 2", "1")], "Catching up", "Broker", "Partitions")
         self.assertLess(self.element("meter").get_property("value"), 1)
         self.expect_readable("moves")
+        self.use("Balance")
+        self.until(lambda: (topic, "1", "2", "operator", "moving") in self.rows("Plan", "Topic", "From", "To", "Reason", "State"), topic)
+        self.expect_readable("balance-moving")
+        self.use("Moves")
         self.cluster.command("partition", "move", topic, "--cancel")
         self.browser.refresh()
         self.expect_text("No partition is moving")

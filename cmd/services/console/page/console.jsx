@@ -2,6 +2,7 @@
 import { render } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { link, useAddress } from "./address.js";
+import { Balance } from "./balance.jsx";
 import { Changes } from "./change.jsx";
 import { Traffic } from "./charts.jsx";
 import { Clients } from "./clients.jsx";
@@ -27,6 +28,7 @@ const VIEWS = [
   { name: "transactions", title: "Transactions", View: Transactions },
   { name: "users", title: "Access", tab: "Users", View: Users },
   { name: "schemas", title: "Schemas", View: Subjects, subject: "subject" },
+  { name: "balance", title: "Balance", View: Balance, beside: "cluster" },
   { name: "moves", title: "Moves", View: Moves, beside: "cluster" },
   { name: "mirrors", title: "Mirrors", View: Mirrors, beside: "cluster" },
   { name: "deleted", title: "Deleted", View: DeletedTopics, beside: "topics" },
