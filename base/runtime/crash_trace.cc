@@ -4,7 +4,10 @@
 
 #include <absl/debugging/symbolize.h>
 #include <backtrace.h>
+#include <dirent.h>
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -12,6 +15,8 @@
 #include <cstring>
 #include <string_view>
 #include <tuple>
+
+#include "base/text/parse_number.h"
 
 namespace kronika {
 namespace {
@@ -59,6 +64,34 @@ int PrintFrame(void* frames_printed, std::uintptr_t address) {
   return ++number < kTraceFramesMax ? 0 : 1;
 }
 
+// Calls `visit` with each number that names an entry of a folder in /proc. Unlike opendir(), it
+// needs no heap.
+void ForEachProcEntry(const char* folder, void (*visit)(int)) {
+  const int descriptor = ::open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  alignas(dirent64) std::array<char, 4096> entries{};
+  for (ssize_t size = 0; (size = ::getdents64(descriptor, entries.data(), entries.size())) > 0;) {
+    for (const char* next = entries.data(); next < entries.data() + size;) {
+      const auto* entry = reinterpret_cast<const dirent64*>(next);
+      if (const auto number = ParseWhole<int>(entry->d_name)) visit(*number);
+      next += entry->d_reclen;
+    }
+  }
+  ::close(descriptor);
+}
+
+// A trace takes a second. Meanwhile no thread may act on state that could be corrupt, and peers
+// should see the connections close, so that they elect new leaders.
+void FreezeProcess() {
+  ForEachProcEntry("/proc/self/task", [](int thread) {
+    if (thread != ::gettid()) ::tgkill(::getpid(), thread, SIGABRT);  // it waits in OnCrash()
+  });
+  ForEachProcEntry("/proc/self/fd", [](int descriptor) {
+    struct stat file{};
+    if (descriptor > STDERR_FILENO && ::fstat(descriptor, &file) == 0 && S_ISSOCK(file.st_mode))
+      ::close(descriptor);
+  });
+}
+
 // The signal is blocked in a handler, so it strikes on return: the core shows the original stack.
 void RaiseAgain() {
   std::ignore = std::signal(crash.signal, SIG_DFL);
@@ -77,6 +110,7 @@ void OnCrash(int signal) {
   if (int none = 0; !crash.signal.compare_exchange_strong(none, signal)) {
     for (;;) ::pause();
   }
+  FreezeProcess();
   std::ignore = std::signal(SIGALRM, OnTraceTimeout);
   ::alarm(kTraceSecondsMax);
   PrintTraceLine("{}: fatal signal SIG{}; please report this stack trace:", crash.build.data(),

@@ -3,7 +3,8 @@
 //
 // 1. The process still ends by the same signal, with its core dump if those are enabled.
 // 2. The handler does not use the heap, and gives up after ten seconds.
-// 3. A stack overflow is traced only on the thread that installed the handler.
+// 3. It first halts the other threads and closes all sockets.
+// 4. A stack overflow is traced only on the thread that installed the handler.
 #pragma once
 
 #include <array>

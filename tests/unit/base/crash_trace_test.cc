@@ -53,6 +53,19 @@ TEST_F(CrashTraceDeathTest, AFaultOnAPoolThreadIsTraced) {
   EXPECT_EXIT(fault(), testing::KilledBySignal(SIGSEGV), "SIGSEGV.*worker_pool.cc:[1-9]");
 }
 
+TEST_F(CrashTraceDeathTest, NoOtherThreadRunsDuringTheTrace) {
+  const auto fault = [] {
+    InstallWithoutCoreDumps();
+    WorkerPool pool("test", 1);
+    pool.Submit(WriteToProtectedPage);
+    // The trace begins by setting its timeout.
+    struct sigaction timeout{};
+    while (timeout.sa_handler == SIG_DFL) ::sigaction(SIGALRM, nullptr, &timeout);
+    ::_exit(0);
+  };
+  EXPECT_EXIT(fault(), testing::KilledBySignal(SIGSEGV), "SIGSEGV");
+}
+
 TEST_F(CrashTraceDeathTest, AStackOverflowIsTraced) {
   const auto overflow = [] {
     InstallWithoutCoreDumps();
