@@ -4,7 +4,9 @@
 namespace kronika::broker::admin {
 
 ParameterReader::ParameterReader(const RouteSpec& route, const HttpRequest& request)
-    : invalid_query_(route.invalid_query), body_(request.body) {
+    : invalid_query_(route.invalid_query),
+      first_value_counts_(route.method == "POST"),
+      body_(request.body) {
   std::string_view query = request.target;
   const std::string_view path = TakePart(query, '?');
   query_ = ParseQuery(query);
@@ -15,7 +17,7 @@ ParameterReader::ParameterReader(const RouteSpec& route, const HttpRequest& requ
 std::optional<std::string> ParameterReader::Take(std::string_view name) {
   std::optional<std::string> out;
   for (QueryParameter& each : query_) {
-    if (each.name == name) out = std::move(each.value);
+    if (each.name == name && !(out && first_value_counts_)) out = std::move(each.value);
   }
   std::erase_if(query_, [&](const QueryParameter& each) { return each.name == name; });
   return out;

@@ -1,7 +1,7 @@
 // Converts between the request struct of a route (api/members.h) and the path, query and body of
 // an HTTP request, in both directions.
 //
-// Pure; any thread. Of a repeated parameter the last value counts.
+// Pure; any thread.
 #pragma once
 
 #include <string>
@@ -31,7 +31,8 @@ class ParameterReader {
   }
   void Body(const api::Parameter& /*parameter*/, std::string& out) const { out = body_; }
 
-  // Removes a parameter from the query, and returns its value.
+  // Removes a parameter from the query, and returns its value. If it is repeated, a POST takes
+  // the first and a GET the last, as released brokers do.
   std::optional<std::string> Take(std::string_view name);
   // kInvalidArgument: the first value that was refused, or a parameter that nobody took.
   Status Finish() const;
@@ -56,6 +57,7 @@ class ParameterReader {
   void Refuse(const api::Parameter& parameter, std::string_view value);
 
   std::string_view invalid_query_;
+  bool first_value_counts_;
   std::string_view path_value_;
   std::vector<QueryParameter> query_;
   std::string_view body_;

@@ -9,6 +9,7 @@
 #include "broker/admin/routes.h"
 #include "broker/api/json.h"
 #include "broker/api/released_text.h"
+#include "broker/mirror/report_summary.h"
 #include "broker/rpc/payload_fields.h"
 
 namespace kronika::broker::admin {
@@ -24,11 +25,7 @@ std::size_t ItemsOf(const auto& response) {
 }
 
 std::size_t ItemsOf(const MirrorReport& report) {
-  std::size_t out = 0;
-  for (const MirrorLinkReport& link : report.links) {
-    for (const MirrorTopicReport& topic : link.topics) out += topic.partitions.size();
-  }
-  return out;
+  return CountPartitions(report);
 }
 
 // Any thread.

@@ -25,10 +25,12 @@ void GetMirrorReport(Handlers& handlers,
   GatherMirrors(handlers.broker(), call, call.respond);
 }
 
-// The summary visits every partition, so it is made in the background.
+// The summary visits every partition, so that of a large report is made in the background.
 void GetMirrors(Handlers& handlers, const admin::ExchangeOf<admin::route::kMirrors>& call) {
   GatherMirrors(
       handlers.broker(), call, [&loop = handlers.broker().loop(), call](MirrorReport all) {
+        if (CountPartitions(all) <= admin::Router::kItemsOnLoopMax)
+          return call.respond(SummaryOf(all));
         const auto summary = std::make_shared<api::Mirrors>();
         loop.Background([summary, report = std::move(all)] { *summary = SummaryOf(report); },
                         [summary, call] { call.respond(std::move(*summary)); });

@@ -66,6 +66,14 @@ api::MirrorLink SummaryOfLink(const MirrorLinkReport& link, std::int64_t now_ms)
 
 }  // namespace
 
+std::size_t CountPartitions(const MirrorReport& report) {
+  std::size_t out = 0;
+  for (const MirrorLinkReport& link : report.links) {
+    for (const MirrorTopicReport& topic : link.topics) out += topic.partitions.size();
+  }
+  return out;
+}
+
 std::int64_t PartitionLag(const MirrorPartitionReport& partition) {
   if (partition.ended) return 0;
   if (partition.source_end < 0 || partition.copied_end < 0) return -1;

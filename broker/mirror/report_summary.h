@@ -16,6 +16,9 @@ inline bool StillMirrors(const MirrorTopicReport& topic) {
   return topic.mirror.state == metadata::MirrorState::kMirroring;
 }
 
+// Linear in the number of topics.
+std::size_t CountPartitions(const MirrorReport& report);
+
 // In records; -1 if it is unknown.
 std::int64_t PartitionLag(const MirrorPartitionReport& partition);
 // Of the topics that still mirror. -1 if it is unknown for one partition.

@@ -8,12 +8,16 @@
 namespace kronika::cmd {
 namespace {
 
-// Only the broker's own 404 counts, and not a proxy's: a command may skip a check that an earlier
-// release cannot make.
+// Only the broker's own words count, and not a proxy's status: a command may skip a check that an
+// earlier release cannot make.
 bool IsUnknownRoute(const AdminAnswer& answer) {
-  if (answer.status == 405) return true;
+  const std::string& text = answer.body;
+  if (answer.status == 405) {
+    return text.starts_with("this HTTP method is not supported for this path") ||
+           text.starts_with("only GET is answered here");
+  }
   return answer.status == 404 &&
-         (answer.body.starts_with("try /") || answer.body.starts_with("no service on this broker"));
+         (text.starts_with("try /") || text.starts_with("no service on this broker"));
 }
 
 }  // namespace
@@ -32,10 +36,10 @@ Result<AdminAnswer> SendToRoute(const AdminAccess& admin, const broker::admin::R
                 admin.address.Describe());
   }
   if (answer.body.ends_with('\n')) answer.body.pop_back();
-  Error error = broker::admin::HttpError{answer.status, std::move(answer.body)}.ToError();
-  if (error.code == ErrorCode::kUnavailable) error.code = options.unavailable;
-  if (answer.status == 400 || answer.status == 404 || answer.status == 409)
-    error.code = options.rejected.value_or(error.code);
+  const bool is_plain = options.where == kPlainRefusal.where;
+  Error error = broker::admin::HttpError{answer.status, is_plain ? answer.body : answer.FirstLine()}
+                    .ToError();
+  if (options.code_of != nullptr) error.code = options.code_of(answer.status);
   error.where = options.where.value_or(admin.address.Describe());
   return std::unexpected(std::move(error));
 }

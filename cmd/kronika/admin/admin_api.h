@@ -26,13 +26,11 @@ struct AdminAccess {
 
 struct CallOptions {
   client::Milliseconds patience = AdminContent{}.patience;
-  // The code of a status such as 503, for a caller that must not take it for a failed connection.
-  ErrorCode unavailable = ErrorCode::kUnavailable;
-  // The code of the statuses 400, 404 and 409, for a command whose released messages have another.
-  std::optional<ErrorCode> rejected = {};
+  // For a caller that depends on a difference between statuses which HttpError::ToError() lacks.
+  ErrorCode (*code_of)(int status) = nullptr;
   std::optional<std::string> where = {};  // of a refusal; by default the port's address
 };
-// For a refusal that says by itself what it is about.
+// For a refusal that says by itself what it is about. It keeps all its lines.
 inline const CallOptions kPlainRefusal{.where = ""};
 
 // The response with status 200 or the route's negative status. Errors: as for CallAdmin().

@@ -17,7 +17,7 @@ int CanStop(const Arguments& arguments) {
   const auto format = ParseFormat(arguments.Text("--format"));
   if (!format) return UsageError(format.error());
   const auto verdict = CallAdmin(target->admin, route::kCanStop, {target->id},
-                                 {.rejected = ErrorCode::kUnavailable});
+                                 {.code_of = [](int) { return ErrorCode::kUnavailable; }});
   if (!verdict) return OperationError(verdict.error());
   if (verdict->broker != target->id)
     return OperationError(BadReport("is about another broker", target->admin.address).error());

@@ -34,7 +34,9 @@ constexpr std::string_view kOnlyPreview =
 using Member = api::BrokerEntry;
 
 Result<api::Brokers> AskMembers(const AdminAccess& admin) {
-  return CallAdmin(admin, route::kBrokers, {}, kPlainRefusal);
+  KRONIKA_ASSIGN(auto all, CallAdmin(admin, route::kBrokers, {}, kPlainRefusal));
+  if (all.brokers.empty()) return BadReport("names no broker", admin.address);
+  return all;
 }
 
 // Empty: the cluster has no such broker.

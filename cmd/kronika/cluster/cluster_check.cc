@@ -159,9 +159,10 @@ int CheckCluster(const Arguments& arguments) {
   if (arguments.Has("--held")) return CheckHeld(arguments, *admin, *format);
   const std::string& topic = arguments.Text("TOPIC");
   auto begun = CallAdmin(*admin, route::kBeginCheck, {topic, static_cast<std::uint64_t>(*rate)},
-                         {.rejected = ErrorCode::kUnavailable});
-  if (!begun && begun.error().code == ErrorCode::kNotFound && !topic.empty())
-    begun.error().where = topic;
+                         {.code_of = [](int status) {
+                           return status == 410 ? ErrorCode::kNotFound : ErrorCode::kUnavailable;
+                         }});
+  if (!begun && begun.error().code == ErrorCode::kNotFound) begun.error().where = topic;
   auto state = StateOf(begun, admin->address);
   if (state) state = Follow(*admin, std::move(*state));
   return state ? Conclude(*state, *format) : OperationError(state.error());

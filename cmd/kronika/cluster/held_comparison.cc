@@ -11,11 +11,16 @@
 namespace kronika::cmd {
 namespace {
 
+ErrorCode CodeOfDigestStatus(int status) {
+  if (status == 410) return ErrorCode::kNotFound;
+  return status == 503 ? ErrorCode::kBusy : ErrorCode::kUnsupported;
+}
+
 // kNotFound: no such partition is known there; kBusy: this one cannot be asked about now.
 Result<broker::DigestAnswer> AskDigest(const AdminAccess& admin,
                                        const broker::DigestQuestion& question) {
   KRONIKA_ASSIGN(const auto digest, CallAdmin(admin, route::kDigest, {EncodePayload(question)},
-                                              {.unavailable = ErrorCode::kBusy}));
+                                              {.code_of = CodeOfDigestStatus}));
   return broker::DecodePayload<broker::DigestAnswer>(AsBytes(digest.render()));
 }
 

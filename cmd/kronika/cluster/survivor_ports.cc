@@ -17,7 +17,7 @@ constexpr std::size_t kPartBytes = 512 << 10;  // the port takes bodies of 1 MiB
 constexpr auto kPatience = std::chrono::minutes(10);
 constexpr auto kLookAgain = std::chrono::milliseconds(100);
 // A broker that responds at all must not be taken for one that is unreachable.
-const CallOptions kRecoveryStep{.unavailable = ErrorCode::kBusy, .rejected = ErrorCode::kBusy};
+const CallOptions kRecoveryStep{.code_of = [](int) { return ErrorCode::kBusy; }};
 
 }  // namespace
 
@@ -99,7 +99,7 @@ Status SurvivorPorts::Begin(const std::vector<BrokerId>& survivors, const metada
     fmt::print(stderr, "starting recovery generation {} on broker {}\n", first.generation.value,
                survivor.value);
     KRONIKA_TRY(CallAdmin({found_.at(survivor), security_}, route::kBeginGeneration, {},
-                          {kPatience, ErrorCode::kBusy, ErrorCode::kBusy}));
+                          {kPatience, kRecoveryStep.code_of}));
   }
   return {};
 }

@@ -9,6 +9,12 @@ namespace {
 
 constexpr client::Milliseconds kPollPause{200};
 
+// Only the broker's 503 says that nothing is running. After a proxy's timeout the request may be.
+ErrorCode CodeOfMirrorStatus(int status) {
+  if (status == 404) return ErrorCode::kNotFound;
+  return status == 503 ? ErrorCode::kBusy : ErrorCode::kInvalidArgument;
+}
+
 }  // namespace
 
 Error NoSuchLink(const std::string& name) {
@@ -21,7 +27,7 @@ Result<Response> MirrorAdmin::Send(const broker::admin::Route<Request, Response>
                                    const Request& request, client::Milliseconds patience) const {
   const client::Moment deadline = client::Now() + wait_;
   for (WaitNotice notice;; client::Pause(kPollPause)) {
-    auto response = CallAdmin(access_, route, request, {patience, ErrorCode::kBusy});
+    auto response = CallAdmin(access_, route, request, {patience, CodeOfMirrorStatus});
     if (response || response.error().code != ErrorCode::kBusy || client::Now() >= deadline)
       return response;
     notice(response.error());

@@ -19,11 +19,8 @@ void AddDisk(std::int32_t broker, Inquiry& inquiry, Json& out) {
   out.Set("usable_bytes", answer->results.front().usable_bytes);
 }
 
-void AddBrokers(const Question& question, const cmd::Health& health, Inquiry& inquiry, Json& out) {
-  const LocalFacts& local = question.local;
-  // A broker that is starting has no list, which the reasons say.
-  const auto all =
-      question.admin.Call<broker::admin::route::kBrokers>().value_or(broker::api::Brokers{});
+void AddBrokers(const LocalFacts& local, const broker::api::Brokers& all, const cmd::Health& health,
+                Inquiry& inquiry, Json& out) {
   out.Objects("brokers", all.brokers, [&](const broker::api::BrokerEntry& broker) {
     const std::int32_t id = broker.id.value;
     out.Set("id", id);
@@ -54,6 +51,9 @@ void AddTotals(const client::ClusterInfo& info, Json& out) {
 
 Status ShowCluster(const Question& question, Inquiry& inquiry, Json& out) {
   const LocalFacts& local = question.local;
+  // First, because brokers that hang use up the time. One that is not ready says so below.
+  const auto brokers = question.admin.Call<broker::admin::route::kBrokers>();
+  if (!brokers && local.ready) inquiry.Note(Sentence(brokers.error()));
   cmd::Health health;
   if (const Status described = inquiry.Describe(std::nullopt); described) {
     health = inquiry.Health();
@@ -76,7 +76,7 @@ Status ShowCluster(const Question& question, Inquiry& inquiry, Json& out) {
   std::vector<std::string> catching_up;
   for (const auto& each : health.catching_up) catching_up.push_back(cmd::DescribeCatchUp(each));
   out.Set("catching_up", catching_up);
-  AddBrokers(question, health, inquiry, out);
+  AddBrokers(local, brokers.value_or(broker::api::Brokers{}), health, inquiry, out);
   std::ranges::sort(health.partitions, {}, [](const cmd::PartitionProblem& each) {
     return std::tie(each.writable, each.topic, each.partition);
   });

@@ -155,6 +155,14 @@ TEST(AdminReports, StatusHasTheDocumentedNames) {
       R"("partitions":6,"bytes_left":900,"bytes_per_second":100,"seconds_left":9}]})");
 }
 
+TEST(AdminReports, EveryMemberOfTheStatusCanBeAskedForAlone) {
+  auto check = [](std::string_view name, const auto&, std::string_view) {
+    EXPECT_TRUE(StatusQuery{.only = {std::string(name)}}.Check()) << name;
+  };
+  const BrokerStatus status;
+  BrokerStatus::Members(check, status);
+}
+
 TEST(AdminReports, TheStorageJsonHasTheDocumentedNames) {
   EXPECT_EQ(ToJson(Parsed<Storage>("cluster c 1\nmarked\norigin o 2 yes no not yet\nreleased p/\n"
                                    "broker 1 - - - - - - - it \"hangs\"\nbroker 12 s3://b yes no 3 "

@@ -144,7 +144,7 @@ TEST_F(AdminRoutes, ALossThatIsAcceptedIsPassedOn) {
   EXPECT_EQ(last->broker, BrokerId{3});
   EXPECT_EQ(last->directory.ToString(), kSomeUuid);
   EXPECT_EQ(last->losses_accepted, 0U);
-  Post(replace + "&accept_loss=12");
+  Post(replace + "&accept_loss=12&accept_loss=13");
   EXPECT_EQ(last->losses_accepted, 12U);
   EXPECT_EQ(Post(replace + "&accept_loss=all").status, 400);
   EXPECT_EQ(Post("/v1/brokers/3/replace?uuid=short").status, 400);
