@@ -170,6 +170,11 @@ TEST_F(RegistryRules, NothingIsWrittenBeforeAllBrokersKnowTheCondition) {
   EXPECT_EQ(outcome.effect, Outcome::Effect::kNone);
 }
 
+TEST_F(RegistryRules, ABrokerWithoutMetadataAsksForARetry) {
+  image.format_version = 0;
+  EXPECT_EQ(Register("a", R"("int")"), 503);
+}
+
 class RegistryRights : public RegistryWorld {
  protected:
   RegistryRights() {

@@ -130,6 +130,9 @@ ApiStatus CheckTopicIsWritable(const metadata::Image& image) {
 
 ApiStatus PlanEffect(Call& call, Outcome& out) {
   if (call.changes.empty() && !call.adopts_topic) return {};
+  // The broker has not read the cluster's first metadata record yet.
+  if (call.image.format_version == 0)
+    return Reject(Code::kBusy, "The broker is starting; retry later");
   if (const Status known = NeedsFormatVersion(call.image, metadata::kVersionOfSchemas); !known)
     return Reject(Code::kNotPermitted, "The registry cannot write yet: " + known.error().text);
   if (call.adopts_topic) {
