@@ -137,7 +137,7 @@ class PayloadChecker::Walk {
     if (any_values_ == AnyValues::kMessages && field != nullptr &&
         (field->wire_type == kWireStartGroup || field->descriptor->is_extension()))
       return Refuse("a group or an extension has no JSON form");
-    cost += kBytesPerValue + (field != nullptr ? field->descriptor->name().size() : 0);
+    cost += kBytesPerValue + (field != nullptr ? field->name_bytes : 0);
     if (tag.wire_type == kWireStartGroup)
       return TakeMessage(field ? *field->message : unknown_, bytes, tag.number);
     if (tag.wire_type != kWireLength) return TakeNumber(field, tag.wire_type, bytes);
@@ -240,6 +240,7 @@ PayloadChecker::Field PayloadChecker::FieldFor(const pb::FieldDescriptor& field)
       .packable = field.is_packable(),
       .utf8 = field.type() == pb::FieldDescriptor::TYPE_STRING &&
               field.file()->syntax() == pb::FileDescriptor::SYNTAX_PROTO3,
+      .name_bytes = static_cast<std::uint16_t>(field.name().size()),
       .message = nested ? FindMessage(nested->full_name()) : nullptr,
       .descriptor = &field,
   };
@@ -255,6 +256,13 @@ const PayloadChecker::Field* PayloadChecker::FindExtension(std::string_view mess
   const auto found = extensions_.find({message, number});
   if (found != extensions_.end()) return &found->second;
   return below_ ? below_->FindExtension(message, number) : nullptr;
+}
+
+PayloadChecker::ForType::ForType(const PayloadChecker& checker, const pb::Descriptor& type)
+    : checker_(&checker), message_(checker.FindMessage(type.full_name())) {}
+
+bool PayloadChecker::ForType::Accepts(std::string_view bytes) const {
+  return Walk(*checker_, AnyValues::kBytes).TakeMessage(*message_, bytes);
 }
 
 PayloadChecker::Fit PayloadChecker::FitOf(const pb::Descriptor& type,

@@ -22,7 +22,20 @@
 namespace kronika::schema {
 
 class PayloadChecker {
+  struct Message;
+
  public:
+  // Checks one type without searching for it. It lives no longer than its checker.
+  class ForType {
+   public:
+    ForType(const PayloadChecker& checker, const pb::Descriptor& type);
+    bool Accepts(std::string_view bytes) const;
+
+   private:
+    const PayloadChecker* checker_;
+    const Message* message_;
+  };
+
   // To a parser, the value of a google.protobuf.Any is bytes. Its JSON form shows the message.
   // kMessages also refuses what Google's converter to JSON drops, misreads or never finishes.
   enum class AnyValues : std::uint8_t { kBytes, kMessages };
@@ -43,12 +56,12 @@ class PayloadChecker {
 
  private:
   class Walk;
-  struct Message;
   struct Field {
     int number = 0;
     std::uint8_t wire_type = 0;
     bool packable = false;
     bool utf8 = false;
+    std::uint16_t name_bytes = 0;  // so that a valid payload needs no descriptor
     const Message* message = nullptr;
     int required = -1;  // its index among the required fields of its message
     const pb::FieldDescriptor* descriptor = nullptr;

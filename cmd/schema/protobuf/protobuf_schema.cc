@@ -25,6 +25,8 @@
 namespace kronika::schema {
 namespace {
 
+constexpr std::string_view kFirstMessage("\0", 1);  // as message indexes
+
 // Confluent's clients take the messages of a file that only re-exports another from that one.
 std::optional<MessageIndexes> ReexportedMessages(const pb::FileDescriptor& file) {
   const int declarations = file.message_type_count() + file.enum_type_count() +
@@ -72,6 +74,9 @@ class ProtobufSchema final : public Schema {
         reexported_(ReexportedMessages(pool_.file())),
         shares_imports_(shares_imports) {
     for (const PoolFile* import : pool_.Imports()) import_bytes_ += import->bytes;
+    std::string_view first = kFirstMessage;
+    if (const auto type = indexes().Take(first, identity_.numbering()))
+      first_message_.emplace(pool_.checker(), **type);
   }
 
   static const ProtobufSchema& Of(const Schema& schema) {
@@ -134,6 +139,9 @@ class ProtobufSchema final : public Schema {
 
   Result<std::string> PayloadToJson(std::span<const std::byte> payload) const override {
     std::string_view bytes = AsText(payload);
+    if (first_message_ && bytes.starts_with(kFirstMessage) &&
+        first_message_->Accepts(bytes.substr(kFirstMessage.size())))
+      return {};
     KRONIKA_ASSIGN(const pb::Descriptor* type, TakeMessageType(bytes));
     return MessageToJson(pool_, *type, bytes);
   }
@@ -176,6 +184,9 @@ class ProtobufSchema final : public Schema {
                                    name, RealNames(file.message_type(0)->full_name()))));
   }
 
+  // Most records have this type. With thousands of schemas in use, a search for it would miss the
+  // processor's cache at every step.
+  std::optional<PayloadChecker::ForType> first_message_;
   const FilePool pool_;
   const FileIdentity identity_;
   const std::optional<MessageIndexes> reexported_;

@@ -338,6 +338,18 @@ TEST_F(RegistryImports, ASharedImportIsCountedOnce) {
   EXPECT_EQ(cache.Stored(state, {.id = 2}), first) << "nothing was evicted";
 }
 
+TEST_F(RegistryImports, AFullCacheKeepsASchemaThatIsInUse) {
+  StoreImporters(300);
+  ParsedSchemas cache(160'000);
+  const std::weak_ptr<const schema::Schema> unused = cache.Stored(state, {.id = 2}).value();
+  const SchemaPtr used = cache.Stored(state, {.id = 3}).value();
+  for (int id = 4; id <= 301; ++id) {
+    ASSERT_TRUE(cache.Stored(state, {.id = id}));
+    ASSERT_EQ(cache.Stored(state, {.id = 3}), used) << id;
+  }
+  EXPECT_TRUE(unused.expired());
+}
+
 TEST_F(RegistryImports, AFullCacheKeepsWhatItsSchemasImport) {
   StoreImporters(300);
   constexpr std::size_t kBytesMax = 160'000;

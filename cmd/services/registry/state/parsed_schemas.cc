@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <iterator>
 #include <map>
 #include <utility>
 
@@ -198,16 +199,15 @@ void ParsedSchemas::Cache(const EntryPtr& entry) {
 }
 
 void ParsedSchemas::MarkUsed(Slot& slot, const EntryPtr& entry) {
-  if (slot.in_recent) {
-    recent_.splice(recent_.begin(), recent_, *slot.in_recent);
-  } else {
-    slot.in_recent = recent_.insert(recent_.begin(), entry);
-  }
+  if (!slot.in_recent) slot.in_recent = recent_.insert(recent_.begin(), entry);
+  slot.is_used = true;
 }
 
 ParsedSchemas::EntryPtr ParsedSchemas::TakeEvicted() {
   const std::lock_guard lock(mutex_);
   if (text_bytes_ + imports_.bytes() <= text_bytes_max_ || recent_.size() <= 1) return nullptr;
+  while (std::exchange(by_id_.at(recent_.back()->id).is_used, false))
+    recent_.splice(recent_.begin(), recent_, std::prev(recent_.end()));
   EntryPtr oldest = std::move(recent_.back());
   recent_.pop_back();
   by_id_.at(oldest->id).in_recent.reset();

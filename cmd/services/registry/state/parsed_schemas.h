@@ -42,6 +42,7 @@ class ParsedSchemas {
   struct Slot {
     std::weak_ptr<const Entry> entry;
     std::optional<std::list<EntryPtr>::iterator> in_recent;
+    bool is_used = false;  // since eviction last passed over it
   };
   struct IdHash {
     std::size_t operator()(const ContextId& key) const {
@@ -61,7 +62,8 @@ class ParsedSchemas {
   std::mutex mutex_;
   std::size_t text_bytes_ = 0;  // of all entries that live
   std::unordered_map<ContextId, Slot, IdHash> by_id_;
-  std::list<EntryPtr> recent_;  // the most recently used first; destroyed before the members above
+  // Evicted from the back, where a used entry gets a second chance, so that a hit moves nothing.
+  std::list<EntryPtr> recent_;  // destroyed before the members above
 };
 
 }  // namespace kronika::registry
