@@ -2,10 +2,14 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include <latch>
 #include <string>
+#include <thread>
 #include <vector>
 
+#include "base/buffer.h"
 #include "base/text/base64.h"
+#include "cmd/schema/protobuf/import_cache.h"
 #include "cmd/schema/schema.h"
 
 namespace kronika::schema::protobuf_schema_test {
@@ -381,6 +385,39 @@ TEST(ProtobufSchemaTest, OptionsCannotMakeManyWideMessages) {
       Times(4000, "repeated int32 f{0} = {0};"), Times(2000, "r{{}}"));
   EXPECT_TRUE(Refused(Read(text), "too much memory"));
   EXPECT_TRUE(TextOf(Read(text, {}, Origin::kStored)).contains("option (w) = { r: [{ }, { }"));
+}
+
+TEST(ProtobufSchemaTest, AnImportIsSharedFromSeveralThreads) {
+  constexpr int kThreads = 4;
+  const std::vector<Reference> references = {
+      {"c", *Proto3("message Common { string text = 1; }" + Times(50, "message T{} {{}}"))}};
+  ImportCache cache;
+  const auto parse_and_use = [&] {
+    const Parsed schema =
+        Parse({.format = Format::kProtobuf,
+               .text = "syntax = 'proto3'; import 'c'; message M { Common a = 1; }",
+               .references = references,
+               .imports = &cache});
+    const std::string payload("\0\x0a\3\x0a\1x", 6);
+    EXPECT_EQ(schema.value()->PayloadToJson(AsBytes(payload)), R"({"a":{"text":"x"}})");
+    return *schema;
+  };
+  std::vector<std::shared_ptr<const Schema>> kept(kThreads);
+  std::latch start(kThreads);
+  std::vector<std::thread> threads;
+  threads.reserve(kThreads);
+  for (auto& last : kept) {
+    threads.emplace_back([&] {
+      start.arrive_and_wait();
+      // Each is dropped at once, so the import is released while other threads ask for it.
+      for (int i = 0; i < 50; ++i) parse_and_use();
+      last = parse_and_use();
+    });
+  }
+  for (std::thread& thread : threads) thread.join();
+  EXPECT_EQ(cache.bytes(), kept.front()->SharedBytes()) << "one copy serves all";
+  kept.clear();
+  EXPECT_EQ(cache.bytes(), 0U);
 }
 
 TEST(ProtobufSchemaTest, AnImportCountsTowardsTheLoadedBytes) {
