@@ -1,6 +1,7 @@
 // See declarations.h.
 #include "cmd/schema/protobuf/declarations.h"
 
+#include <fmt/format.h>
 #include <google/protobuf/descriptor.h>
 
 namespace kronika::schema {
@@ -26,6 +27,35 @@ std::vector<const pb::FieldDescriptor*> FieldsOf(const pb::FileDescriptor& file)
     for (int i = 0; i < message->extension_count(); ++i) fields.push_back(message->extension(i));
   }
   return fields;
+}
+
+std::set<std::string> ImportedMembersOf(const pb::FileDescriptor& file) {
+  std::set<std::string> members;
+  std::set<std::string_view> seen;
+  const auto is_new = [&](const auto* type) {
+    return type != nullptr && type->file() != &file && seen.insert(type->full_name()).second;
+  };
+  std::vector<const pb::FieldDescriptor*> fields = FieldsOf(file);
+  for (std::size_t next = 0; next < fields.size(); ++next) {
+    const pb::FieldDescriptor& field = *fields[next];
+    const pb::Descriptor* message = field.message_type();
+    const pb::EnumDescriptor* type = field.enum_type();
+    if (field.file() != &file) {
+      std::string_view type_name = field.type_name();
+      if (message != nullptr) type_name = message->full_name();
+      if (type != nullptr) type_name = type->full_name();
+      members.insert(fmt::format("{} {} {} = {}", static_cast<int>(field.label()), type_name,
+                                 field.full_name(), field.number()));
+    }
+    if (is_new(message)) {
+      for (int i = 0; i < message->field_count(); ++i) fields.push_back(message->field(i));
+    } else if (is_new(type)) {
+      for (int i = 0; i < type->value_count(); ++i)
+        members.insert(fmt::format("{} {} = {}", type->full_name(), type->value(i)->name(),
+                                   type->value(i)->number()));
+    }
+  }
+  return members;
 }
 
 }  // namespace kronika::schema

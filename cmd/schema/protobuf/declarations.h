@@ -3,6 +3,8 @@
 // Pure; any thread.
 #pragma once
 
+#include <set>
+#include <string>
 #include <vector>
 
 #include "cmd/schema/protobuf/library.h"
@@ -14,5 +16,8 @@ std::vector<const pb::Descriptor*> MessagesOf(const pb::FileDescriptor& file);
 
 // Of all messages, and the extensions.
 std::vector<const pb::FieldDescriptor*> FieldsOf(const pb::FileDescriptor& file);
+
+// One line for each field and enum value of the imported types that the file's records can contain.
+std::set<std::string> ImportedMembersOf(const pb::FileDescriptor& file);
 
 }  // namespace kronika::schema

@@ -11,6 +11,7 @@
 
 #include "base/text/utf8.h"
 #include "cmd/schema/protobuf/builtin_files.h"
+#include "cmd/schema/protobuf/declarations.h"
 #include "cmd/schema/protobuf/file_limits.h"
 #include "cmd/schema/protobuf/raw_options.h"
 
@@ -110,6 +111,50 @@ Result<const pb::FileDescriptor*> BuildRoot(pb::FileDescriptorProto& file, PoolL
   return layer.Build(file);
 }
 
+// Two files may give one number to different extensions. The pool then finds only one of them by
+// that number, and the others are *hidden*: their values would get the wrong name, or be lost.
+std::vector<const pb::FieldDescriptor*> HiddenExtensions(const pb::FileDescriptor& root,
+                                                         const PoolLayer* imports) {
+  std::vector<const pb::FieldDescriptor*> hidden;
+  const auto add_if_hidden = [&](const pb::FieldDescriptor* field) {
+    if (field->is_extension() &&
+        root.pool()->FindExtensionByNumber(field->containing_type(), field->number()) != field)
+      hidden.push_back(field);
+  };
+  std::ranges::for_each(FieldsOf(root), add_if_hidden);
+  for (const PoolLayer* layer = imports; layer != nullptr; layer = layer->below())
+    std::ranges::for_each(layer->extensions(), add_if_hidden);
+  return hidden;
+}
+
+// Chooses by the last part of the name, since what precedes it depends on the option's scope.
+bool MakeHiddenOptionsRaw(pb::FileDescriptorProto& file,
+                          const std::vector<const pb::FieldDescriptor*>& hidden) {
+  std::set<std::string> endings;
+  for (const pb::FieldDescriptor* extension : hidden) endings.insert(extension->name() + ")");
+  return MakeOptionsRaw(file, [&](const std::string& name) {
+    return endings.contains(name.substr(name.find_last_of("(.") + 1));
+  });
+}
+
+// A descriptor has only the numbers of its options, so it cannot say which one it means.
+Status CheckOptionNumbers(pb::FileDescriptorProto& file,
+                          const std::vector<const pb::FieldDescriptor*>& hidden) {
+  std::set<std::pair<std::string_view, int>> used;
+  ForEachOptions(file, [&](const pb::Message& options) {
+    const pb::UnknownFieldSet& unknown = options.GetReflection()->GetUnknownFields(options);
+    for (int i = 0; i < unknown.field_count(); ++i)
+      used.emplace(options.GetDescriptor()->full_name(), unknown.field(i).number());
+  });
+  for (const pb::FieldDescriptor* extension : hidden) {
+    if (!used.contains({extension->containing_type()->full_name(), extension->number()})) continue;
+    return Fail(ErrorCode::kInvalidArgument,
+                fmt::format("{} and another option have the number {}; send the schema as text",
+                            extension->full_name(), extension->number()));
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<FilePool> FilePool::Build(const ProtoSource& source, const ReferencedFile& referenced,
@@ -117,8 +162,8 @@ Result<FilePool> FilePool::Build(const ProtoSource& source, const ReferencedFile
   pb::FileDescriptorProto& file = *source.declarations;
   ImportPlan plan(referenced, file.ByteSizeLong());
   KRONIKA_TRY(PlanImports(file, plan));
-  KRONIKA_ASSIGN(auto imports, plan.Build(cache));
-  auto layer = std::make_unique<PoolLayer>(std::move(imports));
+  KRONIKA_ASSIGN(const auto imports, plan.Build(cache));
+  auto layer = std::make_unique<PoolLayer>(imports);
   file.set_name(kRootFileName);
   auto built = BuildRoot(file, *layer, origin);
   if (!built && !plan.missing().empty() && built.error().text.contains("not defined")) {
@@ -127,6 +172,15 @@ Result<FilePool> FilePool::Build(const ProtoSource& source, const ReferencedFile
         plan.missing().front()));
   }
   if (!built) return std::unexpected(std::move(built).error());
+  if (const auto hidden = HiddenExtensions(**built, imports.get()); !hidden.empty()) {
+    if (!source.form.is_text && origin == Origin::kNew)
+      KRONIKA_TRY(CheckOptionNumbers(file, hidden));
+    if (MakeHiddenOptionsRaw(file, hidden)) {
+      layer = std::make_unique<PoolLayer>(imports);
+      built = BuildRoot(file, *layer, origin);
+      if (!built) return std::unexpected(std::move(built).error());
+    }
+  }
   pb::FileDescriptorProto resolved;
   (*built)->CopyTo(&resolved);
   const std::string bytes = resolved.SerializePartialAsString();

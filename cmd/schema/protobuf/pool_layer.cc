@@ -97,6 +97,9 @@ Result<const pb::FileDescriptor*> PoolLayer::Build(const pb::FileDescriptorProto
 
 void PoolLayer::Add(PoolFile file) {
   bytes_ += file.bytes;
+  for (const pb::FieldDescriptor* field : FieldsOf(*file.descriptor)) {
+    if (field->is_extension()) extensions_.push_back(field);
+  }
   files_.push_back(std::move(file));
 }
 

@@ -52,6 +52,7 @@ class PoolLayer {
 
   const PoolLayer* below() const { return below_.get(); }
   const std::vector<PoolFile>& files() const { return files_; }
+  const std::vector<const pb::FieldDescriptor*>& extensions() const { return extensions_; }
   std::size_t bytes() const { return bytes_; }
   // These three cover the layers below, too.
   const pb::DescriptorPool& pool() const { return *pool_; }
@@ -62,6 +63,7 @@ class PoolLayer {
   const std::shared_ptr<const PoolLayer> below_;
   const std::unique_ptr<pb::DescriptorPool> pool_;
   std::vector<PoolFile> files_;
+  std::vector<const pb::FieldDescriptor*> extensions_;  // that `files_` declare
   std::size_t bytes_ = 0;
   OptionCosts option_costs_;
   std::unique_ptr<const PayloadChecker> checker_;

@@ -14,6 +14,7 @@
 #include "base/buffer.h"
 #include "base/text/base64.h"
 #include "base/text/utf8.h"
+#include "cmd/schema/protobuf/declarations.h"
 #include "cmd/schema/protobuf/file_comparison.h"
 #include "cmd/schema/protobuf/file_identity.h"
 #include "cmd/schema/protobuf/file_pool.h"
@@ -105,7 +106,12 @@ class ProtobufSchema final : public Schema {
     return identity_.TextToStore(normalization);
   }
   Likeness LikenessOf(const Schema& stored, Normalization normalization) const override {
-    return identity_.LikenessOf(Of(stored).identity_, normalization);
+    const Likeness likeness = identity_.LikenessOf(Of(stored).identity_, normalization);
+    // Equal texts can mean different types, if only one has a reference for a built-in file.
+    const bool differs =
+        likeness == Likeness::kDifferent ||
+        ImportedMembersOf(pool_.file()) != ImportedMembersOf(Of(stored).pool_.file());
+    return differs ? Likeness::kDifferent : likeness;
   }
 
   std::optional<std::string> SerializedText() const override {
@@ -132,6 +138,9 @@ class ProtobufSchema final : public Schema {
 
   Status Validate(std::span<const std::byte> payload) const override {
     std::string_view bytes = AsText(payload);
+    if (first_message_ && bytes.starts_with(kFirstMessage) &&
+        first_message_->Accepts(bytes.substr(kFirstMessage.size())))
+      return {};
     KRONIKA_ASSIGN(const pb::Descriptor* type, TakeMessageType(bytes));
     KRONIKA_TRY(pool_.checker().Check(*type, bytes, PayloadChecker::AnyValues::kBytes));
     return {};
@@ -139,9 +148,6 @@ class ProtobufSchema final : public Schema {
 
   Result<std::string> PayloadToJson(std::span<const std::byte> payload) const override {
     std::string_view bytes = AsText(payload);
-    if (first_message_ && bytes.starts_with(kFirstMessage) &&
-        first_message_->Accepts(bytes.substr(kFirstMessage.size())))
-      return {};
     KRONIKA_ASSIGN(const pb::Descriptor* type, TakeMessageType(bytes));
     return MessageToJson(pool_, *type, bytes);
   }
@@ -223,8 +229,7 @@ Result<std::shared_ptr<const Schema>> ParseProtobuf(const Source& source) {
     auto pool = read ? FilePool::Build(*read, referenced, source.origin, cache)
                      : std::unexpected(read.error());
     if (!pool) return Fail(pool.error().code, RealNames(pool.error().text));
-    if (!read->form.is_text && source.origin == Origin::kNew)
-      KRONIKA_TRY(CheckImportsOfDescriptor(*pool));
+    if (!read->form.is_text) KRONIKA_TRY(CheckImportsOfDescriptor(*pool));
     return std::make_shared<const ProtobufSchema>(*std::move(pool), read->form, text,
                                                   source.imports != nullptr);
   };

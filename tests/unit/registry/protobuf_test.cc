@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/buffer.h"
+#include "base/text/base64.h"
 #include "tests/unit/registry/registry_world.h"
 
 namespace kronika::registry::protobuf_test {
@@ -116,6 +117,54 @@ TEST_F(RegistryProtobuf, AChangedOptionIsANewVersion) {
   EXPECT_EQ(Add(price("confluent.field_meta", 4)), 2);
   EXPECT_EQ(Add(price("unknown", 2)), 3);
   EXPECT_EQ(Add(price("unknown", 4), "?normalize=true"), 4);
+}
+
+TEST_F(RegistryProtobuf, OptionsThatShareANumberTellSchemasApart) {
+  std::string references;
+  for (const auto& [name, type] : {std::pair("a", "int32"), {"b", "string"}, {"c", "int32"}}) {
+    Add(fmt::format("package {}; import 'google/protobuf/descriptor.proto';"
+                    "extend google.protobuf.FileOptions {{ optional {} x = 50000; }}",
+                    name, type),
+        "", name);
+    references += fmt::format(R"({{"name":"{0}","subject":"{0}","version":1}},)", name);
+  }
+  references.pop_back();
+  const std::string more = fmt::format(R"({},"references":[{}])", kProtobuf, references);
+  int id = 3;
+  for (const std::string option :
+       {"(a.x) = 2", "(a.x) = 4", R"((b.x) = "2")", R"((b.x) = "4")", "(c.x) = 2", "(c.x) = 4"}) {
+    const std::string text = "import 'a'; import 'b'; import 'c'; option " + option + ";";
+    EXPECT_EQ(Register("s", text, more), ++id) << option;
+    Get(fmt::format("/schemas/ids/{}", id));
+    const std::string served = Member("schema");
+    EXPECT_TRUE(served.contains(option)) << served;
+    EXPECT_EQ(Register("s", served + " ", more), id) << option;
+  }
+}
+
+TEST_F(RegistryProtobuf, AReferenceThatChangesABuiltInTypeIsAnotherSchema) {
+  const std::string text =
+      "syntax = 'proto3'; import 'google/type/date.proto'; message A { google.type.Date d = 1; }";
+  const auto add_with = [&](const std::string& subject, std::string_view fields) {
+    Add(fmt::format("syntax = 'proto3'; package google.type; message Date {{ {} }}", fields), "",
+        "date-" + subject);
+    const std::string reference = fmt::format(
+        R"({{"name":"google/type/date.proto","subject":"date-{}","version":1}})", subject);
+    return Register(subject, text, fmt::format(R"({},"references":[{}])", kProtobuf, reference));
+  };
+  Set("/config/s", R"({"compatibility":"NONE"})");
+  EXPECT_EQ(add_with("s", "int32 day = 1; int32 month = 2; int32 year = 3;"), 2);
+  EXPECT_EQ(Find(text), 40403);
+  EXPECT_EQ(Add(text), 3);
+  // Some serializers register the built-in files that they import, and others do not.
+  EXPECT_EQ(add_with("copy", "int32 year = 1; int32 month = 2; int32 day = 3;"), 5);
+  EXPECT_EQ(Add(text, "", "copy"), 5);
+}
+
+TEST_F(RegistryProtobuf, ADescriptorWithoutItsReferencesFindsNoVersion) {
+  EXPECT_EQ(Add("import 'o';"), 1);
+  // The import, and the file option 5000 with the value 2.
+  EXPECT_EQ(Add(ToBase64("\x1a\1o\x42\4\xc0\xb8\2\2")), 42201);
 }
 
 TEST_F(RegistryProtobuf, ADescriptorFindsTheTextFromWhichConfluentDroppedItsOptions) {

@@ -221,6 +221,21 @@ TEST(ProtobufSchemaTest, ADescriptorNeedsItsReferencesBecauseItsOptionsHaveNoNam
   EXPECT_TRUE(Refused(Read(descriptor), "add a reference"));
 }
 
+TEST(ProtobufSchemaTest, ADescriptorCannotUseANumberThatTwoOptionsHave) {
+  const auto declaring = [](std::string_view name) {
+    return *Proto3(
+        fmt::format("import 'google/protobuf/descriptor.proto';"
+                    "extend google.protobuf.FileOptions {{ int32 {} = 5000; }}",
+                    name));
+  };
+  const std::vector<Reference> references = {{"x", declaring("x")}, {"y", declaring("y")}};
+  const std::string imports = "\x1a\1x\x1a\1y";
+  const std::string with_option = ToBase64(imports + "\x42\4\xc0\xb8\2\2");
+  EXPECT_TRUE(Read(ToBase64(imports), references));
+  EXPECT_TRUE(Refused(Read(with_option, references), "have the number 5000"));
+  EXPECT_TRUE(Read(with_option, references, Origin::kStored));
+}
+
 TEST(ProtobufSchemaTest, SimilarFieldsAndHyphensKeepTheirNames) {
   constexpr std::string_view kText = R"(syntax = "proto3";
 package my-db.2024.order-lines;
