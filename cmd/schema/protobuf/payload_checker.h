@@ -25,7 +25,7 @@ class PayloadChecker {
   struct Message;
 
  public:
-  // Checks one type without searching for it. It lives no longer than its checker.
+  // Checks one type without searching for it. The checker outlives it.
   class ForType {
    public:
     ForType(const PayloadChecker& checker, const pb::Descriptor& type);

@@ -119,7 +119,7 @@ TEST_F(RegistryProtobuf, AChangedOptionIsANewVersion) {
   EXPECT_EQ(Add(price("unknown", 4), "?normalize=true"), 4);
 }
 
-TEST_F(RegistryProtobuf, OptionsThatShareANumberTellSchemasApart) {
+TEST_F(RegistryProtobuf, OptionsThatShareANumberKeepSchemasApart) {
   std::string references;
   for (const auto& [name, type] : {std::pair("a", "int32"), {"b", "string"}, {"c", "int32"}}) {
     Add(fmt::format("package {}; import 'google/protobuf/descriptor.proto';"
