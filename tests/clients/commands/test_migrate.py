@@ -67,7 +67,12 @@ class Migration(ClusterTest):
         return cluster
 
     def test_inherited_configs_are_reported_and_kept(self):
-        source = self.start_kronika({"topic_defaults": "{" + ", ".join(f"{name}: {value}" for name, value in INHERITED.items()) + "}"})
+        factors = "{default.replication.factor: 1, offsets.topic.replication.factor: 1, transaction.state.log.replication.factor: 5}"
+        source = self.start_kronika({"topic_defaults": "{" + ", ".join(f"{name}: {value}" for name, value in INHERITED.items()) + "}",
+                                     "broker_defaults": factors})
+        advice = texts(report_of(source), "broker-config")
+        self.assertNotIn("the source has '1'", advice, "fewer replicas than by default")
+        self.assertIn("the source has '5'", advice)
         source.command("topic", "create", "large", "-p", "1")
         self.assertEqual("", texts(report_of(source), "authorization"), "the first administrator's ACLs need no warning")
         _, folder = self.check_and_restore(source, self.cluster)
