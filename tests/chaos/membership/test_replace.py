@@ -149,6 +149,9 @@ class Replace(ChaosTest):
             successor = Process([BINARY, "start", "--config", file], self.folder / "successor.log")
             self.addCleanup(successor.stop)
             wait_for(lambda: "requesting to join the cluster" in successor.output(), 10, "the successor waits for the operator")
+            own = f"127.0.0.1:{self.cluster.port(self.BROKERS) + 552}"
+            refused = self.kronika("broker", "replace", node, "--uuid", directory, "--admin", own, check=False)
+            self.assertIn("run the command on another broker's host", refused.stderr)
             self.kronika("broker", "replace", node, "--uuid", directory, "--admin", f"127.0.0.1:{self.cluster.port(0) + 552}")
             port = self.cluster.port(self.BROKERS)
             wait_for(lambda: f":{port}" in str(clients.kcat_metadata(self.at(0))["brokers"]), 30, "clients are sent to the successor")
