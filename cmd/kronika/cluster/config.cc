@@ -1,6 +1,11 @@
 // `kronika config`: looks at a node file without starting anything.
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
 #include <cstdio>
 #include <filesystem>
+#include <utility>
 
 #include "base/crypto/tls_context.h"
 #include "cmd/cli/command.h"
@@ -10,15 +15,37 @@
 #include "cmd/daemon/node_file.h"
 #include "config/check.h"
 #include "config/memory_budget.h"
+#include "metadata/identity/identity_file.h"
 
 namespace kronika::cmd {
 namespace {
 
+// An empty data directory proves nothing: the packages and the image come with one.
+bool IsBrokersHost(const config::Options& options) {
+  std::error_code ignored;
+  return !options.data_dir.empty() &&
+         std::filesystem::exists(std::filesystem::path(options.data_dir) / metadata::kIdentityFile,
+                                 ignored);
+}
+
+bool UsesClientTls(const config::Options& options) {
+  return options.admin_tls || std::ranges::any_of(options.listeners, [&](const auto& listener) {
+           return UsesTls(options.ProtocolOf(listener.name));
+         });
+}
+
+bool IsDenied(const std::string& path) {
+  return ::access(path.c_str(), R_OK) != 0 && errno == EACCES;
+}
+
 // A node file may be checked on another machine, or by a user who may not read keys.
-Status CheckTlsFiles(const TlsFiles& files) {
+Status CheckTlsFiles(const TlsFiles& files, bool needed_here) {
   if (files.certificate.empty()) return {};
   const auto pem = ReadTlsFiles(files);
   if (!pem) {
+    const bool denied =
+        IsDenied(files.certificate) || IsDenied(files.key) || IsDenied(files.authority);
+    if (needed_here && !denied) return std::unexpected(pem.error());
     std::fprintf(stderr, "kronika: note: certificates are not checked: %s\n",
                  pem.error().Describe().c_str());
     return {};
@@ -43,8 +70,9 @@ std::vector<Error> ProblemsOfNodeFile(const Arguments& arguments, std::string_vi
   const TlsFiles peers{.certificate = options.peer_tls_certificate,
                        .key = options.peer_tls_key,
                        .authority = options.peer_tls_authority};
-  for (const TlsFiles& files : {clients, peers}) {
-    if (const Status checked = CheckTlsFiles(files); !checked)
+  for (const auto& [files, used] : {std::pair(clients, UsesClientTls(options)),
+                                    std::pair(peers, options.peer_tls != config::PeerTls::kOff)}) {
+    if (const Status checked = CheckTlsFiles(files, used && IsBrokersHost(options)); !checked)
       report.problems.push_back(checked.error());
   }
   if (const auto secret = ReadTokenSecret(options); !secret)

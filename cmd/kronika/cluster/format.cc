@@ -91,7 +91,31 @@ Result<metadata::FoundingText> ReadText(const Arguments& arguments) {
     text = is_url ? AskForText(from, arguments) : ReadTextFile(from);
   }
   if (!text) return std::unexpected(text.error());
+  if (text->find_first_not_of(" \t\r\n") == std::string::npos) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "the file is empty; copy the founding text from another host, or print it with "
+                "`kronika cluster founding` on a running broker",
+                from == "-" ? "the standard input" : from);
+  }
   return metadata::ParseFoundingText(*text);
+}
+
+// Only a warning: clients may know a host by another name than the brokers do.
+void WarnOfAnotherBrokersHost(const config::Options& options, const metadata::FoundingText& text) {
+  const auto is_advertised = [&](const metadata::FoundingVoter& voter) {
+    return std::ranges::any_of(options.advertised_listeners, [&](const auto& listener) {
+      return !voter.peer.loopback() && listener.address.host == voter.peer.host;
+    });
+  };
+  const auto own =
+      std::ranges::find(text.voters, options.node_id, &metadata::FoundingVoter::broker);
+  const auto other = std::ranges::find_if(text.voters, is_advertised);
+  if (own == text.voters.end() || other == text.voters.end() || is_advertised(*own)) return;
+  PrintMessage(fmt::format(
+      "warning: node_id is {0}, but advertised_listeners has {1}, where the founding text puts "
+      "broker {2}; broker {0} is on {3}. If node_id is wrong, correct it, empty the data "
+      "directory, and format it again before you start the broker",
+      options.node_id.value, other->peer.host, other->broker.value, own->peer.host));
 }
 
 // Whether other brokers will reach this one.
@@ -127,13 +151,33 @@ Result<metadata::Identity> NewIdentity(const metadata::FoundingText& text,
   return identity;
 }
 
+// A directory that a broker has run on may hold the very data that is to be replaced.
+Result<Uuid> RepeatReplacement(const metadata::Identity& found) {
+  if (!found.founds() && found.boot_epoch == 0) return found.directory;
+  const std::string state = found.founds()
+                                ? ", without --replace; nothing was changed."
+                                : fmt::format(
+                                      ", and the broker has run on it; nothing was changed. If it "
+                                      "still waits to join, start it and run `{}`.",
+                                      metadata::ReplaceWith(found.broker, found.directory));
+  return Fail(ErrorCode::kAlreadyExists,
+              fmt::format("it is already formatted for broker {}{} To replace this directory, move "
+                          "its contents aside, also those of journal_dir if that is set, and "
+                          "repeat the command",
+                          found.broker.value, state),
+              "data directory");
+}
+
 // Its UUID was drawn then. One that was anything else is not used again.
-Result<Uuid> AddedBefore(Files& files, const metadata::Identity& wanted, AsioLoop& loop) {
+Result<Uuid> FormattedToJoinBefore(Files& files, const metadata::Identity& wanted, Purpose purpose,
+                                   AsioLoop& loop) {
   const auto found = Await<metadata::Identity>(
       loop, [&](auto done) { metadata::ReadIdentity(files, std::move(done)); });
   if (!found) return std::unexpected(found.error());
-  if (found->cluster == wanted.cluster && found->broker == wanted.broker && !found->founds())
-    return found->directory;
+  if (found->cluster == wanted.cluster && found->broker == wanted.broker) {
+    if (purpose == Purpose::kReplaces) return RepeatReplacement(*found);
+    if (!found->founds()) return found->directory;
+  }
   return Fail(ErrorCode::kAlreadyExists,
               fmt::format("already formatted for broker {} of cluster {}: set data_dir to an empty "
                           "directory; nothing was changed",
@@ -152,6 +196,7 @@ Result<Uuid> FormatFrom(const config::Options& options, const Arguments& argumen
   std::optional<JournalDirectory> journal_dir;
   if (!formatted_before) {
     KRONIKA_TRY(CheckNodeFile(options, text, identity, purpose));
+    if (purpose == Purpose::kFounds) WarnOfAnotherBrokersHost(options, text);
     KRONIKA_TRY(BecomeOwnerOf(options.data_dir));
     if (!options.journal_device.dir.empty()) {
       KRONIKA_ASSIGN(journal_dir, JournalDirectory::Open(options, identity));
@@ -163,7 +208,8 @@ Result<Uuid> FormatFrom(const config::Options& options, const Arguments& argumen
   const bool was_locked_before = std::filesystem::exists(lock_path);
   auto lock = LockFile::Acquire(lock_path);
   if (!lock) return std::unexpected(std::move(lock).error());
-  if (purpose == Purpose::kAdds && formatted_before) return AddedBefore(*files, identity, loop);
+  if (purpose != Purpose::kFounds && formatted_before)
+    return FormattedToJoinBefore(*files, identity, purpose, loop);
   const Status formatted = Await<void>(
       loop, [&](auto done) { metadata::FormatDirectory(*files, identity, std::move(done)); });
   // A directory that is somebody else's stays as it was.

@@ -240,6 +240,26 @@ class CommandLine(ClusterTest):
         (told,) = json.loads(run([*words, "--format", "json"]).stdout)
         self.assertEqual((f"{self.folder}/fresh", 3), (told["data_dir"], told["broker"]))
         self.assertIn(f"\ndirectory {told['directory']}\n", (self.folder / "fresh" / "identity").read_text())
+        self.assertIn(f"kronika broker replace 3 --uuid {told['directory']} ", run(words).stdout, "a repetition changes nothing")
+
+    def test_format_names_the_mistake(self):
+        node, founding = self.folder / "mistaken.yaml", self.folder / "founding-of-hosts"
+        node.write_text("node_id: 1\nallow_insecure: true\npeer_listener: 0.0.0.0:9192\nadvertised_listeners: PLAINTEXT://host3:9092\n")
+
+        def format_in(folder, *more):
+            return run([BINARY, "format", "--config", node, "--from", founding, "--set", f"data_dir={self.folder / folder}", *more], check=False)
+
+        founding.write_text("")
+        with self.subTest("an empty founding file"):
+            self.assertIn(f"({founding}): the file is empty", format_in("first").stderr)
+        founding.write_text(run([BINARY, "format", "--brokers", "1@host1:9192,2@host2:9192,3@host3:9192"]).stdout)
+        for broker in (1, 3):
+            with self.subTest("a forgotten node_id", broker=broker):
+                done = format_in(f"broker-{broker}", "--set", f"node_id={broker}")
+                self.assertEqual((OK, broker == 1), (done.returncode, "founding text puts broker 3" in done.stderr), done.stderr)
+        done = format_in("broker-1", "--replace", "1")
+        self.assertEqual(ERROR, done.returncode)
+        self.assertRegex(done.stderr, "without --replace.*move its contents aside")
 
     def test_a_founding_text_that_was_lost_is_told_by_a_broker(self):
         told = run([BINARY, "cluster", "founding", "--admin", f"127.0.0.1:{self.cluster.port(1) + 552}"]).stdout
@@ -273,6 +293,12 @@ class CommandLine(ClusterTest):
             done = run([BINARY, "config", "check", config, "--set", "allow_insecure=true",
                         "--set", f"peer_listener={host}:{self.cluster.port(0)}"], check=False)
             self.assertEqual((code, code == USAGE), (done.returncode, "is also used by listeners" in done.stderr), done.stderr)
+        missing = ["--set", f"tls_certificate={config}", "--set", f"tls_key={self.folder}/mistyped.key"]
+        used, on_another_host = ["--set", "admin_tls=true"], ["--set", f"data_dir={self.folder}"]
+        for more, code in ((used, USAGE), (used + on_another_host, OK), ([], OK)):
+            done = run([BINARY, "config", "check", config, *missing, *more], check=False)
+            self.assertEqual(code, done.returncode, done.stderr)
+            self.assertIn("mistyped.key", done.stderr)
         self.assertEqual(USAGE, run([BINARY, "config", "check"], check=False).returncode)
 
 
