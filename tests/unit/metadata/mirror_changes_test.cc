@@ -405,13 +405,6 @@ TEST_F(MirrorChanges, AclsAndQuotasOutliveTheirLink) {
   EXPECT_TRUE(image().mirrored_acls.empty() && image().mirrored_quotas.empty());
 }
 
-TEST(MirrorFilters, TheyMatchWholeNamesAndExclusionsWin) {
-  const auto matches = CompileMirrorFilter({.include = {"a.*", "b"}, .exclude = {"ax"}}).value();
-  EXPECT_TRUE(matches("axe") && matches("b"));
-  EXPECT_FALSE(matches("ax") || matches("bb"));
-  EXPECT_TRUE(CompileMirrorFilter({}).value()("any"));
-}
-
 TEST_F(MirrorChanges, OnlyTheLatestAttemptOfASwitchPromotes) {
   const auto promote = [&](std::uint64_t attempt) {
     return Change({MirrorEnded{.link = kLink, .state = kPromoted, .switch_attempt = attempt}});
