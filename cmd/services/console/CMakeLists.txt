@@ -13,6 +13,7 @@ add_library(kronika_page STATIC ${page_files})
 target_link_libraries(kronika_page PRIVATE kronika_flags)
 
 kronika_sources(kronika_cmd UNIT services
-  access.cc form.cc excerpt.cc record_scan.cc inquiry.cc cluster_view.cc topics_view.cc groups_view.cc records_view.cc chart.cc
-  charts_view.cc moves_view.cc transactions_view.cc users_view.cc topic_changes.cc offset_changes.cc access_changes.cc api.cc console.cc
-  mirrors_view.cc record_decoder.cc schema_access.cc schemas_view.cc)
+  access.cc api.cc chart.cc console.cc excerpt.cc form.cc inquiry.cc record_decoder.cc record_scan.cc schema_access.cc
+  changes/access_changes.cc changes/offset_changes.cc changes/topic_changes.cc
+  views/charts_view.cc views/cluster_view.cc views/groups_view.cc views/mirrors_view.cc views/moves_view.cc views/records_view.cc
+  views/schemas_view.cc views/topics_view.cc views/transactions_view.cc views/users_view.cc)

@@ -18,6 +18,7 @@ DENIED, NO_GROUP = "kronika acl add", "no such consumer group that you may descr
 # A section's key, the controls from there, where to look, what the super user sees there, and what a visitor without rights sees.
 VIEWS = (
     ("1", [], "[aria-label=Brokers]", "serving", "DESCRIBE"),
+    ("1", ["Balance"], "main", "Preferred leaders", "DESCRIBE"),
     ("1", ["Moves"], "main", "No partition is moving", DENIED),
     ("1", ["Mirrors"], "main", "There are no mirror links", "DESCRIBE"),
     ("1", ["Broker 1"], "[aria-label=Configs]", "node.id", DENIED),

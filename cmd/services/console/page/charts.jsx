@@ -1,4 +1,4 @@
-// The charts of the last hour (cmd/services/console/charts_view.cc). uPlot draws them; their captions say the same in words.
+// The charts of the last hour (cmd/services/console/views/charts_view.cc). uPlot draws them; their captions say the same in words.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";

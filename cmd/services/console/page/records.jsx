@@ -1,4 +1,4 @@
-// The view of a topic's records: page by page, or as a live tail (cmd/services/console/records_view.cc).
+// The view of a topic's records: page by page, or as a live tail (cmd/services/console/views/records_view.cc).
 import { useEffect, useRef, useState } from "preact/hooks";
 import { change, formOf } from "./address.js";
 import { ask, poll } from "./api.js";

@@ -1,4 +1,4 @@
-// The dialog that resets a group's offsets: first a preview, then exactly its offsets (cmd/services/console/offset_changes.cc).
+// The dialog that resets a group's offsets: first a preview, then exactly its offsets (cmd/services/console/changes/offset_changes.cc).
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { ask, askToChange } from "./api.js";
 import { Change, Input, Warning, WholeNumber } from "./change.jsx";

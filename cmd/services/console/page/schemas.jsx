@@ -1,4 +1,4 @@
-// The views of the schema registry, and the dialog that checks and registers a schema (cmd/services/console/schemas_view.cc).
+// The views of the schema registry, and the dialog that checks and registers a schema (cmd/services/console/views/schemas_view.cc).
 import { useRef, useState } from "preact/hooks";
 import { link } from "./address.js";
 import { ask, askToChange, useView } from "./api.js";
