@@ -84,10 +84,8 @@ struct ApiDescription {
     next.in_query.push_back({parameter.name, parameter.description, schema, parameter.required});
   }
   void Body(const api::Parameter& parameter, const std::string& /*value*/) {
-    const bool binary = parameter.name == "bytes";
-    next.in_body.push_back({parameter.name,
-                            parameter.description,
-                            {.type = "string", .format = binary ? "binary" : ""}});
+    next.in_body.push_back(
+        {parameter.name, parameter.description, {.type = "string", .format = "binary"}});
   }
 
   template <class Request, class Response>
@@ -257,8 +255,7 @@ class OpenApiWriter {
                      });
     });
     for (const SchemaMember& body : operation.in_body) {
-      WriteContent("requestBody", body.description,
-                   body.schema.format.empty() ? "text/plain" : kBinaryType, body.schema);
+      WriteContent("requestBody", body.description, kBinaryType, body.schema);
     }
     const std::string_view media_type = operation.response.name.empty()
                                             ? route.media_type.substr(0, route.media_type.find(';'))

@@ -229,7 +229,8 @@ inline constexpr Route<api::ClaimRequest, api::Accepted> kClaimOwn{
     "/v1/storage/claim/own",
     Need::kAlter,
     {.name = "claimOwnStorage",
-     .summary = "Claims only this cluster's own objects (`kronika storage claim --own-only`).",
+     .summary = "Claims only this cluster's own objects (`kronika storage claim --own-only`). It "
+                "does not check for data loss either.",
      .errors = kClaimErrors,
      .invalid_query = api::ClaimRequest::kInvalidQuery}};
 

@@ -388,7 +388,7 @@ void GetMetrics(Handlers& handlers, const admin::ExchangeOf<admin::route::kMetri
   out.Gauge("kronika_ready", handlers.Ready().ready ? 1 : 0,
             "1 while the broker is ready to serve clients.");
   if (!broker.started()) return call.respond(api::Document::Of(out.Take()));
-  const api::BrokerStatus status = handlers.Overview();
+  const api::BrokerStatus status = OverviewOf(handlers);
   out.Gauge("kronika_controller_id", status.controller.value,
             "Id of the active controller, or -1 if this broker knows none.");
   out.Gauge("kronika_is_controller", status.controller == self ? 1 : 0,

@@ -60,7 +60,7 @@ void GetBrokerState(Handlers& handlers, const admin::ExchangeOf<admin::route::kB
   // Until the listeners open, the image may be passing through states that are long over.
   if (handlers.broker().started() &&
       (handlers.parts().server.serving() || handlers.broker().decommissioned())) {
-    auto states = handlers.StatesOf({call.request.broker});
+    auto states = StatesOf(handlers.broker(), {call.request.broker});
     if (!states.empty()) return call.respond(std::move(states.front()));
   }
   if (const api::Readiness now = handlers.Ready(); !now.ready)
@@ -139,16 +139,16 @@ void ChangeBrokerState(Handlers& handlers, const admin::ExchangeOf<admin::route:
 
 }  // namespace
 
-std::vector<api::StateSummary> Handlers::StatesOf(const std::vector<BrokerId>& brokers) const {
-  const auto image = broker().Image();
-  const auto bytes_here = [this](GroupId group) -> std::uint64_t {
-    const auto* replica = broker().replicas().FindGroup(group);
+std::vector<api::StateSummary> StatesOf(Broker& broker, const std::vector<BrokerId>& brokers) {
+  const auto image = broker.Image();
+  const auto bytes_here = [&broker](GroupId group) -> std::uint64_t {
+    const auto* replica = broker.replicas().FindGroup(group);
     return replica != nullptr ? replica->LogBytes() : 0;
   };
-  auto out = DescribeStates({*image, broker().leadership(), bytes_here}, brokers);
+  auto out = DescribeStates({*image, broker.leadership(), bytes_here}, brokers);
   // Its metadata ends before the record that says so.
   for (auto& each : out) {
-    if (each.id == broker().config().self.broker && broker().decommissioned())
+    if (each.id == broker.config().self.broker && broker.decommissioned())
       each = {.id = each.id, .state = std::string(NameOf(metadata::BrokerState::kGone))};
   }
   return out;

@@ -19,12 +19,12 @@ namespace kronika::broker {
 
 class Handlers {
  public:
-  // The references outlive the handlers.
+  // The references and views outlive the handlers.
   struct Parts {
     Broker& broker;
     const Server& server;
-    std::string version;
-    std::string commit;
+    std::string_view version;
+    std::string_view commit;
     std::string journal_io;
   };
   // What the broker has to be for a route. Otherwise the response is a 503.
@@ -58,12 +58,8 @@ class Handlers {
   // For a call to the controller. Longer than it waits for a broker that asks to join.
   Instant Deadline() const { return broker().loop().Now() + std::chrono::seconds(10); }
 
-  // These are in probes.cc, brokers.cc and status.cc.
   api::Readiness Ready() const;
   api::Readiness CaughtUp();
-  std::vector<api::StateSummary> StatesOf(const std::vector<BrokerId>& brokers) const;
-  // The status without the lists that grow with partitions and consumer groups.
-  api::BrokerStatus Overview() const;
 
  private:
   std::optional<admin::HttpError> RefusalUnless(Requires state) const;
@@ -74,6 +70,10 @@ class Handlers {
   Lifetime lifetime_;
   std::optional<CatchUpWait> catch_up_;  // from the first probe that finds the broker ready
 };
+
+std::vector<api::StateSummary> StatesOf(Broker& broker, const std::vector<BrokerId>& brokers);
+// The status without the lists that grow with partitions and consumer groups.
+api::BrokerStatus OverviewOf(const Handlers& handlers);
 
 // Of a controller's error. 409: it is not to be done; 503: it may be tried again.
 admin::HttpError RefusalOf(const Error& error);

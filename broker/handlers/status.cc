@@ -12,11 +12,11 @@ namespace {
 
 void GetStatus(Handlers& handlers, const admin::ExchangeOf<admin::route::kStatus>& call) {
   Broker& broker = handlers.broker();
-  api::BrokerStatus status = handlers.Overview();
+  api::BrokerStatus status = OverviewOf(handlers);
   status.query = call.request;
   if (!broker.started()) return call.respond(std::move(status));
   if (status.query.Wants("set_aside"))
-    status.set_aside = handlers.StatesOf(SetAside(*broker.Image()));
+    status.set_aside = StatesOf(broker, SetAside(*broker.Image()));
   RunInSteps(broker.loop(), handlers.watch(), "/v1/status",
              [call, lists = std::make_unique<StatusLists>(broker, std::move(status))] {
                if (!lists->Gather()) return false;
@@ -31,36 +31,40 @@ void GetOpenApi(Handlers& handlers, const admin::ExchangeOf<admin::route::kOpenA
 
 }  // namespace
 
-api::BrokerStatus Handlers::Overview() const {
-  const BrokerId self = broker().config().self.broker;
-  api::BrokerStatus out{.broker = {.id = self, .version = parts_.version, .state = "starting"}};
-  if (stopping_) out.broker.state = "stopping";
-  if (!broker().started()) return out;
-  if (!stopping_) out.broker.state = broker().decommissioned() ? "decommissioned" : "running";
-  const auto image = broker().Image();
-  out.broker.directory = broker().config().self.directory;
+api::BrokerStatus OverviewOf(const Handlers& handlers) {
+  Broker& broker = handlers.broker();
+  const BrokerId self = broker.config().self.broker;
+  api::BrokerStatus out{.broker = {.id = self,
+                                   .version = std::string(handlers.parts().version),
+                                   .state = "starting"}};
+  if (handlers.stopping()) out.broker.state = "stopping";
+  if (!broker.started()) return out;
+  if (!handlers.stopping())
+    out.broker.state = broker.decommissioned() ? "decommissioned" : "running";
+  const auto image = broker.Image();
+  out.broker.directory = broker.config().self.directory;
   out.broker.cluster = image->cluster;
   out.generation = image->generation;
   out.metadata_version = image->format_version;
   for (const BrokerId id : image->RegisteredBrokers()) {
-    if (id == self || broker().leadership().IsLive(id)) out.brokers.push_back(id);
+    if (id == self || broker.leadership().IsLive(id)) out.brokers.push_back(id);
   }
-  out.controller = broker().ControllerId();
-  const wal::JournalStatus journal = broker().journal().status();
-  out.journal = {.io = parts_.journal_io,
+  out.controller = broker.ControllerId();
+  const wal::JournalStatus journal = broker.journal().status();
+  out.journal = {.io = handlers.parts().journal_io,
                  .commits = journal.commits,
                  .bytes_written = journal.bytes_written,
                  .files = journal.files,
                  .files_free = journal.files_free,
                  .files_recycled = journal.files_recycled,
                  .bytes_unreleased = journal.bytes_unreleased};
-  const auto& checkpoints = broker().checkpointer().counters();
+  const auto& checkpoints = broker.checkpointer().counters();
   out.checkpoints = {.completed = checkpoints.completed, .given_up = checkpoints.given_up};
-  for (const raft::CatchUp& each : broker().groups().snapshots().CatchUps()) {
+  for (const raft::CatchUp& each : broker.groups().snapshots().CatchUps()) {
     out.catching_up.push_back(
         {each.broker, each.partitions, each.bytes_left, each.bytes_per_second, each.seconds_left});
   }
-  for (const auto& peer : broker().groups().peers().All()) {
+  for (const auto& peer : broker.groups().peers().All()) {
     out.peers.push_back({.id = peer.id,
                          .connected = peer.connected,
                          .last_beat_ms = peer.last_beat_ms,

@@ -193,9 +193,8 @@ Status Daemon::Open() {
   KRONIKA_TRY(OpenPeers());
   objects_ = MakeObjectStore(options_.storage, loop_, *log_);
   MakeBroker(peer_address);
-  handlers_ = std::make_unique<broker::Handlers>(
-      broker::Handlers::Parts{*broker_, *server_, std::string(ThisBuild().version),
-                              std::string(ThisBuild().commit), directory_->journal.why});
+  handlers_ = std::make_unique<broker::Handlers>(broker::Handlers::Parts{
+      *broker_, *server_, ThisBuild().version, ThisBuild().commit, directory_->journal.why});
   KRONIKA_TRY(HostServices());
   admin_ = std::make_unique<AdminService>(
       AdminService::Parts{*broker_, handlers_->router(), crypto_, *services_}, options_);

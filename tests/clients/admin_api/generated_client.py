@@ -23,10 +23,7 @@ PACKAGE = "kronika_admin"
 
 
 def generate(document, folder):
-    # This generator does not support request bodies of plain text, such as the topic of POST /v1/check.
-    paths = {path: methods for path, methods in document["paths"].items()
-             if "text/plain" not in methods.get("post", {}).get("requestBody", {}).get("content", ())}
-    (folder / "openapi.json").write_text(json.dumps(document | {"paths": paths}))
+    (folder / "openapi.json").write_text(json.dumps(document))
     programs = Path(sys.executable).parent
     subprocess.run([programs / "openapi-python-client", "generate", "--path", folder / "openapi.json", "--meta", "none",
                     "--output-path", folder / PACKAGE, "--fail-on-warning"],
