@@ -99,19 +99,31 @@ void AdmitBroker(Handlers& handlers, const admin::ExchangeOf<admin::route::kAddB
       });
 }
 
+admin::HttpError RefusalOfReplacement(const Error& error, bool is_own) {
+  if (error.code == ErrorCode::kUnsupported) {
+    return {409,
+            "the controller runs a release that does not check whether the broker to replace is "
+            "alive: upgrade every broker first"};
+  }
+  admin::HttpError out = RefusalOf(error);
+  if (is_own && out.status == 503) {
+    out.text +=
+        ". This broker cannot confirm its own replacement: run the command on another broker's "
+        "host";
+  }
+  return out;
+}
+
 void ReplaceDirectory(Handlers& handlers,
                       const admin::ExchangeOf<admin::route::kReplaceBroker>& call) {
   const ReplacementRequest request{call.request.broker, call.request.directory,
                                    call.request.losses_accepted};
+  const bool is_own = request.broker == handlers.broker().config().self.broker;
   handlers.broker().admin().Call<op::ReplaceLostBroker>(
-      call.caller, request, handlers.Deadline(), [call](const Result<Nothing>& outcome) {
+      call.caller, request, handlers.Deadline(), [call, is_own](const Result<Nothing>& outcome) {
         if (outcome || outcome.error().code == ErrorCode::kAlreadyExists)
           return call.respond(api::Replacement{.was_replaced = !outcome});
-        if (outcome.error().code != ErrorCode::kUnsupported)
-          return call.Refuse(RefusalOf(outcome.error()));
-        call.Refuse({409,
-                     "the controller runs a release that does not check whether the broker to "
-                     "replace is alive: upgrade every broker first"});
+        call.Refuse(RefusalOfReplacement(outcome.error(), is_own));
       });
 }
 

@@ -13,18 +13,6 @@
 namespace kronika::cmd {
 namespace {
 
-// The default of --admin is the local broker, which on the new host has not joined yet. Other
-// refusals share this one's HTTP status, so only the text identifies it.
-Error WithAdminHint(Error error, const Target& target) {
-  if (error.text.starts_with("no controller can be reached")) {
-    error.text += fmt::format(
-        ". Broker {} cannot confirm its own replacement: if {} is its admin port, run the command "
-        "on another broker's host",
-        target.broker, target.admin.address.Describe());
-  }
-  return error;
-}
-
 int Replace(const Arguments& arguments) {
   const auto target = ReadTarget(arguments);
   if (!target) return UsageError(target.error());
@@ -37,7 +25,7 @@ int Replace(const Arguments& arguments) {
   const auto done =
       CallAdmin(target->admin, route::kReplaceBroker,
                 {target->id, *directory, static_cast<std::uint32_t>(*losses)}, kPlainRefusal);
-  if (!done) return ChangeError(WithAdminHint(done.error(), *target));
+  if (!done) return ChangeError(done.error());
   if (done->was_replaced) {
     std::printf("broker %s already has directory %s; nothing was changed\n", target->broker.c_str(),
                 directory->ToString().c_str());

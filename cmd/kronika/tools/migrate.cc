@@ -80,25 +80,12 @@ void PrintMigrationDocument(const backup::MigrationReport& report, Format format
   PrintDocument(format, json.Take());
 }
 
-// Kronika's defaults give three replicas wherever there are three brokers, so a factor of up to
-// three is nothing to set in the new cluster.
-void DropSmallReplicationFactors(backup::SourceFacts& source) {
-  for (auto& [broker, configs] : source.broker_configs) {
-    std::erase_if(configs, [](const auto& config) {
-      const auto& [name, value] = config;
-      return name.ends_with(".replication.factor") &&
-             (value == "1" || value == "2" || value == "3");
-    });
-  }
-}
-
 int RunMigrateCheck(const Arguments& arguments, client::Cluster& cluster, Format format) {
   const auto& given = arguments.List("--topic");
   const std::set<std::string> topics(given.begin(), given.end());
   SkippedParts skipped;
   auto source = backup::SurveySource(cluster, std::vector(topics.begin(), topics.end()), skipped);
   if (!source) return OperationError(source.error());
-  DropSmallReplicationFactors(*source);
   backup::MigrationReport report = backup::CheckMigration(std::move(*source), {});
   report.differences.merge(skipped.Take());
   if (ForPeople(format)) {

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text/parse_number.h"
 #include "cmd/services/backup/migration/carried_configs.h"
 #include "metadata/configs/group_configs.h"
 #include "metadata/configs/live_configs.h"
@@ -59,6 +60,9 @@ void CheckSourceConfig(const std::string& name, const std::optional<std::string>
   }
   const std::string normal = NormalConfigValue(*known, *value);
   if (normal == known->default_value) return;
+  // The defaults give three replicas wherever there are three brokers.
+  const bool is_factor = name.ends_with(".replication.factor");
+  if (is_factor && ParseWhole<std::int32_t>(normal).value_or(0) <= kSafeReplicas) return;
   if (const Status valid = metadata::CheckConfig(*known, normal); !valid) {
     out[{Severity::kWarning, "refused-config", "broker config", valid.error().text}].insert(name);
   } else if (known->effect == metadata::ConfigEffect::kNoOp) {
@@ -68,7 +72,7 @@ void CheckSourceConfig(const std::string& name, const std::optional<std::string>
     out[{Severity::kNote, "broker-config", "broker config",
          fmt::format(
              "the source has '{}', and Kronika's default is '{}'; set it in the new cluster",
-             normal, known->default_value)}]
+             normal, is_factor ? "3" : known->default_value)}]
         .insert(name);
   }
 }
