@@ -247,7 +247,8 @@ class CommandLine(ClusterTest):
         node.write_text("node_id: 1\nallow_insecure: true\npeer_listener: 0.0.0.0:9192\nadvertised_listeners: PLAINTEXT://host3:9092\n")
 
         def format_in(folder, *more):
-            return run([BINARY, "format", "--config", node, "--from", founding, "--set", f"data_dir={self.folder / folder}", *more], check=False)
+            data_dir = f"data_dir={self.folder / folder}"
+            return run([BINARY, "format", "--config", node, "--from", founding, "--set", data_dir, *more], check=False)
 
         founding.write_text("")
         with self.subTest("an empty founding file"):
