@@ -191,6 +191,12 @@ class BehindProxy(ClusterTest):
                 done = self.through("storage claim --yes --accept-loss", lambda _, whole=frame: whole, "/v1/storage/losses")
                 self.assertEqual((code, code == 0), (done.returncode, "/v1/storage/claim" in self.proxy.paths), done.stderr)
 
+    def test_a_proxys_status_is_not_taken_for_the_brokers(self):
+        done = self.through("storage claim --yes", lambda _: sized(b"not allowed\n", status="405 Not Allowed"), "/v1/storage/losses")
+        self.assertEqual((1, False), (done.returncode, "/v1/storage/claim" in self.proxy.paths), "it passed for an earlier release")
+        done = self.through("mirror status", lambda _: sized(b"timeout\n", status="504 Gateway Timeout"))
+        self.assertEqual((1, ["/v1/mirror/status"]), (done.returncode, self.proxy.paths), "only a 503 is repeated")
+
     def test_a_damaged_survey_ends_a_recovery(self):
         for name, frame in DAMAGED.items():
             with self.subTest(damage=name):
