@@ -17,8 +17,8 @@ constexpr std::string_view kEnvironmentPrefix = "KRONIKA_";
 
 // Read by the client commands, or by the scripts that build and test the broker.
 constexpr std::string_view kOtherVariables[] = {
-    "admin",  "bin",          "brokers", "command_config", "earlier",
-    "faults", "fresh_inside", "jobs",    "kafka_jar",      "planted"};
+    "admin",        "bin",  "brokers",   "command_config", "earlier", "faults",
+    "fresh_inside", "jobs", "kafka_jar", "planted",        "registry"};
 
 // In lower case and without the prefix; empty if the variable has another prefix.
 std::string NameOfVariable(std::string_view variable) {
