@@ -29,13 +29,17 @@ std::vector<const pb::FieldDescriptor*> FieldsOf(const pb::FileDescriptor& file)
   return fields;
 }
 
-std::set<std::string> ImportedMembersOf(const pb::FileDescriptor& file) {
+std::set<std::string> ImportedMembersOf(const pb::FileDescriptor& file,
+                                        const pb::FileDescriptor& records) {
   std::set<std::string> members;
+  // A record names its type by position.
+  for (int i = 0; &records != &file && i < records.message_type_count(); ++i)
+    members.insert(fmt::format("{} at {}", records.message_type(i)->full_name(), i));
   std::set<std::string_view> seen;
   const auto is_new = [&](const auto* type) {
     return type != nullptr && type->file() != &file && seen.insert(type->full_name()).second;
   };
-  std::vector<const pb::FieldDescriptor*> fields = FieldsOf(file);
+  std::vector<const pb::FieldDescriptor*> fields = FieldsOf(records);
   for (std::size_t next = 0; next < fields.size(); ++next) {
     const pb::FieldDescriptor& field = *fields[next];
     const pb::Descriptor* message = field.message_type();

@@ -18,6 +18,8 @@ std::vector<const pb::Descriptor*> MessagesOf(const pb::FileDescriptor& file);
 std::vector<const pb::FieldDescriptor*> FieldsOf(const pb::FileDescriptor& file);
 
 // One line for each field and enum value of the imported types that the file's records can contain.
-std::set<std::string> ImportedMembersOf(const pb::FileDescriptor& file);
+// `records` declares their types: it is `file`, or the one that `file` re-exports.
+std::set<std::string> ImportedMembersOf(const pb::FileDescriptor& file,
+                                        const pb::FileDescriptor& records);
 
 }  // namespace kronika::schema

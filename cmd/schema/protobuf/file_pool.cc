@@ -4,9 +4,11 @@
 #include <fmt/format.h>
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/descriptor.pb.h>
+#include <google/protobuf/dynamic_message.h>
 #include <google/protobuf/reflection.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "base/text/utf8.h"
@@ -111,48 +113,78 @@ Result<const pb::FileDescriptor*> BuildRoot(pb::FileDescriptorProto& file, PoolL
   return layer.Build(file);
 }
 
-// Two files may give one number to different extensions. The pool then finds only one of them by
-// that number, and the others are *hidden*: their values would get the wrong name, or be lost.
+// The values of these (pool_layer.h) would get the wrong name, or be lost.
 std::vector<const pb::FieldDescriptor*> HiddenExtensions(const pb::FileDescriptor& root,
                                                          const PoolLayer* imports) {
   std::vector<const pb::FieldDescriptor*> hidden;
-  const auto add_if_hidden = [&](const pb::FieldDescriptor* field) {
+  if (imports != nullptr) hidden = imports->HiddenExtensions(*root.pool());
+  for (const pb::FieldDescriptor* field : FieldsOf(root)) {
     if (field->is_extension() &&
         root.pool()->FindExtensionByNumber(field->containing_type(), field->number()) != field)
       hidden.push_back(field);
-  };
-  std::ranges::for_each(FieldsOf(root), add_if_hidden);
-  for (const PoolLayer* layer = imports; layer != nullptr; layer = layer->below())
-    std::ranges::for_each(layer->extensions(), add_if_hidden);
+  }
   return hidden;
 }
 
-// Chooses by the last part of the name, since what precedes it depends on the option's scope.
+// An option's name may leave out any scope that it shares with its extension.
 bool MakeHiddenOptionsRaw(pb::FileDescriptorProto& file,
                           const std::vector<const pb::FieldDescriptor*>& hidden) {
-  std::set<std::string> endings;
-  for (const pb::FieldDescriptor* extension : hidden) endings.insert(extension->name() + ")");
-  return MakeOptionsRaw(file, [&](const std::string& name) {
-    return endings.contains(name.substr(name.find_last_of("(.") + 1));
-  });
+  const std::string package = file.package() + ".";
+  std::set<std::string> names;
+  for (const pb::FieldDescriptor* extension : hidden) {
+    const std::string& name = extension->full_name();
+    names.insert({fmt::format("({})", name), fmt::format("(.{})", name)});
+    const bool is_own = extension->file()->name() == kRootFileName;
+    for (std::size_t dot = 0; (dot = name.find('.', dot + 1)) != std::string::npos;) {
+      if (is_own || package.starts_with(name.substr(0, dot + 1)))
+        names.insert(fmt::format("({})", name.substr(dot + 1)));
+    }
+  }
+  return MakeOptionsRaw(file, [&](const std::string& name) { return names.contains(name); });
 }
 
-// A descriptor has only the numbers of its options, so it cannot say which one it means.
-Status CheckOptionNumbers(pb::FileDescriptorProto& file,
-                          const std::vector<const pb::FieldDescriptor*>& hidden) {
-  std::set<std::pair<std::string_view, int>> used;
-  ForEachOptions(file, [&](const pb::Message& options) {
-    const pb::UnknownFieldSet& unknown = options.GetReflection()->GetUnknownFields(options);
-    for (int i = 0; i < unknown.field_count(); ++i)
-      used.emplace(options.GetDescriptor()->full_name(), unknown.field(i).number());
-  });
-  for (const pb::FieldDescriptor* extension : hidden) {
-    if (!used.contains({extension->containing_type()->full_name(), extension->number()})) continue;
-    return Fail(ErrorCode::kInvalidArgument,
-                fmt::format("{} and another option have the number {}; send the schema as text",
-                            extension->full_name(), extension->number()));
+// Whether `extension` reads the values with its number, and writes each back as it was.
+bool ReadsWhole(const pb::FieldDescriptor& extension, const pb::UnknownFieldSet& values,
+                pb::MessageFactory& factory) {
+  int count = 0;
+  for (int i = 0; i < values.field_count(); ++i) {
+    if (values.field(i).number() != extension.number()) continue;
+    pb::UnknownFieldSet value;
+    value.AddField(values.field(i));
+    std::string bytes;
+    const std::unique_ptr<pb::Message> read(
+        factory.GetPrototype(extension.containing_type())->New());
+    if (!value.SerializeToString(&bytes) || !read->ParsePartialFromString(bytes)) return false;
+    read->DiscardUnknownFields();
+    if (read->SerializePartialAsString() != bytes) return false;
+    ++count;
   }
-  return {};
+  return count <= 1 || extension.is_repeated() || extension.message_type() != nullptr;
+}
+
+// A descriptor has only the numbers of its options. Each means the extension that `pool` finds.
+Status CheckOptionNumbers(pb::FileDescriptorProto& file, const pb::DescriptorPool& pool,
+                          const std::vector<const pb::FieldDescriptor*>& hidden) {
+  std::map<std::pair<std::string_view, int>, const pb::FieldDescriptor*> found;
+  for (const pb::FieldDescriptor* each : hidden) {
+    found[{each->containing_type()->full_name(), each->number()}] =
+        pool.FindExtensionByNumber(each->containing_type(), each->number());
+  }
+  pb::DynamicMessageFactory factory(&pool);
+  const pb::FieldDescriptor* misread = nullptr;
+  ForEachOptions(file, [&](const pb::Message& options) {
+    const pb::UnknownFieldSet& values = options.GetReflection()->GetUnknownFields(options);
+    std::set<int> numbers;
+    for (int i = 0; i < values.field_count(); ++i) numbers.insert(values.field(i).number());
+    for (const int number : numbers) {
+      const auto at = found.find({options.GetDescriptor()->full_name(), number});
+      if (at != found.end() && !ReadsWhole(*at->second, values, factory)) misread = at->second;
+    }
+  });
+  if (misread == nullptr) return {};
+  return Fail(ErrorCode::kInvalidArgument,
+              fmt::format("{} and another option have the number {}; send the schema as text",
+                          misread->full_name(), misread->number()));
 }
 
 }  // namespace
@@ -172,9 +204,10 @@ Result<FilePool> FilePool::Build(const ProtoSource& source, const ReferencedFile
         plan.missing().front()));
   }
   if (!built) return std::unexpected(std::move(built).error());
+  Status numbers;
   if (const auto hidden = HiddenExtensions(**built, imports.get()); !hidden.empty()) {
-    if (!source.form.is_text && origin == Origin::kNew)
-      KRONIKA_TRY(CheckOptionNumbers(file, hidden));
+    if (!source.form.is_text) numbers = CheckOptionNumbers(file, layer->pool(), hidden);
+    if (!numbers && origin == Origin::kNew) return std::unexpected(numbers.error());
     if (MakeHiddenOptionsRaw(file, hidden)) {
       layer = std::make_unique<PoolLayer>(imports);
       built = BuildRoot(file, *layer, origin);
@@ -189,7 +222,7 @@ Result<FilePool> FilePool::Build(const ProtoSource& source, const ReferencedFile
               .bytes = bytes.size(),
               .needs_new_parser = source.is_repaired});
   layer->Finish();
-  return FilePool(std::move(layer));
+  return FilePool(std::move(layer), !numbers);
 }
 
 std::vector<const PoolFile*> FilePool::Imports() const {

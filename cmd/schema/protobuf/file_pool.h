@@ -25,13 +25,18 @@ class FilePool {
   const PoolFile& root() const { return top_->files().front(); }
   const pb::FileDescriptor& file() const { return *root().descriptor; }
   const PayloadChecker& checker() const { return top_->checker(); }
+  // Whether it came as a descriptor with the value of a hidden extension (pool_layer.h), which its
+  // text lacks or misstates. Only for Origin::kStored, since a new one is refused.
+  bool loses_options() const { return loses_options_; }
   // All files but the root.
   std::vector<const PoolFile*> Imports() const;
 
  private:
-  explicit FilePool(std::unique_ptr<const PoolLayer> top) : top_(std::move(top)) {}
+  FilePool(std::unique_ptr<const PoolLayer> top, bool loses_options)
+      : top_(std::move(top)), loses_options_(loses_options) {}
 
   std::unique_ptr<const PoolLayer> top_;
+  bool loses_options_;
 };
 
 }  // namespace kronika::schema

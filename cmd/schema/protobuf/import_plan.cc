@@ -77,6 +77,7 @@ Status ImportPlan::Add(const std::string& path) {
   if (path != kMetaFile && file.source.descriptor != nullptr)
     replaces_meta_ = replaces_meta_ || DeclaresMetaNumber(*file.source.descriptor);
   files_.emplace(path, std::move(file));
+  import_order_.push_back(path);
   return {};
 }
 
@@ -126,9 +127,17 @@ std::vector<std::vector<std::string>> ImportPlan::PathsByLayer() const {
 }
 
 Result<std::shared_ptr<const PoolLayer>> ImportPlan::Build(ImportCache& cache) const {
+  KRONIKA_ASSIGN(auto top, BuildLayers(PathsByLayer(), "", cache));
+  if (!top || top->HiddenExtensions(top->pool()).empty()) return top;
+  return BuildLayers({import_order_}, "in import order", cache);
+}
+
+Result<std::shared_ptr<const PoolLayer>> ImportPlan::BuildLayers(
+    const std::vector<std::vector<std::string>>& layers, std::string key,
+    ImportCache& cache) const {
   std::shared_ptr<const PoolLayer> top;
-  std::string key;  // covers the layers below
-  for (const std::vector<std::string>& own : PathsByLayer()) {
+  for (const std::vector<std::string>& own : layers) {
+    // The key covers the layers below.
     for (const std::string& path : own)
       key = ProtoDigest(key + ProtoDigest(path) + files_.at(path).source.digest);
     if (auto shared = cache.Find(key)) {

@@ -2,6 +2,7 @@
 //
 // Schemas share a layer if they agree on it and on all below it. So the largest files go to the
 // bottom, where the small imports in which schemas differ do not keep them apart.
+// Files that give one number to different extensions get one layer, where the first import wins.
 //
 // One thread; lives while one schema is parsed.
 #pragma once
@@ -54,12 +55,17 @@ class ImportPlan {
   File Find(const std::string& path) const;
   std::vector<std::vector<std::string>> PathsByLayer() const;
   Status BuildFile(const std::string& path, PoolLayer& layer) const;
+  // `key` sets these layers apart from others with the same files.
+  Result<std::shared_ptr<const PoolLayer>> BuildLayers(
+      const std::vector<std::vector<std::string>>& layers, std::string key,
+      ImportCache& cache) const;
 
   const ReferencedFile referenced_;
   const std::size_t root_bytes_;
   std::size_t bytes_;  // with the imports
   std::map<std::string, File> files_;
-  std::vector<std::string> importers_;  // the files that wait for their imports
+  std::vector<std::string> import_order_;  // each file after those that it imports
+  std::vector<std::string> importers_;     // the files that wait for their imports
   std::vector<std::string> missing_;
   bool replaces_meta_ = false;
 };

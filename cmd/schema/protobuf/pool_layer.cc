@@ -103,6 +103,18 @@ void PoolLayer::Add(PoolFile file) {
   files_.push_back(std::move(file));
 }
 
+std::vector<const pb::FieldDescriptor*> PoolLayer::HiddenExtensions(
+    const pb::DescriptorPool& pool) const {
+  std::vector<const pb::FieldDescriptor*> hidden;
+  for (const PoolLayer* layer = this; layer != nullptr; layer = layer->below()) {
+    for (const pb::FieldDescriptor* each : layer->extensions_) {
+      if (pool.FindExtensionByNumber(each->containing_type(), each->number()) != each)
+        hidden.push_back(each);
+    }
+  }
+  return hidden;
+}
+
 void PoolLayer::Finish() {
   std::vector<const pb::FileDescriptor*> descriptors;
   descriptors.reserve(files_.size());

@@ -50,9 +50,12 @@ class PoolLayer {
   void Add(PoolFile file);
   void Finish();
 
+  // Two files may give one number to different extensions. A pool finds only one of them by that
+  // number, and the others are *hidden*. Returns those of this layer and the layers below.
+  std::vector<const pb::FieldDescriptor*> HiddenExtensions(const pb::DescriptorPool& pool) const;
+
   const PoolLayer* below() const { return below_.get(); }
   const std::vector<PoolFile>& files() const { return files_; }
-  const std::vector<const pb::FieldDescriptor*>& extensions() const { return extensions_; }
   std::size_t bytes() const { return bytes_; }
   // These three cover the layers below, too.
   const pb::DescriptorPool& pool() const { return *pool_; }

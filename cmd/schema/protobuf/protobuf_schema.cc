@@ -108,10 +108,10 @@ class ProtobufSchema final : public Schema {
   Likeness LikenessOf(const Schema& stored, Normalization normalization) const override {
     const Likeness likeness = identity_.LikenessOf(Of(stored).identity_, normalization);
     // Equal texts can mean different types, if only one has a reference for a built-in file.
-    const bool differs =
-        likeness == Likeness::kDifferent ||
-        ImportedMembersOf(pool_.file()) != ImportedMembersOf(Of(stored).pool_.file());
-    return differs ? Likeness::kDifferent : likeness;
+    if (likeness == Likeness::kDifferent || ImportedMembers() != Of(stored).ImportedMembers())
+      return Likeness::kDifferent;
+    const bool is_whole = !pool_.loses_options() && !Of(stored).pool_.loses_options();
+    return is_whole ? likeness : Likeness::kApproximate;
   }
 
   std::optional<std::string> SerializedText() const override {
@@ -160,6 +160,10 @@ class ProtobufSchema final : public Schema {
 
  private:
   const MessageIndexes& indexes() const { return reexported_ ? *reexported_ : identity_.indexes(); }
+
+  std::set<std::string> ImportedMembers() const {
+    return ImportedMembersOf(pool_.file(), indexes().file());
+  }
 
   // Another numbering wins if the schema's own names no type, or if the text is ambiguous and the
   // data fits the other type better.
@@ -214,6 +218,10 @@ std::map<std::string_view, const PoolFile*> ReferencedFiles(const Source& source
 }
 
 }  // namespace
+
+bool LosesProtobufOptions(const Schema& schema) {
+  return schema.format() == Format::kProtobuf && ProtobufSchema::Of(schema).pool().loses_options();
+}
 
 Result<std::shared_ptr<const Schema>> ParseProtobuf(const Source& source) {
   const pb::LogSilencer silencer;  // the library would write its warnings to standard error

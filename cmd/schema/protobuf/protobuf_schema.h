@@ -16,4 +16,8 @@ namespace kronika::schema {
 // Parse() for Format::kProtobuf. The text is a .proto file, or a FileDescriptorProto in Base64.
 Result<std::shared_ptr<const Schema>> ParseProtobuf(const Source& source);
 
+// Whether `schema` came as a descriptor with an option that its text lacks or misstates, because
+// two extensions have the option's number. Such a text does not identify it. Takes any format.
+bool LosesProtobufOptions(const Schema& schema);
+
 }  // namespace kronika::schema

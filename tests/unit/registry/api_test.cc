@@ -171,6 +171,7 @@ TEST_F(RegistryApi, ASubjectsSettingsOverrideTheRegistrys) {
   EXPECT_EQ(Register("a", with_default), 2);
   Set("/mode", R"({"mode":"READONLY_OVERRIDE"})");
   EXPECT_EQ(Register("a", required), 42205);
+  EXPECT_TRUE(Member("message").contains("global mode (/mode)")) << Member("message");
 }
 
 TEST_F(RegistryApi, AnImportKeepsIdsVersionsAndText) {

@@ -142,6 +142,23 @@ TEST_F(RegistryProtobuf, OptionsThatShareANumberKeepSchemasApart) {
   }
 }
 
+TEST_F(RegistryProtobuf, AReferenceThatChangesAReexportedFileIsAnotherSchema) {
+  const std::string text = "syntax = 'proto3'; import public 'google/type/date.proto';";
+  const auto add_with = [&](const std::string& subject, std::string_view fields) {
+    Add(fmt::format("syntax = 'proto3'; package google.type; message Date {{ {} }}", fields), "",
+        "date-" + subject);
+    const std::string reference = fmt::format(
+        R"({{"name":"google/type/date.proto","subject":"date-{}","version":1}})", subject);
+    return Register(subject, text, fmt::format(R"({},"references":[{}])", kProtobuf, reference));
+  };
+  Set("/config/s", R"({"compatibility":"NONE"})");
+  EXPECT_EQ(add_with("s", "string iso = 1;"), 2);
+  EXPECT_EQ(Find(text), 40403);
+  EXPECT_EQ(Add(text), 3);
+  EXPECT_EQ(add_with("copy", "int32 year = 1; int32 month = 2; int32 day = 3;"), 5);
+  EXPECT_EQ(Add(text, "", "copy"), 5);
+}
+
 TEST_F(RegistryProtobuf, AReferenceThatChangesABuiltInTypeIsAnotherSchema) {
   const std::string text =
       "syntax = 'proto3'; import 'google/type/date.proto'; message A { google.type.Date d = 1; }";

@@ -124,6 +124,12 @@ std::string_view ModeInForce(const State& state, std::string_view subject) {
 ApiStatus RequireWritableMode(const Call& call) {
   const std::string_view mode = ModeInForce(call.state, call.subject);
   if (mode == "READWRITE" || mode == "IMPORT") return {};
+  if (const std::string* global = call.state.FindMode("");
+      global && *global == "READONLY_OVERRIDE") {
+    return Reject(Code::kNotPermitted,
+                  "The registry is in READONLY_OVERRIDE mode; set the global mode (/mode) to "
+                  "READWRITE to change it");
+  }
   return Reject(
       Code::kNotPermitted,
       fmt::format("{} is in {} mode; set the mode to READWRITE to change it",

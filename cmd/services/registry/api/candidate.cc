@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "cmd/schema/json_writer.h"
+#include "cmd/schema/protobuf/protobuf_schema.h"
 #include "metadata/image/format_version.h"
 
 namespace kronika::registry {
@@ -175,9 +176,11 @@ ApiResult<const Version*> Candidate::FindAmong(const std::vector<const Version*>
 ApiResult<const Version*> Candidate::FindBest(const std::vector<const Version*>& versions,
                                               schema::Likeness least) const {
   const std::string& text = spelled_text_ ? *spelled_text_ : completed_.text;
+  const bool is_whole = !schema::LosesProtobufOptions(*parsed_);
   for (const Version* each : versions) {
     const Content& stored = *each->content;
-    if ((stored.text == text || stored.text == given_.text) && HasSameReferences(stored))
+    if (((is_whole && stored.text == text) || stored.text == given_.text) &&
+        HasSameReferences(stored))
       return each;
   }
   // Another registry, or another release, may have printed the same schema differently.
@@ -217,7 +220,9 @@ ApiStatus Candidate::CheckAsNew() const {
         fmt::format("reference '{}' names {}, which is deleted", name, Describe(target)));
   }
   KRONIKA_TRY(CheckAllBrokersParse());
-  if (config_["validateNewSchemas"] == Json::Bool(false)) return {};
+  // A text that has lost an option would get the id of another schema.
+  if (config_["validateNewSchemas"] == Json::Bool(false) && !schema::LosesProtobufOptions(*parsed_))
+    return {};
   const auto strict = call_->parsed.Parse(call_->state, given_, schema::Origin::kNew);
   if (!strict) return InvalidSchema(strict.error().text);
   return {};

@@ -221,7 +221,7 @@ TEST(ProtobufSchemaTest, ADescriptorNeedsItsReferencesBecauseItsOptionsHaveNoNam
   EXPECT_TRUE(Refused(Read(descriptor), "add a reference"));
 }
 
-TEST(ProtobufSchemaTest, ADescriptorCannotUseANumberThatTwoOptionsHave) {
+TEST(ProtobufSchemaTest, InADescriptorANumberThatTwoOptionsHaveMeansTheFirst) {
   const auto declaring = [](std::string_view name) {
     return *Proto3(
         fmt::format("import 'google/protobuf/descriptor.proto';"
@@ -232,8 +232,13 @@ TEST(ProtobufSchemaTest, ADescriptorCannotUseANumberThatTwoOptionsHave) {
   const std::string imports = "\x1a\1x\x1a\1y";
   const std::string with_option = ToBase64(imports + "\x42\4\xc0\xb8\2\2");
   EXPECT_TRUE(Read(ToBase64(imports), references));
-  EXPECT_TRUE(Refused(Read(with_option, references), "have the number 5000"));
-  EXPECT_TRUE(Read(with_option, references, Origin::kStored));
+  EXPECT_TRUE(TextOf(Read(with_option, references)).contains("(x) = 2"));
+  // A string, and two values.
+  for (const char* options : {"\x42\5\xc2\xb8\2\1z", "\x42\10\xc0\xb8\2\2\xc0\xb8\2\3"}) {
+    const std::string misfit = ToBase64(imports + options);
+    EXPECT_TRUE(Refused(Read(misfit, references), "have the number 5000"));
+    EXPECT_TRUE(Read(misfit, references, Origin::kStored));
+  }
 }
 
 TEST(ProtobufSchemaTest, SimilarFieldsAndHyphensKeepTheirNames) {
