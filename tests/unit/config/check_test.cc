@@ -166,7 +166,8 @@ TEST(ConfigCheck, AnUnknownVariableGetsTheRightForm) {
     EXPECT_TRUE(warnings("KRONIKA_" + name, "2").at(0).contains(form)) << name;
   }
   EXPECT_FALSE(warnings("KRONIKA_PASSWORD", "secret").at(0).contains("secret"));
-  for (const char* name : {"HOME", "KRONIKA_BROKERS", "KRONIKA_PORT", "KRONIKA_SERVICE_HOST"})
+  for (const char* name :
+       {"HOME", "KRONIKA_BROKERS", "KRONIKA_REGISTRY", "KRONIKA_PORT", "KRONIKA_SERVICE_HOST"})
     EXPECT_TRUE(warnings(name, "tcp://h:1").empty()) << name;
 }
 
