@@ -28,6 +28,7 @@ SYSTEMS = ("kafka", "kronika", "kafka-again")
 WARM_UP_SECONDS, JVM_WARM_UP_SECONDS, CHECKPOINT_SECONDS_MAX = 3, 45, 60
 KAFKA_SECONDS_MAX = 20  # it has no checkpoints that a row must span
 BACKLOG_BYTES = 800e6  # the older half has left the brokers' own caches
+SHARE_SHOWN_MIN = 0.01  # smaller parts of a total are only in the JSON
 # What a row prints, line by line. The JSON has more.
 LINES = (
     {"mb_per_s": "{} MB/s", "p50_ms": "p50 {}", "p99_ms": "p99 {}", "p999_ms": "p99.9 {} ms", "seconds": "in {} s",
@@ -35,6 +36,7 @@ LINES = (
     {"client_errors": "errors: client {}", "unacknowledged": "unacknowledged {}", "produce_errors": "Produce {}",
      "isr_shrinks": "ISR shrinks {}"},
     {"cpu_s_per_gb": "CPU s/GB: brokers {}", "client_cpu_s_per_gb": "client {}", "broker_cores": "brokers' cores {}"},
+    {"thread_s_per_gb": "CPU s/GB: busiest thread {}", "busiest_thread": "named {}", "cpu_s_per_gb_by_thread": "all by name: {}"},
     {"writes_per_s": "device: {} writes/s", "disk_mb_per_s": "{} MB/s", "disk_bytes_per_byte": "{} bytes/byte",
      "written_once": "written once {}", "disk_read_mb": "read {} MB", "within_limits": "within limits: {}"},
     {"records_per_batch": "per batch: records {}", "journal_commits_per_batch": "journal commits {}", "syncs_per_batch": "syncs {}",
@@ -44,7 +46,11 @@ LINES = (
 )
 
 
-def shown(value: float) -> str:
+def shown(value: float | str | dict[str, float]) -> str:
+    if isinstance(value, str):
+        return value
+    if isinstance(value, dict):
+        return ", ".join(f"{name} {shown(part)}" for name, part in value.items() if part >= SHARE_SHOWN_MIN * sum(value.values()))
     if isinstance(value, bool):
         return "yes" if value else "NO"
     return f"{value:.0f}" if value >= 100 else f"{value:.3g}"

@@ -18,6 +18,7 @@ import systems
 import coordinators
 import power
 import processes
+import thread_cpu
 from everyday_cluster import Brokers
 from everyday_rows import RECORD_BYTES, Row
 from process import run
@@ -64,6 +65,7 @@ class Meter:
         self._perf = start(stack, ["perf", "stat", "-x,", "--log-fd", 1, "-e", ",".join(events), "-p", ",".join(map(str, brokers.pids)),
                                    "--", "sh", "-c", "echo; exec cat"]) if events else None
         self._clocks = self._read_clocks()
+        self._threads = thread_cpu.read(brokers.pids)
         self._devices = brokers.devices()
 
     def _read_clocks(self) -> list[float]:
@@ -83,7 +85,8 @@ class Meter:
     def finish(self, produced_bytes: float) -> Figures:
         during = self._device_use()
         seconds, cpu, stolen = (now - was for was, now in zip(self._clocks, self._read_clocks(), strict=True))
-        found = self._events() | {name: value - self._counters[name] for name, value in self._brokers.counters().items()}
+        found: Figures = thread_cpu.per_gigabyte(self._threads, thread_cpu.read(self._brokers.pids), produced_bytes / 1e9)
+        found |= self._events() | {name: value - self._counters[name] for name, value in self._brokers.counters().items()}
         found |= {"cpu_s_per_gb": cpu / produced_bytes * 1e9, "broker_cores": cpu / seconds, "stolen": stolen / seconds}
         replicas = self._brokers.setup.brokers
         if not self._brokers.is_kafka:

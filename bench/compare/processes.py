@@ -29,6 +29,10 @@ def cpu_seconds_by_task(pid: int) -> dict[int, tuple[str, float]]:
     return found
 
 
+def pool_name(thread_name: str) -> str:
+    return thread_name.rstrip("0123456789-:/#") or thread_name
+
+
 def cpu_seconds_by_thread(pids):
     """{thread's name: CPU seconds}; names that differ only in a number at their end are one.
 
@@ -36,7 +40,7 @@ def cpu_seconds_by_thread(pids):
     sums: dict[str, float] = defaultdict(float)
     for pid in pids:
         for task, (name, seconds) in cpu_seconds_by_task(pid).items():
-            sums["main" if task == pid else name.rstrip("0123456789-:/") or name] += seconds
+            sums["main" if task == pid else pool_name(name)] += seconds
     return sums
 
 

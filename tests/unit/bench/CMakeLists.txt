@@ -1,5 +1,7 @@
-# What `bench/run.sh compare` makes of figures.
+# The parts of `bench/run.sh` that need no broker.
 if(KRONIKA_TEST_BUILD)
-  add_test(NAME bench_report_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/report_test.py)
-  set_tests_properties(bench_report_test PROPERTIES LABELS unit)
+  foreach(name report thread_cpu)
+    add_test(NAME bench_${name}_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
+    set_tests_properties(bench_${name}_test PROPERTIES LABELS unit)
+  endforeach()
 endif()
