@@ -11,6 +11,7 @@ backup|backup.py|kronika|duration of a backup and a restore, and producer latenc
 balance|balance.py|kronika bench_load|producer latency while the balancer reassigns replicas
 compare|main.py|kronika bench_load bench_groups|throughput, latency and CPU cost, compared with Apache Kafka
 console|console.py|kronika|cost of the web console on a large broker
+cores|cores.py|kronika|throughput of one broker on a host with many cores, or in a scale model of one, compared with Apache Kafka
 everyday|everyday.py|kronika|keys, default batches, many busy partitions and a cloud volume, compared with Apache Kafka
 idle|idle.sh|kronika|CPU and memory cost of idle partitions, and their failover time
 journal||bench_journal|the journal compared with one synced file per log; takes DIR [SECONDS] [auto|uring|thread]

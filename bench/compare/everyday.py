@@ -4,6 +4,7 @@ Most rows need root. Set KRONIKA_BIN to measure another binary than build/releas
 """
 
 import argparse
+import functools
 import itertools
 import json
 import subprocess
@@ -21,6 +22,7 @@ import disk
 import power
 from everyday_cluster import Brokers, missing
 from everyday_measure import Figures, countable_events, measure
+from everyday_report import publish
 from everyday_rows import RECORD_BYTES, ROWS, Row
 from process import run
 
@@ -28,9 +30,7 @@ SYSTEMS = ("kafka", "kronika", "kafka-again")
 WARM_UP_SECONDS, JVM_WARM_UP_SECONDS, CHECKPOINT_SECONDS_MAX = 3, 45, 60
 KAFKA_SECONDS_MAX = 20  # it has no checkpoints that a row must span
 BACKLOG_BYTES = 800e6  # the older half has left the brokers' own caches
-SHARE_SHOWN_MIN = 0.01  # smaller parts of a total are only in the JSON
-# What a row prints, line by line. The JSON has more.
-LINES = (
+LAYOUT = (
     {"mb_per_s": "{} MB/s", "p50_ms": "p50 {}", "p99_ms": "p99 {}", "p999_ms": "p99.9 {} ms", "seconds": "in {} s",
      "checkpoints": "checkpoints {}", "stolen": "stolen cores {}"},
     {"client_errors": "errors: client {}", "unacknowledged": "unacknowledged {}", "produce_errors": "Produce {}",
@@ -44,32 +44,7 @@ LINES = (
     {"consumed_mb_per_s": "consumer: {} MB/s", "consumed_p50_ms": "end-to-end p50 {}", "consumed_p99_ms": "p99 {} ms",
      "cold_mb_per_s": "cold reader {} MB/s", "p99_by_alone": "producer's p99 {} times that without it"},
 )
-
-
-def shown(value: float | str | dict[str, float]) -> str:
-    if isinstance(value, str):
-        return value
-    if isinstance(value, dict):
-        return ", ".join(f"{name} {shown(part)}" for name, part in value.items() if part >= SHARE_SHOWN_MIN * sum(value.values()))
-    if isinstance(value, bool):
-        return "yes" if value else "NO"
-    return f"{value:.0f}" if value >= 100 else f"{value:.3g}"
-
-
-def describe(found: Figures) -> str:
-    for outcome in ("skipped", "failed"):
-        if outcome in found:
-            return f"{outcome}: {found[outcome]}"
-    lines = [", ".join(text.format(shown(found[name])) for name, text in line.items() if name in found) for line in LINES]
-    text = "; ".join(lines[:2]) if found.get("warm_up") else "\n    ".join(filter(None, lines))
-    return text if found["keeps_up"] else f"DOES NOT KEEP UP: {text}"
-
-
-def report(words: argparse.Namespace, system: str, name: str, found: Figures) -> None:
-    print(f"{system} {name}: {describe(found)}", flush=True)
-    if words.json:
-        with words.json.open("a") as file:
-            print(json.dumps({"system": system, "row": name, "scale": words.scale, "time": round(time.time())} | found), file=file)
+report = functools.partial(publish, LAYOUT)
 
 
 class Runner:
@@ -81,7 +56,7 @@ class Runner:
 
     def run(self, row: Row) -> None:
         if row.topic not in self._produced:
-            self._brokers.create_topic(row)
+            self._brokers.create_topic(row.topic, row.partitions, row.flush)
             self._warm_up(row, JVM_WARM_UP_SECONDS if self._brokers.is_kafka and not self._produced else WARM_UP_SECONDS)
         seconds = min(row.seconds, KAFKA_SECONDS_MAX) if self._brokers.is_kafka else row.seconds
         row = replace(row, seconds=seconds * self._words.scale, lag_seconds=row.lag_seconds * self._words.scale)

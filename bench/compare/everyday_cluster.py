@@ -1,16 +1,18 @@
-"""A cluster of `bench/run.sh everyday`: its volumes, limits and cores, and the counters of its brokers and devices."""
+"""A cluster of `bench/run.sh everyday` or `cores`: its volumes, limits and cores, and the counters of its brokers and devices."""
 
 import os
 import re
 import tempfile
 from collections import Counter
+from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
+from typing import Any
 
 import systems
 import cluster
 import power
-from everyday_rows import Row, Setup
+from everyday_rows import Setup
 from process import run, wait_for
 
 CLUSTER_MIB = 36 << 10
@@ -22,7 +24,7 @@ METRICS = {"checkpoints": "kronika_checkpoints_total", "journal_commits": "kroni
 
 def missing(system: str, setup: Setup) -> str | None:
     """Why this cluster cannot run here, if it cannot."""
-    if setup.brokers == 1 and len(os.sched_getaffinity(0)) < 2:
+    if setup.pinned and len(os.sched_getaffinity(0)) < 2:
         return "it needs two cores"
     if setup.volumes and os.geteuid() != 0:
         return "only root can create its loop devices"
@@ -31,14 +33,18 @@ def missing(system: str, setup: Setup) -> str | None:
 
 
 class Brokers:
-    """Starts a new cluster, which `stack` removes."""
+    """Starts a new cluster, which `stack` removes. `settings` are Kronika's node keys, and `new_kafka` replaces Kafka's usual cluster."""
 
-    def __init__(self, stack: ExitStack, system: str, setup: Setup, settings: dict[str, str]) -> None:
+    def __init__(self, stack: ExitStack, system: str, setup: Setup, settings: dict[str, str],
+                 new_kafka: Callable[[Path], Any] | None = None) -> None:
         self.setup = setup
         self.is_kafka = system == "kafka"
         self.numbers = range(setup.brokers)
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kronika-bench-")))
-        self.cluster = systems.of_name(system).cluster_class(setup.brokers, cluster.USUAL_JOURNAL | settings, folder)
+        if self.is_kafka and new_kafka:
+            self.cluster = new_kafka(folder)
+        else:
+            self.cluster = systems.of_name(system).cluster_class(setup.brokers, cluster.USUAL_JOURNAL | settings, folder)
         self.bootstrap = ",".join(f"127.0.0.1:{self.cluster.port(i)}" for i in self.numbers)
         volumes = []
         if setup.volumes:
@@ -55,7 +61,7 @@ class Brokers:
 
     def _start(self, stack: ExitStack) -> None:
         """The broker, and later the clients, inherit this process's core."""
-        if self.setup.brokers > 1:
+        if not self.setup.pinned:
             self.cluster.start()
             return
         cores = os.sched_getaffinity(0)
@@ -68,16 +74,25 @@ class Brokers:
         wait_for(lambda: all(self.cluster.metric(i, "kronika_journal_files") >= files for i in self.numbers), 120,
                  "the journals are filled with zeros", 0.2)
 
-    def create_topic(self, row: Row) -> None:
-        def topic(*words: str) -> None:
-            run([cluster.BINARY, "topic", *words, "--timeout-ms", "120000", "-b", self.bootstrap], 150)
+    def _topic_command(self, *words: str) -> None:
+        run([cluster.BINARY, "topic", *words, "--timeout-ms", "120000", "-b", self.bootstrap], 150)
 
-        count = min(row.partitions, PARTITIONS_PER_REQUEST)
-        topic("create", row.topic, "-p", str(count), "-r", str(self.setup.brokers),
-              f"--config=min.insync.replicas={self.setup.brokers // 2 + 1}", *(["--config=flush.messages=1"] if row.flush else []))
-        while count < row.partitions:
-            count = min(row.partitions, count + PARTITIONS_PER_REQUEST)
-            topic("add-partitions", row.topic, "--partitions", str(count))
+    def create_topic(self, topic: str, partitions: int, flush: bool = False) -> None:
+        count = min(partitions, PARTITIONS_PER_REQUEST)
+        self._topic_command("create", topic, "-p", str(count), "-r", str(self.setup.brokers),
+                            f"--config=min.insync.replicas={self.setup.brokers // 2 + 1}",
+                            *(["--config=flush.messages=1"] if flush else []))
+        while count < partitions:
+            count = min(partitions, count + PARTITIONS_PER_REQUEST)
+            self._topic_command("add-partitions", topic, "--partitions", str(count))
+
+    def delete_topics(self, topics: list[str]) -> None:
+        """Returns once their folders are gone, so that removing them costs the next row nothing."""
+        for topic in topics:
+            self._topic_command("delete", topic, *([] if self.is_kafka else ["--now"]))
+        prefixes = tuple(f"{topic}-" for topic in topics)
+        wait_for(lambda: not any(name.startswith(prefixes) for _, names, _ in os.walk(self.cluster.dir) for name in names), 120,
+                 f"the folders of {', '.join(topics)} are gone", 0.2)
 
     def _metrics(self, broker: int) -> dict[str, int]:
         lines = self.cluster.get(broker, "/metrics", SCRAPE_SECONDS_MAX).splitlines()

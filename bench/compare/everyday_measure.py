@@ -38,13 +38,22 @@ def countable_events() -> list[str]:
     return [event for event in EVENTS if run(["perf", "stat", "-x,", "-e", event, "true"], check=False).stderr[:1].isdigit()]
 
 
-def start(stack: ExitStack, command: Sequence[object]) -> "subprocess.Popen[str]":
-    """Returns once the program has printed a line or has exited."""
+def launch(stack: ExitStack, command: Sequence[object]) -> "subprocess.Popen[str]":
     child = stack.enter_context(subprocess.Popen([str(word) for word in command], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
     stack.callback(child.kill)
+    return child
+
+
+def wait_until_ready(child: "subprocess.Popen[str]") -> None:
+    """Returns once the program has printed a line or has exited."""
     if not child.stdout or not select.select([child.stdout], [], [], READY_SECONDS_MAX)[0]:
-        raise RuntimeError(f"{command[0]} was not ready within {READY_SECONDS_MAX} s")
+        raise RuntimeError(f"not ready within {READY_SECONDS_MAX} s: {child.args!r}")
     child.stdout.readline()
+
+
+def start(stack: ExitStack, command: Sequence[object]) -> "subprocess.Popen[str]":
+    child = launch(stack, command)
+    wait_until_ready(child)
     return child
 
 

@@ -10,7 +10,8 @@ class Setup:
     """Rows with the same setup share a cluster."""
 
     name: str
-    brokers: int = 3  # a single broker is pinned to a core
+    brokers: int = 3
+    pinned: bool = False  # the broker has one core, and the clients another
     volumes: bool = True  # one for each broker
     limited: bool = False
     journal_volume: bool = False
@@ -46,7 +47,7 @@ SHARED = Setup("shared-disk", volumes=False)
 LARGE = Setup("large")
 LIMITED = Setup("limited-volumes", limited=True)
 JOURNAL = Setup("journal-volumes", limited=True, journal_volume=True)
-PINNED = Setup("one-core", brokers=1)
+PINNED = Setup("one-core", brokers=1, pinned=True)
 
 # Within a setup, small topics come first, so that no row runs beside more idle partitions than it has busy ones.
 ROWS = (

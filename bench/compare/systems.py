@@ -113,7 +113,7 @@ class PeerKafka(cluster.Kafka):
 
     HEAP = "1g"
     VERSION = "4.4.0"
-    PROPERTIES = ("log.segment.delete.delay.ms=100",)
+    PROPERTIES: tuple[str, ...] = ("log.segment.delete.delay.ms=100",)
 
 
 class Kafka(System):

@@ -62,6 +62,12 @@ func (t *tally) restart() {
 	t.latencies, t.batches = nil, 0
 }
 
+func (t *tally) snapshot() *tally {
+	t.Lock()
+	defer t.Unlock()
+	return &tally{latencies: slices.Clone(t.latencies), errors: t.errors, batches: t.batches}
+}
+
 func (t *tally) report(found figures, prefix string) {
 	t.Lock()
 	defer t.Unlock()
@@ -123,18 +129,26 @@ func startConsumer(ctx context.Context, o options, producer *kgo.Client, consume
 	consumer := o.newClient(settings...)
 	check(producer.ProduceSync(ctx, kgo.SliceRecord(make([]byte, recordBytes))).FirstErr(), "producing the first record")
 	check(consumer.PollFetches(ctx).Err(), "consuming the first record")
-	go func() {
-		for ctx.Err() == nil {
-			fetches := consumer.PollFetches(ctx)
-			fetches.EachError(func(_ string, _ int32, err error) { consumed.add(nil, err) })
-			fetches.EachRecord(func(record *kgo.Record) {
-				if o.lag > 0 {
-					time.Sleep(time.Until(dueTime(record).Add(o.lag)))
-				}
-				consumed.add(record, nil)
-			})
-		}
-	}()
+	go follow(ctx, consumer, o.lag, consumed)
+}
+
+// Consumes each record no sooner than `lag` after it was due.
+func follow(ctx context.Context, consumer *kgo.Client, lag time.Duration, consumed *tally) {
+	for ctx.Err() == nil {
+		fetches := consumer.PollFetches(ctx)
+		fetches.EachError(func(_ string, _ int32, err error) { consumed.add(nil, err) })
+		fetches.EachRecord(func(record *kgo.Record) {
+			if lag > 0 {
+				time.Sleep(time.Until(dueTime(record).Add(lag)))
+			}
+			consumed.add(record, nil)
+		})
+	}
+}
+
+func everydayProducer(o options) []kgo.Opt {
+	return []kgo.Opt{kgo.DefaultProduceTopic(o.topic), kgo.ProducerBatchMaxBytes(everydayBatchBytes), kgo.ProducerLinger(everydayLinger),
+		kgo.MaxBufferedRecords(everydayBuffered), kgo.ProducerBatchCompression(kgo.NoCompression())}
 }
 
 // Sends until `sending` ends. Records that are buffered by then are still delivered.
@@ -157,9 +171,7 @@ func sendKeyed(sending context.Context, producer *kgo.Client, rate int, acknowle
 // An idempotent producer with keys, and a consumer that follows it at a distance of o.lag.
 func runEveryday(ctx context.Context, o options) figures {
 	var acknowledged, consumed tally
-	producer := o.newClient(kgo.DefaultProduceTopic(o.topic), kgo.ProducerBatchMaxBytes(everydayBatchBytes),
-		kgo.ProducerLinger(everydayLinger), kgo.MaxBufferedRecords(everydayBuffered),
-		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.WithHooks(&acknowledged))
+	producer := o.newClient(append(everydayProducer(o), kgo.WithHooks(&acknowledged))...)
 	startConsumer(ctx, o, producer, &consumed)
 	fmt.Println("ready")
 	input := bufio.NewScanner(os.Stdin)

@@ -2,7 +2,7 @@
 // franz-go. The other loads use Debian's librdkafka, which knows none of KIP-890, KIP-848 and KIP-932.
 // The everyday load is here too, because it needs many partitions in one produce request.
 //
-//	bench_coordinators transactions|leave|drain|stuck|acknowledge|failover|delayed|everyday|backlog
+//	bench_coordinators transactions|leave|drain|stuck|acknowledge|failover|delayed|everyday|backlog|saturate
 //		--bootstrap HOST:PORT,... --topic NAME [OPTION...]
 //
 // Prints one JSON object. Exit codes: 0 measured, 1 failed, 2 usage.
@@ -29,6 +29,7 @@ type options struct {
 	bootstrap, topic                    string
 	producers, consumers, records, rate int
 	partitions, groups, members, leaves int
+	requestRecords                      int
 	duration, heartbeat, lag            time.Duration
 }
 
@@ -55,23 +56,25 @@ func cpuSeconds() float64 {
 func main() {
 	log.SetFlags(0)
 	var o options
-	flags := flag.NewFlagSet("bench_coordinators transactions|leave|drain|stuck|acknowledge|failover|delayed|everyday|backlog", flag.ExitOnError)
+	flags := flag.NewFlagSet("bench_coordinators transactions|leave|drain|stuck|acknowledge|failover|delayed|everyday|backlog|saturate",
+		flag.ExitOnError)
 	flags.StringVar(&o.bootstrap, "bootstrap", "", "the brokers")
 	flags.StringVar(&o.topic, "topic", "", "an empty topic")
-	flags.IntVar(&o.producers, "producers", 1, "transactions: producers side by side")
+	flags.IntVar(&o.producers, "producers", 1, "transactions, saturate: producers side by side")
 	flags.IntVar(&o.records, "records", 1, "transactions: records in each; queues, backlog: in all")
 	flags.IntVar(&o.consumers, "consumers", 1, "queues: members of the share group")
 	flags.DurationVar(&o.duration, "duration", 10*time.Second, "transactions, queues, backlog: the measured time")
-	flags.IntVar(&o.partitions, "partitions", 30, "leave, everyday: of the topic; at least one for each member")
-	flags.IntVar(&o.groups, "groups", 1, "leave: groups side by side")
+	flags.IntVar(&o.partitions, "partitions", 30, "leave, everyday, saturate: of the topic; for leave, at least one for each member")
+	flags.IntVar(&o.groups, "groups", 1, "leave, saturate: groups side by side")
 	flags.IntVar(&o.members, "members", 10, "leave: members of each group")
 	flags.IntVar(&o.leaves, "leaves", 1, "leave: how many of them leave, one after the other")
 	flags.DurationVar(&o.heartbeat, "heartbeat", 5*time.Second, "leave: joins and leaves are spread over this time")
 	flags.IntVar(&o.rate, "rate", 0, "everyday: records per second; 0 is as fast as possible")
 	flags.DurationVar(&o.lag, "lag", 0, "everyday: how far the consumer stays behind")
+	flags.IntVar(&o.requestRecords, "request-records", 0, "saturate: batches of one record in each request; 0 is default batching")
 	loads := map[string]func(context.Context, options) figures{"transactions": runTransactions, "leave": runLeaves,
 		"drain": runDrain, "stuck": runStuck, "acknowledge": runAcknowledge, "failover": runFailover, "delayed": runDelayed,
-		"everyday": runEveryday, "backlog": runBacklog}
+		"everyday": runEveryday, "backlog": runBacklog, "saturate": runSaturate}
 	known := len(os.Args) > 1 && loads[os.Args[1]] != nil && flags.Parse(os.Args[2:]) == nil
 	positive := slices.Min([]int{o.producers, o.consumers, o.records, o.groups, o.leaves}) > 0 && min(o.duration, o.heartbeat) > 0
 	if !known || !positive || o.bootstrap == "" || o.topic == "" || o.leaves >= o.members || o.members > o.partitions {

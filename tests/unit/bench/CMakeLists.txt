@@ -1,6 +1,6 @@
 # The parts of `bench/run.sh` that need no broker.
 if(KRONIKA_TEST_BUILD)
-  foreach(name report thread_cpu)
+  foreach(name cores report slow_cores thread_cpu)
     add_test(NAME bench_${name}_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
     set_tests_properties(bench_${name}_test PROPERTIES LABELS unit)
   endforeach()
