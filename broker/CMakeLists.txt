@@ -2,6 +2,6 @@
 find_package(Boost REQUIRED)
 kronika_library(kronika_broker DEPS kronika_kafka_proto kronika_metadata kronika_sasl Boost::headers)
 foreach(folder api model net rpc share tiering partition leadership controller coordinator membership replicas scrub balance bucket
-               mirror kafka recovery admin node console handlers)
+               mirror kafka recovery shard admin node console handlers)
   add_subdirectory(${folder})
 endforeach()

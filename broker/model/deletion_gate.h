@@ -1,7 +1,8 @@
 // DeletionGate: every decision by which the cluster itself ends data needs a permit from here
 // (safety rule G1). Applying a committed entry and an operator's own command need none.
 //
-// On the broker's loop. The real gate is replicas/deletion_guard.h.
+// Each loop has a gate of its own: replicas/deletion_guard.h on the main loop, and
+// shard/shard_gate.h in a shard.
 #pragma once
 
 #include <cstdint>

@@ -3,6 +3,8 @@
 
 #include <compare>
 #include <cstdint>
+#include <cstring>
+#include <functional>
 
 #include "base/ids.h"
 
@@ -15,3 +17,13 @@ struct PartitionId {
 };
 
 }  // namespace kronika::broker
+
+template <>
+struct std::hash<kronika::broker::PartitionId> {
+  // Topic ids are random, so half of one is enough.
+  std::size_t operator()(const kronika::broker::PartitionId& id) const noexcept {
+    std::uint64_t topic = 0;
+    std::memcpy(&topic, id.topic.bytes.data(), sizeof topic);
+    return topic + static_cast<std::uint64_t>(id.number);
+  }
+};

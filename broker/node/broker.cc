@@ -20,7 +20,6 @@
 #include "broker/recovery/survivor.h"
 #include "broker/replicas/deletion_guard.h"
 #include "broker/replicas/discards.h"
-#include "broker/replicas/replay/backlog_replay.h"
 #include "broker/scrub/scrub_parts.h"
 #include "metadata/identity/additions.h"
 #include "metadata/image/directory_claim.h"
@@ -28,30 +27,28 @@
 namespace kronika::broker {
 namespace {
 
-void FollowImage(raft::GroupManager& groups, ReceiptKv& store, const metadata::Image& image) {
-  groups.peers().SetMetadataIndex(image.applied.value);
-  groups.peers().SetGeneration(image.generation);
-  if (image.format_version >= metadata::kVersionOfTermIdentities) groups.DrawIdentities();
+void FollowImage(ReceiptKv& store, const metadata::Image& image) {
   if (image.format_version >= metadata::kVersionOfReceipts) store.Enable();
 }
 
-// Each log learns when a checkpoint has made its manifest durable.
-std::function<Thunk(GroupId)> TellLogs(Replicas& replicas) {
-  return [&replicas](GroupId group) {
-    Replica* replica = replicas.FindGroup(group);
-    wal::PartitionLog* log = replica != nullptr ? replica->log().open_log() : nullptr;
-    return log != nullptr ? log->OnManifestStored() : Thunk();
-  };
+ShardConfig ShardConfigOf(const BrokerConfig& config, const metadata::BrokerSettings& settings) {
+  return {.self = config.self.broker,
+          .directory = config.self.directory,
+          .journal = config.journal,
+          .groups = config.groups,
+          .topic_defaults = config.topic_defaults,
+          .settings = settings,
+          .tail_cache_bytes = config.tail_cache_bytes,
+          .segment_descriptors = config.segment_descriptors};
 }
 
-FitnessMonitor::Observe SymptomsOf(Broker& broker, LocalDisk& disk, const SegmentSink& segments,
-                                   const BacklogReplay& replay) {
+FitnessMonitor::Observe SymptomsOf(Broker& broker, LocalDisk& disk) {
   const auto probe = std::make_shared<BucketProbe>(broker.bucket_parts());
-  return [&broker, &disk, &segments, &replay, probe](bool test_bucket) {
+  return [&broker, &disk, probe](bool test_bucket) {
+    const Shard& shard = broker.shards().main_shard();
     const wal::JournalStatus journal = broker.journal().status();
     Symptoms out{.journal_write_since = journal.write_since, .journal_writes = journal.commits};
-    disk.Observe({segments.Hangs(), std::max(broker.checkpointer().Stalled(), replay.Stalled())},
-                 out);
+    disk.Observe({shard.SegmentWriteHangs(), shard.CheckpointStalled()}, out);
     if (const auto& space = broker.disk().space()) out.free_bytes = space->free_bytes;
     probe->Observe(test_bucket, out);
     return out;
@@ -62,10 +59,9 @@ BrokerMirrors::Environment MirrorEnvironmentOf(Broker& broker, Loop& loop, Log& 
   const BrokerId self = broker.config().self.broker;
   const auto local_load = [&broker] {
     const wal::JournalStatus journal = broker.journal().status();
-    return LocalLoad{
-        .has_producers = broker.replicas().counters().HasProducers(broker.loop().Now()),
-        .write_seconds = journal.write_seconds,
-        .write_seconds_squared = journal.write_seconds_squared};
+    return LocalLoad{.has_producers = broker.shards().Any(&ShardStatus::has_producers),
+                     .write_seconds = journal.write_seconds,
+                     .write_seconds_squared = journal.write_seconds_squared};
   };
   return {.loop = loop,
           .log = log,
@@ -93,7 +89,8 @@ BrokerSeams Through(LocalDisk& disk, const BrokerSeams& seams) {
           .checkers = seams.checkers,
           .objects = seams.objects,
           .data_files = seams.data_files != nullptr ? seams.data_files : &seams.journal_files,
-          .validators = seams.validators};
+          .validators = seams.validators,
+          .mailbox_delay = seams.mailbox_delay};
 }
 
 }  // namespace
@@ -117,11 +114,18 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
                  [this](BrokerId peer) {
                    return groups_->peers().HeardWithin(peer, Exclusion::kSilence);
                  }),
+      shards_(std::make_unique<Shards>(
+          Shards::Environment{.seams = seams_,
+                              .running = running_,
+                              .config = ShardConfigOf(config_, settings_),
+                              .image = [this] { return Image(); },
+                              .state = [this] { return StateForShards(); }})),
       ballast_(*seams_.data_files, seams_.log, config_.ballast_bytes, config_.disk_reserve_bytes),
       disk_(seams_.loop, seams_.segment_files, seams_.log, config_.disk_reserve_bytes) {
   disk_.SetTold([this](std::uint64_t free_bytes) {
     if (!local_disk_->lacks_inodes()) ballast_.OnFree(free_bytes);
     if (!started_ || fatal_) return;
+    shards_->PublishState();
     AskToDiscard(discards_->Choose(*Image(), free_bytes), free_bytes, *admin_, seams_.loop,
                  seams_.log);
   });
@@ -130,9 +134,7 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
 Broker::~Broker() {
   scope_.End();
   survivor_.reset();
-  segment_sink_.reset();
-  checkpointer_.reset();
-  if (replicas_) replicas_->Stop();
+  shards_->Abandon();
   if (!groups_) return;
   metadata_replica_->Stop();
   groups_->Stop();
@@ -166,9 +168,7 @@ void Broker::OpenJournal(std::shared_ptr<StoredState> stored, Done<void> done) {
           TakeJournal(std::move(stored), std::move(opened), std::move(done));
         }));
   };
-  wal::Journal::Open(
-      {seams_.loop, seams_.journal_files, seams_.log, seams_.segment_files, seams_.workers},
-      config_.journal, std::move(base), scope_.Guard(std::move(on_opened)));
+  shards_->main_shard().OpenJournal(std::move(base), scope_.Guard(std::move(on_opened)));
 }
 
 void Broker::TakeJournal(std::shared_ptr<StoredState> stored, wal::OpenedJournal opened,
@@ -177,7 +177,6 @@ void Broker::TakeJournal(std::shared_ptr<StoredState> stored, wal::OpenedJournal
     return stored->image() ? DisplayName(*stored->image()->image, group) : DisplayName({}, group);
   };
   for (const auto& damage : opened.verdict.damages) seams_.log.Error("{}", damage.Describe(name));
-  journal_ = std::move(opened.journal);
   if (Status usable = stored->Replay(opened); !usable) return done(std::move(usable));
   MakeGroups(*stored);
   auto assemble = scope_.Guard([this, stored, done = std::move(done)](Status checked) mutable {
@@ -212,47 +211,31 @@ void Broker::Assemble(StoredState& stored) {
   auto image = machine_->image();
   if (Status own = lifecycle_.CheckNotReplaced(*image); !own) Fatal(own.error());
   OnBrokersChanged(*image);
-  FollowImage(*groups_, local_disk_->store(), *image);
+  FollowImage(local_disk_->store(), *image);
   MakeSurvivor(stored);
   const raft::Group* metadata = groups_->Find(kMetadataGroup);
   stored.replicas().carried_out = machine_->carried_out();
   stored.replicas().metadata_last = metadata ? metadata->status().last : image->applied;
-  replicas_->Recover(std::move(stored.replicas()), image);
-  SetMoveRates(*image);
+  shards_->main_shard().Recover(
+      {.replicas = std::move(stored.replicas()),
+       .image = image,
+       .stored_version = stored.image() ? stored.image()->image->format_version : 0,
+       .mark = stored.mark(),
+       .state = StateForShards()});
   SetScrubOptions(*image);
-  groups_->admission().SetDiskRoom([this] {
-    const bool hangs = segment_sink_ && (segment_sink_->Hangs() || checkpointer_->BlocksJournal());
-    return hangs ? std::max(disk_.room(), raft::DiskRoom::kLow) : disk_.room();
-  });
   groups_->hooks().journal = [this] {
     return raft::Life{.boot_epoch = config_.self.boot_epoch,
                       .process_nonce = config_.self.process_nonce,
-                      .journal_end = journal_->AcknowledgedSequence()};
+                      .journal_end = shards_->main_shard().journal().AcknowledgedSequence()};
   };
   groups_->hooks().peer_durable = [this](BrokerId peer, const raft::Life& life) {
     peer_memory_.Wrote(peer, life);
   };
-  groups_->hooks().placed_here = [this](GroupId group, Incarnation incarnation) {
-    return replicas_->Expects(group, incarnation);
-  };
   leader_parts_->mirrors.emplace(MirrorEnvironmentOf(*this, running_, seams_.log));
   machine_->AddObserver(this);
-  auto creations_pending = [this] {
-    auto* group = groups_->Find(kMetadataGroup);
-    return !group || !group->active() || replicas_->CreationsPending();
-  };
-  checkpointer_ = std::make_unique<Checkpointer>(
-      Checkpointer::Environment{seams_.loop, seams_.kv, *journal_, *groups_, seams_.log,
-                                std::move(creations_pending), TellLogs(*replicas_),
-                                config_.segment_descriptors, config_.tail_cache_bytes},
-      stored.mark());
-  segment_sink_ =
-      std::make_unique<SegmentSink>(seams_.loop, *journal_, *replicas_, *checkpointer_,
-                                    stored.image() ? stored.image()->image->format_version : 0);
-  segment_sink_->OnVersion(image->format_version);
   for (const auto& founder : config_.founders) groups_->AddPeer(founder.broker);
   for (BrokerId peer : config_.first_contacts) groups_->AddPeer(peer);
-  groups_->Start([this](const Error& error) { Fatal(error); });
+  shards_->main_shard().Start();
   membership_->Start(image);
   WatchFreshness();
   if (metadata_replica_->joining()) {
@@ -260,20 +243,20 @@ void Broker::Assemble(StoredState& stored) {
   } else {
     metadata_replica_->AskBeforeVoting();
   }
-  checkpointer_->Start();
   disk_.Start();
-  fitness_->Start(SymptomsOf(*this, *local_disk_, *segment_sink_, *backlog_replay_));
+  fitness_->Start(SymptomsOf(*this, *local_disk_));
   news_->Start();
   readiness_.OnStarted({seams_.loop, *groups_, lifecycle_, *survivor_, *fitness_,
                         *metadata_replica_, *membership_, *leadership_,
                         [this] { return ControllerId(); }, config_.identity, config_.self.broker,
-                        *backlog_replay_});
+                        *shards_});
   started_ = true;
+  shards_->Start();
 }
 
 void Broker::MakeSurvivor(StoredState& stored) {
   survivor_ = std::make_unique<Survivor>(
-      Survivor::Environment{seams_.loop, seams_.kv, seams_.log, *groups_, *replicas_, *machine_,
+      Survivor::Environment{seams_.loop, seams_.kv, seams_.log, *groups_, replicas(), *machine_,
                             peer_admission_->guard(), config_.self, config_.cluster},
       stored.hold());
   groups_->hooks().diverged = [this](const raft::Divergence& found) {
@@ -290,26 +273,31 @@ void Broker::MakeSurvivor(StoredState& stored) {
 void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) {
   if (Status own = lifecycle_.CheckNotReplaced(*image); !own) return Fatal(own.error());
   if (Status own = CheckOwnClaim(config_.self, *image); !own) return Fatal(own.error());
-  FollowImage(*groups_, local_disk_->store(), *image);
-  if (!delta.broker_configs.empty() || !delta.brokers.empty()) SetMoveRates(*image);
+  FollowImage(local_disk_->store(), *image);
   if (!delta.broker_configs.empty()) SetScrubOptions(*image);
-  segment_sink_->OnVersion(image->format_version);
   if (membership_->registered()) {
     leadership_->new_groups().OnCreated(image->next_group, seams_.loop.Now());
   } else {
     leadership_->new_groups().OnLoaded(image->next_group);
   }
-  replicas_->OnImage(image, delta);
+  shards_->OnImage(image, delta);
   group_coordinator_->OnImage(delta);
   membership_->OnImage(image, delta);
   if (!delta.brokers.empty()) OnBrokersChanged(*image);
-  // A broker that replays serves no clients yet, and so must not lead.
-  if (membership_->registered() && !backlog_replay_->IsWorking()) groups_->ReleasePartitions();
+  shards_->PublishState();
   bucket_parts_->OnImage(*image);
   leader_parts_->mirrors->OnImage(delta);
   service_->OnImage();
   admin_->OnNews();
   if (delta.site_switch && hooks_.on_site_switch) hooks_.on_site_switch(image->site_switch);
+}
+
+MainState Broker::StateForShards() {
+  return {.is_registered = membership_->registered(),
+          .is_held = survivor_->held(),
+          .disk = disk_,
+          .permit = deletion_guard_->Lease(),
+          .schemas = ViewOf(config_.schema_source)};
 }
 
 void Broker::OnBrokersChanged(const metadata::Image& image) {
@@ -340,6 +328,7 @@ void Broker::Fatal(const Error& error) {
 void Broker::HandOverLeaderships(Duration limit, Thunk done) {
   if (!started_ || fatal_ || running_.ended()) return seams_.loop.Post(std::move(done));
   balancing_.End();
+  shards_->all().SendAll([](Shard& shard) { shard.BeginShutdown(); });
   leader_parts_->hand_over.emplace(
       HandOver::Environment{running_, seams_.log, *groups_, leader_parts_->transfers});
   leader_parts_->hand_over->Begin(limit, std::move(done));
@@ -348,33 +337,21 @@ void Broker::HandOverLeaderships(Duration limit, Thunk done) {
 void Broker::Stop(Done<void> done) {
   if (!started_ || fatal_)
     return seams_.loop.Post([done = std::move(done)]() mutable { done({}); });
-  checkpointer_->Run(
-      Checkpointer::Purpose::kClosing,
-      scope_.Guard([this, done = std::move(done)](Status checkpointed) mutable {
-        if (!checkpointed)
-          seams_.log.Info(
-              "stopping without a final checkpoint; the next start replays the journal: {}",
-              checkpointed.error().Describe());
-        checkpointer_->Stop();
-        running_.End();
-        disk_.SetTold(nullptr);
-        scrub_.reset();
-        freshness_.reset();
-        // First: an image would make the replicas again that are closed already.
-        metadata_replica_->Stop();
-        RunInSteps(scope_, "closing the replicas", [this, done = std::move(done)]() mutable {
-          if (!replicas_->StopSome()) return false;
-          groups_->Stop();
-          journal_->Close(std::move(done));
-          return true;
-        });
-      }));
+  shards_->TakeLastCheckpoints(scope_.Guard([this, done = std::move(done)]() mutable {
+    running_.End();
+    disk_.SetTold(nullptr);
+    scrub_.reset();
+    freshness_.reset();
+    // First: an image would make the replicas again that are closed already.
+    metadata_replica_->Stop();
+    shards_->Close(std::move(done));
+  }));
 }
 
 void Broker::OnDecommissioned() {
   groups_->StandAside();
   member_.End();
-  replicas_->RemoveAll();
+  shards_->all().SendAll([](Shard& shard) { shard.Decommission(); });
   if (hooks_.on_decommissioned) hooks_.on_decommissioned();
 }
 
@@ -406,7 +383,9 @@ Services Broker::MakeServices() {
       .log = &seams_.log,
       .metadata = leadership_.get(),
       .leadership = leadership_.get(),
-      .partitions = replicas_.get(),
+      .partitions = &replicas(),
+      .shards = shards_->all().To<ShardServices>(std::mem_fn(&Shard::services)),
+      .wait_lists = &shards_->wait_lists(),
       .admin = admin_.get(),
       .creator = creator_.get(),
       .groups = group_coordinator_.get(),
@@ -426,7 +405,7 @@ Services Broker::MakeServices() {
       .replicas_differing = [this] { return scrub_ ? scrub_->scrubber.Differences().size() : 0; },
       .replicas_damaged =
           [this] {
-            return replicas_->fenced().size() + (scrub_ ? scrub_->repairs.damaged_replicas() : 0);
+            return replicas().fenced().size() + (scrub_ ? scrub_->repairs.damaged_replicas() : 0);
           },
       .is_held = [this](BrokerId peer) { return survivor_->IsHeld(peer); },
       .is_new_group =

@@ -16,11 +16,8 @@
 #include <string>
 #include <vector>
 
-#include "base/disk/kv.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "base/objects/object_store.h"
-#include "base/rng.h"
 #include "base/scope.h"
 #include "broker/admin/cluster_news.h"
 #include "broker/controller/admin.h"
@@ -41,22 +38,18 @@
 #include "broker/node/peer_handshake.h"
 #include "broker/node/readiness_check.h"
 #include "broker/replicas/ballast.h"
-#include "broker/replicas/checkpointer.h"
 #include "broker/replicas/replica_repairs.h"
-#include "broker/replicas/replicas.h"
-#include "broker/replicas/segment_sink.h"
 #include "broker/rpc/controller_link.h"
+#include "broker/shard/shards.h"
 #include "metadata/identity/life_book.h"
 #include "metadata/image/format_version.h"
 #include "metadata/store/state_machine.h"
-#include "raft/group/journal_log_store.h"
 #include "raft/group_manager.h"
 #include "wal/journal/journal.h"
 
 namespace kronika::broker {
 
 class AuditLog;
-class BacklogReplay;
 class Balancer;
 struct BucketParts;
 class DeletionGuard;
@@ -74,21 +67,6 @@ class Survivor;
 class Transactions;
 struct ShareParts;
 struct TransactionParts;
-
-struct BrokerSeams {
-  Loop& loop;
-  Files& journal_files;
-  Files& segment_files;
-  Kv& kv;
-  raft::Transport& transport;
-  Rng& rng;
-  Log& log;
-  Workers* workers = nullptr;      // none: the loop gathers group commits itself
-  Workers* checkers = nullptr;     // none: it checks producers' batches itself
-  ObjectStore* objects = nullptr;  // none: the node file names no bucket
-  Files* data_files = nullptr;     // for identity and ballast; none: journal_files has that root
-  Workers* validators = nullptr;   // none: records are decoded as the loop's background work
-};
 
 struct BrokerConfig {
   metadata::Identity identity;      // as the directory was opened; this broker keeps its lives
@@ -167,9 +145,11 @@ class Broker final : private metadata::Observer {
 
   // After Start.
   Services MakeServices();
+  Shards& shards() const { return *shards_; }
+  // Of the main shard: for the metadata group, the peers, their calls and the leaders' states.
   raft::GroupManager& groups() { return *groups_; }
   Survivor& survivor() { return *survivor_; }
-  Replicas& replicas() { return *replicas_; }
+  Replicas& replicas() { return shards_->main_shard().replicas(); }
   GroupCoordinator& group_coordinator() { return *group_coordinator_; }
   const Transactions& transactions() const;
   const ShareParts& share_parts() const { return *share_parts_; }
@@ -178,8 +158,8 @@ class Broker final : private metadata::Observer {
   Loop& loop() { return seams_.loop; }
   ControllerLink& controller() { return *controller_link_; }
   Admin& admin() { return *admin_; }
-  wal::Journal& journal() { return *journal_; }
-  Checkpointer& checkpointer() { return *checkpointer_; }
+  wal::Journal& journal() { return shards_->main_shard().journal(); }
+  Checkpointer& checkpointer() { return shards_->main_shard().checkpointer(); }
   metadata::ImagePtr Image() const { return machine_ ? machine_->image() : nullptr; }
   const LeaderTransfers& transfers() const;
   const FitnessMonitor& fitness() const { return *fitness_; }
@@ -212,8 +192,8 @@ class Broker final : private metadata::Observer {
   void MakeBucketParts();
   void MakeSurvivor(StoredState& stored);
   void MakeLeaderParts();
-  void SetMoveRates(const metadata::Image& image);
-  void MakeReplicas();
+  void MakeShardParts();
+  MainState StateForShards();
   void MakeRepairs();
   void SetScrubOptions(const metadata::Image& image);
   void MakeJoiner();
@@ -242,9 +222,8 @@ class Broker final : private metadata::Observer {
   bool started_ = false;
   bool fatal_ = false;
 
-  std::unique_ptr<wal::Journal> journal_;
-  std::unique_ptr<raft::LogStore> store_;
-  std::unique_ptr<raft::GroupManager> groups_;
+  std::unique_ptr<Shards> shards_;
+  raft::GroupManager* groups_ = nullptr;  // of the main shard
   std::unique_ptr<DeletionGuard> deletion_guard_;
   std::unique_ptr<MetadataReplica> metadata_replica_;
   metadata::StateMachine* machine_ = nullptr;  // of metadata_replica_
@@ -267,16 +246,12 @@ class Broker final : private metadata::Observer {
   std::unique_ptr<TransactionParts> transaction_parts_;
   std::unique_ptr<ShareParts> share_parts_;
   std::unique_ptr<BucketParts> bucket_parts_;
-  std::unique_ptr<BacklogReplay> backlog_replay_;
-  std::unique_ptr<Replicas> replicas_;
   std::unique_ptr<Discards> discards_;
   std::unique_ptr<ReplicaRepairs> repairs_;
   std::unique_ptr<Watermarks> watermarks_;
   std::unique_ptr<Survivor> survivor_;
   std::unique_ptr<ScrubParts> scrub_;
   std::unique_ptr<Balancer> balancer_;
-  std::unique_ptr<Checkpointer> checkpointer_;
-  std::unique_ptr<SegmentSink> segment_sink_;
 };
 
 }  // namespace kronika::broker

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "broker/balance/balancer.h"
-#include "broker/balance/copy_rates.h"
 #include "broker/bucket/bucket_parts.h"
 #include "broker/controller/change_trace.h"
 #include "broker/coordinator/share/share_parts.h"
@@ -19,14 +18,12 @@
 #include "broker/replicas/deletion_guard.h"
 #include "broker/replicas/discards.h"
 #include "broker/replicas/peer_clocks.h"
-#include "broker/replicas/replay/backlog_replay.h"
 #include "broker/scrub/scrub_parts.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/broker_states.h"
 #include "metadata/identity/additions.h"
 #include "metadata/image/format_version.h"
 #include "metadata/store/codec.h"
-#include "wal/journal/room.h"
 
 namespace kronika::broker {
 namespace {
@@ -72,17 +69,7 @@ void ReportWish(ControllerLink& controller, const Loop& loop, metadata::Membersh
 }  // namespace
 
 void Broker::MakeGroups(const StoredState& stored) {
-  store_ = std::make_unique<raft::JournalLogStore>(*journal_);
-  if (hooks_.watch_log) store_ = hooks_.watch_log(std::move(store_));
-  const std::uint64_t uncommitted = wal::UncommittedBytesMax(config_.journal);
-  config_.groups.uncommitted_bytes_max = uncommitted;
-  // No group keeps all others from writing while its followers are away.
-  config_.groups.raft.uncommitted_bytes_max =
-      std::min<std::size_t>(config_.groups.raft.uncommitted_bytes_max, uncommitted / 2);
-  groups_ = std::make_unique<raft::GroupManager>(
-      raft::ManagerEnvironment{seams_.loop, seams_.transport, *store_, seams_.rng, seams_.log},
-      config_.self.broker, config_.groups);
-  groups_->HoldAll();
+  groups_ = &shards_->main_shard().MakeGroups(hooks_.watch_log);
   fitness_ = std::make_unique<FitnessMonitor>(
       FitnessMonitor::Environment{member_, seams_.log, *groups_, config_.self.broker});
   metadata_replica_ = std::make_unique<MetadataReplica>(
@@ -139,7 +126,7 @@ void Broker::MakeDeletionGuard() {
   ServeClockDoubt(groups_->calls(), deletion_guard_->clock());
   discards_ = std::make_unique<Discards>(Discards::Environment{
       seams_.loop, *deletion_guard_, config_.self.broker, config_.disk_reserve_bytes,
-      [this](const metadata::Topic& topic) { return ShedUploaded(*replicas_, topic); }});
+      [this](const metadata::Topic& topic) { return ShedUploaded(replicas(), topic); }});
 }
 
 void Broker::MakeController() {
@@ -200,11 +187,11 @@ void Broker::MakeClusterParts() {
   MakeJoiner();
   MakeCoordinators();
   MakeBucketParts();
-  MakeReplicas();
+  MakeShardParts();
   MakeRepairs();
 }
 
-void Broker::MakeReplicas() {
+void Broker::MakeShardParts() {
   auto make_state = [this](const metadata::PartitionRef& place) {
     if (auto state = group_coordinator_->MakeState(place)) return state;
     return transaction_parts_->transactions.MakeState(place);
@@ -212,42 +199,25 @@ void Broker::MakeReplicas() {
   auto repair = [this](GroupId group) {
     if (scrub_) scrub_->repairs.Repair(group, SegmentRepairs::FoundBy::kReader);
   };
-  auto release = [this] {
-    if (membership_->registered()) groups_->ReleasePartitions();
+  auto report_wish = [this](GroupId group, std::uint64_t wish) {
+    ReportWish(*controller_link_, seams_.loop, {group, wish});
   };
-  backlog_replay_ = std::make_unique<BacklogReplay>(BacklogReplay::Environment{
-      running_, seams_.log, *journal_, *groups_, [this] { return survivor_->held(); }, release});
-  replicas_ = std::make_unique<Replicas>(ReplicasEnvironment{
-      .loop = seams_.loop,
-      .files = seams_.segment_files,
-      .kv = seams_.kv,
-      .groups = *groups_,
-      .log = seams_.log,
-      .gate = *deletion_guard_,
-      .self = config_.self.broker,
-      .directory = config_.self.directory,
-      .topic_defaults = config_.topic_defaults,
-      .settings = settings_,
-      .report_membership =
-          [this](GroupId group, std::uint64_t wish) {
-            ReportWish(*controller_link_, seams_.loop, {group, wish});
-          },
-      .make_state = std::move(make_state),
-      .disk = &disk_,
-      .rng = &seams_.rng,
-      .workers = seams_.checkers,
-      .tail_cache_bytes = config_.tail_cache_bytes,
-      .segment_descriptors = config_.segment_descriptors,
-      .repair = std::move(repair),
-      .take_payloads = std::bind_front(&wal::Journal::TakePayloads, journal_.get()),
-      .shares = &share_parts_->for_partitions,
-      .tiering = bucket_parts_->tiering ? &*bucket_parts_->tiering : nullptr,
-      .schema_source = config_.schema_source,
-      .validators = seams_.validators,
-      .replay_backlog = std::bind_front(&BacklogReplay::Add, backlog_replay_.get())});
+  Shard& shard = shards_->main_shard();
+  Mailbox& main = shard.main();
+  shard.MakeParts({.on_fatal = CallAcross(main, [this](const Error& error) { Fatal(error); }),
+                   .report_wish = CallAcross(main, report_wish),
+                   .guard = RemoteTo(main, *deletion_guard_),
+                   .schemas = RemoteTo(main, std::as_const(config_.schema_source)),
+                   .wait_lists = RemoteTo(main, shards_->wait_lists()),
+                   .status = shards_->StatusOf(shard),
+                   .repair = std::move(repair),
+                   .shares = &share_parts_->for_partitions,
+                   .tiering = bucket_parts_->tiering ? &*bucket_parts_->tiering : nullptr},
+                  {.make_state = std::move(make_state),
+                   .last_sent_image = [this] { return shards_->last_sent_image(); }});
   watermarks_ = std::make_unique<Watermarks>(
       Watermarks::Environment{running_, groups_->calls(), config_.self.broker, *leadership_,
-                              *replicas_, [this](const PartitionId& from, std::size_t limit) {
+                              replicas(), [this](const PartitionId& from, std::size_t limit) {
                                 return CommittedPartitions(CoordinatedHere(), from, limit);
                               }});
   watermarks_->Start();
@@ -256,7 +226,7 @@ void Broker::MakeReplicas() {
 void Broker::MakeCoordinators() {
   auto image = [this] { return machine_->image(); };
   auto partition = [this](const Uuid& topic, std::int32_t number) {
-    return replicas_->FindStored(topic, number);
+    return replicas().FindStored(topic, number);
   };
   auto stood_still = [this] { return groups_->StoodStill(); };
   const CoordinatorClock clock{deletion_guard_.get(), [this] { return groups_->AgreedWallMs(); }};
@@ -297,7 +267,7 @@ void Broker::MakeBucketParts() {
                         .commit = commit,
                         .gate = *deletion_guard_},
       StorageReports::Environment{member_, groups_->calls(),
-                                  [this](GroupId from) { return replicas_->WalkFrom(from); },
+                                  [this](GroupId from) { return replicas().WalkFrom(from); },
                                   config_.self.broker},
       BucketParts::Memory{.cache_bytes = config_.storage_cache_bytes,
                           .upload_bytes = config_.upload_bytes});
@@ -351,7 +321,7 @@ void Broker::WatchFreshness() {
 void Broker::MakeRepairs() {
   auto fenced = [this] {
     std::vector<GroupId> out;
-    for (const auto& [group, replica] : replicas_->fenced()) out.push_back(group);
+    for (const auto& [group, replica] : replicas().fenced()) out.push_back(group);
     return out;
   };
   repairs_ = std::make_unique<ReplicaRepairs>(
@@ -360,14 +330,14 @@ void Broker::MakeRepairs() {
                                   std::move(fenced), config_.self.broker, *deletion_guard_});
   repairs_->Start();
   scrub_ = std::make_unique<ScrubParts>(ScrubEnvironment{
-      seams_.loop, seams_.kv, seams_.log, *groups_, *replicas_, config_.self.broker,
+      seams_.loop, seams_.kv, seams_.log, *groups_, replicas(), config_.self.broker,
       [this] { return machine_->image(); }, [this] { return survivor_->held(); },
       [this](BrokerId peer) { return leadership_->IsLive(peer); },
       bucket_parts_->tiering ? &*bucket_parts_->tiering : nullptr,
       [this] { return fitness_->own().Hangs(); }});
   balancer_ = std::make_unique<Balancer>(
       LoadReports::Environment{
-          balancing_, *groups_, [this](GroupId from) { return replicas_->WalkFrom(from); }, disk_,
+          balancing_, *groups_, [this](GroupId from) { return replicas().WalkFrom(from); }, disk_,
           [this] { return machine_->image(); },
           [this](BrokerId peer) { return survivor_->AwaitsOperator(peer); }, config_.self.broker,
           std::chrono::milliseconds(settings_.replica_lag_max_ms) / groups_->options().tick,
@@ -388,7 +358,7 @@ void Broker::SetScrubOptions(const metadata::Image& image) {
 void Broker::MakeLeaderParts() {
   auto image = [this] { return machine_->image(); };
   auto is_tiered = [this](GroupId group) {
-    Replica* replica = replicas_->FindGroup(group);
+    Replica* replica = replicas().FindGroup(group);
     return replica != nullptr && replica->log().is_tiered();
   };
   leader_parts_ = std::make_unique<LeaderParts>(LeaderParts::Environment{
@@ -413,10 +383,6 @@ void Broker::MakeLeaderParts() {
             const auto* members = now->FindMembers(group);
             return members && (!broker || members->ReplicaOf(*broker).valid());
           }});
-}
-
-void Broker::SetMoveRates(const metadata::Image& image) {
-  ApplyCopyRates(image, config_.self.broker, settings_, groups_->snapshots());
 }
 
 std::vector<Coordinated> Broker::CoordinatedHere() const {

@@ -5,7 +5,7 @@
 
 #include "broker/membership/refusal_texts.h"
 #include "broker/recovery/survivor.h"
-#include "broker/replicas/replay/backlog_replay.h"
+#include "broker/shard/shards.h"
 #include "metadata/identity/additions.h"
 #include "metadata/image/directory_claim.h"
 
@@ -52,7 +52,8 @@ std::string ReadinessCheck::NotReadyReason() {
   if (!parts_->membership.KnowsLeaders())
     return "waiting for the other brokers to report their partition leaders";
   if (leader_wait_) return "";
-  if (parts_->backlog_replay.IsWorking()) return "recovering from disk: replaying the journal";
+  if (parts_->shards.Any(&ShardStatus::is_replaying))
+    return "recovering from disk: replaying the journal";
   leader_wait_.emplace(parts_->loop, parts_->leadership, [this](BrokerId id) {
     return id == parts_->self || parts_->leadership.IsLive(id) || parts_->groups.peers().IsLive(id);
   });

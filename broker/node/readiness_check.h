@@ -16,7 +16,7 @@
 
 namespace kronika::broker {
 
-class BacklogReplay;
+class Shards;
 class Survivor;
 
 class ReadinessCheck {
@@ -33,7 +33,7 @@ class ReadinessCheck {
     std::function<BrokerId()> controller;
     const metadata::Identity& identity;
     BrokerId self;
-    const BacklogReplay& backlog_replay;
+    const Shards& shards;
   };
 
   // The broker has recovered from its disk.

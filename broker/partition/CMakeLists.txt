@@ -1,5 +1,5 @@
 # Partitions as the Kafka handlers see them.
-kronika_sources(kronika_broker UNIT partitions waiting/wait_list.cc state/producer_state.cc isr.cc)
+kronika_sources(kronika_broker UNIT partitions waiting/wait_list.cc waiting/replica_watches.cc state/producer_state.cc isr.cc)
 # One partition over its Raft group and its partition log.
 kronika_sources(kronika_broker UNIT partitions
   apply_control.cc batch_checker.cc batch_validation.cc confirmations.cc state/control_entry.cc disk_reserve.cc leader.cc leader_append.cc

@@ -19,19 +19,19 @@ std::string DescribeLack(const SpaceInfo& space, std::string_view limit, std::ui
 
 }  // namespace
 
-raft::DiskRoom DiskReserve::room() const {
+raft::DiskRoom DiskState::room() const {
   if (!space_) return raft::DiskRoom::kUnsaid;
   if (nearly_full_) return raft::DiskRoom::kNearlyFull;
   return low_ ? raft::DiskRoom::kLow : raft::DiskRoom::kEnough;
 }
 
-std::uint64_t DiskReserve::usable_bytes() const {
+std::uint64_t DiskState::usable_bytes() const {
   if (!space_ || low_) return 0;
   if (reserve_bytes_ == 0) return space_->writable_bytes();
   return std::max(space_->writable_bytes(), reserve_bytes_ + 1) - reserve_bytes_;
 }
 
-bool DiskReserve::ShouldDropUploaded() const {
+bool DiskState::ShouldDropUploaded() const {
   if (!space_) return false;
   const std::uint64_t size =
       space_->total_bytes - std::min(space_->total_bytes, space_->reserved_bytes);
@@ -39,7 +39,7 @@ bool DiskReserve::ShouldDropUploaded() const {
 }
 
 // File systems refuse writes some time before they report no free byte.
-bool DiskReserve::IsExhausted() const {
+bool DiskState::IsExhausted() const {
   constexpr std::uint64_t kUnusableBytesMax = 64 << 20;
   return space_ &&
          space_->writable_bytes() <= std::min(kUnusableBytesMax, space_->total_bytes / 64);

@@ -1,5 +1,5 @@
 // DiskReserve: whether the disk of a data directory has room for more records, asked once a second.
-// On the broker's loop.
+// On the main loop.
 //
 //   free < reserve ──▶ low ── free >= reserve + an eighth ──▶ not low
 //   free < half of it ──▶ nearly full ── half + an eighth ──▶ not nearly full
@@ -28,14 +28,11 @@
 
 namespace kronika::broker {
 
-class DiskReserve {
+// The last answer, as a value that the shards get copies of.
+class DiskState {
  public:
-  DiskReserve(Loop& loop, Files& files, Log& log, std::uint64_t reserve_bytes)
-      : loop_(loop), files_(files), log_(log), reserve_bytes_(reserve_bytes) {}
+  explicit DiskState(std::uint64_t reserve_bytes = 0) : reserve_bytes_(reserve_bytes) {}
 
-  void Start() { Ask(); }
-  // Told each time how much is free.
-  void SetTold(std::function<void(std::uint64_t free_bytes)> told) { told_ = std::move(told); }
   bool low() const { return low_; }
   bool nearly_full() const { return nearly_full_; }
   // What other brokers are told.
@@ -52,16 +49,30 @@ class DiskReserve {
   bool IsExhausted() const;
 
  private:
+  friend class DiskReserve;
+
+  std::uint64_t reserve_bytes_;
+  std::optional<SpaceInfo> space_;
+  bool low_ = false;
+  bool nearly_full_ = false;
+};
+
+class DiskReserve : public DiskState {
+ public:
+  DiskReserve(Loop& loop, Files& files, Log& log, std::uint64_t reserve_bytes)
+      : DiskState(reserve_bytes), loop_(loop), files_(files), log_(log) {}
+
+  void Start() { Ask(); }
+  // Told each time how much is free.
+  void SetTold(std::function<void(std::uint64_t free_bytes)> told) { told_ = std::move(told); }
+
+ private:
   void Ask();
   void OnAnswer(const SpaceInfo& space);
 
   Loop& loop_;
   Files& files_;
   Log& log_;
-  const std::uint64_t reserve_bytes_;
-  std::optional<SpaceInfo> space_;
-  bool low_ = false;
-  bool nearly_full_ = false;
   std::function<void(std::uint64_t)> told_;
   Scope scope_{loop_};
 };

@@ -10,9 +10,6 @@
 namespace kronika::broker {
 namespace {
 
-// More than any fetch waits for, so that each reads again.
-constexpr std::uint64_t kWakesEveryFetch = INT32_MAX;
-
 // A fetch that is woken repeats its read from the cache. After a read this slow, a busy cache may
 // have evicted the first trailers on its path, and would do so in every repetition.
 constexpr Duration kSlowBucketRead = wal::DownloadCache::kKeptMin / 2;
@@ -28,6 +25,11 @@ wal::RemoteRange LimitBucketRead(wal::RemoteRange read, std::int64_t offset,
   if (end < whole.next_offset) read.ended_chunk.reset();
   std::erase_if(read.aborted, [end](const auto& each) { return each.first_offset >= end; });
   return read;
+}
+
+ReadResult WouldWait(ReadResult empty) {
+  empty.would_wait = true;
+  return empty;
 }
 
 // It is no damage of the replica, whatever happened in the bucket.
@@ -76,6 +78,8 @@ void LogReader::Read(ReadRequest request, ReadDone done) {
   if (!log_.local()) return done(EmptyRead(KafkaError::kNotLeaderOrFollower));
   const std::int64_t end =
       leads() ? std::max(leader_->appended_end(), log_.high_watermark()) : log_.high_watermark();
+  if (request.offset > end && !request.may_wait && leads())
+    return done(WouldWait(EmptyRead(KafkaError::kNone)));
   if (request.offset < log_.start_offset() || request.offset > end)
     return RefuseOffset(request.offset > end, EmptyRead(KafkaError::kOffsetOutOfRange),
                         std::move(done));
@@ -94,6 +98,7 @@ void LogReader::Read(ReadRequest request, ReadDone done) {
   wal::BatchRange range{.next_offset = request.offset};
   log_.local()->ReadFromMemory(limits, range);
   if (range.bytes > 0) return done(ResultOf(request, std::move(range)));
+  if (!request.may_wait) return done(WouldWait(EmptyRead(KafkaError::kNone)));
   ReadSegments(request, limits, std::move(done));
 }
 

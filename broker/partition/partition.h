@@ -109,6 +109,8 @@ struct ReadRequest {
   Isolation isolation = Isolation::kReadUncommitted;
   // Else a read that needs a download gives nothing, and the waiters are woken when it has ended.
   bool waits_for_bucket = true;
+  // Else a read that needs the disk or a quorum ends inside the call, with `would_wait`.
+  bool may_wait = true;
 };
 
 struct ReadResult {
@@ -121,6 +123,7 @@ struct ReadResult {
   std::vector<AbortedFrom> aborted = {};  // with kReadCommitted: those that reach into `records`
   bool from_bucket = false;               // the offset lies below the local start
   bool has_more = false;                  // readable records lie behind the last of `records`
+  bool would_wait = false;                // nothing was read: ask again with `may_wait`
 };
 using ReadDone = std::move_only_function<void(ReadResult)>;
 

@@ -57,7 +57,7 @@ struct PartitionEnvironment {
   std::function<void(const Error&)> segments_failed;
   Duration replica_lag_max = std::chrono::seconds(10);
   std::int64_t producer_expiration_ms = 86'400'000;
-  const DiskReserve* disk = nullptr;  // none: room is not looked at
+  const DiskState* disk = nullptr;  // none: room is not looked at
   // Replicas there take nothing, for want of room.
   std::function<bool(BrokerId)> disk_is_full = [](BrokerId) { return false; };
   // The largest batch that the journal there takes; none: this broker was never told.

@@ -25,7 +25,7 @@ std::size_t ChunkBytesMinOf(GroupId group) {
 
 // Only whole segments leave the disk, so they are no larger than what is to stay there.
 wal::LogOptions FitToLocalRetention(wal::LogOptions options, const metadata::RemoteSettings& remote,
-                                    const DiskReserve* disk) {
+                                    const DiskState* disk) {
   std::int64_t bytes = remote.local_retention_bytes >= 0 ? remote.local_retention_bytes : INT64_MAX;
   if (const auto space = disk != nullptr ? disk->space() : std::nullopt) {
     const auto share = static_cast<std::int64_t>(space->total_bytes / kTieredSegmentsPerDisk);
@@ -158,7 +158,7 @@ void ReplicaLog::OnTimer(bool leads) {
 // A replica that is behind takes nothing on a nearly full disk, and would never hear of the entry
 // that lets it free some. What its leader says is committed, so it may go before that.
 void ReplicaLog::FreeWhatIsDeleted() {
-  const DiskReserve* disk = environment_->disk;
+  const DiskState* disk = environment_->disk;
   if (!disk || !(disk->nearly_full() || disk->IsExhausted()) || !local_) return;
   const raft::LeaderState* told = environment_->leader_states.Find(group_->id());
   if (!told || told->leader == group_->self().broker) return;
@@ -258,7 +258,7 @@ void ReplicaLog::NoteReplaced() {
 // The manifest that would let deleted segments go may itself wait for their room.
 void ReplicaLog::RemoveOverdueSegments() {
   constexpr Duration kManifestPatience = std::chrono::seconds(2);
-  const DiskReserve* disk = environment_->disk;
+  const DiskState* disk = environment_->disk;
   if (!disk || !disk->IsExhausted() || !open_log() || (group_ && group_->silent())) return;
   const Instant now = environment_->loop.Now();
   if (now < overdue_at_) return;

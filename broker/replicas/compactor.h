@@ -38,8 +38,8 @@ class Compactor {
   struct Environment {
     Loop& loop;
     Log& log;
-    Rng* rng = nullptr;                 // none: hashes have no secret
-    const DiskReserve* disk = nullptr;  // none: room is not looked at
+    Rng* rng = nullptr;               // none: hashes have no secret
+    const DiskState* disk = nullptr;  // none: room is not looked at
     metadata::BrokerSettings settings;
     FirstReplicaFrom first_from;
     DeletionGate& gate;

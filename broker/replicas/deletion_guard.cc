@@ -35,6 +35,14 @@ DeletionGate::Answer DeletionGuard::Check() {
   return doubt == Doubt::kClock ? Answer(Permit(std::nullopt)) : std::nullopt;
 }
 
+PermitLease DeletionGuard::Lease() {
+  const Instant now = scope_.Now();
+  const Answer permit = Check();
+  if (!permit) return {.given_at = now};
+  const Duration age = environment_.metadata_age().value_or(kMetadataAgeMax);
+  return {.given_at = now, .until = now + (kMetadataAgeMax - age), .now_ms = permit->now_ms()};
+}
+
 void DeletionGuard::Confirm(Answered done) {
   if (!Check()) return done(std::nullopt);
   waiting_.push_back(std::move(done));

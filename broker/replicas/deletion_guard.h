@@ -1,7 +1,7 @@
 // DeletionGuard: a broker's DeletionGate. It refuses while the broker may not know what the cluster
 // wants, and reports a refusal that lasts. docs/internals/safety.md has the table.
 //
-// On the broker's loop.
+// On the main loop.
 // 1. After a start it refuses until every doubt has been ruled out anew.
 // 2. It waits for no write, so a full disk can still free itself.
 // 3. All who wait for a confirmation share one question to the controller.
@@ -20,6 +20,13 @@ namespace kronika::broker {
 enum class Doubt : std::uint8_t { kHeld, kOlderCopy, kMetadata, kStarting, kClock, kNone };
 inline constexpr std::array<std::string_view, 5> kDoubtNames = {"held", "older_copy", "metadata",
                                                                 "starting", "clock"};
+
+// A permit that another loop may repeat for a while (shard/shard_gate.h).
+struct PermitLease {
+  Instant given_at;
+  std::optional<Instant> until = std::nullopt;        // none: deletions are refused
+  std::optional<std::int64_t> now_ms = std::nullopt;  // as the permit's, at `given_at`
+};
 
 class DeletionGuard final : public DeletionGate {
  public:
@@ -41,6 +48,8 @@ class DeletionGuard final : public DeletionGate {
 
   Answer Check() override;
   void Confirm(Answered done) override;
+  // The answer of Check(), good until the metadata is kMetadataAgeMax old.
+  PermitLease Lease();
 
   ClockWatch& clock() { return clock_; }
   // kNone until the gate has refused for kReportedAfter.

@@ -57,9 +57,9 @@ struct ReplicasEnvironment {
   std::function<void(GroupId, std::uint64_t metadata_index)> report_membership;
   // What a partition's records add up to; null for most.
   std::function<std::unique_ptr<PartitionState>(const metadata::PartitionRef& place)> make_state;
-  const DiskReserve* disk = nullptr;  // none: room is not looked at
-  Rng* rng = nullptr;                 // none: compaction hashes keys without a secret
-  Workers* workers = nullptr;         // none: the loop checks all batches
+  const DiskState* disk = nullptr;  // none: room is not looked at
+  Rng* rng = nullptr;               // none: compaction hashes keys without a secret
+  Workers* workers = nullptr;       // none: the loop checks all batches
   std::size_t tail_cache_bytes = 256 << 20;
   std::size_t open_files_max = 16'384;         // of segments; above it who is idle is closed
   std::size_t segment_descriptors = SIZE_MAX;  // above it nothing that is written waits for a sync

@@ -105,7 +105,7 @@ int ExitCodeOf(const Error& fatal) {
 }
 
 bool HasProducers(broker::Broker& broker) {
-  return broker.started() && broker.replicas().counters().HasProducers(broker.loop().Now());
+  return broker.started() && broker.shards().Any(&broker::ShardStatus::has_producers);
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 // Services: everything that the Kafka handlers use of the broker. Handlers keep no state of their
 // own.
 //
-// One broker's loop. All of it outlives the dispatcher.
+// On the main loop. All of it outlives the dispatcher.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +20,7 @@
 #include "broker/model/health_warning.h"
 #include "broker/model/leadership_view.h"
 #include "broker/model/metadata_view.h"
+#include "broker/model/sharded.h"
 #include "broker/partition/partition.h"
 #include "broker/rpc/admin_forwarder.h"
 #include "metadata/configs/broker_configs.h"
@@ -44,6 +45,8 @@ class ShareCalls;
 class ShareSessions;
 class TransactionConfirmer;
 class Transactions;
+class WaitLists;
+struct ShardServices;
 
 // What all sessions of Fetch hold together (api/fetch_session.h).
 struct FetchSessionTotals {
@@ -63,6 +66,8 @@ struct Services {
   const MetadataView* metadata = nullptr;
   const LeadershipView* leadership = nullptr;
   Partitions* partitions = nullptr;
+  Sharded<ShardServices> shards = {};
+  WaitLists* wait_lists = nullptr;
   AdminForwarder* admin = nullptr;
   TopicCreator* creator = nullptr;
   GroupCoordinator* groups = nullptr;

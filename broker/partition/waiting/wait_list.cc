@@ -19,6 +19,10 @@ void Waiter::Leave() {
 
 WaitList::~WaitList() {
   if (!empty()) NotifyChanged();
+  Clear();
+}
+
+void WaitList::Clear() {
   while (first_ != nullptr) first_->Leave();
 }
 

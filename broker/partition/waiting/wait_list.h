@@ -13,6 +13,9 @@ namespace kronika::broker {
 
 class WaitList;
 
+// More bytes than any fetch waits for, so that each reads again.
+inline constexpr std::uint64_t kWakesEveryFetch = INT32_MAX;
+
 // One place in one list. Not movable: the list points to it.
 class Waiter {
  public:
@@ -55,6 +58,8 @@ class WaitList {
   void NotifyUnstableAppended(std::uint64_t bytes);
   void NotifyStableMoved();
   void NotifyChanged();
+  // All waiters leave, and are not woken.
+  void Clear();
 
  private:
   friend class Waiter;

@@ -98,6 +98,7 @@ void Follower::Publish(ViewPtr view) {
   }
   view_ = std::move(view);
   renewed_at_ = scope_.Now();
+  environment_.on_new_view();
   Settle();
 }
 

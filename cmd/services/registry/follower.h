@@ -37,6 +37,7 @@ class Follower {
     // An index of the metadata log that covers all that was committed before the call.
     std::function<void(Instant deadline, Callback<Index>)> confirmed_index;
     std::size_t parsed_text_bytes_max = 0;
+    std::function<void()> on_new_view;  // before anybody who waits for it is answered
   };
 
   explicit Follower(Environment environment);

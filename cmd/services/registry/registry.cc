@@ -64,7 +64,8 @@ Registry::Registry(const host::Environment& environment, Parts parts)
   follower_ = std::make_unique<Follower>(
       Follower::Environment{broker.loop(), parts_.log, jobs, client, broker.config().topic_defaults,
                             image, std::bind_front(&AskConfirmedIndex, std::ref(broker)),
-                            parts_.schema_bytes_max / kParsedSchemasShare});
+                            parts_.schema_bytes_max / kParsedSchemasShare,
+                            [&broker] { broker.shards().PublishState(); }});
   scheduler_ = std::make_unique<Scheduler>(Scheduler::Environment{broker.loop(),
                                                                   broker.audit(),
                                                                   *follower_,

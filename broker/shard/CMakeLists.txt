@@ -1,0 +1,2 @@
+# Shards, which own the replicas, and the main loop's side of them.
+kronika_sources(kronika_broker UNIT node shard.cc shard_gate.cc shard_schemas.cc shards.cc)

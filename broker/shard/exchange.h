@@ -1,0 +1,28 @@
+// What the main loop and a shard regularly send each other, so that each can decide without asking.
+//
+// These are values. They are sent every Shards::kExchangePeriod, and earlier if a change matters at
+// once. Whoever reads them has to expect that they are that old, and older on a stalled loop.
+#pragma once
+
+#include "broker/partition/disk_reserve.h"
+#include "broker/replicas/deletion_guard.h"
+#include "broker/shard/shard_schemas.h"
+
+namespace kronika::broker {
+
+// From the main loop to each shard. It also follows each image.
+struct MainState {
+  bool is_registered = false;  // the image has the registration of this start
+  bool is_held = false;        // recovery/survivor.h: nothing on this disk may change
+  DiskState disk = DiskState();
+  PermitLease permit = {};
+  SchemaView schemas = {};
+};
+
+// From a shard to the main loop.
+struct ShardStatus {
+  bool is_replaying = true;    // it still applies the journal's backlog, or has not reported yet
+  bool has_producers = false;  // a client's batch was applied in the last seconds
+};
+
+}  // namespace kronika::broker

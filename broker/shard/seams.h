@@ -1,0 +1,34 @@
+// BrokerSeams: the clock, the disks, the network and the threads that a broker works with. The
+// daemon passes the real ones, and the simulator fakes.
+#pragma once
+
+#include "base/disk/files.h"
+#include "base/disk/kv.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/mailbox.h"
+#include "base/objects/object_store.h"
+#include "base/rng.h"
+#include "base/workers.h"
+#include "raft/manager_environment.h"
+
+namespace kronika::broker {
+
+struct BrokerSeams {
+  Loop& loop;
+  Files& journal_files;
+  Files& segment_files;
+  Kv& kv;
+  raft::Transport& transport;
+  Rng& rng;
+  Log& log;
+  Workers* workers = nullptr;      // none: the loop gathers group commits itself
+  Workers* checkers = nullptr;     // none: it checks producers' batches itself
+  ObjectStore* objects = nullptr;  // none: the node file names no bucket
+  Files* data_files = nullptr;     // for identity and ballast; none: journal_files has that root
+  Workers* validators = nullptr;   // none: records are decoded as the loop's background work
+  // None: the main shard is connected directly. With it, it behaves like a shard on another loop.
+  Mailbox::Delay mailbox_delay = nullptr;
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,208 @@
+// See shard.h.
+#include "broker/shard/shard.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/steps.h"
+#include "broker/balance/copy_rates.h"
+#include "broker/replicas/replay/backlog_replay.h"
+#include "metadata/image/format_version.h"
+#include "raft/group/journal_log_store.h"
+#include "wal/journal/room.h"
+
+namespace kronika::broker {
+namespace {
+
+// Each log learns when a checkpoint has made its manifest durable.
+std::function<Thunk(GroupId)> NotifyLogs(Replicas& replicas) {
+  return [&replicas](GroupId group) {
+    Replica* replica = replicas.FindGroup(group);
+    wal::PartitionLog* log = replica != nullptr ? replica->log().open_log() : nullptr;
+    return log != nullptr ? log->OnManifestStored() : Thunk();
+  };
+}
+
+}  // namespace
+
+Shard::Shard(ShardId id, BrokerSeams seams, ShardConfig config, std::shared_ptr<Mailbox> main)
+    : id_(id), seams_(std::move(seams)), config_(std::move(config)), main_(std::move(main)) {}
+
+Shard::~Shard() = default;
+
+void Shard::OpenJournal(wal::JournalBase base, Done<wal::OpenedJournal> done) {
+  wal::Journal::Open(
+      {seams_.loop, seams_.journal_files, seams_.log, seams_.segment_files, seams_.workers},
+      config_.journal, std::move(base),
+      scope_.Guard([this, done = std::move(done)](Result<wal::OpenedJournal> opened) mutable {
+        if (opened) journal_ = std::move(opened->journal);
+        done(std::move(opened));
+      }));
+}
+
+raft::GroupManager& Shard::MakeGroups(const WatchLog& watch_log) {
+  store_ = std::make_unique<raft::JournalLogStore>(*journal_);
+  if (watch_log) store_ = watch_log(std::move(store_));
+  raft::ManagerOptions options = config_.groups;
+  options.uncommitted_bytes_max = wal::UncommittedBytesMax(config_.journal);
+  // No group keeps all others from writing while its followers are away.
+  options.raft.uncommitted_bytes_max =
+      std::min<std::size_t>(options.raft.uncommitted_bytes_max, options.uncommitted_bytes_max / 2);
+  groups_ = std::make_unique<raft::GroupManager>(
+      raft::ManagerEnvironment{seams_.loop, seams_.transport, *store_, seams_.rng, seams_.log},
+      config_.self, options);
+  groups_->HoldAll();
+  return *groups_;
+}
+
+void Shard::MakeParts(const MainParts& main, MainShardHooks hooks) {
+  on_fatal_ = main.on_fatal;
+  status_ = main.status;
+  hooks_ = std::move(hooks);
+  gate_ = std::make_unique<ShardGate>(seams_.loop, main.guard, state_.permit);
+  schemas_ = std::make_unique<ShardSchemas>(main.schemas, state_.schemas);
+  MakeReplicas(main);
+  services_ = std::make_unique<ShardServices>(seams_.loop, main_, *replicas_, main.wait_lists);
+}
+
+void Shard::MakeReplicas(const MainParts& main) {
+  auto on_idle = [this] {
+    ReleasePartitions();
+    SendStatus();
+  };
+  backlog_replay_ = std::make_unique<BacklogReplay>(BacklogReplay::Environment{
+      running_, seams_.log, *journal_, *groups_, [this] { return state_.is_held; }, on_idle});
+  replicas_ = std::make_unique<Replicas>(ReplicasEnvironment{
+      .loop = seams_.loop,
+      .files = seams_.segment_files,
+      .kv = seams_.kv,
+      .groups = *groups_,
+      .log = seams_.log,
+      .gate = *gate_,
+      .self = config_.self,
+      .directory = config_.directory,
+      .topic_defaults = config_.topic_defaults,
+      .settings = config_.settings,
+      .report_membership = main.report_wish,
+      .make_state = hooks_.make_state,
+      .disk = &state_.disk,
+      .rng = &seams_.rng,
+      .workers = seams_.checkers,
+      .tail_cache_bytes = config_.tail_cache_bytes,
+      .segment_descriptors = config_.segment_descriptors,
+      .repair = main.repair,
+      .take_payloads = std::bind_front(&wal::Journal::TakePayloads, journal_.get()),
+      .shares = main.shares,
+      .tiering = main.tiering,
+      .schema_source = [this] { return state_.schemas.has_registry ? schemas_.get() : nullptr; },
+      .validators = seams_.validators,
+      .replay_backlog = std::bind_front(&BacklogReplay::Add, backlog_replay_.get())});
+}
+
+void Shard::Recover(Stored stored) {
+  image_ = stored.image;
+  state_ = stored.state;
+  FollowImage();
+  replicas_->Recover(std::move(stored.replicas), image_);
+  ApplyCopyRates(*image_, config_.self, config_.settings, groups_->snapshots());
+  MakeCheckpointer(stored);
+  groups_->admission().SetDiskRoom([this] {
+    const bool hangs = segment_sink_ && (segment_sink_->Hangs() || checkpointer_->BlocksJournal());
+    return hangs ? std::max(state_.disk.room(), raft::DiskRoom::kLow) : state_.disk.room();
+  });
+  groups_->hooks().placed_here = std::bind_front(&Replicas::Expects, replicas_.get());
+}
+
+void Shard::MakeCheckpointer(const Stored& stored) {
+  // An image that is still in the mailbox may create replicas, too (safety rule A3).
+  auto creations_pending = [this] {
+    const raft::Group* metadata = groups_->Find(kMetadataGroup);
+    const metadata::ImagePtr sent = hooks_.last_sent_image();
+    return metadata == nullptr || !metadata->active() || replicas_->CreationsPending() ||
+           (sent && sent != image_);
+  };
+  checkpointer_ = std::make_unique<Checkpointer>(
+      Checkpointer::Environment{seams_.loop, seams_.kv, *journal_, *groups_, seams_.log,
+                                std::move(creations_pending), NotifyLogs(*replicas_),
+                                config_.segment_descriptors, config_.tail_cache_bytes},
+      stored.mark);
+  segment_sink_ = std::make_unique<SegmentSink>(seams_.loop, *journal_, *replicas_, *checkpointer_,
+                                                stored.stored_version);
+  segment_sink_->OnVersion(image_->format_version);
+}
+
+void Shard::Start() {
+  groups_->Start(on_fatal_);
+  checkpointer_->Start();
+}
+
+void Shard::FollowImage() {
+  groups_->peers().SetMetadataIndex(image_->applied.value);
+  groups_->peers().SetGeneration(image_->generation);
+  if (image_->format_version >= metadata::kVersionOfTermIdentities) groups_->DrawIdentities();
+}
+
+void Shard::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) {
+  image_ = image;
+  FollowImage();
+  if (!delta.broker_configs.empty() || !delta.brokers.empty())
+    ApplyCopyRates(*image, config_.self, config_.settings, groups_->snapshots());
+  segment_sink_->OnVersion(image->format_version);
+  replicas_->OnImage(image, delta);
+}
+
+void Shard::OnState(MainState state) {
+  if (running_.ended()) return;
+  state_ = std::move(state);
+  ReleasePartitions();
+}
+
+// A broker that replays serves no clients yet, and so must not lead.
+void Shard::ReleasePartitions() {
+  if (state_.is_registered && !backlog_replay_->IsWorking()) groups_->ReleasePartitions();
+}
+
+void Shard::SendStatus() {
+  ShardStatus now{.is_replaying = backlog_replay_->IsWorking(),
+                  .has_producers = replicas_->counters().HasProducers(seams_.loop.Now())};
+  status_->Send([now = std::move(now)](ShardStatus& status) mutable { status = std::move(now); });
+}
+
+Duration Shard::CheckpointStalled() const {
+  return std::max(checkpointer_->Stalled(), backlog_replay_->Stalled());
+}
+
+void Shard::Decommission() {
+  groups_->StandAside();
+  member_.End();
+  replicas_->RemoveAll();
+}
+
+void Shard::TakeLastCheckpoint(Done<void> done) {
+  checkpointer_->Run(Checkpointer::Purpose::kClosing,
+                     scope_.Guard([this, done = std::move(done)](Status checkpointed) mutable {
+                       checkpointer_->Stop();
+                       running_.End();
+                       state_.permit = {};
+                       done(std::move(checkpointed));
+                     }));
+}
+
+void Shard::Close(Done<void> done) {
+  RunInSteps(scope_, "closing the replicas", [this, done = std::move(done)]() mutable {
+    if (!replicas_->StopSome()) return false;
+    groups_->Stop();
+    journal_->Close(std::move(done));
+    return true;
+  });
+}
+
+void Shard::Abandon() {
+  scope_.End();
+  state_.permit = {};
+  segment_sink_.reset();
+  checkpointer_.reset();
+  if (replicas_) replicas_->Stop();
+}
+
+}  // namespace kronika::broker

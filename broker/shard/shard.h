@@ -1,0 +1,148 @@
+// Shard: a set of replicas with all that serves them: their journal, their Raft groups, their
+// checkpoints and their upkeep. The rest of the broker, which serves clients and the cluster, is
+// on the main loop (node/broker.h).
+//
+//   main loop ── images, MainState, requests ──▶ Shard ─▶ replicas ─▶ groups ─▶ journal
+//             ◀── answers, ShardStatus, wake-ups ──┘
+//
+// On the shard's loop. It creates its parts, connects them, and starts and stops them in order.
+// 1. It reaches the main loop only through its mailbox, and decides by its own copies of the image
+//    and of the MainState.
+// 2. The main shard also has the metadata group and the internal topics. It shares the main loop,
+//    whose parts use those directly.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "base/mailbox.h"
+#include "base/scope.h"
+#include "broker/kafka/request/shard_services.h"
+#include "broker/model/sharded.h"
+#include "broker/replicas/checkpointer.h"
+#include "broker/replicas/replicas.h"
+#include "broker/replicas/segment_sink.h"
+#include "broker/shard/exchange.h"
+#include "broker/shard/seams.h"
+#include "broker/shard/shard_gate.h"
+#include "wal/journal/journal.h"
+
+namespace kronika::broker {
+
+class BacklogReplay;
+
+struct ShardConfig {
+  BrokerId self;
+  Uuid directory;
+  wal::JournalOptions journal;
+  raft::ManagerOptions groups;
+  metadata::ConfigMap topic_defaults;  // of the node file, as are the settings
+  metadata::BrokerSettings settings;
+  std::size_t tail_cache_bytes = 0;
+  std::size_t segment_descriptors = 0;
+};
+
+// What a shard needs of the main loop. Each member sends messages through the shard's mailbox.
+struct MainParts {
+  std::function<void(const Error&)> on_fatal;
+  // A group that is led here has carried out the wish of that metadata index.
+  std::function<void(GroupId, std::uint64_t)> report_wish;
+  Remote<DeletionGuard> guard;
+  Remote<const FindSchemaSource> schemas;
+  Remote<WaitLists> wait_lists;
+  Remote<ShardStatus> status;
+  std::function<void(GroupId)> repair;
+  ShareEnvironment* shares;
+  Tiering* tiering;
+};
+
+// What only the main shard needs. It calls these directly.
+struct MainShardHooks {
+  // The coordinator's state for a partition of an internal topic; null for others.
+  std::function<std::unique_ptr<PartitionState>(const metadata::PartitionRef&)> make_state;
+  // The last image that was sent to the shards; null before the first.
+  std::function<metadata::ImagePtr()> last_sent_image;
+};
+
+class Shard {
+ public:
+  using WatchLog = std::function<std::unique_ptr<raft::LogStore>(std::unique_ptr<raft::LogStore>)>;
+  // What the disk holds for this shard, as the main loop has judged it.
+  struct Stored {
+    RecoveredReplicas replicas;
+    metadata::ImagePtr image;
+    std::uint32_t stored_version = 0;  // of the image that the store held; 0: it had none
+    wal::CheckpointMark mark;
+    MainState state;
+  };
+
+  Shard(ShardId id, BrokerSeams seams, ShardConfig config, std::shared_ptr<Mailbox> main);
+  ~Shard();
+
+  // The steps of a start, in this order. The shard keeps the journal of the result.
+  void OpenJournal(wal::JournalBase base, Done<wal::OpenedJournal> done);
+  raft::GroupManager& MakeGroups(const WatchLog& watch_log);
+  void MakeParts(const MainParts& main, MainShardHooks hooks);
+  void Recover(Stored stored);
+  void Start();
+
+  void OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta);
+  void OnState(MainState state);
+  void SendStatus();
+  // This broker is out of the cluster, and its replicas are removed.
+  void Decommission();
+
+  // The steps of a stop, in this order. No image may follow Close().
+  void BeginShutdown() { balancing_.End(); }
+  void TakeLastCheckpoint(Done<void> done);
+  void Close(Done<void> done);
+  // In place of any of them: ends all work at once. The journal and the groups stay.
+  void Abandon();
+
+  ShardId id() const { return id_; }
+  Loop& loop() { return seams_.loop; }
+  Mailbox& main() { return *main_; }
+  const metadata::ImagePtr& image() const { return image_; }
+  wal::Journal& journal() { return *journal_; }
+  raft::GroupManager& groups() { return *groups_; }
+  Replicas& replicas() { return *replicas_; }
+  Checkpointer& checkpointer() { return *checkpointer_; }
+  ShardServices& services() { return *services_; }
+  bool SegmentWriteHangs() const { return segment_sink_->Hangs(); }
+  Duration CheckpointStalled() const;
+
+ private:
+  void MakeReplicas(const MainParts& main);
+  void MakeCheckpointer(const Stored& stored);
+  void FollowImage();
+  void ReleasePartitions();
+
+  const ShardId id_;
+  const BrokerSeams seams_;
+  const ShardConfig config_;
+  const std::shared_ptr<Mailbox> main_;
+  // The loops of the parts, each inside the one before. They outlive the parts.
+  Scope scope_{seams_.loop};
+  Scope running_{scope_};     // until the last checkpoint is made
+  Scope member_{running_};    // until this broker is decommissioned
+  Scope balancing_{member_};  // until it hands over its leaderships
+  std::function<void(const Error&)> on_fatal_;
+  std::optional<Remote<ShardStatus>> status_;
+  MainShardHooks hooks_;
+  metadata::ImagePtr image_;
+  MainState state_;
+
+  std::unique_ptr<wal::Journal> journal_;
+  std::unique_ptr<raft::LogStore> store_;
+  std::unique_ptr<raft::GroupManager> groups_;
+  std::unique_ptr<ShardGate> gate_;
+  std::unique_ptr<ShardSchemas> schemas_;
+  std::unique_ptr<BacklogReplay> backlog_replay_;
+  std::unique_ptr<Replicas> replicas_;
+  std::unique_ptr<ShardServices> services_;
+  std::unique_ptr<Checkpointer> checkpointer_;
+  std::unique_ptr<SegmentSink> segment_sink_;
+};
+
+}  // namespace kronika::broker
