@@ -15,7 +15,7 @@ import systems
 import coordinators
 import power
 import slow_cores
-from cores_measure import CLIENTS, ROWS, Row, figures, run_load, warnings
+from cores_measure import CLIENTS, COMPILER_SHARE_MAX, ROWS, Row, compiler_share, figures, run_load, warnings
 from everyday import setting
 from everyday_cluster import Brokers
 from everyday_measure import Figures
@@ -28,15 +28,14 @@ SETUP = Setup("cores", brokers=1, volumes=False)
 MODEL = slow_cores.Model(cores=16, slowdown=20)
 WORKERS_MAX = 8  # as in cmd/daemon/cores.cc
 RAMP_SECONDS, SECONDS = 5, 20
-# Of a broker's first row, and of its later ones. The JVM compiles meanwhile, which would take minutes on slow cores.
-WARM_UP_SECONDS = {"kafka": (30, 8), "kronika": (3, 3)}
+WARM_UP_SECONDS, JVM_WARM_UP_SECONDS, JVM_WARM_UPS_MAX = 3, 10, 10
 LAYOUT = (
     {"mb_per_s": "{} MB/s", "requests_per_s": "{} requests/s", "records_per_request": "records per request {}",
      "records_per_batch": "per batch {}", "p99_ms": "p99 {} ms"},
     {"consumed_mb_per_s": "each consumer group: {} MB/s", "consumed_p99_ms": "end-to-end p99 {} ms"},
     {"client_cores": "real cores: clients {}", "busiest_client_cores": "busiest client {}", "other_load_cores": "other work {}",
      "stolen": "stolen {}", "machine_use": "share of the machine in use {}"},
-    {"cores_used": "broker: {} cores", "cpu_s_per_gb": "{} CPU s/GB"},
+    {"cores_used": "broker: {} cores", "cpu_s_per_gb": "{} CPU s/GB", "warm_up_seconds": "after a warm-up of {} s"},
 )
 
 
@@ -59,17 +58,29 @@ def start_broker(stack: ExitStack, system: str, words: argparse.Namespace) -> Br
     return Brokers(stack, system, SETUP, workers | dict(words.set), lambda folder: SizedKafka(folder, cores))
 
 
-def measure(brokers: Brokers, row: Row, warm_up_seconds: float, hierarchy: slow_cores.Hierarchy | None,
-            words: argparse.Namespace) -> Figures:
+def warm_up(brokers: Brokers, row: Row, scale: float) -> float:
+    """Runs the row without limits until the JVM has compiled it, which would take many minutes on slow cores. Returns the seconds."""
+    seconds, rounds = (JVM_WARM_UP_SECONDS if brokers.is_kafka else WARM_UP_SECONDS) * scale, 0
+    while rounds < JVM_WARM_UPS_MAX:
+        rounds += 1
+        _, before, after = run_load(brokers, row, nullcontext(), 0, seconds)
+        # Some compiling resumes when the limits change the timing, so there is a margin.
+        if compiler_share(before, after) <= COMPILER_SHARE_MAX / 2:
+            break
+    brokers.sync()
+    return rounds * seconds
+
+
+def measure(brokers: Brokers, row: Row, hierarchy: slow_cores.Hierarchy | None, words: argparse.Namespace) -> Figures:
     for topic in row.topics:
         brokers.create_topic(topic, row.partitions // CLIENTS)
-    run_load(brokers, row, nullcontext(), 0, warm_up_seconds * words.scale)
-    brokers.sync()
+    warm_up_seconds = warm_up(brokers, row, words.scale)
     model = slow_cores.Model(words.cores, words.slowdown)
     limits = slow_cores.limited(hierarchy, brokers.pids[0], model) if hierarchy else nullcontext()
     load = run_load(brokers, row, limits, RAMP_SECONDS * words.scale, SECONDS * words.scale)
     found = figures(row, *load, model.slowdown if hierarchy else 1)
-    return found | {"warnings": warnings(found), "settings": {} if brokers.is_kafka else dict(words.set)}
+    return found | {"warnings": warnings(found), "warm_up_seconds": warm_up_seconds,
+                    "settings": {} if brokers.is_kafka else dict(words.set)}
 
 
 def thread_lines(found: Figures) -> list[str]:
@@ -87,10 +98,8 @@ def run_rows(system: str, rows: list[Row], hierarchy: slow_cores.Hierarchy | Non
     with ExitStack() as stack:
         for row in rows:
             try:
-                first, later = WARM_UP_SECONDS[system]
-                warm_up_seconds = later if brokers else first
                 brokers = brokers or start_broker(stack, system, words)
-                found = measure(brokers, row, warm_up_seconds, hierarchy, words)
+                found = measure(brokers, row, hierarchy, words)
                 publish(LAYOUT, words, system, row.name, found)
                 print(*thread_lines(found), *(f"    WARNING: {text}" for text in found["warnings"]), sep="\n", flush=True)
                 results[row.name] = found

@@ -18,6 +18,7 @@ from report import OTHER_LOAD_CORES_MAX, STOLEN_CORES_MAX
 
 CLIENTS = 8  # processes, each with a topic of its own
 FULL = 0.9  # of a core, of the machine, or of the producers' rate
+COMPILER_SHARE_MAX = 0.1
 
 
 @dataclass(frozen=True)
@@ -86,6 +87,12 @@ def run_load(brokers: Brokers, row: Row, limits: AbstractContextManager[None], r
             return list(pool.map(collect, clients)), before, after
 
 
+def compiler_share(before: Clocks, after: Clocks) -> float:
+    """The share of the broker's CPU time that the JIT compilers of a JVM took."""
+    compiling = sum(thread.seconds for thread in thread_cpu.between(before.threads, after.threads) if " Compiler" in thread.name)
+    return compiling / (after.broker - before.broker) if compiling else 0
+
+
 def client_figures(row: Row, clients: list[Figures]) -> Figures:
     def per_second(name: str) -> float:
         return float(sum(client[name] / client["seconds"] for client in clients))
@@ -112,7 +119,7 @@ def figures(row: Row, clients: list[Figures], before: Clocks, after: Clocks, slo
     found |= thread_cpu.per_gigabyte(before.threads, after.threads, gigabytes_per_s * seconds)
     return found | {"seconds": seconds, "slowdown": slowdown, "cores_used": broker * slowdown, "cpu_s_per_gb": broker / gigabytes_per_s,
                     "busiest_thread_cores": max((pool.busiest for pool in pools), default=0) / seconds * slowdown,
-                    "pools": [asdict(pool) for pool in pools], "stolen": stolen,
+                    "pools": [asdict(pool) for pool in pools], "stolen": stolen, "compiler_share": compiler_share(before, after),
                     "machine_use": (machine + stolen) / (os.cpu_count() or 1),
                     "other_load_cores": max(0.0, machine - broker - found["client_cores"])}
 
@@ -122,6 +129,7 @@ def warnings(found: Figures) -> list[str]:
     checks = {"the machine was full, so the clients may have limited the rate": found["machine_use"] > FULL,
               "a client used a whole core, and may have limited the rate": found["busiest_client_cores"] > FULL,
               "other work disturbed the run": found["other_load_cores"] > OTHER_LOAD_CORES_MAX or found["stolen"] > STOLEN_CORES_MAX,
+              "the JVM was still compiling": found["compiler_share"] > COMPILER_SHARE_MAX,
               "the consumers fell behind": found["consumed_mb_per_s"] < FULL * found["mb_per_s"],
               "the clients reported errors": found["client_errors"] > 0}
     return [text for text, applies in checks.items() if applies]

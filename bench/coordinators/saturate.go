@@ -10,6 +10,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"runtime/debug"
 	"sync/atomic"
 	"time"
 
@@ -59,6 +60,8 @@ func startGroup(ctx context.Context, o options, number int, producer *kgo.Client
 }
 
 func runSaturate(ctx context.Context, o options) figures {
+	// The clients share the machine with the broker, so they spend memory to save CPU time.
+	debug.SetGCPercent(400)
 	var acknowledged, consumed tally
 	var requests produceCounter
 	endOffsets(ctx, o)

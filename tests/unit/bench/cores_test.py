@@ -15,10 +15,10 @@ ROW = Row("groups", 96, groups=3)
 CLIENT = {"seconds": 10, "bytes": 250e6, "consumed_bytes": 750e6, "requests": 100, "batches": 1000, "client_errors": 0, "load_cpu_s": 2}
 
 
-def measured(machine: float = 5, stolen: float = 0, **second_client: float) -> dict:
+def measured(machine: float = 5, stolen: float = 0, third_thread: str = "worker", **second_client: float) -> dict:
     """Two clients write 50 MB/s for 10 s, on two real cores."""
     before = Clocks(100, 7, {1: {1: ("kronika", 7)}}, 0, 0)
-    after = Clocks(110, 8, {1: {1: ("kronika", 7.5), 2: ("worker", 0.3), 3: ("worker", 0.2)}}, machine, stolen)
+    after = Clocks(110, 8, {1: {1: ("kronika", 7.5), 2: ("worker", 0.3), 3: (third_thread, 0.2)}}, machine, stolen)
     with mock.patch("os.cpu_count", return_value=2):
         return figures(ROW, [CLIENT, CLIENT | second_client], before, after, slowdown=20)
 
@@ -37,6 +37,7 @@ class CoresTest(unittest.TestCase):
     def test_each_doubt_about_the_rate_is_a_warning(self) -> None:
         for text, found in (("machine was full", measured(machine=19)), ("a client used a whole core", measured(load_cpu_s=9.5)),
                             ("other work", measured(machine=8)), ("other work", measured(stolen=1)),
+                            ("still compiling", measured(third_thread="C2 CompilerThre")),
                             ("fell behind", measured(consumed_bytes=0)), ("errors", measured(client_errors=1))):
             self.assertIn(text, " ".join(warnings(found)))
 
