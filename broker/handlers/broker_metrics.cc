@@ -228,18 +228,18 @@ void CollectCompaction(admin::MetricsText& out, const CompactionCounters& counte
               "Records removed by log compaction.");
 }
 
-void CollectReplicas(admin::MetricsText& out, Broker& broker) {
-  out.Gauge("kronika_replicas_fenced", broker.replicas().fenced().size(),
+void CollectReplicas(admin::MetricsText& out, Broker& broker, const ShardMetrics& shards) {
+  out.Gauge("kronika_replicas_fenced", shards.fenced_replicas,
             "Replicas taken offline because their data is corrupt or missing.");
   out.Counter("kronika_replicas_repaired_total", broker.repairs().completed(),
               "Corrupt replicas that were rebuilt from other replicas.");
   if (const ScrubParts* scrub = broker.scrub()) CollectScrubber(out, *scrub);
   if (const Mirrors* mirrors = broker.mirrors())
     CollectMirrors(out, mirrors->Summaries(), broker.loop().WallNowMs());
-  out.Counter("kronika_produce_duplicates_total", broker.replicas().counters().duplicates,
+  out.Counter("kronika_produce_duplicates_total", shards.duplicates,
               "Duplicate batches from idempotent producers that were not appended again.");
-  CollectCompaction(out, broker.replicas().compaction());
-  const RetentionCounters& retention = broker.replicas().retention();
+  CollectCompaction(out, shards.compaction);
+  const RetentionCounters& retention = shards.retention;
   out.Counter(
       "kronika_retention_segments_total", retention.segments,
       "Segments deleted by retention.ms and retention.bytes in partitions led by this broker.");
@@ -258,15 +258,15 @@ void CollectBalancer(admin::MetricsText& out, const BalanceCounters& counters) {
             "1 while the balancer is enabled but waiting; see `kronika cluster balance`.");
 }
 
-void CollectInstalls(admin::MetricsText& out, Broker& broker) {
-  const raft::InstallCounters& installs = broker.groups().snapshots().installs();
+void CollectInstalls(admin::MetricsText& out, const ShardMetrics& shards) {
+  const raft::InstallCounters& installs = shards.installs;
   out.Counter("kronika_installs_sent_total", installs.sent,
               "Snapshots sent successfully to replicas on other brokers.");
   out.Counter("kronika_installs_sent_partial_total", installs.sent_partial,
               "Snapshots sent that contained only the data that the replica was missing.");
   out.Counter("kronika_install_sent_bytes_total", installs.sent_bytes,
               "Snapshot bytes sent to other brokers.");
-  out.Counter("kronika_move_bytes_sent_total", broker.groups().snapshots().moved_bytes(),
+  out.Counter("kronika_move_bytes_sent_total", shards.moved_bytes,
               "Bytes sent to new replicas during partition reassignments.");
   out.Counter("kronika_installs_received_total", installs.received,
               "Snapshots received and applied by replicas on this broker.");
@@ -377,6 +377,39 @@ void GetClientMetrics(Handlers& handlers,
   call.respond(api::Document{std::move(render), table.totals().series});
 }
 
+void CollectStartedBroker(admin::MetricsText& out, Handlers& handlers, const ShardMetrics& shards) {
+  Broker& broker = handlers.broker();
+  const api::BrokerStatus status = OverviewOf(handlers);
+  out.Gauge("kronika_controller_id", status.controller.value,
+            "Id of the active controller, or -1 if this broker knows none.");
+  out.Gauge("kronika_is_controller", status.controller == status.broker.id ? 1 : 0,
+            "1 while this broker is the active controller.");
+  out.Gauge("kronika_brokers_listed", status.brokers.size(),
+            "Brokers listed in this broker's Metadata responses.");
+  CollectJournal(out, shards.journal);
+  out.Counter("kronika_checkpoints_total", shards.checkpoints.completed,
+              "Completed checkpoints, which flush replica state and free journal space.");
+  out.Counter("kronika_checkpoints_given_up_total", shards.checkpoints.given_up,
+              "Checkpoints that were aborted because a step failed.");
+  CollectReplicas(out, broker, shards);
+  out.Gauge("kronika_tail_cache_bytes", shards.tail_cache_bytes,
+            "Memory used to cache the newest records of all partitions.");
+  out.Gauge("kronika_share_read_bytes", broker.share_parts().for_partitions.window_bytes,
+            "Memory used by records that were read ahead for share groups.");
+  CollectSchemaValidation(out, shards.schemas);
+  CollectHealthWarnings(out, broker);
+  CollectLeaderships(out, shards.leaderships_gained, broker.transfers().counters());
+  CollectDiskAndFitness(out, broker);
+  CollectInstalls(out, shards);
+  if (const Balancer* balancer = broker.balancer()) CollectBalancer(out, balancer->counters());
+  CollectCoordinators(out, broker.group_coordinator());
+  CollectTransactions(out, broker.transactions());
+  const ShareParts& shares = broker.share_parts();
+  CollectShareCounts(out, shares.for_partitions.counts, shares.sessions.size());
+  CollectPeers(out, shards.peers);
+  CollectCatchUps(out, shards.peers, shards.catch_ups);
+}
+
 void GetMetrics(Handlers& handlers, const admin::ExchangeOf<admin::route::kMetrics>& call) {
   Broker& broker = handlers.broker();
   const BrokerId self = broker.config().self.broker;
@@ -388,42 +421,15 @@ void GetMetrics(Handlers& handlers, const admin::ExchangeOf<admin::route::kMetri
   out.Gauge("kronika_ready", handlers.Ready().ready ? 1 : 0,
             "1 while the broker is ready to serve clients.");
   if (!broker.started()) return call.respond(api::Document::Of(out.Take()));
-  const api::BrokerStatus status = OverviewOf(handlers);
-  out.Gauge("kronika_controller_id", status.controller.value,
-            "Id of the active controller, or -1 if this broker knows none.");
-  out.Gauge("kronika_is_controller", status.controller == self ? 1 : 0,
-            "1 while this broker is the active controller.");
-  out.Gauge("kronika_brokers_listed", status.brokers.size(),
-            "Brokers listed in this broker's Metadata responses.");
-  CollectJournal(out, broker.journal().status());
-  out.Counter("kronika_checkpoints_total", status.checkpoints.completed,
-              "Completed checkpoints, which flush replica state and free journal space.");
-  out.Counter("kronika_checkpoints_given_up_total", status.checkpoints.given_up,
-              "Checkpoints that were aborted because a step failed.");
-  CollectReplicas(out, broker);
-  out.Gauge("kronika_tail_cache_bytes", broker.replicas().tail_cache_bytes(),
-            "Memory used to cache the newest records of all partitions.");
-  out.Gauge("kronika_share_read_bytes", broker.share_parts().for_partitions.window_bytes,
-            "Memory used by records that were read ahead for share groups.");
-  CollectSchemaValidation(out, *broker.replicas().counters().schemas);
-  CollectHealthWarnings(out, broker);
-  CollectLeaderships(out, broker.groups().leaderships_gained(), broker.transfers().counters());
-  CollectDiskAndFitness(out, broker);
-  CollectInstalls(out, broker);
-  if (const Balancer* balancer = broker.balancer()) CollectBalancer(out, balancer->counters());
-  CollectCoordinators(out, broker.group_coordinator());
-  CollectTransactions(out, broker.transactions());
-  const ShareParts& shares = broker.share_parts();
-  CollectShareCounts(out, shares.for_partitions.counts, shares.sessions.size());
-  const auto peers = broker.groups().peers().All();
-  CollectPeers(out, peers);
-  CollectCatchUps(out, peers, broker.groups().snapshots().CatchUps());
-  RunInSteps(broker.loop(), handlers.watch(), "/metrics",
-             [call, rest = std::make_unique<GrowingMetrics>(broker, std::move(out))] {
-               if (!rest->Gather()) return false;
-               call.respond(rest->Take());
-               return true;
-             });
+  handlers.ReadShards([&handlers, call, out = std::move(out)](const ShardMetrics& shards) mutable {
+    CollectStartedBroker(out, handlers, shards);
+    RunInSteps(handlers.broker().loop(), handlers.watch(), "/metrics",
+               [call, rest = std::make_unique<GrowingMetrics>(handlers.broker(), std::move(out))] {
+                 if (!rest->Gather()) return false;
+                 call.respond(rest->Take());
+                 return true;
+               });
+  });
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 // Handlers: the broker's side of the admin routes (admin/routes.h). Each file of this folder serves
 // one family of routes: it asks the broker's parts for their data, fills a report, and responds.
 //
-// On the broker's loop. It exists as soon as the broker does, so that a start can be watched.
+// On the main loop. It exists as soon as the broker does, so that a start can be watched.
 #pragma once
 
 #include <chrono>
@@ -9,6 +9,7 @@
 #include <string>
 
 #include "base/lifetime.h"
+#include "broker/admin/metrics/shard_metrics.h"
 #include "broker/admin/router.h"
 #include "broker/admin/routes.h"
 #include "broker/handlers/catch_up_wait.h"
@@ -57,6 +58,10 @@ class Handlers {
   Lifetime::Watch watch() const { return lifetime_.watch(); }
   // For a call to the controller. Longer than it waits for a broker that asks to join.
   Instant Deadline() const { return broker().loop().Now() + std::chrono::seconds(10); }
+  // Once the broker has started. `done` is not called after Stop().
+  void ReadShards(std::move_only_function<void(const ShardMetrics&)> done) {
+    shard_metrics_.Read(lifetime_.Guard(std::move(done)));
+  }
 
   api::Readiness Ready() const;
   api::Readiness CaughtUp();
@@ -66,13 +71,14 @@ class Handlers {
 
   const Parts parts_;
   admin::Router router_;
+  ShardMetricsReader shard_metrics_{parts_.broker.shards().all()};
   bool stopping_ = false;
   Lifetime lifetime_;
   std::optional<CatchUpWait> catch_up_;  // from the first probe that finds the broker ready
 };
 
 std::vector<api::StateSummary> StatesOf(Broker& broker, const std::vector<BrokerId>& brokers);
-// The status without the lists that grow with partitions and consumer groups.
+// What the main loop knows of the status, without the lists that grow with the broker.
 api::BrokerStatus OverviewOf(const Handlers& handlers);
 
 // Of a controller's error. 409: it is not to be done; 503: it may be tried again.

@@ -10,6 +10,36 @@
 namespace kronika::broker {
 namespace {
 
+void AddShardMetrics(api::BrokerStatus& out, const ShardMetrics& shards) {
+  const wal::JournalStatus& journal = shards.journal;
+  out.journal = {.io = std::move(out.journal.io),
+                 .commits = journal.commits,
+                 .bytes_written = journal.bytes_written,
+                 .files = journal.files,
+                 .files_free = journal.files_free,
+                 .files_recycled = journal.files_recycled,
+                 .bytes_unreleased = journal.bytes_unreleased};
+  out.checkpoints = {.completed = shards.checkpoints.completed,
+                     .given_up = shards.checkpoints.given_up};
+  for (const raft::CatchUp& each : shards.catch_ups) {
+    out.catching_up.push_back(
+        {each.broker, each.partitions, each.bytes_left, each.bytes_per_second, each.seconds_left});
+  }
+  for (const auto& peer : shards.peers) {
+    out.peers.push_back({.id = peer.id,
+                         .connected = peer.connected,
+                         .last_beat_ms = peer.last_beat_ms,
+                         .frames_in = peer.counters.frames_in,
+                         .frames_out = peer.counters.frames_out,
+                         .undecodable = peer.counters.undecodable,
+                         .damaged = peer.counters.damaged,
+                         .misdirected = peer.counters.misdirected,
+                         .not_yet = peer.counters.not_yet,
+                         .address = peer.reach.address,
+                         .problem = peer.reach.problem});
+  }
+}
+
 void GetStatus(Handlers& handlers, const admin::ExchangeOf<admin::route::kStatus>& call) {
   Broker& broker = handlers.broker();
   api::BrokerStatus status = OverviewOf(handlers);
@@ -17,12 +47,16 @@ void GetStatus(Handlers& handlers, const admin::ExchangeOf<admin::route::kStatus
   if (!broker.started()) return call.respond(std::move(status));
   if (status.query.Wants("set_aside"))
     status.set_aside = StatesOf(broker, SetAside(*broker.Image()));
-  RunInSteps(broker.loop(), handlers.watch(), "/v1/status",
-             [call, lists = std::make_unique<StatusLists>(broker, std::move(status))] {
-               if (!lists->Gather()) return false;
-               call.respond(lists->Take());
-               return true;
-             });
+  handlers.ReadShards([&handlers, call,
+                       status = std::move(status)](const ShardMetrics& shards) mutable {
+    AddShardMetrics(status, shards);
+    RunInSteps(handlers.broker().loop(), handlers.watch(), "/v1/status",
+               [call, lists = std::make_unique<StatusLists>(handlers.broker(), std::move(status))] {
+                 if (!lists->Gather()) return false;
+                 call.respond(lists->Take());
+                 return true;
+               });
+  });
 }
 
 void GetOpenApi(Handlers& handlers, const admin::ExchangeOf<admin::route::kOpenApi>& call) {
@@ -50,33 +84,7 @@ api::BrokerStatus OverviewOf(const Handlers& handlers) {
     if (id == self || broker.leadership().IsLive(id)) out.brokers.push_back(id);
   }
   out.controller = broker.ControllerId();
-  const wal::JournalStatus journal = broker.journal().status();
-  out.journal = {.io = handlers.parts().journal_io,
-                 .commits = journal.commits,
-                 .bytes_written = journal.bytes_written,
-                 .files = journal.files,
-                 .files_free = journal.files_free,
-                 .files_recycled = journal.files_recycled,
-                 .bytes_unreleased = journal.bytes_unreleased};
-  const auto& checkpoints = broker.checkpointer().counters();
-  out.checkpoints = {.completed = checkpoints.completed, .given_up = checkpoints.given_up};
-  for (const raft::CatchUp& each : broker.groups().snapshots().CatchUps()) {
-    out.catching_up.push_back(
-        {each.broker, each.partitions, each.bytes_left, each.bytes_per_second, each.seconds_left});
-  }
-  for (const auto& peer : broker.groups().peers().All()) {
-    out.peers.push_back({.id = peer.id,
-                         .connected = peer.connected,
-                         .last_beat_ms = peer.last_beat_ms,
-                         .frames_in = peer.counters.frames_in,
-                         .frames_out = peer.counters.frames_out,
-                         .undecodable = peer.counters.undecodable,
-                         .damaged = peer.counters.damaged,
-                         .misdirected = peer.counters.misdirected,
-                         .not_yet = peer.counters.not_yet,
-                         .address = peer.reach.address,
-                         .problem = peer.reach.problem});
-  }
+  out.journal.io = handlers.parts().journal_io;
   return out;
 }
 

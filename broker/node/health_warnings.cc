@@ -15,7 +15,6 @@
 #include "broker/mirror/mirrors.h"
 #include "broker/model/delegation_secret.h"
 #include "broker/node/broker.h"
-#include "broker/partition/schemas/schema_counters.h"
 #include "broker/replicas/deletion_guard.h"
 #include "metadata/configs/live_configs.h"
 
@@ -28,6 +27,14 @@ constexpr std::size_t kLinesPerKind = 3;
 
 std::string NameOfBroker(const Broker& broker) {
   return fmt::format("broker {}", broker.config().self.broker.value);
+}
+
+// The text of the first shard that has this problem; empty if none has.
+std::string ProblemOfShards(const Broker& broker, std::string ShardStatus::* problem) {
+  for (const ShardStatus& status : broker.shards().statuses()) {
+    if (!(status.*problem).empty()) return status.*problem;
+  }
+  return "";
 }
 
 // `by_partition` is a map, and `text` gives the line for one of its values.
@@ -133,12 +140,9 @@ WarningLines SchemaRegistryFailing(Broker& broker) {
 }
 
 WarningLines SchemaValidationFailing(Broker& broker) {
-  constexpr Duration kRemembered = std::chrono::minutes(1);
-  const SchemaCounters& counters = *broker.replicas().counters().schemas;
-  if (counters.problem.empty() || broker.loop().Now() - counters.problem_at > kRemembered)
-    return {};
-  return {NameOfBroker(broker) +
-          " cannot validate records against their schemas: " + counters.problem};
+  const std::string why = ProblemOfShards(broker, &ShardStatus::schema_problem);
+  if (why.empty()) return {};
+  return {NameOfBroker(broker) + " cannot validate records against their schemas: " + why};
 }
 
 // The topics of groups and transactions are created on first use, and are blocked as well.
@@ -258,7 +262,7 @@ void CollectHealthWarnings(admin::MetricsText& out, Broker& broker) {
 }
 
 void CollectDiskAndFitness(admin::MetricsText& out, Broker& broker) {
-  out.Gauge("kronika_disk_low", broker.replicas().disk_low() ? 1 : 0,
+  out.Gauge("kronika_disk_low", broker.disk().low() ? 1 : 0,
             "1 while produce requests are rejected because disk space is low.");
   if (const auto& space = broker.disk().space()) {
     out.Gauge("kronika_disk_total_bytes", space->total_bytes, "Size of the data directory's disk.");

@@ -4,6 +4,8 @@
 // once. Whoever reads them has to expect that they are that old, and older on a stalled loop.
 #pragma once
 
+#include <string>
+
 #include "broker/partition/disk_reserve.h"
 #include "broker/replicas/deletion_guard.h"
 #include "broker/shard/shard_schemas.h"
@@ -19,10 +21,13 @@ struct MainState {
   SchemaView schemas = {};
 };
 
-// From a shard to the main loop.
+// From a shard to the main loop. Gathering it walks nothing, and allocates nothing while all is
+// well. What only a report needs is asked for instead (admin/metrics/shard_metrics.h).
 struct ShardStatus {
   bool is_replaying = true;    // it still applies the journal's backlog, or has not reported yet
   bool has_producers = false;  // a client's batch was applied in the last seconds
+  // The rest is for the health warnings. A text is empty while there is no such problem.
+  std::string schema_problem = {};  // why records could not be validated in the last minute
 };
 
 }  // namespace kronika::broker

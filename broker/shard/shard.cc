@@ -6,6 +6,7 @@
 
 #include "base/steps.h"
 #include "broker/balance/copy_rates.h"
+#include "broker/partition/schemas/schema_counters.h"
 #include "broker/replicas/replay/backlog_replay.h"
 #include "metadata/image/format_version.h"
 #include "raft/group/journal_log_store.h"
@@ -21,6 +22,11 @@ std::function<Thunk(GroupId)> NotifyLogs(Replicas& replicas) {
     wal::PartitionLog* log = replica != nullptr ? replica->log().open_log() : nullptr;
     return log != nullptr ? log->OnManifestStored() : Thunk();
   };
+}
+
+std::string RecentSchemaProblem(const SchemaCounters& counters, Instant now) {
+  constexpr Duration kRemembered = std::chrono::minutes(1);
+  return now - counters.problem_at > kRemembered ? "" : counters.problem;
 }
 
 }  // namespace
@@ -165,6 +171,7 @@ void Shard::ReleasePartitions() {
 void Shard::SendStatus() {
   ShardStatus now{.is_replaying = backlog_replay_->IsWorking(),
                   .has_producers = replicas_->counters().HasProducers(seams_.loop.Now())};
+  now.schema_problem = RecentSchemaProblem(*replicas_->counters().schemas, seams_.loop.Now());
   status_->Send([now = std::move(now)](ShardStatus& status) mutable { status = std::move(now); });
 }
 

@@ -1,0 +1,137 @@
+// See shard_metrics.h.
+#include "broker/admin/metrics/shard_metrics.h"
+
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+namespace kronika::broker {
+namespace {
+
+template <class Counters, class... Members>
+void SumMembers(Counters& sum, const Counters& other, Members... members) {
+  ((sum.*members += other.*members), ...);
+}
+
+void AddTo(wal::JournalStatus& sum, const wal::JournalStatus& other) {
+  using J = wal::JournalStatus;
+  SumMembers(sum, other, &J::commits, &J::write_seconds, &J::write_seconds_squared,
+             &J::bytes_written, &J::bytes_referenced, &J::run_timeouts, &J::files, &J::files_free,
+             &J::files_recycled, &J::bytes_total, &J::bytes_free, &J::bytes_unreleased,
+             &J::bytes_counted, &J::bytes_moving, &J::bytes_admissible, &J::bytes_used,
+             &J::refusals, &J::throttled, &J::writes_waiting);
+  sum.small_runs = sum.small_runs || other.small_runs;
+}
+
+void AddTo(CheckpointerCounters& sum, const CheckpointerCounters& other) {
+  using C = CheckpointerCounters;
+  SumMembers(sum, other, &C::completed, &C::given_up, &C::groups, &C::rewrites);
+}
+
+void AddTo(raft::PeerSnapshot& sum, const raft::PeerSnapshot& other) {
+  using C = raft::PeerCounters;
+  SumMembers(sum.counters, other.counters, &C::frames_in, &C::frames_out, &C::undecodable,
+             &C::damaged, &C::misdirected, &C::not_yet, &C::stale, &C::refused);
+}
+
+// The shards send side by side, so the peer has caught up when the slowest is done.
+void AddTo(raft::CatchUp& sum, const raft::CatchUp& other) {
+  using C = raft::CatchUp;
+  SumMembers(sum, other, &C::partitions, &C::bytes_left, &C::bytes_per_second);
+  const bool is_known = sum.seconds_left >= 0 && other.seconds_left >= 0;
+  sum.seconds_left = is_known ? std::max(sum.seconds_left, other.seconds_left) : -1;
+}
+
+template <class Item>
+void AddByBroker(std::vector<Item>& sums, const std::vector<Item>& others, BrokerId Item::* key) {
+  for (const Item& other : others) {
+    const auto place = std::ranges::lower_bound(sums, other.*key, {}, key);
+    if (place != sums.end() && (*place).*key == other.*key) {
+      AddTo(*place, other);
+    } else {
+      sums.insert(place, other);
+    }
+  }
+}
+
+void AddTo(raft::InstallCounters& sum, const raft::InstallCounters& other) {
+  using C = raft::InstallCounters;
+  SumMembers(sum, other, &C::started, &C::sent, &C::sent_partial, &C::sent_bytes, &C::failed,
+             &C::received);
+}
+
+void AddTo(CompactionCounters& sum, const CompactionCounters& other) {
+  using C = CompactionCounters;
+  SumMembers(sum, other, &C::passes, &C::failed, &C::bytes_read, &C::bytes_kept,
+             &C::records_removed);
+  sum.running = sum.running || other.running;
+}
+
+void AddTo(SchemaCounters& sum, const SchemaCounters& other) {
+  using OfTopic = SchemaCounters::OfTopic;
+  SumMembers(sum, other, &SchemaCounters::work, &SchemaCounters::waiting_bytes);
+  for (const auto& [name, records] : other.topics) {
+    OfTopic& topic = sum.topics[name];
+    SumMembers(topic, records, &OfTopic::valid, &OfTopic::unchecked);
+    std::ranges::transform(topic.invalid, records.invalid, topic.invalid.begin(), std::plus());
+  }
+}
+
+}  // namespace
+
+ShardMetrics ReadShardMetrics(Shard& shard) {
+  raft::GroupManager& groups = shard.groups();
+  const Replicas& replicas = shard.replicas();
+  ShardMetrics out;
+  out.journal = shard.journal().status();
+  out.checkpoints = shard.checkpointer().counters();
+  out.peers = groups.peers().All();
+  out.catch_ups = groups.snapshots().CatchUps();
+  out.installs = groups.snapshots().installs();
+  out.moved_bytes = groups.snapshots().moved_bytes();
+  out.leaderships_gained = groups.leaderships_gained();
+  out.fenced_replicas = replicas.fenced().size();
+  out.duplicates = replicas.counters().duplicates;
+  out.tail_cache_bytes = replicas.tail_cache_bytes();
+  out.compaction = replicas.compaction();
+  out.retention = replicas.retention();
+  out.schemas = *replicas.counters().schemas;
+  return out;
+}
+
+void ShardMetrics::Add(const ShardMetrics& other) {
+  AddTo(journal, other.journal);
+  AddTo(checkpoints, other.checkpoints);
+  AddByBroker(peers, other.peers, &raft::PeerSnapshot::id);
+  AddByBroker(catch_ups, other.catch_ups, &raft::CatchUp::broker);
+  AddTo(installs, other.installs);
+  moved_bytes += other.moved_bytes;
+  SumMembers(leaderships_gained, other.leaderships_gained, &raft::LeadershipCounters::by_election,
+             &raft::LeadershipCounters::by_transfer);
+  fenced_replicas += other.fenced_replicas;
+  duplicates += other.duplicates;
+  tail_cache_bytes += other.tail_cache_bytes;
+  AddTo(compaction, other.compaction);
+  SumMembers(retention, other.retention, &RetentionCounters::segments, &RetentionCounters::bytes);
+  AddTo(schemas, other.schemas);
+}
+
+void ShardMetricsReader::Read(std::move_only_function<void(const ShardMetrics&)> done) {
+  shards_.AskAll<ShardMetrics>(
+      [](Shard& shard, Callback<ShardMetrics> answer) {
+        shard.SendStatus();
+        answer(ReadShardMetrics(shard));
+      },
+      lifetime_.Guard(
+          [this, done = std::move(done)](std::vector<Result<ShardMetrics>> answers) mutable {
+            last_.resize(answers.size());
+            for (ShardId shard = 0; shard < answers.size(); ++shard) {
+              if (answers[shard]) last_[shard] = *std::move(answers[shard]);
+            }
+            ShardMetrics sum = last_[kMainShard];
+            for (const ShardMetrics& other : last_ | std::views::drop(1)) sum.Add(other);
+            done(sum);
+          }));
+}
+
+}  // namespace kronika::broker
