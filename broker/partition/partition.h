@@ -225,6 +225,10 @@ class Partitions {
   virtual ~Partitions() = default;
   // Null: this broker has no replica of it (yet).
   virtual Partition* Find(const Uuid& topic, std::int32_t partition) = 0;
+  // Also of a hidden topic.
+  virtual Partition* FindStored(const Uuid& topic, std::int32_t partition) {
+    return Find(topic, partition);
+  }
 };
 
 }  // namespace kronika::broker

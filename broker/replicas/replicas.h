@@ -92,8 +92,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   void RemoveAll();
 
   Partition* Find(const Uuid& topic, std::int32_t partition) override;
-  // Also of a hidden topic.
-  Partition* FindStored(const Uuid& topic, std::int32_t partition);
+  Partition* FindStored(const Uuid& topic, std::int32_t partition) override;
   void OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) override;
 
   Replica* FindGroup(GroupId group);
