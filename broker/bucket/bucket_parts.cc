@@ -3,48 +3,36 @@
 
 #include <utility>
 
-#include "broker/partition/replica_tiers.h"
 #include "broker/rpc/peer_calls.h"
+#include "broker/tiering/catalog_repair.h"
 
 namespace kronika::broker {
 namespace {
 
-void SendOffer(raft::Calls& calls, BrokerId leader, const std::string& offer, Done<void> done) {
-  rpc::OfferCatalog::Send(calls, leader, Slice::CopyOf(offer), std::chrono::seconds(5),
-                          [done = std::move(done)](const Result<Nothing>& answer) mutable {
-                            done(answer ? Status() : std::unexpected(answer.error()));
-                          });
-}
-
-Result<Nothing> AnswerOffer(const FirstReplicaFrom& first_from, Bytes payload) {
-  KRONIKA_ASSIGN(auto offer, CatalogOffer::Decode(payload));
-  Replica* replica = FindWalked(first_from, offer.group);
-  if (replica == nullptr || replica->tiers() == nullptr)
-    return Fail(ErrorCode::kNotLeader,
-                "the broker has no replica of this partition with tiered storage");
-  KRONIKA_TRY(replica->tiers()->TakeOffer(std::move(offer)));
-  return Nothing();
+void RouteOffer(const Sharded<ShardTiering>& shards, BrokerId, const Slice& payload,
+                Callback<Nothing> answer) {
+  auto offer = CatalogOffer::Decode(payload.bytes());
+  if (!offer) return answer(std::unexpected(offer.error()));
+  const GroupId group = offer->group;
+  shards.Of(group).Ask<Nothing>(
+      [offer = *std::move(offer)](ShardTiering& shard, Callback<Nothing> done) mutable {
+        const Status taken = shard.TakeOffer(std::move(offer));
+        done(taken ? Result<Nothing>() : std::unexpected(taken.error()));
+      },
+      std::move(answer));
 }
 
 }  // namespace
 
-BucketParts::BucketParts(BucketEnvironment given, StorageReports::Environment for_reports,
-                         Memory memory)
-    : environment(std::move(given)), reports(for_reports, *this) {
+BucketParts::BucketParts(BucketEnvironment given, const StorageReports::Environment& for_reports,
+                         std::function<TierSummary()> last_summary)
+    : environment(std::move(given)), summary(std::move(last_summary)), reports(for_reports, *this) {
   OnImage(*environment.image());
   if (environment.store == nullptr) return;
   owner.emplace(environment);
   sweeper.emplace(environment, *owner);
   claim.emplace(environment);
-  tiering.emplace(Tiering::Environment{
-      environment.loop, environment.log, environment.rng, *environment.store, *owner,
-      environment.gate, memory.cache_bytes, environment.image,
-      std::bind_front(SendOffer, std::ref(for_reports.calls)), memory.upload_bytes});
-  rpc::OfferCatalog::Serve(
-      for_reports.calls,
-      [first_from = for_reports.replicas](BrokerId, const Slice& offer, Done<Nothing> answer) {
-        answer(AnswerOffer(first_from, offer.bytes()));
-      });
+  rpc::OfferCatalog::Serve(for_reports.calls, std::bind_front(RouteOffer, for_reports.shards));
 }
 
 // The check looks at every topic, so one serves all images of a second.

@@ -1,6 +1,7 @@
-// The parts of a broker that deal with the bucket as a whole. On the broker's loop.
+// The parts of a broker that deal with the bucket as a whole. On the main loop.
 //
-// Every broker has them. Without a store the optional ones are missing.
+// Every broker has them. Without a store the optional ones are missing. Single partitions upload
+// and read in their shards (shard_tiering.h).
 #pragma once
 
 #include <optional>
@@ -10,25 +11,22 @@
 #include "broker/bucket/folder_sweeper.h"
 #include "broker/bucket/owner_watch.h"
 #include "broker/bucket/storage_reports.h"
-#include "broker/tiering/tiering.h"
 
 namespace kronika::broker {
 
 struct BucketParts {
-  struct Memory {
-    std::size_t cache_bytes = 0;
-    std::size_t upload_bytes = 0;
-  };
-  BucketParts(BucketEnvironment given, StorageReports::Environment for_reports, Memory memory);
+  BucketParts(BucketEnvironment given, const StorageReports::Environment& for_reports,
+              std::function<TierSummary()> last_summary);
 
   // Logs once that this broker lacks the cluster's bucket, unless no topic is tiered.
   void OnImage(const metadata::Image& image);
 
   const BucketEnvironment environment;
+  // Of all shards, as they last reported it.
+  const std::function<TierSummary()> summary;
   std::optional<OwnerWatch> owner;
   std::optional<FolderSweeper> sweeper;
   std::optional<BucketClaim> claim;
-  std::optional<Tiering> tiering;
   StorageReports reports;
 
  private:

@@ -16,12 +16,12 @@ constexpr Duration kProbePeriod = std::chrono::seconds(5);
 void BucketProbe::Observe(bool wanted, Symptoms& symptoms) {
   // The cluster has no bucket, or has not begun to use it.
   if (parts_.environment.image()->ownership.marks.empty()) return;
-  if (!parts_.owner || !parts_.tiering) {
+  if (!parts_.owner) {
     symptoms.bucket_problem = "storage_url is not set in its node configuration file";
     return;
   }
   if (scope_.Now() >= next_request_) {
-    const TierCounters& counters = parts_.tiering->counters();
+    const TierCounters counters = parts_.summary().counters;
     const std::uint64_t errors = counters.upload_errors + counters.read_errors;
     const bool new_errors = std::exchange(errors_seen_, errors) != errors;
     if (waiting_) {
@@ -37,9 +37,9 @@ void BucketProbe::Observe(bool wanted, Symptoms& symptoms) {
 }
 
 std::string BucketProbe::Problem() const {
-  if (!failure_.empty() || !parts_.owner || !parts_.tiering) return failure_;
+  if (!failure_.empty() || !parts_.owner) return failure_;
   const std::string_view why = parts_.owner->WhyNoUploads();
-  return why.empty() ? parts_.tiering->upload_problem() : std::string(why);
+  return why.empty() ? parts_.summary().upload_problem : std::string(why);
 }
 
 void BucketProbe::SendRequest() {

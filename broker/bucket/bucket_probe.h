@@ -1,7 +1,7 @@
 // BucketProbe: finds out whether this broker can use the bucket now, for the judgement of its
 // fitness (leadership/fitness.h). A follower may not have asked the store for minutes.
 //
-// On the broker's loop. It lists an empty prefix, at most once in five seconds, and only while this
+// On the main loop. It lists an empty prefix, at most once in five seconds, and only while this
 // broker or a peer has a problem with the bucket.
 #pragma once
 

@@ -1,4 +1,4 @@
-// `kronika storage claim`, on the broker that was asked. On the broker's loop.
+// `kronika storage claim`, on the broker that was asked. On the main loop.
 //
 // 1. It lists the marks of this cluster and of all origins, to get a claim number above them all.
 //    It refuses a place that lacks this cluster's marks.

@@ -1,4 +1,4 @@
-// What the parts of this folder need of a broker. On the broker's loop.
+// What the parts of this folder need of a broker. On the main loop.
 #pragma once
 
 #include <functional>
@@ -28,6 +28,8 @@ struct BucketEnvironment {
   // As ControllerService::Submit().
   std::function<void(Decide, Done<Index>)> commit;
   DeletionGate& gate;
+  // A listing of marks has arrived, which may have changed what OwnerWatch allows.
+  std::function<void()> on_listed = [] {};
 };
 
 }  // namespace kronika::broker

@@ -1,7 +1,7 @@
 // FolderSweeper: on the controller's broker, empties the folders of deleted topics, and has the
 // metadata forget them. Then it removes the surveys of claimed clusters of which nothing is left.
 //
-// On the broker's loop.
+// On the main loop.
 // 1. A release has been in this broker's image for a whole grace, by the steady clock (S4).
 // 2. The owner and the gate are asked before each deletion (S5, G1).
 // 3. A folder is forgotten only when a listing from its start is empty.

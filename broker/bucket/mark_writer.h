@@ -1,6 +1,6 @@
 // MarkWriter: what the controller's broker does after each listing of the owner marks.
 //
-// On the broker's loop.
+// On the main loop.
 // 1. A mark is committed before it is written, and only after the one before it was listed. So an
 //    outage adds nothing to the metadata, and no mark goes into another bucket.
 // 2. A cluster that is behind commits one last mark. Its sequence is 0, so it overtakes nobody.

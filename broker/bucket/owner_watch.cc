@@ -69,6 +69,22 @@ std::string_view OwnerWatch::WhyNoDeletes(const Uuid& cluster) const {
   return Allows(held->second, claimed->second.claim) ? std::string_view() : kWaitsForGrace;
 }
 
+OwnerLease OwnerWatch::Lease() const {
+  const metadata::ImagePtr image = environment_.image();
+  OwnerLease out{.claim = NewestMark(image->ownership).claim,
+                 .generation = image->generation,
+                 .may_drop_local = MayDropLocal()};
+  if (MayUpload()) out.uploads_until = listed_at_ + recent();
+  if (!tenure_ || !MayDelete(image->cluster)) return out;
+  const Instant own_confirmed = std::min(listed_at_, tenure_->confirmed);
+  out.deletes_until[image->cluster] = own_confirmed + recent();
+  for (const auto& [cluster, tenure] : origins_) {
+    if (MayDelete(cluster))
+      out.deletes_until[cluster] = std::min(own_confirmed, tenure.confirmed) + recent();
+  }
+  return out;
+}
+
 bool OwnerWatch::Allows(const Tenure& tenure, std::uint64_t claim) const {
   const bool long_enough = tenure.confirmed - tenure.since >= std::max(grace(), recent());
   return tenure.claim == claim && long_enough && IsRecent(tenure.confirmed);
@@ -133,6 +149,7 @@ void OwnerWatch::OnListed(Result<Marks> listed) {
   if (!first.foreign || first.standing == standing_) return Take(*listed);
   standing_ = Standing::kUnknown;
   if (first.standing == Standing::kBehind) unjudged_ = first.foreign;
+  environment_.on_listed();
   environment_.catch_up(scope_.Guard([this, marks = std::move(*listed)](const Status& current) {
     if (current) return Take(marks);
     problem_ =
@@ -155,6 +172,7 @@ void OwnerWatch::Take(const Marks& listed) {
     ExtendTenure(*verdict.own);
     ListOrigins();
   }
+  environment_.on_listed();
   writer_.OnListing(listed, verdict);
   EndListing();
 }
@@ -195,6 +213,7 @@ void OwnerWatch::ListOrigins() {
       if (tenure.claim != mark.claim) tenure = {.claim = mark.claim, .since = scope_.Now()};
       tenure.confirmed = asked_at;
       if (!HoldsClaim(mark, *listed)) origins_.erase(cluster);
+      environment_.on_listed();
     };
     ListMarks(*environment_.store, claimed.first, {.claim = claimed.second.claim},
               scope_.Guard(take));

@@ -1,6 +1,6 @@
 // OwnerWatch: lists the owner marks once an interval, and answers as BucketOwner (safety rule S5).
 //
-// On the broker's loop; every broker with a store has one.
+// On the main loop; every broker with a store has one.
 // 1. A mark counts as foreign only by an image that is newer than the listing.
 // 2. A listing is as old as its request, and allows nothing once it is older than `recent()`.
 // 3. Deleting begins at least `recent()` after a claim, so the former owner has stopped by then,
@@ -11,7 +11,7 @@
 
 #include "base/scope.h"
 #include "broker/bucket/mark_writer.h"
-#include "broker/tiering/bucket_owner.h"
+#include "broker/bucket/owner_lease.h"
 
 namespace kronika::broker {
 
@@ -23,6 +23,8 @@ class OwnerWatch final : public BucketOwner {
   bool MayDropLocal() const override { return standing_ != Standing::kOtherPlace; }
   bool MayDelete(const Uuid& cluster) const override { return WhyNoDeletes(cluster).empty(); }
   Duration grace() const override { return environment_.grace; }
+  // These answers, each with the instant until which it holds without another listing.
+  OwnerLease Lease() const;
 
   // Empty: it may.
   std::string_view WhyNoUploads() const;

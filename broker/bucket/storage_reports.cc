@@ -11,7 +11,6 @@
 
 #include "base/contains.h"
 #include "base/plural.h"
-#include "base/steps.h"
 #include "broker/api/released_text.h"
 #include "broker/bucket/bucket_parts.h"
 #include "broker/rpc/peer_calls.h"
@@ -46,15 +45,15 @@ api::Storage StorageInMetadata(const BucketParts& parts) {
 }
 
 // What needs an operator, in one line; empty: nothing. The grace before deleting does not.
-std::string StorageProblems(const BucketParts& parts) {
+std::string StorageProblems(const BucketParts& parts, const TierSummary& summary) {
   const OwnerWatch& owner = *parts.owner;
   std::vector<std::string> out;
   if (!owner.MayUpload() || owner.NeedsClaim())
     out.emplace_back(owner.WhyNoDeletes(parts.environment.image()->cluster));
   if (!owner.problem().empty()) out.push_back(owner.problem());
-  if (const std::string error = parts.tiering->upload_problem(); !error.empty())
-    out.push_back("uploads are failing, see `kronika storage check`: " + error);
-  if (const auto lost = parts.tiering->counters().lost_objects; lost > 0)
+  if (!summary.upload_problem.empty())
+    out.push_back("uploads are failing, see `kronika storage check`: " + summary.upload_problem);
+  if (const auto lost = summary.counters.lost_objects; lost > 0)
     out.push_back(fmt::format("the bucket is missing {} object{}, see `kronika cluster check`",
                               lost, lost == 1 ? "" : "s"));
   std::string line = fmt::to_string(fmt::join(out, "; "));
@@ -78,9 +77,10 @@ api::BrokerStorage StorageWithoutBucket(const BucketParts& parts, const TierTota
   return out;
 }
 
-api::BrokerStorage StorageWithBucket(const BucketParts& parts, const TierTotals& totals) {
+api::BrokerStorage StorageWithBucket(const BucketParts& parts, const TierTotals& totals,
+                                     const TierSummary& summary) {
   const OwnerWatch& owner = *parts.owner;
-  const TierCounters& counters = parts.tiering->counters();
+  const TierCounters& counters = summary.counters;
   std::string why(owner.WhyNoDeletes(parts.environment.image()->cluster));
   const bool deletes = why.empty();
   if (!owner.problem().empty()) why += (deletes ? "" : "; ") + owner.problem();
@@ -93,11 +93,10 @@ api::BrokerStorage StorageWithBucket(const BucketParts& parts, const TierTotals&
           .upload_lag_ms = totals.upload_lag_ms,
           .errors = counters.upload_errors + counters.read_errors,
           .why_not = api::UnlessEmpty(why),
-          .uploads = owner.MayUpload() && owner.problem().empty() &&
-                     parts.tiering->upload_problem().empty(),
+          .uploads = owner.MayUpload() && owner.problem().empty() && summary.upload_problem.empty(),
           .bucket_only_offsets = totals.bucket_only_offsets,
           .lost_objects = counters.lost_objects,
-          .problem = api::UnlessEmpty(StorageProblems(parts))};
+          .problem = api::UnlessEmpty(StorageProblems(parts, summary))};
 }
 
 // A broker of an earlier release sends only the lines.
@@ -127,19 +126,6 @@ bool NeedsBucket(const metadata::Image& image, const TierTotals& totals) {
   return tiered;
 }
 
-void TierTotals::Add(const Replica& replica) {
-  const std::optional<TierStatus> tiers = replica.Tiers();
-  if (!tiers) return;
-  const PartitionStatus status = replica.Status();
-  if (!status.leads) return;
-  has_tiered = true;
-  bucket_only_offsets +=
-      std::max<std::int64_t>(tiers->local_start_offset - status.log_start_offset, 0);
-  remote_bytes += tiers->remote_bytes;
-  pending_bytes += tiers->pending_bytes;
-  upload_lag_ms = std::max(upload_lag_ms, tiers->upload_lag_ms);
-}
-
 StorageReports::StorageReports(Environment environment, const BucketParts& parts)
     : environment_(std::move(environment)), parts_(parts) {
   rpc::StorageReport::Serve(
@@ -148,18 +134,28 @@ StorageReports::StorageReports(Environment environment, const BucketParts& parts
 }
 
 void StorageReports::Make(Callback<Slice> done) {
-  auto step = [this, totals = TierTotals(), walk = LogWalk(), done = std::move(done)]() mutable {
-    const auto add = [&](GroupId, const Replica& replica) { totals.Add(replica); };
-    if (!walk.Step(environment_.replicas, add)) return false;
-    done(Encode(totals));
-    return true;
+  using OfShard = std::pair<TierTotals, TierSummary>;
+  const auto describe = [](ShardTiering& shard, Callback<OfShard> answer) {
+    shard.SumUp([&shard, answer = std::move(answer)](const TierTotals& totals) mutable {
+      answer(OfShard(totals, shard.Summarize()));
+    });
   };
-  RunInSteps(scope_, "a report of tiered storage", std::move(step));
+  auto merge = [this, done = std::move(done)](const std::vector<Result<OfShard>>& shards) mutable {
+    TierTotals totals;
+    TierSummary summary;
+    for (const Result<OfShard>& shard : shards) {
+      if (!shard) return done(std::unexpected(shard.error()));
+      totals.Merge(shard->first);
+      summary.Merge(shard->second);
+    }
+    done(Encode(totals, summary));
+  };
+  environment_.shards.AskAll<OfShard>(describe, scope_.Guard(std::move(merge)));
 }
 
-Slice StorageReports::Encode(const TierTotals& totals) const {
-  api::BrokerStorage own =
-      parts_.owner ? StorageWithBucket(parts_, totals) : StorageWithoutBucket(parts_, totals);
+Slice StorageReports::Encode(const TierTotals& totals, const TierSummary& summary) const {
+  api::BrokerStorage own = parts_.owner ? StorageWithBucket(parts_, totals, summary)
+                                        : StorageWithoutBucket(parts_, totals);
   own.broker = environment_.self;
   wire::StorageReport report;
   report.set_location(own.location.value_or(""));

@@ -1,32 +1,21 @@
 // StorageReports: what each broker tells `kronika storage status` of its store, and their
 // collection by the broker that was asked.
 //
-// On the broker's loop. A report walks the replicas in steps.
+// On the main loop. A report asks all shards, and fails if one does not answer.
 #pragma once
 
 #include <map>
 
 #include "base/scope.h"
 #include "broker/api/storage.h"
-#include "broker/model/tier_status.h"
-#include "broker/replicas/log_walk.h"
+#include "broker/bucket/shard_tiering.h"
+#include "broker/model/sharded.h"
 #include "metadata/image/image.h"
 #include "raft/calls.h"
 
 namespace kronika::broker {
 
 struct BucketParts;
-
-// Of the partitions that one broker leads.
-struct TierTotals {
-  std::uint64_t remote_bytes = 0;
-  std::uint64_t pending_bytes = 0;
-  std::int64_t upload_lag_ms = 0;        // the longest
-  std::int64_t bucket_only_offsets = 0;  // below the local starts
-  bool has_tiered = false;
-
-  void Add(const Replica& replica);
-};
 
 // Whether a broker without storage_url is missing something. It is not once the cluster has given
 // its bucket up: no topic is tiered, and no partition led here has records in the bucket.
@@ -37,7 +26,7 @@ class StorageReports {
   struct Environment {
     Loop& loop;
     raft::Calls& calls;
-    FirstReplicaFrom replicas;
+    Sharded<ShardTiering> shards;
     BrokerId self;
   };
   struct Collected {
@@ -53,7 +42,7 @@ class StorageReports {
 
  private:
   void Make(Callback<Slice> done);
-  Slice Encode(const TierTotals& totals) const;
+  Slice Encode(const TierTotals& totals, const TierSummary& summary) const;
   Collected Join(const std::map<BrokerId, Result<Slice>>& answers) const;
 
   Environment environment_;

@@ -39,7 +39,10 @@ ShardConfig ShardConfigOf(const BrokerConfig& config, const metadata::BrokerSett
           .topic_defaults = config.topic_defaults,
           .settings = settings,
           .tail_cache_bytes = config.tail_cache_bytes,
-          .segment_descriptors = config.segment_descriptors};
+          .segment_descriptors = config.segment_descriptors,
+          .tiering = {.grace = std::chrono::milliseconds(settings.storage_grace_ms),
+                      .cache_bytes = config.storage_cache_bytes,
+                      .upload_bytes = config.upload_bytes}};
 }
 
 FitnessMonitor::Observe SymptomsOf(Broker& broker, LocalDisk& disk) {
@@ -126,8 +129,7 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
     if (!local_disk_->lacks_inodes()) ballast_.OnFree(free_bytes);
     if (!started_ || fatal_) return;
     shards_->PublishState();
-    AskToDiscard(discards_->Choose(*Image(), free_bytes), free_bytes, *admin_, seams_.loop,
-                 seams_.log);
+    discards_->OnFreeBytes(*Image(), free_bytes);
   });
 }
 
@@ -297,7 +299,8 @@ MainState Broker::StateForShards() {
           .is_held = survivor_->held(),
           .disk = disk_,
           .permit = deletion_guard_->Lease(),
-          .schemas = ViewOf(config_.schema_source)};
+          .schemas = ViewOf(config_.schema_source),
+          .bucket_owner = bucket_parts_->owner ? bucket_parts_->owner->Lease() : OwnerLease()};
 }
 
 void Broker::OnBrokersChanged(const metadata::Image& image) {

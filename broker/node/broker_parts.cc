@@ -126,7 +126,11 @@ void Broker::MakeDeletionGuard() {
   ServeClockDoubt(groups_->calls(), deletion_guard_->clock());
   discards_ = std::make_unique<Discards>(Discards::Environment{
       seams_.loop, *deletion_guard_, config_.self.broker, config_.disk_reserve_bytes,
-      [this](const metadata::Topic& topic) { return ShedUploaded(replicas(), topic); }});
+      std::bind_front(ShedUploadedInShards,
+                      shards_->all().To<Replicas>(std::mem_fn(&Shard::replicas))),
+      [this](op::DeleteTopics::Request topics, std::uint64_t free_bytes) {
+        AskToDiscard(std::move(topics), free_bytes, *admin_, seams_.loop, seams_.log);
+      }});
 }
 
 void Broker::MakeController() {
@@ -212,7 +216,7 @@ void Broker::MakeShardParts() {
                    .status = shards_->StatusOf(shard),
                    .repair = std::move(repair),
                    .shares = &share_parts_->for_partitions,
-                   .tiering = bucket_parts_->tiering ? &*bucket_parts_->tiering : nullptr},
+                   .calls = RemoteTo(main, groups_->calls())},
                   {.make_state = std::move(make_state),
                    .last_sent_image = [this] { return shards_->last_sent_image(); }});
   watermarks_ = std::make_unique<Watermarks>(
@@ -254,6 +258,11 @@ void Broker::MakeBucketParts() {
   auto commit = [this](const BucketEnvironment::Decide& decide, Done<Index> done) {
     service_->Submit([decide](const auto& view) { return decide(view.image); }, std::move(done));
   };
+  auto summary = [this] {
+    TierSummary out;
+    for (const ShardStatus& status : shards_->statuses()) out.Merge(status.tiering);
+    return out;
+  };
   bucket_parts_ = std::make_unique<BucketParts>(
       BucketEnvironment{.loop = member_,
                         .log = seams_.log,
@@ -265,12 +274,12 @@ void Broker::MakeBucketParts() {
                         .catch_up = catch_up,
                         .is_controller = [this] { return service_->leads(); },
                         .commit = commit,
-                        .gate = *deletion_guard_},
+                        .gate = *deletion_guard_,
+                        .on_listed = [this] { shards_->PublishState(); }},
       StorageReports::Environment{member_, groups_->calls(),
-                                  [this](GroupId from) { return replicas().WalkFrom(from); },
+                                  shards_->all().To<ShardTiering>(std::mem_fn(&Shard::tiering)),
                                   config_.self.broker},
-      BucketParts::Memory{.cache_bytes = config_.storage_cache_bytes,
-                          .upload_bytes = config_.upload_bytes});
+      summary);
 }
 
 Mirrors* Broker::mirrors() const {
@@ -333,8 +342,7 @@ void Broker::MakeRepairs() {
       seams_.loop, seams_.kv, seams_.log, *groups_, replicas(), config_.self.broker,
       [this] { return machine_->image(); }, [this] { return survivor_->held(); },
       [this](BrokerId peer) { return leadership_->IsLive(peer); },
-      bucket_parts_->tiering ? &*bucket_parts_->tiering : nullptr,
-      [this] { return fitness_->own().Hangs(); }});
+      shards_->main_shard().tiering().for_replicas(), [this] { return fitness_->own().Hangs(); }});
   balancer_ = std::make_unique<Balancer>(
       LoadReports::Environment{
           balancing_, *groups_, [this](GroupId from) { return replicas().WalkFrom(from); }, disk_,

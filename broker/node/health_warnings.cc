@@ -37,15 +37,15 @@ std::string ProblemOfShards(const Broker& broker, std::string ShardStatus::* pro
   return "";
 }
 
-// `by_partition` is a map, and `text` gives the line for one of its values.
-WarningLines FirstLines(const Broker& broker, const auto& by_partition, const auto& text,
+// `first` is a map with the lines of at least the first kLinesPerKind of `count` partitions.
+WarningLines FirstLines(const Broker& broker, const auto& first, std::size_t count,
                         std::string_view rest) {
   WarningLines out;
-  for (const auto& [key, value] : by_partition | std::views::take(kLinesPerKind))
-    out.push_back(NameOfBroker(broker) + ": " + std::invoke(text, value));
-  if (by_partition.size() > kLinesPerKind)
-    out.push_back(fmt::format("{}: a total of {} partitions {}", NameOfBroker(broker),
-                              by_partition.size(), rest));
+  for (const auto& [partition, text] : first | std::views::take(kLinesPerKind))
+    out.push_back(NameOfBroker(broker) + ": " + text);
+  if (count > kLinesPerKind)
+    out.push_back(
+        fmt::format("{}: a total of {} partitions {}", NameOfBroker(broker), count, rest));
   return out;
 }
 
@@ -56,9 +56,9 @@ WarningLines DeletionsPaused(Broker& broker) {
 }
 
 WarningLines ObjectsLost(Broker& broker) {
-  const auto& tiering = broker.bucket_parts().tiering;
-  if (!tiering) return {};
-  return FirstLines(broker, tiering->losses(), &Tiering::Loss::text,
+  static_assert(TierSummary::kLossesMax >= kLinesPerKind);
+  const TierSummary summary = broker.bucket_parts().summary();
+  return FirstLines(broker, summary.first_losses, summary.partitions_with_losses,
                     "have objects missing from the bucket; `kronika cluster check` lists them");
 }
 
@@ -70,7 +70,7 @@ WarningLines UploadsFailing(Broker& broker) {
   if (!parts.owner && !NeedsBucket(*broker.Image(), {.has_tiered = has_tiered})) return {};
   std::string why = parts.owner ? parts.owner->LastingProblem()
                                 : "storage_url is not set in its node configuration file";
-  if (why.empty()) why = parts.tiering->upload_problem();
+  if (why.empty()) why = parts.summary().upload_problem;
   if (why.empty()) return {};
   return {
       fmt::format("{} cannot upload to the bucket, so tiered records stay on local disks: {}; see "
@@ -79,15 +79,15 @@ WarningLines UploadsFailing(Broker& broker) {
 }
 
 WarningLines BucketReadsFailing(Broker& broker) {
-  const auto& tiering = broker.bucket_parts().tiering;
-  const std::string why = tiering ? tiering->read_problem() : "";
+  const std::string why = broker.bucket_parts().summary().read_problem;
   if (why.empty()) return {};
   return {fmt::format("{} cannot read from the bucket: {}; see `kronika cluster check`",
                       NameOfBroker(broker), why)};
 }
 
 WarningLines DeadLettersStuck(Broker& broker) {
-  return FirstLines(broker, broker.share_parts().for_partitions.stuck_dead_letters, std::identity(),
+  const auto& stuck = broker.share_parts().for_partitions.stuck_dead_letters;
+  return FirstLines(broker, stuck, stuck.size(),
                     "have undelivered dead letters; the broker's log names their share groups");
 }
 

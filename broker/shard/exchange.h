@@ -6,6 +6,8 @@
 
 #include <string>
 
+#include "broker/bucket/owner_lease.h"
+#include "broker/model/tier_status.h"
 #include "broker/partition/disk_reserve.h"
 #include "broker/replicas/deletion_guard.h"
 #include "broker/shard/shard_schemas.h"
@@ -19,6 +21,7 @@ struct MainState {
   DiskState disk = DiskState();
   PermitLease permit = {};
   SchemaView schemas = {};
+  OwnerLease bucket_owner = {};
 };
 
 // From a shard to the main loop. Gathering it walks nothing, and allocates nothing while all is
@@ -28,6 +31,7 @@ struct ShardStatus {
   bool has_producers = false;  // a client's batch was applied in the last seconds
   // The rest is for the health warnings. A text is empty while there is no such problem.
   std::string schema_problem = {};  // why records could not be validated in the last minute
+  TierSummary tiering = {};
 };
 
 }  // namespace kronika::broker

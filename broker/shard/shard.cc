@@ -67,6 +67,10 @@ void Shard::MakeParts(const MainParts& main, MainShardHooks hooks) {
   hooks_ = std::move(hooks);
   gate_ = std::make_unique<ShardGate>(seams_.loop, main.guard, state_.permit);
   schemas_ = std::make_unique<ShardSchemas>(main.schemas, state_.schemas);
+  tiering_ = std::make_unique<ShardTiering>(ShardTiering::Environment{
+      member_, seams_.log, seams_.rng, seams_.objects, *gate_, state_.bucket_owner,
+      [this] { return image_; }, [this](GroupId from) { return replicas_->WalkFrom(from); },
+      main.calls, config_.tiering});
   MakeReplicas(main);
   services_ = std::make_unique<ShardServices>(seams_.loop, main_, *replicas_, main.wait_lists);
 }
@@ -99,7 +103,7 @@ void Shard::MakeReplicas(const MainParts& main) {
       .repair = main.repair,
       .take_payloads = std::bind_front(&wal::Journal::TakePayloads, journal_.get()),
       .shares = main.shares,
-      .tiering = main.tiering,
+      .tiering = tiering_->for_replicas(),
       .schema_source = [this] { return state_.schemas.has_registry ? schemas_.get() : nullptr; },
       .validators = seams_.validators,
       .replay_backlog = std::bind_front(&BacklogReplay::Add, backlog_replay_.get())});
@@ -172,6 +176,7 @@ void Shard::SendStatus() {
   ShardStatus now{.is_replaying = backlog_replay_->IsWorking(),
                   .has_producers = replicas_->counters().HasProducers(seams_.loop.Now())};
   now.schema_problem = RecentSchemaProblem(*replicas_->counters().schemas, seams_.loop.Now());
+  now.tiering = tiering_->Summarize();
   status_->Send([now = std::move(now)](ShardStatus& status) mutable { status = std::move(now); });
 }
 

@@ -18,6 +18,7 @@
 
 #include "base/mailbox.h"
 #include "base/scope.h"
+#include "broker/bucket/shard_tiering.h"
 #include "broker/kafka/request/shard_services.h"
 #include "broker/model/sharded.h"
 #include "broker/replicas/checkpointer.h"
@@ -41,6 +42,7 @@ struct ShardConfig {
   metadata::BrokerSettings settings;
   std::size_t tail_cache_bytes = 0;
   std::size_t segment_descriptors = 0;
+  TieringOptions tiering = {};
 };
 
 // What a shard needs of the main loop. Each member sends messages through the shard's mailbox.
@@ -54,7 +56,7 @@ struct MainParts {
   Remote<ShardStatus> status;
   std::function<void(GroupId)> repair;
   ShareEnvironment* shares;
-  Tiering* tiering;
+  Remote<raft::Calls> calls;
 };
 
 // What only the main shard needs. It calls these directly.
@@ -108,6 +110,7 @@ class Shard {
   raft::GroupManager& groups() { return *groups_; }
   Replicas& replicas() { return *replicas_; }
   Checkpointer& checkpointer() { return *checkpointer_; }
+  ShardTiering& tiering() { return *tiering_; }
   ShardServices& services() { return *services_; }
   bool SegmentWriteHangs() const { return segment_sink_->Hangs(); }
   Duration CheckpointStalled() const;
@@ -138,6 +141,7 @@ class Shard {
   std::unique_ptr<raft::GroupManager> groups_;
   std::unique_ptr<ShardGate> gate_;
   std::unique_ptr<ShardSchemas> schemas_;
+  std::unique_ptr<ShardTiering> tiering_;
   std::unique_ptr<BacklogReplay> backlog_replay_;
   std::unique_ptr<Replicas> replicas_;
   std::unique_ptr<ShardServices> services_;

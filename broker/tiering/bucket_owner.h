@@ -1,5 +1,6 @@
 // BucketOwner: what this broker may do to the bucket, by the owner marks that it last saw there
-// (safety rule S5). On the broker's loop; every answer is at hand.
+// (safety rule S5). Each loop has its own: bucket/owner_watch.h on the main loop, and
+// bucket/owner_lease.h in a shard. Every answer is at hand.
 #pragma once
 
 #include "base/ids.h"

@@ -1,6 +1,6 @@
 // CatalogAudit: asks the bucket for the objects that a catalog names for a range of offsets.
 //
-// On the broker's loop. It ends with the object; `done` never runs inside the constructor, and may
+// On the shard's loop. It ends with the object; `done` never runs inside the constructor, and may
 // destroy the object.
 // 1. An object counts as lost only if a GET of its footer says so, because listings may be late.
 // 2. Extents that no readable trailer leads to are lost as well: no reader would find them.

@@ -4,7 +4,7 @@
 // refuses for want of room. So it would never apply the entries that let it drop records. Its
 // leader names the newest extent instead, whose trailer leads to every earlier catalog.
 //
-// On the broker's loop.
+// On the shard's loop.
 // 1. What it finds was a leader's committed catalog, and ends inside the follower's log (safety
 //    rule S1). The entries that led to it no longer fit when they come, and change nothing.
 // 2. The same holds for a follower that keeps the records of a lost object, and misses the repair.

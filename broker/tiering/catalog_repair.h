@@ -6,7 +6,7 @@
 // Every trailer indexes the objects before it, so all that follows the loss is uploaded anew. A
 // follower does that only as far as its leader lacks the records, and then offers it the draft.
 //
-// On the broker's loop. It lives for one term and one version of the catalog.
+// On the shard's loop. It lives for one term and one version of the catalog.
 // 1. The draft counts only once it reaches as far as the committed catalog (safety rule S1).
 // 2. An ordinary Uploader writes its objects, under new keys (S2, S3). The objects that it
 //    replaces, and those of a repair that is given up, go when the log's start passes them.

@@ -1,6 +1,6 @@
 // ExtentRemover: deletes the objects of one partition that its catalog has released.
 //
-// On the broker's loop. Every replica counts the grace, by its steady clock; the leader deletes.
+// On the shard's loop. Every replica counts the grace, by its steady clock; the leader deletes.
 // 1. An object goes by its name alone: it ends at or below the log's start, or is of a released
 //    chain. So objects that were never committed go, too, and nothing has to be remembered.
 // 2. That was so for a whole grace (safety rule S4), the cluster owns the folder (S5), and the

@@ -1,7 +1,7 @@
 // ObjectWatch: what one replica knows of its objects from the bucket itself, and so how much it may
 // drop from its disk (safety rule S7). A catalog only says that an object was there once.
 //
-// On the broker's loop. It keeps nothing across a restart.
+// On the shard's loop. It keeps nothing across a restart.
 // 1. Records may go once the bucket has shown their objects, within kShownCounts.
 // 2. After a start, a claim or a recovery, the objects of the local records are compared with the
 //    bucket. From then on a disk at its reserve may drop them while the store is silent.

@@ -1,7 +1,7 @@
 // Finds where the objects of a partition's folder begin, without a listing from the folder's start:
 // in a versioned bucket that would pass a delete marker for every object that ever was.
 //
-// On the broker's loop. Objects are deleted in the order of their keys, so those that are left have
+// On the shard's loop. Objects are deleted in the order of their keys, so those that are left have
 // no gap. The search goes back from a key, some hundred extents at a time by what their trailers
 // say, until a step brings no earlier object.
 #pragma once

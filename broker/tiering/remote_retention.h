@@ -1,7 +1,7 @@
 // RemoteRetention: which extents retention lets go, by the rules that wal/log/expiry.h has for
 // segments. A log's size counts each offset once: the extents, and what waits for its upload.
 //
-// On the broker's loop. A plan never waits for the store. It goes by the catalog's spans, and has
+// On the shard's loop. A plan never waits for the store. It goes by the catalog's spans, and has
 // the first extent that stays looked up for the next plan.
 #pragma once
 

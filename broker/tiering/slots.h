@@ -1,5 +1,5 @@
 // Slots: lets a bounded number of jobs run at a time, with a bounded sum of bytes, in the order of
-// asking. On the broker's loop.
+// asking. On the shard's loop.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// TierHost: a replica, as the parts of tiered storage see it. On the broker's loop.
+// TierHost: a replica, as the parts of tiered storage see it. On the shard's loop.
 #pragma once
 
 #include "metadata/configs/topic_configs.h"

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "base/plural.h"
@@ -32,6 +33,18 @@ Tiering::Tiering(Environment environment)
 wal::DownloadCache Tiering::MakeCache(std::size_t bytes) {
   return {environment_.loop, environment_.store, bytes,
           [this](const Error& error) { OnReadFailed(error); }};
+}
+
+TierSummary Tiering::Summarize() const {
+  const Instant now = environment_.loop.Now();
+  TierSummary out{.counters = counters_,
+                  .cached_bytes = caches_.trailers.bytes() + caches_.chunks.bytes(),
+                  .upload_problem = upload_streak_.Problem(now),
+                  .read_problem = read_streak_.Problem(now),
+                  .partitions_with_losses = losses_.size()};
+  for (const auto& [group, loss] : losses_ | std::views::take(TierSummary::kLossesMax))
+    out.first_losses.emplace(group, loss.text);
+  return out;
 }
 
 void Tiering::OnReadFailed(const Error& error) {

@@ -1,7 +1,7 @@
-// Tiering: what the tiered partitions of one broker share: the store, the caches of downloads, and
+// Tiering: what the tiered partitions of one shard share: the store, the caches of downloads, and
 // the bounds on uploads and upkeep. A broker without a bucket has none.
 //
-// On the broker's loop. It outlives the replicas.
+// On the shard's loop. It outlives the replicas.
 #pragma once
 
 #include <functional>
@@ -51,13 +51,13 @@ class Tiering {
 
   const Environment& environment() const { return environment_; }
   const TierCounters& counters() const { return counters_; }
-  std::size_t cached_bytes() const { return caches_.trailers.bytes() + caches_.chunks.bytes(); }
+  TierSummary Summarize() const;
 
   wal::RemoteLog Open(wal::CatalogPtr catalog) { return {caches_, std::move(catalog)}; }
   // An extent is in memory while it is uploaded.
   Slots& uploads() { return uploads_; }
   // How long an upload that is in no hurry holds back so many bytes that it has read. All such
-  // uploads of the broker share one rate.
+  // uploads of the shard share one rate.
   Duration PaceUpload(std::uint64_t bytes);
   // For the searches of retention, and for deleting.
   Slots& upkeep() { return upkeep_; }
@@ -65,7 +65,7 @@ class Tiering {
   Slots& audit_requests() { return audit_requests_; }
   Slots& comparisons() { return comparisons_; }
   Slots& rechecks() { return rechecks_; }
-  // How long the next request of a comparison waits. All of the broker share one rate.
+  // How long the next request of a comparison waits. All of the shard share one rate.
   Duration PaceAudit();
   void OnAuditAnswered() { audit_answered_at_ = environment_.loop.Now(); }
   // To an audit, or with a download, which counts as of the first call after it.
@@ -76,12 +76,7 @@ class Tiering {
   const std::map<GroupId, Loss>& losses() const { return losses_; }
   void SetLoss(GroupId group, Loss loss);
 
-  // The last error, once uploads have failed for some seconds without a success; else empty.
-  std::string upload_problem() const { return upload_streak_.Problem(environment_.loop.Now()); }
-  // The same of reads, until none has failed for a while: those of other objects may succeed.
-  std::string read_problem() const { return read_streak_.Problem(environment_.loop.Now()); }
-
-  // The check before a drop has failed. It shows in read_problem(), and is not counted as a read.
+  // The check before a drop has failed. It shows as a problem of reads, and is not counted as one.
   void OnProbeFailed(const Error& error);
   void OnUploaded() { upload_streak_.OnSuccess(); }
   void OnUploadFailed(std::string_view partition, const Error& error);

@@ -2,7 +2,7 @@
 //
 //   due ─▶ a slot ─▶ read the log ─▶ PUT ─▶ propose the extent ─▶ applied: the next one
 //
-// On the broker's loop. A leader has one for its term.
+// On the shard's loop. A leader has one for its term.
 // 1. An extent ends at or below the last stable offset, so its trailer knows all aborts.
 // 2. Its entry follows a PUT that the store has confirmed (safety rule S1). An attempt that fails
 //    leaves at most an object that nothing names, which goes when the log's start passes it.

@@ -54,8 +54,8 @@ void CollectStorage(admin::MetricsText& out, const BucketParts& parts, const Tie
             "Bytes waiting for upload in the partitions that this broker leads.");
   out.Gauge("kronika_storage_upload_lag_seconds", static_cast<double>(led.upload_lag_ms) / 1000,
             "Longest time that an upload has been due in a partition that this broker leads.");
-  const auto& tiering = parts.tiering;
-  const TierCounters counters = tiering ? tiering->counters() : TierCounters{};
+  const TierSummary summary = parts.summary();
+  const TierCounters& counters = summary.counters;
   out.Counter("kronika_storage_upload_errors_total", counters.upload_errors,
               "Uploads that failed.");
   out.Counter("kronika_storage_read_errors_total", counters.read_errors,
@@ -65,7 +65,7 @@ void CollectStorage(admin::MetricsText& out, const BucketParts& parts, const Tie
               "Objects that this broker deleted, excluding ownership markers.");
   out.Gauge("kronika_storage_lost_objects", counters.lost_objects,
             "Objects that this broker's replicas refer to but that are missing from the bucket.");
-  out.Gauge("kronika_storage_cache_bytes", tiering ? tiering->cached_bytes() : 0,
+  out.Gauge("kronika_storage_cache_bytes", summary.cached_bytes,
             "Memory used to cache data read from the bucket.");
 }
 

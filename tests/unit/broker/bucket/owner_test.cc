@@ -87,7 +87,8 @@ struct Node {
                       image = With(image, *records);
                       done(image->applied);
                     },
-                    gate} {}
+                    gate,
+                    [this] { lease = owner.Lease(); }} {}
 
   void Claim(BucketClaim::Options options = {}, bool granted = true) {
     auto commit = [this](const metadata::BucketClaimed& record, Done<void> done) {
@@ -122,6 +123,9 @@ struct Node {
   OwnerWatch owner{environment};
   FolderSweeper sweeper{environment, owner};
   BucketClaim claim{environment};
+  // As in a shard, but renewed by listings alone.
+  OwnerLease lease;
+  LeasedOwner leased{environment.loop, lease, environment.image, kGrace};
 };
 
 struct BucketOwnerTest : testing::Test {
@@ -136,6 +140,13 @@ struct BucketOwnerTest : testing::Test {
   }
   bool Ever(const Node& node, const std::string& may, Duration within = kLong) {
     return scheduler.RunUntilTrue([&] { return node.May() == may; }, within);
+  }
+  bool LeaseEverExceedsWatch(const Node& node) {
+    const auto exceeds = [&] {
+      return (node.leased.MayUpload() && !node.owner.MayUpload()) ||
+             (node.leased.MayDelete(kFirst) && !node.owner.MayDelete(kFirst));
+    };
+    return exceeds() || scheduler.RunUntilTrue(exceeds, kLong);
   }
   ImagePtr OlderState() {
     ImagePtr then = first->image;
@@ -174,6 +185,44 @@ TEST_F(BucketOwnerTest, ACopyWritesOneMarkAndNobodyDeletesUntilAClaim) {
   EXPECT_FALSE(Ever(restarted, "upload"));
   EXPECT_EQ(restarted.store.counts(ObjectCall::kPut).requests, 0U);
   EXPECT_EQ(first->May(), "delete");
+}
+
+TEST_F(BucketOwnerTest, ALeaseEndsWithTheListingThatShowsACopy) {
+  EXPECT_TRUE(first->leased.MayDelete(kFirst));
+  EXPECT_FALSE(first->leased.MayDelete(kSecond));
+  const Node copy(bucket, OlderState());
+  EXPECT_FALSE(LeaseEverExceedsWatch(*first));
+  EXPECT_TRUE(first->leased.MayUpload());
+  EXPECT_FALSE(first->leased.MayDelete(kFirst));
+}
+
+TEST_F(BucketOwnerTest, ALeaseEndsWhenNoNewMarksAreListed) {
+  first->commits = false;
+  EXPECT_FALSE(LeaseEverExceedsWatch(*first));
+  EXPECT_FALSE(first->leased.MayDelete(kFirst));
+}
+
+TEST_F(BucketOwnerTest, ALeaseThatIsNotRenewedEndsWithItsListing) {
+  first->environment.on_listed = [] {};
+  scheduler.RunFor(7s);
+  EXPECT_TRUE(first->leased.MayUpload());
+  scheduler.RunFor(1001ms);  // three intervals and a slow listing have passed
+  EXPECT_FALSE(first->leased.MayUpload());
+  EXPECT_FALSE(first->leased.MayDelete(kFirst));
+}
+
+TEST_F(BucketOwnerTest, ALeaseIsVoidUnderAnotherClaimOrGeneration) {
+  const auto allows_after = [&](const auto& change) {
+    auto changed = std::make_shared<metadata::Image>(*first->image);
+    change(*changed);
+    const LeasedOwner owner(loop, first->lease, [changed] { return changed; }, kGrace);
+    return owner.MayUpload() || owner.MayDelete(kFirst);
+  };
+  EXPECT_TRUE(allows_after([](metadata::Image&) {}));
+  EXPECT_FALSE(allows_after([](metadata::Image& image) { ++image.generation.value; }));
+  EXPECT_FALSE(allows_after([](metadata::Image& image) { ++image.ownership.marks.back().claim; }));
+  EXPECT_FALSE(
+      allows_after([](metadata::Image& image) { image.ownership.marks.back().sequence = 0; }));
 }
 
 TEST_F(BucketOwnerTest, ACopyOfTheNewestStateDoesNotOvertakeARunningOriginal) {

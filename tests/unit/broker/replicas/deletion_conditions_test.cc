@@ -124,12 +124,12 @@ TEST_F(LocalConditions, CompactionWaitsForTheUploaderAndForItsLag) {
 
 TEST_F(LocalConditions, OnlyAnOpenReplicaShowsThatATopicIsNotTiered) {
   const metadata::TopicPtr topic = image_->FindTopic(topic_);
-  EXPECT_FALSE(ShedUploaded(*replicas_, *topic));
+  EXPECT_FALSE(ShedUploaded(*replicas_, *topic).may_be_tiered());
   Configure([](auto& settings) { settings.remote.uploads = true; });
-  EXPECT_TRUE(ShedUploaded(*replicas_, *topic));
+  EXPECT_TRUE(ShedUploaded(*replicas_, *topic).may_be_tiered());
   Configure([](auto& settings) { settings.remote.uploads = false; });
   log().set_state(ReplicaState::kSwapping);
-  EXPECT_TRUE(ShedUploaded(*replicas_, *topic));
+  EXPECT_TRUE(ShedUploaded(*replicas_, *topic).may_be_tiered());
 }
 
 TEST_F(LocalConditions, AnImageThatIsOlderThanAReplicaDoesNotRemoveIt) {
@@ -147,19 +147,26 @@ class HiddenTopicConditions : public replicas_test::ReplicasTest {
 };
 
 TEST_F(HiddenTopicConditions, ATieredOneWaitsAnewWhenAnotherIsDiscarded) {
-  const auto shed = [](const metadata::Topic& topic) {
-    return topic.name == "tiered" ? std::optional(UINT64_MAX) : std::nullopt;
+  const auto shed = [](const Discards::Topics& topics, Callback<std::vector<UnshedBytes>> done) {
+    std::vector<UnshedBytes> out;
+    for (const auto& topic : topics) out.push_back({UINT64_MAX, topic->name == "tiered", true});
+    done(out);
   };
-  Discards discards({loop_, gate_, {1}, 0, shed});
+  op::DeleteTopics::Request chosen;
+  Discards discards({loop_, gate_, {1}, 0, shed, [&](auto topics, auto) { chosen = topics; }});
+  const auto choose = [&](const metadata::Image& image) {
+    discards.OnFreeBytes(image, 0);
+    return std::exchange(chosen, {});
+  };
   world_.Must({metadata::TopicHidden{.topic = Create("tiered")}});
   const metadata::ImagePtr alone = world_.image;
   world_.Must({metadata::TopicHidden{.topic = Create("plain")}});
-  discards.Choose(*alone, 0);
+  choose(*alone);
   scheduler_.RunFor(Discards::kTieredPatience);
-  EXPECT_EQ(discards.Choose(*world_.image, 0).size(), 1U);
-  EXPECT_EQ(discards.Choose(*alone, 0).size(), 0U);
+  EXPECT_EQ(choose(*world_.image).size(), 1U);
+  EXPECT_EQ(choose(*alone).size(), 0U);
   scheduler_.RunFor(Discards::kTieredPatience);
-  EXPECT_EQ(discards.Choose(*alone, 0).at(0).intent, metadata::DeleteIntent::kDiscard);
+  EXPECT_EQ(choose(*alone).at(0).intent, metadata::DeleteIntent::kDiscard);
 }
 
 TEST_F(HiddenTopicConditions, TheControllerKeepsOneThatMayHaveObjectsOrIsInNobodysWay) {

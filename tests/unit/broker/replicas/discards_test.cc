@@ -24,10 +24,20 @@ class DiscardsTest : public testing::Test {
     world_.Must({metadata::TopicHidden{.topic = here_}, metadata::TopicHidden{.topic = elsewhere}});
   }
   Discards WithReserve(std::uint64_t bytes) {
-    return Discards({loop_, gate_, {1}, bytes, [this](const auto&) { return not_uploaded_; }});
+    auto shed = [this](const Discards::Topics& topics, Callback<std::vector<UnshedBytes>> done) {
+      const UnshedBytes each{not_uploaded_.value_or(0), not_uploaded_.has_value(), true};
+      answer_ = std::move(done);
+      if (answers_at_once_) answer_(std::vector(topics.size(), each));
+    };
+    auto discard = [this](op::DeleteTopics::Request topics, std::uint64_t) {
+      chosen_ = std::move(topics);
+    };
+    return Discards({loop_, gate_, {1}, bytes, shed, discard});
   }
   bool Ends(std::uint64_t free_bytes) {
-    return !discards_.Choose(*world_.image, free_bytes).empty();
+    chosen_.clear();
+    discards_.OnFreeBytes(*world_.image, free_bytes);
+    return !chosen_.empty();
   }
 
   SeededRng rng_{1};
@@ -37,16 +47,20 @@ class DiscardsTest : public testing::Test {
   metadata::World world_ = metadata::World::Registered(2);
   const Uuid here_ = world_.Create({.name = "here", .assignment = {{BrokerId{1}}}}).id;
   std::optional<std::uint64_t> not_uploaded_;
+  bool answers_at_once_ = true;
+  Callback<std::vector<UnshedBytes>> answer_;
+  op::DeleteTopics::Request chosen_;
   Discards discards_ = WithReserve(kGiB);
 };
 
 TEST_F(DiscardsTest, HiddenTopicsHereGoBeforeTheReserveIsReached) {
   EXPECT_FALSE(Ends(2 * kGiB));
-  EXPECT_EQ(WithReserve(0).Choose(*world_.image, kGiB / 8).size(), 1u) << "without a reserve";
-  const auto topics = discards_.Choose(*world_.image, 2 * kGiB - 1);
-  ASSERT_EQ(topics.size(), 1u);
-  EXPECT_EQ(topics[0].id, here_);
-  EXPECT_EQ(topics[0].intent, DeleteIntent::kDiscard);
+  WithReserve(0).OnFreeBytes(*world_.image, kGiB / 8);
+  EXPECT_EQ(chosen_.size(), 1u) << "without a reserve";
+  EXPECT_TRUE(Ends(2 * kGiB - 1));
+  ASSERT_EQ(chosen_.size(), 1u);
+  EXPECT_EQ(chosen_[0].id, here_);
+  EXPECT_EQ(chosen_[0].intent, DeleteIntent::kDiscard);
   gate_.is_open = false;
   EXPECT_FALSE(Ends(0));
 }
@@ -61,6 +75,20 @@ TEST_F(DiscardsTest, ATieredOneGoesOnlyIfTheDiskStaysShortAndWouldBeRelieved) {
   EXPECT_FALSE(Ends(kGiB + kGiB / 4));
   EXPECT_FALSE(Ends(kGiB / 2));
   EXPECT_TRUE(Ends(kGiB - 1)) << "producers would be taken again";
+}
+
+TEST_F(DiscardsTest, ALateAnswerOfTheShardsCountsOnlyIfTheDiskIsStillShort) {
+  const std::vector<UnshedBytes> plain{{.has_open_replica = true}};
+  answers_at_once_ = false;
+  EXPECT_FALSE(Ends(0));
+  EXPECT_FALSE(Ends(2 * kGiB));
+  answer_(plain);
+  EXPECT_TRUE(chosen_.empty()) << "there is room again";
+  EXPECT_FALSE(Ends(0));
+  answer_(Fail(ErrorCode::kTimedOut, "a shard is silent"));
+  EXPECT_FALSE(Ends(0));
+  answer_(plain);
+  EXPECT_EQ(chosen_.size(), 1u);
 }
 
 TEST(Discards, OnlyACallWithIntentsHasMoreBytesThanEarlierProgramsRead) {

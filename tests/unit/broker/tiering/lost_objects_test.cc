@@ -181,7 +181,7 @@ TEST_F(LostObjects, AFailedCheckBeforeADropIsAProblemButNoReadError) {
   log().local()->SetLocalStart(35);
   bucket_.faults.lost_request = 1;
   EXPECT_EQ(DropFor(20s), 35);
-  EXPECT_NE(shared_.read_problem(), "");
+  EXPECT_NE(shared_.Summarize().read_problem, "");
   EXPECT_EQ(shared_.counters().read_errors, 0U);
 }
 
