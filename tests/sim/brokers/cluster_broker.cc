@@ -22,6 +22,18 @@ void LimitJournalAtTimes(SimBroker& broker, bool limits) {
                          [&broker, limits] { LimitJournalAtTimes(broker, !limits); });
 }
 
+// In two of three lives the shard behaves like one on another loop, which is now and then busy.
+Mailbox::Delay MailboxDelayOf(std::uint64_t life_seed) {
+  const auto rng = std::make_shared<SeededRng>(~life_seed);
+  if (rng->Below(3) == 0) return nullptr;
+  return [rng] {
+    const std::uint64_t draw = rng->Below(2000);
+    std::uint64_t most = draw < 1000 ? 50 : 1000;
+    if (draw < 20) most = draw == 0 ? 200'000 : 20'000;
+    return std::chrono::microseconds(rng->Below(most));
+  };
+}
+
 }  // namespace
 
 Duration ForcedRunModePeriod(std::uint64_t seed) {
@@ -95,7 +107,8 @@ void SimBroker::Start() {
   ended_ = false;
   stopping_ = false;
   stopped_ = false;
-  rng_ = std::make_unique<SeededRng>(seeds_.Next());
+  const std::uint64_t life_seed = seeds_.Next();
+  rng_ = std::make_unique<SeededRng>(life_seed);
   loop_ = std::make_unique<SimLoop>(scheduler_);
   if (plan_.job_bytes_min > 0)
     workers_ = std::make_unique<BackgroundWorkers>(*loop_, plan_.job_bytes_min);
@@ -105,9 +118,11 @@ void SimBroker::Start() {
   kv_ = std::make_unique<FakeKv>(store_, *loop_);
   if (plan_.bucket) objects_ = plan_.bucket->Connect(*loop_, faults_.lacks_bucket);
   if (plan_.connect_to_source) source_ = plan_.connect_to_source(*loop_);
-  metadata::OpenIdentity(
-      *journal_files_, {.node_id = id_, .process_nonce = metadata::DrawNonce(*rng_)},
-      [this](Result<metadata::Identity> opened) { opened ? Run(*opened) : End(opened.error()); });
+  metadata::OpenIdentity(*journal_files_,
+                         {.node_id = id_, .process_nonce = metadata::DrawNonce(*rng_)},
+                         [this, life_seed](Result<metadata::Identity> opened) {
+                           opened ? Run(*opened, MailboxDelayOf(life_seed)) : End(opened.error());
+                         });
 }
 
 void SimBroker::End(const Error& error) {
@@ -144,7 +159,7 @@ broker::BrokerConfig SimBroker::ConfigOf(const metadata::Identity& identity) {
   return config;
 }
 
-void SimBroker::Run(const metadata::Identity& identity) {
+void SimBroker::Run(const metadata::Identity& identity, Mailbox::Delay mailbox_delay) {
   broker::BrokerConfig config = ConfigOf(identity);
   auto promises = std::make_shared<DurablePromises>(plan_.violate);
   raft::Greeting greeting{
@@ -164,7 +179,8 @@ void SimBroker::Run(const metadata::Identity& identity) {
   transport_ = std::make_unique<PromiseTransport>(id_, std::move(filter), promises);
   broker_ = std::make_unique<broker::Broker>(
       broker::BrokerSeams{*loop_, *journal_files_, *segment_files_, *kv_, *transport_, *rng_,
-                          *plan_.log, workers_.get(), workers_.get(), objects_.get()},
+                          *plan_.log, workers_.get(), workers_.get(), objects_.get(), nullptr,
+                          nullptr, std::move(mailbox_delay)},
       std::move(config),
       broker::Broker::Hooks{.on_fatal = [this](const Error& error) { End(error); },
                             .peer_address =

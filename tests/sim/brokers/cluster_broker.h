@@ -139,7 +139,7 @@ class SimBroker {
   void EmptyDisk();
   void Format(metadata::Identity identity);
   // One life with its directory's identity, whose boot epoch is raised durably (D-8).
-  void Run(const metadata::Identity& identity);
+  void Run(const metadata::Identity& identity, Mailbox::Delay mailbox_delay);
   broker::BrokerConfig ConfigOf(const metadata::Identity& identity);
   void End(const Error& error);
   void ServeWhenReady();
