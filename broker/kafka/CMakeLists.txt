@@ -11,7 +11,8 @@ kronika_sources(kronika_broker UNIT requests
   api/11_join_group.cc api/12_heartbeat.cc api/14_sync_group.cc api/22_init_producer_id.cc api/24_add_partitions_to_txn.cc
   api/25_add_offsets_to_txn.cc api/26_end_txn.cc api/27_write_txn_markers.cc api/28_txn_offset_commit.cc
   api/68_consumer_group_heartbeat.cc api/features.cc api/fetch_call.cc api/fetch_session.cc api/76_share_group_heartbeat.cc
-  api/78_share_fetch.cc api/79_share_acknowledge.cc api/share_call.cc api/share_fetch_call.cc api/offsets_to_commit.cc)
+  api/78_share_fetch.cc api/79_share_acknowledge.cc api/share_call.cc api/share_fetch_call.cc api/offsets_to_commit.cc
+  api/shard_append.cc api/shard_read.cc api/fetch_round.cc)
 kronika_sources(kronika_broker UNIT admin_requests
   api/10_find_coordinator.cc api/13_leave_group.cc api/15_describe_groups.cc api/16_list_groups.cc api/17_sasl_handshake.cc
   api/18_api_versions.cc api/19_create_topics.cc api/20_delete_topics.cc api/21_delete_records.cc api/23_offset_for_leader_epoch.cc

@@ -196,7 +196,6 @@ std::optional<Dispatcher::Accepted> Dispatcher::ReadHeader(
       .connection_id = peer.id,
       .connection = &connections_[peer.id],
       .traffic = &traffic_,
-      .refused_batches = &refused_batches_,
       .telemetry = &telemetry_,
       .all_connections = &connections_,
       .caller = std::move(caller),

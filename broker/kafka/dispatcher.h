@@ -26,7 +26,6 @@
 #include "base/rarely.h"
 #include "broker/kafka/clients/client_telemetry.h"
 #include "broker/kafka/clients/stalled_offsets.h"
-#include "broker/kafka/request/refused_batches.h"
 #include "broker/kafka/request/request.h"
 #include "broker/kafka/request/services.h"
 #include "broker/model/topic_traffic.h"
@@ -101,7 +100,6 @@ class Dispatcher final : public net::RequestSink {
   DispatcherStats stats_;
   const std::shared_ptr<ErrorCounts> errors_ = std::make_shared<ErrorCounts>();
   TopicTraffic traffic_;
-  RefusedBatches refused_batches_;
   ClientTelemetry telemetry_{*services_.loop, services_.telemetry_memory_bytes};
   StalledOffsetsWatch stalled_offsets_{*services_.loop};
 };

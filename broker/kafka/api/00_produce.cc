@@ -13,11 +13,10 @@
 // With Kronika's own field `restore`, a partition's records are batches of a backup (decision
 // 0035). With `condition`, the batch is appended only at the expected end (decision 0072).
 //
-// The batches of one request are handed to their partitions in the order in which they stand,
-// inside the call, so that appends happen in the order of arrival. acks=0 has no answer: an error
-// closes the connection. When the time of the request is over, what is not answered yet is
-// REQUEST_TIMED_OUT, though it may still be committed. A partition that stands twice in a request
-// gets none of its batches, and INVALID_REQUEST for each.
+// Each shard gets its batches of a request in one message (shard_append.h), which is sent inside
+// the call, so that appends happen in the order of arrival. acks=0 has no answer: an error closes
+// the connection. A partition that stands twice in a request gets none of its batches, and
+// INVALID_REQUEST for each.
 #include "proto/kafka/produce.h"
 
 #include <algorithm>
@@ -27,12 +26,11 @@
 #include <vector>
 
 #include "broker/controller/topic_creator.h"
-#include "broker/coordinator/transaction/confirmer.h"
 #include "broker/kafka/api/features.h"
 #include "broker/kafka/api/serve.h"
+#include "broker/kafka/api/shard_append.h"
 #include "broker/kafka/api/time_limit.h"
 #include "broker/kafka/request/lookup.h"
-#include "broker/kafka/request/refused_batches.h"
 #include "broker/model/topic_traffic.h"
 #include "metadata/configs/topic_configs.h"
 #include "metadata/image/format_version.h"
@@ -46,27 +44,10 @@ using kafka::ProduceResponse;
 using Appended = ProduceResponse::Partition;
 
 constexpr std::int16_t kProduceHintsFirstVersion = 10;
-constexpr std::int16_t kAbortableFirstVersion = 11;
-constexpr std::int16_t kAddsPartitionFirstVersion = 12;
 constexpr std::int16_t kProduceTopicIdsFirstVersion = 13;
 // With acks=0 Kafka ignores the timeout, and a refused batch is lost.
 constexpr std::int32_t kUnacknowledgedWaitMs = 30'000;
 constexpr std::string_view kAdminClientId = "__admin_client";
-
-// Turns what a transaction's coordinator said into an error that producers of `version` act on.
-// They retry after NOT_ENOUGH_REPLICAS without looking for another leader.
-void TranslateForProducer(AppendResult& result, std::int16_t version) {
-  const bool is_ending =
-      result.error == KafkaError::kConcurrentTransactions && version < kAddsPartitionFirstVersion;
-  if (is_ending || result.error == KafkaError::kCoordinatorNotAvailable) {
-    result.text = "the transaction could not be verified with its coordinator: " +
-                  std::string(kafka::Text(result.error));
-    result.error = KafkaError::kNotEnoughReplicas;
-  } else if (result.error == KafkaError::kTransactionAbortable) {
-    result.text = "the partition was not added to the transaction";
-    if (version < kAbortableFirstVersion) result.error = KafkaError::kInvalidTxnState;
-  }
-}
 
 // A version has either the topic's name or its id. The number is first, as it is quick to compare.
 using PartitionName = std::tuple<std::int32_t, std::string_view, Uuid>;
@@ -94,25 +75,22 @@ std::set<PartitionName> RepeatedPartitions(const ProduceRequest& request) {
   return repeated;
 }
 
-// A request under way. Held by the completions of its appends, and by its timer.
+// A request under way. Held by the callbacks of its questions to the shards.
 class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
  public:
-  ProduceCall(const Services& services, const RequestContext& context,
-              const ProduceRequest& request, Reply<ProduceResponse> reply)
+  ProduceCall(const Services& services, RequestContext context, const ProduceRequest& request,
+              Reply<ProduceResponse> reply)
       : services_(services),
-        context_(context),
+        context_(std::move(context)),
         acks_(static_cast<Acks>(request.acks)),
-        timeout_ms_(acks_ == Acks::kNone ? std::max(request.timeout_ms, kUnacknowledgedWaitMs)
-                                         : request.timeout_ms),
         reply_(std::move(reply)),
-        response_(MakeErrorResponse(request, KafkaError::kNone)) {}
+        response_(MakeErrorResponse(request, KafkaError::kNone)),
+        shares_(services.shards.size()) {}
 
   void Start(const ProduceRequest& request) {
     const auto image = services_.metadata->Image();
     const auto repeated = RepeatedPartitions(request);
-    if (const auto throttle = context_.throttle.lock())
-      has_request_quota_ = throttle->budget(metadata::QuotaType::kRequest) != nullptr;
-    started_.reserve(CountPartitions(request));
+    share_size_ = 1 + (CountPartitions(request) / shares_.size());
     for (std::size_t t = 0; t < request.topic_data.size(); ++t) {
       const auto& data = request.topic_data[t];
       const auto topic = by_id() ? image->FindTopic(data.topic_id) : image->FindTopic(data.name);
@@ -121,15 +99,18 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
       for (std::size_t p = 0; p < data.partition_data.size(); ++p) {
         const auto& part = data.partition_data[p];
         if (!repeated.contains({part.index, data.name, data.topic_id})) {
-          StartAppend({t, p}, topic, topic_hash, part, request.transactional_id);
+          AddBatch({t, p}, topic.get(), topic_hash, part, request.transactional_id.has_value());
         } else {
           Refuse({t, p}, KafkaError::kInvalidRequest);
         }
       }
     }
-    all_started_ = true;
-    if (waiting_ == 0) return Finish();
-    if (acks_ != Acks::kNone) StartTimer();
+    PassOnRefusals();
+    const AppendRules rules = RulesFor(request);
+    for (ShardId shard = 0; shard < shares_.size(); ++shard) {
+      if (!shares_[shard].batches.empty()) AskShard(shard, rules);
+    }
+    CountAnswer();
   }
 
  private:
@@ -138,10 +119,16 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     std::size_t topic;
     std::size_t partition;
   };
-  // Kept here, so that the completion of an append is small enough to need no allocation.
   struct Started {
     Place place;
-    SentBatch sent;
+    PartitionId partition;
+    std::size_t bytes;
+    std::int32_t records;
+  };
+  // The batches for one shard, and what is kept of them here.
+  struct Share {
+    std::vector<BatchToAppend> batches;
+    std::vector<Started> started;
   };
   Appended& At(Place place) {
     return response_.responses[place.topic].partition_responses[place.partition];
@@ -149,84 +136,92 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
 
   bool by_id() const { return context_.version >= kProduceTopicIdsFirstVersion; }
 
-  void StartAppend(Place place, const metadata::TopicPtr& topic, std::size_t topic_hash,
-                   const ProduceRequest::Partition& data,
-                   std::optional<std::string_view> transactional_id) {
+  void AddBatch(Place place, const metadata::Topic* topic, std::size_t topic_hash,
+                const ProduceRequest::Partition& data, bool has_transactional_id) {
     Slice batch = data.records.value_or(Slice{});
     const auto header = wal::ParseBatchHeader(batch.bytes());
-    const SentBatch sent{.topic = topic ? topic->id : Uuid{},
+    const SentBatch sent{.topic = topic != nullptr ? topic->id : Uuid{},
                          .topic_hash = topic_hash,
                          .partition = data.index,
                          .records = header ? header->record_count : 0,
-                         .bytes = batch.size(),
                          .producer_id = header ? header->producer_id : -1,
                          .first_sequence = header ? header->base_sequence : -1,
-                         .producer_epoch = header ? header->producer_epoch : std::int16_t{-1},
-                         .arrival = context_.refused_batches->NextArrival()};
-    FoundReplica replica{.error = Check(topic.get(), transactional_id.has_value())};
-    if (replica.error == KafkaError::kNone) replica = FindReplica(services_, *topic, data.index);
-    if (replica.error != KafkaError::kNone) {
-      if (replica.error == KafkaError::kNotLeaderOrFollower) AddHint(place, sent.topic, data.index);
-      return Refuse(place, context_.refused_batches->Note(sent, replica.error));
+                         .producer_epoch = header ? header->producer_epoch : std::int16_t{-1}};
+    if (const KafkaError error = Check(topic, data.index, has_transactional_id);
+        error != KafkaError::kNone) {
+      if (sent.producer_id >= 0) refusals_.emplace_back(sent, error);
+      return Refuse(place, error);
     }
-    ++waiting_;
     if (acks_ == Acks::kLeader || !HasFollowers(*topic, data.index)) has_local_write_ = true;
-    At(place).error_code = KafkaError::kRequestTimedOut;  // until it is answered
-    const std::size_t at = started_.size();
-    AppendDone done = [self = shared_from_this(), at](AppendResult result) {
-      self->OnAppended(self->started_[at], std::move(result));
-    };
-    started_.push_back({place, sent});
+    const auto& partition = *topic->partitions[static_cast<std::size_t>(data.index)];
+    Share& share = shares_[services_.shards.map().Of(*topic, partition)];
+    if (share.batches.empty()) {
+      share.batches.reserve(share_size_);
+      share.started.reserve(share_size_);
+    }
+    share.started.push_back({place, {sent.topic, data.index}, batch.size(), sent.records});
+    BatchToAppend& out = share.batches.emplace_back(sent, std::move(batch));
+    out.is_transactional = header && header->transactional();
+    std::optional<AppendResult> refusal;
     if (data.restore) {
-      if (auto refused = RefuseRestore(*topic, data.restore->mark))
-        return done(std::move(*refused));
-      return replica.partition->Restore(
-          {std::move(batch), data.restore->log_start, data.restore->log_end,
-           std::string(data.restore->catalog.text())},
-          std::move(done));
+      refusal = RefuseRestore(*topic, data.restore->mark);
+      out.restore = std::make_unique<RestoreRequest>(std::exchange(out.batch, {}),
+                                                     data.restore->log_start, data.restore->log_end,
+                                                     std::string(data.restore->catalog.text()));
+    } else if (data.condition) {
+      refusal = RefuseCondition(out.is_transactional);
+      out.expected_end = data.condition->expected_end;
+    } else if (out.is_transactional) {
+      refusal = RefuseTransactional(has_transactional_id);
     }
-    AppendRequest append{.batch = std::move(batch),
-                         .acks = acks_,
-                         .produce_version = context_.version,
-                         .from_client = true,
-                         .timeout_ms = timeout_ms_,
-                         .connection = context_.connection_id,
-                         .charge_work = WorkCharger()};
-    append.follows_refusal = [this, at] {  // `done` keeps this call alive
-      return context_.refused_batches->FollowsRefusal(started_[at].sent);
-    };
-    if (data.condition) {
-      if (auto refused = RefuseCondition(header && header->transactional()))
-        return done(std::move(*refused));
-      append.expected_end = data.condition->expected_end;
-    }
-    if (header && header->transactional()) {
-      if (auto refused = RefuseTransactional(transactional_id.has_value()))
-        return done(std::move(*refused));
-      append.ask_coordinator = CoordinatorQuery(sent, *transactional_id);
-    }
-    replica.partition->Append(std::move(append), std::move(done));
+    if (refusal) out.refusal = std::make_unique<AppendResult>(*std::move(refusal));
   }
 
-  AskCoordinator CoordinatorQuery(const SentBatch& sent, std::string_view transactional_id) const {
-    return [&confirmer = *services_.confirmer, sent, id = std::string(transactional_id),
-            adds = context_.version >= kAddsPartitionFirstVersion](ProducerAndEpoch producer,
-                                                                   ConfirmationDone done) {
-      confirmer.Confirm({.transactional_id = id,
-                         .producer = producer,
-                         .topic = sent.topic,
-                         .partition = sent.partition,
-                         .add = adds},
-                        std::move(done));
-    };
+  // A partition that is not known yet may come to lie in any shard. That shard has to know of the
+  // refusal, or the producer's next batch could overtake the retry.
+  void PassOnRefusals() {
+    if (refusals_.empty()) return;
+    services_.shards.SendAll([refusals = std::move(refusals_)](ShardServices& shard) {
+      for (auto [sent, error] : refusals) {
+        sent.arrival = shard.refused_batches.NextArrival();
+        shard.refused_batches.Note(sent, error);
+      }
+    });
   }
 
-  // Null unless the client has a request quota.
-  ChargeWork WorkCharger() const {
-    if (!has_request_quota_) return nullptr;
-    return [weak = context_.throttle](Duration work) {
-      if (const auto throttle = weak.lock()) throttle->ChargeTime(work);
-    };
+  AppendRules RulesFor(const ProduceRequest& request) const {
+    AppendRules out{.acks = acks_,
+                    .version = context_.version,
+                    .timeout_ms = request.timeout_ms,
+                    .connection = context_.connection_id,
+                    .transactional_id = std::string(request.transactional_id.value_or("")),
+                    .confirmer = services_.confirmer};
+    if (acks_ == Acks::kNone) {
+      out.timeout_ms = std::max(request.timeout_ms, kUnacknowledgedWaitMs);
+    } else {
+      out.time_limit = WriteTimeLimit(request.timeout_ms, has_local_write_);
+    }
+    const auto throttle = context_.throttle.lock();
+    if (throttle && throttle->budget(metadata::QuotaType::kRequest) != nullptr)
+      out.throttle = context_.throttle;
+    return out;
+  }
+
+  void AskShard(ShardId shard, const AppendRules& rules) {
+    using Results = std::vector<AppendResult>;
+    ++waiting_;
+    services_.shards[shard].Ask<Results>(
+        [batches = std::move(shares_[shard].batches), rules = rules](
+            ShardServices& there, Callback<Results> answer) mutable {
+          AppendInShard(there, std::move(batches), std::move(rules), std::move(answer));
+        },
+        [self = shared_from_this(), shard](Result<Results> results) {
+          const std::vector<Started>& started = self->shares_[shard].started;
+          if (!results) results = Results(started.size(), {KafkaError::kNotLeaderOrFollower});
+          for (std::size_t i = 0; i < started.size(); ++i)
+            self->OnAppended(started[i], (*results)[i]);
+          self->CountAnswer();
+        });
   }
 
   std::optional<AppendResult> RefuseCondition(bool transactional) const {
@@ -261,14 +256,18 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   }
 
   // What can be seen without the partition; the batch is the partition's to check.
-  KafkaError Check(const metadata::Topic* topic, bool in_transaction) const {
+  KafkaError Check(const metadata::Topic* topic, std::int32_t partition,
+                   bool in_transaction) const {
     if (topic == nullptr)
       return by_id() ? KafkaError::kUnknownTopicId : KafkaError::kUnknownTopicOrPartition;
-    if (!topic->internal()) return KafkaError::kNone;
-    // One unreadable record about a transaction would fence every replica (SAFETY T2).
-    const bool about_transactions = in_transaction || topic->name == kTransactionTopic;
-    const bool allowed = context_.client_id == kAdminClientId && !about_transactions;
-    return allowed ? KafkaError::kNone : KafkaError::kInvalidTopicException;
+    if (topic->internal()) {
+      // One unreadable record about a transaction would fence every replica (SAFETY T2).
+      const bool about_transactions = in_transaction || topic->name == kTransactionTopic;
+      if (context_.client_id != kAdminClientId || about_transactions)
+        return KafkaError::kInvalidTopicException;
+    }
+    return HasPartition(*topic, partition) ? KafkaError::kNone
+                                           : KafkaError::kUnknownTopicOrPartition;
   }
 
   void Refuse(Place place, KafkaError error) {
@@ -277,25 +276,16 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     failed_ = true;
   }
 
-  void OnAppended(const Started& started, AppendResult result) {
-    const auto& [place, sent] = started;
-    TranslateForProducer(result, context_.version);
-    if (result.error != KafkaError::kNone) {
-      const KafkaError error = context_.refused_batches->Note(sent, result.error);
-      if (error != result.error)
-        result = {.error = error,
-                  .text = "the previous batch for this partition was rejected: resend both"};
-    }
-    if (finished_) return;
-    Appended& out = At(place);
+  void OnAppended(const Started& started, AppendResult& result) {
+    Appended& out = At(started.place);
     out.error_code = result.error;
     out.base_offset = result.base_offset;
     out.log_append_time_ms = result.log_append_time_ms;
     out.log_start_offset = result.log_start_offset;
     if (result.error == KafkaError::kNone) {
-      TopicTraffic::Counts& counts = context_.traffic->Of(sent.topic);
-      counts.produced_bytes += sent.bytes;
-      counts.produced_records += static_cast<std::uint64_t>(sent.records);
+      TopicTraffic::Counts& counts = context_.traffic->Of(started.partition.topic);
+      counts.produced_bytes += started.bytes;
+      counts.produced_records += static_cast<std::uint64_t>(started.records);
     } else {
       failed_ = true;
       out.error_message =
@@ -305,39 +295,19 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
         refused.batch_index = record.index;
         refused.batch_index_error_message = std::move(record.text);
       }
-      if (result.error == KafkaError::kNotLeaderOrFollower)
-        AddHint(place, sent.topic, sent.partition);
+      if (result.error == KafkaError::kNotLeaderOrFollower) AddHint(started);
     }
-    --waiting_;
-    if (waiting_ == 0 && all_started_) Finish();
   }
 
-  void AddHint(Place place, const Uuid& topic, std::int32_t partition) {
+  void AddHint(const Started& started) {
     if (context_.version < kProduceHintsFirstVersion) return;
+    const auto& [topic, partition] = started.partition;
     AddLeaderHint(services_, context_, services_.leadership->Find(topic, partition),
-                  At(place).current_leader, response_.node_endpoints);
+                  At(started.place).current_leader, response_.node_endpoints);
   }
 
-  void StartTimer() {
-    timer_ = services_.loop->RunAfter(WriteTimeLimit(timeout_ms_, has_local_write_),
-                                      [self = shared_from_this()] { self->OnTimeout(); });
-  }
-
-  void OnTimeout() {
-    if (finished_) return;
-    timer_ = {};
-    for (std::size_t t = 0; t < response_.responses.size(); ++t) {
-      for (std::size_t p = 0; p < response_.responses[t].partition_responses.size(); ++p) {
-        const bool is_open = At({t, p}).error_code == KafkaError::kRequestTimedOut;
-        if (is_open) Refuse({t, p}, KafkaError::kRequestTimedOut);
-      }
-    }
-    Finish();
-  }
-
-  void Finish() {
-    finished_ = true;
-    services_.loop->Cancel(timer_);
+  void CountAnswer() {
+    if (--waiting_ > 0) return;
     if (acks_ != Acks::kNone) return reply_(response_);
     if (failed_) return reply_.Close("a produce request with acks=0 failed", response_);
     reply_.Nothing();
@@ -346,17 +316,14 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   const Services& services_;
   const RequestContext context_;
   const Acks acks_;
-  const std::int32_t timeout_ms_;
   Reply<ProduceResponse> reply_;
   ProduceResponse response_;
-  std::vector<Started> started_;
-  std::size_t waiting_ = 0;
-  bool all_started_ = false;
+  std::vector<Share> shares_;                               // by shard
+  std::size_t share_size_ = 0;                              // if the batches are spread evenly
+  std::vector<std::pair<SentBatch, KafkaError>> refusals_;  // of idempotent batches, made here
+  std::size_t waiting_ = 1;  // for Start(), and for each shard that is asked
   bool has_local_write_ = false;
-  bool has_request_quota_ = false;
   bool failed_ = false;
-  bool finished_ = false;
-  TimerId timer_;
 };
 
 bool IsAcks(std::int16_t acks) {

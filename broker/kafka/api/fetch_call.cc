@@ -9,6 +9,7 @@
 #include "broker/kafka/request/lookup.h"
 #include "broker/kafka/rights/needs.h"
 #include "broker/model/topic_traffic.h"
+#include "broker/partition/waiting/replica_watches.h"
 #include "wal/record_batch.h"
 
 namespace kronika::broker {
@@ -17,8 +18,6 @@ namespace {
 constexpr std::int16_t kStorageErrorFirstVersion = 6;
 constexpr std::int16_t kAnyReplicaFirstVersion = 11;
 constexpr std::int16_t kFetchHintsFirstVersion = 16;
-// Many partitions on a slow disk would else outlast the client's request.timeout.ms.
-constexpr Duration kFetchRoundMax = std::chrono::seconds(5);
 // A client that never waits would never have its turn at the memory.
 constexpr std::int32_t kMemoryWaitMsMin = 500;
 
@@ -41,12 +40,6 @@ std::shared_ptr<FetchTurns> TurnsOf(ConnectionState& connection) {
   return connection.fetch_turns;
 }
 
-bool LeavesRecords(const ReadResult& read, std::int64_t offset, Isolation isolation) {
-  if (!read.records.empty()) return read.has_more;
-  const bool committed = isolation == Isolation::kReadCommitted;
-  return offset < (committed ? read.last_stable_offset : read.high_watermark);
-}
-
 // A client that calls itself a replica needs a broker's right (CVE-2018-1288).
 const rights::Right& RightOf(const kafka::FetchRequest& request) {
   const bool as_replica = request.replica_id >= 0 || request.replica_state.replica_id >= 0;
@@ -57,9 +50,11 @@ const rights::Right& RightOf(const kafka::FetchRequest& request) {
 // topic that has the name now, if any.
 KafkaError ErrorOfDeleted(const Services& services, const metadata::TopicPtr& successor,
                           std::int32_t partition) {
-  if (!successor) return KafkaError::kUnknownTopicOrPartition;
-  const FoundReplica replica = FindReplica(services, *successor, partition);
-  return replica.partition ? KafkaError::kInconsistentTopicId : replica.error;
+  if (!successor || !HasPartition(*successor, partition))
+    return KafkaError::kUnknownTopicOrPartition;
+  const auto& members = successor->partitions[static_cast<std::size_t>(partition)]->members;
+  return members.ReplicaOf(services.broker).valid() ? KafkaError::kInconsistentTopicId
+                                                    : KafkaError::kNotLeaderOrFollower;
 }
 
 // Each slice holds whole batches. Markers do not count.
@@ -140,16 +135,15 @@ void FetchCall::SetTargets(const kafka::FetchRequest& request) {
     for (std::size_t p = 0; p < asked.partitions.size(); ++p) {
       const auto& partition = asked.partitions[p];
       Target& target = targets_.emplace_back();
-      target.topic = topic != nullptr ? topic->id : Uuid{};
+      target.read = {.partition = {topic != nullptr ? topic->id : Uuid{}, partition.partition},
+                     .leader_epoch = partition.current_leader_epoch,
+                     .offset = partition.fetch_offset,
+                     .bytes_max = NotNegative(partition.partition_max_bytes)};
       target.error = error;
       if (error == KafkaError::kNone && !HasPartition(*topic, partition.partition))
         target.error = KafkaError::kUnknownTopicOrPartition;
       if (was_deleted && error == KafkaError::kUnknownTopicId)
         target.error = ErrorOfDeleted(services_, image.FindTopic(asked.topic), partition.partition);
-      target.partition = partition.partition;
-      target.leader_epoch = partition.current_leader_epoch;
-      target.offset = partition.fetch_offset;
-      target.bytes_max = NotNegative(partition.partition_max_bytes);
       target.out_topic = &out_topic;
       target.out = &out_topic.partitions[p];
       target.out->partition_index = partition.partition;
@@ -162,14 +156,10 @@ void FetchCall::SetTargets(const kafka::FetchRequest& request) {
 void FetchCall::ReadAll() {
   if (session_.is_incremental) SetTargets(session_.state->CollectReady());
   for (const Target& target : targets_) target.out->records = Slices{};
-  context_.lease->Restart();
-  lacks_memory_ = false;
+  round_.Reset(targets_.size());
   waits_for_memory_ = false;
   bytes_max_ = std::min(bytes_max_, BytesWithinQuota(context_));
   bytes_min_ = std::min(bytes_min_, bytes_max_);
-  reading_ = 0;
-  round_began_ = services_.loop->Now();
-  bytes_read_ = 0;
   bytes_grown_ = 0;
   unstable_grown_ = false;
   is_parked_ = false;
@@ -184,96 +174,65 @@ void FetchCall::ReadAll() {
     session_.read_at = session_.state->generation();
     session_.state->waiters().Join(places_.emplace_back(this));
   }
-  ReadOn();
-}
-
-// One partition after the other, because each takes from what is left of max_bytes. A read that
-// completes inside the call goes on in this loop, any other in OnRead.
-void FetchCall::ReadOn() {
-  in_read_on_ = true;
-  while (!finished_ && reading_ < targets_.size()) {
-    read_done_ = false;
-    ReadOne(targets_[reading_]);
-    if (!read_done_) break;
-    ++reading_;
+  const auto image = services_.metadata->Image();
+  metadata::TopicPtr topic;
+  for (std::size_t i = 0; i < targets_.size(); ++i) {
+    Target& target = targets_[i];
+    const PartitionId& id = target.read.partition;
+    target.is_behind = false;
+    if (!topic || topic->id != id.topic) topic = image->FindTopic(id.topic);
+    if (target.error != KafkaError::kNone) {
+      Refuse(target, target.error);
+    } else if (!topic || !HasPartition(*topic, id.number)) {
+      Refuse(target, KafkaError::kUnknownTopicOrPartition);
+    } else {
+      const auto& partition = *topic->partitions[static_cast<std::size_t>(id.number)];
+      round_.Add(i, services_.shards.map().Of(*topic, partition), target.read);
+    }
   }
-  in_read_on_ = false;
-  if (!finished_ && reading_ == targets_.size()) OnAllRead();
+  round_.Run(shared_from_this(), {.isolation = isolation_,
+                                  .from_any_replica = context_.version >= kAnyReplicaFirstVersion,
+                                  .nearer = OtherBrokersInRack(services_, context_, rack_),
+                                  .watches = session_.state != nullptr || !must_answer_,
+                                  .bytes_max = bytes_max_});
 }
 
-void FetchCall::ReadOne(Target& target) {
-  target.is_behind = false;
-  if (target.error != KafkaError::kNone) return Refuse(target, target.error);
-  const auto topic = services_.metadata->Image()->FindTopic(target.topic);
-  if (topic == nullptr) return Refuse(target, KafkaError::kUnknownTopicOrPartition);
-  const FoundReplica replica = FindReplica(services_, *topic, target.partition);
-  if (replica.error != KafkaError::kNone) return Refuse(target, replica.error);
-  const PartitionStatus status = replica.partition->Status();
-  const bool may_read =
-      status.leads || (status.readable && context_.version >= kAnyReplicaFirstVersion);
-  if (!may_read) return Refuse(target, KafkaError::kNotLeaderOrFollower);
-  const KafkaError epoch = CheckLeaderEpoch(target.leader_epoch, status.leader_epoch);
-  if (epoch != KafkaError::kNone) return Refuse(target, epoch);
-  target.out->preferred_read_replica = -1;
-  if (status.leads && !rack_.empty() && services_.settings.reads_in_rack &&
-      target.offset >= status.log_start_offset && target.offset <= status.high_watermark) {
-    const BrokerId nearer = FindReplicaInRack(services_, context_, rack_, *replica.partition);
-    if (nearer != kNoBroker) return SendElsewhere(target, nearer, status);
-  }
-  if (session_.state) {
-    session_.state->Watch(*target.out_topic, target.partition, replica.partition->waiters());
-  } else if (!must_answer_) {
-    replica.partition->waiters().Join(places_.emplace_back(this));
-  }
-  replica.partition->Read(ReserveRead(target),
-                          [self = shared_from_this(), &target](ReadResult result) {
-                            self->OnRead(target, std::move(result));
-                          });
+void FetchCall::OnWatched(std::size_t target) {
+  const PartitionId& id = targets_[target].read.partition;
+  WaitList& list = services_.wait_lists->Of(id);
+  if (session_.state) return session_.state->Watch(*targets_[target].out_topic, id.number, list);
+  list.Join(places_.emplace_back(this));
 }
 
-ReadRequest FetchCall::ReserveRead(const Target& target) {
-  const std::size_t room = context_.lease->AnswerBytesMax();
-  lacks_memory_ = lacks_memory_ || room == 0;
-  const bool late = bytes_read_ > 0 && services_.loop->Now() - round_began_ > kFetchRoundMax;
-  const std::size_t limit = late || lacks_memory_ ? 0 : std::min(bytes_max_, room);
-  const ReadRequest out{
-      .offset = target.offset,
-      .bytes_max = std::min(target.bytes_max, limit - std::min(limit, bytes_read_)),
-      .first_batch_whole = bytes_read_ == 0 && !lacks_memory_,
-      .isolation = isolation_,
-      .waits_for_bucket = false};
-  if (out.bytes_max > 0 || out.first_batch_whole) context_.lease->Reserve(out.bytes_max);
-  return out;
-}
-
-void FetchCall::OnRead(Target& target, ReadResult result) {
-  if (finished_) return;
-  context_.lease->Hold(result.records);
+void FetchCall::OnRead(std::size_t target, ReadOutcome& outcome) {
+  Target& own = targets_[target];
+  kafka::FetchResponse::Partition& out = *own.out;
+  ReadResult& result = outcome.read;
   const bool must_answer = must_answer_;
   if (result.error != KafkaError::kNone) {
-    Refuse(target, result.error);
+    Refuse(own, result.error);
+    if (!outcome.was_read) return;
   } else {
-    target.out->error_code = KafkaError::kNone;
-    target.is_behind = LeavesRecords(result, target.offset, isolation_);
-    bytes_read_ += TotalSize(result.records);
-    target.out->records = std::move(result.records);
-    read_done_ = true;
+    out.error_code = KafkaError::kNone;
+    own.is_behind = outcome.was_read && LeavesRecords(result, own.read.offset, isolation_);
+    out.records = std::move(result.records);
   }
   // No append adds to records from the bucket. Its errors wait, because clients ask again at once.
-  if (result.from_bucket) must_answer_ = must_answer || !target.out->records->empty();
-  target.out->high_watermark = result.high_watermark;
-  target.out->last_stable_offset = result.last_stable_offset;
-  target.out->log_start_offset = result.log_start_offset;
-  target.out->aborted_transactions.reset();
-  if (isolation_ == Isolation::kReadCommitted) {
-    auto& told = target.out->aborted_transactions.emplace();
-    for (const AbortedFrom& aborted : result.aborted)
-      told.push_back({.producer_id = aborted.producer_id, .first_offset = aborted.first_offset});
+  if (result.from_bucket) must_answer_ = must_answer || !out.records->empty();
+  out.high_watermark = result.high_watermark;
+  out.last_stable_offset = result.last_stable_offset;
+  out.log_start_offset = result.log_start_offset;
+  // The consumer reads on from the replica in its own rack, until that one refuses (KIP-392).
+  out.preferred_read_replica = outcome.nearer.value;
+  if (outcome.nearer != kNoBroker) {
+    must_answer_ = true;
+    return;
   }
-  if (in_read_on_) return;
-  const TimedWork work(context_.throttle);
-  ++reading_;
-  ReadOn();
+  out.aborted_transactions.reset();
+  if (isolation_ == Isolation::kReadUncommitted) return;
+  auto& listed = out.aborted_transactions.emplace();
+  for (const AbortedFrom& aborted : result.aborted)
+    listed.push_back({.producer_id = aborted.producer_id, .first_offset = aborted.first_offset});
 }
 
 void FetchCall::Refuse(Target& target, KafkaError error) {
@@ -285,34 +244,23 @@ void FetchCall::Refuse(Target& target, KafkaError error) {
   const bool has_hint =
       error == KafkaError::kNotLeaderOrFollower || error == KafkaError::kFencedLeaderEpoch;
   if (has_hint && context_.version >= kFetchHintsFirstVersion) {
-    AddLeaderHint(services_, context_, services_.leadership->Find(target.topic, target.partition),
+    const auto& [topic, partition] = target.read.partition;
+    AddLeaderHint(services_, context_, services_.leadership->Find(topic, partition),
                   target.out->current_leader, response_.node_endpoints);
   }
   const bool may_pass = error == KafkaError::kOffsetNotAvailable;
   must_answer_ = must_answer_ || (target.error == KafkaError::kNone && !may_pass);
-  read_done_ = true;
-}
-
-// The consumer reads on from the replica in its own rack, until that one refuses (KIP-392).
-void FetchCall::SendElsewhere(Target& target, BrokerId nearer, const PartitionStatus& status) {
-  target.out->error_code = KafkaError::kNone;
-  target.out->preferred_read_replica = nearer.value;
-  target.out->high_watermark = status.high_watermark;
-  target.out->last_stable_offset = status.last_stable_offset;
-  target.out->log_start_offset = status.log_start_offset;
-  target.out->records = Slices{};
-  must_answer_ = true;
-  read_done_ = true;
 }
 
 void FetchCall::OnAllRead() {
   if (must_answer_) return Finish();
+  const std::size_t bytes_read = round_.bytes_read();
   const bool is_behind = std::ranges::any_of(targets_, &Target::is_behind);
-  waits_for_memory_ = lacks_memory_ && is_behind && bytes_read_ == 0 && !changed_;
+  waits_for_memory_ = round_.lacks_memory() && is_behind && bytes_read == 0 && !changed_;
   if (waits_for_memory_) return Park();
-  if (bytes_read_ >= bytes_min_) return Finish();
-  if (bytes_read_ > 0 && (is_behind || !context_.lease->may_linger())) return Finish();
-  if (changed_ || bytes_read_ + bytes_grown_ >= bytes_min_) return ReadAgainSoon();
+  if (bytes_read >= bytes_min_) return Finish();
+  if (bytes_read > 0 && (is_behind || !context_.lease->may_linger())) return Finish();
+  if (changed_ || bytes_read + bytes_grown_ >= bytes_min_) return ReadAgainSoon();
   Park();
 }
 
@@ -336,7 +284,7 @@ void FetchCall::Park() {
 void FetchCall::OnGrown(std::uint64_t bytes) {
   bytes_grown_ += bytes;
   if (waits_for_memory_) return;
-  if (is_parked_ && bytes_read_ + bytes_grown_ >= bytes_min_) ReadAgainSoon();
+  if (is_parked_ && round_.bytes_read() + bytes_grown_ >= bytes_min_) ReadAgainSoon();
 }
 
 void FetchCall::OnUnstableGrown(std::uint64_t bytes) {
@@ -382,9 +330,9 @@ void FetchCall::CheckRightsAgain() {
   if (!access.is_enforced() || access.image().applied == checked_at_) return;
   for (const Target& target : targets_) {
     if (target.error != KafkaError::kNone) continue;
-    const auto topic = access.image().FindTopic(target.topic);
+    const auto topic = access.image().FindTopic(target.read.partition.topic);
     if (topic && access.Allows(right_, topic->name)) continue;
-    *target.out = {.partition_index = target.partition,
+    *target.out = {.partition_index = target.read.partition.number,
                    .error_code = topic ? KafkaError::kTopicAuthorizationFailed
                                        : KafkaError::kUnknownTopicOrPartition,
                    .high_watermark = -1,
@@ -397,7 +345,7 @@ void FetchCall::RememberTurns() {
   for (const Target& target : targets_) {
     if (!target.is_behind) continue;
     const bool has_records = target.out->records && !target.out->records->empty();
-    (has_records ? served : passed_over).push_back({target.topic, target.partition});
+    (has_records ? served : passed_over).push_back(target.read.partition);
   }
   turns_->Remember(passed_over, served);
 }
@@ -413,12 +361,12 @@ void FetchCall::Finish() {
   for (const Target& target : targets_) {
     const std::size_t bytes = target.out->records ? TotalSize(*target.out->records) : 0;
     if (bytes == 0) continue;
-    TopicTraffic::Counts& counts = context_.traffic->Of(target.topic);
+    TopicTraffic::Counts& counts = context_.traffic->Of(target.read.partition.topic);
     counts.fetched_bytes += bytes;
     counts.fetched_records += RecordsIn(*target.out->records);
   }
-  if (const auto throttle = context_.throttle.lock(); throttle && bytes_read_ > 0)
-    throttle->Charge(metadata::QuotaType::kFetch, static_cast<double>(bytes_read_));
+  if (const auto throttle = context_.throttle.lock(); throttle && round_.bytes_read() > 0)
+    throttle->Charge(metadata::QuotaType::kFetch, static_cast<double>(round_.bytes_read()));
   if (session_.state)
     session_.state->FinishFetch(response_, session_.read_at, session_.is_incremental);
   reply_(response_);
@@ -428,6 +376,7 @@ void FetchCall::Drop() {
   // The timer may hold the last reference.
   const auto keep_alive = shared_from_this();
   finished_ = true;
+  round_.Abandon();
   context_.lease->StopWaiting();
   services_.loop->Cancel(timer_);
   timer_ = {};

@@ -5,22 +5,20 @@
 //      ^  └──too little──> wait at every partition ──enough bytes more / a change / time over──┐
 //      └───────────────────────────────────────────────────────────────────────────────────────┘
 //
-// The broker's loop. Invariants:
-// 1. It joins the partitions' wait lists before it reads, so that nothing that is appended
-//    meanwhile is missed. With a session it joins only the session's list, and each round of an
+// On the main loop. A round of reads is a FetchRound (fetch_round.h). Invariants:
+// 1. It joins a partition's wait list with the answer to its read, so that nothing that is appended
+//    later is missed. With a session it joins only the session's list, and each round of an
 //    incremental fetch reads only the partitions that are ready then (fetch_session.h).
 // 2. Being woken costs a count; the second read is posted once, however many appends a turn brings.
 // 3. At most `max_bytes` are answered (and fetch.max.bytes, and the client's budget), except that
-//    the first batch found is given whole. A round that has records, and has taken seconds, takes
-//    no more.
+//    the first batch found is given whole.
 // 4. It ends with its connection, and answers what there is when memory for requests is short.
 // 5. A follower that has not heard yet of the offset asked for is given the time to hear of it.
 // 6. A topic is read only with the right to it, and answered only if that right still holds.
 // 7. A round that has records and leaves others unread does not wait for `min_bytes`: reads end
 //    early at limits, whole batches and cached pieces, and no append would change that.
 // 8. Partitions are read in turns (fetch_turns.h), and answered in the order of the request.
-// 9. Records are charged to its lease before they are read (net/fetch_memory.h). Without room it
-//    reads only offsets and errors, and waits for memory instead of appends.
+// 9. A round without room for records (net/fetch_memory.h) waits for memory instead of appends.
 //
 // Source: Kafka's fetch semantics (limits, minimum bytes); KIP-74.
 #pragma once
@@ -31,6 +29,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/kafka/api/fetch_round.h"
 #include "broker/kafka/request/request.h"
 #include "broker/kafka/request/services.h"
 #include "broker/kafka/rights/access.h"
@@ -41,7 +40,7 @@ namespace kronika::broker {
 
 inline constexpr std::int16_t kFetchTopicIdsFirstVersion = 13;
 
-class FetchCall : public std::enable_shared_from_this<FetchCall> {
+class FetchCall final : public std::enable_shared_from_this<FetchCall>, public FetchRound::Owner {
  public:
   // `request` is not needed any more when this returns. `session` is null, or was opened or changed
   // by it. `reply` is not used once the connection is gone.
@@ -89,12 +88,8 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   };
 
   struct Target {
-    Uuid topic;
+    PartitionRead read;
     KafkaError error = KafkaError::kNone;  // known before anything is read
-    std::int32_t partition = 0;
-    std::int32_t leader_epoch = -1;  // the client's
-    std::int64_t offset = 0;
-    std::size_t bytes_max = 0;
     const kafka::FetchResponse::Topic* out_topic = nullptr;
     kafka::FetchResponse::Partition* out = nullptr;  // in response_
     bool is_behind = false;                          // its last read left records
@@ -102,13 +97,10 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
 
   void SetTargets(const kafka::FetchRequest& request);
   void ReadAll();
-  void ReadOn();
-  void ReadOne(Target& target);
-  ReadRequest ReserveRead(const Target& target);
-  void OnRead(Target& target, ReadResult result);
+  void OnWatched(std::size_t target) override;
+  void OnRead(std::size_t target, ReadOutcome& outcome) override;
+  void OnAllRead() override;
   void Refuse(Target& target, KafkaError error);
-  void SendElsewhere(Target& target, BrokerId nearer, const PartitionStatus& status);
-  void OnAllRead();
   void Park();
   void OnGrown(std::uint64_t bytes);
   void OnUnstableGrown(std::uint64_t bytes);
@@ -140,16 +132,11 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   ConnectionPlace connection_place_{this};
   TimerId timer_;
 
-  std::size_t reading_ = 0;  // the target whose turn it is
-  bool read_done_ = false;   // its completion ran inside the call
-  bool in_read_on_ = false;
-  Instant round_began_;
-  std::size_t bytes_read_ = 0;     // in this round
+  FetchRound round_{services_, context_};
   std::uint64_t bytes_grown_ = 0;  // since this round began
   bool unstable_grown_ = false;    // since then, behind what read_committed sees
   bool must_answer_ = false;       // this round is the last: an error, a change, or no time left
   bool changed_ = false;           // a partition said so; the next round is the last
-  bool lacks_memory_ = false;      // this round reads no more records
   bool waits_for_memory_ = false;
   bool is_parked_ = false;
   bool read_is_posted_ = false;

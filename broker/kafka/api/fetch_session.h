@@ -9,7 +9,7 @@
 // * or the rolling recheck has reached it. That finds changes without a notification, such as a
 //   follower in the client's rack that has caught up.
 //
-// The broker's loop. Invariants:
+// On the main loop. Invariants:
 // 1. A session ends with its connection (decision 0019). Its id is unknown on any other.
 // 2. All sessions together hold at most kPartitionsMax partitions, where each topic of a session
 //    after the first counts as one more. A client that would exceed that sends full requests.
@@ -74,7 +74,7 @@ class FetchSession {
   void BeginFetch(Options options, const rights::Access& access, Instant now);
   // A request for the ready partitions, with the remembered names, good until the next Change.
   kafka::FetchRequest CollectReady();
-  // Before the partition is read. It stays in `replica` after the fetch has ended.
+  // When the partition has been read. It stays in `replica` after the fetch has ended.
   void Watch(const kafka::FetchResponse::Topic& topic, std::int32_t number, WaitList& replica);
   // Remembers what `response` reports, and removes from an incremental one what the client knows.
   // Its reads began at generation `read_at`.

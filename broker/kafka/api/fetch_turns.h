@@ -4,7 +4,7 @@
 //
 //   passed over, longest first | all others, as the request has them | served, and still behind
 //
-// The broker's loop. Invariants:
+// On the main loop. Invariants:
 // 1. A partition that was passed over is read before all that were served since. So each of n
 //    partitions with records at hand gives some within n fetches, whatever the limits are.
 // 2. Of those that were served and are behind, the first becomes the last, so that none has to
@@ -33,14 +33,14 @@ class FetchTurns {
     if (!served.empty()) ranks_[served.front()] = ++rank;
   }
 
-  // `Target` has a `topic` and a `partition`.
+  // `Target` has a PartitionRead `read`.
   template <class Target>
   void Sort(std::vector<Target>& targets) const {
     if (ranks_.empty()) return;
     std::vector<std::pair<std::ptrdiff_t, std::size_t>> order;  // rank, and position in `targets`
     order.reserve(targets.size());
     for (const Target& target : targets) {
-      const auto found = ranks_.find({target.topic, target.partition});
+      const auto found = ranks_.find(target.read.partition);
       order.emplace_back(found == ranks_.end() ? 0 : found->second, order.size());
     }
     std::ranges::sort(order);

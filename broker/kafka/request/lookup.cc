@@ -84,20 +84,19 @@ FoundReplica FindLeader(const Services& services, const metadata::Topic& topic,
   return out;
 }
 
-BrokerId FindReplicaInRack(const Services& services, const RequestContext& context,
-                           std::string_view rack, const Partition& led) {
+std::vector<BrokerId> OtherBrokersInRack(const Services& services, const RequestContext& context,
+                                         std::string_view rack) {
+  std::vector<BrokerId> out;
+  if (rack.empty() || !services.settings.reads_in_rack) return out;
   const auto image = services.metadata->Image();
-  const auto stands_there = [&](BrokerId id) {
-    const metadata::Broker* broker = image->FindBroker(id);
-    return broker != nullptr && broker->rack == rack;
-  };
-  if (stands_there(services.broker)) return kNoBroker;
-  for (const BrokerId replica : led.LevelReplicas()) {
-    const bool reachable =
-        IsLive(services, replica) && FindListener(*image, replica, context.listener) != nullptr;
-    if (reachable && stands_there(replica)) return replica;
-  }
-  return kNoBroker;
+  const metadata::Broker* self = image->FindBroker(services.broker);
+  if (self != nullptr && self->rack == rack) return out;
+  image->brokers.ForEach([&](BrokerId id, const metadata::Broker& broker) {
+    if (broker.rack == rack && IsLive(services, id) &&
+        FindListener(*image, id, context.listener) != nullptr)
+      out.push_back(id);
+  });
+  return out;
 }
 
 KafkaError CheckLeaderEpoch(std::int32_t client, std::int32_t ours) {

@@ -54,10 +54,10 @@ FoundReplica FindReplica(const Services& services, const metadata::Topic& topic,
 FoundReplica FindLeader(const Services& services, const metadata::Topic& topic,
                         std::int32_t partition, std::int32_t client_epoch);
 
-// Of a partition that is led here: a live replica in the client's rack from which it can read on;
-// kNoBroker: there is none, or this broker stands there itself.
-BrokerId FindReplicaInRack(const Services& services, const RequestContext& context,
-                           std::string_view rack, const Partition& led);
+// The live brokers in the client's rack to which a leader may send it. Empty: it names no rack,
+// consumers are not sent to followers, or this broker stands in that rack itself.
+std::vector<BrokerId> OtherBrokersInRack(const Services& services, const RequestContext& context,
+                                         std::string_view rack);
 
 bool HasPartition(const metadata::Topic& topic, std::int32_t partition);
 

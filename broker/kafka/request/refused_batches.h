@@ -5,7 +5,7 @@
 // may have stored already. After a timeout it is even fatal there. So they get the error of the
 // batch before them. A partition that does not know the producer sees no gap, and asks here.
 //
-// On the broker's loop.
+// Each shard has one, on its loop.
 // 1. A batch that comes again without the one before it is told of its gap.
 // 2. Refusals may be noted in any order: a gap waits for a quorum, while other errors do not.
 // 3. A gap uses up only the refusal of a batch that arrived before it. So an attempt that the
@@ -30,7 +30,6 @@ struct SentBatch {
   std::size_t topic_hash = 0;  // of the name or id in the request
   std::int32_t partition = 0;
   std::int32_t records = 0;  // as its header says; true if the partition takes it
-  std::size_t bytes = 0;
   std::int64_t producer_id = -1;
   std::int32_t first_sequence = -1;
   std::int16_t producer_epoch = -1;
@@ -42,7 +41,7 @@ class RefusedBatches {
   // Five batches in flight to each of 10,000 partitions. Twice as many take 10 MB.
   static constexpr std::size_t kKept = 50'000;
 
-  // Numbers the batches in the order in which they reach this broker.
+  // Numbers the batches in the order in which they reach this shard.
   std::uint64_t NextArrival() { return ++arrivals_; }
 
   // Notes that `batch` was refused with `error`, and gives the error to answer with.

@@ -33,7 +33,6 @@ namespace kronika::broker {
 class ClientTelemetry;
 class FetchSession;
 class FetchTurns;
-class RefusedBatches;
 class TopicTraffic;
 
 // What is kept per connection.
@@ -62,10 +61,9 @@ struct RequestContext {
   std::int32_t correlation_id = 0;
   std::size_t request_bytes = 0;
   std::uint64_t connection_id = 0;
-  ConnectionState* connection = nullptr;      // good until `waiting` is woken with OnChanged
-  TopicTraffic* traffic = nullptr;            // good as long as the Services
-  RefusedBatches* refused_batches = nullptr;  // the same
-  ClientTelemetry* telemetry = nullptr;       // the same
+  ConnectionState* connection = nullptr;  // good until `waiting` is woken with OnChanged
+  TopicTraffic* traffic = nullptr;        // good as long as the Services
+  ClientTelemetry* telemetry = nullptr;   // the same
   const ConnectionStates* all_connections = nullptr;         // the same
   std::shared_ptr<const metadata::Caller> caller = nullptr;  // never null for a handler
   bool encrypted = false;                                    // the connection has TLS

@@ -24,7 +24,7 @@ void WaitLists::EndAll() {
 void ReplicaWatches::Watch(const PartitionId& partition, WaitList& replica) {
   Forwarder& watch = watches_.try_emplace(partition, this, partition).first->second;
   watch.OnRead();
-  if (!watch.waiting()) replica.Join(watch);
+  replica.Join(watch);
 }
 
 void ReplicaWatches::End(PartitionId partition, bool has_changed) {

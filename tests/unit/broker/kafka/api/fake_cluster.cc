@@ -29,8 +29,12 @@ Forwarded<Op> Received(const ControllerCall& call) {
 
 }  // namespace
 
-FakeCluster::FakeCluster(std::size_t group_memory_bytes)
-    : creator(loop, NullLog(), *this, metadata::BrokerSettings{}) {
+FakeCluster::FakeCluster(const FakeClusterOptions& options)
+    : shards(
+          options.shard_loop != nullptr ? *options.shard_loop : loop,
+          options.partitions != nullptr ? *options.partitions : *this, [this] { return image; },
+          options.further_shards),
+      creator(loop, NullLog(), *this, metadata::BrokerSettings{}) {
   Uuid cluster;
   cluster.bytes[15] = 9;
   std::vector<metadata::FoundingVoter> voters;
@@ -46,6 +50,8 @@ FakeCluster::FakeCluster(std::size_t group_memory_bytes)
               .metadata = this,
               .leadership = this,
               .partitions = this,
+              .shards = shards.services(),
+              .wait_lists = &shards.wait_lists(),
               .admin = this,
               .creator = &creator,
               .data_directory = [this] { return room; },
@@ -54,15 +60,16 @@ FakeCluster::FakeCluster(std::size_t group_memory_bytes)
       loop, [this] { return image; },
       [this](const Uuid& topic, std::int32_t partition) { return Find(topic, partition); },
       [] { return Duration::zero(); }};
-  groups = std::make_unique<GroupCoordinator>(GroupCoordinator::Environment{loop,
-                                                                            NullLog(),
-                                                                            rng,
-                                                                            here.image,
-                                                                            here.partition,
-                                                                            here.stood_still,
-                                                                            services.settings,
-                                                                            {&deletion_gate},
-                                                                            group_memory_bytes});
+  groups =
+      std::make_unique<GroupCoordinator>(GroupCoordinator::Environment{loop,
+                                                                       NullLog(),
+                                                                       rng,
+                                                                       here.image,
+                                                                       here.partition,
+                                                                       here.stood_still,
+                                                                       services.settings,
+                                                                       {&deletion_gate},
+                                                                       options.group_memory_bytes});
   transaction_parts = std::make_unique<TransactionParts>(TransactionParts::Environment{
       here, running, NullLog(), peers, *this, *this, services.settings, services.broker});
   share_parts = std::make_unique<ShareParts>(ShareParts::Environment{

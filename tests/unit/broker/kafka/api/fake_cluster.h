@@ -26,6 +26,7 @@
 #include "proto/kafka/frame.h"
 #include "raft/calls.h"
 #include "tests/support/cpp/log_lines.h"
+#include "tests/unit/broker/kafka/api/fake_shards.h"
 #include "tests/unit/broker/model/fake_gate.h"
 #include "wal/record_builder.h"
 
@@ -138,6 +139,8 @@ class FakePartition final : public Partition {
 };
 
 inline void FakePartition::Read(ReadRequest request, ReadDone done) {
+  if (hold_reads && !request.may_wait)
+    return done({.high_watermark = std::ssize(batches), .would_wait = true});
   reads.push_back(request);
   if (hold_reads) {
     held_reads.emplace_back(request, std::move(done));
@@ -173,13 +176,20 @@ struct Forwarded : Op::Request {
   metadata::Caller caller;
 };
 
+struct FakeClusterOptions {
+  std::size_t group_memory_bytes = SIZE_MAX;
+  std::size_t further_shards = 0;    // see fake_shards.h
+  Loop* shard_loop = nullptr;        // null: the cluster's own
+  Partitions* partitions = nullptr;  // that the shards find; null: the cluster's own
+};
+
 class FakeCluster final : public MetadataView,
                           public LeadershipView,
                           public Partitions,
                           public AdminForwarder {
  public:
-  FakeCluster() : FakeCluster(SIZE_MAX) {}
-  explicit FakeCluster(std::size_t group_memory_bytes);
+  FakeCluster() : FakeCluster(FakeClusterOptions()) {}
+  explicit FakeCluster(const FakeClusterOptions& options);
   ~FakeCluster() override;
 
   // Three brokers, 1 to 3; this is broker 1.
@@ -211,6 +221,10 @@ class FakeCluster final : public MetadataView,
     return *replicas.at({topic, partition});
   }
 
+  bool HasWaitingFetch(const Uuid& topic, std::int32_t partition) {
+    return !shards.wait_lists().Of({topic, partition}).empty();
+  }
+
   // __consumer_offsets, coordinated here.
   Uuid AddOffsetsTopic(std::int32_t partitions);
   // The same for __transaction_state.
@@ -239,6 +253,7 @@ class FakeCluster final : public MetadataView,
   metadata::ImagePtr image;
   std::map<Key, PartitionLeadership> led;
   std::map<Key, std::unique_ptr<FakePartition>> replicas;
+  FakeShards shards;
   std::set<BrokerId> down;
   std::vector<Forwarded<op::CreateTopics>> created, enlarged;
   std::vector<metadata::DeleteRequest> deleted;

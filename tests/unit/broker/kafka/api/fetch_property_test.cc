@@ -27,7 +27,10 @@ std::string AnyValue(Rng& rng) {
 
 // One connection to a FakeCluster whose handlers run on `loop`.
 struct Client {
-  Client(SimScheduler& time, SimLoop& loop, Partitions* partitions = nullptr) : scheduler(time) {
+  Client(SimScheduler& time, SimLoop& loop, Partitions* partitions = nullptr,
+         std::size_t further_shards = 0)
+      : scheduler(time),
+        cluster({.further_shards = further_shards, .shard_loop = &loop, .partitions = partitions}) {
     cluster.SetMetadataVersion(metadata::kFormatVersion);
     cluster.services.loop = &loop;
     if (partitions != nullptr) cluster.services.partitions = partitions;
@@ -96,7 +99,7 @@ class FetchProperty : public TieredReplica, public Partitions {
   }
 
   void Consume(Rng& rng) {
-    Client client(scheduler_, loop_, this);
+    Client client(scheduler_, loop_, this, 2 * rng.Below(3));
     client.MaybeSetQuota(rng);
     kafka::FetchRequest request{.max_wait_ms = kWaitMs, .topics = {{.topic = "t"}}};
     request.isolation_level = static_cast<std::int8_t>(rng.Below(2));

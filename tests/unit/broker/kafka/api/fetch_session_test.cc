@@ -323,7 +323,7 @@ TEST_F(FetchReadinessTest, ALostRight) {
                                           .name = std::string(metadata::kRightsConfig),
                                           .value = "enforce"});
   EXPECT_EQ(FetchFirst().error_code, KafkaError::kTopicAuthorizationFailed);
-  EXPECT_TRUE(cluster.At(topic, 0).waiters().empty());
+  EXPECT_FALSE(cluster.HasWaitingFetch(topic, 0));
 }
 
 TEST_F(FetchReadinessTest, TheRollingRecheckFindsAPreferredReplica) {
@@ -350,7 +350,7 @@ TEST_F(FetchReadinessTest, ChangesDuringASlowReadAreKept) {
   std::exchange(slow.held_reads, {}).at(0).second({.high_watermark = 1});
   EXPECT_EQ(Told(Await(first)), Numbers{});
   EXPECT_EQ(Told(Fetch()), Numbers{0});
-  EXPECT_TRUE(slow.waiters().empty());
+  EXPECT_FALSE(cluster.HasWaitingFetch(topic, 1));
 }
 
 TEST_F(FetchReadinessTest, FurtherTopicsCountTowardsTheBound) {

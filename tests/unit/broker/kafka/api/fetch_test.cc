@@ -112,7 +112,7 @@ TEST_F(FetchTest, IsWokenByAnAppend) {
   Run(1);
   ASSERT_TRUE(IsAnswered(position));
   EXPECT_EQ(BytesOf(cluster.Answer<FetchRequest>(position, 11).responses[0].partitions[1]), 100u);
-  EXPECT_TRUE(cluster.At(topic, 0).waiters().empty());
+  EXPECT_FALSE(cluster.HasWaitingFetch(topic, 0));
 }
 
 // Seen to fail when each wake-up reads: the count of reads grows with the appends.
@@ -165,7 +165,7 @@ TEST_F(FetchTest, ReadsThatCompleteLaterKeepTheirOrder) {
   Fill(1, 1);
   cluster.At(topic, 0).hold_reads = true;
   const auto position = cluster.Send(MakeRequest({{"t", 0}, {"t", 1}}), 11);
-  EXPECT_TRUE(cluster.At(topic, 1).reads.empty());
+  EXPECT_FALSE(IsAnswered(position));
   auto held = std::move(cluster.At(topic, 0).held_reads[0]);
   held.second({.high_watermark = 1, .records = {Slice::CopyOf("first")}});
   ASSERT_TRUE(IsAnswered(position));
@@ -178,8 +178,9 @@ TEST_F(FetchTest, ReadsThatCompleteLaterKeepTheirOrder) {
 TEST_F(FetchTest, ASlowDiskEndsTheReadingOnceThereAreRecords) {
   Fill(1, 1);
   Fill(2, 1);
-  cluster.At(topic, 0).hold_reads = true;
+  for (const std::int32_t number : {0, 1, 2}) cluster.At(topic, number).hold_reads = true;
   const auto position = cluster.Send(MakeRequest({{"t", 0}, {"t", 1}, {"t", 2}}), 11);
+  for (const std::int32_t number : {1, 2}) cluster.At(topic, number).hold_reads = false;
   Run(5001);
   auto held = std::move(cluster.At(topic, 0).held_reads[0]);
   held.second({});
@@ -285,9 +286,9 @@ TEST_F(FetchTest, EndsWithItsConnection) {
   const auto position = cluster.Send(MakeRequest({{"t", 0}}, {.wait_ms = 1'000'000}), 11);
   Run(1);
   const auto pending = cluster.scheduler.pending();
-  EXPECT_FALSE(cluster.At(topic, 0).waiters().empty());
+  EXPECT_TRUE(cluster.HasWaitingFetch(topic, 0));
   cluster.dispatcher->OnClosed(cluster.peer);
-  EXPECT_TRUE(cluster.At(topic, 0).waiters().empty());
+  EXPECT_FALSE(cluster.HasWaitingFetch(topic, 0));
   EXPECT_LT(cluster.scheduler.pending(), pending);
   Fill(0, 1);
   Run(1);
@@ -301,7 +302,7 @@ TEST_F(FetchTest, DoesNotWaitOnAConnectionThatEndedDuringTheRead) {
   cluster.dispatcher->OnClosed(cluster.peer);
   const auto pending = cluster.scheduler.pending();
   partition.held_reads.front().second({.high_watermark = 0});
-  EXPECT_TRUE(partition.waiters().empty());
+  EXPECT_FALSE(cluster.HasWaitingFetch(topic, 0));
   EXPECT_EQ(cluster.scheduler.pending(), pending);
 }
 

@@ -77,7 +77,7 @@ class GroupMemoryTest : public testing::Test {
   }
   std::size_t Used() const { return cluster.groups->MemoryBytes(); }
 
-  FakeCluster cluster{kLimit};
+  FakeCluster cluster{{.group_memory_bytes = kLimit}};
 };
 
 TEST_F(GroupMemoryTest, AtTheLimitNewGroupsAreRefusedUntilOneIsDeleted) {
