@@ -3,6 +3,9 @@
 
 #include <fmt/format.h>
 
+#include <memory>
+#include <ranges>
+
 #include "base/steps.h"
 #include "broker/model/audit_log.h"
 #include "broker/node/broker.h"
@@ -15,6 +18,7 @@ namespace {
 using metadata::Caller;
 using metadata::ResourceType;
 
+constexpr std::string_view kQueryTurnName = "a console query";
 constexpr std::size_t kLookupsPerStep = 1'000;
 // The answer shares a stream with replication.
 constexpr std::size_t kGroupListBytesMax = 4 << 20;
@@ -47,9 +51,9 @@ void ConsoleAnswers::Answer(const ConsoleQuery& query, const Caller& caller,
     case kGroupsOfTopic:
       return InSteps(GroupsOfTopic(name, caller), std::move(done));
     case kReplicaBounds:
-      return InSteps(ReplicaBounds(query.names, caller), std::move(done));
+      return ReplicaBounds(query.names, caller, std::move(done));
     case kTopicSummaries:
-      return InSteps(TopicSummaries(query.names, caller), std::move(done));
+      return TopicSummaries(query.names, caller, std::move(done));
   }
   done(Fail(ErrorCode::kUnsupported, "this broker does not support the console query: upgrade it"));
 }
@@ -142,66 +146,92 @@ ConsoleAnswers::Gather ConsoleAnswers::GroupsOfTopic(const std::string& topic,
   };
 }
 
-ConsoleAnswers::Gather ConsoleAnswers::TopicSummaries(const std::vector<std::string>& topics,
-                                                      const Caller& caller) const {
-  return [this, left = topics, caller, next = std::size_t{0}](ConsoleRows& out) mutable {
-    for (std::size_t lookups = 0; !left.empty(); left.pop_back(), next = 0) {
-      const auto topic = broker_.Image()->FindTopic(left.back());
-      if (!topic || !MayDescribe(caller, {ResourceType::kTopic, topic->name})) continue;
-      if (out.empty() || out.back().name != topic->name)
-        out.push_back({.name = topic->name, .values = std::vector<double>(kTopicSummaryValues)});
-      if (IsAllowed(*broker_.Image(), caller, metadata::Operation::kDescribeConfigs,
-                    {ResourceType::kTopic, topic->name}))
-        out.back().values[kMayDescribeConfigs] = 1;
-      for (; next < topic->partitions.size(); ++next) {
-        if (++lookups > kLookupsPerStep) return false;
-        const Partition* here = broker_.replicas().Find(topic->id, topic->partitions[next]->number);
-        const PartitionStatus status = here != nullptr ? here->Status() : PartitionStatus{};
-        if (!status.leads) continue;
-        out.back().values[kPartitionsLed] += 1;
-        out.back().values[kOffsetsInLogs] +=
-            static_cast<double>(status.high_watermark - status.log_start_offset);
-      }
+void ConsoleAnswers::TopicSummaries(const std::vector<std::string>& names, const Caller& caller,
+                                    Callback<ConsoleRows> done) {
+  const metadata::ImagePtr image = broker_.Image();
+  std::vector<Uuid> topics;
+  for (const std::string& name : names | std::views::reverse) {
+    if (const auto topic = image->FindTopic(name)) topics.push_back(topic->id);
+  }
+  const auto add = [this, caller](const TopicPart& part, ConsoleRows& out) {
+    const std::string& name = part.topic->name;
+    if (out.empty() || out.back().name != name)
+      out.push_back({.name = name, .values = std::vector<double>(kTopicSummaryValues)});
+    std::vector<double>& values = out.back().values;
+    if (IsAllowed(*broker_.Image(), caller, metadata::Operation::kDescribeConfigs,
+                  {ResourceType::kTopic, name}))
+      values[kMayDescribeConfigs] = 1;
+    for (const Result<LocalReplica>& here : part.replicas) {
+      const PartitionStatus& status = here->status;
+      if (!status.leads) continue;
+      values[kPartitionsLed] += 1;
+      values[kOffsetsInLogs] +=
+          static_cast<double>(status.high_watermark - status.log_start_offset);
     }
-    return true;
   };
+  WalkTopics(std::move(topics), caller, add, std::move(done));
 }
 
-ConsoleAnswers::Gather ConsoleAnswers::ReplicaBounds(const std::vector<std::string>& ids,
-                                                     const Caller& caller) const {
-  return [this, left = ids, caller, next = std::size_t{0}](ConsoleRows& out) mutable {
-    for (std::size_t lookups = 0; !left.empty(); left.pop_back(), next = 0) {
-      const auto topic = broker_.Image()->FindTopic(Uuid::Parse(left.back()).value_or(Uuid{}));
-      if (!topic || !MayDescribe(caller, {ResourceType::kTopic, topic->name})) continue;
-      for (; next < topic->partitions.size(); ++next) {
-        if (++lookups > kLookupsPerStep) return false;
-        const std::int32_t number = topic->partitions[next]->number;
-        const Partition* here = broker_.replicas().Find(topic->id, number);
-        const PartitionStatus status = here != nullptr ? here->Status() : PartitionStatus{};
-        if (!status.readable) continue;
-        out.push_back(
-            {.name = left.back(),
-             .from = number,
-             .values = {status.leads ? 1.0 : 0.0, static_cast<double>(status.leader_epoch),
-                        static_cast<double>(status.log_start_offset),
-                        static_cast<double>(status.high_watermark)}});
-      }
+void ConsoleAnswers::ReplicaBounds(const std::vector<std::string>& ids, const Caller& caller,
+                                   Callback<ConsoleRows> done) {
+  std::vector<Uuid> topics;
+  for (const std::string& text : ids | std::views::reverse) {
+    if (const Result<Uuid> id = Uuid::Parse(text)) topics.push_back(*id);
+  }
+  const auto add = [](const TopicPart& part, ConsoleRows& out) {
+    const std::string id = part.topic->id.ToString();
+    for (std::size_t i = 0; i < part.partitions.size(); ++i) {
+      const PartitionStatus& status = part.replicas[i]->status;
+      if (!status.readable) continue;
+      out.push_back({.name = id,
+                     .from = part.partitions[i]->number,
+                     .values = {status.leads ? 1.0 : 0.0, static_cast<double>(status.leader_epoch),
+                                static_cast<double>(status.log_start_offset),
+                                static_cast<double>(status.high_watermark)}});
     }
-    return true;
   };
+  WalkTopics(std::move(topics), caller, add, std::move(done));
+}
+
+Status ConsoleAnswers::RequireServing() const {
+  if (server_.serving()) return {};
+  return Fail(ErrorCode::kUnavailable, "the broker is not serving clients");
+}
+
+void ConsoleAnswers::WalkTopics(std::vector<Uuid> topics, const Caller& caller, AddTopicRows add,
+                                Callback<ConsoleRows> done) {
+  if (Status serving = RequireServing(); !serving) return done(std::unexpected(serving.error()));
+  const auto rows = std::make_shared<ConsoleRows>();
+  auto visit = [this, caller, rows,
+                add = std::move(add)](std::span<const TopicPart> parts) -> Status {
+    KRONIKA_TRY(RequireServing());
+    for (const TopicPart& part : parts) {
+      if (!MayDescribe(caller, {ResourceType::kTopic, part.topic->name})) continue;
+      for (const Result<LocalReplica>& here : part.replicas) {
+        if (!here) return std::unexpected(here.error());
+      }
+      add(part, *rows);
+    }
+    return {};
+  };
+  WalkLocalReplicas({scope_, scope_.watch(), kQueryTurnName},
+                    {broker_.shards().partitions(), [this] { return broker_.Image(); },
+                     PartitionWalk(std::move(topics)), std::move(visit)},
+                    [rows, done = std::move(done)](const Status& walked) mutable {
+                      walked ? done(std::move(*rows)) : done(std::unexpected(walked.error()));
+                    });
 }
 
 void ConsoleAnswers::InSteps(Gather gather, Callback<ConsoleRows> done) {
   auto step = [this, gather = std::move(gather), done = std::move(done),
                rows = ConsoleRows()]() mutable {
-    const Result<bool> complete =
-        server_.serving() ? gather(rows)
-                          : Fail(ErrorCode::kUnavailable, "the broker is not serving clients");
+    const Status serving = RequireServing();
+    const Result<bool> complete = serving ? gather(rows) : std::unexpected(serving.error());
     if (!complete) done(std::unexpected(complete.error()));
     if (complete && *complete) done(std::move(rows));
     return complete.value_or(true);
   };
-  RunInSteps(scope_, "a console query", std::move(step));
+  RunInSteps(scope_, kQueryTurnName, std::move(step));
 }
 
 }  // namespace kronika::broker

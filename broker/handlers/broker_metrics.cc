@@ -1,23 +1,16 @@
 // The broker's own metrics; see handlers.h. The names are an interface: they stay.
 #include <algorithm>
-#include <map>
 
-#include "base/steps.h"
-#include "broker/admin/metrics/cluster_metrics.h"
 #include "broker/admin/metrics/scrub_metrics.h"
 #include "broker/admin/metrics/share_metrics.h"
-#include "broker/admin/metrics/storage_metrics.h"
-#include "broker/admin/metrics/topic_metrics.h"
 #include "broker/admin/metrics/validation_metrics.h"
 #include "broker/balance/balancer.h"
-#include "broker/bucket/bucket_parts.h"
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transactions.h"
+#include "broker/handlers/growing_metrics.h"
 #include "broker/handlers/handlers.h"
-#include "broker/leadership/replica_walk.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/node/health_warnings.h"
-#include "metadata/configs/live_configs.h"
 
 namespace kronika::broker {
 namespace {
@@ -27,8 +20,6 @@ using admin::MetricType;
 
 constexpr MetricFamily kBuild{"kronika_build_info", MetricType::kGauge,
                               "Always 1; the labels give the broker's version and commit."};
-constexpr MetricFamily kGroups{"kronika_groups", MetricType::kGauge,
-                               "Partition and metadata replicas on this broker, by Raft role."};
 constexpr MetricFamily kGained{"kronika_leaderships_gained_total", MetricType::kCounter,
                                "Times that a replica on this broker became leader, by cause."};
 constexpr MetricFamily kHandedOver{"kronika_leaderships_handed_over_total", MetricType::kCounter,
@@ -58,17 +49,6 @@ constexpr MetricFamily kNotYet{
     "kronika_peer_messages_not_yet_total", MetricType::kCounter,
     "Raft messages that arrived before this broker had the metadata for their replica."};
 
-constexpr MetricFamily kConsumerGroups{"kronika_consumer_groups", MetricType::kGauge,
-                                       "Consumer groups that this broker coordinates."};
-constexpr MetricFamily kMembers{"kronika_consumer_group_members", MetricType::kGauge,
-                                "Members of a consumer group that this broker coordinates."};
-constexpr MetricFamily kLag{"kronika_consumer_group_lag", MetricType::kGauge,
-                            "Lag of a consumer group in records, summed over partitions."};
-constexpr MetricFamily kLagMax{"kronika_consumer_group_lag_max", MetricType::kGauge,
-                               "Largest lag of a consumer group on one partition, in records."};
-constexpr MetricFamily kLagAge{"kronika_consumer_group_lag_age_seconds", MetricType::kGauge,
-                               "Age of the oldest high watermark used for the group's lag."};
-
 constexpr MetricFamily kDecisions{"kronika_transactions_total", MetricType::kCounter,
                                   "Transactions ended by this coordinator, by outcome."};
 
@@ -91,41 +71,6 @@ void CollectTransactions(admin::MetricsText& out, const Transactions& transactio
   out.Sample({{"outcome", "timeout"}}, static_cast<double>(counters.timeouts));
   out.Counter("kronika_transaction_decisions_resumed_total", counters.resumed,
               "Commits and aborts that were resumed after a change of transaction coordinator.");
-}
-
-using ConsumerGroups = std::vector<api::ConsumerGroupSummary>;
-
-template <class Value>
-void PerConsumerGroup(admin::MetricsText& out, const MetricFamily& family,
-                      const ConsumerGroups& groups, Value&& value) {
-  out.Family(family);
-  for (const auto& group : groups) {
-    if (const std::optional<double> sample = value(group))
-      out.Sample({{"group", group.id}}, *sample);
-  }
-}
-
-void CollectConsumerGroups(admin::MetricsText& out, const ConsumerGroups& groups) {
-  using Group = api::ConsumerGroupSummary;
-  using Sample = std::optional<double>;
-  std::map<std::string, int> states;
-  for (const auto& group : groups) ++states[group.state];
-  out.Family(kConsumerGroups);
-  for (const auto& [state, count] : states) out.Sample({{"state", state}}, count);
-  PerConsumerGroup(out, kMembers, groups,
-                   [](const Group& group) -> Sample { return static_cast<double>(group.members); });
-  const auto if_known = [](const Group& group, double value) {
-    return group.lag_age_ms < 0 ? std::nullopt : Sample(value);
-  };
-  PerConsumerGroup(out, kLag, groups, [&](const Group& group) {
-    return if_known(group, static_cast<double>(group.lag));
-  });
-  PerConsumerGroup(out, kLagMax, groups, [&](const Group& group) {
-    return if_known(group, static_cast<double>(group.lag_max));
-  });
-  PerConsumerGroup(out, kLagAge, groups, [&](const Group& group) {
-    return if_known(group, static_cast<double>(group.lag_age_ms) / 1000);
-  });
 }
 
 void CollectCoordinators(admin::MetricsText& out, const GroupCoordinator& coordinator) {
@@ -274,99 +219,6 @@ void CollectInstalls(admin::MetricsText& out, const ShardMetrics& shards) {
               "Failed snapshot transfers from this broker.");
 }
 
-// The controller says who is alive. Without one its last word grows old, and this broker goes by
-// whom it hears itself.
-std::map<BrokerId, raft::DiskRoom> AliveBrokers(Broker& broker) {
-  // A broker that leads anything speaks to all others every 5 s.
-  constexpr Duration kSilenceMax = std::chrono::seconds(8);
-  const bool has_controller = broker.ControllerId() != kNoBroker;
-  const raft::GroupManager& groups = broker.groups();
-  std::map<BrokerId, raft::DiskRoom> out{{broker.config().self.broker, broker.disk().room()}};
-  for (const auto& peer : groups.peers().All()) {
-    const bool alive = has_controller ? broker.leadership().IsLive(peer.id)
-                                      : groups.peers().HeardWithin(peer.id, kSilenceMax);
-    if (alive) out.emplace(peer.id, groups.peers().RoomOf(peer.id));
-  }
-  return out;
-}
-
-// Adds those whose cost grows with partitions or consumer groups to the others.
-class GrowingMetrics {
- public:
-  GrowingMetrics(Broker& broker, admin::MetricsText others)
-      : broker_(broker), out_(std::move(others)), partition_walk_(*broker.Image()) {}
-
-  // True after the last step.
-  bool Gather() {
-    const metadata::ImagePtr image = broker_.Image();
-    partitions_done_ = partitions_done_ || GatherPartitions(*image);
-    roles_done_ = roles_done_ || (partitions_done_ && GatherRoles(*image));
-    if (!roles_done_ || !group_walk_.Step(broker_.CoordinatedHere(), *image, broker_.watermarks(),
-                                          broker_.loop().Now()))
-      return false;
-    groups_ = group_walk_.Take();
-    return true;
-  }
-  api::Document Take() {
-    const std::size_t items = groups_.size();
-    auto render = [out = std::move(out_), groups = std::move(groups_)]() mutable {
-      CollectConsumerGroups(out, groups);
-      return out.Take();
-    };
-    return {std::move(render), items};
-  }
-
- private:
-  bool GatherPartitions(const metadata::Image& image) {
-    const BrokerId self = broker_.config().self.broker;
-    const ClusterView view{.self = self,
-                           .image = image,
-                           .leadership = broker_.leadership(),
-                           .replicas = broker_.replicas(),
-                           .alive = AliveBrokers(broker_),
-                           .topic_defaults = metadata::TopicDefaultsInForce(
-                               image, self, broker_.config().topic_defaults)};
-    const auto visit = [&](const metadata::TopicPtr& topic, SomePartitions partitions) {
-      CountPartitions(view, *topic, partitions, counts_);
-      largest_.Add(broker_.replicas(), *topic, partitions);
-    };
-    if (!partition_walk_.Step(image, visit)) return false;
-    CollectCluster(out_, view, counts_);
-    largest_.Collect(out_);
-    return true;
-  }
-  bool GatherRoles(const metadata::Image& image) {
-    const auto visit = [this](raft::Group& group, const metadata::PartitionRef&) {
-      ++roles_[RoleOf(group.status())];
-      Replica* led = group.status().serving ? broker_.replicas().FindGroup(group.id()) : nullptr;
-      if (led == nullptr) return;
-      tiers_.Add(*led);
-      const PartitionStatus status = led->Status();
-      share_lags_.Add(led->log().shares(), {status.log_start_offset, status.high_watermark});
-    };
-    if (!replica_walk_.Step(broker_.groups(), image, visit)) return false;
-    out_.Family(kGroups);
-    for (const auto& [role, count] : roles_) out_.Sample({{"role", role}}, count);
-    share_lags_.Collect(out_);
-    CollectStorage(out_, broker_.bucket_parts(), tiers_);
-    return true;
-  }
-
-  Broker& broker_;
-  admin::MetricsText out_;
-  PartitionWalk partition_walk_;
-  bool partitions_done_ = false;
-  PartitionCounts counts_;
-  LargestTopics largest_;
-  ReplicaWalk replica_walk_;
-  bool roles_done_ = false;
-  std::map<std::string_view, int> roles_;
-  ShareLags share_lags_;
-  TierTotals tiers_;
-  ConsumerGroupWalk group_walk_;
-  ConsumerGroups groups_;
-};
-
 void GetClientMetrics(Handlers& handlers,
                       const admin::ExchangeOf<admin::route::kClientMetrics>& call) {
   const Dispatcher* dispatcher = handlers.parts().server.dispatcher();
@@ -423,12 +275,8 @@ void GetMetrics(Handlers& handlers, const admin::ExchangeOf<admin::route::kMetri
   if (!broker.started()) return call.respond(api::Document::Of(out.Take()));
   handlers.ReadShards([&handlers, call, out = std::move(out)](const ShardMetrics& shards) mutable {
     CollectStartedBroker(out, handlers, shards);
-    RunInSteps(handlers.broker().loop(), handlers.watch(), "/metrics",
-               [call, rest = std::make_unique<GrowingMetrics>(handlers.broker(), std::move(out))] {
-                 if (!rest->Gather()) return false;
-                 call.respond(rest->Take());
-                 return true;
-               });
+    AddGrowingMetrics(handlers.OwnerOfWalk("/metrics"), handlers.broker(), std::move(out),
+                      call.respond);
   });
 }
 

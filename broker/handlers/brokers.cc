@@ -1,6 +1,8 @@
 // The routes that list brokers, and add, replace, drain and decommission them; see handlers.h.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -56,16 +58,45 @@ void ListBrokers(Handlers& handlers, const admin::ExchangeOf<admin::route::kBrok
              });
 }
 
-void GetBrokerState(Handlers& handlers, const admin::ExchangeOf<admin::route::kBrokerState>& call) {
-  // Until the listeners open, the image may be passing through states that are long over.
-  if (handlers.broker().started() &&
-      (handlers.parts().server.serving() || handlers.broker().decommissioned())) {
-    auto states = StatesOf(handlers.broker(), {call.request.broker});
-    if (!states.empty()) return call.respond(std::move(states.front()));
+// The sizes of the replicas on this broker.
+using BytesByGroup = std::map<GroupId, std::uint64_t>;
+
+// Those of a shard that does not answer are left out, like the replicas on other brokers.
+void AddReplicaBytes(BytesByGroup& bytes, const TopicPart& part) {
+  for (std::size_t i = 0; i < part.partitions.size(); ++i) {
+    const Result<LocalReplica>& here = part.replicas[i];
+    if (here && here->log_bytes > 0) bytes[part.partitions[i]->group] = here->log_bytes;
   }
-  if (const api::Readiness now = handlers.Ready(); !now.ready)
-    return call.Refuse({503, "this broker is not ready: " + now.reason});
-  call.Refuse({404, fmt::format("there is no broker {}", call.request.broker.value)});
+}
+
+std::vector<api::StateSummary> StatesOf(Broker& broker, const std::vector<BrokerId>& brokers,
+                                        const BytesByGroup& bytes) {
+  const auto image = broker.Image();
+  const auto bytes_here = [&bytes](GroupId group) -> std::uint64_t {
+    const auto found = bytes.find(group);
+    return found != bytes.end() ? found->second : 0;
+  };
+  auto out = DescribeStates({*image, broker.leadership(), bytes_here}, brokers);
+  // Its metadata ends before the record that says so.
+  for (auto& each : out) {
+    if (each.id == broker.config().self.broker && broker.decommissioned())
+      each = {.id = each.id, .state = std::string(NameOf(metadata::BrokerState::kGone))};
+  }
+  return out;
+}
+
+void GetBrokerState(Handlers& handlers, const admin::ExchangeOf<admin::route::kBrokerState>& call) {
+  auto respond = [&handlers, call](std::vector<api::StateSummary> states) {
+    if (!states.empty()) return call.respond(std::move(states.front()));
+    if (const api::Readiness now = handlers.Ready(); !now.ready)
+      return call.Refuse({503, "this broker is not ready: " + now.reason});
+    call.Refuse({404, fmt::format("there is no broker {}", call.request.broker.value)});
+  };
+  Broker& broker = handlers.broker();
+  // Until the listeners open, the image may be passing through states that are long over.
+  if (!broker.started() || !(handlers.parts().server.serving() || broker.decommissioned()))
+    return respond({});
+  FindStates(handlers.OwnerOfWalk("/v1/brokers/N/state"), broker, {call.request.broker}, respond);
 }
 
 void CanStopBroker(Handlers& handlers, const admin::ExchangeOf<admin::route::kCanStop>& call) {
@@ -151,19 +182,25 @@ void ChangeBrokerState(Handlers& handlers, const admin::ExchangeOf<admin::route:
 
 }  // namespace
 
-std::vector<api::StateSummary> StatesOf(Broker& broker, const std::vector<BrokerId>& brokers) {
+void FindStates(const WalkOwner& owner, Broker& broker, const std::vector<BrokerId>& brokers,
+                std::move_only_function<void(std::vector<api::StateSummary>)> done) {
   const auto image = broker.Image();
-  const auto bytes_here = [&broker](GroupId group) -> std::uint64_t {
-    const auto* replica = broker.replicas().FindGroup(group);
-    return replica != nullptr ? replica->LogBytes() : 0;
+  const auto may_have_replicas = [&](BrokerId id) {
+    const metadata::Broker* known = image->FindBroker(id);
+    return known != nullptr && known->state != metadata::BrokerState::kGone;
   };
-  auto out = DescribeStates({*image, broker.leadership(), bytes_here}, brokers);
-  // Its metadata ends before the record that says so.
-  for (auto& each : out) {
-    if (each.id == broker.config().self.broker && broker.decommissioned())
-      each = {.id = each.id, .state = std::string(NameOf(metadata::BrokerState::kGone))};
-  }
-  return out;
+  if (std::ranges::none_of(brokers, may_have_replicas)) return done(StatesOf(broker, brokers, {}));
+  const auto bytes = std::make_shared<BytesByGroup>();
+  const auto add = [bytes](std::span<const TopicPart> parts) {
+    for (const TopicPart& part : parts) AddReplicaBytes(*bytes, part);
+    return Status();
+  };
+  WalkLocalReplicas(owner,
+                    {broker.shards().partitions(), [&broker] { return broker.Image(); },
+                     PartitionWalk(*image), add},
+                    [&broker, brokers, bytes, done = std::move(done)](const Status&) mutable {
+                      done(StatesOf(broker, brokers, *bytes));
+                    });
 }
 
 void ServeBrokers(Handlers& handlers) {

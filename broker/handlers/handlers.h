@@ -10,6 +10,7 @@
 
 #include "base/lifetime.h"
 #include "broker/admin/metrics/shard_metrics.h"
+#include "broker/admin/metrics/shard_walks.h"
 #include "broker/admin/router.h"
 #include "broker/admin/routes.h"
 #include "broker/handlers/catch_up_wait.h"
@@ -56,6 +57,7 @@ class Handlers {
   bool stopping() const { return stopping_; }
   // It ends with Stop(). Work that is done in steps or later watches it.
   Lifetime::Watch watch() const { return lifetime_.watch(); }
+  WalkOwner OwnerOfWalk(std::string_view name) const { return {broker().loop(), watch(), name}; }
   // For a call to the controller. Longer than it waits for a broker that asks to join.
   Instant Deadline() const { return broker().loop().Now() + std::chrono::seconds(10); }
   // Once the broker has started. `done` is not called after Stop().
@@ -77,7 +79,9 @@ class Handlers {
   std::optional<CatchUpWait> catch_up_;  // from the first probe that finds the broker ready
 };
 
-std::vector<api::StateSummary> StatesOf(Broker& broker, const std::vector<BrokerId>& brokers);
+// The progress of those brokers that exist; `done` may run inside the call.
+void FindStates(const WalkOwner& owner, Broker& broker, const std::vector<BrokerId>& brokers,
+                std::move_only_function<void(std::vector<api::StateSummary>)> done);
 // What the main loop knows of the status, without the lists that grow with the broker.
 api::BrokerStatus OverviewOf(const Handlers& handlers);
 

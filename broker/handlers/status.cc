@@ -1,7 +1,6 @@
 // GET /v1/status and the OpenAPI document; see handlers.h.
 #include <utility>
 
-#include "base/steps.h"
 #include "broker/admin/openapi.h"
 #include "broker/handlers/handlers.h"
 #include "broker/handlers/state_report.h"
@@ -40,23 +39,32 @@ void AddShardMetrics(api::BrokerStatus& out, const ShardMetrics& shards) {
   }
 }
 
-void GetStatus(Handlers& handlers, const admin::ExchangeOf<admin::route::kStatus>& call) {
+void RespondWithLists(Handlers& handlers, const admin::ExchangeOf<admin::route::kStatus>& call,
+                      api::BrokerStatus status) {
   Broker& broker = handlers.broker();
+  const WalkOwner owner = handlers.OwnerOfWalk("/v1/status");
+  const auto set_aside =
+      status.query.Wants("set_aside") ? SetAside(*broker.Image()) : std::vector<BrokerId>();
+  auto respond = [call](Result<api::BrokerStatus> whole) {
+    whole ? call.respond(*std::move(whole)) : call.Refuse({503, whole.error().text});
+  };
+  FindStates(owner, broker, set_aside,
+             [owner, &broker, respond,
+              status = std::move(status)](std::vector<api::StateSummary> states) mutable {
+               status.set_aside = std::move(states);
+               AddStatusLists(owner, broker, std::move(status), respond);
+             });
+}
+
+void GetStatus(Handlers& handlers, const admin::ExchangeOf<admin::route::kStatus>& call) {
   api::BrokerStatus status = OverviewOf(handlers);
   status.query = call.request;
-  if (!broker.started()) return call.respond(std::move(status));
-  if (status.query.Wants("set_aside"))
-    status.set_aside = StatesOf(broker, SetAside(*broker.Image()));
-  handlers.ReadShards([&handlers, call,
-                       status = std::move(status)](const ShardMetrics& shards) mutable {
-    AddShardMetrics(status, shards);
-    RunInSteps(handlers.broker().loop(), handlers.watch(), "/v1/status",
-               [call, lists = std::make_unique<StatusLists>(handlers.broker(), std::move(status))] {
-                 if (!lists->Gather()) return false;
-                 call.respond(lists->Take());
-                 return true;
-               });
-  });
+  if (!handlers.broker().started()) return call.respond(std::move(status));
+  handlers.ReadShards(
+      [&handlers, call, status = std::move(status)](const ShardMetrics& shards) mutable {
+        AddShardMetrics(status, shards);
+        RespondWithLists(handlers, call, std::move(status));
+      });
 }
 
 void GetOpenApi(Handlers& handlers, const admin::ExchangeOf<admin::route::kOpenApi>& call) {

@@ -1,8 +1,11 @@
 #include "broker/handlers/status_lists.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
+#include "base/steps.h"
+#include "broker/leadership/replica_walk.h"
 #include "metadata/controller/moves.h"
 
 namespace kronika::broker {
@@ -73,49 +76,83 @@ std::optional<api::MoveSummary> MoveOf(const metadata::PartitionRef& place,
   return out;
 }
 
+struct GroupAndMove {
+  GroupSummary group;
+  std::optional<api::MoveSummary> move = std::nullopt;
+};
+
+// On the shard's loop.
+std::optional<GroupAndMove> DescribeIfWanted(const api::StatusQuery& query, const Lag& lag,
+                                             raft::Group& group,
+                                             const metadata::PartitionRef& place) {
+  const std::string_view topic = place ? std::string_view(place.topic->name) : "";
+  const std::int32_t partition = place ? place.partition->number : -1;
+  if (!query.WantsGroup(group.id(), topic, partition)) return std::nullopt;
+  GroupAndMove out{Summarize(group, lag)};
+  if (!place) return out;
+  out.group.topic = topic;
+  out.group.partition = partition;
+  out.move = MoveOf(place, out.group);
+  return out;
+}
+
+using SharedStatus = std::shared_ptr<api::BrokerStatus>;
+
+bool ListsMoreGroups(const api::BrokerStatus& status) {
+  return status.query.Wants("groups") && status.groups.size() < status.query.limit;
+}
+
+bool NeedsMoreGroups(const api::BrokerStatus& status) {
+  return ListsMoreGroups(status) || status.query.Wants("moves");
+}
+
+void AddGroupsAndMoves(const WalkOwner& owner, Broker& broker, const SharedStatus& status,
+                       Callback<void> done) {
+  if (!NeedsMoreGroups(*status)) return done({});
+  const Lag lag{
+      .tick = broker.groups().options().tick,
+      .in_sync_ms_max =
+          metadata::ResolveBrokerSettings(broker.config().broker_defaults).replica_lag_max_ms};
+  auto describe = [query = status->query, lag](Shard&, raft::Group& group,
+                                               const metadata::PartitionRef& place) {
+    return DescribeIfWanted(query, lag, group, place);
+  };
+  auto add = [&broker, status](GroupAndMove each) {
+    if (each.group.partition >= 0)
+      TakePublished(each.group, broker.groups().leader_states().Find(each.group.id));
+    if (each.move) status->moves.push_back(*std::move(each.move));
+    if (ListsMoreGroups(*status)) status->groups.push_back(std::move(each.group));
+    return NeedsMoreGroups(*status);
+  };
+  WalkGroups<GroupAndMove>(owner, broker.shards().all(), std::move(describe), std::move(add),
+                           std::move(done));
+}
+
+void AddConsumerGroups(const WalkOwner& owner, Broker& broker, const SharedStatus& status,
+                       Callback<api::BrokerStatus> done) {
+  if (!status->query.Wants("consumer_groups")) return done(std::move(*status));
+  auto step = [&broker, status, walk = ConsumerGroupWalk(status->query),
+               done = std::move(done)]() mutable {
+    if (!walk.Step(broker.CoordinatedHere(), *broker.Image(), broker.watermarks(),
+                   broker.loop().Now()))
+      return false;
+    status->consumer_groups = walk.Take();
+    done(std::move(*status));
+    return true;
+  };
+  RunInSteps(owner.loop, owner.watch, owner.name, std::move(step));
+}
+
 }  // namespace
 
-StatusLists::StatusLists(Broker& broker, api::BrokerStatus status)
-    : broker_(broker), query_(status.query), status_(std::move(status)) {}
-
-bool StatusLists::Gather() {
-  groups_done_ = groups_done_ || GatherGroups();
-  return groups_done_ && GatherConsumerGroups();
-}
-
-bool StatusLists::ListsMoreGroups() const {
-  return query_.Wants("groups") && status_.groups.size() < query_.limit;
-}
-
-bool StatusLists::GatherGroups() {
-  if (!ListsMoreGroups() && !query_.Wants("moves")) return true;
-  const Lag lag{
-      .tick = broker_.groups().options().tick,
-      .in_sync_ms_max =
-          metadata::ResolveBrokerSettings(broker_.config().broker_defaults).replica_lag_max_ms};
-  const auto visit = [&](raft::Group& group, const metadata::PartitionRef& place) {
-    const std::string_view topic = place ? std::string_view(place.topic->name) : "";
-    const std::int32_t partition = place ? place.partition->number : -1;
-    if (!query_.WantsGroup(group.id(), topic, partition)) return;
-    GroupSummary summary = Summarize(group, lag);
-    if (place) {
-      summary.topic = topic;
-      summary.partition = partition;
-      TakePublished(summary, broker_.groups().leader_states().Find(group.id()));
-      if (auto move = MoveOf(place, summary)) status_.moves.push_back(std::move(*move));
-    }
-    if (ListsMoreGroups()) status_.groups.push_back(std::move(summary));
-  };
-  return groups_.Step(broker_.groups(), *broker_.Image(), visit);
-}
-
-bool StatusLists::GatherConsumerGroups() {
-  if (!query_.Wants("consumer_groups")) return true;
-  if (!consumer_groups_.Step(broker_.CoordinatedHere(), *broker_.Image(), broker_.watermarks(),
-                             broker_.loop().Now()))
-    return false;
-  status_.consumer_groups = consumer_groups_.Take();
-  return true;
+void AddStatusLists(const WalkOwner& owner, Broker& broker, api::BrokerStatus status,
+                    Callback<api::BrokerStatus> done) {
+  const auto shared = std::make_shared<api::BrokerStatus>(std::move(status));
+  AddGroupsAndMoves(owner, broker, shared,
+                    [owner, &broker, shared, done = std::move(done)](const Status& added) mutable {
+                      if (!added) return done(std::unexpected(added.error()));
+                      AddConsumerGroups(owner, broker, shared, std::move(done));
+                    });
 }
 
 }  // namespace kronika::broker

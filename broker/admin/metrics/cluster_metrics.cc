@@ -14,16 +14,15 @@ std::int64_t Majority(const metadata::Partition& partition) {
   return std::ssize(partition.members.voters) / 2 + 1;
 }
 
-bool StillLeads(const ClusterView& view, BrokerId leader, const Uuid& topic,
-                const metadata::Partition& partition) {
+bool StillLeads(const ClusterView& view, BrokerId leader, const metadata::Partition& partition,
+                const Result<LocalReplica>& here) {
   const auto alive = std::ranges::count_if(partition.members.voters, [&](raft::ReplicaId voter) {
     return view.alive.contains(voter.broker);
   });
   if (!view.alive.contains(leader) || alive < Majority(partition)) return false;
   if (leader != view.self) return true;
   // A replica that stepped down is named as the leader until another one is elected.
-  const Partition* here = view.replicas.Find(topic, partition.number);
-  return here != nullptr && here->Status().leads;
+  return here && here->status.leads;
 }
 
 void CollectMetadataQuorum(admin::MetricsText& out, const ClusterView& view) {
@@ -39,14 +38,15 @@ void CollectMetadataQuorum(admin::MetricsText& out, const ClusterView& view) {
 
 }  // namespace
 
-void CountPartitions(const ClusterView& view, const metadata::Topic& topic,
-                     SomePartitions partitions, PartitionCounts& counts) {
+void CountPartitions(const ClusterView& view, const TopicPart& part, PartitionCounts& counts) {
+  const metadata::Topic& topic = *part.topic;
   const std::int64_t in_sync_min =
       metadata::ResolveSettings(topic, view.topic_defaults).min_insync_replicas;
   const auto is_alive = [&](BrokerId broker) { return view.alive.contains(broker); };
-  for (const auto& partition : partitions) {
+  for (std::size_t i = 0; i < part.partitions.size(); ++i) {
+    const metadata::PartitionPtr& partition = part.partitions[i];
     const PartitionLeadership told = view.leadership.Find(topic.id, partition->number);
-    const bool led = StillLeads(view, told.leader, topic.id, *partition);
+    const bool led = StillLeads(view, told.leader, *partition, part.replicas[i]);
     const std::int64_t in_sync = led ? std::ranges::count_if(told.in_sync, is_alive) : 0;
     const bool writable = led && in_sync >= std::max(in_sync_min, Majority(*partition)) &&
                           !raft::IsShort(view.alive.at(told.leader));

@@ -1,12 +1,13 @@
 // PartitionWalk: visits the partitions of all topics, in steps.
 //
-// On the broker's loop. Each step goes by the newest image: a topic that was deleted meanwhile is
+// On the main loop. Each step goes by the newest image: a topic that was deleted meanwhile is
 // left out, as it would seem to have lost its leaders. One that was created is not visited.
 #pragma once
 
 #include <cstddef>
 #include <functional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "metadata/image/image.h"
@@ -22,6 +23,8 @@ class PartitionWalk {
   using Visit = std::function<void(const metadata::TopicPtr&, SomePartitions)>;
 
   explicit PartitionWalk(const metadata::Image& image);
+  // Of these topics only, in this order.
+  explicit PartitionWalk(std::vector<Uuid> topics) : topics_(std::move(topics)) {}
   // True: it was the last. Hidden topics are not visited.
   bool Step(const metadata::Image& image, const Visit& visit);
 

@@ -52,6 +52,10 @@ void ShareLags::Add(const ShareState& state, OffsetRange log) {
   for (const auto& [group, progress] : state.groups()) lags_[group] += progress.Lag(log);
 }
 
+void ShareLags::Merge(const ShareLags& other) {
+  for (const auto& [group, lag] : other.lags_) lags_[group] += lag;
+}
+
 void ShareLags::Collect(admin::MetricsText& out) const {
   std::vector<std::pair<std::int64_t, std::string_view>> largest;
   largest.reserve(lags_.size());

@@ -21,6 +21,7 @@ class ShareLags {
   static constexpr std::size_t kSeriesMax = 1000;  // the groups with the largest lag
 
   void Add(const ShareState& state, OffsetRange log);
+  void Merge(const ShareLags& other);
   void Collect(admin::MetricsText& out) const;
 
  private:

@@ -42,15 +42,14 @@ void CollectTopicTraffic(admin::MetricsText& out, TopicTraffic& traffic,
   per_topic(kFetchedBytes, &Counts::fetched_bytes);
 }
 
-void LargestTopics::Add(Partitions& replicas, const metadata::Topic& topic,
-                        SomePartitions partitions) {
-  if (topic.name != adding_.second) {
+void LargestTopics::Add(const TopicPart& part) {
+  if (part.topic->name != adding_.second) {
     EndTopic();
-    adding_.second = topic.name;
+    adding_.second = part.topic->name;
   }
-  for (const auto& partition : partitions) {
-    if (const Partition* here = replicas.Find(topic.id, partition->number))
-      adding_.first += here->LogBytes();
+  for (const Result<LocalReplica>& here : part.replicas) {
+    if (here) adding_.first += here->log_bytes;
+    is_complete_ = is_complete_ && here.has_value();
   }
 }
 
@@ -64,6 +63,7 @@ void LargestTopics::EndTopic() {
 void LargestTopics::Collect(admin::MetricsText& out) {
   EndTopic();
   out.Family(kSize);
+  if (!is_complete_) return;
   for (const auto& [bytes, name] : largest_)
     out.Sample({{"topic", name}}, static_cast<double>(bytes));
   if (others_ > 0) out.Sample({{"topic", kOtherTopics}}, static_cast<double>(others_));

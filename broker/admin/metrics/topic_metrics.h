@@ -1,4 +1,4 @@
-// The metrics with the label `topic`. Called on the broker's loop, at a scrape.
+// The metrics with the label `topic`. Called on the main loop, at a scrape.
 //
 // The number of series is bounded: the topics beyond a bound are added up as "(other)", which no
 // topic can be named.
@@ -11,10 +11,9 @@
 #include <string>
 #include <utility>
 
-#include "broker/admin/metrics/partition_walk.h"
+#include "broker/admin/metrics/shard_walks.h"
 #include "broker/model/metrics.h"
 #include "broker/model/topic_traffic.h"
-#include "broker/partition/partition.h"
 #include "metadata/image/image.h"
 
 namespace kronika::broker {
@@ -29,7 +28,8 @@ void CollectTopicTraffic(admin::MetricsText& out, TopicTraffic& traffic,
 class LargestTopics {
  public:
   // The parts of one topic follow each other.
-  void Add(Partitions& replicas, const metadata::Topic& topic, SomePartitions partitions);
+  void Add(const TopicPart& part);
+  // Without samples if a shard did not answer, since any size could be too low.
   void Collect(admin::MetricsText& out);
 
  private:
@@ -38,6 +38,7 @@ class LargestTopics {
   std::pair<std::uint64_t, std::string> adding_;  // bytes and name, as the next
   std::set<std::pair<std::uint64_t, std::string>, std::greater<>> largest_;
   std::uint64_t others_ = 0;
+  bool is_complete_ = true;
 };
 
 }  // namespace kronika::broker

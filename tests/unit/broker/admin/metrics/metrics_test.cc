@@ -38,10 +38,10 @@ class PartitionHealth : public testing::Test {
   std::string Problems(BrokerId leader, std::vector<BrokerId> in_sync) {
     cluster.led[{topic, 0}] = {.leader = leader, .in_sync = std::move(in_sync)};
     admin::MetricsText text;
-    const ClusterView view{kOne, *cluster.image, cluster, cluster, alive, defaults};
+    const ClusterView view{kOne, *cluster.image, cluster, alive, defaults};
     const metadata::TopicPtr found = cluster.image->FindTopic(topic);
     PartitionCounts counts;
-    CountPartitions(view, *found, found->partitions, counts);
+    CountPartitions(view, {found, found->partitions, {&here, 1}}, counts);
     CollectCluster(text, view, counts);
     const std::string prefix = "kronika_cluster_partitions_";
     std::string out;
@@ -55,6 +55,7 @@ class PartitionHealth : public testing::Test {
   static constexpr auto kNoLeader = "leaderless under_min_isr under_replicated unwritable";
   FakeCluster cluster;
   const Uuid topic = cluster.AddTopic("t", 1);
+  Result<LocalReplica> here = LocalReplica{.status = {.leads = true}};
   const std::vector<BrokerId> all{kOne, kTwo, kThree};
   std::map<BrokerId, DiskRoom> alive{
       {kOne, DiskRoom::kEnough}, {kTwo, DiskRoom::kEnough}, {kThree, DiskRoom::kUnsaid}};
@@ -74,7 +75,7 @@ TEST_F(PartitionHealth, MetadataVotersThatAreOfflineOrReplacedCannotVote) {
   metadata::Image image = *cluster.image;
   const auto voters = [&](const std::string& suffix) {
     admin::MetricsText text;
-    CollectCluster(text, {kOne, image, cluster, cluster, alive, defaults}, {});
+    CollectCluster(text, {kOne, image, cluster, alive, defaults}, {});
     return Parse(text).at("kronika_cluster_metadata_voters" + suffix);
   };
   EXPECT_EQ(voters("_alive"), 3);
@@ -96,9 +97,15 @@ TEST_F(PartitionHealth, DeadBrokersDoNotCountWhateverTheLeaderLastSaid) {
 }
 
 TEST_F(PartitionHealth, AReplicaHereThatSteppedDownIsNoLeader) {
-  cluster.At(topic, 0).status.leads = false;
+  here->status.leads = false;
   EXPECT_EQ(Problems(kOne, all), kNoLeader);
   EXPECT_EQ(Problems(kNoBroker, {}), kNoLeader);
+  EXPECT_EQ(Problems(kTwo, all), "");
+}
+
+TEST_F(PartitionHealth, AShardThatDoesNotAnswerLeadsNothing) {
+  here = Fail(ErrorCode::kUnavailable, "no answer");
+  EXPECT_EQ(Problems(kOne, all), kNoLeader);
   EXPECT_EQ(Problems(kTwo, all), "");
 }
 
@@ -171,21 +178,33 @@ TEST_F(ClientMetrics, TopicsBeyondTheBoundShareASeriesUntilDeletedOnesMakeRoom) 
 
 TEST(TopicSizes, TheSmallestTopicsAreAddedUp) {
   FakeCluster cluster;
+  LargestTopics largest;
   for (std::size_t bytes = 1; bytes <= kTopicSizesMax + 2; ++bytes) {
-    const Uuid topic = cluster.AddTopic(std::to_string(bytes), 2);
-    for (const int partition : {0, 1}) cluster.At(topic, partition).Commit(Slice::Allocate(bytes));
+    const Uuid id = cluster.AddTopic(std::to_string(bytes), 2);
+    const metadata::TopicPtr topic = cluster.image->FindTopic(id);
+    const Result<LocalReplica> here = LocalReplica{.log_bytes = bytes};
+    largest.Add({topic, SomePartitions(topic->partitions).first(1), {&here, 1}});
+    largest.Add({topic, SomePartitions(topic->partitions).last(1), {&here, 1}});
   }
   admin::MetricsText text;
-  LargestTopics largest;
-  cluster.image->topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
-    largest.Add(cluster, *topic, SomePartitions(topic->partitions).first(1));
-    largest.Add(cluster, *topic, SomePartitions(topic->partitions).last(1));
-  });
   largest.Collect(text);
   const Samples samples = Parse(text);
   EXPECT_EQ(samples.size(), kTopicSizesMax + 1);
   EXPECT_EQ(samples.at(R"(kronika_topic_size_bytes{topic="50"})"), 100);
   EXPECT_EQ(samples.at(R"-(kronika_topic_size_bytes{topic="(other)"})-"), 2 + 4);
+}
+
+TEST(TopicSizes, NoneIsReportedIfAShardDidNotAnswer) {
+  FakeCluster cluster;
+  const Uuid id = cluster.AddTopic("t", 2);
+  const metadata::TopicPtr topic = cluster.image->FindTopic(id);
+  const std::vector<Result<LocalReplica>> replicas{Fail(ErrorCode::kUnavailable, "no answer"),
+                                                   LocalReplica{.log_bytes = 7}};
+  LargestTopics largest;
+  largest.Add({topic, topic->partitions, replicas});
+  admin::MetricsText text;
+  largest.Collect(text);
+  EXPECT_EQ(Parse(text), Samples());
 }
 
 TEST(PartitionWalks, EachPartitionComesOnceUnlessItsTopicWentMeanwhile) {
