@@ -1,7 +1,7 @@
 // Shards: the main loop's side of a broker's shards. It owns them and their mailboxes, sends them
 // the images and the broker's state, and keeps the status that each has last sent.
 //
-// On the main loop. The main shard is the only one so far (decision 0085).
+// On the main loop. The main shard is the only one so far (decision 0086).
 #pragma once
 
 #include <algorithm>
