@@ -30,11 +30,6 @@ CatchUpWait::CatchUpWait(Environment environment)
   AskLeaders();
 }
 
-PartitionStatus CatchUpWait::Here(const PartitionId& id) const {
-  const Partition* found = environment_.partitions.Find(id.topic, id.number);
-  return found ? found->Status() : PartitionStatus{};
-}
-
 void CatchUpWait::AskLeaders() {
   const auto image = environment_.image();
   if (batch_.empty()) {
@@ -49,20 +44,15 @@ void CatchUpWait::AskLeaders() {
   for (auto& [id, pending] : batch_) {
     const BrokerId leader = environment_.leadership.Find(id.topic, id.number).leader;
     pending.led = leader != kNoBroker && environment_.leadership.IsLive(leader);
-    if (leader == environment_.self) {
-      pending.led = Here(id).leads;  // that word may be from before the start
-      if (pending.led) pending.target = 0;
-    } else if (pending.led) {
-      by_leader[leader].push_back(id);
-    }
+    if (pending.led && leader != environment_.self) by_leader[leader].push_back(id);
   }
   calls_open_ = by_leader.size();
-  if (by_leader.empty()) return Judge();
+  if (by_leader.empty()) return AskShards();
   for (const auto& [leader, partitions] : by_leader) {
     rpc::HighWatermarks::Send(environment_.calls, leader, partitions, kLeaderAnswerMax,
                               scope_.Guard([this, asked = partitions](const auto& answer) {
                                 if (answer) Take(asked, *answer);
-                                if (--calls_open_ == 0) Judge();
+                                if (--calls_open_ == 0) AskShards();
                               }));
   }
 }
@@ -77,6 +67,30 @@ void CatchUpWait::Take(const std::vector<PartitionId>& partitions,
   }
 }
 
+void CatchUpWait::AskShards() {
+  std::vector<PartitionId> partitions;
+  partitions.reserve(batch_.size());
+  for (const auto& [id, pending] : batch_) partitions.push_back(id);
+  AskForReplicaStatuses(environment_.partitions, std::move(partitions),
+                        scope_.Guard([this](const ReplicaStatuses& statuses) {
+                          TakeStatuses(statuses);
+                          Judge();
+                        }));
+}
+
+// The batch does not change while its shards are asked.
+void CatchUpWait::TakeStatuses(const ReplicaStatuses& statuses) {
+  auto next = statuses.begin();
+  for (auto& [id, pending] : batch_) {
+    const Result<PartitionStatus>& status = *next++;
+    pending.here = status ? std::optional(*status) : std::nullopt;
+    if (!status || environment_.leadership.Find(id.topic, id.number).leader != environment_.self)
+      continue;
+    pending.led = status->leads;  // the leader's state may be from before the start
+    if (pending.led) pending.target = 0;
+  }
+}
+
 bool CatchUpWait::IsBehind(const metadata::Image& image, const PartitionId& id,
                            const Pending& pending) const {
   const metadata::TopicPtr topic = image.FindTopic(id.topic);
@@ -84,10 +98,11 @@ bool CatchUpWait::IsBehind(const metadata::Image& image, const PartitionId& id,
   const auto& members = topic->partitions[static_cast<std::size_t>(id.number)]->members;
   const Vote vote = VoteOf(environment_.self, members, image);
   if (vote == Vote::kNone) return false;
+  if (!pending.here) return true;
   if (!pending.led) return unled_ < kUnledMax;
   if (vote == Vote::kOfLostDisk || !pending.target) return true;
   const auto in_sync = environment_.leadership.Find(id.topic, id.number).in_sync;
-  return Here(id).high_watermark < *pending.target ||
+  return pending.here->high_watermark < *pending.target ||
          std::ranges::count(in_sync, environment_.self) == 0;
 }
 

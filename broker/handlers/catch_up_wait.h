@@ -1,6 +1,6 @@
 // CatchUpWait: whether this broker's replicas have caught up since its start, for /readyz/replicas.
 //
-// On the broker's loop. It takes the partitions in batches, and stays with one until it is done.
+// On the main loop. It takes the partitions in batches, and stays with one until it is done.
 // 1. A replica has caught up when it votes, is in sync, and has reached a high watermark that its
 //    leader told after the start. In sync alone is not enough: a short restart never ends that.
 // 2. Partitions that nobody leads wait for other brokers. All together delay it by kUnledMax.
@@ -15,6 +15,7 @@
 
 #include "base/scope.h"
 #include "broker/admin/metrics/partition_walk.h"
+#include "broker/leadership/replica_statuses.h"
 #include "broker/model/leadership_view.h"
 #include "broker/model/partition_id.h"
 #include "broker/partition/partition.h"
@@ -30,7 +31,7 @@ class CatchUpWait {
     Loop& loop;
     raft::Calls& calls;
     const LeadershipView& leadership;
-    Partitions& partitions;
+    Sharded<Partitions> partitions;
     BrokerId self;
     std::function<metadata::ImagePtr()> image;
   };
@@ -45,10 +46,12 @@ class CatchUpWait {
   struct Pending {
     std::optional<std::int64_t> target;  // the first high watermark that a leader told
     bool led = false;
+    std::optional<PartitionStatus> here = std::nullopt;  // none: its shard did not answer
   };
-  PartitionStatus Here(const PartitionId& id) const;
   void AskLeaders();
   void Take(const std::vector<PartitionId>& partitions, const std::vector<std::int64_t>& told);
+  void AskShards();
+  void TakeStatuses(const ReplicaStatuses& statuses);
   bool IsBehind(const metadata::Image& image, const PartitionId& id, const Pending& pending) const;
   void Judge();
 

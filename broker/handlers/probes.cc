@@ -27,7 +27,7 @@ api::Readiness Handlers::CaughtUp() {
   if (api::Readiness now = Ready(); !now.ready) return now;
   if (!catch_up_) {
     catch_up_.emplace(CatchUpWait::Environment{
-        self.loop(), self.groups().calls(), self.leadership(), self.replicas(),
+        self.loop(), self.groups().calls(), self.leadership(), self.shards().partitions(),
         self.config().self.broker, [&self] { return self.Image(); }});
   }
   return {.ready = catch_up_->awaited().empty(), .reason = catch_up_->awaited()};

@@ -4,19 +4,15 @@
 #include <utility>
 
 #include "base/steps.h"
+#include "broker/leadership/replica_statuses.h"
 #include "broker/rpc/peer_calls.h"
 
 namespace kronika::broker {
 
 void Watermarks::Start() {
-  rpc::HighWatermarks::Serve(environment_.calls,
-                             [this](BrokerId, const auto& partitions, auto answer) {
-                               std::vector<std::int64_t> watermarks;
-                               watermarks.reserve(partitions.size());
-                               for (const auto& each : partitions)
-                                 watermarks.push_back(Local(each));
-                               answer(std::move(watermarks));
-                             });
+  rpc::HighWatermarks::Serve(environment_.calls, [this](BrokerId, auto partitions, auto answer) {
+    AskShards(std::move(partitions), std::move(answer));
+  });
   scope_.RunAfter(kEvery, [this] { OnTimer(); });
 }
 
@@ -25,11 +21,16 @@ const KnownWatermark* Watermarks::Find(const PartitionId& partition) const {
   return found == known_.end() ? nullptr : &found->second;
 }
 
-std::int64_t Watermarks::Local(const PartitionId& partition) const {
-  const Partition* found = environment_.partitions.Find(partition.topic, partition.number);
-  if (found == nullptr) return -1;
-  const PartitionStatus status = found->Status();
-  return status.leads ? status.high_watermark : -1;
+void Watermarks::AskShards(std::vector<PartitionId> partitions,
+                           Callback<std::vector<std::int64_t>> done) const {
+  AskForReplicaStatuses(environment_.partitions, std::move(partitions),
+                        [done = std::move(done)](const ReplicaStatuses& statuses) mutable {
+                          std::vector<std::int64_t> watermarks;
+                          watermarks.reserve(statuses.size());
+                          for (const auto& each : statuses)
+                            watermarks.push_back(each && each->leads ? each->high_watermark : -1);
+                          done(std::move(watermarks));
+                        });
 }
 
 void Watermarks::OnTimer() {
@@ -46,36 +47,30 @@ bool Watermarks::Step(Round& round) {
     auto known = known_.lower_bound(round.from);
     while (known != known_.end() && known->first < each) known = known_.erase(known);
     round.from = {each.topic, each.number + 1};
-    Refresh(each, round);
+    const BrokerId leader = environment_.leadership.Find(each.topic, each.number).leader;
+    if (leader == kNoBroker) continue;
+    std::vector<PartitionId>& to_ask = round.to_ask[leader];
+    to_ask.push_back(each);
+    if (to_ask.size() == kPerCall) Ask(leader, std::exchange(to_ask, {}));
   }
+  // The shards are asked step by step, so that their turns stay as short.
+  Ask(environment_.self, std::exchange(round.to_ask[environment_.self], {}));
   if (wanted.size() == kPerStep) return false;
   known_.erase(known_.lower_bound(round.from), known_.end());
-  for (auto& [leader, partitions] : round.to_ask) {
-    if (!partitions.empty()) Ask(leader, std::move(partitions));
-  }
+  for (auto& [leader, partitions] : round.to_ask) Ask(leader, std::move(partitions));
   in_round_ = false;
   return true;
 }
 
-void Watermarks::Refresh(const PartitionId& partition, Round& round) {
-  const BrokerId leader = environment_.leadership.Find(partition.topic, partition.number).leader;
-  if (leader == environment_.self) {
-    const std::int64_t watermark = Local(partition);
-    if (watermark >= 0) known_[partition] = {watermark, environment_.loop.Now()};
-  } else if (leader != kNoBroker) {
-    std::vector<PartitionId>& to_ask = round.to_ask[leader];
-    to_ask.push_back(partition);
-    if (to_ask.size() == kPerCall) Ask(leader, std::exchange(to_ask, {}));
-  }
-}
-
 void Watermarks::Ask(BrokerId leader, std::vector<PartitionId> partitions) {
+  if (partitions.empty()) return;
   const auto asked = std::make_shared<std::vector<PartitionId>>(std::move(partitions));
-  rpc::HighWatermarks::Send(environment_.calls, leader, *asked, kPatience,
-                            scope_.Guard([this, asked](const auto& answer) {
-                              // Who does not answer is asked again in the next round.
-                              if (answer) Take(*asked, *answer);
-                            }));
+  auto take = scope_.Guard([this, asked](const Result<std::vector<std::int64_t>>& answer) {
+    // Who does not answer is asked again in the next round.
+    if (answer) Take(*asked, *answer);
+  });
+  if (leader == environment_.self) return AskShards(*asked, std::move(take));
+  rpc::HighWatermarks::Send(environment_.calls, leader, *asked, kPatience, std::move(take));
 }
 
 void Watermarks::Take(const std::vector<PartitionId>& partitions,

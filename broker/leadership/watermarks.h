@@ -1,7 +1,7 @@
 // Watermarks: the high watermarks of partitions that other brokers lead, asked of their leaders, so
 // that a coordinator's broker can tell a consumer group's lag.
 //
-// On the worker's loop. For reports only: no decision rests on it.
+// On the main loop. For reports only: no decision rests on it.
 // 1. A leader is asked at most once in kEvery, for all its partitions together (kPerCall in one
 //    call), over the data lane. No leader is asked while no lag is wanted.
 // 2. Each watermark carries the time at which its leader told it; one that is not wanted any more
@@ -19,6 +19,7 @@
 #include "base/loop.h"
 #include "base/scope.h"
 #include "broker/model/leadership_view.h"
+#include "broker/model/sharded.h"
 #include "broker/partition/partition.h"
 #include "broker/rpc/calls.h"
 #include "raft/calls.h"
@@ -42,7 +43,7 @@ class Watermarks {
     raft::Calls& calls;
     BrokerId self;
     const LeadershipView& leadership;
-    Partitions& partitions;
+    Sharded<Partitions> partitions;
     // The partitions whose high watermarks matter here at present: in order, the first
     // `limit` that are not below `from`.
     std::function<std::vector<PartitionId>(const PartitionId& from, std::size_t limit)> wanted;
@@ -65,12 +66,12 @@ class Watermarks {
   void OnTimer();
   // True: the round is over.
   bool Step(Round& round);
-  void Refresh(const PartitionId& partition, Round& round);
   void Ask(BrokerId leader, std::vector<PartitionId> partitions);
   void Take(const std::vector<PartitionId>& partitions,
             const std::vector<std::int64_t>& watermarks);
   // -1 where this broker does not lead.
-  std::int64_t Local(const PartitionId& partition) const;
+  void AskShards(std::vector<PartitionId> partitions,
+                 Callback<std::vector<std::int64_t>> done) const;
 
   Environment environment_;
   std::map<PartitionId, KnownWatermark> known_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/steps.h"
+#include "broker/admin/metrics/shard_metrics.h"
 #include "broker/balance/balancer.h"
 #include "broker/bucket/bucket_parts.h"
 #include "broker/bucket/bucket_probe.h"
@@ -77,6 +78,13 @@ BrokerMirrors::Environment MirrorEnvironmentOf(Broker& broker, Loop& loop, Log& 
           .memory_bytes = broker.config().mirror_memory_bytes,
           .local_load = local_load,
           .broker_defaults = broker.config().broker_defaults};
+}
+
+auto AskForCatchUps(const Sharded<Shard>& shards) {
+  return [reader = std::make_shared<ShardMetricsReader>(shards)](auto done) {
+    reader->Read(
+        [done = std::move(done)](const ShardMetrics& sum) mutable { done(sum.catch_ups); });
+  };
 }
 
 // Identity and ballast stay unmonitored: a failure ends the start, or discards the file.
@@ -397,7 +405,7 @@ Services Broker::MakeServices() {
       .share_calls = &share_parts_->calls,
       .share_sessions = &share_parts_->sessions,
       .data_directory = data_directory,
-      .catch_ups = [this] { return groups_->snapshots().CatchUps(); },
+      .catch_ups = AskForCatchUps(shards_->all()),
       .settings = settings_,
       .topic_defaults = config_.topic_defaults,
       .broker_configs = config_.broker_defaults,

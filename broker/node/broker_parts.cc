@@ -219,11 +219,11 @@ void Broker::MakeShardParts() {
                    .calls = RemoteTo(main, groups_->calls())},
                   {.make_state = std::move(make_state),
                    .last_sent_image = [this] { return shards_->last_sent_image(); }});
-  watermarks_ = std::make_unique<Watermarks>(
-      Watermarks::Environment{running_, groups_->calls(), config_.self.broker, *leadership_,
-                              replicas(), [this](const PartitionId& from, std::size_t limit) {
-                                return CommittedPartitions(CoordinatedHere(), from, limit);
-                              }});
+  watermarks_ = std::make_unique<Watermarks>(Watermarks::Environment{
+      running_, groups_->calls(), config_.self.broker, *leadership_, shards_->partitions(),
+      [this](const PartitionId& from, std::size_t limit) {
+        return CommittedPartitions(CoordinatedHere(), from, limit);
+      }});
   watermarks_->Start();
 }
 
@@ -246,6 +246,7 @@ void Broker::MakeCoordinators() {
                                     .admin = *admin_,
                                     .settings = settings_,
                                     .self = config_.self.broker,
+                                    .partitions = shards_->partitions(),
                                     .process_nonce = config_.self.process_nonce});
   share_parts_ = std::make_unique<ShareParts>(ShareParts::Environment{
       running_, seams_.log, transaction_parts_->calls, *leadership_, *admin_, *group_coordinator_,

@@ -15,6 +15,16 @@ constexpr Duration kPauseStep = 10ms;
 // The pause grows up to this many steps. By then 12 s have passed, and the log is told.
 constexpr int kFailuresMax = 50;
 
+// On the shard's loop.
+void AppendMarkerInEpoch(Partitions& replicas, const MarkersPayload::Target& target,
+                         const TransactionMarker& marker, Callback<KafkaError> done) {
+  Partition* replica = replicas.FindStored(target.partition.topic, target.partition.number);
+  if (replica == nullptr || replica->Status().leader_epoch != target.leader_epoch)
+    return done(KafkaError::kNotLeaderOrFollower);
+  replica->AppendMarker(
+      marker, [done = std::move(done)](const AppendResult& result) mutable { done(result.error); });
+}
+
 }  // namespace
 
 MarkerCalls::MarkerCalls(Environment environment) : environment_(std::move(environment)) {
@@ -117,28 +127,19 @@ void MarkerCalls::Write(BrokerId from, const MarkersPayload& payload, Callback<S
                        "no action is needed"));
   last = payload.number;
 
-  struct Gathered {
-    std::vector<KafkaError> errors;
-    std::size_t missing;
-    Done<Slice> answer;
-  };
-  const std::size_t count = payload.targets.size();
-  if (count == 0) return answer(Slice());
-  const auto gathered = std::make_shared<Gathered>(
-      Gathered{std::vector<KafkaError>(count), count, std::move(answer)});
-  for (std::size_t i = 0; i < count; ++i) {
-    auto done = [gathered, i](const AppendResult& result) {
-      gathered->errors[i] = result.error;
-      if (--gathered->missing == 0) gathered->answer(EncodeErrors(gathered->errors));
-    };
-    const auto& [place, leader_epoch] = payload.targets[i];
-    Partition* partition = environment_.partition(place.topic, place.number);
-    if (partition && partition->Status().leader_epoch == leader_epoch) {
-      partition->AppendMarker(payload.marker, std::move(done));
-    } else {
-      done({.error = KafkaError::kNotLeaderOrFollower});
-    }
-  }
+  const Sharded<Partitions>& shards = environment_.partitions;
+  shards.AskEach<KafkaError>(
+      payload.targets, [&shards](const auto& target) { return shards.map().Of(target.partition); },
+      [marker = payload.marker](Partitions& replicas, const auto& target, auto done) {
+        AppendMarkerInEpoch(replicas, target, marker, std::move(done));
+      },
+      [answer = std::move(answer)](const std::vector<Result<KafkaError>>& outcomes) mutable {
+        std::vector<KafkaError> errors;
+        errors.reserve(outcomes.size());
+        for (const auto& each : outcomes)
+          errors.push_back(each.value_or(KafkaError::kNotLeaderOrFollower));
+        answer(EncodeErrors(errors));
+      });
 }
 
 }  // namespace kronika::broker

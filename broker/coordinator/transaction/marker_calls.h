@@ -1,13 +1,14 @@
 // MarkerCalls: both ends of the call that takes a decision's markers to the partitions' leaders.
 //
-// The broker's loop. One call holds one transaction's markers for one broker, so that no
+// On the main loop. One call holds one transaction's markers for one broker, so that no
 // transaction waits for another one; the calls of a turn share a frame.
 // 1. A marker is sent until its partition has it, its topic is deleted, or its coordinator is gone.
 // 2. Only an image as new as the transaction proves that a topic is deleted (safety rule T7). A
 //    hidden topic is not: it may come back.
 // 3. A late or repeated call writes nothing, since in the first version its marker would end the
 //    producer's next transaction. A leader takes a sender's calls in the order of their numbers
-//    only, and only those that are meant for its own epoch.
+//    only, and only those that are meant for its own epoch. The mailbox keeps that order, and
+//    the shard checks the epoch in the turn in which it appends.
 #pragma once
 
 #include <functional>
@@ -21,6 +22,7 @@
 #include "broker/coordinator/transaction/any_broker_calls.h"
 #include "broker/coordinator/transaction/peer_payloads.h"
 #include "broker/model/leadership_view.h"
+#include "broker/model/sharded.h"
 #include "broker/partition/partition.h"
 #include "metadata/image/image.h"
 
@@ -34,7 +36,7 @@ class MarkerCalls {
     AnyBrokerCalls& calls;
     const LeadershipView& leadership;
     std::function<metadata::ImagePtr()> image;
-    std::function<Partition*(const Uuid& topic, std::int32_t partition)> partition;
+    Sharded<Partitions> partitions;
     std::uint64_t process_nonce = 0;
   };
   explicit MarkerCalls(Environment environment);

@@ -1,4 +1,4 @@
-// TransactionParts: the classes of this folder, put together for one broker. The broker's loop.
+// TransactionParts: the classes of this folder, put together for one broker. On the main loop.
 #pragma once
 
 #include "broker/coordinator/transaction/confirm_calls.h"
@@ -18,6 +18,7 @@ struct TransactionParts {
     AdminForwarder& admin;
     const metadata::BrokerSettings& settings;
     BrokerId self;
+    Sharded<Partitions> partitions;  // to which markers are written
     std::uint64_t process_nonce = 0;
   };
   explicit TransactionParts(const Environment& with);

@@ -18,16 +18,14 @@
 #include <map>
 #include <optional>
 
-#include "broker/kafka/api/gathered_answer.h"
 #include "broker/kafka/api/serve.h"
-#include "broker/kafka/request/lookup.h"
+#include "broker/kafka/request/partition_questions.h"
 
 namespace kronika::broker {
 namespace {
 
 using kafka::ListOffsetsRequest;
 using kafka::ListOffsetsResponse;
-using AskedOffset = ListOffsetsRequest::Partition;
 using Found = ListOffsetsResponse::Partition;
 
 constexpr std::int16_t kNotAvailableFirstVersion = 5;
@@ -55,23 +53,15 @@ void Fill(Found& out, const OffsetAnswer& answer, std::int16_t version) {
   out.leader_epoch = answer.leader_epoch;
 }
 
-// What holds for the whole request.
-struct Terms {
-  std::int16_t version = 0;
-  Isolation isolation = Isolation::kReadUncommitted;
+struct OffsetQuestion {
+  OffsetQuery query;
+  std::int32_t client_epoch = -1;
 };
 
-void Ask(const Services& services, const metadata::Topic& topic, const AskedOffset& asked,
-         const Terms& terms, OffsetDone done) {
-  const auto refuse = [&](KafkaError error) { done({.error = error}); };
-  const auto kind = KindOf(asked.timestamp, terms.version);
-  if (!kind) return refuse(KafkaError::kUnsupportedVersion);
-  const FoundReplica replica =
-      FindLeader(services, topic, asked.partition_index, asked.current_leader_epoch);
-  if (replica.error != KafkaError::kNone) return refuse(replica.error);
-  replica.partition->FindOffset(
-      {.kind = *kind, .timestamp_ms = asked.timestamp, .isolation = terms.isolation},
-      std::move(done));
+void FindOffsetOnLeader(Partition& replica, const OffsetQuestion& asked, OffsetDone done) {
+  const KafkaError refused = CheckLeadsIn(replica, asked.client_epoch);
+  if (refused != KafkaError::kNone) return done({.error = refused});
+  replica.FindOffset(asked.query, std::move(done));
 }
 
 Duration LimitOf(const ListOffsetsRequest& request, std::int16_t version) {
@@ -82,31 +72,36 @@ Duration LimitOf(const ListOffsetsRequest& request, std::int16_t version) {
 void Answer(const Services& services, const RequestContext& context,
             Allowed<ListOffsetsRequest> request, Reply<ListOffsetsResponse> reply) {
   const auto image = services.metadata->Image();
-  const Terms terms{.version = context.version,
-                    .isolation = request->isolation_level == 1 ? Isolation::kReadCommitted
-                                                               : Isolation::kReadUncommitted};
-  const auto gathered =
-      Gather(std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut));
-  for (std::size_t t = 0; t < request->topics.size(); ++t) {
-    const auto& asked = request->topics[t];
+  const Isolation isolation =
+      request->isolation_level == 1 ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
+  PartitionQuestions<OffsetQuestion, OffsetAnswer> questions(services.shards);
+  for (const auto& asked : request->topics) {
     const auto topic = image->FindTopic(asked.name);
     std::map<std::int32_t, int> times;
     for (const auto& partition : asked.partitions) ++times[partition.partition_index];
-    for (std::size_t p = 0; p < asked.partitions.size(); ++p) {
-      OffsetDone done = gathered->Expect(
-          [t, p, version = context.version](auto& response, const OffsetAnswer& answer) {
-            Fill(response.topics[t].partitions[p], answer, version);
-          });
-      if (times[asked.partitions[p].partition_index] > 1) {
-        done({.error = KafkaError::kInvalidRequest});
+    for (const auto& partition : asked.partitions) {
+      const auto kind = KindOf(partition.timestamp, context.version);
+      if (times[partition.partition_index] > 1) {
+        questions.Refuse(KafkaError::kInvalidRequest);
       } else if (!topic) {
-        done({.error = KafkaError::kUnknownTopicOrPartition});
+        questions.Refuse(KafkaError::kUnknownTopicOrPartition);
+      } else if (!kind) {
+        questions.Refuse(KafkaError::kUnsupportedVersion);
       } else {
-        Ask(services, *topic, asked.partitions[p], terms, std::move(done));
+        const OffsetQuery query{
+            .kind = *kind, .timestamp_ms = partition.timestamp, .isolation = isolation};
+        questions.Add(topic.get(), partition.partition_index,
+                      {query, partition.current_leader_epoch});
       }
     }
   }
-  gathered->SendWithin(*services.loop, LimitOf(*request, context.version));
+  auto fill = [version = context.version](Found& out, const OffsetAnswer& answer) {
+    Fill(out, answer, version);
+  };
+  std::move(questions).Ask(
+      LimitOf(*request, context.version), &FindOffsetOnLeader,
+      ReplyWithAnswers(std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut),
+                       fill));
 }
 
 }  // namespace

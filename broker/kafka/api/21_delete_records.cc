@@ -4,10 +4,9 @@
 // Only leaders do it. Refused: internal topics (17), and topics that are compacted alone (44).
 #include "proto/kafka/delete_records.h"
 
-#include "broker/kafka/api/gathered_answer.h"
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/api/time_limit.h"
-#include "broker/kafka/request/lookup.h"
+#include "broker/kafka/request/partition_questions.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/image/format_version.h"
 
@@ -30,11 +29,8 @@ KafkaError CheckTopic(const Services& services, const metadata::Image& image,
   return known ? KafkaError::kNone : KafkaError::kUnsupportedVersion;
 }
 
-void Delete(const Services& services, const metadata::Topic& topic, const AskedTrim& asked,
-            AppendDone done) {
-  const FoundReplica replica = FindReplica(services, topic, asked.partition_index);
-  if (replica.error != KafkaError::kNone) return done({.error = replica.error});
-  replica.partition->DeleteRecords(asked.offset, std::move(done));
+void DeleteBefore(Partition& replica, std::int64_t offset, AppendDone done) {
+  replica.DeleteRecords(offset, std::move(done));
 }
 
 void Answer(const Services& services, const RequestContext&, Allowed<DeleteRecordsRequest> request,
@@ -42,29 +38,29 @@ void Answer(const Services& services, const RequestContext&, Allowed<DeleteRecor
   KeepLastOfEachPartition(request->topics);
   bool has_local_write = false;
   const auto image = services.metadata->Image();
-  const auto gathered =
-      Gather(std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut));
-  for (std::size_t t = 0; t < request->topics.size(); ++t) {
-    const auto topic = image->FindTopic(request->topics[t].name);
+  PartitionQuestions<std::int64_t, AppendResult> questions(services.shards);
+  for (const auto& asked_topic : request->topics) {
+    const auto topic = image->FindTopic(asked_topic.name);
     const KafkaError refused = CheckTopic(services, *image, topic.get());
-    for (std::size_t p = 0; p < request->topics[t].partitions.size(); ++p) {
-      AppendDone done = gathered->Expect([t, p](auto& response, const AppendResult& result) {
-        auto& out = response.topics[t].partitions[p];
-        out.error_code = result.error;
-        if (result.error == KafkaError::kNone) out.low_watermark = result.log_start_offset;
-      });
+    for (const AskedTrim& asked : asked_topic.partitions) {
       if (refused != KafkaError::kNone) {
-        done({.error = refused});
-      } else {
-        const AskedTrim& asked = request->topics[t].partitions[p];
-        if (HasPartition(*topic, asked.partition_index) &&
-            !HasFollowers(*topic, asked.partition_index))
-          has_local_write = true;
-        Delete(services, *topic, asked, std::move(done));
+        questions.Refuse(refused);
+        continue;
       }
+      if (HasPartition(*topic, asked.partition_index) &&
+          !HasFollowers(*topic, asked.partition_index))
+        has_local_write = true;
+      questions.Add(topic.get(), asked.partition_index, asked.offset);
     }
   }
-  gathered->SendWithin(*services.loop, WriteTimeLimit(request->timeout_ms, has_local_write));
+  auto fill = [](DeleteRecordsResponse::Partition& out, const AppendResult& result) {
+    out.error_code = result.error;
+    if (result.error == KafkaError::kNone) out.low_watermark = result.log_start_offset;
+  };
+  std::move(questions).Ask(
+      WriteTimeLimit(request->timeout_ms, has_local_write), &DeleteBefore,
+      ReplyWithAnswers(std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut),
+                       fill));
 }
 
 }  // namespace

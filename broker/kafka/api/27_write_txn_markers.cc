@@ -8,9 +8,8 @@
 
 #include <algorithm>
 
-#include "broker/kafka/api/gathered_answer.h"
 #include "broker/kafka/api/serve.h"
-#include "broker/kafka/request/lookup.h"
+#include "broker/kafka/request/partition_questions.h"
 
 namespace kronika::broker {
 namespace {
@@ -22,49 +21,43 @@ constexpr Duration kMarkersTimeout = std::chrono::seconds(30);
 constexpr std::int8_t kSecondVersion = 2;
 
 // A mistyped epoch would fence the producer's real coordinator, whose transactions then never end.
-TransactionMarker WithoutRaisedEpoch(TransactionMarker marker, const Partition& partition) {
+void AppendWithoutRaisedEpoch(Partition& replica, TransactionMarker marker, AppendDone done) {
   std::int32_t known = 0;
-  for (const ActiveProducer& producer : partition.Producers()) {
+  for (const ActiveProducer& producer : replica.Producers()) {
     if (producer.id == marker.producer_id) known = std::max(known, producer.coordinator_epoch);
   }
   marker.coordinator_epoch = std::min(marker.coordinator_epoch, known);
-  return marker;
-}
-
-void Write(const Services& services, const WriteTxnMarkersRequest::Marker& asked, std::size_t m,
-           GatheredAnswer<WriteTxnMarkersResponse>& gathered) {
-  const TransactionMarker marker{.producer_id = asked.producer_id,
-                                 .producer_epoch = asked.producer_epoch,
-                                 .coordinator_epoch = asked.coordinator_epoch,
-                                 .commit = asked.transaction_result,
-                                 .second_version = asked.transaction_version >= kSecondVersion};
-  for (std::size_t t = 0; t < asked.topics.size(); ++t) {
-    const auto topic = services.metadata->Image()->FindTopic(asked.topics[t].name);
-    const auto& numbers = asked.topics[t].partition_indexes;
-    for (std::size_t p = 0; p < numbers.size(); ++p) {
-      AppendDone done = gathered.Expect([m, t, p](auto& response, const AppendResult& result) {
-        response.markers[m].topics[t].partitions[p].error_code = result.error;
-      });
-      const FoundReplica found = topic
-                                     ? FindReplica(services, *topic, numbers[p])
-                                     : FoundReplica{.error = KafkaError::kUnknownTopicOrPartition};
-      if (found.partition) {
-        found.partition->AppendMarker(WithoutRaisedEpoch(marker, *found.partition),
-                                      std::move(done));
-      } else {
-        done({.error = found.error});
-      }
-    }
-  }
+  replica.AppendMarker(marker, std::move(done));
 }
 
 void Answer(const Services& services, const RequestContext&,
             Allowed<WriteTxnMarkersRequest> request, Reply<WriteTxnMarkersResponse> reply) {
-  const auto gathered =
-      Gather(std::move(reply), MakeErrorResponse(*request, KafkaError::kRequestTimedOut));
-  for (std::size_t m = 0; m < request->markers.size(); ++m)
-    Write(services, request->markers[m], m, *gathered);
-  gathered->SendWithin(*services.loop, kMarkersTimeout);
+  const auto image = services.metadata->Image();
+  PartitionQuestions<TransactionMarker, AppendResult> questions(services.shards);
+  for (const auto& asked : request->markers) {
+    const TransactionMarker marker{.producer_id = asked.producer_id,
+                                   .producer_epoch = asked.producer_epoch,
+                                   .coordinator_epoch = asked.coordinator_epoch,
+                                   .commit = asked.transaction_result,
+                                   .second_version = asked.transaction_version >= kSecondVersion};
+    for (const auto& asked_topic : asked.topics) {
+      const auto topic = image->FindTopic(asked_topic.name);
+      for (const std::int32_t number : asked_topic.partition_indexes)
+        questions.Add(topic.get(), number, marker);
+    }
+  }
+  auto respond = [reply = std::move(reply),
+                  response = MakeErrorResponse(*request, KafkaError::kRequestTimedOut)](
+                     const std::vector<AppendResult>& results) mutable {
+    auto result = results.begin();
+    for (auto& marker : response.markers) {
+      for (auto& topic : marker.topics) {
+        for (auto& partition : topic.partitions) partition.error_code = (result++)->error;
+      }
+    }
+    reply(response);
+  };
+  std::move(questions).Ask(kMarkersTimeout, &AppendWithoutRaisedEpoch, std::move(respond));
 }
 
 }  // namespace

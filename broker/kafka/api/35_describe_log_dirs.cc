@@ -14,9 +14,10 @@
 #include <map>
 #include <set>
 #include <string_view>
+#include <vector>
 
 #include "broker/kafka/api/serve.h"
-#include "broker/kafka/request/lookup.h"
+#include "broker/kafka/request/partition_questions.h"
 #include "metadata/configs/live_configs.h"
 
 namespace kronika::broker {
@@ -27,31 +28,73 @@ using kafka::DescribeLogDirsResponse;
 
 constexpr std::int64_t kLagUnknown = -1;
 
-// The replicas of `topic` that are here; of `wanted`, unless that is null.
-void AddReplicas(const Services& services, const metadata::Topic& topic,
-                 const std::set<std::int32_t>* wanted, bool with_tiers,
-                 DescribeLogDirsResponse::Directory& out) {
-  DescribeLogDirsResponse::Topic listed{.name = topic.name};
-  for (const auto& partition : topic.partitions) {
-    if (wanted != nullptr && !wanted->contains(partition->number)) continue;
-    const FoundReplica replica = FindReplica(services, topic, partition->number);
-    if (replica.partition == nullptr) continue;
-    auto& described = listed.partitions.emplace_back();
-    described.partition_index = partition->number;
-    described.partition_size = static_cast<std::int64_t>(replica.partition->LogBytes());
-    // A log holds committed batches only: its end is never below its high watermark.
-    described.offset_lag = replica.partition->Status().readable ? 0 : kLagUnknown;
-    if (!with_tiers || !replica.partition->Status().leads) continue;
-    if (const auto tiers = replica.partition->Tiers()) {
-      described.remote_bytes = static_cast<std::int64_t>(tiers->remote_bytes);
-      described.pending_bytes = static_cast<std::int64_t>(tiers->pending_bytes);
-    }
+struct ReplicaInLogDir {
+  KafkaError error = KafkaError::kNone;
+  DescribeLogDirsResponse::Partition described = {};
+};
+// The question is whether the tiers are wanted.
+using LogDirQuestions = PartitionQuestions<bool, ReplicaInLogDir>;
+
+ReplicaInLogDir DescribeInLogDir(const Partition& replica, bool with_tiers) {
+  ReplicaInLogDir out;
+  const PartitionStatus status = replica.Status();
+  out.described.partition_size = static_cast<std::int64_t>(replica.LogBytes());
+  // A log holds committed batches only: its end is never below its high watermark.
+  out.described.offset_lag = status.readable ? 0 : kLagUnknown;
+  if (const auto tiers = with_tiers && status.leads ? replica.Tiers() : std::nullopt) {
+    out.described.remote_bytes = static_cast<std::int64_t>(tiers->remote_bytes);
+    out.described.pending_bytes = static_cast<std::int64_t>(tiers->pending_bytes);
   }
-  if (!listed.partitions.empty()) out.topics.push_back(std::move(listed));
+  return out;
 }
 
-void AddCatchUps(const Services& services, DescribeLogDirsResponse& response) {
-  for (const raft::CatchUp& each : services.catch_ups()) {
+// Lists every partition that the request asks for, wherever its replicas are.
+LogDirQuestions ListAsked(const Services& services, const metadata::Image& image,
+                          const DescribeLogDirsRequest& request,
+                          DescribeLogDirsResponse::Directory& out) {
+  LogDirQuestions questions(services.shards, KafkaError::kReplicaNotAvailable);
+  const auto list = [&](const metadata::Topic& topic, const std::set<std::int32_t>* wanted) {
+    out.topics.push_back({.name = topic.name});
+    for (const auto& partition : topic.partitions) {
+      if (wanted != nullptr && !wanted->contains(partition->number)) continue;
+      out.topics.back().partitions.push_back({.partition_index = partition->number});
+      questions.Add(&topic, partition->number, request.include_tiers);
+    }
+  };
+  if (!request.topics) {
+    image.topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
+      if (!topic->hidden) list(*topic, nullptr);
+    });
+    return questions;
+  }
+  std::map<std::string_view, std::set<std::int32_t>> wanted;  // what is repeated is told once
+  for (const auto& topic : *request.topics)
+    wanted[topic.topic].insert(topic.partitions.begin(), topic.partitions.end());
+  for (const auto& [name, partitions] : wanted) {
+    if (const auto topic = image.FindTopic(name)) list(*topic, &partitions);
+  }
+  return questions;
+}
+
+// `replicas` has an entry for each partition that is listed.
+void KeepLocalReplicas(const std::vector<ReplicaInLogDir>& replicas,
+                       DescribeLogDirsResponse::Directory& out) {
+  auto next = replicas.begin();
+  for (auto& topic : out.topics) {
+    for (const auto& listed : std::exchange(topic.partitions, {})) {
+      const ReplicaInLogDir& replica = *next++;
+      // Its shard did not answer, so the list must not pass for complete.
+      if (replica.error == KafkaError::kNotLeaderOrFollower)
+        out.error_code = KafkaError::kRequestTimedOut;
+      if (replica.error != KafkaError::kNone) continue;
+      topic.partitions.emplace_back(replica.described).partition_index = listed.partition_index;
+    }
+  }
+  std::erase_if(out.topics, [](const auto& topic) { return topic.partitions.empty(); });
+}
+
+void AddCatchUps(const std::vector<raft::CatchUp>& catch_ups, DescribeLogDirsResponse& response) {
+  for (const raft::CatchUp& each : catch_ups) {
     response.catch_ups.push_back({.broker_id = each.broker.value,
                                   .partitions = static_cast<std::int64_t>(each.partitions),
                                   .bytes_left = static_cast<std::int64_t>(each.bytes_left),
@@ -67,7 +110,6 @@ void Answer(const Services& services, const RequestContext&,
   directory.log_dir = room.path;
   directory.total_bytes = room.total_bytes;
   directory.usable_bytes = room.usable_bytes;
-  if (request->include_catch_ups) AddCatchUps(services, response);
   if (request->include_warnings) {
     for (HealthWarning& each : services.health_warnings())
       response.warnings.push_back({.kind = std::string(each.kind),
@@ -77,20 +119,19 @@ void Answer(const Services& services, const RequestContext&,
   }
   const auto image = services.metadata->Image();
   directory.is_cordoned = metadata::IsCordoned(*image, services.broker);
-  if (!request->topics) {
-    image->topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
-      if (!topic->hidden) AddReplicas(services, *topic, nullptr, request->include_tiers, directory);
+  LogDirQuestions questions = ListAsked(services, *image, *request, directory);
+  auto respond = [reply = std::move(reply), response = std::move(response),
+                  ask_for_catch_ups = request->include_catch_ups ? services.catch_ups : nullptr](
+                     const std::vector<ReplicaInLogDir>& replicas) mutable {
+    KeepLocalReplicas(replicas, response.results.front());
+    if (!ask_for_catch_ups) return reply(response);
+    ask_for_catch_ups([reply = std::move(reply), response = std::move(response)](
+                          const std::vector<raft::CatchUp>& catch_ups) mutable {
+      AddCatchUps(catch_ups, response);
+      reply(response);
     });
-    return reply(response);
-  }
-  std::map<std::string_view, std::set<std::int32_t>> wanted;  // what is repeated is told once
-  for (const auto& topic : *request->topics)
-    wanted[topic.topic].insert(topic.partitions.begin(), topic.partitions.end());
-  for (const auto& [name, partitions] : wanted) {
-    if (const auto topic = image->FindTopic(name))
-      AddReplicas(services, *topic, &partitions, request->include_tiers, directory);
-  }
-  reply(response);
+  };
+  std::move(questions).Ask(&DescribeInLogDir, std::move(respond));
 }
 
 }  // namespace

@@ -8,10 +8,12 @@
 
 #include <set>
 #include <string>
+#include <variant>
+#include <vector>
 
 #include "broker/controller/topic_creator.h"
 #include "broker/kafka/api/serve.h"
-#include "broker/kafka/request/lookup.h"
+#include "broker/kafka/request/partition_questions.h"
 
 namespace kronika::broker {
 namespace {
@@ -21,12 +23,25 @@ using kafka::DescribeProducersResponse;
 
 constexpr std::size_t kProducersMax = 500'000;  // 37 bytes each
 
+struct ProducersOfReplica {
+  KafkaError error = KafkaError::kNone;
+  std::vector<ActiveProducer> producers = {};
+};
+
+// `copied`: the producers that this shard has given so far. If they fill the response, the rest
+// will be refused, and need not be copied.
+ProducersOfReplica CopyProducers(const Partition& replica, std::size_t& copied) {
+  if (!replica.Status().readable) return {.error = KafkaError::kNotLeaderOrFollower};
+  if (copied >= kProducersMax) return {};
+  ProducersOfReplica out{.producers = replica.Producers()};
+  copied += out.producers.size();
+  return out;
+}
+
 // `told`: the producers that the answer has so far.
-void Describe(const FoundReplica& replica, std::size_t told,
+void Describe(const ProducersOfReplica& replica, std::size_t told,
               DescribeProducersResponse::Partition& out) {
   out.error_code = replica.error;
-  if (replica.partition != nullptr && !replica.partition->Status().readable)
-    out.error_code = KafkaError::kNotLeaderOrFollower;
   if (out.error_code != KafkaError::kNone) {
     out.error_message = kafka::Text(out.error_code);
     return;
@@ -37,7 +52,7 @@ void Describe(const FoundReplica& replica, std::size_t told,
                         " producers: request fewer partitions at a time";
     return;
   }
-  for (const ActiveProducer& known : replica.partition->Producers()) {
+  for (const ActiveProducer& known : replica.producers) {
     auto& producer = out.active_producers.emplace_back();
     producer.producer_id = known.id;
     producer.producer_epoch = known.epoch;
@@ -48,32 +63,34 @@ void Describe(const FoundReplica& replica, std::size_t told,
   }
 }
 
-FoundReplica Find(const Services& services, const metadata::Image& image, std::string_view name,
-                  std::int32_t partition) {
-  if (!IsValidTopicName(name)) return {.error = KafkaError::kInvalidTopicException};
-  const auto topic = image.FindTopic(name);
-  if (!topic) return {.error = KafkaError::kUnknownTopicOrPartition};
-  return FindReplica(services, *topic, partition);
-}
-
 void Answer(const Services& services, const RequestContext&,
             Allowed<DescribeProducersRequest> request, Reply<DescribeProducersResponse> reply) {
   DropRepeats(request->topics, [](const auto& topic) { return topic.name; });
   DescribeProducersResponse response;
   const auto image = services.metadata->Image();
-  std::size_t told = 0;
+  PartitionQuestions<std::monostate, ProducersOfReplica> questions(services.shards);
   for (const auto& asked : request->topics) {
-    auto& topic = response.topics.emplace_back();
-    topic.name = asked.name;
+    auto& listed = response.topics.emplace_back();
+    listed.name = asked.name;
+    const auto topic = image->FindTopic(asked.name);
     for (const std::int32_t partition :
          std::set(asked.partition_indexes.begin(), asked.partition_indexes.end())) {
-      auto& out = topic.partitions.emplace_back();
-      out.partition_index = partition;
-      Describe(Find(services, *image, asked.name, partition), told, out);
-      told += out.active_producers.size();
+      listed.partitions.push_back({.partition_index = partition});
+      if (IsValidTopicName(asked.name)) {
+        questions.Add(topic.get(), partition);
+      } else {
+        questions.Refuse(KafkaError::kInvalidTopicException);
+      }
     }
   }
-  reply(response);
+  auto copy = [copied = std::size_t{0}](const Partition& replica, std::monostate) mutable {
+    return CopyProducers(replica, copied);
+  };
+  auto fill = [told = std::size_t{0}](auto& out, const ProducersOfReplica& replica) mutable {
+    Describe(replica, told, out);
+    told += out.active_producers.size();
+  };
+  std::move(questions).Ask(copy, ReplyWithAnswers(std::move(reply), std::move(response), fill));
 }
 
 }  // namespace

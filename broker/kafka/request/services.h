@@ -79,7 +79,8 @@ struct Services {
   // The next steps of Metadata answers that take more than one; only the first goes on.
   std::shared_ptr<AnswerSteps> large_answers = std::make_shared<AnswerSteps>();
   std::function<DataDirectoryRoom()> data_directory = nullptr;
-  std::function<std::vector<raft::CatchUp>()> catch_ups = nullptr;
+  // Summed over the shards. The callback may run inside the call.
+  std::function<void(std::move_only_function<void(std::vector<raft::CatchUp>)>)> catch_ups = {};
   metadata::BrokerSettings settings = {};
   metadata::ConfigMap topic_defaults = {};
   metadata::ConfigMap broker_configs = {};

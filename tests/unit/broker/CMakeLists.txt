@@ -28,7 +28,7 @@ kronika_test(unit_broker UNIT unit_broker_api
   kafka/login/mechanisms_test.cc kafka/login/remote_keys_test.cc admin/metrics/metrics_test.cc kafka/refused_batches_test.cc
   kafka/clients/telemetry_test.cc kafka/clients/pushed_metrics_test.cc kafka/clients/client_activity_test.cc
   kafka/clients/stalled_offsets_test.cc admin/metrics/shard_reports_test.cc
-  kafka/api/group_memory_test.cc kafka/api/sharded_records_test.cc)
+  kafka/api/group_memory_test.cc kafka/api/sharded_questions_test.cc kafka/api/sharded_records_test.cc)
 kronika_test(unit_broker UNIT unit_broker_replicas replicas/checkpoint_pace_test.cc
   partition/wait_list_test.cc partition/pending_appends_test.cc partition/isr_test.cc partition/disk_reserve_test.cc
   replicas/ballast_test.cc replicas/recovery_test.cc replicas/replicas_test.cc replicas/written_ahead_test.cc partition/overload_test.cc

@@ -11,6 +11,7 @@
 #include "base/fake/sim_loop.h"
 #include "base/rng.h"
 #include "broker/rpc/peer_calls.h"
+#include "tests/unit/broker/kafka/api/fake_shards.h"
 #include "tests/unit/broker/leadership/partition_world.h"
 
 namespace kronika::broker::watermarks_test {
@@ -56,6 +57,7 @@ class WatermarksTest : public testing::Test {
   SimScheduler scheduler_{rng_};
   SimLoop loop_{scheduler_};
   PartitionWorld world_;
+  FakeShards shards_{loop_, world_, nullptr, 0};
   Uuid topic_{.bytes = {7}};
   std::vector<PartitionId> wanted_;
   std::vector<Asked> asked_;
@@ -69,7 +71,7 @@ class WatermarksTest : public testing::Test {
       }};
   std::size_t steps_ = 0;
   Watermarks watermarks_{
-      {loop_, calls_, kSelf, world_, world_,
+      {loop_, calls_, kSelf, world_, shards_.partitions(),
        [this](const PartitionId& from, std::size_t limit) { return Wanted(from, limit); }}};
 };
 

@@ -6,6 +6,7 @@
 
 #include "base/fake/sim_loop.h"
 #include "base/rng.h"
+#include "tests/unit/broker/kafka/api/fake_shards.h"
 #include "tests/unit/broker/leadership/partition_world.h"
 
 namespace kronika::broker::group_report_test {
@@ -37,11 +38,12 @@ class GroupReportTest : public testing::Test {
   SimLoop loop_{scheduler_};
   const Uuid topic_{.bytes = {7}};
   PartitionWorld world_;
+  FakeShards shards_{loop_, world_, nullptr, 0};
   raft::Calls calls_{loop_, 1, [](BrokerId, auto, auto) { return false; }};
-  Watermarks watermarks_{
-      {loop_, calls_, kSelf, world_, world_, [this](const PartitionId& from, std::size_t limit) {
-         return CommittedPartitions(all(), from, limit);
-       }}};
+  Watermarks watermarks_{{loop_, calls_, kSelf, world_, shards_.partitions(),
+                          [this](const PartitionId& from, std::size_t limit) {
+                            return CommittedPartitions(all(), from, limit);
+                          }}};
   GroupMap map_;
   metadata::Image image_;
   Coordinator coordinator_{map_, {}, {}};

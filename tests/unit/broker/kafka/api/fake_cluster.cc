@@ -55,7 +55,7 @@ FakeCluster::FakeCluster(const FakeClusterOptions& options)
               .admin = this,
               .creator = &creator,
               .data_directory = [this] { return room; },
-              .catch_ups = [this] { return catch_ups; }};
+              .catch_ups = [this](auto done) { done(catch_ups); }};
   const Transactions::Environment here{
       loop, [this] { return image; },
       [this](const Uuid& topic, std::int32_t partition) { return Find(topic, partition); },
@@ -70,8 +70,9 @@ FakeCluster::FakeCluster(const FakeClusterOptions& options)
                                                                        services.settings,
                                                                        {&deletion_gate},
                                                                        options.group_memory_bytes});
-  transaction_parts = std::make_unique<TransactionParts>(TransactionParts::Environment{
-      here, running, NullLog(), peers, *this, *this, services.settings, services.broker});
+  transaction_parts = std::make_unique<TransactionParts>(
+      TransactionParts::Environment{here, running, NullLog(), peers, *this, *this,
+                                    services.settings, services.broker, shards.partitions()});
   share_parts = std::make_unique<ShareParts>(ShareParts::Environment{
       loop, NullLog(), transaction_parts->calls, *this, *this, *groups, here.image, here.partition,
       services.settings, services.topic_defaults, services.broker, deletion_gate});
