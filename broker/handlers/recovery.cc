@@ -27,7 +27,10 @@ void AuditStep(Broker& broker, const metadata::Caller& caller, std::string_view 
 }
 
 void SurveyBroker(Handlers& handlers, const admin::ExchangeOf<admin::route::kSurvey>& call) {
-  call.respond(api::Document::Of(EncodeSurvey(handlers.broker().survivor().Describe())));
+  handlers.broker().survivor().Describe([call](const Result<Survey>& survey) {
+    if (!survey) return call.Refuse({503, survey.error().text});
+    call.respond(api::Document::Of(EncodeSurvey(*survey)));
+  });
 }
 
 void HoldBroker(Handlers& handlers, const admin::ExchangeOf<admin::route::kHold>& call) {

@@ -231,7 +231,8 @@ void Broker::Assemble(StoredState& stored) {
        .image = image,
        .stored_version = stored.image() ? stored.image()->image->format_version : 0,
        .mark = stored.mark(),
-       .state = StateForShards()});
+       .state = StateForShards(),
+       .is_held = survivor_->held()});
   SetScrubOptions(*image);
   groups_->hooks().journal = [this] {
     return raft::Life{.boot_epoch = config_.self.boot_epoch,
@@ -266,12 +267,10 @@ void Broker::Assemble(StoredState& stored) {
 
 void Broker::MakeSurvivor(StoredState& stored) {
   survivor_ = std::make_unique<Survivor>(
-      Survivor::Environment{seams_.loop, seams_.kv, seams_.log, *groups_, replicas(), *machine_,
-                            peer_admission_->guard(), config_.self, config_.cluster},
+      Survivor::Environment{seams_.loop, seams_.kv, seams_.log, *groups_,
+                            shards_->all().To<ShardSurvivor>(std::mem_fn(&Shard::survivor)),
+                            *machine_, peer_admission_->guard(), config_.self, config_.cluster},
       stored.hold());
-  groups_->hooks().diverged = [this](const raft::Divergence& found) {
-    survivor_->OnDiverged(found);
-  };
   handshake_.OnStarted({seams_.loop, *groups_, lifecycle_, *survivor_, *metadata_replica_,
                         *membership_, *peer_admission_, [this] { return started_ && !fatal_; },
                         [this](const Error& error) { Fatal(error); },
@@ -304,7 +303,6 @@ void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& del
 
 MainState Broker::StateForShards() {
   return {.is_registered = membership_->registered(),
-          .is_held = survivor_->held(),
           .disk = disk_,
           .permit = deletion_guard_->Lease(),
           .schemas = ViewOf(config_.schema_source),

@@ -206,10 +206,12 @@ void Broker::MakeShardParts() {
   auto report_wish = [this](GroupId group, std::uint64_t wish) {
     ReportWish(*controller_link_, seams_.loop, {group, wish});
   };
+  auto on_diverged = [this](const raft::Divergence& found) { survivor_->OnDiverged(found); };
   Shard& shard = shards_->main_shard();
   Mailbox& main = shard.main();
   shard.MakeParts({.on_fatal = CallAcross(main, [this](const Error& error) { Fatal(error); }),
                    .report_wish = CallAcross(main, report_wish),
+                   .report_divergence = CallAcross(main, on_diverged),
                    .guard = RemoteTo(main, *deletion_guard_),
                    .schemas = RemoteTo(main, std::as_const(config_.schema_source)),
                    .wait_lists = RemoteTo(main, shards_->wait_lists()),

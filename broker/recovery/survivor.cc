@@ -12,7 +12,6 @@
 #include "broker/model/display_name.h"
 #include "broker/model/store_keys.h"
 #include "broker/recovery/next_image.h"
-#include "broker/replicas/replicas.h"
 #include "metadata/image/directory_claim.h"
 #include "metadata/image/format_version.h"
 #include "metadata/store/state_machine.h"
@@ -21,17 +20,32 @@
 namespace kronika::broker {
 namespace {
 
-constexpr Duration kLookAgain = std::chrono::milliseconds(10);
+// The first failure. A shard that does not answer may do so at the next attempt.
+Status OutcomeOfShards(const std::vector<Status>& outcomes) {
+  for (const Status& outcome : outcomes) {
+    if (outcome) continue;
+    if (outcome.error().code == ErrorCode::kInvalidArgument) return outcome;
+    return Fail(ErrorCode::kBusy, outcome.error().text);
+  }
+  return {};
+}
 
-std::unexpected<Error> Unfit(std::string_view why) {
-  return Fail(ErrorCode::kInvalidArgument,
-              fmt::format("{}: run `kronika cluster recover` again", why));
+// By `first`, because this broker's own image may lack a group that it has a replica of.
+std::vector<ShardPlan> SplitPlan(const metadata::ImagePtr& first, BrokerId self,
+                                 const ShardMap& map) {
+  std::vector<ShardPlan> out(map.size(), ShardPlan{first});
+  for (const auto& [id, replica] : GoOnAloneAt(*first, self)) {
+    const metadata::PartitionRef place = first->FindGroup(id);
+    out[map.Of(*place.topic, *place.partition)].going_on_alone.emplace_back(id, replica);
+  }
+  return out;
 }
 
 }  // namespace
 
 struct Survivor::Beginning {
   metadata::ImagePtr first;
+  std::vector<ShardPlan> plans;  // by shard
   Done<void> done;
 };
 
@@ -39,9 +53,7 @@ Survivor::Survivor(const Environment& environment, std::optional<Hold> stored)
     : environment_(environment), hold_(stored) {
   LoadHeldPeers();
   ReleaseIfBegun();
-  if (!hold_) return;
-  environment_.groups.Freeze();
-  environment_.log.Warn("{}", WhyHeld());
+  if (hold_) environment_.log.Warn("{}", WhyHeld());
 }
 
 Generation Survivor::generation() const {
@@ -234,7 +246,7 @@ void Survivor::Yield(Generation later) {
 
 void Survivor::Store(const Hold& hold, Done<void> done) {
   hold_ = hold;
-  environment_.groups.Freeze();
+  environment_.shards.SendAll([](ShardSurvivor& shard) { shard.Freeze(); });
   KvBatch batch;
   if (!KRONIKA_PLANTED("hold-forgotten")) batch.Put(std::string(kHoldKey), EncodeHold(hold));
   environment_.kv.Apply(std::move(batch), Durability::kSynced, std::move(done));
@@ -244,18 +256,27 @@ void Survivor::HoldFor(Generation generation, Callback<void> done) {
   Hold hold = hold_.value_or(Hold{});
   if (begins_)
     return done(Fail(ErrorCode::kBusy, "this broker is already applying a recovery plan"));
-  if (!environment_.groups.Find(kMetadataGroup)) return done(Unfit("this broker has no metadata"));
+  if (!environment_.groups.Find(kMetadataGroup))
+    return done(PlanDoesNotFit("this broker has no metadata"));
   if (generation <= std::max(this->generation(), hold.generation))
-    return done(Unfit("another recovery has started on this broker in the meantime"));
+    return done(PlanDoesNotFit("another recovery has started on this broker in the meantime"));
   hold.generation = generation;
   hold.left_behind = false;
-  Store(hold, std::move(done));
+  Store(hold, scope_.Guard([this, done = std::move(done)](Status stored) mutable {
+    if (!stored) return done(std::move(stored));
+    // The question follows the message that freezes them.
+    environment_.shards.AskAll<void>(
+        [](ShardSurvivor&, Callback<void> answer) { answer({}); },
+        scope_.Guard([done = std::move(done)](const std::vector<Status>& outcomes) mutable {
+          done(OutcomeOfShards(outcomes));
+        }));
+  }));
   environment_.log.Warn("{}", WhyHeld());
 }
 
 Status Survivor::CheckFits(const metadata::Image& first) const {
   if (!hold_ || hold_->generation != first.generation || first.generation <= generation())
-    return Unfit(
+    return PlanDoesNotFit(
         fmt::format("this broker is not quarantined for generation {}", first.generation.value));
   const metadata::BrokerRegistered& self = environment_.self;
   const metadata::Broker* named = first.FindBroker(self.broker);
@@ -263,12 +284,7 @@ Status Survivor::CheckFits(const metadata::Image& first) const {
   if (first.cluster != environment_.cluster || !named || !metadata ||
       !metadata::CheckLives(*named, metadata::ClaimOf(self)) ||
       !first.metadata_group.Contains(metadata->self()) || first.applied <= metadata->status().last)
-    return Unfit("the recovery plan does not match this data directory");
-  for (const auto& [id, replica] : GoOnAloneAt(first, self.broker)) {
-    const raft::Group* group = environment_.groups.Find(id);
-    if (!group || group->self() != replica || environment_.replicas.fenced().contains(id))
-      return Unfit(fmt::format("the replica of {} is corrupt or missing", DisplayName(first, id)));
-  }
+    return PlanDoesNotFit("the recovery plan does not match this data directory");
   return {};
 }
 
@@ -277,36 +293,43 @@ void Survivor::Begin(metadata::ImagePtr first, Callback<void> done) {
     return done(Fail(ErrorCode::kBusy, "this broker is already applying a recovery plan"));
   if (Status fits = CheckFits(*first); !fits) return done(std::move(fits));
   begins_ = true;
-  auto beginning = std::make_shared<Beginning>(Beginning{std::move(first), std::move(done)});
+  auto plans = SplitPlan(first, environment_.self.broker, environment_.shards.map());
+  AskShards(
+      std::make_shared<Beginning>(Beginning{std::move(first), std::move(plans), std::move(done)}),
+      &ShardSurvivor::CheckPlan, &Survivor::NoteBegun);
+}
+
+void Survivor::AskShards(const std::shared_ptr<Beginning>& beginning, ShardStep work, Step next) {
+  using Item = std::pair<ShardId, ShardPlan>;
+  std::vector<Item> items;
+  for (const ShardPlan& plan : beginning->plans) items.emplace_back(items.size(), plan);
+  environment_.shards.AskEach<void>(
+      std::move(items), [](const Item& item) { return item.first; },
+      [work](ShardSurvivor& shard, const Item& item, Callback<void> answer) {
+        (shard.*work)(item.second, std::move(answer));
+      },
+      scope_.Guard([this, beginning, next](const std::vector<Status>& outcomes) {
+        Status fits = CheckFits(*beginning->first);
+        if (fits) fits = OutcomeOfShards(outcomes);
+        if (!fits) return End(beginning, std::move(fits));
+        (this->*next)(beginning);
+      }));
+}
+
+void Survivor::NoteBegun(const std::shared_ptr<Beginning>& beginning) {
   Hold hold = hold_.value_or(Hold{});
   hold.begun = true;
   Store(hold, scope_.Guard([this, beginning](Status stored) {
     if (!stored) return End(beginning, std::move(stored));
     // Other survivors may be older states of what was heard here.
     environment_.guard.ForgetAll();
-    WhenSettled(beginning, &Survivor::ForcePartitions);
+    AskShards(beginning, &ShardSurvivor::AwaitSettled, &Survivor::ForcePartitions);
   }));
 }
 
-void Survivor::WhenSettled(const std::shared_ptr<Beginning>& beginning, Step step) {
-  if (!Settled()) {
-    scope_.RunAfter(kLookAgain, [this, beginning, step] { WhenSettled(beginning, step); });
-    return;
-  }
-  if (Status fits = CheckFits(*beginning->first); !fits) return End(beginning, std::move(fits));
-  (this->*step)(beginning);
-}
-
+// The main shard has waited for the metadata group, so no image follows these messages.
 void Survivor::ForcePartitions(const std::shared_ptr<Beginning>& beginning) {
-  const metadata::Image& first = *beginning->first;
-  for (const auto& [id, replica] : GoOnAloneAt(first, environment_.self.broker)) {
-    raft::Group& group = *environment_.groups.Find(id);
-    // The same plan again, after a crash.
-    if (group.status().term >= first.epoch_floor)
-      return End(beginning, Unfit("this broker has already started recovering to this generation"));
-    group.GoOnAlone(first.epoch_floor, NumberOfGoingOnAlone(first));
-  }
-  WhenSettled(beginning, &Survivor::InstallMetadata);
+  AskShards(beginning, &ShardSurvivor::GoOnAlone, &Survivor::InstallMetadata);
 }
 
 void Survivor::InstallMetadata(const std::shared_ptr<Beginning>& beginning) {
@@ -323,19 +346,20 @@ void Survivor::InstallMetadata(const std::shared_ptr<Beginning>& beginning) {
 
 void Survivor::End(const std::shared_ptr<Beginning>& beginning, Status outcome) {
   begins_ = false;
-  ReleaseIfBegun();
+  // The message follows the first image of the generation, which the shards' frames have to name.
+  if (ReleaseIfBegun()) environment_.shards.SendAll([](ShardSurvivor& shard) { shard.Thaw(); });
   beginning->done(std::move(outcome));
 }
 
-void Survivor::ReleaseIfBegun() {
-  if (!hold_ || !hold_->begun || hold_->generation > generation()) return;
+bool Survivor::ReleaseIfBegun() {
+  if (!hold_ || !hold_->begun || hold_->generation > generation()) return false;
   hold_.reset();
   KvBatch batch;
   batch.Delete(std::string(kHoldKey));
   environment_.kv.Apply(std::move(batch), Durability::kSynced, [](const Status&) {});
   environment_.log.Warn("cluster recovery applied: generation {} begins at metadata index {}",
                         generation().value, environment_.machine.image()->applied.value);
-  environment_.groups.Thaw();
+  return true;
 }
 
 }  // namespace kronika::broker

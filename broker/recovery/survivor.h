@@ -2,7 +2,8 @@
 //
 //   serving ──HoldFor, or a hello of a later generation──▶ held ──Begin──▶ serving, in that one
 //
-// On the broker's loop. Source: safety rule B14; docs/decisions/0033.
+// On the main loop; shard_survivor.h does the work on the replicas. Source: safety rule B14;
+// docs/decisions/0033.
 // 1. A held broker speaks to nobody and its logs stay as they are, also across restarts. So what
 //    it says of itself then is what the new generation begins with.
 // 2. Begin() goes in the order: note that it has begun, partitions, metadata. The journal's record
@@ -10,6 +11,9 @@
 // 3. Nothing here begins a generation by itself.
 // 4. A broker that finds the cluster on another history holds itself before it takes an entry of
 //    that (A17, A18).
+// 5. A hold refuses hellos and deletions at once, and reaches the shards by a message. HoldFor()
+//    succeeds, and a survey shows the hold, only after all of them have frozen. The metadata is
+//    installed only after all have made their changes durable.
 #pragma once
 
 #include <map>
@@ -17,6 +21,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/disk/kv.h"
 #include "base/log.h"
@@ -25,6 +30,8 @@
 #include "base/scope.h"
 #include "broker/membership/admitted_copies.h"
 #include "broker/membership/peer_guard.h"
+#include "broker/model/sharded.h"
+#include "broker/recovery/shard_survivor.h"
 #include "broker/recovery/survey.h"
 #include "raft/wire/peer_hello.h"
 
@@ -38,23 +45,21 @@ struct Divergence;
 
 namespace kronika::broker {
 
-class Replicas;
-
 class Survivor {
  public:
   struct Environment {
     Loop& loop;
     Kv& kv;
     Log& log;
-    raft::GroupManager& groups;
-    Replicas& replicas;
+    raft::GroupManager& groups;  // of the main shard: for the metadata group and the peers
+    Sharded<ShardSurvivor> shards;
     metadata::StateMachine& machine;
     PeerGuard& guard;
     const metadata::BrokerRegistered& self;
     Uuid cluster;
   };
 
-  // `stored`: what LoadHold gave. Before any group has had a turn.
+  // `stored`: what LoadHold gave. If held() is true then, the owner starts the shards frozen.
   Survivor(const Environment& environment, std::optional<Hold> stored);
 
   // Empty: it is not.
@@ -66,21 +71,22 @@ class Survivor {
   bool TakeRefusal(BrokerId by, const raft::Refusal& why);
   // For this broker's hello.
   std::vector<raft::AdmittedDirectory> Admitted() const;
-  // A leader is of another history than its replica here.
+  // A leader is of another history than its replica here, whose shard has frozen.
   void OnDiverged(const raft::Divergence& found);
   // This broker is held for that, and no recovery has reached it.
   bool HasOtherHistory() const;
   // That peer is, by its last hello, which may have come before a restart.
   bool IsHeld(BrokerId peer) const { return held_peers_.contains(peer); }
-  // This broker is held as a copy.
   bool held() const { return hold_.has_value(); }
+  // This broker is held as a copy.
   bool IsCopy() const { return hold_ && hold_->copy; }
   // That peer is held for either reason. Of a copy only hellos since this broker's start count.
   bool AwaitsOperator(BrokerId peer) const { return IsHeld(peer) || held_copies_.contains(peer); }
 
-  Survey Describe() const;
+  // kBusy: a shard does not answer.
+  void Describe(Callback<Survey> done);
   // `done` runs when the hold is durable. kInvalidArgument: `generation` is not above this broker's
-  // and that of its hold; kBusy: one is beginning.
+  // and that of its hold; kBusy: one is beginning, or a shard does not answer.
   void HoldFor(Generation generation, Callback<void> done);
   // `first` is the image of RecoveryPlan. kInvalidArgument: it is not the generation that this
   // broker is held for, or does not fit what is here; kBusy.
@@ -89,9 +95,10 @@ class Survivor {
  private:
   struct Beginning;
   using Step = void (Survivor::*)(const std::shared_ptr<Beginning>&);
+  using ShardStep = void (ShardSurvivor::*)(const ShardPlan&, Callback<void>);
 
   Generation generation() const;
-  bool Settled() const;
+  Survey JoinSurveys(std::vector<ShardSurvey> shards) const;
   raft::HelloVerdict CheckHistory(const raft::PeerHello& peer);
   bool WasLetIn(const raft::PeerHello& peer) const;
   // With the entries that are not known as committed: after a crash the last one never is.
@@ -103,11 +110,14 @@ class Survivor {
   void Store(const Hold& hold, Done<void> done);
   void Yield(Generation later);
   Status CheckFits(const metadata::Image& first) const;
-  void WhenSettled(const std::shared_ptr<Beginning>& beginning, Step step);
+  // Goes on with `next` if `work` succeeds in all shards, and the plan still fits.
+  void AskShards(const std::shared_ptr<Beginning>& beginning, ShardStep work, Step next);
+  void NoteBegun(const std::shared_ptr<Beginning>& beginning);
   void ForcePartitions(const std::shared_ptr<Beginning>& beginning);
   void InstallMetadata(const std::shared_ptr<Beginning>& beginning);
   void End(const std::shared_ptr<Beginning>& beginning, Status outcome);
-  void ReleaseIfBegun();
+  // Whether it has ended the hold.
+  bool ReleaseIfBegun();
 
   Environment environment_;
   std::optional<Hold> hold_;

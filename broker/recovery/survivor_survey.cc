@@ -1,8 +1,8 @@
 // What a broker says of itself to a recovery; see survivor.h.
 #include <algorithm>
+#include <utility>
 
 #include "broker/recovery/survivor.h"
-#include "broker/replicas/replicas.h"
 #include "metadata/controller/brokers/liveness.h"
 #include "metadata/store/codec.h"
 #include "metadata/store/state_machine.h"
@@ -32,38 +32,6 @@ metadata::ImagePtr WithoutTokens(const metadata::Image& image) {
   return out;
 }
 
-SurveyedReplica DescribeLog(raft::Group& group, const std::vector<raft::Entry>& unapplied) {
-  const raft::LogStart applied = group.applied_start();
-  SurveyedReplica out{.group = group.id(),
-                      .incarnation = group.self().incarnation,
-                      .applied = {applied.term, applied.index},
-                      .membership = applied.membership};
-  for (const raft::Entry& entry : unapplied) {
-    if (out.later.empty() || out.later.back().term != entry.term) out.later.emplace_back();
-    out.later.back() = {entry.term, entry.index};
-    out.changes = out.changes || entry.type == raft::EntryType::kConfig;
-  }
-  return out;
-}
-
-std::int64_t EndBehind(const std::vector<raft::Entry>& entries, std::int64_t end) {
-  for (const raft::Entry& entry : entries) {
-    if (entry.type != raft::EntryType::kData) continue;
-    if (const auto header = wal::ParseBatchHeader(entry.payload.bytes()))
-      end = header->next_offset();
-  }
-  return end;
-}
-
-// Transactions that begin in entries which are not applied are not counted.
-void DescribeRecords(SurveyedReplica& out, const Replica& replica,
-                     const std::vector<raft::Entry>& unapplied) {
-  out.committed_offset = EndBehind(replica.committed_not_open(), replica.Status().high_watermark);
-  out.end_offset = EndBehind(unapplied, out.committed_offset);
-  for (const ActiveProducer& producer : replica.Producers())
-    out.open_transactions += producer.transaction_first_offset >= 0 ? 1 : 0;
-}
-
 // Entries that are not committed may have deleted it.
 Uuid TopicOf(GroupId group, const metadata::Image& applied, const metadata::Image& whole) {
   const metadata::GroupPlace* place = whole.groups.Find(group);
@@ -79,19 +47,33 @@ metadata::ImagePtr Survivor::ImageOfLog() const {
   return metadata ? WithAll(applied, metadata->DurableUnapplied()) : applied;
 }
 
-bool Survivor::Settled() const {
-  bool settled = true;
-  environment_.groups.ForEach([&](raft::Group& group) { settled = settled && group.Settled(); });
-  return settled;
+void Survivor::Describe(Callback<Survey> done) {
+  auto join = [this, hold = hold_, image = environment_.machine.image(), was_beginning = begins_,
+               done = std::move(done)](std::vector<Result<ShardSurvey>> answers) mutable {
+    // The shards may have answered before they froze.
+    if (hold != hold_) return Describe(std::move(done));
+    std::vector<ShardSurvey> shards;
+    for (Result<ShardSurvey>& answer : answers) {
+      if (!answer) return done(Fail(ErrorCode::kBusy, answer.error().text));
+      shards.push_back(std::move(*answer));
+    }
+    Survey survey = JoinSurveys(std::move(shards));
+    // A later image may add or remove replicas.
+    if (was_beginning || image != environment_.machine.image()) survey.settled = false;
+    done(std::move(survey));
+  };
+  environment_.shards.AskAll<ShardSurvey>(
+      [](ShardSurvivor& shard, Callback<ShardSurvey> answer) { shard.Describe(std::move(answer)); },
+      scope_.Guard(std::move(join)));
 }
 
-Survey Survivor::Describe() const {
+Survey Survivor::JoinSurveys(std::vector<ShardSurvey> shards) const {
   raft::GroupManager& groups = environment_.groups;
   Survey out{.cluster = environment_.cluster,
              .self = environment_.self,
              .generation = generation(),
              .hold = hold_,
-             .settled = Settled() && !begins_};
+             .settled = !begins_ && std::ranges::all_of(shards, &ShardSurvey::settled)};
   for (const auto& peer : groups.peers().All()) {
     const auto greeted = greeted_.find(peer.id);
     const bool knocks = greeted != greeted_.end() &&
@@ -100,24 +82,22 @@ Survey Survivor::Describe() const {
       out.hears.push_back(peer.id);
   }
   for (const auto& [id, peer] : environment_.guard.memory().all()) out.remembered.push_back(peer);
-  if (!groups.Find(kMetadataGroup)) return out;
+  raft::Group* metadata = groups.Find(kMetadataGroup);
+  if (metadata == nullptr) return out;
   const metadata::ImagePtr& applied = environment_.machine.image();
-  const auto& fenced = environment_.replicas.fenced();
-  for (const auto& [group, why] : fenced) out.fenced.push_back(group);
-  groups.ForEach([&](raft::Group& group) {
-    out.term_max = std::max(out.term_max, group.status().term);
-    const auto unapplied = group.DurableUnapplied();
-    SurveyedReplica replica = DescribeLog(group, unapplied);
-    if (group.id() == kMetadataGroup) {
-      out.image = WithoutTokens(*WithAll(applied, unapplied));
-    } else {
-      const Replica* partition = environment_.replicas.FindGroup(group.id());
-      if (partition == nullptr || fenced.contains(group.id())) return;
-      replica.topic = TopicOf(group.id(), *applied, *out.image);
-      DescribeRecords(replica, *partition, unapplied);
+  const auto unapplied = metadata->DurableUnapplied();
+  out.image = WithoutTokens(*WithAll(applied, unapplied));
+  out.replicas.push_back(DescribeLog(*metadata, unapplied));
+  for (ShardSurvey& shard : shards) {
+    out.term_max = std::max(out.term_max, shard.term_max);
+    out.fenced.insert(out.fenced.end(), shard.fenced.begin(), shard.fenced.end());
+    for (SurveyedReplica& replica : shard.replicas) {
+      replica.topic = TopicOf(replica.group, *applied, *out.image);
+      out.replicas.push_back(std::move(replica));
     }
-    out.replicas.push_back(std::move(replica));
-  });
+  }
+  std::ranges::sort(out.fenced);
+  std::ranges::sort(out.replicas, {}, &SurveyedReplica::group);
   out.image->groups.ForEach([&](GroupId group, const metadata::GroupPlace&) {
     if (const raft::LeaderState* told = groups.leader_states().Find(group))
       out.term_max = std::max(out.term_max, told->term);

@@ -17,7 +17,6 @@ namespace kronika::broker {
 // From the main loop to each shard. It also follows each image.
 struct MainState {
   bool is_registered = false;  // the image has the registration of this start
-  bool is_held = false;        // recovery/survivor.h: nothing on this disk may change
   DiskState disk = DiskState();
   PermitLease permit = {};
   SchemaView schemas = {};

@@ -65,13 +65,16 @@ void Shard::MakeParts(const MainParts& main, MainShardHooks hooks) {
   on_fatal_ = main.on_fatal;
   status_ = main.status;
   hooks_ = std::move(hooks);
-  gate_ = std::make_unique<ShardGate>(seams_.loop, main.guard, state_.permit);
+  gate_ = std::make_unique<ShardGate>(seams_.loop, main.guard, state_.permit,
+                                      [this] { return survivor_->frozen(); });
   schemas_ = std::make_unique<ShardSchemas>(main.schemas, state_.schemas);
   tiering_ = std::make_unique<ShardTiering>(ShardTiering::Environment{
       member_, seams_.log, seams_.rng, seams_.objects, *gate_, state_.bucket_owner,
       [this] { return image_; }, [this](GroupId from) { return replicas_->WalkFrom(from); },
       main.calls, config_.tiering});
   MakeReplicas(main);
+  survivor_ = std::make_unique<ShardSurvivor>(
+      ShardSurvivor::Environment{scope_, *groups_, *replicas_, main.report_divergence});
   services_ = std::make_unique<ShardServices>(seams_.loop, main_, *replicas_, main.wait_lists);
 }
 
@@ -81,7 +84,7 @@ void Shard::MakeReplicas(const MainParts& main) {
     SendStatus();
   };
   backlog_replay_ = std::make_unique<BacklogReplay>(BacklogReplay::Environment{
-      running_, seams_.log, *journal_, *groups_, [this] { return state_.is_held; }, on_idle});
+      running_, seams_.log, *journal_, *groups_, [this] { return survivor_->frozen(); }, on_idle});
   replicas_ = std::make_unique<Replicas>(ReplicasEnvironment{
       .loop = seams_.loop,
       .files = seams_.segment_files,
@@ -112,6 +115,7 @@ void Shard::MakeReplicas(const MainParts& main) {
 void Shard::Recover(Stored stored) {
   image_ = stored.image;
   state_ = stored.state;
+  if (stored.is_held) survivor_->Freeze();
   FollowImage();
   replicas_->Recover(std::move(stored.replicas), image_);
   ApplyCopyRates(*image_, config_.self, config_.settings, groups_->snapshots());

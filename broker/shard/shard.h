@@ -21,6 +21,7 @@
 #include "broker/bucket/shard_tiering.h"
 #include "broker/kafka/request/shard_services.h"
 #include "broker/model/sharded.h"
+#include "broker/recovery/shard_survivor.h"
 #include "broker/replicas/checkpointer.h"
 #include "broker/replicas/replicas.h"
 #include "broker/replicas/segment_sink.h"
@@ -50,6 +51,7 @@ struct MainParts {
   std::function<void(const Error&)> on_fatal;
   // A group that is led here has carried out the wish of that metadata index.
   std::function<void(GroupId, std::uint64_t)> report_wish;
+  std::function<void(const raft::Divergence&)> report_divergence;
   Remote<DeletionGuard> guard;
   Remote<const FindSchemaSource> schemas;
   Remote<WaitLists> wait_lists;
@@ -77,6 +79,7 @@ class Shard {
     std::uint32_t stored_version = 0;  // of the image that the store held; 0: it had none
     wal::CheckpointMark mark;
     MainState state;
+    bool is_held = false;  // recovery/survivor.h: it starts frozen
   };
 
   Shard(ShardId id, BrokerSeams seams, ShardConfig config, std::shared_ptr<Mailbox> main);
@@ -111,6 +114,7 @@ class Shard {
   Replicas& replicas() { return *replicas_; }
   Checkpointer& checkpointer() { return *checkpointer_; }
   ShardTiering& tiering() { return *tiering_; }
+  ShardSurvivor& survivor() { return *survivor_; }
   ShardServices& services() { return *services_; }
   bool SegmentWriteHangs() const { return segment_sink_->Hangs(); }
   Duration CheckpointStalled() const;
@@ -139,6 +143,7 @@ class Shard {
   std::unique_ptr<wal::Journal> journal_;
   std::unique_ptr<raft::LogStore> store_;
   std::unique_ptr<raft::GroupManager> groups_;
+  std::unique_ptr<ShardSurvivor> survivor_;
   std::unique_ptr<ShardGate> gate_;
   std::unique_ptr<ShardSchemas> schemas_;
   std::unique_ptr<ShardTiering> tiering_;

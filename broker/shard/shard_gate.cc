@@ -9,7 +9,7 @@ namespace kronika::broker {
 // The time follows the monotonic clock, since only the main loop watches the wall clock for jumps.
 DeletionGate::Answer ShardGate::Check() {
   const Instant now = loop_.Now();
-  if (!lease_.until || now > *lease_.until) return std::nullopt;
+  if (!lease_.until || now > *lease_.until || is_frozen_()) return std::nullopt;
   if (!lease_.now_ms) return Permit(std::nullopt);
   const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(now - lease_.given_at);
   return Permit(*lease_.now_ms + age.count());

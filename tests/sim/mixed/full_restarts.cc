@@ -11,6 +11,7 @@
 #include "broker/recovery/plan.h"
 #include "broker/recovery/survivor.h"
 #include "broker/replicas/deletion_guard.h"
+#include "tests/sim/brokers/surveys.h"
 #include "tests/sim/cluster/tier_faults.h"
 
 namespace kronika::sim {
@@ -96,9 +97,7 @@ void FullRestarts::OnEachSurvivor(const std::function<void(broker::Survivor&, Do
 void FullRestarts::Recover() {
   std::vector<broker::Survey> surveys;
   const auto all_settled = [&] {
-    surveys.clear();
-    for (SimBroker* each : cluster_.Responsive())
-      surveys.push_back(each->broker().survivor().Describe());
+    surveys = SurveyBrokers(cluster_.scheduler(), cluster_.Responsive());
     return surveys.size() == cluster_.brokers().size() &&
            std::ranges::all_of(surveys, &broker::Survey::settled);
   };

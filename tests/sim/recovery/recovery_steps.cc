@@ -7,6 +7,7 @@
 #include "broker/controller/replacement_check.h"
 #include "broker/recovery/survivor.h"
 #include "broker/rpc/operations.h"
+#include "tests/sim/brokers/surveys.h"
 
 namespace kronika::sim {
 
@@ -21,6 +22,13 @@ constexpr int kAttemptsMax = 30;
 
 bool IsHeld(SimBroker& broker) {
   return broker.running() && !broker.broker().survivor().WhyHeld().empty();
+}
+
+// Fewer than there are members, if one of them does not run.
+std::vector<broker::Survey> SurveyMembers(RecoveryCluster& cluster) {
+  std::vector<SimBroker*> members;
+  for (auto& member : cluster.members()) members.push_back(member.get());
+  return SurveyBrokers(cluster.scheduler(), members);
 }
 
 }  // namespace
@@ -38,13 +46,17 @@ void RecoveryProcedure::Recover() {
 
 // Through the bytes of the admin port.
 std::optional<RecoveryPlan> RecoveryProcedure::PlanNow(std::optional<Generation> generation) {
-  const auto run = [this] { return std::ranges::all_of(cluster_.members(), &SimBroker::running); };
-  if (!run() && !cluster_.Await(run, seconds(20)))
+  std::vector<broker::Survey> answers;
+  const auto all_answer = [&] {
+    answers = SurveyMembers(cluster_);
+    return answers.size() == cluster_.members().size();
+  };
+  if (!all_answer() && !cluster_.Await(all_answer, seconds(20)))
     cluster_.Violation("a survivor does not start:" + DescribeGroups(cluster_.members()));
   if (cluster_.Failed()) return std::nullopt;
   std::vector<broker::Survey> surveys;
-  for (auto& survivor : cluster_.members()) {
-    const std::string bytes = EncodeSurvey(survivor->broker().survivor().Describe());
+  for (const broker::Survey& answer : answers) {
+    const std::string bytes = EncodeSurvey(answer);
     const auto survey = broker::DecodeSurvey(AsBytes(bytes));
     if (!survey) cluster_.Violation(survey.error().Describe());
     if (survey) surveys.push_back(*survey);
@@ -78,10 +90,11 @@ bool RecoveryProcedure::TryToRecover() {
       return false;
   }
   Interfere();
-  const auto still = [](const auto& each) {
-    return each->running() && each->broker().survivor().Describe().settled;
+  const auto all_settled = [this] {
+    return std::ranges::count(SurveyMembers(cluster_), true, &broker::Survey::settled) ==
+           std::ssize(cluster_.members());
   };
-  if (!cluster_.Await([&] { return std::ranges::all_of(cluster_.members(), still); }, seconds(20)))
+  if (!cluster_.Await(all_settled, seconds(20)))
     cluster_.Violation("the survivors do not come to rest:" + DescribeGroups(cluster_.members()));
   if (!cluster_.Failed() &&
       !std::ranges::all_of(cluster_.members(), [](const auto& each) { return IsHeld(*each); }))
