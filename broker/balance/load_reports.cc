@@ -7,72 +7,19 @@
 #include <memory>
 #include <utility>
 
-#include "base/contains.h"
-#include "base/steps.h"
 #include "broker/rpc/peer_calls.h"
-#include "broker/scrub/scrub_parts.h"
 #include "proto/controller.pb.h"
-#include "wal/log/partition_log.h"
 
 namespace kronika::broker {
 namespace {
 
 constexpr Duration kLoadReportTimeout = std::chrono::seconds(3);
-constexpr int kFaultsReportedMax = 1000;  // of each kind
-
-// Only confirmed members count: a replica that is being added is behind as a matter of course.
-void NoteBehind(const raft::NodeStatus& leader, const metadata::GroupMembers& members,
-                std::int64_t in_sync_ticks, wire::LoadReport& report) {
-  for (const raft::ReplicaStatus& replica : leader.replicas) {
-    const bool votes = Contains(members.voters, replica.id);
-    if (replica.id == leader.self || (!votes && !Contains(members.learners, replica.id))) continue;
-    // A learner's acknowledgement is the proof that its history is the leader's (SAFETY A20).
-    const bool proven = votes || replica.match != Index{};
-    const bool in_sync = proven && replica.ticks_since_caught_up <= in_sync_ticks;
-    if (!in_sync && std::ranges::count(report.behind(), replica.id.broker.value) == 0)
-      report.add_behind(replica.id.broker.value);
-  }
-}
-
-void NoteFindings(const ScrubParts& scrub, const metadata::Image& image, wire::LoadReport& report) {
-  for (const GroupId group : scrub.repairs.DamagedGroups(kFaultsReportedMax))
-    report.add_damaged(group.value);
-  for (const Finding& finding : scrub.scrubber.Differences()) {
-    const metadata::TopicPtr topic = image.FindTopic(finding.topic);
-    const auto number = static_cast<std::size_t>(finding.partition);
-    // The repair after the loss of that peer must not wait for a comparison with it.
-    if (scrub.environment.IsLive(finding.peer) && topic && number < topic->partitions.size())
-      report.add_differing(topic->partitions[number]->group.value);
-  }
-}
-
-void NoteFailingMove(const raft::SnapshotRouter& snapshots, GroupId group,
-                     const metadata::GroupMembers& members, wire::LoadReport& report) {
-  if (!members.wish || report.failing_size() >= kFaultsReportedMax) return;
-  for (const raft::ReplicaId voter : members.wish->voters) {
-    std::string error = snapshots.WhyFailing(group, voter);
-    if (error.empty() || Contains(members.voters, voter)) continue;
-    std::ranges::replace(error, '\n', ' ');
-    auto& failing = *report.add_failing();
-    failing.set_group(group.value);
-    failing.set_to(voter.broker.value);
-    failing.set_error(error);
-  }
-}
-
-// What the replica drops when its disk fills (partition/replica_tiers.h).
-std::uint64_t DroppableBytes(const ReplicaLog& log) {
-  const wal::PartitionLog* local = log.open_log();
-  if (!local || !log.reads_bucket() || !log.settings().remote.uploads || log.settings().compacts)
-    return 0;
-  return log.bytes() - std::min(log.bytes(), local->BytesFrom(log.catalog()->end_offset()));
-}
 
 }  // namespace
 
 LoadReports::LoadReports(Environment environment) : environment_(std::move(environment)) {
   rpc::LoadReport::Serve(
-      environment_.groups.calls(),
+      environment_.calls,
       scope_.Guard([this](BrokerId, Nothing, Done<Slice> answer) { Make(std::move(answer)); }));
 }
 
@@ -88,31 +35,19 @@ void LoadReports::Make(Callback<Slice> done) {
   for (const BrokerId id : metadata::BalancedBrokers(*environment_.image())) {
     if (environment_.is_held(id)) report.add_held(id.value);
   }
-  for (const raft::CatchUp& copy : environment_.groups.snapshots().CatchUps()) {
-    report.set_copy_bytes_left(report.copy_bytes_left() + copy.bytes_left);
-    report.set_copy_bytes_per_second(report.copy_bytes_per_second() + copy.bytes_per_second);
-  }
-  if (const ScrubParts* scrub = environment_.scrub())
-    NoteFindings(*scrub, *environment_.image(), report);
-  auto step = [this, report = std::move(report), walk = LogWalk(),
-               done = std::move(done)]() mutable {
-    const metadata::ImagePtr image = environment_.image();
-    const bool drops = environment_.can_use_bucket();
-    const auto add = [&](GroupId id, Replica& replica) {
-      if (drops) report.set_uploaded_bytes(report.uploaded_bytes() + DroppableBytes(replica.log()));
-      raft::Group* group = environment_.groups.Find(id);
-      const auto* members = group && group->status().serving ? image->FindMembers(id) : nullptr;
-      if (!members) return;
-      report.add_groups(id.value);
-      report.add_bytes(replica.LogBytes());
-      NoteBehind(group->node().status(), *members, environment_.in_sync_ticks, report);
-      NoteFailingMove(environment_.groups.snapshots(), id, *members, report);
-    };
-    if (!walk.Step(environment_.replicas, add)) return false;
-    done(Slice::CopyOf(EncodePayload(report)));
-    return true;
-  };
-  RunInSteps(scope_, "a report for the balancer", std::move(step));
+  environment_.shards.AskAll<wire::LoadReport>(
+      [can_use_bucket = environment_.can_use_bucket()](ShardLoad& shard,
+                                                       Callback<wire::LoadReport> answer) {
+        shard.Report(can_use_bucket, std::move(answer));
+      },
+      scope_.Guard([report = std::move(report), done = std::move(done)](
+                       const std::vector<Result<wire::LoadReport>>& parts) mutable {
+        for (const auto& part : parts) {
+          if (!part) return done(std::unexpected(part.error()));
+          AddShardLoad(*part, report);
+        }
+        done(Slice::CopyOf(EncodePayload(report)));
+      }));
 }
 
 void LoadReports::Collect(const std::vector<BrokerId>& brokers, std::function<void(Encoded)> done) {
@@ -130,8 +65,7 @@ void LoadReports::Collect(const std::vector<BrokerId>& brokers, std::function<vo
     if (id == environment_.self) {
       Make(std::move(take));
     } else {
-      rpc::LoadReport::Send(environment_.groups.calls(), id, {}, kLoadReportTimeout,
-                            std::move(take));
+      rpc::LoadReport::Send(environment_.calls, id, {}, kLoadReportTimeout, std::move(take));
     }
   }
 }

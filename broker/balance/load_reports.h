@@ -1,7 +1,8 @@
 // LoadReports: what each broker tells the controller of its disk, and of the partitions that it
 // leads. They are soft state, asked for anew for each plan.
 //
-// On the broker's loop. A report is made in steps.
+// On the main loop. There is no report unless every shard has given its part (shard_load.h), since
+// a missing fault would let the balancer give up a good replica.
 #pragma once
 
 #include <functional>
@@ -9,14 +10,13 @@
 #include <vector>
 
 #include "base/scope.h"
+#include "broker/balance/shard_load.h"
+#include "broker/model/sharded.h"
 #include "broker/partition/disk_reserve.h"
-#include "broker/replicas/log_walk.h"
 #include "metadata/balance/plan.h"
-#include "raft/group_manager.h"
+#include "raft/calls.h"
 
 namespace kronika::broker {
-
-struct ScrubParts;
 
 // Of all copies from segments that are under way.
 struct CopyProgress {
@@ -28,14 +28,12 @@ class LoadReports {
  public:
   struct Environment {
     Loop& loop;
-    raft::GroupManager& groups;
-    FirstReplicaFrom replicas;
+    raft::Calls& calls;
+    Sharded<ShardLoad> shards;
     const DiskReserve& disk;
     std::function<metadata::ImagePtr()> image;
     std::function<bool(BrokerId)> is_held;
     BrokerId self;
-    std::int64_t in_sync_ticks = 0;            // replica.lag.time.max.ms
-    std::function<const ScrubParts*()> scrub;  // null once the broker stops
     std::function<bool()> can_use_bucket;
     std::function<bool()> in_first_copy;  // of a mirror
   };

@@ -11,7 +11,7 @@ namespace kronika::broker {
 void AbsenceInquiry::Serve() {
   rpc::LedWithout::Serve(environment_.groups.calls(),
                          [this](BrokerId, const auto& absent, auto answer) {
-                           answer(LedWithout(environment_.groups, absent));
+                           LedWithout(environment_.shards, absent, std::move(answer));
                          });
 }
 
@@ -19,18 +19,27 @@ void AbsenceInquiry::Ask(const StateRequest& request, Callback<void> done) {
   if (request.change == metadata::StateChange::kUndrain) return done({});
   auto begin = [this, request] {
     const auto absent = AbsentFor(request, *environment_.image());
-    const auto here = LedWithout(environment_.groups, absent);
-    auto absence = std::make_shared<Absence>(
-        Absence{.live = {environment_.self}, .safe = {here.begin(), here.end()}});
+    auto absence = std::make_shared<Absence>();
+    const auto take = [absence](BrokerId broker, const Result<std::vector<GroupId>>& led) {
+      if (!led) return;
+      absence->live.insert(broker);
+      absence->safe.insert(led->begin(), led->end());
+    };
+    auto ask_shards = [this, absent, take](Thunk answered) {
+      LedWithout(environment_.shards, absent,
+                 [take, self = environment_.self,
+                  answered = std::move(answered)](const Result<std::vector<GroupId>>& led) mutable {
+                   take(self, led);
+                   answered();
+                 });
+    };
     return LiveInquiry::Round{
         .kind = rpc::LedWithout::kKind,
         .question = ToPayload(absent),
+        .ask_shards = std::move(ask_shards),
         .take =
-            [absence](BrokerId other, const Result<Slice>& answer) {
-              const auto led = FromPayload<rpc::LedWithout::Response>(answer);
-              if (!led) return;
-              absence->live.insert(other);
-              absence->safe.insert(led->begin(), led->end());
+            [take](BrokerId other, const Result<Slice>& answer) {
+              take(other, FromPayload<rpc::LedWithout::Response>(answer));
             },
         .judge = [this, request,
                   absence] { return ObjectionTo(request, *environment_.image(), *absence); }};

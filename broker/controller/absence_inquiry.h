@@ -1,5 +1,5 @@
 // AbsenceInquiry: asks every live broker which of the groups that it leads can do without some
-// brokers, and judges by absence_check.h whether one may be drained or leave. On the worker's loop.
+// brokers, and judges by absence_check.h whether one may be drained or leave. On the main loop.
 //
 // Leaders move, and a new one has not heard its followers yet, so an objection that may pass is
 // looked into again until kPatience is over.
@@ -19,7 +19,8 @@ class AbsenceInquiry {
 
   struct Environment {
     Loop& loop;
-    raft::GroupManager& groups;
+    raft::GroupManager& groups;  // for the peers and their calls
+    Sharded<raft::GroupManager> shards;
     std::function<metadata::ImagePtr()> image;
     BrokerId self;
   };

@@ -27,8 +27,10 @@ void LiveInquiry::Start(const InquiryPtr& inquiry) {
     if (peer.id != round.except && groups_.peers().HeardWithin(peer.id, kLiveWithin))
       others.push_back(peer.id);
   }
-  inquiry->awaited = others.size();
-  if (others.empty()) return Judge(inquiry);
+  inquiry->awaited = others.size() + 1;
+  round.ask_shards(scope_.Guard([this, inquiry] {
+    if (--inquiry->awaited == 0) Judge(inquiry);
+  }));
   for (const BrokerId other : others) {
     groups_.calls().Start(other, std::to_underlying(round.kind), round.question, kLiveAnswerMax,
                           scope_.Guard([this, inquiry, other](Result<Slice> answer) {

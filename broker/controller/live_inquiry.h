@@ -1,5 +1,5 @@
-// LiveInquiry: one question to every other broker that is alive, and one judgement of all answers.
-// On the worker's loop.
+// LiveInquiry: one question to this broker and to every other that is alive, and one judgement of
+// all answers. On the main loop.
 //
 //   begin ──▶ ask all ──▶ judge ──none──▶ done
 //     ▲                     │
@@ -22,7 +22,8 @@ class LiveInquiry {
   struct Round {
     CallKind kind{};
     Slice question;
-    BrokerId except = kNoBroker;  // is not asked
+    BrokerId except = kNoBroker;                 // is not asked
+    std::function<void(Thunk done)> ask_shards;  // of this broker; it takes their answer itself
     std::function<void(BrokerId, const Result<Slice>&)> take;
     std::function<std::optional<Objection>()> judge;  // once everybody answered or was given up
   };

@@ -1,5 +1,5 @@
 // ReplacementInquiry: asks every live broker what speaks against giving up another one's directory,
-// and judges by replacement_check.h; or against a new broker, by addition_check.h. On the worker's
+// and judges by replacement_check.h; or against a new broker, by addition_check.h. On the main
 // loop.
 //
 // Silence takes two seconds to be seen and a new directory up to one to be heard, so an objection
@@ -21,7 +21,8 @@ class ReplacementInquiry {
 
   struct Environment {
     Loop& loop;
-    raft::GroupManager& groups;
+    raft::GroupManager& groups;  // for the peers and their calls
+    Sharded<raft::GroupManager> shards;
     const JoinRequests& joins;
     std::function<metadata::ImagePtr()> image;
     BrokerId self;
@@ -38,6 +39,8 @@ class ReplacementInquiry {
   void Ask(BrokerId about, Judgement judge, Callback<void> done);
 
  private:
+  void TestifyHere(BrokerId about, Callback<Testimony> done) const;
+
   Environment environment_;
   LiveInquiry inquiry_{environment_.loop, environment_.groups};
 };

@@ -1,6 +1,7 @@
 #include "broker/controller/testimony.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace kronika::broker {
 namespace {
@@ -29,20 +30,44 @@ bool KeepsMajority(const raft::NodeStatus& leader, std::span<const BrokerId> abs
          (!members.joint() || HasMajority(members.outgoing, leader, absent));
 }
 
-std::vector<GroupId> LedWithout(raft::GroupManager& groups, std::span<const BrokerId> absent) {
-  std::vector<GroupId> out;
-  groups.ForEach([&](raft::Group& group) {
-    if (group.status().serving && KeepsMajority(group.node().status(), absent))
-      out.push_back(group.id());
-  });
-  return out;
+void LedWithout(const Sharded<raft::GroupManager>& shards, std::vector<BrokerId> absent,
+                Callback<std::vector<GroupId>> done) {
+  using Groups = std::vector<GroupId>;
+  shards.AskAll<Groups>(
+      [absent = std::move(absent)](raft::GroupManager& groups, Callback<Groups> answer) {
+        Groups led;
+        groups.ForEach([&](raft::Group& group) {
+          if (group.status().serving && KeepsMajority(group.node().status(), absent))
+            led.push_back(group.id());
+        });
+        answer(std::move(led));
+      },
+      [done = std::move(done)](const std::vector<Result<Groups>>& lists) mutable {
+        done(MergeGroups(lists));
+      });
 }
 
-Testimony Testify(raft::GroupManager& groups, const JoinRequests& joins, BrokerId about,
-                  Instant now) {
-  Testimony out{.joins = joins.Fresh(now), .led_without = LedWithout(groups, {&about, 1})};
-  for (const auto& peer : groups.peers().All()) {
+void Testify(const Sharded<raft::GroupManager>& shards, const raft::PeerTable& peers,
+             std::vector<JoinRequest> joins, BrokerId about, Callback<Testimony> done) {
+  Testimony out{.joins = std::move(joins)};
+  for (const auto& peer : peers.All()) {
     if (peer.id == about) out.heard_ms = peer.last_beat_ms;
+  }
+  auto complete = [out = std::move(out),
+                   done = std::move(done)](Result<std::vector<GroupId>> led) mutable {
+    if (!led) return done(std::unexpected(std::move(led).error()));
+    out.led_without = std::move(*led);
+    done(std::move(out));
+  };
+  LedWithout(shards, {about}, std::move(complete));
+}
+
+Result<std::vector<GroupId>> MergeGroups(const std::vector<Result<std::vector<GroupId>>>& lists) {
+  std::vector<GroupId> out;
+  for (const auto& list : lists) {
+    if (!list) return std::unexpected(list.error());
+    const auto added = out.insert(out.end(), list->begin(), list->end());
+    std::ranges::inplace_merge(out, added);
   }
   return out;
 }

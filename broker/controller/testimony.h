@@ -1,7 +1,9 @@
 // Testimony: what one broker knows that speaks for or against giving up another one's directory:
 // the evidence of replacement_check.h.
 //
-// On the worker's loop; the bytes are as those of calls.h.
+// On the main loop; the bytes are as those of calls.h. A broker testifies for all its shards or not
+// at all: a group that is left out would read as one without a majority, whose loss an operator is
+// then asked to accept.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +12,7 @@
 #include <vector>
 
 #include "broker/controller/join_requests.h"
+#include "broker/model/sharded.h"
 #include "broker/rpc/calls.h"
 #include "raft/group_manager.h"
 
@@ -27,11 +30,16 @@ struct Testimony {
 // Whether the voters of the group that this leader leads are a majority without `absent`, counting
 // who answered within an election timeout.
 bool KeepsMajority(const raft::NodeStatus& leader, std::span<const BrokerId> absent);
-// The groups led here of which that is so.
-std::vector<GroupId> LedWithout(raft::GroupManager& groups, std::span<const BrokerId> absent);
+// The groups led here of which that is so. It fails if a shard does not answer, as does Testify().
+// Both may answer inside the call.
+void LedWithout(const Sharded<raft::GroupManager>& shards, std::vector<BrokerId> absent,
+                Callback<std::vector<GroupId>> done);
 
-Testimony Testify(raft::GroupManager& groups, const JoinRequests& joins, BrokerId about,
-                  Instant now);
+void Testify(const Sharded<raft::GroupManager>& shards, const raft::PeerTable& peers,
+             std::vector<JoinRequest> joins, BrokerId about, Callback<Testimony> done);
+
+// The lists of all shards as one. Each is ordered by id, as is the result. An error if one of them is missing.
+Result<std::vector<GroupId>> MergeGroups(const std::vector<Result<std::vector<GroupId>>>& lists);
 
 void Fields(PayloadWriter& out, const JoinRequest& join);
 void Fields(PayloadReader& in, JoinRequest& join);

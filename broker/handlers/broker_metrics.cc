@@ -250,7 +250,7 @@ void CollectStartedBroker(admin::MetricsText& out, Handlers& handlers, const Sha
             "Memory used by records that were read ahead for share groups.");
   CollectSchemaValidation(out, shards.schemas);
   CollectHealthWarnings(out, broker);
-  CollectLeaderships(out, shards.leaderships_gained, broker.transfers().counters());
+  CollectLeaderships(out, shards.leaderships_gained, shards.transfers);
   CollectDiskAndFitness(out, broker);
   CollectInstalls(out, shards);
   if (const Balancer* balancer = broker.balancer()) CollectBalancer(out, balancer->counters());

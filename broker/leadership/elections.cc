@@ -28,6 +28,13 @@ ElectionOutcome Told(KafkaError error) {
 
 }  // namespace
 
+Elections::Elections(Environment environment) : environment_(std::move(environment)) {
+  rpc::ElectPreferred::Serve(environment_.calls,
+                             [this](BrokerId, const auto& partitions, auto answer) {
+                               StartHere(partitions, std::move(answer));
+                             });
+}
+
 void Elections::ElectPreferred(const std::vector<PartitionId>& partitions, Instant deadline,
                                Done done) {
   auto round = std::make_shared<Round>(Round{.deadline = deadline, .done = std::move(done)});
@@ -89,19 +96,33 @@ void Elections::Ask(const RoundPtr& round, BrokerId leader,
     round->items[position].ask_again = environment_.loop.Now() + kAskAgain;
     partitions.push_back(round->items[position].partition);
   }
-  if (leader == environment_.self) {
-    for (std::size_t i = 0; i < positions.size(); ++i)
-      Take(round, positions[i], environment_.transfers.StartPreferred(partitions[i]));
-    return;
-  }
-  rpc::ElectPreferred::Send(
-      environment_.calls, leader, partitions, kElectTimeout,
+  auto take =
       scope_.Guard([this, round, positions](const Result<std::vector<TransferAnswer>>& answers) {
         for (std::size_t i = 0; i < positions.size(); ++i) {
           const bool told = answers && i < answers->size();
           Take(round, positions[i], told ? (*answers)[i] : TransferAnswer::kNotLeader);
         }
-      }));
+      });
+  if (leader == environment_.self) return StartHere(partitions, std::move(take));
+  rpc::ElectPreferred::Send(environment_.calls, leader, partitions, kElectTimeout, std::move(take));
+}
+
+void Elections::StartHere(const std::vector<PartitionId>& partitions,
+                          Callback<std::vector<TransferAnswer>> done) const {
+  // A refusal is final, so it must not rest on a view from before the request.
+  environment_.publish_view();
+  environment_.transfers.AskEach<TransferAnswer>(
+      partitions, [this](const PartitionId& each) { return environment_.transfers.map().Of(each); },
+      [](LeaderTransfers& transfers, const PartitionId& each, Callback<TransferAnswer> answer) {
+        answer(transfers.StartPreferred(each));
+      },
+      [done = std::move(done)](const std::vector<Result<TransferAnswer>>& results) mutable {
+        std::vector<TransferAnswer> answers;
+        answers.reserve(results.size());
+        for (const auto& each : results)
+          answers.push_back(each.value_or(TransferAnswer::kNotLeader));
+        done(std::move(answers));
+      });
 }
 
 void Elections::Take(const RoundPtr& round, std::size_t position, TransferAnswer answer) const {

@@ -1,7 +1,7 @@
 // Elections: ElectLeaders carried out: asks the leader of a partition to hand it over to the
 // preferred replica, and waits until this broker knows that it did.
 //
-// On the worker's loop.
+// On the main loop. It also takes these requests from other brokers, and passes them to the shards.
 // 1. Each look at a partition judges it anew: while the call waits its leader may move, and its
 //    preferred replica fall behind.
 // 2. A leader that began a transfer is asked again only when that transfer must have ended.
@@ -15,6 +15,8 @@
 
 #include "base/scope.h"
 #include "broker/leadership/leader_transfers.h"
+#include "broker/model/leadership_view.h"
+#include "broker/model/sharded.h"
 #include "broker/rpc/admin_forwarder.h"
 
 namespace kronika::broker {
@@ -28,10 +30,11 @@ class Elections {
     const LeadershipView& leadership;
     std::function<metadata::ImagePtr()> image;
     BrokerId self;
-    LeaderTransfers& transfers;
+    Sharded<LeaderTransfers> transfers;
+    std::function<void()> publish_view;  // sends the BrokersView to the shards now
   };
 
-  explicit Elections(Environment environment) : environment_(std::move(environment)) {}
+  explicit Elections(Environment environment);
 
   void ElectPreferred(const std::vector<PartitionId>& partitions, Instant deadline, Done done);
 
@@ -52,6 +55,8 @@ class Elections {
   void Judge(Item& item, bool first, std::map<BrokerId, std::vector<std::size_t>>& by_leader,
              std::size_t position) const;
   void Ask(const RoundPtr& round, BrokerId leader, const std::vector<std::size_t>& positions);
+  void StartHere(const std::vector<PartitionId>& partitions,
+                 Callback<std::vector<TransferAnswer>> done) const;
   void Take(const RoundPtr& round, std::size_t position, TransferAnswer answer) const;
 
   Environment environment_;

@@ -93,6 +93,13 @@ std::string_view Name(UnfitReason reason) {
   std::unreachable();
 }
 
+UnfitReasons UnfitReasons::WithShortDisk(bool is_short) const {
+  UnfitReasons out = *this;
+  // Frames call a disk short while a segment hangs, too: earlier releases know no other reason.
+  if (is_short && !Hangs()) out.Set(UnfitReason::kShortDisk, true);
+  return out;
+}
+
 Impairment UnfitReasons::ImpairmentOf(bool tiered) const {
   if (Hangs()) return Impairment::kNoClients;
   if (Has(UnfitReason::kShortDisk)) return Impairment::kNoWrites;
@@ -132,7 +139,7 @@ bool FitnessJudge::Debounced::Update(bool condition) {
 
 void FitnessJudge::AddSample(const Symptoms& own, const FitnessReports& peers, Instant now) {
   MeasureWrites(own, now);
-  JudgeDisk(own, peers, now);
+  JudgeDisk(own, peers);
   JudgeBucket(own, peers, now);
 }
 
@@ -140,33 +147,50 @@ bool FitnessJudge::HasSymptoms() const {
   return report_.reasons.any() || writes_are_long_ || !report_.bucket_problem.empty();
 }
 
+// Each journal is measured by itself. The oldest of several writes would make a broker with many
+// shards seem slower than its peers.
 void FitnessJudge::MeasureWrites(const Symptoms& own, Instant now) {
-  // A late sample would measure the processor, not the disk.
-  const bool on_time = now - std::exchange(sampled_at_, now) < 2 * kPeriod;
-  const bool wrote = std::exchange(journal_writes_, own.journal_writes) != own.journal_writes;
-  if (on_time && (wrote || own.journal_write_since))
-    writes_.push_back({now, now - own.journal_write_since.value_or(now), own.journal_writes});
+  journals_.resize(own.journals.size());
+  if (journals_.empty()) return;
+  for (std::size_t i = 0; i < journals_.size(); ++i)
+    MeasureJournal(own.journals[i], journals_[i], now);
+  // A journal with long writes stands for the disk, or else the busiest one.
+  const auto typical = std::ranges::max_element(journals_, {}, [](const JournalWrites& each) {
+    return std::pair(each.are_long, each.samples.size());
+  });
+  writes_are_long_ = typical->are_long;
+  report_.write_time = typical->write_time;
+}
+
+void FitnessJudge::MeasureJournal(const JournalSample& latest, JournalWrites& writes,
+                                  Instant now) const {
+  const JournalSample last = std::exchange(writes.last, latest);
+  std::deque<WriteSample>& samples = writes.samples;
+  // A late sample would measure the processor, not the disk. A repeated one measures nothing.
+  const bool on_time = latest.at > last.at && latest.at - last.at < 2 * kPeriod;
+  if (on_time && (latest.writes != last.writes || latest.write_since))
+    samples.push_back({now, latest.write_age(), latest.writes});
   // A hang says nothing of the speed afterwards, and would hide a slow peer.
-  if (journal_hangs_.on) writes_.clear();
-  while (!writes_.empty() &&
-         (writes_.size() > kWriteSamplesMax || now - writes_.front().at > kWriteSampleLife))
-    writes_.pop_front();
+  if (journal_hangs_.on) samples.clear();
+  while (!samples.empty() &&
+         (samples.size() > kWriteSamplesMax || now - samples.front().at > kWriteSampleLife))
+    samples.pop_front();
 
   Duration ages{};
   std::size_t long_samples = 0, long_writes = 0;
   std::uint64_t last_long = UINT64_MAX;
-  for (const WriteSample& sample : writes_) {
+  for (const WriteSample& sample : samples) {
     ages += sample.age;
     if (sample.age < kLongWriteAge) continue;
     ++long_samples;
     if (std::exchange(last_long, sample.write) != sample.write) ++long_writes;
   }
-  writes_are_long_ = slow_.on ? long_samples >= kLongSamplesMin / 2
-                              : long_samples >= std::max(kLongSamplesMin, writes_.size() / 2) &&
-                                    long_writes >= kWritesMin;
-  report_.write_time.reset();
+  writes.are_long = slow_.on ? long_samples >= kLongSamplesMin / 2
+                             : long_samples >= std::max(kLongSamplesMin, samples.size() / 2) &&
+                                   long_writes >= kWritesMin;
+  writes.write_time.reset();
   // On average a sample meets a write in its middle.
-  if (writes_.size() >= kWritesMin) report_.write_time = 2 * ages / std::ssize(writes_);
+  if (samples.size() >= kWritesMin) writes.write_time = 2 * ages / std::ssize(samples);
 }
 
 bool FitnessJudge::IsSlowerThanMost(const FitnessReports& peers) const {
@@ -180,10 +204,11 @@ bool FitnessJudge::IsSlowerThanMost(const FitnessReports& peers) const {
   return votes > 0;
 }
 
-void FitnessJudge::JudgeDisk(const Symptoms& own, const FitnessReports& peers, Instant now) {
+void FitnessJudge::JudgeDisk(const Symptoms& own, const FitnessReports& peers) {
   UnfitReasons& reasons = report_.reasons;
-  const bool journal_overdue = now - own.journal_write_since.value_or(now) >
-                               (journal_hangs_.on ? kJournalRecovered : kJournalOverdue);
+  const bool journal_overdue = std::ranges::any_of(own.journals, [this](const JournalSample& each) {
+    return each.write_age() > (journal_hangs_.on ? kJournalRecovered : kJournalOverdue);
+  });
   std::uint64_t needed_bytes = kFullBelowBytes * (reasons.Has(UnfitReason::kShortDisk) ? 2 : 1);
   const bool overdue = journal_overdue || own.segment_write_overdue || own.checkpoint_overdue;
   if (overdue) needed_bytes = kMayBeFullBelowBytes;

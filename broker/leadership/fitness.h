@@ -6,6 +6,7 @@
 // 1. Durations are counted in samples, so a process that was paused finds nothing overdue.
 // 2. A write that is overdue on a nearly full disk waits for room inside the file system: the disk
 //    is short, and does not hang.
+// 3. A write's age is as its shard saw it. The time that this news took to arrive does not count.
 #pragma once
 
 #include <algorithm>
@@ -18,6 +19,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/loop.h"
@@ -72,6 +74,8 @@ struct UnfitReasons {
   void Set(UnfitReason reason, bool on) {
     bits = on ? bits | BitOf(reason) : bits & ~BitOf(reason);
   }
+  // Adds what the broker's frames say of its disk.
+  UnfitReasons WithShortDisk(bool is_short) const;
   Impairment ImpairmentOf(bool tiered) const;
   static std::uint32_t BitOf(UnfitReason reason) { return 1U << std::to_underlying(reason); }
 };
@@ -79,10 +83,18 @@ struct UnfitReasons {
 // The result of a recent request to the store. The numbers travel between brokers.
 enum class BucketAccess : std::uint8_t { kUnknown = 0, kWorks = 1, kFails = 2 };
 
-// What a broker observes of itself at one moment.
+// A shard's journal at one moment.
+struct JournalSample {
+  Instant at = {};
+  std::optional<Instant> write_since = {};  // none: no write is under way
+  std::uint64_t writes = 0;                 // completed
+
+  Duration write_age() const { return at - write_since.value_or(at); }
+};
+
+// What a broker observes of itself.
 struct Symptoms {
-  std::optional<Instant> journal_write_since = {};  // none: no write is under way
-  std::uint64_t journal_writes = 0;                 // completed
+  std::vector<JournalSample> journals = {};  // the latest of each shard
   bool segment_write_overdue = false;
   bool checkpoint_overdue = false;
   std::string oldest_call = {};  // on the broker's own disks; empty: none has been open for long
@@ -123,6 +135,12 @@ class FitnessJudge {
     Duration age;  // of the write under way
     std::uint64_t write = 0;
   };
+  struct JournalWrites {
+    JournalSample last;
+    std::deque<WriteSample> samples;
+    bool are_long = false;
+    std::optional<Duration> write_time;
+  };
   // Follows a condition once that has lasted for some seconds.
   struct Debounced {
     bool on = false;
@@ -131,14 +149,13 @@ class FitnessJudge {
   };
 
   void MeasureWrites(const Symptoms& own, Instant now);
+  void MeasureJournal(const JournalSample& latest, JournalWrites& writes, Instant now) const;
   bool IsSlowerThanMost(const FitnessReports& peers) const;
-  void JudgeDisk(const Symptoms& own, const FitnessReports& peers, Instant now);
+  void JudgeDisk(const Symptoms& own, const FitnessReports& peers);
   void JudgeBucket(const Symptoms& own, const FitnessReports& peers, Instant now);
 
   FitnessReport report_;
-  Instant sampled_at_;
-  std::uint64_t journal_writes_ = 0;
-  std::deque<WriteSample> writes_;
+  std::vector<JournalWrites> journals_;  // by shard
   bool writes_are_long_ = false;
   Debounced slow_, journal_hangs_, segments_hang_, checkpoint_hangs_;
   Duration alone_without_bucket_{};

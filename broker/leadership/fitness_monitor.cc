@@ -34,13 +34,18 @@ const FitnessReport& FitnessMonitor::ReportOf(BrokerId broker) const {
 }
 
 UnfitReasons FitnessMonitor::Of(BrokerId broker) const {
-  UnfitReasons out = ReportOf(broker).reasons;
   const raft::DiskRoom room = broker == environment_.self
-                                  ? environment_.groups.admission().disk_room()
+                                  ? environment_.own_room()
                                   : environment_.groups.peers().RoomOf(broker);
-  // Frames call a disk short while a segment hangs, too: earlier releases know no other reason.
-  if (raft::IsShort(room) && !out.Hangs()) out.Set(UnfitReason::kShortDisk, true);
-  return out;
+  return ReportOf(broker).reasons.WithShortDisk(raft::IsShort(room));
+}
+
+void FitnessMonitor::AddReportsTo(BrokersView& view) const {
+  if (judge_.report().reasons.any()) view.unfit[environment_.self] = judge_.report().reasons;
+  for (const auto& [id, report] : peers_) {
+    if (report.reasons.any()) view.unfit[id] = report.reasons;
+    if (report.bucket == BucketAccess::kWorks) view.can_use_bucket.insert(id);
+  }
 }
 
 std::string FitnessMonitor::WhyHanging(BrokerId broker) const {

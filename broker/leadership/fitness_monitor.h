@@ -2,7 +2,7 @@
 // health. It samples this broker's symptoms for its judge (fitness.h), and keeps the peers'
 // reports.
 //
-// On the broker's loop.
+// On the main loop.
 // 1. A broker with symptoms exchanges reports with each peer once a second. Others send nothing.
 // 2. A report expires. A peer without one is fit, unless its frames say that its disk is short.
 #pragma once
@@ -15,6 +15,7 @@
 
 #include "base/log.h"
 #include "base/scope.h"
+#include "broker/leadership/brokers_view.h"
 #include "broker/leadership/fitness.h"
 #include "raft/group_manager.h"
 
@@ -31,13 +32,14 @@ class FitnessMonitor {
   struct Environment {
     Loop& loop;
     Log& log;
-    raft::GroupManager& groups;
+    raft::GroupManager& groups;  // for the peers and their calls
     BrokerId self;
+    std::function<raft::DiskRoom()> own_room;  // the worst of all shards
   };
   // `test_bucket`: a peer has a problem with the bucket, and wants to know whether it works here.
   using Observe = std::function<Symptoms(bool test_bucket)>;
 
-  explicit FitnessMonitor(const Environment& environment) : environment_(environment) {}
+  explicit FitnessMonitor(Environment environment) : environment_(std::move(environment)) {}
 
   void Start(Observe observe);
   // What comes back may be another process.
@@ -46,8 +48,7 @@ class FitnessMonitor {
   UnfitReasons Of(BrokerId broker) const;
   UnfitReasons own() const { return Of(environment_.self); }
   const std::optional<DiskShortage>& shortage() const { return judge_.report().shortage; }
-  // Known only while this broker has a problem with the bucket.
-  bool CanUseBucket(BrokerId peer) const { return ReportOf(peer).bucket == BucketAccess::kWorks; }
+  void AddReportsTo(BrokersView& view) const;
   // Empty unless the broker's writes hang.
   std::string WhyHanging(BrokerId broker) const;
   // Of this broker and its connected peers, by id.

@@ -1,51 +1,49 @@
 // See hand_over.h.
 #include "broker/leadership/hand_over.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "base/plural.h"
 #include "base/steps.h"
 
 namespace kronika::broker {
 namespace {
 
-constexpr Duration kRound = std::chrono::milliseconds(20);
 constexpr std::string_view kTurnName = "transferring leadership before shutdown";
 
 }  // namespace
 
-void HandOver::Begin(Duration limit, Thunk done) {
-  began_ = environment_.loop.Now();
-  until_ = began_ + limit;
-  done_ = std::move(done);
-  environment_.transfers.SayStopping();
-  RunInSteps(scope_, kTurnName, [this, walk = raft::GroupWalk()]() mutable {
-    const auto count = [this](raft::Group& group) {
-      led_at_first_ += group.status().role == raft::Role::kLeader ? 1 : 0;
+void HandOver::Begin(Callback<std::size_t> done) {
+  environment_.groups.StandAside();
+  auto step = [this, walk = raft::GroupWalk(), led = std::size_t{0},
+               done = std::move(done)]() mutable {
+    const auto count = [&led](raft::Group& group) {
+      led += group.status().role == raft::Role::kLeader ? 1 : 0;
     };
     if (!walk.Step(environment_.groups, count)) return false;
-    // The others hear of it first: of several that stop together none hands over to another.
-    scope_.RunAfter(kRound, [this] { BeginRound(); });
+    done(led);
     return true;
-  });
+  };
+  RunInSteps(scope_, kTurnName, std::move(step));
 }
 
-void HandOver::BeginRound() {
-  round_ = {.walk = {}, .last = environment_.loop.Now() >= until_};
+void HandOver::RunRound(Order order, Callback<HandOverRound> done) {
+  order_ = order;
+  round_ = {};
+  done_ = std::move(done);
+  round_scope_.emplace(scope_);
   Continue();
 }
 
 void HandOver::Continue() {
-  RunInSteps(scope_, kTurnName, [this] { return Step(); });
+  RunInSteps(*round_scope_, kTurnName, [this] { return Step(); });
 }
 
 bool HandOver::Step() {
   // What was counted before the limit may have been handed over since.
-  if (!round_.last && environment_.loop.Now() >= until_) round_ = {.walk = {}, .last = true};
+  if (!round_.found.last && scope_.Now() >= order_.until) round_ = {.found = {.last = true}};
   for (std::size_t left = raft::GroupWalk::kPerStep; left > 0; --left) {
-    if (!round_.last && environment_.transfers.under_way() >= LeaderTransfers::kAtOnceMax) {
-      scope_.RunAfter(kRound, [this] { Continue(); });
+    if (!round_.found.last && environment_.transfers.under_way() >= LeaderTransfers::kAtOnceMax) {
+      round_scope_->RunAfter(kPause, [this] { Continue(); });
       return true;
     }
     raft::Group* group = round_.walk.Next(environment_.groups);
@@ -65,12 +63,12 @@ void HandOver::Look(raft::Group& group, const SuccessorRules& rules) {
   const auto next = ChooseSuccessor(group.node().status(),
                                     tried == tried_.end() ? kNoBroker : tried->second, rules);
   if (next.broker == kNoBroker && !next.later) {
-    ++round_.stay;
+    ++round_.found.stay;
   } else if (group.id() == kMetadataGroup) {
-    round_.metadata = true;
+    round_.found.metadata = true;
     round_.metadata_to = next.broker;
   } else {
-    ++round_.partitions;
+    ++round_.found.partitions;
     Offer(group.id(), next.broker);
   }
 }
@@ -83,23 +81,10 @@ void HandOver::Offer(GroupId group, BrokerId to) {
 
 void HandOver::EndRound() {
   // Last: until then the controller stays who it is.
-  if (round_.partitions == 0) Offer(kMetadataGroup, round_.metadata_to);
-  const bool done = round_.partitions == 0 && !round_.metadata &&
-                    environment_.transfers.under_way(TransferReason::kStop) == 0;
-  if (done || round_.last) return End();
-  scope_.RunAfter(kRound, [this] { BeginRound(); });
-}
-
-void HandOver::End() {
-  const std::size_t left = round_.partitions + round_.stay + (round_.metadata ? 1 : 0);
-  const auto took =
-      std::chrono::duration_cast<std::chrono::milliseconds>(environment_.loop.Now() - began_);
-  environment_.log.Info(
-      "transferred {} of {} in {} ms before shutdown; {} not transferred, including {} with no "
-      "other eligible replica",
-      led_at_first_ - std::min(led_at_first_, left), Plural(led_at_first_, "leadership"),
-      took.count(), left, round_.stay);
-  std::exchange(done_, nullptr)();
+  if (round_.found.partitions == 0 && order_.others_are_done)
+    Offer(kMetadataGroup, round_.metadata_to);
+  round_.found.has_transfers = environment_.transfers.under_way(TransferReason::kStop) > 0;
+  std::exchange(done_, nullptr)(round_.found);
 }
 
 }  // namespace kronika::broker

@@ -5,16 +5,10 @@
 #include <utility>
 
 #include "broker/partition/isr.h"
-#include "broker/rpc/peer_calls.h"
 #include "metadata/controller/broker_states.h"
 #include "metadata/controller/moves.h"
 
 namespace kronika::broker {
-namespace {
-
-constexpr Duration kStoppingPatience = std::chrono::seconds(1);
-
-}  // namespace
 
 std::string_view Name(TransferReason reason) {
   switch (reason) {
@@ -34,26 +28,23 @@ std::string_view Name(TransferReason reason) {
   std::unreachable();
 }
 
-void LeaderTransfers::Serve() {
-  auto& calls = environment_.groups.calls();
-  rpc::ElectPreferred::Serve(calls, [this](BrokerId, const auto& partitions, auto answer) {
-    std::vector<TransferAnswer> answers;
-    answers.reserve(partitions.size());
-    for (const auto& each : partitions) answers.push_back(StartPreferred(each));
-    answer(std::move(answers));
-  });
-  rpc::Stopping::Serve(calls, [this](BrokerId from, Nothing, Done<Nothing> answer) {
-    stopping_.insert(from);
-    answer(Nothing());
-  });
+UnfitReasons LeaderTransfers::FitnessOf(BrokerId broker) const {
+  const auto reported = environment_.brokers.unfit.find(broker);
+  const UnfitReasons reasons =
+      reported == environment_.brokers.unfit.end() ? UnfitReasons() : reported->second;
+  const raft::DiskRoom room = broker == environment_.self
+                                  ? environment_.groups.admission().disk_room()
+                                  : environment_.groups.peers().RoomOf(broker);
+  return reasons.WithShortDisk(raft::IsShort(room));
 }
 
 bool LeaderTransfers::Reachable(BrokerId broker) const {
-  return environment_.groups.peers().IsLive(broker) && !stopping_.contains(broker);
+  return environment_.groups.peers().IsLive(broker) &&
+         !environment_.brokers.stopping.contains(broker);
 }
 
 bool LeaderTransfers::MayLead(BrokerId broker) const {
-  return Reachable(broker) && environment_.leadership.IsLive(broker);
+  return Reachable(broker) && environment_.brokers.live.contains(broker);
 }
 
 Impairment LeaderTransfers::ImpairmentOf(UnfitReasons reasons, GroupId group) const {
@@ -66,7 +57,7 @@ SuccessorRules LeaderTransfers::RulesFor(GroupId group, Impairment tolerated) co
           .may_lead = [this](BrokerId broker) { return MayLead(broker); },
           .suited =
               [this, group, tolerated](BrokerId broker) {
-                return ImpairmentOf(fitness().Of(broker), group) <= tolerated &&
+                return ImpairmentOf(FitnessOf(broker), group) <= tolerated &&
                        metadata::ShouldLead(*environment_.image(), broker);
               }};
 }
@@ -145,15 +136,6 @@ bool LeaderTransfers::Ended(GroupId id, const Transfer& transfer) {
     return false;
   ++counters_.failed;
   return true;
-}
-
-void LeaderTransfers::SayStopping() {
-  environment_.groups.StandAside();
-  for (const auto& peer : environment_.groups.peers().All()) {
-    if (!peer.connected) continue;
-    rpc::Stopping::Send(environment_.groups.calls(), peer.id, {}, kStoppingPatience,
-                        [](const auto&) {});
-  }
 }
 
 }  // namespace kronika::broker

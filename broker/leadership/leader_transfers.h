@@ -1,4 +1,4 @@
-// LeaderTransfers: hands the leadership of groups from this broker to others, and reports how that
+// LeaderTransfers: hands the leadership of a shard's groups to other brokers, and reports how that
 // ended.
 //
 //   ElectLeaders (elections.h) ─ here or by a call ┐
@@ -6,26 +6,24 @@
 //   a broker that stops (hand_over.h) ─────────────┤
 //   a broker that should not lead (relief.h) ──────┘
 //
-// On the worker's loop.
+// On the shard's loop.
 // 1. A transfer ends when another leader is known here, when the group gives it up (an election
 //    timeout), when the other broker stops or is lost, or after kPatience. At most kAtOnceMax are
 //    under way.
-// 2. A broker that stops first says so to all others (kStopping). They hand nothing over to it
-//    until they have lost its connection.
+// 2. Nothing is handed to a broker that has announced its shutdown (broker_hand_over.h).
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string_view>
 
 #include "base/loop.h"
 #include "base/scope.h"
-#include "broker/leadership/fitness_monitor.h"
+#include "broker/leadership/brokers_view.h"
 #include "broker/leadership/leader_choice.h"
-#include "broker/model/leadership_view.h"
+#include "broker/model/partition_id.h"
 #include "broker/rpc/calls.h"
 #include "metadata/image/image.h"
 #include "raft/group_manager.h"
@@ -50,18 +48,14 @@ class LeaderTransfers {
   struct Environment {
     Loop& loop;
     raft::GroupManager& groups;
-    const LeadershipView& leadership;
+    const BrokersView& brokers;  // the owner keeps it up to date
     std::function<metadata::ImagePtr()> image;
     BrokerId self;
     std::int64_t in_sync_ticks = 0;  // replica.lag.time.max.ms
-    const FitnessMonitor& fitness;
     std::function<bool(GroupId)> is_tiered;
   };
 
   explicit LeaderTransfers(Environment environment) : environment_(std::move(environment)) {}
-
-  // Lets other brokers ask.
-  void Serve();
 
   // kStarted also if it is under way already.
   TransferAnswer Start(GroupId group, BrokerId to, TransferReason reason);
@@ -73,12 +67,11 @@ class LeaderTransfers {
   // A broker that is more impaired than `tolerated` is not suited.
   SuccessorRules RulesFor(GroupId group, Impairment tolerated = Impairment::kNone) const;
   Impairment ImpairmentOf(UnfitReasons reasons, GroupId group) const;
-  const FitnessMonitor& fitness() const { return environment_.fitness; }
-
-  // This broker stops: others hear of it, and nothing is taken over here any more.
-  void SayStopping();
-  // The peer's connection was lost: what comes back is another process.
-  void OnPeerLost(BrokerId peer) { stopping_.erase(peer); }
+  UnfitReasons FitnessOf(BrokerId broker) const;
+  UnfitReasons OwnFitness() const { return FitnessOf(environment_.self); }
+  bool CanUseBucket(BrokerId peer) const {
+    return environment_.brokers.can_use_bucket.contains(peer);
+  }
 
   const TransferCounters& counters() const { return counters_; }
 
@@ -97,7 +90,6 @@ class LeaderTransfers {
 
   Environment environment_;
   std::map<GroupId, Transfer> under_way_;
-  std::set<BrokerId> stopping_;
   TransferCounters counters_;
   std::optional<TimerId> timer_;
   Scope scope_{environment_.loop};

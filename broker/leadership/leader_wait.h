@@ -1,6 +1,6 @@
 // LeaderWait: after a start, the wait until the partitions that can elect a leader have one.
 //
-// On the worker's loop; asked by /readyz. Clients are served meanwhile.
+// On the main loop; asked by /readyz. Clients are served meanwhile.
 // 1. It ends kLimit after its construction at the latest, and does not begin again.
 // 2. All questions together look at each partition twice, and each one at a single partition more.
 // 3. One question looks at kPartitionsPerQuestion at most; the next partition counts as awaited.

@@ -1,6 +1,6 @@
 // NewGroups: the Raft groups that were created so recently that their first election may still run.
 //
-// On the worker's loop. Ids of groups only rise, so a creation of any size takes one entry.
+// On the main loop. Ids of groups only rise, so a creation of any size takes one entry.
 #pragma once
 
 #include <chrono>

@@ -36,7 +36,7 @@ void PreferredReturns::OnPeerLost(BrokerId peer) {
 
 void PreferredReturns::NoteFitness(BrokerId peer) {
   const Instant now = environment_.loop.Now();
-  const UnfitReasons reasons = environment_.transfers.fitness().Of(peer);
+  const UnfitReasons reasons = environment_.transfers.FitnessOf(peer);
   if (reasons.any()) {
     shortages_.OnShort(peer, now);
     if (reasons.ImpairmentOf(false) != Impairment::kNone) OnPeerLost(peer);

@@ -1,7 +1,7 @@
 // PreferredReturns: leaders go back to the first replica of their assignment by themselves, a few
 // at a time (auto.leader.rebalance.enable, leader.imbalance.check.interval.seconds).
 //
-// On the worker's loop. Each broker looks at what it leads: it knows best who is level with it. A
+// On the shard's loop. Each shard looks at what it leads: it knows best who is level with it. A
 // preferred replica that could have led for one check interval without a break gets its partition;
 // it takes longer if its broker was unfit repeatedly (leader_choice.h).
 #pragma once

@@ -2,11 +2,9 @@
 #include "broker/leadership/relief.h"
 
 #include <algorithm>
-#include <string_view>
 #include <utility>
 
 #include "base/planted.h"
-#include "base/plural.h"
 #include "base/steps.h"
 
 namespace kronika::broker {
@@ -14,14 +12,6 @@ namespace {
 
 constexpr Duration kReliefPoll = std::chrono::milliseconds(100);  // while there is an urgent reason
 constexpr Duration kLookForReason = std::chrono::milliseconds(500);
-
-std::string_view CauseOfRelief(TransferReason reason) {
-  if (reason == TransferReason::kDisk)
-    return "disk space is low, a checkpoint is stalled, or a segment write hangs";
-  return reason == TransferReason::kUnfit
-             ? "this broker is unfit to lead (see `kronika cluster health`)"
-             : "this broker is being drained or decommissioned";
-}
 
 }  // namespace
 
@@ -32,21 +22,21 @@ void Relief::Start() {
 std::optional<TransferReason> Relief::Reason() const {
   if (environment_.is_set_aside() && !KRONIKA_PLANTED("drained-broker-leads-on"))
     return TransferReason::kDrain;
-  const UnfitReasons own = environment_.transfers.fitness().own();
+  const UnfitReasons own = environment_.transfers.OwnFitness();
   if (!own.any()) return std::nullopt;
   return own.Has(UnfitReason::kShortDisk) ? TransferReason::kDisk : TransferReason::kUnfit;
 }
 
 void Relief::Look() {
   const auto reason = Reason();
-  const bool urgent = reason && (*reason != TransferReason::kUnfit || begun_ > 0);
+  const bool urgent = reason && (*reason != TransferReason::kUnfit || is_transferring_);
   scope_.RunAfterPeriod(urgent ? kReliefPoll : kLookForReason, [this] { Look(); });
   if (round_) return;
   if (!reason) {
     tried_.clear();
-    return Tell(0);
+    is_transferring_ = false;
+    return environment_.report({});
   }
-  told_reason_ = *reason;
   round_ = std::make_shared<Round>();
   RunInSteps(scope_, Lifetime::Watch(round_), "transferring leadership to other brokers",
              [this, reason] { return OfferSome(*reason); });
@@ -57,12 +47,19 @@ bool Relief::OfferSome(TransferReason reason) {
     if (group.id() != kMetadataGroup && Offer(group, reason)) ++round_->begun;
   });
   if (!walked) return false;
-  std::size_t begun = std::exchange(round_, nullptr)->begun;
+  const std::size_t begun = std::exchange(round_, nullptr)->begun;
+  is_transferring_ = begun > 0;
+  environment_.report({reason, begun, environment_.transfers.under_way(reason)});
+  return true;
+}
+
+bool Relief::OfferMetadataGroup() {
+  const auto reason = Reason();
   raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
-  const bool last = begun == 0 && environment_.transfers.under_way(reason) == 0;
-  if (reason != TransferReason::kDisk && metadata != nullptr && last && Offer(*metadata, reason))
-    ++begun;
-  Tell(begun);
+  // A short disk does not move this group, whose log is bounded.
+  if (scope_.ended() || !reason || *reason == TransferReason::kDisk) return false;
+  if (metadata == nullptr || !Offer(*metadata, *reason)) return false;
+  is_transferring_ = true;
   return true;
 }
 
@@ -73,7 +70,7 @@ bool Relief::Offer(raft::Group& group, TransferReason reason) {
   }
   if (environment_.transfers.UnderWay(group.id())) return false;
   LeaderTransfers& transfers = environment_.transfers;
-  Impairment own = transfers.ImpairmentOf(transfers.fitness().own(), group.id());
+  Impairment own = transfers.ImpairmentOf(transfers.OwnFitness(), group.id());
   // Any broker that can write is better than one that may be stopped.
   if (reason == TransferReason::kDrain) own = std::max(own, Impairment::kNoWrites);
   const BrokerId next = FindFitter(group, own);
@@ -95,24 +92,13 @@ BrokerId Relief::FindFitter(raft::Group& group, Impairment own) const {
     rules.suited = [this, own, others = std::move(rules.suited)](BrokerId broker) {
       return others(broker) &&
              environment_.groups.peers().RoomOf(broker) != raft::DiskRoom::kUnsaid &&
-             (own != Impairment::kNoBucket ||
-              environment_.transfers.fitness().CanUseBucket(broker));
+             (own != Impairment::kNoBucket || environment_.transfers.CanUseBucket(broker));
     };
     const Successor next =
         ChooseSuccessor(status, tried == tried_.end() ? kNoBroker : tried->second, rules);
     if (next.suited) return next.broker;
   }
   return kNoBroker;
-}
-
-// One line for all that leave together.
-void Relief::Tell(std::size_t begun) {
-  if (begun > 0) {
-    begun_ += begun;
-  } else if (const std::size_t all = std::exchange(begun_, 0); all > 0) {
-    environment_.log.Info("{}: started {} to other brokers", CauseOfRelief(told_reason_),
-                          Plural(all, "leadership transfer"));
-  }
 }
 
 }  // namespace kronika::broker

@@ -1,5 +1,6 @@
 #include "broker/node/broker.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/steps.h"
@@ -49,10 +50,15 @@ ShardConfig ShardConfigOf(const BrokerConfig& config, const metadata::BrokerSett
 FitnessMonitor::Observe SymptomsOf(Broker& broker, LocalDisk& disk) {
   const auto probe = std::make_shared<BucketProbe>(broker.bucket_parts());
   return [&broker, &disk, probe](bool test_bucket) {
-    const Shard& shard = broker.shards().main_shard();
-    const wal::JournalStatus journal = broker.journal().status();
-    Symptoms out{.journal_write_since = journal.write_since, .journal_writes = journal.commits};
-    disk.Observe({shard.SegmentWriteHangs(), shard.CheckpointStalled()}, out);
+    Symptoms out;
+    LocalDisk::Work work;
+    for (const ShardStatus& status : broker.shards().statuses()) {
+      const ShardSymptoms& shard = status.symptoms;
+      out.journals.push_back(shard.journal);
+      work.run_is_overdue = work.run_is_overdue || shard.segment_write_hangs;
+      work.checkpoint_stalled = std::max(work.checkpoint_stalled, shard.checkpoint_stalled);
+    }
+    disk.Observe(work, out);
     if (const auto& space = broker.disk().space()) out.free_bytes = space->free_bytes;
     probe->Observe(test_bucket, out);
     return out;
@@ -306,7 +312,8 @@ MainState Broker::StateForShards() {
           .disk = disk_,
           .permit = deletion_guard_->Lease(),
           .schemas = ViewOf(config_.schema_source),
-          .bucket_owner = bucket_parts_->owner ? bucket_parts_->owner->Lease() : OwnerLease()};
+          .bucket_owner = bucket_parts_->owner ? bucket_parts_->owner->Lease() : OwnerLease(),
+          .brokers = leader_parts_->View(leadership_->live())};
 }
 
 void Broker::OnBrokersChanged(const metadata::Image& image) {
@@ -322,10 +329,6 @@ const Transactions& Broker::transactions() const {
   return transaction_parts_->transactions;
 }
 
-const LeaderTransfers& Broker::transfers() const {
-  return leader_parts_->transfers;
-}
-
 void Broker::Fatal(const Error& error) {
   if (std::exchange(fatal_, true)) return;
   seams_.log.Error("this broker stops: {}", error.Describe());
@@ -338,9 +341,7 @@ void Broker::HandOverLeaderships(Duration limit, Thunk done) {
   if (!started_ || fatal_ || running_.ended()) return seams_.loop.Post(std::move(done));
   balancing_.End();
   shards_->all().SendAll([](Shard& shard) { shard.BeginShutdown(); });
-  leader_parts_->hand_over.emplace(
-      HandOver::Environment{running_, seams_.log, *groups_, leader_parts_->transfers});
-  leader_parts_->hand_over->Begin(limit, std::move(done));
+  leader_parts_->hand_over.Begin(limit, std::move(done));
 }
 
 void Broker::Stop(Done<void> done) {

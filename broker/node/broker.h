@@ -27,7 +27,6 @@
 #include "broker/coordinator/group/report.h"
 #include "broker/kafka/request/services.h"
 #include "broker/leadership/fitness_monitor.h"
-#include "broker/leadership/leader_transfers.h"
 #include "broker/leadership/leadership.h"
 #include "broker/leadership/watermarks.h"
 #include "broker/membership/broker_lifecycle.h"
@@ -161,7 +160,6 @@ class Broker final : private metadata::Observer {
   wal::Journal& journal() { return shards_->main_shard().journal(); }
   Checkpointer& checkpointer() { return shards_->main_shard().checkpointer(); }
   metadata::ImagePtr Image() const { return machine_ ? machine_->image() : nullptr; }
-  const LeaderTransfers& transfers() const;
   const FitnessMonitor& fitness() const { return *fitness_; }
   DeletionGuard& deletion_guard() const { return *deletion_guard_; }
   const DiskReserve& disk() const { return disk_; }

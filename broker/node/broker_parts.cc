@@ -5,6 +5,7 @@
 #include "broker/balance/balancer.h"
 #include "broker/bucket/bucket_parts.h"
 #include "broker/controller/change_trace.h"
+#include "broker/controller/testimony.h"
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transaction_parts.h"
 #include "broker/membership/freshness.h"
@@ -61,6 +62,19 @@ void CatchUpWithController(Admin& admin, const Loop& loop, Callback<void> done) 
       });
 }
 
+void AskForFenced(const Sharded<Shard>& shards, Callback<std::vector<GroupId>> done) {
+  using Groups = std::vector<GroupId>;
+  shards.AskAll<Groups>(
+      [](Shard& shard, Callback<Groups> answer) {
+        Groups fenced;
+        for (const auto& [group, replica] : shard.replicas().fenced()) fenced.push_back(group);
+        answer(std::move(fenced));
+      },
+      [done = std::move(done)](const std::vector<Result<Groups>>& lists) mutable {
+        done(MergeGroups(lists));
+      });
+}
+
 void ReportWish(ControllerLink& controller, const Loop& loop, metadata::MembershipDone done) {
   controller.Ask(CallKind::kReportMembership, Slice::CopyOf(metadata::EncodeRecords({done})),
                  loop.Now() + std::chrono::milliseconds(200), [](const Result<Slice>&) {});
@@ -70,8 +84,13 @@ void ReportWish(ControllerLink& controller, const Loop& loop, metadata::Membersh
 
 void Broker::MakeGroups(const StoredState& stored) {
   groups_ = &shards_->main_shard().MakeGroups(hooks_.watch_log);
+  auto worst_room = [this] {
+    raft::DiskRoom room = disk_.room();
+    for (const ShardStatus& shard : shards_->statuses()) room = std::max(room, shard.symptoms.room);
+    return room;
+  };
   fitness_ = std::make_unique<FitnessMonitor>(
-      FitnessMonitor::Environment{member_, seams_.log, *groups_, config_.self.broker});
+      FitnessMonitor::Environment{member_, seams_.log, *groups_, config_.self.broker, worst_room});
   metadata_replica_ = std::make_unique<MetadataReplica>(
       MetadataReplica::Environment{
           {seams_.loop, seams_.kv, seams_.log},
@@ -164,8 +183,9 @@ void Broker::MakeClusterParts() {
       groups_->leader_states(), [this] { return machine_->image(); },
       [this] { return ControllerId(); });
   controller_parts_ = std::make_unique<ControllerParts>(ControllerParts::Environment{
-      seams_.loop, seams_.rng, *groups_, *service_, peer_admission_->join_requests(), peer_memory_,
-      [this] { return Image(); }, config_.self});
+      seams_.loop, seams_.rng, *groups_,
+      shards_->all().To<raft::GroupManager>(std::mem_fn(&Shard::groups)), *service_,
+      peer_admission_->join_requests(), peer_memory_, [this] { return Image(); }, config_.self});
   controller_link_ = std::make_unique<ControllerLink>(ControllerLink::Environment{
       seams_.loop, groups_->calls(),
       [this](CallKind kind, const Slice& payload, Done<Slice> done) {
@@ -209,6 +229,9 @@ void Broker::MakeShardParts() {
   auto on_diverged = [this](const raft::Divergence& found) { survivor_->OnDiverged(found); };
   Shard& shard = shards_->main_shard();
   Mailbox& main = shard.main();
+  auto report_relief = [this, id = shard.id()](const ReliefRound& round) {
+    leader_parts_->relief.OnRound(id, round);
+  };
   shard.MakeParts({.on_fatal = CallAcross(main, [this](const Error& error) { Fatal(error); }),
                    .report_wish = CallAcross(main, report_wish),
                    .report_divergence = CallAcross(main, on_diverged),
@@ -218,7 +241,9 @@ void Broker::MakeShardParts() {
                    .status = shards_->StatusOf(shard),
                    .repair = std::move(repair),
                    .shares = &share_parts_->for_partitions,
-                   .calls = RemoteTo(main, groups_->calls())},
+                   .calls = RemoteTo(main, groups_->calls()),
+                   .report_relief = CallAcross(main, report_relief),
+                   .scrub = [this] { return scrub_.get(); }},
                   {.make_state = std::move(make_state),
                    .last_sent_image = [this] { return shards_->last_sent_image(); }});
   watermarks_ = std::make_unique<Watermarks>(Watermarks::Environment{
@@ -331,15 +356,11 @@ void Broker::WatchFreshness() {
 }
 
 void Broker::MakeRepairs() {
-  auto fenced = [this] {
-    std::vector<GroupId> out;
-    for (const auto& [group, replica] : replicas().fenced()) out.push_back(group);
-    return out;
-  };
   repairs_ = std::make_unique<ReplicaRepairs>(
       ReplicaRepairs::Environment{member_, seams_.log, groups_->calls(), *controller_link_,
                                   groups_->leader_states(), [this] { return machine_->image(); },
-                                  std::move(fenced), config_.self.broker, *deletion_guard_});
+                                  std::bind_front(AskForFenced, std::cref(shards_->all())),
+                                  config_.self.broker, *deletion_guard_});
   repairs_->Start();
   scrub_ = std::make_unique<ScrubParts>(ScrubEnvironment{
       seams_.loop, seams_.kv, seams_.log, *groups_, replicas(), config_.self.broker,
@@ -348,11 +369,10 @@ void Broker::MakeRepairs() {
       shards_->main_shard().tiering().for_replicas(), [this] { return fitness_->own().Hangs(); }});
   balancer_ = std::make_unique<Balancer>(
       LoadReports::Environment{
-          balancing_, *groups_, [this](GroupId from) { return replicas().WalkFrom(from); }, disk_,
-          [this] { return machine_->image(); },
+          balancing_, groups_->calls(), shards_->all().To<ShardLoad>(std::mem_fn(&Shard::load)),
+          disk_, [this] { return machine_->image(); },
           [this](BrokerId peer) { return survivor_->AwaitsOperator(peer); }, config_.self.broker,
-          std::chrono::milliseconds(settings_.replica_lag_max_ms) / groups_->options().tick,
-          [this] { return scrub_.get(); },
+
           [this] { return bucket_parts_->owner && bucket_parts_->owner->MayUpload(); },
           [this] { return mirrors() && mirrors()->InFirstCopy(); }},
       *service_, seams_.log);
@@ -368,13 +388,10 @@ void Broker::SetScrubOptions(const metadata::Image& image) {
 
 void Broker::MakeLeaderParts() {
   auto image = [this] { return machine_->image(); };
-  auto is_tiered = [this](GroupId group) {
-    Replica* replica = replicas().FindGroup(group);
-    return replica != nullptr && replica->log().is_tiered();
-  };
   leader_parts_ = std::make_unique<LeaderParts>(LeaderParts::Environment{
-      seams_.loop, running_, balancing_, seams_.log, *groups_, *leadership_, *fitness_, image,
-      is_tiered, settings_, config_.self.broker});
+      seams_.loop, running_, balancing_, seams_.log, *groups_,
+      shards_->all().To<ShardLeaders>(std::mem_fn(&Shard::leaders)), *leadership_, *fitness_, image,
+      [this] { shards_->PublishState(); }, config_.self.broker});
   news_ = std::make_unique<ClusterNews>(ClusterNews::Environment{
       .loop = member_,
       .log = seams_.log,

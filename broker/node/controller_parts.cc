@@ -4,10 +4,11 @@
 namespace kronika::broker {
 
 ControllerParts::ControllerParts(const Environment& environment)
-    : replacements({environment.loop, environment.groups, environment.joins, environment.image,
-                    environment.self.broker}),
+    : replacements({environment.loop, environment.groups, environment.shards, environment.joins,
+                    environment.image, environment.self.broker}),
       additions({environment.service, replacements, environment.image}),
-      absences({environment.loop, environment.groups, environment.image, environment.self.broker}),
+      absences({environment.loop, environment.groups, environment.shards, environment.image,
+                environment.self.broker}),
       calls(environment.service, environment.rng,
             [this](const ReplacementRequest& request, Done<void> done) {
               replacements.Ask(request, std::move(done));

@@ -16,7 +16,8 @@ struct ControllerParts {
   struct Environment {
     Loop& loop;
     Rng& rng;
-    raft::GroupManager& groups;
+    raft::GroupManager& groups;  // for the peers and their calls
+    Sharded<raft::GroupManager> shards;
     ControllerService& service;
     const JoinRequests& joins;
     const PeerMemory& peer_memory;

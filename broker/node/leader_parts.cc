@@ -1,38 +1,33 @@
 // See leader_parts.h.
 #include "broker/node/leader_parts.h"
 
-#include <chrono>
-
-#include "metadata/controller/broker_states.h"
+#include <utility>
 
 namespace kronika::broker {
 
 LeaderParts::LeaderParts(const Environment& environment)
-    : transfers({environment.running, environment.groups, environment.leadership, environment.image,
-                 environment.self,
-                 std::chrono::milliseconds(environment.settings.replica_lag_max_ms) /
-                     environment.groups.options().tick,
-                 environment.fitness, environment.is_tiered}),
+    : fitness(environment.fitness),
       elections({environment.loop, environment.groups.calls(), environment.leadership,
-                 environment.image, environment.self, transfers}),
-      returns({environment.balancing, environment.log, environment.groups, transfers,
-               environment.image, environment.self,
-               std::chrono::seconds(environment.settings.leader_check_interval_s)}),
-      relief({environment.balancing, environment.log, environment.groups, transfers,
-              [image = environment.image, self = environment.self] {
-                return !metadata::ShouldLead(*image(), self);
-              }}) {
-  transfers.Serve();
-  if (environment.settings.leader_rebalance) returns.Start();
-  environment.groups.hooks().peer_lost = [this, &fitness = environment.fitness](BrokerId peer) {
-    fitness.OnPeerLost(peer);
-    transfers.OnPeerLost(peer);
-    returns.OnPeerLost(peer);
+                 environment.image, environment.self,
+                 environment.shards.To<LeaderTransfers>(std::mem_fn(&ShardLeaders::transfers)),
+                 environment.publish_view}),
+      relief(environment.balancing, environment.log,
+             environment.shards.To<Relief>(std::mem_fn(&ShardLeaders::relief))),
+      hand_over({environment.running, environment.log, environment.groups,
+                 environment.shards.To<HandOver>(std::mem_fn(&ShardLeaders::hand_over)),
+                 environment.publish_view}) {
+  environment.groups.hooks().peer_lost = [this, &monitor = environment.fitness,
+                                          shards = environment.shards](BrokerId peer) {
+    monitor.OnPeerLost(peer);
+    hand_over.OnPeerLost(peer);
+    shards.SendAll([peer](ShardLeaders& shard) { shard.returns.OnPeerLost(peer); });
   };
-  environment.groups.hooks().peer_disk = [this](BrokerId peer, raft::DiskRoom) {
-    returns.NoteFitness(peer);
-  };
-  relief.Start();
+}
+
+BrokersView LeaderParts::View(std::set<BrokerId> live) const {
+  BrokersView out{.live = std::move(live), .stopping = hand_over.stopping_peers()};
+  fitness.AddReportsTo(out);
+  return out;
 }
 
 }  // namespace kronika::broker

@@ -1,19 +1,18 @@
-// LeaderParts: everything that transfers the leadership of partitions to other brokers: on request,
-// to the preferred replica, away from an unfit broker, and before a shutdown. It also holds what
+// LeaderParts: the main loop's side of leadership transfers, on request, away from an unfit broker,
+// and before a shutdown. The shards carry them out (leadership/shard_leaders.h). It also holds what
 // the leaders of mirrored partitions do.
 #pragma once
 
 #include <functional>
 #include <optional>
+#include <set>
 
+#include "broker/leadership/broker_hand_over.h"
+#include "broker/leadership/broker_relief.h"
 #include "broker/leadership/elections.h"
 #include "broker/leadership/fitness_monitor.h"
-#include "broker/leadership/hand_over.h"
-#include "broker/leadership/leadership.h"
-#include "broker/leadership/preferred_returns.h"
-#include "broker/leadership/relief.h"
+#include "broker/leadership/shard_leaders.h"
 #include "broker/mirror/broker_mirrors.h"
-#include "metadata/configs/live_configs.h"
 
 namespace kronika::broker {
 
@@ -23,23 +22,25 @@ struct LeaderParts {
     Loop& running;    // ends with the last checkpoint
     Loop& balancing;  // ends when a shutdown begins
     Log& log;
-    raft::GroupManager& groups;
-    Leadership& leadership;
+    raft::GroupManager& groups;  // for the peers and their calls
+    Sharded<ShardLeaders> shards;
+    const LeadershipView& leadership;
     FitnessMonitor& fitness;
     std::function<metadata::ImagePtr()> image;
-    std::function<bool(GroupId)> is_tiered;
-    const metadata::BrokerSettings& settings;
+    std::function<void()> publish_view;  // sends the BrokersView to the shards now
     BrokerId self;
   };
 
   explicit LeaderParts(const Environment& environment);
 
-  LeaderTransfers transfers;
+  // `live`: as the controller last said.
+  BrokersView View(std::set<BrokerId> live) const;
+
+  const FitnessMonitor& fitness;
   Elections elections;
-  PreferredReturns returns;
-  std::optional<HandOver> hand_over;     // during a shutdown
+  BrokerRelief relief;
+  BrokerHandOver hand_over;
   std::optional<BrokerMirrors> mirrors;  // once the replicas are recovered
-  Relief relief;
 };
 
 }  // namespace kronika::broker

@@ -28,10 +28,18 @@ void ReplicaRepairs::Start() {
 void ReplicaRepairs::Look() {
   Start();
   if (asking_) return;
-  const std::vector<GroupId> fenced = environment_.fenced();
-  if (StillUnderWay(fenced)) return;
+  asking_ = true;
+  environment_.ask_fenced(scope_.Guard(
+      [this, image = environment_.image()](const Result<std::vector<GroupId>>& fenced) {
+        asking_ = false;
+        if (fenced) OnFenced(*image, *fenced);
+      }));
+}
+
+void ReplicaRepairs::OnFenced(const metadata::Image& image, const std::vector<GroupId>& fenced) {
+  if (StillUnderWay(image, fenced)) return;
   for (const GroupId group : fenced) {
-    const raft::ReplicaId damaged = Repairable(group);
+    const raft::ReplicaId damaged = Repairable(image, group);
     const raft::LeaderState* state = environment_.leaders.Find(group);
     if (!damaged.valid() || Exhausted(group)) continue;
     if (!state || state->leader == kNoBroker || state->leader == environment_.self) {
@@ -46,11 +54,11 @@ void ReplicaRepairs::Look() {
   }
 }
 
-bool ReplicaRepairs::StillUnderWay(const std::vector<GroupId>& fenced) {
+bool ReplicaRepairs::StillUnderWay(const metadata::Image& image,
+                                   const std::vector<GroupId>& fenced) {
   if (!under_way_) return false;
   const Repair& repair = *under_way_;
-  const auto image = environment_.image();
-  const auto* members = image->FindMembers(repair.group);
+  const auto* members = image.FindMembers(repair.group);
   const raft::ReplicaId now = members ? members->ReplicaOf(environment_.self) : raft::ReplicaId{};
   const bool again =
       now != repair.damaged && std::ranges::find(fenced, repair.group) != fenced.end();
@@ -59,15 +67,14 @@ bool ReplicaRepairs::StillUnderWay(const std::vector<GroupId>& fenced) {
   if (now.valid() && !again && !late) {
     ++completed_;
     environment_.log.Info("{}: the fenced replica was rebuilt and has rejoined the quorum",
-                          DisplayName(*image, repair.group));
+                          DisplayName(image, repair.group));
   }
   under_way_.reset();
   return false;
 }
 
-raft::ReplicaId ReplicaRepairs::Repairable(GroupId group) {
-  const auto image = environment_.image();
-  const auto* members = image->FindMembers(group);
+raft::ReplicaId ReplicaRepairs::Repairable(const metadata::Image& image, GroupId group) const {
+  const auto* members = image.FindMembers(group);
   if (!members || members->wish) return {};  // a change of members is carried out first
   return members->ReplicaOf(environment_.self);
 }

@@ -1,5 +1,5 @@
 // ReplicaRepairs: a replica that is fenced here (its data is damaged or gone) is copied anew from
-// the others, without anybody's word. On the worker's loop.
+// the others, without anybody's word. On the main loop.
 //
 //   fenced ─▶ its leader has a majority without it ─▶ the controller places a new one ─▶ empty,
 //   learns, votes
@@ -8,6 +8,8 @@
 // 2. One replica at a time: the next when the one before has its vote again.
 // 3. A disk that damages its data again and again is not written to for ever: kPerReplicaMax
 //    repairs of a replica, kPerHourMax in all, then people are told.
+// 4. The shards' list of fenced replicas is read with the image that they had when they made it. In
+//    a later one, a healthy replica may have taken the place of a fenced one.
 // Source: safety rules A4 and A11.
 #pragma once
 
@@ -40,7 +42,8 @@ class ReplicaRepairs {
     ControllerLink& controller;
     const raft::LeaderStates& leaders;
     std::function<metadata::ImagePtr()> image;
-    std::function<std::vector<GroupId>()> fenced;  // replicas here
+    // Of all shards, as of image(). It may answer inside the call.
+    std::function<void(Callback<std::vector<GroupId>>)> ask_fenced;
     BrokerId self;
     DeletionGate& gate;
   };
@@ -59,10 +62,11 @@ class ReplicaRepairs {
     Instant begun;
   };
   void Look();
-  bool StillUnderWay(const std::vector<GroupId>& fenced);
+  void OnFenced(const metadata::Image& image, const std::vector<GroupId>& fenced);
+  bool StillUnderWay(const metadata::Image& image, const std::vector<GroupId>& fenced);
   // The replica that the image places here and that is fenced; not valid() if it may not be
   // repaired now.
-  raft::ReplicaId Repairable(GroupId group);
+  raft::ReplicaId Repairable(const metadata::Image& image, GroupId group) const;
   bool Exhausted(GroupId group);
   void AskLeader(const Repair& repair, BrokerId leader);
   void AskController(const Repair& repair);

@@ -7,10 +7,12 @@
 #include <string>
 
 #include "broker/bucket/owner_lease.h"
+#include "broker/leadership/brokers_view.h"
 #include "broker/model/tier_status.h"
 #include "broker/partition/disk_reserve.h"
 #include "broker/replicas/deletion_guard.h"
 #include "broker/shard/shard_schemas.h"
+#include "raft/wire/disk_room.h"
 
 namespace kronika::broker {
 
@@ -21,6 +23,15 @@ struct MainState {
   PermitLease permit = {};
   SchemaView schemas = {};
   OwnerLease bucket_owner = {};
+  BrokersView brokers = {};
+};
+
+// What a shard's use of the disk contributes to the broker's fitness (leadership/fitness.h).
+struct ShardSymptoms {
+  JournalSample journal = {};
+  bool segment_write_hangs = false;
+  Duration checkpoint_stalled = {};
+  raft::DiskRoom room = raft::DiskRoom::kUnsaid;  // as its frames report it
 };
 
 // From a shard to the main loop. Gathering it walks nothing, and allocates nothing while all is
@@ -28,6 +39,7 @@ struct MainState {
 struct ShardStatus {
   bool is_replaying = true;    // it still applies the journal's backlog, or has not reported yet
   bool has_producers = false;  // a client's batch was applied in the last seconds
+  ShardSymptoms symptoms = {};
   // The rest is for the health warnings. A text is empty while there is no such problem.
   std::string schema_problem = {};  // why records could not be validated in the last minute
   TierSummary tiering = {};

@@ -73,6 +73,7 @@ void Shard::MakeParts(const MainParts& main, MainShardHooks hooks) {
       [this] { return image_; }, [this](GroupId from) { return replicas_->WalkFrom(from); },
       main.calls, config_.tiering});
   MakeReplicas(main);
+  MakeLeaders(main);
   survivor_ = std::make_unique<ShardSurvivor>(
       ShardSurvivor::Environment{scope_, *groups_, *replicas_, main.report_divergence});
   services_ = std::make_unique<ShardServices>(seams_.loop, main_, *replicas_, main.wait_lists);
@@ -112,6 +113,21 @@ void Shard::MakeReplicas(const MainParts& main) {
       .replay_backlog = std::bind_front(&BacklogReplay::Add, backlog_replay_.get())});
 }
 
+void Shard::MakeLeaders(const MainParts& main) {
+  auto image = [this] { return image_; };
+  auto is_tiered = [this](GroupId group) {
+    Replica* replica = replicas_->FindGroup(group);
+    return replica != nullptr && replica->log().is_tiered();
+  };
+  leaders_ = std::make_unique<ShardLeaders>(
+      ShardLeaders::Environment{running_, balancing_, seams_.log, *groups_, state_.brokers, image,
+                                is_tiered, main.report_relief, config_.settings, config_.self});
+  load_ = std::make_unique<ShardLoad>(ShardLoad::Environment{
+      balancing_, *groups_, [this](GroupId from) { return replicas_->WalkFrom(from); }, image,
+      std::chrono::milliseconds(config_.settings.replica_lag_max_ms) / groups_->options().tick,
+      main.scrub});
+}
+
 void Shard::Recover(Stored stored) {
   image_ = stored.image;
   state_ = stored.state;
@@ -148,6 +164,7 @@ void Shard::MakeCheckpointer(const Stored& stored) {
 void Shard::Start() {
   groups_->Start(on_fatal_);
   checkpointer_->Start();
+  leaders_->Start();
 }
 
 void Shard::FollowImage() {
@@ -179,13 +196,18 @@ void Shard::ReleasePartitions() {
 void Shard::SendStatus() {
   ShardStatus now{.is_replaying = backlog_replay_->IsWorking(),
                   .has_producers = replicas_->counters().HasProducers(seams_.loop.Now())};
+  if (segment_sink_) now.symptoms = ObserveDisk();
   now.schema_problem = RecentSchemaProblem(*replicas_->counters().schemas, seams_.loop.Now());
   now.tiering = tiering_->Summarize();
   status_->Send([now = std::move(now)](ShardStatus& status) mutable { status = std::move(now); });
 }
 
-Duration Shard::CheckpointStalled() const {
-  return std::max(checkpointer_->Stalled(), backlog_replay_->Stalled());
+ShardSymptoms Shard::ObserveDisk() const {
+  const wal::JournalStatus journal = journal_->status();
+  return {.journal = {seams_.loop.Now(), journal.write_since, journal.commits},
+          .segment_write_hangs = segment_sink_->Hangs(),
+          .checkpoint_stalled = std::max(checkpointer_->Stalled(), backlog_replay_->Stalled()),
+          .room = groups_->admission().disk_room()};
 }
 
 void Shard::Decommission() {

@@ -18,8 +18,10 @@
 
 #include "base/mailbox.h"
 #include "base/scope.h"
+#include "broker/balance/shard_load.h"
 #include "broker/bucket/shard_tiering.h"
 #include "broker/kafka/request/shard_services.h"
+#include "broker/leadership/shard_leaders.h"
 #include "broker/model/sharded.h"
 #include "broker/recovery/shard_survivor.h"
 #include "broker/replicas/checkpointer.h"
@@ -59,6 +61,8 @@ struct MainParts {
   std::function<void(GroupId)> repair;
   ShareEnvironment* shares;
   Remote<raft::Calls> calls;
+  std::function<void(const ReliefRound&)> report_relief;
+  std::function<const ScrubParts*()> scrub;
 };
 
 // What only the main shard needs. It calls these directly.
@@ -116,12 +120,14 @@ class Shard {
   ShardTiering& tiering() { return *tiering_; }
   ShardSurvivor& survivor() { return *survivor_; }
   ShardServices& services() { return *services_; }
-  bool SegmentWriteHangs() const { return segment_sink_->Hangs(); }
-  Duration CheckpointStalled() const;
+  ShardLeaders& leaders() { return *leaders_; }
+  ShardLoad& load() { return *load_; }
 
  private:
   void MakeReplicas(const MainParts& main);
   void MakeCheckpointer(const Stored& stored);
+  void MakeLeaders(const MainParts& main);
+  ShardSymptoms ObserveDisk() const;
   void FollowImage();
   void ReleasePartitions();
 
@@ -150,6 +156,8 @@ class Shard {
   std::unique_ptr<BacklogReplay> backlog_replay_;
   std::unique_ptr<Replicas> replicas_;
   std::unique_ptr<ShardServices> services_;
+  std::unique_ptr<ShardLeaders> leaders_;
+  std::unique_ptr<ShardLoad> load_;
   std::unique_ptr<Checkpointer> checkpointer_;
   std::unique_ptr<SegmentSink> segment_sink_;
 };

@@ -23,6 +23,12 @@ void AddTo(wal::JournalStatus& sum, const wal::JournalStatus& other) {
   sum.small_runs = sum.small_runs || other.small_runs;
 }
 
+void AddTo(TransferCounters& sum, const TransferCounters& other) {
+  for (std::size_t reason = 0; reason < kTransferReasons; ++reason)
+    sum.completed[reason] += other.completed[reason];
+  sum.failed += other.failed;
+}
+
 void AddTo(CheckpointerCounters& sum, const CheckpointerCounters& other) {
   using C = CheckpointerCounters;
   SumMembers(sum, other, &C::completed, &C::given_up, &C::groups, &C::rewrites);
@@ -90,6 +96,7 @@ ShardMetrics ReadShardMetrics(Shard& shard) {
   out.installs = groups.snapshots().installs();
   out.moved_bytes = groups.snapshots().moved_bytes();
   out.leaderships_gained = groups.leaderships_gained();
+  out.transfers = shard.leaders().transfers.counters();
   out.fenced_replicas = replicas.fenced().size();
   out.duplicates = replicas.counters().duplicates;
   out.tail_cache_bytes = replicas.tail_cache_bytes();
@@ -108,6 +115,7 @@ void ShardMetrics::Add(const ShardMetrics& other) {
   moved_bytes += other.moved_bytes;
   SumMembers(leaderships_gained, other.leaderships_gained, &raft::LeadershipCounters::by_election,
              &raft::LeadershipCounters::by_transfer);
+  AddTo(transfers, other.transfers);
   fenced_replicas += other.fenced_replicas;
   duplicates += other.duplicates;
   tail_cache_bytes += other.tail_cache_bytes;

@@ -26,6 +26,7 @@ struct ShardMetrics {
   raft::InstallCounters installs;
   std::uint64_t moved_bytes = 0;
   raft::LeadershipCounters leaderships_gained;
+  TransferCounters transfers;
   std::size_t fenced_replicas = 0;
   std::uint64_t duplicates = 0;
   std::size_t tail_cache_bytes = 0;

@@ -248,7 +248,9 @@ broker::Partition* SimBroker::FindReplica(std::string_view topic, std::int32_t p
 std::uint64_t SimBroker::returned() const {
   const bool counts = broker_ && broker_->started();
   const auto why = std::to_underlying(broker::TransferReason::kReturn);
-  return returned_before_ + (counts ? broker_->transfers().counters().completed[why] : 0);
+  if (!counts) return returned_before_;
+  return returned_before_ +
+         broker_->shards().main_shard().leaders().transfers.counters().completed[why];
 }
 
 std::uint64_t SimBroker::repairs() const {

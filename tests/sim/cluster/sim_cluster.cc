@@ -187,7 +187,8 @@ bool SimCluster::Stop(SimBroker& victim) {
   const bool stopped =
       scheduler_.RunUntilTrue([&] { return victim.stopped() || victim.ended(); }, seconds(11));
   const auto why = std::to_underlying(broker::TransferReason::kStop);
-  Count("leaderships handed over by a stop", victim.broker().transfers().counters().completed[why]);
+  const auto& transfers = victim.broker().shards().main_shard().leaders().transfers;
+  Count("leaderships handed over by a stop", transfers.counters().completed[why]);
   victim.Kill();
   return stopped;
 }

@@ -7,6 +7,7 @@ kronika_test(unit_broker
   controller/replacement_check_test.cc replicas/replica_repairs_test.cc admin/cluster_news_test.cc controller/addition_check_test.cc
   controller/absence_check_test.cc membership/joiner_test.cc leadership/leadership_test.cc membership/freshness_test.cc
   replicas/discards_test.cc leadership/leader_wait_test.cc leadership/new_groups_test.cc leadership/fitness_test.cc
+  leadership/sharded_moves_test.cc balance/shard_load_test.cc
   membership/peer_batch_limits_test.cc membership/broker_lifecycle_test.cc membership/metadata_replica_test.cc
   membership/peer_admission_test.cc rpc/calls_test.cc bucket/owner_test.cc bucket/deletion_conditions_test.cc recovery/plan_test.cc
   coordinator/group/group_rig.cc coordinator/group/consumer_group_test.cc coordinator/group/consumer_migration_test.cc

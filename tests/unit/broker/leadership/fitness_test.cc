@@ -1,5 +1,6 @@
 // When a broker counts as unfit, and where its leaderships go then.
 #include <algorithm>
+#include <functional>
 #include <vector>
 
 #include "tests/unit/broker/leadership/leader_moves.h"
@@ -91,6 +92,48 @@ TEST_F(LeaderMoves, AWriteThatWaitsForRoomHandsOverAndDoesNotHang) {
   At(1).symptoms.segment_write_overdue = false;
   At(1).write_time = milliseconds(3);
   EXPECT_TRUE(RunUntil([&] { return At(2).fitness.Unfit().empty(); }, seconds(6)));
+}
+
+// The samples of a broker whose one peer writes quickly.
+class JournalSamples : public testing::Test {
+ protected:
+  // `journals` makes each sample.
+  void Run(Duration time, const std::function<std::vector<JournalSample>()>& journals) {
+    for (const Instant end = now_ + time; now_ < end; ++writes_) {
+      now_ = now_ + FitnessJudge::kPeriod;
+      judge_.AddSample({.journals = journals()}, {{BrokerId{2}, {.write_time = milliseconds(3)}}},
+                       now_);
+    }
+  }
+  // The shard saw a write of that age, `delay` ago.
+  JournalSample Seen(Duration age, Duration delay = {}) const {
+    return {.at = now_ + -delay, .write_since = now_ + -(delay + age), .writes = writes_};
+  }
+
+  Instant now_ = Instant() + seconds(1);
+  std::uint64_t writes_ = 0;
+  FitnessJudge judge_;
+};
+
+TEST_F(JournalSamples, TheAgeOfAStatusIsNoAgeOfAWrite) {
+  Run(seconds(30), [&] { return std::vector{Seen(milliseconds(1), milliseconds(200))}; });
+  EXPECT_EQ(judge_.report().write_time, milliseconds(2));
+  EXPECT_FALSE(judge_.HasSymptoms());
+}
+
+TEST_F(JournalSamples, ASilentShardIsNeitherASlowNorAHangingDisk) {
+  Run(seconds(1), [&] { return std::vector{Seen(milliseconds(150))}; });
+  const JournalSample last = Seen(milliseconds(150));
+  Run(seconds(30), [&] { return std::vector{last}; });
+  EXPECT_FALSE(judge_.HasSymptoms());
+}
+
+TEST_F(JournalSamples, OneJournalOfSeveralMakesTheBrokerSlowOrHang) {
+  Run(seconds(15), [&] { return std::vector{Seen(milliseconds(1)), Seen(milliseconds(400))}; });
+  EXPECT_TRUE(judge_.report().reasons.Has(UnfitReason::kSlowDisk));
+  EXPECT_EQ(judge_.report().write_time, milliseconds(800));
+  Run(seconds(5), [&] { return std::vector{Seen(milliseconds(1)), Seen(seconds(11))}; });
+  EXPECT_TRUE(judge_.report().reasons.Has(UnfitReason::kJournalHangs));
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <deque>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,11 +12,8 @@
 #include "base/check.h"
 #include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "broker/leadership/elections.h"
-#include "broker/leadership/hand_over.h"
-#include "broker/leadership/preferred_returns.h"
-#include "broker/leadership/relief.h"
 #include "broker/leadership/replica_walk.h"
+#include "broker/node/leader_parts.h"
 #include "metadata/controller/broker_states.h"
 #include "raft/fake/fake_log_store.h"
 #include "raft/fake/fake_transport.h"
@@ -57,30 +55,73 @@ inline metadata::ImagePtr ImageOfThreeBrokers(const Uuid& topic) {
 
 class LeaderMoves : public testing::Test, public LeadershipView {
  protected:
-  struct Node {
-    Node(LeaderMoves& world, BrokerId id)
-        : self(id),
-          loop(world.scheduler_),
+  // A further shard has a loop and a network of its own.
+  struct TestShard {
+    TestShard(LeaderMoves& world, BrokerId self, ShardId id, SimLoop& main_loop, Log& log)
+        : own_loop(world.scheduler_),
+          loop(id == kMainShard ? main_loop : own_loop),
+          ends(world.map_.size() == 1
+                   ? Mailbox::ConnectDirectly()
+                   : Mailbox::Connect(main_loop, loop, [] { return milliseconds(2); })),
           store(loop, disk),
-          transport(world.network_.Attach(self, loop, 1)),
+          transport(world.networks_[id].Attach(self, loop, 1)),
           groups({loop, *transport, store, world.rng_, log}, self, {}),
-          fitness({loop, log, groups, self}),
-          transfers({loop, groups, world, [&world] { return world.image_; }, self, kInSyncTicks,
-                     fitness, [](GroupId group) { return group == kTiered; }}),
-          elections(
-              {loop, groups.calls(), world, [&world] { return world.image_; }, self, transfers}),
-          returns(
-              {loop, log, groups, transfers, [&world] { return world.image_; }, self, seconds(5)}),
-          hand_over({loop, log, groups, transfers}),
-          relief({loop, log, groups, transfers,
-                  [this, &world] { return !metadata::ShouldLead(*world.image_, self); }}) {}
+          leaders({loop,
+                   loop,
+                   log,
+                   groups,
+                   brokers,
+                   [&world] { return world.image_; },
+                   [](GroupId group) { return group == kTiered; },
+                   CallAcross(*ends.second,
+                              [&world, self, id](const ReliefRound& round) {
+                                world.At(self.value).parts.relief.OnRound(id, round);
+                              }),
+                   {.leader_rebalance = false,
+                    .leader_check_interval_s = 5,
+                    .replica_lag_max_ms = kInSyncTicks * groups.options().tick / milliseconds(1)},
+                   self}) {}
 
+    SimLoop own_loop;
+    SimLoop& loop;
+    const Mailbox::Ends ends;
+    raft::FakeLogDisk disk;
+    raft::FakeLogStore store;
+    std::unique_ptr<raft::Transport> transport;
+    raft::GroupManager groups;
+    BrokersView brokers;
+    ShardLeaders leaders;
+  };
+
+  struct Node {
+    Node(LeaderMoves& cluster, BrokerId id) : world(cluster), self(id), loop(world.scheduler_) {}
+
+    std::deque<TestShard> MakeShards() {
+      std::deque<TestShard> out;
+      for (ShardId id = 0; id < world.map_.size(); ++id)
+        out.emplace_back(world, self, id, loop, log);
+      return out;
+    }
+    Sharded<TestShard> All() {
+      std::vector<Remote<TestShard>> out;
+      for (TestShard& shard : shards) out.push_back(RemoteTo(*shard.ends.first, shard));
+      return {world.map_, std::move(out)};
+    }
+    void PublishView() {
+      std::set<BrokerId> live = {BrokerId{1}, BrokerId{2}, BrokerId{3}};
+      std::erase_if(live, [this](BrokerId id) { return !world.IsLive(id); });
+      All().SendAll([view = parts.View(live)](TestShard& shard) { shard.brokers = view; });
+    }
+    void PublishRegularly() {
+      loop.RunAfterPeriod(milliseconds(100), [this] { PublishRegularly(); });
+      PublishView();
+    }
     // The journal writes without a pause.
     Symptoms Observe() {
       const Duration age = loop.Now() - write_began;
-      symptoms.journal_writes += static_cast<std::uint64_t>(age / write_time);
+      writes += static_cast<std::uint64_t>(age / write_time);
       write_began = write_began + (age - age % write_time);
-      symptoms.journal_write_since = write_began;
+      symptoms.journals = {{.at = loop.Now(), .write_since = write_began, .writes = writes}};
       return symptoms;
     }
     void SetBucket(BucketAccess access) {
@@ -91,38 +132,40 @@ class LeaderMoves : public testing::Test, public LeadershipView {
     Symptoms symptoms{.bucket = BucketAccess::kWorks};
     Duration write_time = milliseconds(3);
     Instant write_began;
+    std::uint64_t writes = 0;
+    raft::DiskRoom room = raft::DiskRoom::kEnough;
+    LeaderMoves& world;
     const BrokerId self;
     SimLoop loop;
     LogLines log{LogLevel::kInfo};
-    raft::FakeLogDisk disk;
-    raft::FakeLogStore store;
-    std::unique_ptr<raft::Transport> transport;
-    raft::GroupManager groups;
-    FitnessMonitor fitness;
-    LeaderTransfers transfers;
-    Elections elections;
-    PreferredReturns returns;
-    HandOver hand_over;
-    raft::DiskRoom room = raft::DiskRoom::kEnough;
-    Relief relief;
+    std::deque<TestShard> shards = MakeShards();
+    // Of the main shard.
+    raft::FakeLogStore& store = shards[kMainShard].store;
+    raft::GroupManager& groups = shards[kMainShard].groups;
+    LeaderTransfers& transfers = shards[kMainShard].leaders.transfers;
+    PreferredReturns& returns = shards[kMainShard].leaders.returns;
+    FitnessMonitor fitness{{loop, log, groups, self, [this] { return room; }}};
+    LeaderParts parts{{loop, loop, loop, log, groups,
+                       All().To<ShardLeaders>(std::mem_fn(&TestShard::leaders)), world, fitness,
+                       [this] { return world.image_; }, [this] { PublishView(); }, self}};
   };
+
+  // `shards` includes the main shard.
+  explicit LeaderMoves(std::size_t shards = 1) : map_(shards, [this] { return image_; }) {
+    while (networks_.size() < shards) networks_.emplace_back(scheduler_, rng_);
+  }
 
   void SetUp() override {
     for (std::int32_t id = 1; id <= 3; ++id) {
       Node& node = *nodes_.emplace_back(std::make_unique<Node>(*this, BrokerId{id}));
-      for (std::int32_t peer = 1; peer <= 3; ++peer) node.groups.AddPeer(BrokerId{peer});
-      node.groups.Start([](const Error& error) { ADD_FAILURE() << error.Describe(); });
-      node.transfers.Serve();
-      node.groups.hooks().peer_lost = [&node](BrokerId peer) {
-        node.transfers.OnPeerLost(peer);
-        node.returns.OnPeerLost(peer);
-      };
-      node.groups.admission().SetDiskRoom([&node] { return node.room; });
-      node.groups.hooks().peer_disk = [&node](BrokerId peer, raft::DiskRoom) {
-        node.returns.NoteFitness(peer);
-      };
-      node.relief.Start();
+      for (TestShard& shard : node.shards) {
+        for (std::int32_t peer = 1; peer <= 3; ++peer) shard.groups.AddPeer(BrokerId{peer});
+        shard.groups.Start([](const Error& error) { ADD_FAILURE() << error.Describe(); });
+        shard.groups.admission().SetDiskRoom([&node] { return node.room; });
+        shard.leaders.Start();
+      }
       node.fitness.Start([&node](bool) { return node.Observe(); });
+      node.PublishRegularly();
     }
     // Connected first: the first replica of each assignment then campaigns, and nobody else.
     scheduler_.RunFor(seconds(2));
@@ -138,14 +181,19 @@ class LeaderMoves : public testing::Test, public LeadershipView {
     ASSERT_TRUE(RunUntil([&] { return Leaders() == Preferred(); }, seconds(20)));
   }
   void TearDown() override {
-    for (auto& node : nodes_) node->loop.Kill();
+    for (auto& node : nodes_) {
+      for (TestShard& shard : node->shards) {
+        shard.ends.first->Close();
+        shard.ends.second->Close();
+        shard.loop.Kill();
+      }
+    }
   }
-  static void AddGroup(Node& node, GroupId id, const raft::Membership& members,
-                       raft::ReplicaId self) {
+  void AddGroup(Node& node, GroupId id, const raft::Membership& members, raft::ReplicaId self) {
     raft::GroupSpec spec{
         .id = id, .self = self, .created = raft::Created{.self = self, .membership = members}};
     spec.recovered.start.membership = members;
-    node.groups.AddGroup(std::move(spec), std::make_unique<raft::NoMachine>());
+    node.shards[map_.Of(id)].groups.AddGroup(std::move(spec), std::make_unique<raft::NoMachine>());
   }
 
   // LeadershipView: what everybody knows at once.
@@ -157,7 +205,7 @@ class LeaderMoves : public testing::Test, public LeadershipView {
 
   BrokerId LeaderOf(GroupId id) const {
     for (const auto& node : nodes_) {
-      const raft::Group* group = node->groups.Find(id);
+      const raft::Group* group = node->shards[map_.Of(id)].groups.Find(id);
       if (group && group->status().serving) return group->self().broker;
     }
     return kNoBroker;
@@ -185,7 +233,8 @@ class LeaderMoves : public testing::Test, public LeadershipView {
   void Move(std::uint32_t partition, int to) {
     const GroupId group{partition + 1};
     const BrokerId leader = LeaderOf(group);
-    ASSERT_EQ(At(leader.value).transfers.Start(group, BrokerId{to}, TransferReason::kElection),
+    LeaderTransfers& transfers = At(leader.value).shards[map_.Of(group)].leaders.transfers;
+    ASSERT_EQ(transfers.Start(group, BrokerId{to}, TransferReason::kElection),
               TransferAnswer::kStarted);
     ASSERT_TRUE(RunUntil([&] { return LeaderOf(group).value == to; }, seconds(2)));
     scheduler_.RunFor(milliseconds(100));
@@ -194,12 +243,12 @@ class LeaderMoves : public testing::Test, public LeadershipView {
     std::vector<PartitionId> partitions;
     for (const auto number : numbers) partitions.push_back({topic_, number});
     std::optional<std::vector<KafkaError>> out;
-    At(asked).elections.ElectPreferred(partitions, scheduler_.Now() + patience,
-                                       [&](std::vector<ElectionOutcome> outcomes) {
-                                         out.emplace();
-                                         for (const auto& each : outcomes)
-                                           out->push_back(each.error);
-                                       });
+    At(asked).parts.elections.ElectPreferred(partitions, scheduler_.Now() + patience,
+                                             [&](std::vector<ElectionOutcome> outcomes) {
+                                               out.emplace();
+                                               for (const auto& each : outcomes)
+                                                 out->push_back(each.error);
+                                             });
     EXPECT_TRUE(RunUntil([&] { return out.has_value(); }, patience + seconds(1)));
     return out.value_or(std::vector<KafkaError>{});
   }
@@ -207,7 +256,7 @@ class LeaderMoves : public testing::Test, public LeadershipView {
   Duration Stop(int broker, Duration limit = seconds(5)) {
     const Instant began = scheduler_.Now();
     bool done = false;
-    At(broker).hand_over.Begin(limit, [&] { done = true; });
+    At(broker).parts.hand_over.Begin(limit, [&] { done = true; });
     EXPECT_TRUE(RunUntil([&] { return done; }, limit + seconds(1)));
     return scheduler_.Now() - began;
   }
@@ -217,8 +266,10 @@ class LeaderMoves : public testing::Test, public LeadershipView {
                          {metadata::BrokerStateSet{.broker = BrokerId{broker}, .state = state}});
   }
   void Kill(int broker) {
-    At(broker).loop.Kill();
-    At(broker).transport.reset();
+    for (TestShard& shard : At(broker).shards) {
+      shard.loop.Kill();
+      shard.transport.reset();
+    }
     down_.insert(BrokerId{broker});
   }
 
@@ -226,7 +277,8 @@ class LeaderMoves : public testing::Test, public LeadershipView {
   metadata::ImagePtr image_ = ImageOfThreeBrokers(topic_);
   SeededRng rng_{5};
   SimScheduler scheduler_{rng_};
-  raft::SimNetwork network_{scheduler_, rng_};
+  const ShardMap map_;
+  std::deque<raft::SimNetwork> networks_;  // by shard
   std::set<BrokerId> down_;
   std::vector<std::unique_ptr<Node>> nodes_;
 };

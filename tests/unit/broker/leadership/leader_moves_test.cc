@@ -108,14 +108,14 @@ TEST_F(LeaderMoves, NothingIsHandedToABrokerThatStops) {
 TEST_F(LeaderMoves, BrokersThatStopTogetherDoNotWaitForEachOther) {
   int done = 0;
   const Instant began = scheduler_.Now();
-  for (auto& node : nodes_) node->hand_over.Begin(seconds(5), [&] { ++done; });
+  for (auto& node : nodes_) node->parts.hand_over.Begin(seconds(5), [&] { ++done; });
   EXPECT_TRUE(RunUntil([&] { return done == 3; }, seconds(10)));
   EXPECT_LT(scheduler_.Now() - began, milliseconds(200));
 }
 
 TEST_F(LeaderMoves, AStopDoesNotWaitForASuccessorThatIsLost) {
   bool done = false;
-  At(1).hand_over.Begin(seconds(5), [&] { done = true; });
+  At(1).parts.hand_over.Begin(seconds(5), [&] { done = true; });
   ASSERT_TRUE(RunUntil([&] { return At(1).transfers.under_way() > 0; }, seconds(1)));
   Kill(2);
   Kill(3);
@@ -130,8 +130,8 @@ TEST_F(LeaderMoves, AStopWithoutAnybodyElseIsNotHeldUp) {
 
 TEST_F(LeaderMoves, AHandOverEndsAtItsLimit) {
   // The others live, and answer broker 1 nothing.
-  network_.Cut(BrokerId{2}, BrokerId{1});
-  network_.Cut(BrokerId{3}, BrokerId{1});
+  networks_[kMainShard].Cut(BrokerId{2}, BrokerId{1});
+  networks_[kMainShard].Cut(BrokerId{3}, BrokerId{1});
   EXPECT_LE(Stop(1, milliseconds(800)), milliseconds(850));
 }
 
@@ -168,7 +168,7 @@ TEST_F(LeaderMoves, NoLeaderReturnsToAReplicaThatWasLostMeanwhile) {
   Move(0, 2);
   At(2).returns.Start();
   scheduler_.RunFor(seconds(4));
-  network_.ResetAll(BrokerId{1});
+  networks_[kMainShard].ResetAll(BrokerId{1});
   scheduler_.RunFor(seconds(3));
   EXPECT_EQ(LeaderOf(GroupId{1}).value, 2) << "it has to settle anew";
   EXPECT_TRUE(RunUntil([&] { return LeaderOf(GroupId{1}).value == 1; }, seconds(4)));

@@ -44,11 +44,16 @@ class ReplicaRepairsTest : public testing::Test {
     const GroupId group{in.Int<std::uint32_t>()};
     const raft::ReplicaId damaged{{in.Int<std::int32_t>()}, {in.Int<std::uint64_t>()}};
     const auto records = metadata::ReplaceReplica(*world_.image, group, damaged);
-    ASSERT_TRUE(records) << records.error().Describe();
+    if (!records) return done(std::unexpected(records.error()));
     world_.Must(*records);
     std::erase(fenced_, group);
     placed_.push_back(group);
     done(Slice());
+  }
+  void AskFenced(Callback<std::vector<GroupId>> done) {
+    if (shard_delay_ == Duration()) return done(fenced_);
+    loop_.RunAfter(shard_delay_,
+                   [fenced = fenced_, done = std::move(done)]() mutable { done(fenced); });
   }
   void CarryOut(GroupId group) {
     world_.Must(metadata::ConfirmMembership(
@@ -65,6 +70,7 @@ class ReplicaRepairsTest : public testing::Test {
   std::vector<GroupId> fenced_, placed_;
   std::vector<GroupId> majorities_ = {GroupId{1}, GroupId{2}, GroupId{3}};
   bool leader_is_old_ = false;
+  Duration shard_delay_{};
   raft::Calls calls_{loop_, 1, [this](BrokerId, auto call, auto) { return OnCall(call); }};
   ControllerLink controller_{{loop_, calls_,
                               [this](CallKind kind, const Slice& payload, Done<Slice> done) {
@@ -72,8 +78,8 @@ class ReplicaRepairsTest : public testing::Test {
                               },
                               kSelf, [] { return kSelf; }, [](BrokerId) { return true; }}};
   ReplicaRepairs repairs_{{loop_, log_, calls_, controller_, leaders_,
-                           [this] { return world_.image; }, [this] { return fenced_; }, kSelf,
-                           gate_}};
+                           [this] { return world_.image; },
+                           [this](auto done) { AskFenced(std::move(done)); }, kSelf, gate_}};
 };
 
 TEST_F(ReplicaRepairsTest, OneAfterTheOtherIsCopiedAnew) {
@@ -86,6 +92,18 @@ TEST_F(ReplicaRepairsTest, OneAfterTheOtherIsCopiedAnew) {
   EXPECT_EQ(placed_, (std::vector{GroupId{1}, GroupId{3}}));
   EXPECT_EQ(repairs_.completed(), 1u);
   EXPECT_TRUE(log_.lines.empty());
+}
+
+TEST_F(ReplicaRepairsTest, ALateListDoesNotCostTheReplicaThatTookTheFencedOnesPlace) {
+  fenced_ = {GroupId{2}};
+  shard_delay_ = seconds(3);
+  scheduler_.RunFor(seconds(2));
+  const raft::ReplicaId damaged = world_.image->FindMembers({2})->ReplicaOf(kSelf);
+  world_.Must(*metadata::ReplaceReplica(*world_.image, {2}, damaged));
+  CarryOut({2});
+  fenced_.clear();
+  scheduler_.RunFor(seconds(10));
+  EXPECT_TRUE(placed_.empty());
 }
 
 TEST_F(ReplicaRepairsTest, WhatMayBeTheLastCopyStays) {
