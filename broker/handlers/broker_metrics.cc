@@ -178,7 +178,7 @@ void CollectReplicas(admin::MetricsText& out, Broker& broker, const ShardMetrics
             "Replicas taken offline because their data is corrupt or missing.");
   out.Counter("kronika_replicas_repaired_total", broker.repairs().completed(),
               "Corrupt replicas that were rebuilt from other replicas.");
-  if (const ScrubParts* scrub = broker.scrub()) CollectScrubber(out, *scrub);
+  if (broker.scrub() != nullptr) CollectScrubber(out, shards.scrub);
   if (const Mirrors* mirrors = broker.mirrors())
     CollectMirrors(out, mirrors->Summaries(), broker.loop().WallNowMs());
   out.Counter("kronika_produce_duplicates_total", shards.duplicates,

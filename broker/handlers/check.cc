@@ -4,7 +4,8 @@
 #include <utility>
 
 #include "broker/handlers/handlers.h"
-#include "broker/scrub/scrub_parts.h"
+#include "broker/recovery/survivor.h"
+#include "broker/scrub/scrub_service.h"
 
 namespace kronika::broker {
 namespace {
@@ -24,20 +25,21 @@ api::BrokerCheck CheckOf(BrokerId broker, const Result<CheckReport>& report) {
   return out;
 }
 
-void AskAllBrokers(ScrubParts& parts, const CheckQuestion& question,
+void AskAllBrokers(ScrubService& scrub, const CheckQuestion& question,
                    std::function<void(api::ReplicaCheck)> respond) {
-  parts.checks.AskAll(
-      question, [id = question.id, respond = std::move(respond)](const Checks::Reports& reports) {
-        api::ReplicaCheck out{.id = std::to_string(id)};
-        for (const auto& [broker, report] : reports) out.brokers.push_back(CheckOf(broker, report));
-        respond(std::move(out));
-      });
+  scrub.AskAllBrokers(question, [id = question.id, respond = std::move(respond)](
+                                    const ScrubService::Reports& reports) {
+    api::ReplicaCheck out{.id = std::to_string(id)};
+    for (const auto& [broker, report] : reports) out.brokers.push_back(CheckOf(broker, report));
+    respond(std::move(out));
+  });
 }
 
 void BeginCheck(Handlers& handlers, const admin::ExchangeOf<admin::route::kBeginCheck>& call) {
-  ScrubParts& parts = *handlers.broker().scrub();
+  Broker& broker = handlers.broker();
+  ScrubService& scrub = *broker.scrub();
   const auto& [topic, rate] = call.request;
-  if (parts.environment.held()) {
+  if (broker.survivor().held()) {
     return call.Refuse({409,
                         "this broker is quarantined: run the check against another broker, and "
                         "name this one with --held"});
@@ -45,11 +47,10 @@ void BeginCheck(Handlers& handlers, const admin::ExchangeOf<admin::route::kBegin
   if (rate != 0 && rate < kScrubRateMin)
     return call.Refuse(
         {400, fmt::format("rate: must be at least {} bytes per second", kScrubRateMin)});
-  if (!topic.empty() && !parts.environment.image()->FindTopic(topic))
+  if (!topic.empty() && !broker.Image()->FindTopic(topic))
     return call.Refuse({410, "there is no such topic"});
   AskAllBrokers(
-      parts,
-      {.id = parts.checks.NextId(), .begins = true, .topic = topic, .bytes_per_second = rate},
+      scrub, {.id = scrub.NextCheckId(), .begins = true, .topic = topic, .bytes_per_second = rate},
       call.respond);
 }
 
@@ -59,18 +60,18 @@ void GetCheck(Handlers& handlers, const admin::ExchangeOf<admin::route::kCheck>&
 
 // A held broker answers for itself; any other for the cluster, from the partition's leader.
 void GetDigest(Handlers& handlers, const admin::ExchangeOf<admin::route::kDigest>& call) {
-  ScrubParts& parts = *handlers.broker().scrub();
+  Broker& broker = handlers.broker();
+  ScrubService& scrub = *broker.scrub();
   const auto question = DecodePayload<DigestQuestion>(AsBytes(call.request.bytes));
   if (!question) return call.Refuse({400, question.error().text});
   const auto [topic, number] = question->partition;
-  const metadata::TopicPtr known = parts.environment.image()->FindStoredTopic(topic);
+  const metadata::TopicPtr known = broker.Image()->FindStoredTopic(topic);
   if (!known || std::cmp_greater_equal(number, known->partitions.size()) || number < 0)
     return call.Refuse({410, "there is no such partition"});
-  const BrokerId at = parts.environment.held()
-                          ? parts.environment.self
-                          : handlers.broker().leadership().Find(topic, number).leader;
+  const BrokerId at = broker.survivor().held() ? broker.config().self.broker
+                                               : broker.leadership().Find(topic, number).leader;
   if (at == kNoBroker) return call.Refuse({503, "the partition has no leader"});
-  parts.digests.Ask(at, *question, handlers.watch(), [call](const Result<DigestAnswer>& answer) {
+  scrub.AskForDigest(at, *question, handlers.watch(), [call](const Result<DigestAnswer>& answer) {
     if (!answer) return call.Refuse({503, answer.error().Describe()});
     call.respond(api::Document::Of(EncodePayload(*answer)));
   });

@@ -22,7 +22,7 @@
 #include "broker/recovery/survivor.h"
 #include "broker/replicas/deletion_guard.h"
 #include "broker/replicas/discards.h"
-#include "broker/scrub/scrub_parts.h"
+#include "broker/scrub/scrub_service.h"
 #include "metadata/identity/additions.h"
 #include "metadata/image/directory_claim.h"
 
@@ -239,7 +239,6 @@ void Broker::Assemble(StoredState& stored) {
        .mark = stored.mark(),
        .state = StateForShards(),
        .is_held = survivor_->held()});
-  SetScrubOptions(*image);
   groups_->hooks().journal = [this] {
     return raft::Life{.boot_epoch = config_.self.boot_epoch,
                       .process_nonce = config_.self.process_nonce,
@@ -289,7 +288,6 @@ void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& del
   if (Status own = lifecycle_.CheckNotReplaced(*image); !own) return Fatal(own.error());
   if (Status own = CheckOwnClaim(config_.self, *image); !own) return Fatal(own.error());
   FollowImage(local_disk_->store(), *image);
-  if (!delta.broker_configs.empty()) SetScrubOptions(*image);
   if (membership_->registered()) {
     leadership_->new_groups().OnCreated(image->next_group, seams_.loop.Now());
   } else {
@@ -350,7 +348,6 @@ void Broker::Stop(Done<void> done) {
   shards_->TakeLastCheckpoints(scope_.Guard([this, done = std::move(done)]() mutable {
     running_.End();
     disk_.SetTold(nullptr);
-    scrub_.reset();
     freshness_.reset();
     // First: an image would make the replicas again that are closed already.
     metadata_replica_->Stop();
@@ -387,46 +384,42 @@ Services Broker::MakeServices() {
     out.usable_bytes = static_cast<std::int64_t>(disk_.usable_bytes());
     return out;
   };
-  return {
-      .broker = config_.self.broker,
-      .loop = &seams_.loop,
-      .log = &seams_.log,
-      .metadata = leadership_.get(),
-      .leadership = leadership_.get(),
-      .partitions = &replicas(),
-      .shards = shards_->all().To<ShardServices>(std::mem_fn(&Shard::services)),
-      .wait_lists = &shards_->wait_lists(),
-      .admin = admin_.get(),
-      .creator = creator_.get(),
-      .groups = group_coordinator_.get(),
-      .transactions = &transaction_parts_->transactions,
-      .confirmer = &transaction_parts_->confirmer,
-      .share_calls = &share_parts_->calls,
-      .share_sessions = &share_parts_->sessions,
-      .data_directory = data_directory,
-      .catch_ups = AskForCatchUps(shards_->all()),
-      .settings = settings_,
-      .topic_defaults = config_.topic_defaults,
-      .broker_configs = config_.broker_defaults,
-      .node_configs = config_.node_configs,
-      .audit = audit_.get(),
-      .recent_rights = recent_rights_.get(),
-      .metadata_age = [this] { return MetadataAge(); },
-      .replicas_differing = [this] { return scrub_ ? scrub_->scrubber.Differences().size() : 0; },
-      .replicas_damaged =
-          [this] {
-            return replicas().fenced().size() + (scrub_ ? scrub_->repairs.damaged_replicas() : 0);
-          },
-      .is_held = [this](BrokerId peer) { return survivor_->IsHeld(peer); },
-      .is_new_group =
-          [this](GroupId group, Duration age) {
-            return leadership_->new_groups().WasCreatedAfter(group, seams_.loop.Now() + -age);
-          },
-      .health_warnings = [this] { return FindHealthWarnings(*this); },
-      .fetch_memory_bytes = config_.fetch_memory_bytes,
-      .telemetry_memory_bytes = config_.telemetry_memory_bytes,
-      .token_secret = config_.token_secret,
-      .agreed_wall_ms = [this] { return groups_->AgreedWallMs(); }};
+  return {.broker = config_.self.broker,
+          .loop = &seams_.loop,
+          .log = &seams_.log,
+          .metadata = leadership_.get(),
+          .leadership = leadership_.get(),
+          .partitions = &replicas(),
+          .shards = shards_->all().To<ShardServices>(std::mem_fn(&Shard::services)),
+          .wait_lists = &shards_->wait_lists(),
+          .admin = admin_.get(),
+          .creator = creator_.get(),
+          .groups = group_coordinator_.get(),
+          .transactions = &transaction_parts_->transactions,
+          .confirmer = &transaction_parts_->confirmer,
+          .share_calls = &share_parts_->calls,
+          .share_sessions = &share_parts_->sessions,
+          .data_directory = data_directory,
+          .catch_ups = AskForCatchUps(shards_->all()),
+          .settings = settings_,
+          .topic_defaults = config_.topic_defaults,
+          .broker_configs = config_.broker_defaults,
+          .node_configs = config_.node_configs,
+          .audit = audit_.get(),
+          .recent_rights = recent_rights_.get(),
+          .metadata_age = [this] { return MetadataAge(); },
+          .replicas_differing = [this] { return shards_->Sum(&ShardStatus::replicas_differing); },
+          .replicas_damaged = [this] { return shards_->Sum(&ShardStatus::replicas_damaged); },
+          .is_held = [this](BrokerId peer) { return survivor_->IsHeld(peer); },
+          .is_new_group =
+              [this](GroupId group, Duration age) {
+                return leadership_->new_groups().WasCreatedAfter(group, seams_.loop.Now() + -age);
+              },
+          .health_warnings = [this] { return FindHealthWarnings(*this); },
+          .fetch_memory_bytes = config_.fetch_memory_bytes,
+          .telemetry_memory_bytes = config_.telemetry_memory_bytes,
+          .token_secret = config_.token_secret,
+          .agreed_wall_ms = [this] { return groups_->AgreedWallMs(); }};
 }
 
 }  // namespace kronika::broker

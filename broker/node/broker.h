@@ -60,7 +60,7 @@ class Freshness;
 struct ControllerParts;
 struct LeaderParts;
 class SchemaSource;
-struct ScrubParts;
+class ScrubService;
 class StoredState;
 class Survivor;
 class Transactions;
@@ -166,7 +166,7 @@ class Broker final : private metadata::Observer {
   const Leadership& leadership() const { return *leadership_; }
   const ReplicaRepairs& repairs() const { return *repairs_; }
   // Null once it stops.
-  ScrubParts* scrub() const { return scrub_.get(); }
+  ScrubService* scrub() const { return running_.ended() ? nullptr : scrub_.get(); }
   const Balancer* balancer() const { return balancer_.get(); }
   // Null before the start.
   Mirrors* mirrors() const;
@@ -193,7 +193,6 @@ class Broker final : private metadata::Observer {
   void MakeShardParts();
   MainState StateForShards();
   void MakeRepairs();
-  void SetScrubOptions(const metadata::Image& image);
   void MakeJoiner();
   void WatchFreshness();
   metadata::BrokerAbilities Abilities() const;
@@ -248,7 +247,7 @@ class Broker final : private metadata::Observer {
   std::unique_ptr<ReplicaRepairs> repairs_;
   std::unique_ptr<Watermarks> watermarks_;
   std::unique_ptr<Survivor> survivor_;
-  std::unique_ptr<ScrubParts> scrub_;
+  std::unique_ptr<ScrubService> scrub_;
   std::unique_ptr<Balancer> balancer_;
 };
 

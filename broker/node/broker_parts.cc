@@ -19,7 +19,7 @@
 #include "broker/replicas/deletion_guard.h"
 #include "broker/replicas/discards.h"
 #include "broker/replicas/peer_clocks.h"
-#include "broker/scrub/scrub_parts.h"
+#include "broker/scrub/scrub_service.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/broker_states.h"
 #include "metadata/identity/additions.h"
@@ -216,12 +216,14 @@ void Broker::MakeClusterParts() {
 }
 
 void Broker::MakeShardParts() {
+  scrub_ = std::make_unique<ScrubService>(ScrubService::Environment{
+      running_, seams_.kv, seams_.log, groups_->calls(),
+      shards_->all().To<ScrubParts>([](Shard& shard) -> ScrubParts& { return *shard.scrub(); }),
+      config_.self.broker, [this] { return Image(); }, [this] { return survivor_->held(); },
+      [this] { return fitness_->own().Hangs(); }});
   auto make_state = [this](const metadata::PartitionRef& place) {
     if (auto state = group_coordinator_->MakeState(place)) return state;
     return transaction_parts_->transactions.MakeState(place);
-  };
-  auto repair = [this](GroupId group) {
-    if (scrub_) scrub_->repairs.Repair(group, SegmentRepairs::FoundBy::kReader);
   };
   auto report_wish = [this](GroupId group, std::uint64_t wish) {
     ReportWish(*controller_link_, seams_.loop, {group, wish});
@@ -239,11 +241,10 @@ void Broker::MakeShardParts() {
                    .schemas = RemoteTo(main, std::as_const(config_.schema_source)),
                    .wait_lists = RemoteTo(main, shards_->wait_lists()),
                    .status = shards_->StatusOf(shard),
-                   .repair = std::move(repair),
                    .shares = &share_parts_->for_partitions,
                    .calls = RemoteTo(main, groups_->calls()),
                    .report_relief = CallAcross(main, report_relief),
-                   .scrub = [this] { return scrub_.get(); }},
+                   .scrub_progress = scrub_->progress().LinkTo(shard.id(), main)},
                   {.make_state = std::move(make_state),
                    .last_sent_image = [this] { return shards_->last_sent_image(); }});
   watermarks_ = std::make_unique<Watermarks>(Watermarks::Environment{
@@ -362,11 +363,6 @@ void Broker::MakeRepairs() {
                                   std::bind_front(AskForFenced, std::cref(shards_->all())),
                                   config_.self.broker, *deletion_guard_});
   repairs_->Start();
-  scrub_ = std::make_unique<ScrubParts>(ScrubEnvironment{
-      seams_.loop, seams_.kv, seams_.log, *groups_, replicas(), config_.self.broker,
-      [this] { return machine_->image(); }, [this] { return survivor_->held(); },
-      [this](BrokerId peer) { return leadership_->IsLive(peer); },
-      shards_->main_shard().tiering().for_replicas(), [this] { return fitness_->own().Hangs(); }});
   balancer_ = std::make_unique<Balancer>(
       LoadReports::Environment{
           balancing_, groups_->calls(), shards_->all().To<ShardLoad>(std::mem_fn(&Shard::load)),
@@ -377,13 +373,6 @@ void Broker::MakeRepairs() {
           [this] { return mirrors() && mirrors()->InFirstCopy(); }},
       *service_, seams_.log);
   controller_parts_->calls.SetBalancer(std::bind_front(&Balancer::Describe, balancer_.get()));
-}
-
-void Broker::SetScrubOptions(const metadata::Image& image) {
-  if (!scrub_) return;
-  const auto settings = metadata::SettingsInForce(image, config_.self.broker, settings_);
-  scrub_->scrubber.SetOptions(
-      {settings.scrub_interval_ms, static_cast<std::uint64_t>(settings.scrub_bytes_per_second)});
 }
 
 void Broker::MakeLeaderParts() {

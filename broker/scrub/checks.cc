@@ -5,15 +5,13 @@
 #include <utility>
 
 #include "broker/replicas/replicas.h"
-#include "broker/rpc/peer_calls.h"
 #include "broker/tiering/object_watch.h"
 
 namespace kronika::broker {
 namespace {
 
-constexpr Duration kReportPatience = std::chrono::seconds(5);
 // A command asks twice a second, and waits kReportPatience for a broker that hangs.
-constexpr Duration kAbandoned = kReportPatience + std::chrono::seconds(2);
+constexpr Duration kAbandoned = Checks::kReportPatience + std::chrono::seconds(2);
 // Most partitions are small, and wait for their peer's answers.
 constexpr std::size_t kReplicasAtOnce = 4;
 
@@ -21,49 +19,9 @@ constexpr std::size_t kReplicasAtOnce = 4;
 
 Checks::Checks(const ScrubEnvironment& environment, Digests& digests, SegmentRepairs& repairs,
                Scrubber& scrubber)
-    : environment_(environment), digests_(digests), repairs_(repairs), scrubber_(scrubber) {
-  auto handler = [this, owner = scope_.watch()](BrokerId, const CheckQuestion& question,
-                                                Done<CheckReport> answer) {
-    if (owner.ended()) return answer(Fail(ErrorCode::kUnavailable, "the broker is stopping"));
-    answer(Answer(question));
-  };
-  rpc::Check::Serve(environment_.groups.calls(), std::move(handler));
-}
-
-std::uint64_t Checks::NextId() {
-  last_id_ = std::max(last_id_ + 1, static_cast<std::uint64_t>(environment_.loop.WallNowMs()));
-  return last_id_ << 20 | (static_cast<std::uint64_t>(environment_.self.value) & 0xfffff);
-}
-
-void Checks::AskAll(const CheckQuestion& question, std::move_only_function<void(Reports)> done) {
-  struct Round {
-    Reports reports;
-    std::size_t awaited = 1;
-    std::move_only_function<void(Reports)> done;
-    void Take(BrokerId broker, Result<CheckReport> report) {
-      if (!report && report.error().code == ErrorCode::kUnsupported)
-        report.error().text = "the broker runs an earlier release; upgrade it";
-      reports.emplace(broker, std::move(report));
-      if (--awaited == 0) done(std::move(reports));
-    }
-  };
-  const auto round = std::make_shared<Round>();
-  round->done = std::move(done);
-  const metadata::ImagePtr image = environment_.image();
-  for (const BrokerId broker : image->ExpectedBrokers()) {
-    if (broker == environment_.self ||
-        image->FindBroker(broker)->state == metadata::BrokerState::kGone)
-      continue;
-    ++round->awaited;
-    rpc::Check::Send(environment_.groups.calls(), broker, question, kReportPatience,
-                     std::bind_front(&Round::Take, round, broker));
-  }
-  round->Take(environment_.self, Answer(question));
-}
+    : environment_(environment), digests_(digests), repairs_(repairs), scrubber_(scrubber) {}
 
 Result<CheckReport> Checks::Answer(const CheckQuestion& question) {
-  if (environment_.disk_hangs())
-    return Fail(ErrorCode::kUnavailable, "the broker's disk hangs; see `kronika cluster health`");
   if (question.begins && !checks_.contains(question.id)) KRONIKA_TRY(Begin(question));
   const auto found = checks_.find(question.id);
   if (found == checks_.end())

@@ -1,7 +1,6 @@
-// Checks: the passes that `kronika cluster check` asks for. The broker that it talks to passes each
-// question on to all others, and keeps nothing.
+// Checks: one shard's part of the passes that `kronika cluster check` asks for. On the shard's loop.
 //
-// A check ends on a broker when nobody has asked about it for kForget, or for some seconds when
+// A check ends when nobody has asked about it for kForget, or for some seconds when
 // another one begins.
 #pragma once
 
@@ -17,16 +16,13 @@ class Checks {
  public:
   static constexpr Duration kForget = std::chrono::seconds(30);
   static constexpr std::size_t kChecksMax = 4;
-  using Reports = std::map<BrokerId, Result<CheckReport>>;
+  // How long one broker waits for the report of another.
+  static constexpr Duration kReportPatience = std::chrono::seconds(5);
 
-  // Answers other brokers from now on.
   Checks(const ScrubEnvironment& environment, Digests& digests, SegmentRepairs& repairs,
          Scrubber& scrubber);
 
-  // Unlike those of other brokers, and of earlier lives.
-  std::uint64_t NextId();
-  // Of every broker of the cluster. `done` runs once all have answered or were given up.
-  void AskAll(const CheckQuestion& question, std::move_only_function<void(Reports)> done);
+  Result<CheckReport> Answer(const CheckQuestion& question);
 
  private:
   struct Check {
@@ -37,7 +33,6 @@ class Checks {
     Instant asked = {};
     TimerId forget = {};
   };
-  Result<CheckReport> Answer(const CheckQuestion& question);
   Status Begin(const CheckQuestion& question);
   void OnReplica(Check& check, GroupId group, BrokerId peer,
                  const ReplicaComparison::Outcome& outcome);
@@ -48,7 +43,6 @@ class Checks {
   SegmentRepairs& repairs_;
   Scrubber& scrubber_;
   std::map<std::uint64_t, Check> checks_;
-  std::uint64_t last_id_ = 0;
   Scope scope_{environment_.loop};
 };
 

@@ -6,7 +6,6 @@
 #include "base/crypto/siphash.h"
 #include "broker/replicas/replicas.h"
 #include "broker/rpc/peer_calls.h"
-#include "broker/scrub/state_comparison.h"
 #include "metadata/store/store.h"
 
 namespace kronika::broker {
@@ -60,16 +59,10 @@ struct Digests::Reading {
 Digests::Digests(const ScrubEnvironment& environment, SegmentRepairs& repairs)
     : environment_(environment),
       repairs_(repairs),
-      next_number_(static_cast<std::uint64_t>(environment.loop.WallNowMs()) << 16) {
-  auto handler = [this, owner = scope_.watch()](BrokerId from, const DigestQuestion& question,
-                                                Callback<DigestAnswer> answer) {
-    if (owner.ended()) return answer(Fail(ErrorCode::kUnavailable, "the broker is stopping"));
-    if (environment_.disk_hangs())
-      return answer(Fail(ErrorCode::kUnavailable, "the broker's disk hangs"));
-    Answer({from, question}, std::move(answer));
-  };
-  rpc::Digest::Serve(environment_.groups.calls(), std::move(handler));
-  ServeStates(environment_, scope_);
+      next_number_(static_cast<std::uint64_t>(environment.loop.WallNowMs()) << 16) {}
+
+void Digests::AnswerState(const StateDigestRequest& request, Callback<StateDigest> done) {
+  StateOn(environment_, scope_, environment_.self, request.group)(request.at, std::move(done));
 }
 
 void Digests::Ask(BrokerId at, DigestQuestion question, Lifetime::Watch owner,
@@ -87,7 +80,7 @@ void Digests::AskAgain(BrokerId at, const DigestQuestion& question, Lifetime::Wa
     AskAgain(at, question, std::move(owner), std::move(done));
   });
   if (at == environment_.self) return Answer({at, question}, std::move(answered));
-  rpc::Digest::Send(environment_.groups.calls(), at, question, kForget, std::move(answered));
+  rpc::Digest::Send(environment_.calls, at, question, kForget, std::move(answered));
 }
 
 void Digests::Answer(const Key& key, Callback<DigestAnswer> done) {

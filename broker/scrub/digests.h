@@ -1,8 +1,9 @@
-// Digests: those of this broker's replicas, made for whoever asks, and those of other brokers.
+// Digests: those of this shard's replicas, made for whoever asks, and those of other brokers.
 //
+// On the shard's loop.
 // 1. A digest may take minutes. Its question is answered with kBusy after kHold, and is asked
 //    again; a reading that nobody has asked about for kForget ends.
-// 2. All readings with a rate share one schedule, so together they stay within the highest rate.
+// 2. Its readings with a rate share one schedule, so together they stay within the highest rate.
 // 3. Damage that a reading finds is repaired, and the range is read again.
 #pragma once
 
@@ -12,6 +13,7 @@
 
 #include "base/scope.h"
 #include "broker/scrub/segment_repairs.h"
+#include "broker/scrub/state_comparison.h"
 
 namespace kronika::broker {
 
@@ -21,23 +23,26 @@ class Digests {
   static constexpr Duration kForget = std::chrono::seconds(10);
   static constexpr std::size_t kReadingsMax = 256;
 
-  // Answers other brokers from now on.
+  // A question, with the broker that asks it.
+  using Key = std::pair<BrokerId, DigestQuestion>;
+
   Digests(const ScrubEnvironment& environment, SegmentRepairs& repairs);
 
   // Of the replica on broker `at`, which may be this one; `done` does not run once `owner` has
   // expired. kUnavailable: it is not open there; kCorruption: it is damaged, and not repaired.
   void Ask(BrokerId at, DigestQuestion question, Lifetime::Watch owner,
            Callback<DigestAnswer> done);
+  // For other brokers, about the replica here.
+  void Answer(const Key& key, Callback<DigestAnswer> done);
+  void AnswerState(const StateDigestRequest& request, Callback<StateDigest> done);
   std::uint64_t bytes_read() const { return bytes_read_; }
 
  private:
   struct Reading;
   using ReadingPtr = std::shared_ptr<Reading>;
-  using Key = std::pair<BrokerId, DigestQuestion>;
 
   void AskAgain(BrokerId at, const DigestQuestion& question, Lifetime::Watch owner,
                 Callback<DigestAnswer> done);
-  void Answer(const Key& key, Callback<DigestAnswer> done);
   void Wait(const ReadingPtr& reading, Duration time);
   void ReadLog(const ReadingPtr& reading);
   void ReadImage(const ReadingPtr& reading);

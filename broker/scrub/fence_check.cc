@@ -17,19 +17,15 @@ struct Tally {
 
 }  // namespace
 
-FenceCheck::FenceCheck(Loop& loop, raft::Calls& calls, std::function<bool(GroupId)> is_open_voter)
-    : loop_(loop), calls_(calls) {
-  rpc::ConfirmVoter::Serve(
-      calls_, [weak = std::weak_ptr(checking_), is_open_voter = std::move(is_open_voter)](
-                  BrokerId, GroupId group, Done<Nothing> answer) {
-        const auto checking = weak.lock();
-        if (!checking || !is_open_voter(group))
-          return answer(
-              Fail(ErrorCode::kUnavailable, "the broker's replica is not open, or is not a voter"));
-        if (checking->contains(group))
-          return answer(Fail(ErrorCode::kBusy, "the other broker's replica is also corrupt"));
-        answer(Nothing());
-      });
+FenceCheck::FenceCheck(Loop& loop, RemoteCalls calls, std::function<bool(GroupId)> is_open_voter)
+    : loop_(loop), calls_(std::move(calls)), is_open_voter_(std::move(is_open_voter)) {}
+
+Result<Nothing> FenceCheck::ConfirmVoter(GroupId group) const {
+  if (!is_open_voter_(group))
+    return Fail(ErrorCode::kUnavailable, "the broker's replica is not open, or is not a voter");
+  if (checking_->contains(group))
+    return Fail(ErrorCode::kBusy, "the other broker's replica is also corrupt");
+  return Nothing();
 }
 
 void FenceCheck::Start(GroupId group, const Peers& peers, std::function<void(bool)> done) {

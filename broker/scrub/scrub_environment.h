@@ -1,12 +1,12 @@
-// What the classes of this folder know of their broker. All of them run on its loop.
+// What the classes that check and repair a shard's replicas know of it. They run on its loop.
 #pragma once
 
 #include <functional>
 #include <vector>
 
-#include "base/disk/kv.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "broker/rpc/remote_calls.h"
 #include "broker/scrub/messages.h"
 #include "metadata/image/image.h"
 
@@ -23,17 +23,18 @@ class Tiering;
 
 struct ScrubEnvironment {
   Loop& loop;
-  Kv& kv;
   Log& log;
   raft::GroupManager& groups;
   Replicas& replicas;
+  RemoteCalls calls;
   BrokerId self;
   std::function<metadata::ImagePtr()> image;
   std::function<bool()> held;  // recovery/survivor.h: nothing on this disk may change
   std::function<bool(BrokerId)> controller_hears;
   const Tiering* tiering = nullptr;  // none: this broker has no bucket
-  // Reads may then never end, and nobody is kept waiting for them.
-  std::function<bool()> disk_hangs = [] { return false; };
+  bool has_metadata = true;          // only the main shard has the metadata group
+  // Replicas may have been found damaged, different or sound again.
+  std::function<void()> on_findings = [] {};
 
   // Null: it is not here, or its log is not open.
   ReplicaLog* FindOpen(const PartitionId& partition) const;

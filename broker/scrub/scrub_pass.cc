@@ -12,7 +12,8 @@ namespace kronika::broker {
 
 ScrubPass::ScrubPass(const ScrubEnvironment& environment, Digests& digests, Plan plan)
     : environment_(environment), digests_(digests), plan_(std::move(plan)), next_(plan_.from) {
-  replicas_ = plan_.groups ? plan_.groups->size() : environment_.replicas.count() + 1;
+  replicas_ = plan_.groups ? plan_.groups->size()
+                           : environment_.replicas.count() + (environment_.has_metadata ? 1 : 0);
   scope_.Post([this] { GoOn(); });
 }
 
@@ -21,8 +22,9 @@ ScrubPass::~ScrubPass() = default;
 std::optional<GroupId> ScrubPass::TakeNext() {
   if (plan_.groups)
     return taken_ < plan_.groups->size() ? std::optional((*plan_.groups)[taken_++]) : std::nullopt;
-  const auto found =
-      next_ == kMetadataGroup ? WalkedReplica{next_} : environment_.replicas.WalkFrom(next_);
+  const auto found = next_ == kMetadataGroup && environment_.has_metadata
+                         ? WalkedReplica{next_}
+                         : environment_.replicas.WalkFrom(next_);
   if (!found) return std::nullopt;
   next_ = GroupId{found->group.value + 1};
   return found->group;

@@ -1,6 +1,6 @@
-// ScrubPass: this broker's replicas, in the order of their groups, each read against its sums and
+// ScrubPass: this shard's replicas, in the order of their groups, each read against its sums and
 // compared with that of the next live peer (replica_comparison.h, state_comparison.h). Its catalog
-// is compared with the bucket. The pass ends with the object.
+// is compared with the bucket. The pass ends with the object. On the shard's loop.
 #pragma once
 
 #include <functional>
@@ -19,7 +19,7 @@ class ScrubPass {
  public:
   struct Plan {
     GroupId from = kMetadataGroup;
-    std::optional<std::vector<GroupId>> groups = std::nullopt;  // none: all, and the metadata
+    std::optional<std::vector<GroupId>> groups = std::nullopt;  // none: all of the shard
     std::size_t at_once = 1;
     std::function<std::uint64_t()> bytes_per_second;  // 0: as fast as it goes
     // `peer` is kNoBroker where there was none.

@@ -4,10 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/plural.h"
 #include "broker/replicas/replicas.h"
 #include "broker/tiering/tiering.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::broker {
 namespace {
@@ -18,15 +16,15 @@ constexpr Duration kSuspectsPause = std::chrono::seconds(5);
 
 }  // namespace
 
-Scrubber::Scrubber(const ScrubEnvironment& environment, Digests& digests, SegmentRepairs& repairs)
+Scrubber::Scrubber(const ScrubEnvironment& environment, Digests& digests, SegmentRepairs& repairs,
+                   ScrubProgressLink progress)
     : environment_(environment),
       digests_(digests),
       repairs_(repairs),
+      progress_(std::move(progress)),
+      record_(progress_.stored),
       started_(environment.loop.Now()),
       stored_(started_) {
-  const auto stored = environment_.kv.Get(kScrubKey).value_or(std::nullopt);
-  if (stored) record_ = DecodeScrubRecord(AsBytes(*stored)).value_or(ScrubRecord{});
-  if (record_.whole_ms == 0) record_.whole_ms = environment_.loop.WallNowMs();
   suspects_ = {record_.damaged.begin(), record_.damaged.end()};
   suspects_due_ = started_ + kSuspectsPause;
   repairs.SetOnUnsettled([this](GroupId group) {
@@ -132,10 +130,7 @@ void Scrubber::EndPass() {
   record_.next.reset();
   record_.whole_ms = environment_.loop.WallNowMs();
   ++passes_;
-  environment_.log.Info(
-      "the background integrity check (scrubber) finished a pass; read {} and {} bytes of it since "
-      "this broker started",
-      Plural(pass_->replicas_done(), "replica"), pass_->bytes_read());
+  progress_.on_pass_end({.replicas = pass_->replicas_done(), .bytes = pass_->bytes_read()});
   pass_.reset();
   Store();
   Look();
@@ -194,13 +189,9 @@ std::int64_t Scrubber::AgeMs() const {
 }
 
 void Scrubber::Store() {
-  if (environment_.image()->format_version < metadata::kVersionOfScrubRecords ||
-      environment_.held())
-    return;
   stored_ = environment_.loop.Now();
-  KvBatch batch;
-  batch.Put(std::string(kScrubKey), Encode(record_));
-  environment_.kv.Apply(std::move(batch), Durability::kBuffered, [](const Status&) {});
+  progress_.store(record_);
+  environment_.on_findings();
 }
 
 }  // namespace kronika::broker

@@ -1,5 +1,6 @@
-// Scrubber: the passes that a broker makes by itself, and the differences that any pass has found.
+// Scrubber: the passes that a shard makes by itself, and the differences that any pass has found.
 //
+// On the shard's loop. The main loop stores its record (scrub_progress.h).
 // 1. A pass begins an interval after the one before began; the first one within an hour. After a
 //    restart it goes on with the partition that it had reached a minute before.
 // 2. A difference stays, across restarts, until the two replicas are found equal or one of them is
@@ -12,7 +13,7 @@
 #include <set>
 
 #include "broker/scrub/scrub_pass.h"
-#include "broker/scrub/scrub_record.h"
+#include "broker/scrub/scrub_progress.h"
 
 namespace kronika::broker {
 
@@ -23,8 +24,8 @@ struct ScrubOptions {
 
 class Scrubber {
  public:
-  // Reads the store.
-  Scrubber(const ScrubEnvironment& environment, Digests& digests, SegmentRepairs& repairs);
+  Scrubber(const ScrubEnvironment& environment, Digests& digests, SegmentRepairs& repairs,
+           ScrubProgressLink progress);
   ~Scrubber() { environment_.loop.Cancel(timer_); }
 
   // No pass begins before the first call.
@@ -52,6 +53,7 @@ class Scrubber {
   const ScrubEnvironment& environment_;
   Digests& digests_;
   const SegmentRepairs& repairs_;
+  const ScrubProgressLink progress_;
   ScrubOptions options_;
   ScrubRecord record_;
   Instant started_;

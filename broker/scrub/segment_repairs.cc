@@ -20,31 +20,25 @@ constexpr Duration kRetryMax = std::chrono::seconds(30);
 
 SegmentRepairs::SegmentRepairs(const ScrubEnvironment& environment)
     : environment_(environment),
-      fence_check_(environment.loop, environment.groups.calls(),
-                   [&environment](GroupId group) { return environment.IsOpenVoter(group); }) {
-  Serve();
-}
+      fence_check_(environment.loop, environment.calls,
+                   [&environment](GroupId group) { return environment.IsOpenVoter(group); }) {}
 
-void SegmentRepairs::Serve() {
-  auto handler = [this, owner = scope_.watch()](BrokerId, const RangeQuestion& question,
-                                                Callback<RangeAnswer> answer) {
-    ReplicaLog* replica = !owner.ended() ? environment_.FindOpen(question.partition) : nullptr;
-    if (replica == nullptr)
-      return answer(Fail(ErrorCode::kUnavailable,
-                         "the broker's replica is not open (it is starting, fenced or being "
-                         "reassigned); check again when it is in sync"));
-    wal::LogRepair(*replica->open_log())
-        .ReadForPeer(question.range,
-                     [this, owner, group = replica->group_id(),
-                      answer = std::move(answer)](Result<wal::FetchedRange> read) mutable {
-                       if (read) return answer(RangeAnswer{std::move(*read)});
-                       const bool damaged = read.error().code == ErrorCode::kCorruption;
-                       if (damaged && !owner.ended() && !damaged_.contains(group))
-                         Repair(group, FoundBy::kScrubber);
-                       answer(std::unexpected(std::move(read).error()));
-                     });
-  };
-  rpc::FetchRange::Serve(environment_.groups.calls(), std::move(handler));
+void SegmentRepairs::ReadForPeer(const RangeQuestion& question, Callback<RangeAnswer> answer) {
+  ReplicaLog* replica = environment_.FindOpen(question.partition);
+  if (replica == nullptr)
+    return answer(Fail(ErrorCode::kUnavailable,
+                       "the broker's replica is not open (it is starting, fenced or being "
+                       "reassigned); check again when it is in sync"));
+  wal::LogRepair(*replica->open_log())
+      .ReadForPeer(question.range,
+                   [this, owner = scope_.watch(), group = replica->group_id(),
+                    answer = std::move(answer)](Result<wal::FetchedRange> read) mutable {
+                     if (read) return answer(RangeAnswer{std::move(*read)});
+                     const bool damaged = read.error().code == ErrorCode::kCorruption;
+                     if (damaged && !owner.ended() && !damaged_.contains(group))
+                       Repair(group, FoundBy::kScrubber);
+                     answer(std::unexpected(std::move(read).error()));
+                   });
 }
 
 void SegmentRepairs::Repair(GroupId group, FoundBy found_by, Done<void> done) {
@@ -116,7 +110,7 @@ wal::RepairSources SegmentRepairs::SourcesOf(GroupId group, BrokerId peer) {
     damaged_.at(group).finding.peer = peer;
     // For a peer that cannot answer, a new copy is worth its price only once a reader is stuck.
     const bool waits = damaged_.at(group).found_by == FoundBy::kScrubber;
-    rpc::FetchRange::Send(environment_.groups.calls(), peer, {*partition, range}, kFetchPatience,
+    rpc::FetchRange::Send(environment_.calls, peer, {*partition, range}, kFetchPatience,
                           [done = std::move(done), waits](Result<RangeAnswer> answer) mutable {
                             if (!answer && answer.error().code == ErrorCode::kUnsupported && waits)
                               return done(Fail(ErrorCode::kUnavailable,

@@ -1,11 +1,11 @@
-// SegmentRepairs: damage that a read has found in this broker's segments is repaired from the other
+// SegmentRepairs: damage that a read has found in this shard's segments is repaired from the other
 // replicas (wal/log/scrub/repair.h), and theirs from here.
 //
 //   each live peer in turn ─▶ repaired
 //                          ─▶ only a new copy helps: it is fenced, if the others stay a majority
 //                          ─▶ none has them now: tried again, less and less often
 //
-// Meanwhile the rest of the replica is served, also where it has no peer at all.
+// On the shard's loop. Meanwhile the rest of the replica is served, also where it has no peer at all.
 #pragma once
 
 #include <deque>
@@ -24,11 +24,14 @@ class SegmentRepairs {
   static constexpr std::size_t kAtOnceMax = 4;
   enum class FoundBy : std::uint8_t { kScrubber, kReader };
 
-  // Answers other brokers from now on.
   explicit SegmentRepairs(const ScrubEnvironment& environment);
 
   // `done` runs after the next attempt. kCorruption: damage is left.
   void Repair(GroupId group, FoundBy found_by, Done<void> done = nullptr);
+
+  // For the repairs of other brokers.
+  void ReadForPeer(const RangeQuestion& question, Callback<RangeAnswer> answer);
+  const FenceCheck& fence_check() const { return fence_check_; }
 
   // Told of a replica whose log was closed or replaced before its damage was repaired.
   void SetOnUnsettled(std::function<void(GroupId)> told) { on_unsettled_ = std::move(told); }
@@ -57,7 +60,6 @@ class SegmentRepairs {
     TimerId retry = {};  // set while it neither runs nor is queued
   };
 
-  void Serve();
   void StartQueued();
   void NextDamage(GroupId group);
   void TryNextPeer(GroupId group);

@@ -97,31 +97,14 @@ void CompareStates(AskForState own, AskForState peer, Callback<bool> done) {
   rounds->Ask(Index());
 }
 
-struct StateDigestRequest {
-  GroupId group;
-  Index at;
-  static void Fields(auto& io, auto& self) {
-    io(self.group, self.at);
-    io.IgnoreRest();
-  }
-};
-
 AskForState StateOn(const ScrubEnvironment& environment, Scope& scope, BrokerId broker,
                     GroupId group) {
   return [&environment, &scope, broker, group](Index at, Done<StateDigest> done) {
     if (broker == environment.self)
       return DigestOwnState(environment, scope, group, at, std::move(done));
-    rpc::DigestState::Send(environment.groups.calls(), broker, {group, at}, 10 * kIndexPatience,
+    rpc::DigestState::Send(environment.calls, broker, {group, at}, 10 * kIndexPatience,
                            scope.Guard(std::move(done)));
   };
-}
-
-void ServeStates(const ScrubEnvironment& environment, Scope& scope) {
-  auto handler = [&environment, &scope](BrokerId, StateDigestRequest request,
-                                        Done<StateDigest> answer) {
-    DigestOwnState(environment, scope, request.group, request.at, std::move(answer));
-  };
-  rpc::DigestState::Serve(environment.groups.calls(), scope.Guard(handler));
 }
 
 }  // namespace kronika::broker

@@ -1,6 +1,6 @@
 // Compares what two replicas keep beside their records: the state of share groups, and the catalog.
 //
-// On the broker's loop. Both change with the entries, so two digests count only if they are of the
+// On the shard's loop. Both change with the entries, so two digests count only if they are of the
 // same applied index. Where the replicas never rest at one, both are asked for an index to come.
 #pragma once
 
@@ -22,6 +22,16 @@ struct StateDigest {
   }
 };
 
+struct StateDigestRequest {
+  GroupId group;
+  Index at;
+
+  static void Fields(auto& io, auto& self) {
+    io(self.group, self.at);
+    io.IgnoreRest();
+  }
+};
+
 // For the digest as of that index. If the replica is past it, or does not get there within a
 // moment, it gives that of its present index.
 using AskForState = std::function<void(Index at, Callback<StateDigest>)>;
@@ -32,7 +42,5 @@ void CompareStates(AskForState own, AskForState peer, Callback<bool> done);
 // Asks the replica on that broker, which may be this one. No answer comes after the scope's end.
 AskForState StateOn(const ScrubEnvironment& environment, Scope& scope, BrokerId broker,
                     GroupId group);
-// Answers other brokers for as long as the scope lasts.
-void ServeStates(const ScrubEnvironment& environment, Scope& scope);
 
 }  // namespace kronika::broker

@@ -43,6 +43,8 @@ struct ShardStatus {
   // The rest is for the health warnings. A text is empty while there is no such problem.
   std::string schema_problem = {};  // why records could not be validated in the last minute
   TierSummary tiering = {};
+  std::size_t replicas_damaged = 0;  // with those that are fenced
+  std::size_t replicas_differing = 0;
 };
 
 }  // namespace kronika::broker

@@ -8,6 +8,8 @@
 #include "broker/balance/copy_rates.h"
 #include "broker/partition/schemas/schema_counters.h"
 #include "broker/replicas/replay/backlog_replay.h"
+#include "broker/scrub/scrub_parts.h"
+#include "metadata/configs/live_configs.h"
 #include "metadata/image/format_version.h"
 #include "raft/group/journal_log_store.h"
 #include "wal/journal/room.h"
@@ -27,6 +29,11 @@ std::function<Thunk(GroupId)> NotifyLogs(Replicas& replicas) {
 std::string RecentSchemaProblem(const SchemaCounters& counters, Instant now) {
   constexpr Duration kRemembered = std::chrono::minutes(1);
   return now - counters.problem_at > kRemembered ? "" : counters.problem;
+}
+
+ScrubOptions ScrubOptionsOf(const metadata::Image& image, const ShardConfig& config) {
+  const auto settings = metadata::SettingsInForce(image, config.self, config.settings);
+  return {settings.scrub_interval_ms, static_cast<std::uint64_t>(settings.scrub_bytes_per_second)};
 }
 
 }  // namespace
@@ -74,6 +81,7 @@ void Shard::MakeParts(const MainParts& main, MainShardHooks hooks) {
       main.calls, config_.tiering});
   MakeReplicas(main);
   MakeLeaders(main);
+  MakeScrub(main);
   survivor_ = std::make_unique<ShardSurvivor>(
       ShardSurvivor::Environment{scope_, *groups_, *replicas_, main.report_divergence});
   services_ = std::make_unique<ShardServices>(seams_.loop, main_, *replicas_, main.wait_lists);
@@ -83,6 +91,9 @@ void Shard::MakeReplicas(const MainParts& main) {
   auto on_idle = [this] {
     ReleasePartitions();
     SendStatus();
+  };
+  auto repair = [this](GroupId group) {
+    if (scrub_) scrub_->repairs.Repair(group, SegmentRepairs::FoundBy::kReader);
   };
   backlog_replay_ = std::make_unique<BacklogReplay>(BacklogReplay::Environment{
       running_, seams_.log, *journal_, *groups_, [this] { return survivor_->frozen(); }, on_idle});
@@ -104,7 +115,7 @@ void Shard::MakeReplicas(const MainParts& main) {
       .workers = seams_.checkers,
       .tail_cache_bytes = config_.tail_cache_bytes,
       .segment_descriptors = config_.segment_descriptors,
-      .repair = main.repair,
+      .repair = repair,
       .take_payloads = std::bind_front(&wal::Journal::TakePayloads, journal_.get()),
       .shares = main.shares,
       .tiering = tiering_->for_replicas(),
@@ -125,7 +136,25 @@ void Shard::MakeLeaders(const MainParts& main) {
   load_ = std::make_unique<ShardLoad>(ShardLoad::Environment{
       balancing_, *groups_, [this](GroupId from) { return replicas_->WalkFrom(from); }, image,
       std::chrono::milliseconds(config_.settings.replica_lag_max_ms) / groups_->options().tick,
-      main.scrub});
+      [this] { return scrub_.get(); }});
+}
+
+void Shard::MakeScrub(const MainParts& main) {
+  scrub_ = std::make_unique<ScrubParts>(
+      ScrubEnvironment{
+          .loop = seams_.loop,
+          .log = seams_.log,
+          .groups = *groups_,
+          .replicas = *replicas_,
+          .calls = RemoteCalls(main.calls),
+          .self = config_.self,
+          .image = [this] { return image_; },
+          .held = [this] { return survivor_->frozen(); },
+          .controller_hears = [this](BrokerId peer) { return state_.brokers.live.contains(peer); },
+          .tiering = tiering_->for_replicas(),
+          .has_metadata = id_ == kMainShard,
+          .on_findings = [this] { SendStatus(); }},
+      main.scrub_progress);
 }
 
 void Shard::Recover(Stored stored) {
@@ -164,6 +193,7 @@ void Shard::MakeCheckpointer(const Stored& stored) {
 void Shard::Start() {
   groups_->Start(on_fatal_);
   checkpointer_->Start();
+  scrub_->scrubber.SetOptions(ScrubOptionsOf(*image_, config_));
   leaders_->Start();
 }
 
@@ -178,6 +208,7 @@ void Shard::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delt
   FollowImage();
   if (!delta.broker_configs.empty() || !delta.brokers.empty())
     ApplyCopyRates(*image, config_.self, config_.settings, groups_->snapshots());
+  if (!delta.broker_configs.empty()) scrub_->scrubber.SetOptions(ScrubOptionsOf(*image, config_));
   segment_sink_->OnVersion(image->format_version);
   replicas_->OnImage(image, delta);
 }
@@ -199,6 +230,9 @@ void Shard::SendStatus() {
   if (segment_sink_) now.symptoms = ObserveDisk();
   now.schema_problem = RecentSchemaProblem(*replicas_->counters().schemas, seams_.loop.Now());
   now.tiering = tiering_->Summarize();
+  const ScrubCounters scrub = scrub_ ? scrub_->Counters() : ScrubCounters();
+  now.replicas_damaged = replicas_->fenced().size() + scrub.damaged_replicas;
+  now.replicas_differing = scrub.differing_replicas;
   status_->Send([now = std::move(now)](ShardStatus& status) mutable { status = std::move(now); });
 }
 
@@ -227,6 +261,7 @@ void Shard::TakeLastCheckpoint(Done<void> done) {
 }
 
 void Shard::Close(Done<void> done) {
+  scrub_.reset();
   RunInSteps(scope_, "closing the replicas", [this, done = std::move(done)]() mutable {
     if (!replicas_->StopSome()) return false;
     groups_->Stop();
@@ -238,6 +273,7 @@ void Shard::Close(Done<void> done) {
 void Shard::Abandon() {
   scope_.End();
   state_.permit = {};
+  scrub_.reset();
   segment_sink_.reset();
   checkpointer_.reset();
   if (replicas_) replicas_->Stop();

@@ -27,6 +27,7 @@
 #include "broker/replicas/checkpointer.h"
 #include "broker/replicas/replicas.h"
 #include "broker/replicas/segment_sink.h"
+#include "broker/scrub/scrub_progress.h"
 #include "broker/shard/exchange.h"
 #include "broker/shard/seams.h"
 #include "broker/shard/shard_gate.h"
@@ -35,6 +36,7 @@
 namespace kronika::broker {
 
 class BacklogReplay;
+struct ScrubParts;
 
 struct ShardConfig {
   BrokerId self;
@@ -58,11 +60,10 @@ struct MainParts {
   Remote<const FindSchemaSource> schemas;
   Remote<WaitLists> wait_lists;
   Remote<ShardStatus> status;
-  std::function<void(GroupId)> repair;
   ShareEnvironment* shares;
   Remote<raft::Calls> calls;
   std::function<void(const ReliefRound&)> report_relief;
-  std::function<const ScrubParts*()> scrub;
+  ScrubProgressLink scrub_progress;
 };
 
 // What only the main shard needs. It calls these directly.
@@ -122,11 +123,14 @@ class Shard {
   ShardServices& services() { return *services_; }
   ShardLeaders& leaders() { return *leaders_; }
   ShardLoad& load() { return *load_; }
+  // Null once it closes.
+  ScrubParts* scrub() { return scrub_.get(); }
 
  private:
   void MakeReplicas(const MainParts& main);
   void MakeCheckpointer(const Stored& stored);
   void MakeLeaders(const MainParts& main);
+  void MakeScrub(const MainParts& main);
   ShardSymptoms ObserveDisk() const;
   void FollowImage();
   void ReleasePartitions();
@@ -158,6 +162,7 @@ class Shard {
   std::unique_ptr<ShardServices> services_;
   std::unique_ptr<ShardLeaders> leaders_;
   std::unique_ptr<ShardLoad> load_;
+  std::unique_ptr<ScrubParts> scrub_;
   std::unique_ptr<Checkpointer> checkpointer_;
   std::unique_ptr<SegmentSink> segment_sink_;
 };

@@ -39,6 +39,11 @@ class Shards {
   // By shard.
   const std::vector<ShardStatus>& statuses() const { return statuses_; }
   bool Any(bool ShardStatus::* flag) const { return std::ranges::any_of(statuses_, flag); }
+  std::size_t Sum(std::size_t ShardStatus::* count) const {
+    std::size_t sum = 0;
+    for (const ShardStatus& status : statuses_) sum += status.*count;
+    return sum;
+  }
   // For that shard, to send its status to.
   Remote<ShardStatus> StatusOf(Shard& shard);
 

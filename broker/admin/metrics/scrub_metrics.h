@@ -1,12 +1,12 @@
-// What /metrics says of the scrubber and of repairs. Called on the loop.
+// What /metrics says of the scrubber and of repairs. On the main loop.
 #pragma once
 
 #include "broker/model/metrics.h"
 
 namespace kronika::broker {
 
-struct ScrubParts;
+struct ScrubCounters;
 
-void CollectScrubber(admin::MetricsText& out, const ScrubParts& parts);
+void CollectScrubber(admin::MetricsText& out, const ScrubCounters& counters);
 
 }  // namespace kronika::broker

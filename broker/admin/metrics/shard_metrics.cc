@@ -5,6 +5,8 @@
 #include <ranges>
 #include <utility>
 
+#include "broker/scrub/scrub_parts.h"
+
 namespace kronika::broker {
 namespace {
 
@@ -103,6 +105,7 @@ ShardMetrics ReadShardMetrics(Shard& shard) {
   out.compaction = replicas.compaction();
   out.retention = replicas.retention();
   out.schemas = *replicas.counters().schemas;
+  if (const ScrubParts* scrub = shard.scrub()) out.scrub = scrub->Counters();
   return out;
 }
 
@@ -122,6 +125,7 @@ void ShardMetrics::Add(const ShardMetrics& other) {
   AddTo(compaction, other.compaction);
   SumMembers(retention, other.retention, &RetentionCounters::segments, &RetentionCounters::bytes);
   AddTo(schemas, other.schemas);
+  scrub.Add(other.scrub);
 }
 
 void ShardMetricsReader::Read(std::move_only_function<void(const ShardMetrics&)> done) {

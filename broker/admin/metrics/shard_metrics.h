@@ -13,6 +13,7 @@
 #include "base/lifetime.h"
 #include "broker/model/sharded.h"
 #include "broker/partition/schemas/schema_counters.h"
+#include "broker/scrub/scrub_counters.h"
 #include "broker/shard/shard.h"
 
 namespace kronika::broker {
@@ -33,6 +34,7 @@ struct ShardMetrics {
   CompactionCounters compaction;
   RetentionCounters retention;
   SchemaCounters schemas;
+  ScrubCounters scrub;
 
   // `other` is of a shard with a higher id.
   void Add(const ShardMetrics& other);

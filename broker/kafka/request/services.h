@@ -90,7 +90,7 @@ struct Services {
   // How long ago the image was last known to be level with the metadata leader's; nothing: never
   // since this broker started.
   std::function<std::optional<Duration>()> metadata_age = nullptr;
-  // Of this broker's replicas; see scrub/scrub_parts.h.
+  // Of this broker's replicas, as the shards last reported (shard/exchange.h).
   std::function<std::size_t()> replicas_differing = [] { return 0; };
   std::function<std::size_t()> replicas_damaged = [] { return 0; };
   // Whether that broker has said that it holds itself, as it has another history than the cluster.

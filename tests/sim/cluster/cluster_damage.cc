@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "broker/scrub/scrub_parts.h"
+#include "broker/scrub/scrub_service.h"
 #include "tests/sim/brokers/replica_levels.h"
 #include "wal/log/segment/names.h"
 
@@ -110,7 +111,8 @@ void Corruption::CheckScrubber(SimBroker& broker) {
   const auto flipped = flipped_.find(broker.id());
   if (broker.repairs() > (flipped == flipped_.end() ? 0 : flipped->second))
     cluster_.Violation(fmt::format("broker {} had a replica fenced", broker.id().value));
-  const broker::ScrubParts* scrub = broker.running() ? broker.broker().scrub() : nullptr;
+  const broker::ScrubParts* scrub =
+      broker.running() ? broker.broker().shards().main_shard().scrub() : nullptr;
   if (scrub == nullptr) return;
   if (flipped == flipped_.end() &&
       scrub->repairs.repaired() + scrub->repairs.damaged_replicas() > 0)
@@ -125,20 +127,21 @@ void Corruption::CheckScrubber(SimBroker& broker) {
 std::string RunCheck(SimCluster& cluster, Duration patience) {
   SimBroker& asked = *cluster.brokers().front();
   if (!asked.running()) return " broker 1 does not run";
-  broker::Checks& checks = asked.broker().scrub()->checks;
-  broker::CheckQuestion question{.id = checks.NextId(), .begins = true};
+  broker::ScrubService& scrub = *asked.broker().scrub();
+  broker::CheckQuestion question{.id = scrub.NextCheckId(), .begins = true};
   const auto ended = [](const auto& each) { return !each.second || each.second->done; };
-  const auto reports = std::make_shared<std::optional<broker::Checks::Reports>>();
+  const auto reports = std::make_shared<std::optional<broker::ScrubService::Reports>>();
   for (const Instant end = cluster.scheduler().Now() + patience;; question.begins = false) {
     reports->reset();
-    checks.AskAll(question, [reports](broker::Checks::Reports all) { *reports = std::move(all); });
+    scrub.AskAllBrokers(
+        question, [reports](broker::ScrubService::Reports all) { *reports = std::move(all); });
     cluster.RunFor(std::min<Duration>(patience, milliseconds(100)));
     if (cluster.scheduler().Now() >= end) return " the check does not end";
     cluster.RunUntilTrue([&] { return reports->has_value(); }, seconds(10));
-    if (std::ranges::all_of(reports->value_or(broker::Checks::Reports()), ended)) break;
+    if (std::ranges::all_of(reports->value_or(broker::ScrubService::Reports()), ended)) break;
   }
   std::string out;
-  for (const auto& [id, report] : reports->value_or(broker::Checks::Reports())) {
+  for (const auto& [id, report] : reports->value_or(broker::ScrubService::Reports())) {
     if (!report) out += fmt::format("\n  broker {}: {}", id.value, report.error().text);
     for (const broker::Finding& finding : report.value_or(broker::CheckReport{}).findings) {
       if (finding.kind == broker::Finding::Kind::kRepaired) {

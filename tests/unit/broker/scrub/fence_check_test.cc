@@ -1,4 +1,5 @@
-// FenceCheck on three brokers whose calls reach each other through one loop.
+// FenceCheck on three brokers whose calls reach each other through one loop. Each check
+// runs in a shard, behind a mailbox that takes time.
 #include "broker/scrub/fence_check.h"
 
 #include <gtest/gtest.h>
@@ -6,6 +7,7 @@
 #include <map>
 
 #include "base/fake/sim_loop.h"
+#include "broker/rpc/peer_calls.h"
 
 namespace kronika::broker {
 namespace {
@@ -30,9 +32,17 @@ class FenceCheckTest : public testing::Test {
   }
 
   void Upgrade(std::initializer_list<int> ids) {
-    for (const int id : ids)
-      checks.try_emplace(id, loop, calls.at(id),
-                         [this, id](GroupId) { return !fenced.contains(id); });
+    for (const int id : ids) {
+      const auto& [main, shard] = mailboxes[id] =
+          Mailbox::Connect(loop, loop, [id] { return std::chrono::milliseconds(id); });
+      const auto is_open = [this, id](GroupId) { return !fenced.contains(id); };
+      checks.try_emplace(id, loop, RemoteCalls(RemoteTo(*shard, calls.at(id))), is_open);
+      const Remote<FenceCheck> check = RemoteTo(*main, checks.at(id));
+      rpc::ConfirmVoter::Serve(calls.at(id), [check](BrokerId, GroupId group, auto done) {
+        auto work = [group](FenceCheck& there, auto answer) { answer(there.ConfirmVoter(group)); };
+        check.Ask<Nothing>(work, std::move(done));
+      });
+    }
   }
 
   // The ISR names all three throughout.
@@ -55,6 +65,7 @@ class FenceCheckTest : public testing::Test {
   SimScheduler scheduler{rng};
   SimLoop loop{scheduler};
   std::map<int, raft::Calls> calls;
+  std::map<int, Mailbox::Ends> mailboxes;
   std::map<int, FenceCheck> checks;
   std::set<int> fenced;
   std::set<int> silent;

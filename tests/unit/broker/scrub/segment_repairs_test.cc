@@ -1,11 +1,14 @@
 // Checks and repairs of a corrupt replica on broker 1. The test answers for brokers 2 and 3.
+// Broker 1 has two shards behind mailboxes that take time, and the replica is in the second.
 #include "broker/scrub/segment_repairs.h"
 
+#include <deque>
 #include <list>
 #include <set>
 
 #include "broker/rpc/peer_calls.h"
-#include "broker/scrub/checks.h"
+#include "broker/scrub/scrub_parts.h"
+#include "broker/scrub/scrub_service.h"
 #include "tests/unit/broker/replicas/replicas_fixture.h"
 #include "wal/log/partition_log.h"
 #include "wal/record_builder.h"
@@ -46,20 +49,51 @@ class CorruptReplica : public replicas_test::ReplicasTest {
     manager_->Start([](const Error&) {});
     for (const int id : {2, 3}) AddPeer(BrokerId{id});
     scheduler_.RunFor(1s);
-    scrub_.emplace(ScrubEnvironment{loop_, kv_, errors_, *manager_, *replicas_, BrokerId{1},
-                                    [this] { return image_; }, [this] { return quarantined_; },
-                                    [](BrokerId) { return true; }});
-    repairs_.emplace(*scrub_);
-    digests_ = std::make_unique<Digests>(*scrub_, *repairs_);
-    scrubber_.emplace(*scrub_, *digests_, *repairs_);
-    checks_.emplace(*scrub_, *digests_, *repairs_, *scrubber_);
-    scrub_->FindOpen(kGroup)->open_log()->Checkpoint({.applied = Index{2}}, [](const auto&) {});
+    MakeShards();
+    scrub().environment.FindOpen(kGroup)->open_log()->Checkpoint({.applied = Index{2}},
+                                                                 [](const auto&) {});
     scheduler_.RunFor(1s);
     const auto corrupt = [this](const std::string& name) {
       return name.ends_with(".log") && disk_.Corrupt(name, 1000);
     };
     ASSERT_EQ(std::ranges::count_if(disk_.Names(), corrupt), 2);
   }
+  void MakeShards() {
+    const auto image = [this] { return image_; };
+    const auto held = [this] { return quarantined_; };
+    std::vector<Remote<ScrubParts>> remotes;
+    for (ShardId id = 0; id < map_.size(); ++id) {
+      const auto& ends =
+          mailboxes_.emplace_back(Mailbox::Connect(loop_, loop_, [] { return 1ms; }));
+      remotes.emplace_back(*ends.first, [this, id]() -> ScrubParts& { return shards_[id]; });
+    }
+    service_.emplace(ScrubService::Environment{running_,
+                                               kv_,
+                                               errors_,
+                                               manager_->calls(),
+                                               {map_, std::move(remotes)},
+                                               BrokerId{1},
+                                               image,
+                                               held});
+    no_replicas_.emplace(
+        ReplicasEnvironment{loop_, files_, kv_, *manager_, NullLog(), gate_, BrokerId{1}});
+    for (ShardId id = 0; id < map_.size(); ++id) {
+      Mailbox& to_main = *mailboxes_[id].second;
+      shards_.emplace_back(
+          ScrubEnvironment{.loop = loop_,
+                           .log = errors_,
+                           .groups = *manager_,
+                           .replicas = id == kMainShard ? *no_replicas_ : *replicas_,
+                           .calls = RemoteCalls(RemoteTo(to_main, manager_->calls())),
+                           .self = BrokerId{1},
+                           .image = image,
+                           .held = held,
+                           .controller_hears = [](BrokerId) { return true; },
+                           .has_metadata = id == kMainShard},
+          service_->progress().LinkTo(id, to_main));
+    }
+  }
+  ScrubParts& scrub() { return shards_.back(); }
   void AddPeer(BrokerId id) {
     const auto& transport = transports_.emplace_back(network_.Attach(id, loop_, 1));
     auto& peer = peers_.emplace_back(
@@ -75,21 +109,22 @@ class CorruptReplica : public replicas_test::ReplicasTest {
                              done(Fail(peer_error_, "no records"));
                            });
   }
-  std::vector<Finding> CheckTopic() {
-    std::vector<Finding> out;
+  CheckReport Check(const std::string& topic) {
+    CheckReport out;
     for (const bool begins : {true, false}) {
-      checks_->AskAll({1, begins, "t"}, [&](const Checks::Reports& reports) {
-        out = reports.at(BrokerId{1}).value().findings;
+      service_->AskAllBrokers({1, begins, topic}, [&](const ScrubService::Reports& reports) {
+        out = reports.at(BrokerId{1}).value();
       });
       scheduler_.RunFor(10s);
     }
     return out;
   }
+  std::vector<Finding> CheckTopic() { return Check("t").findings; }
   bool IsFencedWith(std::initializer_list<int> isr) {
     raft::LeaderState state{.group = kGroup, .term = Term{++term_}, .leader = BrokerId{2}};
     for (const int id : isr) state.isr.push_back(BrokerId{id});
     manager_->leader_states().Learn(state);
-    repairs_->Repair(kGroup, SegmentRepairs::FoundBy::kReader, [](const Status&) {});
+    scrub().repairs.Repair(kGroup, SegmentRepairs::FoundBy::kReader, [](const Status&) {});
     scheduler_.RunFor(1s);
     return replicas_->fenced().contains(kGroup);
   }
@@ -103,17 +138,39 @@ class CorruptReplica : public replicas_test::ReplicasTest {
   std::list<raft::FakeLogStore> stores_;
   std::list<std::unique_ptr<raft::Transport>> transports_;
   std::list<raft::GroupManager> peers_;
-  std::optional<ScrubEnvironment> scrub_;
-  std::optional<SegmentRepairs> repairs_;
-  std::unique_ptr<Digests> digests_;
-  std::optional<Scrubber> scrubber_;
-  std::optional<Checks> checks_;
+  std::optional<Replicas> no_replicas_;
+  const ShardMap map_{2, [this] { return image_; }};
+  std::vector<Mailbox::Ends> mailboxes_;
+  Scope running_{loop_};
+  std::optional<ScrubService> service_;
+  std::deque<ScrubParts> shards_;
 };
 
 TEST_F(CorruptReplica, ACheckOfItsTopicTriesEverySegmentAndReportsTheFailureOnce) {
   EXPECT_EQ(std::ranges::count(CheckTopic(), Finding::Kind::kDamaged, &Finding::kind), 1);
   EXPECT_EQ(requested_, (std::set<std::int64_t>{0, 1}));
   EXPECT_EQ(errors_.lines, 1);
+}
+
+TEST_F(CorruptReplica, AFullCheckSumsTheShardsAndReadsTheMetadataOnce) {
+  const CheckReport report = Check("");
+  EXPECT_TRUE(report.done);
+  EXPECT_EQ(report.replicas, 2U);
+  EXPECT_EQ(report.replicas_done, 2U);
+}
+
+TEST_F(CorruptReplica, APeersQuestionReachesTheShardOfTheReplica) {
+  const PartitionId partition = scrub().environment.PartitionOf(kGroup).value();
+  Result<DigestAnswer> digest;
+  Result<Nothing> voter = Fail(ErrorCode::kTimedOut, "");
+  rpc::Digest::Send(peers_.front().calls(), BrokerId{1}, {partition}, 1s,
+                    [&](Result<DigestAnswer> given) { digest = std::move(given); });
+  rpc::ConfirmVoter::Send(peers_.front().calls(), BrokerId{1}, kGroup, 1s,
+                          [&](Result<Nothing> given) { voter = std::move(given); });
+  scheduler_.RunFor(2s);
+  ASSERT_TRUE(digest);
+  EXPECT_EQ(digest->bounds.end, 2);
+  EXPECT_TRUE(voter);
 }
 
 TEST_F(CorruptReplica, IsFencedOnlyIfItsPeersAreIntactAndInSync) {
@@ -125,24 +182,23 @@ TEST_F(CorruptReplica, IsFencedOnlyIfItsPeersAreIntactAndInSync) {
 }
 
 TEST_F(CorruptReplica, IsNoVoterIfTheMetadataLacksItsPartition) {
-  EXPECT_TRUE(scrub_->IsOpenVoter(kGroup));
+  EXPECT_TRUE(scrub().environment.IsOpenVoter(kGroup));
   image_ = std::make_shared<metadata::Image>();
-  EXPECT_FALSE(scrub_->IsOpenVoter(kGroup));
+  EXPECT_FALSE(scrub().environment.IsOpenVoter(kGroup));
 }
 
 TEST_F(CorruptReplica, QuarantineEndsTheScrubbersPass) {
   for (const bool quarantined : {false, true}) {
     quarantined_ = quarantined;
-    scrubber_->SetOptions({.interval_ms = 500});
+    scrub().scrubber.SetOptions({.interval_ms = 500});
   }
   scheduler_.RunFor(5s);
-  EXPECT_EQ(digests_->bytes_read(), 0U);
+  EXPECT_EQ(scrub().digests.bytes_read(), 0U);
 }
 
 TEST_F(CorruptReplica, AStoppingBrokerRejectsDigestRequests) {
-  checks_.reset();
-  scrubber_.reset();
-  digests_.reset();
+  running_.End();
+  shards_.clear();
   Result<DigestAnswer> response;
   rpc::Digest::Send(peers_.front().calls(), BrokerId{1}, {kMetadataPartition}, 1s,
                     [&](Result<DigestAnswer> given) { response = std::move(given); });
