@@ -246,7 +246,7 @@ void CollectStartedBroker(admin::MetricsText& out, Handlers& handlers, const Sha
   CollectReplicas(out, broker, shards);
   out.Gauge("kronika_tail_cache_bytes", shards.tail_cache_bytes,
             "Memory used to cache the newest records of all partitions.");
-  out.Gauge("kronika_share_read_bytes", broker.share_parts().for_partitions.window_bytes,
+  out.Gauge("kronika_share_read_bytes", shards.share_read_bytes,
             "Memory used by records that were read ahead for share groups.");
   CollectSchemaValidation(out, shards.schemas);
   CollectHealthWarnings(out, broker);
@@ -256,8 +256,7 @@ void CollectStartedBroker(admin::MetricsText& out, Handlers& handlers, const Sha
   if (const Balancer* balancer = broker.balancer()) CollectBalancer(out, balancer->counters());
   CollectCoordinators(out, broker.group_coordinator());
   CollectTransactions(out, broker.transactions());
-  const ShareParts& shares = broker.share_parts();
-  CollectShareCounts(out, shares.for_partitions.counts, shares.sessions.size());
+  CollectShareCounts(out, shards.shares, broker.share_parts().sessions.size());
   CollectPeers(out, shards.peers);
   CollectCatchUps(out, shards.peers, shards.catch_ups);
 }

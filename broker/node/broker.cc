@@ -42,6 +42,7 @@ ShardConfig ShardConfigOf(const BrokerConfig& config, const metadata::BrokerSett
           .settings = settings,
           .tail_cache_bytes = config.tail_cache_bytes,
           .segment_descriptors = config.segment_descriptors,
+          .share_read_bytes = config.share_read_bytes,
           .tiering = {.grace = std::chrono::milliseconds(settings.storage_grace_ms),
                       .cache_bytes = config.storage_cache_bytes,
                       .upload_bytes = config.upload_bytes}};

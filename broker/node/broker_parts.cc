@@ -6,6 +6,7 @@
 #include "broker/bucket/bucket_parts.h"
 #include "broker/controller/change_trace.h"
 #include "broker/controller/testimony.h"
+#include "broker/coordinator/share/shard_shares.h"
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transaction_parts.h"
 #include "broker/membership/freshness.h"
@@ -241,7 +242,7 @@ void Broker::MakeShardParts() {
                    .schemas = RemoteTo(main, std::as_const(config_.schema_source)),
                    .wait_lists = RemoteTo(main, shards_->wait_lists()),
                    .status = shards_->StatusOf(shard),
-                   .shares = &share_parts_->for_partitions,
+                   .shares = RemoteTo(main, *share_parts_),
                    .calls = RemoteTo(main, groups_->calls()),
                    .report_relief = CallAcross(main, report_relief),
                    .scrub_progress = scrub_->progress().LinkTo(shard.id(), main)},
@@ -278,8 +279,8 @@ void Broker::MakeCoordinators() {
                                     .process_nonce = config_.self.process_nonce});
   share_parts_ = std::make_unique<ShareParts>(ShareParts::Environment{
       running_, seams_.log, transaction_parts_->calls, *leadership_, *admin_, *group_coordinator_,
-      image, partition, settings_, config_.topic_defaults, config_.self.broker, *deletion_guard_});
-  share_parts_->for_partitions.window_bytes_max = config_.share_read_bytes;
+      image, shards_->partitions(), shards_->all().To<ShardShares>(std::mem_fn(&Shard::shares)),
+      settings_});
 }
 
 void Broker::MakeBucketParts() {

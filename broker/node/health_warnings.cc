@@ -11,7 +11,6 @@
 #include "base/plural.h"
 #include "broker/balance/balancer.h"
 #include "broker/bucket/bucket_parts.h"
-#include "broker/coordinator/share/share_parts.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/model/delegation_secret.h"
 #include "broker/node/broker.h"
@@ -86,8 +85,14 @@ WarningLines BucketReadsFailing(Broker& broker) {
 }
 
 WarningLines DeadLettersStuck(Broker& broker) {
-  const auto& stuck = broker.share_parts().for_partitions.stuck_dead_letters;
-  return FirstLines(broker, stuck, stuck.size(),
+  static_assert(StuckDeadLetterSummary::kLinesMax >= kLinesPerKind);
+  StuckDeadLetterSummary all;
+  for (const ShardStatus& status : broker.shards().statuses()) {
+    const auto& [count, first] = status.stuck_dead_letters;
+    all.count += count;
+    all.first.insert(first.begin(), first.end());
+  }
+  return FirstLines(broker, all.first, all.count,
                     "have undelivered dead letters; the broker's log names their share groups");
 }
 

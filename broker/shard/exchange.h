@@ -12,6 +12,7 @@
 #include "broker/partition/disk_reserve.h"
 #include "broker/replicas/deletion_guard.h"
 #include "broker/shard/shard_schemas.h"
+#include "broker/share/share_counts.h"
 #include "raft/wire/disk_room.h"
 
 namespace kronika::broker {
@@ -43,6 +44,7 @@ struct ShardStatus {
   // The rest is for the health warnings. A text is empty while there is no such problem.
   std::string schema_problem = {};  // why records could not be validated in the last minute
   TierSummary tiering = {};
+  StuckDeadLetterSummary stuck_dead_letters = {};
   std::size_t replicas_damaged = 0;  // with those that are fenced
   std::size_t replicas_differing = 0;
 };

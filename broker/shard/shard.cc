@@ -6,6 +6,7 @@
 
 #include "base/steps.h"
 #include "broker/balance/copy_rates.h"
+#include "broker/coordinator/share/shard_shares.h"
 #include "broker/partition/schemas/schema_counters.h"
 #include "broker/replicas/replay/backlog_replay.h"
 #include "broker/scrub/scrub_parts.h"
@@ -79,6 +80,10 @@ void Shard::MakeParts(const MainParts& main, MainShardHooks hooks) {
       member_, seams_.log, seams_.rng, seams_.objects, *gate_, state_.bucket_owner,
       [this] { return image_; }, [this](GroupId from) { return replicas_->WalkFrom(from); },
       main.calls, config_.tiering});
+  shares_ = std::make_unique<ShardShares>(ShardShares::Environment{
+      seams_.loop, running_, seams_.log, *main_, main.shares,
+      [this]() -> Partitions& { return *replicas_; }, [this] { return image_; }, *gate_,
+      config_.settings, config_.topic_defaults, config_.self, config_.share_read_bytes});
   MakeReplicas(main);
   MakeLeaders(main);
   MakeScrub(main);
@@ -117,7 +122,7 @@ void Shard::MakeReplicas(const MainParts& main) {
       .segment_descriptors = config_.segment_descriptors,
       .repair = repair,
       .take_payloads = std::bind_front(&wal::Journal::TakePayloads, journal_.get()),
-      .shares = main.shares,
+      .shares = &shares_->for_partitions(),
       .tiering = tiering_->for_replicas(),
       .schema_source = [this] { return state_.schemas.has_registry ? schemas_.get() : nullptr; },
       .validators = seams_.validators,
@@ -230,6 +235,7 @@ void Shard::SendStatus() {
   if (segment_sink_) now.symptoms = ObserveDisk();
   now.schema_problem = RecentSchemaProblem(*replicas_->counters().schemas, seams_.loop.Now());
   now.tiering = tiering_->Summarize();
+  now.stuck_dead_letters = shares_->SummarizeStuckDeadLetters();
   const ScrubCounters scrub = scrub_ ? scrub_->Counters() : ScrubCounters();
   now.replicas_damaged = replicas_->fenced().size() + scrub.damaged_replicas;
   now.replicas_differing = scrub.differing_replicas;

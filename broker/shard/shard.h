@@ -36,6 +36,8 @@
 namespace kronika::broker {
 
 class BacklogReplay;
+class ShardShares;
+struct ShareParts;
 struct ScrubParts;
 
 struct ShardConfig {
@@ -47,6 +49,7 @@ struct ShardConfig {
   metadata::BrokerSettings settings;
   std::size_t tail_cache_bytes = 0;
   std::size_t segment_descriptors = 0;
+  std::size_t share_read_bytes = 0;
   TieringOptions tiering = {};
 };
 
@@ -60,7 +63,7 @@ struct MainParts {
   Remote<const FindSchemaSource> schemas;
   Remote<WaitLists> wait_lists;
   Remote<ShardStatus> status;
-  ShareEnvironment* shares;
+  Remote<ShareParts> shares;
   Remote<raft::Calls> calls;
   std::function<void(const ReliefRound&)> report_relief;
   ScrubProgressLink scrub_progress;
@@ -118,6 +121,7 @@ class Shard {
   raft::GroupManager& groups() { return *groups_; }
   Replicas& replicas() { return *replicas_; }
   Checkpointer& checkpointer() { return *checkpointer_; }
+  ShardShares& shares() { return *shares_; }
   ShardTiering& tiering() { return *tiering_; }
   ShardSurvivor& survivor() { return *survivor_; }
   ShardServices& services() { return *services_; }
@@ -157,6 +161,7 @@ class Shard {
   std::unique_ptr<ShardGate> gate_;
   std::unique_ptr<ShardSchemas> schemas_;
   std::unique_ptr<ShardTiering> tiering_;
+  std::unique_ptr<ShardShares> shares_;
   std::unique_ptr<BacklogReplay> backlog_replay_;
   std::unique_ptr<Replicas> replicas_;
   std::unique_ptr<ShardServices> services_;

@@ -13,7 +13,7 @@
 namespace kronika::broker {
 namespace {
 
-constexpr int kDeadLetterBatchesMax = 32;  // of a broker
+constexpr int kDeadLetterBatchesMax = 32;  // of a shard
 constexpr int kDownloadPollsMax = 15;      // about 5 s
 constexpr std::size_t kOriginalsBytes = 1 << 20;
 constexpr Duration kDeadLetterPauseMin = std::chrono::milliseconds(50);

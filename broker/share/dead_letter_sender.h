@@ -2,7 +2,7 @@
 //
 //   due ─▶ that is committed ─▶ read ─▶ build, beside the loop ─▶ write ─▶ done
 //
-// The broker's loop. One batch is under way at a time. A record is done only after its letter is
+// On the shard's loop. One batch is under way at a time. A record is done only after its letter is
 // committed, so a failure may repeat letters but loses none (safety rule Q11). It is tried again
 // for as long as it takes. Only confirmed metadata shows that a group wants no letters (G1).
 #pragma once

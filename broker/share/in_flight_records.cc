@@ -272,6 +272,16 @@ void InFlightRecords::ReleaseAll(Holder holder, Time time) {
   }
 }
 
+// Nothing is written, as nothing was when they were handed out.
+void InFlightRecords::TakeBack(Holder holder, OffsetRange range) {
+  for (const auto& [offsets, lock] : locked_.Within(range)) {
+    if (lock.holder != holder) continue;
+    counts_.released += offsets.size();
+    locked_.Erase(offsets);
+    available_.Set(offsets, static_cast<std::int16_t>(lock.deliveries - 1));
+  }
+}
+
 void InFlightRecords::ExtendLocks(Holder holder, Duration by) {
   for (const auto& [range, lock] : locked_.Within(kAllOffsets)) {
     if (lock.holder == holder) locked_.Set(range, {holder, lock.deliveries, lock.until + by});

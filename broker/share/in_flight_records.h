@@ -100,6 +100,8 @@ class InFlightRecords {
   // `holder` does not hold one of the records.
   bool Acknowledge(Holder holder, std::span<const ShareAck> acks, std::int64_t start, Time time);
   void ReleaseAll(Holder holder, Time time);
+  // These records of Acquire() never reached `holder`, so their delivery does not count.
+  void TakeBack(Holder holder, OffsetRange range);
   void ExtendLocks(Holder holder, Duration by);
   // Ends locks and waits that are over.
   void OnTime(Time time);

@@ -1,7 +1,13 @@
-// What share groups did with the records of the partitions that this broker leads; for metrics.
+// What share groups did with the records of the partitions that one shard leads; for metrics.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "base/ids.h"
 
 namespace kronika::broker {
 
@@ -9,7 +15,8 @@ namespace kronika::broker {
 struct ShareCounts {
   std::int64_t delivered = 0;
   std::int64_t accepted = 0;
-  std::int64_t released = 0;  // by their member, or with its session
+  std::int64_t released =
+      0;  // by their member, with its session, or with an answer that never left
   std::int64_t rejected = 0;
   std::int64_t lock_expired = 0;
   std::int64_t exhausted = 0;
@@ -25,6 +32,17 @@ struct ShareCounts {
   std::int64_t dead_letters_due = 0;
   std::int64_t stopped_cursors = 0;       // at the bound of unfinished records
   std::int64_t dead_letter_failures = 0;  // attempts
+};
+
+// Why dead letters have not been written for some seconds, by partition and share group.
+using StuckDeadLetters = std::map<std::pair<GroupId, std::string>, std::string>;
+
+// What the health warning needs of those.
+struct StuckDeadLetterSummary {
+  static constexpr std::size_t kLinesMax = 3;
+
+  std::size_t count = 0;
+  StuckDeadLetters first = {};  // each shard names up to kLinesMax
 };
 
 }  // namespace kronika::broker

@@ -1,11 +1,10 @@
-// What the share groups of a partition stand on: the broker, and the replica that leads.
+// What the share groups of a partition stand on: the shard, and the replica that leads.
 //
-// The broker's loop. Completions may run inside the call, unless said otherwise.
+// On the shard's loop. Completions may run inside the call, unless said otherwise.
 #pragma once
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -52,8 +51,7 @@ struct ShareEnvironment {
   std::size_t window_bytes = 0;  // that all partitions hold, or are reading (read_window.h)
   std::size_t window_bytes_max = 256 << 20;  // half of it for those that are kept
   int dead_letter_batches = 0;               // that are being read, built or written
-  // Why dead letters have not been written for some seconds, by partition and share group.
-  std::map<std::pair<GroupId, std::string>, std::string> stuck_dead_letters = {};
+  StuckDeadLetters stuck_dead_letters = {};
 };
 
 // The committed records of the partition.

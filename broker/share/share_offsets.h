@@ -1,7 +1,7 @@
 // ShareOffsets: what a share group's coordinator asks of a partition's leader, and what it answers
 // when a leader asks.
 //
-// The broker's loop. Completions run once, and may run inside the call.
+// On the shard's loop. Completions run once, and may run inside the call.
 #pragma once
 
 #include <cstdint>

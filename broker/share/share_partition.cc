@@ -111,6 +111,12 @@ SharePartition::Acquisition SharePartition::Acquire(Holder holder, ShareBudget& 
   return out;
 }
 
+void SharePartition::TakeBack(Holder holder, std::span<const AcquiredRecords::Range> records) {
+  for (const AcquiredRecords::Range& range : records) records_.TakeBack(holder, range.offsets);
+  Settle();
+  WakeNext();
+}
+
 void SharePartition::StartRead(const ShareBudget& budget) {
   if (context_.broker.window_bytes >= context_.broker.window_bytes_max) {
     read_again_at_ = scope_.Now() + kReadAgainAfter;

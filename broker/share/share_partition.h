@@ -1,11 +1,11 @@
 // SharePartition: one share group in one partition, at the leader. It gives InFlightRecords the
 // log, the clock and the writer, and has the fetches that wait.
 //
-// The broker's loop. A pointer to it is good for one turn. Invariants:
+// On the shard's loop. A pointer to it is good for one turn. Invariants:
 // 1. While there is something to hand out, the fetch that has waited longest was woken. When that
 //    one leaves, the next is.
 // 2. One read is under way at a time, for all fetches. What was slow to get is kept for a few
-//    seconds, within a bound for the whole broker.
+//    seconds, within a bound for the whole shard.
 // 3. Records that the bucket does not give step aside for the others (safety rule S6).
 #pragma once
 
@@ -71,8 +71,10 @@ class SharePartition {
 
   // About how many records could be handed out now.
   std::int64_t Backlog();
-  // The caller has had the leader confirmed (safety rule Q4), and answers in this turn (Q5).
+  // The caller has had the leader confirmed (safety rule Q4), and takes the records back unless
+  // it answers with them (Q5).
   Acquisition Acquire(Holder holder, ShareBudget& budget);
+  void TakeBack(Holder holder, std::span<const AcquiredRecords::Range> records);
   // `done` runs when they are committed, perhaps inside the call. kInvalidRecordState, and nothing
   // has changed: `holder` does not hold them all, or the group may not renew.
   void Acknowledge(Holder holder, std::span<const ShareAck> acks, ShareDone done);

@@ -1,7 +1,7 @@
 // ShareWriter: turns the changes of a partition's share groups into entries of its Raft log, and
 // tells who waits when they are committed.
 //
-// The broker's loop; lives for one term. Invariants:
+// On the shard's loop; lives for one term. Invariants:
 // 1. The changes of one turn make one entry, unless they are many.
 // 2. Changes are proposed in their order, and none is dropped within the term. While the journal
 //    has no room, or leadership is handed over, they wait (safety rule Q6).

@@ -5,6 +5,7 @@
 #include <ranges>
 #include <utility>
 
+#include "broker/coordinator/share/shard_shares.h"
 #include "broker/scrub/scrub_parts.h"
 
 namespace kronika::broker {
@@ -75,6 +76,14 @@ void AddTo(CompactionCounters& sum, const CompactionCounters& other) {
   sum.running = sum.running || other.running;
 }
 
+void AddTo(ShareCounts& sum, const ShareCounts& other) {
+  using C = ShareCounts;
+  SumMembers(sum, other, &C::delivered, &C::accepted, &C::released, &C::rejected, &C::lock_expired,
+             &C::exhausted, &C::delayed, &C::expired, &C::filtered, &C::deleted_unfinished,
+             &C::dead_letters, &C::dead_letters_without_record, &C::locked, &C::waiting,
+             &C::dead_letters_due, &C::stopped_cursors, &C::dead_letter_failures);
+}
+
 void AddTo(SchemaCounters& sum, const SchemaCounters& other) {
   using OfTopic = SchemaCounters::OfTopic;
   SumMembers(sum, other, &SchemaCounters::work, &SchemaCounters::waiting_bytes);
@@ -105,6 +114,8 @@ ShardMetrics ReadShardMetrics(Shard& shard) {
   out.compaction = replicas.compaction();
   out.retention = replicas.retention();
   out.schemas = *replicas.counters().schemas;
+  out.shares = shard.shares().for_partitions().counts;
+  out.share_read_bytes = shard.shares().for_partitions().window_bytes;
   if (const ScrubParts* scrub = shard.scrub()) out.scrub = scrub->Counters();
   return out;
 }
@@ -125,6 +136,8 @@ void ShardMetrics::Add(const ShardMetrics& other) {
   AddTo(compaction, other.compaction);
   SumMembers(retention, other.retention, &RetentionCounters::segments, &RetentionCounters::bytes);
   AddTo(schemas, other.schemas);
+  AddTo(shares, other.shares);
+  share_read_bytes += other.share_read_bytes;
   scrub.Add(other.scrub);
 }
 

@@ -15,6 +15,7 @@
 #include "broker/partition/schemas/schema_counters.h"
 #include "broker/scrub/scrub_counters.h"
 #include "broker/shard/shard.h"
+#include "broker/share/share_counts.h"
 
 namespace kronika::broker {
 
@@ -34,6 +35,8 @@ struct ShardMetrics {
   CompactionCounters compaction;
   RetentionCounters retention;
   SchemaCounters schemas;
+  ShareCounts shares;
+  std::size_t share_read_bytes = 0;
   ScrubCounters scrub;
 
   // `other` is of a shard with a higher id.

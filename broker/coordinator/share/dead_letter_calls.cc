@@ -3,17 +3,15 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "broker/rpc/operations.h"
-#include "metadata/configs/live_configs.h"
+#include "metadata/configs/topic_configs.h"
 
 namespace kronika::broker {
 namespace {
 
 constexpr Duration kDeadLetterCallTimeout = std::chrono::seconds(5);
-constexpr std::int32_t kDeadLetterCallBytesMax = 8 << 20;
 
 Status OutcomeOfDeadLetters(const Result<DeadLetterResponse>& answer) {
   if (!answer) return Fail(ErrorCode::kUnavailable, answer.error().text);
@@ -25,40 +23,27 @@ Status OutcomeOfDeadLetters(const Result<DeadLetterResponse>& answer) {
               fmt::format("{} {}", Name(error), text));
 }
 
+// On the shard's loop.
+void AppendDeadLetters(Partitions& shard, DeadLetterRequest request,
+                       Callback<DeadLetterResponse> answer) {
+  auto done = [answer = std::move(answer)](const AppendResult& result) mutable {
+    answer(DeadLetterResponse{result.error, std::string(result.text)});
+  };
+  // A deleted topic's replicas stay for a while, but are not found.
+  Partition* partition = shard.Find(request.target.topic, request.target.number);
+  if (partition == nullptr) return done({.error = KafkaError::kNotLeaderOrFollower});
+  // The leader stamps the batch in place; decoding has copied it.
+  partition->Append({.batch = std::move(request.batch),
+                     .timeout_ms = kDeadLetterCallTimeout / std::chrono::milliseconds(1)},
+                    std::move(done));
+}
+
 }  // namespace
 
 DeadLetterCalls::DeadLetterCalls(Environment environment) : environment_(std::move(environment)) {
   rpc::WriteDeadLetters::Serve(environment_.calls, [this](BrokerId, auto request, auto answer) {
     Append(std::move(request), std::move(answer));
   });
-}
-
-Result<DeadLetterRoute> DeadLetterCalls::Route(GroupId source, const std::string& topic) {
-  const metadata::ImagePtr image = environment_.image();
-  const metadata::PartitionRef from = image->FindGroup(source);
-  if (!from) return Fail(ErrorCode::kUnavailable, "the source topic was deleted");
-  const metadata::TopicPtr target = image->FindTopic(topic);
-  if (!target) {
-    if (environment_.settings.creates_dead_letter_topics) Create(topic);
-    return Fail(ErrorCode::kUnavailable,
-                fmt::format("the dead-letter topic does not exist: create it with {}=true",
-                            metadata::kTakesDeadLettersConfig));
-  }
-  const metadata::TopicSettings settings = metadata::ResolveSettings(
-      *target,
-      metadata::TopicDefaultsInForce(*image, environment_.self, environment_.topic_defaults));
-  if (!settings.takes_dead_letters) {
-    return Fail(ErrorCode::kUnavailable,
-                fmt::format("the topic does not accept dead letters: set {}=true on it",
-                            metadata::kTakesDeadLettersConfig));
-  }
-  const std::int32_t number = from.partition->number;
-  return DeadLetterRoute{
-      .source_topic = from.topic->name,
-      .source_partition = number,
-      .target = {target->id, number % static_cast<std::int32_t>(target->partitions.size())},
-      .batch_bytes_max =
-          static_cast<std::size_t>(std::min(settings.message_bytes_max, kDeadLetterCallBytesMax))};
 }
 
 void DeadLetterCalls::Create(const std::string& topic) {
@@ -85,18 +70,14 @@ void DeadLetterCalls::Write(PartitionId target, const Slice& batch, Done<void> d
 }
 
 void DeadLetterCalls::Append(DeadLetterRequest request, Callback<DeadLetterResponse> answer) const {
-  const auto [topic, number] = request.target;
-  auto done = [answer = std::move(answer)](const AppendResult& result) mutable {
-    answer(DeadLetterResponse{result.error, std::string(result.text)});
-  };
-  // A deleted topic's replicas stay for a while.
-  Partition* partition =
-      environment_.image()->FindTopic(topic) ? environment_.partition(topic, number) : nullptr;
-  if (partition == nullptr) return done({.error = KafkaError::kNotLeaderOrFollower});
-  // The leader stamps the batch in place; decoding has copied it.
-  partition->Append({.batch = std::move(request.batch),
-                     .timeout_ms = kDeadLetterCallTimeout / std::chrono::milliseconds(1)},
-                    std::move(done));
+  const PartitionId target = request.target;
+  environment_.partitions.Of(target).Ask<DeadLetterResponse>(
+      [request = std::move(request)](Partitions& shard, Callback<DeadLetterResponse> done) mutable {
+        AppendDeadLetters(shard, std::move(request), std::move(done));
+      },
+      [answer = std::move(answer)](const Result<DeadLetterResponse>& appended) mutable {
+        answer(appended.value_or(DeadLetterResponse{KafkaError::kNotLeaderOrFollower}));
+      });
 }
 
 }  // namespace kronika::broker

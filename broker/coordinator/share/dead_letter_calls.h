@@ -1,18 +1,17 @@
 // DeadLetterCalls: both ends of the call that takes a batch of dead letters to their topic.
 //
-// The broker's loop. Nothing is retried here: share/dead_letter_sender.h does that.
+// On the main loop. Nothing is retried here: share/dead_letter_sender.h does that.
 #pragma once
 
-#include <functional>
 #include <set>
 #include <string>
 
 #include "base/scope.h"
 #include "broker/coordinator/transaction/any_broker_calls.h"
 #include "broker/model/leadership_view.h"
+#include "broker/model/sharded.h"
 #include "broker/partition/partition.h"
 #include "broker/rpc/admin_forwarder.h"
-#include "broker/share/share_environment.h"
 
 namespace kronika::broker {
 
@@ -31,26 +30,23 @@ struct DeadLetterResponse {
   }
 };
 
-class DeadLetterCalls final : public DeadLetterTopics {
+class DeadLetterCalls {
  public:
   struct Environment {
     Loop& loop;
     AnyBrokerCalls& calls;
     const LeadershipView& leadership;
     AdminForwarder& admin;
-    std::function<metadata::ImagePtr()> image;
-    std::function<Partition*(const Uuid& topic, std::int32_t partition)> partition;
-    const metadata::BrokerSettings& settings;
-    const metadata::ConfigMap& topic_defaults;  // of the node file
-    BrokerId self;
+    Sharded<Partitions> partitions;
   };
   explicit DeadLetterCalls(Environment environment);
 
-  Result<DeadLetterRoute> Route(GroupId source, const std::string& topic) override;
-  void Write(PartitionId target, const Slice& batch, Done<void> done) override;
+  // Asks the controller for a topic that takes dead letters, unless that is under way.
+  void Create(const std::string& topic);
+  // As DeadLetterTopics::Write().
+  void Write(PartitionId target, const Slice& batch, Done<void> done);
 
  private:
-  void Create(const std::string& topic);
   void Append(DeadLetterRequest request, Callback<DeadLetterResponse> answer) const;
 
   Environment environment_;

@@ -6,13 +6,11 @@
 #include <utility>
 
 #include "broker/coordinator/group/group_coordinator.h"
-#include "broker/share/share_leader.h"
+#include "broker/coordinator/share/shard_share_calls.h"
 
 namespace kronika::broker {
 namespace {
 
-// A leader then tells what it has, so that one slow partition does not hold up the others.
-constexpr Duration kShareLeaderLimit = std::chrono::seconds(2);
 constexpr Duration kShareCallLimit = std::chrono::seconds(3);
 // Longer than a leader may take; shorter than the console waits for the partitions that answer.
 constexpr Duration kShareDescribeLimit = std::chrono::milliseconds(2500);
@@ -20,22 +18,19 @@ constexpr Duration kSharePauseStep = std::chrono::milliseconds(10);
 // The pause grows up to this many steps. By then 12 s have passed, and the log is told.
 constexpr int kShareFailuresMax = 50;
 
-// Each reads a batch.
-constexpr std::size_t kLagPartsAtOnce = 8;
+struct ProgressOfShards {
+  std::vector<ShareProgress> results;
+  std::size_t missing_shards = 0;
+  Callback<Slice> answer;
+};
+
+ShareQuestion PartOfQuestion(const ShareQuestion& whole, const std::vector<std::size_t>& targets) {
+  ShareQuestion out{.group = whole.group, .with_lag_parts = whole.with_lag_parts};
+  for (const std::size_t i : targets) out.targets.push_back(whole.targets[i]);
+  return out;
+}
 
 }  // namespace
-
-struct ShareCalls::GatheredShares {
-  ShareQuestion question;
-  std::vector<ShareProgress> results;
-  std::size_t missing = 0;
-  Done<Slice> answer;
-  TimerId limit = {};
-
-  void Send() {
-    if (answer) std::exchange(answer, nullptr)(EncodeShareProgress(results));
-  }
-};
 
 ShareCalls::ShareCalls(Environment environment) : environment_(std::move(environment)) {
   rpc::OpenShare::Serve(environment_.calls,
@@ -171,9 +166,7 @@ void ShareCalls::Route(Attempt attempt) {
 
 void ShareCalls::AskLeader(BrokerId leader, Attempt attempt) {
   const Survey& survey = *attempt.survey;
-  ShareQuestion part{.group = survey.question.group,
-                     .with_lag_parts = survey.question.with_lag_parts};
-  for (const std::size_t i : attempt.targets) part.targets.push_back(survey.question.targets[i]);
+  const ShareQuestion part = PartOfQuestion(survey.question, attempt.targets);
   environment_.calls.Start(
       leader, std::to_underlying(survey.kind), ToPayload(part), kShareCallLimit,
       [this, attempt = std::move(attempt)](const Result<Slice>& answer) mutable {
@@ -218,53 +211,27 @@ void ShareCalls::Retry(Attempt attempt) {
 
 void ShareCalls::ServeAsLeader(CallKind kind, const ShareQuestion& question,
                                Callback<Slice> answer) {
-  const std::size_t count = question.targets.size();
-  if (count == 0) return answer(Slice());
-  const auto gathered = std::make_shared<GatheredShares>(GatheredShares{
-      question, std::vector<ShareProgress>(count, {.error = KafkaError::kRequestTimedOut}), count,
-      std::move(answer)});
-  gathered->limit = scope_.RunAfter(kShareLeaderLimit, [gathered] { gathered->Send(); });
-  for (std::size_t i = 0; i < count; ++i) {
-    const auto fill = [this, owner = scope_.watch(), gathered, i](ShareProgress progress) {
-      gathered->results[i] = progress;
-      if (--gathered->missing > 0 || owner.ended()) return;
-      gathered->missing = kLagPartsAtOnce;
-      for (std::size_t first = 0; first < kLagPartsAtOnce; ++first) AddLagParts(gathered, first);
+  if (question.targets.empty()) return answer(Slice());
+  const Sharded<ShardShareCalls>& shards = environment_.shards;
+  std::map<ShardId, std::vector<std::size_t>> by_shard;
+  for (std::size_t i = 0; i < question.targets.size(); ++i)
+    by_shard[shards.map().Of(question.targets[i].partition)].push_back(i);
+  using Results = std::vector<ShareProgress>;
+  const auto merged = std::make_shared<ProgressOfShards>(
+      Results(question.targets.size(), {.error = KafkaError::kNotLeaderOrFollower}),
+      by_shard.size(), std::move(answer));
+  for (auto& [shard, targets] : by_shard) {
+    auto serve = [kind, part = PartOfQuestion(question, targets)](ShardShareCalls& leaders,
+                                                                  Callback<Results> done) mutable {
+      leaders.Serve(kind, std::move(part), std::move(done));
     };
-    const auto changed = [fill](KafkaError error) { fill({.error = error}); };
-    const auto& [place, epoch, start] = question.targets[i];
-    Partition* partition = environment_.partition(place.topic, place.number);
-    ShareOffsets* offsets = partition ? partition->shares() : nullptr;
-    if (!offsets) {
-      changed(KafkaError::kNotLeaderOrFollower);
-    } else if (kind == rpc::DescribeShares::kKind) {
-      offsets->Describe(question.group, start == 0, fill);
-    } else if (start < 0) {
-      offsets->Delete(question.group, epoch, changed);
-    } else {
-      offsets->Reset(question.group, epoch, start, changed);
-    }
+    auto merge = [merged, targets = std::move(targets)](const Result<Results>& own) {
+      for (std::size_t i = 0; own && i < targets.size(); ++i)
+        merged->results[targets[i]] = (*own)[i];
+      if (--merged->missing_shards == 0) merged->answer(EncodeShareProgress(merged->results));
+    };
+    shards[shard].Ask<Results>(std::move(serve), scope_.Guard(std::move(merge)));
   }
-}
-
-// Goes through every kLagPartsAtOnce-th target. The last such run to end sends the answer.
-void ShareCalls::AddLagParts(const std::shared_ptr<GatheredShares>& gathered, std::size_t target) {
-  const ShareQuestion& question = gathered->question;
-  const bool wanted = question.with_lag_parts && gathered->answer;
-  for (; wanted && target < question.targets.size(); target += kLagPartsAtOnce) {
-    const PartitionId& place = question.targets[target].partition;
-    Partition* partition = environment_.partition(place.topic, place.number);
-    ShareOffsets* offsets = partition ? partition->shares() : nullptr;
-    if (offsets == nullptr || gathered->results[target].lag < 0) continue;
-    return offsets->DescribeLag(question.group, scope_.Guard([this, gathered,
-                                                              target](LagParts parts) {
-      gathered->results[target].parts = parts;
-      scope_.Post([this, gathered, target] { AddLagParts(gathered, target + kLagPartsAtOnce); });
-    }));
-  }
-  if (--gathered->missing > 0) return;
-  scope_.Cancel(gathered->limit);
-  gathered->Send();
 }
 
 }  // namespace kronika::broker

@@ -1,7 +1,8 @@
 // ShareCalls: both ends of the calls between a share group's coordinator and the partitions'
 // leaders (safety rule Q10).
 //
-// The broker's loop. A call holds one group's partitions at one broker.
+// On the main loop. A call holds one group's partitions at one broker, whose shards answer for their
+// own (shard_share_calls.h).
 // 1. An opening is not retried here: the next fetch does that.
 // 2. A reset or deletion is sent until its partition has it or refuses it for good, its topic is
 //    deleted, or its order has expired. Epochs make late and repeated calls harmless.
@@ -21,12 +22,13 @@
 #include "broker/coordinator/share/share_payloads.h"
 #include "broker/coordinator/transaction/any_broker_calls.h"
 #include "broker/model/leadership_view.h"
-#include "broker/partition/partition.h"
+#include "broker/model/sharded.h"
 #include "metadata/image/image.h"
 
 namespace kronika::broker {
 
 class GroupCoordinator;
+class ShardShareCalls;
 
 class ShareCalls {
  public:
@@ -36,8 +38,7 @@ class ShareCalls {
     AnyBrokerCalls& calls;
     const LeadershipView& leadership;
     std::function<metadata::ImagePtr()> image;
-    // Also of hidden topics.
-    std::function<Partition*(const Uuid& topic, std::int32_t partition)> partition;
+    Sharded<ShardShareCalls> shards;
     GroupCoordinator& groups;  // its orders are sent from now on
   };
   explicit ShareCalls(Environment environment);
@@ -87,8 +88,6 @@ class ShareCalls {
   void OnAnswer(Attempt attempt, const Result<Slice>& answer);
   void Retry(Attempt attempt);
   void ServeAsLeader(CallKind kind, const ShareQuestion& question, Callback<Slice> answer);
-  struct GatheredShares;
-  void AddLagParts(const std::shared_ptr<GatheredShares>& gathered, std::size_t target);
 
   Environment environment_;
   std::map<std::string, std::vector<Opening>> unsent_;  // of this turn, by group

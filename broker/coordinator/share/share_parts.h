@@ -1,4 +1,5 @@
-// ShareParts: the classes of this folder, put together for one broker. The broker's loop.
+// ShareParts: the main loop's classes of this folder, put together for one broker. Each shard has
+// the others (shard_shares.h).
 #pragma once
 
 #include "broker/coordinator/group/group_coordinator.h"
@@ -17,16 +18,13 @@ struct ShareParts {
     AdminForwarder& admin;
     GroupCoordinator& groups;
     std::function<metadata::ImagePtr()> image;
-    ShareSessions::FindPartition partition;  // also of a hidden topic
+    Sharded<Partitions> partitions;
+    Sharded<ShardShares> shards;
     const metadata::BrokerSettings& settings;
-    const metadata::ConfigMap& topic_defaults;
-    BrokerId self;
-    DeletionGate& gate;
   };
   explicit ShareParts(const Environment& with);
 
   DeadLetterCalls dead_letters;
-  ShareEnvironment for_partitions;
   ShareSessions sessions;
   ShareCalls calls;
 };

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "broker/share/share_leader.h"
+#include "broker/coordinator/share/shard_shares.h"
 
 namespace kronika::broker {
 
@@ -42,22 +42,15 @@ void ShareSessions::Close(const ShareSessionKey& key) {
   sessions_.erase(key);
   partitions_ -= std::exchange(session->partitions, {}).size();
   if (session->end_fetch) session->end_fetch();
-  for (const PartitionId& id : session->acquired_from) {
-    if (SharePartition* share = FindShare(key.group, id)) share->ReleaseAll(session->holder);
-  }
+  shards_.SendAll([group = session->key.group, holder = session->holder](ShardShares& shard) {
+    shard.ReleaseAll(group, holder);
+  });
 }
 
 void ShareSessions::ExtendLocks(const ShareSession& session, Duration by) const {
-  for (const PartitionId& id : session.acquired_from) {
-    if (SharePartition* share = FindShare(session.key.group, id))
-      share->ExtendLocks(session.holder, by);
-  }
-}
-
-SharePartition* ShareSessions::FindShare(const std::string& group, PartitionId id) const {
-  Partition* partition = find_(id.topic, id.number);
-  ShareLeader* leader = partition != nullptr ? partition->shares() : nullptr;
-  return leader != nullptr ? leader->Find(group) : nullptr;
+  shards_.SendAll([group = session.key.group, holder = session.holder, by](ShardShares& shard) {
+    shard.ExtendLocks(group, holder, by);
+  });
 }
 
 }  // namespace kronika::broker

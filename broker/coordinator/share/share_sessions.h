@@ -1,6 +1,6 @@
 // ShareSessions: what this broker remembers of share consumers between their requests.
 //
-// The broker's loop. Invariants:
+// On the main loop; the shards know where a session has locks. Invariants:
 // 1. A session belongs to one principal, group and member. Any connection may use it, as franz-go
 //    acknowledges on another one than it fetches on.
 // 2. It ends with the connection that opened it last (KAFKA-19950), or when its member closes it.
@@ -15,13 +15,16 @@
 #include <set>
 #include <string>
 
+#include "base/lifetime.h"
 #include "broker/model/partition_id.h"
-#include "broker/partition/partition.h"
+#include "broker/model/sharded.h"
+#include "broker/partition/waiting/wait_list.h"
 #include "broker/share/in_flight_records.h"
 
 namespace kronika::broker {
 
-class SharePartition;
+class ShardShares;
+enum class ShareFetchId : std::uint64_t;
 
 struct ShareSessionKey {
   std::string principal;
@@ -36,8 +39,7 @@ struct ShareSession {
   Holder holder{};
   std::int32_t next_epoch = 1;
   std::set<PartitionId> partitions = {};  // changed through ShareSessions only
-  std::set<PartitionId> acquired_from = {};
-  std::size_t fetches = 0;  // so that each partition gets to be the first
+  std::size_t fetches = 0;                // so that each partition gets to be the first
   // Has the fetch that waits answered without records.
   std::function<void()> end_fetch = nullptr;
 };
@@ -45,10 +47,9 @@ struct ShareSession {
 class ShareSessions {
  public:
   static constexpr std::size_t kPartitionsMax = 1'000'000;  // of all sessions together
-  using FindPartition = std::function<Partition*(const Uuid& topic, std::int32_t partition)>;
 
-  ShareSessions(FindPartition find, std::size_t sessions_max)
-      : find_(std::move(find)), sessions_max_(sessions_max) {}
+  ShareSessions(Sharded<ShardShares> shards, std::size_t sessions_max)
+      : shards_(std::move(shards)), sessions_max_(sessions_max) {}
 
   // `connection` is woken with OnChanged when it ends. Null: there are too many.
   std::shared_ptr<ShareSession> Open(const ShareSessionKey& key, WaitList& connection);
@@ -60,6 +61,10 @@ class ShareSessions {
   void ExtendLocks(const ShareSession& session, Duration by) const;
 
   std::size_t size() const { return sessions_.size(); }
+  const Sharded<ShardShares>& shards() const { return shards_; }
+  // A request may outlive its broker, and must not use shards() then.
+  Lifetime::Watch watch() const { return lifetime_.watch(); }
+  ShareFetchId NextFetchId() { return ShareFetchId{++fetches_}; }
 
  private:
   class Place final : public Waiter {
@@ -74,14 +79,13 @@ class ShareSessions {
     const std::shared_ptr<ShareSession> session_ = std::make_shared<ShareSession>();
   };
 
-  // Null unless this broker leads the partition and the group is open there.
-  SharePartition* FindShare(const std::string& group, PartitionId id) const;
-
-  const FindPartition find_;
+  const Sharded<ShardShares> shards_;
   const std::size_t sessions_max_;
   std::map<ShareSessionKey, Place> sessions_;
   std::size_t partitions_ = 0;
   std::uint64_t holders_ = 0;
+  std::uint64_t fetches_ = 0;
+  Lifetime lifetime_;
 };
 
 }  // namespace kronika::broker

@@ -1,6 +1,7 @@
 // See share_call.h.
 #include "broker/kafka/api/share_call.h"
 
+#include <ranges>
 #include <utility>
 
 #include "broker/kafka/rights/needs.h"
@@ -10,13 +11,14 @@ namespace kronika::broker {
 namespace {
 
 constexpr std::size_t kShareMemberBytesMax = 255;
-constexpr Duration kAcknowledgeTimeMax = std::chrono::seconds(10);
 
 std::unexpected<ShareError> NoSession(KafkaError code, std::string_view text) {
   return std::unexpected(ShareError{code, text});
 }
 
 ShareError ErrorOfAcks(KafkaError code) {
+  if (code == KafkaError::kRequestTimedOut)
+    return {code, "timed out replicating the acknowledgements to a majority of replicas"};
   if (code != KafkaError::kInvalidRecordState) return {code};
   return {
       code,
@@ -24,55 +26,54 @@ ShareError ErrorOfAcks(KafkaError code) {
       "changed, or the member tried to renew a lock while share.renew.acknowledge.enable is false"};
 }
 
-// Waits for the outcomes of one request's acknowledgements. Its timer keeps it alive.
+// Waits for the outcomes of one request's acknowledgements. Its questions keep it alive.
 class AcknowledgeCall final : public std::enable_shared_from_this<AcknowledgeCall>, private Waiter {
  public:
-  AcknowledgeCall(Loop& loop, ShareAcks acks, std::move_only_function<void(ShareAcks)> done)
-      : loop_(loop), acks_(std::move(acks)), done_(std::move(done)) {}
+  AcknowledgeCall(ShareAcks acks, std::move_only_function<void(ShareAcks)> done)
+      : acks_(std::move(acks)), done_(std::move(done)) {}
   // A reply that is dropped closes its connection, which must not tell this call any more.
   ~AcknowledgeCall() override { Leave(); }
 
-  ShareAcks& acks() { return acks_; }
-
-  ShareDone Await(ShareError& outcome) {
-    ++missing_;
-    outcome = {KafkaError::kRequestTimedOut,
-               "timed out replicating the acknowledgements to a majority of replicas"};
-    return [self = shared_from_this(), &outcome](KafkaError error) {
-      if (!self->done_) return;
-      outcome = ErrorOfAcks(error);
-      // Not inside the partition's own work, which may be its end.
-      if (--self->missing_ == 0 && self->waiting()) self->loop_.Post([self] { self->Finish(); });
-    };
-  }
-
-  void Wait(WaitList& connection) {
+  void Start(const Sharded<ShardShares>& shards, std::map<ShardId, ShardShares::Acks> by_shard,
+             WaitList& connection) {
+    missing_ = by_shard.size();
     if (missing_ == 0) return Finish();
     connection.Join(*this);
-    timer_ = loop_.RunAfter(kAcknowledgeTimeMax, [self = shared_from_this()] { self->Finish(); });
+    for (auto& [shard, own] : by_shard) {
+      const auto ids = std::views::keys(own.partitions);
+      auto take = std::bind_front(&AcknowledgeCall::OnOutcomes, shared_from_this(),
+                                  std::vector<PartitionId>(ids.begin(), ids.end()));
+      shards[shard].Ask<Outcomes>(
+          [own = std::move(own)](ShardShares& shares, Callback<Outcomes> answer) {
+            shares.Acknowledge(own, std::move(answer));
+          },
+          std::move(take));
+    }
   }
 
  private:
+  using Outcomes = std::vector<KafkaError>;
+
   void OnAppended(std::uint64_t /*bytes*/) override {}
   void OnChanged() override {
     const auto keep_alive = shared_from_this();
-    End();
-  }
-  std::move_only_function<void(ShareAcks)> End() {
     Leave();
-    loop_.Cancel(timer_);
-    return std::exchange(done_, nullptr);
+    const auto dropped = std::exchange(done_, nullptr);
+  }
+  void OnOutcomes(const std::vector<PartitionId>& ids, const Result<Outcomes>& outcomes) {
+    for (std::size_t i = 0; i < ids.size(); ++i)
+      acks_[ids[i]].error =
+          ErrorOfAcks(outcomes ? (*outcomes)[i] : KafkaError::kNotLeaderOrFollower);
+    if (--missing_ == 0) Finish();
   }
   void Finish() {
-    const auto keep_alive = shared_from_this();
-    if (done_) End()(std::move(acks_));
+    Leave();
+    if (done_) std::exchange(done_, nullptr)(std::move(acks_));
   }
 
-  Loop& loop_;
   ShareAcks acks_;
   std::move_only_function<void(ShareAcks)> done_;
-  std::size_t missing_ = 0;
-  TimerId timer_;
+  std::size_t missing_ = 0;  // shards
 };
 
 }  // namespace
@@ -120,17 +121,13 @@ KafkaError ErrorIfUnknown(const metadata::Image& image, PartitionId partition) {
                                                 : KafkaError::kUnknownTopicOrPartition;
 }
 
-std::expected<ShareLeader*, KafkaError> FindShareLeader(const Services& services,
-                                                        const rights::Access& access,
-                                                        PartitionId partition) {
+KafkaError RefusalOfShare(const rights::Access& access, PartitionId partition) {
   const metadata::TopicPtr topic = access.image().FindTopic(partition.topic);
-  if (!topic) return std::unexpected(KafkaError::kUnknownTopicId);
+  if (!topic) return KafkaError::kUnknownTopicId;
   if (!access.Allows(rights::ShareFetchNeeds::kTopic, topic->name))
-    return std::unexpected(KafkaError::kTopicAuthorizationFailed);
-  const FoundReplica replica = FindReplica(services, *topic, partition.number);
-  if (replica.partition == nullptr) return std::unexpected(replica.error);
-  if (ShareLeader* leader = replica.partition->shares()) return leader;
-  return std::unexpected(KafkaError::kNotLeaderOrFollower);
+    return KafkaError::kTopicAuthorizationFailed;
+  return HasPartition(*topic, partition.number) ? KafkaError::kNone
+                                                : KafkaError::kUnknownTopicOrPartition;
 }
 
 void AddAcks(PartitionAcks& to, std::int64_t first_offset, std::int64_t last_offset,
@@ -160,19 +157,17 @@ void Acknowledge(const Services& services, const RequestContext& context,
                  const ShareSession& session, ShareAcks acks,
                  std::move_only_function<void(ShareAcks)> done) {
   const rights::Access access(services, context, kafka::ApiKey::kShareAcknowledge);
-  const auto call =
-      std::make_shared<AcknowledgeCall>(*services.loop, std::move(acks), std::move(done));
-  for (auto& [id, partition] : call->acks()) {
+  const Sharded<ShardShares>& shards = services.share_sessions->shards();
+  std::map<ShardId, ShardShares::Acks> by_shard;
+  for (auto& [id, partition] : acks) {
     if (partition.error || partition.acks.empty()) continue;
-    const auto leader = FindShareLeader(services, access, id);
-    SharePartition* share = leader ? (*leader)->Find(session.key.group) : nullptr;
-    if (share != nullptr) {
-      share->Acknowledge(session.holder, partition.acks, call->Await(partition.error));
-    } else {
-      partition.error = ErrorOfAcks(leader ? KafkaError::kInvalidRecordState : leader.error());
-    }
+    partition.error = {RefusalOfShare(access, id)};
+    if (partition.error) continue;
+    const auto own = by_shard.try_emplace(shards.map().Of(id), session.key.group, session.holder);
+    own.first->second.partitions.emplace_back(id, std::move(partition.acks));
   }
-  call->Wait(context.connection->waiting);
+  std::make_shared<AcknowledgeCall>(std::move(acks), std::move(done))
+      ->Start(shards, std::move(by_shard), context.connection->waiting);
 }
 
 void ExtendLocksByPause(const Services& services, const RequestContext& context,

@@ -1,6 +1,6 @@
 // What ShareFetch and ShareAcknowledge have in common: the session, and acknowledgements.
 //
-// The broker's loop. One partition's acknowledgements succeed or fail together. They succeed when
+// On the main loop. One partition's acknowledgements succeed or fail together. They succeed when
 // they are committed, whatever min.insync.replicas says (safety rule Q2).
 // Source: KIP-932, "Share sessions"; KIP-1222.
 #pragma once
@@ -16,21 +16,15 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/coordinator/share/shard_shares.h"
 #include "broker/coordinator/share/share_sessions.h"
 #include "broker/kafka/request/lookup.h"
 #include "broker/kafka/rights/access.h"
-#include "broker/share/share_leader.h"
 
 namespace kronika::broker {
 
 inline constexpr std::int32_t kOpenShareSession = 0;
 inline constexpr std::int32_t kCloseShareSession = -1;
-
-struct ShareError {
-  KafkaError code = KafkaError::kNone;
-  std::string_view text = {};  // a literal
-  explicit operator bool() const { return code != KafkaError::kNone; }
-};
 
 struct ShareSessionName {
   std::optional<std::string_view> group;
@@ -48,10 +42,8 @@ std::int32_t LockDurationMs(const Services& services, std::string_view group);
 // kNone: the partition exists.
 KafkaError ErrorIfUnknown(const metadata::Image& image, PartitionId partition);
 
-// If the caller may read the partition, and it is led here.
-std::expected<ShareLeader*, KafkaError> FindShareLeader(const Services& services,
-                                                        const rights::Access& access,
-                                                        PartitionId partition);
+// kNone: the partition exists, and the caller may read it.
+KafkaError RefusalOfShare(const rights::Access& access, PartitionId partition);
 
 struct PartitionAcks {
   std::vector<ShareAck> acks;
@@ -79,8 +71,8 @@ ShareAcks AcksOf(const Request& request) {
   return out;
 }
 
-// The leaders take them inside the call. `done` gets their outcomes, perhaps inside the call too,
-// unless the connection ends first.
+// The leaders take them before all later messages. `done` gets their outcomes, perhaps inside the
+// call, unless the connection ends first.
 void Acknowledge(const Services& services, const RequestContext& context,
                  const ShareSession& session, ShareAcks acks,
                  std::move_only_function<void(ShareAcks)> done);

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
-#include "broker/coordinator/share/share_calls.h"
 #include "broker/kafka/rights/needs.h"
 #include "broker/model/topic_traffic.h"
 
@@ -15,28 +15,6 @@ namespace {
 constexpr Duration kWaitInTurn = std::chrono::milliseconds(100);
 // Beyond max_wait_ms, for records that are on their way: else a short wait would never get any.
 constexpr Duration kShareOvertimeMax = std::chrono::seconds(1);
-constexpr Duration kFindAgainAfter = std::chrono::milliseconds(100);
-
-// Java's consumer throws at most other codes.
-ShareError ErrorOfOpening(KafkaError error) {
-  if (error == KafkaError::kNone || error == KafkaError::kNotLeaderOrFollower) return {};
-  if (error == KafkaError::kPolicyViolation) {
-    return {KafkaError::kUnknownServerError,
-            "this partition has reached its limit of 1,000 share groups: delete unused groups"};
-  }
-  return {KafkaError::kOffsetNotAvailable, error == KafkaError::kOffsetNotAvailable
-                                               ? "the topic is being restored"
-                                               : "the group coordinator has not confirmed that the "
-                                                 "share group subscribes to this partition; retry"};
-}
-
-// An answer without an error would say that the group gets whatever is written to the partition
-// from now on (safety rule Q10).
-void MarkUnopened(ShareError& error) {
-  if (error) return;
-  error = {KafkaError::kOffsetNotAvailable,
-           "the share group's start offset is not committed yet; retry"};
-}
 
 ShareBudget BudgetOf(const kafka::ShareFetchRequest& request, const Services& services) {
   const std::int32_t bytes_max = std::min(request.max_bytes, services.settings.fetch_bytes_max);
@@ -64,10 +42,13 @@ ShareFetchCall::ShareFetchCall(const Services& services, const RequestContext& c
                                const std::shared_ptr<ShareSession>& session,
                                Reply<kafka::ShareFetchResponse> reply)
     : services_(services),
+      shards_(services.share_sessions->shards()),
+      broker_(services.share_sessions->watch()),
       context_(context),
       session_(session),
       group_(session->key.group),
       reply_(std::move(reply)),
+      id_(services.share_sessions->NextFetchId()),
       asked_(BudgetOf(request, services)),
       deadline_(services.loop->Now() + std::chrono::milliseconds(std::max(request.max_wait_ms, 0))),
       fetches_(request.share_session_epoch != kCloseShareSession && request.max_records > 0 &&
@@ -75,8 +56,20 @@ ShareFetchCall::ShareFetchCall(const Services& services, const RequestContext& c
   if (!fetches_) return;
   const std::set<PartitionId>& all = session->partitions;
   const auto first = std::next(all.begin(), static_cast<long>(session->fetches++ % all.size()));
-  for (auto it = first; it != all.end(); ++it) targets_.emplace_back(*this, *it);
-  for (auto it = all.begin(); it != first; ++it) targets_.emplace_back(*this, *it);
+  for (auto it = first; it != all.end(); ++it) AddTarget(*it);
+  for (auto it = all.begin(); it != first; ++it) AddTarget(*it);
+}
+
+// A reply that is dropped closes its connection, which must not tell this call any more.
+ShareFetchCall::~ShareFetchCall() {
+  Leave();
+  EndInShards();
+}
+
+void ShareFetchCall::AddTarget(const PartitionId& partition) {
+  const ShardId shard = shards_.map().Of(partition);
+  const auto known = std::ranges::find(parts_, shard, &Part::shard);
+  (known != parts_.end() ? *known : parts_.emplace_back(shard)).partitions.push_back(partition);
 }
 
 void ShareFetchCall::Start(ShareAcks acks) {
@@ -85,162 +78,155 @@ void ShareFetchCall::Start(ShareAcks acks) {
     if (const auto self = call.lock()) self->StopFetching();
   };
   context_.connection->waiting.Join(*this);
-  ConfirmAhead(acks);
+  BeginInShards(session->holder, acks);
   Acknowledge(services_, context_, *session, std::move(acks),
               [self = shared_from_this()](ShareAcks outcomes) {
                 self->acks_ = std::move(outcomes);
                 self->acknowledged_ = true;
                 self->turn_ends_ = self->services_.loop->Now() + kWaitInTurn;
-                self->Look();
+                self->BeginRound();
               });
 }
 
-// While the acknowledgements are committed, the other partitions can ask their quorums.
-void ShareFetchCall::ConfirmAhead(const ShareAcks& acks) {
-  const auto has_acks = [](const auto& it) { return !it.second.acks.empty(); };
-  if (std::ranges::none_of(acks, has_acks)) return;
-  std::int64_t expected = 0;
-  for (Target& target : targets_) {
-    Partition* partition = services_.partitions->Find(target.id.topic, target.id.number);
-    ShareLeader* leader = partition != nullptr ? partition->shares() : nullptr;
-    if (leader == nullptr) continue;
-    target.arrived = leader->Now();
-    SharePartition* share = expected < asked_.records_max ? leader->Find(group_) : nullptr;
-    const std::int64_t backlog = share != nullptr ? share->Backlog() : 0;
-    const auto own = acks.find(target.id);
-    if (backlog > 0 && (own == acks.end() || !has_acks(*own))) Confirm(target, *leader);
-    expected += backlog;
+void ShareFetchCall::BeginInShards(Holder holder, const ShareAcks& acks) {
+  const auto acknowledged = std::make_shared<std::set<PartitionId>>();
+  for (const auto& [id, partition] : acks) {
+    if (!partition.acks.empty()) acknowledged->insert(id);
+  }
+  const auto wake = [call = weak_from_this()] {
+    if (const auto self = call.lock()) self->BeginRoundSoon();
+  };
+  for (const Part& part : parts_) {
+    ShardShareFetch::Request request{group_, holder, asked_, part.partitions};
+    shards_[part.shard].Send(
+        [id = id_, request = std::move(request), acknowledged, wake](ShardShares& shard) mutable {
+          request.wake = CallAcross(shard.main(), wake);
+          ShardShareFetch& fetch = shard.BeginFetch(id, std::move(request));
+          if (!acknowledged->empty()) fetch.ConfirmAhead(*acknowledged);
+        });
   }
 }
 
-void ShareFetchCall::Look() {
-  if (ended_ || !acknowledged_) return;
+void ShareFetchCall::EndInShards() {
+  if (broker_.ended()) return;
+  for (const Part& part : std::exchange(parts_, {}))
+    shards_[part.shard].Send([id = id_](ShardShares& shard) { shard.EndFetch(id); });
+}
+
+void ShareFetchCall::BeginRound() {
+  if (ended_ || !acknowledged_ || broker_.ended()) return;
+  repeats_round_ = round_.has_value();
+  if (round_) return;
   const auto keep_alive = shared_from_this();
   const rights::Access access(services_, context_, kafka::ShareFetchRequest::kApiKey);
   if (!access.Shows(rights::ShareFetchNeeds::kGroup, group_)) return Answer(0);
-  if (!fetches_) return AnswerWithoutRecords(access);
-  Round round{.access = access, .budget = asked_};
+  ++rounds_begun_;
+  findings_.clear();
+  round_ = {
+      .fetches = fetches_, .budget = asked_, .is_in_turn = services_.loop->Now() < turn_ends_};
   context_.lease->Restart();
   const std::size_t room = context_.lease->AnswerBytesMax();
-  round.lacks_memory = room == 0;
-  round.budget.bytes_max = std::min(round.budget.bytes_max, room);
+  round_->lacks_memory = room == 0;
+  std::size_t& bytes_max = round_->budget.bytes_max;
+  bytes_max = std::min(bytes_max, room);
   if (const auto throttle = context_.throttle.lock())
-    round.budget.bytes_max = std::min(round.budget.bytes_max, throttle->FetchBytesMax());
-  for (Target& target : targets_) LookAt(target, round);
+    bytes_max = std::min(bytes_max, throttle->FetchBytesMax());
+  Visit(0, access);
+}
+
+void ShareFetchCall::BeginRoundSoon() {
+  if (ended_ || std::exchange(round_is_posted_, true)) return;
+  services_.loop->Post([self = shared_from_this()] {
+    self->round_is_posted_ = false;
+    if (self->ended_) return;
+    const TimedWork work(self->context_.throttle);
+    self->BeginRound();
+  });
+}
+
+void ShareFetchCall::Visit(std::size_t part, const rights::Access& access) {
+  if (part == parts_.size()) return EndRound();
+  std::vector<KafkaError> refusals;
+  for (const PartitionId& id : parts_[part].partitions)
+    refusals.push_back(RefusalOfShare(access, id));
+  const ShareBudget& budget = round_->budget;
+  if (round_->fetches && !round_->lacks_memory && !budget.full())
+    context_.lease->Reserve(budget.bytes_max - budget.bytes);
+  using Outcome = ShardShareFetch::Outcome;
+  shards_[parts_[part].shard].Ask<Outcome>(
+      [id = id_, round = *round_, refusals = std::move(refusals)](ShardShares& shard,
+                                                                  Callback<Outcome> answer) {
+        answer(shard.fetch(id).Visit(round, refusals));
+      },
+      [self = shared_from_this(), number = rounds_begun_, part](Result<Outcome> outcome) {
+        if (self->round_ && self->rounds_begun_ == number)
+          self->OnVisited(part, std::move(outcome));
+      });
+}
+
+void ShareFetchCall::OnVisited(std::size_t part, Result<ShardShareFetch::Outcome> outcome) {
+  if (!outcome) {
+    TakeBackFrom(parts_[part]);  // a silent shard may yet lock records
+    outcome = ShardShareFetch::Outcome{*round_};
+    outcome->round.must_answer = true;
+    for (const PartitionId& id : parts_[part].partitions)
+      outcome->findings.push_back({id, {KafkaError::kNotLeaderOrFollower}});
+  }
+  round_ = outcome->round;
+  Slices none;
+  context_.lease->Hold(none);  // ends the reservation, also if nothing was found
+  for (ShareFinding& finding : outcome->findings) {
+    context_.lease->Hold(finding.records.batches);
+    findings_.push_back(std::move(finding));
+  }
+  Visit(part + 1, rights::Access(services_, context_, kafka::ShareFetchRequest::kApiKey));
+}
+
+// A client that gets an error at once asks again at once, so it should know where else to go.
+bool ShareFetchCall::KnowsAnotherLeader(const ShareFinding& finding) const {
+  if (finding.error.code != KafkaError::kNotLeaderOrFollower) return false;
+  const PartitionId& id = finding.partition;
+  const BrokerId other = services_.leadership->Find(id.topic, id.number).leader;
+  return other != kNoBroker && other != services_.broker;
+}
+
+void ShareFetchCall::EndRound() {
+  const ShareRound round = *std::exchange(round_, std::nullopt);
   const Instant now = services_.loop->Now();
   const bool soon = round.expected > 0 || round.is_opening || round.lacks_memory;
   const Instant end = soon ? deadline_ + kShareOvertimeMax : deadline_;
-  if (round.budget.records > 0 || round.must_answer || !round.has_usable || now >= end) {
-    for (Target* target : round.unopened) MarkUnopened(target->error);
+  if (!round.fetches || round.budget.records > 0 || round.must_answer || !round.has_usable ||
+      now >= end ||
+      std::ranges::any_of(findings_, std::bind_front(&ShareFetchCall::KnowsAnotherLeader, this)))
     return Answer(round.budget.bytes);
-  }
-  Instant next = end;
-  if (round.expected > 0 && now < turn_ends_) next = turn_ends_;
-  for (const Target& target : targets_) {
-    if (target.find_again_at > now) next = std::min(next, target.find_again_at);
-  }
+  Instant next = std::min(end, round.retry_at);
+  if (round.expected > 0 && round.is_in_turn) next = std::min(next, turn_ends_);
   if (now < deadline_) next = std::min(next, deadline_);
   services_.loop->Cancel(timer_);
-  timer_ = services_.loop->RunAt(next, [self = keep_alive] { self->Look(); });
+  timer_ = services_.loop->RunAt(next, [self = shared_from_this()] { self->BeginRound(); });
+  if (repeats_round_) BeginRoundSoon();
   if (!round.lacks_memory) return;
   context_.lease->Wait([call = weak_from_this()] {
-    if (const auto self = call.lock()) self->Look();
+    if (const auto self = call.lock()) self->BeginRound();
   });
 }
 
-void ShareFetchCall::LookAt(Target& target, Round& round) {
-  const auto leader = FindShareLeader(services_, round.access, target.id);
-  if (!leader) {
-    target.Leave();  // only the first that waits is woken
-    target.error = {leader.error()};
-    if (leader.error() != KafkaError::kNotLeaderOrFollower) return;
-    // A client that gets an error at once asks again at once, so it should know where else to go.
-    const BrokerId other = services_.leadership->Find(target.id.topic, target.id.number).leader;
-    round.must_answer = round.must_answer || (other != kNoBroker && other != services_.broker);
-    round.has_usable = true;
-    target.find_again_at = services_.loop->Now() + kFindAgainAfter;
-    return;
-  }
-  round.has_usable = true;
-  SharePartition* share = Find(target, **leader);
-  round.is_opening = round.is_opening || target.opening;
-  if (share == nullptr) return round.unopened.push_back(&target);
-  if (asked_.bytes_max == 0) return;  // as in Kafka, not even a first batch
-  if (round.lacks_memory) return target.Leave();
-  share->Join(target);
-  const bool is_confirmed = IsConfirmed(target, **leader);
-  const std::int64_t backlog = round.budget.full() ? 0 : share->Backlog();
-  if (backlog == 0) return;
-  const bool has_none = round.budget.records == 0;
-  const bool in_turn = has_none && services_.loop->Now() < turn_ends_;
-  if (!is_confirmed && has_none && (!in_turn || round.expected < asked_.records_max))
-    Confirm(target, **leader);
-  if (!is_confirmed || (in_turn && round.expected > 0)) {
-    round.expected += backlog;
-    return;
-  }
-  const auto session = session_.lock();
-  SharePartition::Acquisition got = share->Acquire(session->holder, round.budget);
-  if (got.more_soon) round.expected += backlog;
-  if (!got.records.ranges.empty()) session->acquired_from.insert(target.id);
-  context_.lease->Hold(got.records.batches);
-  target.records = std::move(got.records);
-  target.error = {got.error};
-  round.must_answer = round.must_answer || got.error != KafkaError::kNone;
+void ShareFetchCall::TakeBackFrom(const Part& part) const {
+  if (broker_.ended()) return;
+  shards_[part.shard].Send([id = id_](ShardShares& shard) { shard.fetch(id).TakeBack(); });
 }
 
-SharePartition* ShareFetchCall::Find(Target& target, ShareLeader& leader) {
-  if (SharePartition* share = leader.Find(group_)) {
-    target.error = {};
-    return share;
-  }
-  if (target.opening || services_.loop->Now() < target.find_again_at) return nullptr;
-  target.opening = true;
-  const auto ask = [&](ShareOpeningDone done) {
-    services_.share_calls->Open(group_, target.id, std::move(done));
-  };
-  leader.Open(group_, ask, [call = weak_from_this(), &target](KafkaError error) {
-    const auto self = call.lock();
-    if (!self || self->ended_) return;
-    target.opening = false;
-    target.error = ErrorOfOpening(error);
-    if (error != KafkaError::kNone)
-      target.find_again_at = self->services_.loop->Now() + kFindAgainAfter;
-    self->LookSoon();
-  });
-  return nullptr;
-}
-
-bool ShareFetchCall::IsConfirmed(Target& target, const ShareLeader& leader) {
-  const ShareLeader::Mark now = leader.Now();
-  if (!target.arrived || target.arrived->term != now.term) target.arrived = now;
-  return target.confirmed || leader.CommittedSince(*target.arrived);
-}
-
-void ShareFetchCall::Confirm(Target& target, ShareLeader& leader) {
-  if (std::exchange(target.confirming, true)) return;
-  leader.Confirm([call = weak_from_this(), &target](bool leads) {
-    const auto self = call.lock();
-    if (!self) return;
-    target.confirmed = leads;
-    target.confirming = false;
-    if (leads) self->LookSoon();
-  });
-}
-
-void ShareFetchCall::LookSoon() {
-  if (ended_ || std::exchange(look_is_posted_, true)) return;
-  services_.loop->Post([self = shared_from_this()] {
-    self->look_is_posted_ = false;
-    if (self->ended_) return;
-    const TimedWork work(self->context_.throttle);
-    self->Look();
-  });
+void ShareFetchCall::AbandonRound() {
+  if (!std::exchange(round_, std::nullopt)) return;
+  findings_.clear();
+  context_.lease->Release();
+  for (const Part& part : parts_) TakeBackFrom(part);
 }
 
 void ShareFetchCall::StopFetching() {
-  fetches_ = false;
-  LookSoon();
+  if (!std::exchange(fetches_, false)) return;
+  AbandonRound();
+  BeginRoundSoon();
 }
 
 void ShareFetchCall::OnChanged() {
@@ -250,28 +236,18 @@ void ShareFetchCall::OnChanged() {
 
 void ShareFetchCall::End() {
   ended_ = true;
+  AbandonRound();
   context_.lease->StopWaiting();
   Leave();
   services_.loop->Cancel(timer_);
-  for (Target& target : targets_) target.Leave();
-}
-
-void ShareFetchCall::AnswerWithoutRecords(const rights::Access& access) {
-  for (Target& target : targets_) {
-    const auto leader = FindShareLeader(services_, access, target.id);
-    if (!leader) target.error = {leader.error()};
-    if (leader && (*leader)->Find(group_) == nullptr) MarkUnopened(target.error);
-  }
-  Answer(0);
+  EndInShards();
 }
 
 void ShareFetchCall::Answer(std::size_t bytes) {
   End();
-  std::map<PartitionId, Target*> told;
+  std::map<PartitionId, ShareFinding*> told;
   for (const auto& [id, partition] : acks_) told.emplace(id, nullptr);
-  for (Target& target : targets_) {
-    if (target.error || !target.records.ranges.empty()) told[target.id] = &target;
-  }
+  for (ShareFinding& finding : findings_) told[finding.partition] = &finding;
   kafka::ShareFetchResponse response;
   response.acquisition_lock_timeout_ms = LockDurationMs(services_, group_);
   for (const auto& [id, target] : told) {

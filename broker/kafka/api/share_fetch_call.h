@@ -1,21 +1,20 @@
 // ShareFetchCall: one ShareFetch, from its acknowledgements to its answer.
 //
-//   acknowledge ─▶ committed ─▶ look at each partition ─▶ records, an error, no time left ─▶ answer
+//   acknowledge ─▶ committed ─▶ a round of the shards ─▶ records, an error, no time left ─▶ answer
 //                                 ▲                └─▶ wait for an opening, quorum, read or record
 //                                 └───────────────────────┘
 //
-// The broker's loop. Its timer, or the acknowledgements that it waits for, keep it alive.
-// 1. Records leave only after a quorum confirmed their leader since the request arrived. The commit
-//    of the request's own acknowledgements does that (safety rule Q4).
-// 2. Records are locked in the turn that makes the answer, after rights and quota, for a live
-//    session (Q5).
-// 3. The partitions of a session take turns at being first. For a moment the call waits for one
+// On the main loop; coordinator/share/shard_share_fetch.h has each shard's part. Its timer, or its
+// question to a shard, keeps it alive.
+// 1. Records are locked after rights and quota, for a live session, in the round that makes the
+//    answer. If that round is cut short, they are taken back before any later message of the
+//    session reaches their shard (safety rule Q5).
+// 2. The partitions of a session take turns at being first. For a moment the call waits for one
 //    that will have records soon, or a partition that is quicker would always win.
-// 4. No record is locked without memory for the answer (net/fetch_memory.h).
+// 3. No record is locked without memory for the answer (net/fetch_memory.h).
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -34,68 +33,56 @@ class ShareFetchCall final : public std::enable_shared_from_this<ShareFetchCall>
                  const kafka::ShareFetchRequest& request,
                  const std::shared_ptr<ShareSession>& session,
                  Reply<kafka::ShareFetchResponse> reply);
-  // A reply that is dropped closes its connection, which must not tell this call any more.
-  ~ShareFetchCall() override { Leave(); }
+  ~ShareFetchCall() override;
 
   void Start(ShareAcks acks);
 
  private:
-  struct Target final : ShareWaiter {
-    Target(ShareFetchCall& owner, PartitionId partition) : call(owner), id(partition) {}
-    void Wake() override { call.LookSoon(); }
-
-    ShareFetchCall& call;
-    const PartitionId id;
-    std::optional<ShareLeader::Mark> arrived;  // the first moment of the call at its present leader
-    bool confirming = false;
-    bool confirmed = false;
-    bool opening = false;
-    Instant find_again_at;
-    ShareError error;
-    AcquiredRecords records;
-  };
-  // One look at all targets.
-  struct Round {
-    const rights::Access& access;
-    ShareBudget budget;
-    std::int64_t expected = 0;  // records of the targets that will have them soon
-    std::vector<Target*> unopened = {};
-    bool has_usable = false;
-    bool is_opening = false;
-    bool must_answer = false;
-    bool lacks_memory = false;
+  // The session's partitions in one shard.
+  struct Part {
+    ShardId shard = kMainShard;
+    std::vector<PartitionId> partitions = {};
   };
 
   // Of the connection: memory for requests is short; it has ended.
   void OnAppended(std::uint64_t /*bytes*/) override { StopFetching(); }
   void OnChanged() override;
 
-  void ConfirmAhead(const ShareAcks& acks);
-  void Look();
-  void LookAt(Target& target, Round& round);
-  // Null: it has an error, or is not open yet.
-  SharePartition* Find(Target& target, ShareLeader& leader);
-  static bool IsConfirmed(Target& target, const ShareLeader& leader);
-  void Confirm(Target& target, ShareLeader& leader);
-  void LookSoon();
+  void AddTarget(const PartitionId& partition);
+  void BeginInShards(Holder holder, const ShareAcks& acks);
+  void EndInShards();
+  void BeginRound();
+  void BeginRoundSoon();
+  void Visit(std::size_t part, const rights::Access& access);
+  void OnVisited(std::size_t part, Result<ShardShareFetch::Outcome> outcome);
+  void EndRound();
+  void TakeBackFrom(const Part& part) const;
+  void AbandonRound();
+  bool KnowsAnotherLeader(const ShareFinding& finding) const;
   void StopFetching();
-  void AnswerWithoutRecords(const rights::Access& access);
   void Answer(std::size_t bytes);
   void End();
 
   const Services& services_;
+  const Sharded<ShardShares>& shards_;
+  const Lifetime::Watch broker_;
   const RequestContext context_;
   const std::weak_ptr<ShareSession> session_;
   const std::string group_;
   Reply<kafka::ShareFetchResponse> reply_;
+  const ShareFetchId id_;
   const ShareBudget asked_;
   const Instant deadline_;
-  Instant turn_ends_;  // of invariant 3; it begins when the acknowledgements are committed
-  std::deque<Target> targets_;
-  ShareAcks acks_;  // with their outcomes
+  Instant turn_ends_;        // of invariant 2; it begins when the acknowledgements are committed
+  std::vector<Part> parts_;  // in the order of a round
+  ShareAcks acks_;           // with their outcomes
   bool acknowledged_ = false;
   bool fetches_ = false;
-  bool look_is_posted_ = false;
+  std::optional<ShareRound> round_;  // the one that is under way
+  std::uint64_t rounds_begun_ = 0;
+  std::vector<ShareFinding> findings_;  // of that round, or the last one
+  bool round_is_posted_ = false;
+  bool repeats_round_ = false;  // something has changed since it began
   bool ended_ = false;
   TimerId timer_;
 };

@@ -2,6 +2,7 @@
 #include "tests/unit/broker/kafka/api/fake_cluster.h"
 
 #include "base/check.h"
+#include "broker/coordinator/share/shard_shares.h"
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transaction_parts.h"
 
@@ -73,9 +74,7 @@ FakeCluster::FakeCluster(const FakeClusterOptions& options)
   transaction_parts = std::make_unique<TransactionParts>(
       TransactionParts::Environment{here, running, NullLog(), peers, *this, *this,
                                     services.settings, services.broker, shards.partitions()});
-  share_parts = std::make_unique<ShareParts>(ShareParts::Environment{
-      loop, NullLog(), transaction_parts->calls, *this, *this, *groups, here.image, here.partition,
-      services.settings, services.topic_defaults, services.broker, deletion_gate});
+  MakeShareParts();
   services.share_calls = &share_parts->calls;
   services.share_sessions = &share_parts->sessions;
   services.transactions = &transaction_parts->transactions;
@@ -87,6 +86,32 @@ FakeCluster::FakeCluster(const FakeClusterOptions& options)
 }
 
 FakeCluster::~FakeCluster() = default;
+
+void FakeCluster::MakeShareParts() {
+  const auto current_image = [this] { return image; };
+  std::vector<Remote<ShardShares>> remotes;
+  for (ShardId id = 0; id < shards.map().size(); ++id) {
+    ShardServices& shard = shards.At(id);
+    const Remote<ShareParts> parts(*shard.main, [this]() -> ShareParts& { return *share_parts; });
+    shard_shares.push_back(std::make_unique<ShardShares>(ShardShares::Environment{
+        shard.loop, shard.loop, NullLog(), *shard.main, parts,
+        [&shard]() -> Partitions& { return shard.partitions; }, current_image, deletion_gate,
+        services.settings, services.topic_defaults, services.broker}));
+    remotes.push_back(services.shards[id].To<ShardShares>(
+        [this, id](ShardServices&) -> ShardShares& { return *shard_shares[id]; }));
+  }
+  share_parts =
+      std::make_unique<ShareParts>(ShareParts::Environment{loop,
+                                                           NullLog(),
+                                                           transaction_parts->calls,
+                                                           *this,
+                                                           *this,
+                                                           *groups,
+                                                           current_image,
+                                                           shards.partitions(),
+                                                           {shards.map(), std::move(remotes)},
+                                                           services.settings});
+}
 
 void FakeCluster::ApplyRecord(metadata::Record record) {
   auto next = metadata::Apply(*image, Index{++last_index_}, {std::move(record)});

@@ -32,6 +32,7 @@
 
 namespace kronika::broker {
 
+class ShardShares;
 struct ShareParts;
 struct TransactionParts;
 
@@ -284,12 +285,14 @@ class FakeCluster final : public MetadataView,
                     }};
   std::unique_ptr<TransactionParts> transaction_parts;
   Services services;
+  std::vector<std::unique_ptr<ShardShares>> shard_shares;  // by shard
   std::unique_ptr<ShareParts> share_parts;
   std::unique_ptr<Dispatcher> dispatcher;
   net::Peer peer{.id = 1, .address = "127.0.0.1:5", .host = "127.0.0.1", .listener = "PLAINTEXT"};
   std::string client_id = "tests";
 
  private:
+  void MakeShareParts();
   Uuid AddCoordinated(std::string_view name, std::int32_t partitions);
   LocalView Local() const override { return {image, leader_states_}; }
   void Forward(ControllerCall call, Done<std::pair<Index, Slice>> done) override;

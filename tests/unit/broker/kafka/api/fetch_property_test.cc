@@ -4,6 +4,7 @@
 
 #include <numeric>
 
+#include "broker/coordinator/share/shard_shares.h"
 #include "proto/kafka/fetch.h"
 #include "proto/kafka/share_fetch.h"
 #include "tests/unit/broker/kafka/api/fake_cluster.h"
@@ -164,8 +165,8 @@ class ShareFetchProperty : public ShareLeaderTest {
   };
 
   // A new member, and so many empty partitions.
-  void Join(std::int32_t count) {
-    client_.emplace(scheduler_, loop_);
+  void Join(std::int32_t count, std::size_t further_shards = 0) {
+    client_.emplace(scheduler_, loop_, nullptr, further_shards);
     queues_.clear();
     request_ = {.group_id = "g", .member_id = "m", .max_wait_ms = kWaitMs, .max_records = 1};
     request_.topics.push_back({.topic_id = client_->topic});
@@ -196,6 +197,29 @@ class ShareFetchProperty : public ShareLeaderTest {
       }
     }
   }
+  // Gives each partition a record, and runs a fetch up to the moment at which some are locked.
+  std::size_t LockOnTheWay() {
+    Join(kPartitionsMax, 4);
+    for (Queue& queue : queues_) queue.Add("job");
+    request_.max_records = kPartitionsMax;
+    const std::size_t sent = client_->cluster.Send(request_, 2);
+    EXPECT_TRUE(scheduler_.RunUntilTrue([this] { return broker_.counts.locked > 0; }, 1s));
+    EXPECT_FALSE(client_->cluster.outcomes[sent]);
+    return sent;
+  }
+  // The delivery count of each record in the answer.
+  static std::vector<int> Deliveries(const kafka::ShareFetchResponse& answer) {
+    std::vector<int> out;
+    for (const auto& topic : answer.responses) {
+      for (const auto& partition : topic.partitions) {
+        for (const auto& range : partition.acquired_records) {
+          const auto count = static_cast<std::size_t>(range.last_offset - range.first_offset + 1);
+          out.insert(out.end(), count, range.delivery_count);
+        }
+      }
+    }
+    return out;
+  }
 
   std::deque<Queue> queues_;
   std::optional<Client> client_;
@@ -206,7 +230,7 @@ TEST_F(ShareFetchProperty, EveryPartitionGetsItsTurnAndNoBacklogWaits) {
   for (std::uint64_t seed = 1; seed <= 30; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     SeededRng rng(seed);
-    Join(static_cast<std::int32_t>(1 + rng.Below(kPartitionsMax)));
+    Join(static_cast<std::int32_t>(1 + rng.Below(kPartitionsMax)), seed % 2 * 4);
     client_->MaybeSetQuota(rng);
     for (int fetch = 1; fetch <= 15; ++fetch) {
       for (Queue& queue : queues_) {
@@ -220,6 +244,81 @@ TEST_F(ShareFetchProperty, EveryPartitionGetsItsTurnAndNoBacklogWaits) {
       for (const Queue& queue : queues_) ASSERT_LT(fetch - queue.served_at, std::ssize(queues_));
       CommitAll();
     }
+  }
+}
+
+TEST_F(ShareFetchProperty, TheLimitsOfAnAnswerHoldForAllShardsTogether) {
+  Join(kPartitionsMax, 4);
+  for (Queue& queue : queues_) queue.Add(std::string(1000, 'v'));
+  request_.max_records = 3;
+  EXPECT_EQ(Deliveries(client_->Call(request_, 2)).size(), 3U);
+  request_.share_session_epoch = 1;
+  request_.max_bytes = 2500;
+  EXPECT_EQ(Deliveries(client_->Call(request_, 2)).size(), 2U);
+  EXPECT_EQ(broker_.counts.locked, 5);
+}
+
+TEST_F(ShareFetchProperty, RecordsOnTheirWayAreTakenBackWhenTheNextRequestEndsTheirFetch) {
+  const std::size_t ended = LockOnTheWay();
+  request_.share_session_epoch = 1;
+  EXPECT_EQ(Deliveries(client_->Call(request_, 2)), std::vector(kPartitionsMax, 1));
+  EXPECT_EQ(Deliveries(client_->cluster.Answer<kafka::ShareFetchRequest>(ended, 2)).size(), 0U);
+}
+
+TEST_F(ShareFetchProperty, RecordsOnTheirWayAreTakenBackWhenTheConnectionEnds) {
+  LockOnTheWay();
+  client_->cluster.dispatcher->OnClosed(client_->cluster.peer);
+  Wait(10);
+  EXPECT_EQ(broker_.counts.locked, 0);
+  ++client_->cluster.peer.id;
+  EXPECT_EQ(Deliveries(client_->Call(request_, 2)), std::vector(kPartitionsMax, 1));
+}
+
+TEST_F(ShareFetchProperty, AFetchThatEndsDuringItsAcknowledgementsLeavesTheShards) {
+  Join(1, 4);
+  queues_[0].Add("job");
+  FetchOnce();
+  request_.topics[0].partitions[0].acknowledgement_batches = {{.acknowledge_types = {1}}};
+  client_->cluster.Send(request_, 2);
+  Wait(10);
+  const auto has_fetches = [this] {
+    return std::ranges::any_of(client_->cluster.shard_shares,
+                               [](const auto& shard) { return shard->fetch_count() > 0; });
+  };
+  EXPECT_TRUE(has_fetches());
+  client_->cluster.dispatcher->OnClosed(client_->cluster.peer);
+  Wait(10);
+  EXPECT_FALSE(has_fetches());
+}
+
+TEST_F(ShareFetchProperty, ARecordInAnyShardWakesAWaitingFetch) {
+  Join(kPartitionsMax, 4);
+  for (Queue& queue : queues_) {
+    loop_.RunAfter(200ms, [&queue] {
+      queue.Add("job");
+      queue.leader.WakeFetches();
+    });
+    FetchOnce();
+    EXPECT_EQ(queue.delivered, 1);
+    EXPECT_FALSE(client_->waited);
+  }
+}
+
+TEST_F(ShareFetchProperty, ASlowCommitTimesOutOnlyItsOwnAcknowledgements) {
+  Join(kPartitionsMax, 4);
+  for (Queue& queue : queues_) queue.Add("job");
+  request_.max_records = kPartitionsMax;
+  FetchOnce();
+  request_.max_records = 0;
+  for (auto& partition : request_.topics[0].partitions)
+    partition.acknowledgement_batches = {{.acknowledge_types = {1}}};
+  queues_[0].host.has_room = false;
+  loop_.RunAfter(300ms, [this] { CommitAll(); });
+  const auto answer = client_->Call(request_, 2);
+  ASSERT_EQ(answer.responses.at(0).partitions.size(), queues_.size());
+  for (const auto& told : answer.responses[0].partitions) {
+    EXPECT_EQ(told.acknowledge_error_code,
+              told.partition_index == 0 ? KafkaError::kRequestTimedOut : KafkaError::kNone);
   }
 }
 
