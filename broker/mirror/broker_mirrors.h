@@ -1,25 +1,22 @@
-// BrokerMirrors implements Mirrors. It *watches* each topic whose mirror has not ended in all local
-// replicas. A periodic *pass* over their partitions starts a copy where this broker has become the
-// leader, ends the logs' mirrors when the metadata says so, and sums up each link.
+// BrokerMirrors implements Mirrors. It keeps what belongs to the broker as a whole: the source, one
+// LinkPuller for each link, the first-copy rate, and each link's summary. The partitions and their
+// copies are in the shards (shard_mirrors.h).
 //
-// On the broker's loop. It has no timer while it watches nothing.
+// On the main loop. It has no timer of its own, and sums up the links after each pass of a shard.
 #pragma once
 
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <vector>
 
 #include "base/log.h"
-#include "base/scope.h"
 #include "broker/mirror/first_copy_throttle.h"
 #include "broker/mirror/link_puller.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/mirror/report_gatherer.h"
-#include "broker/partition/partition.h"
+#include "broker/mirror/shard_mirrors.h"
 #include "metadata/configs/config_definition.h"
-#include "metadata/image/delta.h"
 
 namespace kronika::broker {
 
@@ -29,18 +26,21 @@ class BrokerMirrors final : public Mirrors {
     Loop& loop;
     Log& log;
     raft::Calls& calls;
-    Partitions& partitions;
+    Sharded<ShardMirrors> shards;
     BrokerId self;
     std::function<metadata::ImagePtr()> image;
     std::function<bool()> is_controller;
-    metadata::ConfigMap topic_defaults;  // of the node file
-    std::size_t memory_bytes;            // for the fetched batches of all links
+    std::size_t memory_bytes;  // for the fetched batches of all links
     std::function<LocalLoad()> local_load;
     metadata::ConfigMap broker_defaults;  // of the node file
   };
   explicit BrokerMirrors(Environment environment);
 
-  void OnImage(const metadata::Delta& delta);
+  // After each image.
+  void UpdateLinks();
+  // These two are the shards' messages.
+  void AddCopies(std::vector<RemoteCopy> copies);
+  void OnPass(ShardId shard, MirrorPass pass);
 
   void SetSource(MirrorSource* source) override;
   void Gather(std::string link, Callback<MirrorReport> done) override;
@@ -49,43 +49,24 @@ class BrokerMirrors final : public Mirrors {
   std::vector<LinkSummary> Summaries() const override;
 
  private:
-  struct Watched {
-    metadata::TopicPtr topic;
-    std::vector<PartitionCopyPtr> copies;  // by number; null where this broker copies nothing
-    bool unfinished = true;                // in this pass
-  };
   struct Link {
     std::unique_ptr<LinkPuller> puller;  // null without a source
     LinkSummary summary;                 // as of the last pass
-    CopyTotals counting;                 // in this pass
     // Rates are measured against this earlier state.
     Instant sampled_at;
     std::uint64_t sampled_bytes = 0;
     std::int64_t sampled_lag = 0;
   };
 
-  void UpdateLinks();
-  void Watch(const Uuid& id);
-  void SchedulePass(Duration delay);
   void ThrottleFirstCopies();
-  bool ContinuePass();
-  void Visit(Watched& watched, std::int32_t number);
-  void Copy(Watched& watched, std::int32_t number, const PartitionStatus& status,
-            const MirrorPosition& position);
-  void Summarize(Link& link);
-  std::optional<MirrorPartitionReport> Report(const metadata::Topic& topic, std::int32_t number);
+  void Summarize(const Uuid& id, Link& link);
 
   Environment environment_;
-  const PartitionCopy::Environment for_copies_;
   MirrorSource* source_ = nullptr;
-  std::map<Uuid, Watched> watched_;
   std::map<Uuid, Link> links_;
-  bool pass_scheduled_ = false;  // or under way
-  PartitionId next_visit_;
-  std::int64_t visits_ = 0;  // in this pass
+  std::vector<MirrorPass> passes_;  // the last one of each shard
   FirstCopyThrottle throttle_;
   ReportGatherer gatherer_;
-  Scope scope_{environment_.loop};
 };
 
 }  // namespace kronika::broker

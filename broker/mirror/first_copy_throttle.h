@@ -18,7 +18,7 @@ namespace kronika::broker {
 
 struct LocalLoad {
   bool has_producers = false;  // mirrors and internal topics do not count
-  // Sums over all writes of the journal so far.
+  // Sums over all writes of all shards' journals so far.
   double write_seconds = 0;
   double write_seconds_squared = 0;
 };

@@ -1,8 +1,8 @@
 // LastBatchCheck compares the last copied batch of a partition with the source's. That shows a tail
 // which the source has replaced without a new leader epoch (safety rule M2).
 //
-// No fetched batch passes before the check has ended. Only two batches that contradict each other
-// fail it. If either is missing, the copy goes on.
+// On the shard's loop. No fetched batch passes before the check has ended. Only two batches that
+// contradict each other fail it. If either is missing, the copy goes on.
 #pragma once
 
 #include <cstdint>

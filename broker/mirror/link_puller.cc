@@ -2,10 +2,9 @@
 #include "broker/mirror/link_puller.h"
 
 #include <algorithm>
+#include <iterator>
 #include <ranges>
 #include <utility>
-
-#include "base/steps.h"
 
 namespace kronika::broker {
 namespace {
@@ -19,6 +18,7 @@ constexpr std::size_t kPullPartitionBytesMax = 2 << 20;
 constexpr std::int32_t kPullWaitMs = 500;
 // A fetch asks for what the rate allows in at most this time.
 constexpr Duration kPullSpanMax = std::chrono::milliseconds(250);
+// These three hold for each shard.
 constexpr std::size_t kOffersPerTurn = 64;
 constexpr std::size_t kOfferedBatchesPerTurn = 512;
 constexpr std::size_t kOfferedBytesPerTurn = 1 << 20;
@@ -31,50 +31,60 @@ Duration PauseAfterPull(std::size_t partitions) {
   return std::chrono::milliseconds(25) + std::chrono::microseconds(25) * counted;
 }
 
-PartitionCopyPtr TakeFirstCopy(std::deque<PartitionCopyPtr>& copies) {
-  PartitionCopyPtr out = std::move(copies.front());
-  copies.pop_front();
+std::vector<RemoteCopy> TakeFirstCopies(std::deque<RemoteCopy>& copies,
+                                        std::size_t count = LinkPuller::kCopiesPerTurn) {
+  const auto end = copies.begin() + static_cast<std::ptrdiff_t>(std::min(count, copies.size()));
+  std::vector<RemoteCopy> out(std::make_move_iterator(copies.begin()),
+                              std::make_move_iterator(end));
+  copies.erase(copies.begin(), end);
   return out;
 }
 
-// Looks at the first `count` copies, moves those that are ready, and adds their queries to `out`.
-void TakeQueries(std::deque<PartitionCopyPtr>& from, std::size_t count,
-                 std::deque<PartitionCopyPtr>& to, std::vector<MirrorSource::Query>& out,
-                 const auto& is_wanted) {
-  for (std::size_t left = std::min(count, from.size()); left > 0; --left) {
-    PartitionCopyPtr copy = TakeFirstCopy(from);
-    if (copy->phase() == CopyPhase::kOver) continue;
-    auto query = is_wanted(*copy) ? copy->NextQuery() : std::nullopt;
-    (query ? to : from).push_back(std::move(copy));
-    if (query) out.push_back(std::move(*query));
-  }
+std::size_t BytesHeldBy(const std::vector<RemoteCopy>& copies) {
+  std::size_t bytes = 0;
+  for (const RemoteCopy& copy : copies) bytes += copy.state.held_bytes;
+  return bytes;
 }
+
+// A step that offers the batches of a shard's copies, until it has done enough for one turn.
+class OfferStep {
+ public:
+  void operator()(PartitionCopy& copy, CopyOutput& output) {
+    if (offers_ >= kOffersPerTurn || batches_ >= kOfferedBatchesPerTurn ||
+        bytes_ >= kOfferedBytesPerTurn)
+      return;
+    const PartitionCopy::Taken taken = copy.Offer();
+    output.taken = taken;
+    ++offers_;
+    batches_ += taken.batches;
+    bytes_ += taken.bytes;
+  }
+
+ private:
+  std::size_t offers_ = 0;
+  std::size_t batches_ = 0;
+  std::size_t bytes_ = 0;
+};
 
 }  // namespace
 
+// A fetch, and how far it has been built.
+struct LinkPuller::Request {
+  std::int32_t broker = -1;
+  FetchPlan plan;
+  std::size_t left = 0;  // of the lane's `to_fetch`
+  Queries queries = {};
+};
+
 // A fetch's response, and how far it has been read.
 struct LinkPuller::Response {
-  std::vector<MirrorSource::Fetched> partitions;
-  std::vector<bool> answered;  // by query
   FetchPlan plan;
-  std::size_t next = 0;  // in `partitions`
+  std::vector<std::optional<MirrorSource::Fetched>> partitions = {};  // by query
+  std::size_t next = 0;                                               // in `partitions`
   std::size_t bytes = 0;
   std::size_t new_bytes = 0;
   bool has_backlog = false;
 };
-
-void LinkPuller::OfferQueue::Push(PartitionCopyPtr copy) {
-  const std::size_t bytes = copy->held_bytes();
-  held_bytes_ += bytes;
-  copies_.emplace_back(std::move(copy), bytes);
-}
-
-PartitionCopyPtr LinkPuller::OfferQueue::Pop() {
-  auto [copy, bytes] = std::move(copies_.front());
-  copies_.pop_front();
-  held_bytes_ -= bytes;
-  return std::move(copy);
-}
 
 void LinkPuller::Configure(std::shared_ptr<const metadata::MirrorLink> link,
                            std::size_t memory_bytes) {
@@ -93,7 +103,7 @@ void LinkPuller::SetFirstCopyRate(std::optional<std::uint64_t> rate) {
   first_copy_rate_ = rate;
 }
 
-void LinkPuller::Add(PartitionCopyPtr copy) {
+void LinkPuller::Add(RemoteCopy copy) {
   Enqueue(std::move(copy));
   Schedule(scope_.Now());
 }
@@ -115,21 +125,21 @@ void LinkPuller::Run() {
       continue;
     }
     Offer(lane);
-    if (!lane.busy()) Locate(broker, lane);
-    if (!lane.busy()) Fetch(broker, lane);
+    if (!lane.busy) Locate(broker, lane);
+    if (!lane.busy) Fetch(broker, lane);
   }
   std::erase_if(lanes_, [](const auto& each) {
     const Lane& lane = each.second;
-    return !lane.busy() && lane.to_locate.empty() && lane.to_fetch.empty() && lane.to_offer.empty();
+    return !lane.busy && lane.to_locate.empty() && lane.to_fetch.empty() && !lane.has_offers();
   });
-  if (described_.empty()) Describe();
-  const bool idle = lanes_.empty() && described_.empty() && (to_describe_.empty() || !active());
+  if (!describing_) Describe();
+  const bool idle = lanes_.empty() && !describing_ && (to_describe_.empty() || !active());
   if (idle && std::exchange(uses_source_, false)) source_.Release(link_->id);
 }
 
-void LinkPuller::Enqueue(PartitionCopyPtr copy) {
-  const std::int32_t broker = copy->source_broker();
-  switch (copy->phase()) {
+void LinkPuller::Enqueue(RemoteCopy copy) {
+  const std::int32_t broker = copy.state.source_broker;
+  switch (copy.state.phase) {
     case CopyPhase::kDescribe:
       return to_describe_.push_back(std::move(copy));
     case CopyPhase::kLocate:
@@ -137,25 +147,40 @@ void LinkPuller::Enqueue(PartitionCopyPtr copy) {
     case CopyPhase::kFetch:
       return lanes_[broker].to_fetch.push_back(std::move(copy));
     case CopyPhase::kOffer:
-      return lanes_[broker].to_offer.Push(std::move(copy));
+      lanes_[broker].held_bytes += copy.state.held_bytes;
+      return lanes_[broker].to_offer.push_back(std::move(copy));
     case CopyPhase::kOver:
       return;
   }
 }
 
-void LinkPuller::RestartSome(Copies& copies, const std::string& problem) {
-  for (std::size_t left = std::min(copies.size(), kCopiesPerTurn); left > 0; --left) {
-    PartitionCopyPtr copy = TakeFirstCopy(copies);
-    copy->Restart(problem);
-    Enqueue(std::move(copy));
-  }
+OnStepped LinkPuller::EnqueueAll(Thunk then) {
+  return scope_.Guard([this, then = std::move(then)](std::vector<SteppedCopy> stepped) mutable {
+    for (SteppedCopy& each : stepped) Enqueue(std::move(each.copy));
+    then();
+  });
+}
+
+void LinkPuller::Restart(std::vector<RemoteCopy> copies, std::string problem, Thunk then) {
+  StepCopies(
+      shards_, std::move(copies),
+      [problem = std::move(problem)](PartitionCopy& copy, CopyOutput&) { copy.Restart(problem); },
+      EnqueueAll(std::move(then)));
+}
+
+void LinkPuller::ResetSome(Copies& copies) {
+  Restart(TakeFirstCopies(copies), "", [this] {
+    if (active()) Schedule(scope_.Now());
+  });
 }
 
 void LinkPuller::EmptyPausedLane(Lane& lane) {
-  for (std::size_t left = std::min(lane.to_offer.size(), kCopiesPerTurn); left > 0; --left)
-    lane.to_fetch.push_front(lane.to_offer.Pop());
-  RestartSome(lane.to_fetch, "");
-  RestartSome(lane.to_locate, "");
+  for (RemoteCopy& copy : TakeFirstCopies(lane.to_offer)) {
+    lane.held_bytes -= copy.state.held_bytes;
+    lane.to_fetch.push_front(std::move(copy));
+  }
+  ResetSome(lane.to_fetch);
+  ResetSome(lane.to_locate);
   if (!lane.to_locate.empty() || !lane.to_fetch.empty() || !lane.to_offer.empty())
     Schedule(scope_.Now() + Duration(1));
 }
@@ -166,73 +191,94 @@ std::optional<std::string> LinkPuller::ProblemOf(const auto& response) const {
   return "cannot read from the source: " + response.error().Describe();
 }
 
-bool LinkPuller::Accept(const auto& response, Copies& asked) {
-  Schedule(scope_.Now());
-  const auto problem = ProblemOf(response);
-  if (problem) RestartSome(asked, *problem);
-  return !problem;
-}
-
 void LinkPuller::Describe() {
   const Instant now = scope_.Now();
   if (to_describe_.empty()) return;
   if (!active()) {
-    RestartSome(to_describe_, "");
+    ResetSome(to_describe_);
     to_reset_ -= std::min(to_reset_, kCopiesPerTurn);
     if (to_reset_ > 0) Schedule(now + Duration(1));
     return;
   }
   if (now < describe_at_) return Schedule(describe_at_);
   describe_at_ = now + kSourceDescribePause;
+  std::vector<RemoteCopy> copies;
   std::vector<std::string> names;
-  for (std::size_t left = std::min(to_describe_.size(), kCopiesPerTurn); left > 0; --left) {
-    PartitionCopyPtr copy = TakeFirstCopy(to_describe_);
-    if (copy->phase() == CopyPhase::kDescribe && copy->retry_at() <= now) {
-      names.push_back(copy->query().topic);
-      described_.push_back(std::move(copy));
+  for (RemoteCopy& copy : TakeFirstCopies(to_describe_)) {
+    if (copy.state.retry_at <= now) {
+      names.push_back(copy.topic);
+      copies.push_back(std::move(copy));
     } else {
-      Enqueue(std::move(copy));
+      to_describe_.push_back(std::move(copy));
     }
   }
   if (names.empty()) return Schedule(describe_at_);
   std::ranges::sort(names);
   names.erase(std::ranges::unique(names).begin(), names.end());
-  auto take = [this, names](const Result<std::vector<MirrorSource::Topic>>& topics) {
-    if (!Accept(topics, described_)) return;
-    for (PartitionCopyPtr& copy : std::exchange(described_, {})) {
-      const auto position = std::ranges::lower_bound(names, copy->query().topic) - names.begin();
-      copy->OnDescribed(topics->at(static_cast<std::size_t>(position)));
-      Enqueue(std::move(copy));
+  auto take = [this, names, copies = std::move(copies)](
+                  Result<std::vector<MirrorSource::Topic>> response) mutable {
+    const auto end = [this] { EndRequest(describing_); };
+    if (const auto problem = ProblemOf(response)) return Restart(std::move(copies), *problem, end);
+    std::vector<std::size_t> positions;
+    positions.reserve(copies.size());
+    for (const RemoteCopy& copy : copies) {
+      positions.push_back(
+          static_cast<std::size_t>(std::ranges::lower_bound(names, copy.topic) - names.begin()));
     }
+    const auto topics =
+        std::make_shared<const std::vector<MirrorSource::Topic>>(std::move(*response));
+    const auto work = [topics](PartitionCopy& copy, std::size_t position, CopyOutput&) {
+      copy.OnDescribed(topics->at(position));
+    };
+    StepCopies(shards_, std::move(copies), std::move(positions), work, EnqueueAll(end));
   };
   uses_source_ = true;
+  describing_ = true;
   source_.Describe(*link_, std::move(names), scope_.Guard(std::move(take)));
 }
 
+void LinkPuller::TakeQueries(Lane& lane, std::vector<RemoteCopy> copies,
+                             std::move_only_function<void(Queries)> done) {
+  StepCopies(
+      shards_, std::move(copies),
+      [](PartitionCopy& copy, CopyOutput& output) { output.query = copy.NextQuery(); },
+      scope_.Guard([this, &lane, done = std::move(done)](std::vector<SteppedCopy> stepped) mutable {
+        Queries queries;
+        queries.reserve(stepped.size());
+        for (auto& [copy, output] : stepped) {
+          if (output.query) {
+            queries.push_back(std::move(*output.query));
+            lane.asked.push_back(std::move(copy));
+          } else {
+            Enqueue(std::move(copy));
+          }
+        }
+        done(std::move(queries));
+      }));
+}
+
 void LinkPuller::Locate(std::int32_t broker, Lane& lane) {
-  std::vector<MirrorSource::Query> queries;
-  TakeQueries(lane.to_locate, kCopiesPerTurn, lane.asked, queries,
-              [](PartitionCopy&) { return true; });
-  if (queries.empty()) {
-    if (!lane.to_locate.empty()) Schedule(scope_.Now() + Duration(1));
-    return;
-  }
-  lane.asked_at = scope_.Now();
-  auto take = [this, &lane](const Result<std::vector<MirrorSource::Located>>& located) {
-    if (!Accept(located, lane.asked)) return;
-    std::size_t position = 0;
-    for (PartitionCopyPtr& copy : std::exchange(lane.asked, {})) {
-      copy->OnLocated(located->at(position++), lane.asked_at);
-      Enqueue(std::move(copy));
-    }
+  if (lane.to_locate.empty()) return;
+  lane.busy = true;
+  const auto take = [this, &lane](Result<std::vector<MirrorSource::Located>> response) {
+    if (const auto problem = ProblemOf(response)) return RestartAsked(lane, *problem);
+    const auto work = [asked_at = lane.asked_at](
+                          PartitionCopy& copy, const MirrorSource::Located& located, CopyOutput&) {
+      copy.OnLocated(located, asked_at);
+    };
+    StepCopies(shards_, TakeFirstCopies(lane.asked), std::move(*response), work,
+               EnqueueAll([this, &lane] { EndRequest(lane.busy); }));
   };
-  source_.Locate(*link_, broker, std::move(queries), scope_.Guard(take));
+  TakeQueries(lane, TakeFirstCopies(lane.to_locate), [this, broker, &lane, take](Queries queries) {
+    if (queries.empty()) return EndRequest(lane.busy);
+    lane.asked_at = scope_.Now();
+    source_.Locate(*link_, broker, std::move(queries), scope_.Guard(take));
+  });
 }
 
 std::optional<LinkPuller::FetchPlan> LinkPuller::PlanFetch(const Lane& lane) {
   const Instant now = scope_.Now();
-  if (lane.to_fetch.empty() || (!lane.to_offer.empty() && now < lane.offer_until))
-    return std::nullopt;
+  if (lane.to_fetch.empty() || (lane.has_offers() && now < lane.offer_until)) return std::nullopt;
   FetchPlan plan{.rate = link_->bytes_per_second};
   if (ThrottlesFirstCopy())
     plan = {.rate = first_copy_rate_.value_or(0), .kind = FetchKind::kFirstCopies};
@@ -249,7 +295,7 @@ std::optional<LinkPuller::FetchPlan> LinkPuller::PlanFetch(const Lane& lane) {
   }
   // A response, its batches, and those of earlier responses take a third each.
   plan.bytes = std::clamp(memory_bytes_ / lanes_.size() / 3, kPullBytesMin, kPullBytesMax);
-  if (lane.to_offer.held_bytes() >= plan.bytes) return std::nullopt;
+  if (lane.held_bytes >= plan.bytes) return std::nullopt;
   if (plan.rate == 0) return plan;
   // Local producers wait behind each response, so it is as small as the round trip allows.
   const Duration span = std::max(PauseAfterPull(lane.to_fetch.size()), 2 * lane.round_trip);
@@ -266,50 +312,65 @@ std::optional<LinkPuller::FetchPlan> LinkPuller::PlanFetch(const Lane& lane) {
 void LinkPuller::Fetch(std::int32_t broker, Lane& lane) {
   const auto plan = PlanFetch(lane);
   if (!plan) return;
-  lane.fetching = true;
+  lane.busy = true;
   lane.last_kind = plan->kind;
-  std::vector<MirrorSource::Query> queries;
-  queries.reserve(lane.to_fetch.size());
-  auto step = [this, broker, &lane, plan = *plan, left = lane.to_fetch.size(),
-               queries = std::move(queries)]() mutable {
-    const std::size_t count = std::min(left, kCopiesPerTurn);
-    TakeQueries(lane.to_fetch, count, lane.asked, queries, [&](PartitionCopy& copy) {
-      return plan.kind == FetchKind::kAll ||
-             copy.credit().caught_up() == (plan.kind == FetchKind::kCaughtUp);
-    });
-    left -= count;
-    if (left == 0) SendFetch(broker, lane, std::move(queries), plan);
-    return left == 0;
-  };
-  RunInSteps(scope_, "a fetch from a mirror's source", std::move(step));
+  Request request{.broker = broker, .plan = *plan, .left = lane.to_fetch.size()};
+  request.queries.reserve(request.left);
+  BuildFetch(lane, std::move(request));
 }
 
-void LinkPuller::SendFetch(std::int32_t broker, Lane& lane,
-                           std::vector<MirrorSource::Query> queries, FetchPlan plan) {
+void LinkPuller::BuildFetch(Lane& lane, Request request) {
+  scope_.NameTurn("a fetch from a mirror's source");
+  const std::size_t count = std::min(request.left, kCopiesPerTurn);
+  request.left -= count;
+  const FetchKind kind = request.plan.kind;
+  std::vector<RemoteCopy> wanted;
+  wanted.reserve(count);
+  for (RemoteCopy& copy : TakeFirstCopies(lane.to_fetch, count)) {
+    if (kind == FetchKind::kAll || copy.state.caught_up == (kind == FetchKind::kCaughtUp)) {
+      wanted.push_back(std::move(copy));
+    } else {
+      lane.to_fetch.push_back(std::move(copy));
+    }
+  }
+  auto go_on = [this, &lane, request = std::move(request)](Queries queries) mutable {
+    std::ranges::move(queries, std::back_inserter(request.queries));
+    if (request.left == 0) return SendFetch(lane, std::move(request));
+    scope_.Post(
+        [this, &lane, rest = std::move(request)]() mutable { BuildFetch(lane, std::move(rest)); });
+  };
+  TakeQueries(lane, std::move(wanted), std::move(go_on));
+}
+
+void LinkPuller::SendFetch(Lane& lane, Request request) {
+  const FetchPlan plan = request.plan;
+  Queries& queries = request.queries;
   lane.asked_at = scope_.Now();
   if (queries.empty()) {
     PlanPause(lane, {.plan = plan}, lane.to_fetch.size());
-    return EndFetch(lane);
+    return EndRequest(lane.busy);
   }
-  auto take = [this, &lane, plan](Result<std::vector<MirrorSource::Fetched>> fetched) {
-    constexpr std::string_view kName = "a response of a mirror's source";
-    if (const auto problem = ProblemOf(fetched))
-      return RunInSteps(scope_, kName,
-                        [this, &lane, text = *problem] { return RestartFetch(lane, text); });
+  auto take = [this, &lane, plan](Result<std::vector<MirrorSource::Fetched>> partitions) {
+    if (const auto problem = ProblemOf(partitions)) return RestartAsked(lane, *problem);
     // A partition that has outlasted the patience once does not delay the others again.
-    if (lane.to_offer.empty()) lane.offer_until = scope_.Now() + kOfferPatience;
+    if (!lane.has_offers()) lane.offer_until = scope_.Now() + kOfferPatience;
     lane.round_trip = scope_.Now() - lane.asked_at;
-    Response response{std::move(*fetched), std::vector<bool>(lane.asked.size()), plan};
-    RunInSteps(scope_, kName, [this, &lane, response = std::move(response)]() mutable {
-      return ReadResponse(lane, response);
-    });
+    Response response{.plan = plan};
+    response.partitions.resize(lane.asked.size());
+    for (MirrorSource::Fetched& fetched : *partitions) {
+      response.bytes += TotalSize(fetched.batches);
+      if (fetched.error == KafkaError::kFetchSessionIdNotFound) lane.keeps_turn = true;
+      auto& own = response.partitions.at(fetched.query);
+      if (!own) own = std::move(fetched);
+    }
+    ReadResponse(lane, std::move(response));
   };
-  const bool may_wait = lane.to_offer.empty() && plan.kind == FetchKind::kAll;
+  const bool may_wait = !lane.has_offers() && plan.kind == FetchKind::kAll;
   // A Kronika source keeps one session for each connection, so the larger kind gets it.
   const bool in_session =
       plan.kind == FetchKind::kAll || queries.size() > lane.to_fetch.size() ||
       (queries.size() == lane.to_fetch.size() && plan.kind == FetchKind::kCaughtUp);
-  source_.Fetch(*link_, broker, std::move(queries),
+  source_.Fetch(*link_, request.broker, std::move(queries),
                 {.bytes = plan.bytes,
                  .partition_bytes = std::min(plan.bytes, kPullPartitionBytesMax),
                  .wait_ms = may_wait ? kPullWaitMs : 0,
@@ -317,39 +378,48 @@ void LinkPuller::SendFetch(std::int32_t broker, Lane& lane,
                 scope_.Guard(take));
 }
 
-bool LinkPuller::RestartFetch(Lane& lane, const std::string& problem) {
-  RestartSome(lane.asked, problem);
-  if (!lane.asked.empty()) return false;
-  EndFetch(lane);
-  return true;
+void LinkPuller::RestartAsked(Lane& lane, const std::string& problem) {
+  Restart(TakeFirstCopies(lane.asked), problem, [this, &lane, problem] {
+    if (lane.asked.empty()) return EndRequest(lane.busy);
+    scope_.Post([this, &lane, problem] { RestartAsked(lane, problem); });
+  });
 }
 
-bool LinkPuller::ReadResponse(Lane& lane, Response& response) {
-  for (std::size_t left = kCopiesPerTurn; response.next < response.partitions.size(); --left) {
-    if (left == 0) return false;
-    MirrorSource::Fetched& fetched = response.partitions[response.next++];
-    PartitionCopy& copy = *lane.asked.at(fetched.query);
-    response.answered[fetched.query] = true;
-    response.bytes += TotalSize(fetched.batches);
-    if (fetched.error == KafkaError::kFetchSessionIdNotFound) lane.keeps_turn = true;
-    copy.OnFetched(std::move(fetched), lane.asked_at);
-    response.new_bytes += copy.held_bytes();
-    const std::size_t earned = copy.credit().Take();
-    if (response.plan.kind == FetchKind::kFirstCopies)
-      lane.credit_bytes = std::min(lane.credit_bytes + earned, FirstCopyCredit::kBytesMax);
-  }
-  for (std::size_t left = kCopiesPerTurn; !lane.asked.empty(); --left) {
-    if (left == 0) return false;
-    const bool answered = response.answered[response.answered.size() - lane.asked.size()];
-    PartitionCopyPtr copy = TakeFirstCopy(lane.asked);
-    if (!answered) copy->OnUnchanged(lane.asked_at);
-    copy->OnResponse(/*had_room=*/response.bytes < response.plan.bytes / 2);
-    response.has_backlog = response.has_backlog || copy->HasBacklog();
-    Enqueue(std::move(copy));
-  }
-  PlanPause(lane, response, response.answered.size());
-  EndFetch(lane);
-  return true;
+void LinkPuller::ReadResponse(Lane& lane, Response response) {
+  scope_.NameTurn("a response of a mirror's source");
+  using Input = std::optional<MirrorSource::Fetched>;
+  std::vector<RemoteCopy> copies = TakeFirstCopies(lane.asked);
+  std::vector<Input> inputs(copies.size());
+  for (Input& input : inputs) input = std::move(response.partitions[response.next++]);
+  const auto work = [asked_at = lane.asked_at, had_room = response.bytes < response.plan.bytes / 2](
+                        PartitionCopy& copy, Input& fetched, CopyOutput& output) {
+    if (fetched) {
+      copy.OnFetched(std::move(*fetched), asked_at);
+      output.credit_bytes = copy.credit().Take();
+    } else {
+      copy.OnUnchanged(asked_at);
+    }
+    copy.OnResponse(had_room);
+  };
+  auto go_on = [this, &lane,
+                response = std::move(response)](std::vector<SteppedCopy> stepped) mutable {
+    for (auto& [copy, output] : stepped) {
+      response.new_bytes += copy.state.held_bytes;
+      response.has_backlog = response.has_backlog || copy.state.has_backlog;
+      if (response.plan.kind == FetchKind::kFirstCopies)
+        lane.credit_bytes =
+            std::min(lane.credit_bytes + output.credit_bytes, FirstCopyCredit::kBytesMax);
+      Enqueue(std::move(copy));
+    }
+    if (lane.asked.empty()) {
+      PlanPause(lane, response, response.partitions.size());
+      return EndRequest(lane.busy);
+    }
+    scope_.Post([this, &lane, rest = std::move(response)]() mutable {
+      ReadResponse(lane, std::move(rest));
+    });
+  };
+  StepCopies(shards_, std::move(copies), std::move(inputs), work, scope_.Guard(std::move(go_on)));
 }
 
 void LinkPuller::PlanPause(Lane& lane, const Response& response, std::size_t partitions) {
@@ -372,27 +442,36 @@ void LinkPuller::PlanPause(Lane& lane, const Response& response, std::size_t par
         lane.asked_at + PauseAfterPull(partitions);
 }
 
-void LinkPuller::EndFetch(Lane& lane) {
-  lane.fetching = false;
+// If the link was paused during the last step, that may have left problems.
+void LinkPuller::EndRequest(bool& busy) {
+  busy = false;
+  to_reset_ = to_describe_.size();
   Schedule(scope_.Now());
 }
 
 void LinkPuller::Offer(Lane& lane) {
-  const PartitionCopy::Taken before = copied_;
-  for (std::size_t left = std::min(lane.to_offer.size(), kOffersPerTurn); left > 0; --left) {
-    PartitionCopyPtr copy = lane.to_offer.Pop();
-    const PartitionCopy::Taken taken = copy->Offer();
-    Enqueue(std::move(copy));
-    copied_.batches += taken.batches;
-    copied_.bytes += taken.bytes;
-    copied_.records += taken.records;
-    if (copied_.batches - before.batches >= kOfferedBatchesPerTurn ||
-        copied_.bytes - before.bytes >= kOfferedBytesPerTurn)
-      break;
-  }
-  if (lane.to_offer.empty()) return;
-  // Never in the same instant, so that the loop serves its sockets between two offers.
-  Schedule(scope_.Now() + (copied_.batches > before.batches ? Duration(1) : kOfferRetryPause));
+  if (lane.offering || lane.to_offer.empty()) return;
+  lane.offering = true;
+  std::vector<RemoteCopy> copies = TakeFirstCopies(lane.to_offer, kOffersPerTurn * shards_.size());
+  auto take = [this, &lane, held_bytes = BytesHeldBy(copies)](std::vector<SteppedCopy> stepped) {
+    lane.offering = false;
+    lane.held_bytes -= held_bytes;
+    const std::size_t batches_before = copied_.batches;
+    // Those that have not had their turn come first next time.
+    std::ranges::stable_partition(stepped, [](const auto& each) { return !each.output.taken; });
+    for (auto& [copy, output] : stepped) {
+      const PartitionCopy::Taken taken = output.taken.value_or(PartitionCopy::Taken());
+      copied_.batches += taken.batches;
+      copied_.bytes += taken.bytes;
+      copied_.records += taken.records;
+      Enqueue(std::move(copy));
+    }
+    to_reset_ = to_describe_.size();
+    // Never in the same instant, so that the loops serve their sockets between two offers.
+    const bool is_stuck = copied_.batches == batches_before && !lane.to_offer.empty();
+    Schedule(scope_.Now() + (is_stuck ? kOfferRetryPause : Duration(1)));
+  };
+  StepCopies(shards_, std::move(copies), OfferStep(), scope_.Guard(std::move(take)));
 }
 
 }  // namespace kronika::broker

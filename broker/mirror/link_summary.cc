@@ -87,6 +87,18 @@ void CopyTotals::Add(std::string_view topic, std::int32_t number,
   }
 }
 
+void CopyTotals::Merge(const CopyTotals& other) {
+  lag_records += other.lag_records;
+  lag_ms = std::max(lag_ms, other.lag_ms);
+  for (const auto finding : {&CopyTotals::stopped, &CopyTotals::failing, &CopyTotals::lost}) {
+    if ((this->*finding).count == 0) (this->*finding).example = (other.*finding).example;
+    (this->*finding).count += (other.*finding).count;
+  }
+  first_copy = first_copy || other.first_copy;
+  is_subject_to_rate = is_subject_to_rate || other.is_subject_to_rate;
+  yields = yields || other.yields;
+}
+
 std::vector<std::string> DescribeMirrorWarnings(const std::vector<LinkSummary>& links,
                                                 MirrorWarning kind) {
   std::vector<std::string> out;

@@ -29,6 +29,8 @@ struct CopyTotals {
 
   void Add(std::string_view topic, std::int32_t number, const MirrorPartitionReport& partition,
            bool keeps_failing);
+  // Adds those of another shard.
+  void Merge(const CopyTotals& other);
 };
 
 struct LinkSummary {

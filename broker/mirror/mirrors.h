@@ -1,7 +1,7 @@
 // Mirrors: a broker's part in all mirror links, as services and the simulator see it. It copies
 // into the partitions that the broker leads, and ends their mirrors when the metadata says so.
 //
-// On the broker's loop. Broker::mirrors() has it once the broker has started.
+// On the main loop. Broker::mirrors() has it once the broker has started.
 #pragma once
 
 #include <string>

@@ -83,6 +83,15 @@ PartitionCopy::PartitionCopy(const Environment& environment, Partitions& partiti
   if (position.stop != MirrorStop::kNone || position.ended) phase_ = Phase::kOver;
 }
 
+PartitionCopy::State PartitionCopy::state() const {
+  return {.phase = phase_,
+          .source_broker = source_broker_,
+          .retry_at = retry_at_,
+          .held_bytes = held_bytes_,
+          .has_backlog = HasBacklog(),
+          .caught_up = credit_.caught_up()};
+}
+
 bool PartitionCopy::HasFailedFor(Duration time) const {
   return !problem_.empty() && environment_.loop.Now() - problem_since_ >= time;
 }

@@ -2,14 +2,14 @@
 //
 //   describe ──▶ locate ──▶ fetch ◀──▶ offer        any error leads back to describe
 //
-// It keeps no timers and sends nothing: LinkPuller gives it the source's responses.
+// On the shard's loop. It keeps no timers and sends nothing: LinkPuller gives it the source's
+// responses (copy_steps.h).
 // 1. It fetches only from a source leader that was shown to have all that is copied (M2).
 // 2. Only a later batch or the source's log start proves a gap (M3).
 // 3. The copy is *level* at a time if it has all that the source had then.
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -40,6 +40,15 @@ class PartitionCopy {
     std::size_t bytes = 0;
     std::int64_t records = 0;
   };
+  // What LinkPuller needs to plan its requests.
+  struct State {
+    Phase phase = Phase::kOver;
+    std::int32_t source_broker = -1;
+    Instant retry_at = {};
+    std::size_t held_bytes = 0;  // of fetched batches
+    bool has_backlog = false;
+    bool caught_up = false;  // as FirstCopyCredit's
+  };
 
   // `environment` and `partitions` outlive it. `topic` is a mirror.
   PartitionCopy(const Environment& environment, Partitions& partitions, PartitionId id,
@@ -47,13 +56,8 @@ class PartitionCopy {
 
   Phase phase() const { return phase_; }
   Term term() const { return term_; }
-  const MirrorSource::Query& query() const { return query_; }
-  std::int32_t source_broker() const { return source_broker_; }
-  Instant retry_at() const { return retry_at_; }
-  std::size_t held_bytes() const { return held_bytes_; }
+  State state() const;
   bool InFirstCopy() const { return phase_ != Phase::kOver && !was_level_ && HasBacklog(); }
-  // The source has more than was fetched.
-  bool HasBacklog() const { return source_end_ > query_.offset; }
   FirstCopyCredit& credit() { return credit_; }
   bool HasFailedFor(Duration time) const;
   // Adds what is known of the source.
@@ -76,9 +80,11 @@ class PartitionCopy {
   void Restart(std::string problem);
   // Proposes a stop that the log could not take before.
   void RetryStop();
-  void Retire();
 
  private:
+  // The source has more than was fetched.
+  bool HasBacklog() const { return source_end_ > query_.offset; }
+  void Retire();
   // Null if the log takes no batches of this term. The copy has then restarted, or is over.
   PartitionMirror* FindLog();
   bool CheckHistory(const MirrorSource::Located& located);
@@ -124,6 +130,5 @@ class PartitionCopy {
   Instant retry_at_;
   MirrorStop due_stop_ = MirrorStop::kNone;
 };
-using PartitionCopyPtr = std::shared_ptr<PartitionCopy>;
 
 }  // namespace kronika::broker

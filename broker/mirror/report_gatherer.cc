@@ -2,12 +2,12 @@
 #include "broker/mirror/report_gatherer.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <utility>
 
 #include "base/contains.h"
-#include "base/steps.h"
 #include "broker/rpc/payload_fields.h"
 #include "broker/rpc/peer_calls.h"
 #include "metadata/image/mirror_lookup.h"
@@ -26,14 +26,8 @@ struct MirrorShare {
       io(self.name, self.bytes_per_second, self.time_left_ms, self.progress, self.throttled);
     }
   };
-  struct Led {
-    PartitionId id = {};
-    std::uint32_t period = 0;
-    MirrorPartitionReport report = {};
-    static void Fields(auto& io, auto& self) { io(self.id, self.period, self.report); }
-  };
   std::vector<Link> links;
-  std::vector<Led> partitions;
+  std::vector<LedMirror> partitions;
   static void Fields(auto& io, auto& self) {
     io(self.links, self.partitions);
     io.IgnoreRest();
@@ -43,7 +37,7 @@ struct MirrorShare {
 namespace {
 
 constexpr Duration kMirrorReportTimeout = std::chrono::seconds(2);
-constexpr int kMirrorReportsPerTurn = 512;
+constexpr std::size_t kMirrorReportsOnLoopMax = 512;
 constexpr std::size_t kMirrorSharesOnLoopBytes = 64 << 10;
 
 // Calls `done(work())`. Work that is `large` runs in the background, and must own what it uses.
@@ -84,7 +78,7 @@ class JoinedMirrorReport {
       if (found->progress && found->progress->synced_at_ms >= link.progress.synced_at_ms)
         link.progress = std::move(*found->progress);
     }
-    for (MirrorShare::Led& led : share.partitions) {
+    for (LedMirror& led : share.partitions) {
       const auto topic = topics_.find(led.id.topic);
       if (topic == topics_.end() || topic->second->mirror.period != led.period) continue;
       auto& partitions = topic->second->partitions;
@@ -173,31 +167,27 @@ void ReportGatherer::ReportOwn(std::string_view link, Callback<Slice> done) {
                            std::move(each.progress), each.throttled});
   }
   const metadata::MirrorLink* only = metadata::FindMirrorLink(*image, link);
-  std::vector<Uuid> topics;
-  image->mirrored_topics.ForEach([&](const Uuid& topic, const Uuid& its_link) {
-    if (link.empty() || (only != nullptr && only->id == its_link)) topics.push_back(topic);
+  std::vector<metadata::TopicPtr> topics;
+  image->mirrored_topics.ForEach([&](const Uuid& id, const Uuid& its_link) {
+    if (!link.empty() && (only == nullptr || only->id != its_link)) return;
+    metadata::TopicPtr topic = image->FindTopic(id);
+    if (topic && topic->mirror) topics.push_back(std::move(topic));
   });
-  auto step = [this, image, share = std::move(share), topics = std::move(topics), number = 0,
-               done = std::move(done)]() mutable {
-    for (int left = kMirrorReportsPerTurn; !topics.empty(); --left) {
-      if (left == 0) return false;
-      const metadata::TopicPtr topic = image->FindTopic(topics.back());
-      if (!topic || !topic->mirror || number >= std::ssize(topic->partitions)) {
-        topics.pop_back();
-        number = 0;
-        continue;
-      }
-      if (auto report = environment_.report(*topic, number))
-        share.partitions.push_back(
-            {{topic->id, number}, topic->mirror->period, std::move(*report)});
-      ++number;
+  // The partitions of a shard that does not answer stay unknown.
+  auto join = [this, share = std::move(share),
+               done = std::move(done)](std::vector<Result<std::vector<LedMirror>>> shards) mutable {
+    for (auto& led : shards) {
+      if (led) std::ranges::move(*led, std::back_inserter(share.partitions));
     }
-    const bool large = std::ssize(share.partitions) > kMirrorReportsPerTurn;
+    const bool large = share.partitions.size() > kMirrorReportsOnLoopMax;
     auto encode = [share = std::move(share)] { return Slice::CopyOf(WritePayload(share)); };
     ComputeReportPart(scope_, large, std::move(encode), std::move(done));
-    return true;
   };
-  RunInSteps(scope_, "a report of mirrors", std::move(step));
+  environment_.shards.AskAll<std::vector<LedMirror>>(
+      [topics = std::move(topics)](ShardMirrors& shard, Callback<std::vector<LedMirror>> answer) {
+        shard.Report(topics, std::move(answer));
+      },
+      scope_.Guard(std::move(join)));
 }
 
 void ReportGatherer::Gather(const std::string& link, Callback<MirrorReport> done) {

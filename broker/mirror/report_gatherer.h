@@ -1,16 +1,16 @@
 // ReportGatherer asks all brokers about the mirrored partitions that they lead, and joins their
 // responses into one MirrorReport.
 //
-// On the broker's loop. Large responses are encoded and joined in the background.
+// On the main loop. Large responses are encoded and joined in the background.
 #pragma once
 
 #include <functional>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/scope.h"
 #include "broker/mirror/link_summary.h"
+#include "broker/mirror/shard_mirrors.h"
 #include "metadata/image/image.h"
 #include "raft/calls.h"
 
@@ -24,9 +24,7 @@ class ReportGatherer {
     BrokerId self;
     std::function<metadata::ImagePtr()> image;
     std::function<std::vector<LinkSummary>()> summaries;
-    // None: this broker does not lead the partition.
-    std::function<std::optional<MirrorPartitionReport>(const metadata::Topic&, std::int32_t)>
-        report;
+    Sharded<ShardMirrors> shards;
   };
   explicit ReportGatherer(Environment environment);
 

@@ -1,7 +1,7 @@
 // MirrorSource: the clusters that this broker copies from. A service implements it with the Kafka
 // client, and the simulator with a model. It makes one attempt for each call, and decides nothing.
 //
-// Called on the broker's loop. Each call completes there once, within a bounded time and never
+// Called on the main loop. Each call completes there once, within a bounded time and never
 // inside the call, unless the broker stops first. The caller guards its completions against its own
 // destruction. Arguments are copied.
 // 1. At most one Describe() is under way for a link, and one other call for each source broker.

@@ -69,19 +69,20 @@ FitnessMonitor::Observe SymptomsOf(Broker& broker, LocalDisk& disk) {
 BrokerMirrors::Environment MirrorEnvironmentOf(Broker& broker, Loop& loop, Log& log) {
   const BrokerId self = broker.config().self.broker;
   const auto local_load = [&broker] {
-    const wal::JournalStatus journal = broker.journal().status();
-    return LocalLoad{.has_producers = broker.shards().Any(&ShardStatus::has_producers),
-                     .write_seconds = journal.write_seconds,
-                     .write_seconds_squared = journal.write_seconds_squared};
+    LocalLoad out{.has_producers = broker.shards().Any(&ShardStatus::has_producers)};
+    for (const ShardStatus& shard : broker.shards().statuses()) {
+      out.write_seconds += shard.write_seconds;
+      out.write_seconds_squared += shard.write_seconds_squared;
+    }
+    return out;
   };
   return {.loop = loop,
           .log = log,
           .calls = broker.groups().calls(),
-          .partitions = broker.replicas(),
+          .shards = broker.shards().all().To<ShardMirrors>(std::mem_fn(&Shard::mirrors)),
           .self = self,
           .image = [&broker] { return broker.Image(); },
           .is_controller = [&broker, self] { return broker.ControllerId() == self; },
-          .topic_defaults = broker.config().topic_defaults,
           .memory_bytes = broker.config().mirror_memory_bytes,
           .local_load = local_load,
           .broker_defaults = broker.config().broker_defaults};
@@ -300,7 +301,7 @@ void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& del
   if (!delta.brokers.empty()) OnBrokersChanged(*image);
   shards_->PublishState();
   bucket_parts_->OnImage(*image);
-  leader_parts_->mirrors->OnImage(delta);
+  leader_parts_->mirrors->UpdateLinks();
   service_->OnImage();
   admin_->OnNews();
   if (delta.site_switch && hooks_.on_site_switch) hooks_.on_site_switch(image->site_switch);

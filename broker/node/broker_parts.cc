@@ -235,19 +235,22 @@ void Broker::MakeShardParts() {
   auto report_relief = [this, id = shard.id()](const ReliefRound& round) {
     leader_parts_->relief.OnRound(id, round);
   };
-  shard.MakeParts({.on_fatal = CallAcross(main, [this](const Error& error) { Fatal(error); }),
-                   .report_wish = CallAcross(main, report_wish),
-                   .report_divergence = CallAcross(main, on_diverged),
-                   .guard = RemoteTo(main, *deletion_guard_),
-                   .schemas = RemoteTo(main, std::as_const(config_.schema_source)),
-                   .wait_lists = RemoteTo(main, shards_->wait_lists()),
-                   .status = shards_->StatusOf(shard),
-                   .shares = RemoteTo(main, *share_parts_),
-                   .calls = RemoteTo(main, groups_->calls()),
-                   .report_relief = CallAcross(main, report_relief),
-                   .scrub_progress = scrub_->progress().LinkTo(shard.id(), main)},
-                  {.make_state = std::move(make_state),
-                   .last_sent_image = [this] { return shards_->last_sent_image(); }});
+  shard.MakeParts(
+      {.on_fatal = CallAcross(main, [this](const Error& error) { Fatal(error); }),
+       .report_wish = CallAcross(main, report_wish),
+       .report_divergence = CallAcross(main, on_diverged),
+       .guard = RemoteTo(main, *deletion_guard_),
+       .schemas = RemoteTo(main, std::as_const(config_.schema_source)),
+       .wait_lists = RemoteTo(main, shards_->wait_lists()),
+       .status = shards_->StatusOf(shard),
+       .shares = RemoteTo(main, *share_parts_),
+       .calls = RemoteTo(main, groups_->calls()),
+       .report_relief = CallAcross(main, report_relief),
+       .scrub_progress = scrub_->progress().LinkTo(shard.id(), main),
+       .mirrors = {main, [this]() -> BrokerMirrors& { return *leader_parts_->mirrors; }},
+       .shard_count = shards_->all().size()},
+      {.make_state = std::move(make_state),
+       .last_sent_image = [this] { return shards_->last_sent_image(); }});
   watermarks_ = std::make_unique<Watermarks>(Watermarks::Environment{
       running_, groups_->calls(), config_.self.broker, *leadership_, shards_->partitions(),
       [this](const PartitionId& from, std::size_t limit) {

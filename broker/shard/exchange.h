@@ -40,6 +40,9 @@ struct ShardSymptoms {
 struct ShardStatus {
   bool is_replaying = true;    // it still applies the journal's backlog, or has not reported yet
   bool has_producers = false;  // a client's batch was applied in the last seconds
+  // Sums over all writes of its journal so far.
+  double write_seconds = 0;
+  double write_seconds_squared = 0;
   ShardSymptoms symptoms = {};
   // The rest is for the health warnings. A text is empty while there is no such problem.
   std::string schema_problem = {};  // why records could not be validated in the last minute

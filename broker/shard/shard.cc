@@ -87,6 +87,9 @@ void Shard::MakeParts(const MainParts& main, MainShardHooks hooks) {
   MakeReplicas(main);
   MakeLeaders(main);
   MakeScrub(main);
+  mirrors_ = std::make_unique<ShardMirrors>(
+      ShardMirrors::Environment{running_, *replicas_, [this] { return image_; }, config_.self,
+                                config_.topic_defaults, id_, main.shard_count, main.mirrors});
   survivor_ = std::make_unique<ShardSurvivor>(
       ShardSurvivor::Environment{scope_, *groups_, *replicas_, main.report_divergence});
   services_ = std::make_unique<ShardServices>(seams_.loop, main_, *replicas_, main.wait_lists);
@@ -200,6 +203,7 @@ void Shard::Start() {
   checkpointer_->Start();
   scrub_->scrubber.SetOptions(ScrubOptionsOf(*image_, config_));
   leaders_->Start();
+  mirrors_->Start();
 }
 
 void Shard::FollowImage() {
@@ -216,6 +220,7 @@ void Shard::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delt
   if (!delta.broker_configs.empty()) scrub_->scrubber.SetOptions(ScrubOptionsOf(*image, config_));
   segment_sink_->OnVersion(image->format_version);
   replicas_->OnImage(image, delta);
+  mirrors_->OnImage(delta);
 }
 
 void Shard::OnState(MainState state) {
@@ -233,6 +238,9 @@ void Shard::SendStatus() {
   ShardStatus now{.is_replaying = backlog_replay_->IsWorking(),
                   .has_producers = replicas_->counters().HasProducers(seams_.loop.Now())};
   if (segment_sink_) now.symptoms = ObserveDisk();
+  const wal::JournalStatus journal = journal_->status();
+  now.write_seconds = journal.write_seconds;
+  now.write_seconds_squared = journal.write_seconds_squared;
   now.schema_problem = RecentSchemaProblem(*replicas_->counters().schemas, seams_.loop.Now());
   now.tiering = tiering_->Summarize();
   now.stuck_dead_letters = shares_->SummarizeStuckDeadLetters();

@@ -22,6 +22,7 @@
 #include "broker/bucket/shard_tiering.h"
 #include "broker/kafka/request/shard_services.h"
 #include "broker/leadership/shard_leaders.h"
+#include "broker/mirror/shard_mirrors.h"
 #include "broker/model/sharded.h"
 #include "broker/recovery/shard_survivor.h"
 #include "broker/replicas/checkpointer.h"
@@ -67,6 +68,8 @@ struct MainParts {
   Remote<raft::Calls> calls;
   std::function<void(const ReliefRound&)> report_relief;
   ScrubProgressLink scrub_progress;
+  Remote<BrokerMirrors> mirrors;
+  std::size_t shard_count;
 };
 
 // What only the main shard needs. It calls these directly.
@@ -127,6 +130,7 @@ class Shard {
   ShardServices& services() { return *services_; }
   ShardLeaders& leaders() { return *leaders_; }
   ShardLoad& load() { return *load_; }
+  ShardMirrors& mirrors() { return *mirrors_; }
   // Null once it closes.
   ScrubParts* scrub() { return scrub_.get(); }
 
@@ -167,6 +171,7 @@ class Shard {
   std::unique_ptr<ShardServices> services_;
   std::unique_ptr<ShardLeaders> leaders_;
   std::unique_ptr<ShardLoad> load_;
+  std::unique_ptr<ShardMirrors> mirrors_;
   std::unique_ptr<ScrubParts> scrub_;
   std::unique_ptr<Checkpointer> checkpointer_;
   std::unique_ptr<SegmentSink> segment_sink_;

@@ -6,6 +6,7 @@
 #include <set>
 
 #include <algorithm>
+#include <deque>
 #include <map>
 
 #include "base/fake/sim_loop.h"
@@ -210,11 +211,40 @@ class ScriptedSource final : public MirrorSource {
   std::set<std::int32_t> session_;
 };
 
-class PullRig : public ::testing::Test, private Partitions {
+class PullRig : public ::testing::Test {
  protected:
   static constexpr std::size_t kMemoryBytes = 60'000;
 
-  PullRig() {
+  // One shard's part, and its view of the metadata and of `logs`.
+  struct RigShard final : Partitions {
+    RigShard(PullRig& owner, ShardId own_id, const Mailbox::Delay& delay)
+        : rig(owner),
+          id(own_id),
+          ends(delay ? Mailbox::Connect(rig.loop, rig.loop, delay) : Mailbox::ConnectDirectly()) {}
+    Partition* Find(const Uuid& topic_id, std::int32_t number) override {
+      if (rig.map.Of(PartitionId{topic_id, number}) != id) return nullptr;
+      ++rig.lookups;
+      rig.logs[number].loop = &rig.loop;
+      return &rig.logs[number];
+    }
+
+    PullRig& rig;
+    const ShardId id;
+    const Mailbox::Ends ends;
+    metadata::ImagePtr image = rig.image;
+    ShardMirrors mirrors{{rig.loop,
+                          *this,
+                          [this] { return image; },
+                          BrokerId{1},
+                          metadata::ConfigMap(),
+                          id,
+                          rig.map.size(),
+                          {*ends.second, [this]() -> BrokerMirrors& { return rig.mirrors; }}}};
+  };
+
+  // Without a `delay` the shards are connected directly.
+  explicit PullRig(std::size_t shard_count = 1, Duration delay = {})
+      : map(shard_count, [this] { return image; }), delay_max(delay) {
     topic.name = "orders";
     topic.id = IdOf(2);
     topic.mirror = {.link = link.id, .source_topic = topic.id, .epoch_floor = Term{100}};
@@ -223,7 +253,13 @@ class PullRig : public ::testing::Test, private Partitions {
 
   // Makes `link` and `topic` part of the metadata.
   void Publish(std::size_t partitions = 1) {
-    topic.partitions.resize(partitions, std::make_shared<metadata::Partition>());
+    topic.partitions.resize(partitions);
+    for (std::uint32_t number = 0; number < partitions; ++number) {
+      auto partition = std::make_shared<metadata::Partition>();
+      partition->group = GroupId{number + 1};
+      if (placed_here) partition->members.voters = {{BrokerId{1}, Incarnation{1}}};
+      topic.partitions[number] = std::move(partition);
+    }
     const auto stored = std::make_shared<metadata::Topic>(topic);
     const auto next = std::make_shared<metadata::Image>(*image);
     next->next_producer_id = 7;
@@ -233,7 +269,13 @@ class PullRig : public ::testing::Test, private Partitions {
     image = next;
     metadata::Delta delta;
     delta.topics.push_back({nullptr, stored});
-    mirrors.OnImage(delta);
+    for (RigShard& shard : shards) {
+      shard.ends.first->Send([&shard, next, delta] {
+        shard.image = next;
+        shard.mirrors.OnImage(delta);
+      });
+    }
+    mirrors.UpdateLinks();
   }
   void Wait(int seconds = 1) { scheduler.RunFor(std::chrono::seconds(seconds)); }
   void CopyTen() {
@@ -262,10 +304,16 @@ class PullRig : public ::testing::Test, private Partitions {
     load.has_producers = has_producers;
     return load;
   }
-  Partition* Find(const Uuid&, std::int32_t number) override {
-    ++lookups;
-    logs[number].loop = &loop;
-    return &logs[number];
+  Sharded<ShardMirrors> MakeShards() {
+    Mailbox::Delay delay;
+    if (delay_max > Duration::zero())
+      delay = [this] { return delay_max * static_cast<int>(1 + rng.Below(100)) / 100; };
+    std::vector<Remote<ShardMirrors>> parts;
+    for (ShardId id = 0; id < map.size(); ++id) {
+      RigShard& shard = shards.emplace_back(*this, id, delay);
+      parts.push_back(RemoteTo(*shard.ends.first, shard.mirrors));
+    }
+    return {map, std::move(parts)};
   }
 
   SeededRng rng{1};
@@ -280,14 +328,18 @@ class PullRig : public ::testing::Test, private Partitions {
   metadata::Topic topic;
   metadata::ImagePtr image = std::make_shared<metadata::Image>();
   bool is_controller = true;
+  bool placed_here = false;  // the metadata names this broker's replicas
   bool has_producers = false;
   // Gets the seconds since its last call.
   std::function<double(double)> write_seconds = [](double) { return 0.001; };
   LocalLoad load;
   Instant load_sampled_at = loop.Now();
   int lookups = 0;  // of partitions
-  BrokerMirrors mirrors{{loop, lines, calls, *this, BrokerId{1}, [this] { return image; },
-                         [this] { return is_controller; }, metadata::ConfigMap(), kMemoryBytes,
+  const ShardMap map;
+  Duration delay_max;  // of the mailboxes
+  std::deque<RigShard> shards;
+  BrokerMirrors mirrors{{loop, lines, calls, MakeShards(), BrokerId{1}, [this] { return image; },
+                         [this] { return is_controller; }, kMemoryBytes,
                          [this] { return SampleLoad(); }, metadata::ConfigMap()}};
 };
 
