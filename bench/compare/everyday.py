@@ -42,6 +42,7 @@ LAYOUT = (
     {"records_per_batch": "per batch: records {}", "journal_commits_per_batch": "journal commits {}", "syncs_per_batch": "syncs {}",
      "writes_per_batch": "writes {}", "syscalls_per_batch": "system calls {}", "instructions_per_batch": "instructions {}"},
     {"consumed_mb_per_s": "consumer: {} MB/s", "consumed_p50_ms": "end-to-end p50 {}", "consumed_p99_ms": "p99 {} ms",
+     "consumed_p99_by_producer": "{} times the producer's", "consumer_late_s": "done {} s later", "unconsumed": "unconsumed {}",
      "cold_mb_per_s": "cold reader {} MB/s", "p99_by_alone": "producer's p99 {} times that without it"},
 )
 report = functools.partial(publish, LAYOUT)
@@ -59,7 +60,8 @@ class Runner:
             self._brokers.create_topic(row.topic, row.partitions, row.flush)
             self._warm_up(row, JVM_WARM_UP_SECONDS if self._brokers.is_kafka and not self._produced else WARM_UP_SECONDS)
         seconds = min(row.seconds, KAFKA_SECONDS_MAX) if self._brokers.is_kafka else row.seconds
-        row = replace(row, seconds=seconds * self._words.scale, lag_seconds=row.lag_seconds * self._words.scale)
+        row = replace(row, seconds=seconds * self._words.scale, lag_seconds=row.lag_seconds * self._words.scale,
+                      pause_seconds=row.pause_seconds * self._words.scale)
         report(self._words, self._system, row.name, self._cold(row) if row.cold_reader else self._measure(row))
 
     def _measure(self, row: Row, meanwhile: Callable[[float], Figures | None] = time.sleep) -> Figures:

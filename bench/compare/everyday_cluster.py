@@ -41,6 +41,8 @@ class Brokers:
         self.is_kafka = system == "kafka"
         self.numbers = range(setup.brokers)
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kronika-bench-")))
+        if setup.memory_budget:
+            settings = {"memory_budget_bytes": setup.memory_budget} | settings
         if self.is_kafka and new_kafka:
             self.cluster = new_kafka(folder)
         else:

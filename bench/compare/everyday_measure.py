@@ -62,7 +62,7 @@ def client_command(brokers: Brokers, row: Row) -> list[object]:
         return ["java", "-Dlog4j2.level=OFF", "-cp", f"{systems.PeerKafka.jars()}/*", systems.ROOT / "bench/tuning/Everyday.java",
                 brokers.bootstrap, row.topic, round(row.seconds * 1000)]
     return [coordinators.PROGRAM, "everyday", "--bootstrap", brokers.bootstrap, "--topic", row.topic, "--partitions", row.partitions,
-            "--rate", row.rate, "--lag", f"{row.lag_seconds}s", "--duration", f"{row.seconds + row.lag_seconds}s"]
+            "--rate", row.rate, "--pause", f"{row.pause_seconds}s", "--lag", f"{row.lag_seconds}s", "--duration", f"{row.seconds + row.lag_seconds}s"]
 
 
 class Meter:
@@ -134,8 +134,8 @@ def measure(brokers: Brokers, row: Row, events: list[str], meanwhile: Callable[[
     rate = found["bytes"] / found["seconds"]
     found |= {"mb_per_s": rate / 1e6, "client_cpu_s_per_gb": found["load_cpu_s"] / found["bytes"] * 1e9,
               "records": found["bytes"] / RECORD_BYTES,
-              "keeps_up": not found.get("unacknowledged") and rate >= 0.9 * row.rate * RECORD_BYTES}
-    if "consumed_bytes" in found:
-        found["consumed_mb_per_s"] = found["consumed_bytes"] / found["seconds"] / 1e6
+              "keeps_up": not found.get("unacknowledged") and not found.get("unconsumed") and rate >= 0.9 * row.rate * RECORD_BYTES}
+    if "consumed_p99_ms" in found and not row.lag_seconds and not row.pause_seconds:
+        found["consumed_p99_by_producer"] = found["consumed_p99_ms"] / found["p99_ms"]
     return found | {f"{name}_per_batch": found[name] / found["batches"]
                     for name in ("records", "writes", "journal_commits", *EVENTS.values()) if name in found and found["batches"]}

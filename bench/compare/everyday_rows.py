@@ -15,6 +15,7 @@ class Setup:
     volumes: bool = True  # one for each broker
     limited: bool = False
     journal_volume: bool = False
+    memory_budget: str | None = None  # Kronika's memory_budget_bytes
 
 
 @dataclass(frozen=True)
@@ -26,6 +27,7 @@ class Row:
     rate: int = 0  # records per second; 0 is as fast as possible
     java: bool = False
     lag_seconds: float = 0
+    pause_seconds: float = 0  # of the consumer, at the beginning
     cold_reader: bool = False
     flush: bool = False  # flush.messages=1
 
@@ -34,15 +36,16 @@ class Row:
         return f"{'flush' if self.flush else 'keyed'}{self.partitions}"
 
     def runs_on(self, system: str, named: bool) -> bool:
-        """The limits do not apply to Kafka's write-back, and it needs minutes for thousands of partitions."""
+        """The limits do not apply to Kafka's write-back, it has no memory budget, and it needs minutes for thousands of partitions."""
         if system == "kronika":
             return not self.flush
         if system == "kafka-again":
             return self.name == "100"
-        return not self.setup.limited and (named or self.partitions <= 1000)
+        return not self.setup.limited and not self.setup.memory_budget and (named or self.partitions <= 1000)
 
 
 OWN = Setup("own-volumes")
+SMALL = Setup("small-memory", memory_budget="512MiB")
 SHARED = Setup("shared-disk", volumes=False)
 LARGE = Setup("large")
 LIMITED = Setup("limited-volumes", limited=True)
@@ -57,6 +60,9 @@ ROWS = (
     Row("1000-steady", OWN, 1000, 30, rate=5000),
     Row("1000", OWN, 1000, 15),
     Row("5000", OWN, 5000, 20),
+    Row("1000-512mib", SMALL, 1000, 15),
+    Row("paused", SMALL, 1000, 20, pause_seconds=6),
+    Row("5000-512mib", SMALL, 5000, 20),
     Row("5000-steady", SHARED, 5000, 90, rate=3000),
     Row("limited", LIMITED, 100, 40),
     Row("behind", LIMITED, 100, 15, rate=10000, lag_seconds=30),

@@ -68,6 +68,12 @@ func (t *tally) snapshot() *tally {
 	return &tally{latencies: slices.Clone(t.latencies), errors: t.errors, batches: t.batches}
 }
 
+func (t *tally) count() int {
+	t.Lock()
+	defer t.Unlock()
+	return len(t.latencies)
+}
+
 func (t *tally) report(found figures, prefix string) {
 	t.Lock()
 	defer t.Unlock()
@@ -129,13 +135,14 @@ func startConsumer(ctx context.Context, o options, producer *kgo.Client, consume
 	consumer := o.newClient(settings...)
 	check(producer.ProduceSync(ctx, kgo.SliceRecord(make([]byte, recordBytes))).FirstErr(), "producing the first record")
 	check(consumer.PollFetches(ctx).Err(), "consuming the first record")
-	go follow(ctx, consumer, o.lag, consumed)
+	go follow(ctx, consumer, o.lag, o.pause, consumed)
 }
 
-// Consumes each record no sooner than `lag` after it was due.
-func follow(ctx context.Context, consumer *kgo.Client, lag time.Duration, consumed *tally) {
-	for ctx.Err() == nil {
+// Consumes each record no sooner than `lag` after it was due, and pauses once after the first fetch.
+func follow(ctx context.Context, consumer *kgo.Client, lag, pause time.Duration, consumed *tally) {
+	for ; ctx.Err() == nil; pause = 0 {
 		fetches := consumer.PollFetches(ctx)
+		time.Sleep(pause)
 		fetches.EachError(func(_ string, _ int32, err error) { consumed.add(nil, err) })
 		fetches.EachRecord(func(record *kgo.Record) {
 			if lag > 0 {
@@ -168,11 +175,22 @@ func sendKeyed(sending context.Context, producer *kgo.Client, rate int, acknowle
 	}
 }
 
+// The records that a consumer has not read yet are the latest ones, so its percentiles need them.
+// Returns how many are still missing after flushTimeout.
+func awaitConsumer(consumed *tally, records int) int {
+	deadline := time.Now().Add(flushTimeout)
+	for consumed.count() < records && time.Now().Before(deadline) {
+		time.Sleep(5 * time.Millisecond)
+	}
+	return max(records-consumed.count(), 0)
+}
+
 // An idempotent producer with keys, and a consumer that follows it at a distance of o.lag.
 func runEveryday(ctx context.Context, o options) figures {
 	var acknowledged, consumed tally
 	producer := o.newClient(append(everydayProducer(o), kgo.WithHooks(&acknowledged))...)
 	startConsumer(ctx, o, producer, &consumed)
+	acknowledged.restart()
 	fmt.Println("ready")
 	input := bufio.NewScanner(os.Stdin)
 	input.Scan()
@@ -183,8 +201,10 @@ func runEveryday(ctx context.Context, o options) figures {
 		sendKeyed(sending, producer, o.rate, &acknowledged)
 		close(sent)
 	}()
-	time.Sleep(o.lag)
-	acknowledged.restart()
+	if o.lag > 0 {
+		time.Sleep(o.lag)
+		acknowledged.restart()
+	}
 	begin, cpu := time.Now(), cpuSeconds()
 	input.Scan()
 	stop()
@@ -200,6 +220,11 @@ func runEveryday(ctx context.Context, o options) figures {
 		found["unacknowledged"] = float64(producer.BufferedProduceRecords())
 	}
 	found["seconds"], found["load_cpu_s"] = time.Since(begin).Seconds(), cpuSeconds()-cpu
+	found["consumed_mb_per_s"] = float64(consumed.count()*recordBytes) / found["seconds"] / 1e6
+	if o.lag == 0 {
+		found["unconsumed"] = float64(awaitConsumer(&consumed, acknowledged.count()))
+		found["consumer_late_s"] = time.Since(begin).Seconds() - found["seconds"]
+	}
 	acknowledged.report(found, "")
 	consumed.report(found, "consumed_")
 	return found

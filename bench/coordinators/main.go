@@ -30,7 +30,7 @@ type options struct {
 	producers, consumers, records, rate int
 	partitions, groups, members, leaves int
 	requestRecords                      int
-	duration, heartbeat, lag            time.Duration
+	duration, heartbeat, lag, pause     time.Duration
 }
 
 type figures map[string]float64
@@ -72,6 +72,7 @@ func main() {
 	flags.IntVar(&o.rate, "rate", 0, "everyday: records per second; 0 is as fast as possible")
 	flags.DurationVar(&o.lag, "lag", 0, "everyday: how far the consumer stays behind")
 	flags.IntVar(&o.requestRecords, "request-records", 0, "saturate: batches of one record in each request; 0 is default batching")
+	flags.DurationVar(&o.pause, "pause", 0, "everyday: how long the consumer pauses after its first fetch")
 	loads := map[string]func(context.Context, options) figures{"transactions": runTransactions, "leave": runLeaves,
 		"drain": runDrain, "stuck": runStuck, "acknowledge": runAcknowledge, "failover": runFailover, "delayed": runDelayed,
 		"everyday": runEveryday, "backlog": runBacklog, "saturate": runSaturate}

@@ -56,7 +56,7 @@ func startGroup(ctx context.Context, o options, number int, producer *kgo.Client
 		received = consumer.PollFetches(polling).NumRecords()
 		cancel()
 	}
-	go follow(ctx, consumer, 0, consumed)
+	go follow(ctx, consumer, 0, 0, consumed)
 }
 
 func runSaturate(ctx context.Context, o options) figures {
