@@ -67,6 +67,8 @@ class Slice {
   // [position, position + size) of this slice, sharing the block. Both are CHECKed.
   Slice Sub(std::size_t position, std::size_t size) const;
   std::size_t block_size() const;
+  // Equal for slices that share a block, for as long as one of them exists.
+  const void* block_id() const { return block_; }
   // Asks for its first bytes and its count, so that a loop over many waits for memory only once.
   void Prefetch() const {
     __builtin_prefetch(block_);

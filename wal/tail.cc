@@ -12,6 +12,7 @@ namespace {
 
 // A read parses the headers of a run from its beginning, and holds all of its block.
 constexpr std::size_t kMergedRunBytesMax = 32 << 10;
+constexpr std::size_t kGenerationsPerCache = 64;
 
 }  // namespace
 
@@ -45,9 +46,34 @@ bool TakeBatches(const Slice& run, const ReadLimits& limits, BatchRange& range) 
   return !stopped && range.bytes < limits.bytes_max;
 }
 
+TailCache::Generation TailCache::CountAppend(std::size_t bytes) {
+  appended_bytes_ += bytes;
+  return appended_bytes_ / std::max<std::size_t>(bytes_max_ / kGenerationsPerCache, 1);
+}
+
+void TailCache::Charge(const Slice& run) {
+  const std::size_t block_bytes = run.block_size();
+  if (run.size() == block_bytes || ++runs_in_block_[run.block_id()] == 1) bytes_ += block_bytes;
+}
+
+void TailCache::Discharge(const Slice& run) {
+  const std::size_t block_bytes = run.block_size();
+  if (run.size() != block_bytes) {
+    const auto runs = runs_in_block_.find(run.block_id());
+    if (--runs->second > 0) return;
+    runs_in_block_.erase(runs);
+  }
+  bytes_ -= block_bytes;
+}
+
+std::size_t& TailCache::UnpinnedBytes(Generation generation) {
+  return generation == kFromSegment ? from_segment_bytes_ : written_bytes_;
+}
+
 void TailCache::Shrink() {
-  while (bytes_ > bytes_max_ && !order_.empty()) {
-    const Victim victim = order_.front();
+  while (bytes_ > bytes_max_ && written_bytes_ + from_segment_bytes_ > bytes_max_ / 2) {
+    const bool drops_written = written_bytes_ >= from_segment_bytes_;
+    const Victim victim = (drops_written ? *victims_.begin() : *victims_.rbegin()).second.front();
     Tail::Runs& runs = victim.tail->runs_;
     const bool oldest = runs.begin()->first == victim.base_offset;  // the usual case
     victim.tail->Erase(oldest ? runs.begin() : runs.find(victim.base_offset));
@@ -65,8 +91,12 @@ void Tail::Clear() {
 
 Tail::Runs::iterator Tail::Erase(Runs::iterator run) {
   KRONIKA_CHECK(run != runs_.end());
-  cache_.bytes_ -= run->second.bytes.block_size();
-  cache_.order_.erase(run->second.place);
+  const Run& erased = run->second;
+  cache_.Discharge(erased.bytes);
+  cache_.UnpinnedBytes(erased.generation) -= erased.bytes.block_size();
+  const auto victims = cache_.victims_.find(erased.generation);
+  victims->second.erase(erased.place);
+  if (victims->second.empty()) cache_.victims_.erase(victims);
   return runs_.erase(run);
 }
 
@@ -79,25 +109,25 @@ Tail::Runs::iterator Tail::From(std::int64_t offset) {
 void Tail::Append(Slice batch, std::int64_t base_offset, std::int64_t next_offset) {
   KRONIKA_CHECK(pinned_.empty() ? From(base_offset) == runs_.end()
                                 : base_offset >= pinned_.back().next_offset);
-  const std::size_t charge = batch.block_size();
-  cache_.bytes_ += charge;
-  cache_.pinned_bytes_ += charge;
-  pinned_.push_back({std::move(batch), base_offset, next_offset, charge});
+  cache_.Charge(batch);
+  const TailCache::Generation generation = cache_.CountAppend(batch.size());
+  pinned_.push_back({std::move(batch), base_offset, next_offset, generation});
   cache_.Shrink();
 }
 
 Tail::Pinned Tail::PopPinned() {
   Pinned batch = std::move(pinned_.front());
   pinned_.pop_front();
-  cache_.bytes_ -= batch.charge;
-  cache_.pinned_bytes_ -= batch.charge;
+  cache_.Discharge(batch.bytes);
   return batch;
 }
 
 void Tail::Keep(Runs::iterator before, std::int64_t base_offset, Run run) {
   run.bytes = Detached(std::move(run.bytes));
-  cache_.bytes_ += run.bytes.block_size();
-  run.place = cache_.order_.insert(cache_.order_.end(), {this, base_offset});
+  cache_.Charge(run.bytes);
+  cache_.UnpinnedBytes(run.generation) += run.bytes.block_size();
+  TailCache::Victims& victims = cache_.victims_[run.generation];
+  run.place = victims.insert(victims.end(), {this, base_offset});
   runs_.emplace_hint(before, base_offset, std::move(run));
 }
 
@@ -107,13 +137,14 @@ Tail::Pinned Tail::PopMerged(std::int64_t offset) {
              .next_offset = pinned_.front().base_offset};
   std::size_t bytes = 0;
   for (const Pinned& batch : pinned_) {
-    const bool needs_copy = batch.charge > 2 * batch.bytes.size();
+    const bool needs_copy = batch.bytes.block_size() > 2 * batch.bytes.size();
     if (!needs_copy || batch.base_offset != run.next_offset || batch.next_offset > offset ||
         bytes + batch.bytes.size() > kMergedRunBytesMax)
       break;
     batch.bytes.Prefetch();
     bytes += batch.bytes.size();
     run.next_offset = batch.next_offset;
+    run.generation = batch.generation;
   }
   if (bytes == 0) return PopPinned();
   run.bytes = Slice::Allocate(bytes);
@@ -128,7 +159,7 @@ Tail::Pinned Tail::PopMerged(std::int64_t offset) {
 void Tail::Unpin(std::int64_t offset) {
   while (!pinned_.empty() && pinned_.front().next_offset <= offset) {
     Pinned run = PopMerged(offset);
-    Keep(runs_.end(), run.base_offset, {std::move(run.bytes), run.next_offset});
+    Keep(runs_.end(), run.base_offset, {std::move(run.bytes), run.next_offset, run.generation});
   }
   cache_.Shrink();
 }
@@ -140,7 +171,7 @@ void Tail::DropWritten(std::int64_t offset) {
 void Tail::Insert(Slice run, std::int64_t base_offset, std::int64_t next_offset) {
   if (!pinned_.empty() && pinned_.front().base_offset < next_offset) return;
   Forget(base_offset, next_offset);
-  Keep(From(base_offset), base_offset, {std::move(run), next_offset, /*from_segment=*/true});
+  Keep(From(base_offset), base_offset, {std::move(run), next_offset, TailCache::kFromSegment});
   cache_.Shrink();
 }
 
@@ -153,11 +184,15 @@ bool Tail::ReadUnpinned(const ReadLimits& limits, BatchRange& range) {
   auto run = From(range.next_offset);
   while (run != runs_.end() && run->first <= range.next_offset &&
          range.next_offset < run->second.next_offset) {
-    cache_.order_.splice(cache_.order_.end(), cache_.order_, run->second.place);
+    const bool from_segment = run->second.generation == TailCache::kFromSegment;
+    if (from_segment) {
+      TailCache::Victims& victims = cache_.victims_.rbegin()->second;
+      victims.splice(victims.end(), victims, run->second.place);
+    }
     if (!TakeBatches(run->second.bytes, limits, range)) return false;
     // Compaction may have taken what was at its end.
     range.next_offset = std::max(range.next_offset, run->second.next_offset);
-    run = run->second.from_segment ? Erase(run) : std::next(run);
+    run = from_segment ? Erase(run) : std::next(run);
   }
   return true;
 }

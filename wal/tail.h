@@ -3,13 +3,17 @@
 //
 // Used from one worker's loop. One TailCache is shared by all partitions of the worker; each has a
 // Tail in it.
-// 1. A *pinned* run (not yet in a segment) is never dropped. Everything else is, least recently
-//    used first, as soon as the cache holds more than its bound. A pinned run counts too, so a
-//    large backlog leaves no room for others.
-// 2. A run charges its whole block (base/buffer.h). A small slice of a large block is copied when
-//    it is unpinned, so that it does not hold the block. Consecutive ones become one run.
-// 3. Runs of one Tail do not overlap. In a compacted log a run covers the offsets up to the next.
-// 4. A Tail is destroyed before its TailCache.
+// 1. A *pinned* run (not yet in a segment) is never dropped. The others are dropped while the cache
+//    exceeds its bound, but they keep half of the bound however much is pinned. Otherwise the write
+//    of a chunk would take its newest batches from the consumers that are about to fetch them.
+// 2. Written runs are dropped in the order of their appends, not of their writes. Runs that were
+//    read from a segment go first while they take more room than those, least recently used first.
+//    So readers of old records cannot take the cache from readers near the end.
+// 3. A block (base/buffer.h) is charged whole, and once, however many runs lie in it. A small slice
+//    of a large block is copied when it is unpinned, so that it does not hold the block.
+//    Consecutive ones become one run.
+// 4. Runs of one Tail do not overlap. In a compacted log a run covers the offsets up to the next.
+// 5. A Tail is destroyed before its TailCache.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +21,7 @@
 #include <list>
 #include <map>
 #include <optional>
+#include <unordered_map>
 
 #include "base/buffer.h"
 #include "base/queue.h"
@@ -30,9 +35,8 @@ class Tail;
 class TailCache {
  public:
   explicit TailCache(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+  // Of all blocks that its runs keep alive.
   std::size_t bytes() const { return bytes_; }
-  std::size_t pinned_bytes() const { return pinned_bytes_; }
-  std::size_t bytes_max() const { return bytes_max_; }
 
  private:
   friend class Tail;
@@ -40,13 +44,26 @@ class TailCache {
     Tail* tail;
     std::int64_t base_offset;
   };
-  using Order = std::list<Victim>;  // front: least recently used; unpinned runs only
+  using Victims = std::list<Victim>;  // the first one is dropped first
+  // Batches that were appended at about the same time, to any Tail, have the same generation.
+  using Generation = std::uint64_t;
+  static constexpr Generation kFromSegment = UINT64_MAX;
+
+  Generation CountAppend(std::size_t bytes);
+  void Charge(const Slice& run);
+  void Discharge(const Slice& run);
+  std::size_t& UnpinnedBytes(Generation generation);
   void Shrink();
 
   std::size_t bytes_max_;
   std::size_t bytes_ = 0;
-  std::size_t pinned_bytes_ = 0;
-  Order order_;
+  std::size_t written_bytes_ = 0;  // these two: of the unpinned runs
+  std::size_t from_segment_bytes_ = 0;
+  std::uint64_t appended_bytes_ = 0;
+  // By block_id(): how many runs lie in a block that none of them fills. The count is not in the
+  // block, because the caches of several loops may share that.
+  std::unordered_map<const void*, std::uint32_t> runs_in_block_;
+  std::map<Generation, Victims> victims_;  // the unpinned runs; no list is empty
 };
 
 // Whole batches that a read returns, in order.
@@ -68,6 +85,8 @@ struct ReadLimits {
   std::int64_t skip_gaps_before = 0;
   // Its reads from the disk give way to the journal, and a follower keeps its page cache for it.
   bool for_consumer = false;
+  // The consumer is near the end of the log, so its reads from the disk do not give way.
+  bool is_recent = false;
 };
 
 // Appends to `range` the batches of `run` (whole batches, in order, checked) from the one that
@@ -105,13 +124,13 @@ class Tail {
     Slice bytes;
     std::int64_t base_offset = 0;
     std::int64_t next_offset = 0;
-    std::size_t charge = 0;
+    TailCache::Generation generation = 0;
   };
   struct Run {
     Slice bytes;
     std::int64_t next_offset = 0;
-    bool from_segment = false;
-    TailCache::Order::iterator place = {};
+    TailCache::Generation generation = 0;
+    TailCache::Victims::iterator place = {};
   };
   using Runs = std::map<std::int64_t, Run>;
   Pinned PopPinned();

@@ -82,12 +82,29 @@ std::optional<AppendResult> AppendQueue::TakeRecompressed(CheckedBatch& checked)
 bool AppendQueue::TryAppend(CheckedBatch& checked) {
   // The brokers' own batches, such as offset commits and markers, do not queue behind producers.
   if (!checked.connection) return host_.TryAppend(checked);
+  if (YieldsToConsumers(checked)) return false;
   const raft::WriteAccount& account = log_.group()->account();
   const bool needs_reserve = account.NeedsReserve(account.BytesOf(checked.batch));
   if (!just_confirmed_ && (needs_reserve || environment_.journal_waiters->others_are_first()))
     return false;
   if (!host_.TryAppend(checked)) return false;
   uses_reserve_ = needs_reserve;
+  return true;
+}
+
+bool AppendQueue::YieldsToConsumers(CheckedBatch& checked) {
+  constexpr Duration kYieldMax = std::chrono::seconds(5);
+  ConsumerPriority& consumers = *environment_.consumer_priority;
+  checked.has_yielded =
+      checked.has_yielded || consumers.Admit(log_.group_id(), checked.batch.size()) ||
+      !MayWaitForTimeout(checked) ||
+      environment_.loop.Now() - checked.admitted >= std::min(checked.timeout / 4, kYieldMax);
+  if (checked.has_yielded) return false;
+  if (std::exchange(awaits_consumers_, true)) return true;
+  consumers.Wait(lifetime_.Guard([this] {
+    awaits_consumers_ = false;
+    AppendWaiting();
+  }));
   return true;
 }
 

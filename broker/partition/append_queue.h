@@ -1,5 +1,5 @@
 // AppendQueue: the batches that a partition's leader has checked and cannot propose yet, because
-// there is no room for them or because they are being recompressed.
+// there is no room for them, because they are being recompressed, or because consumers come first.
 //
 // On the partition's loop.
 // 1. Batches are proposed in the order in which they were added.
@@ -9,6 +9,8 @@
 // 4. A producer's batch takes of the journal's reserve (write_admission.h) only right after a
 //    quorum has confirmed the leader. Partitions that have lost their majority therefore leave it
 //    free.
+// 5. A producer's batch yields to consumers (consumer_priority.h) for a quarter of its timeout at
+//    most, so that it does not fail because of them.
 #pragma once
 
 #include <cstdint>
@@ -44,6 +46,7 @@ struct CheckedBatch {
   std::optional<std::int64_t> expected_end = std::nullopt;  // these two as AppendRequest's
   std::function<bool()> follows_refusal = nullptr;
   bool leader_confirmed = false;  // by a quorum, after the batch arrived
+  bool has_yielded = false;       // consumers delay it no longer
 };
 
 class AppendQueue {
@@ -73,6 +76,8 @@ class AppendQueue {
 
  private:
   bool TryAppend(CheckedBatch& checked);
+  // If so, the queue is tried again when the consumers allow it.
+  bool YieldsToConsumers(CheckedBatch& checked);
   void Recompress(const CheckedBatch& checked);
   // Why its new form is not taken, if it is not.
   std::optional<AppendResult> TakeRecompressed(CheckedBatch& checked);
@@ -94,6 +99,7 @@ class AppendQueue {
   std::size_t waiting_bytes_ = 0;
   TimerId expiry_timer_;
   bool among_journal_waiters_ = false;
+  bool awaits_consumers_ = false;
   bool woken_ = false;
   bool confirming_ = false;
   bool just_confirmed_ = false;

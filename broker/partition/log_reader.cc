@@ -83,12 +83,16 @@ void LogReader::Read(ReadRequest request, ReadDone done) {
   if (request.offset < log_.start_offset() || request.offset > end)
     return RefuseOffset(request.offset > end, EmptyRead(KafkaError::kOffsetOutOfRange),
                         std::move(done));
+  // Also for an empty read: what is appended behind it is recent, whenever the consumer returns.
+  const std::int64_t first_recent =
+      recent_.OnRead(log_.high_watermark(), log_.environment().loop.Now());
   const bool no_room = request.bytes_max == 0 && !request.first_batch_whole;
   if (no_room || request.offset >= ReadableEnd(request.isolation))
     return done(EmptyRead(KafkaError::kNone));
   wal::ReadLimits limits{.bytes_max = request.bytes_max,
                          .at_least_one = request.first_batch_whole,
-                         .for_consumer = true};
+                         .for_consumer = true,
+                         .is_recent = request.offset >= first_recent};
   if (request.isolation == Isolation::kReadCommitted) limits.offset_max = log_.last_stable_offset();
   // kafkajs asks again for ever if an answer has nothing but empty batches. One at the end has to
   // be given, or no client would reach the end.
@@ -104,12 +108,17 @@ void LogReader::Read(ReadRequest request, ReadDone done) {
 
 void LogReader::ReadSegments(const ReadRequest& request, const wal::ReadLimits& limits,
                              ReadDone done) {
+  ConsumerPriority::PendingRead pending;
+  if (limits.is_recent && leads())
+    pending = log_.environment().consumer_priority->BeginRead(log_.group_id());
   auto on_read = [this, owner = log_.watch(), request, start = log_.start_offset(),
-                  removals = log_.local()->aborted_removals(),
+                  pending = std::move(pending), removals = log_.local()->aborted_removals(),
                   done = std::move(done)](Result<wal::BatchRange> read) mutable {
     // Without a log an install takes its place, and what is told of its end is older.
     const bool open = !owner.ended() && log_.local();
     if (!open) return done({.error = KafkaError::kNotLeaderOrFollower});
+    if (pending && read) log_.environment().consumer_priority->OnDelivered(read->bytes);
+    pending.reset();
     if (!read) {
       log_.RepairOrFence(read.error());
       const bool deleted = read.error().code == ErrorCode::kInvalidArgument;

@@ -4,6 +4,7 @@
 // 1. It gives committed batches only, as slices of the log: from memory, segments or the bucket.
 // 2. What it says of the log's end is confirmed by a quorum first (SAFETY C1).
 // 3. Whatever fails in the bucket is KAFKA_STORAGE_ERROR, and leaves the replica as it is (S3).
+// 4. Reads of recent records from segments go before producers (waiting/consumer_priority.h).
 #pragma once
 
 #include <cstdint>
@@ -46,6 +47,7 @@ class LogReader {
   ReplicaLog& log_;
   const std::unique_ptr<Leader>& leader_;
   WaitList& waiters_;
+  RecentRecords recent_;
   std::vector<std::int64_t> downloading_;  // the offsets for which waiters will be woken
   // Results of slow downloads by offset, each kept briefly for the fetch that it has woken.
   std::map<std::int64_t, std::shared_ptr<wal::RemoteRange>> slow_reads_;

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "broker/partition/disk_reserve.h"
+#include "broker/partition/waiting/consumer_priority.h"
 #include "broker/partition/waiting/journal_waiters.h"
 #include "raft/leader_states.h"
 #include "wal/journal/records.h"
@@ -74,6 +75,8 @@ struct PartitionEnvironment {
   Tiering* tiering = nullptr;            // none: this broker has no bucket
   SchemaValidator* validator = nullptr;  // none: no record is validated
   std::shared_ptr<JournalWaiters> journal_waiters = std::make_shared<JournalWaiters>(loop);
+  std::shared_ptr<ConsumerPriority> consumer_priority =
+      std::make_shared<ConsumerPriority>(loop, log);
 };
 using PartitionEnvironmentPtr = std::shared_ptr<const PartitionEnvironment>;
 

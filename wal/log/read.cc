@@ -55,8 +55,9 @@ struct ReadRun : std::enable_shared_from_this<ReadRun> {
       self->range.next_offset = std::max(self->range.next_offset, next_offset);
       self->Next();
     };
+    const bool gives_way = limits.for_consumer && !limits.is_recent;
     segment->ReadChunk(core->environment.open_files, chunk, next_offset, std::move(read),
-                       limits.for_consumer ? ReadSpeed::kPaced : ReadSpeed::kFull);
+                       gives_way ? ReadSpeed::kPaced : ReadSpeed::kFull);
   }
 };
 

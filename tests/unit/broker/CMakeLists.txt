@@ -33,6 +33,7 @@ kronika_test(unit_broker UNIT unit_broker_api
 kronika_test(unit_broker UNIT unit_broker_replicas replicas/checkpoint_pace_test.cc
   partition/wait_list_test.cc partition/pending_appends_test.cc partition/isr_test.cc partition/disk_reserve_test.cc
   replicas/ballast_test.cc replicas/recovery_test.cc replicas/replicas_test.cc replicas/written_ahead_test.cc partition/overload_test.cc
+  partition/consumer_priority_test.cc
   partition/replica_test.cc coordinator/group/offsets_partition_test.cc partition/staged_installs_test.cc partition/batch_checker_test.cc
   replicas/retention_test.cc replicas/deletion_guard_test.cc replicas/clock_watch_test.cc replicas/deletion_conditions_test.cc
   partition/replica_transactions_test.cc partition/replica_restore_test.cc partition/replica_log_test.cc partition/replica_shares_test.cc

@@ -1,5 +1,5 @@
-// The tail: what is pinned stays, the rest goes least recently used first, blocks are charged
-// whole.
+// The tail: what is pinned stays, the rest goes in the order of its appends, and a block is charged
+// whole and once.
 #include "wal/tail.h"
 
 #include <gtest/gtest.h>
@@ -33,7 +33,7 @@ std::vector<std::int64_t> Offsets(Tail& tail, std::int64_t from, ReadLimits limi
 
 using List = std::vector<std::int64_t>;
 
-TEST(Tail, PinnedStaysAndTheLeastRecentlyReadGoes) {
+TEST(Tail, PinnedStaysAndTheOldestGoes) {
   const std::size_t block = BatchForTail(0).block_size();
   TailCache cache(3 * block);
   Tail one(cache), two(cache);
@@ -42,14 +42,67 @@ TEST(Tail, PinnedStaysAndTheLeastRecentlyReadGoes) {
   EXPECT_EQ(Offsets(one, 0), (List{0, 1, 2, 3, 4}));
   one.Unpin(3);
   EXPECT_EQ(cache.bytes(), 3 * block);
-  EXPECT_EQ(cache.pinned_bytes(), 2 * block);
   EXPECT_EQ(Offsets(one, 0), List{});
   EXPECT_EQ(Offsets(one, 2), (List{2, 3, 4})) << "0 and 1 went";
   one.Unpin(5);
-  Offsets(one, 2, {.bytes_max = 1});  // 2 was read last
+  Offsets(one, 2, {.bytes_max = 1});
   two.Append(BatchForTail(0), 0, 1);
-  EXPECT_EQ(Offsets(one, 2), List{2}) << "3 went";
-  EXPECT_EQ(Offsets(one, 4), List{4});
+  EXPECT_EQ(Offsets(one, 2), List{}) << "what was read is no safer than what was not";
+  EXPECT_EQ(Offsets(one, 3), (List{3, 4}));
+}
+
+TEST(Tail, ALateWriteOfOldBatchesDoesNotEvictNewerOnes) {
+  TailCache cache(4 * BatchForTail(0).block_size());
+  Tail early(cache), late(cache);
+  for (int i = 0; i < 3; ++i) early.Append(BatchForTail(i), i, i + 1);
+  for (int i = 0; i < 2; ++i) late.Append(BatchForTail(i), i, i + 1);
+  late.Unpin(2);
+  early.Unpin(3);
+  EXPECT_EQ(Offsets(late, 0), (List{0, 1}));
+  EXPECT_EQ(Offsets(early, 0), List{});
+  EXPECT_EQ(Offsets(early, 1), (List{1, 2}));
+}
+
+TEST(Tail, WrittenBatchesKeepHalfOfTheBoundHoweverMuchIsPinned) {
+  const std::size_t block = BatchForTail(0).block_size();
+  TailCache cache(4 * block);
+  Tail backlog(cache), tail(cache);
+  for (int i = 0; i < 10; ++i) backlog.Append(BatchForTail(i), i, i + 1);
+  for (int i = 0; i < 5; ++i) tail.Append(BatchForTail(i), i, i + 1);
+  tail.Unpin(5);
+  EXPECT_EQ(Offsets(tail, 3), (List{3, 4}));
+  EXPECT_EQ(cache.bytes(), (10 + 2) * block);
+}
+
+TEST(Tail, ReadersOfOldRecordsTakeAtMostHalfFromReadersNearTheEnd) {
+  TailCache cache(4 * BatchForTail(0).block_size());
+  Tail tail(cache), old(cache);
+  for (int i = 0; i < 4; ++i) tail.Append(BatchForTail(i), i, i + 1);
+  tail.Unpin(4);
+  for (int i = 0; i < 20; i += 2) old.Insert(BatchForTail(i), i, i + 1);
+  EXPECT_EQ(Offsets(tail, 2), (List{2, 3}));
+  EXPECT_EQ(Offsets(old, 16, {.bytes_max = 1}), List{16});
+  old.Insert(BatchForTail(20), 20, 21);
+  EXPECT_EQ(Offsets(old, 18), List{}) << "the least recently used one went";
+  EXPECT_EQ(Offsets(old, 16), List{16});
+}
+
+TEST(Tail, EachCacheChargesASharedBlockOnce) {
+  const std::size_t size = BatchForTail(0).size();
+  const Slice frame = Flatten(Slices(4, BatchForTail(0)));
+  TailCache cache(1 << 20), other_cache(1 << 20);
+  Tail one(cache), two(cache), three(cache), other(other_cache);
+  one.Append(frame.Sub(0, size), 0, 1);
+  two.Append(frame.Sub(size, size), 0, 1);
+  three.Append(frame.Sub(2 * size, size), 0, 1);
+  other.Append(frame.Sub(3 * size, size), 0, 1);
+  EXPECT_EQ(cache.bytes(), frame.size());
+  one.DropWritten(1);
+  two.Unpin(1);
+  EXPECT_EQ(cache.bytes(), frame.size() + size) << "the frame, and the copy of what was written";
+  three.Clear();
+  EXPECT_EQ(cache.bytes(), size);
+  EXPECT_EQ(other_cache.bytes(), frame.size());
 }
 
 TEST(Tail, WhatNobodyWillReadAgainGoesAtOnce) {
@@ -101,7 +154,6 @@ TEST(Tail, ConsecutiveCopiesBecomeOneRun) {
     tail.Append(frame.Sub(0, size), offset, offset + 1);
   }
   tail.Unpin(7);
-  EXPECT_EQ(cache.pinned_bytes(), 3 * size);
   EXPECT_EQ(cache.bytes(), (5 + 3) * size);
   EXPECT_EQ(Offsets(tail, 1), (List{1, 2})) << "a run does not span a gap";
   EXPECT_EQ(Offsets(tail, 6), (List{6, 7}));
