@@ -244,7 +244,7 @@ void Broker::Assemble(StoredState& stored) {
   groups_->hooks().journal = [this] {
     return raft::Life{.boot_epoch = config_.self.boot_epoch,
                       .process_nonce = config_.self.process_nonce,
-                      .journal_end = shards_->main_shard().journal().AcknowledgedSequence()};
+                      .journal_end = JournalEnd()};
   };
   groups_->hooks().peer_durable = [this](BrokerId peer, const raft::Life& life) {
     peer_memory_.Wrote(peer, life);
@@ -325,6 +325,10 @@ void Broker::OnBrokersChanged(const metadata::Image& image) {
   lifecycle_.LogState(image);
 }
 
+std::uint64_t Broker::JournalEnd() const {
+  return shards_->main_shard().journal().AcknowledgedSequence();
+}
+
 const Transactions& Broker::transactions() const {
   return transaction_parts_->transactions;
 }
@@ -391,7 +395,6 @@ Services Broker::MakeServices() {
           .log = &seams_.log,
           .metadata = leadership_.get(),
           .leadership = leadership_.get(),
-          .partitions = &replicas(),
           .shards = shards_->all().To<ShardServices>(std::mem_fn(&Shard::services)),
           .wait_lists = &shards_->wait_lists(),
           .admin = admin_.get(),

@@ -148,7 +148,6 @@ class Broker final : private metadata::Observer {
   // Of the main shard: for the metadata group, the peers, their calls and the leaders' states.
   raft::GroupManager& groups() { return *groups_; }
   Survivor& survivor() { return *survivor_; }
-  Replicas& replicas() { return shards_->main_shard().replicas(); }
   GroupCoordinator& group_coordinator() { return *group_coordinator_; }
   const Transactions& transactions() const;
   const ShareParts& share_parts() const { return *share_parts_; }
@@ -157,8 +156,8 @@ class Broker final : private metadata::Observer {
   Loop& loop() { return seams_.loop; }
   ControllerLink& controller() { return *controller_link_; }
   Admin& admin() { return *admin_; }
-  wal::Journal& journal() { return shards_->main_shard().journal(); }
-  Checkpointer& checkpointer() { return shards_->main_shard().checkpointer(); }
+  // The sequence up to which the journal is durable.
+  std::uint64_t JournalEnd() const;
   metadata::ImagePtr Image() const { return machine_ ? machine_->image() : nullptr; }
   const FitnessMonitor& fitness() const { return *fitness_; }
   DeletionGuard& deletion_guard() const { return *deletion_guard_; }

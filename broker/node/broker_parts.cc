@@ -262,7 +262,7 @@ void Broker::MakeShardParts() {
 void Broker::MakeCoordinators() {
   auto image = [this] { return machine_->image(); };
   auto partition = [this](const Uuid& topic, std::int32_t number) {
-    return replicas().FindStored(topic, number);
+    return shards_->main_shard().replicas().FindStored(topic, number);
   };
   auto stood_still = [this] { return groups_->StoodStill(); };
   const CoordinatorClock clock{deletion_guard_.get(), [this] { return groups_->AgreedWallMs(); }};

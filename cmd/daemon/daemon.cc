@@ -350,9 +350,8 @@ void Daemon::OnStarted(Status started) {
     return GiveUp(error);
   }
   log_->Info("recovered the local state from disk");
-  journal_progress_ = std::make_unique<JournalProgress>(loop_, *directory_->data, *log_, [this] {
-    return broker_->journal().AcknowledgedSequence();
-  });
+  journal_progress_ = std::make_unique<JournalProgress>(loop_, *directory_->data, *log_,
+                                                        [this] { return broker_->JournalEnd(); });
   relay_->ListenToPeers();
   services_->Start();
   ServeWhenReady();

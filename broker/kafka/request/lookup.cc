@@ -66,24 +66,6 @@ bool HasPartition(const metadata::Topic& topic, std::int32_t partition) {
   return partition >= 0 && static_cast<std::size_t>(partition) < topic.partitions.size();
 }
 
-FoundReplica FindReplica(const Services& services, const metadata::Topic& topic,
-                         std::int32_t partition) {
-  if (!HasPartition(topic, partition)) return {.error = KafkaError::kUnknownTopicOrPartition};
-  Partition* found = services.partitions->Find(topic.id, partition);
-  if (found == nullptr) return {.error = KafkaError::kNotLeaderOrFollower};
-  return {.partition = found};
-}
-
-FoundReplica FindLeader(const Services& services, const metadata::Topic& topic,
-                        std::int32_t partition, std::int32_t client_epoch) {
-  FoundReplica out = FindReplica(services, topic, partition);
-  if (out.error != KafkaError::kNone) return out;
-  const PartitionStatus status = out.partition->Status();
-  out.error = status.leads ? CheckLeaderEpoch(client_epoch, status.leader_epoch)
-                           : KafkaError::kNotLeaderOrFollower;
-  return out;
-}
-
 std::vector<BrokerId> OtherBrokersInRack(const Services& services, const RequestContext& context,
                                          std::string_view rack) {
   std::vector<BrokerId> out;

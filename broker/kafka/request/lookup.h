@@ -40,20 +40,6 @@ DescribedPartition DescribePartition(const Services& services, const metadata::I
                                      std::string_view listener, const metadata::Topic& topic,
                                      const metadata::Partition& partition);
 
-struct FoundReplica {
-  Partition* partition = nullptr;        // good for this turn of the loop
-  KafkaError error = KafkaError::kNone;  // why there is none
-};
-
-// This broker's replica: kUnknownTopicOrPartition if the topic has no such partition,
-// kNotLeaderOrFollower if it is not here.
-FoundReplica FindReplica(const Services& services, const metadata::Topic& topic,
-                         std::int32_t partition);
-
-// The same, if it leads and in the epoch that the client knows: else the error says so.
-FoundReplica FindLeader(const Services& services, const metadata::Topic& topic,
-                        std::int32_t partition, std::int32_t client_epoch);
-
 // The live brokers in the client's rack to which a leader may send it. Empty: it names no rack,
 // consumers are not sent to followers, or this broker stands in that rack itself.
 std::vector<BrokerId> OtherBrokersInRack(const Services& services, const RequestContext& context,

@@ -65,7 +65,6 @@ struct Services {
   Log* log = nullptr;
   const MetadataView* metadata = nullptr;
   const LeadershipView* leadership = nullptr;
-  Partitions* partitions = nullptr;
   Sharded<ShardServices> shards = {};
   WaitLists* wait_lists = nullptr;
   AdminForwarder* admin = nullptr;

@@ -17,7 +17,7 @@ namespace {
 // As a checkpoint that is behind does. The timers end with the broker's loop.
 void LimitJournalAtTimes(SimBroker& broker, bool limits) {
   if (!broker.running()) return;
-  broker.broker().journal().LimitRate(limits ? std::optional<std::uint64_t>(20'000) : std::nullopt);
+  broker.shard().journal().LimitRate(limits ? std::optional<std::uint64_t>(20'000) : std::nullopt);
   broker.loop().RunAfter(std::chrono::milliseconds(limits ? 300 : 4000),
                          [&broker, limits] { LimitJournalAtTimes(broker, !limits); });
 }
@@ -242,15 +242,14 @@ void SimBroker::BeginStop() {
 
 broker::Partition* SimBroker::FindReplica(std::string_view topic, std::int32_t partition) {
   const auto known = running() ? broker_->Image()->FindTopic(topic) : nullptr;
-  return known ? broker_->replicas().Find(known->id, partition) : nullptr;
+  return known ? shard().replicas().Find(known->id, partition) : nullptr;
 }
 
 std::uint64_t SimBroker::returned() const {
   const bool counts = broker_ && broker_->started();
   const auto why = std::to_underlying(broker::TransferReason::kReturn);
   if (!counts) return returned_before_;
-  return returned_before_ +
-         broker_->shards().main_shard().leaders().transfers.counters().completed[why];
+  return returned_before_ + shard().leaders().transfers.counters().completed[why];
 }
 
 std::uint64_t SimBroker::repairs() const {
@@ -282,7 +281,7 @@ bool SimBroker::checkpoint_marked() {
   const auto found = store_.pairs().find(broker::kCheckpointKey);
   if (found == store_.pairs().end()) return false;
   const auto mark = broker::DecodeMark(found->second);
-  return mark && mark->id > broker_->journal().status().checkpoint_id;
+  return mark && mark->id > shard().journal().status().checkpoint_id;
 }
 
 std::size_t SimBroker::staged_folders() const {

@@ -66,7 +66,7 @@ std::string DescribeGroups(const SimBrokers& brokers) {
     if (auto why = broker->broker().readiness().NotReadyReason(); !why.empty()) {
       state += fmt::format("\n  broker {} is not ready: {}", broker->id().value, why);
     }
-    for (const auto& [id, fenced] : broker->broker().replicas().fenced()) {
+    for (const auto& [id, fenced] : broker->shard().replicas().fenced()) {
       state += fmt::format("\n  broker {} group {} fenced: {}", broker->id().value, id.value,
                            fenced.why);
     }

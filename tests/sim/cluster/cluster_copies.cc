@@ -47,7 +47,7 @@ bool RestoreCopy(SimCluster& cluster, SimBroker& victim) {
   const bool while_it_runs = cluster.rng().Chance(0.6);
   if (!while_it_runs) victim.Kill();
   const SimBroker::Directory copy = victim.CopyDirectory();
-  const std::uint64_t end = while_it_runs ? victim.broker().journal().status().sequence : 0;
+  const std::uint64_t end = while_it_runs ? victim.shard().journal().status().sequence : 0;
   if (!while_it_runs) victim.Start();
   cluster.RunFor(milliseconds(200 + cluster.rng().Below(1500)));
   if (cluster.rng().Chance(0.3)) {
@@ -55,7 +55,7 @@ bool RestoreCopy(SimCluster& cluster, SimBroker& victim) {
     victim.Start();
   }
   const auto has_more = [&] {
-    return victim.ready() && victim.broker().journal().AcknowledgedSequence() > end;
+    return victim.ready() && victim.shard().journal().AcknowledgedSequence() > end;
   };
   if (!cluster.RunUntilTrue(has_more, std::chrono::seconds(10))) return false;
   cluster.RunFor(kUntilRemembered);

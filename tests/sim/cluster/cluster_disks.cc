@@ -36,7 +36,7 @@ bool LeadsAnything(broker::Broker& broker, BrokerId drained = kNoBroker) {
 std::vector<broker::PartitionStatus> ReplicasWithRecords(SimCluster& cluster, const Uuid& topic) {
   std::vector<broker::PartitionStatus> out;
   for (auto& broker : cluster.brokers()) {
-    const auto* replica = broker->running() ? broker->broker().replicas().Find(topic, 0) : nullptr;
+    const auto* replica = broker->running() ? broker->shard().replicas().Find(topic, 0) : nullptr;
     if (replica != nullptr && replica->Status().high_watermark > 0)
       out.push_back(replica->Status());
   }

@@ -84,7 +84,7 @@ bool LongAbsence(SimCluster& cluster, SimBroker& victim) {
 // The store's word comes before the journal's; both are looked at to say where it was hit.
 bool CrashInCheckpoint(SimCluster& cluster, SimBroker& victim) {
   const auto in_checkpoint = [&] {
-    return victim.running() && victim.broker().checkpointer().running();
+    return victim.running() && victim.shard().checkpointer().running();
   };
   if (!cluster.RunUntilTrue(in_checkpoint, seconds(4))) return false;
   if (cluster.rng().Chance(
@@ -115,15 +115,15 @@ bool PowerLossBehindSlowStore(SimCluster& cluster, SimBroker& victim) {
   const std::uint64_t delay_ms = 500 + cluster.rng().Below(3500) + (comes_round ? 2500 : 0);
   victim.store().SetDelay(milliseconds(delay_ms));
   const auto in_checkpoint = [&] {
-    return victim.running() && victim.broker().checkpointer().running();
+    return victim.running() && victim.shard().checkpointer().running();
   };
   const bool caught = cluster.RunUntilTrue(in_checkpoint, seconds(4));
   if (caught && comes_round) {
-    const auto begun = victim.broker().journal().status();
+    const auto begun = victim.shard().journal().status();
     cluster.RunUntilTrue(
         [&] {
           if (!in_checkpoint()) return true;
-          const std::uint64_t written = victim.broker().journal().status().bytes_written;
+          const std::uint64_t written = victim.shard().journal().status().bytes_written;
           return victim.checkpoint_marked() && written - begun.bytes_written > begun.bytes_free;
         },
         milliseconds(2 * delay_ms));

@@ -88,7 +88,7 @@ SimBroker* AwaitWishForVote(SimCluster& cluster, GroupId group, SimBroker& one, 
 void AskDirectly(SimCluster& cluster, SimBroker& broker) {
   if (!broker.running()) return;
   for (const LogId& log : cluster.load().Logs()) {
-    auto* replica = broker.broker().replicas().Find(log.topic, log.partition);
+    auto* replica = broker.shard().replicas().Find(log.topic, log.partition);
     if (!replica) continue;
     replica->FindOffset({.kind = broker::OffsetQuery::Kind::kLatest},
                         [&cluster, id = broker.id(),

@@ -21,8 +21,7 @@ namespace {
 // ends with the next attempt to repair, 30 s later at most.
 std::string CheckOnceKnownDamageIsGone(SimCluster& cluster) {
   const auto knows_of_damage = [](const auto& each) {
-    const broker::ScrubParts* scrub =
-        each->running() ? each->broker().shards().main_shard().scrub() : nullptr;
+    const broker::ScrubParts* scrub = each->running() ? each->shard().scrub() : nullptr;
     return scrub != nullptr && scrub->repairs.damaged_replicas() > 0;
   };
   cluster.RunUntilTrue([&] { return std::ranges::none_of(cluster.brokers(), knows_of_damage); },

@@ -18,7 +18,7 @@ constexpr std::size_t kStatesKept = 300;
 const broker::ReplicaLog* OpenLogOf(SimBroker& broker, const metadata::Topic& topic,
                                     std::int32_t partition) {
   const GroupId group = topic.partitions[static_cast<std::size_t>(partition)]->group;
-  broker::Replica* replica = broker.broker().replicas().FindGroup(group);
+  broker::Replica* replica = broker.shard().replicas().FindGroup(group);
   return replica && replica->log().is_open() ? &replica->log() : nullptr;
 }
 

@@ -187,7 +187,7 @@ bool SimCluster::Stop(SimBroker& victim) {
   const bool stopped =
       scheduler_.RunUntilTrue([&] { return victim.stopped() || victim.ended(); }, seconds(11));
   const auto why = std::to_underlying(broker::TransferReason::kStop);
-  const auto& transfers = victim.broker().shards().main_shard().leaders().transfers;
+  const auto& transfers = victim.shard().leaders().transfers;
   Count("leaderships handed over by a stop", transfers.counters().completed[why]);
   victim.Kill();
   return stopped;
@@ -285,7 +285,7 @@ std::string SimCluster::DescribeBrokers() {
     state += fmt::format("\n  {}-{}:", log.topic.ToString(), log.partition);
     for (auto& broker : brokers_) {
       auto* replica =
-          broker->running() ? broker->broker().replicas().Find(log.topic, log.partition) : nullptr;
+          broker->running() ? broker->shard().replicas().Find(log.topic, log.partition) : nullptr;
       if (!replica) continue;
       const auto status = replica->Status();
       state += fmt::format(" broker {} at {}{}", broker->id().value, status.high_watermark,
@@ -310,15 +310,14 @@ SeedReport SimCluster::TakeReport() {
     if (!broker->running()) continue;
     report_.counts["groups fallen asleep"] +=
         broker->broker().groups().quiescence().fallen_asleep();
-    report_.counts["checkpoints"] += broker->broker().checkpointer().counters().completed;
-    report_.counts["files recycled"] += broker->broker().journal().status().files_recycled;
-    report_.counts["KiB written once"] +=
-        broker->broker().journal().status().bytes_referenced >> 10;
-    const auto& compaction = broker->broker().replicas().compaction();
+    report_.counts["checkpoints"] += broker->shard().checkpointer().counters().completed;
+    report_.counts["files recycled"] += broker->shard().journal().status().files_recycled;
+    report_.counts["KiB written once"] += broker->shard().journal().status().bytes_referenced >> 10;
+    const auto& compaction = broker->shard().replicas().compaction();
     report_.counts["compactions"] += compaction.passes;
     report_.counts["compactions given up"] += compaction.failed;
     report_.counts["records compacted away"] += compaction.records_removed;
-    report_.counts["segments expired"] += broker->broker().replicas().retention().segments;
+    report_.counts["segments expired"] += broker->shard().replicas().retention().segments;
     const raft::InstallCounters& installs = broker->broker().groups().snapshots().installs();
     report_.counts["installs"] += installs.received;
     report_.counts["partial installs"] += installs.sent_partial;

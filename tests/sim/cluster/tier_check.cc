@@ -26,7 +26,7 @@ constexpr std::int64_t kShortRetentionMs = 5000;
 void ForEachOpenLog(SimBroker& broker,
                     const std::function<void(const broker::ReplicaLog&)>& visit) {
   broker.broker().groups().ForEach([&](raft::Group& group) {
-    broker::Replica* replica = broker.broker().replicas().FindGroup(group.id());
+    broker::Replica* replica = broker.shard().replicas().FindGroup(group.id());
     if (replica != nullptr && replica->log().is_open()) visit(replica->log());
   });
 }

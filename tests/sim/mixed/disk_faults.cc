@@ -14,9 +14,8 @@ bool RunWithCheckpoints(SimCluster& cluster, SimBroker& victim, Duration limit,
                         const std::function<bool()>& condition) {
   const Instant end = cluster.scheduler().Now() + limit;
   while (!condition() && !cluster.Failed() && cluster.scheduler().Now() < end) {
-    if (victim.running() && !victim.broker().checkpointer().running())
-      victim.broker().checkpointer().Run(broker::Checkpointer::Purpose::kRoom,
-                                         [](const Status&) {});
+    if (victim.running() && !victim.shard().checkpointer().running())
+      victim.shard().checkpointer().Run(broker::Checkpointer::Purpose::kRoom, [](const Status&) {});
     cluster.RunFor(std::chrono::milliseconds(500));
     victim.FollowFitness();
   }
@@ -129,7 +128,7 @@ bool LoseBatchOfStore(MixedCluster& mixed) {
     SimBroker& victim = *mixed.LeaderOf(kKeptTopic);
     cluster.log().Info("the store of broker {} loses a batch unnoticed", victim.id().value);
     victim.store().LoseNextBatch();
-    const auto& counters = victim.broker().checkpointer().counters();
+    const auto& counters = victim.shard().checkpointer().counters();
     const bool was_covered = RunWithCheckpoints(
         cluster, victim, std::chrono::seconds(15),
         [&, before = counters.completed] { return counters.completed > before + 1; });

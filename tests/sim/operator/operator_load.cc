@@ -31,7 +31,7 @@ void OperatorLoad::Write() {
   for (const BrokerId id : cluster_.Running()) {
     for (const auto& [topic, partitions] : topics_) {
       for (std::int32_t number = 0; number < partitions; ++number) {
-        auto* partition = cluster_.MachineOf(id)->broker().replicas().Find(topic, number);
+        auto* partition = cluster_.MachineOf(id)->shard().replicas().Find(topic, number);
         if (partition && partition->Status().leads) WriteTo(*partition, {topic, number}, id);
       }
     }
@@ -88,7 +88,7 @@ void OperatorLoad::CheckRecords() {
 }
 
 void OperatorLoad::CheckReplica(SimBroker& broker, const LogId& log) {
-  const auto replica = [&] { return broker.broker().replicas().Find(log.topic, log.partition); };
+  const auto replica = [&] { return broker.shard().replicas().Find(log.topic, log.partition); };
   if (!replica()) return;
   // A follower learns of the last commits with the next beat.
   cluster_.scheduler().RunUntilTrue(

@@ -58,7 +58,7 @@ void RecoveryCluster::Write(SimBroker& broker, bool is_member) {
   if (!writes_ || !broker.running() || broker.paused()) return;
   const auto image = broker.broker().Image();
   image->groups.ForEach([&](GroupId, const metadata::GroupPlace& place) {
-    auto* partition = broker.broker().replicas().Find(place.topic, place.partition);
+    auto* partition = broker.shard().replicas().Find(place.topic, place.partition);
     if (!partition || !partition->Status().leads) return;
     const LogId log{place.topic, place.partition};
     OracleRecord record{.epoch = partition->Status().leader_epoch, .value = oracle_.NextValue()};
@@ -131,7 +131,7 @@ std::optional<std::vector<OracleRecord>> RecoveryCluster::Read(SimBroker& broker
   std::vector<OracleRecord> out;
   for (;;) {
     auto* replica =
-        broker.running() ? broker.broker().replicas().Find(log.topic, log.partition) : nullptr;
+        broker.running() ? broker.shard().replicas().Find(log.topic, log.partition) : nullptr;
     if (!replica) return std::nullopt;
     const std::int64_t offset = out.empty() ? 0 : out.back().offset + 1;
     if (offset >= replica->Status().high_watermark) return out;

@@ -50,7 +50,6 @@ FakeCluster::FakeCluster(const FakeClusterOptions& options)
               .log = &NullLog(),
               .metadata = this,
               .leadership = this,
-              .partitions = this,
               .shards = shards.services(),
               .wait_lists = &shards.wait_lists(),
               .admin = this,

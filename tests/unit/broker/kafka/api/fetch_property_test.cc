@@ -34,7 +34,6 @@ struct Client {
         cluster({.further_shards = further_shards, .shard_loop = &loop, .partitions = partitions}) {
     cluster.SetMetadataVersion(metadata::kFormatVersion);
     cluster.services.loop = &loop;
-    if (partitions != nullptr) cluster.services.partitions = partitions;
     cluster.dispatcher = std::make_unique<Dispatcher>(cluster.services);
     cluster.peer.set_paused = [this](bool value) { paused = value; };
     cluster.peer.set_principal = [](const std::string&) {};
