@@ -84,6 +84,18 @@ REFUSED_CODE = (
 CLOCKS = re.compile(r"\b(steady_clock|system_clock|high_resolution_clock)::now|\bclock_gettime\b|\bgettimeofday\b")
 CLOCK_FOLDERS = ("base/", "cmd/", "bench/", "tests/", "raft/peers/")
 
+# The main loop reaches ordinary replicas only through the shards' mailboxes. These are the ways around them:
+# (pattern, the files in which it is a problem, those of them that are excepted, what to do instead).
+MAIN_LOOP_FOLDERS = tuple(f"broker/{folder}/" for folder in ("handlers", "console", "node", "admin", "kafka", "membership", "controller"))
+AROUND_MAILBOXES = (
+    (r"\bmain_shard\(\)", ("broker/", "cmd/"), ("broker/shard/shards.h", "broker/node/broker.cc", "broker/node/broker_parts.cc"),
+     "only the broker's start and its coordinators use the main shard directly: ask the shards through Sharded<T>"),
+    (r"(?:\bgroups_(?:->|\.)|\benvironment_?\.groups\.|(?<!shard)\.groups\(\)\.)(?:Find\((?!(?:raft::)?kMetadataGroup\))|ForEach\()",
+     MAIN_LOOP_FOLDERS, (), "the main loop's GroupManager may lack this group: ask its shard through Sharded<T>"),
+    (r"\bgroups(?:_->|_?\.|\(\)\.)calls\(\)", ("broker/shard/", "broker/replicas/", "broker/partition/", "broker/scrub/", "broker/tiering/"), (),
+     "calls between brokers belong to the main loop: use RemoteCalls"),
+)
+
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*[<"]([^>"]+)[>"]', re.MULTILINE)
 
 
@@ -151,6 +163,13 @@ def refused_code(name, code):
             yield code.count("\n", 0, match.start()) + 1, "time comes from Loop, which a simulator can turn"
 
 
+def around_mailboxes(name, code):
+    for pattern, folders, excepted, reason in AROUND_MAILBOXES:
+        if name.startswith(folders) and name not in excepted:
+            for match in re.finditer(pattern, code):
+                yield code.count("\n", 0, match.start()) + 1, reason
+
+
 def check(tree):
     rapidcheck_files, included = {}, {}
     for name in tree.files(CODE):
@@ -165,7 +184,8 @@ def check(tree):
                 included.setdefault(folder, set()).add(other)
             if RAPIDCHECK.match(target):
                 rapidcheck_files.setdefault(name.rpartition("/")[0], set()).add(name)
-        for line, reason in refused_code(name, blank(code)):
+        bare = blank(code)
+        for line, reason in (*refused_code(name, bare), *around_mailboxes(name, bare)):
             yield f"{name}:{line}: {reason}"
     yield from circles(included)
     for folder, names in sorted(rapidcheck_files.items()):

@@ -123,6 +123,14 @@ class Arrows(TreeTest):
         text = "#include <rapidcheck.h>\n"
         self.assert_one(self.problems(arrows, tests__unit__a_cc=text, tests__unit__b_cc=text), "one file a folder")
 
+    def test_replicas_are_reached_through_mailboxes(self):
+        self.assertEqual([], self.problems(arrows, broker__node__a_cc="groups_->Find(kMetadataGroup); shard.groups().Find(id);",
+                                           broker__replicas__b_cc="environment_.groups.Find(id);"))
+        self.assert_one(self.problems(arrows, broker__node__a_cc="broker.groups().Find(id);"), "ask its shard")
+        self.assert_one(self.problems(arrows, broker__node__a_cc="groups_->ForEach(visit);"), "ask its shard")
+        self.assert_one(self.problems(arrows, broker__node__a_cc="broker.shards().main_shard();"), "use the main shard directly")
+        self.assert_one(self.problems(arrows, broker__node__a_cc="", broker__replicas__b_cc="environment_.groups.calls();"), "RemoteCalls")
+
     def test_refused_code(self):
         for code in ("void F() { throw 1; }", "co_return 1;", "std::uniform_int_distribution<int> d;",
                      "auto now = std::chrono::steady_clock::now();"):
