@@ -52,7 +52,7 @@ class SizedKafka(systems.PeerKafka):
 
 
 def start_broker(stack: ExitStack, system: str, words: argparse.Namespace) -> Brokers:
-    """In the model a broker would size itself by the real cores, so it is told the modelled ones."""
+    """In the model a broker would size itself by the real cores, so it is given the number of modelled ones."""
     cores = len(os.sched_getaffinity(0)) if words.no_limits else words.cores
     workers = {} if words.no_limits else {"workers": str(min(max(1, cores // 2), WORKERS_MAX))}
     return Brokers(stack, system, SETUP, workers | dict(words.set), lambda folder: SizedKafka(folder, cores))

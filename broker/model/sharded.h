@@ -6,7 +6,7 @@
 // 2. No pointer to a Partition, Replica or Group leaves a shard. So a check and the action that
 //    rests on it have to be one message.
 // 3. A question may fail although `work` never answers with an error: the shard did not answer.
-//    Clients are then told NOT_LEADER_OR_FOLLOWER.
+//    Clients then get NOT_LEADER_OR_FOLLOWER.
 #pragma once
 
 #include <cstddef>

@@ -39,7 +39,7 @@ class ScrubService {
   explicit ScrubService(Environment environment);
 
   ScrubProgress& progress() { return progress_; }
-  // Unlike those of other brokers, and of earlier lives.
+  // Unlike those of other brokers, and of earlier runs.
   std::uint64_t NextCheckId();
   // Of every broker of the cluster. `done` runs once all have answered or were given up.
   void AskAllBrokers(const CheckQuestion& question, std::move_only_function<void(Reports)> done);

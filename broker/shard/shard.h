@@ -57,7 +57,7 @@ struct ShardConfig {
 // What a shard needs of the main loop. Each member sends messages through the shard's mailbox.
 struct MainParts {
   std::function<void(const Error&)> on_fatal;
-  // A group that is led here has carried out the wish of that metadata index.
+  // A group that is led here has completed the reassignment of that metadata index.
   std::function<void(GroupId, std::uint64_t)> report_wish;
   std::function<void(const raft::Divergence&)> report_divergence;
   Remote<DeletionGuard> guard;
@@ -117,7 +117,6 @@ class Shard {
   void Abandon();
 
   ShardId id() const { return id_; }
-  Loop& loop() { return seams_.loop; }
   Mailbox& main() { return *main_; }
   const metadata::ImagePtr& image() const { return image_; }
   wal::Journal& journal() { return *journal_; }

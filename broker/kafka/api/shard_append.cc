@@ -12,7 +12,7 @@ constexpr std::int16_t kAbortableFirstVersion = 11;
 constexpr std::int16_t kAddsPartitionFirstVersion = 12;
 
 // Turns what a transaction's coordinator said into an error that producers of `version` act on.
-// They retry after NOT_ENOUGH_REPLICAS without looking for another leader.
+// They retry after NOT_ENOUGH_REPLICAS without asking for another leader.
 void TranslateForProducer(AppendResult& result, std::int16_t version) {
   const bool is_ending =
       result.error == KafkaError::kConcurrentTransactions && version < kAddsPartitionFirstVersion;
