@@ -89,10 +89,11 @@ void ShareFetchCall::Start(ShareAcks acks) {
 }
 
 void ShareFetchCall::BeginInShards(Holder holder, const ShareAcks& acks) {
-  const auto acknowledged = std::make_shared<std::set<PartitionId>>();
+  std::set<PartitionId> with_acks;
   for (const auto& [id, partition] : acks) {
-    if (!partition.acks.empty()) acknowledged->insert(id);
+    if (!partition.acks.empty()) with_acks.insert(id);
   }
+  const auto acknowledged = std::make_shared<const std::set<PartitionId>>(std::move(with_acks));
   const auto wake = [call = weak_from_this()] {
     if (const auto self = call.lock()) self->BeginRoundSoon();
   };
