@@ -1,7 +1,7 @@
-// Checks: one shard's part of the passes that `kronika cluster check` asks for. On the shard's loop.
+// Checks: one shard's part of the passes that `kronika cluster check` asks for.
 //
-// A check ends when nobody has asked about it for kForget, or for some seconds when
-// another one begins.
+// On the shard's loop. A check ends when nobody has asked about it for kForget, or for some seconds
+// when another one begins.
 #pragma once
 
 #include <map>

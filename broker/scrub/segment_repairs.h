@@ -5,7 +5,9 @@
 //                          ─▶ only a new copy helps: it is fenced, if the others stay a majority
 //                          ─▶ none has them now: tried again, less and less often
 //
-// On the shard's loop. Meanwhile the rest of the replica is served, also where it has no peer at all.
+// Meanwhile the rest of the replica is served, also where it has no peer at all.
+//
+// On the shard's loop.
 #pragma once
 
 #include <deque>

@@ -15,8 +15,7 @@ namespace kronika::broker {
 struct ShareCounts {
   std::int64_t delivered = 0;
   std::int64_t accepted = 0;
-  std::int64_t released =
-      0;  // by their member, with its session, or with an answer that never left
+  std::int64_t released = 0;  // by their member, with its session, or with an unsent answer
   std::int64_t rejected = 0;
   std::int64_t lock_expired = 0;
   std::int64_t exhausted = 0;

@@ -1,8 +1,8 @@
 // ShareLeader: the share groups of one partition, while its replica leads. It opens, resets and
 // deletes them, and has a SharePartition for each that is in use.
 //
-// On the shard's loop; lives for one term, and begins from the applied ShareState. A pointer to it is
-// good for one turn. Invariants:
+// On the shard's loop; lives for one term, and begins from the applied ShareState. A pointer to it
+// is good for one turn. Invariants:
 // 1. A SharePartition is made from applied state only, while no opening, reset or deletion of its
 //    group is under way. So a group's start is committed before its first answer (safety rule Q10).
 // 2. A reset or deletion ends the group's SharePartition with its locks, and voids its opening.

@@ -1,8 +1,8 @@
 // ShareCalls: both ends of the calls between a share group's coordinator and the partitions'
 // leaders (safety rule Q10).
 //
-// On the main loop. A call holds one group's partitions at one broker, whose shards answer for their
-// own (shard_share_calls.h).
+// On the main loop. A call holds one group's partitions at one broker, whose shards answer for
+// their own (shard_share_calls.h).
 // 1. An opening is not retried here: the next fetch does that.
 // 2. A reset or deletion is sent until its partition has it or refuses it for good, its topic is
 //    deleted, or its order has expired. Epochs make late and repeated calls harmless.
