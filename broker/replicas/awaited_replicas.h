@@ -1,7 +1,7 @@
 // AwaitedReplicas: the recovered replicas whose placing record the metadata image has not reached
 // yet. A start applies such records again, and each concerns only the replicas that it made.
 //
-// On the worker's loop. A replica's incarnation is the index of the record that placed it.
+// On the shard's loop. A replica's incarnation is the index of the record that placed it.
 #pragma once
 
 #include <map>

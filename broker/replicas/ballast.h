@@ -7,7 +7,7 @@
 // A program that has filled the disk also takes what is given back, as long as it runs. So the cuts
 // come after growing pauses: one that comes after its end lets the broker free its own files.
 //
-// On the broker's loop. The rest is for a start on a full disk: the process removes the file then,
+// On the main loop. The rest is for a start on a full disk: the process removes the file then,
 // before anything else.
 #pragma once
 

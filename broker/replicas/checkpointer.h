@@ -6,7 +6,7 @@
 //   3 release what is durable now            6 the journal's own record, then its files are free
 //   Each step waits for the one before it; only the fourth is given up when it takes long.
 //
-// On the worker's loop. One checkpoint is under way at a time. Nothing in it is undone when a step
+// On the shard's loop. One checkpoint is under way at a time. Nothing in it is undone when a step
 // fails: the checkpoint is given up, and the next one begins anew. A turn captures one group, or
 // passes over or releases a thousand. Step 2 keeps to a CheckpointPace, and flushes many groups
 // side by side, so that their syncs share a commit of the file system.

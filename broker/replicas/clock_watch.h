@@ -2,7 +2,7 @@
 // rule C11). A clock that is wrong for a minute would delete for good what nobody wanted to lose;
 // records that stay an hour longer harm nobody.
 //
-// On the broker's loop. The clock is in doubt
+// On the main loop. The clock is in doubt
 // 1. while no majority of the clocks that are heard, this one included, agrees with it;
 // 2. for `pause` of running time after it jumped, whoever agrees: a bad time server moves all;
 // 3. as long after a start at which it has gone back, or ahead by more than a day, since its last

@@ -1,8 +1,8 @@
-// Compactor: which of a broker's logs is compacted next, one at a time.
+// Compactor: which of a shard's logs is compacted next, one at a time.
 //
-// On the worker's loop. Looks every `log.cleaner.backoff.ms`, and again at once while there is
+// On the shard's loop. Looks every `log.cleaner.backoff.ms`, and again at once while there is
 // something due: first the log with the largest share of dirty bytes.
-// 1. One pass at a time in a broker: its memory and its reading are bounded by the two settings.
+// 1. One pass at a time in a shard: its memory and its reading are bounded by the two settings.
 // 2. A pass that fails changes nothing; its log waits a minute, one whose records cannot be read an
 //    hour.
 // 3. While the disk is nearly full no pass begins: it needs room for a run of segments first.

@@ -1,7 +1,7 @@
 // Fences: the replicas here that may answer nothing any more, because their data is damaged or gone
 // (SAFETY A11), and their records in the Kv store.
 //
-// On the worker's loop. A fenced replica does not vote, acknowledge, lead or serve reads until the
+// On the shard's loop. A fenced replica does not vote, acknowledge, lead or serve reads until the
 // controller gives it a new incarnation (replica_repairs.h), which begins with an empty folder.
 #pragma once
 

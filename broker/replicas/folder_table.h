@@ -1,6 +1,6 @@
 // FolderTable: which group has which partition folder, and the removal of folders that were left.
 //
-// On the worker's loop. A folder belongs to one group at a time: a new partition of an old name
+// On the shard's loop. A folder belongs to one group at a time: a new partition of an old name
 // opens its log when the old folder is out of the way.
 #pragma once
 

@@ -1,7 +1,7 @@
 // LogWalk: goes through a broker's replicas by group id, in steps of about equal work: a replica
 // counts with its segments, which plans of retention and compaction look at.
 //
-// On the worker's loop. Replicas may come and go between two steps.
+// On the shard's loop. Replicas may come and go between two steps.
 #pragma once
 
 #include <cstddef>

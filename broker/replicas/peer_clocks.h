@@ -1,4 +1,4 @@
-// How a ClockWatch hears of the other brokers' clocks, and answers them. On the broker's loop.
+// How a ClockWatch hears of the other brokers' clocks, and answers them. On the main loop.
 #pragma once
 
 #include "broker/replicas/clock_watch.h"

@@ -1,7 +1,7 @@
 // ReplicaTable: a broker's replicas in the order of their group ids, with a cache by topic and
 // partition. Requests name thousands of partitions, and each step through a tree is a cache miss.
 //
-// On the worker's loop. The replicas are owned by their groups.
+// On the shard's loop. The replicas are owned by their groups.
 // 1. The cache holds only replicas that are in the table.
 // 2. The owner clears the cache when topics change.
 #pragma once

@@ -1,10 +1,10 @@
-// Replicas: the partitions of this broker: made, recovered and removed as the metadata image says
+// Replicas: the partitions of one shard: made, recovered and removed as the metadata image says
 // and the local disk allows.
 //
 //   image ──delta──▶ create / remove / settings
 //   journal, store and image of the last life ──recovery.h──▶ restart / create / fence / forget
 //
-// On the worker's loop.
+// On the shard's loop.
 // 1. A replica that the loaded image places here and that the disk does not know has lost its data:
 //    it is fenced and never made again (SAFETY A3).
 // 2. Data is removed only on a committed removal that is newer than the replica (A14); what the

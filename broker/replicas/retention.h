@@ -1,5 +1,5 @@
 // Retention: lets the leaders here delete what retention.ms and retention.bytes let go, every
-// `log.retention.check.interval.ms`. On the broker's loop.
+// `log.retention.check.interval.ms`. On the shard's loop.
 //
 // Source: SAFETY C6, C11.
 // 1. Only a leader decides, by moving its log's start; that is an entry as any other, and every

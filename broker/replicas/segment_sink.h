@@ -1,6 +1,6 @@
 // SegmentSink: hands the journal's runs to the replicas, which write them to their segments.
 //
-// On the worker's loop. It refuses them until the store holds a metadata version with references:
+// On the shard's loop. It refuses them until the store holds a metadata version with references:
 // an earlier program then refuses this directory, and does not take its journal for damaged.
 #pragma once
 

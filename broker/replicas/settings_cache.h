@@ -1,7 +1,7 @@
 // SettingsCache: the settings of topics under the defaults in force on this broker. A topic's
 // partitions are asked for one after the other, so it keeps those of the last topic.
 //
-// On the worker's loop. A topic of the image never changes: a change makes another object.
+// On the shard's loop. A topic of the image never changes: a change makes another object.
 #pragma once
 
 #include <utility>

@@ -4,7 +4,7 @@
 // It times a run from end to end. The disk monitor sees only single calls, and leaves out the time
 // in which a run waits for its turn, for room or for the store.
 //
-// On the worker's loop.
+// On the shard's loop.
 #pragma once
 
 #include <algorithm>

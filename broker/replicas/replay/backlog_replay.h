@@ -4,7 +4,7 @@
 //   read a step, of all replicas together ─▶ apply ─┬─▶ write all to segments ─▶ start the groups
 //            ▲──────────────────────────────────────┴───────────────────────────  that are through
 //
-// On the broker's loop.
+// On the shard's loop.
 // 1. What is read, or applied and not in a segment, takes at most `replay_memory_bytes`. Segments
 //    that take nothing for 10 s, as on a full disk, are not waited for: serving comes first.
 // 2. A group with a backlog is not active. It answers no vote and takes no entry (SAFETY D-9), and
