@@ -27,7 +27,9 @@ void BrokerHandOver::Begin(Duration limit, Thunk done) {
   began_ = scope_.Now();
   until_ = began_ + limit;
   done_ = std::move(done);
-  scope_.RunAt(until_ + kLastRoundMax, [this] { End(); });
+  scope_.RunAt(until_ + kLastRoundMax, [this] {
+    if (IsOver()) End();
+  });
   environment_.publish_view();
   for (ShardId shard = 0; shard < progress_.size(); ++shard) {
     environment_.shards[shard].Ask<std::size_t>(
@@ -71,11 +73,18 @@ void BrokerHandOver::AskForRound(ShardId shard) {
 void BrokerHandOver::OnRound(ShardId shard, const Result<HandOverRound>& round) {
   progress_[shard].is_silent = !round;
   if (round) progress_[shard].round = *round;
-  const bool is_over = std::ranges::all_of(progress_, [](const ShardProgress& each) {
-    return each.round && (each.round->is_done() || each.round->last);
-  });
-  if (is_over) return End();
+  if (IsOver()) return End();
   if (!round || !round->last) ScheduleRound(shard);
+}
+
+bool BrokerHandOver::IsOver() const {
+  const auto has_finished = [](const ShardProgress& each) {
+    return each.round && (each.round->is_done() || each.round->last);
+  };
+  if (scope_.Now() < until_ + kLastRoundMax) return std::ranges::all_of(progress_, has_finished);
+  // The main shard cannot stall unless this loop does. With many partitions, its last round may be
+  // the only one that it completes.
+  return progress_[kMainShard].is_silent || has_finished(progress_[kMainShard]);
 }
 
 void BrokerHandOver::End() {

@@ -5,7 +5,8 @@
 // 1. It first announces the shutdown to all peers. They hand nothing over to this broker until they
 //    have lost its connection.
 // 2. It ends when nothing is led here that somebody else could lead, when nobody else can lead
-//    anything, or at its limit. The shards then have kLastRoundMax to count what is left.
+//    anything, or at its limit. The shards then count what is left. It waits for the main shard's
+//    count, and up to kLastRoundMax for those of the others.
 // 3. Each shard goes at its own pace. One that fails to answer is asked again until the limit, but
 //    does not keep the metadata group here.
 #pragma once
@@ -56,6 +57,7 @@ class BrokerHandOver {
   void ScheduleRound(ShardId shard);
   void AskForRound(ShardId shard);
   void OnRound(ShardId shard, const Result<HandOverRound>& round);
+  bool IsOver() const;
   void End();
 
   const Environment environment_;

@@ -66,6 +66,16 @@ TEST_F(ShardedMoves, AStopKeepsItsLimitThoughAShardDoesNotAnswer) {
   EXPECT_EQ(LinesWith("before shutdown"), 1) << "a late answer ends nothing again";
 }
 
+TEST_F(ShardedMoves, AStopOnABusyMainLoopStillCountsItsLeaderships) {
+  bool done = false;
+  At(controller_).parts.hand_over.Begin(milliseconds(1), [&] { done = true; });
+  At(controller_).loop.Pause();
+  scheduler_.RunFor(BrokerHandOver::kLastRoundMax + milliseconds(10));
+  At(controller_).loop.Resume();
+  ASSERT_TRUE(RunUntil([&] { return done; }, milliseconds(100)));
+  EXPECT_EQ(LinesWith("of 3 leaderships"), 1);
+}
+
 TEST_F(ShardedMoves, ADrainMovesTheMetadataGroupLastAndIsLoggedOnce) {
   // The followers of this shard are paused, so that its transfer takes a while.
   const auto pause_followers = [&](auto change) {
