@@ -38,7 +38,7 @@ void LedWithout(const Sharded<raft::GroupManager>& shards, std::vector<BrokerId>
 void Testify(const Sharded<raft::GroupManager>& shards, const raft::PeerTable& peers,
              std::vector<JoinRequest> joins, BrokerId about, Callback<Testimony> done);
 
-// The lists of all shards as one. Each is ordered by id, as is the result. An error if one of them is missing.
+// Merges the lists of all shards, which are ordered by id. It fails if one of them is missing.
 Result<std::vector<GroupId>> MergeGroups(const std::vector<Result<std::vector<GroupId>>>& lists);
 
 void Fields(PayloadWriter& out, const JoinRequest& join);

@@ -1,6 +1,6 @@
-// ReplicaWalk: visits the Raft groups that have a replica on this broker, by id and in steps.
+// ReplicaWalk: visits the Raft groups that have a replica in a shard, by id and in steps.
 //
-// On the broker's loop. Those of hidden topics are left out.
+// On the shard's loop. Those of hidden topics are left out.
 #pragma once
 
 #include <cstddef>
