@@ -457,15 +457,21 @@ void LinkPuller::Offer(Lane& lane) {
     lane.offering = false;
     lane.held_bytes -= held_bytes;
     const std::size_t batches_before = copied_.batches;
-    // Those that have not had their turn come first next time.
-    std::ranges::stable_partition(stepped, [](const auto& each) { return !each.output.taken; });
+    std::vector<RemoteCopy> skipped;
     for (auto& [copy, output] : stepped) {
+      if (!output.taken && copy.state.phase == CopyPhase::kOffer) {
+        skipped.push_back(std::move(copy));
+        continue;
+      }
       const PartitionCopy::Taken taken = output.taken.value_or(PartitionCopy::Taken());
       copied_.batches += taken.batches;
       copied_.bytes += taken.bytes;
       copied_.records += taken.records;
       Enqueue(std::move(copy));
     }
+    // Those that have not had their turn come first next time.
+    lane.held_bytes += BytesHeldBy(skipped);
+    std::ranges::move(skipped | std::views::reverse, std::front_inserter(lane.to_offer));
     to_reset_ = to_describe_.size();
     // Never in the same instant, so that the loops serve their sockets between two offers.
     const bool is_stuck = copied_.batches == batches_before && !lane.to_offer.empty();

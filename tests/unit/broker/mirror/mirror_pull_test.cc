@@ -379,6 +379,20 @@ TEST_F(MirrorPull, HoldsBoundedMemoryAndAStuckPartitionBlocksNoOther) {
   EXPECT_LE(source.sent_bytes, kMemoryBytes);
 }
 
+TEST_F(MirrorPull, PartitionsThatDoNotFitIntoATurnKeepTheirPlace) {
+  constexpr int kPartitions = 200;
+  Publish(kPartitions);
+  Wait();
+  source.unlimited = true;
+  source.Write(64);
+  const auto copied_end = [](const auto& each) { return each.second.position.copied_end; };
+  for (const Instant end = loop.Now() + std::chrono::seconds(1); loop.Now() < end;) {
+    ASSERT_TRUE(scheduler.Step());
+    ASSERT_TRUE(std::ranges::is_sorted(logs, std::ranges::greater(), copied_end));
+  }
+  EXPECT_EQ(logs[kPartitions - 1].position.copied_end, 64);
+}
+
 TEST_F(MirrorPull, PausesBetweenFetchesOnlyWithoutABacklog) {
   source.Write(2000);
   Publish();
