@@ -48,6 +48,19 @@ void ComputeReportPart(Scope& scope, bool large, auto work, auto done) {
                    [out, done = std::move(done)]() mutable { done(std::move(*out)); });
 }
 
+// Any thread. The mirrored topics of that link, or of all if `link` is empty.
+std::vector<metadata::TopicPtr> TopicsToReport(const metadata::Image& image,
+                                               std::string_view link) {
+  const metadata::MirrorLink* only = metadata::FindMirrorLink(image, link);
+  std::vector<metadata::TopicPtr> out;
+  image.mirrored_topics.ForEach([&](const Uuid& id, const Uuid& its_link) {
+    if (!link.empty() && (only == nullptr || only->id != its_link)) return;
+    metadata::TopicPtr topic = image.FindTopic(id);
+    if (topic && topic->mirror) out.push_back(std::move(topic));
+  });
+  return out;
+}
+
 // A report that the brokers' shares fill in.
 class JoinedMirrorReport {
  public:
@@ -166,13 +179,6 @@ void ReportGatherer::ReportOwn(std::string_view link, Callback<Slice> done) {
     share.links.push_back({each.name, each.bytes_per_second, each.time_left_ms,
                            std::move(each.progress), each.throttled});
   }
-  const metadata::MirrorLink* only = metadata::FindMirrorLink(*image, link);
-  std::vector<metadata::TopicPtr> topics;
-  image->mirrored_topics.ForEach([&](const Uuid& id, const Uuid& its_link) {
-    if (!link.empty() && (only == nullptr || only->id != its_link)) return;
-    metadata::TopicPtr topic = image->FindTopic(id);
-    if (topic && topic->mirror) topics.push_back(std::move(topic));
-  });
   // The partitions of a shard that does not answer stay unknown.
   auto join = [this, share = std::move(share),
                done = std::move(done)](std::vector<Result<std::vector<LedMirror>>> shards) mutable {
@@ -183,11 +189,17 @@ void ReportGatherer::ReportOwn(std::string_view link, Callback<Slice> done) {
     auto encode = [share = std::move(share)] { return Slice::CopyOf(WritePayload(share)); };
     ComputeReportPart(scope_, large, std::move(encode), std::move(done));
   };
-  environment_.shards.AskAll<std::vector<LedMirror>>(
-      [topics = std::move(topics)](ShardMirrors& shard, Callback<std::vector<LedMirror>> answer) {
-        shard.Report(topics, std::move(answer));
-      },
-      scope_.Guard(std::move(join)));
+  auto ask = [this, join = std::move(join)](std::vector<metadata::TopicPtr> topics) mutable {
+    environment_.shards.AskAll<std::vector<LedMirror>>(
+        [topics = std::move(topics)](ShardMirrors& shard,
+                                     Callback<std::vector<LedMirror>> answer) mutable {
+          shard.Report(std::move(topics), std::move(answer));
+        },
+        scope_.Guard(std::move(join)));
+  };
+  auto find = [image, name = std::string(link)] { return TopicsToReport(*image, name); };
+  ComputeReportPart(scope_, image->mirrored_topics.size() > kMirrorReportsOnLoopMax,
+                    std::move(find), std::move(ask));
 }
 
 void ReportGatherer::Gather(const std::string& link, Callback<MirrorReport> done) {
