@@ -100,8 +100,9 @@ void LogReader::Read(ReadRequest request, ReadDone done) {
   if (request.offset < log_.local_start_offset())
     return ReadBucket(request, limits, std::move(done));
   wal::BatchRange range{.next_offset = request.offset};
-  log_.local()->ReadFromMemory(limits, range);
-  if (range.bytes > 0) return done(ResultOf(request, std::move(range)));
+  // A first batch that is in memory and exceeds the limit is no reason to read a segment.
+  const bool is_at_limit = !log_.local()->ReadFromMemory(limits, range);
+  if (range.bytes > 0 || is_at_limit) return done(ResultOf(request, std::move(range)));
   if (!request.may_wait) return done(WouldWait(EmptyRead(KafkaError::kNone)));
   ReadSegments(request, limits, std::move(done));
 }

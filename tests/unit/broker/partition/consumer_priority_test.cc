@@ -138,6 +138,21 @@ TEST_F(ConsumerOnDisk, ThatReadsOldRecordsSlowsNobody) {
   EXPECT_EQ(proposed(), 8U);
 }
 
+TEST_F(ConsumerOnDisk, IsNotOneWhoseNextBatchIsInMemoryAndExceedsItsLimit) {
+  wal::RecordBuilder builder({.codec = wal::Codec::kNone});
+  builder.Add({.value = "small"});
+  partition_->Append({.batch = builder.Build(), .produce_version = 9}, [](const AppendResult&) {});
+  Run();
+  Acknowledge(kSecond, group_->status().last.value);
+  Run();
+  ReadResult read;
+  partition_->Read({.offset = 5, .bytes_max = 1, .first_batch_whole = false, .may_wait = false},
+                   [&](ReadResult result) { read = std::move(result); });
+  EXPECT_EQ(read.high_watermark, 6);
+  EXPECT_TRUE(read.records.empty());
+  EXPECT_FALSE(read.would_wait);
+}
+
 TEST_F(ConsumerOnDisk, ReleasesProducersWhenItHasItsRecords) {
   Fetch(1);
   Send(20);
