@@ -2,6 +2,7 @@
 #include "broker/partition/append_queue.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <utility>
 #include <vector>
@@ -22,6 +23,20 @@ constexpr std::size_t kRecompressAheadBytes = std::size_t{16} << 20;
 AppendResult NoRoomForBatch() {
   return {.error = KafkaError::kNotEnoughReplicas,
           .text = "the leader's journal (write-ahead log) has no space for the batch; retry"};
+}
+
+bool HasYieldedEnough(const CheckedBatch& checked, Instant now) {
+  constexpr Duration kYieldMax = std::chrono::seconds(5);
+  return now - checked.admitted >= std::min(checked.timeout / 4, kYieldMax);
+}
+
+// A batch with a short timeout must not expire behind one that may yield to consumers for longer.
+void EndOverdueYields(Queue<CheckedBatch>& waiting, Instant now) {
+  bool is_overdue = false;
+  for (CheckedBatch& checked : waiting | std::views::reverse) {
+    is_overdue = is_overdue || HasYieldedEnough(checked, now);
+    if (is_overdue) checked.has_yielded = true;
+  }
 }
 
 }  // namespace
@@ -93,12 +108,10 @@ bool AppendQueue::TryAppend(CheckedBatch& checked) {
 }
 
 bool AppendQueue::YieldsToConsumers(CheckedBatch& checked) {
-  constexpr Duration kYieldMax = std::chrono::seconds(5);
   ConsumerPriority& consumers = *environment_.consumer_priority;
   checked.has_yielded =
       checked.has_yielded || consumers.Admit(log_.group_id(), checked.batch.size()) ||
-      !MayWaitForTimeout(checked) ||
-      environment_.loop.Now() - checked.admitted >= std::min(checked.timeout / 4, kYieldMax);
+      !MayWaitForTimeout(checked) || HasYieldedEnough(checked, environment_.loop.Now());
   if (checked.has_yielded) return false;
   if (std::exchange(awaits_consumers_, true)) return true;
   consumers.Wait(lifetime_.Guard([this] {
@@ -214,6 +227,7 @@ void AppendQueue::ExpireWaiting() {
       environment_.journal_waiters->size() > kFewWaitersMax ? kShortWait : kExpiryPeriod;
   if (!waiting_.empty()) expiry_timer_ = loop.RunAfter(period, [this] { ExpireWaiting(); });
   for (AppendDone& done : expired) done(NoRoomForBatch());
+  EndOverdueYields(waiting_, loop.Now());
   AppendWaiting();
   ConfirmForReserve();
 }

@@ -177,5 +177,14 @@ TEST_F(ConsumerOnDisk, DelaysNoBatchUntilItsTimeout) {
   EXPECT_EQ(proposed(), 20U);
 }
 
+TEST_F(ConsumerOnDisk, LetsNoBatchExpireBehindOnesWithALongerTimeout) {
+  FetchAndHang(1);
+  Send(19);
+  Send(1, 2000);
+  EXPECT_EQ(proposed(), 5U);
+  scheduler_.RunFor(seconds(1));
+  EXPECT_EQ(proposed(), 20U);
+}
+
 }  // namespace
 }  // namespace kronika::broker::consumer_priority_test
