@@ -8,7 +8,8 @@
 //    loop, so it may hold anything.
 // 4. Two ends on one loop may be connected directly. A message then runs inside Send(), and an
 //    answer may come inside Ask(). Callers have to be ready for both kinds of connection.
-// 5. After Close() an end sends and runs nothing, and its callbacks are destroyed unanswered.
+// 5. After Close() an end sends and runs nothing, and its callbacks are destroyed unanswered. On a
+//    direct connection `work` has the callback itself, and can still call it.
 #pragma once
 
 #include <cstdint>
@@ -109,31 +110,32 @@ class Remote {
   // Runs on the other loop for each message, so the object may be made after this handle.
   using Locate = std::function<Part&()>;
 
-  Remote(Mailbox& mailbox, Locate locate) : mailbox_(&mailbox), locate_(std::move(locate)) {}
+  Remote(Mailbox& mailbox, Locate locate)
+      : mailbox_(&mailbox), locate_(std::make_shared<const Locate>(std::move(locate))) {}
 
   // Runs `work(Part&)` there.
   template <class Work>
   void Send(Work work) const {
-    mailbox_->Send([locate = locate_, work = std::move(work)]() mutable { work(locate()); });
+    mailbox_->Send([locate = locate_, work = std::move(work)]() mutable { work((*locate)()); });
   }
 
   // Runs `work(Part&, Callback<T> answer)` there; otherwise as Mailbox::Ask().
   template <class T, class Work>
   void Ask(Work work, Callback<T> done) const {
     mailbox_->Ask<T>([locate = locate_, work = std::move(work)](
-                         Callback<T> answer) mutable { work(locate(), std::move(answer)); },
+                         Callback<T> answer) mutable { work((*locate)(), std::move(answer)); },
                      std::move(done));
   }
 
   // A handle to the member, or the base class, that `select(Part&)` returns there.
   template <class Member, class Select>
   Remote<Member> To(Select select) const {
-    return {*mailbox_, [locate = locate_, select]() -> Member& { return select(locate()); }};
+    return {*mailbox_, [locate = locate_, select]() -> Member& { return select((*locate)()); }};
   }
 
  private:
   Mailbox* mailbox_;
-  Locate locate_;
+  std::shared_ptr<const Locate> locate_;  // shared, so that a message need not copy it
 };
 
 // For an object that exists already, and outlives the mailbox's messages.

@@ -5,8 +5,8 @@
 // 1. A shard has seen every image that the main loop had seen when it sent a message.
 // 2. No pointer to a Partition, Replica or Group leaves a shard. So a check and the action that
 //    rests on it have to be one message.
-// 3. A question may fail although `work` never answers with an error: the shard did not answer.
-//    Clients then get NOT_LEADER_OR_FOLLOWER.
+// 3. Callers treat a question that fails as a shard that did not answer, and clients then get
+//    NOT_LEADER_OR_FOLLOWER. Questions have no time limit: the only shard cannot stall by itself.
 #pragma once
 
 #include <cstddef>
