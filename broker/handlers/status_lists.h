@@ -10,7 +10,7 @@
 
 namespace kronika::broker {
 
-// Adds the lists that `status.query` asks for. It fails if that needs a shard which does not answer.
+// Adds the lists that `status.query` asks for. It fails if a shard does not answer.
 void AddStatusLists(const WalkOwner& owner, Broker& broker, api::BrokerStatus status,
                     Callback<api::BrokerStatus> done);
 

@@ -6,6 +6,8 @@
 #include <ranges>
 #include <utility>
 
+#include "broker/mirror/offer_step.h"
+
 namespace kronika::broker {
 namespace {
 
@@ -18,10 +20,6 @@ constexpr std::size_t kPullPartitionBytesMax = 2 << 20;
 constexpr std::int32_t kPullWaitMs = 500;
 // A fetch asks for what the rate allows in at most this time.
 constexpr Duration kPullSpanMax = std::chrono::milliseconds(250);
-// These three hold for each shard.
-constexpr std::size_t kOffersPerTurn = 64;
-constexpr std::size_t kOfferedBatchesPerTurn = 512;
-constexpr std::size_t kOfferedBytesPerTurn = 1 << 20;
 constexpr Duration kOfferRetryPause = std::chrono::milliseconds(2);
 constexpr Duration kOfferPatience = std::chrono::milliseconds(200);
 
@@ -45,26 +43,6 @@ std::size_t BytesHeldBy(const std::vector<RemoteCopy>& copies) {
   for (const RemoteCopy& copy : copies) bytes += copy.state.held_bytes;
   return bytes;
 }
-
-// A step that offers the batches of a shard's copies, until it has done enough for one turn.
-class OfferStep {
- public:
-  void operator()(PartitionCopy& copy, CopyOutput& output) {
-    if (offers_ >= kOffersPerTurn || batches_ >= kOfferedBatchesPerTurn ||
-        bytes_ >= kOfferedBytesPerTurn)
-      return;
-    const PartitionCopy::Taken taken = copy.Offer();
-    output.taken = taken;
-    ++offers_;
-    batches_ += taken.batches;
-    bytes_ += taken.bytes;
-  }
-
- private:
-  std::size_t offers_ = 0;
-  std::size_t batches_ = 0;
-  std::size_t bytes_ = 0;
-};
 
 }  // namespace
 
@@ -452,7 +430,8 @@ void LinkPuller::EndRequest(bool& busy) {
 void LinkPuller::Offer(Lane& lane) {
   if (lane.offering || lane.to_offer.empty()) return;
   lane.offering = true;
-  std::vector<RemoteCopy> copies = TakeFirstCopies(lane.to_offer, kOffersPerTurn * shards_.size());
+  std::vector<RemoteCopy> copies =
+      TakeFirstCopies(lane.to_offer, OfferStep::kOffersMax * shards_.size());
   auto take = [this, &lane, held_bytes = BytesHeldBy(copies)](std::vector<SteppedCopy> stepped) {
     lane.offering = false;
     lane.held_bytes -= held_bytes;

@@ -1,8 +1,8 @@
 // LinkPuller makes the requests for all partitions that this broker copies over one link. A *lane*
 // holds the partitions that one broker of the source leads.
 //
-// On the main loop. It has handles to the copies, which are in the shards (copy_steps.h). One request
-// serves the partitions of all shards.
+// On the main loop. It has handles to the copies, which are in the shards (copy_steps.h). One
+// request serves the partitions of all shards.
 // 1. Each copy waits in the queue of its phase, or is part of one request or offer.
 // 2. The lanes share the link's rate and memory. Only a fetch's first batch may exceed them.
 // 3. A lane without a backlog pauses between fetches, so that it gets many batches with each.
