@@ -119,7 +119,7 @@ class SimBroker {
   // As it was formatted last.
   const Uuid& directory() const { return directory_; }
   broker::Broker& broker() { return *broker_; }
-  broker::Shard& shard() { return broker_->shards().main_shard(); }
+  broker::Shard& shard() const { return broker_->shards().main_shard(); }
   // Null: it does not run, or has no such replica.
   broker::Partition* FindReplica(std::string_view topic, std::int32_t partition);
   SimLoop& loop() { return *loop_; }
