@@ -191,8 +191,11 @@ TEST_F(FetchSessionTest, ADeletedTopicHasKafkasCodes) {
   const std::int32_t id = cluster.Call(Ask({0, 1, 2}), 13).session_id;
   cluster.ApplyRecord(metadata::TopicDeleted{.topic = topic, .epoch_floor = Term{21}});
   EXPECT_EQ(errors(Ask({}, id, 1)), Errors(3, kUnknownTopicOrPartition));
-  const Uuid successor = cluster.AddTopic("t", 2);
-  cluster.replicas.erase({successor, 1});
+  const raft::ReplicaId elsewhere{.broker = BrokerId{2}, .incarnation = metadata::kPlacedHere};
+  const Uuid successor = cluster.AddTopic("t", 1);
+  cluster.ApplyRecord(metadata::PartitionsAdded{
+      .topic = successor,
+      .partitions = {{.group = cluster.image->next_group, .replicas = {elsewhere}}}});
   EXPECT_EQ(errors(Ask({}, id, 2)),
             (Errors{kInconsistentTopicId, kNotLeaderOrFollower, kUnknownTopicOrPartition}));
   EXPECT_EQ(errors(Ask({0})), Errors{kUnknownTopicId}) << "a new session never knew the name";
