@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <memory>
 #include <span>
 
 namespace kronika {
@@ -15,6 +16,15 @@ void Prefetch(const T& object) {
   for (std::size_t at = 0; at < sizeof(T); at += kCacheLineBytes) __builtin_prefetch(&bytes[at]);
   __builtin_prefetch(&bytes.back());
   // Without it g++ may find that the function has no effect, and drop its calls.
+  std::atomic_signal_fence(std::memory_order_seq_cst);
+}
+
+// For a vector or a Queue: its first item, and the place of the next one that is added.
+template <class Items>
+void PrefetchEnds(const Items& items) {
+  if (std::to_address(items.begin()) == nullptr) return;
+  __builtin_prefetch(std::to_address(items.begin()));
+  __builtin_prefetch(std::to_address(items.end()));
   std::atomic_signal_fence(std::memory_order_seq_cst);
 }
 

@@ -1,6 +1,7 @@
 #include "raft/group_manager.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "base/check.h"
@@ -11,6 +12,7 @@ namespace kronika::raft {
 namespace {
 
 constexpr int kDirtyRoundsMax = 8;  // then the loop gets a turn, so that liveness is never starved
+constexpr std::size_t kGroupsPrefetchedTogether = 32;
 // The groups that are awake share the memory of so many tails. What a follower lacks beyond its
 // part is read from the journal.
 constexpr std::size_t kWholeTailsMax = 256;
@@ -241,7 +243,7 @@ bool GroupManager::StepDownWhileDiskHangs() {
 
 void GroupManager::MarkDirty(Group& group) {
   Wake(group);
-  if (group.MarkQueued()) dirty_.push_back(group.weak_from_this());
+  if (group.MarkQueued()) dirty_.push_back(group.id());
   ScheduleTurnEnd();
 }
 
@@ -253,11 +255,17 @@ void GroupManager::ScheduleTurnEnd() {
 
 void GroupManager::ProcessDirty() {
   std::size_t left = options_.processed_groups_max;
+  std::size_t prefetched = 0;  // at the front of the queue
   for (int round = 0; round < kDirtyRoundsMax; ++round) {
     for (std::size_t due = dirty_.size(); due > 0 && left > 0 && !stopped_; --due, --left) {
-      const auto group = dirty_.front().lock();
+      if (prefetched == 0) {
+        prefetched = std::min({due, left, kGroupsPrefetchedTogether});
+        groups_.Prefetch(std::span(dirty_.begin(), prefetched));
+      }
+      --prefetched;
+      Group* group = Find(dirty_.front());
       dirty_.pop_front();
-      if (group) group->Process();
+      if (group) group->shared_from_this()->Process();  // its state machine may close it
     }
   }
   // Its elections and commits wait behind no partitions.

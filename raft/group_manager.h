@@ -152,7 +152,7 @@ class GroupManager final : public GroupHost, public TurnScheduler {
   LeadershipCounters leaderships_gained_;
   bool stands_aside_ = false;
   bool draws_identities_ = false;
-  Queue<std::weak_ptr<Group>> dirty_;
+  Queue<GroupId> dirty_;
   bool turn_end_scheduled_ = false;
   bool stopped_ = false;
   bool disk_hangs_ = false;

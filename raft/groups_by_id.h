@@ -6,8 +6,10 @@
 #include <memory>
 #include <optional>
 #include <unordered_map>
+#include <vector>
 
 #include "raft/group/group.h"
+#include "raft/group/prefetch_groups.h"
 
 namespace kronika::raft {
 
@@ -29,6 +31,16 @@ class GroupsById {
   Group* After(std::optional<GroupId> id) const {
     const auto next = id ? ordered_.upper_bound(*id) : ordered_.begin();
     return next == ordered_.end() ? nullptr : next->second.get();
+  }
+  // As PrefetchGroups, for those of `ids` that are here.
+  template <class Ids>
+  void Prefetch(const Ids& ids) const {
+    std::vector<Group*> groups;
+    groups.reserve(ids.size());
+    for (const GroupId id : ids) {
+      if (Group* group = Find(id)) groups.push_back(group);
+    }
+    PrefetchGroups(groups);
   }
 
   std::size_t size() const { return ordered_.size(); }

@@ -1,6 +1,7 @@
 #include "raft/message_router.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace kronika::raft {
@@ -65,7 +66,10 @@ void MessageRouter::Send(Group& group, Message message) {
 }
 
 void MessageRouter::OnFrame(PeerLink& link, SuperFrame& frame) {
+  groups_.Prefetch(std::views::transform(frame.messages, &GroupMessage::group));
   if (frame.beat) {
+    groups_.Prefetch(std::views::transform(frame.beat->full, &BeatGroup::group));
+    groups_.Prefetch(frame.beat->unchanged);
     auto answer = link.beats_in.Receive(*frame.beat, [&](const BeatGroup& beat) {
       return TakeBeat(link, beat, frame.metadata_index);
     });

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/planted.h"
+#include "base/prefetch.h"
 
 namespace kronika::raft {
 
@@ -168,6 +169,16 @@ std::optional<Index> Log::LastConfigTo(Index up_to) const {
   const auto at = std::upper_bound(configs_.begin(), configs_.end(), up_to);
   if (at == configs_.begin()) return std::nullopt;
   return *std::prev(at);
+}
+
+void Log::PrefetchEntries() const {
+  PrefetchEnds(terms_.starts());
+  PrefetchEnds(entries_);
+  if (delivered_ < last()) Prefetch(At(delivered_ + 1));
+}
+
+void Log::PrefetchPayloads() const {
+  if (delivered_ < last()) At(delivered_ + 1).payload.Prefetch();
 }
 
 }  // namespace kronika::raft

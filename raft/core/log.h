@@ -75,6 +75,11 @@ class Log {
   // The last one at or below `up_to`.
   std::optional<Index> LastConfigTo(Index up_to) const;
 
+  // See Node::Prefetch. The first asks for the entries that are appended, delivered or forgotten
+  // next, and the second for their payloads.
+  void PrefetchEntries() const;
+  void PrefetchPayloads() const;
+
  private:
   void CutFrom(Index index);
   void FindLastTerm();

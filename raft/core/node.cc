@@ -127,14 +127,6 @@ bool Node::Impl::RoleChanged() const {
   return role != reported_role || term() != reported_term || leader != reported_leader;
 }
 
-void Node::Impl::PrefetchState() const {
-  Prefetch(*this);
-  if (!leading) return;
-  Prefetch(*leading);
-  if (!membership.voters.empty()) Prefetch(membership.voters.front());
-  for (const auto& peer : leading->replication().peers()) Prefetch(peer);
-}
-
 Node::Node(ReplicaId self, Options options, Recovered recovered, Rng& rng)
     : impl_(std::make_unique<Impl>(self, options, std::move(recovered), rng)) {}
 Node::~Node() = default;
@@ -167,7 +159,6 @@ void Node::Miss(BrokerId broker, int ticks) {
 }
 
 std::optional<Index> Node::DivergenceFrom(const Message& message) const {
-  impl_->PrefetchState();
   return impl_->follower.DivergenceFrom(message);
 }
 
@@ -181,7 +172,6 @@ void Node::Step(Message message, Entries entries) {
 
 Result<Index> Node::Propose(EntryType type, Slice payload, std::int64_t append_time_ms,
                             std::uint32_t crc) {
-  impl_->PrefetchState();
   if (!impl_->leading) return Fail(ErrorCode::kNotLeader, "this replica is not the leader");
   return impl_->leading->Propose(type, std::move(payload), append_time_ms, crc);
 }
@@ -265,7 +255,6 @@ Ready Node::TakeReady() {
 }
 
 void Node::OnWritten(std::uint64_t write_id) {
-  impl_->PrefetchState();
   if (!impl_->writes.OnWritten(write_id, term())) return;
   impl_->election.ReleaseHeld();
   if (impl_->leading) return impl_->leading->OnMatchRose();
@@ -332,6 +321,22 @@ void Node::ReadStatus(NodeStatus& out) const {
   out.by_transfer = out.confirmed = out.serving = false;
   out.replicas.clear();
   if (node.leading) node.leading->ReadStatus(out);
+}
+
+void Node::Prefetch(int depth) const {
+  const Impl& node = *impl_;
+  if (depth == 1) return kronika::Prefetch(node);
+  if (depth == 2) {
+    node.log.PrefetchEntries();
+    node.writes.Prefetch();
+    if (!node.leading) return;
+    kronika::Prefetch(*node.leading);
+    return PrefetchEnds(node.membership.voters);
+  }
+  node.log.PrefetchPayloads();
+  if (!node.leading) return;
+  PrefetchEnds(node.leading->replication().replicas());
+  for (const auto& peer : node.leading->replication().peers()) kronika::Prefetch(peer);
 }
 
 Term Node::term() const {

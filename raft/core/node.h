@@ -211,6 +211,10 @@ class Node {
   const TermHistory& terms() const;
   // The entries behind the applied one.
   std::vector<Entry> Unapplied() const;
+  // Asks for the memory that lies `depth` pointers behind this object, from 1 to kPrefetchDepth. It
+  // reads what lies at the lesser depths, so a caller asks for those first. It changes nothing.
+  static constexpr int kPrefetchDepth = 3;
+  void Prefetch(int depth) const;
 
  private:
   friend class Invariants;

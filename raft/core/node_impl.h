@@ -25,8 +25,6 @@ struct Node::Impl final : NodeState, Transitions {
   void StepDown();
   void Adopt(Membership next);
   bool RoleChanged() const;
-  // For the calls with which the work on a replica begins in a turn.
-  void PrefetchState() const;
 
   Election election{*this, *this};
   Follower follower{*this};

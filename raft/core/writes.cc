@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <limits>
 
+#include "base/prefetch.h"
+
 namespace kronika::raft {
 
 Writes::Writes(HardState hard_state, Index last)
@@ -64,6 +66,10 @@ bool Writes::OnWritten(std::uint64_t id, Term term) {
     in_flight_.pop_front();
   }
   return news;
+}
+
+void Writes::Prefetch() const {
+  PrefetchEnds(in_flight_);
 }
 
 }  // namespace kronika::raft

@@ -34,6 +34,9 @@ class Writes {
   // `term` is the replica's now. False if `id` was reported before or was never issued.
   bool OnWritten(std::uint64_t id, Term term);
 
+  // See Node::Prefetch.
+  void Prefetch() const;
+
  private:
   struct InFlight {
     std::uint64_t id = 0;

@@ -1,10 +1,11 @@
 #include "raft/group/group.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/check.h"
-#include "base/prefetch.h"
+#include "raft/group/prefetch_groups.h"
 
 namespace kronika::raft {
 namespace {
@@ -42,9 +43,9 @@ void NoteCommit(Write& write, HardState& stored, Index committed) {
 
 Group::Group(const GroupEnvironment& environment, GroupSpec spec,
              std::unique_ptr<StateMachine> state_machine)
-    : loop_(environment.loop),
+    : host_(environment.host),
+      loop_(environment.loop),
       store_(environment.store),
-      host_(environment.host),
       id_(spec.id),
       generation_(spec.generation),
       self_(spec.self),
@@ -55,7 +56,6 @@ Group::Group(const GroupEnvironment& environment, GroupSpec spec,
       account_(environment.admission, spec.id, spec.recovered.entries),
       node_(spec.self, environment.options, std::move(spec.recovered), environment.rng),
       status_(node_.status()),
-      membership_told_(status_.membership_version),
       state_machine_(std::move(state_machine)),
       applied_(status_.applied) {
   account_.CountCommitted(node_.commit());
@@ -163,7 +163,6 @@ void Group::Age(std::uint64_t now, const std::function<std::int64_t(BrokerId)>& 
 }
 
 void Group::Step(Message message) {
-  Prefetch(*this);
   if (!active_ || silent() || LeavesOut(silence_, message.type))
     return;  // as if lost: the sender tries again
   if (const auto from = node_.DivergenceFrom(message))
@@ -184,7 +183,7 @@ std::int64_t Group::AppendTime() {
 }
 
 Result<Index> Group::Propose(EntryType type, Slice payload, std::uint32_t crc) {
-  Prefetch(*this);
+  PrefetchGroups(std::array{this});
   if (!active_ || adopting_)
     return Fail(ErrorCode::kNotLeader, "the replica is starting or applying a snapshot; retry");
   const bool metadata = id_ == kMetadataGroup;
@@ -254,13 +253,14 @@ void Group::StandAside() {
 }
 
 void Group::Process() {
-  Prefetch(*this);
   queued_ = false;
   if (!active_) return;
   account_.ReleaseAdmitted();
+  if (written_ != 0) node_.OnWritten(std::exchange(written_, 0));
   bool changed = false;
   const bool served = status_.serving, lost = status_.lost_quorum;
   const Term epoch = status_.leader_epoch;
+  const std::uint32_t membership_version = status_.membership_version;
   do {
     while (node_.HasReady()) {
       Ready ready = node_.TakeReady();
@@ -279,12 +279,11 @@ void Group::Process() {
     if (ApplyDurable()) ReadStatus();  // 7
   } while (node_.HasReady());
   changed = changed || served != status_.serving || lost != status_.lost_quorum ||
-            epoch != status_.leader_epoch || membership_told_ != status_.membership_version;
+            epoch != status_.leader_epoch || membership_version != status_.membership_version;
   if (status_.role == Role::kLeader && status_.term != std::exchange(led_term_, status_.term)) {
     host_.LeadershipGained(*this);
   }
   if (changed) {  // 8
-    membership_told_ = status_.membership_version;
     state_machine_->OnStatus(status_);
     host_.StatusChanged(*this);
   }
@@ -307,8 +306,7 @@ void Group::Persist(Write write) {
                   auto group = self.lock();
                   if (!group) return;
                   if (!written) return group->host_.StoreFailed(written.error());
-                  Prefetch(*group);
-                  group->node_.OnWritten(id);
+                  group->written_ = std::max(group->written_, id);
                   group->host_.MarkDirty(*group);
                 });
 }

@@ -14,6 +14,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "base/loop.h"
@@ -204,6 +205,8 @@ class Group : public std::enable_shared_from_this<Group> {
   }
 
  private:
+  friend void PrefetchGroups(std::span<Group* const> groups);
+
   void Activate();
   void CampaignIfFirst();
   void RepeatPreVote(std::uint64_t shared);
@@ -216,9 +219,13 @@ class Group : public std::enable_shared_from_this<Group> {
   void ReadForFollower(const EntriesWanted& wanted);
   std::int64_t AppendTime();
 
+  // The completion of a write touches only the first four, so they lie together.
+  GroupHost& host_;
+  std::uint64_t written_ = 0;  // the newest durable write, until Process() reports it to the node
+  std::optional<std::uint64_t> asleep_since_;  // the tick up to which its ages are told
+  bool queued_ = false;
   Loop& loop_;
   LogStore& store_;
-  GroupHost& host_;
   const GroupId id_;
   const Generation generation_;
   const ReplicaId self_;
@@ -230,15 +237,12 @@ class Group : public std::enable_shared_from_this<Group> {
   WriteAccount account_;
   Node node_;
   NodeStatus status_;
-  std::uint32_t membership_told_;  // the version that the state machine knows
   std::unique_ptr<StateMachine> state_machine_;
   bool active_ = false;
   Silence silence_ = Silence::kNone;
   bool aside_ = false;
-  bool queued_ = false;
-  std::optional<std::uint64_t> asleep_since_;  // the tick up to which its ages are told
-  int rested_ = 0;                             // times in a row
-  Index slept_at_;                             // the last index when it last fell asleep
+  int rested_ = 0;  // times in a row
+  Index slept_at_;  // the last index when it last fell asleep
   bool first_life_ = false;
   int pre_vote_repeats_left_ = 0;
   bool adopting_ = false;   // from the call of AdoptInstall to its end

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/prefetch.h"
+
 namespace kronika::raft {
 
 Status WriteAdmission::RoomOnDisk() const {
@@ -116,6 +118,10 @@ void WriteAccount::CountAppended(const Write& write) {
 void WriteAccount::CountCommitted(Index committed) {
   for (; !uncommitted_.empty() && uncommitted_.front().first <= committed; uncommitted_.pop_front())
     RemoveUncommitted(uncommitted_.front().second);
+}
+
+void WriteAccount::Prefetch() const {
+  PrefetchEnds(uncommitted_);
 }
 
 }  // namespace kronika::raft

@@ -78,6 +78,8 @@ class WriteAccount {
   void ReleaseAdmitted() { admission_.OnAppended(std::exchange(admitted_, 0)); }
   void CountAppended(const Write& write);
   void CountCommitted(Index committed);
+  // See prefetch_groups.h.
+  void Prefetch() const;
 
  private:
   std::size_t BytesToAdmit(const std::vector<Entry>& entries) const;

@@ -207,6 +207,9 @@ void JournalWriter::Complete(std::vector<Done<void>>& dones) {
 void JournalWriter::PlaceEntries(const CommitUnderWay& commit) {
   const auto file = static_cast<std::uint32_t>(commit.gathered.header.file_number);
   const auto base = static_cast<std::uint32_t>(commit.gathered.header.block * kBlockBytes);
+  for (const JournalRecord& record : commit.writes.records) {
+    if (record.kind == RecordKind::kEntry) space_.index.Prefetch(record.group, record.entry.index);
+  }
   for (std::size_t i = 0; i < commit.writes.records.size(); ++i) {
     const JournalRecord& record = commit.writes.records[i];
     if (record.kind != RecordKind::kEntry && record.kind != RecordKind::kRewritten) continue;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "wal/journal/format.h"
 
 namespace kronika::wal {
@@ -81,6 +82,12 @@ void PositionIndex::MarkDurable(GroupId group, Index index, std::uint32_t ticket
   const bool listed = std::exchange(it->second.listed_in, place.file) == place.file;
   if (!listed) files_[place.file].groups.insert(group);
   if (needed) Count(current, true);
+}
+
+void PositionIndex::Prefetch(GroupId group, Index index) const {
+  const auto it = logs_.find(group.value);
+  if (it != logs_.end() && it->second.Has(index.value))
+    kronika::Prefetch(it->second.At(index.value));
 }
 
 void PositionIndex::Move(GroupId group, Index index, const EntryPlace& from, const EntryPlace& to) {

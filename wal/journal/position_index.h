@@ -63,6 +63,8 @@ class PositionIndex {
 
   // --- when a group commit is durable ---
   void MarkDurable(GroupId group, Index index, std::uint32_t ticket, const EntryPlace& place);
+  // Asks for the memory of a place, so that MarkDurable of many groups waits for it only once.
+  void Prefetch(GroupId group, Index index) const;
   // Only if the entry is still at `from`.
   void Move(GroupId group, Index index, const EntryPlace& from, const EntryPlace& to);
 
