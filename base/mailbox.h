@@ -141,7 +141,7 @@ class Remote {
 // For an object that exists already, and outlives the mailbox's messages.
 template <class Part>
 Remote<Part> RemoteTo(Mailbox& mailbox, Part& part) {
-  return {mailbox, [&part]() -> Part& { return part; }};
+  return {mailbox, [object = &part]() -> Part& { return *object; }};
 }
 
 // A function for this end's loop, which has `function` called on the other loop with copies of its

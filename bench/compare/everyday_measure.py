@@ -62,7 +62,8 @@ def client_command(brokers: Brokers, row: Row) -> list[object]:
         return ["java", "-Dlog4j2.level=OFF", "-cp", f"{systems.PeerKafka.jars()}/*", systems.ROOT / "bench/tuning/Everyday.java",
                 brokers.bootstrap, row.topic, round(row.seconds * 1000)]
     return [coordinators.PROGRAM, "everyday", "--bootstrap", brokers.bootstrap, "--topic", row.topic, "--partitions", row.partitions,
-            "--rate", row.rate, "--pause", f"{row.pause_seconds}s", "--lag", f"{row.lag_seconds}s", "--duration", f"{row.seconds + row.lag_seconds}s"]
+            "--rate", row.rate, "--pause", f"{row.pause_seconds}s", "--lag", f"{row.lag_seconds}s",
+            "--duration", f"{row.seconds + row.lag_seconds}s"]
 
 
 class Meter:

@@ -66,8 +66,9 @@ Result<std::vector<GroupId>> MergeGroups(const std::vector<Result<std::vector<Gr
   std::vector<GroupId> out;
   for (const auto& list : lists) {
     if (!list) return std::unexpected(list.error());
-    const auto added = out.insert(out.end(), list->begin(), list->end());
-    std::ranges::inplace_merge(out, added);
+    std::vector<GroupId> merged(out.size() + list->size());
+    std::ranges::merge(out, *list, merged.begin());
+    out = std::move(merged);
   }
   return out;
 }

@@ -16,12 +16,13 @@ void HandOver::Begin(Callback<std::size_t> done) {
   environment_.groups.StandAside();
   auto step = [this, walk = raft::GroupWalk(), led = std::size_t{0},
                done = std::move(done)]() mutable {
-    const auto count = [&led](raft::Group& group) {
-      led += group.status().role == raft::Role::kLeader ? 1 : 0;
-    };
-    if (!walk.Step(environment_.groups, count)) return false;
-    done(led);
-    return true;
+    std::size_t found = 0;
+    const bool is_over = walk.Step(environment_.groups, [&found](raft::Group& group) {
+      if (group.status().role == raft::Role::kLeader) ++found;
+    });
+    led += found;
+    if (is_over) done(led);
+    return is_over;
   };
   RunInSteps(scope_, kTurnName, std::move(step));
 }

@@ -309,7 +309,7 @@ void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& del
 
 MainState Broker::StateForShards() {
   return {.is_registered = membership_->registered(),
-          .disk = disk_,
+          .disk = disk_.state(),
           .permit = deletion_guard_->Lease(),
           .schemas = ViewOf(config_.schema_source),
           .bucket_owner = bucket_parts_->owner ? bucket_parts_->owner->Lease() : OwnerLease(),

@@ -62,6 +62,7 @@ class DiskReserve : public DiskState {
   DiskReserve(Loop& loop, Files& files, Log& log, std::uint64_t reserve_bytes)
       : DiskState(reserve_bytes), loop_(loop), files_(files), log_(log) {}
 
+  const DiskState& state() const { return *this; }
   void Start() { Ask(); }
   // Told each time how much is free.
   void SetTold(std::function<void(std::uint64_t free_bytes)> told) { told_ = std::move(told); }

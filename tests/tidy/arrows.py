@@ -24,7 +24,8 @@ MAY_INCLUDE = {
 # The order inside a folder, from the top down: a subfolder includes only those behind it. No folders include each other in a circle.
 ORDER = {
     "broker": ("handlers", "console", "node", "admin", "shard", "recovery", "kafka", "mirror", "bucket", "balance", "scrub",
-               "replicas", "membership", "coordinator", "controller", "leadership", "partition", "tiering", "share", "rpc", "net", "model", "api"),
+               "replicas", "membership", "coordinator", "controller", "leadership", "partition", "tiering", "share", "rpc",
+               "net", "model", "api"),
     "cmd": ("kronika", "kafka_tools", "daemon", "services", "verify", "cli", "client", "schema"),
     "cmd/services": ("console", "health", "registry", "mirror", "surveyor", "backup", "host"),
     "metadata": ("identity", "balance", "controller", "store", "configs", "image", "acl"),
@@ -92,7 +93,8 @@ AROUND_MAILBOXES = (
      "only the broker's start and its coordinators use the main shard directly: ask the shards through Sharded<T>"),
     (r"(?:\bgroups_(?:->|\.)|\benvironment_?\.groups\.|(?<!shard)\.groups\(\)\.)(?:Find\((?!(?:raft::)?kMetadataGroup\))|ForEach\()",
      MAIN_LOOP_FOLDERS, (), "the main loop's GroupManager may lack this group: ask its shard through Sharded<T>"),
-    (r"\bgroups(?:_->|_?\.|\(\)\.)calls\(\)", ("broker/shard/", "broker/replicas/", "broker/partition/", "broker/scrub/", "broker/tiering/"), (),
+    (r"\bgroups(?:_->|_?\.|\(\)\.)calls\(\)",
+     ("broker/shard/", "broker/replicas/", "broker/partition/", "broker/scrub/", "broker/tiering/"), (),
      "calls between brokers belong to the main loop: use RemoteCalls"),
 )
 

@@ -91,7 +91,7 @@ class ConsumerOnDisk : public ReplicaTest {
     committed_ = group_->status().last;
   }
   // The credit admits five of these batches at once, and then four a second.
-  void Send(int count, std::int32_t timeout_ms = 30'000) {
+  void Produce(int count, std::int32_t timeout_ms = 30'000) {
     const std::string value(1'000'000, 'v');
     for (int i = 0; i < count; ++i) {
       wal::RecordBuilder builder({.codec = wal::Codec::kNone});
@@ -105,7 +105,7 @@ class ConsumerOnDisk : public ReplicaTest {
     Run();
   }
   void Commit(int count) {
-    Send(count);
+    Produce(count);
     Acknowledge(kSecond, group_->status().last.value);
     scheduler_.RunFor(milliseconds(500));
   }
@@ -126,7 +126,7 @@ class ConsumerOnDisk : public ReplicaTest {
 
 TEST_F(ConsumerOnDisk, SlowsProducersWhileItWaitsForRecentRecords) {
   FetchAndHang(1);
-  Send(8);
+  Produce(8);
   EXPECT_EQ(proposed(), 5U);
   scheduler_.RunFor(seconds(1));
   EXPECT_EQ(proposed(), 8U);
@@ -134,7 +134,7 @@ TEST_F(ConsumerOnDisk, SlowsProducersWhileItWaitsForRecentRecords) {
 
 TEST_F(ConsumerOnDisk, ThatReadsOldRecordsSlowsNobody) {
   FetchAndHang(0);
-  Send(8);
+  Produce(8);
   EXPECT_EQ(proposed(), 8U);
 }
 
@@ -155,13 +155,13 @@ TEST_F(ConsumerOnDisk, IsNotOneWhoseNextBatchIsInMemoryAndExceedsItsLimit) {
 
 TEST_F(ConsumerOnDisk, ReleasesProducersWhenItHasItsRecords) {
   Fetch(1);
-  Send(20);
+  Produce(20);
   EXPECT_EQ(proposed(), 20U);
 }
 
 TEST_F(ConsumerOnDisk, EarnsProducersAPartOfWhatItReads) {
   FetchAndHang(1);
-  Send(20);
+  Produce(20);
   for (int i = 0; i < 9; ++i) {
     Fetch(1);
     scheduler_.RunFor(milliseconds(5));
@@ -171,7 +171,7 @@ TEST_F(ConsumerOnDisk, EarnsProducersAPartOfWhatItReads) {
 
 TEST_F(ConsumerOnDisk, DelaysNoBatchUntilItsTimeout) {
   FetchAndHang(1);
-  Send(20, 2000);
+  Produce(20, 2000);
   EXPECT_EQ(proposed(), 5U);
   scheduler_.RunFor(seconds(1));
   EXPECT_EQ(proposed(), 20U);
@@ -179,8 +179,8 @@ TEST_F(ConsumerOnDisk, DelaysNoBatchUntilItsTimeout) {
 
 TEST_F(ConsumerOnDisk, LetsNoBatchExpireBehindOnesWithALongerTimeout) {
   FetchAndHang(1);
-  Send(19);
-  Send(1, 2000);
+  Produce(19);
+  Produce(1, 2000);
   EXPECT_EQ(proposed(), 5U);
   scheduler_.RunFor(seconds(1));
   EXPECT_EQ(proposed(), 20U);
