@@ -23,6 +23,7 @@ ConsumerPriority::PendingRead ConsumerPriority::BeginRead(GroupId partition) {
     next_sweep_ = now + kBehindFor;
   }
   behind_until_[partition] = now + kBehindFor;
+  if (pending_reads() == 0) reading_since_ = now;
   return reads_;
 }
 
@@ -32,10 +33,13 @@ void ConsumerPriority::OnDelivered(std::size_t bytes) {
   constexpr std::size_t kGroupsMax = 4;
   const std::size_t groups = std::min(pending_reads(), kGroupsMax);
   AddCredit(static_cast<double>(bytes) / static_cast<double>(groups + 1));
+  const Instant now = scope_.Now();
+  const Instant began = std::exchange(reading_since_, now);
+  limits_until_ = std::min(std::max(limits_until_, began) + 2 * (now - began), now + kGapMax);
 }
 
 bool ConsumerPriority::Admit(GroupId partition, std::size_t bytes) {
-  if (pending_reads() == 0) return true;
+  if (!IsLimiting()) return true;
   const auto behind = behind_until_.find(partition);
   if (behind == behind_until_.end() || behind->second <= scope_.Now()) return true;
   if (!HasCredit() || (!waiting_.empty() && !offering_)) return false;
@@ -76,7 +80,7 @@ void ConsumerPriority::OfferCredit() {
   constexpr int kPartitionsAtOnce = 256;  // keeps a turn of the loop short
   offering_ = true;
   for (int offered = 0; offered < kPartitionsAtOnce && !waiting_.empty(); ++offered) {
-    if (pending_reads() > 0 && !HasCredit()) break;
+    if (IsLimiting() && !HasCredit()) break;
     Thunk resume = std::move(waiting_.front());
     waiting_.pop_front();
     resume();

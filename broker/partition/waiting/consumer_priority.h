@@ -6,9 +6,9 @@
 // partition is then *behind*. All such partitions of one loop share a *credit* of bytes.
 //
 // On the partitions' loop.
-// 1. Batches use up credit, and wait for more, only while recent records are being read from a
-//    segment, and only in partitions that are behind. The time that a consumer takes for itself
-//    therefore never delays a producer, and neither does a consumer of old records.
+// 1. Batches use up credit, and wait for more, only in partitions that are behind, and only while
+//    recent records are being read from a segment, and for as long again, up to kGapMax. So a slow
+//    consumer delays producers only briefly, and a consumer of old records never does.
 // 2. A read earns at most half of what it delivers, so its consumer gains on the producers.
 // 3. The credit also grows by kBytesPerSecondMin, so a read that hangs stops nobody.
 // 4. Credit is offered in the order of arrival.
@@ -48,6 +48,8 @@ class ConsumerPriority {
   static constexpr double kBytesPerSecondMin = 4 << 20;
   // A fetch of many partitions may take several seconds to come back to one of them.
   static constexpr Duration kBehindFor = std::chrono::seconds(10);
+  // The gap between two fetches that is bridged. All waiting batches would otherwise pass in it.
+  static constexpr Duration kGapMax = std::chrono::milliseconds(500);
 
   // A read of recent records from a segment is under way until this object is destroyed.
   using PendingRead = std::shared_ptr<const void>;
@@ -64,6 +66,7 @@ class ConsumerPriority {
 
  private:
   std::size_t pending_reads() const { return static_cast<std::size_t>(reads_.use_count()) - 1; }
+  bool IsLimiting() const { return pending_reads() > 0 || scope_.Now() < limits_until_; }
   void AddCredit(double bytes);
   bool HasCredit();
   void ScheduleOffer();
@@ -73,6 +76,8 @@ class ConsumerPriority {
   const PendingRead reads_ = std::make_shared<char>();  // each read has a copy
   std::map<GroupId, Instant> behind_until_;
   Instant next_sweep_;
+  Instant reading_since_;  // the time of reading from here on is not yet in `limits_until_`
+  Instant limits_until_;
   double credit_bytes_ = kCreditBytesMax;
   Instant refilled_at_;
   std::deque<Thunk> waiting_;

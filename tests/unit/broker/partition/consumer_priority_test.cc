@@ -50,6 +50,19 @@ TEST_F(Credit, LimitsOnlyPartitionsThatAreBehindAndOnlyDuringARead) {
   EXPECT_EQ(Produce(), 100);
 }
 
+TEST_F(Credit, AlsoLimitsForAsLongAsTheReadsTook) {
+  for (const Duration took : {Duration(milliseconds(100)), Duration(seconds(5))}) {
+    auto read = priority_.BeginRead(kGroup);
+    scheduler_.RunFor(took);
+    priority_.OnDelivered(0);
+    read.reset();
+    scheduler_.RunFor(std::min(took, ConsumerPriority::kGapMax) - milliseconds(1));
+    EXPECT_LE(Produce(), 4) << "the consumer's next fetch is on its way";
+    scheduler_.RunFor(milliseconds(1));
+    EXPECT_EQ(Produce(), 100);
+  }
+}
+
 TEST_F(Credit, LetsEachOfSeveralReadersGainOnTheProducers) {
   std::vector reads = {priority_.BeginRead(kGroup)};
   Produce();
