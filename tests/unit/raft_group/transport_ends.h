@@ -20,16 +20,18 @@ namespace kronika::raft {
 
 inline constexpr Duration kLong = std::chrono::seconds(10);
 
-// A port that was free a moment ago.
+// A port that stays reserved until the process ends, so that no other socket is given it meanwhile.
+// The reserving socket never listens, so a listener with SO_REUSEADDR can bind the port as well.
 inline std::uint16_t FreePort() {
-  const int listener = ::socket(AF_INET, SOCK_STREAM, 0);
+  const int reservation = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int on = 1;
+  EXPECT_EQ(0, ::setsockopt(reservation, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on));
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   socklen_t size = sizeof address;
-  EXPECT_EQ(0, ::bind(listener, reinterpret_cast<sockaddr*>(&address), size));
-  EXPECT_EQ(0, ::getsockname(listener, reinterpret_cast<sockaddr*>(&address), &size));
-  ::close(listener);
+  EXPECT_EQ(0, ::bind(reservation, reinterpret_cast<sockaddr*>(&address), size));
+  EXPECT_EQ(0, ::getsockname(reservation, reinterpret_cast<sockaddr*>(&address), &size));
   return ntohs(address.sin_port);
 }
 
