@@ -44,7 +44,8 @@ kronika_test(unit_broker UNIT unit_broker_replicas replicas/checkpoint_pace_test
   scrub/scrub_progress_test.cc
   share/share_leader_test.cc share/share_state_test.cc share/deletion_conditions_test.cc scrub/segment_repairs_test.cc
   node/local_disk_test.cc)
-kronika_test(unit_broker mirror/mirror_pull_test.cc mirror/first_copy_test.cc mirror/reversed_pull_test.cc)
+kronika_test(unit_broker mirror/mirror_pull_test.cc mirror/first_copy_test.cc mirror/reversed_pull_test.cc mirror/sharded_pull_test.cc
+  recovery/survivor_test.cc)
 if(KRONIKA_TEST_BUILD)
   kronika_protobuf(kronika_example_wire tests/unit/broker/controller/example_operation.proto)
 endif()

@@ -82,6 +82,7 @@ class SurvivorOfShards : public testing::Test, private metadata::Observer {
     main_.groups.AddGroup(std::move(spec), std::move(machine));
     MakeSurvivor(std::nullopt);
     scheduler_.RunFor(seconds(5));
+    Commit(metadata::FormatVersionSet{.version = metadata::kFormatVersion});
     for (std::uint8_t group = 1; group <= 3; ++group) CreateTopic(group);
   }
 
@@ -96,13 +97,16 @@ class SurvivorOfShards : public testing::Test, private metadata::Observer {
 
   // It has one partition, with that group id.
   void CreateTopic(std::uint8_t group) {
-    const metadata::TopicCreated topic{
+    Commit(metadata::TopicCreated{
         .name = "t" + std::to_string(group),
         .topic = Directory(static_cast<std::uint8_t>(100 + group)),
-        .partitions = {{.group = GroupId{group}, .replicas = {{kSelf, metadata::kPlacedHere}}}}};
+        .partitions = {{.group = GroupId{group}, .replicas = {{kSelf, metadata::kPlacedHere}}}}});
+  }
+
+  void Commit(const metadata::Record& record) {
     ASSERT_TRUE(
         main_.groups.Find(kMetadataGroup)
-            ->Propose(raft::EntryType::kData, Slice::CopyOf(metadata::EncodeRecords({topic}))));
+            ->Propose(raft::EntryType::kData, Slice::CopyOf(metadata::EncodeRecords({record}))));
     Run();
   }
 
