@@ -32,7 +32,10 @@ void BucketProbe::Observe(bool wanted, Symptoms& symptoms) {
   }
   symptoms.bucket_problem = Problem();
   std::ranges::replace(symptoms.bucket_problem, '\n', ' ');
-  if (scope_.Now() < works_until_) symptoms.bucket = BucketAccess::kWorks;
+  // A problem beside kWorks counts as failing uploads, and is held against the broker for minutes.
+  // Its view of the owner marks needs no such memory, since it is renewed without any upload.
+  if (scope_.Now() < works_until_ && parts_.owner->WhyNoUploads().empty())
+    symptoms.bucket = BucketAccess::kWorks;
   if (!failure_.empty()) symptoms.bucket = BucketAccess::kFails;
 }
 
