@@ -7,8 +7,8 @@
 //
 // On the partitions' loop.
 // 1. Batches use up credit, and wait for more, only in partitions that are behind, and only while
-//    recent records are being read from a segment, and for as long again, up to kGapMax. So a slow
-//    consumer delays producers only briefly, and a consumer of old records never does.
+//    recent records are being read from a segment, and for as long again, up to kGapMax. So a
+//    consumer that stops fetching delays nobody, and neither does a consumer of old records.
 // 2. A read earns at most half of what it delivers, so its consumer gains on the producers.
 // 3. The credit also grows by kBytesPerSecondMin, so a read that hangs stops nobody.
 // 4. Credit is offered in the order of arrival.
