@@ -17,6 +17,13 @@ Mailbox::Ends Mailbox::Connect(Loop& first, Loop& second, const Delay& delay) {
   return ends;
 }
 
+void Mailbox::Suspend(const Error& why) {
+  suspension_ = why;
+  for (auto& [ticket, done] : std::exchange(waiting_, {})) {
+    if (!closed_) done(nullptr, &why);
+  }
+}
+
 void Mailbox::Close() {
   closed_ = true;
   // The destructors of both may send, which is ignored now.
@@ -48,7 +55,7 @@ void Mailbox::Flush() {
 
 void Mailbox::Redeem(const std::weak_ptr<Mailbox>& asker, Ticket ticket, void* result) {
   auto question = asker.lock()->waiting_.extract(ticket);
-  if (question && result != nullptr) question.mapped()(result);
+  if (question && result != nullptr) question.mapped()(result, nullptr);
 }
 
 }  // namespace kronika

@@ -10,12 +10,14 @@
 //    answer may come inside Ask(). Callers have to be ready for both kinds of connection.
 // 5. After Close() an end sends and runs nothing, and its callbacks are destroyed unanswered. On a
 //    direct connection `work` has the callback itself, and can still call it.
+// 6. While an end is suspended, its questions fail. One that had left may still be carried out.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -47,14 +49,22 @@ class Mailbox : public std::enable_shared_from_this<Mailbox> {
   void Ask(Work work, Callback<T> done) {
     if (closed_) return;
     if (is_direct()) return work(std::move(done));
+    if (suspension_) return done(std::unexpected(*suspension_));
     const Ticket ticket = ++last_ticket_;
-    waiting_.emplace_hint(waiting_.end(), ticket, [done = std::move(done)](void* result) mutable {
-      done(std::move(*static_cast<Result<T>*>(result)));
-    });
+    waiting_.emplace_hint(waiting_.end(), ticket,
+                          [done = std::move(done)](void* result, const Error* failure) mutable {
+                            if (failure != nullptr) return done(std::unexpected(*failure));
+                            done(std::move(*static_cast<Result<T>*>(result)));
+                          });
     Enqueue([other = other_, ticket, work = std::move(work)]() mutable {
       work(Callback<T>(Answer<T>(other.lock(), ticket)));
     });
   }
+
+  // The other loop is stalled. Open questions fail with `why`, and so do new ones until Resume().
+  void Suspend(const Error& why);
+  void Resume() { suspension_.reset(); }
+  bool suspended() const { return suspension_.has_value(); }
 
   // The owner closes both ends before it destroys what their messages use, or either loop.
   void Close();
@@ -97,7 +107,8 @@ class Mailbox : public std::enable_shared_from_this<Mailbox> {
   std::weak_ptr<Mailbox> other_;
   Delay delay_;
   std::vector<Thunk> outgoing_;
-  std::map<Ticket, std::move_only_function<void(void*)>> waiting_;
+  std::map<Ticket, std::move_only_function<void(void*, const Error*)>> waiting_;
+  std::optional<Error> suspension_;
   Ticket last_ticket_ = 0;
   bool closed_ = false;
 };
@@ -126,6 +137,9 @@ class Remote {
                          Callback<T> answer) mutable { work((*locate)(), std::move(answer)); },
                      std::move(done));
   }
+
+  // A question would fail at once.
+  bool is_silent() const { return mailbox_->suspended(); }
 
   // A handle to the member, or the base class, that `select(Part&)` returns there.
   template <class Member, class Select>

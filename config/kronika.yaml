@@ -101,6 +101,12 @@ data_dir: /var/lib/kronika
 # of the available cores, at most 8. (integer; auto, or 1 to 64)
 # workers: auto
 
+# Number of threads that own partitions, each with a journal of its own. With 0, the thread that
+# serves clients has them all. A changed number takes effect at the next start. With auto, a new
+# data directory chooses by cores, memory and free disk space, and an existing one keeps its number.
+# (integer; auto, 0, or a power of two from 2 to 64)
+# shards: auto
+
 # Listeners that may accept connections from other machines without encryption or authentication.
 # (list; true, false, or names of listeners, peer, admin, registry)
 # allow_insecure: false

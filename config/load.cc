@@ -122,10 +122,18 @@ Status CheckJournalDir(const Options& options) {
   return Refuse("journal_dir", "must be outside data_dir; omit it to keep the journal there", "");
 }
 
+Status CheckTransportOfShards(const Options& options) {
+  if (options.shards.value_or(0) == 0 || options.peer_transport == PeerTransport::kSockets)
+    return {};
+  return Refuse("shards",
+                "requires peer_transport to be 'sockets'; change that, or set shards to 0", "");
+}
+
 void CheckTogether(Options& options, Problems& problems) {
   if (options.node_id == kNoBroker) problems.Add(Refuse("node_id", "is required", ""));
   if (options.data_dir.empty()) problems.Add(Refuse("data_dir", "is required", ""));
   problems.Add(CheckJournalDir(options));
+  problems.Add(CheckTransportOfShards(options));
   CheckAdvertised(options, problems);
   CheckSecurity(options, problems);
   CheckPorts(options, problems);

@@ -228,6 +228,12 @@ constexpr OptionDefinition kTable[] = {
      "others read, encrypt and send large messages, and as many again validate produced batches. "
      "auto is half of the available cores, at most 8.",
      &SetWorkers},
+    {"shards", "integer", "auto", "auto, 0, or a power of two from 2 to 64",
+     "Number of threads that own partitions, each with a journal of its own. With 0, the thread "
+     "that serves clients has them all. A changed number takes effect at the next start. With "
+     "auto, a new data directory chooses by cores, memory and free disk space, and an existing one "
+     "keeps its number.",
+     &SetShards},
     {"allow_insecure", "list", "false", "true, false, or names of listeners, peer, admin, registry",
      "Listeners that may accept connections from other machines without encryption or "
      "authentication.",
@@ -445,7 +451,7 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 77);
+static_assert(std::size(kTable) == 78);
 
 }  // namespace
 

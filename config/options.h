@@ -114,8 +114,9 @@ struct Options {
   std::uint64_t memory_budget_bytes = 0;  // 0: auto, as for the two caches (memory_budget.h)
   std::uint64_t tail_cache_bytes = 0;
   std::uint64_t disk_reserve_bytes = 0;
-  std::optional<std::uint32_t> workers;        // none: by the number of cores
-  bool allow_insecure = false;                 // on every port
+  std::optional<std::uint32_t> workers;  // none: by the number of cores
+  std::optional<std::uint32_t> shards;   // none: as the data directory has them, or chooses them
+  bool allow_insecure = false;           // on every port
   std::vector<std::string> allow_insecure_on;  // names of listeners, "peer", "admin", "registry"
   std::map<std::string, SecurityProtocol, std::less<>> listener_protocols;  // see ProtocolOf()
   std::string tls_certificate;  // paths; of the client listeners and the admin port

@@ -10,6 +10,7 @@
 
 #include "base/text/utf8.h"
 #include "config/options.h"
+#include "raft/wire/links.h"
 
 namespace kronika::config {
 
@@ -42,6 +43,14 @@ inline Status SetWorkers(Options& options, std::string_view text) {
   options.workers.reset();
   if (text == "auto" || SetCount(options.workers.emplace(), text, {1, 64})) return {};
   return RefuseValue(fmt::format("'{}' is not a whole number from 1 to 64, or auto", text));
+}
+
+inline Status SetShards(Options& options, std::string_view text) {
+  options.shards.reset();
+  if (text == "auto") return {};
+  std::uint32_t& shards = options.shards.emplace();
+  if (SetCount(shards, text, {0, raft::kSlots}) && raft::IsShardCount(shards)) return {};
+  return RefuseValue(fmt::format("'{}' is not one of auto, 0, 2, 4, 8, 16, 32 and 64", text));
 }
 
 inline Status SetSize(std::uint64_t& field, std::string_view text, Range range) {

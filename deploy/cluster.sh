@@ -288,7 +288,14 @@ YAML
   ((${#settings[@]} == 0)) || printf '%s\n' "${settings[@]}" >>"$(node "$i")/kronika.yaml"
 }
 
-prepare() { mkdir -p "$(node "$1")"; write_config "$1"; }
+# The brokers share this host, so none may size its shards by all of it. Earlier releases do not know the key.
+prepare() {
+  mkdir -p "$(node "$1")"
+  write_config "$1"
+  if [[ ${settings[*]} != *"shards: "* && $("$binary" config keys 2>/dev/null) =~ [[:space:]]shards[[:space:]] ]]; then
+    echo "shards: 0" >>"$(node "$1")/kronika.yaml"
+  fi
+}
 format_one() { "$binary" format --config "$(node "$1")/kronika.yaml" --from "$dir/founding" >/dev/null || die "format of broker $1 failed"; }
 
 # One call makes the founding text, each broker's directory is formatted from it. The state file comes last, so

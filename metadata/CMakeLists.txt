@@ -20,4 +20,4 @@ kronika_sources(kronika_metadata
   balance/throttled_repairs.cc configs/group_configs.cc controller/alter_quotas.cc controller/group_config_planner.cc
   configs/broker_config_table.cc configs/coordinator_config_table.cc configs/share_settings.cc controller/tiering_rules.cc
   controller/follow_topics.cc controller/mirror_changes.cc configs/schemas_topic.cc configs/validation_settings.cc
-  configs/telemetry_subscription.cc controller/subscription_planner.cc controller/tokens/token_changes.cc)
+  configs/telemetry_subscription.cc controller/subscription_planner.cc controller/tokens/token_changes.cc controller/group_ids.cc)

@@ -4,7 +4,7 @@ kronika_protobuf(kronika_raft_wire proto/raft.proto)
 kronika_library(kronika_raft DEPS kronika_wal kronika_raft_wire)
 add_subdirectory(core)
 kronika_sources(kronika_raft
-  group_manager.cc message_router.cc snapshot_router.cc quiescence.cc peer_table.cc peer_link.cc agreed_clock.cc beats.cc sleep.cc
+  group_manager.cc message_router.cc snapshot_router.cc quiescence.cc peer_table.cc peer_link.cc agreed_clock.cc beats.cc sleep.cc stalls.cc
   calls.cc leader_states.cc move_limit.cc group/group.cc group/group_checkpoint.cc group/pending_reads.cc group/write_admission.cc
   group/replica_record.cc snapshot/install_sender.cc snapshot/install_receiver.cc snapshot/install_pace.cc snapshot/install_report.cc
   wire/frame_bytes.cc wire/codec.cc wire/peer_contact.cc wire/peer_hello.cc wire/life_bytes.cc group/journal_log_store.cc
@@ -27,6 +27,7 @@ kronika_wraps_uninstrumented(kronika_grpc_streams)
 
 kronika_sources(kronika_raft
   peers/peer_transport.cc peers/callers.cc peers/listener.cc peers/socket.cc peers/socket_peer_stream.cc peers/transport_tls.cc
-  peers/peer_tls.cc peers/peer_name.cc peers/next_step.cc peers/tls_relay.cc peers/grpc_connections.cc)
+  peers/peer_tls.cc peers/peer_name.cc peers/next_step.cc peers/tls_relay.cc peers/grpc_connections.cc
+  peers/further_links.cc peers/link_hello.cc peers/link_streams.cc peers/transport_grpc.cc)
 # Not its flags: with them no precompiled header would be taken.
 target_link_libraries(kronika_raft PRIVATE $<LINK_ONLY:kronika_grpc_streams>)

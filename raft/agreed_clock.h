@@ -34,6 +34,11 @@ class AgreedClock {
   std::int64_t OffsetOf(std::int64_t wall_ms) const;
   // Of the brokers that are heard, now and then.
   void Look(const std::vector<PeerClock>& peers);
+  // In place of Look(): takes over the agreement of the main loop, whose steady clock is the same.
+  void Follow(std::optional<std::int64_t> agreed_offset_ms) {
+    agreed_offset_ms_ = agreed_offset_ms;
+  }
+  std::optional<std::int64_t> agreed_offset_ms() const { return agreed_offset_ms_; }
   std::int64_t NowMs() const;
   bool has_agreement() const { return agreed_offset_ms_.has_value(); }
   // Whether there is an agreement, and a clock that shows `wall_ms` now is within kAgreeMs of it.

@@ -30,7 +30,10 @@ GroupManager::GroupManager(const ManagerEnvironment& environment, BrokerId self,
       rng_(environment.rng),
       log_(environment.log),
       options_(options),
-      peers_(environment, self, hooks_),
+      stalls_(environment, options_),
+      peers_(
+          environment, self, options_, hooks_,
+          [this](PeerLink& link, const SuperFrame& frame) { messages_.OnFrameLost(link, frame); }),
       calls_(loop_, rng_.Next(),
              [this](BrokerId to, std::optional<Call> call, std::optional<CallAnswer> answer) {
                PeerLink* link = peers_.Link(to);
@@ -75,8 +78,7 @@ void GroupManager::Stop() {
 }
 
 void GroupManager::AddPeer(BrokerId peer) {
-  if (PeerLink* link = peers_.Add(peer))
-    link->lost = [this, link](const SuperFrame& frame) { messages_.OnFrameLost(*link, frame); };
+  if (peers_.Add(peer) && hooks_.peers_changed) hooks_.peers_changed(peer, true);
 }
 
 void GroupManager::RemovePeer(BrokerId peer) {
@@ -86,6 +88,7 @@ void GroupManager::RemovePeer(BrokerId peer) {
   snapshots_.OnPeerLost(peer);
   transport_.Forget(peer);
   if (hooks_.peer_lost) hooks_.peer_lost(peer);
+  if (hooks_.peers_changed) hooks_.peers_changed(peer, false);
 }
 
 Group& GroupManager::AddGroup(GroupSpec spec, std::unique_ptr<StateMachine> state_machine) {
@@ -117,7 +120,7 @@ void GroupManager::CloseGroup(GroupId id) {
   quiescence_.Remove(*group);
   inactive_.erase(id);
   groups_.Remove(id);
-  for (auto& [peer, link] : peers_.links()) {
+  for (PeerLink* link : peers_.links()) {
     link->beats_out.Forget(id);
     link->beats_in.Forget(id);
   }
@@ -196,7 +199,7 @@ void GroupManager::OnTick() {
   tick_timer_ = loop_.RunAfterPeriod(options_.tick, [this] { OnTick(); });
   const std::uint64_t aged = gap >= 2 * options_.tick ? 2 : 1;
   peers_.UpdateClock();
-  const std::uint64_t ticks = StepDownWhileDiskHangs() ? 0 : aged;
+  const std::uint64_t ticks = StepDownWhileStalled() ? 0 : aged;
   if (long_gap) quiescence_.OnStandstill();
   quiescence_.Tick(ticks);
   TellAll(ticks);
@@ -207,32 +210,30 @@ void GroupManager::OnTick() {
 void GroupManager::TellAll(std::uint64_t ticks) {
   const auto beat = static_cast<std::uint64_t>(options_.raft.heartbeat_ticks);
   const std::uint64_t now = quiescence_.ticks();
-  for (auto& [id, link] : peers_.links()) {
+  for (PeerLink* link : peers_.links()) {
     if (now % kJournalTicks < ticks) link->TellJournal();
     if (now % beat < ticks) link->BeatForSleepers();
+    // The partitions' beats take other links, but the main loops judge each other by this one.
+    const bool has_further_links = options_.shards > 0 || peers_.HasOtherLinks(link->peer(), 0);
+    if (now % beat < ticks && link->id() == kMainLink && has_further_links)
+      link->Open(Lane::kLiveness).journal = Life{};
   }
-  if (now % kDigestTicks >= ticks) return;
+  if (now % kDigestTicks >= ticks || options_.shard != 0) return;
   const auto part = leader_states_.LedPart(kDigestsOfAll);
   const bool asks = leader_states_.Forgot();
-  for (auto& [id, link] : peers_.links()) {
+  for (PeerLink* link : peers_.links()) {
+    if (link->id() != kMainLink) continue;
     link->AddLeaders(std::exchange(link->leaders_lost, false) ? leader_states_.Led() : part);
     if (asks) link->Open(Lane::kLiveness).leaders_wanted = true;
   }
 }
 
-bool GroupManager::StepDownWhileDiskHangs() {
-  const auto since = store_.WriteSince();
-  const bool hangs = since && loop_.Now() - *since > options_.write_patience;
-  if (hangs == disk_hangs_) return disk_hangs_;
-  disk_hangs_ = hangs;
-  if (!hangs) {
-    log_.Info("the stalled journal write has completed; this broker can lead partitions again");
+bool GroupManager::StepDownWhileStalled() {
+  if (!stalls_.Tick()) {
+    may_lead_ = true;
     return false;
   }
-  log_.Warn(
-      "the journal hangs: a disk write has been pending for {} ms; this broker leads no partitions "
-      "until it completes; check the disk",
-      std::chrono::duration_cast<std::chrono::milliseconds>(loop_.Now() - *since).count());
+  if (!std::exchange(may_lead_, false)) return true;
   for (const auto& [id, group] : groups_) {
     if (!group->active() || group->node().role() != Role::kLeader) continue;
     group->AwakeNode().StepDown();
@@ -277,46 +278,63 @@ void GroupManager::EndTurn() {
   turn_end_scheduled_ = false;
   ProcessDirty();
   const auto changes = leader_states_.TakeChanges();
-  for (auto& [id, link] : peers_.links()) link->AddLeaders(changes);
+  for (PeerLink* link : peers_.links()) {
+    if (link->id() == kMainLink) link->AddLeaders(changes);
+  }
   peers_.Flush(admission_.disk_room());
   if (!dirty_.empty()) ScheduleTurnEnd();
 }
 
 void GroupManager::OnPeer(PeerState state) {
-  PeerLink* link = peers_.Link(state.peer);
-  if (!link || stopped_) return;
-  if (state.lane == Lane::kLiveness) quiescence_.WakeWith(state.peer);
+  if (stopped_) return;
+  // Another lane of the main link may be of a new process, while the old one's links still stand.
+  const bool names_links = state.up && (state.link != kMainLink || state.lane == Lane::kLiveness);
+  if (names_links && peers_.HasOtherLinks(state.peer, state.further_links))
+    ChangeLinks(state.peer, state.further_links);
+  PeerLink* link = peers_.Link(state.peer, state.link);
+  if (!link) {
+    // This shard has yet to learn of the peer, and would never be told of the lane again.
+    if (state.up && state.link != kMainLink) transport_.Reset(state.peer, state.link, state.lane);
+    return;
+  }
+  if (state.lane == Lane::kLiveness) quiescence_.WakeWith(state.peer, link);
   link->SetUp(state.lane, state.up);
   if (state.damaged) peers_.CountDamage(*link);
   switch (state.lane) {
     case Lane::kLiveness:
-      link->beats_out.Reset();
-      link->beats_in.Reset();
-      link->sleep_out.Begin(0);
-      link->sleep_in.End();
-      if (state.up) {
-        link->sleep_in.Begin(rng_.Next() | 1);
-        link->Open(Lane::kLiveness).leaders = leader_states_.Led();
-        link->Open(Lane::kLiveness).leaders_wanted = true;
-      }
       OnLivenessChanged(*link);
       break;
     case Lane::kData:
-      if (!state.up) calls_.OnPeerLost(state.peer);
-      ResetProgress(state.peer);
+      if (!state.up && state.link == kMainLink) calls_.OnPeerLost(state.peer);
+      ResetProgress(state.peer, state.link);
       break;
     case Lane::kCatchUp:
-      if (!state.up) snapshots_.OnPeerLost(state.peer);
+      if (!state.up) snapshots_.OnLinkLost(*link);
       // An install that found the lane down waits for a second try: this is its moment.
-      if (state.up) ResetProgress(state.peer);
+      if (state.up) ResetProgress(state.peer, state.link);
       break;
   }
   ScheduleTurnEnd();
 }
 
-void GroupManager::ResetProgress(BrokerId peer) {
-  ForEachInSteps("handling a change of an inter-broker connection", [this, peer](Group& group) {
-    if (!group.active() || group.node().role() != Role::kLeader || !HasReplicaOn(group, peer))
+// The peer has come with another number of shards, so groups change their links.
+void GroupManager::ChangeLinks(BrokerId peer, std::size_t further_links) {
+  quiescence_.WakeWith(peer);
+  peers_.SetFurtherLinks(peer, further_links);
+  snapshots_.OnPeerLost(peer);
+  ResetProgress(peer, std::nullopt);
+  TellLiveness(peer, std::nullopt);
+}
+
+bool GroupManager::IsOnLink(const Group& group, BrokerId peer, std::optional<LinkId> link) const {
+  if (!HasReplicaOn(group, peer)) return false;
+  const PeerLink* own = peers_.Link(peer, group);
+  return !link || own == nullptr || own->id() == *link;
+}
+
+void GroupManager::ResetProgress(BrokerId peer, std::optional<LinkId> link) {
+  ForEachInSteps("handling a change of an inter-broker connection", [=, this](Group& group) {
+    if (!group.active() || group.node().role() != Role::kLeader || !IsOnLink(group, peer, link))
       return;
     group.AwakeNode().ResetProgress(peer);
     MarkDirty(group);
@@ -324,25 +342,39 @@ void GroupManager::ResetProgress(BrokerId peer) {
 }
 
 void GroupManager::OnLivenessChanged(PeerLink& link) {
+  const bool up = link.up(Lane::kLiveness);
+  link.beats_out.Reset();
+  link.beats_in.Reset();
+  link.sleep_out.Begin(0);
+  link.sleep_in.End();
+  if (up) link.sleep_in.Begin(rng_.Next() | 1);
+  if (up && link.id() == kMainLink) {
+    link.Open(Lane::kLiveness).leaders = leader_states_.Led();
+    link.Open(Lane::kLiveness).leaders_wanted = true;
+  }
   link.disk_room = DiskRoom::kUnsaid;
-  if (!link.up(Lane::kLiveness) && hooks_.peer_lost) hooks_.peer_lost(link.peer());
-  const BrokerId peer = link.peer();
+  if (!up && hooks_.peer_lost && &link == peers_.Link(link.peer())) hooks_.peer_lost(link.peer());
+  TellLiveness(link.peer(), link.id());
+}
+
+void GroupManager::TellLiveness(BrokerId peer, std::optional<LinkId> link) {
   const auto entry = liveness_walks_.insert(peer);
+  const auto tell = [=, this](Group& group) {
+    if (IsOnLink(group, peer, link)) TellLiveness(group, peer);
+  };
   RunInSteps(scope_, "handling a broker going online or offline",
-             [this, peer, entry, walk = GroupWalk()]() mutable {
-               const bool done =
-                   stopped_ || walk.Step(*this, [&](Group& group) { TellLiveness(group, peer); });
+             [this, entry, tell, walk = GroupWalk()]() mutable {
+               const bool done = stopped_ || walk.Step(*this, tell);
                if (done) liveness_walks_.erase(entry);
                return done;
              });
 }
 
 void GroupManager::TellLiveness(Group& group, BrokerId peer) {
-  if (!HasReplicaOn(group, peer)) return;
   const int rank = peers_.ElectionRank(group);
   group.AwakeNode().SetElectionRank(rank);
   if (!group.active()) return;
-  if (!peers_.IsLive(peer)) {
+  if (!peers_.IsLiveFor(group, peer)) {
     group.AwakeNode().OnPeerSilent(peer);
   } else if (!group.status().leader.valid() && rank == 0 &&
              group.status().membership.IsVoter(group.self())) {
@@ -359,28 +391,33 @@ void GroupManager::TellLossesBeforePreVotes(const SuperFrame& frame) {
     Group* group = each.message.type == MessageType::kPreVote ? Find(each.group) : nullptr;
     if (group == nullptr) continue;
     const BrokerId leader = group->status().leader.broker;
-    if (liveness_walks_.contains(leader) && !peers_.IsLive(leader)) TellLiveness(*group, leader);
+    if (liveness_walks_.contains(leader) && !peers_.IsLiveFor(*group, leader))
+      TellLiveness(*group, leader);
   }
 }
 
 void GroupManager::OnFrame(BrokerId from, Lane lane, const Frame& frame) {
-  PeerLink* link = peers_.Link(from);
+  PeerLink* link = peers_.Link(from, frame.link);
   if (!link || stopped_ || frozen_) return;
   auto decoded = peers_.Receive(*link, lane, frame);
   if (!decoded) return;
   const DiskRoom room = decoded->disk_room;
   // One lane only: on another an older word may come later.
-  if (lane == Lane::kLiveness && std::exchange(link->disk_room, room) != room) {
-    quiescence_.WakeWith(from);  // leaders judge anew who is in sync
+  if (const DiskRoom before = link->disk_room; lane == Lane::kLiveness && before != room) {
+    link->disk_room = room;
+    // Leaders judge anew who is in sync. The worst of all links counts for each.
+    const bool is_first_word = room == DiskRoom::kEnough && before == DiskRoom::kUnsaid;
+    quiescence_.WakeWith(from, is_first_word ? link : nullptr);
     if (hooks_.peer_disk) hooks_.peer_disk(from, room);
   }
-  if (hooks_.peer_durable && decoded->journal) hooks_.peer_durable(from, *decoded->journal);
+  if (hooks_.peer_durable && decoded->journal)
+    hooks_.peer_durable(from, decoded->journal_shard, *decoded->journal);
   TellLossesBeforePreVotes(*decoded);
   messages_.OnFrame(*link, *decoded);
   quiescence_.OnFrame(*link, *decoded);
   for (const auto& state : decoded->leaders) leader_states_.Learn(state);
   if (decoded->leaders_wanted) link->AddLeaders(leader_states_.Led());
-  snapshots_.OnFrame(from, *decoded);
+  snapshots_.OnFrame(*link, *decoded);
   for (const auto& call : decoded->calls) calls_.OnCall(from, call);
   for (auto& answer : decoded->call_answers) calls_.OnAnswer(from, std::move(answer));
   ScheduleTurnEnd();
@@ -392,6 +429,7 @@ void GroupManager::StatusChanged(Group& group) {
 }
 
 void GroupManager::LeadershipGained(const Group& group) {
+  may_lead_ = true;
   ++(group.status().by_transfer ? leaderships_gained_.by_transfer
                                 : leaderships_gained_.by_election);
 }

@@ -8,7 +8,8 @@
 //    makes every leadership prove itself again (SAFETY B7).
 // 3. A closed liveness stream is silence at once (SAFETY B8); a thousand groups hear of it a turn.
 // 4. While a write of the log store hangs, nothing is led here and no timer ages: a broker that
-//    lives says nothing about its disk (SAFETY B5).
+//    lives says nothing about its disk (SAFETY B5). The same holds for a further shard that has
+//    not heard from the main loop, through which clients reach it.
 #pragma once
 
 #include <functional>
@@ -23,6 +24,7 @@
 #include "raft/leader_states.h"
 #include "raft/message_router.h"
 #include "raft/quiescence.h"
+#include "raft/stalls.h"
 
 namespace kronika::raft {
 
@@ -78,6 +80,10 @@ class GroupManager final : public GroupHost, public TurnScheduler {
   void Thaw();
   // For good: terms that begin here from now on get identities.
   void DrawIdentities();
+  // A further shard has heard from the main loop.
+  void OnMainLoopHeard() { stalls_.OnMainLoopHeard(); }
+  // The leader states were changed from outside, and the peers are to learn of it.
+  void SpreadLeaders() { ScheduleTurnEnd(); }
   // Calls `visit` for every group, in order of id and in this turn.
   void ForEach(const std::function<void(Group&)>& visit);
 
@@ -119,17 +125,21 @@ class GroupManager final : public GroupHost, public TurnScheduler {
   void TellAll(std::uint64_t ticks);
   // Since the last tick.
   Duration Standstill() const;
-  // Whether the log store's write hangs; leaders step down when it begins to.
-  bool StepDownWhileDiskHangs();
+  // Whether there is a stall. Leaders step down then.
+  bool StepDownWhileStalled();
   void ScheduleTurnEnd() override;
   void EndTurn();
   void ProcessDirty();
   void OnFrame(BrokerId from, Lane lane, const Frame& frame);
   void OnPeer(PeerState state);
+  void ChangeLinks(BrokerId peer, std::size_t further_links);
   void OnLivenessChanged(PeerLink& link);
+  // These two concern the groups of one link, or without `link` all that have a replica there.
+  void TellLiveness(BrokerId peer, std::optional<LinkId> link);
+  void ResetProgress(BrokerId peer, std::optional<LinkId> link);
+  bool IsOnLink(const Group& group, BrokerId peer, std::optional<LinkId> link) const;
   void TellLiveness(Group& group, BrokerId peer);
   void TellLossesBeforePreVotes(const SuperFrame& frame);
-  void ResetProgress(BrokerId peer);
 
   Loop& loop_;
   Transport& transport_;
@@ -137,6 +147,7 @@ class GroupManager final : public GroupHost, public TurnScheduler {
   Rng& rng_;
   Log& log_;
   const ManagerOptions options_;
+  Stalls stalls_;
   StoreFailedHandler store_failed_;
   ManagerHooks hooks_;
   WriteAdmission admission_{store_, options_.uncommitted_bytes_max};
@@ -155,7 +166,7 @@ class GroupManager final : public GroupHost, public TurnScheduler {
   Queue<GroupId> dirty_;
   bool turn_end_scheduled_ = false;
   bool stopped_ = false;
-  bool disk_hangs_ = false;
+  bool may_lead_ = true;  // some replica may have become leader since all last stepped down
   Instant last_tick_;
   Rarely divergence_told_;
   Duration stood_still_{};  // until the last tick

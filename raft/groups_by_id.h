@@ -2,11 +2,12 @@
 // goes through a hash table, which is never iterated. On the manager's loop.
 #pragma once
 
+#include <array>
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <unordered_map>
-#include <vector>
 
 #include "raft/group/group.h"
 #include "raft/group/prefetch_groups.h"
@@ -15,6 +16,8 @@ namespace kronika::raft {
 
 class GroupsById {
  public:
+  static constexpr std::size_t kPrefetchedMax = 128;
+
   void Add(const std::shared_ptr<Group>& group) {
     ordered_.emplace(group->id(), group);
     hashed_.emplace(group->id(), group.get());
@@ -32,15 +35,16 @@ class GroupsById {
     const auto next = id ? ordered_.upper_bound(*id) : ordered_.begin();
     return next == ordered_.end() ? nullptr : next->second.get();
   }
-  // As PrefetchGroups, for those of `ids` that are here.
+  // As PrefetchGroups, for the first of `ids` that are here. More would push those out again.
   template <class Ids>
   void Prefetch(const Ids& ids) const {
-    std::vector<Group*> groups;
-    groups.reserve(ids.size());
+    std::array<Group*, kPrefetchedMax> groups{};
+    std::size_t count = 0;
     for (const GroupId id : ids) {
-      if (Group* group = Find(id)) groups.push_back(group);
+      if (Group* group = Find(id)) groups[count++] = group;
+      if (count == groups.size()) break;
     }
-    PrefetchGroups(groups);
+    PrefetchGroups(std::span(groups).first(count));
   }
 
   std::size_t size() const { return ordered_.size(); }

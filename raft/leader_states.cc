@@ -24,6 +24,7 @@ bool LeaderStates::Learn(const LeaderState& state) {
 }
 
 void LeaderStates::Publish(LeaderState state, bool leading) {
+  if (upstream_) upstream_([state, leading](LeaderStates& main) { main.Publish(state, leading); });
   state.version = leading ? 1 : 0;  // a leader is newer than whoever only saw the term
   auto known = states_.find(state.group);
   if (known != states_.end() && !leading) {
@@ -49,10 +50,16 @@ void LeaderStates::Publish(LeaderState state, bool leading) {
     led_.erase(state.group);
   }
   const bool is_new = Learn(state);
-  if (leading && (is_new || goes_on)) changed_.push_back(state.group);
+  if (leading && (is_new || goes_on) && !upstream_) changed_.push_back(state.group);
+}
+
+void LeaderStates::Yield(GroupId group) {
+  if (led_.erase(group) > 0 && upstream_)
+    upstream_([group](LeaderStates& main) { main.Yield(group); });
 }
 
 void LeaderStates::Withdraw(GroupId group, BrokerId self) {
+  if (upstream_) upstream_([group, self](LeaderStates& main) { main.Withdraw(group, self); });
   led_.erase(group);
   const LeaderState* known = Find(group);
   if (known == nullptr || (known->leader != kNoBroker && known->leader != self)) return;

@@ -24,6 +24,9 @@ struct ManagerOptions {
   std::size_t ticked_groups_max = 4096;
   // More groups that are dirty wait for the next turn, in order.
   std::size_t processed_groups_max = 1024;
+  // Whose groups these are, and how many shards the broker has beside the main one (wire/links.h).
+  std::size_t shard = 0;
+  std::size_t shards = 0;
 };
 
 struct ManagerEnvironment {
@@ -43,7 +46,9 @@ struct ManagerHooks {
   std::function<void(BrokerId)> peer_lost;
   // The peer reports a change of its free disk space, or a newer durable end of its journal.
   std::function<void(BrokerId, DiskRoom)> peer_disk;
-  std::function<void(BrokerId, const Life&)> peer_durable;
+  std::function<void(BrokerId, std::size_t shard, const Life&)> peer_durable;
+  // A broker was added to the peers, or removed.
+  std::function<void(BrokerId, bool is_peer)> peers_changed;
   // How far the journal here is durable, which is reported to all peers.
   std::function<Life()> journal;
   // The largest entry that a peer's journal takes; none: it is not known.

@@ -34,7 +34,7 @@ std::size_t PayloadBytes(const Message& message) {
 }  // namespace
 
 void MessageRouter::Send(Group& group, Message message) {
-  PeerLink* link = peers_.Link(message.to.broker);
+  PeerLink* link = peers_.Link(message.to.broker, group);
   if (!link) return;  // the placement names a broker that is not known here yet
   if (message.type == MessageType::kHeartbeat) {
     link->Add(BeatGroup{group.id(), message.from.incarnation, message.to.incarnation, message.term,

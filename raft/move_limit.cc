@@ -18,30 +18,38 @@ Duration WaitForTokens(TokenBucket& bucket, Instant now) {
 
 }  // namespace
 
-TokenBucket MoveLimit::Unlimited() {
-  return {kUnlimitedRate, std::chrono::seconds(1), Instant{}};
-}
-
 void MoveLimit::Set(MoveRates rates) {
-  all_.set_rate(static_cast<double>(rates.all));
-  for (auto& [broker, bucket] : to_) bucket.set_rate(kUnlimitedRate);
-  for (const auto& [broker, rate] : rates.to)
-    to_.try_emplace(broker, Unlimited()).first->second.set_rate(static_cast<double>(rate));
+  budget_->With([&](MoveBudget& budget) {
+    budget.all.tokens.set_rate(static_cast<double>(rates.all));
+    for (auto& [broker, bucket] : budget.to) bucket.tokens.set_rate(kUnlimitedRate);
+    for (const auto& [broker, rate] : rates.to)
+      budget.to[broker].tokens.set_rate(static_cast<double>(rate));
+  });
 }
 
 Duration MoveLimit::WaitFor(BrokerId to, Instant now) {
-  const auto own = to_.find(to);
-  return std::max(WaitForTokens(all_, now),
-                  own == to_.end() ? Duration::zero() : WaitForTokens(own->second, now));
+  return budget_->With([&](MoveBudget& budget) {
+    budget.now = std::max(budget.now, now);
+    const auto wait = [&](MoveBudget::Bucket& bucket, RateWaiter& waiter) {
+      return waiter.Wait(WaitForTokens(bucket.tokens, budget.now), bucket.round);
+    };
+    const auto own = budget.to.find(to);
+    return std::max(wait(budget.all, waiter_for_all_),
+                    own == budget.to.end() ? Duration::zero() : wait(own->second, waiters_[to]));
+  });
 }
 
 void MoveLimit::Spend(BrokerId to, std::size_t bytes) {
   bytes_ += bytes;
-  const auto spend = [&](TokenBucket& bucket) {
-    if (bucket.rate() != kUnlimitedRate) bucket.Take(static_cast<double>(bytes));
+  const auto spend = [&](MoveBudget::Bucket& bucket, RateWaiter& waiter) {
+    if (bucket.tokens.rate() != kUnlimitedRate) bucket.tokens.Take(static_cast<double>(bytes));
+    waiter.OnSpent();
   };
-  spend(all_);
-  if (const auto own = to_.find(to); own != to_.end()) spend(own->second);
+  budget_->With([&](MoveBudget& budget) {
+    spend(budget.all, waiter_for_all_);
+    if (const auto own = budget.to.find(to); own != budget.to.end())
+      spend(own->second, waiters_[to]);
+  });
 }
 
 Duration MoveLimit::Take(BrokerId to, std::size_t bytes, Instant now) {

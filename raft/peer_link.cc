@@ -5,6 +5,13 @@
 
 namespace kronika::raft {
 
+void PeerCounters::Add(const PeerCounters& other) {
+  using C = PeerCounters;
+  for (const auto counter : {&C::frames_in, &C::frames_out, &C::undecodable, &C::damaged,
+                             &C::misdirected, &C::not_yet, &C::stale, &C::refused})
+    this->*counter += other.*counter;
+}
+
 void PeerLink::Filled(Lane lane, std::size_t payload_bytes) {
   SuperFrame& frame = Open(lane);
   frame.payload_bytes += payload_bytes;
@@ -88,6 +95,12 @@ void PeerLink::SealBeats() {
   beat_is_urgent_ = false;
 }
 
+bool PeerLink::Transmit(Lane lane, const SuperFrame& frame) {
+  Frame encoded = Encode(frame);
+  encoded.link = id_;
+  return transport_.Send(peer_, lane, std::move(encoded));
+}
+
 void PeerLink::SendFrame(Lane lane) {
   SuperFrame frame;
   std::swap(frame, Open(lane));
@@ -98,9 +111,10 @@ void PeerLink::SendFrame(Lane lane) {
   frame.wall_clock_ms = wall_clock_ms;
   frame.clock_confirmed = clock_confirmed_here;
   frame.disk_room = disk_room_here;
+  frame.journal_shard = shard_here;
   frame.journal = journal ? std::optional(journal()) : std::nullopt;
   if (frame.journal && !JournalIsNews(*frame.journal)) frame.journal.reset();
-  if (up(lane) && transport_.Send(peer_, lane, Encode(frame))) {
+  if (up(lane) && Transmit(lane, frame)) {
     ++counters.frames_out;
     if (frame.journal) journal_told_ = *frame.journal->journal_end;
     return;

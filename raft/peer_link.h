@@ -1,4 +1,4 @@
-// PeerLink: what a manager keeps about one other broker: frames being filled, beats, counters. On
+// PeerLink: what a manager keeps about one link to a peer: frames being filled, beats, counters. On
 // the manager's loop.
 //
 // 1. A frame is cut when it holds `kFrameBytes` of payload or when the turn ends. What the
@@ -43,6 +43,8 @@ struct PeerCounters {
   std::uint64_t not_yet = 0;
   std::uint64_t stale = 0;    // of a replica that is no more
   std::uint64_t refused = 0;  // frames that the transport did not take
+
+  void Add(const PeerCounters& other);
 };
 
 struct PeerSnapshot {
@@ -56,7 +58,8 @@ struct PeerSnapshot {
 
 class PeerLink {
  public:
-  PeerLink(BrokerId peer, Transport& transport) : peer_(peer), transport_(transport) {}
+  PeerLink(BrokerId peer, Transport& transport, LinkId id = kMainLink)
+      : peer_(peer), id_(id), transport_(transport) {}
 
   // The frame of a lane that is being filled; call Filled() after adding to it.
   SuperFrame& Open(Lane lane) { return open_[static_cast<std::size_t>(lane)]; }
@@ -76,10 +79,12 @@ class PeerLink {
   std::optional<Instant> Flush(Instant now);
 
   BrokerId peer() const { return peer_; }
+  LinkId id() const { return id_; }
   bool up(Lane lane) const { return up_[static_cast<std::size_t>(lane)]; }
   void SetUp(Lane lane, bool up);
 
   std::uint64_t metadata_index = 0;  // these are stamped on every frame
+  std::size_t shard_here = 0;
   std::int64_t wall_clock_ms = 0;
   bool clock_confirmed_here = false;
   Generation generation{1};
@@ -99,10 +104,12 @@ class PeerLink {
 
  private:
   void SendFrame(Lane lane);
+  bool Transmit(Lane lane, const SuperFrame& frame);
   bool MayHold(Lane lane) const;
   void SealBeats();
 
   const BrokerId peer_;
+  const LinkId id_;
   Transport& transport_;
   std::array<SuperFrame, kLanes> open_;
   std::array<bool, kLanes> up_{};

@@ -1,7 +1,10 @@
-// PeerTable: the other brokers of the cluster: a link to each, whether it is live, and what its
-// frames say of its clock and disk. On the manager's loop.
+// PeerTable: the other brokers of the cluster: this manager's links to each, whether it is
+// live, and what its frames say of its clock and disk. On the manager's loop.
 //
-// Every frame carries the sender's generation, and one of another generation is refused whole.
+// 1. Every frame carries the sender's generation, and one of another generation is refused whole.
+// 2. What concerns a group goes by that group's link, so no shard of a peer vouches for another.
+//    What concerns the peer as a whole goes by the first link here: the main link, if this manager
+//    has it.
 #pragma once
 
 #include <map>
@@ -17,15 +20,23 @@ namespace kronika::raft {
 
 class PeerTable {
  public:
-  PeerTable(const ManagerEnvironment& environment, BrokerId self, const ManagerHooks& hooks)
-      : environment_(environment), self_(self), hooks_(hooks) {}
+  using LostFrameHandler = std::function<void(PeerLink&, const SuperFrame&)>;
+
+  PeerTable(const ManagerEnvironment& environment, BrokerId self, const ManagerOptions& options,
+            const ManagerHooks& hooks, LostFrameHandler on_lost)
+      : environment_(environment),
+        self_(self),
+        options_(options),
+        hooks_(hooks),
+        on_lost_(std::move(on_lost)) {}
 
   bool IsLive(BrokerId peer) const;
+  bool IsLiveFor(const Group& group, BrokerId peer) const;
   // A call that is started in this turn leaves: the data stream stands, too.
   bool TakesCalls(BrokerId peer) const;
   // Its liveness stream stands, and something came on it so lately.
   bool HeardWithin(BrokerId peer, Duration duration) const;
-  // As the peer says; kUnsaid while it is not connected.
+  // The worst that the peer says on any link; kUnsaid while it is not connected.
   DiskRoom RoomOf(BrokerId peer) const;
   // The largest entry that the journal of a peer, or of this broker, takes; none: it is not known.
   std::optional<std::size_t> EntryBytesMaxOf(BrokerId broker) const;
@@ -33,6 +44,7 @@ class PeerTable {
   // Live voters before this replica in assignment order, the silent leader not counted (SAFETY B8).
   int ElectionRank(const Group& group) const;
   const AgreedClock& clock() const { return clock_; }
+  AgreedClock& clock() { return clock_; }
 
   // Of all peers, who then say hello again.
   void ResetStreams();
@@ -41,11 +53,19 @@ class PeerTable {
   std::uint64_t metadata_index() const { return metadata_index_; }
   void SetGeneration(Generation generation) { generation_ = generation; }
 
-  // The rest is for the manager and its parts. Null: it is this broker, or known already.
-  PeerLink* Add(BrokerId peer);
-  bool Remove(BrokerId peer) { return links_.erase(peer) > 0; }
+  // The rest is for the manager and its parts. False: it is this broker, or known already.
+  bool Add(BrokerId peer);
+  bool Remove(BrokerId peer);
+  // Whether the peer's further links are another number, which SetFurtherLinks() makes so.
+  bool HasOtherLinks(BrokerId peer, std::size_t count) const;
+  void SetFurtherLinks(BrokerId peer, std::size_t count);
+  // These three are null if the peer is not known, or the link belongs to another shard.
   PeerLink* Link(BrokerId peer) const;
-  const std::map<BrokerId, std::unique_ptr<PeerLink>>& links() const { return links_; }
+  PeerLink* Link(BrokerId peer, LinkId id) const;
+  PeerLink* Link(BrokerId peer, const Group& group) const;
+  bool HeardWithin(const PeerLink& link, Duration duration) const;
+  // By peer and id.
+  const std::vector<PeerLink*>& links() const { return links_; }
   // A frame that is refused is logged, and resets its lane.
   Result<SuperFrame> Receive(PeerLink& link, Lane lane, const Frame& frame);
   void CountDamage(PeerLink& link);
@@ -57,13 +77,22 @@ class PeerTable {
   const ManagerHooks& hooks() const { return hooks_; }
 
  private:
+  struct Peer {
+    std::vector<std::unique_ptr<PeerLink>> links;  // by id; null for those of other shards
+    PeerCounters earlier = {};                     // of the links that it no longer has
+  };
+
+  void ListLinks();
   bool IsOfAnotherGeneration(const SuperFrame& frame) const;
   void FlushLinks();
 
   const ManagerEnvironment environment_;
   const BrokerId self_;
+  const ManagerOptions& options_;
   const ManagerHooks& hooks_;
-  std::map<BrokerId, std::unique_ptr<PeerLink>> links_;
+  const LostFrameHandler on_lost_;
+  std::map<BrokerId, Peer> peers_;
+  std::vector<PeerLink*> links_;
   AgreedClock clock_{environment_.loop};
   std::uint64_t metadata_index_ = 0;
   Generation generation_{1};

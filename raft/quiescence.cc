@@ -63,13 +63,15 @@ void Quiescence::Tick(std::uint64_t ticks) {
 
 void Quiescence::TickShift(int missed) {
   const Duration patience = options_.tick * options_.raft.election_timeout_ticks * kGoneAfter;
-  std::vector<BrokerId> gone;
-  for (const auto& [id, link] : peers_.links()) {
-    if (!peers_.HeardWithin(id, patience)) gone.push_back(id);
+  std::vector<const PeerLink*> gone;
+  for (const PeerLink* link : peers_.links()) {
+    if (!peers_.HeardWithin(*link, patience)) gone.push_back(link);
   }
   const bool last = VisitAwake(next_shift_, [&](Group& group) {
     if (group.id() == kMetadataGroup) return;
-    for (const BrokerId broker : gone) group.AwakeNode().Miss(broker, missed);
+    for (const PeerLink* link : gone) {
+      if (peers_.Link(link->peer(), group) == link) group.AwakeNode().Miss(link->peer(), missed);
+    }
     TickGroup(group, rounds_, 1);
   });
   if (last) ++rounds_;
@@ -89,7 +91,7 @@ void Quiescence::TickGroup(Group& group, std::uint64_t passed, std::uint64_t tic
 bool Quiescence::MayQuiesce(const Group& group) const {
   if (group.id() == kMetadataGroup || group.status().role != Role::kLeader) return false;
   return std::ranges::all_of(group.status().replicas, [&](const ReplicaStatus& replica) {
-    const PeerLink* link = peers_.Link(replica.id.broker);
+    const PeerLink* link = peers_.Link(replica.id.broker, group);
     if (!link) return replica.id == group.self();
     // Nothing would wake the group to miss a replica that has only just left.
     if (!link->up(Lane::kLiveness)) return !replica.active;
@@ -109,7 +111,7 @@ void Quiescence::QuiesceLeader(Group& group) {
   const NodeStatus& status = group.status();
   for (const ReplicaStatus& replica : status.replicas) {
     if (replica.id == status.self) continue;
-    PeerLink* link = peers_.Link(replica.id.broker);
+    PeerLink* link = peers_.Link(replica.id.broker, group);
     if (link->sleep_out.session() == 0) continue;
     link->beats_out.Forget(group.id());
     link->sleep_out.OnFallen(
@@ -121,7 +123,8 @@ void Quiescence::QuiesceLeader(Group& group) {
 // Its leader says that all have the same; if that is so here, too, nothing but silence can wake it.
 bool Quiescence::QuiesceFollower(PeerLink& link, const BeatGroup& fallen) {
   Group* group = groups_.Find(fallen.group);
-  if (!group || group->self().incarnation != fallen.to) return false;
+  if (!group || group->self().incarnation != fallen.to || peers_.Link(link.peer(), *group) != &link)
+    return false;
   // What was answered before counts for nobody: both begin anew when it wakes.
   link.beats_in.Forget(fallen.group);
   const Node& node = group->node();
@@ -141,12 +144,12 @@ void Quiescence::Wake(Group& group, bool by_leader) {
   awake_.emplace(group.id(), &group);
   if (group.node().role() == Role::kLeader) {
     for (const ReplicaStatus& replica : group.status().replicas) {
-      PeerLink* link = peers_.Link(replica.id.broker);
+      PeerLink* link = peers_.Link(replica.id.broker, group);
       if (!link) continue;
       link->beats_out.Forget(group.id());
       link->sleep_out.OnWoken(group.id());
     }
-  } else if (PeerLink* link = peers_.Link(group.node().leader().broker)) {
+  } else if (PeerLink* link = peers_.Link(group.node().leader().broker, group)) {
     link->sleep_in.OnWoken(group.id(), by_leader);
   }
   scheduler_.ScheduleTurnEnd();
@@ -157,9 +160,11 @@ void Quiescence::OnStandstill() {
   for (auto& [id, group] : awake_) group->AwakeNode().ResetLeases();
 }
 
-void Quiescence::WakeWith(BrokerId peer) {
+void Quiescence::WakeWith(BrokerId peer, const PeerLink* link) {
+  if (asleep() == 0) return;
   for (const auto& [id, group] : groups_) {
-    if (group->asleep() && HasReplicaOn(*group, peer)) Wake(*group);
+    if (!group->asleep() || !HasReplicaOn(*group, peer)) continue;
+    if (link == nullptr || peers_.Link(peer, *group) == link) Wake(*group);
   }
 }
 
@@ -168,22 +173,21 @@ void Quiescence::WakeWith(BrokerId peer) {
 void Quiescence::WakeForSilence(std::uint64_t ticks) {
   const auto patience = static_cast<std::uint64_t>(options_.raft.election_timeout_ticks -
                                                    2 * options_.raft.heartbeat_ticks);
-  for (auto& [id, link] : peers_.links()) {
+  for (PeerLink* link : peers_.links()) {
     if (link->sleep_out.IsSilent(ticks_ + ticks, patience) ||
         link->sleep_in.IsSilent(ticks_ + ticks, patience))
-      WakeWith(id);
+      WakeWith(link->peer(), link);
   }
 }
 
 void Quiescence::Age(Group& group) {
   if (!group.asleep()) return;
-  group.Age(ticks_, [this, leads = group.status().role == Role::kLeader](BrokerId peer) {
-    return SilenceOf(peer, leads);
-  });
+  group.Age(ticks_, [this, &group](BrokerId peer) { return SilenceOf(peer, group); });
 }
 
-std::int64_t Quiescence::SilenceOf(BrokerId peer, bool led_here) const {
-  const PeerLink* link = peers_.Link(peer);
+std::int64_t Quiescence::SilenceOf(BrokerId peer, const Group& group) const {
+  const PeerLink* link = peers_.Link(peer, group);
+  const bool led_here = group.status().role == Role::kLeader;
   const std::uint64_t heard = !link      ? 0
                               : led_here ? link->sleep_out.heard()
                                          : link->sleep_in.heard();
@@ -200,7 +204,7 @@ void Quiescence::OnFrame(PeerLink& link, const SuperFrame& frame) {
     case SleepReceiver::Verdict::kForeign:
       return;
     case SleepReceiver::Verdict::kGap:
-      WakeWith(link.peer());
+      WakeWith(link.peer(), &link);
       return link.sleep_in.Begin(rng_.Next() | 1);
   }
 }
@@ -219,7 +223,7 @@ void Quiescence::OnHeartbeat(PeerLink& link, const SleepBeat& beat) {
 
 void Quiescence::OnAnswer(PeerLink& link, const SleepAnswer& answer) {
   if (answer.session != link.sleep_out.session()) {
-    WakeWith(link.peer());
+    WakeWith(link.peer(), &link);
     return link.sleep_out.Begin(answer.session);
   }
   for (const GroupId id : answer.woken) {

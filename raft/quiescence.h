@@ -45,7 +45,8 @@ class Quiescence {
   void Clear() { awake_.clear(); }
   // `by_leader`: because its leader's broker says so.
   void Wake(Group& group, bool by_leader = false);
-  void WakeWith(BrokerId peer);
+  // The groups with a replica there; with `link`, only those of that link.
+  void WakeWith(BrokerId peer, const PeerLink* link = nullptr);
   // The process stood still: all groups wake, and no lease counts.
   void OnStandstill();
   // Brings the timers of a group that sleeps up to now.
@@ -65,7 +66,7 @@ class Quiescence {
   void QuiesceLeader(Group& group);
   bool QuiesceFollower(PeerLink& link, const BeatGroup& fallen);
   void WakeForSilence(std::uint64_t ticks);
-  std::int64_t SilenceOf(BrokerId peer, bool led_here) const;
+  std::int64_t SilenceOf(BrokerId peer, const Group& group) const;
   void OnHeartbeat(PeerLink& link, const SleepBeat& beat);
   void OnAnswer(PeerLink& link, const SleepAnswer& answer);
 

@@ -17,6 +17,11 @@ SnapshotRouter::SnapshotRouter(const ManagerEnvironment& environment, const Grou
               SenderHooks(environment.loop, admission)),
       receiver_(counters_, ReceiverHooks(admission)) {}
 
+void SnapshotRouter::ShareLimits(const CopyLimits& limits) {
+  move_limit_ = MoveLimit(limits.moves);
+  sender_.ShareLimits(limits.installs);
+}
+
 InstallSender::Hooks SnapshotRouter::SenderHooks(Loop& loop, const WriteAdmission& admission) {
   return {.find = [this](GroupId id) { return groups_.Find(id); },
           .send = std::bind_front(&SnapshotRouter::SendChunk, this),
@@ -33,7 +38,7 @@ InstallSender::Hooks SnapshotRouter::SenderHooks(Loop& loop, const WriteAdmissio
 
 InstallReceiver::Hooks SnapshotRouter::ReceiverHooks(const WriteAdmission& admission) {
   const auto send = [this](BrokerId to, InstallAnswer answer) {
-    PeerLink* link = peers_.Link(to);
+    PeerLink* link = peers_.Link(to, answer.link);
     if (!link) return;
     link->Open(Lane::kCatchUp).install_answers.push_back(std::move(answer));
     scheduler_.ScheduleTurnEnd();
@@ -95,7 +100,7 @@ bool SnapshotRouter::IsAwaited(Group& group, ReplicaId to) const {
   const std::vector<ReplicaStatus> replicas = group.node().status().replicas;
   const auto answers = [&](ReplicaId voter) {
     const auto found = std::ranges::find(replicas, voter, &ReplicaStatus::id);
-    return peers_.IsLive(voter.broker) && found != replicas.end() && found->active;
+    return peers_.IsLiveFor(group, voter.broker) && found != replicas.end() && found->active;
   };
   const auto lacks_majority = [&](const std::vector<ReplicaId>& voters) {
     const auto others = std::ranges::count_if(
@@ -119,8 +124,13 @@ void SnapshotRouter::Begin(Group& group, ReplicaId to) {
   scheduler_.MarkDirty(group);
 }
 
+PeerLink* SnapshotRouter::LinkOf(BrokerId peer, GroupId id) const {
+  const Group* group = groups_.Find(id);
+  return group != nullptr ? peers_.Link(peer, *group) : nullptr;
+}
+
 bool SnapshotRouter::SendChunk(BrokerId to, InstallChunk chunk) {
-  PeerLink* link = peers_.Link(to);
+  PeerLink* link = LinkOf(to, chunk.group);
   if (!link || !link->up(Lane::kCatchUp)) return false;
   const std::size_t bytes = chunk.payload.size() + chunk.header.size();
   const Group* group = groups_.Find(chunk.group);
@@ -131,9 +141,18 @@ bool SnapshotRouter::SendChunk(BrokerId to, InstallChunk chunk) {
   return true;
 }
 
-void SnapshotRouter::OnFrame(BrokerId from, SuperFrame& frame) {
-  for (auto& chunk : frame.install_chunks) receiver_.OnChunk(from, std::move(chunk));
-  for (const auto& answer : frame.install_answers) sender_.OnAnswer(from, answer);
+void SnapshotRouter::OnFrame(const PeerLink& link, SuperFrame& frame) {
+  for (auto& chunk : frame.install_chunks) {
+    chunk.link = link.id();
+    receiver_.OnChunk(link.peer(), std::move(chunk));
+  }
+  for (const auto& answer : frame.install_answers) sender_.OnAnswer(link.peer(), answer);
+}
+
+void SnapshotRouter::OnLinkLost(const PeerLink& link) {
+  const auto concerns = [&](GroupId group) { return LinkOf(link.peer(), group) == &link; };
+  sender_.OnPeerLost(link.peer(), concerns);
+  receiver_.OnPeerLost(link.peer(), concerns);
 }
 
 }  // namespace kronika::raft

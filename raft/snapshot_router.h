@@ -12,10 +12,21 @@
 
 namespace kronika::raft {
 
+// What the shards of a broker share. Copies refer to the same limits.
+struct CopyLimits {
+  SharedMoveBudget moves = std::make_shared<Locked<MoveBudget>>();
+  InstallLimits installs = {};
+};
+
 class SnapshotRouter {
  public:
   SnapshotRouter(const ManagerEnvironment& environment, const GroupsById& groups, PeerTable& peers,
                  const WriteAdmission& admission, TurnScheduler& scheduler);
+
+  // Before anything else is called. Without it this object has limits of its own.
+  void ShareLimits(const CopyLimits& limits);
+  // To be called several times a second, since the installs of other shards give way to producers.
+  void PublishWrites() { sender_.PublishWrites(); }
 
   const InstallCounters& installs() const { return counters_; }
   std::vector<CatchUp> CatchUps() const { return sender_.CatchUps(); }
@@ -36,7 +47,8 @@ class SnapshotRouter {
   // False: the move limit has no room for these bytes now. Else they are counted.
   bool AdmitAppend(const Group& group, ReplicaId to, std::size_t bytes, Instant now);
   void Begin(Group& group, ReplicaId to);
-  void OnFrame(BrokerId from, SuperFrame& frame);
+  void OnFrame(const PeerLink& link, SuperFrame& frame);
+  void OnLinkLost(const PeerLink& link);
   void OnPeerLost(BrokerId peer) { sender_.OnPeerLost(peer), receiver_.OnPeerLost(peer); }
   void OnGroupGone(GroupId group);
 
@@ -46,6 +58,7 @@ class SnapshotRouter {
   bool IsAwaited(Group& group, ReplicaId to) const;
   bool IsThrottled(const Group& group, ReplicaId to) const;
   void CountSent(const Group& group, ReplicaId to, std::size_t bytes);
+  PeerLink* LinkOf(BrokerId peer, GroupId id) const;
   bool SendChunk(BrokerId to, InstallChunk chunk);
 
   const GroupsById& groups_;

@@ -22,6 +22,12 @@ void LowerThreadPriority() {
 
 }  // namespace
 
+// The threads may outlive this store's loop, to which they post.
+S3Store::~S3Store() {
+  shared_->client.Abort();
+  for (WorkerPool* pool : {&shared_->gets, &shared_->puts, &shared_->others}) pool->WaitUntilIdle();
+}
+
 // `done` always returns to the loop, so that what it holds is destroyed there.
 template <class T, class Work>
 void S3Store::Submit(WorkerPool& pool, Done<T> done, Work work) {
@@ -37,40 +43,41 @@ void S3Store::Put(std::string key, Slices body, Done<void> done) {
 }
 
 void S3Store::PutPaced(std::string key, Slices body, Duration spread, Done<void> done) {
-  if (paced_puts_ + 1 == kPutThreads) spread = {};
-  if (spread > Duration()) {
-    ++paced_puts_;
-    done = [this, done = std::move(done)](Status stored) mutable {
-      --paced_puts_;
-      done(std::move(stored));
-    };
-  }
-  Submit<void>(
-      puts_, std::move(done),
-      [&client = client_, key = std::move(key), body = std::move(body), spread](auto since) {
-        LowerThreadPriority();
-        return client.Put(key, body, since, spread);
-      });
+  const bool is_paced = spread > Duration() && shared_->paced_puts.With([](std::size_t& count) {
+    if (count + 1 == kPutThreads) return false;
+    ++count;
+    return true;
+  });
+  Submit<void>(shared_->puts, std::move(done),
+               [&shared = *shared_, key = std::move(key), body = std::move(body), spread,
+                is_paced](auto since) {
+                 LowerThreadPriority();
+                 Status stored =
+                     shared.client.Put(key, body, since, is_paced ? spread : Duration());
+                 if (is_paced) shared.paced_puts.With([](std::size_t& count) { --count; });
+                 return stored;
+               });
 }
 
 void S3Store::Get(std::string key, ByteRange range, Done<Slice> done) {
-  Submit<Slice>(gets_, std::move(done),
-                [&client = client_, key = std::move(key), range](auto since) {
+  Submit<Slice>(shared_->gets, std::move(done),
+                [&client = shared_->client, key = std::move(key), range](auto since) {
                   return client.Get(key, range, since);
                 });
 }
 
 void S3Store::List(ListRequest request, Done<ObjectPage> done) {
-  Submit<ObjectPage>(others_, std::move(done),
-                     [&client = client_, request = std::move(request)](auto since) {
+  Submit<ObjectPage>(shared_->others, std::move(done),
+                     [&client = shared_->client, request = std::move(request)](auto since) {
                        return client.List(request, since);
                      });
 }
 
 void S3Store::Delete(std::string key, Done<void> done) {
-  Submit<void>(others_, std::move(done), [&client = client_, key = std::move(key)](auto since) {
-    return client.Delete(key, since);
-  });
+  Submit<void>(shared_->others, std::move(done),
+               [&client = shared_->client, key = std::move(key)](auto since) {
+                 return client.Delete(key, since);
+               });
 }
 
 }  // namespace kronika

@@ -137,7 +137,8 @@ struct AsioLoop::Impl {
   }
 
   const AsioLoopOptions options;
-  const Clock::time_point start = Clock::now();
+  const Clock::time_point start =
+      options.clock_of != nullptr ? options.clock_of->impl_->start : Clock::now();
   boost::asio::io_context context{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> guard;
   boost::asio::steady_timer timer;

@@ -24,9 +24,12 @@ class io_context;
 
 namespace kronika {
 
+class AsioLoop;
+
 struct AsioLoopOptions {
   std::size_t background_threads = 2;
   std::size_t posted_per_round_max = 256;
+  const AsioLoop* clock_of = nullptr;  // its instants mean the same as this loop's
 };
 
 class AsioLoop final : public Loop {

@@ -12,6 +12,7 @@ from contextlib import ExitStack, nullcontext
 from pathlib import Path
 
 import systems
+import cluster
 import coordinators
 import power
 import slow_cores
@@ -26,7 +27,8 @@ from report import number, ratio
 SYSTEMS = ("kafka", "kronika")
 SETUP = Setup("cores", brokers=1, volumes=False)
 MODEL = slow_cores.Model(cores=16, slowdown=20)
-WORKERS_MAX = 8  # as in cmd/daemon/cores.cc
+WORKERS_MAX = 8  # as in cmd/daemon/process/cores.cc
+SHARDED_CORES_MIN, SHARDS_MAX = 8, 16  # as in cmd/daemon/shard_count.cc
 RAMP_SECONDS, SECONDS = 5, 20
 WARM_UP_SECONDS, JVM_WARM_UP_SECONDS, JVM_WARM_UPS_MAX = 3, 10, 10
 LAYOUT = (
@@ -51,11 +53,18 @@ class SizedKafka(systems.PeerKafka):
         self._environment["JAVA_TOOL_OPTIONS"] = f"-XX:ActiveProcessorCount={cores}"
 
 
+def shards_for(cores: int) -> int:
+    """What a new data directory gets on a host with enough memory and disk."""
+    return 0 if cores < SHARDED_CORES_MIN else 1 << (min(cores // 2, SHARDS_MAX).bit_length() - 1)
+
+
 def start_broker(stack: ExitStack, system: str, words: argparse.Namespace) -> Brokers:
     """In the model a broker would size itself by the real cores, so it is given the number of modelled ones."""
     cores = len(os.sched_getaffinity(0)) if words.no_limits else words.cores
-    workers = {} if words.no_limits else {"workers": str(min(max(1, cores // 2), WORKERS_MAX))}
-    return Brokers(stack, system, SETUP, workers | dict(words.set), lambda folder: SizedKafka(folder, cores))
+    threads = {} if words.no_limits else {"workers": str(min(max(1, cores // 2), WORKERS_MAX))}
+    if cluster.knows_shards(cluster.BINARY):
+        threads["shards"] = "auto" if words.no_limits else str(shards_for(cores))
+    return Brokers(stack, system, SETUP, threads | dict(words.set), lambda folder: SizedKafka(folder, cores))
 
 
 def warm_up(brokers: Brokers, row: Row, scale: float) -> float:

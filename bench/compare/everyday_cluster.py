@@ -73,8 +73,9 @@ class Brokers:
         os.sched_setaffinity(0, {min(cores)})
 
     def _wait_for_journals(self, files: int) -> None:
-        wait_for(lambda: all(self.cluster.metric(i, "kronika_journal_files") >= files for i in self.numbers), 120,
-                 "the journals are filled with zeros", 0.2)
+        """Each shard has a journal of so many files, and so has the main loop."""
+        wait_for(lambda: all(self.cluster.metric(i, "kronika_journal_files") >= files * (1 + self.cluster.metric(i, "kronika_shards"))
+                             for i in self.numbers), 300, "the journals are filled with zeros", 0.2)
 
     def _topic_command(self, *words: str) -> None:
         run([cluster.BINARY, "topic", *words, "--timeout-ms", "120000", "-b", self.bootstrap], 150)

@@ -89,9 +89,10 @@ class Kronika(System):
     cluster_class = cluster.Kronika
 
     def wait_for_first_start(self) -> None:
-        def files(broker: int) -> int:
-            return len(list(self.cluster.data(broker).glob(f"journal/*-{JOURNAL_FILE_BYTES}.wal")))
-        wait_for(lambda: min(map(files, range(self.brokers))) >= JOURNAL_FILES, 300, "the journals are filled with zeros", 0.2)
+        def is_filled(broker: int) -> bool:
+            files = sum(file.name.endswith(f"-{JOURNAL_FILE_BYTES}.wal") for file in self.cluster.journal_files(broker))
+            return bool(files >= JOURNAL_FILES * (1 + self.cluster.metric(broker, "kronika_shards")))
+        wait_for(lambda: all(map(is_filled, range(self.brokers))), 300, "the journals are filled with zeros", 0.2)
 
     def own_counters(self):
         """Sums over the brokers of what only Kronika tells."""

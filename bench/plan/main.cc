@@ -31,10 +31,11 @@ BalanceFacts MakeCluster(std::int32_t partitions, std::int32_t filled) {
   PlacementLoad load;
   GroupId next{1};
   for (std::int32_t topic = 0; topic < partitions / 100; ++topic) {
-    records.emplace_back(
-        TopicCreated{.name = std::to_string(topic),
-                     .topic = DrawUuid(rng),
-                     .partitions = PlacedOn(Place(brokers, 100, 3, load), next, false)});
+    TopicCreated created{.name = std::to_string(topic),
+                         .topic = DrawUuid(rng),
+                         .partitions = PlacedOn(Place(brokers, 100, 3, load), false)};
+    for (PartitionPlaced& partition : created.partitions) partition.group = {next.value++};
+    records.emplace_back(std::move(created));
   }
   for (GroupId group{1}; group < next; ++group.value) facts.bytes[group] = rng.Below(1ULL << 31);
   facts.image = *Apply(Image(), Index{1}, records);

@@ -53,7 +53,7 @@ ShardTiering::ShardTiering(const Environment& with)
   if (with.store == nullptr) return;
   tiering_.emplace(Tiering::Environment{
       with.loop, with.log, with.rng, *with.store, owner_, with.gate, with.options.cache_bytes,
-      with.image, std::bind_front(SendOffer, with.calls), with.options.upload_bytes});
+      with.image, std::bind_front(SendOffer, with.calls), with.options.upload_bytes, with.limits});
 }
 
 void ShardTiering::SumUp(std::move_only_function<void(const TierTotals&)> done) {

@@ -53,6 +53,7 @@ class ShardTiering {
     FirstReplicaFrom replicas;
     Remote<raft::Calls> calls;
     TieringOptions options;
+    TieringLimits limits = {};
   };
   explicit ShardTiering(const Environment& with);
 

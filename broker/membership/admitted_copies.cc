@@ -20,6 +20,7 @@ raft::Lives RegisteredLives(const metadata::DirectoryClaim& claim, const metadat
   if (last == lives.end()) return {};
   raft::Lives out(lives.begin(), std::next(last));
   out.back().journal_end.reset();  // said by a later life, which may be a copy's
+  out.back().shard_ends.clear();
   return out;
 }
 
@@ -50,10 +51,9 @@ Fork FindFork(const raft::AdmittedDirectory& admitted, const RememberedPeer* see
     if (!there || here.process_nonce == 0) continue;
     if (there->process_nonce != here.process_nonce)
       return LifeAt(registered, here.boot_epoch) ? Fork::kOtherLife : Fork::kNone;
-    if (!there->journal_end) continue;
     const bool newest = here.boot_epoch == seen->claim.boot_epoch;
-    const std::uint64_t written = newest ? seen->acknowledged : here.journal_end.value_or(0);
-    if (written > *there->journal_end) return Fork::kLacksWrites;
+    if (raft::FindJournalBehind(there->ends(), newest ? seen->acknowledged : here.ends()))
+      return Fork::kLacksWrites;
   }
   return Fork::kNone;
 }

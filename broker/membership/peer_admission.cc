@@ -34,7 +34,7 @@ void PeerAdmission::OnBrokersChanged(const metadata::Image& image) {
           fmt::format("closed the connections to broker {}: {}", peer.value, why.Describe()));
     }
     for (const raft::Lane lane : {raft::Lane::kLiveness, raft::Lane::kData, raft::Lane::kCatchUp})
-      environment_.transport.Reset(peer, lane);
+      environment_.transport.Reset(peer, raft::kMainLink, lane);
   }
 }
 

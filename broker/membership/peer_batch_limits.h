@@ -39,6 +39,7 @@ class PeerBatchLimits {
 
   // None: it has never told this broker.
   std::optional<std::size_t> Of(BrokerId peer) const;
+  const std::map<BrokerId, std::size_t>& all() const { return limits_; }
 
  private:
   void Load();

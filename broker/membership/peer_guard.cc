@@ -37,14 +37,17 @@ Status CheckJournal(const RememberedPeer& seen, const metadata::DirectoryClaim& 
            (lived.process_nonce == seen.claim.process_nonce || lived.process_nonce == 0);
   });
   if (life == claim.lives.end()) return {};
-  if (life->journal_end.value_or(seen.acknowledged) >= seen.acknowledged) return {};
-  return Fail(ErrorCode::kFenced,
-              fmt::format("the journal of broker {} ends at write {} of boot epoch {}, but the "
-                          "broker had acknowledged writes up to {}: its data directory is a stale "
-                          "copy, or its disk lost synced data{}",
-                          claim.broker.value, *life->journal_end, life->boot_epoch,
-                          seen.acknowledged, metadata::ReplaceAdvice(claim.broker)),
-              "data directory");
+  const raft::JournalEnds ends = life->ends();
+  const auto shard = raft::FindJournalBehind(ends, seen.acknowledged);
+  if (!shard) return {};
+  return Fail(
+      ErrorCode::kFenced,
+      fmt::format("{} of broker {} ends at write {} of boot epoch {}, but the "
+                  "broker had acknowledged writes up to {}: its data directory is a stale "
+                  "copy, or its disk lost synced data{}",
+                  raft::NameOfJournal(*shard), claim.broker.value, ends[*shard], life->boot_epoch,
+                  seen.acknowledged[*shard], metadata::ReplaceAdvice(claim.broker)),
+      "data directory");
 }
 
 // Two directories that part behind a common life: the one that has more of it is the original, and
@@ -54,7 +57,8 @@ bool IsTheOriginal(const metadata::DirectoryClaim& claim, const metadata::Direct
   for (auto life = claim.lives.rbegin(); life != claim.lives.rend(); ++life) {
     const auto same = std::ranges::find(seen.lives, life->boot_epoch, &raft::Life::boot_epoch);
     if (same == seen.lives.end() || same->process_nonce != life->process_nonce) continue;
-    return life->journal_end && same->journal_end && *life->journal_end > *same->journal_end;
+    return raft::FindJournalBehind(same->ends(), life->ends()) &&
+           !raft::FindJournalBehind(life->ends(), same->ends());
   }
   return false;
 }

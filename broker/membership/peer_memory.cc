@@ -1,7 +1,9 @@
 // See peer_memory.h.
 #include "broker/membership/peer_memory.h"
 
+#include <algorithm>
 #include <cstring>
+#include <ranges>
 #include <utility>
 
 #include "base/bytes.h"
@@ -23,8 +25,9 @@ std::string EncodePeer(const RememberedPeer& peer) {
       .Int(claim.format_nonce)
       .Int(claim.boot_epoch)
       .Int(claim.process_nonce)
-      .Int(peer.acknowledged)
+      .Int(peer.acknowledged.front())
       .Blob(raft::EncodeLives(claim.lives));
+  for (const std::uint64_t sequence : peer.acknowledged | std::views::drop(1)) out.Int(sequence);
   return out.Take();
 }
 
@@ -39,9 +42,10 @@ Result<RememberedPeer> DecodePeer(std::string_view value) {
   claim.format_nonce = in.Int<std::uint64_t>();
   claim.boot_epoch = in.Int<std::uint64_t>();
   claim.process_nonce = in.Int<std::uint64_t>();
-  out.acknowledged = in.Int<std::uint64_t>();
+  out.acknowledged = {in.Int<std::uint64_t>()};
   auto lives = raft::DecodeLives(AsText(in.Blob()));
-  if (whole && lives && in.ok() && in.left() == 0) {
+  while (in.ok() && in.left() > 0) out.acknowledged.push_back(in.Int<std::uint64_t>());
+  if (whole && lives && in.ok()) {
     claim.lives = std::move(*lives);
     return out;
   }
@@ -77,12 +81,14 @@ void PeerMemory::Take(const metadata::DirectoryClaim& claim) {
   Write();
 }
 
-void PeerMemory::Wrote(BrokerId peer, const raft::Life& life) {
+void PeerMemory::Wrote(BrokerId peer, std::size_t shard, const raft::Life& life) {
   const auto found = peers_.find(peer);
   if (found == peers_.end() || found->second.claim.process_nonce != life.process_nonce) return;
   const std::uint64_t sequence = life.journal_end.value_or(0);
-  if (sequence <= found->second.acknowledged) return;
-  found->second.acknowledged = sequence;
+  raft::JournalEnds& acknowledged = found->second.acknowledged;
+  if (sequence <= (shard < acknowledged.size() ? acknowledged[shard] : 0)) return;
+  acknowledged.resize(std::max(acknowledged.size(), shard + 1));
+  acknowledged[shard] = sequence;
   changed_.insert(peer);
   if (!timer_runs_) Write();
 }

@@ -22,7 +22,7 @@ namespace kronika::broker {
 
 struct RememberedPeer {
   metadata::DirectoryClaim claim;
-  std::uint64_t acknowledged = 0;  // a sequence of its journal; 0: it said nothing of it
+  raft::JournalEnds acknowledged = {0};  // by its shards; 0: it said nothing of that journal
 };
 
 std::string EncodePeer(const RememberedPeer& peer);
@@ -40,8 +40,8 @@ class PeerMemory {
   // Of the directory, as this process of the broker said; empty: it is not the one that was heard.
   raft::Lives LivesOf(BrokerId peer, std::uint64_t process_nonce) const;
   void Take(const metadata::DirectoryClaim& claim);
-  // How far its journal is in that life; what is said of another one came late.
-  void Wrote(BrokerId peer, const raft::Life& life);
+  // How far that shard's journal is in that life; what is said of another one came late.
+  void Wrote(BrokerId peer, std::size_t shard, const raft::Life& life);
   void Forget(BrokerId peer);
 
  private:

@@ -5,13 +5,6 @@
 
 namespace kronika::broker {
 
-// The second term spreads the groups of topics whose size is a multiple of the number of shards.
-ShardId ShardMap::OfOrdinary(GroupId group) const {
-  constexpr std::size_t kSlots = 64;
-  const std::size_t slot = (group.value + (group.value / kSlots)) % kSlots;
-  return 1 + (slot % (size_ - 1));
-}
-
 ShardId ShardMap::Of(const PartitionId& partition) const {
   if (size_ == 1) return kMainShard;
   const auto topic = image_()->FindStoredTopic(partition.topic);
@@ -23,7 +16,7 @@ ShardId ShardMap::Of(const PartitionId& partition) const {
 ShardId ShardMap::Of(GroupId group) const {
   if (size_ == 1 || group == kMetadataGroup) return kMainShard;
   const metadata::PartitionRef place = image_()->FindGroup(group);
-  return place ? Of(*place.topic, *place.partition) : OfOrdinary(group);
+  return place ? Of(*place.topic, *place.partition) : raft::ShardOfGroup(group, size_ - 1);
 }
 
 }  // namespace kronika::broker

@@ -6,19 +6,22 @@
 // 2. No pointer to a Partition, Replica or Group leaves a shard. So a check and the action that
 //    rests on it have to be one message.
 // 3. Callers treat a question that fails as a shard that did not answer, and clients then get
-//    NOT_LEADER_OR_FOLLOWER. Questions have no time limit: the only shard cannot stall by itself.
+//    NOT_LEADER_OR_FOLLOWER. That happens while a shard is silent (shard/shards.h).
 #pragma once
 
 #include <cstddef>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "base/mailbox.h"
+#include "broker/model/gathering.h"
 #include "broker/model/partition_id.h"
 #include "metadata/image/image.h"
+#include "raft/wire/links.h"
 
 namespace kronika::broker {
 
@@ -27,6 +30,12 @@ using ShardId = std::size_t;
 // The shard on the main loop. It has the metadata group and the internal topics, and all other
 // partitions unless there are further shards.
 inline constexpr ShardId kMainShard = 0;
+
+// `shards` does not count the main one.
+inline ShardId ShardOf(const metadata::Topic& topic, const metadata::Partition& partition,
+                       std::size_t shards) {
+  return shards == 0 || topic.internal() ? kMainShard : raft::ShardOfGroup(partition.group, shards);
+}
 
 // Which shard has a partition. The answer depends on the number of shards and the group's id alone.
 class ShardMap {
@@ -37,7 +46,7 @@ class ShardMap {
 
   std::size_t size() const { return size_; }
   ShardId Of(const metadata::Topic& topic, const metadata::Partition& partition) const {
-    return size_ == 1 || topic.internal() ? kMainShard : OfOrdinary(partition.group);
+    return ShardOf(topic, partition, size_ - 1);
   }
   // Also of a hidden topic. The main shard is asked about a partition that does not exist.
   ShardId Of(const PartitionId& partition) const;
@@ -45,8 +54,6 @@ class ShardMap {
   ShardId Of(GroupId group) const;
 
  private:
-  ShardId OfOrdinary(GroupId group) const;
-
   std::size_t size_;
   std::function<metadata::ImagePtr()> image_;
 };
@@ -78,10 +85,10 @@ class Sharded {
   // Each shard runs its own copy of `work(Part&, Callback<T>)`. The answers are ordered by shard.
   template <class T, class Work>
   void AskAll(const Work& work, std::move_only_function<void(std::vector<Result<T>>)> done) const {
-    const auto answers = std::make_shared<Gathering<T>>(size(), size(), std::move(done));
+    const auto answers = Gather<T>(size(), size(), std::move(done));
     for (ShardId shard = 0; shard < size(); ++shard) {
       parts_[shard].template Ask<T>(work, [answers, shard](Result<T> answer) {
-        answers->results[shard] = std::move(answer);
+        answers->Set(shard, std::move(answer));
         answers->CountPart();
       });
     }
@@ -89,10 +96,12 @@ class Sharded {
 
   // Runs `work(Part&, Item, Callback<T>)` for each item, in the shard that `shard_of(item)` names.
   // A shard gets one question with its items in their order, and answers when all of them are done.
-  // The results are in the order of `items`.
-  template <class T, class Item, class ShardOf, class Work>
-  void AskEach(std::vector<Item> items, const ShardOf& shard_of, const Work& work,
-               std::move_only_function<void(std::vector<Result<T>>)> done) const {
+  // The results are in the order of `items`. A `limit` needs a Part with a member `loop`: the shard
+  // then answers after that time at the latest, with kTimedOut for the items that are late.
+  template <class T, class Item, class Locate, class Work>
+  void AskEach(std::vector<Item> items, const Locate& shard_of, const Work& work,
+               std::move_only_function<void(std::vector<Result<T>>)> done,
+               std::optional<Duration> limit = std::nullopt) const {
     if (items.empty()) return done({});
     std::map<ShardId, std::pair<std::vector<std::size_t>, std::vector<Item>>> by_shard;
     for (std::size_t i = 0; i < items.size(); ++i) {
@@ -101,16 +110,17 @@ class Sharded {
       own_items.push_back(std::move(items[i]));
     }
     using Results = std::vector<Result<T>>;
-    const auto all = std::make_shared<Gathering<T>>(items.size(), by_shard.size(), std::move(done));
+    const auto all = Gather<T>(items.size(), by_shard.size(), std::move(done));
     for (auto& [shard, share] : by_shard) {
       parts_[shard].template Ask<Results>(
-          [work, own = std::move(share.second)](Part& part, Callback<Results> answer) mutable {
-            RunEach<T>(part, std::move(own), work, std::move(answer));
+          [work = work, limit, own = std::move(share.second)](Part& part,
+                                                              Callback<Results> answer) mutable {
+            RunEach<T>(part, std::move(own), work, limit, std::move(answer));
           },
           [all, positions = std::move(share.first)](Result<Results> results) {
             for (std::size_t i = 0; i < positions.size(); ++i) {
-              all->results[positions[i]] =
-                  results ? std::move((*results)[i]) : std::unexpected(results.error());
+              all->Set(positions[i],
+                       results ? std::move((*results)[i]) : std::unexpected(results.error()));
             }
             all->CountPart();
           });
@@ -127,33 +137,26 @@ class Sharded {
   }
 
  private:
-  // Results that arrive in `missing` parts.
   template <class T>
-  struct Gathering {
-    using Done = std::move_only_function<void(std::vector<Result<T>>)>;
-    Gathering(std::size_t count, std::size_t parts, Done all_done)
-        : missing(parts), done(std::move(all_done)) {
-      results.reserve(count);
-      while (results.size() < count) results.emplace_back(std::unexpected(Error{}));
-    }
-    void CountPart() {
-      if (--missing == 0) done(std::move(results));
-    }
-
-    std::vector<Result<T>> results;
-    std::size_t missing;
-    Done done;
-  };
+  static auto Gather(std::size_t count, std::size_t parts, Gathering<Result<T>>::Done done) {
+    std::vector<Result<T>> late;
+    late.reserve(count);
+    while (late.size() < count) late.emplace_back(Fail(ErrorCode::kTimedOut, "timed out"));
+    return std::make_shared<Gathering<Result<T>>>(std::move(late), parts, std::move(done));
+  }
 
   template <class T, class Item, class Work>
-  static void RunEach(Part& part, std::vector<Item> items, const Work& work,
-                      Callback<std::vector<Result<T>>> answer) {
-    const auto own = std::make_shared<Gathering<T>>(items.size(), items.size(), std::move(answer));
+  static void RunEach(Part& part, std::vector<Item> items, Work& work,
+                      std::optional<Duration> limit, Callback<std::vector<Result<T>>> answer) {
+    const auto own = Gather<T>(items.size(), items.size(), std::move(answer));
     for (std::size_t i = 0; i < items.size(); ++i) {
       work(part, std::move(items[i]), Callback<T>([own, i](Result<T> result) {
-             own->results[i] = std::move(result);
+             own->Set(i, std::move(result));
              own->CountPart();
            }));
+    }
+    if constexpr (requires { part.loop; }) {
+      if (limit) own->LimitTo(*limit, part.loop);
     }
   }
 

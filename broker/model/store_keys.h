@@ -18,6 +18,12 @@ inline constexpr std::string_view kPartitionPrefix = "partition/";  // wal::Mani
 inline constexpr std::string_view kCheckpointKey =
     "checkpoint";  // u64 id, u64 journal position; little-endian
 
+// The JournalSet (shard/journal_set.h), unless the directory has only its first journal.
+inline constexpr std::string_view kJournalSetKey = "journal-set";
+
+// A replica that a further shard has removed; no value (replicas/start/removal_notes.h).
+inline constexpr std::string_view kRemovedPrefix = "removed/";
+
 // FencedReplica: which replica of this directory answers nothing any more, and why, until it has a
 // new incarnation (SAFETY A11). u64 incarnation, u32 length, text.
 inline constexpr std::string_view kFencedPrefix = "fenced/";
@@ -34,7 +40,7 @@ inline constexpr std::string_view kHeldPeerPrefix = "held-peer/";
 // The largest batch that a peer's journal takes, by broker id (membership/peer_batch_limits.h).
 inline constexpr std::string_view kBatchLimitPrefix = "batch-limit/";
 
-// The receipt of the newest batch, by its number (node/receipt_kv.h).
+// The receipt of the newest batch, by its number (shard/receipt_kv.h).
 inline constexpr std::string_view kReceiptPrefix = "receipt/";
 
 // What the records of a partition add up to (partition/partition_state.h), by group and

@@ -7,22 +7,22 @@
 #include "broker/admin/metrics/shard_metrics.h"
 #include "broker/balance/balancer.h"
 #include "broker/bucket/bucket_parts.h"
-#include "broker/bucket/bucket_probe.h"
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transaction_parts.h"
 #include "broker/kafka/rights/recent_rights.h"
 #include "broker/membership/freshness.h"
+#include "broker/membership/peer_batch_limits.h"
 #include "broker/model/audit_log.h"
 #include "broker/model/display_name.h"
+#include "broker/node/broker_wiring.h"
 #include "broker/node/controller_parts.h"
 #include "broker/node/health_warnings.h"
 #include "broker/node/leader_parts.h"
-#include "broker/node/local_disk.h"
-#include "broker/node/stored_state.h"
 #include "broker/recovery/survivor.h"
 #include "broker/replicas/deletion_guard.h"
 #include "broker/replicas/discards.h"
 #include "broker/scrub/scrub_service.h"
+#include "broker/shard/local_disk.h"
 #include "metadata/identity/additions.h"
 #include "metadata/image/directory_claim.h"
 
@@ -33,61 +33,6 @@ void FollowImage(ReceiptKv& store, const metadata::Image& image) {
   if (image.format_version >= metadata::kVersionOfReceipts) store.Enable();
 }
 
-ShardConfig ShardConfigOf(const BrokerConfig& config, const metadata::BrokerSettings& settings) {
-  return {.self = config.self.broker,
-          .directory = config.self.directory,
-          .journal = config.journal,
-          .groups = config.groups,
-          .topic_defaults = config.topic_defaults,
-          .settings = settings,
-          .tail_cache_bytes = config.tail_cache_bytes,
-          .segment_descriptors = config.segment_descriptors,
-          .share_read_bytes = config.share_read_bytes,
-          .tiering = {.grace = std::chrono::milliseconds(settings.storage_grace_ms),
-                      .cache_bytes = config.storage_cache_bytes,
-                      .upload_bytes = config.upload_bytes}};
-}
-
-FitnessMonitor::Observe SymptomsOf(Broker& broker, LocalDisk& disk) {
-  const auto probe = std::make_shared<BucketProbe>(broker.bucket_parts());
-  return [&broker, &disk, probe](bool test_bucket) {
-    Symptoms out;
-    LocalDisk::Work work;
-    for (const ShardStatus& status : broker.shards().statuses()) {
-      const ShardSymptoms& shard = status.symptoms;
-      out.journals.push_back(shard.journal);
-      work.run_is_overdue = work.run_is_overdue || shard.segment_write_hangs;
-      work.checkpoint_stalled = std::max(work.checkpoint_stalled, shard.checkpoint_stalled);
-    }
-    disk.Observe(work, out);
-    if (const auto& space = broker.disk().space()) out.free_bytes = space->free_bytes;
-    probe->Observe(test_bucket, out);
-    return out;
-  };
-}
-
-BrokerMirrors::Environment MirrorEnvironmentOf(Broker& broker, Loop& loop, Log& log) {
-  const BrokerId self = broker.config().self.broker;
-  const auto local_load = [&broker] {
-    LocalLoad out{.has_producers = broker.shards().Any(&ShardStatus::has_producers)};
-    for (const ShardStatus& shard : broker.shards().statuses()) {
-      out.write_seconds += shard.write_seconds;
-      out.write_seconds_squared += shard.write_seconds_squared;
-    }
-    return out;
-  };
-  return {.loop = loop,
-          .log = log,
-          .calls = broker.groups().calls(),
-          .shards = broker.shards().all().To<ShardMirrors>(std::mem_fn(&Shard::mirrors)),
-          .self = self,
-          .image = [&broker] { return broker.Image(); },
-          .is_controller = [&broker, self] { return broker.ControllerId() == self; },
-          .memory_bytes = broker.config().mirror_memory_bytes,
-          .local_load = local_load,
-          .broker_defaults = broker.config().broker_defaults};
-}
-
 auto AskForCatchUps(const Sharded<Shard>& shards) {
   return [reader = std::make_shared<ShardMetricsReader>(shards)](auto done) {
     reader->Read(
@@ -95,32 +40,12 @@ auto AskForCatchUps(const Sharded<Shard>& shards) {
   };
 }
 
-// Identity and ballast stay unmonitored: a failure ends the start, or discards the file.
-BrokerSeams Through(LocalDisk& disk, const BrokerSeams& seams) {
-  return {.loop = seams.loop,
-          .journal_files = disk.journal(),
-          .segment_files = disk.segments(),
-          .kv = disk.store(),
-          .transport = seams.transport,
-          .rng = seams.rng,
-          .log = seams.log,
-          .workers = seams.workers,
-          .checkers = seams.checkers,
-          .objects = seams.objects,
-          .data_files = seams.data_files != nullptr ? seams.data_files : &seams.journal_files,
-          .validators = seams.validators,
-          .mailbox_delay = seams.mailbox_delay};
-}
-
 }  // namespace
 
 Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
-    : local_disk_(
-          new LocalDisk({seams.loop, seams.log, seams.journal_files, seams.segment_files, seams.kv,
-                         [this](const Error& error) {
-                           // A start fails by itself. The caller may log the cause first.
-                           if (started_) scope_.Post([this, error] { Fatal(error); });
-                         }})),
+    : local_disk_(new LocalDisk({seams.loop, seams.log, seams.journal_files, seams.segment_files,
+                                 seams.kv, [this](const Error& error) { OnDiskFailure(error); },
+                                 [this] { return RoomRefusalOfShards(*shards_); }})),
       seams_(Through(*local_disk_, seams)),
       config_(std::move(config)),
       hooks_(std::move(hooks)),
@@ -133,12 +58,13 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
                  [this](BrokerId peer) {
                    return groups_->peers().HeardWithin(peer, Exclusion::kSilence);
                  }),
-      shards_(std::make_unique<Shards>(
-          Shards::Environment{.seams = seams_,
-                              .running = running_,
-                              .config = ShardConfigOf(config_, settings_),
-                              .image = [this] { return Image(); },
-                              .state = [this] { return StateForShards(); }})),
+      shards_(std::make_unique<Shards>(Shards::Environment{
+          .seams = seams_,
+          .running = running_,
+          .config = ShardConfigOf(config_, settings_),
+          .image = [this] { return Image(); },
+          .state = [this] { return StateForShards(); },
+          .on_disk_failure = [this](const Error& error) { OnDiskFailure(error); }})),
       ballast_(*seams_.data_files, seams_.log, config_.ballast_bytes, config_.disk_reserve_bytes),
       disk_(seams_.loop, seams_.segment_files, seams_.log, config_.disk_reserve_bytes) {
   disk_.SetTold([this](std::uint64_t free_bytes) {
@@ -159,55 +85,56 @@ Broker::~Broker() {
 }
 
 void Broker::Start(Done<void> done) {
-  auto stored = std::make_shared<StoredState>(config_.self);
+  stored_ = std::make_unique<StoredState>(config_.self);
   Status status = local_disk_->store().Load();
   if (status) status = peer_memory_.Load();
-  if (status) status = stored->Load(seams_.kv);
-  if (status) return OpenJournal(std::move(stored), std::move(done));
-  seams_.loop.Post([done = std::move(done), status]() mutable { done(std::move(status)); });
-}
-
-void Broker::OpenJournal(std::shared_ptr<StoredState> stored, Done<void> done) {
-  wal::JournalBase base = stored->JournalBase();
-  base.on_end = scope_.Guard([this](std::uint64_t sequence, Done<void> noted) {
-    Status checked = hooks_.check_journal_end ? hooks_.check_journal_end(sequence) : Status();
-    if (!checked) return noted(std::move(checked));
-    lives_.NoteJournalEnd(sequence, std::move(noted));
+  if (status) status = stored_->Load(seams_.kv);
+  if (!status)
+    return seams_.loop.Post([done = std::move(done), status]() mutable { done(status); });
+  journal_start_ = std::make_unique<JournalStart>(JournalStart::Environment{
+      seams_, *stored_, lives_, config_.identity, *shards_, config_.journal, config_.shards,
+      config_.disk_reserve_bytes, hooks_.check_journal_ends});
+  journal_start_->Run([this, done = std::move(done)](auto opened) mutable {
+    if (!opened) return done(std::unexpected(std::move(opened).error()));
+    config_.self.lives = lives_.lives();
+    TakeJournals(*std::move(opened), std::move(done));
   });
-  auto on_opened = [this, stored = std::move(stored),
-                    done = std::move(done)](Result<wal::OpenedJournal> opened) mutable {
-    if (!opened) return done(std::unexpected(opened.error()));
-    // Before anything is sent: from then on a directory without its journal has lost what was
-    // promised.
-    lives_.NoteJournalBegun(scope_.Guard(
-        [this, stored, opened = std::move(*opened), done = std::move(done)](Status status) mutable {
-          if (!status) return done(std::move(status));
-          config_.self.lives = lives_.lives();
-          TakeJournal(std::move(stored), std::move(opened), std::move(done));
-        }));
-  };
-  shards_->main_shard().OpenJournal(std::move(base), scope_.Guard(std::move(on_opened)));
 }
 
-void Broker::TakeJournal(std::shared_ptr<StoredState> stored, wal::OpenedJournal opened,
-                         Callback<void> done) {
-  const auto name = [&stored](GroupId group) {
-    return stored->image() ? DisplayName(*stored->image()->image, group) : DisplayName({}, group);
+void Broker::TakeJournals(std::vector<wal::OpenedJournal> opened, Callback<void> done) {
+  const auto name = [this](GroupId group) {
+    return stored_->image() ? DisplayName(*stored_->image()->image, group) : DisplayName({}, group);
   };
-  for (const auto& damage : opened.verdict.damages) seams_.log.Error("{}", damage.Describe(name));
-  if (Status usable = stored->Replay(opened); !usable) return done(std::move(usable));
-  MakeGroups(*stored);
-  auto assemble = scope_.Guard([this, stored, done = std::move(done)](Status checked) mutable {
+  for (ShardId shard = 0; shard < opened.size(); ++shard) {
+    const std::string of_shard = opened.size() > 1 ? fmt::format("shard {}: ", shard) : "";
+    for (const auto& damage : opened[shard].verdict.damages)
+      seams_.log.Error("{}{}", of_shard, damage.Describe(name));
+  }
+  if (Status usable = stored_->Replay(opened); !usable) return done(std::move(usable));
+  MakeGroups(*stored_);
+  auto assemble = scope_.Guard([this, done = std::move(done)](Status checked) mutable {
     if (checked && hooks_.on_disk_accepted) checked = hooks_.on_disk_accepted();
-    if (checked) Assemble(*stored);
+    if (checked) {
+      Assemble(*stored_);
+      scope_.Post([this] { journal_start_.reset(), stored_.reset(); });
+    }
     done(std::move(checked));
   });
-  auto go_on = scope_.Guard([this, stored, assemble = std::move(assemble)](Status adopted) mutable {
-    if (!adopted) return assemble(std::move(adopted));
-    stored->CheckSegments(seams_.segment_files, std::move(assemble));
+  CheckDisk([this, assemble = std::move(assemble)](Status checked) mutable {
+    if (!checked) return assemble(std::move(checked));
+    // Only now: a stale store names a set that the journals have left behind.
+    RemoveOtherJournals(seams_.journal_files, config_.journal.folder, stored_->journal_set(),
+                        std::move(assemble));
+  });
+}
+
+void Broker::CheckDisk(Callback<void> done) {
+  auto go_on = scope_.Guard([this, done = std::move(done)](Status adopted) mutable {
+    if (!adopted) return done(std::move(adopted));
+    stored_->CheckSegments(seams_.segment_files, scope_.Guard(std::move(done)));
   });
   // An install whose swap the last life did not reach (SAFETY A8).
-  const auto& install = stored->metadata_group().install;
+  const auto& install = stored_->metadata_group().install;
   if (!install || install->start.index <= machine_->image()->applied) return go_on(Status());
   auto adopted = [self = config_.self.broker, go_on = std::move(go_on)](Status status) mutable {
     if (status || status.error().code != ErrorCode::kNotFound) return go_on(std::move(status));
@@ -217,6 +144,63 @@ void Broker::TakeJournal(std::shared_ptr<StoredState> stored, wal::OpenedJournal
                    metadata::ReplaceAdvice(self)));
   };
   machine_->AdoptInstall(install->start, install->manifest, std::move(adopted));
+}
+
+void Broker::RecoverShards(StoredState& stored) {
+  const metadata::ImagePtr image = Image();
+  const raft::Group* metadata = groups_->Find(kMetadataGroup);
+  stored.replicas().carried_out = machine_->carried_out();
+  stored.replicas().metadata_last = metadata ? metadata->status().last : image->applied;
+  machine_->SetJournaledIndex([this] { return shards_->JournaledIndex(); });
+  stored_image_ = stored.image() ? stored.image()->image->applied : Index();
+  StoredOwners owners = stored.owners();
+  owners.image = image;  // an install may have been adopted since
+  std::vector<ShardStartPlan> plans = PlanStart(
+      std::move(stored.replicas()), *image, config_.self.broker, config_.self.directory, owners);
+  if (plans.size() > 1) {
+    AssignFolders(plans, *image, seams_.kv, *shards_->folders());
+    const ShardStartPlan& main = plans[kMainShard];
+    if (HasGroupBeyond(main.recovery.restart, *image) ||
+        HasGroupBeyond(main.recovery.fence, *image))
+      shards_->AwaitImage(main.metadata_last);
+  }
+  const auto stored_of = [&](ShardId shard, std::uint32_t version) {
+    return Shard::Stored{.replicas = std::move(plans[shard]),
+                         .image = image,
+                         .stored_version = version,
+                         .mark = stored.mark(shard),
+                         .state = StateForShards(),
+                         .is_held = survivor_->held()};
+  };
+  // No release that lacks a format opens the journal of a further shard.
+  for (ShardId id = 1; id < plans.size(); ++id) {
+    shards_->all()[id].Send([own = stored_of(id, metadata::kVersionOfShards)](
+                                Shard& shard) mutable { shard.Recover(std::move(own)); });
+  }
+  shards_->main_shard().Recover(
+      stored_of(kMainShard, stored.image() ? stored.image()->image->format_version : 0));
+}
+
+// A new directory opens its shards before it knows its cluster. No replica is placed in it before
+// an image names it, so up to then they can simply be dropped.
+bool Broker::CheckVersionForShards(const metadata::Image& image) {
+  if (shards_->further() == 0) return true;
+  if (image.format_version >= metadata::kVersionOfShards) {
+    lives_.NoteShards([](const Status&) {});  // the next start repeats it
+    return true;
+  }
+  const metadata::Broker* self = image.FindBroker(config_.self.broker);
+  if (image.format_version == 0 || self == nullptr || self->directory != config_.self.directory)
+    return true;
+  if (std::exchange(fatal_, true)) return false;
+  seams_.log.Warn("starting again without shards: {}",
+                  DescribeTooOldForShards(image.format_version));
+  KvBatch batch;
+  JournalSet().Replace({.shards = static_cast<std::uint32_t>(shards_->further())}, batch);
+  seams_.kv.Apply(std::move(batch), Durability::kSynced, scope_.Guard([this](const Status& stored) {
+    stored ? hooks_.restart() : hooks_.on_fatal(stored.error());
+  }));
+  return false;
 }
 
 void Broker::Assemble(StoredState& stored) {
@@ -231,28 +215,14 @@ void Broker::Assemble(StoredState& stored) {
   OnBrokersChanged(*image);
   FollowImage(local_disk_->store(), *image);
   MakeSurvivor(stored);
-  const raft::Group* metadata = groups_->Find(kMetadataGroup);
-  stored.replicas().carried_out = machine_->carried_out();
-  stored.replicas().metadata_last = metadata ? metadata->status().last : image->applied;
-  shards_->main_shard().Recover(
-      {.replicas = std::move(stored.replicas()),
-       .image = image,
-       .stored_version = stored.image() ? stored.image()->image->format_version : 0,
-       .mark = stored.mark(),
-       .state = StateForShards(),
-       .is_held = survivor_->held()});
-  groups_->hooks().journal = [this] {
-    return raft::Life{.boot_epoch = config_.self.boot_epoch,
-                      .process_nonce = config_.self.process_nonce,
-                      .journal_end = JournalEnd()};
-  };
-  groups_->hooks().peer_durable = [this](BrokerId peer, const raft::Life& life) {
-    peer_memory_.Wrote(peer, life);
-  };
+  RecoverShards(stored);
+  groups_->hooks().peer_durable = std::bind_front(&PeerMemory::Wrote, &peer_memory_);
   leader_parts_->mirrors.emplace(MirrorEnvironmentOf(*this, running_, seams_.log));
   machine_->AddObserver(this);
   for (const auto& founder : config_.founders) groups_->AddPeer(founder.broker);
   for (BrokerId peer : config_.first_contacts) groups_->AddPeer(peer);
+  for (ShardId id = 1; id <= shards_->further(); ++id)
+    shards_->all()[id].Send([](Shard& shard) { shard.Start(); });
   shards_->main_shard().Start();
   membership_->Start(image);
   WatchFreshness();
@@ -270,6 +240,7 @@ void Broker::Assemble(StoredState& stored) {
                         *shards_});
   started_ = true;
   shards_->Start();
+  CheckVersionForShards(*image);
 }
 
 void Broker::MakeSurvivor(StoredState& stored) {
@@ -281,7 +252,7 @@ void Broker::MakeSurvivor(StoredState& stored) {
   handshake_.OnStarted({seams_.loop, *groups_, lifecycle_, *survivor_, *metadata_replica_,
                         *membership_, *peer_admission_, [this] { return started_ && !fatal_; },
                         [this](const Error& error) { Fatal(error); },
-                        [this] { OnDecommissioned(); }});
+                        [this] { OnDecommissioned(); }, shards_->further()});
 }
 
 // Hands each image to those who act on it, replicas first: what the rest tells clients is then true
@@ -289,6 +260,8 @@ void Broker::MakeSurvivor(StoredState& stored) {
 void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) {
   if (Status own = lifecycle_.CheckNotReplaced(*image); !own) return Fatal(own.error());
   if (Status own = CheckOwnClaim(config_.self, *image); !own) return Fatal(own.error());
+  if (fatal_ && shards_->further() > 0) return;
+  if (!CheckVersionForShards(*image)) return;
   FollowImage(local_disk_->store(), *image);
   if (membership_->registered()) {
     leadership_->new_groups().OnCreated(image->next_group, seams_.loop.Now());
@@ -313,7 +286,11 @@ MainState Broker::StateForShards() {
           .permit = deletion_guard_->Lease(),
           .schemas = ViewOf(config_.schema_source),
           .bucket_owner = bucket_parts_->owner ? bucket_parts_->owner->Lease() : OwnerLease(),
-          .brokers = leader_parts_->View(leadership_->live())};
+          .brokers = leader_parts_->View(leadership_->live()),
+          .agreed_clock = groups_->peers().clock().agreed_offset_ms(),
+          .stored_image = stored_image_,
+          .store_obstacle = seams_.kv.Obstacle(),
+          .batch_limits = batch_limits_->all()};
 }
 
 void Broker::OnBrokersChanged(const metadata::Image& image) {
@@ -325,12 +302,20 @@ void Broker::OnBrokersChanged(const metadata::Image& image) {
   lifecycle_.LogState(image);
 }
 
-std::uint64_t Broker::JournalEnd() const {
-  return shards_->main_shard().journal().AcknowledgedSequence();
+raft::JournalEnds Broker::JournalEnds() const {
+  raft::JournalEnds out;
+  for (const ShardStatus& status : shards_->statuses()) out.push_back(status.journal_end);
+  out[kMainShard] = shards_->main_shard().journal().AcknowledgedSequence();
+  return out;
 }
 
 const Transactions& Broker::transactions() const {
   return transaction_parts_->transactions;
+}
+
+// A start fails by itself. The caller may log the cause first.
+void Broker::OnDiskFailure(const Error& error) {
+  if (started_) scope_.Post([this, error] { Fatal(error); });
 }
 
 void Broker::Fatal(const Error& error) {

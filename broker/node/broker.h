@@ -4,7 +4,7 @@
 //   Loop Files Kv Transport Rng ──▶ journal ─▶ groups ─▶ metadata image ─▶ replicas ─▶ services
 //
 // It creates the parts, connects them, and starts and stops them in order; the parts decide.
-// On one loop.
+// On the main loop; each further shard has a loop of its own (shard/shards.h).
 // 1. Start() waits for this broker's own disk, never for another broker.
 // 2. Recovery follows SAFETY §E: store, journal, metadata group, replicas.
 // 3. A failed disk ends it (SAFETY F): on_fatal is called once, nothing is acknowledged any more,
@@ -34,6 +34,7 @@
 #include "broker/membership/membership.h"
 #include "broker/membership/metadata_replica.h"
 #include "broker/membership/peer_admission.h"
+#include "broker/node/journal_start.h"
 #include "broker/node/peer_handshake.h"
 #include "broker/node/readiness_check.h"
 #include "broker/replicas/ballast.h"
@@ -55,13 +56,13 @@ class DeletionGuard;
 class Discards;
 class LocalDisk;
 class Mirrors;
+class PeerBatchLimits;
 class RecentRights;
 class Freshness;
 struct ControllerParts;
 struct LeaderParts;
 class SchemaSource;
 class ScrubService;
-class StoredState;
 class Survivor;
 class Transactions;
 struct ShareParts;
@@ -100,6 +101,7 @@ struct BrokerConfig {
   std::function<std::string()> schema_registry_problem = {};
   std::function<std::string_view()> telemetry_loss = {};  // ClientTelemetry::RecentLoss()
   Secret token_secret = {};                               // empty: delegation tokens are disabled
+  ShardCount shards = {};
 };
 
 class Broker final : private metadata::Observer {
@@ -111,11 +113,14 @@ class Broker final : private metadata::Observer {
     std::function<std::unique_ptr<raft::LogStore>(std::unique_ptr<raft::LogStore>)> watch_log;
     // This broker was taken out of the cluster while it ran: clients are to go elsewhere.
     std::function<void()> on_decommissioned = {};
-    // An error from either ends the start. The first gets the sequence at which the journal ends,
-    // before it grows. The second runs after all checks of the disk, before any peer is contacted.
-    std::function<Status(std::uint64_t)> check_journal_end = {};
+    // An error from either ends the start. The first gets the sequences at which the journals end,
+    // before they grow. The second runs after all checks of the disk, before any peer is contacted.
+    std::function<Status(const raft::JournalEnds&)> check_journal_ends = {};
     std::function<Status()> on_disk_accepted = {};
     std::function<void(const metadata::SiteSwitch&)> on_site_switch = {};  // it has changed
+    // A new directory has begun with shards, but its cluster is too old for them. The owner
+    // destroys this broker, and starts another one, which has none.
+    std::function<void()> restart = {};
   };
 
   Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks);
@@ -156,8 +161,8 @@ class Broker final : private metadata::Observer {
   Loop& loop() { return seams_.loop; }
   ControllerLink& controller() { return *controller_link_; }
   Admin& admin() { return *admin_; }
-  // The sequence up to which the journal is durable.
-  std::uint64_t JournalEnd() const;
+  // Each journal is durable at least up to there.
+  raft::JournalEnds JournalEnds() const;
   metadata::ImagePtr Image() const { return machine_ ? machine_->image() : nullptr; }
   const FitnessMonitor& fitness() const { return *fitness_; }
   DeletionGuard& deletion_guard() const { return *deletion_guard_; }
@@ -174,10 +179,12 @@ class Broker final : private metadata::Observer {
   BrokerId ControllerId() const;
 
  private:
-  void OpenJournal(std::shared_ptr<StoredState> stored, Done<void> done);
-  void TakeJournal(std::shared_ptr<StoredState> stored, wal::OpenedJournal opened,
-                   Callback<void> done);
+  void TakeJournals(std::vector<wal::OpenedJournal> opened, Callback<void> done);
+  void CheckDisk(Callback<void> done);
   void Assemble(StoredState& stored);
+  void RecoverShards(StoredState& stored);
+  // False if this start cannot go on with its shards.
+  bool CheckVersionForShards(const metadata::Image& image);
   void OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) override;
   void OnBrokersChanged(const metadata::Image& image);
   void OnDecommissioned();
@@ -190,11 +197,14 @@ class Broker final : private metadata::Observer {
   void MakeSurvivor(StoredState& stored);
   void MakeLeaderParts();
   void MakeShardParts();
+  MainParts MainPartsFor(ShardId shard);
+  MainShardHooks MakeMainShardHooks();
   MainState StateForShards();
   void MakeRepairs();
   void MakeJoiner();
   void WatchFreshness();
   metadata::BrokerAbilities Abilities() const;
+  void OnDiskFailure(const Error& error);
   void Fatal(const Error& error);
 
   std::unique_ptr<LocalDisk> local_disk_;
@@ -219,7 +229,11 @@ class Broker final : private metadata::Observer {
   bool fatal_ = false;
 
   std::unique_ptr<Shards> shards_;
+  std::unique_ptr<StoredState> stored_;  // these two during the start
+  std::unique_ptr<JournalStart> journal_start_;
   raft::GroupManager* groups_ = nullptr;  // of the main shard
+  Index stored_image_;
+  std::unique_ptr<PeerBatchLimits> batch_limits_;
   std::unique_ptr<DeletionGuard> deletion_guard_;
   std::unique_ptr<MetadataReplica> metadata_replica_;
   metadata::StateMachine* machine_ = nullptr;  // of metadata_replica_

@@ -15,7 +15,6 @@
 #include "broker/node/broker.h"
 #include "broker/node/controller_parts.h"
 #include "broker/node/leader_parts.h"
-#include "broker/node/stored_state.h"
 #include "broker/recovery/survivor.h"
 #include "broker/replicas/deletion_guard.h"
 #include "broker/replicas/discards.h"
@@ -33,9 +32,9 @@ namespace {
 // A broker that lives beats every 150 ms.
 constexpr Duration kSilence = std::chrono::seconds(2);
 
-// `groups` owns the object from here on.
-void AskForBatchLimits(const BrokerSeams& seams, raft::GroupManager& groups,
-                       const PeerMemory& memory) {
+std::unique_ptr<PeerBatchLimits> AskForBatchLimits(const BrokerSeams& seams,
+                                                   raft::GroupManager& groups,
+                                                   const PeerMemory& memory) {
   auto connected = [&groups, &memory] {
     std::map<BrokerId, std::uint64_t> out;
     for (const auto& peer : groups.peers().All()) {
@@ -44,9 +43,10 @@ void AskForBatchLimits(const BrokerSeams& seams, raft::GroupManager& groups,
     }
     return out;
   };
-  const auto limits = std::make_shared<PeerBatchLimits>(PeerBatchLimits::Environment{
+  auto limits = std::make_unique<PeerBatchLimits>(PeerBatchLimits::Environment{
       seams.loop, seams.kv, seams.log, groups.calls(), std::move(connected)});
-  groups.hooks().peer_entry_bytes_max = [limits](BrokerId peer) { return limits->Of(peer); };
+  groups.hooks().peer_entry_bytes_max = std::bind_front(&PeerBatchLimits::Of, limits.get());
+  return limits;
 }
 
 // Succeeds when the image has all that was committed before the call.
@@ -200,6 +200,7 @@ void Broker::MakeClusterParts() {
                                                       groups_->leader_states(), config_.self.broker,
                                                       &leader_parts_->elections});
   groups_->leader_states().SetObserver([this](const raft::LeaderState& state) {
+    shards_->OnLeaderState(state);
     news_->OnLeaderState(state);
     admin_->OnNews();
   });
@@ -208,7 +209,7 @@ void Broker::MakeClusterParts() {
       ClusterMembership::Environment{member_, seams_.log, *groups_, *controller_link_, *service_,
                                      *leadership_, config_.self, Abilities(), hooks_.peer_address,
                                      [this](BrokerId peer) { return fitness_->Of(peer).Hangs(); }});
-  AskForBatchLimits(seams_, *groups_, peer_memory_);
+  batch_limits_ = AskForBatchLimits(seams_, *groups_, peer_memory_);
   MakeJoiner();
   MakeCoordinators();
   MakeBucketParts();
@@ -222,41 +223,69 @@ void Broker::MakeShardParts() {
       shards_->all().To<ScrubParts>([](Shard& shard) -> ScrubParts& { return *shard.scrub(); }),
       config_.self.broker, [this] { return Image(); }, [this] { return survivor_->held(); },
       [this] { return fitness_->own().Hangs(); }});
-  auto make_state = [this](const metadata::PartitionRef& place) {
-    if (auto state = group_coordinator_->MakeState(place)) return state;
-    return transaction_parts_->transactions.MakeState(place);
+  for (ShardId id = 1; id <= shards_->further(); ++id) {
+    shards_->all()[id].Send([main = MainPartsFor(id), watch = hooks_.watch_log](Shard& shard) {
+      shard.MakeGroups(watch);
+      shard.MakeParts(main, {});
+    });
+  }
+  shards_->main_shard().MakeParts(MainPartsFor(kMainShard), MakeMainShardHooks());
+  groups_->hooks().peers_changed = [this](BrokerId peer, bool is_peer) {
+    for (ShardId id = 1; id <= shards_->further(); ++id) {
+      shards_->all()[id].Send([peer, is_peer](Shard& shard) {
+        is_peer ? shard.groups().AddPeer(peer) : shard.groups().RemovePeer(peer);
+      });
+    }
   };
-  auto report_wish = [this](GroupId group, std::uint64_t wish) {
-    ReportWish(*controller_link_, seams_.loop, {group, wish});
-  };
-  auto on_diverged = [this](const raft::Divergence& found) { survivor_->OnDiverged(found); };
-  Shard& shard = shards_->main_shard();
-  Mailbox& main = shard.main();
-  auto report_relief = [this, id = shard.id()](const ReliefRound& round) {
-    leader_parts_->relief.OnRound(id, round);
-  };
-  shard.MakeParts(
-      {.on_fatal = CallAcross(main, [this](const Error& error) { Fatal(error); }),
-       .report_wish = CallAcross(main, report_wish),
-       .report_divergence = CallAcross(main, on_diverged),
-       .guard = RemoteTo(main, *deletion_guard_),
-       .schemas = RemoteTo(main, std::as_const(config_.schema_source)),
-       .wait_lists = RemoteTo(main, shards_->wait_lists()),
-       .status = shards_->StatusOf(shard),
-       .shares = RemoteTo(main, *share_parts_),
-       .calls = RemoteTo(main, groups_->calls()),
-       .report_relief = CallAcross(main, report_relief),
-       .scrub_progress = scrub_->progress().LinkTo(shard.id(), main),
-       .mirrors = {main, [this]() -> BrokerMirrors& { return *leader_parts_->mirrors; }},
-       .shard_count = shards_->all().size()},
-      {.make_state = std::move(make_state),
-       .last_sent_image = [this] { return shards_->last_sent_image(); }});
+  for (const raft::PeerSnapshot& peer : groups_->peers().All())
+    groups_->hooks().peers_changed(peer.id, true);
   watermarks_ = std::make_unique<Watermarks>(Watermarks::Environment{
       running_, groups_->calls(), config_.self.broker, *leadership_, shards_->partitions(),
       [this](const PartitionId& from, std::size_t limit) {
         return CommittedPartitions(CoordinatedHere(), from, limit);
       }});
   watermarks_->Start();
+}
+
+MainParts Broker::MainPartsFor(ShardId shard) {
+  Mailbox& main = shards_->MailboxOf(shard);
+  auto report_wish = [this](GroupId group, std::uint64_t wish) {
+    ReportWish(*controller_link_, seams_.loop, {group, wish});
+  };
+  auto on_diverged = [this](const raft::Divergence& found) { survivor_->OnDiverged(found); };
+  auto report_relief = [this, shard](const ReliefRound& round) {
+    leader_parts_->relief.OnRound(shard, round);
+  };
+  return {.on_fatal = CallAcross(main, [this](const Error& error) { Fatal(error); }),
+          .report_wish = CallAcross(main, report_wish),
+          .report_divergence = CallAcross(main, on_diverged),
+          .guard = RemoteTo(main, *deletion_guard_),
+          .schemas = RemoteTo(main, std::as_const(config_.schema_source)),
+          .wait_lists = RemoteTo(main, shards_->wait_lists()),
+          .status = shards_->StatusOf(shard),
+          .shares = RemoteTo(main, *share_parts_),
+          .calls = RemoteTo(main, groups_->calls()),
+          .report_relief = CallAcross(main, report_relief),
+          .scrub_progress = scrub_->progress().LinkTo(shard, main),
+          .mirrors = {main, [this]() -> BrokerMirrors& { return *leader_parts_->mirrors; }},
+          .shard_count = shards_->all().size(),
+          .groups = RemoteTo(main, *groups_),
+          .folders = shards_->folders(),
+          .release_folder = shards_->FolderReleaseOf(shard)};
+}
+
+MainShardHooks Broker::MakeMainShardHooks() {
+  auto make_state = [this](const metadata::PartitionRef& place) {
+    if (auto state = group_coordinator_->MakeState(place)) return state;
+    return transaction_parts_->transactions.MakeState(place);
+  };
+  auto on_image_captured = [this]() -> Thunk {
+    return [this, index = Image()->applied] { stored_image_ = index; };
+  };
+  // After a fatal error the shards get no more images.
+  return {.make_state = make_state,
+          .shards_are_behind = [this] { return fatal_ || shards_->AreBehind(); },
+          .on_image_captured = on_image_captured};
 }
 
 void Broker::MakeCoordinators() {

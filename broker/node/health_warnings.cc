@@ -150,6 +150,19 @@ WarningLines SchemaValidationFailing(Broker& broker) {
   return {NameOfBroker(broker) + " cannot validate records against their schemas: " + why};
 }
 
+WarningLines ShardStalled(Broker& broker) {
+  WarningLines out;
+  for (ShardId shard = 1; shard <= broker.shards().further(); ++shard) {
+    const Duration silence = broker.shards().SilenceOf(shard);
+    if (silence == Duration::zero()) continue;
+    out.push_back(fmt::format(
+        "the event loop of {}'s shard {} has been stalled for {} s, so its replicas are offline; "
+        "restart the broker if this lasts",
+        NameOfBroker(broker), shard, silence / std::chrono::seconds(1)));
+  }
+  return out;
+}
+
 // The topics of groups and transactions are created on first use, and are blocked as well.
 WarningLines CordonBlocksTopics(Broker& broker) {
   constexpr std::ptrdiff_t kUsualReplicas = 3;
@@ -242,6 +255,7 @@ constexpr std::pair<std::string_view, HealthWarnings (*)(Broker&)> kWarningKinds
     {"mirror_late_records", AsWarnings<MirrorWarnings<MirrorWarning::kLateRecords>>},
     {"switch_in_progress", AsWarnings<SwitchInProgress>},
     {"telemetry_dropped", AsWarnings<TelemetryDropped>},
+    {"shard_stalled", AsWarnings<ShardStalled>},
     {"deletions_paused", AsWarnings<DeletionsPaused>}};
 
 }  // namespace

@@ -13,6 +13,7 @@ raft::PeerHello PeerHandshake::Hello() const {
   if (!parts_) return hello;
   if (const raft::Group* metadata = parts_->groups.Find(kMetadataGroup))
     hello.metadata_end = metadata->status().last.value;
+  hello.shards = parts_->shards;
   hello.registered = parts_->membership.registered();
   hello.admitted = parts_->survivor.Admitted();
   hello.held = parts_->survivor.HasOtherHistory();

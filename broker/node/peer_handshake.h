@@ -36,6 +36,7 @@ class PeerHandshake {
     std::function<bool()> is_running;  // it has started, and has had no fatal error
     std::function<void(const Error&)> on_fatal;
     std::function<void()> on_decommissioned;
+    std::size_t shards = 0;
   };
 
   explicit PeerHandshake(Environment environment) : environment_(std::move(environment)) {}

@@ -13,14 +13,25 @@ namespace kronika::broker {
 
 Status StoredState::Load(Kv& kv) {
   KRONIKA_ASSIGN(hold_, LoadHold(kv));
-  KRONIKA_ASSIGN(auto mark, kv.Get(kCheckpointKey));
-  KRONIKA_ASSIGN(mark_, DecodeMark(mark));
+  KRONIKA_TRY(LoadJournalSet(kv));
   KRONIKA_TRY(LoadReplicas(kv));
   KRONIKA_ASSIGN(image_, metadata::StateMachine::Load(kv));
   if (!image_) return {};
+  owners_.image = image_->image;
   KRONIKA_TRY(CheckOwnClaim(self_, *image_->image));
   if (image_->replica.empty()) return {};
   KRONIKA_ASSIGN(metadata_replica_, raft::DecodeReplicaRecord(image_->replica));
+  return {};
+}
+
+Status StoredState::LoadJournalSet(const Kv& kv) {
+  KRONIKA_ASSIGN(journal_set_, JournalSet::Load(kv));
+  owners_.shards = journal_set_.shards;
+  marks_.resize(journal_set_.size());
+  for (ShardId shard = 0; shard < marks_.size(); ++shard) {
+    KRONIKA_ASSIGN(const auto mark, kv.Get(journal_set_.CheckpointKey(shard)));
+    KRONIKA_ASSIGN(marks_[shard], DecodeMark(mark));
+  }
   return {};
 }
 
@@ -37,24 +48,59 @@ Status StoredState::LoadReplicas(Kv& kv) {
     replicas_.fenced.emplace(group, std::move(replica));
   }
   KRONIKA_ASSIGN(replicas_.states, kv.Scan(kStatePrefix));
+  KRONIKA_ASSIGN(replicas_.removal_notes, RemovalNotes::Load(kv));
   return {};
 }
 
-wal::JournalBase StoredState::JournalBase() const {
-  wal::JournalBase base{.mark = mark_};
+wal::JournalBase StoredState::JournalBase(ShardId shard) const {
+  wal::JournalBase base{.mark = marks_[shard]};
   base.backlog_types = raft::JournalBacklogTypes();
   for (const auto& [group, manifest] : replicas_.manifests) {
+    // Only the main journal can show whether a group that the image lacks is its own.
+    const bool may_be_main = shard == kMainShard && !(image_ && image_->image->FindGroup(group));
+    if (!may_be_main && owners_.Of(group) != shard) continue;
     base.applied[group] = manifest.applied;
     base.replicas[group] = {manifest.generation, manifest.incarnation};
   }
-  if (metadata_replica_) base.applied[kMetadataGroup] = metadata_replica_->start.index;
+  if (metadata_replica_ && shard == kMainShard)
+    base.applied[kMetadataGroup] = metadata_replica_->start.index;
   return base;
 }
 
-Status StoredState::Replay(wal::OpenedJournal& opened) {
-  std::map<GroupId, Error> damaged;  // groups whose records in the journal cannot be read
-  replicas_.journal = raft::FromJournal(std::move(opened.groups), damaged);
-  replicas_.verdict = std::move(opened.verdict);
+std::map<GroupId, CheckpointedReplica> StoredState::Checkpointed() const {
+  std::map<GroupId, CheckpointedReplica> out;
+  for (const auto& [group, manifest] : replicas_.manifests)
+    out[group] = {{manifest.generation, manifest.incarnation}, manifest.applied};
+  if (const auto& stored = metadata_replica_)
+    out[kMetadataGroup] = {{stored->generation, stored->self.incarnation}, stored->start.index};
+  return out;
+}
+
+std::string StoredState::MergeJournals(std::vector<wal::OpenedJournal>& opened) {
+  for (ShardId shard = 0; shard < opened.size(); ++shard) {
+    std::map<GroupId, Error> damaged;  // groups whose records in the journal cannot be read
+    auto groups = raft::FromJournal(std::move(opened[shard].groups), damaged);
+    if (!damaged.empty()) return damaged.begin()->second.Describe();
+    const bool names_owners = shard == kMainShard && opened.size() > 1;
+    if (names_owners) {
+      for (const auto& [group, log] : groups) owners_.in_main_journal.insert(group);
+    }
+    replicas_.journal.merge(groups);
+    if (!groups.empty()) return "two journals have records of the same partition";
+    for (wal::JournalDamage& damage : opened[shard].verdict.damages) {
+      // It may hide the votes of a replica that is newer than the stored image, and has no trace.
+      if (damage.all_groups && shard != kMainShard)
+        return raft::NameOfJournal(shard) + " lost acknowledged records of unknown partitions";
+      if (names_owners) owners_.in_main_journal.insert(damage.groups.begin(), damage.groups.end());
+      replicas_.verdict.damages.push_back(std::move(damage));
+    }
+    replicas_.verdict.begun_anew.merge(opened[shard].verdict.begun_anew);
+  }
+  return "";
+}
+
+Status StoredState::Replay(std::vector<wal::OpenedJournal>& opened) {
+  const std::string unusable = MergeJournals(opened);
   const auto found = replicas_.journal.find(kMetadataGroup);
   metadata_group_ = StartOf(kMetadataGroup, metadata_replica_ ? &*metadata_replica_ : nullptr,
                             found == replicas_.journal.end() ? nullptr : &found->second);
@@ -62,7 +108,7 @@ Status StoredState::Replay(wal::OpenedJournal& opened) {
     return Fail(ErrorCode::kFenced, why + "; this data directory cannot be used again" +
                                         metadata::ReplaceAdvice(self_.broker));
   };
-  if (!damaged.empty()) return lost(damaged.begin()->second.Describe());
+  if (!unusable.empty()) return lost(unusable);
   if (replicas_.verdict.Concerns(kMetadataGroup))
     return lost("the journal lost acknowledged records of the cluster metadata");
   if (metadata_group_.from == StartsFrom::kContradiction)

@@ -1,17 +1,20 @@
-// StoredState: what the store and the journal of a data directory hold when its broker starts, and
+// StoredState: what the store and the journals of a data directory hold when its broker starts, and
 // whether the broker may go on from there.
 //
 // On the broker's loop, in the order Load, JournalBase, Replay, CheckSegments (SAFETY §E). It
 // writes nothing. kFenced: the directory must not be used again.
 #pragma once
 
+#include <map>
 #include <optional>
+#include <vector>
 
 #include "base/disk/files.h"
 #include "base/disk/kv.h"
 #include "broker/recovery/hold.h"
-#include "broker/replicas/group_start.h"
-#include "broker/replicas/recovery.h"
+#include "broker/replicas/start/group_start.h"
+#include "broker/replicas/start/start_plan.h"
+#include "broker/shard/count_change.h"
 #include "metadata/store/state_machine.h"
 #include "wal/journal/journal.h"
 
@@ -23,15 +26,22 @@ class StoredState {
   explicit StoredState(const metadata::BrokerRegistered& self) : self_(self) {}
 
   Status Load(Kv& kv);
-  wal::JournalBase JournalBase() const;
-  // Takes the groups and the verdict out of `opened`.
-  Status Replay(wal::OpenedJournal& opened);
+  // The store names another set now.
+  Status LoadJournalSet(const Kv& kv);
+  wal::JournalBase JournalBase(ShardId shard) const;
+  std::map<GroupId, CheckpointedReplica> Checkpointed() const;
+  // Takes the groups and the verdicts out of `opened`, which is by shard.
+  Status Replay(std::vector<wal::OpenedJournal>& opened);
   // `done` runs inside the call if no folder is expected.
   // Notes the folders in replicas(), so `done` has to keep this object alive.
   void CheckSegments(Files& segment_files, Callback<void> done);
 
   const std::optional<Hold>& hold() const { return hold_; }
-  const wal::CheckpointMark& mark() const { return mark_; }
+  const JournalSet& journal_set() const { return journal_set_; }
+  const wal::CheckpointMark& mark(ShardId shard) const { return marks_[shard]; }
+  const StoredOwners& owners() const { return owners_; }
+  // The store has neither an image nor a replica.
+  bool is_empty() const { return !image_ && replicas_.manifests.empty(); }
   const std::optional<metadata::StoredImage>& image() const { return image_; }
   // The caller moves out of these two what it needs.
   GroupStart& metadata_group() { return metadata_group_; }
@@ -39,10 +49,14 @@ class StoredState {
 
  private:
   Status LoadReplicas(Kv& kv);
+  // Returns why the journals cannot be used; empty if they can.
+  std::string MergeJournals(std::vector<wal::OpenedJournal>& opened);
 
   const metadata::BrokerRegistered& self_;
   std::optional<Hold> hold_;
-  wal::CheckpointMark mark_;
+  JournalSet journal_set_;
+  std::vector<wal::CheckpointMark> marks_;  // by shard
+  StoredOwners owners_;
   std::optional<metadata::StoredImage> image_;
   std::optional<raft::ReplicaRecord> metadata_replica_;
   GroupStart metadata_group_;

@@ -31,7 +31,8 @@ bool BatchChecker::Wants(const Slice& batch) {
 }
 
 void BatchChecker::Check(Slice batch, const BatchRules& rules, Done done) {
-  if (waiting_bytes_ >= kWaitingBytesMax) {
+  if (waiting_bytes_ >= kWaitingBytesMax ||
+      (!open_ && filled_.IsReached({.bytes = kWaitingBytesMax}))) {
     return done(std::unexpected(AppendResult{
         .error = KafkaError::kNotEnoughReplicas,
         .text = "the leader is overloaded: too many batches are waiting for validation; retry"}));
@@ -50,6 +51,7 @@ void BatchChecker::Check(Slice batch, const BatchRules& rules, Done done) {
 
 void BatchChecker::HandOver() {
   if (!open_) return;
+  filled_.Take({.bytes = open_->bytes});
   queued_.push_back(std::exchange(open_, nullptr));
   RunQueued();
 }
@@ -75,6 +77,7 @@ void BatchChecker::TellEnded() {
   while (!jobs_.empty() && jobs_.front()->ended) {
     for (Item& item : jobs_.front()->items) item.done(std::move(item.verdict));
     waiting_bytes_ -= jobs_.front()->bytes;
+    filled_.Release({.bytes = jobs_.front()->bytes});
     jobs_.pop_front();
   }
 }

@@ -1,10 +1,11 @@
-// BatchChecker: checks producers' batches for all partitions of a broker. With workers it hands
+// BatchChecker: checks producers' batches for all partitions of a shard. With workers it hands
 // them what a turn brings beyond a little, so that the loop neither sums nor decompresses it.
 //
-// On the broker's loop.
+// On the shard's loop.
 // 1. Verdicts are told in the order of the calls, whichever job ends first: a producer's batches
 //    reach their partition in the order in which they were sent.
 // 2. Batches wait here even after their request has timed out, so they have a bound of their own.
+//    It holds for all shards together.
 // 3. A job may take long, so these workers do nothing else. Few jobs are with them at a time, and a
 //    stop waits only for those.
 #pragma once
@@ -14,6 +15,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/limits/shared_limit.h"
 #include "base/scope.h"
 #include "base/workers.h"
 #include "broker/partition/batch_validation.h"
@@ -28,7 +30,8 @@ class BatchChecker {
   static constexpr std::size_t kWaitingBytesMax = std::size_t{512} << 20;
 
   // `workers` may be null.
-  BatchChecker(Loop& loop, Workers* workers) : workers_(workers), scope_(loop) {}
+  BatchChecker(Loop& loop, Workers* workers, const SharedUsage& waiting = {})
+      : workers_(workers), filled_(loop, waiting), scope_(loop) {}
 
   // False: the caller checks `batch` at once. True: it calls Check().
   bool Wants(const Slice& batch);
@@ -59,6 +62,7 @@ class BatchChecker {
   std::deque<std::shared_ptr<Job>> queued_;  // those that are filled, and not with a worker yet
   std::size_t running_ = 0;
   std::size_t waiting_bytes_ = 0;
+  SharedLimit filled_;  // the bytes of the jobs but `open_`, so that no single batch takes a lock
   Instant turn_;
   std::size_t cost_in_turn_ = 0;
   Scope scope_;

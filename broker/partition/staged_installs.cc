@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "base/bytes.h"
@@ -91,14 +92,14 @@ std::set<std::string> StagedInstalls::keys() const {
   return out;
 }
 
-Status ForgetUnnamed(Kv& kv, const std::set<std::string>& keys, const std::set<GroupId>& keep) {
+Status ForgetUnnamed(Kv& kv, const std::set<std::string>& keys,
+                     const std::function<bool(GroupId)>& keeps) {
   KRONIKA_ASSIGN(auto staged, kv.Scan(kStagedPrefix));
-  std::set<std::string> groups;
-  for (const GroupId group : keep) groups.insert(fmt::format("{:08x}", group.value));
   KvBatch batch;
   for (const auto& [key, value] : staged) {
-    if (!keys.contains(key) && !groups.contains(key.substr(kStagedPrefix.size(), 8)))
-      batch.Delete(key);
+    GroupId group;
+    std::from_chars(key.data() + kStagedPrefix.size(), key.data() + key.size(), group.value, 16);
+    if (!keys.contains(key) && !keeps(group)) batch.Delete(key);
   }
   if (!batch.empty()) kv.Apply(std::move(batch), Durability::kBuffered, [](Status) {});
   return {};

@@ -72,7 +72,8 @@ class StagedInstalls : public std::enable_shared_from_this<StagedInstalls> {
   bool continues_ = false;
 };
 
-// At a start: every staged manifest goes but for these keys and those of groups in `keep`.
-Status ForgetUnnamed(Kv& kv, const std::set<std::string>& keys, const std::set<GroupId>& keep);
+// At a start: every staged manifest goes but for these keys and those of groups that `keeps` names.
+Status ForgetUnnamed(Kv& kv, const std::set<std::string>& keys,
+                     const std::function<bool(GroupId)>& keeps);
 
 }  // namespace kronika::broker

@@ -7,7 +7,6 @@
 #include "base/bytes.h"
 #include "base/plural.h"
 #include "base/steps.h"
-#include "broker/model/store_keys.h"
 #include "broker/partition/log_failure.h"
 #include "raft/group_walk.h"
 
@@ -22,8 +21,8 @@ constexpr Duration kPacePeriod = std::chrono::milliseconds(10);
 constexpr Duration kProgressPatience = std::chrono::seconds(2);
 constexpr Duration kBlockingPatience = std::chrono::seconds(10);
 constexpr std::size_t kGroupsAtOnceMax = 2048;
-// Even if OpenFiles is full, the spare descriptors (cmd/daemon/descriptors.h) suffice for each
-// flush to hold one file while it waits for another.
+// Even if OpenFiles is full, the spare descriptors (cmd/daemon/process/descriptors.h) let each
+// flush hold one file while it waits for another.
 constexpr std::size_t kDescriptorsPerFlush = 6;
 constexpr Duration kRewritePatience = std::chrono::milliseconds(500);
 
@@ -331,7 +330,7 @@ void Checkpointer::Mark(const std::shared_ptr<Pass>& pass) {
                           "checkpoint frees it"));
   }
   KvBatch batch;
-  batch.Put(std::string(kCheckpointKey), EncodeMark(mark));
+  batch.Put(environment_.key, EncodeMark(mark));
   auto on_stored = [this, pass, mark](Status stored) {  // 5
     if (!stored) return End(pass, std::move(stored));
     last_ = mark;

@@ -20,6 +20,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/scope.h"
+#include "broker/model/store_keys.h"
 #include "broker/replicas/checkpoint_pace.h"
 #include "raft/group_manager.h"
 #include "wal/journal/journal.h"
@@ -45,8 +46,9 @@ class Checkpointer {
     std::function<bool()> creations_pending;
     // Asked before a group is captured. The result, unless null, runs once that is durable.
     std::function<Thunk(GroupId)> on_capture = nullptr;
-    std::size_t segment_descriptors = SIZE_MAX;  // bounds the groups that flush at once
-    std::size_t tail_cache_bytes = SIZE_MAX;     // bounds how far the flushes are spread
+    std::size_t segment_descriptors = SIZE_MAX;     // bounds the groups that flush at once
+    std::size_t tail_cache_bytes = SIZE_MAX;        // bounds how far the flushes are spread
+    std::string key = std::string(kCheckpointKey);  // of the journal's mark in the store
   };
   // Records reach their segments after this time at the latest, also where too little is written
   // for the journal to want a checkpoint: segment.ms, compaction and tools look at segments only.

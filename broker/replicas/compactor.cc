@@ -12,6 +12,7 @@ namespace {
 constexpr Duration kAfterFailure = std::chrono::minutes(1);
 constexpr Duration kAfterUnreadable = std::chrono::hours(1);
 constexpr Duration kBetweenPasses = std::chrono::milliseconds(10);
+constexpr Duration kRetryCompactionTurn = std::chrono::milliseconds(100);
 
 }  // namespace
 
@@ -27,7 +28,9 @@ void Compactor::SetSettings(const metadata::BrokerSettings& settings) {
   LookAfter(std::chrono::milliseconds(settings.cleaner_backoff_ms));
 }
 
+// Every search and every pass ends here, and with it this shard's turn.
 void Compactor::LookAfter(Duration pause) {
+  passes_.Release(passes_.own());
   timer_ = scope_.RunAfter(pause, [this] { Look(); });
 }
 
@@ -50,11 +53,18 @@ bool Compactor::Step() {
   };
   if (!search_->walk.Step(environment_.first_from, weigh)) return false;
   if (search_->dirtiest) {
-    environment_.gate.Confirm(scope_.Guard([this](DeletionGate::Answer permit) { Begin(permit); }));
+    AwaitTurn();
   } else {
     Begin(std::nullopt);
   }
   return true;
+}
+
+// Before the gate is asked, because its permit is good for one turn of the loop.
+void Compactor::AwaitTurn() {
+  if (!passes_.TryTake({.jobs = 1}, {.jobs = 1}))
+    return passes_.RetryAfter(kRetryCompactionTurn, [this] { AwaitTurn(); });
+  environment_.gate.Confirm(scope_.Guard([this](DeletionGate::Answer permit) { Begin(permit); }));
 }
 
 void Compactor::Begin(const DeletionGate::Answer& permit) {

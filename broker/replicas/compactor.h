@@ -2,7 +2,8 @@
 //
 // On the shard's loop. Looks every `log.cleaner.backoff.ms`, and again at once while there is
 // something due: first the log with the largest share of dirty bytes.
-// 1. One pass at a time in a shard: its memory and its reading are bounded by the two settings.
+// 1. One pass at a time in a broker: its memory and its reading are bounded by the two settings.
+//    The shards take turns.
 // 2. A pass that fails changes nothing; its log waits a minute, one whose records cannot be read an
 //    hour.
 // 3. While the disk is nearly full no pass begins: it needs room for a run of segments first.
@@ -15,6 +16,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/limits/shared_limit.h"
 #include "base/log.h"
 #include "base/rng.h"
 #include "base/scope.h"
@@ -43,6 +45,7 @@ class Compactor {
     metadata::BrokerSettings settings;
     FirstReplicaFrom first_from;
     DeletionGate& gate;
+    SharedUsage passes = {};
   };
   explicit Compactor(Environment environment);
 
@@ -61,6 +64,7 @@ class Compactor {
   void Look();
   // True: the search is over.
   bool Step();
+  void AwaitTurn();
   void Begin(const DeletionGate::Answer& permit);
   void Ended(GroupId group, const std::string& directory, Instant began,
              const Result<wal::CompactionOutcome>& outcome);
@@ -70,6 +74,7 @@ class Compactor {
   std::map<GroupId, Instant> not_before_;  // of logs that failed
   std::optional<Search> search_;           // that is under way
   TimerId timer_;
+  SharedLimit passes_{environment_.loop, environment_.passes};
   Scope scope_{environment_.loop};
 };
 

@@ -61,9 +61,9 @@ void TakeSettings(GroupId group, Replica& replica, const metadata::TopicSettings
 Replicas::Replicas(ReplicasEnvironment environment)
     : environment_(std::move(environment)),
       tail_cache_(environment_.tail_cache_bytes),
-      validator_(std::make_unique<SchemaValidator>(
-          SchemaValidator::Environment{environment_.loop, environment_.log,
-                                       environment_.schema_source, environment_.validators})) {
+      validator_(std::make_unique<SchemaValidator>(SchemaValidator::Environment{
+          environment_.loop, environment_.log, environment_.schema_source, environment_.validators,
+          environment_.limits.held_schema_batches, environment_.limits.counted_schema_batches})) {
   counters_.schemas = &validator_->counters();
   timer_ = environment_.loop.RunAfterPeriod(kTimerPeriod, [this] { OnTimer(); });
 }
@@ -102,6 +102,10 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
   for (const auto& change : delta.groups) {
     const auto& place = change.after;
     GroupId id = (place ? place : change.before).partition->group;
+    if (!IsOwn(place ? place : change.before)) {
+      if (!place) environment_.groups.leader_states().Erase(id);
+      continue;
+    }
     raft::ReplicaId self =
         place ? place.partition->members.ReplicaOf(environment_.self) : raft::ReplicaId{};
     auto local = environment_.groups.Find(id);
@@ -182,14 +186,26 @@ void Replicas::Place(GroupId group, const metadata::PartitionRef& place) {
   if (!partition || !WaitsForFolder(partition->log().state())) return;
   if (partition->directory().empty()) partition->log().SetDirectory(FolderOf(place));
   partition->log().SetSettings(topic_settings_.Of(place.topic, place.partition->number));
+  if (place.topic->internal()) partition->log().group()->UseMainLink();
   KeepState(*partition, place);
-  if (folders_.Acquire(partition->directory(), group)) partition->OpenLog();
+  if (folders_.owners().Acquire(partition->directory(), group)) partition->OpenLog();
+}
+
+bool Replicas::IsOwn(const metadata::PartitionRef& place) const {
+  const raft::ManagerOptions& options = environment_.groups.options();
+  return ShardOf(*place.topic, *place.partition, options.shards) == options.shard;
+}
+
+void Replicas::OnFolderRetired(const std::string& folder) {
+  if (environment_.release_folder) return environment_.release_folder(folder);
+  folders_.owners().Release(folder);
+  OnFolderFree(folder);
 }
 
 void Replicas::OnFolderFree(const std::string& folder) {
   for (const auto& [id, partition] : partitions_) {
     if (partition->directory() != folder || !WaitsForFolder(partition->log().state())) continue;
-    if (folders_.Acquire(folder, id)) partition->OpenLog();
+    if (folders_.owners().Acquire(folder, id)) partition->OpenLog();
   }
 }
 
@@ -267,6 +283,7 @@ bool Replicas::CreationsPending() const {
 bool Replicas::Expects(GroupId group, Incarnation incarnation) const {
   const auto* members = image_ ? image_->FindMembers(group) : nullptr;
   if (!members || fences_.contains(group)) return false;
+  if (const auto place = image_->FindGroup(group); place && !IsOwn(place)) return false;
   // A record that is applied again may have removed it in the last life.
   if (image_->applied < metadata_last_) return false;
   const raft::ReplicaId self = members->ReplicaOf(environment_.self);
@@ -364,7 +381,7 @@ std::unique_ptr<Compactor> Replicas::MakeCompactor() {
   };
   return std::make_unique<Compactor>(Compactor::Environment{
       environment_.loop, environment_.log, environment_.rng, environment_.disk,
-      environment_.settings, std::move(each), environment_.gate});
+      environment_.settings, std::move(each), environment_.gate, environment_.limits.compactions});
 }
 
 std::unique_ptr<Retention> Replicas::MakeRetention() {

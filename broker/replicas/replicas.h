@@ -20,18 +20,19 @@
 #include <string>
 #include <vector>
 
+#include "base/limits/shared_limit.h"
 #include "base/scope.h"
 #include "broker/partition/batch_checker.h"
 #include "broker/partition/replica.h"
 #include "broker/replicas/awaited_replicas.h"
 #include "broker/replicas/compactor.h"
 #include "broker/replicas/fences.h"
-#include "broker/replicas/folder_table.h"
-#include "broker/replicas/recovery.h"
+#include "broker/replicas/folders/folder_table.h"
 #include "broker/replicas/replica_table.h"
 #include "broker/replicas/retention.h"
 #include "broker/replicas/review_schedule.h"
 #include "broker/replicas/settings_cache.h"
+#include "broker/replicas/start/start_plan.h"
 #include "metadata/configs/broker_configs.h"
 #include "metadata/image/observer.h"
 #include "raft/group_manager.h"
@@ -40,6 +41,16 @@
 namespace kronika::broker {
 
 class SchemaSource;
+
+inline constexpr std::size_t kOpenSegmentFilesMax = 16'384;
+
+// What the replicas of all shards of a broker share.
+struct ReplicaLimits {
+  SharedUsage compactions = {};
+  SharedUsage unchecked_batches = {};
+  SharedUsage held_schema_batches = {};
+  SharedUsage counted_schema_batches = {};
+};
 
 struct ReplicasEnvironment {
   Loop& loop;
@@ -61,7 +72,7 @@ struct ReplicasEnvironment {
   Rng* rng = nullptr;               // none: compaction hashes keys without a secret
   Workers* workers = nullptr;       // none: the loop checks all batches
   std::size_t tail_cache_bytes = 256 << 20;
-  std::size_t open_files_max = 16'384;         // of segments; above it who is idle is closed
+  std::size_t open_files_max = kOpenSegmentFilesMax;  // above it, idle ones are closed
   std::size_t segment_descriptors = SIZE_MAX;  // above it nothing that is written waits for a sync
   std::function<void(GroupId)> repair = nullptr;  // as PartitionEnvironment's
   TakePayloads take_payloads = nullptr;
@@ -71,6 +82,11 @@ struct ReplicasEnvironment {
   Workers* validators = nullptr;
   // Applies these entries of the journal to the replica, and then starts its group.
   std::function<void(Replica&, wal::GroupRange)> replay_backlog = nullptr;
+  std::shared_ptr<FolderOwners> folders = std::make_shared<FolderOwners>();
+  // Releases the folder in `folders`, and then calls each shard's OnFolderFree(). The batches that
+  // this shard gave to `kv` before come first. Null: there is no other shard.
+  FolderTable::OnRetired release_folder = nullptr;
+  ReplicaLimits limits = {};
 };
 
 // What the store held of the partitions' states (partition_state.h), by StateKeyPrefix.
@@ -83,7 +99,7 @@ class Replicas final : public Partitions, public metadata::Observer {
 
   // Once, with the image that the store held, before any OnImage. The metadata group is not
   // touched.
-  void Recover(RecoveredReplicas recovered, const metadata::ImagePtr& image);
+  void Recover(ShardStartPlan plan, const metadata::ImagePtr& image);
   void Stop();
   // A part of Stop(), once no image comes any more. True: no replica is left.
   bool StopSome();
@@ -94,6 +110,10 @@ class Replicas final : public Partitions, public metadata::Observer {
   Partition* Find(const Uuid& topic, std::int32_t partition) override;
   Partition* FindStored(const Uuid& topic, std::int32_t partition) override;
   void OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) override;
+
+  void OnFolderFree(const std::string& folder);
+  // The store has an image of that index.
+  void OnImageStored(Index index) { removal_notes_.DropUpTo(index, environment_.kv); }
 
   Replica* FindGroup(GroupId group);
   // Of those that are not fenced.
@@ -116,7 +136,7 @@ class Replicas final : public Partitions, public metadata::Observer {
 
  private:
   void Restart(Recovery::Restart restart, const metadata::PartitionRef& place);
-  void ForgetStaged();
+  void ForgetStaged(const StoredOwners& owners);
   // `succeeds_fenced`: the records of the fenced replica are still in the journal.
   void Create(const metadata::PartitionRef& place, raft::ReplicaId self, bool succeeds_fenced);
   void Remove(GroupId group);
@@ -150,7 +170,9 @@ class Replicas final : public Partitions, public metadata::Observer {
   };
   void Add(Beginning beginning, const metadata::PartitionRef& place);
   void Place(GroupId group, const metadata::PartitionRef& place);
-  void OnFolderFree(const std::string& folder);
+  bool IsOwn(const metadata::PartitionRef& place) const;
+  void OnFolderRetired(const std::string& folder);
+  void RemoveLeftovers(const std::shared_ptr<const StoredOwners>& owners);
   void LookForFolders(const std::set<std::string>& there);
   void RemoveUnplaced(const metadata::Image& image);
   void PursueWish(const metadata::PartitionRef& place);
@@ -170,7 +192,8 @@ class Replicas final : public Partitions, public metadata::Observer {
   wal::OpenFiles open_files_{environment_.loop, environment_.files, environment_.open_files_max,
                              environment_.segment_descriptors};
   PartitionCounters counters_;
-  BatchChecker checker_{environment_.loop, environment_.workers};
+  BatchChecker checker_{environment_.loop, environment_.workers,
+                        environment_.limits.unchecked_batches};
   std::unique_ptr<SchemaValidator> validator_;
   std::shared_ptr<PartitionEnvironment> shared_ =
       std::make_shared<PartitionEnvironment>(MakeEnvironment());
@@ -181,8 +204,9 @@ class Replicas final : public Partitions, public metadata::Observer {
   std::size_t removals_pending_ = 0;
   StoredStates states_;  // from the start until their partitions are placed
   FencedPartition fenced_partition_;
-  FolderTable folders_{environment_.loop, environment_.files, open_files_,
-                       [this](const std::string& folder) { OnFolderFree(folder); }};
+  FolderTable folders_{environment_.loop, environment_.files, open_files_, *environment_.folders,
+                       [this](const std::string& folder) { OnFolderRetired(folder); }};
+  RemovalNotes removal_notes_;
   AwaitedReplicas awaited_;
   metadata::ImagePtr image_;
   SettingsCache topic_settings_;

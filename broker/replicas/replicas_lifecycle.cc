@@ -1,7 +1,9 @@
 // How replicas come back when the broker starts, as recovery.h decides, and how they are fenced or
 // leave it; see replicas.h.
+#include <algorithm>
 #include <utility>
 
+#include "base/planted.h"
 #include "broker/model/display_name.h"
 #include "broker/replicas/replicas.h"
 #include "wal/log/segment/directory.h"
@@ -29,27 +31,29 @@ void ReadFirstBatch(Replica& replica) {
 
 }  // namespace
 
-void Replicas::Recover(RecoveredReplicas recovered, const metadata::ImagePtr& image) {
+void Replicas::Recover(ShardStartPlan plan, const metadata::ImagePtr& image) {
   image_ = image;
   environment_.groups.hooks().display_name = [this](GroupId group) {
     return DisplayName(*image_, group);
   };
   TakeConfigs(*image);
-  metadata_last_ = recovered.metadata_last;
-  states_ = ByPrefix(std::move(recovered.states));
-  Recovery recovery = broker::Recover(recovered, *image, environment_.self, environment_.directory);
+  metadata_last_ = plan.metadata_last;
+  states_ = ByPrefix(std::move(plan.states));
+  for (const RemovalNote& note : plan.removal_notes) removal_notes_.Adopt(note);
+  Recovery& recovery = plan.recovery;
   for (const GroupId id : recovery.forget_fences) fences_.RemoveStored(id);
   for (const auto& [id, folder] : recovery.forget) ForgetData({.group = id, .directory = folder});
   for (auto& [id, fenced] : recovery.fence) fences_.Add(id, std::move(fenced));
   for (auto& [id, restart] : recovery.restart) Restart(std::move(restart), image->FindGroup(id));
-  ForgetStaged();
+  ForgetStaged(*plan.owners);
   ForgetUnknownStates(recovery);
   for (const auto& [id, partition] : partitions_)
     awaited_.Add(id, partition->log().group()->self().incarnation, !partition->directory().empty());
   RemoveUnplaced(*image);
   for (const auto& [id, manifest] : recovery.awaits_files) {
     // As RemoveUnplaced does for a replica that is newer than the image.
-    if (manifest.incarnation.value > image->applied.value) folders_.Reserve(manifest.directory, id);
+    if (manifest.incarnation.value > image->applied.value)
+      folders_.owners().Reserve(manifest.directory, id);
   }
   for (const auto& [id, self] : recovery.create) {
     if (!fences_.contains(id)) Create(image->FindGroup(id), self, false);
@@ -62,11 +66,21 @@ void Replicas::Recover(RecoveredReplicas recovered, const metadata::ImagePtr& im
       Fence(id, fenced);  // stored: what showed the damage may be gone at the next start
     }
   }
+  RemoveLeftovers(plan.owners);
+}
+
+void Replicas::RemoveLeftovers(const std::shared_ptr<const StoredOwners>& owners) {
   std::set<GroupId> here;
   for (const auto& [id, partition] : partitions_) here.insert(id);
   for (const auto& [id, fenced] : fences_.all()) here.insert(id);
+  const ShardId shard = environment_.groups.options().shard;
+  wal::Leftovers chosen{.is_stale =
+                            [=, here = std::move(here)](GroupId group) {
+                              return owners->Of(group) == shard && !here.contains(group);
+                            },
+                        .includes_deleted = shard == kMainShard};
   wal::RemoveLeftovers(
-      environment_.files, std::move(here),
+      environment_.files, std::move(chosen),
       scope_.Guard([this](const Result<std::set<std::string>>& folders) {
         if (folders) return LookForFolders(*folders);
         environment_.log.Warn(
@@ -102,13 +116,14 @@ void Replicas::Restart(Recovery::Restart restart, const metadata::PartitionRef& 
 }
 
 // Staged for installs that a crash ended, or that a checkpoint has passed.
-void Replicas::ForgetStaged() {
+void Replicas::ForgetStaged(const StoredOwners& owners) {
   std::set<std::string> named;
   for (const auto& [id, partition] : partitions_)
     named.merge(partition->snapshots().staged()->keys());
-  std::set<GroupId> fenced;
-  for (const auto& [id, replica] : fences_.all()) fenced.insert(id);
-  if (auto status = ForgetUnnamed(environment_.kv, named, fenced); !status)
+  const auto keeps = [&](GroupId group) {
+    return fences_.contains(group) || owners.Of(group) != environment_.groups.options().shard;
+  };
+  if (auto status = ForgetUnnamed(environment_.kv, named, keeps); !status)
     environment_.log.Warn("cannot delete leftover snapshot manifests: {}; the next start retries",
                           status.error().Describe());
 }
@@ -227,7 +242,7 @@ void Replicas::RemoveUnplaced(const metadata::Image& image) {
   // Records that are applied again may make a deleted topic of its name, and delete it again.
   for (const GroupId id : awaited_.with_folder()) {
     const Replica* partition = FindGroup(id);
-    if (partition) folders_.Reserve(partition->directory(), id);
+    if (partition) folders_.owners().Reserve(partition->directory(), id);
   }
   if (gone.empty()) return;
   std::map<std::string, int> users;
@@ -238,7 +253,7 @@ void Replicas::RemoveUnplaced(const metadata::Image& image) {
         DisplayName(image, id, FindGroup(id)->directory()));
     // Its folder goes, too, unless a successor has the name already.
     const std::string directory = FindGroup(id)->directory();
-    if (!directory.empty() && users[directory] == 1) folders_.Reserve(directory, id);
+    if (!directory.empty() && users[directory] == 1) folders_.owners().Reserve(directory, id);
     Remove(id);
   }
 }
@@ -248,7 +263,7 @@ void Replicas::Remove(GroupId group) {
   if (!partition) return;
   const std::string& folder = partition->directory();
   Leftovers left{.group = group,
-                 .directory = folders_.Owns(group, folder) ? folder : "",
+                 .directory = folders_.owners().Owns(group, folder) ? folder : "",
                  .staged = partition->snapshots().staged(),
                  .state_keys = partition->StateKeys(),
                  .log = partition->snapshots().FolderInUse()};
@@ -265,12 +280,12 @@ void Replicas::Remove(GroupId group) {
 // folder.
 void Replicas::RemoveFenced(GroupId group) {
   if (!fences_.Remove(group)) return;
-  RemoveFromJournal({.group = group, .directory = folders_.FolderOf(group)});
+  RemoveFromJournal({.group = group, .directory = folders_.owners().FolderOf(group)});
 }
 
 void Replicas::RemoveFromJournal(Leftovers left) {
   const GroupId group = left.group;
-  if (!left.directory.empty()) folders_.MarkRetiring(left.directory);
+  if (!left.directory.empty()) folders_.owners().MarkRetiring(left.directory);
   ++removals_pending_;
   environment_.groups.RemoveGroup(group,
                                   scope_.Guard([this, left = std::move(left)](Status removed) {
@@ -288,6 +303,8 @@ void Replicas::ForgetData(const Leftovers& left) {
   if (!fences_.contains(left.group)) batch.Delete(FencedKey(left.group));
   if (left.staged) left.staged->ForgetAll(batch);
   for (const auto& key : left.state_keys) batch.Delete(key);
+  if (environment_.groups.options().shard != kMainShard && !KRONIKA_PLANTED("removal-not-noted"))
+    removal_notes_.Add({std::max(image_->applied, metadata_last_), left.group}, batch);
   environment_.kv.Apply(std::move(batch), Durability::kBuffered, [](Status) {});
   if (!left.directory.empty()) folders_.Retire(left.directory, left.group, left.log);
 }

@@ -188,11 +188,9 @@ wal::ReadPace Digests::PaceOf(const ReadingPtr& reading) {
     reading->answer.bytes_read += bytes;
     const std::uint64_t rate = reading->key.second.bytes_per_second;
     if (rate == 0) return Duration{};
-    const Instant now = environment_.loop.Now();
-    const Instant begins = std::max(now, next_read_);
-    next_read_ = begins + Duration(std::max(bytes, kReadCostMin) * Duration::period::den /
-                                   std::max(rate, kScrubRateMin));
-    return begins - now;
+    const Duration length(std::max(bytes, kReadCostMin) * Duration::period::den /
+                          std::max(rate, kScrubRateMin));
+    return environment_.limits.reads.Reserve(environment_.loop.Now(), length);
   };
 }
 

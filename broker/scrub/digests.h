@@ -3,7 +3,8 @@
 // On the shard's loop.
 // 1. A digest may take minutes. Its question is answered with kBusy after kHold, and is asked
 //    again; a reading that nobody has asked about for kForget ends.
-// 2. Its readings with a rate share one schedule, so together they stay within the highest rate.
+// 2. The readings with a rate share one schedule with those of the other shards, so together they
+//    stay within the highest rate.
 // 3. Damage that a reading finds is repaired, and the range is read again.
 #pragma once
 
@@ -54,7 +55,6 @@ class Digests {
   SegmentRepairs& repairs_;
   std::map<Key, ReadingPtr> readings_;
   std::uint64_t next_number_;
-  Instant next_read_;
   std::uint64_t bytes_read_ = 0;
   Scope scope_{environment_.loop};
 };

@@ -4,6 +4,7 @@
 #include <functional>
 #include <vector>
 
+#include "base/limits/shared_limit.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "broker/rpc/remote_calls.h"
@@ -21,6 +22,12 @@ class ReplicaLog;
 class Replicas;
 class Tiering;
 
+// What all shards of a broker share.
+struct ScrubLimits {
+  SharedUsage replicas = {};  // that the scrubbers' regular passes are reading
+  SharedPace reads = {};
+};
+
 struct ScrubEnvironment {
   Loop& loop;
   Log& log;
@@ -35,6 +42,7 @@ struct ScrubEnvironment {
   bool has_metadata = true;          // only the main shard has the metadata group
   // Replicas may have been found damaged, different or sound again.
   std::function<void()> on_findings = [] {};
+  ScrubLimits limits = {};
 
   // Null: it is not here, or its log is not open.
   ReplicaLog* FindOpen(const PartitionId& partition) const;

@@ -31,16 +31,22 @@ std::optional<GroupId> ScrubPass::TakeNext() {
 }
 
 void ScrubPass::GoOn() {
-  while (running_ < plan_.at_once) {
+  static constexpr Duration kRetry = std::chrono::milliseconds(50);
+  while (running_.own().jobs < plan_.at_once) {
+    if (!running_.TryTake({.jobs = 1}, {.jobs = plan_.at_once}))
+      return running_.RetryAfter(kRetry, [this] { GoOn(); });
     const auto group = TakeNext();
+    if (const auto partition = group ? environment_.PartitionOf(*group) : std::nullopt) {
+      Compare(*group, *partition);
+      continue;
+    }
+    running_.Release({.jobs = 1});
     if (!group) break;
-    if (const auto partition = environment_.PartitionOf(*group)) Compare(*group, *partition);
   }
-  if (running_ == 0) std::function(plan_.on_end)();
+  if (running_.own().jobs == 0) std::function(plan_.on_end)();
 }
 
 void ScrubPass::Compare(GroupId group, const PartitionId& partition) {
-  ++running_;
   const std::vector<BrokerId> peers = environment_.PeersOf(group);
   const auto live =
       std::ranges::find_if(peers, [this](BrokerId peer) { return environment_.IsLive(peer); });
@@ -89,7 +95,7 @@ void ScrubPass::EndReplica(GroupId group, BrokerId peer, ReplicaComparison::Outc
           outcome.not_compared = "the bucket cannot be checked: " + audited.error().Describe();
         if (ObjectWatch* watch = audited ? nullptr : environment_.ObjectsOf(group))
           watch->CompareLater();
-        --running_;
+        running_.Release({.jobs = 1});
         ++replicas_done_;
         if (environment_.PartitionOf(group)) plan_.on_replica(group, peer, outcome);
         GoOn();

@@ -25,6 +25,7 @@ class ScrubPass {
     // `peer` is kNoBroker where there was none.
     std::function<void(GroupId, BrokerId peer, const ReplicaComparison::Outcome&)> on_replica;
     std::function<void()> on_end;  // may destroy the object
+    SharedUsage running = {};      // `at_once` counts for all passes that share it
   };
 
   ScrubPass(const ScrubEnvironment& environment, Digests& digests, Plan plan);
@@ -47,7 +48,7 @@ class ScrubPass {
   const Plan plan_;
   GroupId next_;
   std::size_t taken_ = 0;  // of the plan's groups
-  std::size_t running_ = 0;
+  SharedLimit running_{environment_.loop, plan_.running};
   std::uint64_t replicas_ = 0;
   std::uint64_t replicas_done_ = 0;
   std::uint64_t bytes_read_ = 0;

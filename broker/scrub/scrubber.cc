@@ -123,7 +123,8 @@ void Scrubber::BeginPass() {
       ScrubPass::Plan{.from = record_.next.value_or(kMetadataGroup),
                       .bytes_per_second = [this] { return options_.bytes_per_second; },
                       .on_replica = std::move(on_replica),
-                      .on_end = [this] { EndPass(); }});
+                      .on_end = [this] { EndPass(); },
+                      .running = environment_.limits.replicas});
 }
 
 void Scrubber::EndPass() {

@@ -7,6 +7,7 @@
 //    replaced. It is never repaired: nothing tells which of the two is right.
 // 3. Replicas whose damage was not repaired are read again after a restart or an install, and
 //    those that have lost objects after a restart.
+// 4. The regular passes of all shards read one replica at a time, and take turns.
 #pragma once
 
 #include <memory>

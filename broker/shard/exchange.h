@@ -4,6 +4,8 @@
 // once. Whoever reads them has to expect that they are that old, and older on a stalled loop.
 #pragma once
 
+#include <map>
+#include <optional>
 #include <string>
 
 #include "broker/bucket/owner_lease.h"
@@ -25,6 +27,10 @@ struct MainState {
   SchemaView schemas = {};
   OwnerLease bucket_owner = {};
   BrokersView brokers = {};
+  std::optional<std::int64_t> agreed_clock = {};  // as AgreedClock::agreed_offset_ms()
+  Index stored_image;                             // the store has one of this index, or a later one
+  std::optional<Error> store_obstacle = {};       // as Kv::Obstacle()
+  std::map<BrokerId, std::size_t> batch_limits = {};  // membership/peer_batch_limits.h
 };
 
 // What a shard's use of the disk contributes to the broker's fitness (leadership/fitness.h).
@@ -33,6 +39,9 @@ struct ShardSymptoms {
   bool segment_write_hangs = false;
   Duration checkpoint_stalled = {};
   raft::DiskRoom room = raft::DiskRoom::kUnsaid;  // as its frames report it
+  // Of a further shard, which has a LocalDisk of its own.
+  Symptoms disk = {};
+  std::optional<Error> room_refusal = {};
 };
 
 // From a shard to the main loop. Gathering it walks nothing, and allocates nothing while all is
@@ -40,6 +49,8 @@ struct ShardSymptoms {
 struct ShardStatus {
   bool is_replaying = true;    // it still applies the journal's backlog, or has not reported yet
   bool has_producers = false;  // a client's batch was applied in the last seconds
+  std::size_t replicas = 0;
+  std::uint64_t journal_end = 0;  // as Journal::AcknowledgedSequence()
   // Sums over all writes of its journal so far.
   double write_seconds = 0;
   double write_seconds_squared = 0;

@@ -2,6 +2,9 @@
 // daemon passes the real ones, and the simulator fakes.
 #pragma once
 
+#include <cstddef>
+#include <functional>
+
 #include "base/disk/files.h"
 #include "base/disk/kv.h"
 #include "base/log.h"
@@ -13,6 +16,20 @@
 #include "raft/manager_environment.h"
 
 namespace kronika::broker {
+
+// Those of a further shard, for its own loop. They outlive the broker, and the loop stops before
+// the broker is destroyed.
+struct ShardSeams {
+  Loop& loop;
+  Files& journal_files;
+  Files& segment_files;
+  raft::Transport& transport;
+  Rng& rng;
+  Workers* checkers = nullptr;
+  ObjectStore* objects = nullptr;
+  Workers* validators = nullptr;
+  Mailbox::Delay mailbox_delay = nullptr;
+};
 
 struct BrokerSeams {
   Loop& loop;
@@ -29,6 +46,8 @@ struct BrokerSeams {
   Workers* validators = nullptr;   // none: records are decoded as the loop's background work
   // None: the main shard is connected directly. With it, it behaves like a shard on another loop.
   Mailbox::Delay mailbox_delay = nullptr;
+  // Called during the start, for shards 1, 2 and so on.
+  std::function<Result<ShardSeams>(std::size_t shard)> add_shard = nullptr;
 };
 
 }  // namespace kronika::broker

@@ -10,6 +10,7 @@
 #include "broker/partition/schemas/schema_counters.h"
 #include "broker/replicas/replay/backlog_replay.h"
 #include "broker/scrub/scrub_parts.h"
+#include "broker/shard/shard_uplink.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/image/format_version.h"
 #include "raft/group/journal_log_store.h"
@@ -18,9 +19,13 @@
 namespace kronika::broker {
 namespace {
 
-// Each log learns when a checkpoint has made its manifest durable.
-std::function<Thunk(GroupId)> NotifyLogs(Replicas& replicas) {
-  return [&replicas](GroupId group) {
+constexpr Duration kJournaledPoll = std::chrono::milliseconds(2);
+constexpr Duration kJournaledPollInReplay = std::chrono::milliseconds(50);
+
+// Each log learns when a checkpoint has made its manifest durable, and the main loop of the image.
+std::function<Thunk(GroupId)> NotifyOfCapture(Replicas& replicas, const MainShardHooks& hooks) {
+  return [&replicas, &hooks](GroupId group) {
+    if (group == kMetadataGroup) return hooks.on_image_captured();
     Replica* replica = replicas.FindGroup(group);
     wal::PartitionLog* log = replica != nullptr ? replica->log().open_log() : nullptr;
     return log != nullptr ? log->OnManifestStored() : Thunk();
@@ -39,8 +44,18 @@ ScrubOptions ScrubOptionsOf(const metadata::Image& image, const ShardConfig& con
 
 }  // namespace
 
-Shard::Shard(ShardId id, BrokerSeams seams, ShardConfig config, std::shared_ptr<Mailbox> main)
-    : id_(id), seams_(std::move(seams)), config_(std::move(config)), main_(std::move(main)) {}
+Shard::Shard(BrokerSeams seams, ShardConfig config, std::shared_ptr<Mailbox> main)
+    : id_(kMainShard),
+      seams_(std::move(seams)),
+      config_(std::move(config)),
+      main_(std::move(main)) {}
+
+Shard::Shard(std::unique_ptr<ShardUplink> uplink, ShardConfig config, std::shared_ptr<Mailbox> main)
+    : uplink_(std::move(uplink)),
+      id_(config.groups.shard),
+      seams_(uplink_->seams()),
+      config_(std::move(config)),
+      main_(std::move(main)) {}
 
 Shard::~Shard() = default;
 
@@ -65,7 +80,13 @@ raft::GroupManager& Shard::MakeGroups(const WatchLog& watch_log) {
   groups_ = std::make_unique<raft::GroupManager>(
       raft::ManagerEnvironment{seams_.loop, seams_.transport, *store_, seams_.rng, seams_.log},
       config_.self, options);
+  groups_->snapshots().ShareLimits(config_.limits.copies);
   groups_->HoldAll();
+  groups_->hooks().journal = [this] {
+    return raft::Life{.boot_epoch = config_.boot_epoch,
+                      .process_nonce = config_.process_nonce,
+                      .journal_end = journal_->AcknowledgedSequence()};
+  };
   return *groups_;
 }
 
@@ -73,17 +94,19 @@ void Shard::MakeParts(const MainParts& main, MainShardHooks hooks) {
   on_fatal_ = main.on_fatal;
   status_ = main.status;
   hooks_ = std::move(hooks);
+  if (uplink_) uplink_->Connect(*groups_, state_, main.groups);
   gate_ = std::make_unique<ShardGate>(seams_.loop, main.guard, state_.permit,
                                       [this] { return survivor_->frozen(); });
   schemas_ = std::make_unique<ShardSchemas>(main.schemas, state_.schemas);
   tiering_ = std::make_unique<ShardTiering>(ShardTiering::Environment{
       member_, seams_.log, seams_.rng, seams_.objects, *gate_, state_.bucket_owner,
       [this] { return image_; }, [this](GroupId from) { return replicas_->WalkFrom(from); },
-      main.calls, config_.tiering});
+      main.calls, config_.tiering, config_.limits.tiering});
   shares_ = std::make_unique<ShardShares>(ShardShares::Environment{
       seams_.loop, running_, seams_.log, *main_, main.shares,
       [this]() -> Partitions& { return *replicas_; }, [this] { return image_; }, *gate_,
-      config_.settings, config_.topic_defaults, config_.self, config_.share_read_bytes});
+      config_.settings, config_.topic_defaults, config_.self, config_.share_read_bytes,
+      config_.limits.share_windows, config_.limits.dead_letter_batches});
   MakeReplicas(main);
   MakeLeaders(main);
   MakeScrub(main);
@@ -122,6 +145,7 @@ void Shard::MakeReplicas(const MainParts& main) {
       .rng = &seams_.rng,
       .workers = seams_.checkers,
       .tail_cache_bytes = config_.tail_cache_bytes,
+      .open_files_max = config_.open_files_max,
       .segment_descriptors = config_.segment_descriptors,
       .repair = repair,
       .take_payloads = std::bind_front(&wal::Journal::TakePayloads, journal_.get()),
@@ -129,7 +153,10 @@ void Shard::MakeReplicas(const MainParts& main) {
       .tiering = tiering_->for_replicas(),
       .schema_source = [this] { return state_.schemas.has_registry ? schemas_.get() : nullptr; },
       .validators = seams_.validators,
-      .replay_backlog = std::bind_front(&BacklogReplay::Add, backlog_replay_.get())});
+      .replay_backlog = std::bind_front(&BacklogReplay::Add, backlog_replay_.get()),
+      .folders = main.folders,
+      .release_folder = main.release_folder,
+      .limits = config_.limits.replicas});
 }
 
 void Shard::MakeLeaders(const MainParts& main) {
@@ -161,7 +188,8 @@ void Shard::MakeScrub(const MainParts& main) {
           .controller_hears = [this](BrokerId peer) { return state_.brokers.live.contains(peer); },
           .tiering = tiering_->for_replicas(),
           .has_metadata = id_ == kMainShard,
-          .on_findings = [this] { SendStatus(); }},
+          .on_findings = [this] { SendStatus(); },
+          .limits = config_.limits.scrub},
       main.scrub_progress);
 }
 
@@ -181,17 +209,17 @@ void Shard::Recover(Stored stored) {
 }
 
 void Shard::MakeCheckpointer(const Stored& stored) {
-  // An image that is still in the mailbox may create replicas, too (safety rule A3).
   auto creations_pending = [this] {
+    if (replicas_->CreationsPending()) return true;
+    if (id_ != kMainShard) return false;
     const raft::Group* metadata = groups_->Find(kMetadataGroup);
-    const metadata::ImagePtr sent = hooks_.last_sent_image();
-    return metadata == nullptr || !metadata->active() || replicas_->CreationsPending() ||
-           (sent && sent != image_);
+    return metadata == nullptr || !metadata->active() || hooks_.shards_are_behind();
   };
   checkpointer_ = std::make_unique<Checkpointer>(
       Checkpointer::Environment{seams_.loop, seams_.kv, *journal_, *groups_, seams_.log,
-                                std::move(creations_pending), NotifyLogs(*replicas_),
-                                config_.segment_descriptors, config_.tail_cache_bytes},
+                                std::move(creations_pending), NotifyOfCapture(*replicas_, hooks_),
+                                config_.segment_descriptors, config_.tail_cache_bytes,
+                                config_.checkpoint_key},
       stored.mark);
   segment_sink_ = std::make_unique<SegmentSink>(seams_.loop, *journal_, *replicas_, *checkpointer_,
                                                 stored.stored_version);
@@ -226,7 +254,24 @@ void Shard::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delt
 void Shard::OnState(MainState state) {
   if (running_.ended()) return;
   state_ = std::move(state);
+  if (uplink_) uplink_->OnState(state_);
+  groups_->snapshots().PublishWrites();
+  replicas_->OnImageStored(state_.stored_image);
   ReleasePartitions();
+}
+
+void Shard::AwaitJournaled(Thunk done) {
+  awaits_journaled_.push_back(std::move(done));
+  if (awaits_journaled_.size() == 1) CheckJournaled();
+}
+
+void Shard::CheckJournaled() {
+  if (replicas_->CreationsPending()) {
+    scope_.RunAfter(backlog_replay_->IsWorking() ? kJournaledPollInReplay : kJournaledPoll,
+                    [this] { CheckJournaled(); });
+    return;
+  }
+  for (Thunk& done : std::exchange(awaits_journaled_, {})) done();
 }
 
 // A broker that replays serves no clients yet, and so must not lead.
@@ -236,8 +281,11 @@ void Shard::ReleasePartitions() {
 
 void Shard::SendStatus() {
   ShardStatus now{.is_replaying = backlog_replay_->IsWorking(),
-                  .has_producers = replicas_->counters().HasProducers(seams_.loop.Now())};
+                  .has_producers = replicas_->counters().HasProducers(seams_.loop.Now()),
+                  .replicas = replicas_->count(),
+                  .journal_end = journal_->AcknowledgedSequence()};
   if (segment_sink_) now.symptoms = ObserveDisk();
+  if (uplink_) uplink_->Report(now.symptoms);
   const wal::JournalStatus journal = journal_->status();
   now.write_seconds = journal.write_seconds;
   now.write_seconds_squared = journal.write_seconds_squared;
@@ -275,6 +323,10 @@ void Shard::TakeLastCheckpoint(Done<void> done) {
 }
 
 void Shard::Close(Done<void> done) {
+  // The main loop does not wait for the last checkpoint of a shard that was silent.
+  checkpointer_->Stop();
+  running_.End();
+  state_.permit = {};
   scrub_.reset();
   RunInSteps(scope_, "closing the replicas", [this, done = std::move(done)]() mutable {
     if (!replicas_->StopSome()) return false;

@@ -7,7 +7,7 @@
 //
 // On the shard's loop. It creates its parts, connects them, and starts and stops them in order.
 // 1. It reaches the main loop only through its mailbox, and decides by its own copies of the image
-//    and of the MainState.
+//    and of the MainState. The limits of the whole broker are behind locks (shared_limits.h).
 // 2. The main shard also has the metadata group and the internal topics. It shares the main loop,
 //    whose parts use those directly.
 #pragma once
@@ -15,6 +15,8 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "base/mailbox.h"
 #include "base/scope.h"
@@ -32,26 +34,33 @@
 #include "broker/shard/exchange.h"
 #include "broker/shard/seams.h"
 #include "broker/shard/shard_gate.h"
+#include "broker/shard/shared_limits.h"
 #include "wal/journal/journal.h"
 
 namespace kronika::broker {
 
 class BacklogReplay;
 class ShardShares;
+class ShardUplink;
 struct ShareParts;
 struct ScrubParts;
 
 struct ShardConfig {
   BrokerId self;
   Uuid directory;
+  std::uint64_t boot_epoch = 0;
+  std::uint64_t process_nonce = 0;
   wal::JournalOptions journal;
+  std::string checkpoint_key = {};
   raft::ManagerOptions groups;
   metadata::ConfigMap topic_defaults;  // of the node file, as are the settings
   metadata::BrokerSettings settings;
   std::size_t tail_cache_bytes = 0;
+  std::size_t open_files_max = kOpenSegmentFilesMax;
   std::size_t segment_descriptors = 0;
   std::size_t share_read_bytes = 0;
   TieringOptions tiering = {};
+  SharedLimits limits = {};
 };
 
 // What a shard needs of the main loop. Each member sends messages through the shard's mailbox.
@@ -70,14 +79,19 @@ struct MainParts {
   ScrubProgressLink scrub_progress;
   Remote<BrokerMirrors> mirrors;
   std::size_t shard_count;
+  Remote<raft::GroupManager> groups;  // with the peers and the leader states of the whole broker
+  std::shared_ptr<FolderOwners> folders;
+  FolderTable::OnRetired release_folder;
 };
 
 // What only the main shard needs. It calls these directly.
 struct MainShardHooks {
   // The coordinator's state for a partition of an internal topic; null for others.
   std::function<std::unique_ptr<PartitionState>(const metadata::PartitionRef&)> make_state;
-  // The last image that was sent to the shards; null before the first.
-  std::function<metadata::ImagePtr()> last_sent_image;
+  // Some shard may not have journaled all that the applied image asks of it (SAFETY A3).
+  std::function<bool()> shards_are_behind;
+  // Called before the image is captured. The result runs once that is durable.
+  std::function<Thunk()> on_image_captured;
 };
 
 class Shard {
@@ -85,7 +99,7 @@ class Shard {
   using WatchLog = std::function<std::unique_ptr<raft::LogStore>(std::unique_ptr<raft::LogStore>)>;
   // What the disk holds for this shard, as the main loop has judged it.
   struct Stored {
-    RecoveredReplicas replicas;
+    ShardStartPlan replicas;
     metadata::ImagePtr image;
     std::uint32_t stored_version = 0;  // of the image that the store held; 0: it had none
     wal::CheckpointMark mark;
@@ -93,7 +107,9 @@ class Shard {
     bool is_held = false;  // recovery/survivor.h: it starts frozen
   };
 
-  Shard(ShardId id, BrokerSeams seams, ShardConfig config, std::shared_ptr<Mailbox> main);
+  // The main shard, and a further one. Both are made on the main loop.
+  Shard(BrokerSeams seams, ShardConfig config, std::shared_ptr<Mailbox> main);
+  Shard(std::unique_ptr<ShardUplink> uplink, ShardConfig config, std::shared_ptr<Mailbox> main);
   ~Shard();
 
   // The steps of a start, in this order. The shard keeps the journal of the result.
@@ -106,6 +122,8 @@ class Shard {
   void OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta);
   void OnState(MainState state);
   void SendStatus();
+  // Runs `done` once the journal has all creations and removals that the images so far ask for.
+  void AwaitJournaled(Thunk done);
   // This broker is out of the cluster, and its replicas are removed.
   void Decommission();
 
@@ -140,8 +158,10 @@ class Shard {
   void MakeScrub(const MainParts& main);
   ShardSymptoms ObserveDisk() const;
   void FollowImage();
+  void CheckJournaled();
   void ReleasePartitions();
 
+  const std::unique_ptr<ShardUplink> uplink_;  // null in the main shard
   const ShardId id_;
   const BrokerSeams seams_;
   const ShardConfig config_;
@@ -156,6 +176,7 @@ class Shard {
   MainShardHooks hooks_;
   metadata::ImagePtr image_;
   MainState state_;
+  std::vector<Thunk> awaits_journaled_;
 
   std::unique_ptr<wal::Journal> journal_;
   std::unique_ptr<raft::LogStore> store_;

@@ -13,8 +13,8 @@
 namespace kronika::broker {
 namespace {
 
-constexpr int kDeadLetterBatchesMax = 32;  // of a shard
-constexpr int kDownloadPollsMax = 15;      // about 5 s
+constexpr std::size_t kDeadLetterBatchesMax = 32;  // of a broker
+constexpr int kDownloadPollsMax = 15;              // about 5 s
 constexpr std::size_t kOriginalsBytes = 1 << 20;
 constexpr Duration kDeadLetterPauseMin = std::chrono::milliseconds(50);
 constexpr Duration kDeadLetterPauseMax = std::chrono::seconds(2);
@@ -64,7 +64,7 @@ void DeadLetterSender::Read(std::vector<RangeMap<Unfinished>::Part> records) {
   ShareHost& host = environment_.host;
   auto route = environment_.broker.dead_letters.Route(host.group_id(), settings.dead_letter_topic);
   if (!route) return TryAgain(route.error().text);
-  if (environment_.broker.dead_letter_batches >= kDeadLetterBatchesMax)
+  if (environment_.broker.dead_letter_batches.IsReached({.jobs = kDeadLetterBatchesMax}))
     return SendAfter(kDeadLetterPauseMin);
   SetCounted(true);
   route->batch_bytes_max = std::min(route->batch_bytes_max, batch_bytes_max_);
@@ -159,8 +159,9 @@ void DeadLetterSender::ClearStuck() {
 }
 
 void DeadLetterSender::SetCounted(bool is_counted) {
-  if (std::exchange(is_counted_, is_counted) != is_counted)
-    environment_.broker.dead_letter_batches += is_counted ? 1 : -1;
+  if (std::exchange(is_counted_, is_counted) == is_counted) return;
+  SharedLimit& batches = environment_.broker.dead_letter_batches;
+  is_counted ? batches.Take({.jobs = 1}) : batches.Release({.jobs = 1});
 }
 
 }  // namespace kronika::broker

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/limits/shared_limit.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "broker/model/deletion_gate.h"
@@ -48,9 +49,10 @@ struct ShareEnvironment {
   DeadLetterTopics& dead_letters;
   DeletionGate& gate;
   ShareCounts counts = {};
-  std::size_t window_bytes = 0;  // that all partitions hold, or are reading (read_window.h)
-  std::size_t window_bytes_max = 256 << 20;  // half of it for those that are kept
-  int dead_letter_batches = 0;               // that are being read, built or written
+  // The bytes that all partitions hold, or are reading (read_window.h).
+  SharedLimit windows{loop};
+  std::size_t window_bytes_max = 256 << 20;  // of the broker; half of it for those that are kept
+  SharedLimit dead_letter_batches{loop};     // that are being read, built or written
   StuckDeadLetters stuck_dead_letters = {};
 };
 

@@ -94,7 +94,7 @@ SharePartition::Acquisition SharePartition::Acquire(Holder holder, ShareBudget& 
     window_is_new_ = false;
     Tell(Counted());
     if (at_end || !window_until_ ||
-        context_.broker.window_bytes > context_.broker.window_bytes_max / 2)
+        context_.broker.windows.Total().bytes > context_.broker.window_bytes_max / 2)
       DropWindow();
     const auto& given = out.records.ranges;
     if (!at_end || (!given.empty() && records_.next_offset() < given.back().offsets.end)) break;
@@ -118,7 +118,7 @@ void SharePartition::TakeBack(Holder holder, std::span<const AcquiredRecords::Ra
 }
 
 void SharePartition::StartRead(const ShareBudget& budget) {
-  if (context_.broker.window_bytes >= context_.broker.window_bytes_max) {
+  if (context_.broker.windows.IsReached({.bytes = context_.broker.window_bytes_max})) {
     read_again_at_ = scope_.Now() + kReadAgainAfter;
     return;
   }
@@ -198,7 +198,9 @@ void SharePartition::EndRead() {
 }
 
 void SharePartition::SetWindowBytes(std::size_t bytes) {
-  context_.broker.window_bytes += bytes - std::exchange(window_bytes_, bytes);
+  const std::size_t before = std::exchange(window_bytes_, bytes);
+  if (bytes > before) context_.broker.windows.Take({.bytes = bytes - before});
+  if (bytes < before) context_.broker.windows.Release({.bytes = before - bytes});
 }
 
 void SharePartition::DropWindow() {

@@ -11,14 +11,14 @@ void Slots::Ask(std::uint64_t bytes, std::move_only_function<void(Slot)> job) {
 }
 
 void Slots::StartWaiting() {
-  for (; !waiting_.empty() && jobs_ < limits_.jobs; waiting_.pop_front()) {
+  static constexpr Duration kRetry = std::chrono::milliseconds(20);
+  for (; !waiting_.empty(); waiting_.pop_front()) {
     Waiting& next = waiting_.front();
-    if (jobs_ > 0 && bytes_ + next.bytes > limits_.bytes) return;
-    ++jobs_;
-    bytes_ += next.bytes;
-    auto release = scope_.Guard([this, bytes = next.bytes](void*) {
-      --jobs_;
-      bytes_ -= bytes;
+    const Usage amount{.jobs = 1, .bytes = next.bytes};
+    if (!running_.TryTake(amount, max_))
+      return running_.RetryAfter(kRetry, [this] { StartWaiting(); });
+    auto release = scope_.Guard([this, amount](void*) {
+      running_.Release(amount);
       StartWaiting();
     });
     scope_.Post([this, release, job = std::move(next.job)]() mutable { job(Slot(this, release)); });

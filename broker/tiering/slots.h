@@ -1,11 +1,12 @@
 // Slots: lets a bounded number of jobs run at a time, with a bounded sum of bytes, in the order of
-// asking. On the shard's loop.
+// asking. The bounds hold for all Slots with the same `usage` together. On the shard's loop.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <memory>
 
+#include "base/limits/shared_limit.h"
 #include "base/scope.h"
 
 namespace kronika::broker {
@@ -15,15 +16,14 @@ using Slot = std::shared_ptr<void>;
 
 class Slots {
  public:
-  struct Limits {
-    std::size_t jobs = 1;
-    std::uint64_t bytes = UINT64_MAX;  // a larger job runs alone
-  };
-  Slots(Loop& loop, Limits limits) : limits_(limits), scope_(loop) {}
+  // A job with more bytes than `max` runs alone.
+  Slots(Loop& loop, UsageMax max, const SharedUsage& usage = {})
+      : max_(max), running_(loop, usage), scope_(loop) {}
 
   // `job` never runs inside the call.
   void Ask(std::uint64_t bytes, std::move_only_function<void(Slot)> job);
-  bool has_waiting() const { return !waiting_.empty(); }
+  // In any shard.
+  bool has_waiting() const { return !waiting_.empty() || running_.OthersWait(); }
 
  private:
   struct Waiting {
@@ -32,9 +32,8 @@ class Slots {
   };
   void StartWaiting();
 
-  const Limits limits_;
-  std::size_t jobs_ = 0;
-  std::uint64_t bytes_ = 0;
+  const UsageMax max_;
+  SharedLimit running_;
   std::deque<Waiting> waiting_;
   Scope scope_;
 };

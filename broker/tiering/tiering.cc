@@ -16,13 +16,6 @@ namespace {
 constexpr std::int64_t kPacedBytesPerSecond = 32 << 20;
 constexpr Duration kAuditRequestGap = std::chrono::milliseconds(10);
 
-// Reserves `length` behind all earlier reservations, and gives the wait until it begins.
-Duration ReserveTurn(Instant& reserved_until, Instant now, Duration length) {
-  const Instant turn = std::max(reserved_until, now);
-  reserved_until = turn + length;
-  return turn - now;
-}
-
 }  // namespace
 
 Tiering::Tiering(Environment environment)
@@ -67,7 +60,7 @@ void Tiering::OnProbeFailed(const Error& error) {
 }
 
 Duration Tiering::PaceAudit() {
-  return ReserveTurn(audits_paced_until_, environment_.loop.Now(), kAuditRequestGap);
+  return environment_.limits.audit_pace.Reserve(environment_.loop.Now(), kAuditRequestGap);
 }
 
 Instant Tiering::LastAnswerOfStore() {
@@ -93,8 +86,8 @@ void Tiering::SetLoss(GroupId group, Loss loss) {
 }
 
 Duration Tiering::PaceUpload(std::uint64_t bytes) {
-  return ReserveTurn(paced_until_, environment_.loop.Now(),
-                     Duration(std::chrono::seconds(bytes)) / kPacedBytesPerSecond);
+  return environment_.limits.upload_pace.Reserve(
+      environment_.loop.Now(), Duration(std::chrono::seconds(bytes)) / kPacedBytesPerSecond);
 }
 
 void Tiering::OnUploadFailed(std::string_view partition, const Error& error) {

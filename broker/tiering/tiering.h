@@ -1,5 +1,6 @@
 // Tiering: what the tiered partitions of one shard share: the store, the caches of downloads, and
-// the bounds on uploads and upkeep. A broker without a bucket has none.
+// the bounds on uploads and upkeep. Those bounds hold for all shards together. A broker without a
+// bucket has none.
 //
 // On the shard's loop. It outlives the replicas.
 #pragma once
@@ -27,6 +28,17 @@ inline std::uint64_t LastClaimOf(const metadata::Image& image) {
   return image.ownership.marks.empty() ? 0 : image.ownership.marks.back().claim;
 }
 
+// What all shards of a broker share.
+struct TieringLimits {
+  SharedUsage uploads = {};
+  SharedUsage upkeep = {};
+  SharedUsage audit_requests = {};
+  SharedUsage rechecks = {};
+  SharedUsage comparisons = {};
+  SharedPace upload_pace = {};
+  SharedPace audit_pace = {};
+};
+
 class Tiering {
  public:
   struct Environment {
@@ -41,6 +53,7 @@ class Tiering {
     // Takes an encoded CatalogOffer to a leader; `done` never runs inside the call.
     std::function<void(BrokerId leader, const std::string& offer, Done<void> done)> offer_catalog;
     std::uint64_t upload_bytes = 4 * kExtentBytesMax;
+    TieringLimits limits = {};
   };
   // Objects of one replica's catalog that the bucket lacks.
   struct Loss {
@@ -57,7 +70,7 @@ class Tiering {
   // An extent is in memory while it is uploaded.
   Slots& uploads() { return uploads_; }
   // How long an upload that is in no hurry holds back so many bytes that it has read. All such
-  // uploads of the shard share one rate.
+  // uploads of the broker share one rate.
   Duration PaceUpload(std::uint64_t bytes);
   // For the searches of retention, and for deleting.
   Slots& upkeep() { return upkeep_; }
@@ -65,7 +78,7 @@ class Tiering {
   Slots& audit_requests() { return audit_requests_; }
   Slots& comparisons() { return comparisons_; }
   Slots& rechecks() { return rechecks_; }
-  // How long the next request of a comparison waits. All of the shard share one rate.
+  // How long the next request of a comparison waits. All of the broker share one rate.
   Duration PaceAudit();
   void OnAuditAnswered() { audit_answered_at_ = environment_.loop.Now(); }
   // To an audit, or with a download, which counts as of the first call after it.
@@ -89,18 +102,20 @@ class Tiering {
 
   const Environment environment_;
   TierCounters counters_;
-  Instant paced_until_, audits_paced_until_, audit_answered_at_;
+  Instant audit_answered_at_;
   std::uint64_t downloaded_bytes_ = 0;
   std::map<GroupId, Loss> losses_;
   Rarely upload_failures_, read_failures_, probe_failures_, delete_failures_, loss_lines_;
   FailureStreak upload_streak_;
   FailureStreak read_streak_{std::chrono::seconds(30)};
   wal::RemoteCaches caches_;
-  Slots uploads_{environment_.loop, {.jobs = 16, .bytes = environment_.upload_bytes}};
-  Slots upkeep_{environment_.loop, {.jobs = 4}};
-  Slots audit_requests_{environment_.loop, {.jobs = 8}};
-  Slots rechecks_{environment_.loop, {.jobs = 4}};
-  Slots comparisons_{environment_.loop, {.jobs = 4}};
+  Slots uploads_{environment_.loop,
+                 {.jobs = 16, .bytes = environment_.upload_bytes},
+                 environment_.limits.uploads};
+  Slots upkeep_{environment_.loop, {.jobs = 4}, environment_.limits.upkeep};
+  Slots audit_requests_{environment_.loop, {.jobs = 8}, environment_.limits.audit_requests};
+  Slots rechecks_{environment_.loop, {.jobs = 4}, environment_.limits.rechecks};
+  Slots comparisons_{environment_.loop, {.jobs = 4}, environment_.limits.comparisons};
 };
 
 }  // namespace kronika::broker

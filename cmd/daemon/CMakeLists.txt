@@ -1,5 +1,5 @@
 # `kronika start`: the data directory, the node file and signals around one broker.
 kronika_sources(kronika_cmd
-  admin_service.cc cores.cc daemon.cc data_directory.cc descriptors.cc folder_owner.cc node_file.cc peer_addresses.cc memory.cc
+  admin_service.cc broker_config.cc process/cores.cc daemon.cc data_directory.cc process/descriptors.cc folder_owner.cc node_file.cc peer_addresses.cc memory.cc
   bootstrap_plan.cc bootstrap_runner.cc journal_directory.cc journal_pairing.cc journal_progress.cc login_setup.cc peer_security.cc
-  port_setup.cc signals.cc start.cc)
+  port_setup.cc process/signals.cc shard_count.cc shard_threads.cc start.cc)

@@ -11,7 +11,7 @@
 #include "cmd/daemon/bootstrap_plan.h"
 #include "cmd/daemon/data_directory.h"
 #include "cmd/daemon/peer_security.h"
-#include "cmd/daemon/signals.h"
+#include "cmd/daemon/process/signals.h"
 #include "metadata/identity/identity_file.h"
 #include "raft/wire/founding_nonce.h"
 

@@ -4,8 +4,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstring>
-#include <set>
 
 #include "base/disk/error_policy.h"
 #include "base/objects/s3_store.h"
@@ -17,13 +15,16 @@
 #include "cmd/cli/build_info.h"
 #include "cmd/cli/command.h"
 #include "cmd/daemon/admin_service.h"
-#include "cmd/daemon/cores.h"
+#include "cmd/daemon/broker_config.h"
 #include "cmd/daemon/journal_progress.h"
 #include "cmd/daemon/memory.h"
 #include "cmd/daemon/node_file.h"
 #include "cmd/daemon/peer_addresses.h"
 #include "cmd/daemon/peer_security.h"
 #include "cmd/daemon/port_setup.h"
+#include "cmd/daemon/process/cores.h"
+#include "cmd/daemon/shard_count.h"
+#include "cmd/daemon/shard_threads.h"
 #include "cmd/services/console/console.h"
 #include "cmd/services/health/health_service.h"
 #include "cmd/services/mirror/mirror_services.h"
@@ -52,51 +53,11 @@ constexpr broker::admin::MetricFamily kReadsPaused{
     "kronika_disk_read_pause_seconds_total", broker::admin::MetricType::kCounter,
     "Time that consumers' disk reads were paused to give priority to journal writes."};
 
-wal::JournalOptions JournalOptionsOf(const config::Options& options, const Uuid& directory) {
-  wal::JournalOptions out{.files = options.journal_files, .file_bytes = options.journal_file_bytes};
-  std::memcpy(&out.directory_id, directory.bytes.data(), sizeof out.directory_id);
-  return out;
-}
-
-std::vector<BrokerId> FirstContactsOf(const config::Options& options,
-                                      const metadata::Identity& identity) {
-  std::set<BrokerId> out;
-  for (const auto& known : PeerAddressesOf(options, identity)) out.insert(known.broker);
-  return {out.begin(), out.end()};
-}
-
-std::unique_ptr<ObjectStore> MakeObjectStore(const S3Options& storage, Loop& loop, Log& log) {
+std::unique_ptr<S3Store> MakeObjectStore(const S3Options& storage, Loop& loop, Log& log) {
   if (!storage.configured()) return nullptr;
   log.Info("using bucket {} at {}, with credentials from {}", storage.location.Describe(),
            storage.endpoint, storage.DescribeKeySource());
   return std::make_unique<S3Store>(loop, storage);
-}
-
-broker::BrokerConfig BrokerConfigOf(const config::Options& options,
-                                    const metadata::Identity& identity,
-                                    const HostPort& peer_address, std::uint64_t process_nonce,
-                                    std::size_t segment_descriptors) {
-  return {.identity = identity,
-          .self = {.broker = options.node_id,
-                   .directory = identity.directory,
-                   .boot_epoch = identity.boot_epoch,
-                   .listeners = options.advertised_listeners,
-                   .peer = peer_address,
-                   .rack = options.rack,
-                   .format_nonce = identity.format_nonce,
-                   .process_nonce = process_nonce},
-          .cluster = identity.cluster,
-          .founders = identity.voters,
-          .first_contacts = FirstContactsOf(options, identity),
-          .journal = JournalOptionsOf(options, identity.directory),
-          .groups = {},
-          .topic_defaults = options.topic_defaults,
-          .broker_defaults = {},
-          .node_configs = NodeConfigsOf(options),
-          .disk_reserve_bytes = options.disk_reserve_bytes,
-          .ballast_bytes = broker::Ballast::BytesFor(options.disk_reserve_bytes),
-          .segment_descriptors = segment_descriptors,
-          .data_directory = AbsoluteDataDir(options)};
 }
 
 // The systemd unit restarts a broker after kExitError, and not after kExitFatal.
@@ -143,9 +104,10 @@ Daemon::~Daemon() {
   journal_progress_.reset();
   broker_.reset();
   transport_.reset();
+  shard_threads_.reset();
 }
 
-int Daemon::Run(Signals& signals) {
+std::optional<int> Daemon::Run(Signals& signals) {
   loop_.turns().LogTo(*log_);
   signals.Watch(loop_, {.stop = [this] { BeginStop(); }, .reopen_log = [this] { log_->Reopen(); }});
   const Status opened = Open();
@@ -153,6 +115,11 @@ int Daemon::Run(Signals& signals) {
   if (opened && !stopping_) loop_.Run();
   if (!opened && !stopping_) Tell(opened.error());
   signals.StopWatching();
+  if (shard_threads_ && !shard_threads_->TryStop()) {
+    log_->Warn("a shard's thread is stuck; the next start replays its journal");
+    EndNow(stopping_ ? exit_code_ : kExitError);
+  }
+  if (restarts_ && !stopping_ && exit_code_ == kExitOk) return std::nullopt;
   if (exit_code_ == kExitOk) log_->Info("stopped");
   return exit_code_;
 }
@@ -183,10 +150,12 @@ Status Daemon::Open() {
   server_->AlsoCollect([this](auto& out) {
     CollectMemoryBudget(out, memory_);
     out.Single(kLinesDropped, static_cast<double>(log_->dropped()));
-    const Duration paused = directory_->pacer ? directory_->pacer->paused() : Duration::zero();
+    const Duration paused =
+        directory_->files.pacer ? directory_->files.pacer->paused() : Duration::zero();
     out.Single(kReadsPaused, std::chrono::duration<double>(paused).count());
     out.Single(kSegmentSyncs, static_cast<double>(directory_->segment_syncs->syncs));
     out.Single(kSegmentSyncGroups, static_cast<double>(directory_->segment_syncs->groups));
+    shard_threads_->Collect(out);
     services_->Collect(out);
   });
   KRONIKA_ASSIGN(const auto peer_address, OwnPeerAddress(options_, directory_->identity));
@@ -194,7 +163,7 @@ Status Daemon::Open() {
   objects_ = MakeObjectStore(options_.storage, loop_, *log_);
   MakeBroker(peer_address);
   handlers_ = std::make_unique<broker::Handlers>(broker::Handlers::Parts{
-      *broker_, *server_, ThisBuild().version, ThisBuild().commit, directory_->journal.why});
+      *broker_, *server_, ThisBuild().version, ThisBuild().commit, directory_->files.journal.why});
   KRONIKA_TRY(HostServices());
   admin_ = std::make_unique<AdminService>(
       AdminService::Parts{*broker_, handlers_->router(), crypto_, *services_}, options_);
@@ -274,9 +243,44 @@ Status Daemon::OpenPeers() {
   return {};
 }
 
+broker::ShardCount Daemon::ChooseShardCount() {
+  if (options_.shards || dev_ || directory_->identity.journal_begun) return {options_.shards};
+  const ShardChoice choice = ChooseShards(options_, MeasureHost(options_));
+  log_->Info("a new data directory gets {} shards on this host, because {}", choice.shards,
+             choice.reason);
+  return {.for_new_directory = choice.shards};
+}
+
+broker::BrokerSeams Daemon::MakeSeams() {
+  const auto connect_to_bucket = [this](Loop& loop) -> std::unique_ptr<ObjectStore> {
+    return objects_ ? std::make_unique<S3Store>(loop, *objects_) : nullptr;
+  };
+  shard_threads_ = std::make_unique<ShardThreads>(
+      ShardThreads::Environment{loop_, *log_, rng_, options_, *directory_, checkers_.get(),
+                                validators_.get(), connect_to_bucket});
+  return {.loop = loop_,
+          .journal_files = *directory_->files.journal.files,
+          .segment_files = *directory_->files.segments,
+          .kv = *directory_->store,
+          .transport = *transport_,
+          .rng = rng_,
+          .log = *log_,
+          .workers = workers_.get(),
+          .checkers = checkers_.get(),
+          .objects = objects_.get(),
+          .data_files = directory_->data.get(),
+          .validators = validators_.get(),
+          .add_shard = [this](std::size_t) { return shard_threads_->Add(*transport_); }};
+}
+
 void Daemon::MakeBroker(const HostPort& peer_address) {
-  const auto check_end = [this](std::uint64_t sequence) {
-    return JournalProgress::Check(options_.data_dir, sequence, options_.node_id);
+  const auto check_ends = [this](const raft::JournalEnds& ends) {
+    return JournalProgress::Check(options_.data_dir, ends, options_.node_id);
+  };
+  const auto restart = [this] {
+    restarts_ = true;
+    services_->Stop();
+    loop_.Stop();
   };
   const auto accept = [this] { return directory_->OnAccepted(options_); };
   auto config = BrokerConfigOf(options_, directory_->identity, peer_address, process_nonce_,
@@ -284,28 +288,17 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
   if (oauth_keys_) config.oauth_keys_problem = [this] { return oauth_keys_->LastingProblem(); };
   if (login_keys_.kerberos)
     config.kerberos_problem = [this] { return login_keys_.kerberos->problem; };
+  config.shards = ChooseShardCount();
   config.token_secret = login_keys_.token_secret;
   config.schema_source = [this] { return registry_ && registry_->is_on() ? registry_ : nullptr; };
   config.schema_registry_problem = [this] { return registry_ ? registry_->Problem() : ""; };
   config.telemetry_loss = [this] {
     return server_ && server_->dispatcher() ? server_->dispatcher()->telemetry().RecentLoss() : "";
   };
-  if (directory_->pacer)
-    directory_->pacer->WatchProducers([this] { return broker_ && HasProducers(*broker_); });
+  if (directory_->files.pacer)
+    directory_->files.pacer->WatchProducers([this] { return broker_ && HasProducers(*broker_); });
   broker_ = std::make_unique<broker::Broker>(
-      broker::BrokerSeams{.loop = loop_,
-                          .journal_files = *directory_->journal.files,
-                          .segment_files = *directory_->segments,
-                          .kv = *directory_->store,
-                          .transport = *transport_,
-                          .rng = rng_,
-                          .log = *log_,
-                          .workers = workers_.get(),
-                          .checkers = checkers_.get(),
-                          .objects = objects_.get(),
-                          .data_files = directory_->data.get(),
-                          .validators = validators_.get()},
-      WithinBudget(memory_, options_, std::move(config)),
+      MakeSeams(), WithinBudget(memory_, options_, std::move(config)),
       broker::Broker::Hooks{.on_fatal = [this](const Error& why) { EndNow(ExitCodeOf(why)); },
                             .peer_address =
                                 [this](BrokerId peer, const HostPort& address) {
@@ -313,9 +306,10 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
                                                              raft::AddressFrom::kCluster);
                                 },
                             .on_decommissioned = [this] { StopServing(); },
-                            .check_journal_end = check_end,
+                            .check_journal_ends = check_ends,
                             .on_disk_accepted = accept,
-                            .on_site_switch = std::bind_front(&Daemon::FollowSwitch, this)});
+                            .on_site_switch = std::bind_front(&Daemon::FollowSwitch, this),
+                            .restart = restart});
 }
 
 Status Daemon::HostServices() {
@@ -351,7 +345,7 @@ void Daemon::OnStarted(Status started) {
   }
   log_->Info("recovered the local state from disk");
   journal_progress_ = std::make_unique<JournalProgress>(loop_, *directory_->data, *log_,
-                                                        [this] { return broker_->JournalEnd(); });
+                                                        [this] { return broker_->JournalEnds(); });
   relay_->ListenToPeers();
   services_->Start();
   ServeWhenReady();
@@ -445,10 +439,10 @@ void Daemon::EndService() {
   });
 }
 
-// A disk that hangs would hold destructors for ever: nothing is destroyed but the log, which writes
-// its last lines.
+// A disk that hangs would hold destructors for ever: nothing is destroyed. That includes the
+// log, to which the shards' threads may still write.
 void Daemon::EndNow(int exit_code) {
-  log_.reset();
+  log_->Flush();
   ::_exit(exit_code);
 }
 

@@ -10,24 +10,28 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 
 #include "base/crypto/crypto_pool.h"
 #include "base/crypto/tls_reloader.h"
-#include "base/objects/object_store.h"
 #include "base/rng.h"
 #include "base/runtime/asio_loop.h"
 #include "base/runtime/spdlog_log.h"
-#include "base/workers.h"
+#include "base/runtime/thread_workers.h"
 #include "broker/handlers/handlers.h"
 #include "broker/node/broker.h"
 #include "broker/node/server.h"
 #include "cmd/daemon/data_directory.h"
-#include "cmd/daemon/descriptors.h"
 #include "cmd/daemon/login_setup.h"
-#include "cmd/daemon/signals.h"
+#include "cmd/daemon/process/descriptors.h"
+#include "cmd/daemon/process/signals.h"
 #include "cmd/services/host/service_host.h"
 #include "config/memory_budget.h"
 #include "raft/peers/peer_transport.h"
+
+namespace kronika {
+class S3Store;
+}
 
 namespace kronika::registry {
 class Registry;
@@ -37,6 +41,7 @@ namespace kronika::cmd {
 
 class AdminService;
 class JournalProgress;
+class ShardThreads;
 
 class Daemon {
  public:
@@ -45,14 +50,17 @@ class Daemon {
          std::unique_ptr<SpdlogLog> log, host::ServiceThreads& service_threads, bool dev);
   ~Daemon();
 
-  // Until the process is asked to end or cannot go on; the exit code.
-  int Run(Signals& signals);
+  // Until the process is asked to end or cannot go on; the exit code. None: another Daemon is to
+  // take this one's place.
+  std::optional<int> Run(Signals& signals);
 
  private:
   Status Open();
   Status OpenClientTls();
   Status OpenOauthKeys();
   Status OpenPeers();
+  broker::ShardCount ChooseShardCount();
+  broker::BrokerSeams MakeSeams();
   void MakeBroker(const HostPort& peer_address);
   Status HostServices();
   void OnStarted(Status started);
@@ -75,9 +83,9 @@ class Daemon {
   AsioLoop loop_;
   std::unique_ptr<Workers> workers_;  // null: the loop is the only one
   // As many again. To decompress a batch may take a second, and no group commit waits for that.
-  std::unique_ptr<Workers> checkers_;
-  std::unique_ptr<Workers> validators_;  // only with the schema registry, and with workers
-  LoginKeys login_keys_;                 // outlives the threads of crypto_
+  std::unique_ptr<ThreadWorkers> checkers_;
+  std::unique_ptr<ThreadWorkers> validators_;  // only with the schema registry, and with workers
+  LoginKeys login_keys_;                       // outlives the threads of crypto_
   CryptoPool crypto_{loop_};
   std::shared_ptr<broker::KeySource> oauth_keys_;
   std::unique_ptr<TlsReloader> client_tls_;  // none: no listener has TLS, nor has the admin port
@@ -86,8 +94,9 @@ class Daemon {
   host::ServiceThreads& service_threads_;
   const bool dev_;
   std::unique_ptr<DataDirectory> directory_;
+  std::unique_ptr<ShardThreads> shard_threads_;
   std::unique_ptr<raft::PeerTransport> transport_;
-  std::unique_ptr<ObjectStore> objects_;  // null: the node file names no bucket
+  std::unique_ptr<S3Store> objects_;  // null: the node file names no bucket
   std::unique_ptr<broker::Broker> broker_;
   std::unique_ptr<JournalProgress> journal_progress_;
   std::unique_ptr<broker::Server> server_;
@@ -97,6 +106,7 @@ class Daemon {
   registry::Registry* registry_ = nullptr;  // one of the services
   std::unique_ptr<AdminService> admin_;
   bool stopping_ = false;
+  bool restarts_ = false;
   int exit_code_ = 0;
 };
 

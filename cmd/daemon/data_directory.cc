@@ -20,6 +20,7 @@
 #include "broker/replicas/ballast.h"
 #include "metadata/identity/identity_file.h"
 #include "metadata/image/directory_claim.h"
+#include "wal/journal/journal_files.h"
 
 namespace kronika::cmd {
 namespace {
@@ -154,11 +155,12 @@ void ReleaseStartReserve(const std::filesystem::path& data_dir, Log& log) {
 }
 
 // For files of an earlier release, and for those that were copied here.
-Status DisableCopyOnWriteOfJournal(const std::string& root, Log& log) {
-  const auto folder = std::filesystem::path(root) / "journal";
+Status DisableCopyOnWriteOfJournal(const std::filesystem::path& folder, Log& log) {
   std::error_code error;  // told by whoever opens the folder
   for (std::filesystem::directory_iterator at(folder, error); !error && at != end(at);
        at.increment(error)) {
+    if (wal::ParseJournalFolderName(at->path().filename().string()))
+      KRONIKA_TRY(DisableCopyOnWriteOfJournal(at->path(), log));
     if (at->path().extension() != ".wal") continue;
     // The journal removes what a crash leaves under such a name.
     const auto rewritten = RewriteWithoutCopyOnWrite(at->path(), folder / "fill-copy.tmp");
@@ -212,13 +214,6 @@ Result<std::unique_ptr<DataDirectory>> OpenLocked(LockFile& lock, const config::
   KRONIKA_ASSIGN(auto journal_dir, OpenJournalDir(options, log));
   const std::string& journal_root = journal_dir ? options.journal_device.dir : root;
   ReleaseStartReserve(root, log);
-  std::shared_ptr<DiskPacer> pacer;
-  if (options.slow_sync_ms > 0)
-    pacer = std::make_shared<DiskPacer>(loop, log, std::chrono::milliseconds(options.slow_sync_ms));
-  const auto journal_pacer =
-      !journal_dir || journal_dir->SharesFileSystemWithData() ? pacer : nullptr;
-  KRONIKA_ASSIGN(auto journal, MakeFiles(IoOf(options.journal_device.io),
-                                         {.root = journal_root, .pacer = journal_pacer}, loop));
   KRONIKA_ASSIGN(auto data, ThreadFiles::Make({.root = root, .threads = 2}, loop));
   auto identity = Await<metadata::Identity>(loop, [&](auto done) {
     metadata::OpenIdentity(*data, {.node_id = options.node_id, .process_nonce = process_nonce},
@@ -226,28 +221,19 @@ Result<std::unique_ptr<DataDirectory>> OpenLocked(LockFile& lock, const config::
   });
   if (!identity) return std::unexpected(std::move(identity).error());
   KRONIKA_TRY(CheckFolders(root, journal_root, *identity));
-  KRONIKA_TRY(DisableCopyOnWriteOfJournal(journal_root, log));
-  KRONIKA_TRY(PlantFaults(journal, root, loop));
-  const auto segment_syncs = std::make_shared<SyncCounts>();
-  KRONIKA_ASSIGN(auto segments, ThreadFiles::Make({.root = root + "/topics",
-                                                   .threads = kSegmentThreads,
-                                                   .pacer = pacer,
-                                                   .reclaimer = std::make_shared<SpaceReclaimer>(),
-                                                   .batching = segment_syncs},
-                                                  loop));
-  KRONIKA_ASSIGN(auto store, RocksKv::Open(StoreOptions(root, *identity), loop));
+  KRONIKA_TRY(DisableCopyOnWriteOfJournal(journal_root + "/journal", log));
+  auto out = std::make_unique<DataDirectory>(DataDirectory{.lock = {},
+                                                           .identity = std::move(*identity),
+                                                           .journal_dir = std::move(journal_dir),
+                                                           .data = std::move(data)});
+  KRONIKA_ASSIGN(out->files, out->OpenFor(loop, options, log));
+  KRONIKA_ASSIGN(out->store, RocksKv::Open(StoreOptions(root, out->identity), loop));
   log.Info("broker {} of cluster {}, directory {}, boot epoch {}; journal through {} ({})",
-           identity->broker.value, identity->cluster.ToString(), identity->directory.ToString(),
-           identity->boot_epoch, Name(journal.io), journal.why);
-  return std::unique_ptr<DataDirectory>(new DataDirectory{.lock = std::move(lock),
-                                                          .identity = std::move(*identity),
-                                                          .journal_dir = std::move(journal_dir),
-                                                          .data = std::move(data),
-                                                          .journal = std::move(journal),
-                                                          .segments = std::move(segments),
-                                                          .store = std::move(store),
-                                                          .segment_syncs = segment_syncs,
-                                                          .pacer = std::move(pacer)});
+           out->identity.broker.value, out->identity.cluster.ToString(),
+           out->identity.directory.ToString(), out->identity.boot_epoch,
+           Name(out->files.journal.io), out->files.journal.why);
+  out->lock = std::move(lock);
+  return out;
 }
 
 }  // namespace
@@ -286,6 +272,31 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
   auto opened = OpenLocked(lock, options, process_nonce, loop, log);
   if (!opened) RefillSpareInodes(root);
   return opened;
+}
+
+Result<LoopFiles> DataDirectory::OpenFor(AsioLoop& loop, const config::Options& options,
+                                         Log& log) const {
+  const std::string& root = options.data_dir;
+  LoopFiles out;
+  if (files.pacer) {
+    out.pacer = std::make_shared<DiskPacer>(loop, *files.pacer);
+  } else if (options.slow_sync_ms > 0) {
+    out.pacer =
+        std::make_shared<DiskPacer>(loop, log, std::chrono::milliseconds(options.slow_sync_ms));
+  }
+  const bool shares_disk = !journal_dir || journal_dir->SharesFileSystemWithData();
+  KRONIKA_ASSIGN(out.journal, MakeFiles(IoOf(options.journal_device.io),
+                                        {.root = journal_dir ? options.journal_device.dir : root,
+                                         .pacer = shares_disk ? out.pacer : nullptr},
+                                        loop));
+  KRONIKA_TRY(PlantFaults(out.journal, root, loop));
+  KRONIKA_ASSIGN(out.segments, ThreadFiles::Make({.root = root + "/topics",
+                                                  .threads = kSegmentThreads,
+                                                  .pacer = out.pacer,
+                                                  .reclaimer = reclaimer,
+                                                  .batching = segment_syncs},
+                                                 loop));
+  return out;
 }
 
 Status DataDirectory::OnAccepted(const config::Options& options) const {

@@ -27,16 +27,22 @@
 
 namespace kronika::cmd {
 
+// One loop's ways to the journals and the segments.
+struct LoopFiles {
+  std::shared_ptr<DiskPacer> pacer;  // null with slow_sync_ms: 0
+  ChosenFiles journal;
+  std::unique_ptr<Files> segments;
+};
+
 struct DataDirectory {
-  LockFile lock;
+  std::optional<LockFile> lock;
   metadata::Identity identity;
   std::optional<JournalDirectory> journal_dir;  // none: the journal is in data_dir
   std::unique_ptr<Files> data;                  // rooted in data_dir
-  ChosenFiles journal;
-  std::unique_ptr<Files> segments;
-  std::unique_ptr<RocksKv> store;
-  std::shared_ptr<const SyncCounts> segment_syncs;
-  std::shared_ptr<DiskPacer> pacer;  // null with slow_sync_ms: 0
+  std::shared_ptr<SyncCounts> segment_syncs = std::make_shared<SyncCounts>();
+  std::shared_ptr<SpaceReclaimer> reclaimer = std::make_shared<SpaceReclaimer>();
+  LoopFiles files = {};  // of the main loop
+  std::unique_ptr<RocksKv> store = nullptr;
 
   // One line for people on failure: kNotFound: never formatted; kBusy: another process has it;
   // kFenced: it belongs to another broker or another journal; kShutdown: the loop was stopped
@@ -44,6 +50,8 @@ struct DataDirectory {
   static Result<std::unique_ptr<DataDirectory>> Open(const config::Options& options,
                                                      std::uint64_t process_nonce, AsioLoop& loop,
                                                      Log& log);
+  // On the main loop: first for itself, then for each further loop before that runs.
+  Result<LoopFiles> OpenFor(AsioLoop& loop, const config::Options& options, Log& log) const;
   // After the broker has checked what the disk holds, and before it contacts a peer. Blocks.
   Status OnAccepted(const config::Options& options) const;
 };

@@ -91,6 +91,11 @@ Result<JournalInventory> ListJournalFolder(const fs::path& folder, std::uint64_t
       if (file->bytes == file_bytes) ++out.files_of_configured_size;
     } else if (wal::IsFillingName(name) && at->is_regular_file(error)) {
       out.leftover_bytes += at->file_size(error);
+    } else if (wal::ParseJournalFolderName(name)) {
+      KRONIKA_ASSIGN(const auto of_shard, ListJournalFolder(at->path(), file_bytes));
+      out.files += of_shard.files;
+      out.files_of_configured_size += of_shard.files_of_configured_size;
+      out.leftover_bytes += of_shard.leftover_bytes;
     }
   }
   if (!error || error == std::errc::no_such_file_or_directory) return out;
@@ -99,8 +104,10 @@ Result<JournalInventory> ListJournalFolder(const fs::path& folder, std::uint64_t
 
 // A complete journal is only overwritten, and so needs no free space.
 Status CheckJournalFits(const config::Options& options, const JournalInventory& found) {
-  const std::uint32_t missing =
-      options.journal_files - std::min(options.journal_files, found.files_of_configured_size);
+  // A change of the number of shards checks the room by itself.
+  const std::uint32_t files =
+      options.journal_files * (found.files == 0 ? options.shards.value_or(0) + 1 : 1);
+  const std::uint32_t missing = files - std::min(files, found.files_of_configured_size);
   std::uint64_t needed = missing * options.journal_file_bytes;
   const std::uint64_t first_bytes = wal::JournalOptions().first_file_bytes;
   if (found.files == 0 && first_bytes < options.journal_file_bytes) needed += 2 * first_bytes;

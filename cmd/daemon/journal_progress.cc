@@ -14,7 +14,7 @@ namespace {
 
 constexpr const char* kJournalProgressFile = "journal_progress";
 
-// The repetition exposes a torn or damaged note.
+// One line for each journal. The repetition exposes a torn or damaged note.
 std::string EncodeJournalProgress(std::uint64_t sequence) {
   return fmt::format("{0:020} {0:020}\n", sequence);
 }
@@ -22,23 +22,31 @@ std::string EncodeJournalProgress(std::uint64_t sequence) {
 }  // namespace
 
 JournalProgress::JournalProgress(Loop& loop, Files& files, Log& log,
-                                 std::function<std::uint64_t()> sequence)
-    : files_(files), log_(log), sequence_(std::move(sequence)), scope_(loop) {
+                                 std::function<raft::JournalEnds()> ends)
+    : files_(files), log_(log), ends_(std::move(ends)), scope_(loop) {
   OpenFile();
 }
 
-Status JournalProgress::Check(const std::string& data_dir, std::uint64_t sequence,
+Status JournalProgress::Check(const std::string& data_dir, const raft::JournalEnds& ends,
                               BrokerId broker) {
   const std::string text = ReadFileBytes(data_dir + "/" + kJournalProgressFile).value_or("");
-  const std::uint64_t noted = std::strtoull(text.c_str(), nullptr, 10);
-  if (text != EncodeJournalProgress(noted) || noted <= sequence) return {};
+  const std::size_t line_bytes = EncodeJournalProgress(0).size();
+  raft::JournalEnds noted;
+  for (std::size_t at = 0; at < text.size(); at += line_bytes) {
+    const std::string line = text.substr(at, line_bytes);
+    const std::uint64_t sequence = std::strtoull(line.c_str(), nullptr, 10);
+    noted.push_back(line == EncodeJournalProgress(sequence) ? sequence : 0);
+  }
+  const auto shard = raft::FindJournalBehind(ends, noted);
+  if (!shard) return {};
   return Fail(
       ErrorCode::kFenced,
-      fmt::format("the journal is older than the data directory {}: it ends at write {}, "
+      fmt::format("{} is older than the data directory {}: it ends at write {}, "
                   "but had reached write {}. Put the current journal back. If it is "
                   "permanently lost, move both aside and run `{}`; for a single broker, see "
                   "docs/reference/hosts.md#stale-copies",
-                  data_dir, sequence, noted, metadata::ReplaceCommand(broker)),
+                  raft::NameOfJournal(*shard), data_dir, ends[*shard], noted[*shard],
+                  metadata::ReplaceCommand(broker)),
       "journal");
 }
 
@@ -46,7 +54,7 @@ void JournalProgress::OpenFile() {
   const auto take = [this](Result<std::unique_ptr<File>> file) {
     if (!file) return ScheduleNext(std::unexpected(file.error()));
     file_ = std::move(*file);
-    noted_ = 0;
+    noted_ = {0};
     WriteNote();
   };
   files_.Open(kJournalProgressFile, {},
@@ -57,9 +65,11 @@ void JournalProgress::OpenFile() {
 }
 
 void JournalProgress::WriteNote() {
-  const std::uint64_t sequence = sequence_();
-  if (std::exchange(noted_, sequence) == sequence) return ScheduleNext({});
-  file_->Write(0, {Slice::CopyOf(EncodeJournalProgress(sequence))}, Durability::kBuffered,
+  const raft::JournalEnds ends = ends_();
+  if (std::exchange(noted_, ends) == ends) return ScheduleNext({});
+  std::string text;
+  for (const std::uint64_t sequence : ends) text += EncodeJournalProgress(sequence);
+  file_->Write(0, {Slice::CopyOf(text)}, Durability::kBuffered,
                scope_.Guard([this](const Status& written) { ScheduleNext(written); }));
 }
 

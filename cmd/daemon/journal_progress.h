@@ -1,4 +1,4 @@
-// JournalProgress: a note in the data directory of how far the journal has been written. It
+// JournalProgress: a note in the data directory of how far each journal has been written. It
 // exposes an outdated copy of the journal where no stamp (journal_pairing.h) or checkpoint does.
 //
 // On the broker's loop. Source: decision 0065.
@@ -15,17 +15,18 @@
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/scope.h"
+#include "metadata/identity/identity.h"
 
 namespace kronika::cmd {
 
 class JournalProgress {
  public:
-  // Notes `sequence` now, and each second in which it has changed. `files` is rooted in the data
+  // Notes `ends` now, and each second in which they have changed. `files` is rooted in the data
   // directory.
-  JournalProgress(Loop& loop, Files& files, Log& log, std::function<std::uint64_t()> sequence);
+  JournalProgress(Loop& loop, Files& files, Log& log, std::function<raft::JournalEnds()> ends);
 
-  // At startup; blocks. kFenced: the journal, which ends at `sequence`, has been longer.
-  static Status Check(const std::string& data_dir, std::uint64_t sequence, BrokerId broker);
+  // At startup; blocks. kFenced: one of the journals, which end there, has been longer.
+  static Status Check(const std::string& data_dir, const raft::JournalEnds& ends, BrokerId broker);
 
  private:
   void OpenFile();
@@ -34,9 +35,9 @@ class JournalProgress {
 
   Files& files_;
   Log& log_;
-  std::function<std::uint64_t()> sequence_;
+  std::function<raft::JournalEnds()> ends_;
   std::unique_ptr<File> file_;
-  std::uint64_t noted_ = 0;
+  raft::JournalEnds noted_;
   bool failing_ = false;
   Scope scope_;
 };

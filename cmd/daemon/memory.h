@@ -4,7 +4,7 @@
 #pragma once
 
 #include <cstdint>
-#include "cmd/daemon/control_groups.h"
+#include "cmd/daemon/process/control_groups.h"
 #include "config/memory_budget.h"
 
 namespace kronika::broker {

@@ -11,9 +11,9 @@
 #include "cmd/daemon/bootstrap_plan.h"
 #include "cmd/daemon/bootstrap_runner.h"
 #include "cmd/daemon/daemon.h"
-#include "cmd/daemon/descriptors.h"
 #include "cmd/daemon/node_file.h"
-#include "cmd/daemon/signals.h"
+#include "cmd/daemon/process/descriptors.h"
+#include "cmd/daemon/process/signals.h"
 
 namespace kronika::cmd {
 namespace {
@@ -46,13 +46,20 @@ void LogFirstLine(Log& log, const config::Options& options) {
 
 constexpr std::size_t kDescriptorsUsual = 1024;
 
+// For their journals, loops and links to a few peers. A count that is chosen automatically leaves
+// enough in the part of the limit that is not shared out.
+std::size_t DescriptorsOfShards(const config::Options& options) {
+  constexpr std::size_t kBesideJournal = 32;
+  return options.shards.value_or(0) * (options.journal_files + kBesideJournal);
+}
+
 // The process's descriptors, shared out. A limit that cannot be read is taken for the usual one.
 DescriptorShares TakeDescriptors(Log& log, const config::Options& options) {
   const auto limit = RaiseDescriptorLimit();
   if (!limit)
     log.Warn("{}; assuming a limit of {} open files", limit.error().Describe(), kDescriptorsUsual);
   const std::size_t now = limit ? limit->now : kDescriptorsUsual;
-  const auto shares = ShareDescriptors(now, options.journal_files);
+  const auto shares = ShareDescriptors(now, options.journal_files + DescriptorsOfShards(options));
   log.Info(
       "the open file limit is {} ({} at startup): {} for client connections, {} for segment files",
       now, limit ? limit->before : now, shares.clients, shares.segment_files);
@@ -76,7 +83,9 @@ int ReportUnfinishedBootstrap(const Error& error, const config::Options& options
   return error.code == ErrorCode::kInvalidArgument ? kExitUsage : kExitError;
 }
 
-int RunDaemon(const config::Options& options, Signals& signals, const Arguments& arguments) {
+// None: it has to be run again.
+std::optional<int> RunDaemon(const config::Options& options, Signals& signals,
+                             const Arguments& arguments) {
   auto log = SpdlogLog::Make({.path = options.log_output.file,
                               .level = options.log_level,
                               .format = options.log_output.format == config::LogFormat::kJson
@@ -99,10 +108,10 @@ int RunDaemon(const config::Options& options, Signals& signals, const Arguments&
   }
   const bool dev = arguments.Has("--dev");
   host::ServiceThreads service_threads;
-  const int exit_code =
+  const std::optional<int> exit_code =
       Daemon(options, descriptors, std::move(*log), service_threads, dev).Run(signals);
   // The broker and its log are closed. A service's job may still wait for a silent broker.
-  if (service_threads.busy()) std::_Exit(exit_code);
+  if (exit_code && service_threads.busy()) std::_Exit(*exit_code);
   return exit_code;
 }
 
@@ -119,7 +128,9 @@ int Start(const Arguments& arguments) {
     PrintError(options.error());
     return kExitUsage;
   }
-  return RunDaemon(*options, signals, arguments);
+  while (true) {
+    if (const auto exit_code = RunDaemon(*options, signals, arguments)) return *exit_code;
+  }
 }
 
 }  // namespace

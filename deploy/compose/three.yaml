@@ -28,6 +28,7 @@ x-environment: &environment
   KRONIKA_SCHEMA_REGISTRY_LISTENER: 0.0.0.0:8081  # for the host, add "127.0.0.1:8081:8081" to a broker's ports
   KRONIKA_ALLOW_INSECURE: "true"
   KRONIKA_CONSOLE: open
+  KRONIKA_SHARDS: "0"  # three brokers share this host
   KRONIKA_BROKERS: 127.0.0.1:19092  # for commands in the container
 
 services:

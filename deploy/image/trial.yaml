@@ -7,3 +7,5 @@ admin_listener: 0.0.0.0:9644
 allow_insecure: true
 # Through a published port, the host's browser appears to connect from another machine.
 console: open
+# A trial stays small, however many cores its host has.
+shards: 0

@@ -34,14 +34,13 @@ Candidates CandidatesFor(const ControllerView& view) {
 }
 
 std::vector<PartitionPlaced> PlacedOn(const std::vector<std::vector<BrokerId>>& brokers,
-                                      GroupId& next, bool pinned) {
+                                      bool pinned) {
   std::vector<PartitionPlaced> out;
   for (const auto& replicas : brokers) {
     auto& partition =
-        out.emplace_back(PartitionPlaced{.group = next, .replicas = {}, .pinned = pinned});
+        out.emplace_back(PartitionPlaced{.group = {}, .replicas = {}, .pinned = pinned});
     for (const auto id : replicas)
       partition.replicas.push_back({.broker = id, .incarnation = kPlacedHere});
-    ++next.value;
   }
   return out;
 }

@@ -16,9 +16,9 @@ struct Candidates {
 };
 Candidates CandidatesFor(const ControllerView& view);
 
-// New partitions with replicas on these brokers, as a record names them; `next` goes on behind
-// their groups.
+// New partitions with replicas on these brokers, as a record names them. GroupIdAllocator gives
+// them their groups.
 std::vector<PartitionPlaced> PlacedOn(const std::vector<std::vector<BrokerId>>& brokers,
-                                      GroupId& next, bool pinned);
+                                      bool pinned);
 
 }  // namespace kronika::metadata

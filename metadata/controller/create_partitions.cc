@@ -10,6 +10,7 @@
 #include "metadata/controller/batch_limits.h"
 #include "metadata/controller/candidates.h"
 #include "metadata/controller/controller.h"
+#include "metadata/controller/group_ids.h"
 #include "metadata/controller/moves.h"
 #include "metadata/controller/placement.h"
 #include "metadata/controller/refuse.h"
@@ -32,7 +33,7 @@ class PartitionPlanner {
       : view_(view),
         candidates_(CandidatesFor(view)),
         load_(LoadOf(view.image)),
-        next_group_(view.image.next_group) {}
+        group_ids_(view.image) {}
 
   TopicResult Plan(const TopicRequest& request, Records& records) {
     TopicResult result{.name = request.name, .id = {}};
@@ -48,11 +49,11 @@ class PartitionPlanner {
       result.refusal = Check(*topic, request);
     }
     if (result.refusal) return result;
-    const GroupId first = next_group_;
     PartitionsAdded added = Add(*topic, request);
     result.refusal = CheckBatches(*topic, added);
-    if (result.refusal) next_group_ = first;
     if (result.refusal) return result;
+    group_ids_.Assign(request.name, added.partitions);
+    group_ids_.Reserve(request.name, added.partitions);
     result.id = topic->id;
     result.partitions = request.partitions;
     result.replication_factor = static_cast<std::int32_t>(FactorOf(*topic));
@@ -140,15 +141,14 @@ class PartitionPlanner {
             ? Place(candidates_.brokers, added, static_cast<std::int32_t>(FactorOf(topic)), load_)
             : request.assignment;
     return {.topic = topic.id,
-            .partitions = PlacedOn(
-                placed, next_group_,
-                !request.assignment.empty() && view_.image.format_version >= kVersionOfBalance)};
+            .partitions = PlacedOn(placed, !request.assignment.empty() &&
+                                               view_.image.format_version >= kVersionOfBalance)};
   }
 
   const ControllerView& view_;
   const Candidates candidates_;
   PlacementLoad load_;
-  GroupId next_group_;
+  GroupIdAllocator group_ids_;
   std::set<std::string> named_;
 };
 

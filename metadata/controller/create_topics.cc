@@ -12,6 +12,7 @@
 #include "metadata/controller/batch_limits.h"
 #include "metadata/controller/candidates.h"
 #include "metadata/controller/controller.h"
+#include "metadata/controller/group_ids.h"
 #include "metadata/controller/hidden_topics.h"
 #include "metadata/controller/moves.h"
 #include "metadata/controller/placement.h"
@@ -28,10 +29,7 @@ namespace {
 class TopicPlanner {
  public:
   explicit TopicPlanner(const ControllerView& view)
-      : view_(view),
-        image_(view.image),
-        load_(LoadOf(view.image)),
-        next_group_(view.image.next_group) {
+      : view_(view), image_(view.image), load_(LoadOf(view.image)), group_ids_(view.image) {
     Candidates candidates = CandidatesFor(view);
     brokers_ = std::move(candidates.brokers);
     left_out_ = std::move(candidates.left_out);
@@ -197,9 +195,9 @@ class TopicPlanner {
       return Refused(result, std::move(*refusal));
     TopicCreated record{.name = request.name, .topic = request.id, .configs = std::move(configs)};
     if (auto refusal = adoptions_.Take(record)) return Refused(result, std::move(*refusal));
-    GroupId group = next_group_;
-    record.partitions = PlacedOn(
-        placed, group, !request.assignment.empty() && image_.format_version >= kVersionOfBalance);
+    record.partitions =
+        PlacedOn(placed, !request.assignment.empty() && image_.format_version >= kVersionOfBalance);
+    group_ids_.Assign(request.name, record.partitions);
     record.default_replicas = request.assignment.empty() && request.replication_factor == -1 &&
                               image_.format_version >= kVersionOfLateFounders;
     // In earlier versions a hidden topic of the name ends: the two would have the same folders.
@@ -217,7 +215,7 @@ class TopicPlanner {
     }
     bytes_ += bytes;
     partitions_ += result.partitions;
-    next_group_ = group;
+    group_ids_.Reserve(request.name, std::get<TopicCreated>(added.back()).partitions);
     load_ = std::move(load);
     planned_names_.topic_names.Set(request.name, request.id);
     std::ranges::move(added, std::back_inserter(records));
@@ -232,7 +230,7 @@ class TopicPlanner {
   std::int32_t cordoned_ = 0;
   std::string left_out_;  // registered brokers that are not among them, for people
   Image planned_names_;   // only its topic_names
-  GroupId next_group_;
+  GroupIdAllocator group_ids_;
   std::int64_t partitions_ = 0;
   std::size_t bytes_ = 0;
   bool skipped_producer_ids_ = false;

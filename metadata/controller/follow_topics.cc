@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "metadata/configs/topic_configs.h"
+#include "metadata/controller/group_ids.h"
 #include "metadata/controller/mirror_changes.h"
 #include "metadata/controller/refuse.h"
 #include "metadata/image/format_version.h"
@@ -49,7 +50,7 @@ class FollowPlanner {
  public:
   FollowPlanner(const ControllerView& view, const MirrorLink& link,
                 std::span<const TopicToFollow> topics)
-      : view_(view), link_(link), topics_(topics), next_group_(view.image.next_group) {
+      : view_(view), link_(link), topics_(topics) {
     view_.caller = TheCluster();
   }
 
@@ -68,8 +69,10 @@ class FollowPlanner {
         grown.push_back({.name = topic.name, .partitions = topic.partitions});
       }
     }
-    if (!created.empty()) Join(CreateTopics(view_, created));
-    if (!grown.empty()) Join(CreatePartitions(view_, grown));
+    if (created.empty() && grown.empty()) return std::move(plan_);
+    GroupIdAllocator group_ids(view_.image);
+    if (!created.empty()) Join(CreateTopics(view_, created), group_ids);
+    if (!grown.empty()) Join(CreatePartitions(view_, grown), group_ids);
     return std::move(plan_);
   }
 
@@ -88,7 +91,8 @@ class FollowPlanner {
     return request;
   }
 
-  void Join(TopicPlan part) {
+  // Both plans take their Raft groups from the image's next one, so the groups are chosen again.
+  void Join(TopicPlan part, GroupIdAllocator& group_ids) {
     for (const TopicResult& result : part.results) {
       if (result.refusal) plan_.refusals[positions_.at(result.name)] = result.refusal->text;
     }
@@ -98,31 +102,27 @@ class FollowPlanner {
         const TopicMirror mirror{.link = link_.id,
                                  .source_topic = source.source_topic,
                                  .epoch_floor = FloorAboveSource(source)};
-        const GroupId next = Renumber(created->partitions);
-        Add(source.name, {record, MirrorBegun{created->topic, mirror}}, next);
+        group_ids.Assign(source.name, created->partitions);
+        if (Add(source.name, {record, MirrorBegun{created->topic, mirror}}))
+          group_ids.Reserve(source.name, created->partitions);
       } else if (auto* added = std::get_if<PartitionsAdded>(&record)) {
-        const GroupId next = Renumber(added->partitions);
-        Add(view_.image.FindTopic(added->topic)->name, {record}, next);
+        const TopicPtr topic = view_.image.FindTopic(added->topic);
+        group_ids.Assign(topic->name, added->partitions);
+        if (Add(topic->name, {record})) group_ids.Reserve(topic->name, added->partitions);
       }
     }
   }
 
-  // Both plans number their Raft groups from the image's next one.
-  GroupId Renumber(std::vector<PartitionPlaced>& partitions) const {
-    GroupId next = next_group_;
-    for (PartitionPlaced& partition : partitions) partition.group = {next.value++};
-    return next;
-  }
-
-  void Add(const std::string& name, Records records, GroupId next_group) {
+  // False: the records do not fit, and the topic is refused.
+  bool Add(const std::string& name, Records records) {
     const std::size_t bytes = bytes_ + EncodeRecords(records).size();
     if (bytes > view_.entry_bytes_max) {
       plan_.refusals[positions_.at(name)] = "the request is too large for one metadata log entry";
-      return;
+      return false;
     }
     bytes_ = bytes;
-    next_group_ = next_group;
     std::ranges::move(records, std::back_inserter(plan_.records));
+    return true;
   }
 
   ControllerView view_;
@@ -130,7 +130,6 @@ class FollowPlanner {
   const std::span<const TopicToFollow> topics_;
   std::map<std::string_view, std::size_t> positions_;  // in topics_
   std::set<Uuid> adopted_;
-  GroupId next_group_;
   std::size_t bytes_ = 0;
   FollowPlan plan_;
 };

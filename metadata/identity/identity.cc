@@ -10,6 +10,7 @@
 #include "base/crc32c.h"
 #include "metadata/image/directory_claim.h"
 #include "raft/wire/founding_nonce.h"
+#include "raft/wire/links.h"
 
 namespace kronika::metadata {
 namespace {
@@ -20,6 +21,7 @@ constexpr std::uint32_t kIdentityVersion = 1;
 // Version 2, the first without '#' before a line, is only read. Version 3 keeps out programs that
 // would found the cluster without its administrator and its rights.
 constexpr std::uint32_t kIdentityVersionOfAccess = 3;
+constexpr std::uint32_t kIdentityVersionOfShards = 4;
 // A broker that never hears from the cluster adds a line at each start. Of more than these the
 // ones in the middle go: a peer that asks for one finds a gap, which proves nothing against the
 // directory (directory_claim.h).
@@ -95,7 +97,11 @@ bool ParseLife(std::string_view line, raft::Life& life) {
       !ParseNumber(TakeWord(line), life.process_nonce, 16))
     return false;
   const std::string_view end = TakeWord(line);
-  return end.empty() || (ParseNumber(end, life.journal_end.emplace()) && TakeWord(line).empty());
+  if (!end.empty() && !ParseNumber(end, life.journal_end.emplace())) return false;
+  for (std::string_view word = TakeWord(line); !word.empty(); word = TakeWord(line)) {
+    if (!ParseNumber(word, life.shard_ends.emplace_back())) return false;
+  }
+  return life.shard_ends.size() <= raft::kSlots;
 }
 
 Status CheckVoters(const FoundingText& text) {
@@ -260,15 +266,17 @@ Identity JoinerIdentity(const FoundingText& text, BrokerId broker, Uuid director
 
 std::string EncodeIdentity(const Identity& identity) {
   const std::string access = AccessLines(identity.access);
+  std::uint32_t version = access.empty() ? kIdentityVersion : kIdentityVersionOfAccess;
+  if (identity.has_had_shards) version = kIdentityVersionOfShards;
   std::string out = fmt::format(
       "{}{}\ncluster {}\nbroker {}\ndirectory {}\nformat_nonce {:016x}\nboot_epoch {}\n", kHeading,
-      access.empty() ? kIdentityVersion : kIdentityVersionOfAccess, identity.cluster.ToString(),
-      identity.broker.value, identity.directory.ToString(), identity.format_nonce,
-      identity.boot_epoch);
+      version, identity.cluster.ToString(), identity.broker.value, identity.directory.ToString(),
+      identity.format_nonce, identity.boot_epoch);
   if (identity.journal_begun) out += "#journal begun\n";
   for (const raft::Life& life : identity.lives) {
     out += fmt::format("#life {} {:016x}", life.boot_epoch, life.process_nonce);
-    out += life.journal_end ? fmt::format(" {}\n", *life.journal_end) : "\n";
+    for (const std::uint64_t end : life.ends()) out += fmt::format(" {}", end);
+    out += '\n';
   }
   for (const auto& voter : identity.voters) out += BrokerLine("voter", voter);
   for (const auto& contact : identity.contacts) {
@@ -285,7 +293,7 @@ Result<Identity> DecodeIdentity(std::string_view text) {
   std::uint32_t version = 0;
   if (!ParseNumber(rest.substr(0, rest.find('\n')), version))
     return CorruptIdentity("its version cannot be parsed");
-  if (version > kIdentityVersionOfAccess) {
+  if (version > kIdentityVersionOfShards) {
     return Fail(ErrorCode::kUnsupported,
                 fmt::format("format version {} was written by a later release; upgrade this broker",
                             version),
@@ -293,6 +301,7 @@ Result<Identity> DecodeIdentity(std::string_view text) {
   }
   rest.remove_prefix(std::min(rest.size(), rest.find('\n')));
   Identity out;
+  out.has_had_shards = version == kIdentityVersionOfShards;
   const int bad_line = EachLine(rest, [&](std::string_view word, std::string_view line) {
     if (word == "voter") return ParseVoter(line, out.voters.emplace_back());
     if (word == "contact") return ParseContact(line, out.contacts.emplace_back());

@@ -66,6 +66,7 @@ struct Identity {
   std::vector<FoundingVoter> voters;
   std::vector<FoundingBroker> contacts;  // whom it speaks to beside the voters
   FoundingAccess access{};               // the administrator only where it founds
+  bool has_had_shards = false;           // so releases without shards must not open it
   bool operator==(const Identity&) const = default;
   bool founds() const { return !voters.empty(); }
 };

@@ -16,29 +16,36 @@ constexpr std::ptrdiff_t kLivesForTheAbsent = 16;
 
 }  // namespace
 
-void LifeBook::NoteJournalEnd(std::uint64_t sequence, Callback<void> done) {
-  if (sequence == 0 && identity_.journal_begun) {
-    return done(
-        Fail(ErrorCode::kFenced,
-             MissingPart("the journal has no writes of this data directory", identity_.broker),
-             "journal"));
+void LifeBook::NoteJournalEnds(const raft::JournalEnds& ends, Callback<void> done) {
+  const auto empty = std::ranges::find(ends, 0);
+  if (empty != ends.end() && identity_.journal_begun) {
+    const std::string name = raft::NameOfJournal(static_cast<std::size_t>(empty - ends.begin()));
+    return done(Fail(ErrorCode::kFenced,
+                     MissingPart(name + " has no writes of this data directory", identity_.broker),
+                     "journal"));
   }
   bool changed = false;
   for (raft::Life& life : identity_.lives) {
-    if (life.journal_end.value_or(0) > sequence) {
+    if (const auto shard = raft::FindJournalBehind(ends, life.ends())) {
       return done(Fail(ErrorCode::kFenced,
-                       fmt::format("the journal ends at write {}, but an earlier run of this "
+                       fmt::format("{} ends at write {}, but an earlier run of this "
                                    "broker (boot epoch {}) reached write {}: the data directory is "
                                    "a stale copy, or the disk lost synced writes{}",
-                                   sequence, life.boot_epoch, *life.journal_end,
-                                   ReplaceAdvice(identity_.broker)),
+                                   raft::NameOfJournal(*shard), ends[*shard], life.boot_epoch,
+                                   life.ends()[*shard], ReplaceAdvice(identity_.broker)),
                        "journal"));
     }
     if (life.journal_end || life.boot_epoch == identity_.boot_epoch) continue;
-    life.journal_end = sequence;
+    life.journal_end = ends.front();
+    if (identity_.has_had_shards) life.shard_ends.assign(ends.begin() + 1, ends.end());
     changed = true;
   }
   changed ? Write(std::move(done)) : done({});
+}
+
+void LifeBook::NoteShards(Callback<void> done) {
+  if (std::exchange(identity_.has_had_shards, true)) return done({});
+  Write(std::move(done));
 }
 
 void LifeBook::NoteJournalBegun(Callback<void> done) {

@@ -25,9 +25,11 @@ class LifeBook {
 
   const raft::Lives& lives() const { return identity_.lives; }
 
-  // Before the journal is written to, which was found to end there. kFenced: an earlier life had
-  // written more.
-  void NoteJournalEnd(std::uint64_t sequence, Callback<void> done);
+  // Before the journals are written to, which were found to end there. kFenced: an earlier life had
+  // written more. The ends of the further shards are kept only after NoteShards().
+  void NoteJournalEnds(const raft::JournalEnds& ends, Callback<void> done);
+  // Partitions lie in further shards from now on, or may do so.
+  void NoteShards(Callback<void> done);
   // The journal exists from now on; a start without it is refused.
   void NoteJournalBegun(Callback<void> done);
   // The applied image names this life as the broker's newest. True: earlier lines are going.

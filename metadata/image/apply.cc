@@ -183,10 +183,13 @@ Status Applier::operator()(const BrokerStateSet& record) {
 }
 
 Status Applier::CheckPlaced(const std::vector<PartitionPlaced>& partitions) const {
+  const bool may_skip = next_->format_version >= kVersionOfShards;
   GroupId expected = next_->next_group;
   for (const auto& placed : partitions) {
-    if (placed.group != expected) return Void("the Raft group id is out of sequence");
-    ++expected.value;
+    if (may_skip ? placed.group < expected : placed.group != expected)
+      return Void("the Raft group id is out of sequence");
+    expected = {placed.group.value + 1};
+    if (may_skip && expected == kMetadataGroup) return Void("the Raft group ids would wrap around");
     std::set<BrokerId> brokers;
     for (const auto& replica : placed.replicas) {
       if (replica.incarnation != kPlacedHere) return Void("a new replica has an old incarnation");

@@ -111,6 +111,9 @@ inline constexpr std::uint32_t kVersionOfSiteSwitches = 17;
 // The registry serves the subjects of named contexts, and finds a JSON Schema under any spelling of
 // its numbers.
 inline constexpr std::uint32_t kVersionOfContexts = 17;
+// Brokers may have shards, with their journals and links. The group ids of new partitions need
+// only rise.
+inline constexpr std::uint32_t kVersionOfShards = 17;
 
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);

@@ -79,6 +79,9 @@ class StateMachine final : public raft::StateMachine {
   void SetOutcomeHandler(OutcomeHandler handler) { on_outcome_ = std::move(handler); }
   void SetRecordsHandler(RecordsHandler handler) { on_records_ = std::move(handler); }
   void SetStatusHandler(StatusHandler handler) { on_status_ = std::move(handler); }
+  // For an owner whose journals are several: up to which index all of them have what the records
+  // ask for. Without it, that is the last applied one.
+  void SetJournaledIndex(std::function<Index()> index) { journaled_ = std::move(index); }
   void SetFailureHandler(FailureHandler handler) { on_failure_ = std::move(handler); }
 
   // raft::StateMachine. A checkpoint's batch holds what changed since the last one: batches are
@@ -126,6 +129,7 @@ class StateMachine final : public raft::StateMachine {
   RecordsHandler on_records_;
   StatusHandler on_status_;
   FailureHandler on_failure_;
+  std::function<Index()> journaled_;
   Lifetime lifetime_;
 };
 

@@ -21,17 +21,25 @@ class SimNetwork::End final : public Transport {
  public:
   End(SimNetwork& network, BrokerId self, SimLoop& loop, Greeting greeting)
       : network_(network), self_(self), loop_(loop), greeting_(std::move(greeting)) {}
-  ~End() override { network_.Detach(self_); }
+  ~End() override {
+    if (greeting_.hello) {
+      network_.Detach(self_);
+    } else {
+      std::ranges::replace(network_.shard_ends_[self_], this, nullptr);
+    }
+  }
 
   void SetHandlers(FrameHandler on_frame, PeerHandler on_peer) override {
     on_frame_ = std::move(on_frame);
     on_peer_ = std::move(on_peer);
-    network_.OnHandlers(self_);
+    if (greeting_.hello) network_.OnHandlers(self_);
   }
   bool Send(BrokerId to, Lane lane, Frame frame) override {
     return network_.Send(self_, to, lane, std::move(frame));
   }
-  void Reset(BrokerId peer, Lane lane) override { network_.Reset(KeyOf(self_, peer, lane)); }
+  void Reset(BrokerId peer, LinkId link, Lane lane) override {
+    network_.Reset(KeyOf(self_, peer, lane, link));
+  }
 
   void Deliver(BrokerId from, Lane lane, Frame frame) {
     scope_.Post([this, from, lane, frame = std::move(frame)]() mutable {
@@ -56,7 +64,7 @@ class SimNetwork::End final : public Transport {
   SimNetwork& network_;
   const BrokerId self_;
   SimLoop& loop_;
-  const Greeting greeting_;
+  const Greeting greeting_;  // empty in the end of a shard
   FrameHandler on_frame_;
   PeerHandler on_peer_;
   Scope scope_{loop_};
@@ -65,8 +73,29 @@ class SimNetwork::End final : public Transport {
 SimNetwork::SimNetwork(SimScheduler& scheduler, Rng& rng) : loop_(scheduler), rng_(rng) {}
 SimNetwork::~SimNetwork() = default;
 
-SimNetwork::LaneKey SimNetwork::KeyOf(BrokerId a, BrokerId b, Lane lane) {
-  return {std::min(a, b), std::max(a, b), lane};
+SimNetwork::LaneKey SimNetwork::KeyOf(BrokerId a, BrokerId b, Lane lane, LinkId link) {
+  return {std::min(a, b), std::max(a, b), lane, link};
+}
+
+SimNetwork::End* SimNetwork::EndOf(BrokerId broker, LinkId link) const {
+  const auto shards = shard_ends_.find(broker);
+  if (link != kMainLink && shards != shard_ends_.end())
+    return shards->second[ShardOfLink(link, shards->second.size()) - 1];
+  const auto main = ends_.find(broker);
+  return main == ends_.end() ? nullptr : main->second;
+}
+
+std::size_t SimNetwork::FurtherLinks(LaneKey key) const {
+  const auto count = [this](BrokerId broker) {
+    return shard_ends_.contains(broker) ? shard_ends_.at(broker).size() : 0;
+  };
+  return std::max(count(key.low), count(key.high));
+}
+
+std::unique_ptr<Transport> SimNetwork::AttachShard(BrokerId self, SimLoop& loop) {
+  auto end = std::make_unique<End>(*this, self, loop, Greeting());
+  shard_ends_[self].push_back(end.get());
+  return end;
 }
 
 Duration SimNetwork::Within(Duration low, Duration high) {
@@ -97,6 +126,7 @@ std::unique_ptr<Transport> SimNetwork::Attach(BrokerId self, SimLoop& loop, Gree
 
 void SimNetwork::Detach(BrokerId self) {
   ends_.erase(self);
+  shard_ends_.erase(self);
   std::erase_if(known_, [self](const auto& known) { return known.first.first == self; });
   for (auto& [key, state] : lanes_) {
     if (key.low == self || key.high == self) Reset(key);
@@ -105,7 +135,7 @@ void SimNetwork::Detach(BrokerId self) {
 
 void SimNetwork::OnHandlers(BrokerId self) {
   for (const auto& [key, state] : lanes_) {
-    if (key.low == self || key.high == self) ScheduleConnect(key);
+    if (key.link == kMainLink && (key.low == self || key.high == self)) ScheduleConnect(key);
   }
 }
 
@@ -142,7 +172,7 @@ void SimNetwork::HealAll() {
 }
 
 bool SimNetwork::Send(BrokerId from, BrokerId to, Lane lane, Frame frame) {
-  LaneKey key = KeyOf(from, to, lane);
+  LaneKey key = KeyOf(from, to, lane, frame.link);
   auto found = lanes_.find(key);
   if (found == lanes_.end() || !found->second.up) return false;
   LaneState& state = found->second;
@@ -217,8 +247,8 @@ void SimNetwork::Arrive(LaneKey key, std::uint64_t epoch, Sent sent) {
   ++counters_.delivered;
   if (rng_.Chance(options.repeat) && state.repeats.size() < kRepeatsMax)
     state.repeats.push_back({from, to, frame});
-  if (auto end = ends_.find(to); end != ends_.end())
-    end->second->Deliver(from, key.lane, std::move(frame));
+  frame.link = key.link;
+  if (End* end = EndOf(to, key.link)) end->Deliver(from, key.lane, std::move(frame));
 }
 
 void SimNetwork::Break(LaneKey key, Duration within) {
@@ -236,20 +266,45 @@ void SimNetwork::Reset(LaneKey key, BrokerId finder) {
   state = LaneState{.epoch = state.epoch + 1, .repeats = std::move(state.repeats)};
   if (was_up) {
     ++counters_.resets;
-    Tell(key.low, key.high, key.lane, false, finder == key.low);
-    Tell(key.high, key.low, key.lane, false, finder == key.high);
+    if (key.link == kMainLink && key.lane == Lane::kLiveness) {
+      for (const auto& [other, other_state] : lanes_) {
+        if (other.link != kMainLink && other.low == key.low && other.high == key.high) Reset(other);
+      }
+    }
+    Tell(key.low, key, false, finder == key.low);
+    Tell(key.high, key, false, finder == key.high);
   }
   ScheduleConnect(key);
 }
 
 void SimNetwork::ScheduleConnect(LaneKey key) {
-  loop_.RunAfter(Within(milliseconds(1), milliseconds(500)),
+  loop_.RunAfter(Within(milliseconds(1), milliseconds(key.link == kMainLink ? 500 : 100)),
                  [this, key, epoch = lanes_[key].epoch] {
                    if (lanes_[key].epoch == epoch) TryConnect(key);
                  });
 }
 
+// Both main loops pass the connection on, and then both shards answer.
+void SimNetwork::TryConnectLink(LaneKey key) {
+  LaneState& state = lanes_[key];
+  if (state.up || state.greeting || !lanes_[KeyOf(key.low, key.high, Lane::kLiveness)].up ||
+      key.link > FurtherLinks(key))
+    return;
+  const std::array ends = {EndOf(key.low, kMainLink), EndOf(key.high, kMainLink),
+                           EndOf(key.low, key.link), EndOf(key.high, key.link)};
+  if (std::ranges::any_of(ends, [](const End* end) { return !end || !end->takes_frames(); }))
+    return ScheduleConnect(key);
+  state.greeting = true;
+  const auto missing = std::make_shared<std::size_t>(ends.size());
+  for (End* end : ends) {
+    end->Ask([this, key, missing, epoch = state.epoch] {
+      if (--*missing == 0 && lanes_[key].epoch == epoch) BringUp(key);
+    });
+  }
+}
+
 void SimNetwork::TryConnect(LaneKey key) {
+  if (key.link != kMainLink) return TryConnectLink(key);
   LaneState& state = lanes_[key];
   // Who starts is dialled again once it takes frames, as the real transport refuses hellos till
   // then.
@@ -297,22 +352,34 @@ void SimNetwork::BringUp(LaneKey key) {
     return ScheduleConnect(key);
   state.up = true;
   state.attempts = 0;
-  Tell(key.low, key.high, key.lane, true);
-  Tell(key.high, key.low, key.lane, true);
+  Tell(key.low, key, true);
+  Tell(key.high, key, true);
+  if (key.link == kMainLink && key.lane == Lane::kLiveness) {
+    for (std::size_t link = 1; link <= FurtherLinks(key); ++link) {
+      for (const Lane lane : {Lane::kLiveness, Lane::kData, Lane::kCatchUp})
+        ScheduleConnect({key.low, key.high, lane, static_cast<LinkId>(link)});
+    }
+  }
   for (auto& repeat : std::exchange(state.repeats, {})) {
     ++counters_.repeated;
     ScheduleArrival(key, repeat.from, repeat.to, std::move(repeat.frame));
   }
 }
 
-void SimNetwork::Tell(BrokerId whom, BrokerId about, Lane lane, bool up, bool damaged) {
-  auto end = ends_.find(whom);
-  if (end == ends_.end()) return;
+void SimNetwork::Tell(BrokerId whom, LaneKey key, bool up, bool damaged) {
+  End* end = EndOf(whom, key.link);
+  if (end == nullptr) return;
+  const BrokerId about = whom == key.low ? key.high : key.low;
   auto other = ends_.find(about);
   std::uint64_t boot_epoch =
       other == ends_.end() ? 0 : other->second->greeting().hello().boot_epoch;
-  end->second->Tell(
-      {.peer = about, .lane = lane, .up = up, .boot_epoch = boot_epoch, .damaged = damaged});
+  end->Tell({.peer = about,
+             .lane = key.lane,
+             .up = up,
+             .boot_epoch = boot_epoch,
+             .damaged = damaged,
+             .link = key.link,
+             .further_links = FurtherLinks(key)});
 }
 
 }  // namespace kronika::raft

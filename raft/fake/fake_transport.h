@@ -14,6 +14,7 @@
 // 7. Once a broker said where it listens, somebody has to dial it there, who was told of it by
 //    Learn().
 // 8. The digest covers (time, from, to, lane, checksum of the frame) of everything delivered.
+// 9. The lanes of further links come up behind the main link's liveness lane, and fall with it.
 #pragma once
 
 #include <array>
@@ -64,6 +65,8 @@ class SimNetwork {
   std::unique_ptr<Transport> Attach(BrokerId self, SimLoop& loop, Greeting greeting);
   // One that takes every hello.
   std::unique_ptr<Transport> Attach(BrokerId self, SimLoop& loop, std::uint64_t boot_epoch);
+  // The end of that broker's next shard, beginning with 1. It is destroyed before the broker's.
+  std::unique_ptr<Transport> AttachShard(BrokerId self, SimLoop& loop);
   void Listen(BrokerId broker, std::string address) { listening_[broker] = std::move(address); }
   // For as long as `self` lives.
   void Learn(BrokerId self, BrokerId peer, std::string address, AddressFrom from);
@@ -83,6 +86,7 @@ class SimNetwork {
     BrokerId low;
     BrokerId high;
     Lane lane;
+    LinkId link = kMainLink;
     auto operator<=>(const LaneKey&) const = default;
   };
   struct Repeat {
@@ -100,7 +104,11 @@ class SimNetwork {
     std::vector<Repeat> repeats{};  // due when the lane comes up again
   };
 
-  static LaneKey KeyOf(BrokerId a, BrokerId b, Lane lane);
+  static LaneKey KeyOf(BrokerId a, BrokerId b, Lane lane, LinkId link = kMainLink);
+  // Null: that loop has none.
+  End* EndOf(BrokerId broker, LinkId link) const;
+  std::size_t FurtherLinks(LaneKey key) const;
+  void TryConnectLink(LaneKey key);
   bool Send(BrokerId from, BrokerId to, Lane lane, Frame frame);
   void ScheduleArrival(LaneKey key, BrokerId from, BrokerId to, Frame frame);
   struct Sent {
@@ -119,7 +127,7 @@ class SimNetwork {
   void ScheduleConnect(LaneKey key);
   void Greet(LaneKey key, BrokerId judge, Thunk accepted);
   void BringUp(LaneKey key);
-  void Tell(BrokerId whom, BrokerId about, Lane lane, bool up, bool damaged = false);
+  void Tell(BrokerId whom, LaneKey key, bool up, bool damaged = false);
   void OnHandlers(BrokerId self);
   void Detach(BrokerId self);
   Duration Within(Duration low, Duration high);
@@ -127,6 +135,7 @@ class SimNetwork {
   SimLoop loop_;
   Rng& rng_;
   std::map<BrokerId, End*> ends_;
+  std::map<BrokerId, std::vector<End*>> shard_ends_;
   std::map<LaneKey, LaneState> lanes_;
   struct Known {
     PeerContact contact;

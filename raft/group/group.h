@@ -179,6 +179,10 @@ class Group : public std::enable_shared_from_this<Group> {
   bool wrote_since_checkpoint() const { return wrote_since_checkpoint_; }
 
   GroupId id() const { return id_; }
+  // It is the metadata group, or of an internal topic (wire/links.h).
+  bool uses_main_link() const { return uses_main_link_; }
+  // Before it has said anything.
+  void UseMainLink() { uses_main_link_ = true; }
   Generation generation() const { return generation_; }
   ReplicaId self() const { return self_; }
   // The entries that are on this disk and not applied, committed or not.
@@ -227,6 +231,7 @@ class Group : public std::enable_shared_from_this<Group> {
   Loop& loop_;
   LogStore& store_;
   const GroupId id_;
+  bool uses_main_link_ = id_ == kMetadataGroup;
   const Generation generation_;
   const ReplicaId self_;
   std::optional<Created> created_;

@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 
 #include "base/net/host_port.h"
@@ -14,6 +15,20 @@ namespace kronika::raft {
 namespace {
 
 constexpr char kHttpBegins = 'P';  // "PRI * HTTP/2.0"
+
+// Reads what has come of a LinkHello, and no byte behind it. True while more of it is to come.
+bool AwaitsLinkHello(int socket, std::string& read) {
+  char first = 0;
+  if (read.size() == LinkHello::kBytes) return false;
+  if (read.empty() &&
+      (recv(socket, &first, 1, MSG_PEEK | MSG_DONTWAIT) != 1 || first != LinkHello::kFirstByte))
+    return false;
+  std::array<char, LinkHello::kBytes> bytes{};
+  const auto count = recv(socket, bytes.data(), bytes.size() - read.size(), MSG_DONTWAIT);
+  if (count <= 0) return count < 0 && errno == EAGAIN;
+  read.append(bytes.data(), static_cast<std::size_t>(count));
+  return read.size() < LinkHello::kBytes;
+}
 
 }  // namespace
 
@@ -67,6 +82,7 @@ void Callers::OnFirstByte(std::uint64_t number) {
   // The loop may report a socket as readable that has nothing yet; the watch then goes on.
   char first = 0;
   const int socket = callers_.at(number).connected.get();
+  if (AwaitsLinkHello(socket, callers_.at(number).link_hello)) return;
   if (recv(socket, &first, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN) return;
   // The watch lets go of the socket when this turn is over.
   callers_.at(number).watch.reset();
@@ -97,7 +113,13 @@ void Callers::HandOn(std::uint64_t number) {
                   "'dial' or 'require' on the connecting broker");
   }
   if (first == kHttpBegins) return HandToGrpc(caller.host, {.socket = std::move(caller.connected)});
-  takers_.socket({.socket = std::move(caller.connected)});
+  HandToSocket(caller, {.socket = std::move(caller.connected)});
+}
+
+void Callers::HandToSocket(const Caller& caller, PeerConnection connected) {
+  if (caller.link_hello.empty()) return takers_.socket(std::move(connected));
+  const auto hello = LinkHello::Decode(caller.link_hello);
+  hello ? takers_.link(*hello, std::move(connected)) : TellStranger(caller.host);
 }
 
 void Callers::HandToGrpc(const std::string& host, PeerConnection connected) {
@@ -108,7 +130,7 @@ void Callers::HandToGrpc(const std::string& host, PeerConnection connected) {
 void Callers::OnHandshake(std::uint64_t number, Result<PeerConnection> made) {
   const auto found = callers_.extract(number);
   if (made && made->session.ChoseHttp2()) return HandToGrpc(found.mapped().host, std::move(*made));
-  if (made) return takers_.socket(std::move(*made));
+  if (made) return HandToSocket(found.mapped(), std::move(*made));
   Refuse(handshakes_told_, found.mapped().host, "TLS: " + made.error().text);
 }
 

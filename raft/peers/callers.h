@@ -5,6 +5,7 @@
 // 2. A stranger, as a client of Kafka at the wrong port, is told of in the log.
 // 3. At PeerTlsStep::kRequire nobody is handed on without TLS.
 // 4. With TLS at most kCallersMax wait. The oldest of the address that has the most makes room.
+// 5. A caller for a further link begins with a LinkHello, and then goes on like any other.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +18,7 @@
 #include "base/rarely.h"
 #include "base/runtime/asio_loop.h"
 #include "base/scope.h"
+#include "raft/peers/link_hello.h"
 #include "raft/peers/listener.h"
 #include "raft/peers/peer_tls.h"
 
@@ -32,6 +34,7 @@ class Callers {
     Taker socket;
     // The error says why the caller was not taken.
     std::function<Status(PeerConnection)> grpc;
+    std::function<void(const LinkHello&, PeerConnection)> link;
   };
   // kAlreadyExists if the address is in use, kInvalidArgument if it is not of this machine.
   // `tls` is null, or outlives the callers.
@@ -46,6 +49,7 @@ class Callers {
     Descriptor connected;
     std::shared_ptr<void> watch;  // until its first byte is here
     std::unique_ptr<TlsHandshake> handshake;
+    std::string link_hello;  // as far as it has come
   };
   Callers(AsioLoop& loop, Log& log, std::string address, PeerTls* tls, Takers takers)
       : loop_(loop),
@@ -56,6 +60,7 @@ class Callers {
   void OnConnected(Descriptor connected);
   void OnFirstByte(std::uint64_t number);
   void HandOn(std::uint64_t number);
+  void HandToSocket(const Caller& caller, PeerConnection connected);
   void HandToGrpc(const std::string& host, PeerConnection connected);
   void MakeRoom();
   void OnHandshake(std::uint64_t number, Result<PeerConnection> made);

@@ -16,7 +16,6 @@ constexpr auto kDialPatience = std::chrono::seconds(3);
 // Longer than two hellos may be under way at the same time.
 constexpr auto kCrossingMax = std::chrono::seconds(2);
 constexpr auto kRefusalReadWithin = std::chrono::seconds(1);
-constexpr auto kVersionCheckEvery = std::chrono::seconds(1);
 
 std::string WhyUnanswered(const PeerStream& dialled) {
   if (!dialled.tls_failure.empty()) return "TLS: " + dialled.tls_failure;
@@ -49,6 +48,7 @@ Result<std::unique_ptr<PeerTransport>> PeerTransport::Start(AsioLoop& loop, Log&
 }
 
 Status PeerTransportImpl::Listen() {
+  links_ = std::make_unique<FurtherLinks>(Place(), log_, options_.self, Limits(), tls_.get());
   if (options_.choice != TransportChoice::kSockets) KRONIKA_TRY(grpc_.Start());
   const auto by_socket = [this](PeerConnection connected) {
     if (options_.as_earlier_releases)
@@ -59,12 +59,14 @@ Status PeerTransportImpl::Listen() {
   KRONIKA_ASSIGN(callers_,
                  Callers::Listen(loop_, log_, options_.listen_address, tls_.get(),
                                  {.socket = by_socket,
-                                  .grpc = std::bind_front(&PeerTransportImpl::AcceptGrpc, this)}));
+                                  .grpc = std::bind_front(&PeerTransportImpl::AcceptGrpc, this),
+                                  .link = std::bind_front(&FurtherLinks::Accept, links_.get())}));
   return {};
 }
 
 PeerTransportImpl::~PeerTransportImpl() {
   callers_.reset();
+  links_.reset();
   scope_.End();
   lanes_.clear();  // no stream of gRPC may outlive it
   for (const auto& stream : std::exchange(streams_, {})) stream->Close();
@@ -94,45 +96,8 @@ PeerTransportImpl::StreamPtr PeerTransportImpl::OverSocket(PeerConnection connec
   return stream;
 }
 
-// No stranger may start gRPC inside a broker that has no use for it.
-Status PeerTransportImpl::AcceptGrpc(PeerConnection connected) {
-  if (options_.choice == TransportChoice::kSockets) {
-    if (!on_frame_) return {};  // nobody knows the cluster yet, and the caller tries again
-    if (!options_.may_hold_older_brokers()) {
-      return Fail(
-          ErrorCode::kUnsupported,
-          "it uses gRPC, but peer_transport is 'sockets' on this broker; set 'accept_grpc', or "
-          "upgrade the connecting broker if it supports only metadata version 1");
-    }
-  }
-  if (next_step_ && connected.session) next_step_->OnHandshake(connected.certified);
-  return grpc_.Accept(std::move(connected));
-}
-
-// Else whoever called while the metadata version was 1, or not known yet, would keep its
-// connection.
-void PeerTransportImpl::StopGrpcAfterUpgrade() {
-  if (options_.may_hold_older_brokers()) {
-    scope_.RunAfter(kVersionCheckEvery, [this] { StopGrpcAfterUpgrade(); });
-    return;
-  }
-  grpc_.Stop();
-  for (auto& [key, lane] : lanes_) {
-    for (const StreamPtr& stream : {lane.up, lane.dialling}) {
-      if (stream && stream->over_grpc) OnEnd(stream);
-    }
-    lane.by_grpc = false;
-    // The end of a stream that had left its lane went with gRPC.
-    DialAfter(key, Duration{});
-  }
-}
-
-std::size_t PeerTransportImpl::GrpcLanes() const {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      lanes_, [](const auto& entry) { return entry.second.up && entry.second.up->over_grpc; }));
-}
-
 bool PeerTransportImpl::Send(BrokerId to, Lane lane, Frame frame) {
+  if (frame.link != kMainLink) return links_->on_main_loop().Send(to, lane, std::move(frame));
   auto found = lanes_.find({to, lane});
   return found != lanes_.end() && found->second.up && found->second.up->Send(std::move(frame));
 }
@@ -143,6 +108,7 @@ bool PeerTransportImpl::Send(BrokerId to, Lane lane, Frame frame) {
 void PeerTransportImpl::SetHandlers(FrameHandler on_frame, PeerHandler on_peer) {
   on_frame_ = std::move(on_frame);
   on_peer_ = std::move(on_peer);
+  links_->on_main_loop().SetHandlers(std::ref(on_frame_), std::ref(on_peer_));
   if (options_.choice == TransportChoice::kSockets) StopGrpcAfterUpgrade();
   for (const auto& [peer, contact] : contacts_) DialPeer(peer);
 }
@@ -257,15 +223,20 @@ PeerTransportImpl::StreamPtr PeerTransportImpl::TakeDown(LaneState& lane) {
   return std::exchange(lane.up, nullptr);
 }
 
+void PeerTransportImpl::ReportDown(PeerState state) {
+  if (state.lane == Lane::kLiveness && !lanes_[{state.peer, state.lane}].up)
+    links_->End(state.peer);
+  if (on_peer_) on_peer_(state);
+}
+
 // What came behind it on the same stream is not looked at any more.
-void PeerTransportImpl::Reset(BrokerId peer, Lane lane) {
+void PeerTransportImpl::Reset(BrokerId peer, LinkId link, Lane lane) {
+  if (link != kMainLink) return links_->on_main_loop().Reset(peer, link, lane);
   auto found = lanes_.find({peer, lane});
   const StreamPtr stream = found == lanes_.end() ? nullptr : TakeDown(found->second);
   if (!stream) return;
   stream->Close();
-  scope_.Post([this, peer, lane] {
-    if (on_peer_) on_peer_({.peer = peer, .lane = lane, .up = false});
-  });
+  scope_.Post([this, peer, lane] { ReportDown({.peer = peer, .lane = lane}); });
 }
 
 void PeerTransportImpl::OnFrame(const StreamPtr& stream, Result<Frame> frame) {
@@ -274,8 +245,7 @@ void PeerTransportImpl::OnFrame(const StreamPtr& stream, Result<Frame> frame) {
   if (lane.up != stream) return;  // replaced by another stream
   if (frame) return on_frame_(stream->peer, stream->lane, std::move(*frame));
   TakeDown(lane);
-  if (on_peer_)
-    on_peer_({.peer = stream->peer, .lane = stream->lane, .up = false, .damaged = true});
+  ReportDown({.peer = stream->peer, .lane = stream->lane, .damaged = true});
 }
 
 // Each different line once. Whoever reaches the port can make up new ones without end.
@@ -386,11 +356,11 @@ bool PeerTransportImpl::Crosses(const PeerStream& stream, const DecodedHello& he
 void PeerTransportImpl::TakeUp(const StreamPtr& stream, const DecodedHello& hello) {
   const std::uint64_t boot_epoch = hello.peer.boot_epoch;
   const Key key{hello.peer.broker, hello.lane};
+  const PeerHello own = greeting_.hello();
   LaneState& lane = lanes_[key];
   if (const StreamPtr replaced = TakeDown(lane)) {
     replaced->Close();
-    if (on_peer_)
-      on_peer_({.peer = key.first, .lane = key.second, .up = false, .boot_epoch = boot_epoch});
+    ReportDown({.peer = key.first, .lane = key.second, .boot_epoch = boot_epoch});
   }
   stream->turned_away = false;
   stream->boot_epoch = boot_epoch;
@@ -402,7 +372,7 @@ void PeerTransportImpl::TakeUp(const StreamPtr& stream, const DecodedHello& hell
     lane.dialling.reset();
     --lane.attempts;  // the next one goes to the same address
   } else {
-    stream->SendHello(EncodeHello(greeting_.hello(), hello.lane));
+    stream->SendHello(EncodeHello(own, hello.lane));
     // The lower id's stream is here; what this side tries beside it would only take its place.
     if (lane.dialling && options_.self > key.first) std::exchange(lane.dialling, nullptr)->Close();
   }
@@ -411,17 +381,16 @@ void PeerTransportImpl::TakeUp(const StreamPtr& stream, const DecodedHello& hell
   PeerContact& contact = contacts_[key.first];
   contact.Reached(stream->address);
   if (contact.Recovered()) log_.Info("broker {} is reachable again", key.first.value);
-  if (on_peer_)
-    on_peer_({.peer = key.first, .lane = key.second, .up = true, .boot_epoch = boot_epoch});
-}
-
-// A broker of an earlier release answered: at the same address again, in its language.
-void PeerTransportImpl::DialByGrpc(Key key) {
-  LaneState& lane = lanes_[key];
-  lane.dialling.reset();
-  lane.by_grpc = true;
-  --lane.attempts;
-  Dial(key);
+  const std::size_t further_links = FurtherLinksBetween(own, hello.peer);
+  if (key.second == Lane::kLiveness) {
+    links_->Begin(key.first, {further_links, own.process_nonce, stream->process_nonce,
+                              stream->address, stream->encrypted()});
+  }
+  on_peer_({.peer = key.first,
+            .lane = key.second,
+            .up = true,
+            .boot_epoch = boot_epoch,
+            .further_links = further_links});
 }
 
 void PeerTransportImpl::OnEnd(const StreamPtr& stream) {
@@ -430,7 +399,7 @@ void PeerTransportImpl::OnEnd(const StreamPtr& stream) {
   LaneState& lane = lanes_[key];
   if (lane.up == stream) {
     TakeDown(lane);
-    if (on_peer_) on_peer_({.peer = key.first, .lane = key.second, .up = false});
+    ReportDown({.peer = key.first, .lane = key.second});
   }
   if (lane.dialling == stream && stream->speaks_http && !DialsTls() &&
       options_.may_hold_older_brokers())

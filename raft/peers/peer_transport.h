@@ -14,6 +14,7 @@
 // 5. A stream on which nothing arrives any more ends within kSilenceMax (socket.h).
 // 6. Over TLS, a hello counts only if it names the broker and cluster of the certificate. From
 //    PeerTlsStep::kDial on nothing is dialled without TLS, whatever the other end answers.
+// 7. All that is of the main link. further_links.h adds the others.
 #pragma once
 
 #include <cstdint>
@@ -60,6 +61,9 @@ class PeerTransport : public Transport {
   // attempt on.
   virtual void SetPeerAddress(BrokerId peer, std::string address,
                               AddressFrom from = AddressFrom::kCluster) = 0;
+  // The Transport of the next shard, beginning with 1; before SetHandlers(). It belongs to this
+  // object, before whose end `loop` has to stop.
+  virtual Transport& AddShard(AsioLoop& loop) = 0;
   virtual PeerTlsState TlsState() const = 0;
   // How many lanes gRPC carries.
   virtual std::size_t GrpcLanes() const = 0;

@@ -1,4 +1,4 @@
-// The inside of PeerTransport, for peer_transport.cc and transport_tls.cc. On the loop.
+// The inside of PeerTransport, for peer_transport.cc and transport_*.cc. On the loop.
 #pragma once
 
 #include <map>
@@ -7,6 +7,7 @@
 #include "base/rarely.h"
 #include "base/scope.h"
 #include "raft/peers/callers.h"
+#include "raft/peers/further_links.h"
 #include "raft/peers/grpc_connections.h"
 #include "raft/peers/next_step.h"
 #include "raft/peers/peer_transport.h"
@@ -24,7 +25,8 @@ class PeerTransportImpl final : public PeerTransport {
   Status Listen();
   void SetHandlers(FrameHandler on_frame, PeerHandler on_peer) override;
   bool Send(BrokerId to, Lane lane, Frame frame) override;
-  void Reset(BrokerId peer, Lane lane) override;
+  void Reset(BrokerId peer, LinkId link, Lane lane) override;
+  Transport& AddShard(AsioLoop& loop) override { return links_->AddShard({loop.context(), loop}); }
   void SetPeerAddress(BrokerId peer, std::string address, AddressFrom from) override;
   PeerReach Reach(BrokerId peer) const override;
   void Forget(BrokerId peer) override { contacts_[peer] = {}; }
@@ -74,6 +76,7 @@ class PeerTransportImpl final : public PeerTransport {
   bool Crosses(const PeerStream& stream, const DecodedHello& hello) const;
   void TakeUp(const StreamPtr& stream, const DecodedHello& hello);
   StreamPtr TakeDown(LaneState& lane);
+  void ReportDown(PeerState state);
   bool DialsTls() const { return options_.tls.step >= PeerTlsStep::kDial; }
   void CloseDistrusted();
   bool MatchesCertificate(const PeerStream& stream, const PeerHello& hello) const;
@@ -97,6 +100,7 @@ class PeerTransportImpl final : public PeerTransport {
   std::unique_ptr<PeerTls> tls_;         // null at kOff
   std::unique_ptr<NextStep> next_step_;  // null at kOff and kRequire
   Dialler dialler_{loop_};
+  std::unique_ptr<FurtherLinks> links_;
   std::unique_ptr<Callers> callers_;
 };
 

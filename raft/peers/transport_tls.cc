@@ -31,6 +31,7 @@ void PeerTransportImpl::CloseDistrusted() {
     stream->Close();
     ++closed;
   }
+  for (const BrokerId peer : links_->FindDistrusted()) Reset(peer, kMainLink, Lane::kLiveness);
   if (closed > 0)
     log_.Info("a CA was removed from peer_tls_authority; reopening {}",
               Plural(closed, "inter-broker connection"));

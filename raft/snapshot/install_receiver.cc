@@ -13,7 +13,8 @@ InstallAnswer AnswerTo(const InstallChunk& chunk) {
           .from = chunk.from,
           .to = chunk.to,
           .install = chunk.install,
-          .sequence = chunk.sequence};
+          .sequence = chunk.sequence,
+          .link = chunk.link};
 }
 
 std::unexpected<Error> RefuseChunk(std::string why) {
@@ -127,9 +128,10 @@ void InstallReceiver::End(const RunPtr& run, const Status& outcome) {
   if (found != runs_.end() && found->second == run) runs_.erase(found);
 }
 
-void InstallReceiver::OnPeerLost(BrokerId peer) {
+void InstallReceiver::OnPeerLost(BrokerId peer, const std::function<bool(GroupId)>& concerns) {
   std::erase_if(runs_, [&](const auto& item) {
-    return item.second->sender == peer && !item.second->finishing;
+    return item.second->sender == peer && !item.second->finishing &&
+           (!concerns || concerns(item.first));
   });
 }
 

@@ -30,7 +30,8 @@ class InstallReceiver {
       : counters_(counters), hooks_(std::move(hooks)) {}
 
   void OnChunk(BrokerId from, InstallChunk chunk);
-  void OnPeerLost(BrokerId peer);
+  // With `concerns`, only the runs of those groups end.
+  void OnPeerLost(BrokerId peer, const std::function<bool(GroupId)>& concerns = nullptr);
   void OnGroupGone(GroupId group) { runs_.erase(group); }
 
  private:

@@ -11,6 +11,10 @@ namespace {
 constexpr Duration kLookForAwaited = std::chrono::milliseconds(250);
 // The operator may raise the rate of moves while one waits for the old.
 constexpr Duration kLookAtMoveRate = std::chrono::seconds(5);
+// For what other shards hold.
+constexpr Duration kRetryInstallStart = std::chrono::milliseconds(20);
+constexpr Duration kRetryInstallChunk = std::chrono::milliseconds(5);
+constexpr Duration kUsualPriorityLasts = std::chrono::seconds(1);
 constexpr std::size_t kLookedAtOnce = 2'000;
 constexpr std::size_t kAwaitedInstallsMax = 32;  // beyond kInstallsPerPeerMax
 // A broker that starts refuses installs for some seconds.
@@ -70,6 +74,18 @@ InstallSender::~InstallSender() {
   }
 }
 
+InstallSender::Peer& InstallSender::PeerOf(BrokerId peer) {
+  if (const auto found = peers_.find(peer); found != peers_.end()) return found->second;
+  const auto shared = limits_.WithPeer(peer, [](const auto& of_peer, auto&) { return of_peer; });
+  return peers_.try_emplace(peer, loop_, shared).first->second;
+}
+
+void InstallSender::PublishWrites() {
+  const std::uint64_t written = hooks_.written();
+  const std::uint64_t grown = written - std::exchange(published_writes_, written);
+  if (grown > 0) limits_.state->With([grown](InstallLimits::State& all) { all.written += grown; });
+}
+
 void InstallSender::Begin(Group& group, ReplicaId to) {
   const Key key{group.id(), to};
   if (runs_.contains(key)) return;
@@ -80,9 +96,10 @@ void InstallSender::Begin(Group& group, ReplicaId to) {
                                                .from = group.self().incarnation,
                                                .to = to,
                                                .install = next_install_++}));
-  Peer& peer = peers_[to.broker];
+  Peer& peer = PeerOf(to.broker);
   // A new catch-up: what was measured of an earlier one may be of any age.
-  if (!report_.IsUnderWay(to.broker)) peer.pace = {};
+  if (!report_.IsUnderWay(to.broker) && peer.runs.Total().jobs == peer.runs.own().jobs)
+    limits_.WithPeer(to.broker, [](auto& shared, auto&) { shared.pace = {}; });
   peer.queued.insert(key);
   report_.OnQueued(to.broker);
   StartSoon(to.broker);
@@ -90,16 +107,23 @@ void InstallSender::Begin(Group& group, ReplicaId to) {
 
 // Through the loop: in the middle of an Apply a state machine is ahead of its group.
 void InstallSender::StartSoon(BrokerId peer) {
-  if (std::exchange(peers_[peer].starts_soon, true)) return;
+  if (std::exchange(PeerOf(peer).starts_soon, true)) return;
   scope_.Post([this, peer] { StartQueued(peer); });
 }
 
 void InstallSender::StartQueued(BrokerId peer) {
-  Peer& state = peers_[peer];
+  Peer& state = PeerOf(peer);
   state.starts_soon = false;
   SendWaiting(peer);
-  while (!state.queued.empty() && (state.running.size() < state.running_max ||
-                                   state.queued.begin()->first == kMetadataGroup)) {
+  while (!state.queued.empty()) {
+    if (state.queued.begin()->first == kMetadataGroup) {
+      state.runs.Take({.jobs = 1});
+    } else if (state.running.size() >= state.running_max) {
+      break;
+    } else if (!state.runs.TryTake({.jobs = 1}, {.jobs = kInstallsPerPeerMax})) {
+      state.runs.RetryAfter(kRetryInstallStart, [this, peer] { StartSoon(peer); });
+      break;
+    }
     Start(state, *state.queued.begin());
   }
   if (!state.queued.empty() && state.look.value == 0)
@@ -108,7 +132,7 @@ void InstallSender::StartQueued(BrokerId peer) {
 
 // Paced runs keep their places for long, and a partition may lose its majority while it waits.
 void InstallSender::StartAwaited(BrokerId peer) {
-  Peer& state = peers_[peer];
+  Peer& state = PeerOf(peer);
   state.look = {};
   const std::size_t most =
       state.running_max + (state.running_max == kInstallsPerPeerMax ? kAwaitedInstallsMax : 0);
@@ -117,7 +141,10 @@ void InstallSender::StartAwaited(BrokerId peer) {
     const auto next = state.queued.upper_bound(state.looked_to);
     state.looked_to = next == state.queued.end() ? *state.queued.begin() : *next;
     Group* group = hooks_.find(state.looked_to.first);
-    if (group && hooks_.awaited(*group, state.looked_to.second)) Start(state, state.looked_to);
+    if (!group || !hooks_.awaited(*group, state.looked_to.second)) continue;
+    if (state.runs.IsReached({.jobs = kInstallsPerPeerMax + kAwaitedInstallsMax})) break;
+    state.runs.Take({.jobs = 1});
+    Start(state, state.looked_to);
   }
   StartQueued(peer);
 }
@@ -149,7 +176,7 @@ void InstallSender::ReadNext(const RunPtr& run) {
     if (!chunk) return End(run, std::unexpected(std::move(chunk).error()));
     run->chunk = std::move(*chunk);
     if (run->in_flight.empty()) loop_.Cancel(run->patience);  // nobody owes an answer
-    Peer& peer = peers_[run->to.broker];
+    Peer& peer = PeerOf(run->to.broker);
     (IsPaced(*run) ? peer.paced : peer.with_chunk).push_back(run);
     SendWaiting(run->to.broker);
   });
@@ -157,14 +184,18 @@ void InstallSender::ReadNext(const RunPtr& run) {
 }
 
 void InstallSender::SendWaiting(BrokerId peer) {
-  Peer& state = peers_[peer];
+  Peer& state = PeerOf(peer);
   while (!state.with_chunk.empty() || ReleasePaced(peer)) {
     const RunPtr run = state.with_chunk.front();
-    const bool fits = run->ended || state.bytes_in_flight == 0 ||
-                      state.bytes_in_flight + BytesOf(*run->chunk) <= kInstallBytesInFlightMax;
-    if (!fits) return;
+    if (run->ended) {
+      state.with_chunk.pop_front();
+      continue;
+    }
+    const Usage chunk{.bytes = BytesOf(*run->chunk)};
+    if (!state.in_flight.TryTake(chunk, {.bytes = kInstallBytesInFlightMax}))
+      return state.in_flight.RetryAfter(kRetryInstallChunk, [this, peer] { SendWaiting(peer); });
     state.with_chunk.pop_front();
-    if (!run->ended) Send(run);
+    if (!Send(run)) state.in_flight.Release(chunk);
   }
 }
 
@@ -183,7 +214,7 @@ bool InstallSender::IsPaced(const Run& run) const {
 
 // False: no chunk's time has come.
 bool InstallSender::ReleasePaced(BrokerId peer) {
-  Peer& state = peers_[peer];
+  Peer& state = PeerOf(peer);
   if (state.paced.empty()) return false;
   loop_.Cancel(state.pause);
   const bool low_priority = std::ranges::all_of(state.paced, [this](const RunPtr& run) {
@@ -191,28 +222,49 @@ bool InstallSender::ReleasePaced(BrokerId peer) {
     return group && low_priority_.contains(run->group) &&
            !group->status().membership.IsVoter(run->to);
   });
-  const Duration wait = state.pace.Wait(
-      {.rate = rate_, .written = hooks_.written(), .low_priority = low_priority}, loop_.Now());
+  const Duration wait = WaitForPace(peer, low_priority);
   if (wait > Duration::zero() && IsPaced(*state.paced.front())) {
     state.pause = loop_.RunAfter(wait, [this, peer] { SendWaiting(peer); });
     return false;
   }
-  state.pace.OnSent(BytesOf(*state.paced.front()->chunk));
+  const std::size_t bytes = BytesOf(*state.paced.front()->chunk);
+  limits_.WithPeer(peer, [bytes](auto& shared, auto&) { shared.pace.OnSent(bytes); });
+  state.pace_waiter.OnSpent();
   state.with_chunk.push_back(state.paced.front());
   state.paced.pop_front();
   return true;
 }
 
-void InstallSender::Send(const RunPtr& run) {
+// The priority is low only if it is so in the other shards as well.
+Duration InstallSender::WaitForPace(BrokerId peer, bool low_priority) {
+  PublishWrites();
+  Peer& state = PeerOf(peer);
+  const Instant now = loop_.Now();
+  return limits_.WithPeer(peer, [&](InstallLimits::OfPeer& shared, InstallLimits::State& all) {
+    if (!low_priority) shared.usual_priority_at = state.usual_priority_at = now;
+    const bool is_usual_elsewhere = shared.usual_priority_at != state.usual_priority_at &&
+                                    now - shared.usual_priority_at < kUsualPriorityLasts;
+    shared.now = std::max(shared.now, now);
+    const Duration wait = shared.pace.Wait({.rate = rate_,
+                                            .written = all.written,
+                                            .low_priority = low_priority && !is_usual_elsewhere},
+                                           shared.now);
+    return state.pace_waiter.Wait(wait, shared.round);
+  });
+}
+
+bool InstallSender::Send(const RunPtr& run) {
   const Group* group = hooks_.find(run->group);
-  if (!group)
-    return End(run, Fail(ErrorCode::kUnavailable, "the replica was closed on this broker"));
+  if (!group) {
+    End(run, Fail(ErrorCode::kUnavailable, "the replica was closed on this broker"));
+    return false;
+  }
   if (const Duration wait = hooks_.wait(*group, run->to); wait > Duration::zero()) {
     run->pause = loop_.RunAfter(std::min(wait, kLookAtMoveRate), [this, run] {
-      peers_[run->to.broker].with_chunk.push_back(run);
+      PeerOf(run->to.broker).with_chunk.push_back(run);
       SendWaiting(run->to.broker);
     });
-    return;
+    return false;
   }
   InstallSource::Chunk chunk = *std::exchange(run->chunk, std::nullopt);
   const std::size_t bytes = BytesOf(chunk);
@@ -228,15 +280,17 @@ void InstallSender::Send(const RunPtr& run) {
                    .payload = Flatten(chunk.payload),
                    .last = run->all_sent};
   if (out.sequence == 0) out.start = run->source->start();
-  if (!hooks_.send(run->to.broker, std::move(out)))
-    return End(run, Fail(ErrorCode::kUnavailable, kNotConnected));
+  if (!hooks_.send(run->to.broker, std::move(out))) {
+    End(run, Fail(ErrorCode::kUnavailable, kNotConnected));
+    return false;
+  }
   if (run->in_flight.empty()) ExpectAnswer(run);
   run->in_flight.push_back({bytes, TotalSize(chunk.payload), loop_.Now()});
   run->sent_bytes += bytes;
-  peers_[run->to.broker].bytes_in_flight += bytes;
   counters_.sent_bytes += bytes;
   report_.OnSent(run->to.broker, bytes);
   ReadNext(run);
+  return true;
 }
 
 void InstallSender::ExpectAnswer(const RunPtr& run) {
@@ -253,7 +307,7 @@ void InstallSender::OnAnswer(BrokerId from, const InstallAnswer& answer) {
   if (!answer.ok) return End(run, Fail(ErrorCode::kUnavailable, answer.error));
   if (answer.sequence != run->answered || run->in_flight.empty()) return;
   if (answer.done) return End(run, {});
-  Peer& peer = peers_[from];
+  Peer& peer = PeerOf(from);
   if (run->answered++ == 0) {
     run->window = std::clamp<std::uint32_t>(answer.window, 1, kInstallWindowChunks);
     peer.running_max = answer.window > 0 ? kInstallsPerPeerMax : kInstallsPerOlderPeerMax;
@@ -261,8 +315,10 @@ void InstallSender::OnAnswer(BrokerId from, const InstallAnswer& answer) {
     if (!peer.queued.empty()) StartSoon(from);
   }
   const ChunkInFlight& answered = run->in_flight.front();
-  peer.pace.OnAnswered(answered.payload_bytes, loop_.Now() - answered.since);
-  peer.bytes_in_flight -= answered.bytes;
+  const Duration took = loop_.Now() - answered.since;
+  limits_.WithPeer(
+      from, [&](auto& shared, auto&) { shared.pace.OnAnswered(answered.payload_bytes, took); });
+  peer.in_flight.Release({.bytes = answered.bytes});
   run->in_flight.pop_front();
   ExpectAnswer(run);
   if (run->in_flight.empty() && run->chunk) loop_.Cancel(run->patience);
@@ -278,11 +334,11 @@ void InstallSender::End(RunPtr run,
   runs_.erase(key);
   loop_.Cancel(run->patience);
   loop_.Cancel(run->pause);
-  Peer& peer = peers_[run->to.broker];
+  Peer& peer = PeerOf(run->to.broker);
   peer.queued.erase(key);
-  peer.running.erase(key);
+  peer.runs.Release({.jobs = peer.running.erase(key)});
   if (run->chunk) peer.paced.EraseIf([&](const RunPtr& other) { return other == run; });
-  for (const ChunkInFlight& chunk : run->in_flight) peer.bytes_in_flight -= chunk.bytes;
+  for (const ChunkInFlight& chunk : run->in_flight) peer.in_flight.Release({.bytes = chunk.bytes});
   if (outcome) {
     const std::string why_full = run->source->WhyFull();
     failures_.erase(key);
@@ -342,14 +398,14 @@ std::vector<CatchUp> InstallSender::CatchUps() const {
   return out;
 }
 
-void InstallSender::OnPeerLost(BrokerId peer) {
+void InstallSender::OnPeerLost(BrokerId peer, const std::function<bool(GroupId)>& concerns) {
   std::vector<RunPtr> lost;
   for (const auto& [key, run] : runs_) {
-    if (key.second.broker == peer) lost.push_back(run);
+    if (key.second.broker == peer && (!concerns || concerns(key.first))) lost.push_back(run);
   }
   for (const RunPtr& run : lost) End(run, Fail(ErrorCode::kUnavailable, "the connection was lost"));
   std::erase_if(failures_, [peer](const auto& each) { return each.first.second.broker == peer; });
-  peers_[peer].running_max = kInstallsPerOlderPeerMax;  // it may return with another program
+  PeerOf(peer).running_max = kInstallsPerOlderPeerMax;  // it may return with another program
 }
 
 void InstallSender::OnGroupGone(GroupId group) {

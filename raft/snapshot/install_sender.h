@@ -6,6 +6,7 @@
 // 3. The runs of a peer share kInstallBytesInFlightMax, in the order in which their chunks were
 //    read. A larger chunk goes alone, so the stream's queue takes every one.
 // 4. Chunks with records wait for the peer's pace (install_pace.h), unless the replica is awaited.
+// 5. Runs, bytes and pace count for all shards of the broker together (install_limits.h).
 #pragma once
 
 #include <cstdint>
@@ -21,7 +22,7 @@
 #include "base/loop.h"
 #include "base/queue.h"
 #include "base/scope.h"
-#include "raft/snapshot/install_pace.h"
+#include "raft/snapshot/install_limits.h"
 #include "raft/snapshot/install_report.h"
 #include "raft/snapshot/installs.h"
 #include "raft/wire/super_frame.h"
@@ -45,7 +46,7 @@ class InstallSender {
     std::function<Duration(const Group&, ReplicaId to)> wait;
     // Whether the group stands still until that replica has caught up.
     std::function<bool(Group&, ReplicaId to)> awaited;
-    // Bytes of all records that this broker took, as a leader or as a follower.
+    // Bytes of all records that this shard took, as a leader or as a follower.
     std::function<std::uint64_t()> written;
     // The group's topic and partition, for log lines.
     std::function<std::string(GroupId)> name;
@@ -56,9 +57,15 @@ class InstallSender {
   InstallSender(Loop& loop, Log& log, std::uint64_t first, InstallCounters& counters, Hooks hooks);
   ~InstallSender();
 
+  // Before anything else is called.
+  void ShareLimits(InstallLimits limits) { limits_ = std::move(limits); }
+  // Adds what `written` has grown by to the sum of all shards.
+  void PublishWrites();
+
   void Begin(Group& group, ReplicaId to);
   void OnAnswer(BrokerId from, const InstallAnswer& answer);
-  void OnPeerLost(BrokerId peer);
+  // With `concerns`, only the runs of those groups end.
+  void OnPeerLost(BrokerId peer, const std::function<bool(GroupId)>& concerns = nullptr);
   void OnGroupGone(GroupId group);
 
   // Bytes a second to each peer; 0: a share that leaves room for producers.
@@ -82,28 +89,37 @@ class InstallSender {
     std::string error;
   };
   struct Peer {
+    Peer(Loop& loop, const InstallLimits::OfPeer& shared)
+        : runs(loop, shared.runs), in_flight(loop, shared.in_flight) {}
+
     std::set<Key> queued;  // the metadata, group 0, stands first
     std::set<Key> running;
     std::size_t running_max = kInstallsPerOlderPeerMax;
-    std::size_t bytes_in_flight = 0;
+    SharedLimit runs;          // a job for each of `running`
+    SharedLimit in_flight;     // bytes
     Queue<RunPtr> paced;       // with a chunk that was read, and waits for its time
     Queue<RunPtr> with_chunk;  // that waits for room among those in flight
-    InstallPace pace;
+    RateWaiter pace_waiter;
+    Instant usual_priority_at;  // as this shard last set it in the limits
     TimerId pause;
     TimerId look;  // for awaited ones among those that are queued
     Key looked_to;
     bool starts_soon = false;
   };
 
+  Peer& PeerOf(BrokerId peer);
   void StartSoon(BrokerId peer);
   void StartQueued(BrokerId peer);
   void StartAwaited(BrokerId peer);
+  // The caller has taken its job of `peer.runs`.
   void Start(Peer& peer, Key key);
   void ReadNext(const RunPtr& run);
   void SendWaiting(BrokerId peer);
   bool IsPaced(const Run& run) const;
   bool ReleasePaced(BrokerId peer);
-  void Send(const RunPtr& run);
+  Duration WaitForPace(BrokerId peer, bool low_priority);
+  // False: the chunk is not in flight.
+  bool Send(const RunPtr& run);
   void ExpectAnswer(const RunPtr& run);
   void End(RunPtr run, const Status& outcome);
   void NoteFailure(const Run& run, const Error& error);
@@ -112,6 +128,8 @@ class InstallSender {
   InstallReport report_;
   InstallCounters& counters_;
   Hooks hooks_;
+  InstallLimits limits_;
+  std::uint64_t published_writes_ = 0;
   std::int64_t rate_ = 0;
   std::set<GroupId> low_priority_;
   std::map<Key, RunPtr> runs_;

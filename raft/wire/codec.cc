@@ -362,6 +362,7 @@ Frame Encode(const SuperFrame& frame) {
   out->set_leaders_wanted(frame.leaders_wanted);
   out->set_disk_room(std::to_underlying(frame.disk_room));
   if (frame.journal) out->set_journal(EncodeLives({*frame.journal}));
+  if (frame.journal) out->set_journal_shard(static_cast<std::uint32_t>(frame.journal_shard));
   for (const auto& message : frame.messages) PutMessage(message, out->add_messages(), to);
   if (frame.beat) PutBeat(*frame.beat, out->mutable_beat());
   PutSleep(frame, out);
@@ -399,7 +400,10 @@ Result<SuperFrame> Decode(const Frame& frame, BrokerId from, BrokerId to) {
   out.leaders_wanted = in->leaders_wanted() != 0;
   out.disk_room = GetDiskRoom(in->disk_room());
   KRONIKA_ASSIGN(auto journal, DecodeLives(in->journal()));
-  if (!journal.empty()) out.journal = journal.front();
+  if (!journal.empty() && in->journal_shard() <= kSlots) {
+    out.journal = std::move(journal.front());
+    out.journal_shard = in->journal_shard();
+  }
   out.messages.resize(static_cast<std::size_t>(in->messages_size()));
   for (int i = 0; i < in->messages_size(); ++i) {
     KRONIKA_TRY(

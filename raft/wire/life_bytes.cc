@@ -7,13 +7,18 @@ namespace kronika::raft {
 namespace {
 
 constexpr std::uint64_t kNoEnd = ~std::uint64_t{0};
+constexpr std::uint64_t kHasShardEnds = std::uint64_t{1} << 63;  // a bit of the boot epoch
 
 }  // namespace
 
 std::string EncodeLives(const Lives& lives) {
   LeWriter out;
-  for (const Life& life : lives)
-    out.Int(life.boot_epoch).Int(life.process_nonce).Int(life.journal_end.value_or(kNoEnd));
+  for (const Life& life : lives) {
+    out.Int(life.boot_epoch | (life.shard_ends.empty() ? 0 : kHasShardEnds));
+    out.Int(life.process_nonce).Int(life.journal_end.value_or(kNoEnd));
+    if (!life.shard_ends.empty()) out.Int(static_cast<std::uint8_t>(life.shard_ends.size()));
+    for (const std::uint64_t end : life.shard_ends) out.Int(end);
+  }
   return out.Take();
 }
 
@@ -26,6 +31,10 @@ Result<Lives> DecodeLives(std::string_view bytes) {
     life.process_nonce = in.Int<std::uint64_t>();
     const auto end = in.Int<std::uint64_t>();
     if (end != kNoEnd) life.journal_end = end;
+    if ((life.boot_epoch & kHasShardEnds) == 0) continue;
+    life.boot_epoch &= ~kHasShardEnds;
+    for (auto left = in.Int<std::uint8_t>(); left > 0 && in.ok(); --left)
+      life.shard_ends.push_back(in.Int<std::uint64_t>());
   }
   if (in.ok()) return out;
   return Fail(ErrorCode::kCorruption,

@@ -63,6 +63,10 @@ bool OfSameCluster(const PeerHello& one, const PeerHello& other) {
   return one.cluster_id == other.cluster_id && !OfDifferentFoundings(one.uuid, other.uuid);
 }
 
+std::size_t FurtherLinksBetween(const PeerHello& one, const PeerHello& other) {
+  return one.shards && other.shards ? std::max(*one.shards, *other.shards) : 0;
+}
+
 std::string EncodeHello(const PeerHello& self, Lane lane, const std::optional<Refusal>& refusal) {
   wire::Hello hello;
   hello.set_protocol(kProtocol);
@@ -87,6 +91,7 @@ std::string EncodeHello(const PeerHello& self, Lane lane, const std::optional<Re
   hello.set_held(self.held);
   hello.set_held_as_copy(self.held_as_copy);
   hello.set_bootstrap(self.bootstrap);
+  if (self.shards) hello.set_loops(static_cast<std::uint32_t>(*self.shards + 1));
   hello.set_checksum(ChecksumOf(hello));
   return hello.SerializeAsString();
 }
@@ -105,7 +110,8 @@ Result<DecodedHello> DecodeHello(const Slice& bytes) {
   hello.clear_checksum();
   if (checksum != ChecksumOf(hello))
     return Fail(ErrorCode::kCorruption, "the inter-broker handshake does not match its checksum");
-  if (hello.uuid().size() != 16 || hello.lane() >= kLanes)
+  if (hello.uuid().size() != 16 || hello.lane() >= kLanes ||
+      (hello.loops() > 0 && !IsShardCount(hello.loops() - 1)))
     return Fail(ErrorCode::kCorruption, "the inter-broker handshake is malformed");
   DecodedHello out;
   out.peer = {.cluster_id = hello.cluster_id(),
@@ -129,6 +135,7 @@ Result<DecodedHello> DecodeHello(const Slice& bytes) {
   out.peer.held = hello.held();
   out.peer.held_as_copy = hello.held_as_copy();
   out.peer.bootstrap = hello.bootstrap();
+  if (hello.loops() > 0) out.peer.shards = hello.loops() - 1;
   if (!hello.refusal().empty()) out.refusal = GetRefusal(hello);
   return out;
 }

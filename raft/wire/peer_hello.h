@@ -45,10 +45,14 @@ struct PeerHello {
   bool held_as_copy = false;  // by `kronika cluster hold`
   // The record of a broker that is not formatted yet. It is answered, but gets no stream.
   std::string bootstrap{};
+  std::optional<std::size_t> shards = std::nullopt;  // none: a release that knows no further links
 };
 
 // By cluster id and founding nonce.
 bool OfSameCluster(const PeerHello& one, const PeerHello& other);
+
+// How many links the two have beside the main one.
+std::size_t FurtherLinksBetween(const PeerHello& one, const PeerHello& other);
 
 // What a transport asks of its broker whenever a stream opens, on the loop: what this life says of
 // itself, and whether a peer is who it claims to be.

@@ -97,6 +97,7 @@ struct InstallChunk {
   std::string header;
   Slice payload;
   bool last = false;
+  LinkId link = kMainLink;  // on which it came; not sent
 };
 
 struct InstallAnswer {
@@ -110,6 +111,7 @@ struct InstallAnswer {
   std::string error = {};
   std::uint32_t window = 0;  // this and the offer only for the first chunk
   std::string offer = {};
+  LinkId link = kMainLink;  // that of the chunk, since the group may not be here; not sent
 };
 
 struct Call {
@@ -141,6 +143,7 @@ struct SuperFrame {
   // How far the sender's journal is durable, when that is news: all that it has acknowledged so far
   // lies there. With its life, as a frame may come late.
   std::optional<Life> journal;
+  std::size_t journal_shard = 0;  // whose journal that is
   std::vector<InstallChunk> install_chunks;
   std::vector<InstallAnswer> install_answers;
   std::vector<Call> calls;

@@ -29,6 +29,9 @@ class SampleTest(unittest.TestCase):
             sample.extractall(self.folder)
         (self.founded,) = self.folder.iterdir()
 
+    def node_keys(self, _broker):
+        return self.MORE_KEYS
+
     def start(self, until="ok", program=(BINARY,)):
         peers = ",".join(f"{i + self.FIRST_ID}@127.0.0.1:{self.port + 100 + i}" for i in range(self.BROKERS))
         for i in range(self.BROKERS):
@@ -38,7 +41,7 @@ class SampleTest(unittest.TestCase):
                 f"listeners: PLAINTEXT://127.0.0.1:{self.port + i}{self.MORE_LISTENERS}",
                 f"peer_listener: 127.0.0.1:{self.port + 100 + i}", f"admin_listener: 127.0.0.1:{self.port + 552 + i}",
                 f"cluster_peers: {peers}", "journal_files: 4", "journal_file_bytes: 16MiB",
-                f"broker_defaults: {self.DEFAULTS}", *self.MORE_KEYS, "")))
+                f"broker_defaults: {self.DEFAULTS}", *self.node_keys(i), "")))
             self.brokers.append(Process([*program, "start", "--config", file], file.parent / "log"))
         wait_for(lambda: all(self.get(i, "/readyz").startswith(until) for i in range(self.BROKERS)), 30, f"the brokers say {until}")
 

@@ -20,7 +20,7 @@ import stepped
 import tokens
 import wire
 from certificates import THIS_MACHINE, replace
-from cluster import BINARY, SMALL_JOURNAL, Kronika, long_form
+from cluster import BINARY, NO_SHARDS, SMALL_JOURNAL, Kronika, long_form
 from damage import alter_under_right_sums
 from process import ROOT, Process, run, wait_for
 from prometheus import MONITORING, MonitoredTest, needs_prometheus, promtool
@@ -227,7 +227,7 @@ class OneBroker(AlertTest):
 
 class TmpfsTest(AlertTest):
     BROKERS = 1
-    SETTINGS = SMALL_JOURNAL | {"journal_io": "thread", "disk_reserve_bytes": "24MiB"}
+    SETTINGS = SMALL_JOURNAL | NO_SHARDS | {"journal_io": "thread", "disk_reserve_bytes": "24MiB"}
     IGNORED = frozenset()
 
     @classmethod

@@ -13,7 +13,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import results
 from chaos import ChaosTest, now_ms
-from cluster import BINARY, SMALL_JOURNAL
+from cluster import BINARY, NO_SHARDS, SMALL_JOURNAL
 from process import wait_for
 
 CONNECTIONS = 5000  # to each broker
@@ -45,7 +45,7 @@ class Crowd:
 class Descriptors(ChaosTest):
     """On brokers that are started by a program which lowers the limits."""
 
-    SETTINGS = SMALL_JOURNAL  # checkpoints, which open files, come every few seconds
+    SETTINGS = SMALL_JOURNAL | NO_SHARDS  # checkpoints, which open files, come every few seconds
 
     @classmethod
     def setUpClass(cls):

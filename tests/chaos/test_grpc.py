@@ -20,7 +20,7 @@ import manual
 import ports
 import results
 from chaos import ChaosTest
-from cluster import BINARY, LONG_FORM, PEER_IS_KAFKA, SMALL_JOURNAL, repeats
+from cluster import BINARY, LONG_FORM, NO_SHARDS, PEER_IS_KAFKA, SMALL_JOURNAL, repeats
 from process import ROOT, Process, run, wait_for
 
 GRPC = "kronika_peer_grpc_connections"
@@ -34,7 +34,7 @@ os.environ["PATH"] += ":/usr/sbin"
 @clients.needs_kafka_python()
 @unittest.skipIf(PEER_IS_KAFKA, "peer_transport is Kronika's")
 class GrpcTest(ChaosTest):
-    SETTINGS = SMALL_JOURNAL
+    SETTINGS = SMALL_JOURNAL | NO_SHARDS  # shards need sockets
     PARTITIONS = 6
 
     def wait_for_lanes(self, count):

@@ -61,7 +61,8 @@ class Hosts(unittest.TestCase):
     def environment(self, number):
         """What differs from the manual: where the data is, as all share one disk, and how much room it takes."""
         return {"PATH": f"{self.folder}/bin:/usr/sbin:/usr/bin:/bin", "KRONIKA_DATA_DIR": str(self.folder / str(number) / "data"),
-                "KRONIKA_JOURNAL_FILES": "4", "KRONIKA_JOURNAL_FILE_BYTES": "16MiB", "KRONIKA_DISK_RESERVE_BYTES": "0"}
+                "KRONIKA_JOURNAL_FILES": "4", "KRONIKA_JOURNAL_FILE_BYTES": "16MiB", "KRONIKA_DISK_RESERVE_BYTES": "0",
+                "KRONIKA_SHARDS": "0"}
 
     def start(self, number, host=None):
         home = self.folder / str(number)

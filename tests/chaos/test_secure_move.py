@@ -76,6 +76,7 @@ class SecureMove(unittest.TestCase):
         self.cluster = cluster = Operator(self.folder, former[0] - ports.OFFSETS[1] if EARLIER else None)
         cluster.edit(manual.under("install.md", "Three hosts")[0])
         for broker in range(BROKERS):
+            cluster.configure(broker, shards=None)  # unknown to an earlier release; the sample's directories have none
             cluster.configure(broker, cluster_peers=cluster.here("1@host1:9192,2@host2:9192,3@host3:9192"),
                               broker_defaults="{group.initial.rebalance.delay.ms: 0}")
         self.addCleanup(cluster.stop)

@@ -30,7 +30,7 @@ class Cluster(unittest.TestCase):
         cls.port = ports.base_port(BROKERS)
         cls.folder = Path(folder.name) / "cluster"
         cls.addClassCleanup(lambda: cls.script("stop"))
-        cls.script("start", "--base-port", str(cls.port), "--set", "journal_file_bytes=16MiB")
+        cls.script("start", "--base-port", str(cls.port), "--set", "journal_file_bytes=16MiB", "--set", "shards=0")
 
     @classmethod
     def script(cls, *words):

@@ -19,7 +19,7 @@ import clients
 import manual
 import ports
 import results
-from cluster import BINARY, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest, Kronika
+from cluster import BINARY, NO_SHARDS, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest, Kronika
 from process import ROOT, Process, run, wait_for
 from secured import ROOT_USER, Secured
 
@@ -188,7 +188,7 @@ class Operate(ClusterTest):
         port, file = self.cluster.port(3), self.folder / "fourth.yaml"
         keys = {"node_id": 4, "data_dir": self.folder / "fourth", "listeners": f"PLAINTEXT://127.0.0.1:{port}",
                 "peer_listener": f"127.0.0.1:{port + PEER_OFFSET}", "admin_listener": f"127.0.0.1:{port + ADMIN_OFFSET}"}
-        file.write_text("".join(f"{key}: {value}\n" for key, value in (keys | self.SETTINGS).items()))
+        file.write_text("".join(f"{key}: {value}\n" for key, value in (keys | NO_SHARDS | self.SETTINGS).items()))
         return file
 
     def wait_until_healthy(self, brokers):

@@ -64,8 +64,9 @@ class Metrics(MonitoredTest):
             self.assertEqual("", promtool("check", "metrics", stdin=page))
 
     def secured_mirror(self, topic):
-        """A broker with the samples that this cluster lacks: those of TLS, schema validation and a mirror link."""
-        other = Secured(1, {"schema_registry_listener": f"127.0.0.1:{ports.free_port()}"}, Path(tempfile.mkdtemp(dir=self.folder)))
+        """A broker with the samples that this cluster lacks: those of TLS, shards, schema validation and a mirror link."""
+        other = Secured(1, {"schema_registry_listener": f"127.0.0.1:{ports.free_port()}", "shards": "2"},
+                        Path(tempfile.mkdtemp(dir=self.folder)))
         self.addCleanup(other.stop)
         other.start()
         other.command("topic", "create", "validated", "-c", "confluent.value.schema.validation=true",

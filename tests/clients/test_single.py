@@ -26,7 +26,7 @@ class Single(unittest.TestCase):
         cls.at = f"127.0.0.1:{cls.port}"
         (cls.folder / "kronika.yaml").write_text(
             f"node_id: 1\ndata_dir: {folder.name}/data\nlisteners: PLAINTEXT://{cls.at}\n"
-            f"peer_listener: 127.0.0.1:{cls.port + 100}\nadmin_listener: 127.0.0.1:{cls.port + 552}\n")
+            f"peer_listener: 127.0.0.1:{cls.port + 100}\nadmin_listener: 127.0.0.1:{cls.port + 552}\nshards: 0\n")
         config = cls.folder / "kronika.yaml"
         text = run([BINARY, "format", "--brokers", f"1@127.0.0.1:{cls.port + 100}"]).stdout
         run([BINARY, "format", "--config", config, "--from", "-"], stdin=text)

@@ -37,6 +37,8 @@ def environment_of(layer, form, folder):
         environment |= transports.environment(layer.peers, folder)
     if layer.workers:
         environment["KRONIKA_TEST_WORKERS"] = str(layer.workers)
+    if layer.shards:
+        environment["KRONIKA_TEST_SHARDS"] = layer.shards
     return environment
 
 

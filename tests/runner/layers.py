@@ -20,6 +20,7 @@ class Layer:
     cases: str = "*"  # GoogleTest's filter
     program: str = ""  # preset with a sanitizer, whose kronika the tests run in place of the release's
     workers: int = 0  # of each broker whose test says nothing of it; 0: the default
+    shards: str = ""  # likewise: counts that are dealt over the brokers in turn, as "4,2,0"; empty: none
     peers: str = ""  # what brokers speak with each other in place of sockets: "grpc" or "grpc+tls"
 
 
@@ -30,6 +31,9 @@ IN_PROCESS = "^(unit|script|property)$"
 REAL_BROKERS = "^(clients|chaos)$"
 CLUSTER = ("cluster_programs",)
 SIMULATOR = ("test_programs", "kronika-sim")
+UNEQUAL_SHARDS = "4,2,0"
+# Produce and fetch, share groups, transactions through kills, tiering, and peer TLS.
+SHARDS_SAMPLE = "^(clients_(records|fetch|share_protocol)|chaos_(exactly_once|tiered_reads|peer_tls))$"
 
 QUICK = (
     Layer("tidy", "^tidy$", tests="^tidy_(arrows|sizes|citations|private_names)$"),
@@ -45,6 +49,7 @@ QUICK = (
 SHORT = (
     Layer("clients", "^clients$", targets=CLUSTER, minutes_max=30, cpu_budget=0.8, jobs=7, beside_builds=True),
     Layer("chaos", "^chaos$", targets=CLUSTER, minutes_max=30, cpu_budget=0.5, jobs=7, beside_builds=True),
+    Layer("shards", REAL_BROKERS, targets=CLUSTER, tests=SHARDS_SAMPLE, cpu_budget=0.15, jobs=6, beside_builds=True, shards=UNEQUAL_SHARDS),
     Layer("tidy", "^tidy$", targets=("all",), minutes_max=25),
     Layer("lint", "^lint$", targets=("all",), minutes_max=32),
     Layer("unit", "^unit$", cpu_budget=0.15, jobs=3),
@@ -70,12 +75,13 @@ LONG = (
     Layer("fuzz", "^fuzz$", "fuzz", ("fuzz_programs",), minutes_max=150, jobs=1),
     Layer("clients", "^clients$", targets=CLUSTER, minutes_max=300, jobs=4),
     Layer("chaos", "^chaos$", targets=CLUSTER, minutes_max=600, jobs=4),
+    Layer("shards", REAL_BROKERS, targets=CLUSTER, minutes_max=900, jobs=3, shards=UNEQUAL_SHARDS),
     Layer("grpc", "^chaos$", targets=CLUSTER, minutes_max=100, jobs=3, peers="grpc"),
     Layer("grpc_tls", "^chaos$", targets=CLUSTER, minutes_max=100, jobs=3, peers="grpc+tls"),
     Layer("asan_brokers", REAL_BROKERS, targets=CLUSTER, minutes_max=200, jobs=5, program="asan"),
     Layer("asan_workers", "^chaos$", targets=CLUSTER, minutes_max=100, jobs=5, program="asan", workers=4),
     Layer("tsan_brokers", REAL_BROKERS, targets=CLUSTER, minutes_max=200, jobs=5, program="tsan", workers=1),
-    Layer("tsan_workers", REAL_BROKERS, targets=CLUSTER, minutes_max=200, jobs=5, program="tsan", workers=4),
+    Layer("tsan_workers", REAL_BROKERS, targets=CLUSTER, minutes_max=200, jobs=5, program="tsan", workers=4, shards=UNEQUAL_SHARDS),
     Layer("arm64", "^arm64$", targets=CLUSTER, minutes_max=300, jobs=1),
     Layer("debian13", "^debian13$", targets=CLUSTER, minutes_max=150, jobs=1),
 )

@@ -5,6 +5,7 @@ import time
 
 import tally
 
+FAILURE_CHARACTERS_MAX = 400
 PROGRESS_SECONDS = 60
 # Ninja prints "[3/80] Building ...", and ctest " 3/80 Test #7: ...".
 PROGRESS = re.compile(r"^[\[ ]*(\d+)/(\d+)(?:\]| Test)", re.MULTILINE)
@@ -67,6 +68,8 @@ class Report:
         if self.total.long_form:
             say(f"cases that only tests/long.sh runs: {self.total.long_form}")
         if self.total.passed + self.total.failed == 0:
-            self.fail("no test ran")
+            self.total.fail("no test ran")
+        for text in self.total.failures:  # again, so that the end of a long log names them
+            say(f"FAILED {tally.one_line(text, FAILURE_CHARACTERS_MAX)}")
         say(self.total.line())
         return 1 if self.total.failed else 0

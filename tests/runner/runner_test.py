@@ -102,6 +102,20 @@ class Runs(unittest.TestCase):
         self.assertRegex(self.out.getvalue(), r"\nbuild dev +2\.0 +4\.0\n")
         self.assertTrue(self.out.getvalue().endswith("tests/long.sh runs: 4\n2 passed, 0 failed, 0 skipped\n"))
 
+    def test_failures_are_repeated_before_the_last_line(self):
+        failed = tally.Tally()
+        failed.fail("a: lost\nand details")
+        failed.fail("b: late")
+        with mock.patch.object(ctest, "run", return_value=(failed, self.outcome)):
+            self.assertEqual(1, main.main("quick", "unit"))
+        self.assertRegex(self.out.getvalue(), r"\ntotal .*\nFAILED a: lost\nFAILED b: late\n0 passed, 2 failed, 0 skipped\n$")
+
+    def test_a_layer_names_the_shards_of_its_brokers(self):
+        for form, name in (("short", "shards"), ("long", "shards"), ("long", "tsan_workers")):
+            (layer,) = layers.select(form, [name])
+            with mock.patch.object(ctest.sanitizers, "environment", return_value={}):
+                self.assertEqual("4,2,0", ctest.environment_of(layer, form, Path())["KRONIKA_TEST_SHARDS"])
+
     def test_the_long_form_includes_the_analyzer(self):
         self.assertEqual(["-L", "^lint$"], ctest.selection(layers.select("long", ["lint"])[0], "long"))
 

@@ -18,7 +18,7 @@ kronika_sources(kronika-sim
   queues/queue_operator.cc queues/queue_oracle.cc queues/share_consumer.cc queues/share_session.cc recovery/recovery_check.cc
   recovery/recovery_cluster.cc recovery/recovery_disasters.cc recovery/recovery_histories.cc recovery/recovery_steps.cc
   recovery/recovery_world.cc seeds/run_seeds.cc seeds/seed_arguments.cc
-  brokers/surveys.cc
+  brokers/surveys.cc cluster/shard_faults.cc cluster/shard_topic_faults.cc
   brokers/sim_bucket.cc clients/cluster_seeker.cc cluster/tier_check.cc cluster/tier_faults.cc cluster/tier_outage.cc oracles/bucket_oracle.cc
   cluster/scenario.cc mixed/audited_load.cc mixed/audited_queue.cc mixed/bucket_faults.cc mixed/config_changes.cc mixed/deletion_check.cc
   mixed/features.cc mixed/full_restarts.cc mixed/health_check.cc mixed/host_faults.cc mixed/ledger.cc mixed/mixed_cluster.cc

@@ -9,6 +9,7 @@ One cluster serves all cases of a class, on ports and in a folder of its own. Wi
 tests run against Apache Kafka: a test that fails there asks for something that Kafka's clients cannot rely on.
 """
 
+import functools
 import json
 import os
 import re
@@ -31,6 +32,9 @@ SANITIZED = bool(os.environ.get("KRONIKA_TEST_SANITIZED"))
 TEST_BUILD = BINARY if SANITIZED or "KRONIKA_TEST_PEER_AUTHORITY" in os.environ else ROOT / "build" / "dev" / "kronika"
 PEER_IS_KAFKA = os.environ.get("KRONIKA_TEST_PEER") == "kafka"
 WORKERS = os.environ.get("KRONIKA_TEST_WORKERS")  # of each broker whose test says nothing of it
+# Likewise, and dealt over the brokers in turn: "4" or "4,2,0". Without it they get 0, since a large host would choose more.
+SHARDS = (os.environ.get("KRONIKA_TEST_SHARDS") or "0").split(",")
+NO_SHARDS = {"shards": "0"}  # for node files that a test writes itself, and for disks that hold only one journal
 LONG_FORM = os.environ.get("KRONIKA_TEST_FORM") == "long"
 # The smallest that there is, so that little load recycles its files; and no test stands at the disk's reserve.
 SMALL_JOURNAL = {"journal_files": "4", "journal_file_bytes": "16MiB", "disk_reserve_bytes": "0"}
@@ -42,6 +46,12 @@ USUAL_JOURNAL = dict.fromkeys(SMALL_JOURNAL)
 def declared_version():
     """The version that the program, the packages, the image and the chart must all carry."""
     return re.search(r"project\(kronika VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
+
+
+@functools.cache
+def knows_shards(program):
+    """Earlier releases refuse a node file that has the key."""
+    return bool(re.search(r"(?m)^ *shards ", run([program, "config", "keys"], check=False).stdout))
 
 
 def long_form(case):
@@ -65,6 +75,7 @@ class Kronika:
         self.environment = environment or {}
         self.dir = Path(folder) / "cluster"
         self.base_port = ports.base_port(brokers + self.MORE, self.OFFSETS)
+        self._deals_shards = "shards" not in settings
         self._new = ["-n", str(brokers), "--base-port", str(self.base_port)]
         for key, value in (({"workers": WORKERS} if WORKERS else {}) | ({} if LONG_FORM else SMALL_JOURNAL) | settings).items():
             if value is not None:
@@ -86,6 +97,9 @@ class Kronika:
     def found(self):
         """Node files and data directories, without a start."""
         self._script("found", *self._new)
+        if self._new and self._deals_shards and knows_shards((self.environment or {}).get("KRONIKA_BIN", BINARY)):
+            for broker in range(self.brokers):
+                self.configure(broker, shards=SHARDS[broker % len(SHARDS)])
         self._new = []
 
     def configure(self, broker, **keys):
@@ -95,14 +109,15 @@ class Kronika:
         self.config(broker).write_text("".join(f"{line}\n" for line in lines.values() if line))
 
     def start(self):
-        self._script("start", *self._new)
-        self._new = []
+        if self._new:
+            self.found()
+        self._script("start")
 
     def stop(self):
         self._script("stop")
 
     def grow(self):
-        """One broker more; waits until it is ready."""
+        """One broker more, with the keys of broker 0; waits until it is ready."""
         self._script("grow")
         self.brokers += 1
 
@@ -146,6 +161,11 @@ class Kronika:
 
     def data(self, broker):
         return self.dir / f"node{broker}" / "data"
+
+    def journal_files(self, broker):
+        """Those of all its shards."""
+        return sorted(Path(folder, name) for folder, _, names in os.walk(self.data(broker) / "journal")
+                      for name in names if name.endswith(".wal"))
 
     def port(self, broker):
         return self.base_port + broker

@@ -14,7 +14,7 @@ from pathlib import Path
 import manual
 import ports
 import secured
-from cluster import BINARY, SMALL_JOURNAL, Kronika
+from cluster import BINARY, NO_SHARDS, SMALL_JOURNAL, Kronika
 from process import run, wait_for
 
 PAGE = "security.md"
@@ -40,7 +40,7 @@ class Operator(Kronika):
         for broker in range(BROKERS):
             self.config(broker).parent.mkdir(parents=True, exist_ok=True)
             self.config(broker).touch()
-            self.configure(broker, admin_listener=self.here("127.0.0.1:9644", broker), **SMALL_JOURNAL)
+            self.configure(broker, admin_listener=self.here("127.0.0.1:9644", broker), **SMALL_JOURNAL | NO_SHARDS)
         (self.dir / "cluster").write_text(f"{BROKERS} {self.base_port}\n")  # founded, as far as cluster.sh is concerned
 
     def here(self, text, broker=0):

@@ -47,6 +47,8 @@ struct JournalBase {
   // Whose manifests those are. After a removal of the group only a successor's counts.
   std::map<GroupId, std::pair<Generation, Incarnation>> replicas = {};
   BacklogTypes backlog_types = {};
+  // The folder is empty, and the first group commit gets the sequence of the mark's position.
+  bool begins_at_mark = false;
   // Told the sequence at which the journal was found to end, once that end is durable and before
   // anything is written behind it. The open goes on when it is done, and ends with its error.
   std::function<void(std::uint64_t sequence, Callback<void> done)> on_end = {};

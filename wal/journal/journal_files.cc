@@ -8,6 +8,7 @@
 #include <ranges>
 
 #include "base/check.h"
+#include "base/text/parse_number.h"
 
 namespace kronika::wal {
 namespace {
@@ -143,9 +144,18 @@ void JournalFiles::EndFilling(std::shared_ptr<Filling> filling, Status status) {
   filling->done(std::move(status));
 }
 
+std::optional<JournalFolderName> ParseJournalFolderName(std::string_view name) {
+  const std::size_t dash = name.find('-');
+  if (dash == std::string_view::npos) return std::nullopt;
+  const auto set = ParseWhole<std::uint32_t>(name.substr(0, dash));
+  const auto shard = ParseWhole<std::uint32_t>(name.substr(dash + 1));
+  if (!set || !shard) return std::nullopt;
+  return JournalFolderName{*set, *shard};
+}
+
 void JournalFiles::KeepWhole(std::move_only_function<void()> on_new_file,
                              std::move_only_function<void(std::uint32_t)> on_removed) {
-  keep_whole_ = true;
+  keep_whole_ = options_.fills_all_files;
   on_new_file_ = std::move(on_new_file);
   on_removed_ = std::move(on_removed);
   Maintain();

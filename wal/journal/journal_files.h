@@ -42,6 +42,12 @@ struct JournalFileIdentity {
 };
 // None for every name that JournalFileName() cannot have made.
 std::optional<JournalFileIdentity> ParseJournalFileName(std::string_view name);
+// A broker with shards has its journals in folders named SET-SHARD, inside the journal's folder.
+struct JournalFolderName {
+  std::uint32_t set = 0;
+  std::uint32_t shard = 0;
+};
+std::optional<JournalFolderName> ParseJournalFolderName(std::string_view name);
 // In a journal_dir, this file names the data directory. The journal itself ignores it.
 inline constexpr std::string_view kJournalOwnerFile = "owner";
 // A file under this name was being filled.

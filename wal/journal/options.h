@@ -32,6 +32,9 @@ struct JournalOptions {
   // until its partition writes a chunk, which one of many may not do before a checkpoint.
   std::uint64_t checkpoint_entries = UINT64_MAX;
 
+  // False for a journal that is closed again at once: it gets only the files that an open needs.
+  bool fills_all_files = true;
+
   static constexpr std::uint32_t kFilesMin = 4;
   // The memory that a recovered entry takes beside its payload until it is in a segment.
   static constexpr std::size_t kReplayedEntryBytes = 512;

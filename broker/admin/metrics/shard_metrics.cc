@@ -38,9 +38,7 @@ void AddTo(CheckpointerCounters& sum, const CheckpointerCounters& other) {
 }
 
 void AddTo(raft::PeerSnapshot& sum, const raft::PeerSnapshot& other) {
-  using C = raft::PeerCounters;
-  SumMembers(sum.counters, other.counters, &C::frames_in, &C::frames_out, &C::undecodable,
-             &C::damaged, &C::misdirected, &C::not_yet, &C::stale, &C::refused);
+  sum.counters.Add(other.counters);
 }
 
 // The shards send side by side, so the peer has caught up when the slowest is done.
@@ -115,7 +113,7 @@ ShardMetrics ReadShardMetrics(Shard& shard) {
   out.retention = replicas.retention();
   out.schemas = *replicas.counters().schemas;
   out.shares = shard.shares().for_partitions().counts;
-  out.share_read_bytes = shard.shares().for_partitions().window_bytes;
+  out.share_read_bytes = shard.shares().for_partitions().windows.own().bytes;
   if (const ScrubParts* scrub = shard.scrub()) out.scrub = scrub->Counters();
   return out;
 }
@@ -153,6 +151,7 @@ void ShardMetricsReader::Read(std::move_only_function<void(const ShardMetrics&)>
             for (ShardId shard = 0; shard < answers.size(); ++shard) {
               if (answers[shard]) last_[shard] = *std::move(answers[shard]);
             }
+            if (last_.size() == 1) return done(last_[kMainShard]);
             ShardMetrics sum = last_[kMainShard];
             for (const ShardMetrics& other : last_ | std::views::drop(1)) sum.Add(other);
             done(sum);

@@ -63,7 +63,10 @@ ShardShares::ShardShares(Environment environment)
                       .defaults = environment_.settings,
                       .dead_letters = dead_letters_,
                       .gate = environment_.gate,
-                      .window_bytes_max = environment_.read_bytes_max},
+                      .windows = SharedLimit(environment_.running, environment_.windows),
+                      .window_bytes_max = environment_.read_bytes_max,
+                      .dead_letter_batches =
+                          SharedLimit(environment_.running, environment_.dead_letter_batches)},
       calls_(environment_.running, environment_.partitions) {}
 
 StuckDeadLetterSummary ShardShares::SummarizeStuckDeadLetters() const {

@@ -40,7 +40,9 @@ class ShardShares {
     const metadata::BrokerSettings& settings;
     const metadata::ConfigMap& topic_defaults;
     BrokerId self;
-    std::size_t read_bytes_max = 256 << 20;
+    std::size_t read_bytes_max = 256 << 20;  // of all shards that share `windows`
+    SharedUsage windows = {};
+    SharedUsage dead_letter_batches = {};
   };
   // What one request acknowledges in this shard.
   struct Acks {

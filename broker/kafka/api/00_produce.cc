@@ -147,14 +147,19 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
                          .producer_id = header ? header->producer_id : -1,
                          .first_sequence = header ? header->base_sequence : -1,
                          .producer_epoch = header ? header->producer_epoch : std::int16_t{-1}};
-    if (const KafkaError error = Check(topic, data.index, has_transactional_id);
-        error != KafkaError::kNone) {
+    KafkaError error = Check(topic, data.index, has_transactional_id);
+    ShardId shard = kMainShard;
+    if (error == KafkaError::kNone) {
+      const auto& partition = *topic->partitions[static_cast<std::size_t>(data.index)];
+      shard = services_.shards.map().Of(*topic, partition);
+      if (services_.shards[shard].is_silent()) error = KafkaError::kNotLeaderOrFollower;
+    }
+    if (error != KafkaError::kNone) {
       if (sent.producer_id >= 0) refusals_.emplace_back(sent, error);
       return Refuse(place, error);
     }
     if (acks_ == Acks::kLeader || !HasFollowers(*topic, data.index)) has_local_write_ = true;
-    const auto& partition = *topic->partitions[static_cast<std::size_t>(data.index)];
-    Share& share = shares_[services_.shards.map().Of(*topic, partition)];
+    Share& share = shares_[shard];
     if (share.batches.empty()) {
       share.batches.reserve(share_size_);
       share.started.reserve(share_size_);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/coordinator/transaction/confirmer.h"
+#include "broker/model/gathering.h"
 
 namespace kronika::broker {
 namespace {
@@ -26,7 +27,7 @@ void TranslateForProducer(AppendResult& result, std::int16_t version) {
   }
 }
 
-// Held by the completions of its appends, and by its timer.
+// Held by the completions of its appends.
 class ShardAppend : public std::enable_shared_from_this<ShardAppend> {
  public:
   ShardAppend(ShardServices& shard, std::vector<BatchToAppend> batches, AppendRules rules,
@@ -34,17 +35,13 @@ class ShardAppend : public std::enable_shared_from_this<ShardAppend> {
       : shard_(shard),
         batches_(std::move(batches)),
         rules_(std::move(rules)),
-        done_(std::move(done)),
-        results_(batches_.size(), {.error = KafkaError::kRequestTimedOut}),
-        waiting_(batches_.size()) {}
+        results_(std::make_shared<Gathering<AppendResult>>(
+            std::vector<AppendResult>(batches_.size(), {.error = KafkaError::kRequestTimedOut}),
+            batches_.size(), std::move(done))) {}
 
   void Start() {
     for (std::size_t at = 0; at < batches_.size(); ++at) StartBatch(at);
-    if (!done_ || !rules_.time_limit) return;
-    timer_ = shard_.loop.RunAfter(*rules_.time_limit, [self = shared_from_this()] {
-      self->timer_ = {};
-      self->Answer();
-    });
+    if (rules_.time_limit) results_->LimitTo(*rules_.time_limit, shard_.loop);
   }
 
  private:
@@ -109,23 +106,14 @@ class ShardAppend : public std::enable_shared_from_this<ShardAppend> {
         result = {.error = error,
                   .text = "the previous batch for this partition was rejected: resend both"};
     }
-    if (!done_) return;
-    results_[at] = std::move(result);
-    if (--waiting_ == 0) Answer();
-  }
-
-  void Answer() {
-    shard_.loop.Cancel(timer_);
-    std::exchange(done_, nullptr)(std::move(results_));
+    results_->Set(at, std::move(result));
+    results_->CountPart();
   }
 
   ShardServices& shard_;
   std::vector<BatchToAppend> batches_;
   const AppendRules rules_;
-  Callback<std::vector<AppendResult>> done_;  // null once it has answered
-  std::vector<AppendResult> results_;
-  std::size_t waiting_;
-  TimerId timer_;
+  const std::shared_ptr<Gathering<AppendResult>> results_;
 };
 
 }  // namespace

@@ -10,8 +10,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
-#include <memory>
 #include <utility>
 #include <vector>
 
@@ -45,9 +43,9 @@ class PartitionQuestions {
     if (topic == nullptr || !HasPartition(*topic, number))
       return Refuse(KafkaError::kUnknownTopicOrPartition);
     const auto& partition = *topic->partitions[static_cast<std::size_t>(number)];
-    Share& share = shares_[shards_.map().Of(*topic, partition)];
-    share.positions.push_back(answers_.size());
-    share.items.push_back({{topic->id, number}, std::move(question), if_absent_});
+    positions_.push_back(answers_.size());
+    items_.push_back(
+        {shards_.map().Of(*topic, partition), {topic->id, number}, std::move(question)});
     Refuse(KafkaError::kNotLeaderOrFollower);  // until its shard answers
   }
 
@@ -55,21 +53,25 @@ class PartitionQuestions {
   // replicas. `done` gets the answers in the order in which they were added, perhaps at once.
   template <class Work>
   void Ask(Duration limit, Work work, std::move_only_function<void(Answers)> done) && {
-    if (shares_.empty()) return done(std::move(answers_));
-    const auto all = std::make_shared<Gathering>(
-        Gathering{std::move(answers_), shares_.size(), std::move(done)});
-    for (auto& [shard, share] : shares_) {
-      shards_[shard].template Ask<Answers>(
-          [limit, work, items = std::move(share.items)](ShardServices& services,
-                                                        Callback<Answers> answer) mutable {
-            AnswerInShard(services, items, limit, work, std::move(answer));
-          },
-          [all, positions = std::move(share.positions)](Result<Answers> answers) {
-            for (std::size_t i = 0; answers && i < positions.size(); ++i)
-              all->answers[positions[i]] = std::move((*answers)[i]);
-            if (--all->missing == 0) all->Finish();
-          });
-    }
+    auto in_shard = [work = std::move(work), if_absent = if_absent_](
+                        ShardServices& shard, const Item& item, Callback<Answer> answer) mutable {
+      Partition* replica = shard.partitions.Find(item.partition.topic, item.partition.number);
+      if (replica == nullptr) return answer(Answer{.error = if_absent});
+      work(*replica, item.question, Respond(std::move(answer)));
+    };
+    auto fill = [answers = std::move(answers_), positions = std::move(positions_),
+                 done = std::move(done)](std::vector<Result<Answer>> results) mutable {
+      for (std::size_t i = 0; i < results.size(); ++i) {
+        if (results[i]) {
+          answers[positions[i]] = *std::move(results[i]);
+        } else if (results[i].error().code == ErrorCode::kTimedOut) {
+          answers[positions[i]].error = KafkaError::kRequestTimedOut;
+        }
+      }
+      done(std::move(answers));
+    };
+    shards_.template AskEach<Answer>(std::move(items_), std::mem_fn(&Item::shard), in_shard,
+                                     std::move(fill), limit);
   }
 
   // The same for `Answer work(Partition&, const Question&)`, which never waits.
@@ -84,53 +86,16 @@ class PartitionQuestions {
 
  private:
   struct Item {
+    ShardId shard = kMainShard;
     PartitionId partition;
     Question question;
-    KafkaError if_absent = KafkaError::kNone;
   };
-  // Of one shard.
-  struct Share {
-    std::vector<std::size_t> positions;  // among all answers
-    std::vector<Item> items;
-  };
-  // Answers that arrive in `missing` parts. It stays on the loop that made it.
-  struct Gathering {
-    void Finish() { std::exchange(done, nullptr)(std::move(answers)); }
-
-    Answers answers;
-    std::size_t missing = 0;
-    std::move_only_function<void(Answers)> done;  // null once it has run
-    TimerId timer = {};
-  };
-
-  template <class Work>
-  static void AnswerInShard(ShardServices& shard, const std::vector<Item>& items, Duration limit,
-                            Work& work, Callback<Answers> answer) {
-    const auto own = std::make_shared<Gathering>(
-        Gathering{Answers(items.size(), Answer{.error = KafkaError::kRequestTimedOut}),
-                  items.size(), std::move(answer)});
-    for (std::size_t i = 0; i < items.size(); ++i) {
-      Respond respond = [&loop = shard.loop, own, i](Answer given) {
-        if (!own->done) return;
-        own->answers[i] = std::move(given);
-        if (--own->missing > 0) return;
-        loop.Cancel(own->timer);
-        own->Finish();
-      };
-      const auto& [id, question, if_absent] = items[i];
-      if (Partition* replica = shard.partitions.Find(id.topic, id.number)) {
-        work(*replica, question, std::move(respond));
-      } else {
-        respond({.error = if_absent});
-      }
-    }
-    if (own->done) own->timer = shard.loop.RunAfter(limit, [own] { own->Finish(); });
-  }
 
   const Sharded<ShardServices>& shards_;
   KafkaError if_absent_;
   Answers answers_;
-  std::map<ShardId, Share> shares_;
+  std::vector<Item> items_;
+  std::vector<std::size_t> positions_;  // of the items' answers
 };
 
 // For PartitionQuestions::Ask(): replies with `response` after `fill(partition, answer)` for each

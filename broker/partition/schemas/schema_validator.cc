@@ -72,13 +72,13 @@ bool SchemaValidator::Admit(const BatchToValidate& batch) {
   const auto records = static_cast<std::uint64_t>(batch.header.record_count);
   if (batch.all_ids_known) {
     CountersOf(batch).valid += records;
-  } else if (batch.validation && counted_bytes_ >= kCountedBytesMax) {
+  } else if (batch.validation && counted_bytes_.IsReached({.bytes = kCountedBytesMax})) {
     CountersOf(batch).unchecked += records;
   } else if (batch.validation) {
     // The leader stamps the batch's header meanwhile; a job reads only the records behind it.
     ItemPtr item = MakeItem(batch);
     item->deadline = scope_.Now() + kCountedWaitMax;
-    counted_bytes_ += item->bytes;
+    counted_bytes_.Take({.bytes = item->bytes});
     Enqueue(std::move(item));
   }
   return !HoldsBatchesOf(batch.partition);
@@ -86,12 +86,13 @@ bool SchemaValidator::Admit(const BatchToValidate& batch) {
 
 void SchemaValidator::Hold(BatchToValidate batch, Done done) {
   const bool awaits_verdict = AwaitsVerdict(batch);
-  if (counters_.waiting_bytes - counted_bytes_ >= kHeldBytesMax) {
+  if (held_bytes_.IsReached({.bytes = kHeldBytesMax})) {
     if (awaits_verdict)
       CountersOf(batch).unchecked += static_cast<std::uint64_t>(batch.header.record_count);
     return done(CannotValidate(kValidatorOverloaded));
   }
   const ItemPtr item = MakeItem(std::move(batch));
+  held_bytes_.Take({.bytes = item->bytes});
   item->done = std::move(done);
   held_[item->batch.partition].push_back(item);
   if (awaits_verdict) return Enqueue(item);
@@ -256,7 +257,7 @@ void SchemaValidator::FinishUnchecked(Item& item, std::string_view why) {
 void SchemaValidator::Finish(Item& item) {
   item.finished = true;
   if (item.done) return DeliverInOrder(item.batch.partition);
-  counted_bytes_ -= item.bytes;
+  counted_bytes_.Release({.bytes = item.bytes});
   counters_.waiting_bytes -= item.bytes;
 }
 
@@ -276,6 +277,7 @@ void SchemaValidator::DeliverInOrder(GroupId partition) {
     }
     done(std::move(item->refusal));
     counters_.waiting_bytes -= item->bytes;
+    held_bytes_.Release({.bytes = item->bytes});
     held.pop_front();
   }
   if (held.empty()) held_.erase(partition);

@@ -1,11 +1,11 @@
 // SchemaValidator: validates producers' batches against the schema registry, for all partitions of
-// a broker. A batch whose ids were all known during its first check passes at once.
+// a shard. A batch whose ids were all known during its first check passes at once.
 //
 //   Hold ─▶ queued ─▶ checked on another thread ─▶ verdict, in the partition's order
 //             ▲                 │ unknown schema
 //             └─ the registry confirms that it is up to date
 //
-// On the broker's loop.
+// On the shard's loop.
 // 1. The batches of a partition get their verdicts in the order of the calls. Other partitions do
 //    not wait for them.
 // 2. An unknown schema is a final error only after a confirmation that began after the batch came
@@ -26,6 +26,7 @@
 #include <string>
 #include <vector>
 
+#include "base/limits/shared_limit.h"
 #include "base/log.h"
 #include "base/scope.h"
 #include "base/workers.h"
@@ -57,7 +58,7 @@ class SchemaValidator {
   using Done = std::move_only_function<void(std::optional<SchemaRefusal>)>;
 
   // Held batches also count as their requests' memory. Those that are only counted do not, since
-  // their requests may be answered already.
+  // their requests may be answered already. Both bounds hold for all shards together.
   static constexpr std::size_t kHeldBytesMax = std::size_t{256} << 20;
   static constexpr std::size_t kCountedBytesMax = std::size_t{16} << 20;
   static constexpr Duration kConfirmTimeMax = std::chrono::seconds(5);
@@ -67,6 +68,8 @@ class SchemaValidator {
     Log& log;
     std::function<SchemaSource*()> source;  // none, or null: no registry runs on this broker
     Workers* workers = nullptr;             // none: the loop's background, one job at a time
+    SharedUsage held = {};
+    SharedUsage counted = {};
   };
 
   explicit SchemaValidator(Environment environment);
@@ -104,7 +107,8 @@ class SchemaValidator {
   std::map<GroupId, std::deque<ItemPtr>> held_;  // oldest first; no entry is empty
   std::deque<ItemPtr> queued_;
   std::vector<ItemPtr> unconfirmed_;
-  std::size_t counted_bytes_ = 0;
+  SharedLimit held_bytes_{environment_.loop, environment_.held};
+  SharedLimit counted_bytes_{environment_.loop, environment_.counted};
   std::size_t running_ = 0;
   bool start_posted_ = false;
   // Confirmations are numbered from 1. At most one is under way.

@@ -1,21 +1,28 @@
 // `kronika config`: looks at a node file without starting anything.
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
+#include <optional>
 #include <utility>
 
 #include "base/crypto/tls_context.h"
+#include "base/runtime/asio_loop.h"
+#include "broker/shard/journal_set.h"
 #include "cmd/cli/command.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/daemon/login_setup.h"
 #include "cmd/daemon/memory.h"
 #include "cmd/daemon/node_file.h"
+#include "cmd/daemon/shard_count.h"
 #include "config/check.h"
 #include "config/memory_budget.h"
 #include "metadata/identity/identity_file.h"
+#include "metadata/image/format_version.h"
+#include "wal/rocks_kv.h"
 
 namespace kronika::cmd {
 namespace {
@@ -54,6 +61,55 @@ Status CheckTlsFiles(const TlsFiles& files, bool needed_here) {
   return context->CheckChainValidNow(files.certificate);
 }
 
+// Whether a new directory would get shards from the part of this resource that two of them have.
+bool IsEnoughForShards(const config::Options& options, const HostResources& host,
+                       std::uint64_t HostResources::* resource) {
+  HostResources ample{UINT32_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX};
+  ample.*resource = host.*resource / (*options.shards / 2);
+  return ChooseShards(options, ample).shards > 0;
+}
+
+void WarnOfTooManyShards(const config::Options& options) {
+  const HostResources host = MeasureHost(options);
+  if (!IsEnoughForShards(options, host, &HostResources::memory_budget_bytes)) {
+    PrintMessage(
+        fmt::format("warning: shards: a memory budget of {} MiB is too small for {} shards; lower "
+                    "shards, or raise memory_budget_bytes or the memory limit",
+                    host.memory_budget_bytes >> 20, *options.shards));
+  }
+  if (!IsEnoughForShards(options, host, &HostResources::descriptors)) {
+    PrintMessage(
+        fmt::format("warning: shards: an open file limit of {} is too low for {} shards; lower "
+                    "shards, or start the broker with a higher limit",
+                    host.descriptors, *options.shards));
+  }
+}
+
+// None: the store cannot be read, for example by this user.
+std::optional<std::uint32_t> ReadStoredShardCount(const std::string& store_folder) {
+  AsioLoop loop;
+  const auto store = RocksKv::Open({.path = store_folder, .read_only = true}, loop);
+  if (!store) return std::nullopt;
+  const auto set = broker::JournalSet::Load(**store);
+  return set ? std::optional(set->shards) : std::nullopt;
+}
+
+void SuggestShards(const config::Options& options, const std::string& file) {
+  const std::uint32_t shards = ChooseShards(options, MeasureHost(options)).shards;
+  if (shards == 0) return;
+  const std::string store_folder = options.data_dir + "/store";
+  std::error_code error;
+  const bool is_new = !std::filesystem::exists(store_folder + "/CURRENT", error) && !error;
+  // With auto, a new directory chooses by itself.
+  if (is_new ? !options.shards : ReadStoredShardCount(store_folder) != 0U) return;
+  PrintMessage(
+      fmt::format("note: this broker has no shards, so one thread serves all its partitions. To "
+                  "use more cores, put `{}{}` into the node configuration file and restart the "
+                  "broker; the cluster needs metadata version {} or later",
+                  config::IsPropertiesFile(file) ? "kronika.shards=" : "shards: ", shards,
+                  metadata::kVersionOfShards));
+}
+
 std::vector<Error> ProblemsOfNodeFile(const Arguments& arguments, std::string_view given) {
   const auto sources = ReadNodeSources(arguments, given);
   if (!sources) return {sources.error()};
@@ -63,6 +119,11 @@ std::vector<Error> ProblemsOfNodeFile(const Arguments& arguments, std::string_vi
   if (report.problems.empty()) {
     const auto budget = config::DivideMemory(options, UsableMemory());
     if (!budget.warning.empty()) PrintMessage("warning: " + budget.warning);
+    if (options.shards.value_or(0) > 0) {
+      WarnOfTooManyShards(options);
+    } else if (IsBrokersHost(options)) {
+      SuggestShards(options, sources->yaml_name);
+    }
   }
   const TlsFiles clients{.certificate = options.tls_certificate,
                          .key = options.tls_key,

@@ -168,6 +168,7 @@ void AddImageDefaults(Settings& settings, const Surroundings& surroundings, bool
                       open ? admin : "127.0.0.1:" + admin.substr(admin.rfind(':') + 1));
   if (open) settings.SetDefault("kronika.console", "open");
   settings.SetDefault("kronika.allow_insecure", "true");
+  settings.SetDefault("kronika.shards", "0");
   const auto batch = options.topic_defaults.find("max.message.bytes");
   if (batch != options.topic_defaults.end() &&
       ParseWhole<std::int64_t>(batch->second).value_or(0) > kSmallJournalBatchBytes)

@@ -9,6 +9,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <iostream>
+#include <map>
 #include <optional>
 #include <sstream>
 
@@ -267,10 +268,9 @@ int RunDumpLog(const Arguments& arguments) {
   return right ? kExitOk : kExitError;
 }
 
-int RunDumpJournal(const Arguments& arguments) {
-  auto format = ParseFormat(arguments.Text("--format"));
-  if (!format) return UsageError(format.error());
-  const auto files = ReadJournalFiles(ResolveJournalFolder(arguments.Text("DIR")));
+// `shown` is the folder's name in errors. Returns the exit code.
+int DumpJournal(const fs::path& folder, const std::string& shown, Format format) {
+  const auto files = ReadJournalFiles(folder);
   if (!files) return OperationError(files.error());
   const std::vector<wal::NamedJournalFile>& named = *files;
   const bool any = std::ranges::any_of(
@@ -278,16 +278,61 @@ int RunDumpJournal(const Arguments& arguments) {
   if (!any) {
     return OperationError({ErrorCode::kNotFound,
                            "no journal files here; specify the directory, like DATA/journal",
-                           arguments.Text("DIR")});
+                           shown});
   }
-  const wal::DumpOptions options{.format = !ForPeople(*format) ? wal::DumpFormat::kJson
-                                                               : wal::DumpFormat::kText};
+  const wal::DumpOptions options{.format = !ForPeople(format) ? wal::DumpFormat::kJson
+                                                              : wal::DumpFormat::kText};
   std::stringstream json;
   const auto verdict =
-      wal::DescribeJournal(named, options, *format == Format::kYaml ? json : std::cout);
-  for (std::string line; std::getline(json, line);) PrintDocument(*format, line);
+      wal::DescribeJournal(named, options, format == Format::kYaml ? json : std::cout);
+  for (std::string line; std::getline(json, line);) PrintDocument(format, line);
   std::cout.flush();
   return verdict.damages.empty() ? kExitOk : kExitError;
+}
+
+using SetAndShard = std::pair<std::uint32_t, std::uint32_t>;
+
+// `folder` itself is the journal of set 0 and shard 0. Empty: it has no others, or is unreadable.
+std::map<SetAndShard, fs::path> ListShardJournals(const fs::path& folder) {
+  std::map<SetAndShard, fs::path> out;
+  bool has_own_files = false;
+  std::error_code error;
+  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
+    const std::string name = at->path().filename();
+    if (wal::ParseJournalFileName(name)) has_own_files = true;
+    if (const auto id = wal::ParseJournalFolderName(name); id && at->is_directory(error))
+      out[{id->set, id->shard}] = at->path();
+  }
+  if (has_own_files && !out.empty()) out[{0, 0}] = folder;
+  return out;
+}
+
+void PrintJournalHeading(const fs::path& folder, SetAndShard id, Format format) {
+  const auto [set, shard] = id;
+  if (ForPeople(format))
+    return PrintLine(fmt::format("journal of shard {} in set {}: {}", shard, set, folder.string()));
+  kafka::JsonText json;
+  json.BeginObject();
+  AddField(json, "journal", folder.string());
+  AddField(json, "set", std::int64_t{set});
+  AddField(json, "shard", std::int64_t{shard});
+  json.EndObject();
+  PrintDocument(format, json.Take());
+}
+
+// It needs no store, so it also prints a set that an interrupted change of `shards` has left.
+int RunDumpJournal(const Arguments& arguments) {
+  auto format = ParseFormat(arguments.Text("--format"));
+  if (!format) return UsageError(format.error());
+  const fs::path folder = ResolveJournalFolder(arguments.Text("DIR"));
+  const auto journals = ListShardJournals(folder);
+  if (journals.empty()) return DumpJournal(folder, arguments.Text("DIR"), *format);
+  bool right = true;
+  for (const auto& [id, path] : journals) {
+    if (journals.size() > 1) PrintJournalHeading(path, id, *format);
+    right = DumpJournal(path, path.string(), *format) == kExitOk && right;
+  }
+  return right ? kExitOk : kExitError;
 }
 
 }  // namespace

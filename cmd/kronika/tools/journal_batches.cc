@@ -8,6 +8,7 @@
 #include "base/disk/read_file.h"
 #include "base/runtime/asio_loop.h"
 #include "broker/model/store_keys.h"
+#include "broker/shard/journal_set.h"
 #include "cmd/daemon/journal_directory.h"
 #include "metadata/store/codec.h"
 #include "metadata/store/state_machine.h"
@@ -63,6 +64,13 @@ std::optional<GroupId> GroupOfFolder(const metadata::Image& image, const std::st
   return out;
 }
 
+fs::path FolderOfJournal(const fs::path& data, const broker::JournalSet& set,
+                         broker::ShardId shard) {
+  wal::JournalOptions whole;
+  whole.folder = ResolveJournalFolder(data / "journal");
+  return set.OptionsOf(shard, std::move(whole)).folder;
+}
+
 }  // namespace
 
 Result<std::vector<wal::NamedJournalFile>> ReadJournalFiles(const fs::path& folder) {
@@ -84,7 +92,8 @@ Result<JournalBatches> ReadJournalBatches(const fs::path& data, const std::strin
                  RocksKv::Open({.path = data / "store", .read_only = true}, loop));
   auto image = ReadStoredImage(*store);
   if (!image) return std::unexpected(std::move(image).error());
-  KRONIKA_ASSIGN(const auto files, ReadJournalFiles(ResolveJournalFolder(data / "journal")));
+  KRONIKA_ASSIGN(const auto set, broker::JournalSet::Load(*store));
+  KRONIKA_ASSIGN(auto files, ReadJournalFiles(FolderOfJournal(data, set, broker::kMainShard)));
   for (const wal::JournalEntry& entry : wal::EntriesOf(files, kMetadataGroup)) {
     if (entry.index <= (*image)->applied || !IsData(entry)) continue;
     // An entry that does not apply is void here as everywhere.
@@ -95,6 +104,12 @@ Result<JournalBatches> ReadJournalBatches(const fs::path& data, const std::strin
   if (!group)
     return Fail(ErrorCode::kNotFound, "the broker's metadata has no partition with this directory",
                 name);
+  const metadata::PartitionRef place = (*image)->FindGroup(*group);
+  const broker::ShardId shard = broker::ShardOf(*place.topic, *place.partition, set.shards);
+  if (shard != broker::kMainShard) {
+    files.clear();  // one journal at a time in memory
+    KRONIKA_ASSIGN(files, ReadJournalFiles(FolderOfJournal(data, set, shard)));
+  }
   const Index checkpointed = ReadCheckpointedIndex(*store, *group);
   JournalBatches out;
   for (wal::JournalEntry& entry : wal::EntriesOf(files, *group)) {

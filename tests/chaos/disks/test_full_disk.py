@@ -19,7 +19,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import clients  # noqa: E402
 import results  # noqa: E402
 from chaos import ChaosTest  # noqa: E402
-from cluster import LONG_FORM, SMALL_JOURNAL, Kronika, repeats  # noqa: E402
+from cluster import LONG_FORM, NO_SHARDS, SMALL_JOURNAL, Kronika, repeats  # noqa: E402
 from process import run, wait_for
 
 DISK_BYTES = 640 * 2**20
@@ -29,7 +29,7 @@ CLEAN_EXIT_CODES = (None, 1)  # it goes on, or it ends so that it is restarted
 @clients.needs("kcat", "mount")
 @clients.needs_kafka_python()
 class SmallDiskTest(ChaosTest):
-    SETTINGS = SMALL_JOURNAL | {"journal_io": "thread"}
+    SETTINGS = SMALL_JOURNAL | NO_SHARDS | {"journal_io": "thread"}
     PARTITIONS = 6
     VICTIM = 2
 
@@ -167,7 +167,7 @@ class FullBtrfs(unittest.TestCase):
 
     def setUp(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
-        self.cluster = Kronika(1, SMALL_JOURNAL | {"disk_reserve_bytes": 8 * self.RESERVED_BYTES}, folder / "cluster")
+        self.cluster = Kronika(1, SMALL_JOURNAL | NO_SHARDS | {"disk_reserve_bytes": 8 * self.RESERVED_BYTES}, folder / "cluster")
         self.cluster.found()
         self.data, image = self.cluster.data(0), folder / "image"
         kept = self.data.rename(folder / "kept")
@@ -198,7 +198,7 @@ class FullBtrfs(unittest.TestCase):
         self.cluster.command("topic", "produce", "orders", stdin="first\n")
         wait_for(reserved.exists, 30, "room is reserved")
         self.cluster.kill(0)
-        for file in sorted(self.data.glob("journal/*.wal")):
+        for file in self.cluster.journal_files(0):
             self.assertIn("C", run(["lsattr", file]).stdout.split()[0])
             content = file.read_bytes()
             file.unlink()

@@ -107,7 +107,7 @@ class Scrub(ChaosTest):
         for broker in range(self.BROKERS):
             flip_bit(self.file(broker, topic, ".log"), 100)
         self.assertEqual({1, 2, 3}, {row["broker"] for row in self.check(10, topic) if row["finding"] == "damaged"})
-        self.assertIn("has 1 corrupt replica", self.health().stdout)
+        wait_for(lambda: "has 1 corrupt replica" in self.health().stdout, 20, "health names the damage")
         self.assertIn(f"<{RECORDS - 1}>", clients.kcat(self.cluster.bootstrap, "-C", "-t", topic, "-o", "-1", "-e", "-q"))
         self.cluster.stop()
         flip_bit(self.file(0, topic, ".log"), 100)
@@ -188,9 +188,8 @@ class Scrub(ChaosTest):
         self.assertTrue(content != file.read_bytes(), "it was repaired")
         self.cluster.stop()
         self.cluster.start()
-        health = self.health()
-        self.assertEqual(10, health.returncode)
-        self.assertIn("broker 2 has 1 replica that differs", health.stdout)
+        wait_for(lambda: "broker 2 has 1 replica that differs" in self.health().stdout, 20, "health names the difference")
+        self.assertEqual(10, self.health().returncode)
         for brokers in ("1,3", "1,2,3"):
             self.cluster.command("partition", "move", f"{topic}:0", "--to", brokers, "--wait")
         wait_for(lambda: self.health().returncode == 0, 30, "the cluster is healthy")

@@ -30,7 +30,7 @@ REFUSED = 10**6  # a number that no record has which is taken
 @clients.needs("kcat", "mount", "fallocate")
 @clients.needs_kafka_python()
 class ShortDisk(ChaosTest):
-    SETTINGS: ClassVar = {"journal_files": "4", "journal_file_bytes": "16MiB", "journal_io": "thread",
+    SETTINGS: ClassVar = {"journal_files": "4", "journal_file_bytes": "16MiB", "journal_io": "thread", "shards": "0",
                           "disk_reserve_bytes": f"{RESERVE_BYTES // MIB}MiB",
                           "broker_defaults": "{leader.imbalance.check.interval.seconds: 2, replica.lag.time.max.ms: 2000, "
                                              "log.retention.check.interval.ms: 500}"}

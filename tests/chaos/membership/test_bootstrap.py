@@ -12,7 +12,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import ports
 import results
 from certificates import Authority
-from cluster import BINARY, LONG_FORM, SMALL_JOURNAL
+from cluster import BINARY, LONG_FORM, NO_SHARDS, SMALL_JOURNAL
 from process import Process, run, wait_for
 
 CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qg"
@@ -35,7 +35,7 @@ class Bootstrap(unittest.TestCase):
         return self.folder / f"data{node}"
 
     def start(self, node, flags=("--bootstrap", "--cluster-id", CLUSTER_ID), **keys):
-        keys |= SMALL_JOURNAL | {"admin_listener": self.address(node, ADMIN)}
+        keys |= SMALL_JOURNAL | NO_SHARDS | {"admin_listener": self.address(node, ADMIN)}
         file, log = self.folder / f"{node}.properties", self.folder / f"{node}.log"
         file.write_text("\n".join([
             f"node.id={node}", f"log.dirs={self.data(node)}", "controller.listener.names=CONTROLLER",

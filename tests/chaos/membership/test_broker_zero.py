@@ -9,7 +9,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import clients
 import ports
 import results
-from cluster import BINARY, LONG_FORM, ROOT, SMALL_JOURNAL, ClusterTest, long_form
+from cluster import BINARY, LONG_FORM, NO_SHARDS, ROOT, SMALL_JOURNAL, ClusterTest, long_form
 from from_zero import FromZero
 from process import Process, run, wait_for
 from samples import SampleTest
@@ -107,8 +107,8 @@ class AddedToAnOlderCluster(SampleTest):
     def test_is_refused_until_the_upgrade(self):
         self.start()
         admin, port, config = f"127.0.0.1:{self.port + 552}", ports.base_port(1), self.folder / "zero.yaml"
-        keys = SMALL_JOURNAL | {"node_id": 0, "data_dir": self.folder / "zero", "listeners": f"PLAINTEXT://127.0.0.1:{port}",
-                                "peer_listener": f"127.0.0.1:{port + 100}", "admin_listener": f"127.0.0.1:{port + 552}"}
+        keys = SMALL_JOURNAL | NO_SHARDS | {"node_id": 0, "data_dir": self.folder / "zero", "listeners": f"PLAINTEXT://127.0.0.1:{port}",
+                                            "peer_listener": f"127.0.0.1:{port + 100}", "admin_listener": f"127.0.0.1:{port + 552}"}
         config.write_text("".join(f"{key}: {value}\n" for key, value in keys.items()))
         run([BINARY, "format", "--config", config, "--from", f"http://{admin}", "--add", "0"])
         self.brokers.append(Process([BINARY, "start", "--config", config], self.folder / "zero.log"))

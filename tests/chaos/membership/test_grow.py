@@ -14,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import clients
 import results
 from chaos import ChaosTest
-from cluster import BINARY, SMALL_JOURNAL
+from cluster import BINARY, NO_SHARDS, SMALL_JOURNAL
 from process import Process, run, wait_for
 
 
@@ -54,7 +54,7 @@ class Grow(ChaosTest):
         port = self.cluster.port(broker)
         lines = [f"node_id: {node or broker + 1}", f"data_dir: {self.cluster.data(broker)}", f"listeners: PLAINTEXT://127.0.0.1:{port}",
                  f"peer_listener: 127.0.0.1:{port + 100}", f"admin_listener: 127.0.0.1:{port + 552}",
-                 *(f"{key}: {value}" for key, value in self.SETTINGS.items())]
+                 *(f"{key}: {value}" for key, value in (NO_SHARDS | self.SETTINGS).items())]
         self.cluster.config(broker).write_text("\n".join(lines) + "\n")
 
     def format(self, broker, node, check=True):

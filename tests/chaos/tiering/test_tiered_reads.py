@@ -177,7 +177,7 @@ class OnGarage(TieredTest):
             self.assertIn(connection.fetch_from_replica(topic)[::2], ((0, b""), (KAFKA_STORAGE_ERROR, b"")))
         clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, "-p", "1", stdin="other")
         wait_for(lambda: consumer.output() == "other\n", 30, "the other partition is read")
-        self.assertGreater(self.total("kronika_storage_read_errors_total"), errors + 1)
+        wait_for(lambda: self.total("kronika_storage_read_errors_total") > errors + 1, 20, "the failed reads are counted")
         self.store.put(key, sound)
         wait_for(lambda: consumer.output().split() == ["other", *values], 60, "the consumer has gone on, and skipped nothing")
         self.cluster.command("cluster", "health")

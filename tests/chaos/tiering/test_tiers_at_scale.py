@@ -117,7 +117,7 @@ class Move(TieredTest):
 
 class SmallDisksTest(TieredTest):
     DISK_BYTES = 512 * MIB
-    SETTINGS: ClassVar = {"journal_io": "thread", "disk_reserve_bytes": "64MiB"}
+    SETTINGS: ClassVar = {"journal_io": "thread", "disk_reserve_bytes": "64MiB", "shards": "0"}
 
     @classmethod
     def before_start(cls):

@@ -8,7 +8,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import ports
 import results
-from cluster import BINARY, SMALL_JOURNAL, Kronika
+from cluster import BINARY, NO_SHARDS, SMALL_JOURNAL, Kronika
 from process import Process, run, wait_for
 
 
@@ -18,8 +18,8 @@ class Environment(unittest.TestCase):
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-"))
         base = ports.base_port()
         kafka, peer, admin = (f"127.0.0.1:{base + offset}" for offset in ports.OFFSETS)
-        keys = SMALL_JOURNAL | {"node_id": "7", "data_dir": f"{folder}/data", "listeners": f"PLAINTEXT://{kafka}", "peer_listener": peer,
-                                "admin_listener": admin}
+        keys = SMALL_JOURNAL | NO_SHARDS | {"node_id": "7", "data_dir": f"{folder}/data", "listeners": f"PLAINTEXT://{kafka}",
+                                            "peer_listener": peer, "admin_listener": admin}
         environment = {f"KRONIKA_{key.upper()}": value for key, value in keys.items()}
         run([BINARY, "format", "--from", "-"], environment=environment, stdin=run([BINARY, "format", "--brokers", f"7@{peer}"]).stdout)
         with Process([BINARY, "start"], f"{folder}/log", environment):

@@ -332,6 +332,7 @@ controller.listener.names=CONTROLLER
 log.dirs={folder}/data
 num.partitions=3
 kronika.admin_listener=127.0.0.1:{port + 552}
+kronika.shards=0
 """)
             founding.write_text(run([BINARY, "format", "--brokers", f"1@127.0.0.1:{port + 100}"]).stdout)
             told = run([BINARY, "format", "--config", file, "--from", founding]).stderr

@@ -100,7 +100,7 @@ class Package(unittest.TestCase):
         program, node_file, founding = self.folder / "usr/bin/kronika", self.folder / "kronika.yaml", self.folder / "founding"
         peer, admin, listener = (f"127.0.0.1:{ports.free_port()}" for _ in range(3))
         node_file.write_text(f"node_id: 1\ndata_dir: {self.folder}/data\npeer_listener: {peer}\nadmin_listener: {admin}\n"
-                             f"listeners: PLAINTEXT://{listener}\n")
+                             f"listeners: PLAINTEXT://{listener}\nshards: 0\n")
         founding.write_text(run([program, "format", "--brokers", f"1@{peer}"]).stdout)
         founding.chmod(0o600)
         run([program, "format", "--config", node_file, "--from", founding])

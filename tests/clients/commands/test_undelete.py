@@ -2,6 +2,8 @@
 
 import contextlib
 import json
+import os
+import re
 import shutil
 import sys
 from pathlib import Path
@@ -16,6 +18,8 @@ from process import run, wait_for
 from relay import Relay
 from schemas import APIS
 
+METADATA_GROUP = 0
+
 
 @clients.needs("kcat")
 @clients.needs_kafka_python()
@@ -24,8 +28,24 @@ class Undelete(ClusterTest):
         "broker_defaults": "{auto.create.topics.enable: false, log.retention.check.interval.ms: 100, "
                            "offsets.topic.num.partitions: 1, transaction.state.log.num.partitions: 1}"}
 
+    def await_metadata(self):
+        """A command returns when one broker has applied its change, and the next client may ask another."""
+        def applied():
+            return [group["applied"] for broker in range(self.BROKERS) for group in self.cluster.status(broker)["groups"]
+                    if group["id"] == METADATA_GROUP]
+        newest = max(applied())
+        wait_for(lambda: min(applied()) >= newest, 20, "every broker has applied the change")
+
+    def command(self, *words):
+        done = self.cluster.command(*words)
+        self.await_metadata()
+        return done
+
+    def await_logged(self, pattern, *brokers):
+        wait_for(lambda: any(re.search(pattern, self.cluster.log(broker)) for broker in brokers), 20, f"'{pattern}' is logged")
+
     def kronika(self, *words):
-        return json.loads(self.cluster.command(*words, "--format", "json").stdout)
+        return json.loads(self.command(*words, "--format", "json").stdout)
 
     def refused(self, *words):
         done = self.cluster.command(*words, check=False)
@@ -45,12 +65,14 @@ class Undelete(ClusterTest):
         return self.kronika("topic", "list", "--deleted", topic)
 
     def grace(self, ms):
-        self.cluster.command("config", "set", f"delete.topic.grace.ms={ms}")
+        self.command("config", "set", f"delete.topic.grace.ms={ms}")
         self.addCleanup(self.cluster.command, "config", "set", "delete.topic.grace.ms=3600000")
 
     def await_end(self, topic):
-        wait_for(lambda: not any(list(self.cluster.data(i).rglob(f"{topic}-0*")) for i in range(self.BROKERS))
-                 and not self.kept(topic), 20, "it is gone from the list and the disks")
+        def is_on_a_disk():
+            """Path.rglob fails if a folder goes while it walks."""
+            return any(name.startswith(f"{topic}-0") for _, folders, files in os.walk(self.cluster.dir) for name in folders + files)
+        wait_for(lambda: not is_on_a_disk() and not self.kept(topic), 20, "it is gone from the list and the disks")
         self.assertIn("no deleted topic of that name is kept", self.refused("topic", "undelete", topic))
 
     def restart(self, *brokers):
@@ -80,21 +102,21 @@ class Undelete(ClusterTest):
 
         self.restart(*range(self.BROKERS))
         self.assertEqual([before[0]["id"]], [each["id"] for each in self.kept(topic)])
-        self.assertEqual(f"topic {topic} was restored\n", self.cluster.command("topic", "undelete", topic).stdout)
+        self.assertEqual(f"topic {topic} was restored\n", self.command("topic", "undelete", topic).stdout)
         wait_for(lambda: self.kronika("topic", "list", topic) == before, 10, "it is listed as before")
         clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, stdin="d\n")
         # The last record has no fixed offset: after the restart, the coordinator may write a marker late or a second time.
         found = wait_for(lambda: len(found := self.records(topic)) > 3 and found, 20, "no transaction is open")
         self.assertEqual(["0 a", "1 b", "2 c", "d"], [*found[:-1], found[-1].split()[1]])
-        self.assertEqual(1, stepped.stable_offset(ports, "billing", topic))
-        self.assertIn("77777", self.cluster.command("topic", "describe", topic).stdout)
-        self.assertRegex(self.cluster.log(0), f'audit event=change .*topic="{topic}" change=".* undeleted"')
+        self.assertEqual(1, self.offset("billing", topic))
+        self.assertIn("77777", self.command("topic", "describe", topic).stdout)
+        self.await_logged(f'audit event=change .*topic="{topic}" change=".* undeleted"', 0)
 
     def taken_name(self):
         """A deleted topic with a committed offset, whose name a new topic with the record "new" has."""
         topic = self.filled()
         self.kronika("group", "reset-offsets", topic, "--topic", topic, "--to-offset", "1")
-        self.assertIn(f"`kronika topic undelete {topic}` can restore it until 2", self.cluster.command("topic", "delete", topic).stderr)
+        self.assertIn(f"`kronika topic undelete {topic}` can restore it until 2", self.command("topic", "delete", topic).stderr)
         self.kronika("topic", "create", topic, "-p", "1")
         clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, stdin="new\n")
         return topic
@@ -109,7 +131,7 @@ class Undelete(ClusterTest):
     def test_it_comes_back_beside_a_new_topic_of_its_name(self):
         topic, other = self.taken_name(), self.topic()
         self.assertIn(f"`kronika topic undelete {topic} --as NAME`", self.refused("topic", "undelete", topic))
-        self.assertIn("offsets are not carried over", self.cluster.command("topic", "undelete", topic, "--as", other).stderr)
+        self.assertIn("offsets are not carried over", self.command("topic", "undelete", topic, "--as", other).stderr)
         clients.kcat(self.cluster.bootstrap, "-P", "-t", other, stdin="c\n")
         self.restart(*range(self.BROKERS))
         self.assertEqual([["0 new"], ["0 a", "1 b", "2 c"]], [self.records(topic), self.records(other)])
@@ -135,27 +157,28 @@ class Undelete(ClusterTest):
         relay = self.enterContext(contextlib.closing(Relay(self.cluster)))
         relay.watch(APIS["DeleteTopics"], lambda exchange: (exchange.forward(), exchange.forward())[0])
         relay.command("topic", "delete", topic, "--now")
+        self.await_metadata()
         self.assertEqual(kept, self.kept(topic))
         self.kronika("topic", "undelete", topic)
         self.assertEqual(["0 a", "1 b"], self.records(topic))
 
     def test_a_deletion_says_which_topic_of_its_name_it_ends(self):
         topic = self.taken_name()
-        self.assertIn("that clients use now", self.cluster.command("topic", "delete", topic, "--now", "--dry-run").stderr)
+        self.assertIn("that clients use now", self.command("topic", "delete", topic, "--now", "--dry-run").stderr)
         for _ in range(4):
-            self.assertNotIn("at most", self.cluster.command("topic", "delete", topic).stderr)
+            self.assertNotIn("at most", self.command("topic", "delete", topic).stderr)
             self.kronika("topic", "create", topic)
         ending = wait_for(lambda: len(kept := self.kept(topic)) == 5 and kept[1]["id"], 10, "five are kept")
-        self.assertIn(f"{ending} would be purged", self.cluster.command("topic", "delete", topic, "--dry-run").stderr)
-        self.assertIn(f"{ending} is purged", self.cluster.command("topic", "delete", topic).stderr)
+        self.assertIn(f"{ending} would be purged", self.command("topic", "delete", topic, "--dry-run").stderr)
+        self.assertIn(f"{ending} is purged", self.command("topic", "delete", topic).stderr)
         wait_for(lambda: ending not in [each["id"] for each in self.kept(topic)], 10, "it has ended")
 
     def test_its_grace_passes(self):
-        self.grace(1000)
+        self.grace(3000)  # the deletion has to be answered within it
         topic = self.filled()
         self.assertTrue(self.kronika("topic", "delete", topic)[0]["kept_until"])
         self.await_end(topic)
-        self.assertIn(f"deleted topic {topic}: its delete.topic.grace.ms", "".join(map(self.cluster.log, range(self.BROKERS))))
+        self.await_logged(f"deleted topic {topic}: its delete.topic.grace.ms", *range(self.BROKERS))
 
     def test_now_is_for_good(self):
         hidden, there = self.filled(), self.filled()
@@ -179,7 +202,8 @@ class Undelete(ClusterTest):
     def test_its_only_replicas_hold_up_no_drain(self):
         topic = self.topic()
         self.kronika("topic", "create", topic, "-p", "3", "-r", "1")
-        broker = ["3", "--admin", f"127.0.0.1:{self.cluster.admin_port(0)}"]
+        holder = max(replica for each in stepped.partitions(self.cluster.port(0), topic) for replica in each["replica_nodes"])
+        broker = [str(holder), "--admin", f"127.0.0.1:{self.cluster.admin_port(0)}"]
         self.assertIn("its only replica", run([BINARY, "broker", "drain", *broker], check=False).stderr)
         self.kronika("topic", "delete", topic)
         self.addCleanup(run, [BINARY, "broker", "undrain", *broker])
@@ -191,10 +215,11 @@ class Undelete(ClusterTest):
         self.kronika("topic", "delete", topic)
         self.addCleanup(self.restart, 2)
         self.addCleanup(self.cluster.configure, 2, disk_reserve_bytes=0)
-        self.cluster.configure(2, disk_reserve_bytes=min(shutil.disk_usage(self.folder).free * 3 // 4, 1 << 40))
+        # The free space has to stay between the reserve and its double, so other tests may change it by a third either way.
+        self.cluster.configure(2, disk_reserve_bytes=min(shutil.disk_usage(self.folder).free * 2 // 3, 1 << 40))
         self.restart(2)
         self.await_end(topic)
-        self.assertIn(f"permanently removed the deleted topic {topic} early: only", self.cluster.log(2))
+        self.await_logged(f"permanently removed the deleted topic {topic} early: only", 2)
         self.assertNotIn("produce requests are rejected", self.cluster.log(2))
 
 

@@ -246,7 +246,7 @@ class ReplacedSource(MirrorTest):
         expected_id, records = self.link.status()["source_cluster_id"], backups.records(self.cluster, topic)
         self.source.stop()
         shutil.rmtree(self.source.dir)
-        self.source._script("start", "-n", "1", "--base-port", str(self.source.port(0)),
+        self.source._script("start", "-n", "1", "--base-port", str(self.source.port(0)), "--set", "shards=0",
                             *(word for key, value in self.SETTINGS.items() for word in ("--set", f"{key}={value}")))
         other = self.source_topic("other", records=10)
         self.source_topic("orders", records=10)

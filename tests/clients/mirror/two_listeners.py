@@ -30,11 +30,6 @@ class Site(Kronika):
         for broker in range(self.brokers):
             self.configure(broker, listeners=",".join(f"{name}://127.0.0.1:{self.port(broker, name)}" for name in PORT_OFFSETS))
 
-    def start(self):
-        if self._new:
-            self.found()
-        super().start()
-
     def port(self, broker, listener=LINK):
         return super().port(broker) + PORT_OFFSETS[listener]
 

@@ -165,7 +165,8 @@ class ThreeBrokers(ValidationTest):
         response = self.send(topic, framed(schema_id))
         self.assertEqual(NOT_ENOUGH_REPLICAS, response["error_code"])
         self.assertIn("registry is not enabled", response["error_message"])
-        self.assertIn("cannot validate records", self.cluster.command("cluster", "health", "--format=json", check=False).stdout)
+        wait_for(lambda: "cannot validate records" in self.cluster.command("cluster", "health", "--format=json", check=False).stdout,
+                 20, "health warns")
 
 
 if __name__ == "__main__":

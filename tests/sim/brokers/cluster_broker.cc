@@ -16,17 +16,16 @@ namespace {
 
 // As a checkpoint that is behind does. The timers end with the broker's loop.
 void LimitJournalAtTimes(SimBroker& broker, bool limits) {
-  if (!broker.running()) return;
-  broker.shard().journal().LimitRate(limits ? std::optional<std::uint64_t>(20'000) : std::nullopt);
+  if (broker.ended()) return;  // at the first call, further shards have yet to start
+  for (broker::Shard* shard : broker.shards())
+    shard->journal().LimitRate(limits ? std::optional<std::uint64_t>(20'000) : std::nullopt);
   broker.loop().RunAfter(std::chrono::milliseconds(limits ? 300 : 4000),
                          [&broker, limits] { LimitJournalAtTimes(broker, !limits); });
 }
 
-// In two of three lives the shard behaves like one on another loop, which is now and then busy.
-Mailbox::Delay MailboxDelayOf(std::uint64_t life_seed) {
-  const auto rng = std::make_shared<SeededRng>(~life_seed);
-  if (rng->Below(3) == 0) return nullptr;
-  return [rng] {
+// That of a loop which is now and then busy.
+Mailbox::Delay DrawnDelay(std::uint64_t seed) {
+  return [rng = std::make_shared<SeededRng>(seed)] {
     const std::uint64_t draw = rng->Below(2000);
     std::uint64_t most = draw < 1000 ? 50 : 1000;
     if (draw < 20) most = draw == 0 ? 200'000 : 20'000;
@@ -34,7 +33,16 @@ Mailbox::Delay MailboxDelayOf(std::uint64_t life_seed) {
   };
 }
 
+// In two of three lives the main shard behaves like one on another loop.
+Mailbox::Delay MailboxDelayOf(std::uint64_t life_seed) {
+  return SeededRng(~life_seed).Below(3) == 0 ? nullptr : DrawnDelay(life_seed + 1);
+}
+
 }  // namespace
+
+bool HasShards(std::uint64_t seed) {
+  return seed % 41 % 2 == 1;
+}
 
 Duration ForcedRunModePeriod(std::uint64_t seed) {
   return std::chrono::seconds(seed % 17 >= 5 && seed % 17 < 10 ? 3 : 0);
@@ -107,6 +115,7 @@ void SimBroker::Start() {
   ended_ = false;
   stopping_ = false;
   stopped_ = false;
+  clock_offset_ms_ = 0;
   const std::uint64_t life_seed = seeds_.Next();
   rng_ = std::make_unique<SeededRng>(life_seed);
   loop_ = std::make_unique<SimLoop>(scheduler_);
@@ -154,9 +163,31 @@ broker::BrokerConfig SimBroker::ConfigOf(const metadata::Identity& identity) {
   config.founding_version = plan_.founding_version;
   config.storage_cache_bytes = plan_.storage_cache_bytes;
   config.fetch_memory_bytes = plan_.fetch_memory_bytes;
+  config.shards.wanted = fixed_shards_;
+  if (plan_.has_shards && !fixed_shards_) config.shards.wanted = 2 * rng_->Below(3);
   config.clock_pause = std::chrono::seconds(8);
   config.groups.raft.tail_bytes_max = 64 << 10;
   return config;
+}
+
+broker::ShardSeams SimBroker::AddShard(const std::shared_ptr<DurablePromises>& promises) {
+  FurtherShard& own =
+      *further_.emplace_back(std::make_unique<FurtherShard>(scheduler_, disk_, rng_->Next()));
+  own.loop.SetWallClockOffsetMs(clock_offset_ms_);
+  if (plan_.groups_syncs) own.segment_files.GroupSyncs();
+  if (plan_.job_bytes_min > 0)
+    own.workers = std::make_unique<BackgroundWorkers>(own.loop, plan_.job_bytes_min);
+  if (plan_.bucket) own.objects = plan_.bucket->Connect(own.loop, faults_.lacks_bucket);
+  own.transport =
+      std::make_unique<PromiseTransport>(id_, network_.AttachShard(id_, own.loop), promises);
+  return {.loop = own.loop,
+          .journal_files = own.journal_files,
+          .segment_files = own.segment_files,
+          .transport = *own.transport,
+          .rng = own.rng,
+          .checkers = own.workers.get(),
+          .objects = own.objects.get(),
+          .mailbox_delay = DrawnDelay(rng_->Next())};
 }
 
 void SimBroker::Run(const metadata::Identity& identity, Mailbox::Delay mailbox_delay) {
@@ -180,7 +211,8 @@ void SimBroker::Run(const metadata::Identity& identity, Mailbox::Delay mailbox_d
   broker_ = std::make_unique<broker::Broker>(
       broker::BrokerSeams{*loop_, *journal_files_, *segment_files_, *kv_, *transport_, *rng_,
                           *plan_.log, workers_.get(), workers_.get(), objects_.get(), nullptr,
-                          nullptr, std::move(mailbox_delay)},
+                          nullptr, std::move(mailbox_delay),
+                          [this, promises](std::size_t) { return AddShard(promises); }},
       std::move(config),
       broker::Broker::Hooks{.on_fatal = [this](const Error& error) { End(error); },
                             .peer_address =
@@ -192,7 +224,8 @@ void SimBroker::Run(const metadata::Identity& identity, Mailbox::Delay mailbox_d
                                 [promises](std::unique_ptr<raft::LogStore> store) {
                                   return std::make_unique<PromiseStore>(std::move(store), promises);
                                 },
-                            .on_decommissioned = [this] { StopListening(); }});
+                            .on_decommissioned = [this] { StopListening(); },
+                            .restart = [this] { loop_->Post([this] { Kill(), Start(); }); }});
   const auto learn = [this](const auto& other) {
     network_.Learn(id_, other.broker, other.peer.Describe(), raft::AddressFrom::kFounding);
   };
@@ -240,16 +273,85 @@ void SimBroker::BeginStop() {
   });
 }
 
+bool SimBroker::HasStarted() const {
+  if (!broker_ || !broker_->started()) return false;
+  for (broker::ShardId id = 1; id <= further_.size(); ++id) {
+    if (!broker_->shards().Inspect(id).image()) return false;
+  }
+  return true;
+}
+
+bool SimBroker::paused() const {
+  const auto is_paused = [](const auto& shard) { return shard->loop.paused(); };
+  return loop_ && (loop_->paused() || std::ranges::any_of(further_, is_paused));
+}
+
+void SimBroker::Pause() {
+  for (broker::ShardId id = 0; id <= further_.size(); ++id) LoopOf(id).Pause();
+}
+
+void SimBroker::Resume() {
+  for (broker::ShardId id = 0; id <= further_.size(); ++id) LoopOf(id).Resume();
+}
+
+void SimBroker::SetWallClockOffsetMs(std::int64_t offset) {
+  clock_offset_ms_ = offset;
+  for (broker::ShardId id = 0; id <= further_.size(); ++id) LoopOf(id).SetWallClockOffsetMs(offset);
+}
+
+std::vector<broker::Shard*> SimBroker::shards() const {
+  std::vector<broker::Shard*> out;
+  if (!HasStarted()) return out;
+  for (broker::ShardId id = 0; id <= further_.size(); ++id)
+    out.push_back(&broker_->shards().Inspect(id));
+  return out;
+}
+
 broker::Partition* SimBroker::FindReplica(std::string_view topic, std::int32_t partition) {
   const auto known = running() ? broker_->Image()->FindTopic(topic) : nullptr;
-  return known ? shard().replicas().Find(known->id, partition) : nullptr;
+  return known ? FindReplica(known->id, partition) : nullptr;
+}
+
+broker::Partition* SimBroker::FindReplica(const Uuid& topic, std::int32_t partition) {
+  if (!running()) return nullptr;
+  for (broker::Shard* shard : shards()) {
+    if (broker::Partition* found = shard->replicas().Find(topic, partition)) return found;
+  }
+  return nullptr;
+}
+
+broker::Replica* SimBroker::FindReplica(GroupId group) {
+  if (!running()) return nullptr;
+  for (broker::Shard* shard : shards()) {
+    if (broker::Replica* found = shard->replicas().FindGroup(group)) return found;
+  }
+  return nullptr;
+}
+
+raft::Group* SimBroker::FindGroup(GroupId group) {
+  if (!running()) return nullptr;
+  for (broker::Shard* shard : shards()) {
+    if (raft::Group* found = shard->groups().Find(group)) return found;
+  }
+  return nullptr;
+}
+
+void SimBroker::ForEachGroup(const std::function<void(raft::Group&)>& visit) {
+  for (broker::Shard* shard : shards()) shard->groups().ForEach(visit);
+}
+
+std::map<GroupId, broker::FencedReplica> SimBroker::fenced() const {
+  std::map<GroupId, broker::FencedReplica> out;
+  for (broker::Shard* shard : shards())
+    out.insert(shard->replicas().fenced().begin(), shard->replicas().fenced().end());
+  return out;
 }
 
 std::uint64_t SimBroker::returned() const {
-  const bool counts = broker_ && broker_->started();
   const auto why = std::to_underlying(broker::TransferReason::kReturn);
-  if (!counts) return returned_before_;
-  return returned_before_ + shard().leaders().transfers.counters().completed[why];
+  std::uint64_t out = returned_before_;
+  for (broker::Shard* shard : shards()) out += shard->leaders().transfers.counters().completed[why];
+  return out;
 }
 
 std::uint64_t SimBroker::repairs() const {
@@ -263,9 +365,12 @@ void SimBroker::EndLife() {
   returned_before_ = returned();
   repairs_before_ = repairs();
   loop_->Kill();
+  for (const auto& shard : further_) shard->loop.Kill();
   if (port_) port_->Die();
+  for (const auto& shard : further_) shard->transport.reset();
   transport_.reset();
   broker_.reset();
+  further_.clear();
   port_.reset();
   source_.reset();
   objects_.reset();
@@ -277,11 +382,15 @@ void SimBroker::EndLife() {
   rng_.reset();
 }
 
-bool SimBroker::checkpoint_marked() {
-  const auto found = store_.pairs().find(broker::kCheckpointKey);
+broker::JournalSet SimBroker::journal_set() const {
+  return broker::JournalSet::Load(*kv_).value_or(broker::JournalSet());
+}
+
+bool SimBroker::checkpoint_marked(broker::ShardId shard) const {
+  const auto found = store_.pairs().find(journal_set().CheckpointKey(shard));
   if (found == store_.pairs().end()) return false;
   const auto mark = broker::DecodeMark(found->second);
-  return mark && mark->id > shard().journal().status().checkpoint_id;
+  return mark && mark->id > broker_->shards().Inspect(shard).journal().status().checkpoint_id;
 }
 
 std::size_t SimBroker::staged_folders() const {

@@ -9,8 +9,10 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/fake/fake_disk.h"
 #include "base/fake/fake_files.h"
@@ -28,6 +30,8 @@ namespace kronika::sim {
 // disk_reserve_bytes of every broker; far more than one ever writes.
 inline constexpr std::uint64_t kSimDiskReserve = std::uint64_t{1} << 30;
 
+class DurablePromises;
+
 struct ClusterPlan {
   Uuid cluster;
   std::vector<metadata::FoundingVoter> founders;
@@ -41,6 +45,7 @@ struct ClusterPlan {
   std::size_t storage_cache_bytes = 0;
   std::size_t fetch_memory_bytes = 1 << 30;
   bool groups_syncs = false;  // of segments
+  bool has_shards = false;    // each start then asks for 0, 2 or 4
   // Null: there is no cluster to mirror.
   std::function<std::unique_ptr<broker::MirrorSource>(Loop&)> connect_to_source;
   Log* log = nullptr;
@@ -61,6 +66,8 @@ Duration ForcedRunModePeriod(std::uint64_t seed);
 std::size_t ReplayMemoryBytes(std::uint64_t seed);
 // For ClusterPlan. Only a minority of seeds, because syncfs can hide a missing sync.
 bool GroupsSyncs(std::uint64_t seed);
+// For ClusterPlan too: half of the seeds.
+bool HasShards(std::uint64_t seed);
 
 // They outlast a restart of the broker.
 struct HostFaults {
@@ -99,16 +106,21 @@ class SimBroker {
   void PutDirectory(const Directory& directory);
   // What is started next listens elsewhere, which nobody is told but by itself.
   void Move() { ++moves_; }
-  void Pause() { loop_->Pause(); }
-  void Resume() { loop_->Resume(); }
+  // These three are of the whole process.
+  void Pause();
+  void Resume();
+  void SetWallClockOffsetMs(std::int64_t offset);
+  // In place of the drawn count, from the next start on. None: it is drawn again.
+  void SetShards(std::optional<std::uint32_t> shards) { fixed_shards_ = shards; }
   HostFaults& faults() { return faults_; }
   // As the daemon, it takes no clients while its writes hang. Whoever makes them hang calls this.
   void FollowFitness();
 
   bool alive() const { return loop_ != nullptr; }
-  bool paused() const { return loop_ && loop_->paused(); }
+  // At least one of its loops is.
+  bool paused() const;
   // Alive and through its start-up.
-  bool running() const { return alive() && broker_ && broker_->started() && !ended_; }
+  bool running() const { return alive() && !ended_ && HasStarted(); }
   bool ready() const { return running() && broker_->readiness().NotReadyReason().empty(); }
   // The process ended by itself (a failed journal); what it said.
   bool ended() const { return ended_; }
@@ -119,15 +131,26 @@ class SimBroker {
   // As it was formatted last.
   const Uuid& directory() const { return directory_; }
   broker::Broker& broker() { return *broker_; }
-  broker::Shard& shard() const { return broker_->shards().main_shard(); }
+  // While it runs; the main shard is the first.
+  std::vector<broker::Shard*> shards() const;
+  broker::Shard& main_shard() const { return broker_->shards().main_shard(); }
   // Null: it does not run, or has no such replica.
   broker::Partition* FindReplica(std::string_view topic, std::int32_t partition);
+  broker::Partition* FindReplica(const Uuid& topic, std::int32_t partition);
+  broker::Replica* FindReplica(GroupId group);
+  raft::Group* FindGroup(GroupId group);
+  // Of all shards, while it runs.
+  void ForEachGroup(const std::function<void(raft::Group&)>& visit);
+  std::map<GroupId, broker::FencedReplica> fenced() const;
+  SimLoop& LoopOf(broker::ShardId shard) { return shard == 0 ? *loop_ : further_[shard - 1]->loop; }
   SimLoop& loop() { return *loop_; }
   FakeDisk& disk() { return disk_; }
   FakeKvStore& store() { return store_; }
   std::size_t unsynced_batches() const { return store_.unsynced_batches(); }
-  // The store names a checkpoint that the journal has no record of yet. While it runs.
-  bool checkpoint_marked();
+  // The one that the store names. While it is alive.
+  broker::JournalSet journal_set() const;
+  // The store names a checkpoint that this shard's journal has no record of yet. While it runs.
+  bool checkpoint_marked(broker::ShardId shard) const;
   // How many full installs lie staged on its disk.
   std::size_t staged_folders() const;
   // Leaderships that went back to preferred replicas from here, over all lives.
@@ -136,6 +159,21 @@ class SimBroker {
   std::uint64_t repairs() const;
 
  private:
+  struct FurtherShard {
+    FurtherShard(SimScheduler& scheduler, FakeDisk& disk, std::uint64_t seed)
+        : rng(seed), loop(scheduler), journal_files(disk, loop), segment_files(disk, loop) {}
+
+    SeededRng rng;
+    SimLoop loop;
+    FakeFiles journal_files;
+    FakeFiles segment_files;
+    std::unique_ptr<Workers> workers;
+    std::unique_ptr<ObjectStore> objects;
+    std::unique_ptr<raft::Transport> transport;
+  };
+
+  bool HasStarted() const;
+  broker::ShardSeams AddShard(const std::shared_ptr<DurablePromises>& promises);
   void EndLife();
   void EmptyDisk();
   void Format(metadata::Identity identity);
@@ -166,9 +204,12 @@ class SimBroker {
   std::unique_ptr<ObjectStore> objects_;
   std::unique_ptr<broker::MirrorSource> source_;
   std::unique_ptr<raft::Transport> transport_;
+  std::vector<std::unique_ptr<FurtherShard>> further_;
   std::unique_ptr<broker::Broker> broker_;
   std::unique_ptr<SimPort> port_;
   Rng& seeds_;
+  std::optional<std::uint32_t> fixed_shards_;
+  std::int64_t clock_offset_ms_ = 0;  // in this life
   bool ended_ = false;
   bool stopping_ = false;
   bool listens_ = false;  // a port that is closed keeps its dispatcher, and takes no client
@@ -179,6 +220,16 @@ class SimBroker {
   std::string end_reason_;
   std::set<std::string> refusals_;  // of its hellos, told once each
 };
+
+// Beside the main one; 0 unless it runs.
+inline std::size_t CountFurtherShards(const SimBroker& broker) {
+  return broker.running() ? broker.shards().size() - 1 : 0;
+}
+
+// With a slash at its end. In set 0, that of the main shard contains the others. While it is alive.
+inline std::string JournalFolderOf(const SimBroker& broker, broker::ShardId shard) {
+  return broker.journal_set().OptionsOf(shard, {}).folder + "/";
+}
 
 inline bool HoldsPartitions(SimBroker& broker) {
   return std::ranges::any_of(broker.disk().Names(), [](const std::string& name) {

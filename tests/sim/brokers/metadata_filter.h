@@ -28,7 +28,9 @@ class MetadataFilter final : public raft::Transport {
   bool Send(BrokerId to, raft::Lane lane, raft::Frame frame) override {
     return transport_->Send(to, lane, std::move(frame));
   }
-  void Reset(BrokerId peer, raft::Lane lane) override { transport_->Reset(peer, lane); }
+  void Reset(BrokerId peer, raft::LinkId link, raft::Lane lane) override {
+    transport_->Reset(peer, link, lane);
+  }
 
  private:
   void RemoveMetadata(BrokerId from, raft::Frame& frame) const {

@@ -37,7 +37,7 @@ bool EveryReplicaLevel(const SimBrokers& brokers) {
   const auto image = brokers.front()->broker().Image();
   return std::ranges::all_of(AllGroups(*image), [&](GroupId id) {
     return std::ranges::any_of(brokers, [&](const auto& broker) {
-      auto* group = broker->broker().groups().Find(id);
+      auto* group = broker->FindGroup(id);
       return group && LevelAtLeader(group->node().status());
     });
   });
@@ -59,14 +59,14 @@ std::string DescribeGroups(const SimBrokers& brokers) {
           fmt::format("\n  broker {} does not run: {}", broker->id().value, broker->end_reason());
       continue;
     }
-    broker->broker().groups().ForEach([&](raft::Group& group) {
+    broker->ForEachGroup([&](raft::Group& group) {
       state += fmt::format("\n  broker {} group {}: {}", broker->id().value, group.id().value,
                            group.status().Describe());
     });
     if (auto why = broker->broker().readiness().NotReadyReason(); !why.empty()) {
       state += fmt::format("\n  broker {} is not ready: {}", broker->id().value, why);
     }
-    for (const auto& [id, fenced] : broker->shard().replicas().fenced()) {
+    for (const auto& [id, fenced] : broker->fenced()) {
       state += fmt::format("\n  broker {} group {} fenced: {}", broker->id().value, id.value,
                            fenced.why);
     }

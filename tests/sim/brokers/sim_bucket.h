@@ -22,7 +22,7 @@ struct SimBucket {
   static constexpr std::uint32_t kKeyClasses = 8;
 
   SimBucket(SimScheduler& scheduler, std::uint64_t seed) : loop(scheduler), rng(seed) {}
-  // For one life of a broker. While `is_cut_off` holds, none of its requests arrives.
+  // For one loop of a broker, in one life. While `is_cut_off` holds, none of its requests arrives.
   std::unique_ptr<ObjectStore> Connect(Loop& broker_loop, const bool& is_cut_off);
   void Heal() {
     fake.faults = {};

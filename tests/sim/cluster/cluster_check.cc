@@ -28,10 +28,10 @@ std::string FinalCheck::QueuesUnrest() {
 std::optional<std::vector<OracleRecord>> FinalCheck::ReadReplica(SimBroker& broker,
                                                                  const LogId& log) {
   std::vector<OracleRecord> records;
-  const auto* there = broker.shard().replicas().Find(log.topic, log.partition);
+  const auto* there = broker.FindReplica(log.topic, log.partition);
   const std::int64_t start = there ? there->Status().log_start_offset : 0;
   for (;;) {
-    auto* replica = broker.shard().replicas().Find(log.topic, log.partition);
+    auto* replica = broker.FindReplica(log.topic, log.partition);
     if (!replica) return std::nullopt;
     const auto next = start + static_cast<std::int64_t>(records.size());
     const auto read =
@@ -49,7 +49,7 @@ bool FinalCheck::LogConverged(const LogId& log) {
   std::optional<std::int64_t> start;
   for (auto& broker : cluster_.brokers()) {
     if (!broker->broker().Image()->FindTopic(log.topic)) return false;
-    auto* replica = broker->shard().replicas().Find(log.topic, log.partition);
+    auto* replica = broker->FindReplica(log.topic, log.partition);
     if (!replica) continue;
     if (!replica->Status().readable) return false;
     const std::int64_t mine = replica->Status().high_watermark;
@@ -67,7 +67,7 @@ bool FinalCheck::Converged() {
   if (!cluster_.load().settled() || !cluster_.NothingMoves()) return false;
   for (auto& broker : cluster_.brokers()) {
     if (!broker->ready()) return false;
-    if (!broker->shard().replicas().fenced().empty()) return false;
+    if (!broker->fenced().empty()) return false;
     if (!Whole(*broker->broker().Image())) return false;
   }
   if (!cluster_.TransactionsUnrest().empty() || !QueuesUnrest().empty()) return false;
@@ -89,7 +89,7 @@ void FinalCheck::CheckLog(const LogId& log) {
     auto records = ReadReplica(*broker, log);
     if (!records) return cluster_.Violation(where + "cannot be read");
     const std::int64_t start =
-        broker->shard().replicas().Find(log.topic, log.partition)->Status().log_start_offset;
+        broker->FindReplica(log.topic, log.partition)->Status().log_start_offset;
     if (auto wrong = cluster_.oracle().CheckReplica(log, start, *records); !wrong.empty())
       return cluster_.Violation(where + wrong);
     if (!first) first = records;
@@ -112,7 +112,7 @@ std::string FinalCheck::CheckKeyed(SimBroker& broker) {
   if (topic && !topic->partitions.front()->members.ReplicaOf(broker.id()).valid()) return "";
   std::vector<KeyedWrite> records;
   for (std::int64_t next = 0;;) {
-    auto* replica = broker.shard().replicas().Find(keyed.log().topic, 0);
+    auto* replica = broker.FindReplica(keyed.log().topic, 0);
     if (!replica) return "there is no replica";
     const auto read =
         AwaitRead(cluster_.scheduler(), *replica,

@@ -28,7 +28,7 @@ std::vector<SegmentFileOnDisk> SegmentFilesOf(SimBroker& broker) {
   std::map<std::string, bool> folders;
   const metadata::ImagePtr image = broker.broker().Image();
   for (const GroupId group : AllGroups(*image)) {
-    const broker::Replica* replica = broker.shard().replicas().FindGroup(group);
+    const broker::Replica* replica = broker.FindReplica(group);
     if (replica == nullptr || image->FindMembers(group)->voters.size() < 3) continue;
     const metadata::Topic& topic = *image->FindGroup(group).topic;
     folders[replica->directory()] = topic.internal() || topic.Config("cleanup.policy") != nullptr;
@@ -47,7 +47,7 @@ std::vector<SegmentFileOnDisk> SegmentFilesOf(SimBroker& broker) {
 // A batch that went directly to its segment after the last checkpoint has no second copy in the
 // journal, so a start that cannot read it fences the replica (docs/operate/check.md).
 bool IsFencedForDirectWrite(SimBroker& broker, const std::string& path) {
-  return std::ranges::any_of(broker.shard().replicas().fenced(), [&](const auto& each) {
+  return std::ranges::any_of(broker.fenced(), [&](const auto& each) {
     return each.second.why.starts_with(path + ": the batch of entry");
   });
 }
@@ -111,15 +111,18 @@ void Corruption::CheckScrubber(SimBroker& broker) {
   const auto flipped = flipped_.find(broker.id());
   if (broker.repairs() > (flipped == flipped_.end() ? 0 : flipped->second))
     cluster_.Violation(fmt::format("broker {} had a replica fenced", broker.id().value));
-  const broker::ScrubParts* scrub = broker.running() ? broker.shard().scrub() : nullptr;
-  if (scrub == nullptr) return;
-  if (flipped == flipped_.end() &&
-      scrub->repairs.repaired() + scrub->repairs.damaged_replicas() > 0)
-    cluster_.Violation(fmt::format("broker {} has found damage", broker.id().value));
-  for (const broker::Finding& finding : scrub->scrubber.Differences()) {
-    cluster_.Violation(fmt::format("{}-{} differs between brokers {} and {} from {} on",
-                                   finding.topic, finding.partition, broker.id().value,
-                                   finding.peer.value, finding.offset));
+  if (!broker.running()) return;
+  for (broker::Shard* shard : broker.shards()) {
+    const broker::ScrubParts* scrub = shard->scrub();
+    if (scrub == nullptr) continue;
+    if (flipped == flipped_.end() &&
+        scrub->repairs.repaired() + scrub->repairs.damaged_replicas() > 0)
+      cluster_.Violation(fmt::format("broker {} has found damage", broker.id().value));
+    for (const broker::Finding& finding : scrub->scrubber.Differences()) {
+      cluster_.Violation(fmt::format("{}-{} differs between brokers {} and {} from {} on",
+                                     finding.topic, finding.partition, broker.id().value,
+                                     finding.peer.value, finding.offset));
+    }
   }
 }
 

@@ -19,9 +19,9 @@ namespace {
 constexpr Duration kHandOverMax = seconds(6);
 
 // That another voter could lead; the broker `drained` cannot.
-bool LeadsAnything(broker::Broker& broker, BrokerId drained = kNoBroker) {
+bool LeadsAnything(SimBroker& broker, BrokerId drained = kNoBroker) {
   bool out = false;
-  broker.groups().ForEach([&](raft::Group& group) {
+  broker.ForEachGroup([&](raft::Group& group) {
     const raft::NodeStatus status = group.node().status();
     const auto could = [&](raft::ReplicaId voter) {
       return voter != status.self && voter.broker != drained;
@@ -36,7 +36,7 @@ bool LeadsAnything(broker::Broker& broker, BrokerId drained = kNoBroker) {
 std::vector<broker::PartitionStatus> ReplicasWithRecords(SimCluster& cluster, const Uuid& topic) {
   std::vector<broker::PartitionStatus> out;
   for (auto& broker : cluster.brokers()) {
-    const auto* replica = broker->running() ? broker->shard().replicas().Find(topic, 0) : nullptr;
+    const auto* replica = broker->FindReplica(topic, 0);
     if (replica != nullptr && replica->Status().high_watermark > 0)
       out.push_back(replica->Status());
   }
@@ -57,11 +57,11 @@ bool ShortenDiskWhileSound(SimCluster& cluster, SimBroker& victim, BrokerId drai
   LeaveRoom(victim, kSimDiskReserve * 3 / 4);
   const auto low = [&] { return victim.running() && victim.broker().disk().low(); };
   if (!cluster.RunUntilTrue(low, seconds(3))) return false;
-  const auto did_all_it_can = [&] { return !low() || !LeadsAnything(victim.broker(), drained); };
+  const auto did_all_it_can = [&] { return !low() || !LeadsAnything(victim, drained); };
   bool was_done = false;
   const auto handed_over = [&] {
     was_done = was_done || did_all_it_can();
-    return !low() || !LeadsAnything(victim.broker());
+    return !low() || !LeadsAnything(victim);
   };
   // A move may have added the first possible successor just now.
   if (!cluster.RunUntilTrue(handed_over, kHandOverMax) && !did_all_it_can() &&

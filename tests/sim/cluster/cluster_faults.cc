@@ -11,7 +11,32 @@ namespace {
 constexpr Duration kUsualStoreDelay = std::chrono::microseconds(300);
 constexpr std::int64_t kHourMs = 3600 * 1000;
 
+bool IsInCheckpoint(const SimBroker& broker, broker::ShardId shard) {
+  return broker.running() && shard <= CountFurtherShards(broker) &&
+         broker.shards()[shard]->checkpointer().running();
+}
+
+// One of the shards that begin a checkpoint first. None: no shard does within 4 s.
+std::optional<broker::ShardId> AwaitCheckpoint(SimCluster& cluster, const SimBroker& victim) {
+  std::vector<broker::ShardId> found;
+  const auto in_some_shard = [&] {
+    if (!victim.running()) return false;
+    for (broker::Shard* shard : victim.shards()) {
+      if (shard->checkpointer().running()) found.push_back(shard->id());
+    }
+    return !found.empty();
+  };
+  if (!cluster.RunUntilTrue(in_some_shard, seconds(4))) return std::nullopt;
+  return found[found.size() > 1 ? cluster.rng().Below(found.size()) : 0];
+}
+
 }  // namespace
+
+std::optional<std::string> DrawJournalFolder(SimCluster& cluster, const SimBroker& victim) {
+  const std::size_t further = CountFurtherShards(victim);
+  if (further == 0) return std::nullopt;
+  return JournalFolderOf(victim, cluster.rng().Below(further + 1));
+}
 
 bool KillOne(SimCluster&, SimBroker& victim) {
   victim.Kill();
@@ -83,13 +108,12 @@ bool LongAbsence(SimCluster& cluster, SimBroker& victim) {
 
 // The store's word comes before the journal's; both are looked at to say where it was hit.
 bool CrashInCheckpoint(SimCluster& cluster, SimBroker& victim) {
-  const auto in_checkpoint = [&] {
-    return victim.running() && victim.shard().checkpointer().running();
-  };
-  if (!cluster.RunUntilTrue(in_checkpoint, seconds(4))) return false;
+  const auto shard = AwaitCheckpoint(cluster, victim);
+  if (!shard) return false;
+  const auto in_checkpoint = [&] { return IsInCheckpoint(victim, *shard); };
   if (cluster.rng().Chance(
           0.3)) {  // the moments between the two words are few: some crashes aim at them
-    cluster.RunUntilTrue([&] { return !in_checkpoint() || victim.checkpoint_marked(); },
+    cluster.RunUntilTrue([&] { return !in_checkpoint() || victim.checkpoint_marked(*shard); },
                          seconds(4));
   } else {
     for (std::uint64_t events = cluster.rng().Below(120); events > 0 && in_checkpoint(); --events) {
@@ -98,7 +122,7 @@ bool CrashInCheckpoint(SimCluster& cluster, SimBroker& victim) {
   }
   if (!in_checkpoint()) {
     cluster.Count("crash behind a checkpoint");
-  } else if (victim.checkpoint_marked()) {
+  } else if (victim.checkpoint_marked(*shard)) {
     cluster.Count("crash before a checkpoint's record");
   } else {
     cluster.Count("crash before a checkpoint's mark");
@@ -114,17 +138,17 @@ bool PowerLossBehindSlowStore(SimCluster& cluster, SimBroker& victim) {
   const bool comes_round = cluster.rng().Chance(0.5);
   const std::uint64_t delay_ms = 500 + cluster.rng().Below(3500) + (comes_round ? 2500 : 0);
   victim.store().SetDelay(milliseconds(delay_ms));
-  const auto in_checkpoint = [&] {
-    return victim.running() && victim.shard().checkpointer().running();
-  };
-  const bool caught = cluster.RunUntilTrue(in_checkpoint, seconds(4));
+  const auto shard = AwaitCheckpoint(cluster, victim);
+  const bool caught = shard.has_value();
   if (caught && comes_round) {
-    const auto begun = victim.shard().journal().status();
+    const auto journal = [&] { return victim.shards()[*shard]->journal().status(); };
+    const auto begun = journal();
     cluster.RunUntilTrue(
         [&] {
-          if (!in_checkpoint()) return true;
-          const std::uint64_t written = victim.shard().journal().status().bytes_written;
-          return victim.checkpoint_marked() && written - begun.bytes_written > begun.bytes_free;
+          if (!IsInCheckpoint(victim, *shard)) return true;
+          const std::uint64_t written = journal().bytes_written;
+          return victim.checkpoint_marked(*shard) &&
+                 written - begun.bytes_written > begun.bytes_free;
         },
         milliseconds(2 * delay_ms));
   } else if (caught) {
@@ -196,8 +220,9 @@ bool BreakConnections(SimCluster& cluster, SimBroker& victim) {
 }
 
 bool FailSync(SimCluster& cluster, SimBroker& victim) {
+  const std::string journal = DrawJournalFolder(cluster, victim).value_or("journal");
   victim.disk().Inject(
-      {.call = DiskFault::Call::kSync, .path_part = "journal", .skip = cluster.rng().Below(20)});
+      {.call = DiskFault::Call::kSync, .path_part = journal, .skip = cluster.rng().Below(20)});
   return true;
 }
 
@@ -215,7 +240,7 @@ bool SlowDisk(SimCluster& cluster, SimBroker& victim) {
   victim.disk().SetDelays(milliseconds(5), milliseconds(20 + cluster.rng().Below(200)));
   if (!victim.running()) return false;
   bool leads = false, follows = false;
-  victim.broker().groups().ForEach([&](raft::Group& group) {
+  victim.ForEachGroup([&](raft::Group& group) {
     (group.status().role == raft::Role::kLeader ? leads : follows) = true;
   });
   if (leads) cluster.Count("slow disk of a leader");
@@ -228,12 +253,12 @@ bool SlowDisk(SimCluster& cluster, SimBroker& victim) {
 bool JumpClock(SimCluster& cluster, SimBroker& victim) {
   if (!victim.alive()) return false;
   for (auto& broker : cluster.brokers()) {
-    if (broker->alive()) broker->loop().SetWallClockOffsetMs(0);
+    if (broker->alive()) broker->SetWallClockOffsetMs(0);
   }
   const std::int64_t most = cluster.rng().Chance(0.5) ? kHourMs : 24 * kHourMs;
   const auto offset =
       static_cast<std::int64_t>(cluster.rng().Below(static_cast<std::uint64_t>(2 * most)));
-  victim.loop().SetWallClockOffsetMs(offset - most);
+  victim.SetWallClockOffsetMs(offset - most);
   return true;
 }
 

@@ -5,6 +5,9 @@
 #pragma once
 
 #include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "tests/sim/cluster/sim_cluster.h"
@@ -18,6 +21,8 @@ struct Fault {
 };
 
 // cluster_faults.cc
+// That of one of its shards. None, and nothing is drawn, unless it runs with further shards.
+std::optional<std::string> DrawJournalFolder(SimCluster& cluster, const SimBroker& victim);
 bool KillOne(SimCluster& cluster, SimBroker& victim);
 bool ComeBackElsewhere(SimCluster& cluster, SimBroker& victim);
 bool KillDuringStart(SimCluster& cluster, SimBroker& victim);
@@ -62,6 +67,21 @@ bool TrimOverFullDisks(SimCluster& cluster, SimBroker& victim);
 
 // cluster_copies.cc
 bool RestoreCopy(SimCluster& cluster, SimBroker& victim);
+bool RestoreShardJournal(SimCluster& cluster, SimBroker& victim);
+// Replaces the files below `folder`, which ends with a slash, and no others. The broker is dead.
+void PutFolder(const SimBroker::Directory& source, std::string_view folder, SimBroker& broker);
+
+// shard_faults.cc
+// Each does nothing unless its victim runs with further shards. Empty in a seed without shards.
+std::vector<Fault> ShardFaults(const Scenario& scenario);
+// Ends all faults and moves, and runs `fault` once the cluster is sound. False if that does not
+// come about soon, if the victim has no further shards, or if `fault` returns false.
+bool WhileSoundWithShards(SimCluster& cluster, SimBroker& victim,
+                          const std::function<bool()>& fault);
+
+// shard_topic_faults.cc
+bool CreateTopicDuringShardPause(SimCluster& cluster, SimBroker& victim);
+bool DeleteTopicBeforeShardCheckpoints(SimCluster& cluster, SimBroker& victim);
 
 // transaction_schedules.cc
 std::vector<Fault> TransactionFaults();

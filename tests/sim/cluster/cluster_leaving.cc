@@ -21,9 +21,9 @@ constexpr Duration kDrainMax = seconds(8);
 constexpr std::uint32_t kAnyNumber = 1000;  // of partitions that may be offline
 
 // Of what somebody else could lead.
-bool LeadsWhatOthersCould(broker::Broker& broker) {
+bool LeadsWhatOthersCould(SimBroker& broker) {
   bool out = false;
-  broker.groups().ForEach([&](raft::Group& group) {
+  broker.ForEachGroup([&](raft::Group& group) {
     const raft::NodeStatus status = group.node().status();
     out = out || (status.role == raft::Role::kLeader && status.membership.voters.size() > 1);
   });
@@ -72,9 +72,7 @@ bool Drainer::DrainWhileSound(SimBroker& victim) {
   cluster_.load().mover().Rest();
   const auto sound = [this] { return cluster_.SoundAndAtRest(); };
   const bool drained = cluster_.RunUntilTrue(sound, seconds(8)) && Drain(victim);
-  const auto leads_nothing = [&] {
-    return victim.ready() && !LeadsWhatOthersCould(victim.broker());
-  };
+  const auto leads_nothing = [&] { return victim.ready() && !LeadsWhatOthersCould(victim); };
   for (int life = 0; drained && life < 2 && !cluster_.Failed(); ++life) {
     if (life == 1) {
       cluster_.Stop(victim);

@@ -26,7 +26,7 @@ constexpr Duration kBetweenVoters = milliseconds(20);
 constexpr Duration kBehindTheWish = milliseconds(250);
 
 raft::Group* LedBy(SimBroker& broker, GroupId group) {
-  raft::Group* found = broker.running() ? broker.broker().groups().Find(group) : nullptr;
+  raft::Group* found = broker.FindGroup(group);
   return found && found->status().role == raft::Role::kLeader ? found : nullptr;
 }
 
@@ -43,7 +43,7 @@ std::optional<Roles> HealAndPickRoles(SimCluster& cluster) {
   cluster.RunFor(seconds(1));
   std::vector<Roles> found;
   for (SimBroker* broker : cluster.Responsive()) {
-    broker->broker().groups().ForEach([&](raft::Group& group) {
+    broker->ForEachGroup([&](raft::Group& group) {
       const auto& status = group.status();
       if (group.id() != kMetadataGroup && status.serving && status.membership.voters.size() == 3)
         found.push_back({.group = group.id(), .leader = broker});
@@ -52,7 +52,7 @@ std::optional<Roles> HealAndPickRoles(SimCluster& cluster) {
   if (found.empty()) return std::nullopt;
   Roles out = found[cluster.rng().Below(found.size())];
   std::vector<SimBroker*> others;
-  const auto voters = out.leader->broker().groups().Find(out.group)->status().membership.voters;
+  const auto voters = out.leader->FindGroup(out.group)->status().membership.voters;
   for (auto& broker : cluster.brokers()) {
     const bool votes =
         std::ranges::find(voters, broker->id(), &raft::ReplicaId::broker) != voters.end();
@@ -72,7 +72,7 @@ SimBroker* AwaitWishForVote(SimCluster& cluster, GroupId group, SimBroker& one, 
   cluster.network().Delay(one.id(), other.id(), kBetweenVoters);
   cluster.network().Delay(other.id(), one.id(), kBetweenVoters);
   const auto asks = [group](SimBroker& broker) {
-    raft::Group* found = broker.running() ? broker.broker().groups().Find(group) : nullptr;
+    raft::Group* found = broker.FindGroup(group);
     return found && found->status().role == raft::Role::kCandidate;
   };
   if (!cluster.RunUntilTrue([&] { return asks(one) || asks(other); }, milliseconds(2500)))
@@ -88,7 +88,7 @@ SimBroker* AwaitWishForVote(SimCluster& cluster, GroupId group, SimBroker& one, 
 void AskDirectly(SimCluster& cluster, SimBroker& broker) {
   if (!broker.running()) return;
   for (const LogId& log : cluster.load().Logs()) {
-    auto* replica = broker.shard().replicas().Find(log.topic, log.partition);
+    auto* replica = broker.FindReplica(log.topic, log.partition);
     if (!replica) continue;
     replica->FindOffset({.kind = broker::OffsetQuery::Kind::kLatest},
                         [&cluster, id = broker.id(),
@@ -233,7 +233,7 @@ bool LeadAgain(SimCluster& cluster, SimBroker&) {
   newer.Kill();
   third.Pause();  // it votes, and does not run itself
   const auto runs = [&] {
-    raft::Group* group = leader.running() ? leader.broker().groups().Find(roles->group) : nullptr;
+    raft::Group* group = leader.FindGroup(roles->group);
     return group && group->status().role != raft::Role::kFollower;
   };
   cluster.RunUntilTrue(runs, milliseconds(2500));

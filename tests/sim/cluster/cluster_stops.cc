@@ -21,7 +21,7 @@ struct Leaderships {
 
 Leaderships LeadershipsOf(SimBroker& broker) {
   Leaderships out{.broker = broker.id()};
-  broker.broker().groups().ForEach([&](raft::Group& group) {
+  broker.ForEachGroup([&](raft::Group& group) {
     const auto& status = group.status();
     if (status.role == raft::Role::kLeader && status.membership.voters.size() > 1)
       out.led[group.id()] = status.term;
@@ -34,7 +34,7 @@ void CheckLeaderships(SimCluster& cluster, const Leaderships& leaderships) {
   for (const auto& [id, term] : leaderships.led) {
     for (auto& broker : cluster.brokers()) {
       if (broker->id() == leaderships.broker || !broker->running()) continue;
-      raft::Group* group = broker->broker().groups().Find(id);
+      raft::Group* group = broker->FindGroup(id);
       if (!group || group->status().role != raft::Role::kLeader || group->status().by_transfer)
         continue;
       // Whoever leads an undeleted topic campaigns again, above the floor of its name.

@@ -21,8 +21,9 @@ namespace {
 // ends with the next attempt to repair, 30 s later at most.
 std::string CheckOnceKnownDamageIsGone(SimCluster& cluster) {
   const auto knows_of_damage = [](const auto& each) {
-    const broker::ScrubParts* scrub = each->running() ? each->shard().scrub() : nullptr;
-    return scrub != nullptr && scrub->repairs.damaged_replicas() > 0;
+    return each->running() && std::ranges::any_of(each->shards(), [](broker::Shard* shard) {
+             return shard->scrub() != nullptr && shard->scrub()->repairs.damaged_replicas() > 0;
+           });
   };
   cluster.RunUntilTrue([&] { return std::ranges::none_of(cluster.brokers(), knows_of_damage); },
                        raft::kInstallPatience + seconds(35));
@@ -131,11 +132,13 @@ void ClusterWorld::CheckRunning() {
 
 // What is counted here is logged as an error: somebody must act (SAFETY B13, D-11).
 void ClusterWorld::CheckPeers(SimBroker& broker) {
-  for (const auto& peer : broker.broker().groups().peers().All()) {
-    if (peer.counters.undecodable == 0 && peer.counters.misdirected == 0) continue;
-    cluster_.Violation(fmt::format(
-        "broker {} had {} undecodable frames and {} misdirected messages of {}", broker.id().value,
-        peer.counters.undecodable, peer.counters.misdirected, peer.id.value));
+  for (broker::Shard* shard : broker.shards()) {
+    for (const auto& peer : shard->groups().peers().All()) {
+      if (peer.counters.undecodable == 0 && peer.counters.misdirected == 0) continue;
+      cluster_.Violation(fmt::format(
+          "broker {} had {} undecodable frames and {} misdirected messages of {}",
+          broker.id().value, peer.counters.undecodable, peer.counters.misdirected, peer.id.value));
+    }
   }
 }
 

@@ -67,12 +67,19 @@ std::vector<Fault> WeighForTiering(const std::vector<Fault>& faults) {
   return out;
 }
 
+// Those of shards come last, so that a seed without shards draws from the same list as ever.
+std::vector<Fault> FaultsOf(const Scenario& scenario, Drainer& drainer, Corruption& corruption) {
+  std::vector<Fault> out = ClusterFaults(drainer, corruption);
+  if (scenario.tiers) out = WeighForTiering(out);
+  for (Fault& fault : ShardFaults(scenario)) out.push_back(std::move(fault));
+  return out;
+}
+
 }  // namespace
 
 FaultSchedule::FaultSchedule(SimCluster& cluster, Drainer& drainer, Corruption& corruption)
     : cluster_(cluster),
-      faults_(cluster.scenario().tiers ? WeighForTiering(ClusterFaults(drainer, corruption))
-                                       : ClusterFaults(drainer, corruption)),
+      faults_(FaultsOf(cluster.scenario(), drainer, corruption)),
       aimed_faults_(cluster.queues() ? QueueFaults() : TransactionFaults()) {
   const Scenario& scenario = cluster.scenario();
   // A fault that aims at share groups would wait in peace for the upgrade.
@@ -143,6 +150,9 @@ std::set<std::string> FaultSchedule::RequiredCounts() const {
          "moves taken back",
          "targets changed on the way",
          "groups fallen asleep"};
+  if (HasShards(cluster_.scenario().seed))
+    out.insert(
+        {"shard counts changed", "shards reported silent", "leaders replaced during a pause"});
   if (cluster_.scenario().balances)
     out = {"moves for repair", "moves for replicas", "moves for leaders", "moves for surplus"};
   for (const Fault& fault : faults_) out.insert(fault.name);

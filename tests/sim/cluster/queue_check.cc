@@ -18,7 +18,7 @@ constexpr std::size_t kStatesKept = 300;
 const broker::ReplicaLog* OpenLogOf(SimBroker& broker, const metadata::Topic& topic,
                                     std::int32_t partition) {
   const GroupId group = topic.partitions[static_cast<std::size_t>(partition)]->group;
-  broker::Replica* replica = broker.shard().replicas().FindGroup(group);
+  broker::Replica* replica = broker.FindReplica(group);
   return replica && replica->log().is_open() ? &replica->log() : nullptr;
 }
 
@@ -74,10 +74,12 @@ bool QueueCheck::AllHaveConfigsOf(const std::string& group) {
 std::int64_t QueueCheck::ClockErrorMs() {
   for (const auto& broker : cluster_.brokers()) {
     if (!broker->running()) continue;
-    const std::int64_t agreed_ms = broker->broker().groups().AgreedWallMs();
-    const auto error_ms = std::abs(agreed_ms - load_.world().loop.WallNowMs());
-    if (error_ms <= raft::AgreedClock::kAgreeMs)
-      clock_error_ms_ = std::max(clock_error_ms_, error_ms);
+    for (broker::Shard* shard : broker->shards()) {
+      const std::int64_t agreed_ms = shard->groups().AgreedWallMs();
+      const auto error_ms = std::abs(agreed_ms - load_.world().loop.WallNowMs());
+      if (error_ms <= raft::AgreedClock::kAgreeMs)
+        clock_error_ms_ = std::max(clock_error_ms_, error_ms);
+    }
   }
   return clock_error_ms_;
 }

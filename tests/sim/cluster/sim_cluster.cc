@@ -42,6 +42,21 @@ std::string Unrest(SimBroker& broker, std::string_view topic, std::int32_t parti
   return reader && *reader != status.high_watermark ? say("its reader is at", *reader) : "";
 }
 
+void AddCounters(broker::Shard& shard, SeedReport& report) {
+  report.counts["groups fallen asleep"] += shard.groups().quiescence().fallen_asleep();
+  report.counts["checkpoints"] += shard.checkpointer().counters().completed;
+  report.counts["files recycled"] += shard.journal().status().files_recycled;
+  report.counts["KiB written once"] += shard.journal().status().bytes_referenced >> 10;
+  const auto& compaction = shard.replicas().compaction();
+  report.counts["compactions"] += compaction.passes;
+  report.counts["compactions given up"] += compaction.failed;
+  report.counts["records compacted away"] += compaction.records_removed;
+  report.counts["segments expired"] += shard.replicas().retention().segments;
+  const raft::InstallCounters& installs = shard.groups().snapshots().installs();
+  report.counts["installs"] += installs.received;
+  report.counts["partial installs"] += installs.sent_partial;
+}
+
 }  // namespace
 
 SimCluster::SimCluster(const Scenario& scenario, SeedArguments::Log log)
@@ -124,6 +139,7 @@ void SimCluster::MakePlan() {
                    .forced_run_mode_period = ForcedRunModePeriod(scenario_.seed),
                    .replay_memory_bytes = ReplayMemoryBytes(scenario_.seed)};
   plan_.founding_version = scenario_.founding_version;
+  plan_.has_shards = HasShards(scenario_.seed);
   plan_.groups_syncs = GroupsSyncs(scenario_.seed);
   plan_.connect_to_source = scenario_.connect_to_source;
   plan_.log = &log_;
@@ -187,8 +203,9 @@ bool SimCluster::Stop(SimBroker& victim) {
   const bool stopped =
       scheduler_.RunUntilTrue([&] { return victim.stopped() || victim.ended(); }, seconds(11));
   const auto why = std::to_underlying(broker::TransferReason::kStop);
-  const auto& transfers = victim.shard().leaders().transfers;
-  Count("leaderships handed over by a stop", transfers.counters().completed[why]);
+  for (broker::Shard* shard : victim.shards())
+    Count("leaderships handed over by a stop",
+          shard->leaders().transfers.counters().completed[why]);
   victim.Kill();
   return stopped;
 }
@@ -246,7 +263,7 @@ bool SimCluster::Sound() {
   bool sound = true;
   for (auto& broker : brokers_) {
     if (!broker->ready()) return false;
-    broker->broker().groups().ForEach([&](raft::Group& group) {
+    broker->ForEachGroup([&](raft::Group& group) {
       ++replicas;
       if (group.node().status().role != raft::Role::kLeader) return;
       sound = sound && IsSound(group.node().status());
@@ -284,8 +301,7 @@ std::string SimCluster::DescribeBrokers() {
   for (const auto& log : load_->Logs()) {
     state += fmt::format("\n  {}-{}:", log.topic.ToString(), log.partition);
     for (auto& broker : brokers_) {
-      auto* replica =
-          broker->running() ? broker->shard().replicas().Find(log.topic, log.partition) : nullptr;
+      auto* replica = broker->FindReplica(log.topic, log.partition);
       if (!replica) continue;
       const auto status = replica->Status();
       state += fmt::format(" broker {} at {}{}", broker->id().value, status.high_watermark,
@@ -308,19 +324,7 @@ SeedReport SimCluster::TakeReport() {
   for (auto& broker : brokers_) {
     report_.counts["leaders returned"] += broker->returned();
     if (!broker->running()) continue;
-    report_.counts["groups fallen asleep"] +=
-        broker->broker().groups().quiescence().fallen_asleep();
-    report_.counts["checkpoints"] += broker->shard().checkpointer().counters().completed;
-    report_.counts["files recycled"] += broker->shard().journal().status().files_recycled;
-    report_.counts["KiB written once"] += broker->shard().journal().status().bytes_referenced >> 10;
-    const auto& compaction = broker->shard().replicas().compaction();
-    report_.counts["compactions"] += compaction.passes;
-    report_.counts["compactions given up"] += compaction.failed;
-    report_.counts["records compacted away"] += compaction.records_removed;
-    report_.counts["segments expired"] += broker->shard().replicas().retention().segments;
-    const raft::InstallCounters& installs = broker->broker().groups().snapshots().installs();
-    report_.counts["installs"] += installs.received;
-    report_.counts["partial installs"] += installs.sent_partial;
+    for (broker::Shard* shard : broker->shards()) AddCounters(*shard, report_);
   }
   return std::move(report_);
 }

@@ -61,7 +61,7 @@ class SimCluster : public SimEnvironment {
   // Links and disks are as usual again, and every broker is started.
   void HealFaults();
 
-  // Those that run and are not paused.
+  // Those that run and have no paused loop.
   std::vector<SimBroker*> Responsive() const;
   // An operator's call through `asked`; the cluster runs until the answer comes, or its timeout.
   Status AskController(SimBroker& asked, broker::CallKind kind, const std::string& payload);

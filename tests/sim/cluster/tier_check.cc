@@ -25,10 +25,12 @@ constexpr std::int64_t kShortRetentionMs = 5000;
 
 void ForEachOpenLog(SimBroker& broker,
                     const std::function<void(const broker::ReplicaLog&)>& visit) {
-  broker.broker().groups().ForEach([&](raft::Group& group) {
-    broker::Replica* replica = broker.shard().replicas().FindGroup(group.id());
-    if (replica != nullptr && replica->log().is_open()) visit(replica->log());
-  });
+  for (broker::Shard* shard : broker.shards()) {
+    shard->groups().ForEach([&](raft::Group& group) {
+      broker::Replica* replica = shard->replicas().FindGroup(group.id());
+      if (replica != nullptr && replica->log().is_open()) visit(replica->log());
+    });
+  }
 }
 
 std::map<std::string_view, std::string_view> Fold(std::span<const KeyedWrite> writes) {
@@ -44,9 +46,13 @@ std::map<std::string_view, std::string_view> Fold(std::span<const KeyedWrite> wr
 }
 
 // A broker that starts with a wrong clock uses it until two peers outvote it (raft/agreed_clock.h).
+// Each shard hears the peers by itself.
 bool LeadsWithUncheckedClock(SimBroker& broker, const raft::Group& group, std::int64_t now_ms) {
-  return group.status().leader.broker == broker.id() && group.AgreedWallMs() > now_ms &&
-         broker::ClocksAheadMs(broker.broker().groups()).size() < 2;
+  if (group.status().leader.broker != broker.id() || group.AgreedWallMs() <= now_ms) return false;
+  return std::ranges::any_of(broker.shards(), [&](broker::Shard* shard) {
+    return shard->groups().Find(group.id()) != nullptr &&
+           broker::ClocksAheadMs(shard->groups()).size() < 2;
+  });
 }
 
 // Whether the oldest local segment has a record, such as a transaction marker, whose timestamp and

@@ -174,7 +174,7 @@ void TierFaults::Claim() {
 void TierFaults::Finish() {
   cluster_.bucket().Heal();
   // Under a clock that is behind, segments stay on the disk.
-  for (SimBroker* broker : cluster_.Responsive()) broker->loop().SetWallClockOffsetMs(0);
+  for (SimBroker* broker : cluster_.Responsive()) broker->SetWallClockOffsetMs(0);
   if (dispute_ == Dispute::kOpen) Claim();
 }
 

@@ -118,7 +118,7 @@ void AuditedQueue::WatchBrokers() {
     configs_.Observe(metadata::OwnGroupConfigs(*image, kJobsGroup), now_ms);
   }
   for (SimBroker* each : cluster_.Responsive()) {
-    broker::Replica* replica = each->shard().replicas().FindGroup(topic_->partitions[0]->group);
+    broker::Replica* replica = each->FindReplica(topic_->partitions[0]->group);
     const auto* state =
         replica && replica->log().is_open() ? replica->log().shares().Find(kJobsGroup) : nullptr;
     if (!state) continue;

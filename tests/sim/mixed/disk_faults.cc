@@ -1,5 +1,11 @@
 // Faults of one broker's disk as Linux gives them, in its journal, its segments and its store. See
 // mixed_faults.h.
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tests/sim/cluster/cluster_faults.h"
 #include "tests/sim/mixed/mixed_faults.h"
 
 namespace kronika::sim {
@@ -8,18 +14,46 @@ namespace {
 
 using DiskCall = DiskFault::Call;
 
-// Runs the cluster until `condition` holds or `limit` has passed. The victim takes one checkpoint
-// after another meanwhile, so that its segments and its store have work.
+// Runs the cluster until `condition` holds or `limit` has passed. Each of the victim's shards takes
+// one checkpoint after another meanwhile, so that its segments and its store have work.
 bool RunWithCheckpoints(SimCluster& cluster, SimBroker& victim, Duration limit,
                         const std::function<bool()>& condition) {
   const Instant end = cluster.scheduler().Now() + limit;
   while (!condition() && !cluster.Failed() && cluster.scheduler().Now() < end) {
-    if (victim.running() && !victim.shard().checkpointer().running())
-      victim.shard().checkpointer().Run(broker::Checkpointer::Purpose::kRoom, [](const Status&) {});
+    for (broker::Shard* shard : victim.shards()) {
+      if (victim.running() && !shard->checkpointer().running())
+        shard->checkpointer().Run(broker::Checkpointer::Purpose::kRoom, [](const Status&) {});
+    }
     cluster.RunFor(std::chrono::milliseconds(500));
     victim.FollowFitness();
   }
   return condition();
+}
+
+// A path with "-0" should be that of a partition 0. After a change of the shard count, the main
+// journal's folder has that ending too, and then each topic gets a fault of its own.
+void InjectFault(SimBroker& victim, DiskFault fault) {
+  if (!fault.path_part.starts_with("-0") ||
+      !JournalFolderOf(victim, broker::kMainShard).contains("-0"))
+    return victim.disk().Inject(std::move(fault));
+  const metadata::ImagePtr image = victim.broker().Image();
+  std::set<std::string> paths;
+  image->groups.ForEach([&](GroupId group, const metadata::GroupPlace&) {
+    if (const auto place = image->FindGroup(group))
+      paths.insert(std::string(place.topic->FolderPrefix()) + fault.path_part);
+  });
+  for (const std::string& path : paths) {
+    fault.path_part = path;
+    victim.disk().Inject(fault);
+  }
+}
+
+// By shard.
+std::vector<std::uint64_t> CompletedCheckpoints(const SimBroker& broker) {
+  std::vector<std::uint64_t> out;
+  for (broker::Shard* shard : broker.shards())
+    out.push_back(shard->checkpointer().counters().completed);
+  return out;
 }
 
 // The disk works again, perhaps only after a power loss.
@@ -39,7 +73,8 @@ bool FailSyncForLackOfRoom(MixedCluster& mixed) {
   return mixed.WhileSound([&] {
     SimCluster& cluster = mixed.cluster;
     SimBroker& victim = *mixed.LeaderOf(kKeptTopic);
-    const DiskFault on_disk[] = {{.call = DiskCall::kSync, .path_part = "journal/"},
+    const std::string journal = DrawJournalFolder(cluster, victim).value_or("journal/");
+    const DiskFault on_disk[] = {{.call = DiskCall::kSync, .path_part = journal},
                                  {.call = DiskCall::kSync, .path_part = ".log"},
                                  {.call = DiskCall::kSync, .path_part = ".sums"},
                                  {.call = DiskCall::kSyncDir, .path_part = "-0"}};
@@ -51,7 +86,7 @@ bool FailSyncForLackOfRoom(MixedCluster& mixed) {
       fault.skip = cluster.rng().Below(3);
       fault.persistent = true;
       fault.code = ErrorCode::kNoSpace;
-      victim.disk().Inject(std::move(fault));
+      InjectFault(victim, std::move(fault));
     } else {
       victim.store().FailNextSync();
     }
@@ -82,7 +117,7 @@ bool RefuseDiskCalls(MixedCluster& mixed) {
       const DiskCall call = !lacks_room   ? DiskCall::kOpen
                             : choice == 1 ? DiskCall::kCreate  // no inodes
                                           : DiskCall::kWrite;  // a quota
-      victim.disk().Inject({.call = call, .path_part = "-0/", .persistent = true, .code = code});
+      InjectFault(victim, {.call = call, .path_part = "-0/", .persistent = true, .code = code});
     }
     bool was_named = false;
     const bool gave_up = RunWithCheckpoints(cluster, victim, length, [&] {
@@ -108,7 +143,7 @@ bool HangPartOfDisk(MixedCluster& mixed) {
     if (in_store) {
       victim.store().Stall(end);
     } else {
-      victim.disk().Inject({.call = DiskCall::kSync, .path_part = "-0/", .hangs_until = end});
+      InjectFault(victim, {.call = DiskCall::kSync, .path_part = "-0/", .hangs_until = end});
     }
     const bool is_unfit = RunWithCheckpoints(cluster, victim, length, [&] {
       const SimBroker* leader = mixed.LeaderOf(kKeptTopic);
@@ -128,10 +163,14 @@ bool LoseBatchOfStore(MixedCluster& mixed) {
     SimBroker& victim = *mixed.LeaderOf(kKeptTopic);
     cluster.log().Info("the store of broker {} loses a batch unnoticed", victim.id().value);
     victim.store().LoseNextBatch();
-    const auto& counters = victim.shard().checkpointer().counters();
-    const bool was_covered = RunWithCheckpoints(
-        cluster, victim, std::chrono::seconds(15),
-        [&, before = counters.completed] { return counters.completed > before + 1; });
+    // Not the sum: each shard's first one may have stored its mark already.
+    const auto has_two_more = [&, before = CompletedCheckpoints(victim)] {
+      return std::ranges::any_of(victim.shards(), [&](broker::Shard* shard) {
+        return shard->checkpointer().counters().completed > before[shard->id()] + 1;
+      });
+    };
+    const bool was_covered =
+        RunWithCheckpoints(cluster, victim, std::chrono::seconds(15), has_two_more);
     victim.Kill();
     const FakeKvStore::Pairs whole = victim.store().pairs();
     if (was_covered) {

@@ -150,8 +150,7 @@ void FullRestarts::ResumeService() {
 void FullRestarts::JumpAllClocks() {
   if (cluster_.Failed()) return;
   const auto set_clocks = [this](std::chrono::hours ahead) {
-    for (const auto& each : cluster_.brokers())
-      each->loop().SetWallClockOffsetMs(ahead / milliseconds(1));
+    for (const auto& each : cluster_.brokers()) each->SetWallClockOffsetMs(ahead / milliseconds(1));
   };
   const bool is_noticed = cluster_.rng().Chance(0.5);
   // A stop of up to a day is believed.

@@ -26,17 +26,6 @@ SimBroker* ChooseMetadataFollower(MixedCluster& mixed) {
   return nullptr;
 }
 
-// Everything but the journal stays as it is.
-void PutJournalOf(const SimBroker::Directory& source, SimBroker& broker) {
-  const auto in_journal = [](const auto& file) { return file.first.starts_with("journal/"); };
-  SimBroker::Directory directory = broker.CopyDirectory();
-  std::erase_if(directory.files, in_journal);
-  for (const auto& file : source.files) {
-    if (in_journal(file)) directory.files.insert(file);
-  }
-  broker.PutDirectory(directory);
-}
-
 }  // namespace
 
 bool LagMetadata(MixedCluster& mixed) {
@@ -108,13 +97,13 @@ bool StartWithWrongClock(MixedCluster& mixed) {
   // Also by more than a day, and by more than the default of retention.ms.
   const std::int64_t offset_ms = (victim.loop().WallNowMs() - mixed.load.world().loop.WallNowMs()) *
                                  (cluster.rng().Chance(0.5) ? 1 : 20);
-  victim.loop().SetWallClockOffsetMs(offset_ms);
+  victim.SetWallClockOffsetMs(offset_ms);
   cluster.log().Info("the clock of broker {} is wrong by {} ms", victim.id().value, offset_ms);
   if (cluster.rng().Chance(0.5)) cluster.RunFor(milliseconds(cluster.rng().Below(2000)));
   for (std::uint64_t starts = 1 + cluster.rng().Below(2); starts > 0; --starts) {
     cluster.rng().Chance(0.5) ? victim.Kill() : cluster.LosePower(victim);
     victim.Start();
-    victim.loop().SetWallClockOffsetMs(offset_ms);
+    victim.SetWallClockOffsetMs(offset_ms);
     cluster.RunFor(milliseconds(cluster.rng().Below(3000)));
   }
   return true;
@@ -139,12 +128,12 @@ bool StartWithWrongJournal(MixedCluster& mixed) {
       }
     }
     const SimBroker::Directory right = victim.CopyDirectory();
-    PutJournalOf(wrong, victim);
+    PutFolder(wrong, "journal/", victim);
     victim.Start();
     mixed.Expect("a broker refuses a wrong journal", seconds(10),
                  [&] { return victim.ended() && victim.end_reason().contains("journal"); });
     victim.Kill();
-    PutJournalOf(right, victim);
+    PutFolder(right, "journal/", victim);
     return start();
   });
 }

@@ -94,7 +94,7 @@ bool MixedCluster::Expect(std::string_view what, std::chrono::seconds limit,
 bool MixedCluster::WhileSound(const std::function<bool()>& fault) {
   cluster.HealFaults();
   if (cluster.scenario().tiers) cluster.bucket().Heal();
-  for (const auto& each : cluster.brokers()) each->loop().SetWallClockOffsetMs(0);
+  for (const auto& each : cluster.brokers()) each->SetWallClockOffsetMs(0);
   cluster.load().mover().Rest();
   // Requests that the store has lost end, and the brokers look at their disks and the owner marks.
   cluster.RunFor(BucketFaults{}.deadline + 2 * kMarkInterval);

@@ -14,7 +14,7 @@ bool KeepDiskSlow(MixedCluster& mixed);
 // A leader's syncs do not end for 22 s. Others lead, and it is not ready.
 bool HangDisk(MixedCluster& mixed);
 bool StartWithWrongClock(MixedCluster& mixed);
-// A broker must refuse a journal that is missing or two starts old, and rejoin with its own.
+// A broker must refuse journals that are missing or two starts old, and rejoin with its own.
 bool StartWithWrongJournal(MixedCluster& mixed);
 
 // disk_faults.cc

@@ -46,6 +46,8 @@ constexpr MixedFault kMixedFaults[] = {
     {"part of a disk hangs", HangPartOfDisk, Feature::kFailingDisk, Feature::kFailingDisk, 0.25},
     {"store loses a batch", LoseBatchOfStore, Feature::kFailingDisk, Feature::kFailingDisk, 0.3}};
 
+constexpr double kShardFaultChance = 0.35;  // of each, in a seed with shards
+
 class MixedWorld {
  public:
   MixedWorld(std::uint64_t seed, SeedArguments::Log log)
@@ -61,6 +63,7 @@ class MixedWorld {
     report.features = Features::InEffect(report.counts);
     report.required = {"deletions audited", "dead letters audited", "long stalls of clients"};
     for (const MixedFault& fault : kMixedFaults) report.required.insert(fault.name);
+    for (const Fault& fault : shard_faults_) report.required.insert(fault.name);
     for (const char* name : kRequiredMirrorCounts) report.required.insert(name);
     return report;
   }
@@ -83,10 +86,11 @@ class MixedWorld {
           rng.Chance(fault.chance))
         rounds.emplace_back([this, &fault] { Inject(fault); });
     }
-    if (features_.Has(Feature::kFlippedBit)) {
-      rounds.emplace_back([this, &fault = world_.faults().Find("flipped bit")] {
-        if (fault.inject(cluster_, cluster_.AnyBroker())) cluster_.Count(fault.name);
-      });
+    if (features_.Has(Feature::kFlippedBit))
+      rounds.emplace_back([this] { InjectIntoAnyBroker(world_.faults().Find("flipped bit")); });
+    for (const Fault& fault : shard_faults_) {
+      if (rng.Chance(kShardFaultChance))
+        rounds.emplace_back([this, &fault] { InjectIntoAnyBroker(fault); });
     }
     for (std::size_t i = rounds.size() - 1; i > 0; --i)
       std::swap(rounds[i], rounds[rng.Below(i + 1)]);
@@ -98,6 +102,12 @@ class MixedWorld {
     cluster_.log().Info("next fault: {}", fault.name);
     if (fault.inject(mixed_)) cluster_.Count(fault.name);
     if (!cluster_.Failed() && cluster_.rng().Chance(0.4)) world_.faults().InjectNext();
+  }
+
+  void InjectIntoAnyBroker(const Fault& fault) {
+    SimBroker& victim = cluster_.AnyBroker();
+    cluster_.log().Info("next fault: {}, broker {}", fault.name, victim.id().value);
+    if (fault.inject(cluster_, victim)) cluster_.Count(fault.name);
   }
 
   void RunFaults() {
@@ -174,6 +184,7 @@ class MixedWorld {
   ClusterWorld world_;
   SimCluster& cluster_ = world_.cluster();
   MixedCluster mixed_{cluster_};
+  const std::vector<Fault> shard_faults_ = ShardFaults(cluster_.scenario());
   std::optional<AuditedMirror> mirror_;
   std::optional<ConditionalWriters> conditional_;
   std::optional<StreamsApplication> streams_;

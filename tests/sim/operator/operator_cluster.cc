@@ -23,6 +23,7 @@ OperatorCluster::OperatorCluster(std::uint64_t seed, SeedArguments::Log log)
       plan_(SmallPlan(rng_.Chance(0.5) ? 3 : 5)),
       model_(plan_.founders) {
   plan_.log = &log_;
+  plan_.has_shards = HasShards(seed);
   plan_.groups_syncs = GroupsSyncs(seed);
   plan_.journal.run_bytes_min = RunBytesMin(seed);
   plan_.journal.replay_memory_bytes = ReplayMemoryBytes(seed);

@@ -31,7 +31,7 @@ void OperatorLoad::Write() {
   for (const BrokerId id : cluster_.Running()) {
     for (const auto& [topic, partitions] : topics_) {
       for (std::int32_t number = 0; number < partitions; ++number) {
-        auto* partition = cluster_.MachineOf(id)->shard().replicas().Find(topic, number);
+        auto* partition = cluster_.MachineOf(id)->FindReplica(topic, number);
         if (partition && partition->Status().leads) WriteTo(*partition, {topic, number}, id);
       }
     }
@@ -88,11 +88,15 @@ void OperatorLoad::CheckRecords() {
 }
 
 void OperatorLoad::CheckReplica(SimBroker& broker, const LogId& log) {
-  const auto replica = [&] { return broker.shard().replicas().Find(log.topic, log.partition); };
+  const auto replica = [&] { return broker.FindReplica(log.topic, log.partition); };
   if (!replica()) return;
   // A follower learns of the last commits with the next beat.
   cluster_.scheduler().RunUntilTrue(
-      [&] { return replica()->Status().high_watermark >= oracle_.End(log); }, seconds(5));
+      [&] { return !replica() || replica()->Status().high_watermark >= oracle_.End(log); },
+      seconds(5));
+  if (!replica())
+    return cluster_.Violation(
+        fmt::format("broker {} lost a replica while it was checked", broker.id().value));
   const auto read = AwaitRead(cluster_.scheduler(), *replica(),
                               {.offset = 0, .bytes_max = 1 << 20, .first_batch_whole = true});
   std::vector<OracleRecord> records;

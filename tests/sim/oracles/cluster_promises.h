@@ -1,8 +1,10 @@
 // DurablePromises: what one life of a broker may promise its peers, judged from what its log store
 // took and what it reported durable. A replica's own marks are not asked: they are what is judged.
 //
-// One thread. PromiseStore stands between the groups and the journal, PromiseTransport between the
-// groups and the network. Of every accepted append and granted vote that leaves:
+// One thread. All shards of a broker share it, since each group is in only one of them.
+//
+// PromiseStore stands between the groups and the journal, PromiseTransport between the groups and
+// the network. Of every accepted append and granted vote that leaves:
 //   the entry at the acknowledged index is durable, and none that is not yet durable replaced it
 //   (SAFETY A2); the vote is durable.
 // What was recovered at start-up counts as durable; a vote and a term are judged from the first
@@ -98,7 +100,9 @@ class PromiseTransport final : public raft::Transport {
     transport_->SetHandlers(std::move(on_frame), std::move(on_peer));
   }
   bool Send(BrokerId to, raft::Lane lane, raft::Frame frame) override;
-  void Reset(BrokerId peer, raft::Lane lane) override { transport_->Reset(peer, lane); }
+  void Reset(BrokerId peer, raft::LinkId link, raft::Lane lane) override {
+    transport_->Reset(peer, link, lane);
+  }
 
  private:
   const BrokerId self_;

@@ -25,6 +25,7 @@ RecoveryCluster::RecoveryCluster(std::uint64_t seed, SeedArguments::Log log)
     : SimEnvironment(seed, log, /*with_clients=*/false),
       plan_(SmallPlan(rng_.Chance(0.5) ? 3 : 5)) {
   plan_.log = &log_;
+  plan_.has_shards = HasShards(seed);
   plan_.groups_syncs = GroupsSyncs(seed);
   plan_.journal.run_bytes_min = RunBytesMin(seed);
   plan_.journal.replay_memory_bytes = ReplayMemoryBytes(seed);
@@ -58,7 +59,7 @@ void RecoveryCluster::Write(SimBroker& broker, bool is_member) {
   if (!writes_ || !broker.running() || broker.paused()) return;
   const auto image = broker.broker().Image();
   image->groups.ForEach([&](GroupId, const metadata::GroupPlace& place) {
-    auto* partition = broker.shard().replicas().Find(place.topic, place.partition);
+    auto* partition = broker.FindReplica(place.topic, place.partition);
     if (!partition || !partition->Status().leads) return;
     const LogId log{place.topic, place.partition};
     OracleRecord record{.epoch = partition->Status().leader_epoch, .value = oracle_.NextValue()};
@@ -118,8 +119,10 @@ void RecoveryCluster::CheckApart() {
       const Generation earlier = old->broker().Image()->generation;
       if (member->broker().Image()->generation == earlier || !begun_) continue;
       if (member->broker().Image()->applied == Index{}) continue;  // it is being let in
-      if (member->broker().groups().peers().HeardWithin(old->id(), kHeardOfLate) &&
-          !FindMember(old->id()))
+      const auto hears_old = [&](broker::Shard* shard) {
+        return shard->groups().peers().HeardWithin(old->id(), kHeardOfLate);
+      };
+      if (std::ranges::any_of(member->shards(), hears_old) && !FindMember(old->id()))
         Violation(
             fmt::format("broker {} hears the old broker {}", member->id().value, old->id().value));
     }
@@ -130,8 +133,7 @@ std::optional<std::vector<OracleRecord>> RecoveryCluster::Read(SimBroker& broker
                                                                const LogId& log) {
   std::vector<OracleRecord> out;
   for (;;) {
-    auto* replica =
-        broker.running() ? broker.shard().replicas().Find(log.topic, log.partition) : nullptr;
+    auto* replica = broker.FindReplica(log.topic, log.partition);
     if (!replica) return std::nullopt;
     const std::int64_t offset = out.empty() ? 0 : out.back().offset + 1;
     if (offset >= replica->Status().high_watermark) return out;

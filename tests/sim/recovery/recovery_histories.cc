@@ -40,7 +40,7 @@ void Shuffle(std::vector<SimBroker*>& brokers, Rng& rng) {
 
 KeptLogs LogsOf(SimBroker& broker) {
   KeptLogs out;
-  broker.broker().groups().ForEach([&](raft::Group& group) {
+  broker.ForEachGroup([&](raft::Group& group) {
     const raft::NodeStatus status = group.node().status();
     if (group.active()) out[group.id()] = {status.durable, status.last, group.node().terms()};
   });

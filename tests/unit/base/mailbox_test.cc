@@ -106,6 +106,45 @@ TEST_F(MailboxTest, AClosedEndRunsNothingMore) {
   EXPECT_EQ(held.use_count(), 1);
 }
 
+TEST_F(MailboxTest, ASuspendedEndFailsItsQuestionsAndStillSendsMessages) {
+  second_.Pause();
+  int carried_out = 0;
+  const auto count = [&carried_out](Callback<int> answer) { answer(++carried_out); };
+  here_->Ask<int>(count, NoteAnswer());
+  Run();
+  here_->Suspend({ErrorCode::kUnavailable, "stalled "});
+  EXPECT_TRUE(here_->suspended());
+  EXPECT_EQ(seen_, "stalled ");
+  here_->Ask<int>(count, NoteAnswer());
+  EXPECT_EQ(seen_, "stalled stalled ");
+  here_->Send([this] { seen_ += "message"; });
+  second_.Resume();
+  Run();
+  EXPECT_EQ(carried_out, 1) << "only the question that had left";
+  EXPECT_EQ(seen_, "stalled stalled message");
+}
+
+TEST_F(MailboxTest, AfterResumeALateAnswerIsNotTakenForThatOfANewQuestion) {
+  second_.Pause();
+  here_->Ask<int>([](Callback<int> answer) { answer(1); }, NoteAnswer());
+  here_->Suspend({ErrorCode::kUnavailable, "stalled "});
+  here_->Resume();
+  EXPECT_FALSE(here_->suspended());
+  here_->Ask<int>([](Callback<int> answer) { answer(2); }, NoteAnswer());
+  second_.Resume();
+  Run();
+  EXPECT_EQ(seen_, "stalled 2");
+}
+
+TEST_F(MailboxTest, ACallbackThatClosesTheEndStopsTheFailuresOfASuspension) {
+  const auto answer_one = [](Callback<int> answer) { answer(1); };
+  here_->Ask<int>(answer_one, [this](const Result<int>&) { here_->Close(); });
+  here_->Ask<int>(answer_one, NoteAnswer());
+  here_->Suspend({ErrorCode::kUnavailable, "stalled"});
+  Run();
+  EXPECT_EQ(seen_, "");
+}
+
 TEST_F(MailboxTest, ADirectConnectionAnswersInsideTheCall) {
   const auto [near, far] = Mailbox::ConnectDirectly();
   int value = 3;

@@ -41,9 +41,10 @@ kronika_test(unit_broker UNIT unit_broker_replicas replicas/checkpoint_pace_test
   replicas/folders_and_fences_test.cc tiering/full_follower_test.cc tiering/lost_objects_test.cc tiering/parts_test.cc
   tiering/reads_test.cc tiering/upkeep_test.cc tiering/deletion_conditions_test.cc replicas/checkpointer_test.cc node/stored_state_test.cc
   scrub/fence_check_test.cc scrub/messages_test.cc scrub/replica_comparison_test.cc scrub/state_comparison_test.cc
-  scrub/scrub_progress_test.cc
+  scrub/scrub_progress_test.cc tiering/shared_slots_test.cc
   share/share_leader_test.cc share/share_state_test.cc share/deletion_conditions_test.cc scrub/segment_repairs_test.cc
-  node/local_disk_test.cc)
+  shard/count_change_test.cc shard/journal_set_test.cc shard/remote_kv_test.cc replicas/removal_notes_test.cc replicas/start_plan_test.cc
+  shard/local_disk_test.cc)
 kronika_test(unit_broker mirror/mirror_pull_test.cc mirror/first_copy_test.cc mirror/reversed_pull_test.cc mirror/sharded_pull_test.cc
   recovery/survivor_test.cc)
 if(KRONIKA_TEST_BUILD)

@@ -1,5 +1,5 @@
 // The defaults of `workers` and `memory_budget_bytes`.
-#include "cmd/daemon/cores.h"
+#include "cmd/daemon/process/cores.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Who gets how many of the process's descriptors.
-#include "cmd/daemon/descriptors.h"
+#include "cmd/daemon/process/descriptors.h"
 
 #include <gtest/gtest.h>
 #include <sys/resource.h>

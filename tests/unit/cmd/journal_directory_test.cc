@@ -138,7 +138,7 @@ TEST_F(JournalDirectoryTest, ACorruptStampIsNotTakenForAMissingOne) {
 
 TEST_F(JournalDirectoryTest, OnlyAnIntactNoteOfMoreProgressRefusesAJournal) {
   const auto accepts = [&](std::uint64_t sequence) {
-    return JournalProgress::Check(data_.path(), sequence, BrokerId{1}).has_value();
+    return JournalProgress::Check(data_.path(), {sequence}, BrokerId{1}).has_value();
   };
   const std::string note = data_.path() + "/journal_progress";
   EXPECT_TRUE(accepts(0));
@@ -147,6 +147,24 @@ TEST_F(JournalDirectoryTest, OnlyAnIntactNoteOfMoreProgressRefusesAJournal) {
   EXPECT_TRUE(accepts(19));
   std::ofstream(note) << "00000000000000000029 00000000000000000019\n";
   EXPECT_TRUE(accepts(20));
+}
+
+TEST_F(JournalDirectoryTest, EachJournalIsComparedWithItsOwnLineOfTheNote) {
+  const auto check = [&](const raft::JournalEnds& ends) {
+    return JournalProgress::Check(data_.path(), ends, BrokerId{1});
+  };
+  std::ofstream(data_.path() + "/journal_progress")
+      << "00000000000000000010 00000000000000000010\n"
+         "00000000000000000099 00000000000000000020\n"
+         "00000000000000000030 00000000000000000030\n";
+  EXPECT_TRUE(check({10, 1, 30})) << "the second line is torn";
+  EXPECT_TRUE(check({32})) << "fewer shards";
+  EXPECT_TRUE(check({32, 32, 32, 32, 32})) << "more shards";
+  const Status behind = check({500, 500, 29});
+  ASSERT_FALSE(behind);
+  EXPECT_EQ(behind.error().code, ErrorCode::kFenced);
+  EXPECT_TRUE(behind.error().text.starts_with("the journal of shard 2 is older"))
+      << behind.error().text;
 }
 
 TEST(JournalDirKey, MustBeOutsideTheDataDirectory) {

@@ -102,6 +102,17 @@ TEST(Options, UnknownKeyNamesTheNearest) {
   EXPECT_NE(Refusal(sources).find("did you mean 'log_level'?"), std::string::npos);
 }
 
+TEST(Options, ShardsAreAutoOrZeroOrAPowerOfTwo) {
+  EXPECT_EQ(Load(Yaml("")).value().shards, std::nullopt);
+  EXPECT_EQ(Load(Yaml("shards: auto\n")).value().shards, std::nullopt);
+  for (const std::uint32_t count : {0U, 2U, 4U, 8U, 16U, 32U, 64U})
+    EXPECT_EQ(Load(Yaml("shards: " + std::to_string(count) + "\n")).value().shards, count);
+  for (const char* text : {"1", "3", "48", "128", "-2", "many"}) {
+    const std::string value = text;
+    ExpectRefused("shards: " + value + "\n", "shards: '" + value + "' is not one of auto, 0, 2,");
+  }
+}
+
 TEST(Options, EveryRefusalNamesTheKey) {
   ExpectRefused("workers: 0\n", "workers: '0' is not a whole number from 1 to 64");
   ExpectRefused("durability: relaxed\n", "durability: 'relaxed' is not one of fsync");

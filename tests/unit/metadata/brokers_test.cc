@@ -149,8 +149,8 @@ TEST(ReplaceBroker, OneThatNeverStartsHoldsUpNobody) {
   const Index replaced = world.Must(*ReplaceBroker(*world.image, {4}, TestUuid(78)));
   ASSERT_TRUE(FinishReplacements(world, {2}));
   EXPECT_EQ(VotersOf(world, kMetadataGroup), (std::vector{1, 3, 5})) << "an odd number votes";
-  for (std::uint32_t group = 1; group <= 10; ++group) {
-    const GroupMembers* members = world.image->FindMembers({group});
+  for (const PartitionPtr& partition : world.image->FindTopic("t")->partitions) {
+    const GroupMembers* members = &partition->members;
     EXPECT_FALSE(members->wish);
     const raft::ReplicaId renewed = members->ReplicaOf({4});
     EXPECT_TRUE(!renewed.valid() || renewed.incarnation.value > replaced.value);

@@ -89,6 +89,21 @@ TEST(Identity, WhoeverJoinsKnowsWhomToAskFirst) {
   EXPECT_EQ(decoded->contacts.back().broker, BrokerId{6});
 }
 
+TEST(Identity, ADirectoryThatHasHadShardsHasVersion4) {
+  Identity identity = *IdentityFrom(Cluster(3), {2});
+  BeginLife(identity, 0x11);
+  identity.lives.back().journal_end = 40;
+  EXPECT_TRUE(EncodeIdentity(identity).starts_with("kronika identity 1\n"));
+  identity.has_had_shards = true;
+  identity.lives.back().shard_ends = {41, 42};
+  const std::string text = EncodeIdentity(identity);
+  EXPECT_TRUE(text.starts_with("kronika identity 4\n")) << text;
+  EXPECT_TRUE(text.contains("#life 1 0000000000000011 40 41 42\n")) << text;
+  EXPECT_EQ(DecodeIdentity(text).value(), identity);
+  identity.lives.back().shard_ends.assign(65, 1);
+  EXPECT_FALSE(DecodeIdentity(EncodeIdentity(identity))) << "no broker has so many";
+}
+
 TEST(Identity, EveryFlippedBitAndEveryCutIsSeen) {
   const std::string whole = EncodeIdentity(*IdentityFrom(Cluster(3), {2}));
   for (std::size_t bit = 0; bit < whole.size() * 8; ++bit) {
@@ -211,7 +226,7 @@ TEST_F(IdentityFileTest, WhereTheJournalEndedIsNotedOnceAndHeldAgainstIt) {
   const auto note = [&](std::uint64_t sequence) {
     auto book = std::make_shared<LifeBook>(*files_, *Open(2));
     return Run<void>([&](Done<void> done) {
-      book->NoteJournalEnd(sequence, [book, done = std::move(done)](Status noted) mutable {
+      book->NoteJournalEnds({sequence}, [book, done = std::move(done)](Status noted) mutable {
         done(std::move(noted));
       });
     });
@@ -229,6 +244,37 @@ TEST_F(IdentityFileTest, WhereTheJournalEndedIsNotedOnceAndHeldAgainstIt) {
       << older.error().text;
   EXPECT_EQ(note(46).error().code, ErrorCode::kFenced) << "nor at the next start";
   EXPECT_TRUE(note(47));
+}
+
+TEST_F(IdentityFileTest, OneJournalThatIsBehindRefusesTheDirectory) {
+  ASSERT_TRUE(Format(identity_));
+  IgnoreError(Open(2), "the life whose ends are noted");
+  const auto note = [&](const raft::JournalEnds& ends) {
+    LifeBook book(*files_, *Open(2));
+    EXPECT_TRUE(Run<void>([&](Done<void> done) { book.NoteShards(std::move(done)); }));
+    return Run<void>([&](Done<void> done) { book.NoteJournalEnds(ends, std::move(done)); });
+  };
+  ASSERT_TRUE(note({10, 20, 30}));
+  Crash();
+  const Status behind = note({99, 19, 99});
+  ASSERT_FALSE(behind);
+  EXPECT_EQ(behind.error().code, ErrorCode::kFenced);
+  EXPECT_TRUE(behind.error().text.contains("the journal of shard 1 ends at write 19"))
+      << behind.error().text;
+  EXPECT_TRUE(note({10, 20, 30}));
+  EXPECT_TRUE(note({32})) << "the set that a change of the count has written";
+}
+
+// A new directory may still have to drop its shards, and stays readable for older releases.
+TEST_F(IdentityFileTest, TheEndsOfShardsAreNotKeptBeforeTheShardsAreNoted) {
+  ASSERT_TRUE(Format(identity_));
+  IgnoreError(Open(2), "the life whose ends are noted");
+  LifeBook book(*files_, *Open(2));
+  const raft::JournalEnds ends{10, 20, 30};
+  ASSERT_TRUE(Run<void>([&](Done<void> done) { book.NoteJournalEnds(ends, std::move(done)); }));
+  const Identity opened = Open(2).value();
+  EXPECT_FALSE(opened.has_had_shards);
+  EXPECT_EQ(opened.lives.front().ends(), raft::JournalEnds{10});
 }
 
 // A peer that was away since one of them knows no later one, and would let an older copy in.

@@ -133,7 +133,8 @@ Records Decide(const World& world, Uuid uuid) {
     case 5:
       return world.Due(3);
     case 6: {
-      const GroupId group{static_cast<std::uint32_t>(Draw(0, 100))};
+      const int end = std::max(100, static_cast<int>(image.next_group.value));
+      const GroupId group{static_cast<std::uint32_t>(Draw(0, end))};
       const GroupMembers* members = image.FindMembers(group);
       if (!members || !members->wish) return AllocateProducerIds(image, broker);
       return ConfirmMembership(image, group, members->wish->metadata_index);

@@ -75,7 +75,7 @@ class Random {
           {GroupId{Small()}, Term{Number()}, kFrom, Number(), {kFrom, kTo}, Term{Number()}});
     out.leaders_wanted = Flag();
     out.disk_room = static_cast<DiskRoom>(rng_.Below(4));
-    if (Flag()) out.journal = Life{Number(), Number(), Number()};
+    if (Flag()) out.journal = Life{Number() >> 1, Number(), Number()};
     if (Flag()) {
       Membership members{.voters = {{kFrom, {1}}}, .metadata_index = 9};
       LogStart start{Index{Number()}, Term{Number()}, members};

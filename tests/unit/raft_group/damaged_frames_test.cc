@@ -130,7 +130,7 @@ TEST(DamagedFrames, AResetLaneIsDownAndThenUpOnBothSides) {
   Pair pair;
   pair.one.states.clear();
   pair.two.states.clear();
-  pair.two.transport->Reset(pair.one.broker, Lane::kCatchUp);
+  pair.two.transport->Reset(pair.one.broker, kMainLink, Lane::kCatchUp);
   auto again = [](const End& end) { return end.states.size() == 2 && end.states.back().up; };
   ASSERT_TRUE(RunUntil({&pair.one, &pair.two}, [&] { return again(pair.one) && again(pair.two); }));
   for (const End* end : {&pair.one, &pair.two}) {

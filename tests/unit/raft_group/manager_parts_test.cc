@@ -23,6 +23,10 @@ class ManagerPartsTest : public testing::Test, public TurnScheduler, public Grou
  protected:
   static constexpr BrokerId kHere{1}, kPeer{2};
 
+  PeerLink& AddPeer() {
+    peers_.Add(kPeer);
+    return *peers_.Link(kPeer);
+  }
   Group& AddGroup(GroupId id) {
     GroupSpec spec{.id = id, .self = {kHere, {}}};
     spec.recovered.start.membership.voters = {{kHere, {}}, {kPeer, {}}};
@@ -43,8 +47,9 @@ class ManagerPartsTest : public testing::Test, public TurnScheduler, public Grou
   ManagerEnvironment environment_{loop_, *transport_, store_, rng_, errors_};
   ManagerHooks hooks_;
   WriteAdmission admission_{store_, SIZE_MAX};
-  PeerTable peers_{environment_, kHere, hooks_};
-  PeerLink& link_ = *peers_.Add(kPeer);
+  ManagerOptions options_;
+  PeerTable peers_{environment_, kHere, options_, hooks_, [](PeerLink&, const SuperFrame&) {}};
+  PeerLink& link_ = AddPeer();
   std::vector<std::string> applied_;
   int chunks_ = 0;
   int turns_ = 0;
@@ -52,7 +57,7 @@ class ManagerPartsTest : public testing::Test, public TurnScheduler, public Grou
 };
 
 TEST_F(ManagerPartsTest, APeerIsHeardOnItsLivenessLaneAlone) {
-  EXPECT_EQ(peers_.Add(kHere), nullptr);
+  EXPECT_FALSE(peers_.Add(kHere));
   link_.SetUp(Lane::kLiveness, true);
   EXPECT_TRUE(peers_.IsLive(kPeer));
   EXPECT_FALSE(peers_.TakesCalls(kPeer));
@@ -96,7 +101,7 @@ TEST_F(ManagerPartsTest, ASnapshotForAnAbsentReplicaIsRefusedInTheSameTurn) {
   SnapshotRouter snapshots(environment_, groups_, peers_, admission_, *this);
   SuperFrame frame;
   frame.install_chunks.push_back({.group = kGroup});
-  snapshots.OnFrame(kPeer, frame);
+  snapshots.OnFrame(link_, frame);
   ASSERT_EQ(link_.Open(Lane::kCatchUp).install_answers.size(), 1U);
   EXPECT_FALSE(link_.Open(Lane::kCatchUp).install_answers[0].ok);
   EXPECT_EQ(turns_, 1);

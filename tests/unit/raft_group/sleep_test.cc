@@ -107,7 +107,7 @@ TEST_F(SleepTest, ALeaderStaysAwakeIfAFollowersConnectionClosesJustAfterARecord)
   ASSERT_FALSE(group.asleep());
   network_.Cut(group.self().broker, away);
   // Only this lane: the loss of the data lane resets the follower's progress, which hides the case.
-  leader.transport->Reset(away, Lane::kLiveness);
+  leader.transport->Reset(away, kMainLink, Lane::kLiveness);
   EXPECT_FALSE(RunUntil([&] { return group.asleep(); }, seconds(3)));
   EXPECT_TRUE(leader.leads());
 }

@@ -83,7 +83,7 @@ TEST_F(StepsTest, MoreGroupsThanAStepHasHearOfALostLeaderAtOnce) {
 TEST_F(StepsTest, APeerTakesCallsOnlyWhileItsDataStreamStands) {
   const BrokerId peer{2};
   ASSERT_TRUE(RunUntil([&] { return first().peers().TakesCalls(peer); }, seconds(2)));
-  brokers_[0]->transport->Reset(peer, Lane::kData);
+  brokers_[0]->transport->Reset(peer, kMainLink, Lane::kData);
   ASSERT_TRUE(RunUntil([&] { return !first().peers().TakesCalls(peer); }, seconds(1)));
   EXPECT_TRUE(first().peers().IsLive(peer));
   EXPECT_TRUE(RunUntil([&] { return first().peers().TakesCalls(peer); }, seconds(5)));

@@ -111,11 +111,13 @@ void JournalOpening::Start() {
   KRONIKA_CHECK(o.file_bytes % kBlockBytes == 0 && o.first_file_bytes % kBlockBytes == 0);
   KRONIKA_CHECK(o.file_bytes >= 16 * kBlockBytes && o.first_file_bytes >= 16 * kBlockBytes);
   KRONIKA_CHECK(o.file_bytes < (std::uint64_t{1} << 32), "positions are 32 bits");
-  files_.CreateDir(o.folder, ThenIfOk([](JournalOpening& self, const Status&) {
-                     self.files_.SyncDir("", self.ThenIfOk([](JournalOpening& next, const Status&) {
-                       next.List();
-                     }));
-                   }));
+  const std::size_t slash = o.folder.rfind('/');
+  auto sync = [parent = o.folder.substr(0, slash == std::string::npos ? 0 : slash)](
+                  JournalOpening& self, const Status&) {
+    self.files_.SyncDir(parent,
+                        self.ThenIfOk([](JournalOpening& next, const Status&) { next.List(); }));
+  };
+  files_.CreateDir(o.folder, ThenIfOk(std::move(sync)));
 }
 
 void JournalOpening::List() {
@@ -130,7 +132,7 @@ void JournalOpening::TakeList(std::vector<DirEntry> entries) {
       leftovers_.push_back(entry.name);
     } else if (const auto identity = ParseJournalFileName(entry.name)) {
       found_.push_back({.identity = *identity, .name = entry.name, .file = nullptr});
-    } else if (entry.name != kJournalOwnerFile && entry.name != "lost+found") {
+    } else if (entry.name != kJournalOwnerFile && !entry.is_directory) {
       log_.Warn("journal: ignoring {}, which is not a journal file", Path(entry.name));
     }
   }
@@ -188,16 +190,24 @@ void JournalOpening::ScanPiece(std::shared_ptr<FileScanner> scanner) {
 }
 
 void JournalOpening::Decide() {
-  decision_ = DecideChain(scans_, base_.mark);
+  decision_ = DecideChain(scans_, base_.begins_at_mark ? CheckpointMark() : base_.mark);
+  if (base_.begins_at_mark) decision_.next_sequence = base_.mark.position.sequence;
   if (ScanAgainAfterRemovals()) return;
   opened_.verdict = decision_.verdict;
-  log_.Info("journal: opened the write-ahead log: {}", opened_.verdict.Describe());
+  log_.Info("{}: opened the write-ahead log: {}", options().folder, opened_.verdict.Describe());
   if (decision_.verdict.match != JournalMatch::kReplay) {
+    if (decision_.last == nullptr && !found_.empty() && options().folder.contains('/') &&
+        decision_.verdict.match == JournalMatch::kAboveEnd) {
+      return Finish(Fail(ErrorCode::kFenced,
+                         "this folder lacks the writes that the checkpoints name: it is an older "
+                         "copy, or the journal of another shard or broker",
+                         options().folder));
+    }
     return Finish(Fail(ErrorCode::kFenced,
                        "the journal does not match the checkpoints: this data directory was rolled "
                        "back or is incomplete (" +
                            opened_.verdict.Describe() + ")",
-                       "journal"));
+                       options().folder));
   }
   if (fits_in_memory()) {
     replay_.emplace(base_.applied);

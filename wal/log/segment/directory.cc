@@ -162,16 +162,16 @@ void AdoptStaged(Files& files, const Manifest& installed, Done<void> done) {
   IsStaged(files, {staged, kAppendedManifestName}, installed, std::move(known));
 }
 
-void RemoveLeftovers(Files& files, std::set<GroupId> keep, Done<std::set<std::string>> done) {
-  auto listed = [&files, keep = std::move(keep), done = std::move(done)](auto entries) mutable {
+void RemoveLeftovers(Files& files, Leftovers chosen, Done<std::set<std::string>> done) {
+  auto listed = [&files, chosen = std::move(chosen), done = std::move(done)](auto entries) mutable {
     if (!entries) return done(std::unexpected(std::move(entries).error()));
     std::vector<Step> steps;
     std::set<std::string> stay;
     for (const DirEntry& entry : *entries) {
       const auto staged_for = ParseStagedDirectory(entry.name);
-      const bool staged = staged_for && !keep.contains(*staged_for);
+      const bool staged = staged_for && chosen.is_stale(*staged_for);
       if (!entry.is_directory) continue;
-      if (!staged && !IsDeletedDirectory(entry.name)) {
+      if (!staged && !(chosen.includes_deleted && IsDeletedDirectory(entry.name))) {
         stay.insert(entry.name);
         continue;
       }

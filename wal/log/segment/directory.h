@@ -5,6 +5,7 @@
 // runs.
 #pragma once
 
+#include <functional>
 #include <set>
 #include <string>
 
@@ -29,9 +30,13 @@ void RetireStaged(Files& files, const std::string& directory, GroupId group, Don
 // behind `done`.
 void AdoptStaged(Files& files, const Manifest& installed, Done<void> done);
 
-// Removes every folder put aside, and every staged one of groups that are not in `keep`: those may
-// stage an install at any time. Yields the names of the folders that stay, and nothing that must be
-// durable; at a start.
-void RemoveLeftovers(Files& files, std::set<GroupId> keep, Done<std::set<std::string>> done);
+// Which folders RemoveLeftovers() removes.
+struct Leftovers {
+  // Asked of each staged one. A group that is here may stage an install at any time.
+  std::function<bool(GroupId)> is_stale;
+  bool includes_deleted = true;  // those that were put aside
+};
+// Yields the names of the folders that stay, and nothing that must be durable; at a start.
+void RemoveLeftovers(Files& files, Leftovers chosen, Done<std::set<std::string>> done);
 
 }  // namespace kronika::wal

@@ -19,7 +19,7 @@ struct Knowledge {
              .boot_epoch = lives.back().boot_epoch,
              .process_nonce = lives.back().process_nonce,
              .lives = lives},
-            acknowledged};
+            {acknowledged}};
   }
   metadata::Image Image() const {
     metadata::Broker known{.id = kThird};

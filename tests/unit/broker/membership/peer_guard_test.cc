@@ -156,8 +156,8 @@ raft::PeerHello WithLives(raft::Lives lives) {
 TEST_F(PeerGuardTest, ACopyOfARunningBrokerLacksWhatTheOriginalAcknowledged) {
   PeerGuard guard = Guard();
   ASSERT_TRUE(guard.Check(WithLives({{5, 15, {}}})));
-  memory_->Wrote(BrokerId{2}, {5, 15, 100});
-  memory_->Wrote(BrokerId{2}, {4, 14, 900});  // a frame of an earlier life
+  memory_->Wrote(BrokerId{2}, 0, {5, 15, 100});
+  memory_->Wrote(BrokerId{2}, 0, {4, 14, 900});  // a frame of an earlier life
   raft::Lives copy{{5, 15, 99}};
   for (std::uint64_t start = 6; start < 10; ++start) {
     copy.push_back({start, 100 + start, {}});
@@ -172,10 +172,10 @@ TEST_F(PeerGuardTest, ACopyOfARunningBrokerLacksWhatTheOriginalAcknowledged) {
 
 TEST_F(PeerGuardTest, WhatWasAcknowledgedIsRememberedAcrossThisBrokersDeath) {
   ASSERT_TRUE(Guard().Check(WithLives({{5, 15, {}}})));
-  memory_->Wrote(BrokerId{2}, {5, 15, 90});
+  memory_->Wrote(BrokerId{2}, 0, {5, 15, 90});
   scheduler_.RunFor(std::chrono::seconds(1));
   for (std::uint64_t sequence = 91; sequence <= 100; ++sequence)
-    memory_->Wrote(BrokerId{2}, {5, 15, sequence});
+    memory_->Wrote(BrokerId{2}, 0, {5, 15, sequence});
   scheduler_.RunFor(std::chrono::milliseconds(300));
   StartAgain(true);
   EXPECT_FALSE(Guard().Check(WithLives({{5, 15, 99}, {6, 26, {}}})));
@@ -183,6 +183,22 @@ TEST_F(PeerGuardTest, WhatWasAcknowledgedIsRememberedAcrossThisBrokersDeath) {
   scheduler_.RunFor(std::chrono::milliseconds(10));
   StartAgain(true);
   EXPECT_FALSE(Guard().Check(WithLives({{5, 15, 100}, {6, 26, {}}}))) << "life 6 is known";
+}
+
+TEST_F(PeerGuardTest, OneShardsJournalThatIsBehindIsRefusedAlthoughTheSumIsNot) {
+  ASSERT_TRUE(Guard().Check(WithLives({{5, 15, {}}})));
+  memory_->Wrote(BrokerId{2}, 2, {5, 15, 50});
+  memory_->Wrote(BrokerId{2}, 0, {5, 15, 100});
+  memory_->Wrote(BrokerId{2}, 1, {5, 15, 70});
+  memory_->Wrote(BrokerId{2}, 2, {5, 15, 40});  // overtaken on another lane
+  scheduler_.RunFor(std::chrono::seconds(1));
+  StartAgain(true);
+  const Status checked = Guard().Check(WithLives({{5, 15, 900, {900, 49}}, {6, 26, {}}}));
+  ASSERT_FALSE(checked);
+  EXPECT_EQ(ErrorCode::kFenced, checked.error().code);
+  EXPECT_TRUE(checked.error().text.contains("the journal of shard 2 of broker 2 ends at write 49"))
+      << checked.error().text;
+  EXPECT_TRUE(Guard().Check(WithLives({{5, 15, 100, {70, 50}}, {6, 16, {}}})));
 }
 
 // This broker was away, knew little, and let a copy in. The original is not locked out for it.
@@ -237,7 +253,7 @@ TEST_F(PeerGuardTest, TheStoreIsAskedAtMostFourTimesASecond) {
   int writes = 0;
   std::string before;
   for (std::uint64_t sequence = 1; sequence <= 1000; ++sequence) {
-    memory_->Wrote(BrokerId{2}, {5, 15, sequence});
+    memory_->Wrote(BrokerId{2}, 0, {5, 15, sequence});
     scheduler_.RunFor(std::chrono::milliseconds(1));
     const std::string now = store_.pairs().begin()->second;
     writes += now != std::exchange(before, now) ? 1 : 0;

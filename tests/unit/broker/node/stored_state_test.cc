@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/fake/fake_files.h"
+#include "base/fake/fake_kv.h"
 #include "base/fake/sim_loop.h"
 
 namespace kronika::broker::stored_state_test {
@@ -11,8 +12,8 @@ namespace {
 
 Status ReplayWithDamageOf(GroupId group) {
   const metadata::BrokerRegistered self{.broker = BrokerId{2}};
-  wal::OpenedJournal opened;
-  opened.verdict.damages.push_back({.sequence = 5, .groups = {group}});
+  std::vector<wal::OpenedJournal> opened(1);
+  opened.front().verdict.damages.push_back({.sequence = 5, .groups = {group}});
   return StoredState(self).Replay(opened);
 }
 
@@ -21,6 +22,26 @@ TEST(StoredState, OnlyLostRecordsOfTheMetadataGroupFenceTheDirectory) {
   const Status lost = ReplayWithDamageOf(kMetadataGroup);
   ASSERT_FALSE(lost);
   EXPECT_EQ(lost.error().code, ErrorCode::kFenced);
+}
+
+TEST(StoredState, DamageToAllGroupsOfAFurtherShardRefusesTheDirectory) {
+  SeededRng rng(1);
+  SimScheduler scheduler(rng);
+  SimLoop loop(scheduler);
+  FakeKvStore store(rng);
+  FakeKv kv(store, loop);
+  KvBatch batch;
+  JournalSet{.shards = 2}.Replace({}, batch);
+  kv.Apply(std::move(batch), Durability::kSynced, [](const Status&) {});
+  const metadata::BrokerRegistered self{.broker = BrokerId{2}};
+  StoredState stored(self);
+  ASSERT_TRUE(stored.Load(kv));
+  std::vector<wal::OpenedJournal> opened(3);
+  opened[2].verdict.damages.push_back({.sequence = 5, .all_groups = true});
+  const Status replayed = stored.Replay(opened);
+  ASSERT_FALSE(replayed);
+  EXPECT_EQ(replayed.error().code, ErrorCode::kFenced);
+  EXPECT_TRUE(replayed.error().text.contains("the journal of shard 2"));
 }
 
 TEST(StoredState, ListsTheFolderOfARemovedReplicaThatNoCheckpointNames) {

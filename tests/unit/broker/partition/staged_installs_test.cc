@@ -241,7 +241,8 @@ class World {
         metadata::FoundingImage(Directory(99), {{.broker = {1}, .directory = Directory(1)},
                                                 {.broker = {2}, .directory = Directory(2)},
                                                 {.broker = {3}, .directory = Directory(3)}});
-    life_->replicas->Recover(std::move(recovered), image);
+    auto plans = PlanStart(std::move(recovered), *image, BrokerId{1}, Directory(1));
+    life_->replicas->Recover(std::move(plans.front()), image);
     life_->manager.Start([](const Error& error) { ADD_FAILURE() << error.Describe(); });
     const raft::ReplicaId here[] = {{BrokerId{1}, metadata::kPlacedHere},
                                     {BrokerId{2}, metadata::kPlacedHere},

@@ -71,7 +71,8 @@ class SurvivorOfShards : public testing::Test, private metadata::Observer {
       const auto report = [this](const raft::Divergence& found) { survivor_->OnDiverged(found); };
       shard.survivor.emplace(ShardSurvivor::Environment{shard.loop, shard.groups, shard.replicas,
                                                         CallAcross(*shard.ends.second, report)});
-      shard.replicas.Recover({}, founding);
+      auto plans = PlanStart({}, *founding, kSelf, Directory(1));
+      shard.replicas.Recover(std::move(plans.front()), founding);
     }
     const raft::ReplicaId self{kSelf, Incarnation{}};
     const raft::Membership founders = founding->metadata_group.FoundingMembership();

@@ -1,49 +1,53 @@
 // FolderTable and Fences, each alone over fakes.
 #include "broker/replicas/fences.h"
-#include "broker/replicas/folder_table.h"
+#include "broker/replicas/folders/folder_table.h"
 #include "tests/unit/broker/partition/replica_world.h"
 
 namespace kronika::broker {
 namespace {
 
-using FolderTableTest = ReplicaTest;
+class FolderTableTest : public ReplicaTest {
+ protected:
+  std::vector<std::string> freed_;
+  FolderOwners owners_;
+  FolderTable folders_{loop_, files_, open_files_, owners_, [this](const std::string& folder) {
+                         owners_.Release(folder);
+                         freed_.push_back(folder);
+                       }};
+};
+
 using FencesTest = ReplicaTest;
 
 TEST_F(FolderTableTest, ASuccessorGetsTheFolderOnceItsOwnerHasLeftIt) {
   constexpr GroupId kSuccessor{2};
-  std::vector<std::string> freed;
-  FolderTable folders(loop_, files_, open_files_,
-                      [&](const std::string& folder) { freed.push_back(folder); });
-  EXPECT_TRUE(folders.Acquire("t-0", kGroup));
-  EXPECT_FALSE(folders.Acquire("t-0", kSuccessor));
+  EXPECT_TRUE(owners_.Acquire("t-0", kGroup));
+  EXPECT_FALSE(owners_.Acquire("t-0", kSuccessor));
   auto in_use = std::make_shared<bool>();
-  folders.Retire("t-0", kGroup, in_use);
+  folders_.Retire("t-0", kGroup, in_use);
   scheduler_.RunFor(std::chrono::seconds(1));
-  EXPECT_TRUE(freed.empty());
-  EXPECT_FALSE(folders.Acquire("t-0", kGroup));
+  EXPECT_TRUE(freed_.empty());
+  EXPECT_FALSE(owners_.Acquire("t-0", kGroup));
   in_use.reset();
   scheduler_.RunFor(std::chrono::seconds(1));
-  EXPECT_EQ(freed, std::vector<std::string>{"t-0"});
-  EXPECT_TRUE(folders.Acquire("t-0", kSuccessor));
-  EXPECT_EQ(folders.FolderOf(kGroup), "");
+  EXPECT_EQ(freed_, std::vector<std::string>{"t-0"});
+  EXPECT_TRUE(owners_.Acquire("t-0", kSuccessor));
+  EXPECT_EQ(owners_.FolderOf(kGroup), "");
 }
 
 TEST_F(FolderTableTest, AFailedRetirementIsRepeated) {
-  FolderTable folders(loop_, files_, open_files_, [](const std::string&) {});
   disk_.WriteAll("t-0/file", "");
   disk_.Inject({.call = DiskFault::Call::kName, .path_part = "t-0"});
-  folders.Retire("t-0", kGroup, {});
+  folders_.Retire("t-0", kGroup, {});
   scheduler_.RunFor(std::chrono::seconds(5));
   EXPECT_FALSE(disk_.ReadAll("t-0/file"));
 }
 
 TEST_F(FolderTableTest, AFolderThatRetiresIsNotRetiredAgainByItsGroupsNextReplica) {
-  FolderTable folders(loop_, files_, open_files_, [](const std::string&) {});
-  EXPECT_TRUE(folders.Acquire("t-0", kGroup));
-  EXPECT_TRUE(folders.Owns(kGroup, "t-0"));
-  folders.MarkRetiring("t-0");
-  EXPECT_FALSE(folders.Owns(kGroup, "t-0"));
-  EXPECT_EQ(folders.FolderOf(kGroup), "");
+  EXPECT_TRUE(owners_.Acquire("t-0", kGroup));
+  EXPECT_TRUE(owners_.Owns(kGroup, "t-0"));
+  owners_.MarkRetiring("t-0");
+  EXPECT_FALSE(owners_.Owns(kGroup, "t-0"));
+  EXPECT_EQ(owners_.FolderOf(kGroup), "");
 }
 
 TEST_F(FencesTest, MemoryAndStoreChangeEachByItself) {

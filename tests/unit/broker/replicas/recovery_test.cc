@@ -1,5 +1,5 @@
 // Recovery: each row is what a disk may hold of one replica, and what becomes of it.
-#include "broker/replicas/recovery.h"
+#include "broker/replicas/start/recovery.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -122,6 +122,23 @@ const Row kRows[] = {
        disk.manifests[kGroup] = Checkpoint(6, 10);
      },
      "forget 't-0'"},
+    {"only a note of a removal that the image does not have yet",
+     [](auto& disk) { disk.removal_notes.insert(RemovalNote{Index{7}, kGroup}); }, ""},
+    {"such a note, and its folder",
+     [](auto& disk) {
+       disk.removal_notes.insert(RemovalNote{Index{7}, kGroup});
+       disk.folders = std::set<std::string>{"t-0"};
+     },
+     "forget 't-0'"},
+    {"such a note, and a checkpoint of a later life",
+     [](auto& disk) {
+       disk.removal_notes.insert(RemovalNote{Index{7}, kGroup});
+       disk.manifests[kGroup] = Checkpoint(8, 10);
+     },
+     "restart life 8 at 10 with 0 entries"},
+    {"only a note of a removal that the image has already",
+     [](auto& disk) { disk.removal_notes.insert(RemovalNote{Index{6}, kGroup}); },
+     "fence life 6: its data is missing from the data directory"},
     {"its removal, and that it was fenced",
      [](auto& disk) {
        disk.journal[kGroup].removed = true;

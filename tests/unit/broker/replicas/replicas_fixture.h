@@ -46,7 +46,7 @@ class ReplicasTest : public testing::Test {
     manager_.emplace(
         raft::ManagerEnvironment{loop_, *transport_.emplace(network_.Attach({self}, loop_, 1)),
                                  store_, rng_, NullLog()},
-        BrokerId{self}, raft::ManagerOptions{});
+        BrokerId{self}, manager_options_);
     replicas_.emplace(ReplicasEnvironment{.loop = loop_,
                                           .files = files_,
                                           .kv = kv_,
@@ -57,7 +57,9 @@ class ReplicasTest : public testing::Test {
                                           .directory = Directory(directory),
                                           .disk = &reserve_,
                                           .take_payloads = take_payloads_});
-    replicas_->Recover(std::move(recovered), image_);
+    auto plans = PlanStart(std::move(recovered), *image_, BrokerId{self}, Directory(directory),
+                           {.shards = manager_options_.shards});
+    replicas_->Recover(std::move(plans[manager_options_.shard]), image_);
     Run();
   }
 
@@ -99,6 +101,7 @@ class ReplicasTest : public testing::Test {
       metadata::FoundingImage(Directory(99), {{.broker = {1}, .directory = Directory(1)},
                                               {.broker = {2}, .directory = Directory(2)},
                                               {.broker = {3}, .directory = Directory(3)}});
+  raft::ManagerOptions manager_options_;
   std::optional<raft::GroupManager> manager_;
   std::optional<Replicas> replicas_;
 };

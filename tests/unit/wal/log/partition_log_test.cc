@@ -430,12 +430,24 @@ TEST(Directories, WhatACrashLeftOfRemovalsGoesAtTheNextStart) {
   }
   const auto stay = world.Wait<std::set<std::string>>([&](auto done) {
     // Group 9 is here, and may be staging an install.
-    RemoveLeftovers(world.files(), {GroupId{9}}, std::move(done));
+    RemoveLeftovers(world.files(), {.is_stale = [](GroupId group) { return group.value != 9; }},
+                    std::move(done));
   });
   ASSERT_TRUE(stay);
   EXPECT_EQ(*stay, (std::set<std::string>{"a-0", "a-0.9-install", "a.b-install-0", "delete-0"}));
   EXPECT_EQ(world.disk().Names(), (std::vector<std::string>{"a-0/x", "a-0.9-install/x",
                                                             "a.b-install-0/x", "delete-0/x"}));
+}
+
+TEST(Directories, AFurtherShardLeavesDeletedFoldersToTheMainOne) {
+  LogWorld world(12, SmallOptions());
+  for (const char* name : {"a-0.7-delete/x", "a-0.8-install/x"})
+    world.disk().WriteAll(name, "bytes");
+  const Leftovers chosen{.is_stale = [](GroupId) { return true; }, .includes_deleted = false};
+  const auto stay = world.Wait<std::set<std::string>>(
+      [&](auto done) { RemoveLeftovers(world.files(), chosen, std::move(done)); });
+  ASSERT_TRUE(stay);
+  EXPECT_EQ(world.disk().Names(), std::vector<std::string>{"a-0.7-delete/x"});
 }
 
 }  // namespace

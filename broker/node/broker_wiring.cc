@@ -1,0 +1,95 @@
+// See broker_wiring.h.
+#include "broker/node/broker_wiring.h"
+
+#include <memory>
+
+#include "broker/bucket/bucket_parts.h"
+#include "broker/bucket/bucket_probe.h"
+
+namespace kronika::broker {
+
+ShardConfig ShardConfigOf(const BrokerConfig& config, const metadata::BrokerSettings& settings) {
+  return {.self = config.self.broker,
+          .directory = config.self.directory,
+          .boot_epoch = config.self.boot_epoch,
+          .process_nonce = config.self.process_nonce,
+          .journal = config.journal,
+          .groups = config.groups,
+          .topic_defaults = config.topic_defaults,
+          .settings = settings,
+          .tail_cache_bytes = config.tail_cache_bytes,
+          .segment_descriptors = config.segment_descriptors,
+          .share_read_bytes = config.share_read_bytes,
+          .tiering = {.grace = std::chrono::milliseconds(settings.storage_grace_ms),
+                      .cache_bytes = config.storage_cache_bytes,
+                      .upload_bytes = config.upload_bytes}};
+}
+
+FitnessMonitor::Observe SymptomsOf(Broker& broker, LocalDisk& disk) {
+  const auto probe = std::make_shared<BucketProbe>(broker.bucket_parts());
+  return [&broker, &disk, probe](bool test_bucket) {
+    Symptoms out;
+    const std::vector<ShardStatus>& statuses = broker.shards().statuses();
+    const ShardSymptoms& main = statuses[kMainShard].symptoms;
+    disk.Observe({main.segment_write_hangs, main.checkpoint_stalled}, out);
+    for (const ShardStatus& status : statuses) {
+      const Symptoms& shard = status.symptoms.disk;
+      out.journals.push_back(status.symptoms.journal);
+      out.segment_write_overdue = out.segment_write_overdue || shard.segment_write_overdue;
+      out.checkpoint_overdue = out.checkpoint_overdue || shard.checkpoint_overdue;
+      if (out.oldest_call.empty()) out.oldest_call = shard.oldest_call;
+    }
+    if (const auto& space = broker.disk().space()) out.free_bytes = space->free_bytes;
+    probe->Observe(test_bucket, out);
+    return out;
+  };
+}
+
+BrokerMirrors::Environment MirrorEnvironmentOf(Broker& broker, Loop& loop, Log& log) {
+  const BrokerId self = broker.config().self.broker;
+  const auto local_load = [&broker] {
+    LocalLoad out{.has_producers = broker.shards().Any(&ShardStatus::has_producers)};
+    for (const ShardStatus& shard : broker.shards().statuses()) {
+      out.write_seconds += shard.write_seconds;
+      out.write_seconds_squared += shard.write_seconds_squared;
+    }
+    return out;
+  };
+  return {.loop = loop,
+          .log = log,
+          .calls = broker.groups().calls(),
+          .shards = broker.shards().all().To<ShardMirrors>(std::mem_fn(&Shard::mirrors)),
+          .self = self,
+          .image = [&broker] { return broker.Image(); },
+          .is_controller = [&broker, self] { return broker.ControllerId() == self; },
+          .memory_bytes = broker.config().mirror_memory_bytes,
+          .local_load = local_load,
+          .broker_defaults = broker.config().broker_defaults};
+}
+
+// Identity and ballast stay unmonitored: a failure ends the start, or discards the file.
+BrokerSeams Through(LocalDisk& disk, const BrokerSeams& seams) {
+  return {.loop = seams.loop,
+          .journal_files = disk.journal(),
+          .segment_files = disk.segments(),
+          .kv = disk.store(),
+          .transport = seams.transport,
+          .rng = seams.rng,
+          .log = seams.log,
+          .workers = seams.workers,
+          .checkers = seams.checkers,
+          .objects = seams.objects,
+          .data_files = seams.data_files != nullptr ? seams.data_files : &seams.journal_files,
+          .validators = seams.validators,
+          .mailbox_delay = seams.mailbox_delay,
+          .add_shard = seams.add_shard};
+}
+
+std::optional<Error> RoomRefusalOfShards(const Shards& shards) {
+  for (const ShardStatus& status : shards.statuses()) {
+    if (status.symptoms.room_refusal) return status.symptoms.room_refusal;
+  }
+  return std::nullopt;
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,20 @@
+// What a Broker gives to some of its parts: their settings, and functions that read the shards'
+// statuses for them. On the main loop; the arguments outlive the results.
+#pragma once
+
+#include <optional>
+
+#include "broker/mirror/broker_mirrors.h"
+#include "broker/node/broker.h"
+#include "broker/shard/local_disk.h"
+
+namespace kronika::broker {
+
+ShardConfig ShardConfigOf(const BrokerConfig& config, const metadata::BrokerSettings& settings);
+FitnessMonitor::Observe SymptomsOf(Broker& broker, LocalDisk& disk);
+BrokerMirrors::Environment MirrorEnvironmentOf(Broker& broker, Loop& loop, Log& log);
+// The same seams, with the disks behind their monitors.
+BrokerSeams Through(LocalDisk& disk, const BrokerSeams& seams);
+std::optional<Error> RoomRefusalOfShards(const Shards& shards);
+
+}  // namespace kronika::broker

@@ -1,0 +1,41 @@
+// See folder_table.h.
+#include "broker/replicas/folders/folder_table.h"
+
+#include "wal/log/segment/directory.h"
+
+namespace kronika::broker {
+namespace {
+
+constexpr Duration kInUsePoll = std::chrono::milliseconds(10);
+// A write that waits for room on a full disk would hold up what makes some.
+constexpr Duration kInUseMax = std::chrono::seconds(5);
+// After that a successor gets the folder as it is, and clears it.
+constexpr Duration kRetireRetryMax = std::chrono::minutes(1);
+constexpr Duration kRetireRetryPause = std::chrono::seconds(1);
+
+}  // namespace
+
+void FolderTable::Retire(const std::string& folder, GroupId group,
+                         const std::weak_ptr<const void>& in_use) {
+  owners_.MarkRetiring(folder);
+  RetireBy(scope_.Now() + kInUseMax, folder, group, in_use);
+}
+
+// A file that is just being made would bring the folder back, so what is under way ends first.
+void FolderTable::RetireBy(Instant deadline, const std::string& folder, GroupId group,
+                           const std::weak_ptr<const void>& in_use) {
+  if (!in_use.expired() && scope_.Now() < deadline) {
+    scope_.RunAfter(kInUsePoll, [=, this] { RetireBy(deadline, folder, group, in_use); });
+    return;
+  }
+  open_files_.ForgetFolder(folder);
+  wal::RetireDirectory(files_, folder, group, scope_.Guard([=, this](const Status& retired) {
+    if (!retired && scope_.Now() < deadline + kRetireRetryMax) {
+      scope_.RunAfter(kRetireRetryPause, [=, this] { RetireBy(deadline, folder, group, {}); });
+      return;
+    }
+    on_retired_(folder);
+  }));
+}
+
+}  // namespace kronika::broker

@@ -1,0 +1,48 @@
+// FolderTable: a shard's view of who has which partition folder, and the removal of the folders
+// that its replicas have left.
+//
+// On the shard's loop. A folder belongs to one group at a time: a new partition of an old name
+// opens its log when the old folder is out of the way.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "base/ids.h"
+#include "base/scope.h"
+#include "broker/replicas/folders/folder_owners.h"
+#include "wal/log/segment/open_files.h"
+
+namespace kronika::broker {
+
+class FolderTable {
+ public:
+  // It has the folder released in FolderOwners, and then notifies whoever may wait for it.
+  using OnRetired = std::function<void(const std::string& folder)>;
+
+  FolderTable(Loop& loop, Files& files, wal::OpenFiles& open_files, FolderOwners& owners,
+              OnRetired on_retired)
+      : files_(files),
+        open_files_(open_files),
+        owners_(owners),
+        on_retired_(std::move(on_retired)),
+        scope_(loop) {}
+
+  FolderOwners& owners() { return owners_; }
+  // Puts the folder aside for removal once `in_use` has expired, and then calls `on_retired`.
+  void Retire(const std::string& folder, GroupId group, const std::weak_ptr<const void>& in_use);
+
+ private:
+  void RetireBy(Instant deadline, const std::string& folder, GroupId group,
+                const std::weak_ptr<const void>& in_use);
+
+  Files& files_;
+  wal::OpenFiles& open_files_;
+  FolderOwners& owners_;
+  const OnRetired on_retired_;
+  Scope scope_;
+};
+
+}  // namespace kronika::broker

@@ -1,0 +1,57 @@
+// See broker_config.h.
+#include "cmd/daemon/broker_config.h"
+
+#include <cstring>
+#include <set>
+#include <vector>
+
+#include "cmd/daemon/node_file.h"
+#include "cmd/daemon/peer_addresses.h"
+#include "cmd/daemon/port_setup.h"
+
+namespace kronika::cmd {
+namespace {
+
+wal::JournalOptions JournalOptionsOf(const config::Options& options, const Uuid& directory) {
+  wal::JournalOptions out{.files = options.journal_files, .file_bytes = options.journal_file_bytes};
+  std::memcpy(&out.directory_id, directory.bytes.data(), sizeof out.directory_id);
+  return out;
+}
+
+std::vector<BrokerId> FirstContactsOf(const config::Options& options,
+                                      const metadata::Identity& identity) {
+  std::set<BrokerId> out;
+  for (const auto& known : PeerAddressesOf(options, identity)) out.insert(known.broker);
+  return {out.begin(), out.end()};
+}
+
+}  // namespace
+
+broker::BrokerConfig BrokerConfigOf(const config::Options& options,
+                                    const metadata::Identity& identity,
+                                    const HostPort& peer_address, std::uint64_t process_nonce,
+                                    std::size_t segment_descriptors) {
+  return {.identity = identity,
+          .self = {.broker = options.node_id,
+                   .directory = identity.directory,
+                   .boot_epoch = identity.boot_epoch,
+                   .listeners = options.advertised_listeners,
+                   .peer = peer_address,
+                   .rack = options.rack,
+                   .format_nonce = identity.format_nonce,
+                   .process_nonce = process_nonce},
+          .cluster = identity.cluster,
+          .founders = identity.voters,
+          .first_contacts = FirstContactsOf(options, identity),
+          .journal = JournalOptionsOf(options, identity.directory),
+          .groups = {},
+          .topic_defaults = options.topic_defaults,
+          .broker_defaults = {},
+          .node_configs = NodeConfigsOf(options),
+          .disk_reserve_bytes = options.disk_reserve_bytes,
+          .ballast_bytes = broker::Ballast::BytesFor(options.disk_reserve_bytes),
+          .segment_descriptors = segment_descriptors,
+          .data_directory = AbsoluteDataDir(options)};
+}
+
+}  // namespace kronika::cmd

@@ -1,0 +1,17 @@
+// What the node file and the identity file say to a Broker. Main thread, before it starts.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "broker/node/broker.h"
+#include "config/options.h"
+
+namespace kronika::cmd {
+
+broker::BrokerConfig BrokerConfigOf(const config::Options& options,
+                                    const metadata::Identity& identity,
+                                    const HostPort& peer_address, std::uint64_t process_nonce,
+                                    std::size_t segment_descriptors);
+
+}  // namespace kronika::cmd
