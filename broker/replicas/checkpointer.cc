@@ -257,7 +257,8 @@ void Checkpointer::GroupFailed(const std::shared_ptr<Pass>& pass, GroupId id, Er
 void Checkpointer::GroupDone(const std::shared_ptr<Pass>& pass, Status status) {
   ++pass->ended;
   ++counters_.groups;
-  step_at_ = environment_.loop.Now();
+  // A replica that is deleted while its sync hangs fails here, which says nothing of the disk.
+  if (status) step_at_ = environment_.loop.Now();
   if (!status && pass->status) pass->status = std::move(status);
   if (!pass->found_all || pass->ended < pass->started) return;
   if (!is_urgent_ && pass->ended < pass->groups.size()) return;
