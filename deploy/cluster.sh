@@ -289,13 +289,15 @@ YAML
 }
 
 # The brokers share this host, so none may size its shards by all of it. Earlier releases do not know the key.
-prepare() {
-  mkdir -p "$(node "$1")"
-  write_config "$1"
-  if [[ ${settings[*]} != *"shards: "* && $("$binary" config keys 2>/dev/null) =~ [[:space:]]shards[[:space:]] ]]; then
-    echo "shards: 0" >>"$(node "$1")/kronika.yaml"
+pin_shards() {
+  local file
+  file=$(node "$1")/kronika.yaml
+  if ! grep -q '^shards:' "$file" && [[ $("$binary" config keys 2>/dev/null) =~ [[:space:]]shards[[:space:]] ]]; then
+    echo "shards: 0" >>"$file"
   fi
 }
+
+prepare() { mkdir -p "$(node "$1")"; write_config "$1"; pin_shards "$1"; }
 format_one() { "$binary" format --config "$(node "$1")/kronika.yaml" --from "$dir/founding" >/dev/null || die "format of broker $1 failed"; }
 
 # One call makes the founding text, each broker's directory is formatted from it. The state file comes last, so
@@ -349,6 +351,7 @@ grow() {
   # Broker 0's other keys, each with the lines that continue it.
   awk -F: '/^[a-z]/ { copied = $1 !~ /^(node_id|data_dir|journal_dir|listeners|peer_listener|admin_listener|schema_registry_listener|cluster_peers)$/ } copied && !/^#/' \
     "$(node 0)/kronika.yaml" >>"$folder/kronika.yaml"
+  pin_shards "$i"
   "$binary" format --config "$folder/kronika.yaml" --from "http://$admin" --add "$((i + 1))" >/dev/null || die "format of broker $i failed"
   launch "$i"
   wait_until "$i" answers "alive" /livez

@@ -151,7 +151,8 @@ void Broker::RecoverShards(StoredState& stored) {
   const raft::Group* metadata = groups_->Find(kMetadataGroup);
   stored.replicas().carried_out = machine_->carried_out();
   stored.replicas().metadata_last = metadata ? metadata->status().last : image->applied;
-  machine_->SetJournaledIndex([this] { return shards_->JournaledIndex(); });
+  machine_->SetJournaledIndex(
+      [this] { return fatal_ ? stored_image_ : shards_->JournaledIndex(); });
   stored_image_ = stored.image() ? stored.image()->image->applied : Index();
   StoredOwners owners = stored.owners();
   owners.image = image;  // an install may have been adopted since
@@ -271,6 +272,8 @@ void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& del
   shards_->OnImage(image, delta);
   group_coordinator_->OnImage(delta);
   membership_->OnImage(image, delta);
+  // The recovered log may have ended with entries that were never committed.
+  if (membership_->registered()) shards_->AwaitImage(Index());
   if (!delta.brokers.empty()) OnBrokersChanged(*image);
   shards_->PublishState();
   bucket_parts_->OnImage(*image);

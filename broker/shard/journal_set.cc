@@ -71,6 +71,8 @@ void RemoveOtherJournals(Files& files, const std::string& folder, const JournalS
             [&files, path](Done<void> next) { files.Remove(path, std::move(next)); });
       } else if (const auto id = wal::ParseJournalFolderName(entry.name)) {
         if (id->set == set.number && id->shard <= set.shards) continue;
+        // No change of the count has left this one; it may be an operator's, named by a date.
+        if (id->set > set.number + 1 || id->shard > raft::kSlots) continue;
         steps.emplace_back(
             [&files, path](Done<void> next) { files.RemoveAll(path, std::move(next)); });
       }
