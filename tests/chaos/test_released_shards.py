@@ -119,7 +119,7 @@ class UnequalShards(SampleTest):
         for broker in (0, 1):
             identity = (self.data(broker) / "identity").read_text()
             self.assertRegex(identity.splitlines()[0], r"\b4$")
-            self.assertRegex(identity, r"(?m)^#life \d+ \w+( \d+){5}", "a life has the ends of five journals")
+            self.assertRegex(identity, r"(?m)^#\w+ \d+ \w+( \d+){5}", "a run has the ends of five journals")
             self.assertIn(b"removed/", contents(self.data(broker), "store/*.log"))
         self.assertNotIn(b"journalled", contents(self.founded, "node*/data/topics/spread-*/*.log"))
 
