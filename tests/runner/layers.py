@@ -47,7 +47,7 @@ QUICK = (
 # Tests with real brokers mostly wait, so more of them run than there are cores. Three layers have no CPU budget: the cost of tidy
 # and lint depends on the files that changed, and the fuzzers run for a fixed time.
 SHORT = (
-    Layer("clients", "^clients$", targets=CLUSTER, minutes_max=30, cpu_budget=0.8, jobs=7, beside_builds=True),
+    Layer("clients", "^clients$", targets=CLUSTER, minutes_max=30, cpu_budget=0.9, jobs=7, beside_builds=True),
     Layer("chaos", "^chaos$", targets=CLUSTER, minutes_max=30, cpu_budget=0.5, jobs=7, beside_builds=True),
     Layer("shards", REAL_BROKERS, targets=CLUSTER, tests=SHARDS_SAMPLE, cpu_budget=0.15, jobs=6, beside_builds=True, shards=UNEQUAL_SHARDS),
     Layer("tidy", "^tidy$", targets=("all",), minutes_max=25),
