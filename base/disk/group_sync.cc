@@ -107,7 +107,8 @@ void GroupSync::SyncTogether(Targets targets) {
   for (SyncTarget* target : targets) {
     if (target == witness) continue;
     const bool durable =
-        flushed && IsOnRootDevice(*target) && (!target->file || target->file->AwaitWriteBack());
+        flushed && IsOnRootDevice(*target) &&
+        (target->directory ? root_->IsIntact(*target->directory) : target->file->AwaitWriteBack());
     target->status = durable ? Status() : SyncOne(*target);
   }
 }

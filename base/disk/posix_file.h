@@ -98,11 +98,20 @@ class PosixFile {
   std::optional<Error> condemned_;
 };
 
+// What the PosixRoots of several loops share if they have one root folder. A failed sync of it may
+// lose the names that any of them has made, and Linux reports that only once. So its syncs take
+// turns, and the first failure is the result of all later ones.
+struct RootSyncs {
+  std::mutex mutex;
+  Status outcome;
+};
+
 class PosixRoot {
  public:
   // The root folder, made with its parents if missing. Files are removed by `reclaimer`, if any.
   static Result<std::unique_ptr<PosixRoot>> Make(
-      const std::string& path, std::shared_ptr<SpaceReclaimer> reclaimer = nullptr);
+      const std::string& path, std::shared_ptr<SpaceReclaimer> reclaimer = nullptr,
+      std::shared_ptr<RootSyncs> root_syncs = nullptr);
   ~PosixRoot();
   PosixRoot(const PosixRoot&) = delete;
   PosixRoot& operator=(const PosixRoot&) = delete;
@@ -115,19 +124,25 @@ class PosixRoot {
   Status RemoveAll(const std::string& path) const;
   Result<std::vector<DirEntry>> List(const std::string& path) const;
   Status SyncDir(const std::string& path) const;
+  // Whether no sync of that directory is known to have lost names.
+  bool IsIntact(const std::string& directory) const;
   Result<SpaceInfo> Space() const;
   // Whether files of this root can bypass the page cache.
   bool SupportsDirect() const;
   int descriptor() const { return descriptor_; }
 
  private:
-  PosixRoot(int descriptor, std::shared_ptr<SpaceReclaimer> reclaimer)
-      : descriptor_(descriptor), reclaimer_(std::move(reclaimer)) {}
+  PosixRoot(int descriptor, std::shared_ptr<SpaceReclaimer> reclaimer,
+            std::shared_ptr<RootSyncs> root_syncs)
+      : descriptor_(descriptor),
+        reclaimer_(std::move(reclaimer)),
+        root_syncs_(std::move(root_syncs)) {}
   int Unlink(const std::string& path) const;  // the errno, or 0
   Result<std::shared_ptr<PosixFile>> OpenWith(const std::string& path, OpenOptions options,
                                               int flags) const;
   const int descriptor_;
   const std::shared_ptr<SpaceReclaimer> reclaimer_;
+  const std::shared_ptr<RootSyncs> root_syncs_;
   const std::shared_ptr<DirectBuffers> buffers_ = std::make_shared<DirectBuffers>();
 };
 

@@ -43,13 +43,15 @@ struct OwnedDescriptor {
 }  // namespace
 
 Result<std::unique_ptr<PosixRoot>> PosixRoot::Make(const std::string& path,
-                                                   std::shared_ptr<SpaceReclaimer> reclaimer) {
+                                                   std::shared_ptr<SpaceReclaimer> reclaimer,
+                                                   std::shared_ptr<RootSyncs> root_syncs) {
   std::error_code error;
   std::filesystem::create_directories(path, error);
   if (error) return std::unexpected(ErrnoError(error.value(), "create directory", path));
   const int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (descriptor < 0) return Failed("open directory", path);
-  return std::unique_ptr<PosixRoot>(new PosixRoot(descriptor, std::move(reclaimer)));
+  return std::unique_ptr<PosixRoot>(
+      new PosixRoot(descriptor, std::move(reclaimer), std::move(root_syncs)));
 }
 
 PosixRoot::~PosixRoot() {
@@ -193,9 +195,20 @@ Result<std::vector<DirEntry>> PosixRoot::List(const std::string& path) const {
 Status PosixRoot::SyncDir(const std::string& path) const {
   OwnedDescriptor folder{::openat(descriptor_, OrDot(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (folder.value < 0) return Failed("sync directory", path);
-  if (::fsync(folder.value) != 0)
+  const auto sync = [&]() -> Status {
+    if (::fsync(folder.value) == 0) return {};
     return std::unexpected(FailedSync(ErrnoError(errno, "sync directory", path)));
-  return {};
+  };
+  if (!path.empty() || !root_syncs_) return sync();
+  const std::lock_guard lock(root_syncs_->mutex);
+  if (root_syncs_->outcome) root_syncs_->outcome = sync();
+  return root_syncs_->outcome;
+}
+
+bool PosixRoot::IsIntact(const std::string& directory) const {
+  if (!directory.empty() || !root_syncs_) return true;
+  const std::lock_guard lock(root_syncs_->mutex);
+  return root_syncs_->outcome.has_value();
 }
 
 Result<SpaceInfo> PosixRoot::Space() const {

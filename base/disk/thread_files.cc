@@ -13,7 +13,7 @@ constexpr std::uint64_t kSmallWriteBytesMax = 128 << 10;
 }  // namespace
 
 Result<std::unique_ptr<Files>> ThreadFiles::Make(const RealFilesOptions& options, Loop& loop) {
-  KRONIKA_ASSIGN(auto root, PosixRoot::Make(options.root, options.reclaimer));
+  KRONIKA_ASSIGN(auto root, PosixRoot::Make(options.root, options.reclaimer, options.root_syncs));
   return std::unique_ptr<Files>(new ThreadFiles(std::move(root), options, loop));
 }
 

@@ -33,6 +33,7 @@ struct RealFilesOptions {
   std::shared_ptr<SpaceReclaimer> reclaimer = nullptr;
   // If set, small calls and syncs run in batches on further threads, and are counted here.
   std::shared_ptr<SyncCounts> batching = nullptr;
+  std::shared_ptr<RootSyncs> root_syncs = nullptr;  // if other loops use the same root
 };
 
 // What a real File and its calls under way share. `open` belongs to the loop.

@@ -95,7 +95,7 @@ class UringFile final : public ThreadFile {
 
 Result<std::unique_ptr<Files>> UringFiles::Make(const RealFilesOptions& options, AsioLoop& loop) {
   KRONIKA_ASSIGN(auto ring, Uring::Make(loop));
-  KRONIKA_ASSIGN(auto root, PosixRoot::Make(options.root, options.reclaimer));
+  KRONIKA_ASSIGN(auto root, PosixRoot::Make(options.root, options.reclaimer, options.root_syncs));
   return std::unique_ptr<Files>(new UringFiles(std::move(root), options, loop, std::move(ring)));
 }
 

@@ -294,7 +294,8 @@ Result<LoopFiles> DataDirectory::OpenFor(AsioLoop& loop, const config::Options& 
                                                   .threads = kSegmentThreads,
                                                   .pacer = out.pacer,
                                                   .reclaimer = reclaimer,
-                                                  .batching = segment_syncs},
+                                                  .batching = segment_syncs,
+                                                  .root_syncs = topics_syncs},
                                                  loop));
   return out;
 }

@@ -40,6 +40,7 @@ struct DataDirectory {
   std::optional<JournalDirectory> journal_dir;  // none: the journal is in data_dir
   std::unique_ptr<Files> data;                  // rooted in data_dir
   std::shared_ptr<SyncCounts> segment_syncs = std::make_shared<SyncCounts>();
+  std::shared_ptr<RootSyncs> topics_syncs = std::make_shared<RootSyncs>();
   std::shared_ptr<SpaceReclaimer> reclaimer = std::make_shared<SpaceReclaimer>();
   LoopFiles files = {};  // of the main loop
   std::unique_ptr<RocksKv> store = nullptr;

@@ -9,6 +9,7 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstddef>
@@ -98,6 +99,31 @@ TEST_F(GroupSyncErrors, AFileSystemThatHasShutDownFailsAllAlthoughSyncfsSucceeds
   std::vector<Injection> injections = {Syncfs(0)};
   for (std::size_t i = 0; i < targets_.size(); ++i) injections.push_back({SYS_fdatasync, file(i)});
   EXPECT_EQ(Sync(injections), "xxxxxx");
+}
+
+TEST_F(GroupSyncErrors, AFailedSyncOfASharedRootFailsThoseOfTheOtherLoops) {
+  const auto shared = std::make_shared<RootSyncs>();
+  const auto first = PosixRoot::Make(folder_.path(), nullptr, shared).value();
+  const std::shared_ptr<PosixRoot> second =
+      PosixRoot::Make(folder_.path(), nullptr, shared).value();
+  ASSERT_TRUE(second->CreateDir("folder"));
+  ASSERT_TRUE(second->SyncDir(""));
+  std::thread([&] {
+    const int next_descriptor = ::dup(first->descriptor());
+    ::close(next_descriptor);
+    EXPECT_TRUE(InjectInThisThread({SYS_fsync, next_descriptor}));
+    EXPECT_FALSE(first->SyncDir(""));
+  }).join();
+  EXPECT_FALSE(second->SyncDir(""));
+  EXPECT_TRUE(second->SyncDir("folder"));
+
+  targets_.back() = {.directory = ""};
+  std::vector<SyncTarget*> group;
+  group.reserve(targets_.size());
+  for (SyncTarget& target : targets_) group.push_back(&target);
+  GroupSync(second, GroupSync::Syncfs::kOnAnyHost).SyncTogether(group);
+  EXPECT_TRUE(targets_.front().status);
+  EXPECT_FALSE(targets_.back().status) << "syncfs does not bring the names back";
 }
 
 }  // namespace
