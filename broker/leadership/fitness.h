@@ -102,6 +102,13 @@ struct Symptoms {
   std::optional<DiskShortage> shortage = {};
   std::string bucket_problem = {};  // empty: none
   BucketAccess bucket = BucketAccess::kUnknown;
+
+  // What a further shard has seen of its own calls. The main loop watches the space and the bucket.
+  void Add(const Symptoms& shard) {
+    segment_write_overdue = segment_write_overdue || shard.segment_write_overdue;
+    checkpoint_overdue = checkpoint_overdue || shard.checkpoint_overdue;
+    if (oldest_call.empty()) oldest_call = shard.oldest_call;
+  }
 };
 
 // What a broker tells its peers.

@@ -33,11 +33,8 @@ FitnessMonitor::Observe SymptomsOf(Broker& broker, LocalDisk& disk) {
     const ShardSymptoms& main = statuses[kMainShard].symptoms;
     disk.Observe({main.segment_write_hangs, main.checkpoint_stalled}, out);
     for (const ShardStatus& status : statuses) {
-      const Symptoms& shard = status.symptoms.disk;
       out.journals.push_back(status.symptoms.journal);
-      out.segment_write_overdue = out.segment_write_overdue || shard.segment_write_overdue;
-      out.checkpoint_overdue = out.checkpoint_overdue || shard.checkpoint_overdue;
-      if (out.oldest_call.empty()) out.oldest_call = shard.oldest_call;
+      out.Add(status.symptoms.disk);
     }
     if (const auto& space = broker.disk().space()) out.free_bytes = space->free_bytes;
     probe->Observe(test_bucket, out);

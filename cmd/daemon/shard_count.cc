@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/check.h"
 #include "cmd/daemon/memory.h"
 #include "cmd/daemon/process/cores.h"
 #include "config/memory_budget.h"
@@ -18,38 +19,43 @@ namespace {
 
 // With fewer cores, the further syncs and frames cost more than the threads gain.
 constexpr std::uint32_t kShardedCoresMin = 8;
-// The main loop keeps no more busy.
+// Each brings a network thread, and every network thread talks to every shard.
 constexpr std::uint64_t kChosenShardsMax = 16;
 // Four times what a shard's uncommitted entries and buffers may take, as a quarter is reserved.
 constexpr std::uint64_t kBudgetPerShard = 512 << 20;
 constexpr std::uint64_t kDiskPerJournalByte = 20;
 constexpr std::uint64_t kDescriptorsPerShard = 2048;
 
-std::uint64_t FreeBytesNear(const std::string& directory) {
+Result<std::uint64_t> FreeBytesNear(const std::string& directory) {
   std::error_code error;
   auto path = std::filesystem::absolute(directory, error);
   while (path.has_relative_path() && !std::filesystem::exists(path, error))
     path = path.parent_path();
   const auto space = std::filesystem::space(path, error);
-  return error ? 0 : space.available;
+  if (!error) return space.available;
+  return Fail(ErrorCode::kIo,
+              fmt::format("the free space in {} is not known: {}", path.string(), error.message()));
 }
 
 }  // namespace
 
 HostResources MeasureHost(const config::Options& options) {
   rlimit descriptors = {};
-  ::getrlimit(RLIMIT_NOFILE, &descriptors);
+  const int failed = ::getrlimit(RLIMIT_NOFILE, &descriptors);
+  KRONIKA_CHECK(failed == 0, "it fails only for invalid arguments");
   const std::string& journal_dir = options.journal_device.dir;
+  const auto free_bytes = FreeBytesNear(journal_dir.empty() ? options.data_dir : journal_dir);
   return {.cores = UsableCores(),
           .memory_budget_bytes = config::DivideMemory(options, UsableMemory()).total,
-          .journal_disk_free_bytes =
-              FreeBytesNear(journal_dir.empty() ? options.data_dir : journal_dir),
-          .descriptors = descriptors.rlim_max};
+          .journal_disk_free_bytes = free_bytes.value_or(0),
+          .descriptors = descriptors.rlim_max,
+          .disk_problem = free_bytes ? "" : free_bytes.error().text};
 }
 
 ShardChoice ChooseShards(const config::Options& options, const HostResources& host) {
   if (options.peer_transport != config::PeerTransport::kSockets)
     return {0, "peer_transport is not 'sockets'"};
+  if (!host.disk_problem.empty()) return {0, host.disk_problem};
   const std::uint64_t journal_bytes = options.journal_files * options.journal_file_bytes;
   // A device of the journals' own may be filled by them.
   const std::uint64_t disk_per_shard =

@@ -15,6 +15,7 @@ struct HostResources {
   std::uint64_t memory_budget_bytes = 0;
   std::uint64_t journal_disk_free_bytes = 0;
   std::uint64_t descriptors = 0;
+  std::string disk_problem = {};  // why its free space is not known
 };
 
 struct ShardChoice {
