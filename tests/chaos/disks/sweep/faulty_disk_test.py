@@ -85,6 +85,16 @@ class FaultyDisk(unittest.TestCase):
         """)
         self.assertEqual([0, errno.EMFILE, errno.EMFILE, 0], errors)
 
+    def test_the_journal_of_a_shard_has_the_places_of_the_main_one(self):
+        self.errors_of(f"create journal.file {errno.EIO} 1 0", """
+            os.mkdir("journal/0-2")
+            attempt(create, "journal/0-2/1.wal")
+            attempt(create, "journal/0-2/unknown")
+        """)
+        trace = [line.split("\t") for line in (self.folder / "trace").read_text().splitlines()]
+        self.assertEqual(["journal.directory", "journal.file", "journal.other"],
+                         [place for call, place, *_ in trace if call in ("mkdir", "create")])
+
     def test_a_failed_sync_of_a_directory_loses_its_names(self):
         (self.data / "store/replaced").write_text("old")
         (self.data / "store/removed").write_text("removed")

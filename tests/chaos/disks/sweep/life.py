@@ -2,6 +2,8 @@
 
 import functools
 
+from swept_broker import JOURNALS, SHARD_COUNT
+
 KIB = 1 << 10
 SMALL, LARGE = 100, 300 * KIB  # a large batch is written straight to its segment
 FILLING, FILLINGS_PER_CHECKPOINT = 1000 * KIB, 17  # a quarter of the journal makes a checkpoint due
@@ -10,6 +12,10 @@ SMALL_SEGMENTS = {"segment.bytes": str(1024 * KIB)}
 # Nothing is written to `quiet` between a fault and the restart: a later checkpoint would store its state anew, and hide a loss.
 TOPICS = {"quiet": {}, "busy": {}, "rolled": SMALL_SEGMENTS, "doomed": {},
           "compacted": SMALL_SEGMENTS | {"cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0.01"}}
+if SHARD_COUNT:
+    # New topics go to the shards in turn, and the checkpoint that `doomed` causes must cover `quiet`.
+    # As the fifth topic it shares the first one's shard, if there are two or four.
+    TOPICS["doomed"] = TOPICS.pop("doomed")
 
 
 class Life:
@@ -29,15 +35,18 @@ class Life:
         except FileNotFoundError:  # a directory was removed meanwhile
             return self.files(pattern)
 
+    def segment_bytes(self, topic):
+        return sum(path.stat().st_size for path in self.files(f"topics/{topic}-0/*.log"))
+
     def cause_checkpoint(self, topic):
-        """Returns the condition that it is complete."""
+        """In the topic's shard. Returns the condition that it is complete."""
         before = self.broker.metric("kronika_checkpoints_total")
         self.produce(topic, FILLING, FILLINGS_PER_CHECKPOINT)
         return lambda: self.broker.metric("kronika_checkpoints_total") > before
 
     def first_start(self):
         self.broker.start()
-        self.await_work(lambda: len(self.files("journal/*.wal")) >= JOURNAL_FILES, "the journal has all its files")
+        self.await_work(lambda: len(self.files("journal/**/*.wal")) >= JOURNALS * JOURNAL_FILES, "each journal has all its files")
 
     def create_topics(self):
         for name, configs in TOPICS.items():
@@ -85,7 +94,10 @@ class Life:
 
     def checkpoint(self):
         self.ledger.commit(self.broker, "quiet", self.produce("quiet", SMALL, 2))
+        before = self.segment_bytes("quiet")
         self.await_work(self.cause_checkpoint("doomed"), "a checkpoint completes")
+        if SHARD_COUNT in (2, 4):
+            self.await_work(lambda: self.segment_bytes("quiet") > before, "the checkpoint covers the topic `quiet`")
 
     def delete_topic(self):
         self.ledger.delete(self.broker, "doomed")

@@ -18,6 +18,8 @@ constexpr std::array kRules = std::to_array<Rule>({
     {"", "top.directory"},
     {"journal", "journal.directory"},
     {"journal/*.wal", "journal.file"},
+    {"journal/*/*", "journal.other"},
+    {"journal/[0-9]*-[0-9]*", "journal.directory"},  // of a shard
     {"journal/*", "journal.other"},
     {"topics", "topics.directory"},
     {"topics/*/*.log", "topics.segment"},

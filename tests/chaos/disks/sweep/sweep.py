@@ -6,6 +6,7 @@
     sweep.py '*/store.*/sync/*'    the cases that match; cases.py explains their names
 
 KRONIKA_SWEEP_SEED draws another sample, and other calls to fail once.
+The first number of KRONIKA_TEST_SHARDS is the broker's number of shards.
 """
 
 import argparse
@@ -26,14 +27,14 @@ import cases
 import ports
 from cluster import BINARY, SANITIZED, Kronika
 from process import ROOT
-from swept_broker import LIBRARY
+from swept_broker import LIBRARY, SHARD_COUNT
 from trial import NotFired, Trial, discover
 
 SEED = int(os.environ.get("KRONIKA_SWEEP_SEED", "1"))
 SAMPLE_CASES = 130
 DISCOVERIES = 3  # a point counts if each of these lives reaches it
 TRIES_TO_FIRE = 5
-JOB_BYTES = 300 << 20  # of files
+JOB_BYTES = (300 + 150 * SHARD_COUNT) << 20  # of files
 MEMORY_DISK = Path("/dev/shm")
 
 
@@ -83,8 +84,9 @@ class Sweep:
     @staticmethod
     def _fail(case, reason):
         program = f"KRONIKA_BIN={BINARY} " if "KRONIKA_BIN" in os.environ else ""
+        shards = f"KRONIKA_TEST_SHARDS={SHARD_COUNT} " if SHARD_COUNT else ""
         script = Path(__file__).resolve().relative_to(ROOT)
-        print(f"result: fail {case}: {reason}\n  repeat: {program}{script} {case}\n", end="", flush=True)
+        print(f"result: fail {case}: {reason}\n  repeat: {shards}{program}{script} {case}\n", end="", flush=True)
         return "failed"
 
     def choose_cases(self):

@@ -9,7 +9,7 @@ import signal
 import time
 
 import wire
-from cluster import BINARY, NO_SHARDS, SMALL_JOURNAL
+from cluster import BINARY, SHARDS, SMALL_JOURNAL
 from process import ROOT, Process, run, wait_for
 from schemas import APIS, ERRORS
 from stepped import innermost
@@ -18,8 +18,10 @@ LIBRARY = ROOT / "build" / "dev" / "tests" / "libdisk_sweep.so"
 BOUND_SECONDS = 90  # of each wait
 POLL_SECONDS = 0.02
 ERROR_NAMES = {code: name for name, code in ERRORS.items()}
+SHARD_COUNT = int(SHARDS[0])
+JOURNALS = 1 + SHARD_COUNT
 # A preloaded library does not see io_uring.
-SETTINGS = SMALL_JOURNAL | NO_SHARDS | {"node_id": 1, "journal_io": "thread", "workers": 1, "memory_budget_bytes": "1GiB"}
+SETTINGS = SMALL_JOURNAL | {"node_id": 1, "shards": SHARD_COUNT, "journal_io": "thread", "workers": 1, "memory_budget_bytes": "1GiB"}
 BROKER_DEFAULTS = {"auto.create.topics.enable": "false", "delete.topic.grace.ms": 0, "log.cleaner.backoff.ms": 100,
                    "offsets.topic.num.partitions": 1}
 

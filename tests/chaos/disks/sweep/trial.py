@@ -4,6 +4,7 @@ A case begins at the last start before its phase, from a copy of the data direct
 which its fault has fired. When the fault is over:
 
 1. A broker that runs must take records, serve all that it has acknowledged, complete a checkpoint, and stop with exit code 0.
+   With shards, it must complete one for each topic but `quiet`, since a checkpoint covers only one shard.
 2. A broker that has ended by itself must have a positive exit code, and the system's text for the error in its last error message.
    Outside a start, the code is 1 for lack of room and otherwise 3, and no broker ends for a call that could have waited.
 3. The next start must have all that was acknowledged, and take records. So must a start from what a kill would have left before the
@@ -20,7 +21,7 @@ import lost_names
 from cases import LASTING_SECONDS, count_calls
 from ledger import Ledger
 from life import LARGE, PHASES, SMALL, STARTS, Life
-from swept_broker import Broker, Exited, copy_directory
+from swept_broker import SHARD_COUNT, Broker, Exited, copy_directory
 
 # Calls whose failure may leave something else on the disk than the broker believes.
 WRITING_CALLS = ("write", "sync")
@@ -127,14 +128,16 @@ class Trial:
         broker.wait(broker.fault_is_over, "the fault ends")
         if "busy" not in life.ledger.topics:
             life.ledger.create(broker, "busy", {})
-        for name in sorted(life.ledger.topics.keys() - {"quiet"}):
+        written = sorted(life.ledger.topics.keys() - {"quiet"})
+        for name in written:
             life.produce(name, SMALL)
         life.produce("busy", LARGE)
         life.ledger.check(broker)
         if self.case.point.call.startswith(WRITING_CALLS):
             broker.copy_data_while_paused(broker.folder / "killed")
             self.killed = copy.deepcopy(life.ledger), lost_names.lost_changes(broker.trace())
-        broker.wait(life.cause_checkpoint("busy"), "a checkpoint completes")
+        for name in written if SHARD_COUNT else ["busy"]:
+            broker.wait(life.cause_checkpoint(name), f"a checkpoint of {name} completes")
         broker.stop()
 
     def _restart(self, step, ledger, lost):
