@@ -1,7 +1,11 @@
 #include "raft/quiescence.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
+#include <vector>
+
+#include "base/contains.h"
 
 namespace kronika::raft {
 namespace {
@@ -173,10 +177,20 @@ void Quiescence::WakeWith(BrokerId peer, const PeerLink* link) {
 void Quiescence::WakeForSilence(std::uint64_t ticks) {
   const auto patience = static_cast<std::uint64_t>(options_.raft.election_timeout_ticks -
                                                    2 * options_.raft.heartbeat_ticks);
+  // All links of a peer that hangs fall silent together, and share one walk.
+  std::map<BrokerId, std::vector<const PeerLink*>> silent;
   for (PeerLink* link : peers_.links()) {
     if (link->sleep_out.IsSilent(ticks_ + ticks, patience) ||
         link->sleep_in.IsSilent(ticks_ + ticks, patience))
-      WakeWith(link->peer(), link);
+      silent[link->peer()].push_back(link);
+  }
+  for (const auto& [peer, links] : silent) {
+    if (asleep() == 0) return;
+    for (const auto& [id, group] : groups_) {
+      if (group->asleep() && HasReplicaOn(*group, peer) &&
+          Contains(links, peers_.Link(peer, *group)))
+        Wake(*group);
+    }
   }
 }
 

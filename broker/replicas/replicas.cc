@@ -188,7 +188,7 @@ void Replicas::Place(GroupId group, const metadata::PartitionRef& place) {
   partition->log().SetSettings(topic_settings_.Of(place.topic, place.partition->number));
   if (place.topic->internal()) partition->log().group()->UseMainLink();
   KeepState(*partition, place);
-  if (folders_.owners().Acquire(partition->directory(), group)) partition->OpenLog();
+  if (folders_.Acquire(partition->directory(), group)) partition->OpenLog();
 }
 
 bool Replicas::IsOwn(const metadata::PartitionRef& place) const {
@@ -203,9 +203,11 @@ void Replicas::OnFolderRetired(const std::string& folder) {
 }
 
 void Replicas::OnFolderFree(const std::string& folder) {
-  for (const auto& [id, partition] : partitions_) {
-    if (partition->directory() != folder || !WaitsForFolder(partition->log().state())) continue;
-    if (folders_.owners().Acquire(folder, id)) partition->OpenLog();
+  for (const GroupId id : folders_.TakeWaiting(folder)) {
+    Replica* partition = FindGroup(id);
+    if (!partition || partition->directory() != folder || !WaitsForFolder(partition->log().state()))
+      continue;
+    if (folders_.Acquire(folder, id)) partition->OpenLog();
   }
 }
 

@@ -6,7 +6,9 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -31,6 +33,17 @@ class FolderTable {
         scope_(loop) {}
 
   FolderOwners& owners() { return owners_; }
+  // As FolderOwners::Acquire(). A group that is refused waits until TakeWaiting() returns it.
+  bool Acquire(const std::string& folder, GroupId group) {
+    if (owners_.Acquire(folder, group)) return true;
+    waiting_[folder].insert(group);
+    return false;
+  }
+  // Some of them may have been removed since.
+  std::set<GroupId> TakeWaiting(const std::string& folder) {
+    auto found = waiting_.extract(folder);
+    return found ? std::move(found.mapped()) : std::set<GroupId>();
+  }
   // Puts the folder aside for removal once `in_use` has expired, and then calls `on_retired`.
   void Retire(const std::string& folder, GroupId group, const std::weak_ptr<const void>& in_use);
 
@@ -42,6 +55,7 @@ class FolderTable {
   wal::OpenFiles& open_files_;
   FolderOwners& owners_;
   const OnRetired on_retired_;
+  std::map<std::string, std::set<GroupId>> waiting_;  // by folder
   Scope scope_;
 };
 
