@@ -76,7 +76,7 @@ void Replicas::RemoveLeftovers(const std::shared_ptr<const StoredOwners>& owners
   const ShardId shard = environment_.groups.options().shard;
   wal::Leftovers chosen{.is_stale =
                             [=, here = std::move(here)](GroupId group) {
-                              return owners->Of(group) == shard && !here.contains(group);
+                              return owners->CleanerOf(group) == shard && !here.contains(group);
                             },
                         .includes_deleted = shard == kMainShard};
   wal::RemoveLeftovers(
@@ -121,7 +121,8 @@ void Replicas::ForgetStaged(const StoredOwners& owners) {
   for (const auto& [id, partition] : partitions_)
     named.merge(partition->snapshots().staged()->keys());
   const auto keeps = [&](GroupId group) {
-    return fences_.contains(group) || owners.Of(group) != environment_.groups.options().shard;
+    return fences_.contains(group) ||
+           owners.CleanerOf(group) != environment_.groups.options().shard;
   };
   if (auto status = ForgetUnnamed(environment_.kv, named, keeps); !status)
     environment_.log.Warn("cannot delete leftover snapshot manifests: {}; the next start retries",

@@ -46,15 +46,29 @@ ShardId StoredOwners::Of(GroupId group) const {
   return in_main_journal.contains(group) ? kMainShard : raft::ShardOfGroup(group, shards);
 }
 
+ShardId StoredOwners::CleanerOf(GroupId group) const {
+  const bool is_known = only_on_disk.contains(group) || (image && image->FindGroup(group));
+  return is_known ? Of(group) : kMainShard;
+}
+
 std::vector<ShardStartPlan> PlanStart(RecoveredReplicas held, const metadata::Image& image,
                                       BrokerId self, const Uuid& directory, StoredOwners owners) {
+  Recovery whole = Recover(held, image, self, directory);
+  const auto note_unknown = [&](const auto& groups) {
+    for (const auto& [id, value] : groups) {
+      if (!image.FindGroup(id)) owners.only_on_disk.insert(id);
+    }
+  };
+  note_unknown(whole.restart);
+  note_unknown(whole.fence);
+  note_unknown(whole.awaits_files);
+  note_unknown(whole.forget);
   const auto shared = std::make_shared<const StoredOwners>(std::move(owners));
   std::vector<ShardStartPlan> plans(shared->shards + 1);
   for (ShardStartPlan& plan : plans) {
     plan.metadata_last = held.metadata_last;
     plan.owners = shared;
   }
-  Recovery whole = Recover(held, image, self, directory);
   DealOut(whole, &Recovery::restart, *shared, plans);
   DealOut(whole, &Recovery::create, *shared, plans);
   DealOut(whole, &Recovery::fence, *shared, plans);

@@ -24,8 +24,12 @@ struct StoredOwners {
   // If the image lacks a group of an internal topic, the main journal still has its records: no
   // checkpoint passes them before the image has the group (Shards::AwaitImage).
   std::set<GroupId> in_main_journal = {};
+  std::set<GroupId> only_on_disk = {};  // replicas that the start has found, and the image lacks
 
   ShardId Of(GroupId group) const;
+  // Who deletes the group's leftovers. For an unknown group that is the main shard, which does so
+  // before it can receive a snapshot of it. A further shard may begin much later.
+  ShardId CleanerOf(GroupId group) const;
 };
 
 // Whether a map by GroupId has a group that was created after `image`.

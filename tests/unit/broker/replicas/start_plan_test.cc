@@ -84,6 +84,17 @@ TEST_F(StartPlanTest, EachShardGetsWhatBelongsToItsGroups) {
             "1 replicas, 1 states, 0 notes; ");
 }
 
+// An unknown group may be of an internal topic, whose snapshot the main shard is about to receive.
+TEST_F(StartPlanTest, OnlyTheMainShardDeletesLeftoversOfUnknownGroups) {
+  constexpr GroupId kNewerThanImage{4}, kUnknown{6};
+  HoldCreation(kNewerThanImage, 9);
+  Plan();
+  const StoredOwners& owners = *plans_[0].owners;
+  EXPECT_EQ(owners.CleanerOf(kPredecessor), 2U);
+  EXPECT_EQ(owners.CleanerOf(kNewerThanImage), 1U);
+  EXPECT_EQ(owners.CleanerOf(kUnknown), kMainShard);
+}
+
 // The predecessor's shard would delete a folder that it owns (SAFETY A9).
 TEST_F(StartPlanTest, ADeletedPredecessorInAnotherShardDoesNotTakeTheSuccessorsFolder) {
   ReplaceTopic();
