@@ -12,7 +12,7 @@ namespace kronika {
 template <class Value>
 class Locked {
  public:
-  Locked() = default;
+  Locked() : value_() {}
   explicit Locked(Value value) : value_(std::move(value)) {}
 
   // Returns a copy of what `work(Value&)` returns.
@@ -24,7 +24,7 @@ class Locked {
 
  private:
   std::mutex mutex_;
-  Value value_{};
+  Value value_;
 };
 
 }  // namespace kronika

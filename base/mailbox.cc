@@ -43,7 +43,7 @@ void Mailbox::Enqueue(Thunk message) {
 }
 
 void Mailbox::Flush() {
-  if (closed_) return;
+  if (closed_ || outgoing_.empty()) return;
   other_loop_->Post([other = other_, messages = std::exchange(outgoing_, {})]() mutable {
     const auto receiver = other.lock();
     for (Thunk& message : messages) {

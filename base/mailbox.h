@@ -61,6 +61,12 @@ class Mailbox : public std::enable_shared_from_this<Mailbox> {
     });
   }
 
+  // Posts what this turn has sent so far. It then runs before all that a third loop sends to the
+  // other loop in reaction to later work of this one. A delay takes precedence.
+  void FlushNow() {
+    if (!delay_) Flush();
+  }
+
   // The other loop is stalled. Open questions fail with `why`, and so do new ones until Resume().
   void Suspend(const Error& why);
   void Resume() { suspension_.reset(); }

@@ -55,6 +55,8 @@ class FrameReader {
   std::size_t room_bytes(std::size_t arrived = 0) const;
   // The block of a connection on which no frame has begun: as large as its frames, within bounds.
   std::size_t idle_block_bytes() const;
+  // What has arrived of the frames that Next() has not given yet, from the first size field on.
+  Bytes buffered() const { return block_.bytes().subspan(begin_, buffered_bytes()); }
   std::size_t buffered_bytes() const { return end_ - begin_; }
   std::size_t block_bytes() const { return block_.size(); }
 
@@ -62,8 +64,8 @@ class FrameReader {
   std::size_t NextBlockBytes(std::size_t arrived) const;
   bool ReusesBlock(std::size_t bytes) const;
 
-  const std::size_t frame_bytes_max_;
-  const std::size_t idle_block_bytes_max_;
+  std::size_t frame_bytes_max_;
+  std::size_t idle_block_bytes_max_;
   Slice block_;
   std::size_t begin_ = 0;
   std::size_t end_ = 0;

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "base/crypto/tls_records.h"
 #include "base/workers.h"
 
@@ -270,7 +271,7 @@ struct SocketStream::Impl : std::enable_shared_from_this<Impl> {
   Thunk postponed;  // the direction that waits for `tls`
   std::size_t sending_bytes = 0;
   // These belong to the thread that writes.
-  std::unique_ptr<TlsRecords> tls;
+  std::shared_ptr<TlsRecords> tls;
   std::vector<Bytes> sending;  // until `tls` has taken them
   std::vector<iovec> vectors;  // without TLS
   std::size_t sent = 0;        // of `vectors`, from the front
@@ -283,7 +284,21 @@ SocketStream::SocketStream(SocketPlace place, Descriptor connected, TlsSession s
                            Events events)
     : SocketStream(place, std::move(connected), std::move(events)) {
   if (session)
-    impl_->tls = std::make_unique<TlsRecords>(impl_->socket.native_handle(), std::move(session));
+    impl_->tls = std::make_shared<TlsRecords>(impl_->socket.native_handle(), std::move(session));
+}
+
+SocketStream::SocketStream(SocketPlace place, Released released, Events events)
+    : SocketStream(place, std::move(released.socket), std::move(events)) {
+  impl_->tls = std::move(released.tls);
+}
+
+SocketStream::Released SocketStream::Release() {
+  KRONIKA_CHECK(impl_->open && impl_->jobs == 0);
+  impl_->open = false;
+  error_code error;
+  Descriptor socket(impl_->socket.release(error));
+  KRONIKA_CHECK(!error, "only a socket that is not open cannot be released");
+  return {std::move(socket), std::move(impl_->tls)};
 }
 
 std::string SocketStream::TlsFailure() const {

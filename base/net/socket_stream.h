@@ -26,6 +26,7 @@ class io_context;
 
 namespace kronika {
 
+class TlsRecords;
 class TlsSession;
 class Workers;
 
@@ -51,10 +52,17 @@ class SocketStream {
   // Keeps what is being sent, or read into, where it is.
   using Owner = std::shared_ptr<const void>;
 
+  // A socket that belongs to no loop, with what TLS has read ahead. Any thread may take it over.
+  struct Released {
+    Descriptor socket;
+    std::shared_ptr<TlsRecords> tls = nullptr;
+  };
+
   // `connected` does not block.
   SocketStream(SocketPlace place, Descriptor connected, Events events);
   // `session` has ended its handshake (tls_handshake.h). An empty one means no TLS.
   SocketStream(SocketPlace place, Descriptor connected, TlsSession session, Events events);
+  SocketStream(SocketPlace place, Released released, Events events);
   ~SocketStream() { Close(); }
   SocketStream(const SocketStream&) = delete;
   SocketStream& operator=(const SocketStream&) = delete;
@@ -65,6 +73,8 @@ class SocketStream {
   bool HasHungUp() const;
   void Send(std::span<const Bytes> pieces, Owner owner);
   void Close();
+  // Only while no Receive or Send is outstanding. Ends this object, but not the connection.
+  Released Release();
 
   // After `lost`: what TLS found wrong, if anything. In TLS 1.3 the end that dialled learns only
   // here that its certificate was refused.

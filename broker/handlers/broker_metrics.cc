@@ -261,7 +261,7 @@ void CollectStartedBroker(admin::MetricsText& out, Handlers& handlers, const Sha
   CollectCatchUps(out, shards.peers, shards.catch_ups);
 }
 
-void GetMetrics(Handlers& handlers, const admin::ExchangeOf<admin::route::kMetrics>& call) {
+void AnswerWithMetrics(Handlers& handlers, const admin::ExchangeOf<admin::route::kMetrics>& call) {
   Broker& broker = handlers.broker();
   const BrokerId self = broker.config().self.broker;
   admin::MetricsText out;
@@ -276,6 +276,12 @@ void GetMetrics(Handlers& handlers, const admin::ExchangeOf<admin::route::kMetri
     CollectStartedBroker(out, handlers, shards);
     AddGrowingMetrics(handlers.OwnerOfWalk("/metrics"), handlers.broker(), std::move(out),
                       call.respond);
+  });
+}
+
+void GetMetrics(Handlers& handlers, const admin::ExchangeOf<admin::route::kMetrics>& call) {
+  handlers.parts().server.GatherCounts([&handlers, call, watch = handlers.watch()] {
+    if (!watch.ended()) AnswerWithMetrics(handlers, call);
   });
 }
 

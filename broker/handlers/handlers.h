@@ -24,7 +24,7 @@ class Handlers {
   // The references and views outlive the handlers.
   struct Parts {
     Broker& broker;
-    const Server& server;
+    Server& server;
     std::string_view version;
     std::string_view commit;
     std::string journal_io;

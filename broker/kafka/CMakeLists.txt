@@ -24,5 +24,6 @@ kronika_sources(kronika_broker UNIT admin_requests
   api/66_list_transactions.cc api/69_consumer_group_describe.cc api/74_list_config_resources.cc api/75_describe_topic_partitions.cc
   api/77_share_group_describe.cc api/90_describe_share_group_offsets.cc api/91_alter_share_group_offsets.cc
   api/92_delete_share_group_offsets.cc api/logger_config.cc api/node_configs.cc)
+kronika_sources(kronika_broker UNIT network network/network_loop.cc network/network_loops.cc network/shared_view.cc)
 kronika_sources(kronika_broker UNIT streams_groups api/88_streams_group_heartbeat.cc api/89_streams_group_describe.cc)
 add_subdirectory(login)

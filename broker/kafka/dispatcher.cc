@@ -1,6 +1,8 @@
 // From frame to handler; see dispatcher.h.
 #include "broker/kafka/dispatcher.h"
 
+#include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "base/plural.h"
@@ -106,13 +108,52 @@ void Dispatcher::HandleBeforeLogin(const net::Peer& peer, Slice frame, net::Comp
   if (request) Run(peer, *request);
 }
 
+const SharedActivity& Dispatcher::ActivityOf(ConnectionState& state, const net::Peer& peer,
+                                             const metadata::Caller& caller) const {
+  if (!state.activity) {
+    state.activity = std::make_shared<Locked<ClientActivity>>(
+        ClientActivity(peer, caller.principal, services_.loop->Now()));
+  }
+  return state.activity;
+}
+
 void Dispatcher::CountActivity(const net::Peer& peer, Accepted& request) const {
   const RequestContext& context = request.context;
-  const Instant now = services_.loop->Now();
-  auto& activity = context.connection->activity;
-  if (!activity) activity = std::make_shared<ClientActivity>(peer, context.caller->principal, now);
-  activity->CountRequest(context.client_id, context.request_bytes, now);
-  request.path.activity = activity;
+  request.path.activity = ActivityOf(*context.connection, peer, *context.caller);
+  request.path.activity->With([&](ClientActivity& activity) {
+    activity.CountRequest(context.client_id, context.request_bytes, services_.loop->Now());
+  });
+}
+
+ClientIdentity Dispatcher::Identify(const net::Peer& peer, const metadata::Caller& caller) {
+  ConnectionState& state = connections_[peer.id];
+  return {state.software_name, state.software_version, ActivityOf(state, peer, caller)};
+}
+
+void Dispatcher::Adopt(std::uint64_t connection, ClientIdentity client) {
+  ConnectionState& state = connections_[connection];
+  state.software_name = std::move(client.software_name);
+  state.software_version = std::move(client.software_version);
+  state.activity = std::move(client.activity);
+}
+
+bool Dispatcher::HasGivenUp(std::uint64_t connection) const {
+  const auto found = connections_.find(connection);
+  return found != connections_.end() && found->second.throttle &&
+         found->second.throttle->client_gave_up();
+}
+
+DispatcherCounts Dispatcher::TakeCounts() {
+  return {std::exchange(stats_, {}), std::exchange(*errors_, {}), traffic_.TakeTopics()};
+}
+
+void Dispatcher::AddCounts(const DispatcherCounts& counts) {
+  std::ranges::transform(stats_.requests, counts.stats.requests, stats_.requests.begin(),
+                         std::plus());
+  stats_.refused += counts.stats.refused;
+  stats_.malformed += counts.stats.malformed;
+  for (const auto& [error, count] : counts.errors) (*errors_)[error] += count;
+  for (const auto& [topic, traffic] : counts.traffic) traffic_.Add(topic, traffic);
 }
 
 void Dispatcher::RunWithinQuotas(const net::Peer& peer, Accepted& request) {

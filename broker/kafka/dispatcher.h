@@ -4,7 +4,7 @@
 // frame ──> header ──> API table ──decode──> broker/kafka/api/NN_name.cc ──> Reply ──encode──>
 // frame
 //
-// One loop. Real codecs on both sides, no sockets: the simulator enters here.
+// The main loop has one, and so has each network loop. Real codecs on both sides, no sockets.
 // 1. An unknown key, a version that is not served, or a body that does not decode closes the
 //    connection, as Kafka does; ApiVersions in an unknown version is answered in version 0 with
 //    error 35 and its own row (KIP-511).
@@ -18,6 +18,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -40,6 +41,20 @@ struct DispatcherStats {
   std::uint64_t malformed = 0;
 };
 
+// What a network loop's dispatcher has counted since it was last asked.
+struct DispatcherCounts {
+  DispatcherStats stats;
+  ErrorCounts errors;
+  std::map<Uuid, TopicTraffic::Counts> traffic;
+};
+
+// What the main loop knows of a client, for the network loop that serves it, too.
+struct ClientIdentity {
+  std::string software_name;
+  std::string software_version;
+  SharedActivity activity;
+};
+
 class Dispatcher final : public net::RequestSink {
  public:
   static constexpr std::size_t kRefusalsLoggedMax = 1000;
@@ -58,6 +73,15 @@ class Dispatcher final : public net::RequestSink {
   Duration ThrottleNewConnection(std::string_view host) override {
     return quotas_.ThrottleNewConnection(host);
   }
+
+  // The first on the main loop, and the second on the network loop to which the connection moves.
+  ClientIdentity Identify(const net::Peer& peer, const metadata::Caller& caller);
+  void Adopt(std::uint64_t connection, ClientIdentity client);
+  // By invariant 3. Such a connection stays on this loop, which drops its requests.
+  bool HasGivenUp(std::uint64_t connection) const;
+  // The first on a network loop, and the second on the main loop.
+  DispatcherCounts TakeCounts();
+  void AddCounts(const DispatcherCounts& counts);
 
   // For SASL's requests, which are answered in front of the dispatcher.
   void CountRequest(kafka::ApiKey api) { ++stats_.requests.at(static_cast<std::size_t>(api)); }
@@ -84,13 +108,15 @@ class Dispatcher final : public net::RequestSink {
   std::optional<Accepted> ReadHeader(std::shared_ptr<const metadata::Caller> caller,
                                      const net::Peer& peer, Slice frame, net::Completion done);
   void RunWithinQuotas(const net::Peer& peer, Accepted& request);
+  const SharedActivity& ActivityOf(ConnectionState& state, const net::Peer& peer,
+                                   const metadata::Caller& caller) const;
   void CountActivity(const net::Peer& peer, Accepted& request) const;
   void Run(const net::Peer& peer, Accepted& request);
   void Refuse(const net::Peer& peer, std::int16_t key, ReplyPath path);
   void CloseMalformed(const net::Peer& peer, const std::string& why, ReplyPath& path);
 
   const Services services_;
-  ClientQuotas quotas_{*services_.loop, *services_.metadata};
+  ClientQuotas quotas_{*services_.loop, *services_.metadata, services_.quota_budgets};
   const std::shared_ptr<net::FetchMemory> fetch_memory_ =
       std::make_shared<net::FetchMemory>(*services_.loop, services_.fetch_memory_bytes);
   ConnectionStates connections_;

@@ -55,20 +55,7 @@ AuditLog::~AuditLog() {
 }
 
 void AuditLog::Write(AuditEvent event, std::initializer_list<AuditField> fields) {
-  Kind& kind = kinds_[static_cast<std::size_t>(event)];
-  ++kind.counts.events;
-  if (!log_->Enabled(LogLevel::kInfo)) return;
-  if (event == AuditEvent::kDenied || event == AuditEvent::kWouldDeny) {
-    if (loop_->Now() - denials_since_ >= std::chrono::minutes(1)) {
-      denials_.clear();
-      denials_since_ = loop_->Now();
-    }
-    const std::size_t hash = HashOf(event, fields);
-    if (denials_.contains(hash) || !TakeLine(kind)) return;
-    denials_.insert(hash);
-  } else if (!TakeLine(kind)) {
-    return;
-  }
+  if (!shared_->With([&](Shared& shared) { return TakeLine(shared, event, fields); })) return;
   std::string line = fmt::format("audit event={}", Name(event));
   for (const AuditField& field : fields) {
     if (!field.value.empty()) line += fmt::format(" {}={}", field.name, Quoted(field.value));
@@ -77,11 +64,27 @@ void AuditLog::Write(AuditEvent event, std::initializer_list<AuditField> fields)
 }
 
 AuditCounts AuditLog::counts(AuditEvent event) const {
-  return kinds_[static_cast<std::size_t>(event)].counts;
+  return shared_->With(
+      [&](const Shared& shared) { return shared.kinds[static_cast<std::size_t>(event)].counts; });
 }
 
-bool AuditLog::TakeLine(Kind& kind) {
-  if (kind.lines.TryTake(loop_->Now())) return true;
+// Counts the event, and says whether it gets a line.
+bool AuditLog::TakeLine(Shared& shared, AuditEvent event,
+                        std::initializer_list<AuditField> fields) {
+  Kind& kind = shared.kinds[static_cast<std::size_t>(event)];
+  ++kind.counts.events;
+  if (!log_->Enabled(LogLevel::kInfo)) return false;
+  const bool is_denial = event == AuditEvent::kDenied || event == AuditEvent::kWouldDeny;
+  const std::size_t hash = is_denial ? HashOf(event, fields) : 0;
+  if (is_denial && loop_->Now() - shared.denials_since >= std::chrono::minutes(1)) {
+    shared.denials.clear();
+    shared.denials_since = loop_->Now();
+  }
+  if (is_denial && shared.denials.contains(hash)) return false;
+  if (kind.lines.TryTake(loop_->Now())) {
+    if (is_denial) shared.denials.insert(hash);
+    return true;
+  }
   ++kind.counts.left_out;
   ++kind.untold;
   if (timer_.value == 0) timer_ = loop_->RunAfter(kSecond, [this] { TellLeftOut(); });
@@ -91,7 +94,9 @@ bool AuditLog::TakeLine(Kind& kind) {
 void AuditLog::TellLeftOut() {
   timer_ = {};
   for (const AuditEvent event : kAuditEvents) {
-    const std::uint64_t untold = std::exchange(kinds_[static_cast<std::size_t>(event)].untold, 0);
+    const std::uint64_t untold = shared_->With([&](Shared& shared) {
+      return std::exchange(shared.kinds[static_cast<std::size_t>(event)].untold, 0);
+    });
     if (untold > 0) log_->Warn("audit event=left_out kind=\"{}\" lines={}", Name(event), untold);
   }
 }

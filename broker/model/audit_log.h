@@ -2,7 +2,7 @@
 //
 //   audit event=denied principal="User:bob" address="10.0.0.7" operation="Write" topic="orders"
 //
-// One loop.
+// Each loop that serves clients has its own object, and they share the counts and the allowances.
 // 1. Every event is counted. Each kind has its own allowance of lines, so a flood of failed logins
 //    hides no change. What is left out is counted, and told in one line a second later.
 // 2. A value is quoted, cut at kValueBytesMax and escaped to printable ASCII: a client's text can
@@ -14,9 +14,11 @@
 #include <array>
 #include <cstdint>
 #include <initializer_list>
+#include <memory>
 #include <set>
 #include <string_view>
 
+#include "base/locked.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/token_bucket.h"
@@ -56,6 +58,9 @@ class AuditLog {
 
   // Both outlive it.
   AuditLog(Loop* loop, Log* log) : loop_(loop), log_(log) {}
+  // For another loop of the same broker.
+  AuditLog(Loop* loop, const AuditLog& main)
+      : loop_(loop), log_(main.log_), shared_(main.shared_) {}
   ~AuditLog();
   AuditLog(const AuditLog&) = delete;
   AuditLog& operator=(const AuditLog&) = delete;
@@ -71,14 +76,18 @@ class AuditLog {
     TokenBucket lines{kLinesPerSecond, std::chrono::seconds(kLinesAtOnce / kLinesPerSecond), {}};
   };
 
-  bool TakeLine(Kind& kind);
+  struct Shared {
+    std::array<Kind, kAuditEvents.size()> kinds;
+    std::set<std::size_t> denials;  // hashes of this minute's lines; the allowance bounds them
+    Instant denials_since;
+  };
+
+  bool TakeLine(Shared& shared, AuditEvent event, std::initializer_list<AuditField> fields);
   void TellLeftOut();
 
   Loop* const loop_;
   Log* const log_;
-  std::array<Kind, kAuditEvents.size()> kinds_;
-  std::set<std::size_t> denials_;  // hashes of this minute's lines; the allowance bounds them
-  Instant denials_since_;
+  const std::shared_ptr<Locked<Shared>> shared_ = std::make_shared<Locked<Shared>>();
   TimerId timer_;
 };
 

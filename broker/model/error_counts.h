@@ -1,4 +1,4 @@
-// ErrorCounts: how often each error code stood in the answers of each API. On the broker's loop.
+// ErrorCounts: how often each error code stood in the answers of each API. On one loop.
 // The broker chooses the codes, so clients cannot make the map grow beyond them.
 #pragma once
 

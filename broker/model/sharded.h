@@ -1,8 +1,10 @@
 // Sharded: how the main loop reaches the shards, which own the partitions' replicas. A
 // Sharded<Part> stands for one object of that type in each shard.
 //
-// On the main loop. Everything goes through mailboxes, and base/mailbox.h has their rules.
-// 1. A shard has seen every image that the main loop had seen when it sent a message.
+// On the main loop; a network loop has one of its own for Produce and Fetch. Everything goes
+// through mailboxes, and base/mailbox.h has their rules.
+// 1. A shard has seen every image that the main loop had seen when it sent a message. For a network
+//    loop that is not so in the simulator, and no safety rule may rest on it.
 // 2. No pointer to a Partition, Replica or Group leaves a shard. So a check and the action that
 //    rests on it have to be one message.
 // 3. Callers treat a question that fails as a shard that did not answer, and clients then get

@@ -1,6 +1,6 @@
 // TopicTraffic: what clients wrote to each topic and read from it through this broker.
 //
-// On the broker's loop. Invariants:
+// On one loop. The network loops' counts are added to the main loop's. Invariants:
 // 1. At most kTopicsMax topics have counts of their own, the first that had traffic. All others
 //    share one entry, so that the sum over all entries is right.
 // 2. Topics are known by id: a new topic with an old name begins at 0.
@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <utility>
 
 #include "base/ids.h"
 
@@ -26,9 +27,19 @@ class TopicTraffic {
     std::uint64_t fetched_records = 0;
   };
 
+  explicit TopicTraffic(std::size_t topics_max = kTopicsMax) : topics_max_(topics_max) {}
+
   Counts& Of(const Uuid& topic) {
     if (const auto found = topics_.find(topic); found != topics_.end()) return found->second;
-    return topics_.size() < kTopicsMax ? topics_[topic] : others_;
+    return topics_.size() < topics_max_ ? topics_[topic] : others_;
+  }
+  std::map<Uuid, Counts> TakeTopics() { return std::exchange(topics_, {}); }
+  void Add(const Uuid& topic, const Counts& more) {
+    Counts& counts = Of(topic);
+    counts.produced_bytes += more.produced_bytes;
+    counts.produced_records += more.produced_records;
+    counts.fetched_bytes += more.fetched_bytes;
+    counts.fetched_records += more.fetched_records;
   }
   // The places of the topics for which is_deleted(id) holds become free.
   template <class IsDeleted>
@@ -40,6 +51,7 @@ class TopicTraffic {
   const Counts& others() const { return others_; }
 
  private:
+  std::size_t topics_max_;
   std::map<Uuid, Counts> topics_;
   Counts others_;
 };

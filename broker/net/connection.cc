@@ -29,6 +29,16 @@ std::int16_t ApiKeyOf(const Slice& frame) {
                                              : LoadBe<std::int16_t>(frame.data());
 }
 
+// Nothing: it has not arrived yet, or the frame has a size that is refused.
+std::optional<std::int16_t> NextApiKey(const FrameReader& reader, const ConnectionLimits& limits) {
+  constexpr std::size_t kKeyPosition = sizeof(std::int32_t);
+  if (reader.buffered_bytes() < kKeyPosition + sizeof(std::int16_t)) return std::nullopt;
+  const std::int64_t size = reader.DeclaredSize().value_or(0);
+  if (std::cmp_less(size, sizeof(std::int16_t)) || std::cmp_greater(size, limits.frame_bytes_max))
+    return std::nullopt;
+  return LoadBe<std::int16_t>(reader.buffered().data() + kKeyPosition);
+}
+
 // The handlers of these APIs queue a write before they return, and their queues keep the order.
 bool IsPipelined(std::int16_t api_key) {
   return api_key == kProduceKey || api_key == kOffsetCommitKey;
@@ -75,6 +85,19 @@ Connection::~Connection() {
 }
 
 void Connection::Start() {
+  BindPeer();
+  Pump();
+}
+
+void Connection::Resume(FrameReader reader) {
+  if (!peer_.close) BindPeer();
+  reader_ = std::move(reader);
+  last_read_ = Now();
+  before_login_ = receiving_ = starved_ = false;
+  Pump();
+}
+
+void Connection::BindPeer() {
   peer_.close = [weak = weak_from_this()](std::string reason) {
     if (const auto self = weak.lock()) self->Close(std::move(reason));
   };
@@ -88,7 +111,6 @@ void Connection::Start() {
     const auto self = weak.lock();
     return self == nullptr || self->closed_ || self->stream_->HasHungUp();
   };
-  Pump();
 }
 
 void Connection::SetPaused(bool paused) {
@@ -212,6 +234,15 @@ bool Connection::TakeRequest() {
   if (before_login_ && !slots_.empty()) return false;
   if (starved_ || !HasRoomFor(static_cast<std::size_t>(reader_.DeclaredSize().value_or(0))))
     return false;
+  const bool may_move = move_ && !before_login_ && !next_is_served_;
+  const auto key = may_move ? NextApiKey(reader_, limits_) : std::nullopt;
+  if (key && !sink_->Serves(peer_, *key)) {
+    if (!slots_.empty() || paused_) return false;
+    receiving_ = starved_ = true;
+    move_(std::exchange(reader_, FrameReader(limits_.frame_bytes_max)));
+    return false;
+  }
+  next_is_served_ = next_is_served_ || key.has_value();
   auto frame = NextFrame();
   if (!frame) {
     // The error takes its place in the queue, so that the replies before it still leave.
@@ -225,6 +256,7 @@ bool Connection::TakeRequest() {
     starved_ = true;
     return false;
   }
+  next_is_served_ = false;
   unanswered_bytes_ += next_request_->size();
   account_->RequestIsWhole();
   return true;

@@ -20,6 +20,9 @@
 //    before the requests in front of it have started.
 // 8. A request also waits while the sink has paused the connection, and for its principal's share
 //    of the loop (fair_scheduler.h). With the principal's window full, Produce does not overlap.
+// 9. A request that the sink does not serve moves the stream to another loop's Connection. That
+//    happens when its key has arrived and all earlier replies have left, so order is kept, and a
+//    large request is read into the memory of the loop that serves it.
 //
 // Source: Kafka protocol guide ("Network").
 #pragma once
@@ -56,6 +59,7 @@ struct ConnectionLimits {
 // The reason that the stream is closed with, so that the listener can tell its operator.
 inline constexpr std::string_view kUnexpectedTls =
     "the client uses TLS, but this listener does not";
+inline constexpr std::string_view kIdleReason = "idle for too long";
 
 class Connection final : public RequestHolder, public std::enable_shared_from_this<Connection> {
  public:
@@ -71,7 +75,12 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
   void ScheduleBy(FairScheduler* scheduler) { scheduler_ = scheduler; }
   // Before Start(); called once, when an outcome says `logged_in`.
   void OnLogin(std::function<void()> call) { on_login_ = std::move(call); }
+  // Before Start(). `move` takes the stream away, with the bytes that have been read of it. This
+  // object then rests until Resume(), but can still be paused and closed.
+  void OnMove(std::function<void(FrameReader)> move) { move_ = std::move(move); }
   void Start();
+  // The stream has come from another loop, after the login. It takes the place of Start(), too.
+  void Resume(FrameReader reader);
   void OnReceived(std::size_t count);
   void OnSent();
   void OnSentPart();
@@ -106,6 +115,7 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
   class Ticket;
 
   Instant Now() const { return times_ != nullptr ? times_->Now() : Instant{}; }
+  void BindPeer();
   void SetPaused(bool paused);
   void SetPrincipal(const std::string& name);
   void Pump();
@@ -146,10 +156,12 @@ class Connection final : public RequestHolder, public std::enable_shared_from_th
   std::size_t sending_ = 0;
   std::size_t arrived_ = 0;  // what the next read is to take, if that is many requests
   std::function<void()> on_login_;
+  std::function<void(FrameReader)> move_;
   bool before_login_ = UsesSasl(peer_.protocol);
-  bool receiving_ = false;  // or waiting for room to read into
-  bool starved_ = true;     // the reader needs more bytes before it can give a frame
-  bool refused_ = false;    // a malformed frame was seen; nothing after it is read
+  bool receiving_ = false;       // or waiting for room to read into, or for the stream to return
+  bool starved_ = true;          // the reader needs more bytes before it can give a frame
+  bool refused_ = false;         // a malformed frame was seen; nothing after it is read
+  bool next_is_served_ = false;  // so it stays, however long it takes to read
   bool saw_malformed_frame_ = false;
   bool paused_ = false;
   bool waits_for_round_ = false;

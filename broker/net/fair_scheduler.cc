@@ -30,13 +30,15 @@ void FairScheduler::Charge(const Principal& principal, Duration time) {
 }
 
 void FairScheduler::OnProduceStarted(const Principal& principal, Instant now) {
-  if (last_producer_ != principal) {
-    if (last_producer_ != nullptr && last_producer_->name != principal->name)
-      several_produce_until_ = last_produced_ + ProduceWindow::kPeriod;
-    last_producer_ = principal;
-  }
-  last_produced_ = now;
-  several_produce_ = produce_delay_max_ > Duration::zero() && now < several_produce_until_;
+  if (produce_delay_max_ == Duration::zero()) return;
+  several_produce_ = producers_->With([&](Producers& all) {
+    if (all.last != principal->name) {
+      if (!all.last.empty()) all.several_until = all.last_produced + ProduceWindow::kPeriod;
+      all.last = principal->name;
+    }
+    all.last_produced = now;
+    return now < all.several_until;
+  });
 }
 
 void FairScheduler::OnProduceAnswered(PrincipalUsage& principal, Instant started,

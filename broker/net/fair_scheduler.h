@@ -6,7 +6,8 @@
 // 2. What it used beyond that is taken from its next rounds.
 // 3. Rounds follow each other at once, so nobody waits while the loop has nothing else to do.
 // 4. While only one principal is connected, nothing is counted.
-// 5. While several principals produce, each has a window (produce_window.h).
+// 5. While several principals produce, on any of the broker's loops, each has a window on each loop
+//    (produce_window.h).
 // Source: Shreedhar and Varghese, "Efficient Fair Queuing Using Deficit Round Robin".
 #pragma once
 
@@ -15,6 +16,7 @@
 #include <memory>
 #include <string>
 
+#include "base/locked.h"
 #include "base/scope.h"
 #include "broker/net/produce_window.h"
 
@@ -41,6 +43,9 @@ class FairScheduler {
   // A `produce_delay_max` of 0 switches the windows off.
   FairScheduler(Loop& loop, Duration produce_delay_max)
       : produce_delay_max_(produce_delay_max), scope_(loop) {}
+  // For another loop of the same broker.
+  FairScheduler(Loop& loop, const FairScheduler& main)
+      : produce_delay_max_(main.produce_delay_max_), producers_(main.producers_), scope_(loop) {}
 
   // Each connection calls both once.
   Principal Join(const std::string& name);
@@ -62,14 +67,18 @@ class FairScheduler {
   std::uint64_t waits() const { return waits_; }
 
  private:
+  struct Producers {
+    std::string last;  // empty: nobody has produced yet
+    Instant last_produced;
+    Instant several_until;
+  };
+
   void PostRound(const Principal& principal);
   void BeginRound(const Principal& principal);
 
   std::map<std::string, Principal> principals_;
   const Duration produce_delay_max_;
-  Principal last_producer_;
-  Instant last_produced_;
-  Instant several_produce_until_;
+  const std::shared_ptr<Locked<Producers>> producers_ = std::make_shared<Locked<Producers>>();
   bool several_produce_ = false;
   std::uint64_t waits_ = 0;
   Scope scope_;

@@ -16,8 +16,9 @@
 #include "base/net/socket_stream.h"
 #include "base/net/tls_handshake.h"
 #include "base/plural.h"
-#include "base/rarely.h"
 #include "broker/net/acceptor.h"
+#include "broker/net/listener_reports.h"
+#include "broker/net/moved_connections.h"
 
 namespace kronika::broker::net {
 namespace {
@@ -31,19 +32,14 @@ constexpr Duration kSilenceBeforeClose = std::chrono::milliseconds(500);
 constexpr std::size_t kDelayedClosesMax = 64;
 constexpr auto kWhat = "the port";
 
-// Why a client did not get in. Each is told at its own pace, so that one cannot hide another.
-enum class Trouble : std::uint8_t {
-  kWrongProtocol,
-  kHandshake,
-  kNoPrincipal,
-  kLimit,
-  kBeforeLogin
-};
+using Trouble = ListenerReports::Trouble;
 
 class TcpListener;
 
 // One socket and its connection. Alive while it is in the listener's list or one of its calls runs.
-class Session final : public ByteStream, public std::enable_shared_from_this<Session> {
+class Session final : public ByteStream,
+                      public ConnectionOwner,
+                      public std::enable_shared_from_this<Session> {
  public:
   Session(TcpListener* listener, Peer peer) : listener_(listener), peer_(std::move(peer)) {}
 
@@ -51,9 +47,11 @@ class Session final : public ByteStream, public std::enable_shared_from_this<Ses
   void Receive(MutableBytes into) override { socket_->Receive(into, connection_); }
   // TLS may give fewer bytes than have arrived, which would leave a large block half empty.
   std::size_t Arrived() override { return UsesTls(peer_.protocol) ? 0 : socket_->Arrived(); }
-  bool HasHungUp() override { return socket_->HasHungUp(); }
+  bool HasHungUp() override { return socket_ && socket_->HasHungUp(); }
   void Send(std::span<const Bytes> pieces) override { socket_->Send(pieces, connection_); }
-  void Close(std::string reason) override;
+  void Close(std::string reason) override { CloseFor(reason, connection_->saw_malformed_frame()); }
+  void OnReturned(MovingStream stream) override;
+  void OnEnded(const ConnectionEnd& end) override;
   // The client is gone, the listener stops, or nothing moved for too long.
   void Abandon();
   // Like Abandon(), but the socket stays open until CloseSocket().
@@ -61,7 +59,8 @@ class Session final : public ByteStream, public std::enable_shared_from_this<Ses
   void CloseSocket();
 
   const Peer& peer() const { return peer_; }
-  bool paused() const { return connection_ != nullptr && connection_->paused(); }
+  // A network loop keeps the time while it has the socket.
+  bool may_be_idle() const { return connection_ != nullptr && (connection_->paused() || !socket_); }
   Instant last_move;
   std::list<std::shared_ptr<Session>>::iterator place;
 
@@ -69,6 +68,10 @@ class Session final : public ByteStream, public std::enable_shared_from_this<Ses
   void OnHandshake(Result<TlsConnection> result);
   Status TakePrincipal(const std::optional<Certificate>& certificate);
   void Serve(Descriptor socket, TlsSession tls);
+  SocketPlace socket_place() const;
+  SocketStream::Events SocketEvents();
+  void Move(FrameReader reader);
+  void CloseFor(const std::string& reason, bool is_malformed);
   void EndLogin();
   void OnReceived(std::size_t count);
   void OnSent(std::size_t count);  // 0: only a part has left
@@ -77,8 +80,10 @@ class Session final : public ByteStream, public std::enable_shared_from_this<Ses
   Peer peer_;
   bool newcomer_ = false;
   std::optional<TlsHandshake> handshake_;
-  std::optional<SocketStream> socket_;  // this and the connection come after the handshake
+  std::optional<SocketStream> socket_;    // this and the connection come after the handshake
+  SocketStream::Released silent_socket_;  // it has returned after Detach()
   std::shared_ptr<Connection> connection_;
+  const Remote<MovedConnections>* network_loop_ = nullptr;  // null: it has never moved
 };
 
 class TcpListener final : public Listener {
@@ -94,7 +99,7 @@ class TcpListener final : public Listener {
   bool serving() const override { return serving_; }
   std::uint16_t port() const override { return port_; }
   ListenerStats stats() const override {
-    ListenerStats out = stats_;
+    ListenerStats out = reports_.stats();
     out.open = sessions_.size();
     return out;
   }
@@ -102,12 +107,9 @@ class TcpListener final : public Listener {
   const ListenerPlace& place() const { return place_; }
   const ListenerOptions& options() const { return options_; }
   RequestSink* sink() const { return sink_; }
-  void Moved(Session& session, std::uint64_t bytes_in, std::uint64_t bytes_out);
+  void NoteActivity(Session& session, std::uint64_t bytes_in, std::uint64_t bytes_out);
   void Remove(Session& session);
-  void NoteClosed(const Session& session, const std::string& reason);
-  void NoteTrouble(const Session& session, Trouble trouble, std::string_view why);
-  void NoteMalformed(const Session& session, std::string_view why);
-  void NoteHandshake(const Session& session, const Status& outcome);
+  ListenerReports& reports() { return reports_; }
 
  private:
   void Accept();
@@ -117,7 +119,6 @@ class TcpListener final : public Listener {
   // Why one more connection from `host` is refused; empty: it is not.
   // May close a newcomer to make room.
   std::string RefusalOf(const std::string& host);
-  void NoteRefused(std::string_view host, std::string_view why);
   void ArmIdleTimer();
   void CloseIdle();
   void CloseSilent();
@@ -130,11 +131,7 @@ class TcpListener final : public Listener {
   std::uint16_t port_ = 0;
   std::list<std::shared_ptr<Session>> sessions_;  // the one that moved longest ago first
   std::map<std::string, std::size_t, std::less<>> open_by_host_;
-  ListenerStats stats_;
-  Rarely refusals_told_;
-  Rarely failures_told_;
-  Rarely malformed_told_;
-  std::map<Trouble, Rarely> troubles_told_;
+  ListenerReports reports_{place_, options_};
   Instant second_ends_;
   std::size_t accepted_this_second_ = 0;
   std::size_t delayed_closes_ = 0;
@@ -150,8 +147,8 @@ void Session::Start(Descriptor socket) {
   newcomer_ = peer_.protocol != SecurityProtocol::kPlaintext;
   if (newcomer_) {
     shared.newcomers->Add(peer_, [this](const std::string& why) {
-      listener_->NoteClosed(*this, why);
-      listener_->NoteTrouble(*this, Trouble::kLimit, why);
+      listener_->reports().NoteClosed(peer_, why);
+      listener_->reports().NoteTrouble(peer_, Trouble::kLimit, why);
       Abandon();
     });
   }
@@ -168,7 +165,7 @@ void Session::OnHandshake(Result<TlsConnection> result) {
   handshake_.reset();
   const Status outcome =
       result ? TakePrincipal(result->certificate) : std::unexpected(result.error());
-  listener_->NoteHandshake(*this, outcome);
+  listener_->reports().NoteHandshake(peer_, outcome);
   if (!outcome) return Abandon();
   if (!UsesSasl(peer_.protocol)) EndLogin();
   Serve(std::move(result->socket), std::move(result->session));
@@ -184,20 +181,52 @@ Status Session::TakePrincipal(const std::optional<Certificate>& certificate) {
 
 void Session::Serve(Descriptor socket, TlsSession tls) {
   const ListenerPlace& shared = listener_->place();
-  socket_.emplace(SocketPlace{*shared.io, *shared.loop, shared.workers}, std::move(socket),
-                  std::move(tls),
-                  SocketStream::Events{.received = [this](std::size_t count) { OnReceived(count); },
-                                       .sent = [this](std::size_t count) { OnSent(count); },
-                                       .lost = [this] { Abandon(); },
-                                       .sent_part = [this] { OnSent(0); }});
+  socket_.emplace(socket_place(), std::move(socket), std::move(tls), SocketEvents());
+  const bool may_move = shared.network_loops != nullptr && !shared.network_loops->empty();
   ConnectionLimits limits = listener_->options().limits;
-  // Reads have to be large to be worth their way to a worker.
-  if (shared.workers != nullptr) limits.read_bytes_max = RequestMemory::kRoomBytesMax;
+  // Reads have to be large to be worth their way to a worker. But what is read ahead moves along.
+  if (shared.workers != nullptr && !may_move) limits.read_bytes_max = RequestMemory::kRoomBytesMax;
   connection_ = std::make_shared<Connection>(limits, peer_, this, listener_->sink(), shared.memory);
   connection_->MeasureInto(shared.times);
   connection_->ScheduleBy(shared.scheduler);
   connection_->OnLogin([this] { EndLogin(); });
+  if (may_move) connection_->OnMove([this](FrameReader reader) { Move(std::move(reader)); });
   connection_->Start();
+}
+
+SocketPlace Session::socket_place() const {
+  return {*listener_->place().io, *listener_->place().loop, listener_->place().workers};
+}
+
+SocketStream::Events Session::SocketEvents() {
+  return {.received = [this](std::size_t count) { OnReceived(count); },
+          .sent = [this](std::size_t count) { OnSent(count); },
+          .lost = [this] { Abandon(); },
+          .sent_part = [this] { OnSent(0); }};
+}
+
+void Session::Move(FrameReader reader) {
+  network_loop_ = &listener_->place().network_loops->at(listener_->sink()->OnMove(peer_));
+  const ListenerOptions& options = listener_->options();
+  network_loop_->Send(
+      [origin = MovedConnections::Origin{peer_, options.limits, options.idle_max, weak_from_this()},
+       stream = MovingStream{socket_->Release(), std::move(reader)}](
+          MovedConnections& there) mutable { there.Take(std::move(origin), std::move(stream)); });
+  socket_.reset();
+}
+
+void Session::OnReturned(MovingStream stream) {
+  if (listener_ == nullptr) {
+    silent_socket_ = std::move(stream.socket);
+    return;
+  }
+  socket_.emplace(socket_place(), std::move(stream.socket), SocketEvents());
+  listener_->NoteActivity(*this, 0, 0);
+  connection_->Resume(std::move(stream.reader));
+}
+
+void Session::OnEnded(const ConnectionEnd& end) {
+  end.reason.empty() ? Abandon() : CloseFor(end.reason, end.is_malformed);
 }
 
 void Session::EndLogin() {
@@ -207,26 +236,27 @@ void Session::EndLogin() {
 void Session::OnReceived(std::size_t count) {
   if (listener_ == nullptr) return;
   const auto keep_alive = shared_from_this();
-  listener_->Moved(*this, count, 0);
+  listener_->NoteActivity(*this, count, 0);
   connection_->OnReceived(count);
 }
 
 void Session::OnSent(std::size_t count) {
   if (listener_ == nullptr) return;
   const auto keep_alive = shared_from_this();
-  listener_->Moved(*this, 0, count);
+  listener_->NoteActivity(*this, 0, count);
   count > 0 ? connection_->OnSent() : connection_->OnSentPart();
 }
 
-void Session::Close(std::string reason) {
+void Session::CloseFor(const std::string& reason, bool is_malformed) {
   if (listener_ == nullptr) return;
-  listener_->NoteClosed(*this, reason);
+  ListenerReports& reports = listener_->reports();
+  reports.NoteClosed(peer_, reason);
   if (reason == kUnexpectedTls) {
-    listener_->NoteTrouble(*this, Trouble::kWrongProtocol, reason);
+    reports.NoteTrouble(peer_, Trouble::kWrongProtocol, reason);
   } else if (newcomer_) {
-    listener_->NoteTrouble(*this, Trouble::kBeforeLogin, reason);
-  } else if (connection_->saw_malformed_frame()) {
-    listener_->NoteMalformed(*this, reason);
+    reports.NoteTrouble(peer_, Trouble::kBeforeLogin, reason);
+  } else if (is_malformed) {
+    reports.NoteMalformed(peer_, reason);
   }
   Abandon();
 }
@@ -239,6 +269,8 @@ void Session::Abandon() {
 }
 
 void Session::Detach() {
+  if (network_loop_ != nullptr)
+    network_loop_->Send([id = peer_.id](MovedConnections& there) { there.Detach(id); });
   if (connection_ != nullptr) connection_->OnLost();
   EndLogin();
   std::exchange(listener_, nullptr)->Remove(*this);
@@ -247,6 +279,8 @@ void Session::Detach() {
 
 void Session::CloseSocket() {
   if (socket_) socket_->Close();
+  if (network_loop_ != nullptr)
+    network_loop_->Send([id = peer_.id](MovedConnections& there) { there.Close(id); });
 }
 
 Status TcpListener::Bind() {
@@ -272,10 +306,7 @@ void TcpListener::Accept() {
 void TcpListener::OnAccepted(error_code error, tcp::socket socket) {
   if (!serving_ || error == asio::error::operation_aborted) return;
   if (error) {
-    if (const auto times = failures_told_.Next(place_.loop->Now())) {
-      place_.log->Warn("listener {}: cannot accept a connection: {} ({} since last logged)",
-                       options_.name, error.message(), Plural(*times, "time"));
-    }
+    reports_.NoteAcceptFailed(error.message());
     accept_timer_ = place_.loop->RunAfter(kAcceptPause, [this] { Accept(); });
     return;
   }
@@ -294,15 +325,15 @@ void TcpListener::Admit(tcp::socket socket) {
   if (error) return;  // gone before it was looked at
   const std::string host = HostOf(remote.address());
   if (const Duration delay = sink_->ThrottleNewConnection(host); delay > Duration::zero()) {
-    NoteRefused(host, "this address exceeded its connection_creation_rate quota");
+    reports_.NoteRefused(host, "this address exceeded its connection_creation_rate quota");
     return CloseAfter(delay, std::move(socket));
   }
-  if (const std::string why = RefusalOf(host); !why.empty()) return NoteRefused(host, why);
+  if (const std::string why = RefusalOf(host); !why.empty()) return reports_.NoteRefused(host, why);
   (void)socket.set_option(tcp::no_delay(true), error);
   (void)socket.set_option(asio::socket_base::keep_alive(true), error);
   Descriptor connected(socket.release(error));
   if (error) return;
-  ++stats_.accepted;
+  ++reports_.stats().accepted;
   ++accepted_this_second_;
   ++place_.descriptors->open;
   ++open_by_host_[host];
@@ -355,17 +386,9 @@ std::string TcpListener::RefusalOf(const std::string& host) {
   return "";
 }
 
-void TcpListener::NoteRefused(std::string_view host, std::string_view why) {
-  ++stats_.refused;
-  const auto times = refusals_told_.Next(place_.loop->Now());
-  if (!times) return;
-  place_.log->Warn("listener {}: rejected a client connection from {} ({} since last logged): {}",
-                   options_.name, host, Plural(*times, "time"), why);
-}
-
-void TcpListener::Moved(Session& session, std::uint64_t bytes_in, std::uint64_t bytes_out) {
-  stats_.bytes_in += bytes_in;
-  stats_.bytes_out += bytes_out;
+void TcpListener::NoteActivity(Session& session, std::uint64_t bytes_in, std::uint64_t bytes_out) {
+  reports_.stats().bytes_in += bytes_in;
+  reports_.stats().bytes_out += bytes_out;
   session.last_move = place_.loop->Now();
   sessions_.splice(sessions_.end(), sessions_, session.place);
 }
@@ -375,50 +398,6 @@ void TcpListener::Remove(Session& session) {
   if (--open_here->second == 0) open_by_host_.erase(open_here);
   sessions_.erase(session.place);
   --place_.descriptors->open;
-}
-
-void TcpListener::NoteClosed(const Session& session, const std::string& reason) {
-  ++stats_.closed_by_us;
-  place_.log->Debug("connection {} from {} closed: {}", session.peer().id, session.peer().address,
-                    reason);
-}
-
-void TcpListener::NoteTrouble(const Session& session, Trouble trouble, std::string_view why) {
-  const auto times = troubles_told_[trouble].Next(place_.loop->Now());
-  if (!times) return;
-  const std::string advice =
-      trouble != Trouble::kWrongProtocol
-          ? ""
-          : fmt::format("; this listener needs security.protocol={}", Name(options_.protocol));
-  place_.log->Warn("listener {}: closed the connection from {} ({} since last logged): {}{}",
-                   options_.name, session.peer().address, Plural(*times, "time"), why, advice);
-}
-
-void TcpListener::NoteMalformed(const Session& session, std::string_view why) {
-  const auto times = malformed_told_.Next(place_.loop->Now());
-  if (!times) return;
-  place_.log->Info(
-      "listener {}: closed the connection from {} after a malformed request ({} since last "
-      "logged): {}",
-      options_.name, session.peer().address, Plural(*times, "time"), why);
-}
-
-void TcpListener::NoteHandshake(const Session& session, const Status& outcome) {
-  if (outcome) {
-    ++stats_.handshakes;
-    return;
-  }
-  const Error& error = outcome.error();
-  if (error.code == ErrorCode::kIo) return;  // port checks of load balancers end so
-  ++stats_.handshakes_failed;
-  NoteClosed(session, error.text);
-  if (error.code == ErrorCode::kUnsupported)
-    return NoteTrouble(session, Trouble::kWrongProtocol, "the client does not use TLS");
-  if (options_.client_auth != ClientAuth::kNone && place_.login_failed)
-    place_.login_failed(session.peer(), error.text);
-  if (error.code == ErrorCode::kNotFound)
-    return NoteTrouble(session, Trouble::kNoPrincipal, error.text);
-  NoteTrouble(session, Trouble::kHandshake, "the TLS handshake failed: " + error.text);
 }
 
 // One timer for all connections: due when the front of the list may have been idle for too long.
@@ -434,11 +413,11 @@ void TcpListener::CloseIdle() {
   const Instant oldest = place_.loop->Now() + -options_.idle_max;
   while (!sessions_.empty() && sessions_.front()->last_move <= oldest) {
     const auto session = sessions_.front();
-    if (session->paused()) {
-      Moved(*session, 0, 0);
+    if (session->may_be_idle()) {
+      NoteActivity(*session, 0, 0);
       continue;
     }
-    NoteClosed(*session, "idle for too long");
+    reports_.NoteClosed(session->peer(), std::string(kIdleReason));
     session->Abandon();
   }
   ArmIdleTimer();

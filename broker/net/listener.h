@@ -6,22 +6,25 @@
 //    process's descriptors leave for clients: files and other brokers keep theirs.
 // 2. A connection on which nothing moved for `idle_max` is closed, unless it is paused.
 // 3. When there is no descriptor all the same, accepting pauses for 100 ms and goes on by itself.
-// 4. After Stop() no sink is called any more.
+// 4. After Stop() the sink is not called any more. Network loops close their sockets soon after.
 // 5. With TLS, the sink hears of a connection only after its handshake. Until handshake and login
 //    are over, the bounds of newcomers.h hold.
 // 6. At most `accept_rate_max` connections are accepted a second; the others wait in the kernel.
 // 7. A connection that the sink throttles is closed after a delay, which slows its client down.
 //    With 64 of them waiting, or no descriptor to spare, it is closed at once.
+// 8. A connection that has moved to a network loop (moved_connections.h) still counts here.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/crypto/principal_rules.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/mailbox.h"
 #include "base/result.h"
 #include "broker/net/connection.h"
 #include "broker/net/newcomers.h"
@@ -37,6 +40,8 @@ class Workers;
 }  // namespace kronika
 
 namespace kronika::broker::net {
+
+class MovedConnections;
 
 struct ListenerOptions {
   std::string name = "PLAINTEXT";
@@ -86,6 +91,8 @@ struct ListenerPlace {
   const TlsReloader* tls = nullptr;    // needed with TLS
   // A handshake failed on a listener that asks for certificates, or the rules named nobody.
   std::function<void(const Peer& peer, const std::string& why)> login_failed = {};
+  // Complete before Serve(). None, or an empty list: all connections stay on this loop.
+  const std::vector<Remote<MovedConnections>>* network_loops = nullptr;
 };
 
 class Listener {

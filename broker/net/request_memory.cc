@@ -16,8 +16,17 @@ namespace {
 // look that is late, since the process stood still, comes before what was sent meanwhile is read.
 constexpr int kLooks = 10;
 constexpr std::size_t kSilentShare = 16;
-constexpr std::size_t kReserveShares = 16;
+constexpr std::size_t kReserveSharesOfALoopMin = 4;
+constexpr Duration kExcessRetryPause = std::chrono::milliseconds(10);
 }  // namespace
+
+void RequestMemory::DivideAmong(std::size_t loops, std::weak_ptr<SharedLimit> excess) {
+  options_.bytes_max /= loops;
+  options_.reserve_bytes /= loops;
+  reserve_share_bytes_ =
+      std::min(reserve_share_bytes_, options_.reserve_bytes / kReserveSharesOfALoopMin);
+  excess_ = std::move(excess);
+}
 
 RequestMemoryStats RequestMemory::stats() const {
   return {.charged = charged_ + reserve_used_,
@@ -40,21 +49,38 @@ void RequestMemory::Wait(RequestAccount& account) {
 // Gives room to those who wait, in their order.
 void RequestMemory::Serve() {
   if (charged_ <= options_.bytes_max) exceeding_ = nullptr;
+  ReturnExcess();
   while (!waiting_.empty()) {
     RequestAccount& next = *waiting_.front();
     if (!Fits(next, next.wanted_)) {
-      if (exceeding_ != nullptr || charged_ > options_.bytes_max) return;
+      if (exceeding_ != nullptr || charged_ > options_.bytes_max || !TakeExcess()) return;
       exceeding_ = &next;
     }
     next.Give(next.wanted_);
   }
 }
 
+bool RequestMemory::TakeExcess() {
+  const auto excess = excess_.lock();
+  if (!excess || excess->own().jobs > 0 || excess->TryTake({.jobs = 1}, {.jobs = 1})) return true;
+  excess->RetryAfter(kExcessRetryPause, [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->Serve();
+  });
+  return false;
+}
+
+void RequestMemory::ReturnExcess() {
+  if (exceeding_ != nullptr || charged_ > options_.bytes_max) return;
+  if (const auto excess = excess_.lock(); excess && excess->own().jobs > 0)
+    excess->Release({.jobs = 1});
+}
+
 void RequestMemory::Recharge(RequestAccount& account) {
   const std::size_t before = account.charged_;
   account.charged_ = account.ChargeWith(0);
   charged_ = charged_ - before + account.charged_;
-  if (account.charged_ < before && Pressed()) Serve();
+  if (account.charged_ < before && Pressed()) return Serve();
+  if (account.charged_ <= before) ReturnExcess();
 }
 
 void RequestMemory::Arm() {
@@ -70,12 +96,28 @@ void RequestMemory::Look() {
   armed_ = false;
   // Other connections may have given a part of the reserve back.
   for (RequestAccount* account : Accounts(waiting_)) account->GiveFromReserve(account->wanted_);
-  if (Pressed()) {
+  if (IsDeadlocked() && TakeExcess()) {
+    exceeding_ = waiting_.front();
+    exceeding_->Give(exceeding_->wanted_);
+  }
+  const auto excess = excess_.lock();
+  if (Pressed() || (excess && excess->own().jobs > 0 && excess->OthersWait())) {
     Hurry(others_);
     Hurry(waiting_);
   }
   CloseSilent();
   if (Pressed() || charged_ > options_.bytes_max / 2) Arm();
+}
+
+// What a connection brings from another loop is charged unasked. So parts of requests alone may
+// exceed the budget, and no answer would ever make room.
+bool RequestMemory::IsDeadlocked() const {
+  const auto awaits_answer = [](const RequestAccount* each) {
+    return each->holding_.unanswered > 0;
+  };
+  return !waiting_.empty() && exceeding_ == nullptr && charged_ > options_.bytes_max &&
+         std::ranges::none_of(others_, awaits_answer) &&
+         std::ranges::none_of(waiting_, awaits_answer);
 }
 
 void RequestMemory::Hurry(const Accounts& accounts) const {
@@ -109,7 +151,7 @@ void RequestMemory::Close(RequestAccount& account) {
       "were waiting for memory (queued.max.request.bytes: {})",
       Plural(account.arrived_, "byte"),
       account.silent_looks_ * options_.silence_max / kLooks / std::chrono::seconds(1),
-      Plural(account.holding_.begun, "byte"), options_.bytes_max + options_.reserve_bytes);
+      Plural(account.holding_.begun, "byte"), configured_bytes_);
   log_->Warn("closed connection {} from {}: {}", peer.id, peer.address, why);
   account.holder_->OnSilent(why);
 }
@@ -158,7 +200,7 @@ bool RequestAccount::GiveFromReserve(std::size_t room) {
   if (principal_ == nullptr) return false;
   const std::size_t reserve = memory_->options_.reserve_bytes;
   room = std::min({room, reserve - memory_->reserve_used_,
-                   reserve / kReserveShares - principal_->reserve_bytes});
+                   memory_->reserve_share_bytes_ - principal_->reserve_bytes});
   if (room == 0) return false;
   SetFromReserve(from_reserve_ + room);
   Give(room);

@@ -24,6 +24,8 @@
 // 6. Beside that budget there is a reserve, of which each principal may hold a sixteenth. A
 //    connection that would have to wait takes its room from there. So one principal's requests
 //    cannot keep out the smaller requests of the others.
+// 7. Network loops divide the budget. Only one of the loops at a time may exceed its part, and a
+//    loop that waits for that counts as others in invariant 5.
 // Source: the idea of a pool for all sockets, KIP-72.
 #pragma once
 
@@ -33,6 +35,7 @@
 #include <memory>
 #include <string>
 
+#include "base/limits/shared_limit.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "broker/net/fair_scheduler.h"
@@ -68,16 +71,23 @@ class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
   RequestMemory(Loop* loop, Log* log, RequestMemoryOptions options)
       : loop_(loop), log_(log), options_(options) {}
 
+  // Before the first connection. `excess` is this loop's handle to the right of invariant 7.
+  void DivideAmong(std::size_t loops, std::weak_ptr<SharedLimit> excess);
+
   RequestMemoryStats stats() const;
 
  private:
   friend class RequestAccount;
+  static constexpr std::size_t kReserveShares = 16;
   using Accounts = std::list<RequestAccount*>;
 
   bool Fits(const RequestAccount& account, std::size_t room) const;
   bool Pressed() const { return !waiting_.empty() || exceeding_ != nullptr; }
   void Wait(RequestAccount& account);
   void Serve();
+  bool TakeExcess();
+  void ReturnExcess();
+  bool IsDeadlocked() const;
   void Recharge(RequestAccount& account);
   void Arm();
   void Look();
@@ -87,10 +97,13 @@ class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
 
   Loop* const loop_;
   Log* const log_;
-  const RequestMemoryOptions options_;
+  RequestMemoryOptions options_;  // this loop's part
+  const std::size_t configured_bytes_ = options_.bytes_max + options_.reserve_bytes;
   Accounts others_;
   Accounts waiting_;                     // who asked first in front
   RequestAccount* exceeding_ = nullptr;  // the one of invariant 2
+  std::weak_ptr<SharedLimit> excess_;
+  std::size_t reserve_share_bytes_ = options_.reserve_bytes / kReserveShares;  // of a principal
   std::size_t charged_ = 0;
   std::size_t reserve_used_ = 0;
   std::uint64_t waits_ = 0;

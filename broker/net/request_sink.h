@@ -84,6 +84,11 @@ class RequestSink {
   // Others wait for the memory that requests of this connection hold: one that waits for something
   // is to be answered with what there is, soon, but not from inside.
   virtual void OnHurry(const Peer& peer) = 0;
+  // False: requests with this key are for another loop, to which the connection has to move.
+  virtual bool Serves(const Peer& /*peer*/, std::int16_t /*api_key*/) { return true; }
+  // On the main loop, after Serves() has said no. Returns the position of the network loop to which
+  // the connection moves now. It stays open for this sink, and may come back.
+  virtual std::size_t OnMove(const Peer& /*peer*/) { return 0; }
   // Counts a new connection from `host`. A time above 0 refuses it: it is closed after that time.
   virtual Duration ThrottleNewConnection(std::string_view /*host*/) { return {}; }
 };

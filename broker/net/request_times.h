@@ -6,7 +6,7 @@
 // 1. The parts of a request add up to its total.
 // 2. A request that ends with its connection is not counted. So only keys that are served get an
 //    entry, whatever clients send.
-// 3. Only the first request of an API allocates.
+// 3. Only the first request of an API, and the first after Take(), allocates.
 // Source: the parts of Kafka's RequestMetrics.
 #pragma once
 
@@ -28,6 +28,7 @@ struct LatencyHistogram {
       100'000, 250'000, 500'000, 1'000'000, 2'500'000, 5'000'000, 10'000'000, 30'000'000};
 
   void Add(Duration duration);
+  void Add(const LatencyHistogram& other);
 
   std::array<std::uint64_t, kBoundsUs.size() + 1> counts = {};
   double sum_seconds = 0;  // nanoseconds would overflow: 20,000 consumers wait 292 years in 6 days
@@ -51,16 +52,21 @@ struct ApiTimes {
 
 class RequestTimes {
  public:
+  using ByApi = std::map<std::int16_t, ApiTimes>;
+
   explicit RequestTimes(std::function<Instant()> clock) : clock_(std::move(clock)) {}
 
   Instant Now() const { return clock_(); }
   // `sent`: the socket has taken the reply's last byte.
   void Add(std::int16_t api_key, const RequestMoments& moments, Instant sent);
-  const std::map<std::int16_t, ApiTimes>& by_api() const { return by_api_; }
+  const ByApi& by_api() const { return by_api_; }
+  // These two carry the times of a network loop over to the main loop's.
+  ByApi Take() { return std::exchange(by_api_, {}); }
+  void Add(const ByApi& others);
 
  private:
   const std::function<Instant()> clock_;
-  std::map<std::int16_t, ApiTimes> by_api_;
+  ByApi by_api_;
 };
 
 }  // namespace kronika::broker::net

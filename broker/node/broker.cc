@@ -409,7 +409,7 @@ Services Broker::MakeServices() {
                 return leadership_->new_groups().WasCreatedAfter(group, seams_.loop.Now() + -age);
               },
           .health_warnings = [this] { return FindHealthWarnings(*this); },
-          .fetch_memory_bytes = config_.fetch_memory_bytes,
+          .fetch_memory_bytes = config_.fetch_memory_bytes / (1 + shards_->network().size()),
           .telemetry_memory_bytes = config_.telemetry_memory_bytes,
           .token_secret = config_.token_secret,
           .agreed_wall_ms = [this] { return groups_->AgreedWallMs(); }};

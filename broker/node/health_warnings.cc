@@ -163,6 +163,19 @@ WarningLines ShardStalled(Broker& broker) {
   return out;
 }
 
+WarningLines NetworkThreadStalled(Broker& broker) {
+  WarningLines out;
+  const NetworkLoops& network = broker.shards().network();
+  for (std::size_t i = 0; i < network.size(); ++i) {
+    if (network.SilenceOf(i) == Duration::zero()) continue;
+    out.push_back(fmt::format(
+        "{}'s network thread {} has been stalled for {} s, so its clients get no responses until "
+        "they reconnect; restart the broker if this lasts",
+        NameOfBroker(broker), i + 1, network.SilenceOf(i) / std::chrono::seconds(1)));
+  }
+  return out;
+}
+
 // The topics of groups and transactions are created on first use, and are blocked as well.
 WarningLines CordonBlocksTopics(Broker& broker) {
   constexpr std::ptrdiff_t kUsualReplicas = 3;
@@ -256,6 +269,7 @@ constexpr std::pair<std::string_view, HealthWarnings (*)(Broker&)> kWarningKinds
     {"switch_in_progress", AsWarnings<SwitchInProgress>},
     {"telemetry_dropped", AsWarnings<TelemetryDropped>},
     {"shard_stalled", AsWarnings<ShardStalled>},
+    {"network_thread_stalled", AsWarnings<NetworkThreadStalled>},
     {"deletions_paused", AsWarnings<DeletionsPaused>}};
 
 }  // namespace

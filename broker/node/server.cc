@@ -12,6 +12,7 @@
 #include "broker/admin/metrics/topic_metrics.h"
 #include "broker/kafka/login/logins.h"
 #include "broker/model/audit_log.h"
+#include "broker/node/network_ports.h"
 #include "proto/kafka/api_table.h"
 
 namespace kronika::broker {
@@ -32,6 +33,11 @@ constexpr MetricFamily kBytesIn{"kronika_client_bytes_received_total", MetricTyp
                                 "Bytes received from clients."};
 constexpr MetricFamily kBytesOut{"kronika_client_bytes_sent_total", MetricType::kCounter,
                                  "Bytes sent to clients."};
+constexpr MetricFamily kNetworkConnections{"kronika_network_thread_connections", MetricType::kGauge,
+                                           "Client connections that a network thread serves now."};
+constexpr MetricFamily kNetworkMoves{
+    "kronika_network_thread_moves_total", MetricType::kCounter,
+    "Times that a client connection moved to a network thread for a Produce or Fetch request."};
 constexpr MetricFamily kMemory{
     "kronika_request_memory_bytes", MetricType::kGauge,
     "Memory used by client requests; limited by queued.max.request.bytes."};
@@ -117,25 +123,27 @@ Result<std::unique_ptr<Server>> Server::Open(Place place, ServerOptions options)
                                                 {"reason", why}});
   };
   for (const auto& options : server->options_.listeners) {
-    KRONIKA_ASSIGN(auto listener, net::Listener::Open({.io = &place.loop->context(),
-                                                       .loop = place.loop,
-                                                       .workers = place.workers,
-                                                       .log = place.log,
-                                                       .memory = server->memory_,
-                                                       .descriptors = descriptors,
-                                                       .times = &server->times_,
-                                                       .scheduler = &server->scheduler_,
-                                                       .newcomers = &server->newcomers_,
-                                                       .crypto = place.crypto,
-                                                       .tls = place.tls,
-                                                       .login_failed = login_failed},
-                                                      options));
+    KRONIKA_ASSIGN(auto listener,
+                   net::Listener::Open({.io = &place.loop->context(),
+                                        .loop = place.loop,
+                                        .workers = place.workers,
+                                        .log = place.log,
+                                        .memory = server->memory_,
+                                        .descriptors = descriptors,
+                                        .times = &server->times_,
+                                        .scheduler = &server->scheduler_,
+                                        .newcomers = &server->newcomers_,
+                                        .crypto = place.crypto,
+                                        .tls = place.tls,
+                                        .login_failed = login_failed,
+                                        .network_loops = &server->moved_connections_},
+                                       options));
     server->listeners_.push_back(std::move(listener));
   }
   return server;
 }
 
-Status Server::Serve(const Services& services) {
+Status Server::Serve(const Services& services, NetworkLoops& network) {
   if (!dispatcher_) {
     dispatcher_ = std::make_unique<Dispatcher>(services);
     logins_ = std::make_unique<Logins>(Realm{.services = dispatcher_->services(),
@@ -145,7 +153,14 @@ Status Server::Serve(const Services& services) {
                                              .mechanisms = options_.sasl_mechanisms,
                                              .plain_without_tls = options_.plain_without_tls,
                                              .super_users = options_.super_users},
-                                       *dispatcher_);
+                                       *dispatcher_, &network);
+    network.Serve(services);
+    if (network.size() > 0) {
+      network_ports_ = std::make_unique<NetworkPorts>(
+          NetworkPorts::Environment{*place_.loop, *place_.log, network, place_.network_loop,
+                                    options_.memory, *memory_, scheduler_, times_, *dispatcher_});
+      moved_connections_ = network_ports_->connections();
+    }
   }
   serving_ = true;
   return FollowSwitch(services.metadata->Image()->site_switch);
@@ -197,8 +212,23 @@ void Server::CollectSecurity(admin::MetricsText& out) const {
   out.Single(kCryptoRefused, static_cast<double>(place_.crypto->refused()));
 }
 
-void Server::Collect(admin::MetricsText& out) const {
-  net::ListenerStats sum;
+void Server::GatherCounts(Thunk done) {
+  network_ports_ ? network_ports_->Gather(std::move(done)) : done();
+}
+
+void Server::CollectConnections(admin::MetricsText& out) const {
+  ClientLoad load{
+      .request_memory = memory_->stats(),
+      .fetch_memory = dispatcher_ ? dispatcher_->fetch_memory() : net::FetchMemoryStats(),
+      .deferred = scheduler_.waits()};
+  out.Family(kNetworkConnections);
+  for (std::size_t i = 0; i < moved_connections_.size(); ++i) {
+    const ClientLoad& of_loop = network_ports_->loads()[i];
+    out.Sample({{"thread", std::to_string(i + 1)}}, static_cast<double>(of_loop.moved.streams));
+    load.Add(of_loop);
+  }
+  out.Single(kNetworkMoves, static_cast<double>(load.moved.moves));
+  net::ListenerStats sum{.bytes_in = load.moved.bytes_in, .bytes_out = load.moved.bytes_out};
   for (const auto& listener : listeners_) {
     const net::ListenerStats stats = listener->stats();
     sum.open += stats.open;
@@ -214,21 +244,26 @@ void Server::Collect(admin::MetricsText& out) const {
   out.Single(kClosed, static_cast<double>(sum.closed_by_us));
   out.Single(kBytesIn, static_cast<double>(sum.bytes_in));
   out.Single(kBytesOut, static_cast<double>(sum.bytes_out));
-  const net::RequestMemoryStats memory = memory_->stats();
+  const net::RequestMemoryStats& memory = load.request_memory;
   out.Single(kMemory, static_cast<double>(memory.charged));
   out.Single(kMemoryWaiting, static_cast<double>(memory.waiting));
   out.Single(kMemoryWaits, static_cast<double>(memory.waits));
   out.Single(kMemoryClosed, static_cast<double>(memory.closed));
-  out.Single(kDeferred, static_cast<double>(scheduler_.waits()));
-  CollectFetchMemory(out, dispatcher_ ? dispatcher_->fetch_memory() : net::FetchMemoryStats{});
+  out.Single(kDeferred, static_cast<double>(load.deferred));
+  CollectFetchMemory(out, load.fetch_memory);
+}
+
+void Server::Collect(admin::MetricsText& out) const {
+  CollectConnections(out);
   const DispatcherStats stats = dispatcher_ != nullptr ? dispatcher_->stats() : DispatcherStats{};
   out.Family(kRequests);
   for (const auto& api : kafka::ApiTable()) {
     const auto count = stats.requests[static_cast<std::size_t>(api.key)];
     if (count > 0) out.Sample({{"api", api.name}}, static_cast<double>(count));
   }
-  const auto sessions =
-      dispatcher_ != nullptr ? dispatcher_->fetch_sessions() : FetchSessionTotals{};
+  const FetchSessionTotals none;
+  const FetchSessionTotals& sessions =
+      dispatcher_ != nullptr ? dispatcher_->fetch_sessions() : none;
   out.Single(kFetchSessions, static_cast<double>(sessions.sessions));
   out.Single(kFetchSessionPartitions, static_cast<double>(sessions.partitions));
   out.Single(kUnsupported, static_cast<double>(stats.refused));

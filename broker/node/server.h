@@ -1,6 +1,7 @@
-// Server: the Kafka side of one broker: dispatcher, listeners and admin port over one loop.
+// Server: the Kafka side of one broker: dispatcher, listeners and admin port, and the sockets of
+// the network loops.
 //
-// One loop. Invariants:
+// On the main loop. Invariants:
 // 1. The admin port is open before the listeners, so that a start-up can be watched.
 // 2. Nothing here waits for the cluster: an open listener answers with what this broker knows,
 //    even while it reaches no other broker.
@@ -23,6 +24,8 @@ namespace kronika::broker {
 class KeySource;
 struct KerberosAcceptor;
 class Logins;
+class NetworkLoops;
+class NetworkPorts;
 
 struct ServerOptions {
   std::vector<net::ListenerOptions> listeners;
@@ -49,6 +52,7 @@ class Server {
     const TlsReloader* tls = nullptr;  // of listeners and admin port; none: neither has TLS
     KeySource* oauth_keys = nullptr;
     KerberosAcceptor* kerberos = nullptr;
+    std::function<AsioLoop&(std::size_t position)> network_loop = {};
   };
 
   // Opens the admin port and takes the listeners' ports. kAlreadyExists: a port is in use;
@@ -59,8 +63,9 @@ class Server {
   Server& operator=(const Server&) = delete;
 
   // From here on clients are answered; before, their connections are refused. After
-  // StopServing() it goes on with the first call's services.
-  Status Serve(const Services& services);
+  // StopServing() it goes on with the first call's services. The network loops stop before this
+  // object is destroyed.
+  Status Serve(const Services& services, NetworkLoops& network);
   void Stop();
   // The admin port stays open.
   void StopServing();
@@ -75,6 +80,9 @@ class Server {
   Dispatcher* dispatcher() { return dispatcher_.get(); }
   const Dispatcher* dispatcher() const { return dispatcher_.get(); }
 
+  // Brings the network loops' counts up to date, which are otherwise a second old. `done` may run
+  // inside the call.
+  void GatherCounts(Thunk done);
   void Collect(admin::MetricsText& out) const;
   // Adds to what Collect() says. Both arguments stay usable as long as the server lives.
   void ReportOn(const TlsReloader& certificates) { certificates_.push_back(&certificates); }
@@ -84,6 +92,7 @@ class Server {
 
  private:
   Server(Place place, ServerOptions options);
+  void CollectConnections(admin::MetricsText& out) const;
   void CollectSecurity(admin::MetricsText& out) const;
 
   const Place place_;
@@ -98,6 +107,8 @@ class Server {
   std::unique_ptr<Dispatcher> dispatcher_;
   std::unique_ptr<Logins> logins_;
   std::shared_ptr<net::RequestMemory> memory_;
+  std::unique_ptr<NetworkPorts> network_ports_;  // null without network loops
+  std::vector<Remote<net::MovedConnections>> moved_connections_;
   std::vector<std::unique_ptr<net::Listener>> listeners_;
   bool serving_ = false;
 };

@@ -29,6 +29,7 @@ struct ShardSeams {
   ObjectStore* objects = nullptr;
   Workers* validators = nullptr;
   Mailbox::Delay mailbox_delay = nullptr;
+  Loop* network_loop = nullptr;  // the broker gets one with each shard; it serves all shards
 };
 
 struct BrokerSeams {

@@ -32,8 +32,10 @@ Status Shards::Make(const JournalSet& set) {
   Mailbox::Ends ends = ConnectMainShard(seams);
   members_.push_back(
       {ends, std::make_unique<Shard>(seams, ConfigOf(kMainShard, set), ends.second)});
+  std::vector<ShardSeams> further;
   for (ShardId shard = 1; shard < set.size(); ++shard) {
     KRONIKA_ASSIGN(const ShardSeams own, seams.add_shard(shard));
+    further.push_back(own);
     ends = Mailbox::Connect(seams.loop, own.loop, own.mailbox_delay);
     auto uplink = std::make_unique<ShardUplink>(own, seams.log, *ends.second, seams.kv,
                                                 environment_.on_disk_failure);
@@ -47,7 +49,19 @@ Status Shards::Make(const JournalSet& set) {
   map_ = ShardMap(set.size(), environment_.image);
   all_ = {map_, std::move(remotes)};
   statuses_.resize(set.size());
+  AddNetworkLoops(further);
   return {};
+}
+
+void Shards::AddNetworkLoops(const std::vector<ShardSeams>& further) {
+  std::vector<NetworkLoops::ShardAddress> addresses;
+  for (ShardId id = 0; id < members_.size(); ++id) {
+    addresses.push_back({id == kMainShard ? environment_.seams.loop : further[id - 1].loop,
+                         std::bind_front(&Shard::services, members_[id].shard.get())});
+  }
+  for (const ShardSeams& own : further) {
+    if (own.network_loop != nullptr) network_.Add(*own.network_loop, own.mailbox_delay, addresses);
+  }
 }
 
 // Caches and descriptors are divided. The main shard needs little for the internal topics.
@@ -118,7 +132,9 @@ void Shards::Exchange() {
     if (SilenceOf(shard) == Duration::zero()) continue;
     const std::string why = fmt::format("the event loop of shard {} is stalled", shard);
     environment_.seams.log.Warn("{}; requests for its partitions fail until it runs again", why);
-    member.ends.first->Suspend({ErrorCode::kUnavailable, why});
+    const Error stalled{ErrorCode::kUnavailable, why};
+    network_.SetShardSilent(shard, stalled);
+    member.ends.first->Suspend(stalled);
   }
 }
 
@@ -134,6 +150,7 @@ void Shards::OnHeard(ShardId shard) {
   member.unanswered_periods = 0;
   if (!member.ends.first->suspended()) return;
   environment_.seams.log.Info("the event loop of shard {} runs again", shard);
+  network_.SetShardSilent(shard, std::nullopt);
   member.ends.first->Resume();
 }
 
@@ -143,6 +160,7 @@ void Shards::OnImage(const metadata::ImagePtr& image, const metadata::Delta& del
   all_.SendAll([image, changes = std::make_shared<const metadata::Delta>(delta)](Shard& shard) {
     shard.OnImage(image, *changes);
   });
+  network_.view().ForgetDeletedGroups(delta);
   if (!delta.groups.empty()) AwaitJournaled();
   sent_index_ = image->applied;
 }
@@ -173,7 +191,10 @@ Index Shards::JournaledIndex() const {
 }
 
 void Shards::OnLeaderState(const raft::LeaderState& state) {
-  if (further() == 0 || state.leader == environment_.config.self) return;
+  if (further() == 0) return;
+  const auto epoch = static_cast<std::int32_t>(state.leader_epoch.value);
+  network_.view().SetLeader(state.group, {state.leader, epoch > 0 ? epoch : -1});
+  if (state.leader == environment_.config.self) return;
   const ShardId shard = map_.Of(state.group);
   if (shard == kMainShard) return;
   all_[shard].Send([state](Shard& each) { each.groups().leader_states().Learn(state); });
@@ -181,6 +202,9 @@ void Shards::OnLeaderState(const raft::LeaderState& state) {
 
 void Shards::PublishState() {
   all_.SendAll([state = environment_.state()](Shard& shard) { shard.OnState(state); });
+  if (network_.size() == 0) return;
+  for (const Member& member : members_) member.ends.first->FlushNow();
+  network_.PublishImage();
 }
 
 // The main shard is the last, since it stores the image only when no other one is behind.
@@ -225,6 +249,7 @@ void Shards::Close(Done<void> done) {
 }
 
 void Shards::Abandon() {
+  network_.Abandon();
   for (const Member& member : members_) {
     member.ends.first->Close();
     member.ends.second->Close();

@@ -16,6 +16,7 @@
 #include <optional>
 #include <vector>
 
+#include "broker/kafka/network/network_loops.h"
 #include "broker/model/sharded.h"
 #include "broker/partition/waiting/replica_watches.h"
 #include "broker/shard/journal_set.h"
@@ -49,6 +50,7 @@ class Shards {
   // For the start, the metadata group and the internal topics. All else goes through all().
   Shard& main_shard() { return *members_.front().shard; }
   WaitLists& wait_lists() { return wait_lists_; }
+  NetworkLoops& network() { return network_; }
   const std::shared_ptr<FolderOwners>& folders() const { return folders_; }
 
   // By shard.
@@ -75,7 +77,8 @@ class Shards {
   void OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta);
   // A newer state than was known, for the shard that may have a replica of its group.
   void OnLeaderState(const raft::LeaderState& state);
-  // Sends the broker's state now, ahead of all later messages.
+  // Sends the broker's state now, ahead of all later messages. After an image, the network loops
+  // learn of that here.
   void PublishState();
   // The main shard has recovered replicas that only an image of that index explains. Until then
   // its journal is all that says whose they are (replicas/start/start_plan.h).
@@ -101,6 +104,7 @@ class Shards {
   };
 
   ShardConfig ConfigOf(ShardId shard, const JournalSet& set) const;
+  void AddNetworkLoops(const std::vector<ShardSeams>& further);
   void AwaitJournaled();
   void AwaitNoneBehind(Instant deadline, Thunk done);
   void Exchange();
@@ -115,6 +119,8 @@ class Shards {
   ShardMap map_{1, environment_.image};
   Sharded<Shard> all_{map_, {}};
   std::vector<ShardStatus> statuses_{1};
+  NetworkLoops network_{{environment_.seams.loop, environment_.running, environment_.seams.log,
+                         environment_.image, [this] { return environment_.state().brokers.live; }}};
   Index sent_index_;
   Index awaited_index_;
 };

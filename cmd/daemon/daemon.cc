@@ -116,7 +116,7 @@ std::optional<int> Daemon::Run(Signals& signals) {
   if (!opened && !stopping_) Tell(opened.error());
   signals.StopWatching();
   if (shard_threads_ && !shard_threads_->TryStop()) {
-    log_->Warn("a shard's thread is stuck; the next start replays its journal");
+    log_->Warn("a shard's thread or a network thread is stuck; the next start replays its journal");
     EndNow(stopping_ ? exit_code_ : kExitError);
   }
   if (restarts_ && !stopping_ && exit_code_ == kExitOk) return std::nullopt;
@@ -137,6 +137,9 @@ Status Daemon::Open() {
   const auto failed = [this](const auto& from, const auto& why) {
     admin_->OnHandshakeFailed(from, why);
   };
+  const auto network_loop = [this](std::size_t position) -> AsioLoop& {
+    return shard_threads_->network_loop(position);
+  };
   KRONIKA_ASSIGN(server_, broker::Server::Open({.loop = &loop_,
                                                 .workers = workers_.get(),
                                                 .log = log_.get(),
@@ -145,7 +148,8 @@ Status Daemon::Open() {
                                                 .crypto = &crypto_,
                                                 .tls = client_tls_.get(),
                                                 .oauth_keys = oauth_keys_.get(),
-                                                .kerberos = login_keys_.kerberos.get()},
+                                                .kerberos = login_keys_.kerberos.get(),
+                                                .network_loop = network_loop},
                                                ServerOptionsOf(options_, settings_, descriptors_)));
   server_->AlsoCollect([this](auto& out) {
     CollectMemoryBudget(out, memory_);
@@ -363,7 +367,8 @@ void Daemon::ServeWhenReady() {
   }
   broker::Services services = broker_->MakeServices();
   services.set_log_level = [this](LogLevel level) { log_->SetLevel(level); };
-  if (const Status served = server_->Serve(services); !served) return GiveUp(served.error());
+  const Status served = server_->Serve(services, broker_->shards().network());
+  if (!served) return GiveUp(served.error());
   relay_->ServeWith(server_->dispatcher());
   log_->Info("listening for clients on {}", DescribeListeners(options_.listeners));
   if (const auto image = broker_->Image(); image->site_switch.phase != metadata::SwitchPhase::kNone)

@@ -34,6 +34,9 @@ constexpr std::pair<MetricFamily, double LoopSample::*> kLoopMetrics[] = {
       "Tasks on a shard's event loop that took more than 250 ms."},
      &LoopSample::long_turns}};
 
+constexpr MetricFamily kNetworkCpu{"kronika_network_thread_cpu_seconds_total", MetricType::kCounter,
+                                   "CPU time of a network thread."};
+
 // On that loop, so a scrape never waits for it.
 void KeepSampling(AsioLoop& loop, Locked<LoopSample>& sample) {
   using Seconds = std::chrono::duration<double>;
@@ -55,10 +58,15 @@ std::unique_ptr<Workers> ShareWith(Loop& loop, const ThreadWorkers* workers) {
 
 struct ShardThreads::OfShard {
   OfShard(std::size_t number, const AsioLoop& main_loop, std::uint64_t seed)
-      : thread("shard-" + std::to_string(number), {.clock_of = &main_loop}), rng(seed) {}
+      : thread("shard-" + std::to_string(number), {.clock_of = &main_loop}),
+        network("network-" + std::to_string(number),
+                {.background_threads = 0, .clock_of = &main_loop}),
+        rng(seed) {}
 
   Locked<LoopSample> sample;
+  Locked<LoopSample> network_sample;
   LoopThread thread;
+  LoopThread network;
   SeededRng rng;
   LoopFiles files;
   std::unique_ptr<Workers> checkers;
@@ -69,7 +77,10 @@ struct ShardThreads::OfShard {
 ShardThreads::ShardThreads(Environment environment) : environment_(std::move(environment)) {}
 
 ShardThreads::~ShardThreads() {
-  for (const auto& shard : shards_) shard->thread.Stop();
+  for (const auto& shard : shards_) {
+    shard->network.Stop();
+    shard->thread.Stop();
+  }
 }
 
 Result<broker::ShardSeams> ShardThreads::Add(raft::PeerTransport& transport) {
@@ -81,7 +92,9 @@ Result<broker::ShardSeams> ShardThreads::Add(raft::PeerTransport& transport) {
   OfShard& shard = *shards_.emplace_back(std::make_unique<OfShard>(
       shards_.size() + 1, environment_.main_loop, environment_.rng.Next()));
   AsioLoop& loop = shard.thread.loop();
+  AsioLoop& network = shard.network.loop();
   loop.turns().LogTo(environment_.log);
+  network.turns().LogTo(environment_.log);
   KRONIKA_ASSIGN(shard.files,
                  environment_.directory.OpenFor(loop, environment_.options, environment_.log));
   shard.checkers = ShareWith(loop, environment_.checkers);
@@ -94,15 +107,23 @@ Result<broker::ShardSeams> ShardThreads::Add(raft::PeerTransport& transport) {
                                  .rng = shard.rng,
                                  .checkers = shard.checkers.get(),
                                  .objects = shard.objects.get(),
-                                 .validators = shard.validators.get()};
+                                 .validators = shard.validators.get(),
+                                 .network_loop = &network};
   loop.Post([&loop, &shard] { KeepSampling(loop, shard.sample); });
+  network.Post([&network, &shard] { KeepSampling(network, shard.network_sample); });
   shard.thread.Start();
+  shard.network.Start();
   return seams;
 }
 
+AsioLoop& ShardThreads::network_loop(std::size_t position) const {
+  return shards_.at(position)->network.loop();
+}
+
 bool ShardThreads::TryStop() {
-  return std::ranges::all_of(
-      shards_, [](const auto& shard) { return shard->thread.TryStop(kShardStopPatience); });
+  return std::ranges::all_of(shards_, [](const auto& shard) {
+    return shard->network.TryStop(kShardStopPatience) && shard->thread.TryStop(kShardStopPatience);
+  });
 }
 
 void ShardThreads::Collect(broker::admin::MetricsText& out) const {
@@ -111,6 +132,11 @@ void ShardThreads::Collect(broker::admin::MetricsText& out) const {
     out.Family(family);
     for (std::size_t i = 0; i < shards_.size(); ++i)
       out.Sample({{"shard", std::to_string(i + 1)}}, shards_[i]->sample.With(std::mem_fn(member)));
+  }
+  out.Family(kNetworkCpu);
+  for (std::size_t i = 0; i < shards_.size(); ++i) {
+    out.Sample({{"thread", std::to_string(i + 1)}},
+               shards_[i]->network_sample.With(std::mem_fn(&LoopSample::cpu_seconds)));
   }
 }
 

@@ -1,5 +1,5 @@
 // ShardThreads: the threads of a broker's further shards, each with its loop and its own handles to
-// the disks, the thread pools and the bucket.
+// the disks, the thread pools and the bucket, and as many network threads.
 //
 // On the main loop. TryStop() comes before the end of the broker and the transport, and this
 // object's own end after both. That end also aborts the main loop's calls to the bucket.
@@ -35,8 +35,9 @@ class ShardThreads {
   explicit ShardThreads(Environment environment);
   ~ShardThreads();
 
-  // Starts the thread of the next shard.
+  // Starts the thread of the next shard, and a network thread.
   Result<broker::ShardSeams> Add(raft::PeerTransport& transport);
+  AsioLoop& network_loop(std::size_t position) const;
   // False: a thread is stuck, so nothing that it uses may be destroyed.
   bool TryStop();
   void Collect(broker::admin::MetricsText& out) const;

@@ -46,10 +46,10 @@ void LogFirstLine(Log& log, const config::Options& options) {
 
 constexpr std::size_t kDescriptorsUsual = 1024;
 
-// For their journals, loops and links to a few peers. A count that is chosen automatically leaves
+// For their journals, two loops and links to a few peers. A count that is chosen by itself leaves
 // enough in the part of the limit that is not shared out.
 std::size_t DescriptorsOfShards(const config::Options& options) {
-  constexpr std::size_t kBesideJournal = 32;
+  constexpr std::size_t kBesideJournal = 36;
   return options.shards.value_or(0) * (options.journal_files + kBesideJournal);
 }
 

@@ -56,12 +56,12 @@ def write_one(client_ports, topic, partition, value):
     stepped.ask(client_ports, "Produce", 9, acks=-1, timeout_ms=20_000, topic_data=[{"name": topic, "partition_data": data}])
 
 
-def shard_threads(pid):
-    """{shard: thread id}"""
+def threads_named(kind, pid):
+    """{number: thread id}"""
     found = {}
     for task in Path(f"/proc/{pid}/task").iterdir():
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # a thread of a pool has ended
-            if name := re.fullmatch(r"shard-(\d+)\n", (task / "comm").read_text()):
+            if name := re.fullmatch(rf"{kind}-(\d+)\n", (task / "comm").read_text()):
                 found.setdefault(int(name[1]), int(task.name))
     return found
 
@@ -200,7 +200,7 @@ class FourShards(LoadedTest):
         page = self.cluster.get(0, "/metrics")
         self.assertIn(f"\nkronika_shards {self.SHARDS}\n", page)
         shards = list(range(1, self.SHARDS + 1))
-        self.assertEqual(shards, sorted(shard_threads(self.cluster.pid(0))))
+        self.assertEqual(shards, sorted(threads_named("shard", self.cluster.pid(0))))
         for name in ("cpu_seconds_total", "turn_max_seconds", "long_turns_total"):
             self.assertEqual(shards, list(map(int, re.findall(rf'(?m)^kronika_shard_{name}{{shard="(\d+)"}} [\d.e+-]+$', page))), name)
         before = self.cluster.metric(0, "kronika_shard_cpu_seconds_total")
@@ -231,7 +231,7 @@ class FourShards(LoadedTest):
         elsewhere = [partition for partition, leader in self.leaders(probed, victim).items()
                      if leader == victim + 1 and shards[probed][partition] != shard]
         self.assertTrue(elsewhere, "its other shards lead something")
-        with stopped(shard_threads(self.cluster.pid(victim))[shard]):
+        with stopped(threads_named("shard", self.cluster.pid(victim))[shard]):
             begin = now_ms()
             for partition in elsewhere:
                 write_one([self.cluster.port(victim)], probed, partition, b"probe")
@@ -342,12 +342,12 @@ class OneDirectory(unittest.TestCase):
     def test_sigterm_ends_a_broker_with_a_stalled_shard(self):
         self.start_and_produce("early")
         pid = self.cluster.pid(0)
-        with stopped(shard_threads(pid)[1]):
+        with stopped(threads_named("shard", pid)[1]):
             os.kill(pid, signal.SIGTERM)
             wait_for(lambda: is_zombie(pid), STOP_SECONDS, "the broker exits")
         wait_for(lambda: self.cluster.exit_code(0) is not None, 10, "its exit code is noted")
         self.assertEqual(0, self.cluster.exit_code(0), self.cluster.log(0))
-        self.assertIn("a shard's thread is stuck", self.cluster.log(0))
+        self.assertIn("a shard's thread or a network thread is stuck", self.cluster.log(0))
         self.cluster.start()
         self.assertCountEqual([f"early-{partition}" for partition in range(self.PARTITIONS)],
                               self.cluster.command("topic", "consume", "orders").stdout.split())
@@ -399,7 +399,7 @@ class JoinsAnOlderCluster(SampleTest):
             raise
         self.assertIn("starting again without shards: shards need metadata version 17, but the cluster has 16", joiner.output())
         self.assertIn("\nkronika_shards 0\n", run(["curl", "-s", f"http://127.0.0.1:{port + 552}/metrics"]).stdout)
-        self.assertEqual({}, shard_threads(joiner.pid))
+        self.assertEqual({}, threads_named("shard", joiner.pid))
         self.assertEqual({"*.wal"}, journal_entries(self.folder / "new"))
         self.assertNotRegex((self.folder / "new" / "identity").read_text().splitlines()[0], r"\b4$", "earlier releases would refuse it")
         self.assertEqual(0, joiner.stop(30), "it still ends on SIGTERM")

@@ -26,7 +26,7 @@ SECTIONS = {
     "Tiered storage": "storage_",
     "Mirrors": "mirror_",
     "Schema registry": "schema_registry_",
-    "Build and process": "build_|broker_id|ready|health_|worker_|shard|process_",
+    "Build and process": "build_|broker_id|ready|health_|worker_|shard|network_thread_|process_",
     "Client telemetry": "telemetry_",
 }
 

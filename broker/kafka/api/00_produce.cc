@@ -25,6 +25,7 @@
 #include <tuple>
 #include <vector>
 
+#include "base/planted.h"
 #include "broker/controller/topic_creator.h"
 #include "broker/kafka/api/features.h"
 #include "broker/kafka/api/serve.h"
@@ -185,11 +186,11 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   // A partition that is not known yet may come to lie in any shard. That shard has to know of the
   // refusal, or the producer's next batch could overtake the retry.
   void PassOnRefusals() {
-    if (refusals_.empty()) return;
+    if (refusals_.empty() || KRONIKA_PLANTED("refusal-not-passed-on")) return;
     services_.shards.SendAll([refusals = std::move(refusals_)](ShardServices& shard) {
       for (auto [sent, error] : refusals) {
-        sent.arrival = shard.refused_batches.NextArrival();
-        shard.refused_batches.Note(sent, error);
+        sent.arrival = shard.refused_batches->NextArrival();
+        shard.refused_batches->Note(sent, error);
       }
     });
   }

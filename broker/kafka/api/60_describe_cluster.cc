@@ -20,7 +20,7 @@ constexpr std::int8_t kBrokerEndpoints = 1;
 constexpr std::int8_t kControllerEndpoints = 2;
 
 DescribeClusterResponse::Connection DescribeConnection(const ConnectionState& state, Instant now) {
-  const ClientActivity& activity = *state.activity;
+  const ClientActivity activity = state.activity->With([](const ClientActivity& it) { return it; });
   const auto ms_since = [now](Instant then) {
     return std::chrono::duration_cast<std::chrono::milliseconds>(now - then).count();
   };

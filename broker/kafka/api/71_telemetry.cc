@@ -31,12 +31,12 @@ ClientSubscription SubscriptionOf(const Services& services, const RequestContext
   const ConnectionState& connection = *context.connection;
   if (AbortsOnSubscriptions(connection)) return {};
   const std::string id = instance.ToString();
-  std::string_view address;
-  if (connection.activity) address = connection.activity->identity().address;
+  const auto address_of = [](const ClientActivity& it) { return it.identity().address; };
+  const std::string address = connection.activity ? connection.activity->With(address_of) : "";
   return context.telemetry->subscriptions().Match(
       *services.metadata->Image(),
       {id, context.client_id, connection.software_name, connection.software_version,
-       context.client_host, address.substr(address.rfind(':') + 1)});
+       context.client_host, std::string_view(address).substr(address.rfind(':') + 1)});
 }
 
 void AnswerSubscriptions(const Services& services, const RequestContext& context,

@@ -5,7 +5,7 @@
 //      ^  └──too little──> wait at every partition ──enough bytes more / a change / time over──┐
 //      └───────────────────────────────────────────────────────────────────────────────────────┘
 //
-// On the main loop. A round of reads is a FetchRound (fetch_round.h). Invariants:
+// On the request's loop. A round of reads is a FetchRound (fetch_round.h). Invariants:
 // 1. It joins a partition's wait list with the answer to its read, so that nothing that is appended
 //    later is missed. With a session it joins only the session's list, and each round of an
 //    incremental fetch reads only the partitions that are ready then (fetch_session.h).

@@ -3,7 +3,7 @@
 //   ask all shards at once for what is in memory ─▶ take the outcomes in the order of the fetch
 //                                                     └─ one that needs the disk: read it alone
 //
-// On the main loop. Invariants:
+// On the request's loop. Invariants:
 // 1. Records that are in memory cost one question to each shard, however many partitions it has.
 // 2. The records that are taken stay within the limits, except that the first batch is given whole.
 //    The shards share the limit, and what exceeds it all the same is dropped here.

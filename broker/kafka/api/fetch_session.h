@@ -9,7 +9,7 @@
 // * or the rolling recheck has reached it. That finds changes without a notification, such as a
 //   follower in the client's rack that has caught up.
 //
-// On the main loop. Invariants:
+// On the request's loop. Invariants:
 // 1. A session ends with its connection (decision 0019). Its id is unknown on any other.
 // 2. All sessions together hold at most kPartitionsMax partitions, where each topic of a session
 //    after the first counts as one more. A client that would exceed that sends full requests.

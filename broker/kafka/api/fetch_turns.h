@@ -4,7 +4,7 @@
 //
 //   passed over, longest first | all others, as the request has them | served, and still behind
 //
-// On the main loop. Invariants:
+// On the request's loop. Invariants:
 // 1. A partition that was passed over is read before all that were served since. So each of n
 //    partitions with records at hand gives some within n fetches, whatever the limits are.
 // 2. Of those that were served and are behind, the first becomes the last, so that none has to

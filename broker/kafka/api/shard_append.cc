@@ -47,7 +47,7 @@ class ShardAppend : public std::enable_shared_from_this<ShardAppend> {
  private:
   void StartBatch(std::size_t at) {
     BatchToAppend& given = batches_[at];
-    given.sent.arrival = shard_.refused_batches.NextArrival();
+    given.sent.arrival = shard_.refused_batches->NextArrival();
     Partition* partition = shard_.partitions.Find(given.sent.topic, given.sent.partition);
     if (partition == nullptr) return OnAppended(at, {.error = KafkaError::kNotLeaderOrFollower});
     if (given.refusal) return OnAppended(at, std::move(*given.refusal));
@@ -66,7 +66,7 @@ class ShardAppend : public std::enable_shared_from_this<ShardAppend> {
                          .charge_work = WorkCharger(),
                          .expected_end = given.expected_end};
     append.follows_refusal = [this, at] {  // `done` keeps this object alive
-      return shard_.refused_batches.FollowsRefusal(batches_[at].sent);
+      return shard_.refused_batches->FollowsRefusal(batches_[at].sent);
     };
     if (given.is_transactional) append.ask_coordinator = CoordinatorQuery(given.sent);
     partition->Append(std::move(append), std::move(done));
@@ -93,7 +93,7 @@ class ShardAppend : public std::enable_shared_from_this<ShardAppend> {
 
   ChargeWork WorkCharger() const {
     if (!rules_.throttle) return nullptr;
-    return CallAcross(*shard_.main, [weak = *rules_.throttle](Duration work) {
+    return CallAcross(shard_.asker, [weak = *rules_.throttle](Duration work) {
       if (const auto throttle = weak.lock()) throttle->ChargeTime(work);
     });
   }
@@ -101,7 +101,7 @@ class ShardAppend : public std::enable_shared_from_this<ShardAppend> {
   void OnAppended(std::size_t at, AppendResult result) {
     TranslateForProducer(result, rules_.version);
     if (result.error != KafkaError::kNone) {
-      const KafkaError error = shard_.refused_batches.Note(batches_[at].sent, result.error);
+      const KafkaError error = shard_.refused_batches->Note(batches_[at].sent, result.error);
       if (error != result.error)
         result = {.error = error,
                   .text = "the previous batch for this partition was rejected: resend both"};

@@ -32,7 +32,8 @@ struct BatchToAppend {
   std::unique_ptr<AppendResult> refusal = nullptr;
 };
 
-// What the batches of a request have in common. The two pointers are used on the main loop only.
+// What the batches of a request have in common. The confirmer is used on the main loop only, and
+// the throttle on the loop that has the request.
 struct AppendRules {
   Acks acks = Acks::kAll;
   std::int16_t version = 0;

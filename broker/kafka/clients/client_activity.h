@@ -1,6 +1,6 @@
 // ClientActivity: who uses one connection, and how much; `kronika client list` shows it.
 //
-// The broker's loop. A request costs a few additions and one comparison of its client id. No timer
+// Behind a lock. A request costs a few additions and one comparison of its client id. No timer
 // runs: rates are worked out from two earlier readings of the totals when somebody asks.
 #pragma once
 

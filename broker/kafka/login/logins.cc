@@ -3,12 +3,13 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "broker/kafka/login/sasl_session.h"
 
 namespace kronika::broker {
 
-Logins::Logins(Realm realm, Dispatcher& dispatcher)
-    : realm_(std::move(realm)), dispatcher_(dispatcher) {}
+Logins::Logins(Realm realm, Dispatcher& dispatcher, NetworkLoops* network)
+    : realm_(std::move(realm)), dispatcher_(dispatcher), network_(network) {}
 
 Logins::~Logins() {
   realm_.services.loop->Cancel(timer_);
@@ -30,6 +31,28 @@ void Logins::OnClosed(const net::Peer& peer) {
   callers_.erase(peer.id);
   sessions_.erase(peer.id);
   dispatcher_.OnClosed(peer);
+  if (network_ != nullptr) network_->OnClosed(peer.id);
+}
+
+bool Logins::Serves(const net::Peer& peer, std::int16_t api_key) {
+  return network_ == nullptr || !NetworkLoop::IsServedApi(api_key) || !network_->CanTake(peer.id) ||
+         dispatcher_.HasGivenUp(peer.id) || !LoginOf(peer);
+}
+
+std::size_t Logins::OnMove(const net::Peer& peer) {
+  std::optional<Login> login = LoginOf(peer);
+  KRONIKA_CHECK(login.has_value());
+  ClientIdentity client = dispatcher_.Identify(peer, *login->caller);
+  return network_->Admit(peer.id, *std::move(login), std::move(client));
+}
+
+std::optional<Login> Logins::LoginOf(const net::Peer& peer) {
+  if (UsesSasl(peer.protocol)) {
+    const auto session = sessions_.find(peer.id);
+    return session == sessions_.end() ? std::nullopt : session->second->login();
+  }
+  CallerPtr caller = CallerOf(peer);
+  return caller ? std::optional(Login{std::move(caller)}) : std::nullopt;
 }
 
 std::shared_ptr<SaslSession> Logins::SessionOf(const net::Peer& peer) {
@@ -73,6 +96,7 @@ void Logins::ReviewFrom(std::uint64_t first, bool changed) {
   for (std::size_t count = 0; count < kReviewsPerTurn && next != sessions_.end(); ++count) {
     const auto [id, session] = *next;
     session->Review(changed);
+    if (network_ != nullptr && session->is_expired()) network_->Hurry(id);
     next = sessions_.upper_bound(id);
   }
   timer_ = {};

@@ -74,7 +74,7 @@ void SaslSession::HandleWhileOpen(Slice frame, net::Completion done) {
     path_.done = std::move(done);
     return Handshake(std::move(frame));
   }
-  if (expires_ && Now() > *expires_) return done(net::Outcome::Close(End("the session expired")));
+  if (is_expired()) return done(net::Outcome::Close(End("the session expired")));
   dispatcher_.HandleAs(caller_, peer_, std::move(frame), std::move(done));
 }
 
@@ -268,7 +268,7 @@ void SaslSession::Review(bool changed) {
   if (!why_revoked_.empty() && Now() - revoked_ >= kRevokedGrace)
     return peer_.close(End(why_revoked_));
   // A parked Fetch must not bring records that were written long after the expiry.
-  if (expires_ && Now() > *expires_) dispatcher_.OnHurry(peer_);
+  if (is_expired()) dispatcher_.OnHurry(peer_);
 }
 
 std::string SaslSession::End(std::string_view reason) {

@@ -20,6 +20,7 @@
 #include "broker/kafka/dispatcher.h"
 #include "broker/kafka/login/exchange.h"
 #include "broker/kafka/login/realm.h"
+#include "broker/kafka/network/network_loop.h"
 
 namespace kronika::broker {
 
@@ -37,6 +38,13 @@ class SaslSession : public std::enable_shared_from_this<SaslSession> {
   void Handle(Slice frame, net::Completion done);
   // Once a second. `changed`: users or signing keys may be others than at the last call.
   void Review(bool changed);
+
+  bool is_expired() const { return expires_ && Now() > *expires_; }
+  // Nothing, unless the dispatcher would get a request now.
+  std::optional<Login> login() const {
+    if (state_ != State::kOpen || is_expired()) return std::nullopt;
+    return Login{caller_, expires_};
+  }
 
  private:
   enum class State { kNew, kExchange, kChecking, kOpen, kEnded };

@@ -37,40 +37,46 @@ std::shared_ptr<QuotaBudget> ClientQuotas::Find(const QuotaEntity& client, Quota
   const metadata::ImagePtr newest = image();
   for (QuotaEntity& entity : ByPrecedence(client)) {
     const QuotaKey key{std::move(entity), type};
-    if (const double* rate = newest->quotas.Find(key))
-      return BudgetOf(client, key, std::min(*rate, kRateMax));
+    const double* rate = newest->quotas.Find(key);
+    if (rate == nullptr) continue;
+    return shared_->With(
+        [&](QuotaBudgets& all) { return BudgetOf(all, client, key, std::min(*rate, kRateMax)); });
   }
   return nullptr;
 }
 
-std::shared_ptr<QuotaBudget> ClientQuotas::BudgetOf(const QuotaEntity& client,
-                                                    const QuotaKey& matched, double rate) {
+std::shared_ptr<QuotaBudget> ClientQuotas::BudgetOf(QuotaBudgets& all, const QuotaEntity& client,
+                                                    const QuotaKey& matched, double rate) const {
   QuotaKey owner = matched;
   for (const auto& [name, member] : metadata::kEntityTypes) {
     if (owner.entity.*member) owner.entity.*member = client.*member;
   }
-  if (!budgets_.contains(owner)) {
-    ForgetSome();
-    if (budgets_.size() >= kBudgetsMax) owner = matched;
+  if (!all.by_owner.contains(owner)) {
+    ForgetSome(all);
+    if (all.by_owner.size() >= kBudgetsMax) owner = matched;
   }
-  std::shared_ptr<QuotaBudget>& budget = budgets_[owner];
+  std::shared_ptr<QuotaBudget>& budget = all.by_owner[owner];
   if (budget == nullptr)
-    budget = std::make_shared<QuotaBudget>(
-        QuotaBudget{owner, {}, TokenBucket(rate, kQuotaBurst, loop_.Now())});
-  budget->matched = matched.entity;
-  budget->bucket.Refill(loop_.Now());
-  budget->bucket.set_rate(rate);
+    budget = std::make_shared<QuotaBudget>(owner, TokenBucket(rate, kQuotaBurst, loop_.Now()));
+  const std::pair newest(image()->generation, image()->applied);
+  if (newest < budget->rate_of_) return budget;
+  budget->rate_of_ = newest;
+  budget->matched_ = matched.entity;
+  budget->bucket_.With([&](TokenBucket& bucket) {
+    bucket.Refill(loop_.Now());
+    bucket.set_rate(rate);
+  });
   return budget;
 }
 
-void ClientQuotas::ForgetSome() {
-  for (int i = 0; i < kSweptPerNewBudget && !budgets_.empty(); ++i) {
-    auto next = budgets_.upper_bound(swept_);
-    if (next == budgets_.end()) next = budgets_.begin();
-    swept_ = next->first;
-    const TokenBucket& bucket = next->second->bucket;
-    if (next->second.use_count() == 1 && bucket.Tokens(loop_.Now()) >= bucket.burst())
-      budgets_.erase(next);
+void ClientQuotas::ForgetSome(QuotaBudgets& all) const {
+  for (int i = 0; i < kSweptPerNewBudget && !all.by_owner.empty(); ++i) {
+    auto next = all.by_owner.upper_bound(all.swept);
+    if (next == all.by_owner.end()) next = all.by_owner.begin();
+    all.swept = next->first;
+    if (next->second.use_count() > 1) continue;
+    const TokenBucket bucket = next->second->bucket();
+    if (bucket.Tokens(loop_.Now()) >= bucket.burst()) all.by_owner.erase(next);
   }
 }
 
@@ -78,22 +84,24 @@ void ClientQuotas::ForgetSome() {
 Duration ClientQuotas::ThrottleNewConnection(std::string_view host) {
   const auto budget = Find({.ip = metadata::NormalAddress(host)}, QuotaType::kConnection);
   if (budget == nullptr) return {};
-  budget->bucket.Take(1, loop_.Now());
-  const Duration delay = budget->bucket.Delay(loop_.Now(), kRefusalDelayMax);
+  budget->Take(1, loop_.Now());
+  const Duration delay = budget->bucket().Delay(loop_.Now(), kRefusalDelayMax);
   if (delay == Duration::zero()) return delay;
-  budget->bucket.Take(-1, loop_.Now());
+  budget->Take(-1, loop_.Now());
   CountPause(*budget, delay);
   return delay;
 }
 
 void ClientQuotas::CountPause(const QuotaBudget& budget, Duration pause) {
-  Throttled& counted = throttled_[budget.owner];
-  counted.matched = budget.matched;
-  counted.seconds += std::chrono::duration<double>(pause).count();
-  counted.last = loop_.Now();
-  if (throttled_.size() <= kThrottledMax) return;
-  throttled_.erase(
-      std::ranges::min_element(throttled_, {}, [](const auto& each) { return each.second.last; }));
+  shared_->With([&](QuotaBudgets& all) {
+    QuotaBudgets::Throttled& counted = all.throttled[budget.owner()];
+    counted.matched = budget.matched_;
+    counted.seconds += std::chrono::duration<double>(pause).count();
+    counted.last = loop_.Now();
+    if (all.throttled.size() <= kThrottledMax) return;
+    all.throttled.erase(std::ranges::min_element(
+        all.throttled, {}, [](const auto& each) { return each.second.last; }));
+  });
 }
 
 }  // namespace kronika::broker

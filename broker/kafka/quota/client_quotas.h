@@ -1,6 +1,7 @@
 // ClientQuotas: finds the quota that applies to a client, and keeps this broker's budgets.
 //
-// The broker's loop. Invariants:
+// Each loop that serves clients has its own object. They share the budgets, so a quota holds for
+// the broker as a whole. Invariants:
 // 1. For each type the first match counts: user and client id; user and default client id; user;
 //    default user and client id; both defaults; default user; client id; default client id. An
 //    address comes before the default address.
@@ -14,30 +15,20 @@
 #include <map>
 #include <memory>
 
-#include "base/token_bucket.h"
+#include "broker/kafka/quota/quota_budgets.h"
 #include "broker/model/metadata_view.h"
 
 namespace kronika::broker {
-
-struct QuotaBudget {
-  metadata::QuotaKey owner;
-  metadata::QuotaEntity matched;  // the entity that the quota was set for
-  TokenBucket bucket;             // of bytes, percent of a second, partitions or connections
-};
 
 class ClientQuotas {
  public:
   static constexpr std::size_t kBudgetsMax = 100'000;
   static constexpr std::size_t kThrottledMax = 1000;
 
-  // How long the connections of one budget were paused.
-  struct Throttled {
-    metadata::QuotaEntity matched;
-    double seconds = 0;
-    Instant last;
-  };
-
-  ClientQuotas(Loop& loop, const MetadataView& metadata) : loop_(loop), metadata_(metadata) {}
+  ClientQuotas(
+      Loop& loop, const MetadataView& metadata,
+      std::shared_ptr<Locked<QuotaBudgets>> shared = std::make_shared<Locked<QuotaBudgets>>())
+      : loop_(loop), metadata_(metadata), shared_(std::move(shared)) {}
 
   Loop& loop() const { return loop_; }
   metadata::ImagePtr image() const { return metadata_.Image(); }
@@ -49,19 +40,21 @@ class ClientQuotas {
 
   void CountPause(const QuotaBudget& budget, Duration pause);
   // By owner; the kThrottledMax that were paused last.
-  const std::map<metadata::QuotaKey, Throttled>& throttled() const { return throttled_; }
-  std::size_t budgets() const { return budgets_.size(); }
+  std::map<metadata::QuotaKey, QuotaBudgets::Throttled> throttled() const {
+    return shared_->With([](const QuotaBudgets& all) { return all.throttled; });
+  }
+  std::size_t budgets() const {
+    return shared_->With([](const QuotaBudgets& all) { return all.by_owner.size(); });
+  }
 
  private:
-  std::shared_ptr<QuotaBudget> BudgetOf(const metadata::QuotaEntity& client,
-                                        const metadata::QuotaKey& matched, double rate);
-  void ForgetSome();
+  std::shared_ptr<QuotaBudget> BudgetOf(QuotaBudgets& all, const metadata::QuotaEntity& client,
+                                        const metadata::QuotaKey& matched, double rate) const;
+  void ForgetSome(QuotaBudgets& all) const;
 
   Loop& loop_;
   const MetadataView& metadata_;
-  std::map<metadata::QuotaKey, std::shared_ptr<QuotaBudget>> budgets_;  // by owner
-  metadata::QuotaKey swept_;  // ForgetSome() goes on behind it
-  std::map<metadata::QuotaKey, Throttled> throttled_;
+  const std::shared_ptr<Locked<QuotaBudgets>> shared_;
 };
 
 }  // namespace kronika::broker

@@ -18,12 +18,12 @@ MutationQuota::MutationQuota(Loop& loop, std::weak_ptr<Throttle> throttle, bool 
 
 bool MutationQuota::Take(std::int64_t partitions) {
   if (budget_ == nullptr) return true;
-  if (!permissive_ && partitions > 0 && budget_->bucket.Tokens(loop_.Now()) < 0) {
+  if (!permissive_ && partitions > 0 && budget_->bucket().Tokens(loop_.Now()) < 0) {
     refused_ = true;
     return false;
   }
   taken_.push_back(std::max(static_cast<double>(partitions), 0.0));
-  budget_->bucket.Take(taken_.back(), loop_.Now());
+  budget_->Take(taken_.back(), loop_.Now());
   return true;
 }
 
@@ -36,11 +36,11 @@ bool MutationQuota::TakeNew(std::int64_t partitions) {
 void MutationQuota::Settle(const Result<op::TopicResults>& results) {
   if (budget_ == nullptr) return;
   const double unknown_max =
-      budget_->bucket.rate() * std::chrono::duration<double>(Throttle::kPauseMax).count();
+      budget_->bucket().rate() * std::chrono::duration<double>(Throttle::kPauseMax).count();
   for (std::size_t i = 0; i < taken_.size(); ++i) {
     double cost = std::min(taken_[i], unknown_max);
     if (results && i < results->size()) cost = (*results)[i].refusal ? 0 : taken_[i];
-    budget_->bucket.Take(cost - taken_[i], loop_.Now());
+    budget_->Take(cost - taken_[i], loop_.Now());
   }
   const auto throttle = throttle_.lock();
   if (throttle && (refused_ || permissive_)) throttle->Charge(metadata::QuotaType::kMutation, 0);

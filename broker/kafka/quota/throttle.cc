@@ -41,7 +41,7 @@ void Throttle::ShortenPauses() {
   for (Applied& quota : applied_) {
     if (quota.budget == nullptr) continue;
     quota.paused_until =
-        std::min(quota.paused_until, Now() + quota.budget->bucket.Delay(Now(), kPauseMax));
+        std::min(quota.paused_until, Now() + quota.budget->bucket().Delay(Now(), kPauseMax));
   }
 }
 
@@ -61,19 +61,19 @@ void Throttle::Hurry() {
 }
 
 bool Throttle::MustClose(QuotaType type) {
-  return budget(type) != nullptr && budget(type)->bucket.Delay(Now(), kPauseMax) == kPauseMax;
+  return budget(type) != nullptr && budget(type)->bucket().Delay(Now(), kPauseMax) == kPauseMax;
 }
 
 void Throttle::Charge(QuotaType type, double amount) {
   Applied& quota = Of(type);
   if (quota.budget == nullptr) return;
-  quota.budget->bucket.Take(amount, Now());
+  quota.budget->Take(amount, Now());
   Pause(quota, kPauseMax);
 }
 
 std::size_t Throttle::FetchBytesMax() {
   if (budget(QuotaType::kFetch) == nullptr) return SIZE_MAX;
-  const TokenBucket& bucket = budget(QuotaType::kFetch)->bucket;
+  const TokenBucket bucket = budget(QuotaType::kFetch)->bucket();
   const double bytes = std::max(bucket.Tokens(Now()), bucket.rate() * kFetchSecondsMin);
   return static_cast<std::size_t>(std::clamp<double>(bytes, 1, INT32_MAX));
 }
@@ -97,7 +97,7 @@ void Throttle::ChargeWork() {
 void Throttle::ChargeTime(Duration work) {
   if (budget(QuotaType::kRequest) == nullptr) return;
   const std::chrono::duration<double, std::centi> percent = work;
-  const TokenBucket& bucket = budget(QuotaType::kRequest)->bucket;
+  const TokenBucket bucket = budget(QuotaType::kRequest)->bucket();
   Charge(QuotaType::kRequest, std::min(percent.count(), bucket.Tokens(Now()) + bucket.burst()));
 }
 
@@ -115,8 +115,8 @@ Duration Throttle::PauseLeft() const {
 }
 
 void Throttle::Pause(Applied& quota, Duration most) {
-  if (quota.budget->owner.type == QuotaType::kRequest) most = kRequestPauseMax;
-  const Duration pause = quota.budget->bucket.Delay(Now(), most);
+  if (quota.budget->owner().type == QuotaType::kRequest) most = kRequestPauseMax;
+  const Duration pause = quota.budget->bucket().Delay(Now(), most);
   const Instant until = Now() + pause;
   if (pause < kPauseMin || until <= quota.paused_until) return;
   quotas_.CountPause(*quota.budget, std::min(pause, until - quota.paused_until));

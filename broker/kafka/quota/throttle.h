@@ -2,7 +2,8 @@
 //
 //   request ─▶ charge its budgets ─▶ answer with throttle_time_ms ─▶ pause ─▶ next request
 //
-// The broker's loop. The connection's state owns it; requests keep a weak_ptr. Invariants:
+// A connection has one on each loop that serves it. Its state there owns it; requests keep a
+// weak_ptr. Invariants:
 // 1. A charge that overdraws a budget pauses the connection until the budget has made up for it.
 //    Later charges of other connections do not prolong that, so they all take turns.
 // 2. A connection's first request for a budget waits while that is overdrawn. The client cannot be

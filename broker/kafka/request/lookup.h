@@ -1,6 +1,6 @@
 // What several handlers look up: topics, replicas, leaders and where clients reach them.
 //
-// The broker's loop; pure over Services and one image.
+// The request's loop; pure over Services and one image.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // What a Kafka handler gets beside the request: who asks, in which version, and the one way to
 // answer.
 //
-// Called on the broker's loop. Invariants:
+// On the loop that serves the request. Invariants:
 // 1. A Reply is used at most once. One that is dropped unused closes the connection: no request
 //    stays unanswered.
 // 2. It may be used from inside the handler or any time later, also after the connection is gone.
@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/locked.h"
 #include "base/loop.h"
 #include "broker/kafka/clients/client_activity.h"
 #include "broker/kafka/quota/throttle.h"
@@ -35,7 +36,10 @@ class FetchSession;
 class FetchTurns;
 class TopicTraffic;
 
-// What is kept per connection.
+// The main loop and a network loop both count a connection's requests.
+using SharedActivity = std::shared_ptr<Locked<ClientActivity>>;
+
+// What each loop that serves a connection keeps of it.
 struct ConnectionState {
   // What the client said of itself (ApiVersions ≥ 3).
   std::string software_name;
@@ -49,7 +53,7 @@ struct ConnectionState {
   std::shared_ptr<const metadata::Caller> caller;  // null: not known yet
   bool principal_told = false;                     // to the connection
   std::shared_ptr<Throttle> throttle;              // null: the cluster has had no quota yet
-  std::shared_ptr<ClientActivity> activity;        // null: no client has logged in on it
+  SharedActivity activity;                         // null: no client has logged in on it
 };
 using ConnectionStates = std::map<std::uint64_t, ConnectionState>;  // by connection id
 
@@ -79,7 +83,7 @@ struct ReplyPath {
   std::shared_ptr<ErrorCounts> errors = nullptr;  // shared: a reply may outlive the dispatcher
   std::weak_ptr<Throttle> throttle = {};
   std::shared_ptr<net::FetchLease> lease = {};  // of Fetch and ShareFetch
-  std::shared_ptr<ClientActivity> activity = {};
+  SharedActivity activity = {};
 };
 
 // The response header: the correlation id, and an empty tag section in version 1.
@@ -181,7 +185,8 @@ class Reply {
     if (encoded.too_large)
       return Close("the response would exceed 128 MiB; request less data at a time");
     CountErrors(encoded.errors);
-    if (path_.activity) path_.activity->CountResponse(encoded.bytes);
+    if (path_.activity)
+      path_.activity->With([&](ClientActivity& it) { it.CountResponse(encoded.bytes); });
     net::Outcome outcome = net::Outcome::Reply(std::move(encoded.bytes));
     outcome.lease = std::move(path_.lease);
     std::exchange(path_.done, {})(std::move(outcome));
@@ -189,7 +194,8 @@ class Reply {
   void CountErrors(const Errors& errors) {
     for (const kafka::KafkaError error : errors) ++(*path_.errors)[{Response::kApiKey, error}];
     if (path_.activity && !errors.empty())
-      path_.activity->CountError(Response::kApiKey, errors.front());
+      path_.activity->With(
+          [&](ClientActivity& it) { it.CountError(Response::kApiKey, errors.front()); });
   }
 
   ReplyPath path_;

@@ -1,9 +1,11 @@
 // Services: everything that the Kafka handlers use of the broker. Handlers keep no state of their
 // own.
 //
-// On the main loop. All of it outlives the dispatcher.
+// On the main loop. A network loop has its own, with only the members that Produce and Fetch use
+// (network/network_loop.cc). All of it outlives the dispatcher.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -17,6 +19,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/precise_clock.h"
+#include "broker/kafka/quota/quota_budgets.h"
 #include "broker/model/health_warning.h"
 #include "broker/model/leadership_view.h"
 #include "broker/model/metadata_view.h"
@@ -48,12 +51,12 @@ class Transactions;
 class WaitLists;
 struct ShardServices;
 
-// What all sessions of Fetch hold together (api/fetch_session.h).
+// What all sessions of Fetch hold together (api/fetch_session.h). Any thread.
 struct FetchSessionTotals {
-  std::int32_t last_id = 0;
-  std::size_t sessions = 0;
-  std::size_t partitions = 0;
-  std::size_t further_topics = 0;  // after the first of each session
+  std::atomic<std::int32_t> last_id = 0;
+  std::atomic<std::size_t> sessions = 0;
+  std::atomic<std::size_t> partitions = 0;
+  std::atomic<std::size_t> further_topics = 0;  // after the first of each session
 };
 
 // Each returns the pause until its next call, or nothing when it has answered.
@@ -75,6 +78,7 @@ struct Services {
   ShareCalls* share_calls = nullptr;
   ShareSessions* share_sessions = nullptr;
   std::shared_ptr<FetchSessionTotals> fetch_sessions = std::make_shared<FetchSessionTotals>();
+  std::shared_ptr<Locked<QuotaBudgets>> quota_budgets = std::make_shared<Locked<QuotaBudgets>>();
   // The next steps of Metadata answers that take more than one; only the first goes on.
   std::shared_ptr<AnswerSteps> large_answers = std::make_shared<AnswerSteps>();
   std::function<DataDirectoryRoom()> data_directory = nullptr;
@@ -99,7 +103,7 @@ struct Services {
   std::function<HealthWarnings()> health_warnings = [] { return HealthWarnings(); };
   std::function<void(LogLevel)> set_log_level = [](LogLevel) {};  // of `log`
   std::function<Instant()> precise_now = &PreciseNow;  // read only under a request_percentage
-  std::size_t fetch_memory_bytes = SIZE_MAX;           // see net/fetch_memory.h
+  std::size_t fetch_memory_bytes = SIZE_MAX;           // of this loop; see net/fetch_memory.h
   std::size_t telemetry_memory_bytes = 32 << 20;       // see clients/client_telemetry.h
   Secret token_secret = {};                            // empty: delegation tokens are disabled
   std::function<std::int64_t()> agreed_wall_ms = [] { return 0; };  // of the brokers

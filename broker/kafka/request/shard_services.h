@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "base/loop.h"
 #include "base/mailbox.h"
@@ -14,19 +15,43 @@
 
 namespace kronika::broker {
 
+// Each loop that serves clients has one of its own in each shard.
 struct ShardServices {
+  // The main loop's.
   ShardServices(Loop& shard_loop, std::shared_ptr<Mailbox> to_main, Partitions& replicas,
                 Remote<WaitLists> wait_lists)
       : loop(shard_loop),
         main(std::move(to_main)),
+        asker(*main),
         partitions(replicas),
+        refused_batches(std::make_shared<RefusedBatches>()),
         watches(std::move(wait_lists)) {}
+  ShardServices(const ShardServices& of_main, Mailbox& to_asker, WaitLists& wait_lists)
+      : loop(of_main.loop),
+        main(of_main.main),
+        asker(to_asker),
+        partitions(of_main.partitions),
+        refused_batches(of_main.refused_batches),
+        watches(RemoteTo(to_asker, wait_lists)) {}
+
+  // Makes those of a network loop at their first use.
+  ShardServices& ForNetworkLoop(std::size_t position, Mailbox& to_asker, WaitLists& wait_lists) {
+    if (position >= of_network_loops_.size()) of_network_loops_.resize(position + 1);
+    auto& own = of_network_loops_[position];
+    if (!own) own = std::make_unique<ShardServices>(*this, to_asker, wait_lists);
+    return *own;
+  }
 
   Loop& loop;
   const std::shared_ptr<Mailbox> main;
+  Mailbox& asker;  // to the loop that has the request
   Partitions& partitions;
-  RefusedBatches refused_batches;
+  // Of all loops, since a producer that reconnects may get another one.
+  const std::shared_ptr<RefusedBatches> refused_batches;
   ReplicaWatches watches;
+
+ private:
+  std::vector<std::unique_ptr<ShardServices>> of_network_loops_;
 };
 
 }  // namespace kronika::broker

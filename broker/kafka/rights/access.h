@@ -1,7 +1,7 @@
 // Access: what the caller of one request may do by one image. The rights mode and the audit log are
 // minded here, and nowhere else in the gate.
 //
-// The broker's loop; a copy may be kept until the answer. Every question is answered with yes
+// The request's loop; a copy may be kept until the answer. Every question is answered with yes
 // unless rights are enforced. A name is ignored where the resource is the cluster.
 #pragma once
 

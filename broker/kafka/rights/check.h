@@ -1,7 +1,7 @@
 // Check: one request at the gate, and what generated checks and written rules can do with it:
 // refuse all of it, take parts out, or change the answer on its way back.
 //
-// The broker's loop, inside Admit. Once the request is answered, further demands do nothing.
+// The request's loop, inside Admit. Once the request is answered, further demands do nothing.
 #pragma once
 
 #include <optional>

@@ -3,7 +3,7 @@
 //   request ──> Admit, generated from the schema's `needs` lines ──> Allowed<Request> ──> handler
 //                 └── denied parts ──────> put back into the answer, as errors <── Reply <──┘
 //
-// The broker's loop. Invariants:
+// The request's loop. Invariants:
 // 1. Only the gate makes an Allowed<Request>, and the handler gets it in the same turn.
 // 2. A handler sees nothing that was denied. Fetch and the requests of a share session are the
 //    exceptions, since they read what a session remembers, and long after: they ask for each topic.

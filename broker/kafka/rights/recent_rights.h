@@ -1,8 +1,9 @@
 // RecentRights: the answers that the ACLs gave last. A producer asks the same question with every
 // request, and a search in thousands of ACLs misses the processor's caches each time.
 //
-// The broker's loop. An answer counts only for the very image and caller that it was given for.
-// Neither ever changes, so any change of the metadata, and any new login, asks the ACLs again.
+// Each loop that serves clients has one. An answer counts only for the very image and caller that
+// it was given for. Neither ever changes, so any change of the metadata, and any new login, asks
+// the ACLs again.
 #pragma once
 
 #include <array>

@@ -1,6 +1,6 @@
 // The rules of the APIs that write, read and place records.
 //
-// The broker's loop. Source: Kafka's KafkaApis; KIP-98, KIP-679.
+// The request's loop. Source: Kafka's KafkaApis; KIP-98, KIP-679.
 #include <algorithm>
 
 #include "broker/kafka/request/replica_dirs_answer.h"

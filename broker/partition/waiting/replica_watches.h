@@ -1,5 +1,5 @@
-// How a fetch on the main loop waits for a replica in a shard. A read begins a *watch* of its
-// replica, which forwards the replica's notifications to a wait list on the main loop.
+// How a fetch on the main loop, or on a network loop, waits for a replica in a shard. A read begins
+// a *watch* of its replica, which forwards the replica's notifications to a wait list on that loop.
 //
 //   replica's WaitList ─▶ ReplicaWatches ── mailbox ──▶ WaitLists ─▶ fetches and their sessions
 //
@@ -19,7 +19,7 @@
 
 namespace kronika::broker {
 
-// On the main loop.
+// On the loop of the fetches.
 class WaitLists {
  public:
   // Only in the turn that brings the answer to a read which has watched the partition.

@@ -187,7 +187,8 @@ broker::ShardSeams SimBroker::AddShard(const std::shared_ptr<DurablePromises>& p
           .rng = own.rng,
           .checkers = own.workers.get(),
           .objects = own.objects.get(),
-          .mailbox_delay = DrawnDelay(rng_->Next())};
+          .mailbox_delay = DrawnDelay(rng_->Next()),
+          .network_loop = &own.network_loop};
 }
 
 void SimBroker::Run(const metadata::Identity& identity, Mailbox::Delay mailbox_delay) {
@@ -243,7 +244,11 @@ void SimBroker::Run(const metadata::Identity& identity, Mailbox::Delay mailbox_d
 void SimBroker::ServeWhenReady() {
   if (ended_ || stopping_) return;
   if (broker_->readiness().NotReadyReason().empty()) {
-    port_ = std::make_unique<SimPort>(*loop_, broker_->MakeServices());
+    std::vector<SimLoop*> network_loops;
+    network_loops.reserve(further_.size());
+    for (const auto& shard : further_) network_loops.push_back(&shard->network_loop);
+    port_ = std::make_unique<SimPort>(*loop_, broker_->MakeServices(), broker_->shards().network(),
+                                      network_loops);
     listens_ = true;
     return;
   }
@@ -281,22 +286,30 @@ bool SimBroker::HasStarted() const {
   return true;
 }
 
+SimLoop& SimBroker::LoopOf(std::size_t number) {
+  if (number == 0) return *loop_;
+  if (number <= further_.size()) return further_[number - 1]->loop;
+  return further_[number - 1 - further_.size()]->network_loop;
+}
+
 bool SimBroker::paused() const {
-  const auto is_paused = [](const auto& shard) { return shard->loop.paused(); };
+  const auto is_paused = [](const auto& shard) {
+    return shard->loop.paused() || shard->network_loop.paused();
+  };
   return loop_ && (loop_->paused() || std::ranges::any_of(further_, is_paused));
 }
 
 void SimBroker::Pause() {
-  for (broker::ShardId id = 0; id <= further_.size(); ++id) LoopOf(id).Pause();
+  for (std::size_t id = 0; id <= 2 * further_.size(); ++id) LoopOf(id).Pause();
 }
 
 void SimBroker::Resume() {
-  for (broker::ShardId id = 0; id <= further_.size(); ++id) LoopOf(id).Resume();
+  for (std::size_t id = 0; id <= 2 * further_.size(); ++id) LoopOf(id).Resume();
 }
 
 void SimBroker::SetWallClockOffsetMs(std::int64_t offset) {
   clock_offset_ms_ = offset;
-  for (broker::ShardId id = 0; id <= further_.size(); ++id) LoopOf(id).SetWallClockOffsetMs(offset);
+  for (std::size_t id = 0; id <= 2 * further_.size(); ++id) LoopOf(id).SetWallClockOffsetMs(offset);
 }
 
 std::vector<broker::Shard*> SimBroker::shards() const {
@@ -364,8 +377,7 @@ void SimBroker::EndLife() {
   listens_ = false;
   returned_before_ = returned();
   repairs_before_ = repairs();
-  loop_->Kill();
-  for (const auto& shard : further_) shard->loop.Kill();
+  for (std::size_t id = 0; id <= 2 * further_.size(); ++id) LoopOf(id).Kill();
   if (port_) port_->Die();
   for (const auto& shard : further_) shard->transport.reset();
   transport_.reset();

@@ -142,7 +142,8 @@ class SimBroker {
   // Of all shards, while it runs.
   void ForEachGroup(const std::function<void(raft::Group&)>& visit);
   std::map<GroupId, broker::FencedReplica> fenced() const;
-  SimLoop& LoopOf(broker::ShardId shard) { return shard == 0 ? *loop_ : further_[shard - 1]->loop; }
+  // The network loops are numbered behind the shards.
+  SimLoop& LoopOf(std::size_t number);
   SimLoop& loop() { return *loop_; }
   FakeDisk& disk() { return disk_; }
   FakeKvStore& store() { return store_; }
@@ -161,10 +162,15 @@ class SimBroker {
  private:
   struct FurtherShard {
     FurtherShard(SimScheduler& scheduler, FakeDisk& disk, std::uint64_t seed)
-        : rng(seed), loop(scheduler), journal_files(disk, loop), segment_files(disk, loop) {}
+        : rng(seed),
+          loop(scheduler),
+          network_loop(scheduler),
+          journal_files(disk, loop),
+          segment_files(disk, loop) {}
 
     SeededRng rng;
     SimLoop loop;
+    SimLoop network_loop;
     FakeFiles journal_files;
     FakeFiles segment_files;
     std::unique_ptr<Workers> workers;

@@ -30,6 +30,11 @@ Slice WithSizeField(const Slices& frame) {
   return out;
 }
 
+auto MakeMemory(SimLoop& loop, Log* log) {
+  return std::make_shared<broker::net::RequestMemory>(&loop, log,
+                                                      broker::net::RequestMemoryOptions{});
+}
+
 }  // namespace
 
 SimWire::SimWire(SimWires& wires, BrokerId broker, Client client)
@@ -40,19 +45,65 @@ Instant SimWire::Arrival(Instant& last) {
   return last;
 }
 
+// Bytes reach a network loop also while the main loop is paused.
+SimLoop& SimWire::ArrivalLoop() const {
+  return port_->network_ports_.empty() ? *loop_ : wires_.clients_;
+}
+
+SimLoop& SimWire::StreamLoop() const {
+  return is_moved_ ? *port_->network_ports_[position_].loop : *loop_;
+}
+
+void SimWire::Lose() {
+  if (port_->network_ports_.empty()) return connection_->OnLost();
+  loop_->Post([self = shared_from_this()] {
+    if (!self->connection_) return;
+    if (self->moved_) {
+      self->port_->network_.EndsOf(self->position_).first->Send([self] {
+        if (self->moved_) self->moved_->OnLost();
+      });
+    }
+    self->connection_->OnLost();
+  });
+}
+
+void SimWire::MoveToNetworkLoop(FrameReader reader) {
+  position_ = port_->logins_.OnMove(connection_->peer());
+  if (!moved_) {
+    broker::net::Peer peer = connection_->peer();
+    peer.close = nullptr;  // so that it is bound to the new connection
+    moved_ = std::make_shared<broker::net::Connection>(
+        broker::net::ConnectionLimits{}, std::move(peer), this, &port_->network_.SinkOf(position_),
+        port_->network_ports_[position_].memory);
+    moved_->OnMove([this](FrameReader rest) { MoveToMainLoop(std::move(rest)); });
+  }
+  port_->network_.EndsOf(position_).first->Send(
+      [self = shared_from_this(), reader = std::move(reader)]() mutable {
+        self->is_moved_ = true;
+        if (self->moved_) self->moved_->Resume(std::move(reader));
+      });
+}
+
+void SimWire::MoveToMainLoop(FrameReader reader) {
+  port_->network_.EndsOf(position_).second->Send(
+      [self = shared_from_this(), reader = std::move(reader)]() mutable {
+        self->is_moved_ = false;
+        if (self->connection_) self->connection_->Resume(std::move(reader));
+      });
+}
+
 void SimWire::Send(const Slices& frame) {
   if (broken_ || !loop_) return;
-  loop_->RunAt(Arrival(last_to_broker_), [self = shared_from_this(), bytes = WithSizeField(frame)] {
-    self->OnArrived(bytes);
-  });
+  ArrivalLoop().RunAt(
+      Arrival(last_to_broker_),
+      [self = shared_from_this(), bytes = WithSizeField(frame)] { self->OnArrived(bytes); });
 }
 
 void SimWire::OnArrived(const Slice& bytes) {
   if (broken_) return;
   if (wires_.IsCut(broker_)) {
     broken_ = true;  // nothing behind a gap; the client finds out by itself
-    connection_->OnLost();
-    return;
+    return Lose();
   }
   wires_.CountDelivered(broker_, bytes.bytes());
   inbox_.append(bytes.text());
@@ -62,14 +113,14 @@ void SimWire::OnArrived(const Slice& bytes) {
 void SimWire::Feed() {
   if (feeding_ || inbox_.empty() || into_.empty()) return;
   feeding_ = true;
-  loop_->Post([self = shared_from_this()] {
+  StreamLoop().Post([self = shared_from_this()] {
     self->feeding_ = false;
     if (self->broken_) return;
     const MutableBytes into = std::exchange(self->into_, {});
     const std::size_t count = std::min(into.size(), self->inbox_.size());
     std::memcpy(into.data(), self->inbox_.data(), count);
     self->inbox_.erase(0, count);
-    self->connection_->OnReceived(count);
+    self->StreamOwner().OnReceived(count);
   });
 }
 
@@ -109,12 +160,13 @@ void SimWire::Send(std::span<const Bytes> pieces) {
           }
         }
       });
-  loop_->Post([self = shared_from_this()] {
-    if (!self->broken_) self->connection_->OnSent();
+  StreamLoop().Post([self = shared_from_this()] {
+    if (!self->broken_) self->StreamOwner().OnSent();
   });
 }
 
 void SimWire::Close(std::string) {
+  if (moved_) Lose();
   TellClient();
 }
 
@@ -122,14 +174,15 @@ void SimWire::HangUp() {
   client_ = {};
   if (!loop_ || broken_) return;
   // What was sent before arrives and may still be carried out.
-  loop_->RunAt(Arrival(last_to_broker_), [self = shared_from_this()] {
+  ArrivalLoop().RunAt(Arrival(last_to_broker_), [self = shared_from_this()] {
     if (std::exchange(self->broken_, true)) return;
-    self->connection_->OnLost();
+    self->Lose();
   });
 }
 
 void SimWire::ServerDies() {
   const bool was_broken = std::exchange(broken_, true);
+  if (moved_) std::exchange(moved_, nullptr)->OnLost();
   connection_->OnLost();
   connection_.reset();
   loop_ = nullptr;
@@ -145,11 +198,24 @@ void SimWire::TellClient() {
 
 void SimWire::Accept(SimPort& port, std::uint64_t id) {
   loop_ = &port.loop_;
+  port_ = &port;
   connection_ = std::make_shared<broker::net::Connection>(
       broker::net::ConnectionLimits{},
       broker::net::Peer{.id = id, .address = "sim:1", .host = "sim", .listener = "PLAINTEXT"}, this,
-      &port.dispatcher_, port.memory_);
+      &port.logins_, port.memory_);
+  connection_->OnMove([this](FrameReader reader) { MoveToNetworkLoop(std::move(reader)); });
   loop_->Post([self = shared_from_this()] { self->connection_->Start(); });
+}
+
+SimPort::SimPort(SimLoop& loop, const broker::Services& services, broker::NetworkLoops& network,
+                 const std::vector<SimLoop*>& network_loops)
+    : loop_(loop),
+      network_(network),
+      dispatcher_(services),
+      memory_(MakeMemory(loop, services.log)) {
+  network.Serve(services);
+  for (SimLoop* each : network_loops)
+    network_ports_.push_back({each, MakeMemory(*each, services.log)});
 }
 
 void SimPort::Accept(const std::shared_ptr<SimWire>& wire) {
@@ -197,7 +263,7 @@ void SimWires::Break(BrokerId broker, double chance) {
     wire->broken_ = true;
     wire->TellClient();
     wire->loop_->Post([wire] {
-      if (wire->connection_) wire->connection_->OnLost();
+      if (wire->connection_) wire->Lose();
     });
   }
 }

@@ -1,7 +1,7 @@
 // The wires between simulated clients and brokers: connections that deliver bytes in order, each
 // with a latency of its own, and that break.
 //
-//   SimClient ──frame──▶ SimWire ──bytes──▶ net::Connection ─▶ Dispatcher    of one broker's life
+//   SimClient ──frame──▶ SimWire ──bytes──▶ net::Connection ─▶ Logins    of one broker's life
 //             ◀──frame──         ◀──bytes──
 //
 // One thread. 1. A wire carries bytes whole and in order until it breaks; what was under way is
@@ -9,6 +9,7 @@
 // 2. The death of the broker, a cut and Break() end a wire; the client is told soon, except of a
 // cut, where it has to lose its patience by itself.
 // 3. A paused broker still accepts: what is sent to it waits.
+// 4. A wire moves between the main loop and a network loop, as a socket does.
 #pragma once
 
 #include <cstdint>
@@ -16,10 +17,11 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <vector>
 
 #include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "broker/kafka/dispatcher.h"
+#include "broker/kafka/login/logins.h"
 #include "broker/net/connection.h"
 
 namespace kronika::sim {
@@ -51,7 +53,14 @@ class SimWire final : public std::enable_shared_from_this<SimWire>, public ByteS
   friend class SimPort;
   friend class SimWires;
   void Accept(SimPort& port, std::uint64_t id);
+  void MoveToNetworkLoop(FrameReader reader);
+  void MoveToMainLoop(FrameReader reader);
   void Feed();
+  // Ends the broker's connections.
+  void Lose();
+  SimLoop& ArrivalLoop() const;
+  SimLoop& StreamLoop() const;
+  broker::net::Connection& StreamOwner() const { return is_moved_ ? *moved_ : *connection_; }
   void ServerDies();
   void TellClient();
   Instant Arrival(Instant& last);
@@ -64,6 +73,10 @@ class SimWire final : public std::enable_shared_from_this<SimWire>, public ByteS
   bool broken_ = false;      // nothing is delivered any more
   SimLoop* loop_ = nullptr;  // the broker's, in the life that accepted this wire
   std::shared_ptr<broker::net::Connection> connection_;
+  SimPort* port_ = nullptr;
+  std::shared_ptr<broker::net::Connection> moved_;  // on a network loop; null: it has never moved
+  std::size_t position_ = 0;                        // of that loop
+  bool is_moved_ = false;
   std::string inbox_;  // arrived and not read yet
   MutableBytes into_;  // where the connection waits for bytes
   bool feeding_ = false;
@@ -74,11 +87,8 @@ class SimWire final : public std::enable_shared_from_this<SimWire>, public ByteS
 // The listener of one life of a broker: its dispatcher, its connections and their memory.
 class SimPort {
  public:
-  SimPort(SimLoop& loop, const broker::Services& services)
-      : loop_(loop),
-        dispatcher_(services),
-        memory_(std::make_shared<broker::net::RequestMemory>(
-            &loop, services.log, broker::net::RequestMemoryOptions{})) {}
+  SimPort(SimLoop& loop, const broker::Services& services, broker::NetworkLoops& network,
+          const std::vector<SimLoop*>& network_loops);
   // The process is gone: the wires break. The dispatcher stays until the broker is destroyed.
   void Die();
   void Accept(const std::shared_ptr<SimWire>& wire);
@@ -86,8 +96,16 @@ class SimPort {
  private:
   friend class SimWire;
   friend class SimWires;
+  struct NetworkPort {
+    SimLoop* loop;
+    std::shared_ptr<broker::net::RequestMemory> memory;
+  };
+
   SimLoop& loop_;
+  broker::NetworkLoops& network_;
   broker::Dispatcher dispatcher_;
+  broker::Logins logins_{{.services = dispatcher_.services()}, dispatcher_, &network_};
+  std::vector<NetworkPort> network_ports_;
   std::shared_ptr<broker::net::RequestMemory> memory_;
   std::map<std::uint64_t, std::shared_ptr<SimWire>> wires_;
   std::uint64_t last_ = 0;

@@ -86,7 +86,8 @@ TEST_F(Quotas, TheFirstMatchCountsAndSaysWhoSharesTheBudget) {
   EXPECT_EQ(quotas_.Find({"u", "c"}, kFetch), nullptr);
   for (const QuotaEntity& entity : order) {
     const auto budget = quotas_.Find({"u", "c"}, kProduce);
-    ASSERT_EQ(budget->matched, entity);
+    quotas_.CountPause(*budget, {});
+    ASSERT_EQ(quotas_.throttled().at(budget->owner()).matched, entity);
     EXPECT_EQ(quotas_.Find({"other", "c"}, kProduce) == budget, !entity.user);
     EXPECT_EQ(quotas_.Find({"u", "other"}, kProduce) == budget, !entity.client_id);
     Set(kProduce, std::nullopt, entity);
@@ -104,9 +105,9 @@ TEST_F(Quotas, TheTablesAreBoundedAndForgetNoOverdraft) {
   EXPECT_EQ(quotas_.budgets(), 1U);
   EXPECT_EQ(quotas_.throttled().size(), ClientQuotas::kThrottledMax);
   for (std::size_t id = 0; id < ClientQuotas::kBudgetsMax + 3; ++id)
-    find(id)->bucket.Take(11, cluster_.loop.Now());
-  EXPECT_EQ(find(0)->bucket.Tokens(cluster_.loop.Now()), -1);
-  EXPECT_EQ(find(SIZE_MAX)->bucket.Tokens(cluster_.loop.Now()), -23) << "three share it";
+    find(id)->Take(11, cluster_.loop.Now());
+  EXPECT_EQ(find(0)->bucket().Tokens(cluster_.loop.Now()), -1);
+  EXPECT_EQ(find(SIZE_MAX)->bucket().Tokens(cluster_.loop.Now()), -23) << "three share it";
 }
 
 TEST_F(Quotas, AProduceBeyondTheBurstIsStoredAnsweredAndThenPaused) {
@@ -325,7 +326,7 @@ TEST_F(Quotas, NestedWorkIsChargedFromItsOuterBeginning) {
   clock_ = clock_ + 500ms;
   throttle.BeginWork();
   throttle.EndWork();
-  const TokenBucket& bucket = throttle.budget(kRequest)->bucket;
+  const TokenBucket bucket = throttle.budget(kRequest)->bucket();
   EXPECT_NEAR(bucket.burst() - bucket.Tokens(cluster_.loop.Now()), 50, 1);
 }
 

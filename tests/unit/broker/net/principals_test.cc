@@ -171,5 +171,16 @@ TEST_F(Principals, APausedConnectionIsNotTakenForSilent) {
   EXPECT_TRUE(paused.stream.closed);
 }
 
+TEST_F(Principals, AProducerOnAnotherLoopSwitchesTheWindowsOn) {
+  FairScheduler other_loop(loop_, fair_);
+  const FairScheduler::Principal flooding = fair_.Join("a");
+  flooding->produce_window.Add(ProduceWindow::kBytesMin);
+  fair_.OnProduceStarted(flooding, clock_);
+  EXPECT_TRUE(fair_.MayPipeline(*flooding));
+  other_loop.OnProduceStarted(other_loop.Join("b"), clock_);
+  fair_.OnProduceStarted(flooding, clock_);
+  EXPECT_FALSE(fair_.MayPipeline(*flooding));
+}
+
 }  // namespace
 }  // namespace kronika::broker::net::principals_test

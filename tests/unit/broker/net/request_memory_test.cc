@@ -363,5 +363,61 @@ TEST_F(RequestMemoryTest, WhoHoldsWholeRequestsIsToldWhileOthersWait) {
   EXPECT_EQ(honest.sink.hurries, 0);
 }
 
+TEST_F(RequestMemoryTest, OfSeveralLoopsOneAtATimeExceedsItsPart) {
+  const SharedUsage usage = SharedUsage::ForSeveralLoops();
+  const auto first_excess = std::make_shared<SharedLimit>(loop, usage);
+  const auto second_excess = std::make_shared<SharedLimit>(loop, usage);
+  const auto second =
+      std::make_shared<RequestMemory>(&loop, &log, RequestMemoryOptions{.bytes_max = 8 * kMiB});
+  memory->DivideAmong(2, first_excess);
+  second->DivideAmong(2, second_excess);
+
+  Client& ahead = AddAndSend(7 * kMiB, 6 * kMiB);
+  EXPECT_TRUE(ahead.all_sent());
+  Client& behind = *clients.emplace_back(std::make_unique<Client>(1, second));
+  behind.Begin(7 * kMiB, (7 * kMiB) + 4);
+  SendAll();
+  scheduler.RunFor(seconds(1));
+  SendAll();
+  EXPECT_LE(second->stats().charged, 4 * kMiB);
+  EXPECT_EQ(second->stats().waiting, 1U);
+
+  ahead.to_send.resize((7 * kMiB) + 4);
+  SendAll();
+  EXPECT_EQ(ahead.sink.requests.size(), 1U);
+  scheduler.RunFor(std::chrono::milliseconds(20));
+  SendAll();
+  EXPECT_EQ(behind.sink.requests.size(), 1U);
+  EXPECT_EQ(first_excess->Total().jobs, 0U);
+}
+
+TEST_F(RequestMemoryTest, AParkedRequestIsHurriedForAnotherLoop) {
+  const SharedUsage usage = SharedUsage::ForSeveralLoops();
+  const auto excess = std::make_shared<SharedLimit>(loop, usage);
+  memory->DivideAmong(2, excess);
+  Client& parked = Add();
+  parked.Begin(17 * kMiB, (17 * kMiB) + 4);  // so large that nothing is read behind it
+  while (parked.Send()) {
+  }
+  scheduler.RunFor(std::chrono::milliseconds(1900));
+  EXPECT_EQ(parked.sink.hurries, 0);
+  SharedLimit other_loop(loop, usage);
+  ASSERT_FALSE(other_loop.TryTake({.jobs = 1}, {.jobs = 1}));
+  scheduler.RunFor(std::chrono::milliseconds(200));
+  EXPECT_EQ(parked.sink.hurries, 1);
+}
+
+TEST_F(RequestMemoryTest, PartsThatCameFromAnotherLoopDoNotBlockTheBudgetForEver) {
+  Client& client = Add();
+  RequestAccount arrived(memory, nullptr);
+  arrived.Settle({.begun = 9 * kMiB});
+  client.Begin(kMiB, kMiB + 4);
+  SendAll();
+  ASSERT_FALSE(client.all_sent());
+  scheduler.RunFor(seconds(2));
+  SendAll();
+  EXPECT_EQ(client.sink.requests.size(), 1U);
+}
+
 }  // namespace
 }  // namespace kronika::broker::net
