@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/planted.h"
+
 namespace kronika::broker {
 namespace {
 
@@ -19,7 +21,9 @@ constexpr int kFailuresMax = 50;
 void AppendMarkerInEpoch(Partitions& replicas, const MarkersPayload::Target& target,
                          const TransactionMarker& marker, Callback<KafkaError> done) {
   Partition* replica = replicas.FindStored(target.partition.topic, target.partition.number);
-  if (replica == nullptr || replica->Status().leader_epoch != target.leader_epoch)
+  if (replica == nullptr) return done(KafkaError::kNotLeaderOrFollower);
+  if (replica->Status().leader_epoch != target.leader_epoch &&
+      !KRONIKA_PLANTED("marker-in-any-epoch"))
     return done(KafkaError::kNotLeaderOrFollower);
   replica->AppendMarker(
       marker, [done = std::move(done)](const AppendResult& result) mutable { done(result.error); });

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "base/planted.h"
+
 namespace kronika::broker {
 
 void FolderOwners::Reserve(const std::string& folder, GroupId group) {
@@ -10,6 +12,7 @@ void FolderOwners::Reserve(const std::string& folder, GroupId group) {
 }
 
 bool FolderOwners::Acquire(const std::string& folder, GroupId group) {
+  if (KRONIKA_PLANTED("folder-has-two-owners")) return true;
   return table_.With([&](Table& table) {
     return !table.retiring.contains(folder) &&
            table.owners.try_emplace(folder, group).first->second == group;

@@ -82,6 +82,7 @@ bool WhileSoundWithShards(SimCluster& cluster, SimBroker& victim,
 // shard_topic_faults.cc
 bool CreateTopicDuringShardPause(SimCluster& cluster, SimBroker& victim);
 bool DeleteTopicBeforeShardCheckpoints(SimCluster& cluster, SimBroker& victim);
+bool ProduceBeforeTopicExists(SimCluster& cluster, SimBroker& victim);
 
 // transaction_schedules.cc
 std::vector<Fault> TransactionFaults();

@@ -119,6 +119,13 @@ bool PauseShard(SimCluster& cluster, SimBroker& victim) {
                         [&] { return 1 + cluster.rng().Below(CountFurtherShards(victim)); });
 }
 
+// No group depends on it. The main loop serves its clients when they connect again.
+bool PauseNetworkLoop(SimCluster& cluster, SimBroker& victim) {
+  return PauseDrawnLoop(cluster, victim, [&] {
+    return 1 + CountFurtherShards(victim) + cluster.rng().Below(CountFurtherShards(victim));
+  });
+}
+
 bool PauseMainLoop(SimCluster& cluster, SimBroker& victim) {
   return PauseDrawnLoop(cluster, victim, [] { return broker::kMainShard; });
 }
@@ -192,9 +199,11 @@ std::vector<Fault> ShardFaults(const Scenario& scenario) {
   if (!HasShards(scenario.seed)) return {};
   return {{"pause of a shard", PauseShard},
           {"pause of the main loop", PauseMainLoop},
+          {"pause of a network loop", PauseNetworkLoop},
           {"start with another shard count", ChangeShardCount},
           {"stale shard journal", RestoreShardJournal},
           {"topic created during a shard's pause", CreateTopicDuringShardPause},
+          {"batch refused before its topic exists", ProduceBeforeTopicExists},
           {"topic deleted before the shards' checkpoints", DeleteTopicBeforeShardCheckpoints}};
 }
 

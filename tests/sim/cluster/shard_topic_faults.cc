@@ -1,10 +1,11 @@
-// Crashes at which the stored image and the journals of further shards could disagree about a
-// topic. The start must not take that for lost data.
+// Moments at which the main loop and the further shards could disagree about a topic. A start must
+// not take that for lost data, and a producer's batches must keep their order.
 //
 //   pause a shard ─▶ create the topic ─▶ checkpoint of the main shard ─▶ crash
 //   store the image ─▶ delete the topic ─▶ checkpoints of the further shards ─▶ crash
+//   a batch is refused ─▶ create the topic ─▶ the producer's next batch arrives
 //
-// One thread. The topic has no clients, and is deleted afterwards. Source: SAFETY A3.
+// One thread. The topic has no other clients, and is deleted afterwards. Source: SAFETY A3.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -12,9 +13,12 @@
 #include <optional>
 #include <vector>
 
+#include "base/contains.h"
 #include "broker/model/store_keys.h"
 #include "broker/rpc/operations.h"
+#include "proto/kafka/produce.h"
 #include "tests/sim/cluster/cluster_faults.h"
+#include "wal/record_batch.h"
 
 namespace kronika::sim {
 
@@ -114,6 +118,47 @@ void CrashAndExpectNoFence(SimCluster& cluster, SimBroker& victim,
   for (const auto& [group, fenced] : victim.fenced()) report(group, fenced.why);
 }
 
+// One record for each partition. Returns their errors, or nothing if no response came.
+std::vector<kafka::KafkaError> ProduceToAll(SimCluster& cluster, SimClient& client, BrokerId broker,
+                                            std::int64_t producer_id, std::int32_t sequence) {
+  kafka::ProduceRequest request{.transactional_id = std::nullopt, .acks = -1, .timeout_ms = 1000};
+  auto& topic = request.topic_data.emplace_back();
+  topic.name = kShardedTopic;
+  for (std::int32_t number = 0; number < kShardedPartitions; ++number) {
+    wal::RecordBuilder builder(
+        {.producer_id = producer_id,
+         .producer_epoch = static_cast<std::int16_t>(producer_id < 0 ? -1 : 0),
+         .base_sequence = sequence});
+    builder.Add({.timestamp = client.world().loop.WallNowMs(), .value = "v"});
+    topic.partition_data.push_back({.index = number, .records = builder.Build()});
+  }
+  std::optional<std::vector<kafka::KafkaError>> errors;
+  client.Ask(broker, request, /*version=*/9,
+             [&errors](const Result<kafka::ProduceResponse>& response) {
+               errors.emplace();
+               if (!response) return;
+               for (const auto& partition : response->responses.at(0).partition_responses)
+                 errors->push_back(partition.error_code);
+             });
+  if (!cluster.RunUntilTrue([&] { return errors.has_value(); }, 2 * SimClient::kPatience))
+    client.Stop();
+  return errors.value_or(std::vector<kafka::KafkaError>());
+}
+
+// The paused shard removes the old topic's folders only after the new one has got records. Those
+// must not be in them, or the checkpoints would refer to files that are gone.
+void ResumeBehindWrites(SimCluster& cluster, SimBroker& victim) {
+  SimClient client(cluster.load().world(), "successor-producer");
+  cluster.RunFor(milliseconds(500));
+  for (const auto& broker : cluster.brokers())
+    ProduceToAll(cluster, client, broker->id(), /*producer_id=*/-1, /*sequence=*/-1);
+  for (broker::ShardId shard = 1; shard <= CountFurtherShards(victim); ++shard) {
+    if (!victim.LoopOf(shard).paused()) TakeCheckpoint(cluster, victim, shard);
+  }
+  victim.Resume();
+  cluster.RunFor(milliseconds(500));
+}
+
 bool CrashAfterCreation(SimCluster& cluster, SimBroker& victim) {
   // The new topic's replicas wait for folders that the paused shard has yet to give up.
   const bool recreates = cluster.rng().Chance(0.5);
@@ -133,6 +178,7 @@ bool CrashAfterCreation(SimCluster& cluster, SimBroker& victim) {
   // Either outcome is right, as long as the new image stays out of the store.
   TakeCheckpoint(cluster, victim, broker::kMainShard);
   if (!victim.running()) return false;
+  if (recreates && cluster.rng().Chance(0.5)) ResumeBehindWrites(cluster, victim);
   CrashAndExpectNoFence(cluster, victim, groups);
   if (recreates) cluster.Count("topic created again during a shard's pause");
   return true;
@@ -154,6 +200,23 @@ bool CrashAfterDeletion(SimCluster& cluster, SimBroker& victim) {
   return true;
 }
 
+// A partition lets an unknown producer begin at any sequence, so the retry would come too late.
+bool SendBehindRefusal(SimCluster& cluster, SimBroker& victim) {
+  SimClient client(cluster.load().world(), "early-producer");
+  const auto producer_id =
+      static_cast<std::int64_t>((1ULL << 50) + cluster.rng().Below(1ULL << 40));
+  if (!DeleteShardedTopic(cluster, victim)) return false;
+  const auto first = ProduceToAll(cluster, client, victim.id(), producer_id, 0);
+  if (!Contains(first, kafka::KafkaError::kUnknownTopicOrPartition) ||
+      PrepareTopic(cluster, victim).empty())
+    return false;
+  if (Contains(ProduceToAll(cluster, client, victim.id(), producer_id, 1),
+               kafka::KafkaError::kNone))
+    cluster.Violation(
+        fmt::format("broker {} took a batch behind one that it had refused", victim.id().value));
+  return true;
+}
+
 bool RunAndDeleteTopic(SimCluster& cluster, SimBroker& victim,
                        bool (*fault)(SimCluster&, SimBroker&)) {
   return WhileSoundWithShards(cluster, victim, [&] {
@@ -172,6 +235,10 @@ bool CreateTopicDuringShardPause(SimCluster& cluster, SimBroker& victim) {
 
 bool DeleteTopicBeforeShardCheckpoints(SimCluster& cluster, SimBroker& victim) {
   return RunAndDeleteTopic(cluster, victim, CrashAfterDeletion);
+}
+
+bool ProduceBeforeTopicExists(SimCluster& cluster, SimBroker& victim) {
+  return RunAndDeleteTopic(cluster, victim, SendBehindRefusal);
 }
 
 }  // namespace kronika::sim

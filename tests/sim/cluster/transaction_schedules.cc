@@ -98,6 +98,22 @@ void MoveCoordinators(SimCluster& cluster, SimBroker& to) {
   cluster.RunFor(milliseconds(40));
 }
 
+// Returns whether `to` leads the log soon.
+bool MoveLeader(SimCluster& cluster, const TransactionalLog& log, SimBroker& to) {
+  const auto topic = to.running() ? to.broker().Image()->FindTopic(log.topic) : nullptr;
+  if (!topic) return false;
+  const GroupId id = topic->partitions.at(static_cast<std::size_t>(log.partition))->group;
+  for (auto& from : cluster.brokers()) {
+    raft::Group* group = from.get() != &to && from->running() ? from->FindGroup(id) : nullptr;
+    if (group) IgnoreError(group->TransferLeadership(to.id()), "only a leader can");
+  }
+  const auto leads = [&] {
+    const broker::Partition* replica = to.FindReplica(log.topic, log.partition);
+    return replica && replica->Status().leads;
+  };
+  return cluster.RunUntilTrue(leads, seconds(1));
+}
+
 // The coordinator is cut off when the commit comes, and the client gives up. The next one aborts.
 bool LoseDecision(SimCluster& cluster, SimBroker&) {
   auto stage = SetStage(cluster, cluster.rng().Chance(0.5));
@@ -159,6 +175,30 @@ bool RepeatMarker(SimCluster& cluster, SimBroker&) {
                           [](const broker::AppendResult&) {});
   }
   return Await(cluster, [&](const auto& then) { stage->producer.End(true, then); });
+}
+
+// A commit marker of the first version is slow, and its retry reaches another leader. When it
+// arrives, the first one leads again, and the next transaction is open.
+bool DelayMarkerOverTwoLeaders(SimCluster& cluster, SimBroker&) {
+  auto stage = SetStage(cluster, false);
+  TransactionalLog& log = cluster.load().transactions()->main_log();
+  if (!stage || stage->other == stage->third || !MoveLeader(cluster, log, *stage->other) ||
+      !Write(cluster, *stage, log))
+    return false;
+  constexpr Duration kDelay = milliseconds(2500);  // the coordinator waits 2 s for an answer
+  const Instant arrived = cluster.scheduler().Now() + kDelay + milliseconds(200);
+  cluster.network().Delay(stage->coordinator->id(), stage->other->id(), kDelay);
+  if (!Await(cluster, [&](const auto& then) { stage->producer.End(true, then); }) ||
+      !MoveLeader(cluster, log, *stage->third))
+    return false;
+  stage->producer.Begin();
+  if (!Write(cluster, *stage, log)) return false;
+  // Again and again, since leadership returns to the preferred replica.
+  while (cluster.scheduler().Now() < arrived) {
+    if (!MoveLeader(cluster, log, *stage->other)) return false;
+    cluster.RunFor(milliseconds(20));
+  }
+  return Await(cluster, [&](const auto& then) { stage->producer.End(false, then); });
 }
 
 // The transaction ends at a coordinator that has not heard of its topic yet.
@@ -235,6 +275,7 @@ std::vector<Fault> TransactionFaults() {
           {"decision cut off from its markers", CutOffMarkers},
           {"confirmation overtaken by a marker", OvertakeConfirmation},
           {"marker repeated in the next transaction", RepeatMarker},
+          {"marker delayed over two changes of leader", DelayMarkerOverTwoLeaders},
           {"coordinator with older metadata", EndWithOlderMetadata},
           {"transaction ended on low disks", EndOnLowDisks},
           {"crowd behind an open transaction", CrowdOpenTransaction},
