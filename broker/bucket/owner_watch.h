@@ -35,6 +35,8 @@ class OwnerWatch final : public BucketOwner {
   std::string LastingProblem() const;
   // A recent listing has marks of this cluster, or of a copy of it.
   bool FindsMarks() const;
+  // As every broker does for a moment after a claim, each at its own time.
+  bool AwaitsFirstMarks() const { return standing_ == Standing::kUnmarked; }
   // Nothing is deleted until an operator acts.
   bool NeedsClaim() const;
   // The marks show another state of this cluster that is as far or further. None: their first

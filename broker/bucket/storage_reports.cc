@@ -191,7 +191,8 @@ StorageReports::Collected StorageReports::Join(
     const auto report = answer ? DecodePayload<wire::StorageReport>(answer->bytes())
                                : std::unexpected(answer.error());
     out.report.brokers.push_back(StorageOfPeer(id, report));
-    if (report && report->finds_marks() && parts_.owner && !parts_.owner->FindsMarks()) {
+    if (report && report->finds_marks() && parts_.owner && !parts_.owner->FindsMarks() &&
+        !parts_.owner->AwaitsFirstMarks()) {
       out.obstacle = fmt::format(
           "broker {} finds the ownership markers in {}, but this broker finds none in {}: compare "
           "storage_url in their node configuration files",

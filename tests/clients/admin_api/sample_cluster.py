@@ -12,7 +12,7 @@ from typing import NamedTuple
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import object_stores
 import wire
-from cluster import BINARY, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest, Kronika
+from cluster import BINARY, NO_SHARDS, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest, Kronika
 from ordered import errors, pipelined
 from process import run, wait_for
 from writes_and_reads import request
@@ -55,7 +55,7 @@ class SampleCluster(ClusterTest):
         cls.source = Kronika(1, SMALL_JOURNAL, cls.folder / "source")
         cls.addClassCleanup(cls.source.stop)
         cls.source.start()
-        return Kronika(3, SMALL_JOURNAL | cls.store.settings() | {"broker_defaults": json.dumps(BROKER_DEFAULTS)}, cls.folder)
+        return Kronika(3, SMALL_JOURNAL | NO_SHARDS | cls.store.settings() | {"broker_defaults": json.dumps(BROKER_DEFAULTS)}, cls.folder)
 
     @classmethod
     def before_start(cls):
