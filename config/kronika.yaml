@@ -101,10 +101,10 @@ data_dir: /var/lib/kronika
 # of the available cores, at most 8. (integer; auto, or 1 to 64)
 # workers: auto
 
-# Number of threads that own partitions, each with a journal of its own. With 0, the thread that
-# serves clients has them all. A changed number takes effect at the next start. With auto, a new
-# data directory chooses by cores, memory and free disk space, and an existing one keeps its number.
-# (integer; auto, 0, or a power of two from 2 to 64)
+# Number of threads that own partitions, each with a journal of its own. As many network threads
+# serve Produce and Fetch. With 0, one thread does both. A changed number takes effect at the next
+# start. With auto, a new data directory chooses by cores, memory and free disk space, and an
+# existing one keeps its number. (integer; auto, 0, or a power of two from 2 to 64)
 # shards: auto
 
 # Listeners that may accept connections from other machines without encryption or authentication.
@@ -520,7 +520,8 @@ data_dir: /var/lib/kronika
 #   # Maximum memory for client requests, from their first byte until the response; one request may
 #   # exceed it. At the limit, the broker stops reading requests. It is part of the memory budget
 #   # (memory_budget_bytes), and a small budget lowers the default. For each connection, the size of
-#   # its largest request (4 KiB to 128 KiB) is exempt.
+#   # its largest request (4 KiB to 128 KiB) is exempt. With shards, the main event loop and each
+#   # network thread have an equal part of it.
 #   queued.max.request.bytes: 268435456
 #   # Maximum bytes per second that this broker sends from its log segments to each broker that is
 #   # catching up. 0 selects a rate that leaves capacity for producers and always exceeds their

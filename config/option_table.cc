@@ -229,10 +229,10 @@ constexpr OptionDefinition kTable[] = {
      "auto is half of the available cores, at most 8.",
      &SetWorkers},
     {"shards", "integer", "auto", "auto, 0, or a power of two from 2 to 64",
-     "Number of threads that own partitions, each with a journal of its own. With 0, the thread "
-     "that serves clients has them all. A changed number takes effect at the next start. With "
-     "auto, a new data directory chooses by cores, memory and free disk space, and an existing one "
-     "keeps its number.",
+     "Number of threads that own partitions, each with a journal of its own. As many network "
+     "threads serve Produce and Fetch. With 0, one thread does both. A changed number takes effect "
+     "at the next start. With auto, a new data directory chooses by cores, memory and free disk "
+     "space, and an existing one keeps its number.",
      &SetShards},
     {"allow_insecure", "list", "false", "true, false, or names of listeners, peer, admin, registry",
      "Listeners that may accept connections from other machines without encryption or "

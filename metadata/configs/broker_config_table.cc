@@ -277,7 +277,8 @@ constexpr ConfigDefinition kBrokerConfigs[] = {
          "Maximum memory for client requests, from their first byte until the response; one "
          "request may exceed it. At the limit, the broker stops reading requests. It is part of "
          "the memory budget (memory_budget_bytes), and a small budget lowers the default. For each "
-         "connection, the size of its largest request (4 KiB to 128 KiB) is exempt."},
+         "connection, the size of its largest request (4 KiB to 128 KiB) is exempt. With shards, "
+         "the main event loop and each network thread have an equal part of it."},
     {.name = "replica.catch.up.bytes.per.second",
      .type = ConfigType::kLong,
      .default_value = "0",

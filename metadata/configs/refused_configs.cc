@@ -9,7 +9,7 @@ namespace {
 constexpr std::string_view kListeners =
     "set listeners and advertised_listeners in the node configuration file, and restart the broker";
 constexpr std::string_view kThreads = "Kronika has no such thread pool";
-constexpr std::string_view kWorkers = "set workers in the node configuration file";
+constexpr std::string_view kWorkers = "set shards or workers in the node configuration file";
 constexpr std::string_view kBuffer =
     "compaction has no such buffer: log.cleaner.dedupe.buffer.size "
     "bounds its memory";

@@ -83,7 +83,7 @@ class LiveConfigs(ClusterTest):
 
     def test_what_is_refused(self):
         for setting, answer in {"log.retention.m=5": "did you mean log.retention.ms", "num.partitions=3": "broker_defaults",
-                                "num.io.threads=8": "set workers", "log.retention.ms=soon": "whole number",
+                                "num.io.threads=8": "set shards or workers", "log.retention.ms=soon": "whole number",
                                 "unclean.leader.election.enable=true": "false", "log.retention.hours=5": "log.retention.ms"}.items():
             with self.subTest(setting):
                 self.assertIn(answer, self.kronika("config", "set", setting, code=1))
