@@ -18,7 +18,7 @@
 #include "broker/rpc/operations.h"
 #include "proto/kafka/produce.h"
 #include "tests/sim/cluster/cluster_faults.h"
-#include "wal/record_batch.h"
+#include "wal/record_builder.h"
 
 namespace kronika::sim {
 
