@@ -56,9 +56,10 @@ class Absence(ChaosTest):
             self.assertEqual(REQUEST_TIMED_OUT, held[0], "appended, and nobody else has it")
         wait_for(lambda: all(leads - 1 in others for _, leads, _ in self.partitions(topic, others[0])), 20, "the others lead")
         written = {i: self.written(i) for i in others}
+        journals = {i: max(3, 2 * self.cluster.metric(i, "kronika_shards")) for i in others}  # each shard has one
         load = self.load(topic, name=f"meanwhile{round_number}", bytes_per_second=20_000_000, record_bytes=8192)
-        wait_for(lambda: all(self.written(i) - written[i] > 3 * JOURNAL_BYTES for i in others), 120,
-                 "the others write three times the journal's size", 0.5)
+        wait_for(lambda: all(self.written(i) - written[i] > journals[i] * JOURNAL_BYTES for i in others), 120,
+                 "the others write several times the size of their journals", 0.5)
         load.finish()
         self.assert_load_is_well(load)
         sent = self.sent(others)

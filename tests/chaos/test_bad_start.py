@@ -212,7 +212,8 @@ class BadStart(ChaosTest):
         shutil.copytree(data, early)
         self.cluster.restart(self.VICTIM)
         more = self.load(self.shared.topic, name="more", bytes_per_second=20_000_000, record_bytes=8192)
-        wait_for(lambda: self.cluster.metric(self.VICTIM, "kronika_journal_files_recycled_total") >= 5, 60, "the journal went round")
+        files = 5 * max(1, self.cluster.metric(self.VICTIM, "kronika_shards"))  # of all journals
+        wait_for(lambda: self.cluster.metric(self.VICTIM, "kronika_journal_files_recycled_total") >= files, 60, "a journal went round")
         more.finish()
         self.cluster.kill(self.VICTIM)
         for part in ("journal", "store"):

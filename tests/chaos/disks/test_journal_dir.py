@@ -108,7 +108,7 @@ class JournalDir(unittest.TestCase):
                 self.assert_refused(pattern + ".*--replace 1")
         self.assert_refused("missing.*The last journal_dir was .*device", "--set", f"journal_dir={self.device / 'typo'}")
         with replaced(self.device, recent):
-            self.assert_fails("journal is older.*had reached write", "start")
+            self.assert_fails("journal (of shard \\d+ )?is older.*had reached write", "start")
         self.assertIn(".wal", run([BINARY, "dump", "journal", self.data / "journal"]).stdout)
         self.assertIn(self.records[-1], run([BINARY, "dump", "log", self.data / "topics" / "kept-0", "--records"]).stdout)
 
@@ -146,7 +146,7 @@ class JournalDir(unittest.TestCase):
         inner.rename(outer)
         self.cluster.configure(0, journal_dir=self.device)
         with replaced(outer, outdated):
-            self.assert_fails("journal is older.*had reached write", "start")
+            self.assert_fails("journal (of shard \\d+ )?is older.*had reached write", "start")
         self.restart_and_check()
 
     def test_peers_reject_a_stale_journal_that_the_broker_cannot_notice(self):
