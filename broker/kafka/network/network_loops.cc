@@ -73,12 +73,13 @@ void NetworkLoops::SetShardSilent(ShardId shard, const std::optional<Error>& why
 
 void NetworkLoops::Exchange() {
   environment_.running.RunAfterPeriod(kExchangePeriod, [this] { Exchange(); });
+  const std::set<BrokerId> live = environment_.live();
   for (std::size_t i = 0; i < members_.size(); ++i) {
     Member& member = members_[i];
     ++member.unanswered_periods;
     if (member.to_main.first->suspended()) continue;
     auto answer = CallAcross(*member.to_main.second, [this, i] { OnHeard(i); });
-    RemoteOf(i).Send([live = environment_.live(), answer](NetworkLoop& there) mutable {
+    RemoteOf(i).Send([live = live, answer](NetworkLoop& there) mutable {
       there.OnMainLoopHeard(std::move(live));
       answer();
     });
