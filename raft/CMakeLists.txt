@@ -8,7 +8,7 @@ kronika_sources(kronika_raft
   calls.cc leader_states.cc move_limit.cc group/group.cc group/group_checkpoint.cc group/pending_reads.cc group/write_admission.cc
   group/replica_record.cc snapshot/install_sender.cc snapshot/install_receiver.cc snapshot/install_pace.cc snapshot/install_report.cc
   wire/frame_bytes.cc wire/codec.cc wire/peer_contact.cc wire/peer_hello.cc wire/life_bytes.cc group/journal_log_store.cc
-  group/log_store.cc group/prefetch_groups.cc)
+  group/log_store.cc group/prefetch_groups.cc ticker.cc)
 
 kronika_sources(kronika_fakes fake/fake_transport.cc fake/fake_log_store.cc)
 target_link_libraries(kronika_fakes PUBLIC kronika_raft)

@@ -60,13 +60,12 @@ void GroupManager::Start(StoreFailedHandler store_failed) {
   transport_.SetHandlers(
       [this](BrokerId from, Lane lane, Frame frame) { OnFrame(from, lane, frame); },
       [this](PeerState state) { OnPeer(state); });
-  last_tick_ = loop_.Now();
-  tick_timer_ = loop_.RunAfterPeriod(options_.tick, [this] { OnTick(); });
+  ticker_.Start(std::bind_front(&GroupManager::OnTicks, this));
 }
 
 void GroupManager::Halt() {
   if (std::exchange(stopped_, true)) return;
-  loop_.Cancel(tick_timer_);
+  ticker_.Stop();
   peers_.Halt();
 }
 
@@ -180,29 +179,13 @@ void GroupManager::Thaw() {
   }
 }
 
-Duration GroupManager::Standstill() const {
-  const Duration gap = loop_.Now() - last_tick_;
-  return gap > options_.tick * options_.raft.election_timeout_ticks ? gap - options_.tick
-                                                                    : Duration::zero();
-}
-
-Duration GroupManager::StoodStill() const {
-  return stood_still_ + Standstill();
-}
-
-void GroupManager::OnTick() {
-  Instant now = loop_.Now();
-  auto gap = now - last_tick_;
-  const bool long_gap = Standstill() > Duration::zero();
-  stood_still_ += Standstill();
-  last_tick_ = now;
-  tick_timer_ = loop_.RunAfterPeriod(options_.tick, [this] { OnTick(); });
-  const std::uint64_t aged = gap >= 2 * options_.tick ? 2 : 1;
+void GroupManager::OnTicks(std::uint64_t ticks, bool stood_still) {
   peers_.UpdateClock();
-  const std::uint64_t ticks = StepDownWhileStalled() ? 0 : aged;
-  if (long_gap) quiescence_.OnStandstill();
+  if (StepDownWhileStalled(ticks)) ticks = 0;
+  if (stood_still) quiescence_.OnStandstill();
   quiescence_.Tick(ticks);
   TellAll(ticks);
+  if (options_.shard != 0 && quiescence_.awake() == 0 && !stopped_) ticker_.SetSlowed(true);
   ScheduleTurnEnd();
 }
 
@@ -228,8 +211,8 @@ void GroupManager::TellAll(std::uint64_t ticks) {
   }
 }
 
-bool GroupManager::StepDownWhileStalled() {
-  if (!stalls_.Tick()) {
+bool GroupManager::StepDownWhileStalled(std::uint64_t ticks) {
+  if (!stalls_.Tick(ticks)) {
     may_lead_ = true;
     return false;
   }
@@ -276,6 +259,10 @@ void GroupManager::ProcessDirty() {
 
 void GroupManager::EndTurn() {
   turn_end_scheduled_ = false;
+  if (is_at_rest() && quiescence_.awake() > 0 && !stopped_) {
+    ticker_.SetSlowed(false);
+    if (hooks_.rest_ended) hooks_.rest_ended();
+  }
   ProcessDirty();
   const auto changes = leader_states_.TakeChanges();
   for (PeerLink* link : peers_.links()) {

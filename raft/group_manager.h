@@ -25,6 +25,7 @@
 #include "raft/message_router.h"
 #include "raft/quiescence.h"
 #include "raft/stalls.h"
+#include "raft/ticker.h"
 
 namespace kronika::raft {
 
@@ -97,7 +98,9 @@ class GroupManager final : public GroupHost, public TurnScheduler {
   LeaderStates& leader_states() { return leader_states_; }
   // How long this process stood still in all since Start(), now included: gaps that are longer than
   // an election timeout, but for a tick of each. True at once after a gap, whoever asks first.
-  Duration StoodStill() const;
+  Duration StoodStill() const { return ticker_.StoodStill(); }
+  // This is a further shard, and all its groups sleep. It then ticks less often (ticker.h).
+  bool is_at_rest() const { return ticker_.is_slowed(); }
   const ManagerOptions& options() const { return options_; }
   // A replica that was caught up within so many ticks is level with its leader: one second (SAFETY
   // A13).
@@ -121,12 +124,10 @@ class GroupManager final : public GroupHost, public TurnScheduler {
   Silence SilenceFor(GroupId group) const;
   // The first step runs inside the call, and none after Halt().
   void ForEachInSteps(std::string_view name, std::function<void(Group&)> visit);
-  void OnTick();
+  void OnTicks(std::uint64_t ticks, bool stood_still);
   void TellAll(std::uint64_t ticks);
-  // Since the last tick.
-  Duration Standstill() const;
   // Whether there is a stall. Leaders step down then.
-  bool StepDownWhileStalled();
+  bool StepDownWhileStalled(std::uint64_t ticks);
   void ScheduleTurnEnd() override;
   void EndTurn();
   void ProcessDirty();
@@ -167,10 +168,8 @@ class GroupManager final : public GroupHost, public TurnScheduler {
   bool turn_end_scheduled_ = false;
   bool stopped_ = false;
   bool may_lead_ = true;  // some replica may have become leader since all last stepped down
-  Instant last_tick_;
   Rarely divergence_told_;
-  Duration stood_still_{};  // until the last tick
-  TimerId tick_timer_;
+  Ticker ticker_{loop_, options_};
   Calls calls_;
   LeaderStates leader_states_;
   SnapshotRouter snapshots_;

@@ -40,6 +40,8 @@ struct ManagerEnvironment {
 // What the manager reports to the broker, and asks of it. Each may be empty.
 struct ManagerHooks {
   std::function<void(GroupId)> group_added;
+  // A group is awake again after GroupManager::is_at_rest().
+  std::function<void()> rest_ended;
   // A leader is of another history than its replica here. The owner calls Freeze().
   std::function<void(const Divergence&)> diverged;
   // The peer's liveness stream has closed.

@@ -10,7 +10,8 @@ constexpr Duration kMainLoopPatience = std::chrono::seconds(2);
 
 }  // namespace
 
-bool Stalls::Tick() {
+bool Stalls::Tick(std::uint64_t ticks) {
+  ticks_without_main_loop_ += ticks;
   const bool disk_hangs = DiskHangs();
   return MainLoopIsSilent() || disk_hangs;
 }
@@ -35,7 +36,7 @@ bool Stalls::DiskHangs() {
 
 bool Stalls::MainLoopIsSilent() {
   if (options_.shard == 0) return false;
-  const bool is_silent = options_.tick * ++ticks_without_main_loop_ > kMainLoopPatience;
+  const bool is_silent = options_.tick * ticks_without_main_loop_ > kMainLoopPatience;
   if (is_silent == std::exchange(main_loop_is_silent_, is_silent)) return is_silent;
   if (is_silent) {
     environment_.log.Warn("shard {} leads no partitions while the main event loop is stalled",

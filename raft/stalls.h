@@ -14,8 +14,8 @@ class Stalls {
   Stalls(const ManagerEnvironment& environment, const ManagerOptions& options)
       : environment_(environment), options_(options) {}
 
-  // Once a tick. It logs the beginning and the end of a stall.
-  bool Tick();
+  // So many ticks have passed. It logs the beginning and the end of a stall.
+  bool Tick(std::uint64_t ticks);
   void OnMainLoopHeard() { ticks_without_main_loop_ = 0; }
 
  private:

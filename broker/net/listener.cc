@@ -12,11 +12,11 @@
 
 #include "base/crypto/tls_reloader.h"
 #include "base/lifetime.h"
-#include "base/net/byte_stream.h"
 #include "base/net/socket_stream.h"
 #include "base/net/tls_handshake.h"
 #include "base/plural.h"
 #include "broker/net/acceptor.h"
+#include "broker/net/client_socket.h"
 #include "broker/net/listener_reports.h"
 #include "broker/net/moved_connections.h"
 
@@ -37,18 +37,14 @@ using Trouble = ListenerReports::Trouble;
 class TcpListener;
 
 // One socket and its connection. Alive while it is in the listener's list or one of its calls runs.
-class Session final : public ByteStream,
+class Session final : public ClientSocket,
                       public ConnectionOwner,
                       public std::enable_shared_from_this<Session> {
  public:
-  Session(TcpListener* listener, Peer peer) : listener_(listener), peer_(std::move(peer)) {}
+  Session(TcpListener* listener, Peer peer)
+      : ClientSocket(peer), listener_(listener), peer_(std::move(peer)) {}
 
   void Start(Descriptor socket);
-  void Receive(MutableBytes into) override { socket_->Receive(into, connection_); }
-  // TLS may give fewer bytes than have arrived, which would leave a large block half empty.
-  std::size_t Arrived() override { return UsesTls(peer_.protocol) ? 0 : socket_->Arrived(); }
-  bool HasHungUp() override { return socket_ && socket_->HasHungUp(); }
-  void Send(std::span<const Bytes> pieces) override { socket_->Send(pieces, connection_); }
   void Close(std::string reason) override { CloseFor(reason, connection_->saw_malformed_frame()); }
   void OnReturned(MovingStream stream) override;
   void OnEnded(const ConnectionEnd& end) override;
@@ -60,7 +56,9 @@ class Session final : public ByteStream,
 
   const Peer& peer() const { return peer_; }
   // A network loop keeps the time while it has the socket.
-  bool may_be_idle() const { return connection_ != nullptr && (connection_->paused() || !socket_); }
+  bool is_exempt_from_idle_limit() const {
+    return connection_ != nullptr && (connection_->paused() || !socket_);
+  }
   Instant last_move;
   std::list<std::shared_ptr<Session>>::iterator place;
 
@@ -80,9 +78,7 @@ class Session final : public ByteStream,
   Peer peer_;
   bool newcomer_ = false;
   std::optional<TlsHandshake> handshake_;
-  std::optional<SocketStream> socket_;    // this and the connection come after the handshake
-  SocketStream::Released silent_socket_;  // it has returned after Detach()
-  std::shared_ptr<Connection> connection_;
+  SocketStream::Released silent_socket_;                    // it has returned after Detach()
   const Remote<MovedConnections>* network_loop_ = nullptr;  // null: it has never moved
 };
 
@@ -413,7 +409,7 @@ void TcpListener::CloseIdle() {
   const Instant oldest = place_.loop->Now() + -options_.idle_max;
   while (!sessions_.empty() && sessions_.front()->last_move <= oldest) {
     const auto session = sessions_.front();
-    if (session->may_be_idle()) {
+    if (session->is_exempt_from_idle_limit()) {
       NoteActivity(*session, 0, 0);
       continue;
     }

@@ -1,20 +1,19 @@
 // See moved_connections.h.
 #include "broker/net/moved_connections.h"
 
-#include <optional>
 #include <utility>
+
+#include "broker/net/client_socket.h"
 
 namespace kronika::broker::net {
 
 // One connection on this loop. Only its owner's message destroys it, never one of its own calls.
-class MovedConnections::Guest final : public ByteStream {
+class MovedConnections::Guest final : public ClientSocket {
  public:
   Guest(const Place& place, Stats& stats, Origin origin)
-      : place_(place),
-        stats_(stats),
-        origin_(std::move(origin)),
-        connection_(std::make_shared<Connection>(origin_.limits, origin_.peer, this, &place.sink,
-                                                 place.memory)) {
+      : ClientSocket(origin.peer), place_(place), stats_(stats), origin_(std::move(origin)) {
+    connection_ =
+        std::make_shared<Connection>(origin_.limits, origin_.peer, this, &place.sink, place.memory);
     connection_->MeasureInto(&place.times);
     connection_->ScheduleBy(&place.scheduler);
     connection_->OnMove([this](FrameReader reader) { Return(std::move(reader)); });
@@ -46,11 +45,6 @@ class MovedConnections::Guest final : public ByteStream {
     connection_->OnLost();
   }
 
-  void Receive(MutableBytes into) override { socket_->Receive(into, connection_); }
-  // TLS may give fewer bytes than have arrived, which would leave a large block half empty.
-  std::size_t Arrived() override { return UsesTls(origin_.peer.protocol) ? 0 : socket_->Arrived(); }
-  bool HasHungUp() override { return socket_ && socket_->HasHungUp(); }
-  void Send(std::span<const Bytes> pieces) override { socket_->Send(pieces, connection_); }
   void Close(std::string reason) override {
     End({std::move(reason), connection_->saw_malformed_frame()});
   }
@@ -103,8 +97,6 @@ class MovedConnections::Guest final : public ByteStream {
   const Place& place_;
   Stats& stats_;
   const Origin origin_;
-  const std::shared_ptr<Connection> connection_;
-  std::optional<SocketStream> socket_;  // none while the stream is on the main loop
   Instant last_active_;
   TimerId idle_timer_;
 };

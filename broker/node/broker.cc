@@ -64,6 +64,7 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
           .config = ShardConfigOf(config_, settings_),
           .image = [this] { return Image(); },
           .state = [this] { return StateForShards(); },
+          .live_brokers = [this] { return leadership_->live(); },
           .on_disk_failure = [this](const Error& error) { OnDiskFailure(error); }})),
       ballast_(*seams_.data_files, seams_.log, config_.ballast_bytes, config_.disk_reserve_bytes),
       disk_(seams_.loop, seams_.segment_files, seams_.log, config_.disk_reserve_bytes) {

@@ -14,6 +14,7 @@ namespace kronika::broker {
 namespace {
 
 constexpr Duration kLook = std::chrono::milliseconds(50);
+constexpr Duration kLookAtRest = std::chrono::milliseconds(150);  // with the slowed tick
 constexpr Duration kPauseAfterFailure = std::chrono::milliseconds(200);
 constexpr Duration kBusyGroupPause = std::chrono::milliseconds(5);
 constexpr int kBusyGroupTries = 200;
@@ -96,7 +97,8 @@ void Checkpointer::Stop() {
 }
 
 void Checkpointer::OnTimer() {
-  timer_ = environment_.loop.RunAfterPeriod(kLook, [this] { OnTimer(); });
+  timer_ = environment_.loop.RunAfterPeriod(environment_.groups.is_at_rest() ? kLookAtRest : kLook,
+                                            [this] { OnTimer(); });
   // A seal or the record of a checkpoint may be what failed: no group waits for those, and a broker
   // whose journal takes nothing more must not go on leading (SAFETY D-7).
   if (auto failure = environment_.journal.status().failure) {

@@ -1,7 +1,8 @@
 // What the main loop and a shard regularly send each other, so that each can decide without asking.
 //
-// These are values. They are sent every Shards::kExchangePeriod, and earlier if a change matters at
-// once. Whoever reads them has to expect that they are that old, and older on a stalled loop.
+// These are values. They are sent every Shards::kExchangePeriod, less often for a shard at rest,
+// and earlier if a change matters at once. Whoever reads them has to expect that they are that old,
+// and older on a stalled loop.
 #pragma once
 
 #include <map>
@@ -49,6 +50,7 @@ struct ShardSymptoms {
 struct ShardStatus {
   bool is_replaying = true;    // it still applies the journal's backlog, or has not reported yet
   bool has_producers = false;  // a client's batch was applied in the last seconds
+  bool is_at_rest = false;     // all its groups sleep
   std::size_t replicas = 0;
   std::uint64_t journal_end = 0;  // as Journal::AcknowledgedSequence()
   // Sums over all writes of its journal so far.

@@ -227,6 +227,7 @@ void Shard::MakeCheckpointer(const Stored& stored) {
 }
 
 void Shard::Start() {
+  groups_->hooks().rest_ended = running_.Guard([this] { SendStatus(); });
   groups_->Start(on_fatal_);
   checkpointer_->Start();
   scrub_->scrubber.SetOptions(ScrubOptionsOf(*image_, config_));
@@ -282,6 +283,7 @@ void Shard::ReleasePartitions() {
 void Shard::SendStatus() {
   ShardStatus now{.is_replaying = backlog_replay_->IsWorking(),
                   .has_producers = replicas_->counters().HasProducers(seams_.loop.Now()),
+                  .is_at_rest = groups_->is_at_rest(),
                   .replicas = replicas_->count(),
                   .journal_end = journal_->AcknowledgedSequence()};
   if (segment_sink_) now.symptoms = ObserveDisk();

@@ -118,13 +118,14 @@ void Shards::Exchange() {
   const MainState state = environment_.state();
   for (ShardId shard = 0; shard < members_.size(); ++shard) {
     Member& member = members_[shard];
-    ++member.unanswered_periods;
+    member.silence.OnPeriod();
     if (SilenceOf(shard) > kStalledShardPatience) {
       return environment_.on_disk_failure({ErrorCode::kTimedOut,
                                            "its event loop has been stalled for five minutes",
                                            fmt::format("shard {}", shard)});
     }
     if (member.ends.first->suspended()) continue;
+    if (statuses_[shard].is_at_rest && member.silence.unheard() < kExchangePeriodAtRest) continue;
     all_[shard].Send([state](Shard& each) {
       each.OnState(state);
       each.SendStatus();
@@ -139,15 +140,12 @@ void Shards::Exchange() {
 }
 
 Duration Shards::SilenceOf(ShardId shard) const {
-  if (shard == kMainShard) return {};
-  const Duration silence =
-      kExchangePeriod * static_cast<std::int64_t>(members_[shard].unanswered_periods);
-  return silence > kSilenceMax ? silence : Duration::zero();
+  return shard == kMainShard ? Duration::zero() : members_[shard].silence.duration();
 }
 
 void Shards::OnHeard(ShardId shard) {
   Member& member = members_[shard];
-  member.unanswered_periods = 0;
+  member.silence.OnHeard();
   if (!member.ends.first->suspended()) return;
   environment_.seams.log.Info("the event loop of shard {} runs again", shard);
   network_.SetShardSilent(shard, std::nullopt);

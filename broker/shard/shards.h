@@ -2,8 +2,8 @@
 // the images and the broker's state, and keeps the status that each has last sent.
 //
 // On the main loop.
-// 1. A further shard that has sent no status for kSilenceMax is *silent*. Its questions fail until
-//    it is heard again, so no request or report waits for it. After minutes the broker ends.
+// 1. A further shard that has sent no status for 5 s is *silent*. Its questions fail until it is
+//    heard again, so no request or report waits for it. After minutes the broker ends.
 // 2. The image is captured only while no shard is behind, so the store never has an image whose
 //    creations and removals are not in the journals (SAFETY A3).
 #pragma once
@@ -14,9 +14,11 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "broker/kafka/network/network_loops.h"
+#include "broker/model/loop_silence.h"
 #include "broker/model/sharded.h"
 #include "broker/partition/waiting/replica_watches.h"
 #include "broker/shard/journal_set.h"
@@ -27,7 +29,7 @@ namespace kronika::broker {
 class Shards {
  public:
   static constexpr Duration kExchangePeriod = std::chrono::milliseconds(100);
-  static constexpr Duration kSilenceMax = std::chrono::seconds(5);
+  static constexpr Duration kExchangePeriodAtRest = std::chrono::milliseconds(500);
 
   struct Environment {
     BrokerSeams seams;
@@ -35,6 +37,7 @@ class Shards {
     ShardConfig config;  // as for a broker without further shards
     std::function<metadata::ImagePtr()> image;
     std::function<MainState()> state;
+    std::function<std::set<BrokerId>()> live_brokers;
     std::function<void(const Error&)> on_disk_failure;
   };
 
@@ -98,7 +101,7 @@ class Shards {
   struct Member {
     Mailbox::Ends ends;  // the main loop's, and the shard's
     std::unique_ptr<Shard> shard;
-    std::uint64_t unanswered_periods = 0;  // not time: the whole process may have stood still
+    LoopSilence silence = LoopSilence(kExchangePeriod);
     // For each image that it has yet to journal, the index of the image before.
     std::deque<Index> behind = {};
   };
@@ -120,7 +123,7 @@ class Shards {
   Sharded<Shard> all_{map_, {}};
   std::vector<ShardStatus> statuses_{1};
   NetworkLoops network_{{environment_.seams.loop, environment_.running, environment_.seams.log,
-                         environment_.image, [this] { return environment_.state().brokers.live; }}};
+                         environment_.image, environment_.live_brokers}};
   Index sent_index_;
   Index awaited_index_;
 };

@@ -58,7 +58,7 @@ void NetworkLoops::PublishImage() {
   published_ = image;
   view_.SetImage(image);
   for (std::size_t i = 0; i < members_.size(); ++i) {
-    if (SilenceOf(i) > Duration::zero()) continue;
+    if (members_[i].silence.is_silent()) continue;
     RemoteOf(i).Send([](NetworkLoop& there) { there.view().Refresh(); });
     members_[i].to_main.first->FlushNow();
   }
@@ -76,28 +76,23 @@ void NetworkLoops::Exchange() {
   const std::set<BrokerId> live = environment_.live();
   for (std::size_t i = 0; i < members_.size(); ++i) {
     Member& member = members_[i];
-    ++member.unanswered_periods;
+    member.silence.OnPeriod();
     if (member.to_main.first->suspended()) continue;
     auto answer = CallAcross(*member.to_main.second, [this, i] { OnHeard(i); });
     RemoteOf(i).Send([live = live, answer](NetworkLoop& there) mutable {
       there.OnMainLoopHeard(std::move(live));
       answer();
     });
-    if (SilenceOf(i) == Duration::zero()) continue;
+    if (!member.silence.is_silent()) continue;
     const std::string why = fmt::format("network thread {} is stalled", i + 1);
     environment_.log.Warn("{}; its clients get no responses until they reconnect", why);
     member.to_main.first->Suspend({ErrorCode::kUnavailable, why});
   }
 }
 
-Duration NetworkLoops::SilenceOf(std::size_t position) const {
-  const Duration silence = kExchangePeriod * members_[position].unanswered_periods;
-  return silence > kSilenceMax ? silence : Duration::zero();
-}
-
 void NetworkLoops::OnHeard(std::size_t position) {
   Member& member = members_[position];
-  member.unanswered_periods = 0;
+  member.silence.OnHeard();
   if (!member.to_main.first->suspended()) return;
   environment_.log.Info("network thread {} runs again", position + 1);
   member.to_main.first->Resume();
@@ -105,7 +100,7 @@ void NetworkLoops::OnHeard(std::size_t position) {
 
 std::optional<std::size_t> NetworkLoops::Choose(std::uint64_t connection) const {
   const auto runs = [this](std::size_t position) {
-    return SilenceOf(position) == Duration::zero();
+    return !members_[position].silence.is_silent();
   };
   if (const auto known = positions_.find(connection); known != positions_.end())
     return runs(known->second) ? std::optional(known->second) : std::nullopt;

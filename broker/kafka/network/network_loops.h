@@ -3,8 +3,8 @@
 //
 // On the main loop.
 // 1. A connection goes to the loop that has the fewest, and returns to the same one each time.
-// 2. A loop that has not answered for kSilenceMax is *silent*, and no connection moves to it. The
-//    main loop serves those that it would have had.
+// 2. A loop that has not answered for 5 s is *silent*, and no connection moves to it. The main loop
+//    serves those that it would have had.
 #pragma once
 
 #include <chrono>
@@ -18,13 +18,13 @@
 
 #include "base/mailbox.h"
 #include "broker/kafka/network/network_loop.h"
+#include "broker/model/loop_silence.h"
 
 namespace kronika::broker {
 
 class NetworkLoops {
  public:
   static constexpr Duration kExchangePeriod = std::chrono::seconds(1);
-  static constexpr Duration kSilenceMax = std::chrono::seconds(5);
 
   struct Environment {
     Loop& loop;
@@ -50,7 +50,7 @@ class NetworkLoops {
 
   std::size_t size() const { return members_.size(); }
   // Zero unless that loop is silent.
-  Duration SilenceOf(std::size_t position) const;
+  Duration SilenceOf(std::size_t position) const { return members_[position].silence.duration(); }
   // For the sockets of that loop: its two mailbox ends, the main loop's first, and its sink.
   const Mailbox::Ends& EndsOf(std::size_t position) const { return members_[position].to_main; }
   NetworkLoop& SinkOf(std::size_t position) const { return *members_[position].loop; }
@@ -74,7 +74,7 @@ class NetworkLoops {
     std::vector<Mailbox::Ends> to_shards = {};  // the network loop's end first
     std::vector<Remote<ShardServices>> shards = {};
     std::size_t connections = 0;
-    std::int64_t unanswered_periods = 0;  // not time: the whole process may have stood still
+    LoopSilence silence = LoopSilence(kExchangePeriod);
   };
 
   Remote<NetworkLoop> RemoteOf(std::size_t position) const;

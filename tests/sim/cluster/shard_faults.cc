@@ -21,7 +21,8 @@ namespace {
 // A loop that stands still for longer has lost its leaderships.
 constexpr Duration kLeaderChangeMax = seconds(5);
 // The main loop counts whole periods.
-constexpr Duration kUntilSilent = broker::Shards::kSilenceMax + 3 * broker::Shards::kExchangePeriod;
+constexpr Duration kUntilSilent =
+    broker::LoopSilence::kUnheardMax + 3 * broker::Shards::kExchangePeriod;
 
 // The voters of each group, as the image has them.
 using LedGroups = std::map<GroupId, std::vector<raft::ReplicaId>>;
