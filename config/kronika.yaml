@@ -12,6 +12,9 @@ node_id: 1
 # `kronika format`. (text; a directory)
 data_dir: /var/lib/kronika
 
+# Further directories for log segments, one on each further disk. (list; directories)
+# data_dirs:
+
 # Directory for the journal on a device of its own, which must be as durable as that of data_dir.
 # Empty: the journal is in data_dir. (text; a directory)
 # journal_dir:
@@ -92,7 +95,7 @@ data_dir: /var/lib/kronika
 # budget is small. (size; auto, or 16MiB to 1024GiB)
 # tail_cache_bytes: auto
 
-# Minimum free disk space for data_dir. Below it, partitions led by this broker reject produce
+# Minimum free space in each data directory. Below it, partitions led by this broker reject produce
 # requests with KAFKA_STORAGE_ERROR; reads continue. (size; 0 to 1024GiB)
 # disk_reserve_bytes: 1GiB
 
@@ -523,6 +526,9 @@ data_dir: /var/lib/kronika
 #   # its largest request (4 KiB to 128 KiB) is exempt. With shards, the main event loop and each
 #   # network thread have an equal part of it.
 #   queued.max.request.bytes: 268435456
+#   # Maximum bytes per second that are copied between the data directories of this broker. Can be
+#   # changed while the cluster runs.
+#   replica.alter.log.dirs.io.max.bytes.per.second: 9223372036854775807
 #   # Maximum bytes per second that this broker sends from its log segments to each broker that is
 #   # catching up. 0 selects a rate that leaves capacity for producers and always exceeds their
 #   # throughput. Not in Kafka. Can be changed while the cluster runs.

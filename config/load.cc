@@ -7,6 +7,7 @@
 #include <set>
 
 #include "config/check.h"
+#include "config/data_dirs.h"
 #include "config/environment.h"
 #include "config/options.h"
 #include "config/parts.h"
@@ -183,6 +184,7 @@ class SourceLoader {
     }
     for (auto& warning : MigrationWarnings(properties_, report_.options))
       report_.warnings.push_back(std::move(warning));
+    CheckDataDirs();
     WarnOfShortShareSession();
     WarnOfTokensWithoutScram();
   }
@@ -190,6 +192,17 @@ class SourceLoader {
   CheckReport TakeReport() { return std::move(report_); }
 
  private:
+  // Released versions start with anything in the later entries of log.dirs.
+  void CheckDataDirs() {
+    for (const std::string& why : RemoveUnusableDataDirs(report_.options)) {
+      if (report_.options.data_dirs.are_from_log_dirs) {
+        report_.warnings.push_back("ignoring an entry of log.dirs: " + why);
+      } else {
+        AddProblem(Refuse("data_dirs", why, "").error());
+      }
+    }
+  }
+
   // Not an error as for the other types of group, because released versions start with it.
   void WarnOfShortShareSession() {
     const auto settings = metadata::ResolveBrokerSettings(report_.options.broker_defaults);
@@ -259,6 +272,8 @@ class SourceLoader {
       report_.problems.push_back({error.code, error.where + ": " + error.text, sources_.yaml_name});
     }
     report_.options.oauth_expected.audiences = std::move(translated.oauth_audiences);
+    report_.options.data_dirs = {.paths = std::move(translated.further_log_dirs),
+                                 .are_from_log_dirs = true};
     origins_ = std::move(translated.origins);
     report_.ignored = std::move(translated.ignored);
     report_.warnings = std::move(translated.warnings);

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/text/utf8.h"
+#include "config/data_dirs.h"
 #include "config/kerberos_setters.h"
 #include "config/oauth_setters.h"
 #include "config/options.h"
@@ -120,6 +121,8 @@ constexpr OptionDefinition kTable[] = {
      "Directory for the journal (the write-ahead log), log segments and metadata. Initialize it "
      "with `kronika format`.",
      [](Options& o, std::string_view text) { return SetPath(o.data_dir, text); }},
+    {"data_dirs", "list", "", "directories",
+     "Further directories for log segments, one on each further disk.", &SetDataDirs},
     {"journal_dir", "text", "", "a directory",
      "Directory for the journal on a device of its own, which must be as durable as that of "
      "data_dir. Empty: the journal is in data_dir.",
@@ -218,7 +221,8 @@ constexpr OptionDefinition kTable[] = {
        return SetSizeOrAuto(o.tail_cache_bytes, text, {16 * kMiB, 1024 * kGiB});
      }},
     {"disk_reserve_bytes", "size", "1GiB", "0 to 1024GiB",
-     "Minimum free disk space for data_dir. Below it, partitions led by this broker reject produce "
+     "Minimum free space in each data directory. Below it, partitions led by this broker reject "
+     "produce "
      "requests with KAFKA_STORAGE_ERROR; reads continue.",
      [](Options& o, std::string_view text) {
        return SetSize(o.disk_reserve_bytes, text, {0, 1024 * kGiB});
@@ -451,7 +455,7 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 78);
+static_assert(std::size(kTable) == 79);
 
 }  // namespace
 

@@ -59,6 +59,13 @@ struct JournalDevice {
   JournalIo io = JournalIo::kAuto;
 };
 
+// The directories beside data_dir, which hold only partition folders.
+struct FurtherDataDirs {
+  std::vector<std::string> paths;  // absolute and normal after Load()
+  // They are the later entries of Kafka's log.dirs, which earlier releases ignored.
+  bool are_from_log_dirs = false;
+};
+
 struct KerberosOptions {
   std::string keytab;
   std::string principal;      // empty: any in the keytab
@@ -95,6 +102,7 @@ struct Options {
   BrokerId node_id = kNoBroker;
   std::string rack;
   std::string data_dir;
+  FurtherDataDirs data_dirs;
   std::vector<metadata::Listener> listeners;  // where to listen
   std::vector<metadata::Listener>
       advertised_listeners;  // what clients are told; complete after Load()

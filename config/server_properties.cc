@@ -63,7 +63,7 @@ constexpr std::pair<std::string_view, std::string_view> kReasons[] = {
     {"host.name", kOldAddress},
     {"inter.broker.listener.name", kPeers},
     {"listener.name.", "this cannot be set per listener; create users with `kronika user`"},
-    {"metadata.log.", "the metadata log is stored in the data directory"},
+    {"metadata.log.", "the metadata log is stored in the first data directory"},
     {"num.io.threads", "set kronika.workers"},
     {"num.network.threads", "set kronika.workers"},
     {"port", kOldAddress},
@@ -217,8 +217,7 @@ class Translation {
     const auto folders = Split(value);
     if (folders.empty()) return;
     Set("data_dir", folders.front(), name);
-    if (folders.size() > 1)
-      Ignore(name, "a broker has one data directory; only " + folders.front() + " is used");
+    out_.further_log_dirs.assign(folders.begin() + 1, folders.end());
   }
 
   Status TakeTime(const Unit& unit, const std::string& value) {

@@ -24,7 +24,8 @@ using PropertyOrigins = std::map<std::string, std::string, std::less<>>;
 
 struct ServerProperties {
   RawOptions options;
-  std::vector<std::string> oauth_audiences;  // not in `options`, whose lists cannot hold commas
+  std::vector<std::string> oauth_audiences;   // not in `options`, whose lists cannot hold commas
+  std::vector<std::string> further_log_dirs;  // all entries but the first
   PropertyOrigins origins;
   std::vector<IgnoredProperty> ignored;  // by name
   std::vector<Error> problems;           // `where` is the property

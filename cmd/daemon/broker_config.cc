@@ -27,10 +27,10 @@ std::vector<BrokerId> FirstContactsOf(const config::Options& options,
 
 }  // namespace
 
-broker::BrokerConfig BrokerConfigOf(const config::Options& options,
-                                    const metadata::Identity& identity,
+broker::BrokerConfig BrokerConfigOf(const config::Options& options, const DataDirectory& directory,
                                     const HostPort& peer_address, std::uint64_t process_nonce,
                                     std::size_t segment_descriptors) {
+  const metadata::Identity& identity = directory.identity;
   return {.identity = identity,
           .self = {.broker = options.node_id,
                    .directory = identity.directory,
@@ -47,11 +47,11 @@ broker::BrokerConfig BrokerConfigOf(const config::Options& options,
           .groups = {},
           .topic_defaults = options.topic_defaults,
           .broker_defaults = {},
-          .node_configs = NodeConfigsOf(options),
+          .node_configs = NodeConfigsOf(options, directory.further.specs()),
           .disk_reserve_bytes = options.disk_reserve_bytes,
           .ballast_bytes = broker::Ballast::BytesFor(options.disk_reserve_bytes),
           .segment_descriptors = segment_descriptors,
-          .data_directory = AbsoluteDataDir(options)};
+          .data_dirs = directory.further.specs()};
 }
 
 }  // namespace kronika::cmd

@@ -1,16 +1,16 @@
-// What the node file and the identity file say to a Broker. Main thread, before it starts.
+// What the node file and the data directories say to a Broker. Main thread, before it starts.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 
 #include "broker/node/broker.h"
+#include "cmd/daemon/data_directory.h"
 #include "config/options.h"
 
 namespace kronika::cmd {
 
-broker::BrokerConfig BrokerConfigOf(const config::Options& options,
-                                    const metadata::Identity& identity,
+broker::BrokerConfig BrokerConfigOf(const config::Options& options, const DataDirectory& directory,
                                     const HostPort& peer_address, std::uint64_t process_nonce,
                                     std::size_t segment_descriptors);
 

@@ -8,14 +8,13 @@
 #include "base/disk/error_policy.h"
 #include "base/objects/s3_store.h"
 #include "base/runtime/thread_workers.h"
-#include "broker/kafka/login/key_download.h"
-#include "broker/kafka/login/key_file.h"
 #include "broker/recovery/survivor.h"
 #include "broker/replicas/replicas.h"
 #include "cmd/cli/build_info.h"
 #include "cmd/cli/command.h"
 #include "cmd/daemon/admin_service.h"
 #include "cmd/daemon/broker_config.h"
+#include "cmd/daemon/disks/dir_watch.h"
 #include "cmd/daemon/journal_progress.h"
 #include "cmd/daemon/memory.h"
 #include "cmd/daemon/node_file.h"
@@ -23,6 +22,7 @@
 #include "cmd/daemon/peer_security.h"
 #include "cmd/daemon/port_setup.h"
 #include "cmd/daemon/process/cores.h"
+#include "cmd/daemon/process/teardown_watch.h"
 #include "cmd/daemon/shard_count.h"
 #include "cmd/daemon/shard_threads.h"
 #include "cmd/services/console/console.h"
@@ -43,15 +43,6 @@ constexpr Duration kHeldInterval = std::chrono::milliseconds(200);
 constexpr broker::admin::MetricFamily kLinesDropped{
     "kronika_log_lines_dropped_total", broker::admin::MetricType::kCounter,
     "Log lines dropped because the log's file or pipe was too slow."};
-constexpr broker::admin::MetricFamily kSegmentSyncs{
-    "kronika_disk_syncs_total", broker::admin::MetricType::kCounter,
-    "Syncs of segment files and their directories."};
-constexpr broker::admin::MetricFamily kSegmentSyncGroups{
-    "kronika_disk_sync_groups_total", broker::admin::MetricType::kCounter,
-    "Groups in which segment files and their directories were synced."};
-constexpr broker::admin::MetricFamily kReadsPaused{
-    "kronika_disk_read_pause_seconds_total", broker::admin::MetricType::kCounter,
-    "Time that consumers' disk reads were paused to give priority to journal writes."};
 
 std::unique_ptr<S3Store> MakeObjectStore(const S3Options& storage, Loop& loop, Log& log) {
   if (!storage.configured()) return nullptr;
@@ -72,7 +63,7 @@ bool HasProducers(broker::Broker& broker) {
 }  // namespace
 
 Daemon::Daemon(const config::Options& options, const DescriptorShares& descriptors,
-               std::unique_ptr<SpdlogLog> log, host::ServiceThreads& service_threads, bool dev)
+               std::unique_ptr<SpdlogLog> log, ProcessState& process, bool dev)
     : options_(options),
       descriptors_(descriptors),
       memory_(config::DivideMemory(options, UsableMemory())),
@@ -80,7 +71,7 @@ Daemon::Daemon(const config::Options& options, const DescriptorShares& descripto
       log_(std::move(log)),
       rng_(SystemEntropy()),
       process_nonce_(metadata::DrawNonce(rng_)),
-      service_threads_(service_threads),
+      process_(process),
       dev_(dev) {
   log_->Info("the memory budget is {} MiB", memory_.total >> 20);
   if (!memory_.warning.empty()) log_->Warn("{}", memory_.warning);
@@ -107,19 +98,22 @@ Daemon::~Daemon() {
   shard_threads_.reset();
 }
 
-std::optional<int> Daemon::Run(Signals& signals) {
+std::optional<int> Daemon::Run() {
+  Signals& signals = process_.signals;
   loop_.turns().LogTo(*log_);
   signals.Watch(loop_, {.stop = [this] { BeginStop(); }, .reopen_log = [this] { log_->Reopen(); }});
   const Status opened = Open();
   // The loop turns inside Open(), and may have used up the stop there.
   if (opened && !stopping_) loop_.Run();
-  if (!opened && !stopping_) Tell(opened.error());
+  if (!opened && !stopping_ && !RestartWithoutFailedDir(opened.error())) Tell(opened.error());
   signals.StopWatching();
+  if (restarts_) teardown_watch_ = std::make_unique<TeardownWatch>(signals, *log_);
+  if (signals.IsStopRequested() || exit_code_ != kExitOk) restarts_ = false;
   if (shard_threads_ && !shard_threads_->TryStop()) {
     log_->Warn("a shard's thread or a network thread is stuck; the next start replays its journal");
-    EndNow(stopping_ ? exit_code_ : kExitError);
+    EndNow(stopping_ && !restarts_ ? exit_code_ : kExitError);
   }
-  if (restarts_ && !stopping_ && exit_code_ == kExitOk) return std::nullopt;
+  if (restarts_) return std::nullopt;
   if (exit_code_ == kExitOk) log_->Info("stopped");
   return exit_code_;
 }
@@ -129,9 +123,14 @@ std::optional<int> Daemon::Run(Signals& signals) {
 Status Daemon::Open() {
   KRONIKA_TRY(OpenClientTls());
   KRONIKA_ASSIGN(login_keys_, OpenLoginKeys(options_));
-  if (!options_.oauth_keys.is_url()) KRONIKA_TRY(OpenOauthKeys());
-  KRONIKA_ASSIGN(directory_, DataDirectory::Open(options_, process_nonce_, loop_, *log_));
-  if (options_.oauth_keys.is_url()) KRONIKA_TRY(OpenOauthKeys());  // caches them in the directory
+  const auto open_oauth_keys = [this]() -> Status {
+    KRONIKA_ASSIGN(oauth_keys_, OpenOauthKeys(options_, loop_, *log_));
+    return {};
+  };
+  if (!options_.oauth_keys.is_url()) KRONIKA_TRY(open_oauth_keys());
+  const DirectoryStart start{process_nonce_, process_.data_dirs};
+  KRONIKA_ASSIGN(directory_, DataDirectory::Open(options_, start, loop_, *log_));
+  if (options_.oauth_keys.is_url()) KRONIKA_TRY(open_oauth_keys());  // cached in the directory
   // Neither is called before the loop runs.
   const auto answer = [this](const auto& request) { return admin_->Answer(request); };
   const auto failed = [this](const auto& from, const auto& why) {
@@ -154,11 +153,7 @@ Status Daemon::Open() {
   server_->AlsoCollect([this](auto& out) {
     CollectMemoryBudget(out, memory_);
     out.Single(kLinesDropped, static_cast<double>(log_->dropped()));
-    const Duration paused =
-        directory_->files.pacer ? directory_->files.pacer->paused() : Duration::zero();
-    out.Single(kReadsPaused, std::chrono::duration<double>(paused).count());
-    out.Single(kSegmentSyncs, static_cast<double>(directory_->segment_syncs->syncs));
-    out.Single(kSegmentSyncGroups, static_cast<double>(directory_->segment_syncs->groups));
+    directory_->Collect(out);
     shard_threads_->Collect(out);
     services_->Collect(out);
   });
@@ -197,24 +192,6 @@ Status Daemon::OpenClientTls() {
                                               .authority = options_.tls_client_authority},
                                     .replaced = check_names}));
   check_names();
-  return {};
-}
-
-Status Daemon::OpenOauthKeys() {
-  const config::OauthKeys& keys = options_.oauth_keys;
-  const broker::TokenRules rules = TokenRulesOf(options_);
-  if (keys.empty()) return {};
-  if (!keys.is_url()) {
-    KRONIKA_ASSIGN(oauth_keys_, broker::KeyFile::Open(loop_, *log_, keys.location, rules));
-  } else if (std::ranges::count(options_.sasl_mechanisms, std::string_view("OAUTHBEARER")) > 0) {
-    oauth_keys_ =
-        broker::OpenRemoteKeys(loop_, *log_,
-                               {.url = keys.location,
-                                .ca_file = keys.ca_file,
-                                .data_dir = options_.data_dir,
-                                .refresh_interval = std::chrono::seconds(keys.refresh_seconds),
-                                .rules = rules});
-  }
   return {};
 }
 
@@ -264,7 +241,7 @@ broker::BrokerSeams Daemon::MakeSeams() {
                                 validators_.get(), connect_to_bucket});
   return {.loop = loop_,
           .journal_files = *directory_->files.journal.files,
-          .segment_files = *directory_->files.segments,
+          .segment_files = *directory_->files.segments.front(),
           .kv = *directory_->store,
           .transport = *transport_,
           .rng = rng_,
@@ -274,20 +251,19 @@ broker::BrokerSeams Daemon::MakeSeams() {
           .objects = objects_.get(),
           .data_files = directory_->data.get(),
           .validators = validators_.get(),
-          .add_shard = [this](std::size_t) { return shard_threads_->Add(*transport_); }};
+          .add_shard = [this](std::size_t) { return shard_threads_->Add(*transport_); },
+          .further_segment_files = directory_->files.FurtherSegments()};
 }
 
 void Daemon::MakeBroker(const HostPort& peer_address) {
   const auto check_ends = [this](const raft::JournalEnds& ends) {
     return JournalProgress::Check(options_.data_dir, ends, options_.node_id);
   };
-  const auto restart = [this] {
-    restarts_ = true;
-    services_->Stop();
-    loop_.Stop();
+  const auto on_fatal = [this](const Error& why) {
+    if (!RestartWithoutFailedDir(why)) EndNow(ExitCodeOf(why));
   };
-  const auto accept = [this] { return directory_->OnAccepted(options_); };
-  auto config = BrokerConfigOf(options_, directory_->identity, peer_address, process_nonce_,
+  const auto accept = [this] { return directory_->OnAccepted(options_, *log_); };
+  auto config = BrokerConfigOf(options_, *directory_, peer_address, process_nonce_,
                                descriptors_.segment_files);
   if (oauth_keys_) config.oauth_keys_problem = [this] { return oauth_keys_->LastingProblem(); };
   if (login_keys_.kerberos)
@@ -299,11 +275,11 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
   config.telemetry_loss = [this] {
     return server_ && server_->dispatcher() ? server_->dispatcher()->telemetry().RecentLoss() : "";
   };
-  if (directory_->files.pacer)
-    directory_->files.pacer->WatchProducers([this] { return broker_ && HasProducers(*broker_); });
+  if (const auto& pacer = directory_->files.journal_pacer)
+    pacer->WatchProducers([this] { return broker_ && HasProducers(*broker_); });
   broker_ = std::make_unique<broker::Broker>(
       MakeSeams(), WithinBudget(memory_, options_, std::move(config)),
-      broker::Broker::Hooks{.on_fatal = [this](const Error& why) { EndNow(ExitCodeOf(why)); },
+      broker::Broker::Hooks{.on_fatal = on_fatal,
                             .peer_address =
                                 [this](BrokerId peer, const HostPort& address) {
                                   transport_->SetPeerAddress(peer, address.Describe(),
@@ -313,14 +289,14 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
                             .check_journal_ends = check_ends,
                             .on_disk_accepted = accept,
                             .on_site_switch = std::bind_front(&Daemon::FollowSwitch, this),
-                            .restart = restart});
+                            .restart = [this] { RestartNow(); }});
 }
 
 Status Daemon::HostServices() {
   relay_ = std::make_unique<broker::ConsoleRelay>(
       *broker_, *server_, [this](const Slice& frame) { return services_->Allows(frame); });
   services_ = std::make_unique<host::ServiceHost>(host::Environment{
-      loop_, service_threads_, std::bind_front(&broker::ConsoleRelay::Ask, relay_.get())});
+      loop_, process_.service_threads, std::bind_front(&broker::ConsoleRelay::Ask, relay_.get())});
   registry_ = &services_->Add<registry::Registry>(
       {*broker_, *log_,
        RegistryPortOf(options_, descriptors_,
@@ -342,6 +318,7 @@ void Daemon::OnStarted(Status started) {
   if (stopping_) return;
   if (!started) {
     Error& error = started.error();
+    if (RestartWithoutFailedDir(error)) return;
     const bool is_damage = error.code == ErrorCode::kCorruption || error.code == ErrorCode::kFenced;
     if (is_damage && !error.text.contains("`kronika "))
       error.text += AdviceOnDamage(options_.node_id);
@@ -350,6 +327,8 @@ void Daemon::OnStarted(Status started) {
   log_->Info("recovered the local state from disk");
   journal_progress_ = std::make_unique<JournalProgress>(loop_, *directory_->data, *log_,
                                                         [this] { return broker_->JournalEnds(); });
+  dir_watch_ = std::make_unique<DirWatch>(loop_, directory_->further, process_.data_dirs,
+                                          std::bind_front(&Daemon::RestartWithDir, this));
   relay_->ListenToPeers();
   services_->Start();
   ServeWhenReady();
@@ -399,6 +378,27 @@ void Daemon::StopServing() {
   relay_->ServeWith(nullptr);
 }
 
+bool Daemon::RestartWithoutFailedDir(const Error& error) {
+  if (process_.signals.IsStopRequested() || !process_.data_dirs.NoteFailure(error)) return false;
+  log_->Error("restarting without a data directory that has failed: {}", error.Describe());
+  RestartNow();
+  return true;
+}
+
+void Daemon::RestartWithDir(const std::string& path) {
+  if (stopping_) return;
+  log_->Info("data directory {} has become usable; restarting to use it", path);
+  restarts_ = true;
+  BeginStop();
+}
+
+void Daemon::RestartNow() {
+  restarts_ = true;
+  if (services_ && !std::exchange(stopping_, true)) services_->Stop();
+  if (server_) server_->Stop();
+  loop_.Stop();
+}
+
 void Daemon::GiveUp(const Error& error) {
   Tell(error);
   loop_.Stop();
@@ -433,7 +433,7 @@ void Daemon::EndService() {
     log_->Warn(
         "the shutdown checkpoint timed out; the next start replays the journal (write-ahead log) "
         "instead");
-    EndNow(kExitOk);
+    restarts_ ? loop_.Stop() : EndNow(kExitOk);
   });
   broker_->Stop([this](Status stopped) {
     if (!stopped)

@@ -5,8 +5,10 @@
 //
 // Main thread, which becomes the broker's loop. Invariants:
 // 1. A start waits for this broker's own disk only, never for another broker.
-// 2. When the broker can no longer trust its disk the process ends at once. It waits for nothing
-//    but the last lines of its log.
+// 2. When the broker can no longer trust its first disk the process ends at once. It waits for
+//    nothing but the last lines of its log.
+// 3. When a further disk fails or returns, another Daemon takes this one's place. A restart that
+//    cannot go on never ends the process with kExitOk, unless a signal has asked for the end.
 #pragma once
 
 #include <memory>
@@ -40,24 +42,32 @@ class Registry;
 namespace kronika::cmd {
 
 class AdminService;
+class DirWatch;
 class JournalProgress;
 class ShardThreads;
+class TeardownWatch;
+
+// What outlives the daemons of a process.
+struct ProcessState {
+  Signals signals;  // before any thread exists, so that all of them inherit the blocked signals
+  host::ServiceThreads service_threads;
+  DirHistory data_dirs;
+};
 
 class Daemon {
  public:
-  // `service_threads` outlives the daemon. `dev`: the broker is one of `kronika dev`.
+  // `process` outlives the daemon. `dev`: the broker is one of `kronika dev`.
   Daemon(const config::Options& options, const DescriptorShares& descriptors,
-         std::unique_ptr<SpdlogLog> log, host::ServiceThreads& service_threads, bool dev);
+         std::unique_ptr<SpdlogLog> log, ProcessState& process, bool dev);
   ~Daemon();
 
   // Until the process is asked to end or cannot go on; the exit code. None: another Daemon is to
   // take this one's place.
-  std::optional<int> Run(Signals& signals);
+  std::optional<int> Run();
 
  private:
   Status Open();
   Status OpenClientTls();
-  Status OpenOauthKeys();
   Status OpenPeers();
   broker::ShardCount ChooseShardCount();
   broker::BrokerSeams MakeSeams();
@@ -71,6 +81,11 @@ class Daemon {
   // Hands leaderships over, ends the service of clients, then the broker.
   void BeginStop();
   void EndService();
+  // False: the error is not that of a further data directory.
+  bool RestartWithoutFailedDir(const Error& error);
+  void RestartWithDir(const std::string& path);
+  // Without a hand-over and a checkpoint.
+  void RestartNow();
   void GiveUp(const Error& error);
   void Tell(Error error);
   [[noreturn]] void EndNow(int exit_code);
@@ -80,6 +95,7 @@ class Daemon {
   const config::MemoryBudget memory_;
   const metadata::BrokerSettings settings_;
   std::unique_ptr<SpdlogLog> log_;
+  std::unique_ptr<TeardownWatch> teardown_watch_;  // outlives all but the log
   AsioLoop loop_;
   std::unique_ptr<Workers> workers_;  // null: the loop is the only one
   // As many again. To decompress a batch may take a second, and no group commit waits for that.
@@ -91,7 +107,7 @@ class Daemon {
   std::unique_ptr<TlsReloader> client_tls_;  // none: no listener has TLS, nor has the admin port
   SeededRng rng_;
   const std::uint64_t process_nonce_;
-  host::ServiceThreads& service_threads_;
+  ProcessState& process_;
   const bool dev_;
   std::unique_ptr<DataDirectory> directory_;
   std::unique_ptr<ShardThreads> shard_threads_;
@@ -105,6 +121,7 @@ class Daemon {
   std::unique_ptr<host::ServiceHost> services_;
   registry::Registry* registry_ = nullptr;  // one of the services
   std::unique_ptr<AdminService> admin_;
+  std::unique_ptr<DirWatch> dir_watch_;
   bool stopping_ = false;
   bool restarts_ = false;
   int exit_code_ = 0;

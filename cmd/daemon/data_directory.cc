@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <cctype>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
@@ -18,6 +17,7 @@
 #include "base/disk/thread_files.h"
 #include "base/fake/faulty_files.h"
 #include "broker/replicas/ballast.h"
+#include "cmd/daemon/disks/dir_access.h"
 #include "metadata/identity/identity_file.h"
 #include "metadata/image/directory_claim.h"
 #include "wal/journal/journal_files.h"
@@ -26,9 +26,21 @@ namespace kronika::cmd {
 namespace {
 
 constexpr std::size_t kSegmentThreads = 8;  // for reads, removals and large unsynced writes
+// In a further directory, since their number grows with the shards times the directories.
+constexpr std::size_t kSegmentThreadsOfShard = 4;
 constexpr std::string_view kSpareInodesFolder = "inodes.reserved";
 constexpr int kSpareInodes = 24;
 constexpr off_t kBytesForAStart = off_t{4} << 20;
+
+constexpr broker::admin::MetricFamily kSegmentSyncs{
+    "kronika_disk_syncs_total", broker::admin::MetricType::kCounter,
+    "Syncs of segment files and their directories."};
+constexpr broker::admin::MetricFamily kSegmentSyncGroups{
+    "kronika_disk_sync_groups_total", broker::admin::MetricType::kCounter,
+    "Groups in which segment files and their directories were synced."};
+constexpr broker::admin::MetricFamily kReadsPaused{
+    "kronika_disk_read_pause_seconds_total", broker::admin::MetricType::kCounter,
+    "Time that consumers' disk reads were paused to give priority to journal writes."};
 
 JournalIo IoOf(config::JournalIo io) {
   switch (io) {
@@ -78,38 +90,6 @@ Status CheckFolders(const std::string& root, const std::string& journal_root,
                     fmt::format("{} {}", path.string(), there ? "is empty" : "is missing"),
                     identity.broker),
                 "data directory");
-  }
-  return {};
-}
-
-// A restore or a start by root leaves files that the broker's user cannot use. Partitions open
-// theirs only when they need them, so the broker would look healthy and fail its readers.
-Status CheckRights(const std::string& root) {
-  namespace fs = std::filesystem;
-  if (::geteuid() == 0) return {};
-  const auto check = [&](const fs::path& path) -> Status {
-    if (::access(path.c_str(), R_OK | W_OK) == 0 || errno != EACCES) return {};
-    return Fail(ErrorCode::kIo,
-                fmt::format("the broker's user lacks read or write permission for this path; run "
-                            "as root: `chown -R {0} "
-                            "{1} && chmod -R u+rwX {1}`",
-                            ::geteuid(), root),
-                path);
-  };
-  KRONIKA_TRY(check(fs::path(root) / metadata::kIdentityFile));
-  for (const std::string_view part : {"journal", "store", "topics"}) {
-    KRONIKA_TRY(check(fs::path(root) / part));
-    std::error_code error;  // told by whoever opens the folder
-    fs::recursive_directory_iterator at(fs::path(root) / part, error);
-    for (; !error && at != end(at); at.increment(error)) {
-      const std::string name = at->path().filename();
-      const bool numbered = std::isdigit(static_cast<unsigned char>(name.back())) != 0;
-      if (name == "lost+found" || (part == "topics" && at.depth() == 0 && !numbered)) {
-        at.disable_recursion_pending();  // not a partition's folder
-        continue;
-      }
-      KRONIKA_TRY(check(at->path()));
-    }
   }
   return {};
 }
@@ -207,7 +187,7 @@ RocksKvOptions StoreOptions(const std::string& root, const metadata::Identity& i
 
 // Takes `lock` only if it succeeds.
 Result<std::unique_ptr<DataDirectory>> OpenLocked(LockFile& lock, const config::Options& options,
-                                                  std::uint64_t process_nonce, AsioLoop& loop,
+                                                  const DirectoryStart& start, AsioLoop& loop,
                                                   Log& log) {
   const std::string& root = options.data_dir;
   KRONIKA_TRY(CheckRights(root));
@@ -216,16 +196,21 @@ Result<std::unique_ptr<DataDirectory>> OpenLocked(LockFile& lock, const config::
   ReleaseStartReserve(root, log);
   KRONIKA_ASSIGN(auto data, ThreadFiles::Make({.root = root, .threads = 2}, loop));
   auto identity = Await<metadata::Identity>(loop, [&](auto done) {
-    metadata::OpenIdentity(*data, {.node_id = options.node_id, .process_nonce = process_nonce},
-                           std::move(done));
+    metadata::OpenIdentity(
+        *data, {.node_id = options.node_id, .process_nonce = start.process_nonce}, std::move(done));
   });
   if (!identity) return std::unexpected(std::move(identity).error());
   KRONIKA_TRY(CheckFolders(root, journal_root, *identity));
   KRONIKA_TRY(DisableCopyOnWriteOfJournal(journal_root + "/journal", log));
+  KRONIKA_ASSIGN(auto further, FurtherDirs::Open(options, *identity, start.history, log));
   auto out = std::make_unique<DataDirectory>(DataDirectory{.lock = {},
                                                            .identity = std::move(*identity),
                                                            .journal_dir = std::move(journal_dir),
+                                                           .further = std::move(further),
                                                            .data = std::move(data)});
+  for (broker::DataDirId id = 0; id < out->further.specs().size(); ++id) {
+    if (out->further.specs()[id].is_online()) out->online.try_emplace(id);
+  }
   KRONIKA_ASSIGN(out->files, out->OpenFor(loop, options, log));
   KRONIKA_ASSIGN(out->store, RocksKv::Open(StoreOptions(root, out->identity), loop));
   log.Info("broker {} of cluster {}, directory {}, boot epoch {}; journal through {} ({})",
@@ -237,6 +222,12 @@ Result<std::unique_ptr<DataDirectory>> OpenLocked(LockFile& lock, const config::
 }
 
 }  // namespace
+
+std::vector<Files*> LoopFiles::FurtherSegments() const {
+  std::vector<Files*> out;
+  for (std::size_t id = 1; id < segments.size(); ++id) out.push_back(segments[id].get());
+  return out;
+}
 
 std::string AdviceOnDamage(BrokerId broker) {
   return fmt::format(
@@ -263,13 +254,13 @@ void RefillSpareInodes(const std::filesystem::path& data_dir) {
 }
 
 Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options& options,
-                                                           std::uint64_t process_nonce,
+                                                           const DirectoryStart& start,
                                                            AsioLoop& loop, Log& log) {
   const std::string& root = options.data_dir;
   KRONIKA_TRY(CheckFormatted(root, options.node_id));
   KRONIKA_ASSIGN(auto lock,
                  LockFile::Acquire(fmt::format("{}/{}", root, metadata::kDirectoryLock)));
-  auto opened = OpenLocked(lock, options, process_nonce, loop, log);
+  auto opened = OpenLocked(lock, options, start, loop, log);
   if (!opened) RefillSpareInodes(root);
   return opened;
 }
@@ -277,31 +268,54 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::Open(const config::Options
 Result<LoopFiles> DataDirectory::OpenFor(AsioLoop& loop, const config::Options& options,
                                          Log& log) const {
   const std::string& root = options.data_dir;
+  const bool is_main_loop = files.segments.empty();
+  const auto make_pacer = [&](DiskPacer* of_main_loop) -> std::shared_ptr<DiskPacer> {
+    if (options.slow_sync_ms == 0) return nullptr;
+    if (of_main_loop != nullptr) return std::make_shared<DiskPacer>(loop, *of_main_loop);
+    return std::make_shared<DiskPacer>(loop, log, std::chrono::milliseconds(options.slow_sync_ms));
+  };
   LoopFiles out;
-  if (files.pacer) {
-    out.pacer = std::make_shared<DiskPacer>(loop, *files.pacer);
-  } else if (options.slow_sync_ms > 0) {
-    out.pacer =
-        std::make_shared<DiskPacer>(loop, log, std::chrono::milliseconds(options.slow_sync_ms));
+  out.pacers.resize(further.specs().size());
+  out.segments.resize(further.specs().size());
+  for (const auto& [id, shared] : online) {
+    if (further.IsOnJournalFileSystem(id)) {
+      if (!out.journal_pacer) out.journal_pacer = make_pacer(files.journal_pacer.get());
+      out.pacers[id] = out.journal_pacer;
+    } else {
+      out.pacers[id] = make_pacer(is_main_loop ? nullptr : files.pacers[id].get());
+    }
+    const bool is_first = id == broker::kFirstDataDir;
+    const broker::DataDirSpec& spec = further.specs()[id];
+    auto made = ThreadFiles::Make(
+        {.root = (is_first ? root : spec.path) + "/topics",
+         .threads = is_first || is_main_loop ? kSegmentThreads : kSegmentThreadsOfShard,
+         .pacer = out.pacers[id],
+         .reclaimer = shared.reclaimer,
+         .batching = segment_syncs,
+         .root_syncs = shared.topics_syncs},
+        loop);
+    if (!made && !is_first) made.error().where = spec.segments_root();
+    KRONIKA_ASSIGN(out.segments[id], std::move(made));
   }
-  const bool shares_disk = !journal_dir || journal_dir->SharesFileSystemWithData();
   KRONIKA_ASSIGN(out.journal, MakeFiles(IoOf(options.journal_device.io),
                                         {.root = journal_dir ? options.journal_device.dir : root,
-                                         .pacer = shares_disk ? out.pacer : nullptr},
+                                         .pacer = out.journal_pacer},
                                         loop));
   KRONIKA_TRY(PlantFaults(out.journal, root, loop));
-  KRONIKA_ASSIGN(out.segments, ThreadFiles::Make({.root = root + "/topics",
-                                                  .threads = kSegmentThreads,
-                                                  .pacer = out.pacer,
-                                                  .reclaimer = reclaimer,
-                                                  .batching = segment_syncs,
-                                                  .root_syncs = topics_syncs},
-                                                 loop));
   return out;
 }
 
-Status DataDirectory::OnAccepted(const config::Options& options) const {
+void DataDirectory::Collect(broker::admin::MetricsText& out) const {
+  // The other pacers never pause a read.
+  const Duration paused = files.journal_pacer ? files.journal_pacer->paused() : Duration::zero();
+  out.Single(kReadsPaused, std::chrono::duration<double>(paused).count());
+  out.Single(kSegmentSyncs, static_cast<double>(segment_syncs->syncs));
+  out.Single(kSegmentSyncGroups, static_cast<double>(segment_syncs->groups));
+}
+
+Status DataDirectory::OnAccepted(const config::Options& options, Log& log) const {
   if (journal_dir) KRONIKA_TRY(journal_dir->Stamp(identity));
+  KRONIKA_TRY(further.Stamp(log));
   // Now, before partitions can use them up.
   if (options.disk_reserve_bytes == 0) return {};
   std::error_code ignored;

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "base/disk/read_file.h"
+#include "broker/kafka/login/key_download.h"
+#include "broker/kafka/login/key_file.h"
 
 namespace kronika::cmd {
 
@@ -51,6 +53,22 @@ Result<Secret> ReadTokenSecret(const config::Options& options) {
   return refuse(
       "the secret has fewer than 32 characters besides blanks; make one with `openssl rand -base64 "
       "32`");
+}
+
+Result<std::shared_ptr<broker::KeySource>> OpenOauthKeys(const config::Options& options, Loop& loop,
+                                                         Log& log) {
+  const config::OauthKeys& keys = options.oauth_keys;
+  const broker::TokenRules rules = TokenRulesOf(options);
+  if (keys.empty()) return nullptr;
+  if (!keys.is_url()) return broker::KeyFile::Open(loop, log, keys.location, rules);
+  if (std::ranges::count(options.sasl_mechanisms, std::string_view("OAUTHBEARER")) == 0)
+    return nullptr;
+  return broker::OpenRemoteKeys(loop, log,
+                                {.url = keys.location,
+                                 .ca_file = keys.ca_file,
+                                 .data_dir = options.data_dir,
+                                 .refresh_interval = std::chrono::seconds(keys.refresh_seconds),
+                                 .rules = rules});
 }
 
 Result<LoginKeys> OpenLoginKeys(const config::Options& options) {

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "broker/kafka/login/kerberos_exchange.h"
+#include "broker/kafka/login/key_source.h"
 #include "broker/kafka/login/token_check.h"
 #include "config/options.h"
 
@@ -19,6 +20,10 @@ Result<std::unique_ptr<broker::KerberosAcceptor>> OpenKerberos(const config::Opt
 
 // Empty if delegation tokens are disabled. kInvalidArgument: the file is unreadable or too short.
 Result<Secret> ReadTokenSecret(const config::Options& options);
+
+// Null if no key set is needed. One from a URL is cached in the data directory.
+Result<std::shared_ptr<broker::KeySource>> OpenOauthKeys(const config::Options& options, Loop& loop,
+                                                         Log& log);
 
 struct LoginKeys {
   std::unique_ptr<broker::KerberosAcceptor> kerberos;

@@ -5,6 +5,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 
@@ -89,14 +90,19 @@ std::string AbsoluteDataDir(const config::Options& options) {
   return std::filesystem::absolute(options.data_dir).lexically_normal();
 }
 
-metadata::ConfigMap NodeConfigsOf(const config::Options& options) {
+metadata::ConfigMap NodeConfigsOf(const config::Options& options,
+                                  const broker::DataDirSpecs& dirs) {
+  std::string log_dirs = AbsoluteDataDir(options);
+  for (const std::string& path : options.data_dirs.paths) {
+    if (std::ranges::count(dirs, path, &broker::DataDirSpec::path) > 0) log_dirs += "," + path;
+  }
   const std::string id = std::to_string(options.node_id.value);
   return {{"advertised.listeners", DescribeListeners(options.advertised_listeners)},
           {"broker.id", id},
           {"broker.rack", options.rack},
           {"listeners", DescribeListeners(options.listeners)},
           {"log.dir", AbsoluteDataDir(options)},
-          {"log.dirs", AbsoluteDataDir(options)},
+          {"log.dirs", log_dirs},
           {"node.id", id}};
 }
 

@@ -3,6 +3,7 @@
 // Main thread, before anything runs.
 #pragma once
 
+#include "broker/model/data_dir.h"
 #include "cmd/cli/command.h"
 #include "config/options.h"
 
@@ -26,7 +27,7 @@ void PrintConfigWarnings(const config::CheckReport& report, const std::string& p
 std::string DescribeListeners(const std::vector<metadata::Listener>& listeners);
 std::string AbsoluteDataDir(const config::Options& options);
 // The keys that identify this broker, under Kafka's names.
-metadata::ConfigMap NodeConfigsOf(const config::Options& options);
+metadata::ConfigMap NodeConfigsOf(const config::Options& options, const broker::DataDirSpecs& dirs);
 // Prints the error as one line to the standard error stream.
 int PrintError(const Error& error);
 

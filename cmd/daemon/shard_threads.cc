@@ -102,13 +102,14 @@ Result<broker::ShardSeams> ShardThreads::Add(raft::PeerTransport& transport) {
   shard.objects = environment_.connect_to_bucket(loop);
   const broker::ShardSeams seams{.loop = loop,
                                  .journal_files = *shard.files.journal.files,
-                                 .segment_files = *shard.files.segments,
+                                 .segment_files = *shard.files.segments.front(),
                                  .transport = transport.AddShard(loop),
                                  .rng = shard.rng,
                                  .checkers = shard.checkers.get(),
                                  .objects = shard.objects.get(),
                                  .validators = shard.validators.get(),
-                                 .network_loop = &network};
+                                 .network_loop = &network,
+                                 .further_segment_files = shard.files.FurtherSegments()};
   loop.Post([&loop, &shard] { KeepSampling(loop, shard.sample); });
   network.Post([&network, &shard] { KeepSampling(network, shard.network_sample); });
   shard.thread.Start();

@@ -53,13 +53,20 @@ std::size_t DescriptorsOfShards(const config::Options& options) {
   return options.shards.value_or(0) * (options.journal_files + kBesideJournal);
 }
 
+// Each loop opens each directory, and a few removed files are still being truncated.
+std::size_t DescriptorsOfFurtherDirs(const config::Options& options) {
+  constexpr std::size_t kPerDirectory = 32;
+  return options.data_dirs.paths.size() * (options.shards.value_or(0) + kPerDirectory);
+}
+
 // The process's descriptors, shared out. A limit that cannot be read is taken for the usual one.
 DescriptorShares TakeDescriptors(Log& log, const config::Options& options) {
   const auto limit = RaiseDescriptorLimit();
   if (!limit)
     log.Warn("{}; assuming a limit of {} open files", limit.error().Describe(), kDescriptorsUsual);
   const std::size_t now = limit ? limit->now : kDescriptorsUsual;
-  const auto shares = ShareDescriptors(now, options.journal_files + DescriptorsOfShards(options));
+  const auto shares = ShareDescriptors(now, options.journal_files + DescriptorsOfShards(options) +
+                                                DescriptorsOfFurtherDirs(options));
   log.Info(
       "the open file limit is {} ({} at startup): {} for client connections, {} for segment files",
       now, limit ? limit->before : now, shares.clients, shares.segment_files);
@@ -84,7 +91,7 @@ int ReportUnfinishedBootstrap(const Error& error, const config::Options& options
 }
 
 // None: it has to be run again.
-std::optional<int> RunDaemon(const config::Options& options, Signals& signals,
+std::optional<int> RunDaemon(const config::Options& options, ProcessState& process,
                              const Arguments& arguments) {
   auto log = SpdlogLog::Make({.path = options.log_output.file,
                               .level = options.log_level,
@@ -107,17 +114,15 @@ std::optional<int> RunDaemon(const config::Options& options, Signals& signals,
     if (!formatted) return ReportUnfinishedBootstrap(formatted.error(), options, **log);
   }
   const bool dev = arguments.Has("--dev");
-  host::ServiceThreads service_threads;
-  const std::optional<int> exit_code =
-      Daemon(options, descriptors, std::move(*log), service_threads, dev).Run(signals);
+  std::optional<int> exit_code = Daemon(options, descriptors, std::move(*log), process, dev).Run();
+  if (!exit_code && process.signals.IsStopRequested()) exit_code = kExitOk;
   // The broker and its log are closed. A service's job may still wait for a silent broker.
-  if (exit_code && service_threads.busy()) std::_Exit(*exit_code);
+  if (exit_code && process.service_threads.busy()) std::_Exit(*exit_code);
   return exit_code;
 }
 
 int Start(const Arguments& arguments) {
-  // Before any thread exists, so that all of them inherit the blocked signals.
-  Signals signals;
+  ProcessState process;
   for (const Option& option : BootstrapOptions()) {
     if (!arguments.Has(option.name) || arguments.Has("--bootstrap")) continue;
     PrintError({ErrorCode::kInvalidArgument, fmt::format("{} requires --bootstrap", option.name)});
@@ -129,7 +134,7 @@ int Start(const Arguments& arguments) {
     return kExitUsage;
   }
   while (true) {
-    if (const auto exit_code = RunDaemon(*options, signals, arguments)) return *exit_code;
+    if (const auto exit_code = RunDaemon(*options, process, arguments)) return *exit_code;
   }
 }
 

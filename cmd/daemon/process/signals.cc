@@ -41,6 +41,7 @@ void Signals::Watch(Loop& loop, Handlers handlers) {
     for (;;) {
       int signal_number = 0;
       sigwait(&set, &signal_number);
+      if (signal_number != SIGHUP) stop_received_ = true;
       if (ending_) return;
       loop.Post(signal_number == SIGHUP ? handlers.reopen_log : handlers.stop);
     }
@@ -51,7 +52,7 @@ void Signals::StopWatching() {
   if (!waiter_.joinable()) return;
   ending_ = true;
   // Ends the wait when the process ends for another reason; no handler is then called.
-  pthread_kill(waiter_.native_handle(), SIGTERM);
+  pthread_kill(waiter_.native_handle(), SIGHUP);
   waiter_.join();
 }
 

@@ -22,7 +22,9 @@ class Signals {
   };
   // Before Watch(): whether SIGTERM or SIGINT has arrived.
   static bool IsStopPending();
-  // From now on the handlers run on `loop`. Called once.
+  // Whether one of them has arrived at any time, even if the loop no longer ran its handler.
+  bool IsStopRequested() const { return stop_received_ || IsStopPending(); }
+  // From now on the handlers run on `loop`, until StopWatching().
   void Watch(Loop& loop, Handlers handlers);
   // After this nothing is posted any more; to be called before the loop goes.
   void StopWatching();
@@ -32,6 +34,7 @@ class Signals {
 
  private:
   std::atomic<bool> ending_ = false;
+  std::atomic<bool> stop_received_ = false;
   std::thread waiter_;
 };
 

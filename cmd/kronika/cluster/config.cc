@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 #include "base/crypto/tls_context.h"
@@ -14,6 +15,7 @@
 #include "broker/shard/journal_set.h"
 #include "cmd/cli/command.h"
 #include "cmd/cli/terminal/output.h"
+#include "cmd/daemon/disks/further_dirs.h"
 #include "cmd/daemon/login_setup.h"
 #include "cmd/daemon/memory.h"
 #include "cmd/daemon/node_file.h"
@@ -110,6 +112,27 @@ void SuggestShards(const config::Options& options, const std::string& file) {
                   metadata::kVersionOfShards));
 }
 
+// A broker starts without an offline directory, so that is only a warning.
+Status ReportDataDirs(const config::Options& options) {
+  if (options.data_dirs.paths.empty()) return {};
+  const auto plan = PreviewDataDirs(options);
+  if (!plan) {
+    if (plan.error().code == ErrorCode::kInvalidArgument) return std::unexpected(plan.error());
+    PrintMessage("note: the further data directories are not checked: " + plan.error().Describe());
+    return {};
+  }
+  for (const std::string& note : plan->notes) PrintMessage("note: at the next start: " + note);
+  for (const std::string& path : plan->not_taken)
+    PrintMessage("warning: " + DescribeNotTaken(path));
+  for (const broker::DataDirSpec& dir : plan->specs | std::views::drop(1)) {
+    if (!dir.is_listed) continue;
+    PrintMessage(dir.is_online() ? fmt::format("note: data directory {} is usable", dir.path)
+                                 : fmt::format("warning: data directory {} is offline: {}",
+                                               dir.path, dir.offline_because));
+  }
+  return {};
+}
+
 std::vector<Error> ProblemsOfNodeFile(const Arguments& arguments, std::string_view given) {
   const auto sources = ReadNodeSources(arguments, given);
   if (!sources) return {sources.error()};
@@ -124,6 +147,7 @@ std::vector<Error> ProblemsOfNodeFile(const Arguments& arguments, std::string_vi
     } else if (IsBrokersHost(options)) {
       SuggestShards(options, sources->yaml_name);
     }
+    if (const Status dirs = ReportDataDirs(options); !dirs) report.problems.push_back(dirs.error());
   }
   const TlsFiles clients{.certificate = options.tls_certificate,
                          .key = options.tls_key,

@@ -20,6 +20,7 @@
 #include "cmd/daemon/folder_owner.h"
 #include "cmd/daemon/node_file.h"
 #include "cmd/daemon/peer_addresses.h"
+#include "cmd/kronika/cluster/add_data_dir.h"
 #include "cmd/kronika/cluster/first_administrator.h"
 #include "cmd/kronika/cluster/founding.h"
 #include "metadata/identity/additions.h"
@@ -260,7 +261,30 @@ Result<Purpose> ReadPurpose(const Arguments& arguments, BrokerId node) {
   return arguments.Has("--replace") ? Purpose::kReplaces : Purpose::kFounds;
 }
 
+int RunAddDataDir(const Arguments& arguments) {
+  for (const char* other : {"--brokers", "--from", "--add", "--replace"}) {
+    if (arguments.Has(other))
+      return WrongUsage(fmt::format("--add-data-dir cannot be combined with {}", other));
+  }
+  const auto format = ParseFormat(arguments.Text("--format"));
+  if (!format) return WrongUsage(format.error().Describe());
+  const auto options = LoadNodeFile(arguments);
+  if (!options) return WrongUsage(options.error().Describe());
+  const std::string& path = arguments.Text("--add-data-dir");
+  const auto added = AddDataDir(*options, path);
+  if (!added) return PrintError(added.error());
+  if (ForPeople(*format)) {
+    for (const std::string& line : *added) PrintLine(line);
+    return kExitOk;
+  }
+  Table table({{"DATA DIR", "data_dir"}, {"BROKER", "broker", CellKind::kNumber}});
+  table.Add({path, std::to_string(options->node_id.value)});
+  Print(*format, table);
+  return kExitOk;
+}
+
 int RunFormat(const Arguments& arguments) {
+  if (arguments.Has("--add-data-dir")) return RunAddDataDir(arguments);
   const bool founds = arguments.Has("--brokers");
   if (founds == arguments.Has("--from") || (founds && arguments.Has("--config"))) {
     return WrongUsage(
@@ -313,6 +337,10 @@ std::vector<Option> FormatOptions() {
                  .value = "ID",
                  .help = "Format an empty directory for a broker that lost its disk; it rejoins "
                          "after `kronika broker replace`"});
+  out.push_back({.name = "--add-data-dir",
+                 .value = "PATH",
+                 .help = "Format an empty directory that data_dirs or log.dirs lists, such as a "
+                         "replacement disk; the broker may be running"});
   out.push_back(kCommandConfigOption);
   out.push_back(kFormatOption);
   return out;

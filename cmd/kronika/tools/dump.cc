@@ -16,6 +16,7 @@
 #include "base/disk/read_file.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/printable.h"
+#include "cmd/daemon/disks/dir_records.h"
 #include "cmd/daemon/journal_directory.h"
 #include "cmd/kronika/tools/journal_batches.h"
 #include "cmd/kronika/topic/record_printer.h"
@@ -191,6 +192,35 @@ std::optional<fs::path> DataDirectoryOf(const fs::path& path) {
   return ours ? std::optional(data) : std::nullopt;
 }
 
+struct DumpedPartition {
+  fs::path path;                 // to read, and to name in messages
+  fs::path whole;                // the same, absolute
+  std::optional<fs::path> data;  // the broker's first data directory
+};
+
+// DATA/topics/NAME stands for that folder in whichever data directory it is.
+DumpedPartition FindDumpedPartition(const Arguments& arguments) {
+  const fs::path path = arguments.Text("PATH");
+  std::error_code ignored;
+  const fs::path whole = (fs::absolute(path, ignored) / "").lexically_normal().parent_path();
+  const auto data = DataDirectoryOf(whole);
+  if (data && !fs::exists(whole, ignored)) {
+    const fs::path found = LocatePartitionFolder(*data, whole.filename()).value_or(whole);
+    if (found != whole) {
+      PrintMessage("note: the partition is in " + found.string());
+      return {found, found, data};
+    }
+  }
+  if (data || whole.parent_path().filename() != "topics" ||
+      !fs::exists(whole.parent_path().parent_path() / kDirStampFile, ignored))
+    return {path, whole, data};
+  if (arguments.Has("--data-dir")) return {path, whole, arguments.Text("--data-dir")};
+  PrintMessage(
+      "note: the newest records may be only in the journal (write-ahead log); to print them too, "
+      "specify the broker's data_dir with --data-dir");
+  return {path, whole, std::nullopt};
+}
+
 // Those that no segment had. A later leader may have replaced the segments' last ones.
 bool DumpJournalBatches(Slices batches, DumpedEnd end, const LogDump& dump) {
   std::erase_if(batches, [&](const Slice& batch) {
@@ -226,10 +256,8 @@ int RunDumpLog(const Arguments& arguments) {
   auto format = ParseFormat(arguments.Text("--format"));
   if (!format) return UsageError(format.error());
   const LogDump dump{.format = *format, .records = arguments.Has("--records")};
-  const fs::path path = arguments.Text("PATH");
+  const auto [path, whole, data] = FindDumpedPartition(arguments);
   std::error_code ignored;
-  const fs::path whole = (fs::absolute(path, ignored) / "").lexically_normal().parent_path();
-  const auto data = DataDirectoryOf(whole);
   const auto journal = data ? ReadJournalBatches(*data, whole.filename()) : JournalBatches();
   // The segments are worth reading all the same.
   if (!journal)
@@ -343,6 +371,9 @@ CommandList DumpCommands() {
            .help = "Print and check the batches of a segment, or of all in a partition's directory",
            .options = {{.name = "PATH", .help = "A .log file or its directory", .required = true},
                        {.name = "--records", .help = "Also print the records in each batch"},
+                       {.name = "--data-dir",
+                        .value = "DIR",
+                        .help = "The broker's data_dir, if PATH is in a further data directory"},
                        kFormatOption},
            .run = &RunDumpLog},
           {.noun = "dump",

@@ -7,8 +7,10 @@
 
 #include "base/disk/read_file.h"
 #include "base/runtime/asio_loop.h"
+#include "broker/disks/placement_record.h"
 #include "broker/model/store_keys.h"
 #include "broker/shard/journal_set.h"
+#include "cmd/daemon/disks/dir_access.h"
 #include "cmd/daemon/journal_directory.h"
 #include "metadata/store/codec.h"
 #include "metadata/store/state_machine.h"
@@ -84,6 +86,19 @@ Result<std::vector<wal::NamedJournalFile>> ReadJournalFiles(const fs::path& fold
   if (error) return Fail(ErrorCode::kNotFound, error.message(), folder.string());
   std::ranges::sort(out, {}, &wal::NamedJournalFile::name);
   return out;
+}
+
+Result<fs::path> LocatePartitionFolder(const fs::path& data, const std::string& name) {
+  const fs::path in_first = data / "topics" / name;
+  KRONIKA_ASSIGN(const auto known, ReadDirRegister(data));
+  if (!known || known->dirs.empty()) return in_first;
+  AsioLoop loop;
+  KRONIKA_ASSIGN(const auto store,
+                 RocksKv::Open({.path = data / "store", .read_only = true}, loop));
+  KRONIKA_ASSIGN(const auto placements, broker::LoadPlacements(*store));
+  const auto placed = placements.find(name);
+  if (placed == placements.end() || !known->dirs.contains(placed->second.dir)) return in_first;
+  return fs::path(known->dirs.at(placed->second.dir).path) / "topics" / name;
 }
 
 Result<JournalBatches> ReadJournalBatches(const fs::path& data, const std::string& name) {

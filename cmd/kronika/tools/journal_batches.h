@@ -24,8 +24,12 @@ struct JournalBatches {
   std::shared_ptr<const wal::PayloadReference> last_reference;
 };
 
-// Of the partition whose folder is `data`/topics/`name`. kNotFound: the directory's metadata knows
-// no such partition.
+// The partition folder `name` in the data directory that holds it; `data` is the broker's first.
+Result<std::filesystem::path> LocatePartitionFolder(const std::filesystem::path& data,
+                                                    const std::string& name);
+
+// Of the partition whose folder is `name`. kNotFound: the metadata in `data` knows no such
+// partition.
 Result<JournalBatches> ReadJournalBatches(const std::filesystem::path& data,
                                           const std::string& name);
 

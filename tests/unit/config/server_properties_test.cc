@@ -75,9 +75,8 @@ TEST(ServerProperties, WhatIsIgnoredIsNamed) {
   }
   for (const std::string_view name : {"node.id", "log.dirs", "num.partitions", "log.segment.bytes"})
     EXPECT_EQ(std::ranges::find(names, name), names.end()) << name;
-  EXPECT_EQ(
-      Ignored("log.dirs=/a,/b\nnothing.at.all=1\nunclean.leader.election.enable=true"),
-      (std::vector<std::string>{"log.dirs", "nothing.at.all", "unclean.leader.election.enable"}));
+  EXPECT_EQ(Ignored("log.dirs=/a,/b\nnothing.at.all=1\nunclean.leader.election.enable=true"),
+            (std::vector<std::string>{"nothing.at.all", "unclean.leader.election.enable"}));
 }
 
 TEST(ServerProperties, AnAssignorsClassIsIgnored) {
