@@ -13,16 +13,16 @@
 #
 # Options: -n BROKERS (3)  --dir DIR (kronika-cluster in the repository)  --base-port P (9092)
 #   --set KEY=VALUE (a node configuration key, repeatable; only when the cluster is new)  --timeout SECONDS (60; at most
-#   15 for a shutdown)
+#   15 for a shutdown)  --data-dirs N (1; data directories of each broker; only when the cluster is new)
 # Ports of broker I: Kafka P+I, broker to broker P+100+I, admin HTTP P+552+I.
-# All files of broker I are in DIR/node<I>/: kronika.yaml, data/, kronika.log, pid. No data is ever deleted here.
+# All files of broker I are in DIR/node<I>/: kronika.yaml, data/ (then disk1/, ...), kronika.log, pid. No data is ever deleted here.
 # Safe to repeat, from any directory. KRONIKA_BIN overrides the path of the binary (build/release/kronika).
 # Exit codes: 0 done, 1 failed, 2 usage, 10 not every broker is ready (status).
 set -euo pipefail
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 binary="${KRONIKA_BIN:-$root/build/release/kronika}"
 dir="$root/kronika-cluster"
-brokers="" base_port="" timeout_seconds=60 settings=()
+brokers="" base_port="" data_dirs="" timeout_seconds=60 settings=()
 
 say() { echo "cluster: $*"; }
 die() { echo "cluster: $*" >&2; exit 1; }
@@ -37,10 +37,11 @@ is_number() { [[ $1 =~ ^[0-9]{1,5}$ ]] && ((10#$1 >= $2 && 10#$1 <= $3)); }
 words=()
 while (($#)); do
   case $1 in
-    -n | --dir | --base-port | --set | --timeout) (($# > 1)) || usage "$1 needs a value" ;;&
+    -n | --dir | --base-port | --data-dirs | --set | --timeout) (($# > 1)) || usage "$1 needs a value" ;;&
     -n) is_number "$2" 1 99 || usage "-n: '$2' is not a number from 1 to 99"; brokers=$((10#$2)); shift ;;
     --dir) [[ -n $2 ]] || usage "--dir is empty"; dir=$2; shift ;;
     --base-port) is_number "$2" 1 64000 || usage "--base-port: '$2' is not a port from 1 to 64000"; base_port=$((10#$2)); shift ;;
+    --data-dirs) is_number "$2" 1 16 || usage "--data-dirs: '$2' is not a number from 1 to 16"; data_dirs=$((10#$2)); shift ;;
     --set) [[ $2 == [a-z]*=* ]] || usage "--set: '$2' is not KEY=VALUE"; settings+=("${2%%=*}: ${2#*=}"); shift ;;
     --timeout) is_number "$2" 0 99999 || usage "--timeout: '$2' is not a number"; timeout_seconds=$((10#$2)); shift ;;
     -h | --help) help; exit 0 ;;
@@ -61,8 +62,13 @@ if [[ -e $state ]]; then
   [[ -z $base_port || $base_port == "$recorded_port" ]] || die "$dir holds a cluster at port $recorded_port, not $base_port"
   brokers=$recorded_brokers base_port=$recorded_port
   ((${#settings[@]} == 0)) || die "$dir holds a cluster already; edit its node*/kronika.yaml files instead of using --set"
+  # Broker 0's further directories are also the pattern for a broker that is added.
+  recorded_dirs=1
+  while grep -qs "^data_dirs:.*/node0/disk$recorded_dirs\b" "$dir/node0/kronika.yaml"; do ((++recorded_dirs)); done
+  [[ -z $data_dirs || $data_dirs == "$recorded_dirs" ]] || die "$dir holds a cluster with --data-dirs $recorded_dirs, not $data_dirs"
+  data_dirs=$recorded_dirs
 fi
-brokers=${brokers:-3} base_port=${base_port:-9092}
+brokers=${brokers:-3} base_port=${base_port:-9092} data_dirs=${data_dirs:-1}
 found_alive=()
 stop_seconds=$((timeout_seconds < 15 ? timeout_seconds : 15))
 
@@ -275,7 +281,7 @@ peers() { each peer | paste -sd,; }
 peer() { echo "$(($1 + 1))@127.0.0.1:$(peer_port "$1")"; }
 
 write_config() {
-  local i=$1
+  local i=$1 number further=""
   cat >"$(node "$i")/kronika.yaml" <<YAML
 # Written by cluster.sh when the cluster was bootstrapped.
 node_id: $((i + 1))
@@ -285,6 +291,8 @@ peer_listener: 127.0.0.1:$(peer_port "$i")
 admin_listener: 127.0.0.1:$(admin_port "$i")
 cluster_peers: $(peers)
 YAML
+  for ((number = 1; number < data_dirs; number++)); do further+="${further:+, }$(node "$i")/disk$number"; done
+  [[ -z $further ]] || echo "data_dirs: $further" >>"$(node "$i")/kronika.yaml"
   ((${#settings[@]} == 0)) || printf '%s\n' "${settings[@]}" >>"$(node "$i")/kronika.yaml"
 }
 
@@ -349,7 +357,7 @@ grow() {
   mkdir -p "$folder"
   write_config "$i"
   # Broker 0's other keys, each with the lines that continue it.
-  awk -F: '/^[a-z]/ { copied = $1 !~ /^(node_id|data_dir|journal_dir|listeners|peer_listener|admin_listener|schema_registry_listener|cluster_peers)$/ } copied && !/^#/' \
+  awk -F: '/^[a-z]/ { copied = $1 !~ /^(node_id|data_dirs?|journal_dir|listeners|peer_listener|admin_listener|schema_registry_listener|cluster_peers)$/ } copied && !/^#/' \
     "$(node 0)/kronika.yaml" >>"$folder/kronika.yaml"
   pin_shards "$i"
   "$binary" format --config "$folder/kronika.yaml" --from "http://$admin" --add "$((i + 1))" >/dev/null || die "format of broker $i failed"

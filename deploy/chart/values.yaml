@@ -10,6 +10,8 @@ replicas: 3
 storage:
   size: 20Gi
   className: ""
+  # Further volumes of each broker for partition data, such as [{size: 500Gi, className: hdd}, {size: 500Gi}].
+  further: []
 
 tieredStorage:
   # s3://BUCKET/PREFIX. Empty: no tiered storage.

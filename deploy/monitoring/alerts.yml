@@ -116,6 +116,14 @@ groups:
           summary: "Broker {{ $labels.instance }} rejects writes because its disk is nearly full"
           runbook: docs/reference/alerts.md#kronikadisklow
 
+      - alert: KronikaDataDirOffline
+        expr: kronika_data_dir_online == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The data directory {{ $labels.path }} of broker {{ $labels.instance }} is offline"
+          runbook: docs/reference/alerts.md#kronikadatadiroffline
+
       - alert: KronikaReplicaDamaged
         expr: (kronika_replicas_fenced + kronika_replicas_damaged or kronika_replicas_fenced) > 0
         for: 5m

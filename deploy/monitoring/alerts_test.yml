@@ -213,6 +213,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'kronika_data_dir_online{job="kronika", instance="a", path="/mnt/1"}', values: '0x30'}
+      - {series: 'kronika_data_dir_online{job="kronika", instance="a", path="/mnt/2"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: KronikaDataDirOffline, eval_time: 0m, exp_alerts: []}
+      - alertname: KronikaDataDirOffline
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kronika, instance: a, path: /mnt/1}
+            exp_annotations:
+              summary: The data directory /mnt/1 of broker a is offline
+              runbook: docs/reference/alerts.md#kronikadatadiroffline
+
+  - interval: 1m
+    input_series:
       - {series: 'kronika_replicas_fenced{job="kronika", instance="a"}', values: '2x30'}
       - {series: 'kronika_replicas_fenced{job="kronika", instance="b"}', values: '0x30'}
     alert_rule_test:

@@ -90,6 +90,12 @@ class ThreeBrokers(AlertTest):
         self.expect("KronikaPartitionsUnderMinIsr", partitions)
         self.expect("KronikaPartitionsUnderReplicated", partitions)
 
+    def test_a_data_directory_is_offline(self):
+        self.cluster.configure(0, data_dirs=self.folder / "not-mounted/kronika")
+        self.addCleanup(lambda: (self.cluster.configure(0, data_dirs=None), self.cluster.restart(0)))
+        self.cluster.restart(0)
+        self.expect("KronikaDataDirOffline")
+
     def test_one_broker_is_killed_and_then_another(self):
         self.create(partitions=6)
         self.create("-c", "min.insync.replicas=3", partitions=3)

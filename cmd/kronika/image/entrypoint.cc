@@ -6,6 +6,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 
@@ -58,6 +59,22 @@ Result<std::string> FindDataDirectory(const Arguments& arguments, const Settings
                        .log_dirs = {parts.begin(), parts.end()},
                        .vendors = arguments.List("--vendor-dir"),
                        .mounts = mounts});
+}
+
+Result<std::vector<std::string>> FindFurtherDirectories(const Settings& settings,
+                                                        const std::string& first) {
+  const std::string log_dirs =
+      settings.Get(settings.Get("log.dirs").empty() ? "log.dir" : "log.dirs");
+  const auto parts = config::PartsOf(log_dirs);
+  KRONIKA_ASSIGN(const auto mounts, ReadFileBytes("/proc/self/mounts"));
+  auto further = ChooseFurtherVolumes(
+      {.own = first, .log_dirs = {parts.begin(), parts.end()}, .mounts = mounts}, first);
+  for (const std::string_view entry : parts) {
+    if (parts.size() > 1 && entry != first && std::ranges::count(further, entry) == 0)
+      PrintMessage(fmt::format(
+          "warning: ignoring {} in log.dirs, because no volume is mounted there", entry));
+  }
+  return further;
 }
 
 Status CheckPlan(const StartPlan& plan) {
@@ -151,6 +168,7 @@ Status StartContainer(const Arguments& arguments) {
                       variable, directory));
     return ReplaceProcess({arguments.Text("--otherwise")});
   }
+  KRONIKA_ASSIGN(auto further_dirs, FindFurtherDirectories(settings, directory));
   utsname system{};
   uname(&system);
   return StartFromSettings(
@@ -159,6 +177,7 @@ Status StartContainer(const Arguments& arguments) {
        .host_name = system.nodename,
        .read_file = [](const std::string& path) { return ReadFileBytes(path); },
        .data_dir = directory,
+       .further_dirs = std::move(further_dirs),
        .run_dir =
            fmt::format("{}/kronika-{}-{}", arguments.Text("--run-dir"), system.nodename, getpid()),
        .admin_listener = arguments.Text("--admin-listener"),

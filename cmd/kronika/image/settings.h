@@ -21,6 +21,7 @@ struct Surroundings {
   std::string host_name = {};
   std::function<Result<std::string>(const std::string& path)> read_file = {};  // kNotFound
   std::string data_dir = {};
+  std::vector<std::string> further_dirs = {};
   std::string run_dir = {};  // for generated files
   std::string admin_listener = {};
   std::string peer_listener = {};  // of a single broker without a controller listener

@@ -188,6 +188,8 @@ StartPlan PlanStart(Settings settings, const Surroundings& surroundings) {
   plan.cluster_id = settings.Take("cluster.id");
   settings.Take("log.dir");
   settings.properties["log.dirs"] = surroundings.data_dir;
+  for (const std::string& directory : surroundings.further_dirs)
+    settings.properties["log.dirs"] += "," + directory;
   CompleteListeners(settings, surroundings);
   ResolveLayout(settings, surroundings);
   for (const char* family : {"ssl.key", "ssl.truststore.", "ssl.principal."})

@@ -9,6 +9,7 @@
 
 #include "base/descriptor.h"
 #include "cmd/cli/small_files.h"
+#include "config/data_dirs.h"
 
 namespace kronika::cmd::container {
 namespace {
@@ -27,6 +28,11 @@ std::string MountPointOf(std::filesystem::path path, const std::string& mounts) 
     if (mounts.contains(" " + path.string() + " ")) return path;
   }
   return "";
+}
+
+// These two are scratch space of a container with a read-only root.
+bool IsVolume(const std::string& mount_point) {
+  return !mount_point.empty() && mount_point != "/tmp" && mount_point != "/var";
 }
 
 Status RefuseKafkaData(const std::string& directory) {
@@ -59,11 +65,23 @@ Result<std::string> ChooseVolume(const VolumeCandidates& candidates) {
   }
   for (const std::string& directory : candidates.vendors) {
     const std::string mount = MountPointOf(directory, candidates.mounts);
-    if (mount.empty() || mount == "/tmp" || mount == "/var") continue;
+    if (!IsVolume(mount)) continue;
     KRONIKA_TRY(RefuseKafkaData(mount));
     return directory;
   }
   return candidates.own;
+}
+
+std::vector<std::string> ChooseFurtherVolumes(const VolumeCandidates& candidates,
+                                              const std::string& chosen) {
+  std::vector<std::string> out;
+  if (candidates.log_dirs.size() < 2) return out;
+  for (const std::string& directory : candidates.log_dirs) {
+    const std::string mount = MountPointOf(directory, candidates.mounts);
+    if (config::NormalDirectory(directory) != config::NormalDirectory(chosen) && IsVolume(mount))
+      out.push_back(directory);
+  }
+  return out;
 }
 
 bool IgnoresVendorSettings(const std::string& directory) {

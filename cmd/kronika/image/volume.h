@@ -1,4 +1,4 @@
-// Chooses the data directory among a container's volumes. Main thread; blocks.
+// Chooses the data directories among a container's volumes. Main thread; blocks.
 #pragma once
 
 #include <string>
@@ -18,6 +18,10 @@ struct VolumeCandidates {
 // The first that has Kronika's data, else the first of `log_dirs` and `vendors` that is on a
 // mount, else `own`. Writes nothing. kAlreadyExists: there is Kafka's data, and none of Kronika.
 Result<std::string> ChooseVolume(const VolumeCandidates& candidates);
+// The entries of `log_dirs` beside the chosen one that are on a mount. Replicas on the container's
+// own file system would be lost with it.
+std::vector<std::string> ChooseFurtherVolumes(const VolumeCandidates& candidates,
+                                              const std::string& chosen);
 // Whether it was formatted by hand, or by an image that did not read the vendors' variables.
 bool IgnoresVendorSettings(const std::string& directory);
 // Creates the directory and records durably that the vendors' variables apply to it.

@@ -37,7 +37,7 @@ mirror_profiles_dir: /etc/kronika/mirror
 
 {{- define "kronika.nodeFile" -}}
 {{- $fixed := include "kronika.fixedKeys" . -}}
-{{- $taken := concat (keys (fromYaml $fixed)) (list "node_id" "data_dir" "rack" "advertised_listeners" "cluster_peers") -}}
+{{- $taken := concat (keys (fromYaml $fixed)) (list "node_id" "data_dir" "data_dirs" "rack" "advertised_listeners" "cluster_peers") -}}
 {{- range .Values.extraEnv }}
 {{- if and (hasPrefix "KRONIKA_" .name) (has (trimPrefix "KRONIKA_" .name | lower) (append $taken "journal_dir")) }}
 {{- fail (printf "extraEnv: %s overrides a key that the chart controls; leave it out" .name) }}
@@ -45,7 +45,7 @@ mirror_profiles_dir: /etc/kronika/mirror
 {{- end }}
 {{- $fixed }}
 {{- range $key, $value := .Values.config }}
-{{- if eq $key "journal_dir" }}{{ fail "config.journal_dir: the chart gives each broker only one volume; leave it out" }}{{ end }}
+{{- if eq $key "journal_dir" }}{{ fail "config.journal_dir: the chart has no volume for the journal; leave it out" }}{{ end }}
 {{- if has $key $taken }}{{ fail (printf "config.%s: the chart sets this key; leave it out" $key) }}{{ end }}
 {{ $key }}: {{ toJson $value }}
 {{- end }}

@@ -22,6 +22,15 @@ spec:
         {{- with .Values.storage.className }}
         storageClassName: {{ quote . }}
         {{- end }}
+    {{- range $index, $volume := .Values.storage.further }}
+    - metadata: {name: kronika-disk-{{ add1 $index }}}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: {{ quote $volume.size }}}}
+        {{- with $volume.className | default $.Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+    {{- end }}
   template:
     metadata:
       labels: {{- include "kronika.brokerLabels" . | nindent 8 }}
@@ -67,6 +76,9 @@ spec:
         - name: prepare
           {{- include "kronika.container" (list . "prepare") | nindent 10 }}
             - {name: data, mountPath: /var/lib/kronika}
+            {{- range $index, $_ := .Values.storage.further }}
+            - {name: kronika-disk-{{ add1 $index }}, mountPath: /mnt/kronika-disk-{{ add1 $index }}}
+            {{- end }}
             {{- if $bucketFiles }}
             - {name: bucket, mountPath: /etc/kronika/bucket, readOnly: true}
             {{- end }}
@@ -76,6 +88,9 @@ spec:
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - name: NODE_FILE
               value: | {{- include "kronika.nodeFile" . | nindent 16 }}
+            {{- with .Values.storage.further }}
+            - {name: FURTHER_VOLUMES, value: {{ len . | quote }}}
+            {{- end }}
             {{- if .Values.zones.enabled }}
             - {name: ZONE_LABEL, value: {{ quote .Values.zones.label }}}
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
@@ -90,6 +105,9 @@ spec:
         - name: kronika
           {{- include "kronika.container" (list . "start") | nindent 10 }}
             - {name: data, mountPath: /var/lib/kronika}
+            {{- range $index, $_ := .Values.storage.further }}
+            - {name: kronika-disk-{{ add1 $index }}, mountPath: /mnt/kronika-disk-{{ add1 $index }}}
+            {{- end }}
             {{- if (.Values.mirror).profilesSecret }}
             - {name: mirror-profiles, mountPath: /etc/kronika/mirror, readOnly: true}
             {{- end }}

@@ -25,7 +25,7 @@ zone() {
 }
 
 write_node_file() {
-  local host names advertised rack=""
+  local host names advertised rack="" number further=""
   host=$(host_of "$id")
   names=$host,$SERVICE_NAMES advertised=SASL_SSL://$host:9094,SSL://$host:9093
   if [[ -n ${EXTERNAL_HOST:-} ]]; then
@@ -37,6 +37,8 @@ write_node_file() {
   ln -sfn "broker-$id" "$run/tls"
   printf '%s\n' "$NODE_FILE" "node_id: $id" "data_dir: $data" "rack: '$rack'" "advertised_listeners: '$advertised'" \
     "cluster_peers: $id@$host:9192" >"$run/kronika.yaml"
+  for ((number = 1; number <= ${FURTHER_VOLUMES:-0}; number++)); do further+=${further:+,}/mnt/kronika-disk-$number/broker-$id; done
+  [[ -z $further ]] || echo "data_dirs: $further" >>"$run/kronika.yaml"
   # Not in every pod: a node's kernel may have IPv6 disabled.
   [[ ${POD_IP:-} != *:* ]] || sed -Ei '/^(listeners|peer_listener|admin_listener|schema_registry_listener):/s/0\.0\.0\.0:/[::]:/g' "$run/kronika.yaml"
   kronika config check "$run/kronika.yaml" >/dev/null || die "invalid node configuration: check the chart values config and tls"

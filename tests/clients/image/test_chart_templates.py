@@ -39,6 +39,15 @@ def by_name(items):
 @unittest.skipIf(yaml is None, "not installed: python3-yaml")
 @clients.needs("helm")
 class Templates(unittest.TestCase):
+    def test_further_volumes_are_claimed_and_mounted(self):
+        spec = render("--set=storage.className=fast,storage.further[0].size=1Ti,storage.further[1].size=2Ti,"
+                      "storage.further[1].className=hdd")[BROKERS]["spec"]
+        claims = {each["metadata"]["name"]: each["spec"]["storageClassName"] for each in spec["volumeClaimTemplates"]}
+        self.assertEqual({"data": "fast", "kronika-disk-1": "fast", "kronika-disk-2": "hdd"}, claims)
+        pod = spec["template"]["spec"]
+        self.assertEqual("2", by_name(pod["initContainers"][0]["env"])["FURTHER_VOLUMES"]["value"])
+        self.assertEqual("/mnt/kronika-disk-2", by_name(pod["containers"][0]["volumeMounts"])["kronika-disk-2"]["mountPath"])
+
     def test_extras_reach_their_objects_and_no_selector(self):
         objects = render("--set=serviceMonitor.labels.release=watch",
                          sections=["Users and monitoring", "Variables, volumes, labels and annotations"])

@@ -181,5 +181,12 @@ TEST(ContainerSettings, DataGoesToAMountedDirectory) {
   EXPECT_EQ(chosen("/none/vendor"), "/none/vendor/data");
 }
 
+TEST(ContainerSettings, FurtherLogDirsMustBeMounted) {
+  const VolumeCandidates candidates{.own = "/own",
+                                    .log_dirs = {"/a/", "/b", "/c/kafka", "/tmp/d"},
+                                    .mounts = "r / ext4\na /a ext4\nc /c xfs\nt /tmp tmpfs\n"};
+  EXPECT_EQ(ChooseFurtherVolumes(candidates, "/a"), std::vector<std::string>{"/c/kafka"});
+}
+
 }  // namespace
 }  // namespace kronika::cmd::container
