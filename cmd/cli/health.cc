@@ -1,8 +1,12 @@
 // See health.h.
 #include "cmd/cli/health.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
+#include "base/contains.h"
 #include "base/plural.h"
 #include "cmd/cli/terminal/output.h"
 
@@ -63,6 +67,18 @@ std::string HeldAdvice(std::int32_t broker) {
          "records with `kronika dump log`, and replace it";
 }
 
+std::string OfflineDirAdvice(std::int32_t broker, const client::DataDirs& dirs, std::size_t lost) {
+  std::vector<std::string_view> paths;
+  for (const client::DataDir& dir : dirs) {
+    if (!dir.is_online) paths.push_back(dir.path);
+  }
+  return fmt::format(
+      "broker {0} has {1} in offline data {2} {3}: mount or replace the disk; `kronika broker dirs "
+      "{0}` shows the cause",
+      broker, Plural(lost, "replica"), paths.size() == 1 ? "directory" : "directories",
+      fmt::join(paths, ", "));
+}
+
 // Leaders send side by side, so the slowest one tells the time.
 std::vector<CatchUp> SumByBroker(std::vector<CatchUp> told) {
   std::ranges::sort(told, {}, &CatchUp::broker);
@@ -98,25 +114,63 @@ class Judgement {
                .partitions = std::move(problems_),
                .catching_up = SumByBroker(view_.catch_ups),
                .warnings = view_.warnings,
-               .hanging = view_.hanging};
+               .hanging = view_.hanging,
+               .dir_faults = DirFaults()};
     AddReasons(out);
     return out;
   }
 
  private:
+  enum class DirState : std::uint8_t { kWorking, kLow, kOffline };
+
+  // An offline directory lists nothing, so its replicas are those that no other directory has.
+  DirState StateOfDir(std::int32_t broker, const client::PartitionName& partition) const {
+    const auto dirs = view_.impaired.find(broker);
+    if (dirs == view_.impaired.end() || view_.without_lists.contains(broker))
+      return DirState::kWorking;
+    if (const auto* dir = client::FindCurrentDir(dirs->second, partition))
+      return dir->is_low() ? DirState::kLow : DirState::kWorking;
+    return std::ranges::all_of(dirs->second, &client::DataDir::is_online) ? DirState::kWorking
+                                                                          : DirState::kOffline;
+  }
+
+  // An offline directory whose replicas were all rebuilt is left to the broker's warning.
+  std::vector<std::string> DirFaults() const {
+    std::vector<std::string> out;
+    for (const auto& [broker, dirs] : view_.impaired) {
+      const auto lost = in_offline_dirs_.find(broker);
+      if (lost != in_offline_dirs_.end())
+        out.push_back(OfflineDirAdvice(broker, dirs, lost->second));
+      if (view_.short_of_disk.contains(broker)) continue;
+      const auto cause = view_.shortages.find(broker);
+      for (const client::DataDir& dir : dirs) {
+        if (!dir.is_low()) continue;
+        out.push_back(fmt::format(
+            "broker {} rejects writes to the replicas in data directory {}{}", broker, dir.path,
+            cause != view_.shortages.end()
+                ? ": " + cause->second
+                : ", which is low on disk space: free space on it, or move replicas to the "
+                  "broker's other directories"));
+      }
+    }
+    return out;
+  }
+
   void Look(const std::string& topic, const client::PartitionInfo& partition) {
     PartitionProblem problem{.topic = topic, .partition = partition.index};
     Numbers in_sync, offline, short_of_disk;
     std::size_t full = 0;     // takes nothing of its leader any more
     std::size_t damaged = 0;  // out of sync on a broker that has damaged replicas
     for (const auto replica : partition.replicas) {
-      const bool out = missing_.contains(replica) ||
+      const DirState dir = StateOfDir(replica, {topic, partition.index});
+      if (dir == DirState::kOffline) ++in_offline_dirs_[replica];
+      const bool out = missing_.contains(replica) || dir == DirState::kOffline ||
                        std::ranges::find(partition.offline, replica) != partition.offline.end();
       if (out) {
         offline.push_back(replica);
         continue;
       }
-      const bool is_short = view_.short_of_disk.contains(replica);
+      const bool is_short = view_.short_of_disk.contains(replica) || dir == DirState::kLow;
       if (is_short) short_of_disk.push_back(replica);
       if (std::ranges::find(partition.in_sync, replica) != partition.in_sync.end()) {
         in_sync.push_back(replica);
@@ -126,10 +180,14 @@ class Judgement {
         ++damaged;
       }
     }
-    LookAtLeader(
-        partition,
-        {.in_sync = in_sync.size(), .offline = offline.size(), .full = full, .damaged = damaged},
-        problem);
+    LookAtLeader(partition,
+                 {.in_sync = in_sync.size(),
+                  .offline = offline.size(),
+                  .full = full,
+                  .damaged = damaged,
+                  .leader_is_offline = Contains(offline, partition.leader),
+                  .leader_is_short = Contains(short_of_disk, partition.leader)},
+                 problem);
     problem.in_sync = in_sync.size() == partition.replicas.size();
     if (!problem.in_sync) {
       AddText(problem, "in sync " + (in_sync.empty() ? "none" : JoinNumbers(in_sync)) + " of " +
@@ -145,6 +203,8 @@ class Judgement {
     std::size_t offline = 0;
     std::size_t full = 0;
     std::size_t damaged = 0;
+    bool leader_is_offline = false;
+    bool leader_is_short = false;
   };
   void LookAtLeader(const client::PartitionInfo& partition, Replicas replicas,
                     PartitionProblem& problem) {
@@ -168,7 +228,10 @@ class Judgement {
                            ", does not respond" + also);
     } else if (!majority) {
       AddText(problem, "cannot be written: no quorum of its replicas is online");
-    } else if (view_.short_of_disk.contains(partition.leader)) {
+    } else if (replicas.leader_is_offline) {
+      AddText(problem, "cannot be written: the replica of its leader, broker " +
+                           std::to_string(partition.leader) + ", is offline");
+    } else if (replicas.leader_is_short) {
       AddText(problem, "cannot be written: its leader, broker " + std::to_string(partition.leader) +
                            ", is low on disk space");
     } else if (!commits) {
@@ -205,6 +268,7 @@ class Judgement {
       const auto cause = view_.shortages.find(broker);
       out.reasons.push_back(cause != view_.shortages.end() ? cause->second : DiskAdvice(broker));
     }
+    out.reasons.insert(out.reasons.end(), out.dir_faults.begin(), out.dir_faults.end());
     for (const auto broker : view_.awaiting_vote) {
       out.reasons.push_back("broker " + std::to_string(broker) +
                             " was replaced and does not vote in the metadata quorum yet; keep the "
@@ -241,6 +305,7 @@ class Judgement {
   const HealthView& view_;
   const std::set<std::int32_t> missing_;
   std::vector<PartitionProblem> problems_;
+  std::map<std::int32_t, std::size_t> in_offline_dirs_;  // replicas, by broker
 };
 
 }  // namespace

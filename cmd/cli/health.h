@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/api/health.h"
+#include "cmd/client/admin/data_dirs.h"
 #include "cmd/client/net/cluster.h"
 
 namespace kronika::cmd {
@@ -21,7 +22,7 @@ struct HealthView {
   client::ClusterInfo info;
   std::set<std::int32_t> away;           // brokers of the cluster that it does not hear of
   std::set<std::int32_t> silent;         // brokers that the cluster names and that do not answer
-  std::set<std::int32_t> short_of_disk;  // brokers that refuse records for want of room
+  std::set<std::int32_t> short_of_disk;  // brokers without room in any data directory
   std::map<std::string, std::int32_t> min_in_sync;  // by topic, where it is known
   std::size_t brokers_expected = 0;
   std::optional<Error> denied = {};     // a refusal that leaves the view incomplete
@@ -35,6 +36,10 @@ struct HealthView {
   // By broker, the warning that explains why its disk hangs, or what its disk lacks.
   std::map<std::int32_t, std::string> hanging = {};
   std::map<std::int32_t, std::string> shortages = {};
+  // The directories of the brokers of which one is offline, or only some are low on space.
+  std::map<std::int32_t, client::DataDirs> impaired = {};
+  // Those brokers that did not list their replicas: no partition is blamed on their directories.
+  std::set<std::int32_t> without_lists = {};
 };
 
 struct PartitionProblem {
@@ -53,6 +58,7 @@ struct Health {
   std::vector<CatchUp> catching_up = {};             // by broker; no fault by itself
   std::vector<std::string> warnings = {};            // the brokers'; they make no cluster unhealthy
   std::map<std::int32_t, std::string> hanging = {};  // as in HealthView
+  std::vector<std::string> dir_faults = {};  // those of `reasons` that name a data directory
 };
 
 Health Judge(const HealthView& view);

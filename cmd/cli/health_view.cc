@@ -76,24 +76,62 @@ std::optional<std::int32_t> HangingInReleasedWarning(std::string_view text) {
 }
 
 // Kafka's brokers, and Kronika's of earlier releases, tell of none.
-void AskForCatchUpsAndWarnings(client::Cluster& cluster, std::int32_t leader, HealthView& view) {
-  const auto connection = cluster.To(leader);
-  if (!connection) return;
-  kafka::DescribeLogDirsRequest request;
-  request.topics.emplace();  // of no topic
-  request.include_catch_ups = true;
-  request.include_warnings = true;
-  const auto answer = (*connection)->Call(request, client::Now() + kAnswerMax);
-  if (!answer) return cluster.Drop(leader);  // a late answer would be taken for the next request's
-  for (const auto& each : answer->catch_ups)
+void AddCatchUpsAndWarnings(const kafka::DescribeLogDirsResponse& answer, HealthView& view) {
+  for (const auto& each : answer.catch_ups)
     view.catch_ups.push_back({each.broker_id, each.partitions, each.bytes_left, each.seconds_left});
-  for (const auto& each : answer->warnings) {
+  for (const auto& each : answer.warnings) {
     if (!Contains(view.warnings, each.text)) view.warnings.push_back(each.text);
     if (each.condition == "disk_shortage") view.shortages.emplace(each.broker_id, each.text);
     if (each.condition == "disk_hangs") view.hanging.emplace(each.broker_id, each.text);
     if (const auto hanging = HangingInReleasedWarning(each.text); hanging && each.broker_id < 0)
       view.hanging.emplace(*hanging, each.text);
   }
+}
+
+Result<kafka::DescribeLogDirsResponse> AskBriefly(client::Cluster& cluster, std::int32_t broker,
+                                                  const kafka::DescribeLogDirsRequest& request) {
+  KRONIKA_ASSIGN(auto connection, cluster.To(broker));
+  auto answer = connection->Call(request, client::Now() + kAnswerMax);
+  if (!answer) cluster.Drop(broker);  // a late answer would be taken for the next request's
+  return answer;
+}
+
+// The directories of `broker`, with its replicas of `topics`.
+Result<client::DataDirs> AskForDirs(client::Cluster& cluster, std::int32_t broker,
+                                    const std::vector<client::TopicInfo>& topics) {
+  kafka::DescribeLogDirsRequest request;
+  auto& asked = request.topics.emplace();
+  for (const auto& topic : topics) {
+    for (const auto& each : topic.partitions) {
+      if (!Contains(each.replicas, broker)) continue;
+      if (asked.empty() || asked.back().topic != topic.name)
+        asked.emplace_back().topic = topic.name;
+      asked.back().partitions.push_back(each.index);
+    }
+  }
+  KRONIKA_ASSIGN(const auto answer, AskBriefly(cluster, broker, request));
+  return client::DataDirsOf(answer);
+}
+
+// Only a broker whose directories are in different states is asked for its replicas.
+Status AddDisksAndWarnings(client::Cluster& cluster, std::int32_t broker, HealthView& view) {
+  KRONIKA_ASSIGN(const auto dirs, AskForDirs(cluster, broker, {}));
+  const auto online = std::ranges::count_if(dirs, &client::DataDir::is_online);
+  const auto low = std::ranges::count_if(dirs, &client::DataDir::is_low);
+  if (low > 0 && low == online) view.short_of_disk.insert(broker);
+  if (online < std::ssize(dirs) || (low > 0 && low < online)) {
+    const auto listed = AskForDirs(cluster, broker, view.info.topics);
+    if (!listed) view.without_lists.insert(broker);
+    view.impaired[broker] = listed.value_or(dirs);
+  }
+  // In a request of its own, because it waits for all of the broker's shards.
+  kafka::DescribeLogDirsRequest request;
+  request.topics.emplace();  // of no topic
+  request.include_catch_ups = true;
+  request.include_warnings = true;
+  KRONIKA_ASSIGN(const auto answer, AskBriefly(cluster, broker, request));
+  AddCatchUpsAndWarnings(answer, view);
+  return {};
 }
 
 // None where the brokers do not note it: Kafka's, and Kronika's before metadata version 6.
@@ -158,10 +196,8 @@ HealthView LookAt(client::Cluster& cluster, client::ClusterInfo info,
       continue;
     }
     AddFindings(cluster, broker.id, view);
-    const auto usable = client::UsableBytes(cluster, broker.id, client::Now() + kAnswerMax);
-    if (usable && *usable == 0) view.short_of_disk.insert(broker.id);
-    if (client::IsDenied(usable)) view.denied = usable.error();
-    if (usable) AskForCatchUpsAndWarnings(cluster, broker.id, view);
+    const Status added = AddDisksAndWarnings(cluster, broker.id, view);
+    if (client::IsDenied(added)) view.denied = added.error();
   }
   auto topics = TopicsInDoubt(view);
   if (topics.empty()) return view;
@@ -189,6 +225,7 @@ int TopicError(client::ClientOptions options, const std::string& topic, const Er
   const Health health = Judge(LookAt(cluster, std::move(*info), 0));
   TellPartitions(health);
   for (const auto broker : health.short_of_disk) PrintNotice(DiskAdvice(broker));
+  for (const std::string& line : health.dir_faults) PrintNotice(line);
   for (const std::string& line : MissingAdvice(health)) PrintNotice(line);
   return code;
 }

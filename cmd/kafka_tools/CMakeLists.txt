@@ -5,4 +5,4 @@ kronika_sources(kronika_commands UNIT kafka_tools
   reassign_plan.cc reassign_throttles.cc groups/consumer_groups.cc groups/consumer_groups_describe.cc groups/group_tools.cc
   groups/share_groups.cc groups/share_groups_describe.cc groups/group_reset.cc groups/offsets_csv.cc acls.cc configs_users.cc
   console/console.cc console/console_producer.cc console/line_format.cc console/console_consumer.cc console/console_reader.cc
-  console/message_format.cc configs_quotas.cc console/console_share_consumer.cc console/console_output.cc)
+  console/message_format.cc configs_quotas.cc console/console_share_consumer.cc console/console_output.cc reassign_log_dirs.cc)

@@ -53,6 +53,10 @@ void Write(kafka::JsonText& json, const Directory& directory, const std::set<std
   json.Key("error");
   if (directory.error_code == kafka::KafkaError::kNone) {
     json.Null();
+  } else if (directory.error_code == kafka::KafkaError::kKafkaStorageError) {
+    json.Value(std::string_view("org.apache.kafka.common.errors.KafkaStorageException"));
+  } else if (directory.error_code == kafka::KafkaError::kRequestTimedOut) {
+    json.Value(std::string_view("org.apache.kafka.common.errors.TimeoutException"));
   } else {
     json.Value(directory.error_code);
   }
@@ -90,8 +94,10 @@ ToolEnd RunLogDirs(const Arguments& arguments) {
   json.Key("brokers");
   json.BeginArray();
   for (const std::int32_t broker : asked) {
-    const auto directories = AskForLogDirs(cluster, broker);
+    auto directories = AskForLogDirs(cluster, broker);
     if (!directories) return FailTool(directories.error().Describe());
+    ArrangeAsJava(*directories, directories->size(),
+                  [](const Directory& each) { return JavaHashOf(each.log_dir); });
     json.BeginObject();
     AddField(json, "broker", broker);
     json.Key("logDirs");

@@ -1,5 +1,5 @@
-// The parts of kafka-reassign-partitions.sh: plans (reassign_plan.cc) and throttles
-// (reassign_throttles.cc).
+// The parts of kafka-reassign-partitions.sh: plans (reassign_plan.cc), throttles
+// (reassign_throttles.cc) and moves between log directories (reassign_log_dirs.cc).
 //
 // Blocking, through a Cluster that the caller owns and that knows its brokers. kInvalidArgument has
 // the text of Kafka's tool.
@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 #include "cmd/cli/command.h"
+#include "cmd/client/admin/data_dirs.h"
 #include "cmd/client/admin/moves.h"
 #include "cmd/kafka_tools/partition_list.h"
 
@@ -32,15 +33,27 @@ Result<ReplicaPlan> CurrentReplicas(client::Cluster& cluster,
                                     const std::vector<std::string>& topics, bool must_exist);
 // Sets the log directories of `plan` to where its replicas are, as far as their brokers answer.
 void FillLogDirs(client::Cluster& cluster, ReplicaPlan& plan);
-// A plan may name a log directory, as those for a rollback do, if the replica gets there by itself.
-Status CheckLogDirs(client::Cluster& cluster, const ReplicaPlan& plan);
 std::string PlanAsJson(const ReplicaPlan& plan);
 // --generate
 Status ProposePlan(client::Cluster& cluster, const Arguments& arguments);
 
+using DirMovesByBroker = std::map<std::int32_t, client::DirMoves>;
+// The replicas for which `plan` names a log directory.
+DirMovesByBroker DirMovesOf(const ReplicaPlan& plan);
+// Waits up to `timeout` for replicas that their brokers do not have yet. False: a move did not
+// start, and the reason was printed.
+Result<bool> StartDirMoves(client::Cluster& cluster, DirMovesByBroker pending,
+                           client::Milliseconds timeout);
+// The same for taking back those of `wanted` that are in progress.
+Result<bool> CancelDirMoves(client::Cluster& cluster, const DirMovesByBroker& wanted,
+                            client::Milliseconds timeout);
+// Prints the state of each move. True: every replica was found, and none is moving.
+Result<bool> VerifyDirMoves(client::Cluster& cluster, const DirMovesByBroker& wanted);
+
 // Limits the moves from `current` to `plan` and those `under_way` to `rate` bytes a second.
 Status SetThrottles(client::Cluster& cluster, const ReplicaPlan& current, const ReplicaPlan& plan,
                     const MovesUnderWay& under_way, std::int64_t rate);
+Status SetDirThrottles(client::Cluster& cluster, const DirMovesByBroker& moves, std::int64_t rate);
 Status ClearThrottles(client::Cluster& cluster, const ReplicaPlan& plan);
 
 // What Kafka's own tools are told: unlike client::ListMoves, without the balancer's moves.

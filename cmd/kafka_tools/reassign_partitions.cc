@@ -1,12 +1,10 @@
-// kafka-reassign-partitions.sh: moves partitions to other brokers.
+// kafka-reassign-partitions.sh: moves replicas to other brokers and log directories.
 //
 // Kafka's tool prints its errors on the standard output, and so does this one.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <algorithm>
 #include <cstdio>
-#include <set>
-#include <tuple>
 #include "cmd/cli/terminal/output.h"
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kafka_tools/reassign.h"
@@ -17,16 +15,13 @@ namespace {
 
 using Refusals = std::map<client::PartitionName, std::string>;
 
-// The replicas for which a plan names a log directory: broker, partition, directory.
-std::set<std::tuple<std::int32_t, client::PartitionName, std::string>> NamedLogDirs(
-    const ReplicaPlan& plan) {
-  std::set<std::tuple<std::int32_t, client::PartitionName, std::string>> out;
-  for (const auto& [name, each] : plan) {
-    for (std::size_t i = 0; i < each.replicas.size(); ++i) {
-      if (each.log_dirs[i] != kAnyLogDir) out.emplace(each.replicas[i], name, each.log_dirs[i]);
-    }
-  }
-  return out;
+constexpr std::string_view kDirThrottleOption = "--replica-alter-log-dirs-throttle";
+
+// How long moves between log directories may take to start.
+Result<client::Milliseconds> ReadDirMoveTimeout(const Arguments& arguments) {
+  constexpr std::int64_t kDefaultMs = 10'000;
+  KRONIKA_ASSIGN(const auto ms, OptionalNumber(arguments, "--timeout", kDefaultMs));
+  return client::Milliseconds(std::clamp<std::int64_t>(ms, 0, INT32_MAX));
 }
 
 std::string NamesOf(const std::vector<client::Move>& moves) {
@@ -69,7 +64,6 @@ Result<ReplicaPlan> RollbackOf(client::Cluster& cluster, const ReplicaPlan& plan
                                              each.topic,
                                              "Unable to find partition: " + DashedName(name)));
   }
-  KRONIKA_TRY(CheckLogDirs(cluster, plan));
   std::erase_if(*current, [&](const auto& each) { return !plan.contains(each.first); });
   FillLogDirs(cluster, *current);
   return current;
@@ -78,6 +72,8 @@ Result<ReplicaPlan> RollbackOf(client::Cluster& cluster, const ReplicaPlan& plan
 Result<int> Execute(client::Cluster& cluster, const Arguments& arguments, const ReplicaPlan& plan,
                     const MovesUnderWay& under_way) {
   KRONIKA_ASSIGN(const auto rate, OptionalNumber(arguments, "--throttle", -1));
+  KRONIKA_ASSIGN(const auto dir_rate, OptionalNumber(arguments, kDirThrottleOption, -1));
+  KRONIKA_ASSIGN(const auto timeout, ReadDirMoveTimeout(arguments));
   if (!under_way.empty() && !arguments.Has("--additional")) {
     PrintLine(
         "Cannot execute because there is an existing partition assignment.  Use --additional to "
@@ -90,12 +86,14 @@ Result<int> Execute(client::Cluster& cluster, const Arguments& arguments, const 
   PrintLine(fmt::format("Current partition replica assignment\n\n{}\n", PlanAsJson(rollback)));
   PrintLine("Save this to use as the --reassignment-json-file option during rollback");
   std::fflush(stdout);  // the way back is out before anything changes
-  if (rate >= 0) {
+  if (rate >= 0 || dir_rate >= 0) {
     PrintLine(
         "Warning: You must run --verify periodically, until the reassignment completes, to ensure "
         "the throttle is removed.");
-    KRONIKA_TRY(SetThrottles(cluster, rollback, plan, under_way, rate));
   }
+  const DirMovesByBroker dir_moves = DirMovesOf(plan);
+  if (rate >= 0) KRONIKA_TRY(SetThrottles(cluster, rollback, plan, under_way, rate));
+  if (dir_rate >= 0) KRONIKA_TRY(SetDirThrottles(cluster, dir_moves, dir_rate));
   std::vector<client::Move> moves;
   for (const auto& [name, each] : plan) moves.push_back({name, each.replicas});
   KRONIKA_ASSIGN(const auto refused,
@@ -104,31 +102,8 @@ Result<int> Execute(client::Cluster& cluster, const Arguments& arguments, const 
   if (!refused.empty()) return PrintRefusals("Error reassigning partition(s):", refused);
   PrintLine(fmt::format("Successfully started partition reassignment{} for {}",
                         PluralEnding(moves.size()), NamesOf(moves)));
-  for (const auto& [broker, name, path] : NamedLogDirs(plan))
-    PrintLine(fmt::format(
-        "Successfully started moving log directory to {} for replica {} with broker {} ", path,
-        DashedName(name), broker));
-  return kExitOk;
-}
-
-// Whether every replica is in the log directory that the plan names for it.
-bool VerifyLogDirs(client::Cluster& cluster, ReplicaPlan plan) {
-  const auto wanted = NamedLogDirs(plan);
-  if (wanted.empty()) {
-    PrintLine("");
-    return true;
-  }
-  FillLogDirs(cluster, plan);
-  const auto found = NamedLogDirs(plan);
-  for (const auto& replica : wanted) {
-    const auto& [broker, name, path] = replica;
-    PrintLine(found.contains(replica)
-                  ? fmt::format("Reassignment of replica {}-{} completed successfully.",
-                                DashedName(name), broker)
-                  : fmt::format("Partition {} is not found in log dir {} on broker {}.",
-                                DashedName(name), path, broker));
-  }
-  return std::ranges::includes(found, wanted);
+  KRONIKA_ASSIGN(const bool started, StartDirMoves(cluster, dir_moves, timeout));
+  return started ? kExitOk : kExitError;
 }
 
 Result<int> Verify(client::Cluster& cluster, const ReplicaPlan& plan,
@@ -148,14 +123,15 @@ Result<int> Verify(client::Cluster& cluster, const ReplicaPlan& plan,
           DashedName(name), JoinNumbers(now), JoinNumbers(each.replicas)));
     }
   }
-  const bool in_place = VerifyLogDirs(cluster, plan);
+  KRONIKA_ASSIGN(const bool at_rest, VerifyDirMoves(cluster, DirMovesOf(plan)));
   // The brokers' rates also limit the moves of other plans.
-  if (in_place && under_way.empty() && clear_throttles) KRONIKA_TRY(ClearThrottles(cluster, plan));
+  if (at_rest && under_way.empty() && clear_throttles) KRONIKA_TRY(ClearThrottles(cluster, plan));
   return kExitOk;
 }
 
-Result<int> Cancel(client::Cluster& cluster, const ReplicaPlan& plan,
-                   const MovesUnderWay& under_way, bool clear_throttles) {
+Result<int> Cancel(client::Cluster& cluster, const Arguments& arguments, const ReplicaPlan& plan,
+                   const MovesUnderWay& under_way) {
+  KRONIKA_ASSIGN(const auto timeout, ReadDirMoveTimeout(arguments));
   std::vector<client::Move> moves;
   for (const auto& [name, move] : under_way) {
     if (plan.contains(name)) moves.push_back({.partition = name});
@@ -171,15 +147,16 @@ Result<int> Cancel(client::Cluster& cluster, const ReplicaPlan& plan,
     PrintLine(fmt::format("Successfully cancelled partition reassignment{} for: {}",
                           PluralEnding(moves.size()), NamesOf(moves)));
   }
-  // Kafka's tool says this of moves between log directories, and ends no line behind it.
-  std::fputs("None of the specified partition moves are active.", stdout);
-  if (clear_throttles) KRONIKA_TRY(ClearThrottles(cluster, plan));
+  KRONIKA_ASSIGN(const bool cancelled, CancelDirMoves(cluster, DirMovesOf(plan), timeout));
+  if (!cancelled) return kExitError;
+  if (!arguments.Has("--preserve-throttles")) KRONIKA_TRY(ClearThrottles(cluster, plan));
   return kExitOk;
 }
 
 Result<int> ActOnReassignment(const Arguments& arguments) {
   KRONIKA_ASSIGN(auto options, ReadServerOptions(arguments));
-  KRONIKA_TRY(TakeTimeoutOption(arguments, options));
+  KRONIKA_ASSIGN(const auto timeout, ReadDirMoveTimeout(arguments));
+  options.request_timeout = std::max(options.request_timeout, timeout);
   client::Cluster cluster(options);
   KRONIKA_TRY(cluster.DescribeBrokers());
   if (arguments.Has("--generate")) {
@@ -190,9 +167,8 @@ Result<int> ActOnReassignment(const Arguments& arguments) {
   if (arguments.Has("--list")) return List(under_way);
   KRONIKA_ASSIGN(const auto plan, ReadPlanOption(arguments));
   if (arguments.Has("--execute")) return Execute(cluster, arguments, plan, under_way);
-  const bool clear_throttles = !arguments.Has("--preserve-throttles");
-  if (arguments.Has("--verify")) return Verify(cluster, plan, under_way, clear_throttles);
-  return Cancel(cluster, plan, under_way, clear_throttles);
+  if (arguments.Has("--cancel")) return Cancel(cluster, arguments, plan, under_way);
+  return Verify(cluster, plan, under_way, !arguments.Has("--preserve-throttles"));
 }
 
 UseCheck CheckReassignUse(const Arguments& arguments) {
@@ -215,6 +191,7 @@ UseCheck CheckReassignUse(const Arguments& arguments) {
            {"--disable-rack-aware", "--generate"},
            {"--additional", "--execute"},
            {"--throttle", "--execute"},
+           {kDirThrottleOption, "--execute"},
            {"--disallow-replication-factor-change", "--execute"},
            {"--timeout", "--execute --cancel"},
            {"--preserve-throttles", "--verify --cancel"}}) {
@@ -262,17 +239,21 @@ Tool ReassignPartitionsTool() {
           {.name = "--throttle",
            .value = "bytes",
            .help = "Reassignment throttle in bytes per second"},
+          {.name = kDirThrottleOption,
+           .value = "bytes",
+           .help =
+               "Throttle for moves between the log directories of a broker, in bytes per second"},
           {.name = "--additional", .help = "Execute even if other reassignments are active"},
           {.name = "--disallow-replication-factor-change",
            .help = "Reject reassignments that change the replication factor"},
           {.name = "--preserve-throttles", .help = "Do not remove throttles"},
-          {.name = "--timeout", .value = "ms", .help = "Request timeout"},
+          {.name = "--timeout",
+           .value = "ms",
+           .help =
+               "Maximum time to wait for moves between log directories to start; 10000 by default"},
       }),
       .run = &RunReassign,
-      .refused = {
-          kBootstrapController,
-          {.name = "--replica-alter-log-dirs-throttle", .help = "a broker has one log directory"},
-      }};
+      .refused = {kBootstrapController}};
 }
 
 }  // namespace kronika::cmd

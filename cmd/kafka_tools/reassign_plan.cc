@@ -127,24 +127,6 @@ void FillLogDirs(client::Cluster& cluster, ReplicaPlan& plan) {
   }
 }
 
-Status CheckLogDirs(client::Cluster& cluster, const ReplicaPlan& plan) {
-  std::set<std::pair<std::int32_t, std::string>> named;
-  for (const auto& [name, each] : plan) {
-    for (std::size_t i = 0; i < each.replicas.size(); ++i) {
-      if (each.log_dirs[i] != kAnyLogDir) named.emplace(each.replicas[i], each.log_dirs[i]);
-    }
-  }
-  for (const auto& [broker, path] : named) {
-    KRONIKA_ASSIGN(const auto directories, AskForLogDirs(cluster, broker));
-    if (directories.size() == 1 && directories.front().log_dir == path) continue;
-    return BadInput(
-        fmt::format("Moves between log directories are not supported, and {} is not the only one "
-                    "of broker {}; write \"any\" in its place",
-                    path, broker));
-  }
-  return {};
-}
-
 std::string PlanAsJson(const ReplicaPlan& plan) {
   kafka::JsonText json;
   json.BeginArray();

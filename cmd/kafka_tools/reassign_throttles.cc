@@ -15,7 +15,6 @@ using Brokers = std::vector<std::int32_t>;
 
 constexpr const char* kLeaderRate = "leader.replication.throttled.rate";
 constexpr const char* kFollowerRate = "follower.replication.throttled.rate";
-constexpr const char* kLogDirRate = "replica.alter.log.dirs.io.max.bytes.per.second";
 constexpr const char* kLeaderReplicas = "leader.replication.throttled.replicas";
 constexpr const char* kFollowerReplicas = "follower.replication.throttled.replicas";
 
@@ -69,6 +68,15 @@ Status SetThrottles(client::Cluster& cluster, const ReplicaPlan& current, const 
   return {};
 }
 
+Status SetDirThrottles(client::Cluster& cluster, const DirMovesByBroker& moves, std::int64_t rate) {
+  const std::vector<client::ConfigEdit> edits = {
+      {client::kDirMoveRateConfig, std::to_string(rate)}};
+  for (const auto& [id, of_broker] : moves)
+    KRONIKA_TRY(client::AlterConfigs(cluster, ConfigOwner::Broker(id), edits, false));
+  PrintLine(fmt::format("The replica-alter-dir throttle limit was set to {} B/s", rate));
+  return {};
+}
+
 Status ClearThrottles(client::Cluster& cluster, const ReplicaPlan& plan) {
   std::set<std::int32_t> brokers;
   for (const auto& [id, broker] : cluster.brokers()) brokers.insert(id);
@@ -76,7 +84,7 @@ Status ClearThrottles(client::Cluster& cluster, const ReplicaPlan& plan) {
   PrintLine(fmt::format("Clearing broker-level throttles on broker{} {}",
                         PluralEnding(brokers.size()), fmt::join(brokers, ",")));
   const std::vector<client::ConfigEdit> rates = {
-      {.name = kLeaderRate}, {.name = kFollowerRate}, {.name = kLogDirRate}};
+      {.name = kLeaderRate}, {.name = kFollowerRate}, {.name = client::kDirMoveRateConfig}};
   for (const std::int32_t id : brokers)
     KRONIKA_TRY(client::AlterConfigs(cluster, ConfigOwner::Broker(id), rates, false));
   const auto topics = InJavaOrder(TopicsOfPlan(plan));

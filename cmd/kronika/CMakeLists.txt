@@ -35,6 +35,7 @@ kronika_sources(kronika_commands
   mirror/cutover.cc mirror/invocation.cc mirror/link_commands.cc mirror/mirror_admin.cc mirror/mirror_commands.cc mirror/report_view.cc
   mirror/reversal.cc mirror/reversal_plan.cc mirror/switch.cc mirror/switch_cancel.cc mirror/switch_plan.cc mirror/switch_source.cc mirror/verification.cc)
 kronika_sources(kronika_commands clients/client_list.cc clients/subscriptions.cc)
+kronika_sources(kronika_commands UNIT dir_commands disks/dir_list.cc disks/empty_dir.cc disks/emptying_plan.cc)
 kronika_sources(kronika_commands UNIT schema_commands
   schema/schema_change.cc schema/schema_commands.cc schema/schema_read.cc schema/schema_settings.cc topic/record_schemas.cc)
 

@@ -2,6 +2,7 @@
 #include "cmd/cli/command.h"
 #include "cmd/kronika/clients/client_commands.h"
 #include "cmd/kronika/cluster/broker_can_stop.h"
+#include "cmd/kronika/disks/dir_commands.h"
 #include "cmd/kronika/image/entrypoint.h"
 #include "cmd/kronika/mirror/mirror_commands.h"
 #include "cmd/kronika/schema/schema_commands.h"
@@ -26,7 +27,8 @@ CommandList AllCommands() {
         &AclCommands,          &RightsCommands,       &QuotaCommands,        &ClientListCommands,
         &SubscriptionCommands, &VerifyCommands,       &BenchCommands,        &DumpCommands,
         &ProfileCommands,      &CompletionCommands,   &LinkCommands,         &CanStopCommands,
-        &KubernetesCommands,   &EntrypointCommands,   &VersionCommands}) {
+        &DirListCommands,      &EmptyDirCommands,     &KubernetesCommands,   &EntrypointCommands,
+        &VersionCommands}) {
     for (auto& command : list()) all.push_back(std::move(command));
   }
   return all;
@@ -44,7 +46,8 @@ std::string HelpOfNoun(std::string_view noun) {
       {"schema", "List, compare, check and register the schemas of a schema registry"},
       {"cluster", "Show cluster status and health; upgrade, balance and recover the cluster"},
       {"partition", "Reassign partitions to other brokers"},
-      {"broker", "Add, replace, drain and decommission brokers"},
+      {"broker",
+       "Add, replace, drain and decommission brokers; list and empty their data directories"},
       {"migrate", "Check a Kafka cluster before migrating it to Kronika"},
       {"mirror", "Mirror another cluster at the same offsets; promote, fail over and reverse"},
       {"storage", "Check the tiered storage bucket; show and claim its ownership"},

@@ -8,7 +8,6 @@
 #include "proto/kafka/delete_topics.h"
 #include "proto/kafka/describe_cluster.h"
 #include "proto/kafka/describe_configs.h"
-#include "proto/kafka/describe_log_dirs.h"
 #include "proto/kafka/elect_leaders.h"
 #include "proto/kafka/init_producer_id.h"
 #include "proto/kafka/list_offsets.h"
@@ -169,26 +168,6 @@ Result<std::map<std::string, std::int32_t>> DescribeMinInSync(
     if (error == std::errc()) out[topic] = value;
   }
   return out;
-}
-
-Result<std::int64_t> UsableBytes(Cluster& cluster, std::int32_t broker, Moment deadline) {
-  KRONIKA_ASSIGN(auto connection, cluster.To(broker));
-  kafka::DescribeLogDirsRequest request;
-  request.topics.emplace();  // of no topic
-  const auto answer = connection->Call(request, deadline);
-  std::optional<std::int64_t> out;
-  if (!answer) {
-    cluster.Drop(broker);  // a late answer would be taken for the next request's
-    return std::unexpected(answer.error());
-  }
-  if (answer->error_code != KafkaError::kNone)
-    return std::unexpected(FromKafka(answer->error_code, "log directories"));
-  for (const auto& directory : answer->results) {
-    if (directory.error_code != KafkaError::kNone || directory.usable_bytes < 0) continue;
-    out = std::min(out.value_or(directory.usable_bytes), directory.usable_bytes);
-  }
-  if (!out) return Fail(ErrorCode::kUnsupported, "the broker does not report its free disk space");
-  return *out;
 }
 
 AbsentBrokers ListAbsentBrokers(Cluster& cluster) {

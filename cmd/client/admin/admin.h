@@ -44,10 +44,6 @@ Result<std::map<std::string, std::string>> DescribeOneConfig(Cluster& cluster,
 Result<std::map<std::string, std::int32_t>> DescribeMinInSync(
     Cluster& cluster, const std::vector<std::string>& topics);
 
-// What may still be written to the broker's fullest log directory, if it says so. Of
-// Kronika 0 means that it refuses records.
-Result<std::int64_t> UsableBytes(Cluster& cluster, std::int32_t broker, Moment deadline);
-
 struct AbsentBrokers {
   std::vector<std::int32_t> fenced;
   std::vector<std::int32_t> held;  // they have another history than the cluster

@@ -148,7 +148,10 @@ Status AlterConfigs(Cluster& cluster, std::span<const ConfigChange> changes, boo
     }
   }
   const ConfigOwner& owner = changes.front().owner;
-  // Apache Kafka lets each broker check its own configs; Kronika takes them anywhere.
+  // Apache Kafka lets each broker check its own configs. Kronika takes them anywhere, except for
+  // the paths of cordoned directories.
+  if (owner.kind == ConfigOwner::Kind::kBroker && cluster.brokers().empty())
+    KRONIKA_TRY(cluster.DescribeBrokers());
   const bool reached = owner.kind == ConfigOwner::Kind::kBroker && cluster.To(owner.broker);
   KRONIKA_ASSIGN(auto answer, Ask(cluster, reached ? owner : ConfigOwner{}, request));
   for (const auto& each : answer.responses) {

@@ -148,6 +148,7 @@ PartitionSizes Inquiry::Sizes(std::span<const client::TopicInfo> topics) {
     for (const auto& directory : answer->results) {
       for (const auto& topic : directory.topics) {
         for (const auto& each : topic.partitions) {
+          if (each.is_future_key) continue;
           const TopicPartition where{topic.name, each.partition_index};
           out.by_broker[broker.id][where] = each.partition_size;
           out.largest[where] = std::max(out.largest[where], each.partition_size);

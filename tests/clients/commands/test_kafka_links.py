@@ -58,7 +58,6 @@ class LinksAtWork(ClusterTest):
                 ("console-consumer --topic t --value-deserializer my.Avro", "Java classes"),
                 ("console-consumer --topic t --group g --command-property group.protocol=consumer", "classic"),
                 ("console-consumer --include (", "missing closing )"),
-                ("reassign-partitions --execute --replica-alter-log-dirs-throttle 1", "one log directory"),
                 ("metadata-quorum add-controller", "kronika broker add"),
                 ("metadata-quorum remove-controller -i 1 -d x", "kronika broker decommission")):
             with self.subTest(words):
@@ -167,9 +166,6 @@ class LinksAtWork(ClusterTest):
             wait_for(lambda: "Clearing" in self.tool("reassign-partitions --verify --reassignment-json-file", plan).stdout, 60, "moved")
             return clients.lines(told)[1]
         rollback = move(json.dumps({"partitions": [{"topic": topic, "partition": 0, "replicas": [1, 3]}]}))
-        plan.write_text(rollback.replace("node0", "elsewhere"))
-        refused = self.tool("reassign-partitions --execute --reassignment-json-file", plan, check=False)
-        self.assertIn("between log directories", refused.stdout)
         move(rollback)
         self.assertIn("Replicas: 1,2\t", self.tool(f"topics --describe --topic {topic}").stdout)
 

@@ -194,6 +194,43 @@ TEST(Health, TwoOfThreeWithFullDisksCommitNothing) {
             "sync 1 of 1,2,3; short of disk 2,3");
 }
 
+// Partition 0 is in the first directory of broker 1, and partition 1 is not.
+HealthView WithSecondDir(client::DataDir second) {
+  HealthView view = Well();
+  view.info.topics[0].partitions.push_back(First(view));
+  view.info.topics[0].partitions[1].index = 1;
+  view.impaired[1] = {{.path = "/a", .usable_bytes = 100, .replicas = {{{"t", 0}, 5}}},
+                      std::move(second)};
+  return view;
+}
+
+TEST(Health, AnOfflineDirectoryTakesOnlyItsOwnReplicas) {
+  HealthView view = WithSecondDir({.path = "/b", .is_online = false});
+  EXPECT_FALSE(Judge(view).partitions.at(0).writable) << "its leader is gone";
+  view.info.topics[0].partitions[1].leader = 2;
+  const Health health = Judge(view);
+  EXPECT_TRUE(health.missing.empty() && health.short_of_disk.empty());
+  ASSERT_EQ(health.partitions.size(), 1U);
+  EXPECT_EQ(health.partitions[0].text, "in sync 2,3 of 1,2,3; offline 1");
+  EXPECT_TRUE(
+      health.reasons[0].starts_with("broker 1 has 1 replica in offline data directory /b:"));
+  view.impaired[1][0].replicas[{"t", 1}] = 5;
+  EXPECT_TRUE(Judge(view).reasons.empty()) << "it was rebuilt";
+  view.impaired[1][0].replicas.clear();
+  view.without_lists = {1};
+  EXPECT_TRUE(Judge(view).partitions.empty());
+}
+
+TEST(Health, ALowDirectoryStopsOnlyItsOwnReplicas) {
+  const Health health =
+      Judge(WithSecondDir({.path = "/b", .usable_bytes = 0, .replicas = {{{"t", 1}, 5}}}));
+  EXPECT_TRUE(health.short_of_disk.empty());
+  ASSERT_EQ(health.partitions.size(), 1U);
+  EXPECT_EQ(health.partitions[0].partition, 1);
+  EXPECT_FALSE(health.partitions[0].writable);
+  EXPECT_TRUE(health.reasons[0].contains("data directory /b, which is low on disk space"));
+}
+
 TEST(Health, WithoutLeaderOrController) {
   HealthView view = Well();
   view.info.controller = -1;

@@ -33,6 +33,7 @@ Status ReadSourceSizes(client::Cluster& cluster, std::int32_t broker, SourceFact
   for (const auto& directory : answer.results) {
     for (const auto& topic : directory.topics) {
       for (const auto& partition : topic.partitions) {
+        if (partition.is_future_key) continue;
         std::int64_t& bytes = out.partition_bytes[{topic.name, partition.partition_index}];
         bytes = std::max(bytes, partition.partition_size);
       }

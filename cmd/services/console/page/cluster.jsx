@@ -44,7 +44,38 @@ function Disk({ disk_bytes, usable_bytes }) {
   );
 }
 
-function brokerColumns({ self, controller }) {
+const hasSeveralDirectories = (broker) => broker.directories?.length > 1;
+
+const DIRECTORY_STATES = { online: "good", low: "warn", offline: "bad" };
+
+function DirectoryState({ state, cordoned }) {
+  return (
+    <>
+      <Badge kind={DIRECTORY_STATES[state]}>{state === "low" ? "low on space" : state}</Badge>{" "}
+      {cordoned && <Badge>cordoned</Badge>}
+    </>
+  );
+}
+
+const DIRECTORY_COLUMNS = [
+  ["Broker", ({ broker }) => <a href={link("broker", { broker })}>Broker {broker}</a>, "short"],
+  ["Directory", (directory) => directory.path, "code name"],
+  ["State", DirectoryState, "short"],
+  ["Disk", Disk, "short"],
+];
+
+function Directories({ brokers }) {
+  const rows = brokers.flatMap(({ id, directories = [] }) => directories.map((each) => ({ broker: id, ...each })));
+  if (rows.length === 0) return null;
+  return (
+    <>
+      <h2>Data directories</h2>
+      <Table label="Data directories" columns={DIRECTORY_COLUMNS} rows={rows} />
+    </>
+  );
+}
+
+function brokerColumns({ self, controller, brokers }) {
   const name = ({ id }) => (
     <>
       <a href={link("broker", { broker: id })}>Broker {id}</a> {id === self && <Badge>this one</Badge>}
@@ -58,7 +89,7 @@ function brokerColumns({ self, controller }) {
     ["Metadata", (broker) => (broker.id === controller ? "controller" : broker.votes ? "voter" : "no vote")],
     ["Leads", (broker) => count(broker.leads), "number"],
     ["Replicas", (broker) => count(broker.replicas), "number"],
-    ["Disk", Disk, "short"],
+    [brokers.some(hasSeveralDirectories) ? "Fullest disk" : "Disk", Disk, "short"],
   ];
 }
 
@@ -101,6 +132,7 @@ export function Cluster({ page }) {
               <Table label="Problems" columns={PROBLEM_COLUMNS} rows={data.problems} paging={data.paging} />
             </>
           )}
+          <Directories brokers={data.brokers} />
         </>
       )}
     </Answer>

@@ -4,19 +4,40 @@
 #include <tuple>
 
 #include "cmd/client/admin/configs.h"
+#include "cmd/client/admin/data_dirs.h"
 #include "cmd/services/console/views.h"
 #include "proto/kafka/describe_log_dirs.h"
 
 namespace kronika::web {
 namespace {
 
+double FreeShare(const client::DataDir& dir) {
+  return static_cast<double>(dir.usable_bytes) / static_cast<double>(dir.total_bytes);
+}
+
+void AddRoom(const client::DataDir& dir, Json& out) {
+  out.Set("disk_bytes", dir.total_bytes);
+  out.Set("usable_bytes", dir.usable_bytes);
+}
+
+// The broker's own figures are those of its fullest directory. A sum would count a file system once
+// for each directory on it.
 void AddDisk(std::int32_t broker, Inquiry& inquiry, Json& out) {
   kafka::DescribeLogDirsRequest request;
   request.topics.emplace();  // of no topic
   const auto answer = inquiry.Ask(broker, request);
-  if (!answer || answer->results.empty() || answer->results.front().total_bytes <= 0) return;
-  out.Set("disk_bytes", answer->results.front().total_bytes);
-  out.Set("usable_bytes", answer->results.front().usable_bytes);
+  if (!answer) return;
+  const client::DataDirs dirs = client::DataDirsOf(*answer).value_or(client::DataDirs{});
+  const client::DataDir* fullest = nullptr;
+  out.Objects("directories", dirs, [&](const client::DataDir& dir) {
+    out.Set("path", dir.path);
+    out.Set("state", dir.state());
+    out.Set("cordoned", dir.is_cordoned);
+    if (dir.total_bytes <= 0) return;
+    AddRoom(dir, out);
+    if (!fullest || FreeShare(dir) < FreeShare(*fullest)) fullest = &dir;
+  });
+  if (fullest) AddRoom(*fullest, out);
 }
 
 void AddBrokers(const LocalFacts& local, const broker::api::Brokers& all, const cmd::Health& health,
