@@ -47,7 +47,9 @@ InstallReceiver::Hooks SnapshotRouter::ReceiverHooks(const WriteAdmission& admis
           .send = send,
           .room =
               [&admission](GroupId group) {
-                return group == kMetadataGroup ? Status() : admission.RoomOnDisk();
+                if (group == kMetadataGroup) return Status();
+                const Status room = admission.RoomOnDisk();
+                return room ? admission.RoomFor(group) : room;
               }};
 }
 

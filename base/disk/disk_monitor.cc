@@ -29,12 +29,15 @@ DiskMonitor::WaitingEntry::~WaitingEntry() {
   calls->waiting.erase(at);
 }
 
-void DiskMonitor::OnReturned(std::unique_ptr<OpenEntry> entry, const Error* error) {
+void DiskMonitor::OnReturned(std::unique_ptr<OpenEntry> entry, Error* error) {
   entry->lane.returned_at = scope_.Now();
   if (entry->at == entry->lane.open.begin()) entry->lane.oldest_returned_at = scope_.Now();
   const MonitoredCall& call = entry->at->call;
-  if (error == nullptr || call.handles_failed_sync) return;
-  if (JudgeDiskError(call.kind, *error) == DiskReaction::kStop) options_.stop(*error);
+  if (error == nullptr) return;
+  error->where.insert(0, options_.root);
+  if (!call.handles_failed_sync && JudgeDiskError(call.kind, *error) == DiskReaction::kStop)
+    return options_.stop(*error);
+  if (error->code == ErrorCode::kIo && options_.on_io_error) options_.on_io_error();
 }
 
 std::optional<Duration> DiskMonitor::Wait(const MonitoredCall& call, const Error& error,

@@ -48,6 +48,9 @@ class DiskMonitor {
     bool waits_for_room = true;
     // Told of each error whose reaction is kStop, before the caller.
     std::function<void(const Error&)> stop;
+    std::string root = {};  // goes in front of the `where` of each error
+    // Told of each other kIo, before the caller.
+    std::function<void()> on_io_error = nullptr;
   };
 
   DiskMonitor(Loop& loop, Log& log, Options options)
@@ -126,7 +129,7 @@ class DiskMonitor {
   // The longest time for which the oldest write or sync has been open since `since` of its lane.
   Duration OpenSince(Instant Lane::* since) const;
   // `error` is null after a success.
-  void OnReturned(std::unique_ptr<OpenEntry> entry, const Error* error);
+  void OnReturned(std::unique_ptr<OpenEntry> entry, Error* error);
   // The pause before the next attempt; none if the caller gets the error.
   std::optional<Duration> Wait(const MonitoredCall& call, const Error& error,
                                std::unique_ptr<WaitingEntry>& entry);

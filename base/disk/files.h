@@ -23,6 +23,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/buffer.h"
@@ -115,6 +116,11 @@ class Files {
   // "" is the root.
   virtual void SyncDir(std::string path, Done<void> done) = 0;
   virtual void Space(Done<SpaceInfo> done) = 0;
+
+  // SyncDir("") and Space() for the sake of one folder in the root. They differ where the folders
+  // lie on several disks (broker/disks/routed_files.h).
+  virtual void SyncParentOf(const std::string&, Done<void> done) { SyncDir("", std::move(done)); }
+  virtual void SpaceFor(const std::string&, Done<SpaceInfo> done) { Space(std::move(done)); }
 };
 
 // What every implementation refuses (kInvalidArgument), in one place. A path is relative, without

@@ -24,13 +24,14 @@ LoadReports::LoadReports(Environment environment) : environment_(std::move(envir
 }
 
 void LoadReports::Make(Callback<Slice> done) {
-  const auto& space = environment_.disk.space();
+  const DiskState disk = environment_.disk();
+  const auto& space = disk.space();
   if (!space)
     return done(Fail(ErrorCode::kUnavailable, "the size of the broker's disk is not known yet"));
   wire::LoadReport report;
   report.set_total_bytes(space->total_bytes - std::min(space->total_bytes, space->reserved_bytes));
   report.set_used_bytes(report.total_bytes() - std::min(report.total_bytes(), space->free_bytes));
-  report.set_usable_bytes(environment_.disk.usable_bytes());
+  report.set_usable_bytes(disk.usable_bytes());
   report.set_first_copy(environment_.in_first_copy());
   for (const BrokerId id : metadata::BalancedBrokers(*environment_.image())) {
     if (environment_.is_held(id)) report.add_held(id.value);

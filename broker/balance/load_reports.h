@@ -30,7 +30,7 @@ class LoadReports {
     Loop& loop;
     raft::Calls& calls;
     Sharded<ShardLoad> shards;
-    const DiskReserve& disk;
+    std::function<DiskState()> disk;  // of all data directories together
     std::function<metadata::ImagePtr()> image;
     std::function<bool(BrokerId)> is_held;
     BrokerId self;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/rpc/peer_calls.h"
+#include "metadata/image/format_version.h"
 #include "metadata/store/codec.h"
 
 namespace kronika::broker {
@@ -29,7 +30,7 @@ void ClusterMembership::Start(const metadata::ImagePtr& image) {
 
 void ClusterMembership::OnTimer() {
   scope_.RunAfterPeriod(kMembershipPeriod, [this] { OnTimer(); });
-  if (!registered_ && !asking_) Register();
+  if ((!registered_ || lacks_data_dirs_) && !asking_) Register();
   if (!environment_.service.leads()) return;
   environment_.service.PursueOwnWish(environment_.groups.LevelTicks());
   environment_.service.Heard(environment_.self.broker);
@@ -79,6 +80,8 @@ void ClusterMembership::OnImage(const metadata::ImagePtr& image, const metadata:
                           environment_.self.broker.value, environment_.self.boot_epoch);
   }
   registered_ = shown;
+  lacks_data_dirs_ = shown && image->format_version >= metadata::kVersionOfDataDirs &&
+                     self->data_dirs != environment_.self.data_dirs;
   if (delta.brokers.empty()) return;
   LearnPeers(*image);
   // Readiness needs the live brokers, and a single broker need not wait for the timer to know them.

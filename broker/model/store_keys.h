@@ -24,6 +24,9 @@ inline constexpr std::string_view kJournalSetKey = "journal-set";
 // A replica that a further shard has removed; no value (replicas/start/removal_notes.h).
 inline constexpr std::string_view kRemovedPrefix = "removed/";
 
+// The Placement of a partition folder, by its name (disks/placement_record.h).
+inline constexpr std::string_view kFolderPrefix = "folder/";
+
 // FencedReplica: which replica of this directory answers nothing any more, and why, until it has a
 // new incarnation (SAFETY A11). u64 incarnation, u32 length, text.
 inline constexpr std::string_view kFencedPrefix = "fenced/";

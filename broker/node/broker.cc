@@ -16,6 +16,7 @@
 #include "broker/model/display_name.h"
 #include "broker/node/broker_wiring.h"
 #include "broker/node/controller_parts.h"
+#include "broker/node/disk_parts.h"
 #include "broker/node/health_warnings.h"
 #include "broker/node/leader_parts.h"
 #include "broker/recovery/survivor.h"
@@ -45,9 +46,10 @@ auto AskForCatchUps(const Sharded<Shard>& shards) {
 Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
     : local_disk_(new LocalDisk({seams.loop, seams.log, seams.journal_files, seams.segment_files,
                                  seams.kv, [this](const Error& error) { OnDiskFailure(error); },
-                                 [this] { return RoomRefusalOfShards(*shards_); }})),
+                                 [this] { return RoomRefusalsOfShards(*shards_); },
+                                 seams.further_segment_files, PlacementsFor(config.data_dirs)})),
       seams_(Through(*local_disk_, seams)),
-      config_(std::move(config)),
+      config_(WithRegisteredDirs(std::move(config))),
       hooks_(std::move(hooks)),
       settings_(metadata::ResolveBrokerSettings(config_.broker_defaults)),
       audit_(std::make_unique<AuditLog>(&seams_.loop, &seams_.log)),
@@ -66,15 +68,7 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
           .state = [this] { return StateForShards(); },
           .live_brokers = [this] { return leadership_->live(); },
           .on_disk_failure = [this](const Error& error) { OnDiskFailure(error); }})),
-      ballast_(*seams_.data_files, seams_.log, config_.ballast_bytes, config_.disk_reserve_bytes),
-      disk_(seams_.loop, seams_.segment_files, seams_.log, config_.disk_reserve_bytes) {
-  disk_.SetTold([this](std::uint64_t free_bytes) {
-    if (!local_disk_->lacks_inodes()) ballast_.OnFree(free_bytes);
-    if (!started_ || fatal_) return;
-    shards_->PublishState();
-    discards_->OnFreeBytes(*Image(), free_bytes);
-  });
-}
+      data_dirs_(DataDirsOf(seams_, config_, *local_disk_)) {}
 
 Broker::~Broker() {
   scope_.End();
@@ -92,6 +86,14 @@ void Broker::Start(Done<void> done) {
   if (status) status = stored_->Load(seams_.kv);
   if (!status)
     return seams_.loop.Post([done = std::move(done), status]() mutable { done(status); });
+  stored_->FindFolders(seams_.kv, seams_.routed_files,
+                       scope_.Guard([this, done = std::move(done)](Status found) mutable {
+                         if (found) return OpenJournals(std::move(done));
+                         scope_.Post([found, done = std::move(done)]() mutable { done(found); });
+                       }));
+}
+
+void Broker::OpenJournals(Done<void> done) {
   journal_start_ = std::make_unique<JournalStart>(JournalStart::Environment{
       seams_, *stored_, lives_, config_.identity, *shards_, config_.journal, config_.shards,
       config_.disk_reserve_bytes, hooks_.check_journal_ends});
@@ -108,8 +110,10 @@ void Broker::TakeJournals(std::vector<wal::OpenedJournal> opened, Callback<void>
   };
   for (ShardId shard = 0; shard < opened.size(); ++shard) {
     const std::string of_shard = opened.size() > 1 ? fmt::format("shard {}: ", shard) : "";
-    for (const auto& damage : opened[shard].verdict.damages)
-      seams_.log.Error("{}{}", of_shard, damage.Describe(name));
+    for (const auto& damage : opened[shard].verdict.damages) {
+      if (!damage.in_segment || !stored_->IsOffline(damage.file))
+        seams_.log.Error("{}{}", of_shard, damage.Describe(name));
+    }
   }
   if (Status usable = stored_->Replay(opened); !usable) return done(std::move(usable));
   MakeGroups(*stored_);
@@ -132,7 +136,7 @@ void Broker::TakeJournals(std::vector<wal::OpenedJournal> opened, Callback<void>
 void Broker::CheckDisk(Callback<void> done) {
   auto go_on = scope_.Guard([this, done = std::move(done)](Status adopted) mutable {
     if (!adopted) return done(std::move(adopted));
-    stored_->CheckSegments(seams_.segment_files, scope_.Guard(std::move(done)));
+    stored_->CheckSegments(seams_.kv, seams_.segment_files, scope_.Guard(std::move(done)));
   });
   // An install whose swap the last life did not reach (SAFETY A8).
   const auto& install = stored_->metadata_group().install;
@@ -233,7 +237,7 @@ void Broker::Assemble(StoredState& stored) {
   } else {
     metadata_replica_->AskBeforeVoting();
   }
-  disk_.Start();
+  data_dirs_.Start([this] { OnDiskReading(); });
   fitness_->Start(SymptomsOf(*this, *local_disk_));
   news_->Start();
   readiness_.OnStarted({seams_.loop, *groups_, lifecycle_, *survivor_, *fitness_,
@@ -286,7 +290,8 @@ void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& del
 
 MainState Broker::StateForShards() {
   return {.is_registered = membership_->registered(),
-          .disk = disk_.state(),
+          .disk = data_dirs_.state(),
+          .data_dirs = data_dirs_.states(),
           .permit = deletion_guard_->Lease(),
           .schemas = ViewOf(config_.schema_source),
           .bucket_owner = bucket_parts_->owner ? bucket_parts_->owner->Lease() : OwnerLease(),
@@ -295,6 +300,12 @@ MainState Broker::StateForShards() {
           .stored_image = stored_image_,
           .store_obstacle = seams_.kv.Obstacle(),
           .batch_limits = batch_limits_->all()};
+}
+
+void Broker::OnDiskReading() {
+  if (fatal_) return;
+  shards_->PublishState();
+  if (disk().space()) discards_->OnFreeBytes(*Image(), disk().space()->writable_bytes());
 }
 
 void Broker::OnBrokersChanged(const metadata::Image& image) {
@@ -324,7 +335,9 @@ void Broker::OnDiskFailure(const Error& error) {
 
 void Broker::Fatal(const Error& error) {
   if (std::exchange(fatal_, true)) return;
-  seams_.log.Error("this broker stops: {}", error.Describe());
+  const bool of_further_dir = FurtherDirOf(error, config_.data_dirs).has_value();
+  seams_.log.Error("{}: {}", of_further_dir ? "a data directory has failed" : "this broker stops",
+                   error.Describe());
   scope_.Post([this, error] {
     if (hooks_.on_fatal) hooks_.on_fatal(error);
   });
@@ -342,7 +355,7 @@ void Broker::Stop(Done<void> done) {
     return seams_.loop.Post([done = std::move(done)]() mutable { done({}); });
   shards_->TakeLastCheckpoints(scope_.Guard([this, done = std::move(done)]() mutable {
     running_.End();
-    disk_.SetTold(nullptr);
+    data_dirs_.Stop();
     freshness_.reset();
     // First: an image would make the replicas again that are closed already.
     metadata_replica_->Stop();
@@ -372,12 +385,8 @@ BrokerId Broker::ControllerId() const {
 }
 
 Services Broker::MakeServices() {
-  auto data_directory = [this] {
-    DataDirectoryRoom out{.path = config_.data_directory};
-    if (!disk_.space()) return out;
-    out.total_bytes = static_cast<std::int64_t>(disk_.space()->total_bytes);
-    out.usable_bytes = static_cast<std::int64_t>(disk_.usable_bytes());
-    return out;
+  auto prefer = [routed = seams_.routed_files](const std::string& folder, DataDirId dir) {
+    if (routed != nullptr) routed->placements()->Prefer(folder, dir);
   };
   return {.broker = config_.self.broker,
           .loop = &seams_.loop,
@@ -393,7 +402,8 @@ Services Broker::MakeServices() {
           .confirmer = &transaction_parts_->confirmer,
           .share_calls = &share_parts_->calls,
           .share_sessions = &share_parts_->sessions,
-          .data_directory = data_directory,
+          .data_dirs = [this] { return data_dirs_.Report(*Image(), config_.self.broker); },
+          .prefer_data_dir = prefer,
           .catch_ups = AskForCatchUps(shards_->all()),
           .settings = settings_,
           .topic_defaults = config_.topic_defaults,

@@ -34,10 +34,11 @@
 #include "broker/membership/membership.h"
 #include "broker/membership/metadata_replica.h"
 #include "broker/membership/peer_admission.h"
+#include "broker/model/data_dir.h"
 #include "broker/node/journal_start.h"
 #include "broker/node/peer_handshake.h"
 #include "broker/node/readiness_check.h"
-#include "broker/replicas/ballast.h"
+#include "broker/replicas/dirs/data_dirs.h"
 #include "broker/replicas/replica_repairs.h"
 #include "broker/rpc/controller_link.h"
 #include "broker/shard/shards.h"
@@ -54,6 +55,7 @@ class Balancer;
 struct BucketParts;
 class DeletionGuard;
 class Discards;
+class DiskParts;
 class LocalDisk;
 class Mirrors;
 class PeerBatchLimits;
@@ -84,7 +86,7 @@ struct BrokerConfig {
   std::uint64_t disk_reserve_bytes = 0;  // broker/partition/disk_reserve.h
   std::uint64_t ballast_bytes = 0;       // broker/replicas/ballast.h
   std::size_t segment_descriptors = SIZE_MAX;
-  std::string data_directory = {};                            // absolute; as clients are told
+  DataDirSpecs data_dirs = {{}};
   Duration clock_pause = std::chrono::hours(1);               // broker/replicas/clock_watch.h
   std::uint32_t founding_version = metadata::kFormatVersion;  // lower in simulated upgrades
   std::size_t storage_cache_bytes = 256 << 20;
@@ -166,7 +168,9 @@ class Broker final : private metadata::Observer {
   metadata::ImagePtr Image() const { return machine_ ? machine_->image() : nullptr; }
   const FitnessMonitor& fitness() const { return *fitness_; }
   DeletionGuard& deletion_guard() const { return *deletion_guard_; }
-  const DiskReserve& disk() const { return disk_; }
+  // Of the data directory that is shortest of room.
+  const DiskState& disk() const { return data_dirs_.state(); }
+  const DiskParts& disk_parts() const { return *disk_parts_; }
   const Leadership& leadership() const { return *leadership_; }
   const ReplicaRepairs& repairs() const { return *repairs_; }
   // Null once it stops.
@@ -179,6 +183,7 @@ class Broker final : private metadata::Observer {
   BrokerId ControllerId() const;
 
  private:
+  void OpenJournals(Done<void> done);
   void TakeJournals(std::vector<wal::OpenedJournal> opened, Callback<void> done);
   void CheckDisk(Callback<void> done);
   void Assemble(StoredState& stored);
@@ -188,6 +193,7 @@ class Broker final : private metadata::Observer {
   void OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) override;
   void OnBrokersChanged(const metadata::Image& image);
   void OnDecommissioned();
+  void OnDiskReading();
   void MakeGroups(const StoredState& stored);
   void MakeDeletionGuard();
   void MakeController();
@@ -250,8 +256,7 @@ class Broker final : private metadata::Observer {
   std::unique_ptr<ClusterMembership> membership_;
   std::unique_ptr<Freshness> freshness_;
   std::unique_ptr<Joiner> joiner_;
-  Ballast ballast_;
-  DiskReserve disk_;
+  DataDirs data_dirs_;
   std::unique_ptr<GroupCoordinator> group_coordinator_;
   std::unique_ptr<TransactionParts> transaction_parts_;
   std::unique_ptr<ShareParts> share_parts_;
@@ -262,6 +267,7 @@ class Broker final : private metadata::Observer {
   std::unique_ptr<Survivor> survivor_;
   std::unique_ptr<ScrubService> scrub_;
   std::unique_ptr<Balancer> balancer_;
+  std::unique_ptr<DiskParts> disk_parts_;
 };
 
 }  // namespace kronika::broker

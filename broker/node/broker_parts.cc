@@ -63,19 +63,6 @@ void CatchUpWithController(Admin& admin, const Loop& loop, Callback<void> done) 
       });
 }
 
-void AskForFenced(const Sharded<Shard>& shards, Callback<std::vector<GroupId>> done) {
-  using Groups = std::vector<GroupId>;
-  shards.AskAll<Groups>(
-      [](Shard& shard, Callback<Groups> answer) {
-        Groups fenced;
-        for (const auto& [group, replica] : shard.replicas().fenced()) fenced.push_back(group);
-        answer(std::move(fenced));
-      },
-      [done = std::move(done)](const std::vector<Result<Groups>>& lists) mutable {
-        done(MergeGroups(lists));
-      });
-}
-
 void ReportWish(ControllerLink& controller, const Loop& loop, metadata::MembershipDone done) {
   controller.Ask(CallKind::kReportMembership, Slice::CopyOf(metadata::EncodeRecords({done})),
                  loop.Now() + std::chrono::milliseconds(200), [](const Result<Slice>&) {});
@@ -86,7 +73,7 @@ void ReportWish(ControllerLink& controller, const Loop& loop, metadata::Membersh
 void Broker::MakeGroups(const StoredState& stored) {
   groups_ = &shards_->main_shard().MakeGroups(hooks_.watch_log);
   auto worst_room = [this] {
-    raft::DiskRoom room = disk_.room();
+    raft::DiskRoom room = disk().room();
     for (const ShardStatus& shard : shards_->statuses()) room = std::max(room, shard.symptoms.room);
     return room;
   };
@@ -146,8 +133,10 @@ void Broker::MakeDeletionGuard() {
   ServeClockDoubt(groups_->calls(), deletion_guard_->clock());
   discards_ = std::make_unique<Discards>(Discards::Environment{
       seams_.loop, *deletion_guard_, config_.self.broker, config_.disk_reserve_bytes,
-      std::bind_front(ShedUploadedInShards,
-                      shards_->all().To<Replicas>(std::mem_fn(&Shard::replicas))),
+      [this](const Discards::Topics& topics, Callback<std::vector<UnshedBytes>> done) {
+        ShedUploadedInShards(shards_->all().To<Replicas>(std::mem_fn(&Shard::replicas)),
+                             data_dirs_.shortest(), topics, std::move(done));
+      },
       [this](op::DeleteTopics::Request topics, std::uint64_t free_bytes) {
         AskToDiscard(std::move(topics), free_bytes, *admin_, seams_.loop, seams_.log);
       }});
@@ -160,7 +149,7 @@ void Broker::MakeController() {
       metadata::RecordsOf(config_.identity.access), config_.founding_version,
       [this] { return groups_->AgreedWallMs(); },
       [this](BrokerId broker) {
-        return raft::IsShort(broker == config_.self.broker ? disk_.room()
+        return raft::IsShort(broker == config_.self.broker ? disk().room()
                                                            : groups_->peers().RoomOf(broker));
       },
       config_.topic_defaults, seams_.objects != nullptr,
@@ -387,25 +376,6 @@ void Broker::WatchFreshness() {
                              .knows_controller = [this] { return ControllerId() != kNoBroker; },
                              .ask = ask});
   freshness_->Start();
-}
-
-void Broker::MakeRepairs() {
-  repairs_ = std::make_unique<ReplicaRepairs>(
-      ReplicaRepairs::Environment{member_, seams_.log, groups_->calls(), *controller_link_,
-                                  groups_->leader_states(), [this] { return machine_->image(); },
-                                  std::bind_front(AskForFenced, std::cref(shards_->all())),
-                                  config_.self.broker, *deletion_guard_});
-  repairs_->Start();
-  balancer_ = std::make_unique<Balancer>(
-      LoadReports::Environment{
-          balancing_, groups_->calls(), shards_->all().To<ShardLoad>(std::mem_fn(&Shard::load)),
-          disk_, [this] { return machine_->image(); },
-          [this](BrokerId peer) { return survivor_->AwaitsOperator(peer); }, config_.self.broker,
-
-          [this] { return bucket_parts_->owner && bucket_parts_->owner->MayUpload(); },
-          [this] { return mirrors() && mirrors()->InFirstCopy(); }},
-      *service_, seams_.log);
-  controller_parts_->calls.SetBalancer(std::bind_front(&Balancer::Describe, balancer_.get()));
 }
 
 void Broker::MakeLeaderParts() {

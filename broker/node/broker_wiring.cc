@@ -79,14 +79,38 @@ BrokerSeams Through(LocalDisk& disk, const BrokerSeams& seams) {
           .data_files = seams.data_files != nullptr ? seams.data_files : &seams.journal_files,
           .validators = seams.validators,
           .mailbox_delay = seams.mailbox_delay,
-          .add_shard = seams.add_shard};
+          .add_shard = seams.add_shard,
+          .further_segment_files = seams.further_segment_files,
+          .routed_files = disk.routed()};
 }
 
-std::optional<Error> RoomRefusalOfShards(const Shards& shards) {
-  for (const ShardStatus& status : shards.statuses()) {
-    if (status.symptoms.room_refusal) return status.symptoms.room_refusal;
+RoomRefusals RoomRefusalsOfShards(const Shards& shards) {
+  RoomRefusals out;
+  for (const ShardStatus& status : shards.statuses())
+    out.insert(status.symptoms.room_refusals.begin(), status.symptoms.room_refusals.end());
+  return out;
+}
+
+DataDirs::Environment DataDirsOf(const BrokerSeams& seams, const BrokerConfig& config,
+                                 LocalDisk& disk) {
+  std::vector<Files*> for_ballasts = seams.further_segment_files;
+  for_ballasts.insert(for_ballasts.begin(), seams.data_files);
+  return {.loop = seams.loop,
+          .log = seams.log,
+          .specs = config.data_dirs,
+          .placements = disk.routed() ? disk.routed()->placements() : nullptr,
+          .segments = disk.dirs(),
+          .for_ballasts = std::move(for_ballasts),
+          .reserve_bytes = config.disk_reserve_bytes,
+          .ballast_bytes = config.ballast_bytes,
+          .lacks_inodes = std::bind_front(&LocalDisk::LacksInodes, &disk)};
+}
+
+BrokerConfig WithRegisteredDirs(BrokerConfig config) {
+  for (const DataDirSpec& dir : config.data_dirs) {
+    if (config.data_dirs.size() > 1 && dir.is_online()) config.self.data_dirs.push_back(dir.path);
   }
-  return std::nullopt;
+  return config;
 }
 
 }  // namespace kronika::broker

@@ -15,6 +15,10 @@ FitnessMonitor::Observe SymptomsOf(Broker& broker, LocalDisk& disk);
 BrokerMirrors::Environment MirrorEnvironmentOf(Broker& broker, Loop& loop, Log& log);
 // The same seams, with the disks behind their monitors.
 BrokerSeams Through(LocalDisk& disk, const BrokerSeams& seams);
-std::optional<Error> RoomRefusalOfShards(const Shards& shards);
+std::map<DataDirId, Error> RoomRefusalsOfShards(const Shards& shards);
+// `seams` are those that Through() gave.
+DataDirs::Environment DataDirsOf(const BrokerSeams& seams, const BrokerConfig& config,
+                                 LocalDisk& disk);
+BrokerConfig WithRegisteredDirs(BrokerConfig config);
 
 }  // namespace kronika::broker

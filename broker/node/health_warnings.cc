@@ -14,6 +14,7 @@
 #include "broker/mirror/mirrors.h"
 #include "broker/model/delegation_secret.h"
 #include "broker/node/broker.h"
+#include "broker/node/disk_parts.h"
 #include "broker/replicas/deletion_guard.h"
 #include "metadata/configs/live_configs.h"
 
@@ -176,6 +177,14 @@ WarningLines NetworkThreadStalled(Broker& broker) {
   return out;
 }
 
+WarningLines DataDirOffline(Broker& broker) {
+  return broker.disk_parts().DescribeOffline();
+}
+
+WarningLines DataDirLow(Broker& broker) {
+  return broker.disk_parts().DescribeLow();
+}
+
 // The topics of groups and transactions are created on first use, and are blocked as well.
 WarningLines CordonBlocksTopics(Broker& broker) {
   constexpr std::ptrdiff_t kUsualReplicas = 3;
@@ -249,6 +258,8 @@ HealthWarnings AsWarnings(Broker& broker) {
 constexpr std::pair<std::string_view, HealthWarnings (*)(Broker&)> kWarningKinds[] = {
     {"objects_lost", AsWarnings<ObjectsLost>},
     {"broker_unfit", BrokersUnfit},
+    {"data_dir_offline", AsWarnings<DataDirOffline>},
+    {"data_dir_low", AsWarnings<DataDirLow>},
     {"repair_blocked", AsWarnings<BalancerObstacles<metadata::ObstacleKind::kBlockedRepair>>},
     {"repair_throttled", AsWarnings<BalancerObstacles<metadata::ObstacleKind::kThrottledRepair>>},
     {"move_set_aside", AsWarnings<BalancerObstacles<metadata::ObstacleKind::kMoveSetAside>>},
@@ -306,6 +317,7 @@ void CollectDiskAndFitness(admin::MetricsText& out, Broker& broker) {
     out.Gauge("kronika_disk_free_inodes", space->free_inodes,
               "Inodes available in the data directory.");
   }
+  broker.disk_parts().Collect(out);
   out.Family({"kronika_disk_shortage", admin::MetricType::kGauge,
               "1 while writes are waiting for room on the data directory's disk, by resource."});
   const auto& shortage = broker.fitness().shortage();

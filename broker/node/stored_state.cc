@@ -10,6 +10,31 @@
 #include "raft/group/journal_log_store.h"
 
 namespace kronika::broker {
+namespace {
+
+// What the store says of the folders in so many data directories.
+Result<FoundFolders> LoadFolders(const Kv& kv, std::size_t dirs) {
+  FoundFolders out;
+  KRONIKA_ASSIGN(out.records, LoadPlacements(kv));
+  for (const auto& [folder, placement] : out.records) {
+    if (std::max(placement.dir, placement.wanted) < dirs) continue;
+    return Fail(ErrorCode::kNotFound,
+                fmt::format("{} lies in a further data directory that this broker has no record "
+                            "of; list it in data_dirs, and mount its disk",
+                            folder),
+                "data directory");
+  }
+  if (dirs == 1) return out;
+  KRONIKA_ASSIGN(const auto staged, kv.Scan(kStagedPrefix));
+  for (const auto& [key, value] : staged) {
+    // One that cannot be read fences its replica later, if the journal names it.
+    if (auto manifest = wal::DecodeManifest(AsBytes(value)))
+      out.installing.insert(std::move(manifest->directory));
+  }
+  return out;
+}
+
+}  // namespace
 
 Status StoredState::Load(Kv& kv) {
   KRONIKA_ASSIGN(hold_, LoadHold(kv));
@@ -50,6 +75,32 @@ Status StoredState::LoadReplicas(Kv& kv) {
   KRONIKA_ASSIGN(replicas_.states, kv.Scan(kStatePrefix));
   KRONIKA_ASSIGN(replicas_.removal_notes, RemovalNotes::Load(kv));
   return {};
+}
+
+void StoredState::FindFolders(const Kv& kv, RoutedFiles* routed, Callback<void> done) {
+  routed_ = routed;
+  Result<FoundFolders> found = LoadFolders(kv, routed != nullptr ? routed->dirs().size() : 1);
+  if (!found) return done(std::unexpected(std::move(found).error()));
+  if (routed == nullptr) return done({});
+  auto plan = [this, found = *std::move(found), done = std::move(done)](auto listings) mutable {
+    if (!listings) return done(std::unexpected(std::move(listings).error()));
+    found.listings = *std::move(listings);
+    std::set<std::string> of_replicas;
+    // Of two manifests of one folder, that of the later group is not a leftover.
+    for (const auto& [group, manifest] : replicas_.manifests) {
+      found.manifests[manifest.directory] = &manifest;
+      of_replicas.insert(manifest.directory);
+    }
+    of_replicas.insert(found.installing.begin(), found.installing.end());
+    placement_plan_ = PlanPlacements(found);
+    routed_->placements()->Load(placement_plan_.placements, of_replicas);
+    done({});
+  };
+  ListFolders(routed->dirs(), std::move(plan));
+}
+
+bool StoredState::IsOffline(const std::string& path) const {
+  return routed_ != nullptr && routed_->placements()->IsOffline(path.substr(0, path.find('/')));
 }
 
 wal::JournalBase StoredState::JournalBase(ShardId shard) const {
@@ -118,16 +169,28 @@ Status StoredState::Replay(std::vector<wal::OpenedJournal>& opened) {
   return {};
 }
 
+void StoredState::CheckSegments(Kv& kv, Files& segment_files, Callback<void> done) {
+  if (routed_ == nullptr) return CheckFolders(segment_files, std::move(done));
+  CarryOut(std::move(placement_plan_), routed_->dirs(), kv,
+           [this, &segment_files, done = std::move(done)](Status carried_out) mutable {
+             if (!carried_out) return done(std::move(carried_out));
+             CheckFolders(segment_files, std::move(done));
+           });
+}
+
 // Of the partitions whose segments the store knows, and of whose end the journal knows nothing,
 // some folder has to be there; a single one that is missing concerns its partition alone.
-void StoredState::CheckSegments(Files& segment_files, Callback<void> done) {
+void StoredState::CheckFolders(Files& segment_files, Callback<void> done) {
   std::set<std::string> expected;
   for (const auto& [group, manifest] : replicas_.manifests) {
     const auto found = replicas_.journal.find(group);
     const bool moves_on =
         found != replicas_.journal.end() &&
         (found->second.removed || found->second.created || found->second.installed);
-    if (!manifest.segments.empty() && !moves_on && !replicas_.fenced.contains(group))
+    // A further directory is known by its stamp, and its loss concerns only its own replicas.
+    const bool is_further =
+        routed_ != nullptr && routed_->placements()->Find(manifest.directory).dir != kFirstDataDir;
+    if (!manifest.segments.empty() && !moves_on && !is_further && !replicas_.fenced.contains(group))
       expected.insert(manifest.directory);
   }
   const auto has_segments = [](const auto& item) { return !item.second.segments.empty(); };

@@ -1,8 +1,8 @@
 // StoredState: what the store and the journals of a data directory hold when its broker starts, and
 // whether the broker may go on from there.
 //
-// On the broker's loop, in the order Load, JournalBase, Replay, CheckSegments (SAFETY §E). It
-// writes nothing. kFenced: the directory must not be used again.
+// On the broker's loop, in the order Load, FindFolders, JournalBase, Replay, CheckSegments (SAFETY
+// §E). It writes nothing before the last. kFenced: the directory must not be used again.
 #pragma once
 
 #include <map>
@@ -11,6 +11,8 @@
 
 #include "base/disk/files.h"
 #include "base/disk/kv.h"
+#include "broker/disks/placement_start.h"
+#include "broker/disks/routed_files.h"
 #include "broker/recovery/hold.h"
 #include "broker/replicas/start/group_start.h"
 #include "broker/replicas/start/start_plan.h"
@@ -26,6 +28,11 @@ class StoredState {
   explicit StoredState(const metadata::BrokerRegistered& self) : self_(self) {}
 
   Status Load(Kv& kv);
+  // Loads the placements of `routed`, which is null with one data directory. `done` may run inside
+  // the call, and has to keep this object alive.
+  void FindFolders(const Kv& kv, RoutedFiles* routed, Callback<void> done);
+  // Whether the folder that this path begins with lies in an offline directory.
+  bool IsOffline(const std::string& path) const;
   // The store names another set now.
   Status LoadJournalSet(const Kv& kv);
   wal::JournalBase JournalBase(ShardId shard) const;
@@ -34,7 +41,8 @@ class StoredState {
   Status Replay(std::vector<wal::OpenedJournal>& opened);
   // `done` runs inside the call if no folder is expected.
   // Notes the folders in replicas(), so `done` has to keep this object alive.
-  void CheckSegments(Files& segment_files, Callback<void> done);
+  // It first removes what moves between directories have left.
+  void CheckSegments(Kv& kv, Files& segment_files, Callback<void> done);
 
   const std::optional<Hold>& hold() const { return hold_; }
   const JournalSet& journal_set() const { return journal_set_; }
@@ -49,6 +57,7 @@ class StoredState {
 
  private:
   Status LoadReplicas(Kv& kv);
+  void CheckFolders(Files& segment_files, Callback<void> done);
   // Returns why the journals cannot be used; empty if they can.
   std::string MergeJournals(std::vector<wal::OpenedJournal>& opened);
 
@@ -61,6 +70,8 @@ class StoredState {
   std::optional<raft::ReplicaRecord> metadata_replica_;
   GroupStart metadata_group_;
   RecoveredReplicas replicas_;
+  RoutedFiles* routed_ = nullptr;
+  PlacementPlan placement_plan_;
 };
 
 }  // namespace kronika::broker

@@ -8,7 +8,7 @@
 namespace kronika::broker {
 
 void AheadWriter::OnTimer() {
-  const DiskState* disk = log_.environment().disk;
+  const DiskState* disk = log_.disk();
   const wal::PartitionLog* local = log_.open_log();
   if (disk == nullptr || !disk->nearly_full() || local == nullptr || !local->HasWrittenAhead())
     return;
@@ -28,7 +28,7 @@ void AheadWriter::OnTimer() {
 }
 
 bool AheadWriter::Write(const wal::PayloadRun& run, Done<wal::RunReferences> done) {
-  const DiskState* disk = log_.environment().disk;
+  const DiskState* disk = log_.disk();
   const bool low = disk != nullptr && disk->low();
   if (log_.open_log() == nullptr || moving_to_journal_ || low) return false;
   const raft::Node& node = log_.group()->node();

@@ -45,6 +45,21 @@ bool DiskState::IsExhausted() const {
          space_->writable_bytes() <= std::min(kUnusableBytesMax, space_->total_bytes / 64);
 }
 
+DiskState DiskState::Sum(const std::vector<DiskState>& disks) {
+  DiskState out;
+  if (std::ranges::any_of(disks, [](const DiskState& disk) { return !disk.space_; })) return out;
+  SpaceInfo& sum = out.space_.emplace();
+  for (const DiskState& disk : disks) {
+    sum.total_bytes += disk.space_->total_bytes;
+    sum.reserved_bytes += disk.space_->reserved_bytes;
+    sum.free_bytes += disk.space_->free_bytes;
+    out.reserve_bytes_ +=
+        disk.space_->free_bytes - std::min(disk.space_->free_bytes, disk.usable_bytes());
+  }
+  out.low_ = std::ranges::all_of(disks, &DiskState::low);
+  return out;
+}
+
 void DiskReserve::Ask() {
   files_.Space(scope_.Guard([this](Result<SpaceInfo> space) {
     if (space) {
@@ -63,28 +78,28 @@ void DiskReserve::OnAnswer(const SpaceInfo& space) {
   };
   const bool low = below(reserve_bytes_, low_);
   const bool nearly_full = below(reserve_bytes_ / 2, nearly_full_);
+  const char* place = prefix_.empty() ? "broker" : "disk";
   if (std::exchange(nearly_full_, nearly_full) != nearly_full) {
     if (nearly_full) {
       log_.Error(
-          "disk space is critically low: {}; followers on this broker stop replicating until you "
+          "{}disk space is critically low: {}; followers on this {} stop replicating until you "
           "free space in the data directory",
-          DescribeLack(space, "half of disk_reserve_bytes", reserve_bytes_));
+          prefix_, DescribeLack(space, "half of disk_reserve_bytes", reserve_bytes_), place);
     } else {
       log_.Info(
-          "disk space has recovered to {} bytes free; followers on this broker are replicating "
-          "again",
-          free_bytes);
+          "{}disk space has recovered to {} bytes free; followers on this {} are replicating again",
+          prefix_, free_bytes, place);
     }
   }
   if (std::exchange(low_, low) == low) return;
   if (low) {
     log_.Error(
-        "disk space is low: {}; produce requests are rejected until you free space in the data "
+        "{}disk space is low: {}; produce requests are rejected until you free space in the data "
         "directory",
-        DescribeLack(space, "disk_reserve_bytes", reserve_bytes_));
+        prefix_, DescribeLack(space, "disk_reserve_bytes", reserve_bytes_));
   } else {
-    log_.Info("disk space has recovered to {} bytes free; accepting produce requests again",
-              free_bytes);
+    log_.Info("{}disk space has recovered to {} bytes free; accepting produce requests again",
+              prefix_, free_bytes);
   }
 }
 

@@ -19,6 +19,8 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "base/disk/files.h"
 #include "base/log.h"
@@ -48,6 +50,10 @@ class DiskState {
   // So little is free that writes may be waiting for room, whatever the reserve is.
   bool IsExhausted() const;
 
+  void ClearNearlyFull() { nearly_full_ = false; }
+  // Several disks as one, which is low if all are. None of its numbers is known before all are.
+  static DiskState Sum(const std::vector<DiskState>& disks);
+
  private:
   friend class DiskReserve;
 
@@ -59,8 +65,14 @@ class DiskState {
 
 class DiskReserve : public DiskState {
  public:
-  DiskReserve(Loop& loop, Files& files, Log& log, std::uint64_t reserve_bytes)
-      : DiskState(reserve_bytes), loop_(loop), files_(files), log_(log) {}
+  // `path` names the directory in the log; it is empty if the broker has only one.
+  DiskReserve(Loop& loop, Files& files, Log& log, std::uint64_t reserve_bytes,
+              const std::string& path = "")
+      : DiskState(reserve_bytes),
+        loop_(loop),
+        files_(files),
+        log_(log),
+        prefix_(path.empty() ? "" : path + ": ") {}
 
   const DiskState& state() const { return *this; }
   void Start() { Ask(); }
@@ -74,6 +86,7 @@ class DiskReserve : public DiskState {
   Loop& loop_;
   Files& files_;
   Log& log_;
+  const std::string prefix_;
   std::function<void(std::uint64_t)> told_;
   Scope scope_{loop_};
 };

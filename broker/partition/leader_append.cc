@@ -114,9 +114,9 @@ std::optional<AppendResult> Leader::Refuse(Acks acks, bool despite_low_disk) con
 
 std::optional<AppendResult> Leader::RefuseAnyEntry(Acks acks, bool despite_low_disk) const {
   if (!Serves()) return NotLeading(&group_, acks);
-  if (environment_.disk && environment_.disk->low() && !despite_low_disk) {
+  if (environment_.disk && environment_.disk->low() && log_.disk()->low() && !despite_low_disk) {
     return Refused(KafkaError::kKafkaStorageError,
-                   environment_.disk->space().value_or(SpaceInfo()).shortage.empty()
+                   log_.disk()->space().value_or(SpaceInfo()).shortage.empty()
                        ? "free disk space on the leader is below disk_reserve_bytes"
                        : "the leader's disk is full, out of inodes or over a quota");
   }

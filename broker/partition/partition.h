@@ -25,6 +25,7 @@
 #include "base/ids.h"
 #include "base/loop.h"
 #include "broker/model/active_producer.h"
+#include "broker/model/data_dir.h"
 #include "broker/model/kafka_error.h"
 #include "broker/model/tier_status.h"
 #include "broker/model/transactional.h"
@@ -173,6 +174,11 @@ class Partition {
   virtual PartitionStatus Status() const = 0;
   // Of its committed batches, in segments or not yet.
   virtual std::uint64_t LogBytes() const = 0;
+  virtual ReplicaPlace Place() const { return {}; }
+  // Begins a move to that data directory; its present one ends a move. kKafkaStorageError: one of
+  // them is offline, or lacks room; kInvalidReplicaAssignment: it is cordoned;
+  // kReplicaNotAvailable: the replica has no folder yet; kUnsupportedVersion.
+  virtual KafkaError MoveTo(DataDirId) { return KafkaError::kNone; }
   // None: its topic is not tiered, and the bucket has nothing of it.
   virtual std::optional<TierStatus> Tiers() const { return std::nullopt; }
   // By id, as its committed batches tell.

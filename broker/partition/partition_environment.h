@@ -10,7 +10,9 @@
 #include "base/disk/kv.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "broker/model/data_dir.h"
 #include "broker/partition/disk_reserve.h"
+#include "broker/partition/partition.h"
 #include "broker/partition/waiting/consumer_priority.h"
 #include "broker/partition/waiting/journal_waiters.h"
 #include "raft/leader_states.h"
@@ -36,6 +38,19 @@ struct PartitionCounters {
   bool HasProducers(Instant now) const {
     return produced_at && now - *produced_at <= std::chrono::seconds(3);
   }
+};
+
+// What replicas need of a broker's data directories, if it has several (disks/shard_dirs.h).
+class ReplicaDirs {
+ public:
+  // That which limits a replica there.
+  virtual const DiskState& DiskOf(DataDirId dir) const = 0;
+  virtual std::optional<ReplicaPlace::Move> FindMove(const std::string& folder) const = 0;
+  // As Partition::MoveTo().
+  virtual KafkaError Move(const std::string& folder, GroupId group, DataDirId target) = 0;
+
+ protected:
+  ~ReplicaDirs() = default;
 };
 
 // As wal::Journal::TakePayloads.
@@ -74,6 +89,7 @@ struct PartitionEnvironment {
   ShareEnvironment* shares = nullptr;    // none: no share group is served
   Tiering* tiering = nullptr;            // none: this broker has no bucket
   SchemaValidator* validator = nullptr;  // none: no record is validated
+  ReplicaDirs* dirs = nullptr;           // none: the broker has one data directory
   std::shared_ptr<JournalWaiters> journal_waiters = std::make_shared<JournalWaiters>(loop);
   std::shared_ptr<ConsumerPriority> consumer_priority =
       std::make_shared<ConsumerPriority>(loop, log);

@@ -309,6 +309,19 @@ std::optional<wal::Expiry> Replica::PlanRetention(const DeletionPermit& permit) 
   return log_.catalog() ? std::nullopt : log_.PlanRetention(permit);
 }
 
+ReplicaPlace Replica::Place() const {
+  const ReplicaDirs* dirs = log_.environment().dirs;
+  const bool may_move = dirs != nullptr && !WaitsForFolder(log_.state());
+  return {log_.data_dir(), may_move ? dirs->FindMove(directory()) : std::nullopt};
+}
+
+KafkaError Replica::MoveTo(DataDirId target) {
+  ReplicaDirs* dirs = log_.environment().dirs;
+  if (dirs == nullptr) return KafkaError::kNone;
+  if (WaitsForFolder(log_.state())) return KafkaError::kReplicaNotAvailable;
+  return dirs->Move(directory(), log_.group_id(), target);
+}
+
 std::optional<TierStatus> Replica::Tiers() const {
   return tiers_ && log_.is_tiered() ? std::optional(tiers_->Describe()) : std::nullopt;
 }

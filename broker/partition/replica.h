@@ -55,6 +55,8 @@ class Replica final : public Partition, public raft::StateMachine {
   // Partition
   PartitionStatus Status() const override;
   std::uint64_t LogBytes() const override { return log_.bytes(); }
+  ReplicaPlace Place() const override;
+  KafkaError MoveTo(DataDirId target) override;
   std::optional<TierStatus> Tiers() const override;
   std::vector<ActiveProducer> Producers() const override {
     return log_.producers().Active(log_.environment().producer_expiration_ms);

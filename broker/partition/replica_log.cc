@@ -53,7 +53,7 @@ wal::LogOptions ReplicaLog::options() const {
       .chunk_bytes_min = ChunkBytesMinOf(manifest_.group),
       .index_bytes_min = kIndexWriteBytesMin};
   const bool drops = settings_.remote.uploads && !settings_.compacts;
-  return drops ? FitToLocalRetention(out, settings_.remote, environment_->disk) : out;
+  return drops ? FitToLocalRetention(out, settings_.remote, disk()) : out;
 }
 
 void ReplicaLog::SetSettings(const metadata::TopicSettings& settings) {
@@ -158,7 +158,7 @@ void ReplicaLog::OnTimer(bool leads) {
 // A replica that is behind takes nothing on a nearly full disk, and would never hear of the entry
 // that lets it free some. What its leader says is committed, so it may go before that.
 void ReplicaLog::FreeWhatIsDeleted() {
-  const DiskState* disk = environment_->disk;
+  const DiskState* disk = this->disk();
   if (!disk || !(disk->nearly_full() || disk->IsExhausted()) || !local_) return;
   const raft::LeaderState* told = environment_->leader_states.Find(group_->id());
   if (!told || told->leader == group_->self().broker) return;
@@ -258,7 +258,7 @@ void ReplicaLog::NoteReplaced() {
 // The manifest that would let deleted segments go may itself wait for their room.
 void ReplicaLog::RemoveOverdueSegments() {
   constexpr Duration kManifestPatience = std::chrono::seconds(2);
-  const DiskState* disk = environment_->disk;
+  const DiskState* disk = this->disk();
   if (!disk || !disk->IsExhausted() || !open_log() || (group_ && group_->silent())) return;
   const Instant now = environment_->loop.Now();
   if (now < overdue_at_) return;

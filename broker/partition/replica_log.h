@@ -56,6 +56,7 @@ class ReplicaLog {
 
   void Bind(raft::Group& group) { group_ = &group; }
   void SetDirectory(std::string directory) { manifest_.directory = std::move(directory); }
+  void set_data_dir(DataDirId dir) { data_dir_ = dir; }
   void SetSettings(const metadata::TopicSettings& settings);
   // Makes the local log and the states of the manifest. Fails if one of these is unreadable.
   Status Load();
@@ -74,6 +75,11 @@ class ReplicaLog {
   raft::Group* group() const { return group_; }
   GroupId group_id() const { return manifest_.group; }
   const std::string& directory() const { return manifest_.directory; }
+  DataDirId data_dir() const { return data_dir_; }
+  // Of its data directory. Null: room is not looked at.
+  const DiskState* disk() const {
+    return environment_->dirs ? &environment_->dirs->DiskOf(data_dir_) : environment_->disk;
+  }
   ReplicaState state() const { return state_; }
   bool is_open() const { return state_ == ReplicaState::kOpen; }
   wal::PartitionLog* local() const { return local_.get(); }
@@ -165,6 +171,7 @@ class ReplicaLog {
   wal::Manifest manifest_;   // as opened; only its identity and offsets outlast Load()
   metadata::TopicSettings settings_;
   ShareState shares_;
+  DataDirId data_dir_ = kFirstDataDir;
   std::uint32_t catalog_replacements_ = 0;
   std::optional<std::int64_t> unreadable_offset_;
   // On an exhausted disk, segments below that offset have waited long enough at that time.

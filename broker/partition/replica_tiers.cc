@@ -224,7 +224,7 @@ std::int64_t ReplicaTiers::PlanDrop(wal::PartitionLog& local, const DeletionPerm
                                   remote.local_retention_bytes};
   std::int64_t start = local.PlanExpiry(rules, permit.now_ms().value_or(0)).before;
   // The oldest quarter, and at least a segment, until there is room again.
-  if (environment.disk != nullptr && environment.disk->ShouldDropUploaded()) {
+  if (log_.disk() != nullptr && log_.disk()->ShouldDropUploaded()) {
     const std::int64_t quarter = (uploaded - local.log_start_offset()) / 4;
     start = std::max(start, local.EndOfSegmentAt(local.log_start_offset() + quarter));
   }
@@ -247,7 +247,7 @@ void ReplicaTiers::DropUploaded(wal::PartitionLog& local) {
   next_drop_ = environment.loop.Now() + kDropPeriod;
   const std::int64_t wanted =
       std::min(PlanDrop(local, *permit), repair_ ? repair_->lost_from() : INT64_MAX);
-  const bool is_at_reserve = environment.disk != nullptr && environment.disk->low();
+  const bool is_at_reserve = log_.disk() != nullptr && log_.disk()->low();
   local.SetLocalStart(objects_->Droppable(wanted, is_at_reserve));
 }
 

@@ -72,11 +72,12 @@ void Discards::Choose(const Topics& topics, const std::vector<UnshedBytes>& unsh
   environment_.discard(std::move(out), free_bytes_);
 }
 
-UnshedBytes ShedUploaded(Replicas& replicas, const metadata::Topic& topic) {
+UnshedBytes ShedUploaded(Replicas& replicas, const metadata::Topic& topic, DataDirId dir) {
   UnshedBytes out;
   for (const metadata::PartitionPtr& partition : topic.partitions) {
     Replica* replica = replicas.FindGroup(partition->group);
-    if (replica == nullptr || !replica->log().is_open()) continue;
+    if (replica == nullptr || !replica->log().is_open() || replica->log().data_dir() != dir)
+      continue;
     const bool is_tiered = replica->log().is_tiered();
     out.Merge({.bytes = is_tiered ? replica->tiers()->ShedUploaded() : replica->LogBytes(),
                .is_tiered = is_tiered,
@@ -85,14 +86,14 @@ UnshedBytes ShedUploaded(Replicas& replicas, const metadata::Topic& topic) {
   return out;
 }
 
-void ShedUploadedInShards(const Sharded<Replicas>& shards, const Discards::Topics& topics,
-                          Callback<std::vector<UnshedBytes>> done) {
+void ShedUploadedInShards(const Sharded<Replicas>& shards, DataDirId dir,
+                          const Discards::Topics& topics, Callback<std::vector<UnshedBytes>> done) {
   using ByTopic = std::vector<UnshedBytes>;
   shards.AskAll<ByTopic>(
-      [topics](Replicas& replicas, Callback<ByTopic> answer) {
+      [topics, dir](Replicas& replicas, Callback<ByTopic> answer) {
         ByTopic own;
         for (const metadata::TopicPtr& topic : topics)
-          own.push_back(ShedUploaded(replicas, *topic));
+          own.push_back(ShedUploaded(replicas, *topic, dir));
         answer(std::move(own));
       },
       [all = ByTopic(topics.size()),

@@ -16,6 +16,7 @@
 #include "base/lifetime.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "broker/model/data_dir.h"
 #include "broker/model/deletion_gate.h"
 #include "broker/model/sharded.h"
 #include "broker/rpc/admin_forwarder.h"
@@ -67,11 +68,13 @@ class Discards {
   Lifetime lifetime_;
 };
 
-// On the shard's loop. Has the topic's replicas there drop what the bucket has.
-UnshedBytes ShedUploaded(Replicas& replicas, const metadata::Topic& topic);
+// On the shard's loop. Has the topic's replicas there drop what the bucket has. Only those in `dir`
+// count, so a topic with none there never seems to relieve it.
+UnshedBytes ShedUploaded(Replicas& replicas, const metadata::Topic& topic,
+                         DataDirId dir = kFirstDataDir);
 // The same in all shards, with one result for each topic. It fails if a shard does not answer.
-void ShedUploadedInShards(const Sharded<Replicas>& shards, const Discards::Topics& topics,
-                          Callback<std::vector<UnshedBytes>> done);
+void ShedUploadedInShards(const Sharded<Replicas>& shards, DataDirId dir,
+                          const Discards::Topics& topics, Callback<std::vector<UnshedBytes>> done);
 
 // What fails is chosen again with the next look at the disk.
 void AskToDiscard(op::DeleteTopics::Request topics, std::uint64_t free_bytes, AdminForwarder& admin,

@@ -21,7 +21,13 @@ namespace kronika::broker {
 // What the Kafka handlers see of a fenced replica: it refuses, and says why by its code.
 class FencedPartition final : public Partition {
  public:
+  explicit FencedPartition(DataDirId dir = kFirstDataDir) : dir_(dir) {}
+
   PartitionStatus Status() const override { return {}; }
+  ReplicaPlace Place() const override { return {.dir = dir_}; }
+  KafkaError MoveTo(DataDirId target) override {
+    return target == dir_ ? KafkaError::kNone : KafkaError::kKafkaStorageError;
+  }
   std::uint64_t LogBytes() const override { return 0; }
   std::vector<ActiveProducer> Producers() const override { return {}; }
   std::vector<BrokerId> LevelReplicas() const override { return {}; }
@@ -50,6 +56,7 @@ class FencedPartition final : public Partition {
   WaitList& waiters() override { return waiters_; }
 
  private:
+  const DataDirId dir_;
   WaitList waiters_;
 };
 
@@ -67,8 +74,16 @@ class Fences {
   void AddAndStore(GroupId group, const FencedReplica& replica, std::string_view name);
   // Logs a fence that was added in memory, and stores what the replica needs for its next start.
   void AwaitFiles(const wal::Manifest& manifest, std::string_view name);
+  // The same for a replica whose data directory is offline, without a line of its own. `batch` is
+  // stored with the manifest.
+  void AwaitDataDir(const wal::Manifest& manifest, const std::string& path, KvBatch batch);
+  // Those, with the bytes of their segments.
+  const std::map<GroupId, std::uint64_t>& offline() const { return offline_; }
   // In memory only. Returns whether the replica was fenced.
-  bool Remove(GroupId group) { return fenced_.erase(group) > 0; }
+  bool Remove(GroupId group) {
+    offline_.erase(group);
+    return fenced_.erase(group) > 0;
+  }
   void RemoveStored(GroupId group);
   // Whether what is fenced may be what the image names: no news of a later replica. Records up to
   // `metadata_last` are applied again after a start.
@@ -81,6 +96,7 @@ class Fences {
   const BrokerId self_;
   const Uuid directory_;
   std::map<GroupId, FencedReplica> fenced_;
+  std::map<GroupId, std::uint64_t> offline_;
 };
 
 }  // namespace kronika::broker

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/contains.h"
 #include "broker/controller/testimony.h"
 #include "broker/model/display_name.h"
 #include "broker/rpc/operations.h"
@@ -39,9 +40,9 @@ void ReplicaRepairs::Look() {
 void ReplicaRepairs::OnFenced(const metadata::Image& image, const std::vector<GroupId>& fenced) {
   if (StillUnderWay(image, fenced)) return;
   for (const GroupId group : fenced) {
-    const raft::ReplicaId damaged = Repairable(image, group);
+    const raft::ReplicaId damaged = Repairable(image, group, environment_.self);
     const raft::LeaderState* state = environment_.leaders.Find(group);
-    if (!damaged.valid() || Exhausted(group)) continue;
+    if (!damaged.valid() || Exhausted(group, image.FindMembers(group)->wish.has_value())) continue;
     if (!state || state->leader == kNoBroker || state->leader == environment_.self) {
       Wait(group,
            "the partition has no leader. If this persists, a majority of its replicas are corrupt "
@@ -73,17 +74,23 @@ bool ReplicaRepairs::StillUnderWay(const metadata::Image& image,
   return false;
 }
 
-raft::ReplicaId ReplicaRepairs::Repairable(const metadata::Image& image, GroupId group) const {
+raft::ReplicaId ReplicaRepairs::Repairable(const metadata::Image& image, GroupId group,
+                                           BrokerId self) {
   const auto* members = image.FindMembers(group);
-  if (!members || members->wish) return {};  // a change of members is carried out first
-  return members->ReplicaOf(environment_.self);
+  if (members == nullptr) return {};
+  const raft::ReplicaId own = members->ReplicaOf(self);
+  const bool is_awaited =
+      members->wish && Contains(members->wish->voters, own) && !Contains(members->voters, own);
+  return !members->wish || is_awaited ? own : raft::ReplicaId();
 }
 
-bool ReplicaRepairs::Exhausted(GroupId group) {
+// A crash fences all replicas that were just being added, which says nothing of the disk.
+bool ReplicaRepairs::Exhausted(GroupId group, bool is_being_added) {
   const Instant now = environment_.loop.Now();
   while (!last_hour_.empty() && now - last_hour_.front() > std::chrono::hours(1))
     last_hour_.pop_front();
-  const bool often = repairs_[group] >= kPerReplicaMax || last_hour_.size() >= kPerHourMax;
+  const bool often =
+      repairs_[group] >= kPerReplicaMax || (!is_being_added && last_hour_.size() >= kPerHourMax);
   if (!often) return false;
   if (told_.emplace(group, "").second) {
     environment_.log.Error(

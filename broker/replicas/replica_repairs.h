@@ -50,6 +50,10 @@ class ReplicaRepairs {
 
   explicit ReplicaRepairs(Environment environment) : environment_(std::move(environment)) {}
 
+  // The replica that the image places on that broker; not valid() if it may not be repaired now. A
+  // change of members is carried out first, unless it waits for this very replica.
+  static raft::ReplicaId Repairable(const metadata::Image& image, GroupId group, BrokerId self);
+
   void Start();
   // Replicas that the controller placed anew, and those of them that vote again.
   std::uint64_t begun() const { return begun_; }
@@ -64,10 +68,7 @@ class ReplicaRepairs {
   void Look();
   void OnFenced(const metadata::Image& image, const std::vector<GroupId>& fenced);
   bool StillUnderWay(const metadata::Image& image, const std::vector<GroupId>& fenced);
-  // The replica that the image places here and that is fenced; not valid() if it may not be
-  // repaired now.
-  raft::ReplicaId Repairable(const metadata::Image& image, GroupId group) const;
-  bool Exhausted(GroupId group);
+  bool Exhausted(GroupId group, bool is_being_added);
   void AskLeader(const Repair& repair, BrokerId leader);
   void AskController(const Repair& repair);
   // Asked again with the next look; each reason is told once.

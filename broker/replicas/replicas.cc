@@ -65,6 +65,7 @@ Replicas::Replicas(ReplicasEnvironment environment)
           environment_.loop, environment_.log, environment_.schema_source, environment_.validators,
           environment_.limits.held_schema_batches, environment_.limits.counted_schema_batches})) {
   counters_.schemas = &validator_->counters();
+  folders_.SetDirs(dirs_.get());
   timer_ = environment_.loop.RunAfterPeriod(kTimerPeriod, [this] { OnTimer(); });
 }
 
@@ -188,7 +189,15 @@ void Replicas::Place(GroupId group, const metadata::PartitionRef& place) {
   partition->log().SetSettings(topic_settings_.Of(place.topic, place.partition->number));
   if (place.topic->internal()) partition->log().group()->UseMainLink();
   KeepState(*partition, place);
-  if (folders_.Acquire(partition->directory(), group)) partition->OpenLog();
+  OpenLog(*partition);
+}
+
+void Replicas::OpenLog(Replica& replica) {
+  const GroupId group = replica.log().group_id();
+  if (!folders_.Acquire(replica.directory(), group)) return;
+  if (dirs_)
+    replica.log().set_data_dir(dirs_->Assign(replica.directory(), group, replica.keeps_state()));
+  replica.OpenLog();
 }
 
 bool Replicas::IsOwn(const metadata::PartitionRef& place) const {
@@ -207,7 +216,7 @@ void Replicas::OnFolderFree(const std::string& folder) {
     Replica* partition = FindGroup(id);
     if (!partition || partition->directory() != folder || !WaitsForFolder(partition->log().state()))
       continue;
-    if (folders_.Acquire(folder, id)) partition->OpenLog();
+    OpenLog(*partition);
   }
 }
 
@@ -312,8 +321,10 @@ Partition* Replicas::FindStored(const Uuid& topic, std::int32_t partition) {
 }
 
 Partition* Replicas::PartitionOf(ReplicaTable::Entry entry) {
-  if (fences_.contains(entry.group)) return &fenced_partition_;
-  return entry.replica;
+  if (!fences_.contains(entry.group)) return entry.replica;
+  const auto place = dirs_ ? image_->FindGroup(entry.group) : metadata::PartitionRef();
+  const DataDirId dir = place ? dirs_->placements().Find(FolderOf(place)).dir : kFirstDataDir;
+  return &fenced_partitions_.try_emplace(dir, dir).first->second;
 }
 
 PartitionEnvironment Replicas::MakeEnvironment() {
@@ -348,7 +359,28 @@ PartitionEnvironment Replicas::MakeEnvironment() {
           &checker_,
           environment_.shares,
           environment_.tiering,
-          validator_.get()};
+          validator_.get(),
+          dirs_.get()};
+}
+
+std::unique_ptr<ShardDirs> Replicas::MakeDirs() {
+  if (environment_.dirs.files == nullptr) return nullptr;
+  const auto bytes_of = [this](GroupId group) {
+    const Replica* replica = FindGroup(group);
+    return replica != nullptr ? replica->LogBytes() : 0;
+  };
+  const auto on_switched = [this](GroupId group, DataDirId dir) {
+    if (Replica* replica = FindGroup(group)) replica->log().set_data_dir(dir);
+  };
+  return std::make_unique<ShardDirs>(ShardDirs::Environment{
+      environment_.loop, environment_.log, environment_.kv, environment_.dirs, environment_.self,
+      environment_.settings.dir_move_bytes_per_second,
+      [this]() -> const metadata::Image& { return *image_; }, bytes_of,
+      [this](const std::string& folder) { open_files_.CloseIdle(folder); }, on_switched});
+}
+
+void Replicas::StopMoves() {
+  if (dirs_) dirs_->moves().StopAll();
 }
 
 void Replicas::TakeConfigs(const metadata::Image& image) {

@@ -22,6 +22,7 @@
 
 #include "base/limits/shared_limit.h"
 #include "base/scope.h"
+#include "broker/disks/shard_dirs.h"
 #include "broker/partition/batch_checker.h"
 #include "broker/partition/replica.h"
 #include "broker/replicas/awaited_replicas.h"
@@ -87,6 +88,7 @@ struct ReplicasEnvironment {
   // this shard gave to `kv` before come first. Null: there is no other shard.
   FolderTable::OnRetired release_folder = nullptr;
   ReplicaLimits limits = {};
+  SeveralDirs dirs = {};
 };
 
 // What the store held of the partitions' states (partition_state.h), by StateKeyPrefix.
@@ -124,6 +126,13 @@ class Replicas final : public Partitions, public metadata::Observer {
   // is replaced everywhere, the groups' members are those of its lost directory: they are not here.
   bool Expects(GroupId group, Incarnation incarnation) const;
   const std::map<GroupId, FencedReplica>& fenced() const { return fences_.all(); }
+  const Fences& fences() const { return fences_; }
+  // Null with one data directory.
+  const ShardDirs* dirs() const { return dirs_.get(); }
+  // Before a stop.
+  void StopMoves();
+  // For work in steps that ends with this object.
+  Scope& scope() { return scope_; }
   const PartitionCounters& counters() const { return counters_; }
   const CompactionCounters& compaction() const { return compactor_->counters(); }
   const RetentionCounters& retention() const { return retention_->counters(); }
@@ -161,6 +170,8 @@ class Replicas final : public Partitions, public metadata::Observer {
   void ForgetFencesOfOthers(const metadata::Image& image);
   // Its folder may be put back: fenced for this life alone.
   void SetAside(GroupId group);
+  // Whether its segments lie in a data directory that is offline. It is then fenced for this life.
+  bool AwaitsDataDir(const wal::Manifest& manifest, bool is_install);
   // What a replica begins its life here with.
   struct Beginning {
     raft::GroupSpec spec;
@@ -170,6 +181,8 @@ class Replicas final : public Partitions, public metadata::Observer {
   };
   void Add(Beginning beginning, const metadata::PartitionRef& place);
   void Place(GroupId group, const metadata::PartitionRef& place);
+  // If its folder is free.
+  void OpenLog(Replica& replica);
   bool IsOwn(const metadata::PartitionRef& place) const;
   void OnFolderRetired(const std::string& folder);
   void RemoveLeftovers(const std::shared_ptr<const StoredOwners>& owners);
@@ -182,6 +195,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   void OnTimer();
   void Review(GroupId id);
   PartitionEnvironment MakeEnvironment();
+  std::unique_ptr<ShardDirs> MakeDirs();
   // What was set for brokers while the cluster ran counts at once.
   void TakeConfigs(const metadata::Image& image);
   std::unique_ptr<Compactor> MakeCompactor();
@@ -195,6 +209,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   BatchChecker checker_{environment_.loop, environment_.workers,
                         environment_.limits.unchecked_batches};
   std::unique_ptr<SchemaValidator> validator_;
+  std::unique_ptr<ShardDirs> dirs_ = MakeDirs();
   std::shared_ptr<PartitionEnvironment> shared_ =
       std::make_shared<PartitionEnvironment>(MakeEnvironment());
   ReplicaTable partitions_;
@@ -203,7 +218,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   bool replayed_ = false;  // up to there
   std::size_t removals_pending_ = 0;
   StoredStates states_;  // from the start until their partitions are placed
-  FencedPartition fenced_partition_;
+  std::map<DataDirId, FencedPartition> fenced_partitions_;
   FolderTable folders_{environment_.loop, environment_.files, open_files_, *environment_.folders,
                        [this](const std::string& folder) { OnFolderRetired(folder); }};
   RemovalNotes removal_notes_;

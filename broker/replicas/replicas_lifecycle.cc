@@ -8,6 +8,7 @@
 #include "broker/replicas/replicas.h"
 #include "wal/log/segment/directory.h"
 #include "wal/log/segment/names.h"
+#include "wal/log/segment/side_by_side.h"
 
 namespace kronika::broker {
 namespace {
@@ -44,6 +45,7 @@ void Replicas::Recover(ShardStartPlan plan, const metadata::ImagePtr& image) {
   for (const GroupId id : recovery.forget_fences) fences_.RemoveStored(id);
   for (const auto& [id, folder] : recovery.forget) ForgetData({.group = id, .directory = folder});
   for (auto& [id, fenced] : recovery.fence) fences_.Add(id, std::move(fenced));
+  for (const auto& [id, manifest] : recovery.awaits_files) AwaitsDataDir(manifest, false);
   for (auto& [id, restart] : recovery.restart) Restart(std::move(restart), image->FindGroup(id));
   ForgetStaged(*plan.owners);
   ForgetUnknownStates(recovery);
@@ -59,6 +61,7 @@ void Replicas::Recover(ShardStartPlan plan, const metadata::ImagePtr& image) {
     if (!fences_.contains(id)) Create(image->FindGroup(id), self, false);
   }
   for (const auto& [id, fenced] : std::map(fences_.all())) {
+    if (fences_.offline().contains(id)) continue;
     if (recovery.awaits_files.contains(id)) {
       const wal::Manifest& manifest = recovery.awaits_files.at(id);
       fences_.AwaitFiles(manifest, DisplayName(*image, id, manifest.directory));
@@ -70,23 +73,48 @@ void Replicas::Recover(ShardStartPlan plan, const metadata::ImagePtr& image) {
 }
 
 void Replicas::RemoveLeftovers(const std::shared_ptr<const StoredOwners>& owners) {
-  std::set<GroupId> here;
-  for (const auto& [id, partition] : partitions_) here.insert(id);
-  for (const auto& [id, fenced] : fences_.all()) here.insert(id);
+  const auto here = std::make_shared<std::set<GroupId>>();
+  for (const auto& [id, partition] : partitions_) here->insert(id);
+  for (const auto& [id, fenced] : fences_.all()) here->insert(id);
   const ShardId shard = environment_.groups.options().shard;
-  wal::Leftovers chosen{.is_stale =
-                            [=, here = std::move(here)](GroupId group) {
-                              return owners->CleanerOf(group) == shard && !here.contains(group);
-                            },
-                        .includes_deleted = shard == kMainShard};
-  wal::RemoveLeftovers(
-      environment_.files, std::move(chosen),
-      scope_.Guard([this](const Result<std::set<std::string>>& folders) {
-        if (folders) return LookForFolders(*folders);
-        environment_.log.Warn(
-            "cannot delete leftover partition directories: {}; the next start retries",
-            folders.error().Describe());
-      }));
+  const auto stay = std::make_shared<std::set<std::string>>();
+  const auto dirs = dirs_ ? dirs_->files().dirs() : std::vector{&environment_.files};
+  std::vector<wal::Step> steps;
+  for (DataDirId dir = 0; dir < dirs.size(); ++dir) {
+    if (dirs[dir] == nullptr) continue;
+    const auto is_stale = [=, this](GroupId group) {
+      if (owners->CleanerOf(group) != shard) return false;
+      return !here->contains(group) || (dirs_ && dirs_->files().DirOf(group).value_or(dir) != dir);
+    };
+    steps.emplace_back([=, files = dirs[dir]](Done<void> next) {
+      wal::RemoveLeftovers(*files, {is_stale, shard == kMainShard},
+                           [stay, next = std::move(next)](auto folders) mutable {
+                             if (folders) stay->merge(*folders);
+                             next(folders ? Status() : std::unexpected(folders.error()));
+                           });
+    });
+  }
+  wal::RunSideBySide(std::move(steps), scope_.Guard([this, stay](const Status& removed) {
+    if (removed) return LookForFolders(*stay);
+    environment_.log.Warn(
+        "cannot delete leftover partition directories: {}; the next start retries",
+        removed.error().Describe());
+  }));
+}
+
+// A replica without segments needs nothing of the directory, and gets another one.
+bool Replicas::AwaitsDataDir(const wal::Manifest& manifest, bool is_install) {
+  if (!dirs_ || manifest.segments.empty()) return false;
+  Placements& placements = dirs_->placements();
+  if (!placements.IsOffline(manifest.directory)) return false;
+  folders_.owners().Reserve(manifest.directory, manifest.group);
+  KvBatch batch;
+  if (is_install)
+    placements.Update(
+        manifest.directory, [](Placement& each) { each.swap_is_pending = true; }, batch);
+  fences_.AwaitDataDir(manifest, placements.dirs()[placements.Find(manifest.directory).dir].path,
+                       std::move(batch));
+  return true;
 }
 
 // An install that the journal names, and no checkpoint has passed, has its manifest in the store.
@@ -103,6 +131,13 @@ void Replicas::Restart(Recovery::Restart restart, const metadata::PartitionRef& 
     manifest->generation = restart.spec.generation;
     manifest->incarnation = restart.spec.self.incarnation;
     restart.manifest = std::move(*manifest);
+  }
+  const std::string& folder = restart.manifest.directory;
+  if (dirs_ && dirs_->placements().IsOffline(folder)) {
+    // A coordinator's state is made from the installed records, which no later start would do.
+    if (restart.install && (place ? place.topic->internal() : folder.starts_with("__")))
+      return fences_.Add(id, {restart.spec.self.incarnation, "its data directory is offline"});
+    if (AwaitsDataDir(WithHardState(restart.manifest, restart.spec), staged != nullptr)) return;
   }
   raft::LogStart& start = restart.spec.recovered.start;
   const Index applied = start.index;
@@ -139,6 +174,8 @@ void Replicas::ForgetUnknownStates(const Recovery& recovery) {
       known.insert(StateKeyPrefix(id, group->self().incarnation));
   }
   KvBatch batch;
+  for (const auto& [id, bytes] : fences_.offline())
+    known.insert(StateKeyPrefix(id, fenced().at(id).incarnation));
   std::erase_if(states_, [&](const auto& state) {
     if (known.contains(state.first)) return false;
     for (const auto& [key, value] : state.second) batch.Delete(state.first + key);

@@ -8,9 +8,11 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "broker/bucket/owner_lease.h"
 #include "broker/leadership/brokers_view.h"
+#include "broker/model/data_dir.h"
 #include "broker/model/tier_status.h"
 #include "broker/partition/disk_reserve.h"
 #include "broker/replicas/deletion_guard.h"
@@ -24,6 +26,7 @@ namespace kronika::broker {
 struct MainState {
   bool is_registered = false;  // the image has the registration of this start
   DiskState disk = DiskState();
+  std::vector<DiskState> data_dirs = {};  // by directory
   PermitLease permit = {};
   SchemaView schemas = {};
   OwnerLease bucket_owner = {};
@@ -42,7 +45,7 @@ struct ShardSymptoms {
   raft::DiskRoom room = raft::DiskRoom::kUnsaid;  // as its frames report it
   // Of a further shard, which has a LocalDisk of its own.
   Symptoms disk = {};
-  std::optional<Error> room_refusal = {};
+  std::map<DataDirId, Error> room_refusals = {};
 };
 
 // From a shard to the main loop. Gathering it walks nothing, and allocates nothing while all is
@@ -61,7 +64,8 @@ struct ShardStatus {
   std::string schema_problem = {};  // why records could not be validated in the last minute
   TierSummary tiering = {};
   StuckDeadLetterSummary stuck_dead_letters = {};
-  std::size_t replicas_damaged = 0;  // with those that are fenced
+  MoveCounters moves = {};
+  std::size_t replicas_damaged = 0;  // with those that are fenced, but not offline
   std::size_t replicas_differing = 0;
 };
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <ranges>
 #include <utility>
 
 #include "base/disk/monitored_disk.h"
@@ -34,56 +35,111 @@ bool IsNewCopyOfSegment(std::string_view path) {
 
 }  // namespace
 
+LocalDisk::SegmentDir::SegmentDir(const Environment& environment, DataDirId id, LocalDisk& owner)
+    : calls(environment.loop, environment.log,
+            {.stop = environment.stop,
+             .root = id == kFirstDataDir ? "" : environment.placements->dirs()[id].segments_root(),
+             .on_io_error =
+                 id == kFirstDataDir ? std::function<void()>() : [this] { probe.Start(); }}),
+      files(MonitorFiles(
+          id == kFirstDataDir ? environment.segments : *environment.further_segments[id - 1], calls,
+          {std::bind_front(&LocalDisk::NoteShortage, &owner, id), IsNewCopyOfSegment})),
+      probe(environment.loop, *files, environment.stop) {}
+
 LocalDisk::LocalDisk(const Environment& environment)
     : loop_(environment.loop),
-      refusal_elsewhere_(environment.refusal_elsewhere),
+      refusals_elsewhere_(environment.refusals_elsewhere),
       // The journal is overwritten in place, and goes on without a further file.
       journal_calls_(loop_, environment.log, {.waits_for_room = false, .stop = environment.stop}),
-      segment_calls_(loop_, environment.log, {.stop = environment.stop}),
       store_calls_(loop_, environment.log, {.stop = environment.stop}),
       journal_(MonitorFiles(environment.journal, journal_calls_)),
-      segments_(
-          MonitorFiles(environment.segments, segment_calls_,
-                       {[this](SpaceInfo& space) { NoteShortage(space); }, IsNewCopyOfSegment})),
-      monitored_store_(MonitorKv(environment.store, store_calls_)) {}
+      dirs_(environment.further_segments.size() + 1),
+      monitored_store_(MonitorKv(environment.store, store_calls_)) {
+  for (DataDirId id = 0; id < dirs_.size(); ++id) {
+    if (id == kFirstDataDir || environment.further_segments[id - 1] != nullptr)
+      dirs_[id] = std::make_unique<SegmentDir>(environment, id, *this);
+  }
+  if (environment.placements)
+    routed_ = std::make_unique<RoutedFiles>(loop_, dirs(), environment.placements);
+}
+
+std::vector<Files*> LocalDisk::dirs() const {
+  std::vector<Files*> out;
+  out.reserve(dirs_.size());
+  for (const auto& dir : dirs_) out.push_back(dir ? dir->files.get() : nullptr);
+  return out;
+}
+
+bool LocalDisk::LacksInodes(DataDirId dir) const {
+  return dirs_[dir]->shortage && dirs_[dir]->shortage->resource == DiskResource::kInodes;
+}
+
+RoomRefusals LocalDisk::room_refusals() const {
+  RoomRefusals out;
+  for (DataDirId id = 0; id < dirs_.size(); ++id) {
+    if (auto refusal = dirs_[id] ? dirs_[id]->calls.RoomRefusal() : std::nullopt)
+      out.emplace(id, *std::move(refusal));
+  }
+  return out;
+}
 
 // A refusal counts from its second sighting, so that a single one moves no leader and ends no
 // deleted topic.
-void LocalDisk::NoteShortage(SpaceInfo& space) {
-  std::optional<Error> refusal = segment_calls_.RoomRefusal();
-  if (!refusal && refusal_elsewhere_) refusal = refusal_elsewhere_();
-  if (!refusal) refusal = store_.Obstacle();
-  const bool is_refused = refusal && refusal->code == ErrorCode::kNoSpace;
-  shortage_.reset();
-  if (!std::exchange(was_refused_, is_refused) || !is_refused) return;
-  shortage_ = {LackingResource(*refusal, space), refusal->where + ": " + refusal->text};
-  space.shortage = shortage_->Describe();
+void LocalDisk::NoteShortage(DataDirId id, SpaceInfo& space) {
+  RoomRefusals refusals = room_refusals();
+  if (refusals_elsewhere_) refusals.merge(refusals_elsewhere_());
+  if (auto obstacle = store_.Obstacle()) refusals.emplace(kFirstDataDir, *std::move(obstacle));
+  const auto found = refusals.find(id);
+  const bool is_refused = found != refusals.end() && found->second.code == ErrorCode::kNoSpace;
+  SegmentDir& dir = *dirs_[id];
+  dir.shortage.reset();
+  if (!std::exchange(dir.was_refused, is_refused) || !is_refused) return;
+  const Error& refusal = found->second;
+  dir.shortage = {LackingResource(refusal, space), refusal.where + ": " + refusal.text};
+  space.shortage = dir.shortage->Describe();
 }
 
 bool LocalDisk::CheckpointIsOverdue(Duration stalled) const {
   if (store_.Obstacle()) return false;
   if (store_calls_.Stalled() > kDiskPatience) return true;
-  if (stalled <= kDiskPatience || segment_calls_.HasWaitingCalls()) return false;
+  if (stalled <= kDiskPatience) return false;
+  Duration idle = Duration::max();
+  Duration stuck = Duration::zero();
+  for (const auto& dir : dirs_) {
+    if (!dir) continue;
+    if (dir->calls.HasWaitingCalls()) return false;
+    idle = std::min(idle, dir->calls.Idle());
+    stuck = std::max(stuck, dir->calls.Stuck());
+  }
   // One partition may have thousands of segments to sync.
-  return std::max(segment_calls_.Idle(), segment_calls_.Stuck()) > kDiskPatience;
+  return std::max(idle, stuck) > kDiskPatience;
 }
 
 LocalDisk::NamedCall LocalDisk::OldestCall(bool of_others) const {
   NamedCall out;
-  for (const NamedCall& each : {NamedCall{journal_calls_.Oldest(of_others), ""},
-                                NamedCall{segment_calls_.Oldest(of_others), "topics/"},
-                                NamedCall{store_calls_.Oldest(of_others), "store/"}}) {
-    if (each.call != nullptr && (out.call == nullptr || each.call->began < out.call->began))
-      out = each;
+  const auto consider = [&](const DiskMonitor& calls, std::string_view folder) {
+    const OpenCall* call = calls.Oldest(of_others);
+    if (call != nullptr && (out.call == nullptr || call->began < out.call->began))
+      out = {call, folder};
+  };
+  consider(journal_calls_, "");
+  consider(dirs_.front()->calls, "topics/");
+  for (const auto& dir : dirs_ | std::views::drop(1)) {
+    if (dir) consider(dir->calls, dir->calls.options().root);
   }
+  consider(store_calls_, "store/");
   return out;
 }
 
 void LocalDisk::Observe(const Work& work, Symptoms& out) {
-  out.segment_write_overdue =
-      segment_calls_.Stalled() > (work.run_is_overdue ? kRunPatience : kDiskPatience);
+  const Duration patience = work.run_is_overdue ? kRunPatience : kDiskPatience;
+  out.segment_write_overdue = std::ranges::any_of(
+      dirs_, [patience](const auto& dir) { return dir && dir->calls.Stalled() > patience; });
   out.checkpoint_overdue = CheckpointIsOverdue(work.checkpoint_stalled);
-  out.shortage = shortage_;
+  out.shortage.reset();
+  for (const auto& dir : dirs_) {
+    if (dir && !out.shortage) out.shortage = dir->shortage;
+  }
 
   const auto is_old = [this](const NamedCall& each) {
     return each.call != nullptr && loop_.Now() - each.call->began > std::chrono::seconds(1);

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <vector>
 
 #include "base/disk/files.h"
 #include "base/disk/kv.h"
@@ -16,6 +17,8 @@
 #include "raft/manager_environment.h"
 
 namespace kronika::broker {
+
+class RoutedFiles;
 
 // Those of a further shard, for its own loop. They outlive the broker, and the loop stops before
 // the broker is destroyed.
@@ -30,6 +33,7 @@ struct ShardSeams {
   Workers* validators = nullptr;
   Mailbox::Delay mailbox_delay = nullptr;
   Loop* network_loop = nullptr;  // the broker gets one with each shard; it serves all shards
+  std::vector<Files*> further_segment_files = {};  // as in BrokerSeams
 };
 
 struct BrokerSeams {
@@ -49,6 +53,10 @@ struct BrokerSeams {
   Mailbox::Delay mailbox_delay = nullptr;
   // Called during the start, for shards 1, 2 and so on.
   std::function<Result<ShardSeams>(std::size_t shard)> add_shard = nullptr;
+  // Like segment_files, for the data directories 1, 2 and so on. Null: that one is offline.
+  std::vector<Files*> further_segment_files = {};
+  // The broker sets it if there are any. It is `segment_files` then.
+  RoutedFiles* routed_files = nullptr;
 };
 
 }  // namespace kronika::broker

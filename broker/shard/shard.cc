@@ -2,6 +2,7 @@
 #include "broker/shard/shard.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "base/steps.h"
@@ -156,7 +157,8 @@ void Shard::MakeReplicas(const MainParts& main) {
       .replay_backlog = std::bind_front(&BacklogReplay::Add, backlog_replay_.get()),
       .folders = main.folders,
       .release_folder = main.release_folder,
-      .limits = config_.limits.replicas});
+      .limits = config_.limits.replicas,
+      .dirs = {seams_.routed_files, &state_.data_dirs, config_.limits.dir_moves}});
 }
 
 void Shard::MakeLeaders(const MainParts& main) {
@@ -205,7 +207,17 @@ void Shard::Recover(Stored stored) {
     const bool hangs = segment_sink_ && (segment_sink_->Hangs() || checkpointer_->BlocksJournal());
     return hangs ? std::max(state_.disk.room(), raft::DiskRoom::kLow) : state_.disk.room();
   });
+  if (replicas_->dirs() != nullptr) WatchDataDirs();
   groups_->hooks().placed_here = std::bind_front(&Replicas::Expects, replicas_.get());
+}
+
+void Shard::WatchDataDirs() {
+  const auto offline = std::views::keys(replicas_->fences().offline());
+  journal_->MakeRoomBeside({offline.begin(), offline.end()});
+  groups_->admission().SetGroupLacksRoom([this](GroupId group) {
+    Replica* replica = state_.disk.low() ? replicas_->FindGroup(group) : nullptr;
+    return replica != nullptr && replica->log().disk()->nearly_full();
+  });
 }
 
 void Shard::MakeCheckpointer(const Stored& stored) {
@@ -295,7 +307,9 @@ void Shard::SendStatus() {
   now.tiering = tiering_->Summarize();
   now.stuck_dead_letters = shares_->SummarizeStuckDeadLetters();
   const ScrubCounters scrub = scrub_ ? scrub_->Counters() : ScrubCounters();
-  now.replicas_damaged = replicas_->fenced().size() + scrub.damaged_replicas;
+  if (const ShardDirs* dirs = replicas_->dirs()) now.moves = dirs->moves().counters();
+  now.replicas_damaged =
+      replicas_->fenced().size() - replicas_->fences().offline().size() + scrub.damaged_replicas;
   now.replicas_differing = scrub.differing_replicas;
   status_->Send([now = std::move(now)](ShardStatus& status) mutable { status = std::move(now); });
 }
@@ -315,6 +329,7 @@ void Shard::Decommission() {
 }
 
 void Shard::TakeLastCheckpoint(Done<void> done) {
+  replicas_->StopMoves();
   checkpointer_->Run(Checkpointer::Purpose::kClosing,
                      scope_.Guard([this, done = std::move(done)](Status checkpointed) mutable {
                        checkpointer_->Stop();

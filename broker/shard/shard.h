@@ -153,6 +153,7 @@ class Shard {
 
  private:
   void MakeReplicas(const MainParts& main);
+  void WatchDataDirs();
   void MakeCheckpointer(const Stored& stored);
   void MakeLeaders(const MainParts& main);
   void MakeScrub(const MainParts& main);

@@ -3,21 +3,23 @@
 
 namespace kronika::broker {
 
-ShardUplink::ShardUplink(const ShardSeams& own, Log& log, Mailbox& main, Kv& store,
+ShardUplink::ShardUplink(const ShardSeams& own, const BrokerSeams& broker, Mailbox& main,
                          std::function<void(const Error&)> stop)
-    : store_(own.loop, main, store),
-      disk_({own.loop, log, own.journal_files, own.segment_files, store_,
-             CallAcross(main, std::move(stop))}),
+    : store_(own.loop, main, broker.kv),
+      disk_({own.loop, broker.log, own.journal_files, own.segment_files, store_,
+             CallAcross(main, std::move(stop)), nullptr, own.further_segment_files,
+             broker.routed_files ? broker.routed_files->placements() : nullptr}),
       seams_{.loop = own.loop,
              .journal_files = disk_.journal(),
              .segment_files = disk_.segments(),
              .kv = disk_.store(),
              .transport = own.transport,
              .rng = own.rng,
-             .log = log,
+             .log = broker.log,
              .checkers = own.checkers,
              .objects = own.objects,
-             .validators = own.validators} {}
+             .validators = own.validators,
+             .routed_files = disk_.routed()} {}
 
 void ShardUplink::Connect(raft::GroupManager& groups, const MainState& state,
                           Remote<raft::GroupManager> main_groups) {
@@ -52,7 +54,7 @@ void ShardUplink::OnState(const MainState& state) {
 
 void ShardUplink::Report(ShardSymptoms& symptoms) {
   disk_.Observe({symptoms.segment_write_hangs, symptoms.checkpoint_stalled}, symptoms.disk);
-  symptoms.room_refusal = disk_.RoomRefusal();
+  symptoms.room_refusals = disk_.room_refusals();
   ReportPeerJournals();
 }
 

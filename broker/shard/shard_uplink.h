@@ -22,8 +22,8 @@ using PeerJournals = std::map<std::pair<BrokerId, std::size_t>, raft::Life>;
 
 class ShardUplink {
  public:
-  // `main` is the shard's end of the mailbox. `stop` runs on the main loop, which has `store`.
-  ShardUplink(const ShardSeams& own, Log& log, Mailbox& main, Kv& store,
+  // `main` is the shard's end of the mailbox. `stop` runs on the main loop, which has `broker`.
+  ShardUplink(const ShardSeams& own, const BrokerSeams& broker, Mailbox& main,
               std::function<void(const Error&)> stop);
 
   const BrokerSeams& seams() const { return seams_; }

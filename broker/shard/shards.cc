@@ -37,8 +37,8 @@ Status Shards::Make(const JournalSet& set) {
     KRONIKA_ASSIGN(const ShardSeams own, seams.add_shard(shard));
     further.push_back(own);
     ends = Mailbox::Connect(seams.loop, own.loop, own.mailbox_delay);
-    auto uplink = std::make_unique<ShardUplink>(own, seams.log, *ends.second, seams.kv,
-                                                environment_.on_disk_failure);
+    auto uplink =
+        std::make_unique<ShardUplink>(own, seams, *ends.second, environment_.on_disk_failure);
     members_.push_back(
         {ends, std::make_unique<Shard>(std::move(uplink), ConfigOf(shard, set), ends.second)});
   }

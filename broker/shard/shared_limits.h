@@ -34,6 +34,7 @@ struct SharedLimits {
   TieringLimits tiering = {};
   SharedUsage share_windows = {};
   SharedUsage dead_letter_batches = {};
+  SharedPace dir_moves = {};
 };
 
 }  // namespace kronika::broker

@@ -327,7 +327,7 @@ void Daemon::OnStarted(Status started) {
   log_->Info("recovered the local state from disk");
   journal_progress_ = std::make_unique<JournalProgress>(loop_, *directory_->data, *log_,
                                                         [this] { return broker_->JournalEnds(); });
-  dir_watch_ = std::make_unique<DirWatch>(loop_, directory_->further, process_.data_dirs,
+  dir_watch_ = std::make_unique<DirWatch>(loop_, *log_, directory_->further, process_.data_dirs,
                                           std::bind_front(&Daemon::RestartWithDir, this));
   relay_->ListenToPeers();
   services_->Start();

@@ -279,6 +279,14 @@ constexpr ConfigDefinition kBrokerConfigs[] = {
          "the memory budget (memory_budget_bytes), and a small budget lowers the default. For each "
          "connection, the size of its largest request (4 KiB to 128 KiB) is exempt. With shards, "
          "the main event loop and each network thread have an equal part of it."},
+    {.name = "replica.alter.log.dirs.io.max.bytes.per.second",
+     .type = ConfigType::kLong,
+     .default_value = "9223372036854775807",
+     .min = 0,
+     .max = kLongMax,
+     .documentation =
+         "Maximum bytes per second that are copied between the data directories of this broker. "
+         "Can be changed while the cluster runs."},
     {.name = "replica.catch.up.bytes.per.second",
      .type = ConfigType::kLong,
      .default_value = "0",

@@ -105,6 +105,7 @@ BrokerSettings ResolveBrokerSettings(const ConfigMap& configs) {
       .delete_topic_grace_ms = number("delete.topic.grace.ms"),
       .move_bytes_sent_per_second = number("leader.replication.throttled.rate"),
       .move_bytes_received_per_second = number("follower.replication.throttled.rate"),
+      .dir_move_bytes_per_second = number("replica.alter.log.dirs.io.max.bytes.per.second"),
       .catch_up_bytes_per_second = number("replica.catch.up.bytes.per.second"),
       .balance_disk_percent = number("balance.disk.percent"),
       .balance_repair_after_ms = number("balance.repair.after.ms"),

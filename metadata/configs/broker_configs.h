@@ -82,6 +82,7 @@ struct BrokerSettings {
   std::int64_t delete_topic_grace_ms = 3'600'000;
   std::int64_t move_bytes_sent_per_second = 9'223'372'036'854'775'807;
   std::int64_t move_bytes_received_per_second = 9'223'372'036'854'775'807;
+  std::int64_t dir_move_bytes_per_second = 9'223'372'036'854'775'807;
   std::int64_t catch_up_bytes_per_second = 0;  // 0 = a share that leaves room for producers
   std::int64_t balance_disk_percent = 80;
   std::int64_t balance_repair_after_ms = 900'000;

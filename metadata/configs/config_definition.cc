@@ -174,6 +174,12 @@ std::string_view NearestName(std::span<const std::string_view> names, std::strin
   return nearest;
 }
 
+std::vector<std::string_view> ConfigAsList(std::string_view value) {
+  std::vector<std::string_view> parts = Split(value);
+  std::ranges::transform(parts, parts.begin(), Trim);
+  return parts;
+}
+
 std::int64_t ConfigAsInt(std::string_view value) {
   const auto number = ParseWhole<std::int64_t>(value);
   KRONIKA_CHECK(number.has_value(), "a value that CheckConfig has passed");

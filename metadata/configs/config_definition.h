@@ -72,6 +72,7 @@ std::string_view NearestName(std::span<const std::string_view> names, std::strin
 
 // Values that CheckConfig has passed.
 std::int64_t ConfigAsInt(std::string_view value);
+std::vector<std::string_view> ConfigAsList(std::string_view value);
 bool ConfigAsBool(std::string_view value);
 double ConfigAsRatio(std::string_view value);
 

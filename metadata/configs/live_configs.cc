@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <array>
 
+#include "base/contains.h"
+
 namespace kronika::metadata {
 namespace {
 
@@ -21,6 +23,7 @@ constexpr std::array kDynamic = {std::string_view("balance.disk.percent"),
                                  std::string_view("log.cleaner.io.max.bytes.per.second"),
                                  std::string_view("mirror.first.copy.min.bytes.per.second"),
                                  std::string_view("producer.id.expiration.ms"),
+                                 kDirMoveRate,
                                  std::string_view("replica.catch.up.bytes.per.second"),
                                  std::string_view("scrub.interval.ms"),
                                  std::string_view("scrub.io.max.bytes.per.second")};
@@ -41,7 +44,12 @@ constexpr ConfigDefinition kCordon = {
     .type = ConfigType::kList,
     .default_value = "",
     .documentation =
-        "If set to * or the broker's data directory, no new replicas are placed on the broker."};
+        "Data directories of the broker in which no new replicas are placed, or * for all. If that "
+        "leaves none, no new replicas are placed on the broker."};
+
+bool NamesDataDir(std::string_view cordons, std::string_view path) {
+  return cordons == "*" || cordons == path || Contains(ConfigAsList(cordons), path);
+}
 
 const ConfigDefinition* FindTopicDefault(std::string_view name) {
   const auto found = std::ranges::find(TopicConfigs(), name, &ConfigDefinition::synonym);
@@ -104,7 +112,16 @@ BrokerSettings SettingsInForce(const Image& image, BrokerId broker, BrokerSettin
 
 bool IsCordoned(const Image& image, BrokerId broker) {
   const auto set = DynamicBrokerConfig(image, broker, kCordonConfig);
-  return set && !set->value.empty();
+  if (!set || set->value.empty()) return false;
+  const Broker* known = image.FindBroker(broker);
+  return known == nullptr || std::ranges::all_of(known->data_dirs, [&](const std::string& path) {
+           return NamesDataDir(set->value, path);
+         });
+}
+
+bool IsCordoned(const Image& image, BrokerId broker, std::string_view data_dir) {
+  const auto set = DynamicBrokerConfig(image, broker, kCordonConfig);
+  return set && (NamesDataDir(set->value, data_dir) || IsCordoned(image, broker));
 }
 
 TopicDefaults DynamicTopicDefaults(const Image& image, BrokerId broker) {

@@ -21,6 +21,7 @@ inline constexpr std::string_view kSendingRate = "leader.replication.throttled.r
 inline constexpr std::string_view kReceivingRate = "follower.replication.throttled.rate";
 inline constexpr std::string_view kRepairThrottledConfig = "balance.repair.throttled";
 inline constexpr std::string_view kCordonConfig = "cordoned.log.dirs";
+inline constexpr std::string_view kDirMoveRate = "replica.alter.log.dirs.io.max.bytes.per.second";
 
 // Of a broker config of the tables: a broker's own, or under its broker's name the default of a
 // topic config. None: no table has it.
@@ -45,6 +46,8 @@ BrokerSettings SettingsInForce(const Image& image, BrokerId broker, BrokerSettin
 
 // Whether the broker gets no new replicas (KIP-1066). It has one directory: any entry counts.
 bool IsCordoned(const Image& image, BrokerId broker);
+// The same for one of its data directories. A broker is cordoned when all of them are.
+bool IsCordoned(const Image& image, BrokerId broker, std::string_view data_dir);
 
 // Defaults on this broker for configs that a topic does not set, under the names of topic configs.
 TopicDefaults DynamicTopicDefaults(const Image& image, BrokerId broker);

@@ -29,9 +29,6 @@ namespace kronika::metadata {
 namespace {
 
 constexpr std::string_view kMessageBytes = "message.max.bytes";
-// Kafka's reassignment tool clears it with the others. It is about moving between the directories
-// of one broker, of which there is one here.
-constexpr std::string_view kBetweenDirectories = "replica.alter.log.dirs.io.max.bytes.per.second";
 
 // With the nearest name that there is.
 Refusal RefuseUnknown(std::span<const ConfigDefinition> table, const std::string& name) {
@@ -161,8 +158,10 @@ std::optional<Refusal> CheckBrokerValue(const ControllerView& view, const Config
   *value = NormalConfigValue(known, *value);
   if (auto checked = CheckConfig(known, *value); !checked)
     return Refuse(RefusalCode::kInvalidConfig, checked.error().text);
-  if (known.name == kCordonConfig || known.name == kRepairThrottledConfig) {
-    if (auto usable = NeedsFormatVersion(view.image, kVersionOfCordons); !usable)
+  const bool is_move_rate = known.name == kDirMoveRate;
+  if (known.name == kCordonConfig || known.name == kRepairThrottledConfig || is_move_rate) {
+    const std::uint32_t needed = is_move_rate ? kVersionOfDataDirs : kVersionOfCordons;
+    if (auto usable = NeedsFormatVersion(view.image, needed); !usable)
       return Refuse(RefusalCode::kInvalidConfig,
                     fmt::format("{}: {}", known.name, usable.error().text));
   }
@@ -213,12 +212,6 @@ class BrokerPlanner {
   }
 
   std::optional<Refusal> Take(const ConfigChange& change) {
-    if (change.name == kBetweenDirectories) {
-      if (change.operation == ConfigOperation::kDelete) return std::nullopt;
-      return Refuse(
-          RefusalCode::kInvalidConfig,
-          "a broker has one data directory: replicas cannot be moved between directories");
-    }
     const auto known = FindBrokerConfig(change.name);
     const auto* refused = FindRefusedConfig(change.name);
     if (!known && refused) {

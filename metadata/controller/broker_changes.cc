@@ -91,16 +91,16 @@ Result<Records> RegisterBroker(const Image& image, const BrokerRegistered& regis
                               registration.directory.ToString(), owner->value));
   }
   Records records;
+  BrokerRegistered record = registration;
+  record.lives.clear();  // the log's readers judge by the claim alone
+  if (image.format_version < kVersionOfDataDirs) record.data_dirs.clear();
   const bool same = known && known->registered && known->boot_epoch == registration.boot_epoch &&
                     known->format_nonce == registration.format_nonce &&
                     known->process_nonce == registration.process_nonce &&
                     known->listeners == registration.listeners &&
-                    known->peer == registration.peer && known->rack == registration.rack;
-  if (!same) {
-    BrokerRegistered record = registration;
-    record.lives.clear();  // the log's readers judge by the claim alone
-    records.emplace_back(std::move(record));
-  }
+                    known->peer == registration.peer && known->rack == registration.rack &&
+                    known->data_dirs == record.data_dirs;
+  if (!same) records.emplace_back(std::move(record));
   const bool leaves = known && known->state == BrokerState::kLeaving;
   if (!leaves && !image.metadata_group.ReplicaOf(id).valid()) {
     records.emplace_back(LearnerPlaced(image, id));

@@ -136,6 +136,7 @@ Status Applier::operator()(const BrokerRegistered& record) {
   broker.rack = record.rack;
   broker.format_nonce = record.format_nonce;
   broker.process_nonce = record.process_nonce;
+  broker.data_dirs = record.data_dirs;
   broker.registered = true;
   next_->brokers.Set(record.broker, std::move(broker));
   return {};

@@ -114,6 +114,8 @@ inline constexpr std::uint32_t kVersionOfContexts = 17;
 // Brokers may have shards, with their journals and links. The group ids of new partitions need
 // only rise.
 inline constexpr std::uint32_t kVersionOfShards = 17;
+// Brokers may have replicas in further data directories, and register those.
+inline constexpr std::uint32_t kVersionOfDataDirs = 17;
 
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);

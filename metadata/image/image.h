@@ -43,6 +43,7 @@ struct Broker {
   // lost and wait for a new one. 0 = since the founding or its first registration.
   Index replaced_at;
   BrokerState state = BrokerState::kServing;
+  std::vector<std::string> data_dirs = {};  // as in BrokerRegistered
   bool operator==(const Broker&) const = default;
 
   const Listener* FindListener(std::string_view name) const;

@@ -83,6 +83,8 @@ struct BrokerRegistered {
   std::uint64_t format_nonce = 0;   // metadata/image/directory_claim.h
   std::uint64_t process_nonce = 0;  // of the life that boot_epoch counts
   raft::Lives lives{};              // what the controller judges by; none in the log
+  // The paths of those that are online. Empty: it has never had more than one.
+  std::vector<std::string> data_dirs{};
   bool operator==(const BrokerRegistered&) const = default;
 };
 

@@ -71,6 +71,7 @@ void Put(wire::BrokerRegistered& out, const BrokerRegistered& record) {
   out.set_rack(record.rack);
   out.set_format_nonce(record.format_nonce);
   out.set_process_nonce(record.process_nonce);
+  for (const std::string& path : record.data_dirs) out.add_data_dirs(path);
 }
 
 bool Take(const wire::BrokerRegistered& in, BrokerRegistered& record) {
@@ -84,6 +85,7 @@ bool Take(const wire::BrokerRegistered& in, BrokerRegistered& record) {
   record.rack = in.rack();
   record.format_nonce = in.format_nonce();
   record.process_nonce = in.process_nonce();
+  record.data_dirs.assign(in.data_dirs().begin(), in.data_dirs().end());
   return Take(in.directory(), record.directory) && Take(in.peer(), record.peer);
 }
 

@@ -115,7 +115,8 @@ std::string EncodeBroker(const Broker& broker) {
                                                        .peer = broker.peer,
                                                        .rack = broker.rack,
                                                        .format_nonce = broker.format_nonce,
-                                                       .process_nonce = broker.process_nonce});
+                                                       .process_nonce = broker.process_nonce,
+                                                       .data_dirs = broker.data_dirs});
   stored.set_registered(broker.registered);
   stored.set_replaced_at(broker.replaced_at.value);
   stored.set_state(std::to_underlying(broker.state));
@@ -138,7 +139,8 @@ Result<Broker> DecodeBroker(Bytes bytes) {
                 .process_nonce = known.process_nonce,
                 .registered = stored.registered(),
                 .replaced_at = {stored.replaced_at()},
-                .state = state};
+                .state = state,
+                .data_dirs = std::move(known.data_dirs)};
 }
 
 std::string EncodeTopic(const Topic& topic) {

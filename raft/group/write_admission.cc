@@ -12,6 +12,11 @@ Status WriteAdmission::RoomOnDisk() const {
   return Fail(ErrorCode::kBusy, "the data directory's disk is nearly full");
 }
 
+Status WriteAdmission::RoomFor(GroupId group) const {
+  if (!lacks_room_ || !lacks_room_(group)) return {};
+  return Fail(ErrorCode::kBusy, "the disk of the replica's data directory is nearly full");
+}
+
 Status WriteAdmission::Admit(std::size_t bytes, EntriesOf whose) const {
   bytes += admitted_;
   const bool others = uncommitted_ + admitted_ > 0;
@@ -30,7 +35,7 @@ bool WriteAdmission::IsReservedForOthers(std::size_t bytes, std::size_t group_by
 
 WriteAccount::WriteAccount(WriteAdmission& admission, GroupId group,
                            const std::vector<Entry>& recovered)
-    : admission_(admission), metadata_(group == kMetadataGroup) {
+    : admission_(admission), group_(group) {
   AddUncommitted(recovered);
 }
 
@@ -61,6 +66,7 @@ bool WriteAccount::Fit(const std::vector<Entry>& entries) const {
 
 Status WriteAccount::Admit(std::size_t bytes, EntriesOf whose) const {
   if (metadata_) return {};
+  if (whose == EntriesOf::kLeader) KRONIKA_TRY(admission_.RoomFor(group_));
   return admission_.Admit(bytes, whose);
 }
 

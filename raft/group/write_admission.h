@@ -36,8 +36,11 @@ class WriteAdmission {
   // While the disk is nearly full, what leaders elsewhere send is refused, snapshots included.
   void SetDiskRoom(std::function<DiskRoom()> asked) { disk_room_ = std::move(asked); }
   DiskRoom disk_room() const { return disk_room_ ? disk_room_() : DiskRoom::kUnsaid; }
-  // These two fail with kBusy.
+  // The same for the groups on one of several disks, while the others have room.
+  void SetGroupLacksRoom(std::function<bool(GroupId)> asked) { lacks_room_ = std::move(asked); }
+  // These three fail with kBusy.
   Status RoomOnDisk() const;
+  Status RoomFor(GroupId group) const;
   Status Admit(std::size_t bytes, EntriesOf whose) const;
   // Whether a group with `group_bytes` uncommitted is kept from adding `bytes` by invariant 4.
   bool IsReservedForOthers(std::size_t bytes, std::size_t group_bytes) const;
@@ -54,6 +57,7 @@ class WriteAdmission {
   const LogStore& store_;
   const std::size_t uncommitted_bytes_max_;
   std::function<DiskRoom()> disk_room_;
+  std::function<bool(GroupId)> lacks_room_;
   std::size_t uncommitted_ = 0;
   std::size_t admitted_ = 0;  // and not in the log store yet
   std::uint64_t admitted_total_ = 0;
@@ -88,7 +92,8 @@ class WriteAccount {
   void RemoveUncommitted(std::size_t bytes);
 
   WriteAdmission& admission_;
-  const bool metadata_;
+  const GroupId group_;
+  const bool metadata_ = group_ == kMetadataGroup;
   std::size_t admitted_ = 0;
   std::size_t uncommitted_bytes_ = 0;
   Queue<std::pair<Index, std::size_t>> uncommitted_;  // entries with their bytes

@@ -24,6 +24,7 @@ kronika_sources(kronika-sim
   mixed/features.cc mixed/full_restarts.cc mixed/health_check.cc mixed/host_faults.cc mixed/ledger.cc mixed/mixed_cluster.cc
   mixed/conditional_writers.cc mixed/streams_application.cc mixed/telemetry_clients.cc mixed/token_owner.cc mixed/switch_operator.cc
   mixed/mixed_world.cc mixed/audited_mirror.cc mixed/mirror_operator.cc mixed/mirror_reversal.cc mixed/disk_faults.cc
+  brokers/cluster_broker_disks.cc brokers/further_disks.cc mixed/several_disks.cc
   source/copy_oracle.cc source/source_cluster.cc source/source_log.cc)
 target_link_libraries(kronika-sim PRIVATE kronika_fakes kronika_broker kronika_kafka_layouts)
 kronika_link_hot_first(kronika-sim)

@@ -24,7 +24,7 @@ MAY_INCLUDE = {
 # The order inside a folder, from the top down: a subfolder includes only those behind it. No folders include each other in a circle.
 ORDER = {
     "broker": ("handlers", "console", "node", "admin", "shard", "recovery", "kafka", "mirror", "bucket", "balance", "scrub",
-               "replicas", "membership", "coordinator", "controller", "leadership", "partition", "tiering", "share", "rpc",
+               "replicas", "disks", "membership", "coordinator", "controller", "leadership", "partition", "tiering", "share", "rpc",
                "net", "model", "api"),
     "cmd": ("kronika", "kafka_tools", "daemon", "services", "verify", "cli", "client", "schema"),
     "cmd/services": ("console", "health", "registry", "mirror", "surveyor", "backup", "host"),

@@ -219,7 +219,7 @@ bool Journal::WantsCheckpoint() const {
       !parts_->HasRoomFor(2 * parts_->options.EntryBytesMax(), parts_->writer.queue()))
     return true;
   // Every open begins a file, and a process that ends before it wrote much frees none.
-  const bool piled_up = parts_->files.live().size() > parts_->options.files;
+  const bool piled_up = parts_->files.live().size() > parts_->files.wanted();
   if (piled_up && end.checkpoint_id == checkpoint_id_at_open_) return true;
   return ShortOfFiles() && end.bytes_since_checkpoint >= quarter / 4;
 }
@@ -247,6 +247,15 @@ void Journal::RewriteForward(Done<void> done) {
 
 void Journal::TakePayloads(GroupId group, std::vector<JournalEntry> entries, Done<void> done) {
   parts_->rewriter.RewriteReferences(group, std::move(entries), std::move(done));
+}
+
+void Journal::MakeRoomBeside(const std::vector<GroupId>& groups) {
+  const JournalOptions& options = parts_->options;
+  std::uint64_t bytes = 0;
+  for (const GroupId group : groups) bytes += parts_->index.BytesNeededBy(group);
+  if (bytes <= options.files * options.file_bytes / 16) return;
+  // Moving them forward takes more than their bytes (room.h).
+  parts_->files.AddWanted((bytes + bytes / 2) / options.file_bytes + 1);
 }
 
 void Journal::Close(Done<void> done) {

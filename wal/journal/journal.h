@@ -177,6 +177,9 @@ class Journal {
   // segment may go then. No write of the group may be under way.
   // kBusy: one is not durable yet, there is no room, or entries are moved.
   void TakePayloads(GroupId group, std::vector<JournalEntry> entries, Done<void> done);
+  // No checkpoint will release the entries of these groups for a long time. If they are many, the
+  // journal gets more files until it is closed, so that the other groups keep their room.
+  void MakeRoomBeside(const std::vector<GroupId>& groups);
 
   // Waits for everything taken, seals, and takes nothing more.
   void Close(Done<void> done);

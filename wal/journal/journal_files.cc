@@ -162,10 +162,15 @@ void JournalFiles::KeepWhole(std::move_only_function<void()> on_new_file,
 }
 
 // Fills what is missing, one file after the other; a full disk is tried again later.
+void JournalFiles::AddWanted(std::size_t count) {
+  added_ += count;
+  Maintain();
+}
+
 void JournalFiles::Maintain() {
   if (!keep_whole_ || filling_) return;
   RemoveUnwanted();
-  if (CountConfigured() >= options_.files) return;
+  if (CountConfigured() >= wanted()) return;
   Fill(options_.file_bytes, [this](Status status) {
     if (status) return Maintain();
     log_.Warn("journal: cannot create a new write-ahead log file: {}; retrying",
@@ -184,8 +189,8 @@ std::size_t JournalFiles::CountConfigured() const {
 
 bool JournalFiles::Unwanted(const JournalFile& file) const {
   const std::size_t configured = CountConfigured();
-  if (file.bytes != options_.file_bytes) return configured >= options_.files;
-  return configured > options_.files;
+  if (file.bytes != options_.file_bytes) return configured >= wanted();
+  return configured > wanted();
 }
 
 void JournalFiles::RemoveUnwanted() {

@@ -69,6 +69,9 @@ class JournalFiles {
   // From now on missing files of the configured size are filled and others removed when free.
   void KeepWhole(std::move_only_function<void()> on_new_file,
                  std::move_only_function<void(std::uint32_t number)> on_removed);
+  // So many more than options.files are kept from now on.
+  void AddWanted(std::size_t count);
+  std::size_t wanted() const { return options_.files + added_; }
 
   JournalFile* current() { return has_current_ ? &live_.back() : nullptr; }
   // The next free file that holds `bytes` becomes current; there is one. Its number.
@@ -112,6 +115,7 @@ class JournalFiles {
   bool has_current_ = false;
   std::uint32_t last_number_ = 0;
   std::uint64_t recycled_ = 0;
+  std::size_t added_ = 0;
   bool filling_ = false;
   bool keep_whole_ = false;
   std::move_only_function<void()> on_new_file_;

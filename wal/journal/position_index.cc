@@ -184,6 +184,16 @@ std::set<std::uint32_t> PositionIndex::FilesNeededBy(GroupId group, Index from) 
   return out;
 }
 
+std::uint64_t PositionIndex::BytesNeededBy(GroupId group) const {
+  const auto found = logs_.find(group.value);
+  if (found == logs_.end()) return 0;
+  const Log& log = found->second;
+  std::uint64_t bytes = 0;
+  for (auto i = std::max(log.first, log.released + 1); i < log.end(); ++i)
+    bytes += log.At(i).counted();
+  return bytes;
+}
+
 void PositionIndex::Count(const EntryPlace& place, bool add) {
   const std::uint64_t bytes = add ? place.counted() : -std::uint64_t{place.counted()};
   const auto count = [&](NeededEntries& needed) {

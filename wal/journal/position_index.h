@@ -81,6 +81,7 @@ class PositionIndex {
   // The files with needed entries of the group, from `from` on.
   std::set<std::uint32_t> FilesNeededBy(GroupId group, Index from) const;
   NeededEntries NeededOf(std::uint32_t file) const;
+  std::uint64_t BytesNeededBy(GroupId group) const;
   // All entries above the released index, pending ones included.
   const NeededEntries& needed() const { return needed_; }
   // Grows whenever NeededOf() changes for some file.

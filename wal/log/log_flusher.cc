@@ -77,8 +77,9 @@ void LogFlusher::Sync(Done<Manifest> done) {
     });
   }
   if (new_names && !directory_synced_) {
-    steps.emplace_back(
-        [this](Done<void> next) { log_.environment.files.SyncDir("", std::move(next)); });
+    steps.emplace_back([this](Done<void> next) {
+      log_.environment.files.SyncParentOf(log_.identity.directory, std::move(next));
+    });
   }
   auto synced = [this, done = std::move(done)](Status status) mutable {
     if (log_.closed) return done(ShutDown());

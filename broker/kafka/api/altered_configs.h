@@ -33,7 +33,7 @@ inline Result<metadata::ConfigScope> ScopeOf(const metadata::Image& image,
   return metadata::ConfigScope::kGroup;
 }
 
-// Only a broker itself knows its data directory; Kafka's clients send it its own configs.
+// Only a broker itself knows its data directories; Kafka's clients send it its own configs.
 inline bool CordonsUnknownDirectory(const Services& services,
                                     const metadata::AlterRequest& request) {
   if (request.scope != metadata::ConfigScope::kBroker) return false;
@@ -44,8 +44,12 @@ inline bool CordonsUnknownDirectory(const Services& services,
       return false;
     const std::string value = change.value.value_or("");
     if (value.empty() || value == "*") return false;
-    return request.subject != std::to_string(services.broker.value) ||
-           value != services.data_directory().path;
+    if (request.subject != std::to_string(services.broker.value)) return true;
+    const std::vector<DataDirReport> dirs = services.data_dirs();
+    const auto is_known = [&dirs](std::string_view path) {
+      return std::ranges::find(dirs, path, &DataDirReport::path) != dirs.end();
+    };
+    return !is_known(value) && !std::ranges::all_of(metadata::ConfigAsList(value), is_known);
   });
 }
 
@@ -92,7 +96,7 @@ void AnswerAltered(const Services& services, const RequestContext& context, cons
     if (CordonsUnknownDirectory(services, *change)) {
       out.error_code = KafkaError::kInvalidRequest;
       out.error_message =
-          "cordoned.log.dirs must be *, or the value of log.dirs in a request to that broker";
+          "cordoned.log.dirs must be *, or entries of log.dirs in a request to that broker";
       continue;
     }
     positions.push_back(response.responses.size() - 1);

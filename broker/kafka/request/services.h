@@ -20,6 +20,7 @@
 #include "base/loop.h"
 #include "base/precise_clock.h"
 #include "broker/kafka/quota/quota_budgets.h"
+#include "broker/model/data_dir.h"
 #include "broker/model/health_warning.h"
 #include "broker/model/leadership_view.h"
 #include "broker/model/metadata_view.h"
@@ -32,13 +33,6 @@
 #include "raft/snapshot/catch_up.h"
 
 namespace kronika::broker {
-
-// The data directory as clients are told of it.
-struct DataDirectoryRoom {
-  std::string path;                // absolute
-  std::int64_t total_bytes = -1;   // of its disk; -1: not known yet
-  std::int64_t usable_bytes = -1;  // until producers are refused; 0: they are
-};
 
 class AuditLog;
 class RecentRights;
@@ -81,7 +75,9 @@ struct Services {
   std::shared_ptr<Locked<QuotaBudgets>> quota_budgets = std::make_shared<Locked<QuotaBudgets>>();
   // The next steps of Metadata answers that take more than one; only the first goes on.
   std::shared_ptr<AnswerSteps> large_answers = std::make_shared<AnswerSteps>();
-  std::function<DataDirectoryRoom()> data_directory = nullptr;
+  std::function<std::vector<DataDirReport>()> data_dirs = nullptr;  // the first one first
+  // For a partition folder that is not here yet.
+  std::function<void(const std::string&, DataDirId)> prefer_data_dir = nullptr;
   // Summed over the shards. The callback may run inside the call.
   std::function<void(std::move_only_function<void(std::vector<raft::CatchUp>)>)> catch_ups = {};
   metadata::BrokerSettings settings = {};

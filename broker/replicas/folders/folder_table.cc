@@ -1,6 +1,7 @@
 // See folder_table.h.
 #include "broker/replicas/folders/folder_table.h"
 
+#include "broker/disks/shard_dirs.h"
 #include "wal/log/segment/directory.h"
 
 namespace kronika::broker {
@@ -24,18 +25,26 @@ void FolderTable::Retire(const std::string& folder, GroupId group,
 // A file that is just being made would bring the folder back, so what is under way ends first.
 void FolderTable::RetireBy(Instant deadline, const std::string& folder, GroupId group,
                            const std::weak_ptr<const void>& in_use) {
-  if (!in_use.expired() && scope_.Now() < deadline) {
+  const bool is_moving = dirs_ != nullptr && dirs_->moves().Forget(folder);
+  if (is_moving || (!in_use.expired() && scope_.Now() < deadline)) {
     scope_.RunAfter(kInUsePoll, [=, this] { RetireBy(deadline, folder, group, in_use); });
     return;
   }
   open_files_.ForgetFolder(folder);
-  wal::RetireDirectory(files_, folder, group, scope_.Guard([=, this](const Status& retired) {
+  Files* files = dirs_ ? dirs_->files().dirs()[dirs_->placements().Find(folder).dir] : &files_;
+  if (files == nullptr) return scope_.Post([=, this] { Release(folder, group); });
+  wal::RetireDirectory(*files, folder, group, scope_.Guard([=, this](const Status& retired) {
     if (!retired && scope_.Now() < deadline + kRetireRetryMax) {
       scope_.RunAfter(kRetireRetryPause, [=, this] { RetireBy(deadline, folder, group, {}); });
       return;
     }
-    on_retired_(folder);
+    Release(folder, group);
   }));
+}
+
+void FolderTable::Release(const std::string& folder, GroupId group) {
+  if (dirs_ != nullptr) dirs_->Release(folder, group);
+  on_retired_(folder);
 }
 
 }  // namespace kronika::broker

@@ -19,6 +19,8 @@
 
 namespace kronika::broker {
 
+class ShardDirs;
+
 class FolderTable {
  public:
   // It has the folder released in FolderOwners, and then notifies whoever may wait for it.
@@ -32,6 +34,8 @@ class FolderTable {
         on_retired_(std::move(on_retired)),
         scope_(loop) {}
 
+  // If the broker has several data directories; before all else.
+  void SetDirs(ShardDirs* dirs) { dirs_ = dirs; }
   FolderOwners& owners() { return owners_; }
   // As FolderOwners::Acquire(). A group that is refused waits until TakeWaiting() returns it.
   bool Acquire(const std::string& folder, GroupId group) {
@@ -50,10 +54,12 @@ class FolderTable {
  private:
   void RetireBy(Instant deadline, const std::string& folder, GroupId group,
                 const std::weak_ptr<const void>& in_use);
+  void Release(const std::string& folder, GroupId group);
 
   Files& files_;
   wal::OpenFiles& open_files_;
   FolderOwners& owners_;
+  ShardDirs* dirs_ = nullptr;
   const OnRetired on_retired_;
   std::map<std::string, std::set<GroupId>> waiting_;  // by folder
   Scope scope_;

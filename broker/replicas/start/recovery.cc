@@ -70,14 +70,6 @@ std::string UnreadableFiles(const Recovery::Restart& restart, const RecoveredRep
   return appends && gone ? "the partition directory " + manifest.directory + " is missing" : "";
 }
 
-wal::Manifest WithHardState(wal::Manifest manifest, const raft::GroupSpec& spec) {
-  raft::HardState hard_state = spec.recovered.hard_state;
-  hard_state.commit = std::min(hard_state.commit, spec.recovered.start.index);
-  manifest.replica =
-      raft::EncodeReplicaRecord({spec.generation, spec.self, hard_state, spec.recovered.start});
-  return manifest;
-}
-
 void RestartOrFence(GroupId id, RecoveredReplicas& held, Recovery& out) {
   raft::RecoveredGroup* journal = Find(held.journal, id);
   wal::Manifest* manifest = Find(held.manifests, id);
@@ -180,6 +172,14 @@ bool MayHaveFilesInUnknownFolder(const Recovery& recovery, const metadata::Image
 }
 
 }  // namespace
+
+wal::Manifest WithHardState(wal::Manifest manifest, const raft::GroupSpec& spec) {
+  raft::HardState hard_state = spec.recovered.hard_state;
+  hard_state.commit = std::min(hard_state.commit, spec.recovered.start.index);
+  manifest.replica =
+      raft::EncodeReplicaRecord({spec.generation, spec.self, hard_state, spec.recovered.start});
+  return manifest;
+}
 
 bool WasUnplaced(GroupId group, raft::ReplicaId replica, const metadata::Image& image) {
   const auto place = image.FindGroup(group);

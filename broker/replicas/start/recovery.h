@@ -74,6 +74,9 @@ struct Recovery {
 Recovery Recover(RecoveredReplicas& held, const metadata::Image& image, BrokerId self,
                  const Uuid& directory);
 
+// For a replica that awaits its files: the journal keeps its entries, but not its term and vote.
+wal::Manifest WithHardState(wal::Manifest manifest, const raft::GroupSpec& spec);
+
 // The cluster has confirmed that `replica` leaves this broker: the image has the record that placed
 // it, and another replica or none in its place (SAFETY A14).
 bool WasUnplaced(GroupId group, raft::ReplicaId replica, const metadata::Image& image);

@@ -13,9 +13,10 @@ constexpr Duration kDirPollPeriod = std::chrono::milliseconds(500);
 
 }  // namespace
 
-DirWatch::DirWatch(Loop& loop, const FurtherDirs& dirs, DirHistory& history,
+DirWatch::DirWatch(Loop& loop, Log& log, const FurtherDirs& dirs, DirHistory& history,
                    std::function<void(const std::string&)> on_usable)
-    : owner_(dirs.owner()),
+    : log_(log),
+      owner_(dirs.owner()),
       specs_(dirs.specs()),
       history_(history),
       on_usable_(std::move(on_usable)),
@@ -45,8 +46,12 @@ void DirWatch::TakeResult(Watched& watched) {
   watched.job.reset();
   const bool is_stamped = found->kind == DirFinding::Kind::kStamped;
   // A prepared directory is a new disk, even if the change was too quick to be seen.
-  if (is_stamped ? found->stamp.number == 0 : found->kind != DirFinding::Kind::kUnusable)
+  const bool is_gone =
+      is_stamped ? found->stamp.number == 0 : found->kind != DirFinding::Kind::kUnusable;
+  if (is_gone && history_.WaitsForUnmount(watched.path)) {
+    log_.Info("the failed disk of {} is unmounted; it is used again once it is back", watched.path);
     history_.NoteUnmounted(watched.path);
+  }
   watched.usable_as.reset();
   if (is_stamped && watched.is_job_for_use && WhyStampIsRefused(owner_, *found).empty())
     watched.usable_as = found->stamp.number;

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "base/log.h"
 #include "base/scope.h"
 #include "cmd/daemon/disks/disk_job.h"
 #include "cmd/daemon/disks/further_dirs.h"
@@ -17,8 +18,8 @@ namespace kronika::cmd {
 
 class DirWatch {
  public:
-  // `history` outlives the object. `on_usable` gets the path, and is called at most once.
-  DirWatch(Loop& loop, const FurtherDirs& dirs, DirHistory& history,
+  // `log` and `history` outlive the object. `on_usable` gets the path, and is called at most once.
+  DirWatch(Loop& loop, Log& log, const FurtherDirs& dirs, DirHistory& history,
            std::function<void(const std::string&)> on_usable);
 
  private:
@@ -35,6 +36,7 @@ class DirWatch {
   void StartJob(Watched& watched) const;
   bool IsUsable(const Watched& watched) const;
 
+  Log& log_;
   const DirOwner owner_;
   const broker::DataDirSpecs specs_;
   DirHistory& history_;

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/check.h"
+#include "base/disk/error_policy.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/model/store_keys.h"
 #include "metadata/identity/identity_file.h"
@@ -94,6 +95,8 @@ SimBroker::SimBroker(SimScheduler& scheduler, raft::SimNetwork& network, Rng& rn
       id_(identity.broker),
       disk_rng_(rng.Next()),
       disk_(disk_rng_),
+      further_disks_(plan.disks_seed ? (*plan.disks_seed + id_.value) % 3 : 0,
+                     plan.disks_seed.value_or(0) + id_.value),
       store_(disk_rng_),
       seeds_(rng) {
   Format(std::move(identity));
@@ -124,6 +127,7 @@ void SimBroker::Start() {
   journal_files_ = std::make_unique<FakeFiles>(disk_, *loop_);
   segment_files_ = std::make_unique<FakeFiles>(disk_, *loop_);
   if (plan_.groups_syncs) segment_files_->GroupSyncs();
+  further_files_ = further_disks_.OpenFor(*loop_, plan_.groups_syncs);
   kv_ = std::make_unique<FakeKv>(store_, *loop_);
   if (plan_.bucket) objects_ = plan_.bucket->Connect(*loop_, faults_.lacks_bucket);
   if (plan_.connect_to_source) source_ = plan_.connect_to_source(*loop_);
@@ -137,6 +141,11 @@ void SimBroker::Start() {
 void SimBroker::End(const Error& error) {
   ended_ = true;
   end_reason_ = error.Describe();
+  // As the daemon does.
+  const auto failed = broker::FurtherDirOf(error, further_disks_.Specs());
+  if (!failed || RestartMayHelp(error)) return;
+  further_disks_.Unmount(*failed, end_reason_);
+  loop_->Post([this] { Kill(), Start(); });
 }
 
 broker::BrokerConfig SimBroker::ConfigOf(const metadata::Identity& identity) {
@@ -160,6 +169,7 @@ broker::BrokerConfig SimBroker::ConfigOf(const metadata::Identity& identity) {
   std::memcpy(&config.journal.directory_id, identity.directory.bytes.data(),
               sizeof config.journal.directory_id);
   for (const auto& contact : identity.contacts) config.first_contacts.push_back(contact.broker);
+  config.data_dirs = further_disks_.Specs();
   config.founding_version = plan_.founding_version;
   config.storage_cache_bytes = plan_.storage_cache_bytes;
   config.fetch_memory_bytes = plan_.fetch_memory_bytes;
@@ -175,6 +185,7 @@ broker::ShardSeams SimBroker::AddShard(const std::shared_ptr<DurablePromises>& p
       *further_.emplace_back(std::make_unique<FurtherShard>(scheduler_, disk_, rng_->Next()));
   own.loop.SetWallClockOffsetMs(clock_offset_ms_);
   if (plan_.groups_syncs) own.segment_files.GroupSyncs();
+  own.further_files = further_disks_.OpenFor(own.loop, plan_.groups_syncs);
   if (plan_.job_bytes_min > 0)
     own.workers = std::make_unique<BackgroundWorkers>(own.loop, plan_.job_bytes_min);
   if (plan_.bucket) own.objects = plan_.bucket->Connect(own.loop, faults_.lacks_bucket);
@@ -188,7 +199,8 @@ broker::ShardSeams SimBroker::AddShard(const std::shared_ptr<DurablePromises>& p
           .checkers = own.workers.get(),
           .objects = own.objects.get(),
           .mailbox_delay = DrawnDelay(rng_->Next()),
-          .network_loop = &own.network_loop};
+          .network_loop = &own.network_loop,
+          .further_segment_files = own.further_files.seams};
 }
 
 void SimBroker::Run(const metadata::Identity& identity, Mailbox::Delay mailbox_delay) {
@@ -213,7 +225,8 @@ void SimBroker::Run(const metadata::Identity& identity, Mailbox::Delay mailbox_d
       broker::BrokerSeams{*loop_, *journal_files_, *segment_files_, *kv_, *transport_, *rng_,
                           *plan_.log, workers_.get(), workers_.get(), objects_.get(), nullptr,
                           nullptr, std::move(mailbox_delay),
-                          [this, promises](std::size_t) { return AddShard(promises); }},
+                          [this, promises](std::size_t) { return AddShard(promises); },
+                          further_files_.seams},
       std::move(config),
       broker::Broker::Hooks{.on_fatal = [this](const Error& error) { End(error); },
                             .peer_address =
@@ -387,6 +400,7 @@ void SimBroker::EndLife() {
   source_.reset();
   objects_.reset();
   kv_.reset();
+  further_files_ = {};
   segment_files_.reset();
   journal_files_.reset();
   workers_.reset();
@@ -403,53 +417,6 @@ bool SimBroker::checkpoint_marked(broker::ShardId shard) const {
   if (found == store_.pairs().end()) return false;
   const auto mark = broker::DecodeMark(found->second);
   return mark && mark->id > broker_->shards().Inspect(shard).journal().status().checkpoint_id;
-}
-
-std::size_t SimBroker::staged_folders() const {
-  return disk_.CountFolders("-install");
-}
-
-void SimBroker::Kill() {
-  disk_.Kill();
-  store_.Kill();
-  EndLife();
-}
-
-void SimBroker::EmptyDisk() {
-  EndLife();
-  std::destroy_at(&disk_);
-  std::construct_at(&disk_, disk_rng_);
-  std::destroy_at(&store_);
-  std::construct_at(&store_, disk_rng_);
-}
-
-SimBroker::Directory SimBroker::CopyDirectory() const {
-  Directory out{.files = {}, .pairs = store_.pairs()};
-  for (const auto& name : disk_.Names()) out.files[name] = *disk_.ReadAll(name);
-  return out;
-}
-
-void SimBroker::PutDirectory(const Directory& directory) {
-  EmptyDisk();
-  for (const auto& [name, bytes] : directory.files) disk_.WriteAll(name, bytes);
-  store_.WriteAll(directory.pairs);
-}
-
-void SimBroker::Reformat(metadata::Identity identity) {
-  EmptyDisk();
-  Format(std::move(identity));
-}
-
-void SimBroker::LoseDisk(const Uuid& directory) {
-  const metadata::FoundingText founding{
-      .cluster = plan_.cluster, .voters = plan_.founders, .others = {}};
-  Reformat(metadata::JoinerIdentity(founding, id_, directory));
-}
-
-void SimBroker::Crash(const CrashOptions& options) {
-  disk_.Crash(options);
-  store_.Crash();
-  EndLife();
 }
 
 }  // namespace kronika::sim

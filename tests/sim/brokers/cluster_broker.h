@@ -23,6 +23,7 @@
 #include "metadata/identity/identity.h"
 #include "raft/fake/fake_transport.h"
 #include "tests/sim/brokers/cluster_wire.h"
+#include "tests/sim/brokers/further_disks.h"
 #include "tests/sim/brokers/sim_bucket.h"
 
 namespace kronika::sim {
@@ -44,8 +45,9 @@ struct ClusterPlan {
   SimBucket* bucket = nullptr;    // null: the brokers have none
   std::size_t storage_cache_bytes = 0;
   std::size_t fetch_memory_bytes = 1 << 30;
-  bool groups_syncs = false;  // of segments
-  bool has_shards = false;    // each start then asks for 0, 2 or 4
+  bool groups_syncs = false;                // of segments
+  bool has_shards = false;                  // each start then asks for 0, 2 or 4
+  std::optional<std::uint64_t> disks_seed;  // if set, brokers have one to three data directories
   // Null: there is no cluster to mirror.
   std::function<std::unique_ptr<broker::MirrorSource>(Loop&)> connect_to_source;
   Log* log = nullptr;
@@ -101,6 +103,7 @@ class SimBroker {
   struct Directory {
     std::map<std::string, std::string> files;
     FakeKvStore::Pairs pairs;
+    std::vector<std::map<std::string, std::string>> further = {};  // the files of those disks
   };
   Directory CopyDirectory() const;
   void PutDirectory(const Directory& directory);
@@ -146,6 +149,11 @@ class SimBroker {
   SimLoop& LoopOf(std::size_t number);
   SimLoop& loop() { return *loop_; }
   FakeDisk& disk() { return disk_; }
+  FurtherDisks& further_disks() { return further_disks_; }
+  // By data directory.
+  std::vector<FakeDisk*> disks();
+  // The paths of the files on all of them.
+  std::vector<std::string> FileNames();
   FakeKvStore& store() { return store_; }
   std::size_t unsynced_batches() const { return store_.unsynced_batches(); }
   // The one that the store names. While it is alive.
@@ -173,6 +181,7 @@ class SimBroker {
     SimLoop network_loop;
     FakeFiles journal_files;
     FakeFiles segment_files;
+    FurtherDisks::LoopFiles further_files;
     std::unique_ptr<Workers> workers;
     std::unique_ptr<ObjectStore> objects;
     std::unique_ptr<raft::Transport> transport;
@@ -197,6 +206,7 @@ class SimBroker {
   Uuid directory_;
   SeededRng disk_rng_;
   FakeDisk disk_;
+  FurtherDisks further_disks_;
   FakeKvStore store_;
   HostFaults faults_;
 
@@ -206,6 +216,7 @@ class SimBroker {
   std::unique_ptr<Workers> workers_;
   std::unique_ptr<FakeFiles> journal_files_;
   std::unique_ptr<FakeFiles> segment_files_;
+  FurtherDisks::LoopFiles further_files_;
   std::unique_ptr<FakeKv> kv_;
   std::unique_ptr<ObjectStore> objects_;
   std::unique_ptr<broker::MirrorSource> source_;
@@ -238,7 +249,7 @@ inline std::string JournalFolderOf(const SimBroker& broker, broker::ShardId shar
 }
 
 inline bool HoldsPartitions(SimBroker& broker) {
-  return std::ranges::any_of(broker.disk().Names(), [](const std::string& name) {
+  return std::ranges::any_of(broker.FileNames(), [](const std::string& name) {
     return name.find(".log") != std::string::npos;
   });
 }

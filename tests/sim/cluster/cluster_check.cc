@@ -132,9 +132,8 @@ std::string FinalCheck::CheckKeyed(SimBroker& broker) {
 void FinalCheck::CheckFolders() {
   for (auto& broker : cluster_.brokers()) {
     auto none_put_aside = [&] {
-      return std::ranges::none_of(broker->disk().Names(), [](const std::string& name) {
-        return name.find("-delete/") != std::string::npos;
-      });
+      return std::ranges::none_of(
+          broker->FileNames(), [](const std::string& name) { return name.contains("-delete/"); });
     };
     if (!cluster_.RunUntilTrue(none_put_aside, std::chrono::seconds(10)))
       return cluster_.Violation(

@@ -156,7 +156,7 @@ void Decommission::LetGo() {
   const auto is_empty = [&] { return leaver.ended() || !HoldsPartitions(leaver); };
   if (!cluster_.RunUntilTrue(is_empty, seconds(10)))
     return cluster_.Violation("a broker that is out of the cluster keeps partitions: " +
-                              fmt::format("{}", fmt::join(leaver.disk().Names(), " ")));
+                              fmt::format("{}", fmt::join(leaver.FileNames(), " ")));
   leaver.Kill();
   leaver.Start();
   if (!cluster_.RunUntilTrue([&] { return leaver.ended(); }, seconds(20)) ||

@@ -31,6 +31,7 @@ struct Scenario {
   bool adds_partitions = false;
   bool undeletes = false;
   bool has_little_memory = false;  // a read or two from the disk make other fetches wait
+  bool has_several_disks = false;  // two of three brokers have further data directories
   bool jumps_clocks = false;       // beside every second fault
   // The faults begin when a catalog has nearly 256 extents, which takes a minute.
   bool has_long_catalogs = false;

@@ -140,6 +140,7 @@ void SimCluster::MakePlan() {
                    .replay_memory_bytes = ReplayMemoryBytes(scenario_.seed)};
   plan_.founding_version = scenario_.founding_version;
   plan_.has_shards = HasShards(scenario_.seed);
+  if (scenario_.has_several_disks) plan_.disks_seed = scenario_.seed;
   plan_.groups_syncs = GroupsSyncs(scenario_.seed);
   plan_.connect_to_source = scenario_.connect_to_source;
   plan_.log = &log_;
@@ -225,11 +226,14 @@ void SimCluster::HealFaults() {
   for (auto& broker : brokers_) {
     // Raft expects a lane to lose nothing unless it is reset.
     if (std::exchange(broker->faults(), {}).metadata_lags) network_.ResetAll(broker->id());
-    broker->disk().ClearFaults();
-    LeaveRoom(*broker, 0);
+    for (FakeDisk* disk : broker->disks()) {
+      disk->ClearFaults();
+      disk->SetCapacity(kEnoughBytes);
+    }
     broker->disk().SetDelays(std::chrono::microseconds(200), std::chrono::microseconds(150));
     if (broker->paused()) broker->Resume();
-    if (restart_at_heal_.contains(broker->id())) broker->Kill();
+    if (broker->further_disks().MountAll() || restart_at_heal_.contains(broker->id()))
+      broker->Kill();
     if (broker->alive() && !broker->ended()) continue;
     if (broker->alive()) broker->Kill();
     broker->Start();
@@ -330,7 +334,8 @@ SeedReport SimCluster::TakeReport() {
 }
 
 void LeaveRoom(SimBroker& broker, std::uint64_t bytes) {
-  broker.disk().SetCapacity(bytes == 0 ? kEnoughBytes : broker.disk().used_bytes() + bytes);
+  for (FakeDisk* disk : broker.disks())
+    disk->SetCapacity(bytes == 0 ? kEnoughBytes : disk->used_bytes() + bytes);
 }
 
 }  // namespace kronika::sim

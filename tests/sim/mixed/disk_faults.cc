@@ -30,12 +30,22 @@ bool RunWithCheckpoints(SimCluster& cluster, SimBroker& victim, Duration limit,
   return condition();
 }
 
+void InjectEverywhere(SimBroker& victim, const DiskFault& fault) {
+  for (FakeDisk* disk : victim.disks()) disk->Inject(fault);
+}
+
+std::uint64_t CountSyncFaults(SimBroker& victim) {
+  std::uint64_t sum = 0;
+  for (const FakeDisk* disk : victim.disks()) sum += disk->counters().sync_faults;
+  return sum;
+}
+
 // A path with "-0" should be that of a partition 0. After a change of the shard count, the main
 // journal's folder has that ending too, and then each topic gets a fault of its own.
 void InjectFault(SimBroker& victim, DiskFault fault) {
   if (!fault.path_part.starts_with("-0") ||
       !JournalFolderOf(victim, broker::kMainShard).contains("-0"))
-    return victim.disk().Inject(std::move(fault));
+    return InjectEverywhere(victim, fault);
   const metadata::ImagePtr image = victim.broker().Image();
   std::set<std::string> paths;
   image->groups.ForEach([&](GroupId group, const metadata::GroupPlace&) {
@@ -44,7 +54,7 @@ void InjectFault(SimBroker& victim, DiskFault fault) {
   });
   for (const std::string& path : paths) {
     fault.path_part = path;
-    victim.disk().Inject(fault);
+    InjectEverywhere(victim, fault);
   }
 }
 
@@ -80,7 +90,7 @@ bool FailSyncForLackOfRoom(MixedCluster& mixed) {
                                  {.call = DiskCall::kSyncDir, .path_part = "-0"}};
     const std::uint64_t choice = cluster.rng().Below(std::size(on_disk) + 2);
     cluster.log().Info("sync {} of broker {} fails for lack of room", choice, victim.id().value);
-    const std::uint64_t faults_before = victim.disk().counters().sync_faults;
+    const std::uint64_t faults_before = CountSyncFaults(victim);
     if (choice < std::size(on_disk)) {
       DiskFault fault = on_disk[choice];
       fault.skip = cluster.rng().Below(3);
@@ -92,8 +102,7 @@ bool FailSyncForLackOfRoom(MixedCluster& mixed) {
     }
     const bool ended = RunWithCheckpoints(cluster, victim, std::chrono::seconds(15),
                                           [&] { return victim.ended(); });
-    const bool failed =
-        choice >= std::size(on_disk) || victim.disk().counters().sync_faults > faults_before;
+    const bool failed = choice >= std::size(on_disk) || CountSyncFaults(victim) > faults_before;
     if (failed && !(ended && victim.end_reason().contains("injected fault")))
       cluster.Violation("a broker goes on after a failed sync, or does not name it");
     return ExpectRecovery(mixed, victim) && failed;
@@ -148,7 +157,7 @@ bool HangPartOfDisk(MixedCluster& mixed) {
     const bool is_unfit = RunWithCheckpoints(cluster, victim, length, [&] {
       const SimBroker* leader = mixed.LeaderOf(kKeptTopic);
       return !victim.ready() && leader != nullptr && leader != &victim &&
-             HasHealthWarning(cluster, "broker_unfit", in_store ? "of store/" : "of topics/");
+             HasHealthWarning(cluster, "broker_unfit", in_store ? "of store/" : "topics/");
     });
     if (!is_unfit && !cluster.Failed())
       cluster.Violation("a broker whose disk hangs hands over, and health names the open call");

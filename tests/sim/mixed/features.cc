@@ -63,7 +63,8 @@ constexpr FeatureSpec kFeatureSpecs[] = {
      "failing disk",
      0.9,
      {"sync lacks room", "disk refuses calls", "part of a disk hangs", "store loses a batch"}},
-    {Feature::kSwitches, "planned switches", 0.7, {"switches taken back"}}};
+    {Feature::kSwitches, "planned switches", 0.7, {"switches taken back"}},
+    {Feature::kSeveralDisks, "several disks", 0.75, {"moves between disks seen"}}};
 static_assert(std::size(kFeatureSpecs) == std::to_underlying(Feature::kCount));
 
 }  // namespace
@@ -85,6 +86,9 @@ Features::Features(std::uint64_t seed) : scenario_{.seed = seed} {
   if (seed % 3 != 2) drawn_.reset(std::to_underlying(Feature::kFailingDisk));
   if (seed % 3 != 2 || seed == 32 || seed == 41)
     drawn_.reset(std::to_underlying(Feature::kSwitches));
+  if (seed % 3 == 0 || seed == 7 || seed == 32 || seed == 41)
+    drawn_.reset(std::to_underlying(Feature::kSeveralDisks));
+  scenario_.has_several_disks = Has(Feature::kSeveralDisks);
 }
 
 void Features::MakeScenario(Rng& rng) {

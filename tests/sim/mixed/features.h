@@ -40,6 +40,7 @@ enum class Feature : std::uint8_t {
   kTokens,
   kFailingDisk,
   kSwitches,
+  kSeveralDisks,
   kCount,
 };
 

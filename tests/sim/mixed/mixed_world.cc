@@ -13,6 +13,7 @@
 #include "tests/sim/mixed/features.h"
 #include "tests/sim/mixed/full_restarts.h"
 #include "tests/sim/mixed/mixed_faults.h"
+#include "tests/sim/mixed/several_disks.h"
 #include "tests/sim/mixed/streams_application.h"
 #include "tests/sim/mixed/switch_operator.h"
 #include "tests/sim/mixed/telemetry_clients.h"
@@ -44,7 +45,13 @@ constexpr MixedFault kMixedFaults[] = {
     {"sync lacks room", FailSyncForLackOfRoom, Feature::kFailingDisk, Feature::kFailingDisk, 0.7},
     {"disk refuses calls", RefuseDiskCalls, Feature::kFailingDisk, Feature::kFailingDisk, 0.6},
     {"part of a disk hangs", HangPartOfDisk, Feature::kFailingDisk, Feature::kFailingDisk, 0.25},
-    {"store loses a batch", LoseBatchOfStore, Feature::kFailingDisk, Feature::kFailingDisk, 0.3}};
+    {"store loses a batch", LoseBatchOfStore, Feature::kFailingDisk, Feature::kFailingDisk, 0.3},
+    {"crash in a move", CrashAtEveryWriteOfMove, Feature::kSeveralDisks, Feature::kSeveralDisks,
+     0.3},
+    {"further disk fails", FailFurtherDisk, Feature::kSeveralDisks, Feature::kSeveralDisks, 0.8},
+    {"disk missing everywhere", UnmountDiskEverywhere, Feature::kSeveralDisks,
+     Feature::kSeveralDisks, 0.5},
+    {"further disk fills", FillFurtherDisk, Feature::kSeveralDisks, Feature::kSeveralDisks, 0.4}};
 
 constexpr double kShardFaultChance = 0.35;  // of each, in a seed with shards
 
@@ -115,6 +122,7 @@ class MixedWorld {
     if (features_.Has(Feature::kMirror)) mirror_.emplace(mixed_, source_).Start();
     if (features_.Has(Feature::kConditionalAppends)) conditional_.emplace(mixed_).Start();
     if (features_.Has(Feature::kStreamsGroup)) streams_.emplace(mixed_).Start();
+    if (features_.Has(Feature::kSeveralDisks)) StartMovesBetweenDisks(mixed_);
     // Before an upgrade, subscriptions, tokens and switches are refused.
     const auto start_newest = [this] {
       if (features_.Has(Feature::kTelemetry)) telemetry_.emplace(mixed_).Start();

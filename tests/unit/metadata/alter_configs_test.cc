@@ -220,7 +220,7 @@ TEST_F(AlterConfigsTest, TheRestIsRefusedWithTheWayOut) {
   EXPECT_NE(refused(kBroker, "9", set(kSendingRate, "5")), "");
   EXPECT_NE(refused(kBroker, "x", set(kSendingRate, "5")), "");
   EXPECT_NE(refused(kTopic, "gone", Delete("leader.replication.throttled.replicas")), "");
-  EXPECT_NE(refused(kBroker, "1", set("replica.alter.log.dirs.io.max.bytes.per.second", "1")), "");
+  EXPECT_NE(refused(kBroker, "1", set(kDirMoveRate, "-1")), "");
   EXPECT_NE(refused(kBroker, "1", {std::string(kSendingRate), ConfigOperation::kAppend, "5"}), "");
 }
 

@@ -308,6 +308,19 @@ TEST_F(BalanceTest, ACordonedBrokerKeepsItsReplicasAndIsAssignedNoNewOnes) {
   EXPECT_TRUE(First().members.wish);
 }
 
+TEST_F(BalanceTest, ABrokerIsCordonedOnlyWithAllItsDataDirectories) {
+  auto next = std::make_shared<Image>(*image);
+  Broker broker = *image->FindBroker({4});
+  broker.data_dirs = {"/a", "/b"};
+  next->brokers.Set({4}, broker);
+  image = next;
+  ASSERT_TRUE(Configure("4", kCordonConfig, "/b, /removed"));
+  EXPECT_TRUE(IsCordoned(*image, {4}, "/b"));
+  EXPECT_FALSE(IsCordoned(*image, {4}, "/a") || IsCordoned(*image, {4}));
+  ASSERT_TRUE(Configure("4", kCordonConfig, "/b,/a"));
+  EXPECT_TRUE(IsCordoned(*image, {4}));
+}
+
 TEST_F(BalanceTest, ACordonEndsTheBalancersMovesToThatBroker) {
   MoveSchedule earlier = Schedule();
   ASSERT_TRUE(Configure("4", kCordonConfig, "*"));

@@ -18,13 +18,19 @@ Step RenameIfThere(Files& files, std::string from, std::string to) {
   };
 }
 
+Step SyncParent(Files& files, std::string folder) {
+  return [&files, folder = std::move(folder)](Done<void> next) {
+    files.SyncParentOf(folder, std::move(next));
+  };
+}
+
 std::vector<Step> RetireSteps(Files& files, const std::string& directory, GroupId group) {
   const std::string aside = DeletedDirectory(directory, group);
   std::vector<Step> steps;
   // An earlier removal of the same group may have been cut short.
   steps.push_back([&files, aside](Done<void> next) { files.RemoveAll(aside, std::move(next)); });
   steps.push_back(RenameIfThere(files, directory, aside));
-  steps.push_back([&files](Done<void> next) { files.SyncDir("", std::move(next)); });
+  steps.push_back(SyncParent(files, directory));
   return steps;
 }
 
@@ -116,7 +122,7 @@ void SwapIfStaged(Files& files, const Manifest& installed, Done<void> done) {
   if (installed.segments.empty())
     return InOrder::Run(std::move(steps), RemovingAfter(files, aside, std::move(done)));
   steps.push_back(RenameIfThere(files, staged, installed.directory));
-  steps.push_back([&files](Done<void> next) { files.SyncDir("", std::move(next)); });
+  steps.push_back(SyncParent(files, installed.directory));
   auto known = [steps = std::move(steps), done = RemovingAfter(files, aside, std::move(done))](
                    Result<bool> is_staged) mutable {
     if (!is_staged) return done(std::unexpected(std::move(is_staged).error()));
@@ -148,7 +154,7 @@ void RetireStaged(Files& files, const std::string& directory, GroupId group, Don
   // The rename begins at once: later the name may belong to a successor of the replica.
   std::vector<Step> steps;
   steps.push_back(RenameIfThere(files, staged, aside));
-  steps.emplace_back([&files](Done<void> next) { files.SyncDir("", std::move(next)); });
+  steps.push_back(SyncParent(files, directory));
   InOrder::Run(std::move(steps), RemovingAfter(files, aside, std::move(done)));
 }
 

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::string_view kDeletedEnd = "-delete";
 constexpr std::string_view kStagedEnd = "-install";
+constexpr std::string_view kFutureEnd = "-future";
 constexpr std::string_view kCompactedMiddle = ".compacted-";
 constexpr std::size_t kOffsetDigits = 20;
 constexpr SegmentFile kFilesOfSegment[] = {SegmentFile::kLog, SegmentFile::kIndex,
@@ -48,15 +49,29 @@ std::string DeletedDirectory(std::string_view directory, GroupId group) {
 std::string StagedDirectory(std::string_view directory, GroupId group) {
   return BesideDirectory(directory, group, kStagedEnd);
 }
+std::string FutureDirectory(std::string_view directory, GroupId group) {
+  return BesideDirectory(directory, group, kFutureEnd);
+}
+
+bool IsFutureDirectory(std::string_view name) {
+  return name.ends_with(kFutureEnd) && GroupOfSideDirectory(name);
+}
 
 bool IsDeletedDirectory(std::string_view name) {
   return name.ends_with(kDeletedEnd);
 }
 
 std::optional<GroupId> ParseStagedDirectory(std::string_view name) {
+  return name.ends_with(kStagedEnd) ? GroupOfSideDirectory(name) : std::nullopt;
+}
+
+std::optional<GroupId> GroupOfSideDirectory(std::string_view name) {
   const std::size_t dot = name.rfind('.');
-  if (!name.ends_with(kStagedEnd) || dot == std::string_view::npos) return std::nullopt;
-  const std::string_view digits = name.substr(dot + 1, name.size() - dot - 1 - kStagedEnd.size());
+  const std::size_t dash = name.rfind('-');
+  if (dash == std::string_view::npos || dot > dash) return std::nullopt;
+  const std::string_view end = name.substr(dash);
+  if (end != kStagedEnd && end != kDeletedEnd && end != kFutureEnd) return std::nullopt;
+  const std::string_view digits = name.substr(dot + 1, dash - dot - 1);
   GroupId group;
   const auto [stop, error] = std::from_chars(digits.begin(), digits.end(), group.value);
   if (error != std::errc{} || stop != digits.end()) return std::nullopt;

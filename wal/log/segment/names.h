@@ -2,9 +2,8 @@
 //
 // Pure. Kafka: `<topic>-<partition>/<base offset, 20 digits>.log|.index|.timeindex`,
 // `leader-epoch-checkpoint`. Ours: `<base>.sums` (chunk_sums.h), `<base>.log.compacted-<number>`
-// (and so on) until the segments that it replaces are gone, `<directory>.<group>-delete` and
-// `<directory>.<group>-install`. Topic names are checked before they get here: no '/', at most 249
-// characters.
+// (and so on) until the segments that it replaces are gone, `<directory>.<group>-delete`, `-install`
+// and `-future`. Topic names are checked before they get here: no '/', at most 249 characters.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +29,12 @@ inline constexpr SegmentFile kSegmentFiles[] = {SegmentFile::kLog, SegmentFile::
 std::string PartitionDirectory(std::string_view topic, std::int32_t partition);
 std::string DeletedDirectory(std::string_view directory, GroupId group);
 std::string StagedDirectory(std::string_view directory, GroupId group);
+// The copy that a move to another data directory is making.
+std::string FutureDirectory(std::string_view directory, GroupId group);
 bool IsDeletedDirectory(std::string_view name);
+bool IsFutureDirectory(std::string_view name);
+// The group that a folder of these three kinds belongs to; none for any other name.
+std::optional<GroupId> GroupOfSideDirectory(std::string_view name);
 // The group that a staged folder belongs to; none for any other name.
 std::optional<GroupId> ParseStagedDirectory(std::string_view name);
 

@@ -79,6 +79,14 @@ void OpenFiles::ForgetFolder(std::string_view folder) {
   }
 }
 
+void OpenFiles::CloseIdle(std::string_view folder) {
+  const std::string prefix = std::string(folder) + "/";
+  for (auto entry = open_.lower_bound(prefix);
+       entry != open_.end() && entry->first.starts_with(prefix);) {
+    entry = entry->second.file.use_count() == 1 ? Erase(entry) : std::next(entry);
+  }
+}
+
 // A file that is held counts as used. Passing over a bounded number of them keeps the cost of an
 // open constant, and leaves about one idle file open for each kHeldFilesPassed held ones.
 void OpenFiles::Shrink() {

@@ -40,6 +40,8 @@ class OpenFiles {
   void Forget(const std::string& path);
   // Of a folder that is renamed or removed: nothing below it is found here any more.
   void ForgetFolder(std::string_view folder);
+  // The files of a folder that nobody holds.
+  void CloseIdle(std::string_view folder);
   std::size_t open_count() const { return open_.size(); }
   bool Crowded() const { return open_.size() > held_max_; }
 

@@ -64,7 +64,7 @@ void DiscardStagedIfFull(Files& files, const StagedFolder::Place& place) {
     InOrder::Run(std::move(steps),
                  [](const Status& status) { IgnoreError(status, "the next install tries again"); });
   };
-  files.Space([&files, folder, discard](const Result<SpaceInfo>& space) {
+  files.SpaceFor(*folder, [&files, folder, discard](const Result<SpaceInfo>& space) {
     if (space && space->writable_bytes() < kStagingFullBelowBytes) files.List(*folder, discard);
   });
 }

@@ -40,7 +40,8 @@ constexpr FeatureSign kFeatureSigns[] = {
     {"client.quota.callback.class", "", "unsupported",
      "quota plug-ins are not loaded; use `kronika quota`"},
     {"log.dirs", ",", "disk",
-     "a Kronika broker has one data directory; combine the disks into one volume"}};
+     "Kronika takes several log.dirs too, but the loss of the first one is the loss of the broker; "
+     "put it on the most reliable disk"}};
 
 void CheckSourceConfig(const std::string& name, const std::optional<std::string>& value,
                        Differences& out) {

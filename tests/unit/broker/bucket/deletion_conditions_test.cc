@@ -85,6 +85,17 @@ TEST_F(OwnerConditions, TheImageCountsBeforeTheNextListing) {
   EXPECT_TRUE(owner.NeedsClaim());
 }
 
+// `storage claim` takes only the second for a sign of a wrong storage_url.
+TEST_F(OwnerConditions, MarksThatAreNotWrittenYetDifferFromMarksThatAreElsewhere) {
+  bucket.objects.clear();
+  const metadata::Ownership marked = std::exchange(image->ownership, {});
+  scheduler.RunFor(3s);
+  EXPECT_TRUE(!owner.FindsMarks() && owner.AwaitsFirstMarks());
+  image->ownership = marked;
+  scheduler.RunFor(3s);
+  EXPECT_TRUE(!owner.FindsMarks() && !owner.AwaitsFirstMarks());
+}
+
 TEST_F(OwnerConditions, EachClaimBeginsANewGrace) {
   ++own().claim;
   ExpectANewGrace(kOwn);

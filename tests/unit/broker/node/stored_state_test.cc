@@ -51,11 +51,13 @@ TEST(StoredState, ListsTheFolderOfARemovedReplicaThatNoCheckpointNames) {
   FakeDisk disk(rng);
   disk.WriteAll("t-0/00000000000000000000.log", "records");
   FakeFiles files(disk, loop);
+  FakeKvStore store(rng);
+  FakeKv kv(store, loop);
   const metadata::BrokerRegistered self{.broker = BrokerId{2}};
   StoredState stored(self);
   stored.replicas().journal[GroupId{7}].removed = true;
   bool passed = false;
-  stored.CheckSegments(files, [&](const Status& checked) { passed = checked.has_value(); });
+  stored.CheckSegments(kv, files, [&](const Status& checked) { passed = checked.has_value(); });
   ASSERT_TRUE(scheduler.RunUntilTrue([&] { return passed; }, std::chrono::seconds(1)));
   EXPECT_EQ(stored.replicas().folders, std::set<std::string>{"t-0"});
 }

@@ -257,6 +257,22 @@ TEST(JournalBounds, RewritingIsRefusedWhenTooMuchIsNotApplied) {
             ErrorCode::kBusy);
 }
 
+TEST(JournalBounds, OthersGoOnBesideAGroupThatKeepsAFullJournal) {
+  JournalWorld world;
+  OpenWhole(world);
+  FillUp(world, 1);
+  world.journal().MakeRoomBeside({GroupId{1}});
+  world.RunFor(std::chrono::seconds(1));
+  for (std::uint64_t index = 1; index <= 500; ++index) {
+    for (int tries = 0; tries < 20 && !world.journal().Admit(kPayload + 64); ++tries) {
+      IgnoreError(world.Await(std::bind_front(&Journal::RewriteForward, &world.journal())), "busy");
+      ASSERT_TRUE(world.Checkpoint({{2, index - 1}}));
+    }
+    ASSERT_TRUE(world.journal().Admit(kPayload + 64)) << index;
+    ASSERT_TRUE(world.Append(MakeEntries(2, index, 1, 1, kPayload)));
+  }
+}
+
 TEST(JournalBounds, ACutWhileRewritingIsNotUndone) {
   JournalWorld world;
   OpenWhole(world);

@@ -54,7 +54,7 @@ FakeCluster::FakeCluster(const FakeClusterOptions& options)
               .wait_lists = &shards.wait_lists(),
               .admin = this,
               .creator = &creator,
-              .data_directory = [this] { return room; },
+              .data_dirs = [this] { return data_dirs; },
               .catch_ups = [this](auto done) { done(catch_ups); }};
   const Transactions::Environment here{
       loop, [this] { return image; },

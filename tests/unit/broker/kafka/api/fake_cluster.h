@@ -263,7 +263,7 @@ class FakeCluster final : public MetadataView,
   Instant election_deadline;
   std::map<PartitionId, KafkaError> election_errors;
   std::optional<metadata::Refusal> create_refusal;
-  DataDirectoryRoom room{.path = "/data", .total_bytes = 1000, .usable_bytes = 400};
+  std::vector<DataDirReport> data_dirs{{.path = "/data", .total_bytes = 1000, .usable_bytes = 400}};
   std::vector<raft::CatchUp> catch_ups;
   std::int64_t next_producer_id = 1000;
   std::vector<Forwarded<op::RaiseVersion>> raised;

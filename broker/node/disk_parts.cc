@@ -1,0 +1,148 @@
+// See disk_parts.h.
+#include "broker/node/disk_parts.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/plural.h"
+
+namespace kronika::broker {
+namespace {
+
+using SizedReplicas = std::vector<SizedReplica>;
+
+void AskForOffline(const Sharded<Shard>& shards, Callback<SizedReplicas> done) {
+  shards.AskAll<SizedReplicas>(
+      [](Shard& shard, Callback<SizedReplicas> answer) {
+        SizedReplicas own;
+        for (const auto& [group, bytes] : shard.replicas().fences().offline())
+          own.push_back({group, bytes});
+        answer(std::move(own));
+      },
+      [done = std::move(done)](const std::vector<Result<SizedReplicas>>& answers) mutable {
+        SizedReplicas all;
+        for (const Result<SizedReplicas>& answer : answers) {
+          if (answer) all.insert(all.end(), answer->begin(), answer->end());
+        }
+        done(std::move(all));
+      });
+}
+
+MoveCounters SumOfMoves(const Shards& shards) {
+  MoveCounters sum;
+  for (const ShardStatus& status : shards.statuses()) {
+    sum.wanted += status.moves.wanted;
+    sum.completed += status.moves.completed;
+    sum.given_up += status.moves.given_up;
+  }
+  return sum;
+}
+
+}  // namespace
+
+DiskParts::DiskParts(Environment environment) : environment_(std::move(environment)) {
+  const ReplicaRepairs::Environment& cluster = environment_.repairs;
+  const DataDirSpecs& specs = environment_.dirs.specs();
+  const Shards& shards = environment_.shards;
+  if (std::ranges::count_if(specs, &DataDirSpec::is_online) > 1) {
+    balancer_.emplace(DiskBalancer::Environment{
+        environment_.balancing, cluster.log, environment_.dirs,
+        shards.all().To<Replicas>(std::mem_fn(&Shard::replicas)), cluster.image,
+        [&shards] { return SumOfMoves(shards).wanted > 0; }, cluster.self, environment_.settings});
+  }
+  const std::vector<std::size_t> replicas = environment_.dirs.CountReplicas();
+  for (DataDirId dir = 0; dir < specs.size() && !repairs_; ++dir) {
+    if (specs[dir].is_online() || replicas[dir] == 0) continue;
+    repairs_.emplace(OfflineRepairs::Environment{
+        cluster, std::bind_front(AskForOffline, std::cref(shards.all())),
+        [this] { return UsableForNewReplicas(); }, environment_.settings});
+  }
+  for (const std::string& line : DescribeOffline()) cluster.log.Error("{}", line);
+}
+
+std::vector<DataDirReport> DiskParts::Report() const {
+  return environment_.dirs.Report(*environment_.repairs.image(), environment_.repairs.self);
+}
+
+std::uint64_t DiskParts::UsableForNewReplicas() const {
+  std::set<DataDirId> file_systems;
+  std::uint64_t sum = 0;
+  for (const DataDirReport& each : Report()) {
+    const DataDirId file_system = environment_.dirs.specs()[each.id].file_system.value_or(each.id);
+    if (each.usable_bytes > 0 && !each.is_cordoned && file_systems.insert(file_system).second)
+      sum += static_cast<std::uint64_t>(each.usable_bytes);
+  }
+  return sum;
+}
+
+std::vector<std::string> DiskParts::DescribeOffline() const {
+  const std::vector<std::size_t> replicas = environment_.dirs.CountReplicas();
+  std::vector<std::string> out;
+  for (const DataDirReport& each : Report()) {
+    if (each.is_online) continue;
+    std::string& line = out.emplace_back(
+        fmt::format("broker {}'s data directory {} is offline: {}", environment_.repairs.self.value,
+                    each.path, environment_.dirs.specs()[each.id].offline_because));
+    if (replicas[each.id] == 0 || !repairs_) continue;
+    line += fmt::format(". It has {}; {}", Plural(replicas[each.id], "replica"),
+                        repairs_->DescribeOutlook());
+  }
+  return out;
+}
+
+// With one directory, the broker's own fitness says it.
+std::vector<std::string> DiskParts::DescribeLow() const {
+  const std::vector<std::size_t> replicas = environment_.dirs.CountReplicas();
+  std::vector<std::string> out;
+  for (const DataDirReport& each : Report()) {
+    if (replicas.size() == 1 || each.usable_bytes != 0) continue;
+    if (each.id != kFirstDataDir && replicas[each.id] == 0) continue;
+    out.push_back(fmt::format(
+        "broker {}'s data directory {} is short of room; free or add disk space there, or move "
+        "replicas to another directory, as the balance mode full does",
+        environment_.repairs.self.value, each.path));
+  }
+  return out;
+}
+
+void DiskParts::Collect(admin::MetricsText& out) const {
+  using admin::MetricType;
+  const DataDirs& dirs = environment_.dirs;
+  const std::vector<DataDirReport> reports = Report();
+  const auto gauge = [&](const char* name, const char* help, const auto& value_of) {
+    out.Family({name, MetricType::kGauge, help});
+    for (const DataDirReport& each : reports) {
+      const auto& space = dirs.states()[each.id].space();
+      out.Sample({{"path", each.path}},
+                 static_cast<double>(value_of(each, space.value_or(SpaceInfo()))));
+    }
+  };
+  std::vector<std::size_t> replicas = dirs.CountReplicas();
+  if (replicas.size() == 1) replicas.front() = environment_.shards.Sum(&ShardStatus::replicas);
+  gauge("kronika_data_dir_online", "1 while a data directory is online.",
+        [](const DataDirReport& each, const SpaceInfo&) { return each.is_online; });
+  gauge("kronika_data_dir_replicas", "Replicas in a data directory.",
+        [&](const DataDirReport& each, const SpaceInfo&) { return replicas[each.id]; });
+  gauge("kronika_data_dir_total_bytes", "Size of a data directory's disk; 0 while it is offline.",
+        [](const DataDirReport&, const SpaceInfo& space) { return space.total_bytes; });
+  gauge("kronika_data_dir_free_bytes", "Disk space available in a data directory.",
+        [](const DataDirReport&, const SpaceInfo& space) { return space.free_bytes; });
+  gauge("kronika_data_dir_low", "1 while a data directory has less room than its reserve.",
+        [&](const DataDirReport& each, const SpaceInfo&) { return dirs.states()[each.id].low(); });
+  const MoveCounters moves = SumOfMoves(environment_.shards);
+  out.Gauge("kronika_data_dir_moves_pending", moves.wanted,
+            "Moves of replicas between data directories that are under way or waiting.");
+  out.Family({"kronika_data_dir_moves_total", MetricType::kCounter,
+              "Moves of replicas between data directories that have ended, by outcome."});
+  out.Sample({{"outcome", "completed"}}, static_cast<double>(moves.completed));
+  out.Sample({{"outcome", "given_up"}}, static_cast<double>(moves.given_up));
+}
+
+std::shared_ptr<Placements> PlacementsFor(const DataDirSpecs& specs) {
+  return specs.size() > 1 ? std::make_shared<Placements>(specs) : nullptr;
+}
+
+}  // namespace kronika::broker
