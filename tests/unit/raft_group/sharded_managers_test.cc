@@ -145,6 +145,22 @@ TEST_F(ShardedManagersTest, IdleGroupsKeepSleeping) {
   EXPECT_FALSE(RunUntil([&] { return !AllAsleep(); }, seconds(20)));
 }
 
+TEST_F(ShardedManagersTest, AShardAtRestCountsAllTicksAndWakesWithItsFirstGroup) {
+  scheduler_.RunFor(seconds(1));
+  GroupManager& manager = FindFurtherShardThatLeads()->manager;
+  ASSERT_TRUE(manager.is_at_rest());
+  const std::uint64_t before = manager.quiescence().ticks();
+  scheduler_.RunFor(seconds(30));
+  EXPECT_NEAR(static_cast<double>(manager.quiescence().ticks() - before), 600, 3);
+  int woken = 0;
+  manager.hooks().rest_ended = [&woken] { ++woken; };
+  ProposeToAll();
+  scheduler_.RunFor(milliseconds(1));
+  EXPECT_FALSE(manager.is_at_rest());
+  EXPECT_EQ(woken, 1);
+  manager.hooks().rest_ended = nullptr;
+}
+
 TEST_F(ShardedManagersTest, APausedShardLosesItsOwnLeadershipsAndNoOthers) {
   Shard* paused = FindFurtherShardThatLeads();
   ASSERT_NE(paused, nullptr);
