@@ -50,7 +50,10 @@ class Brokers:
         self.bootstrap = ",".join(f"127.0.0.1:{self.cluster.port(i)}" for i in self.numbers)
         volumes = []
         if setup.volumes:
-            volumes = power.mount_volumes(stack, self.cluster, CLUSTER_MIB // setup.brokers, setup.journal_volume, allocate=True)
+            mib = CLUSTER_MIB // (setup.brokers + setup.data_volumes)
+            volumes = power.mount_volumes(stack, self.cluster, mib, setup.journal_volume, allocate=True)
+            if setup.data_volumes:
+                volumes = power.mount_further_volumes(stack, self.cluster, setup.data_volumes, mib, allocate=True)
         self.mounts = [volume.point for volume in volumes] or [folder]
         limits = power.Limits(stack, volumes) if setup.limited else None
         stack.callback(power.kill_brokers, self.cluster)
@@ -58,6 +61,8 @@ class Brokers:
         self.pids = [self.cluster.pid(i) for i in self.numbers]
         if not self.is_kafka:
             self._wait_for_journals(int(settings.get("journal_files", systems.JOURNAL_FILES)))
+        if setup.data_volumes:
+            self.cluster.command("config", "set", "--broker", "1", f"cordoned.log.dirs={self.cluster.data(0)}")
         if limits:
             limits.apply_to(self.pids)
 

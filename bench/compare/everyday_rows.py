@@ -16,6 +16,7 @@ class Setup:
     limited: bool = False
     journal_volume: bool = False
     memory_budget: str | None = None  # Kronika's memory_budget_bytes
+    data_volumes: int = 0  # further data directories of a single broker; they get all replicas, and only they are limited
 
 
 @dataclass(frozen=True)
@@ -50,6 +51,8 @@ SHARED = Setup("shared-disk", volumes=False)
 LARGE = Setup("large")
 LIMITED = Setup("limited-volumes", limited=True)
 JOURNAL = Setup("journal-volumes", limited=True, journal_volume=True)
+ONE_DISK = Setup("one-disk", brokers=1, limited=True, data_volumes=1)
+FOUR_DISKS = Setup("four-disks", brokers=1, limited=True, data_volumes=4)
 PINNED = Setup("one-core", brokers=1, pinned=True)
 
 # Within a setup, small topics come first, so that no row runs beside more idle partitions than it has busy ones.
@@ -68,6 +71,8 @@ ROWS = (
     Row("behind", LIMITED, 100, 15, rate=10000, lag_seconds=30),
     Row("cold", LIMITED, 100, 25, rate=5000, cold_reader=True),
     Row("journal-dir", JOURNAL, 100, 15),
+    Row("1-disk", ONE_DISK, 100, 40),
+    Row("4-disks", FOUR_DISKS, 100, 40),
     Row("core-100", PINNED, 100, 10),
     Row("core-100-steady", PINNED, 100, 10, rate=5000),
     Row("core-100-flush", PINNED, 100, 10, flush=True),

@@ -228,13 +228,23 @@ class Volume:
         cache = Path("/sys/block", self._device.name, "queue/write_cache")
         stack.callback(cache.write_text, cache.read_text())
         cache.write_text("write back" if write_cache else "write through")
-        run([f"mkfs.{file_system}", "-q", *self.MKFS_OPTIONS[file_system], self._device])
-        run(["mount", self._device, point])
-        stack.callback(self._unmount)
+        self._file_system = file_system
+        self.erase()
+        self.mount(point)
+        stack.callback(self.unmount)
         if file_system == "ext4":
             (point / "lost+found").rmdir()
 
-    def _unmount(self):
+    def erase(self):
+        run(["wipefs", "--all", self._device])
+        run([f"mkfs.{self._file_system}", "-q", *self.MKFS_OPTIONS[self._file_system], self._device])
+
+    def mount(self, point):
+        run(["blockdev", "--flushbufs", self._device])  # the device stays open, so it would keep its cached blocks
+        run(["mount", self._device, point])
+        self.point = point
+
+    def unmount(self):
         wait_for(lambda: "busy" not in run(["umount", self.point], check=False, environment={"LC_ALL": "C"}).stderr, 60,
                  f"{self.point} is unmounted")
 
@@ -249,9 +259,8 @@ class Volume:
             os.close(folder)
 
     def power_on(self):
-        self._unmount()
-        run(["blockdev", "--flushbufs", self._device])  # the device stays open, so it would keep its cached blocks
-        run(["mount", self._device, self.point])
+        self.unmount()
+        self.mount(self.point)
 
 
 class Limits:
@@ -293,6 +302,14 @@ def mount_volumes(stack, cluster, mib, journal_volume=False, **options):
         volumes.append(Volume(stack, cluster.data(i).with_name("journal"), JOURNAL_VOLUME_MIB, **options))
         cluster.configure(i, journal_dir=volumes[-1].point)
         run([BINARY, "format", "--config", cluster.config(i), "--from", cluster.dir / "founding"])
+    return volumes
+
+
+def mount_further_volumes(stack, cluster, count, mib, **options):
+    """Gives the only broker of a cluster that has not started yet so many further data directories, each a Volume. Returns them."""
+    cluster.found()
+    volumes = [Volume(stack, cluster.data(0).with_name(f"disk{number + 1}"), mib, **options) for number in range(count)]
+    cluster.configure(0, data_dirs=f"[{', '.join(str(volume.point) for volume in volumes)}]")
     return volumes
 
 
