@@ -4,6 +4,7 @@ A point is a kind of call, in a place (places.cc), in a phase of the life. A cas
 
     checkpoint/store.log/sync/ENOSPC/once-2     the second such call since the phase began fails
     checkpoint/store.log/sync/ENOSPC/lasting    the first one fails, and then every sync in the store for LASTING_SECONDS
+    two_move_in/second.copy/write/EIO/once-1    a phase of the life with two directories
 """
 
 import hashlib
@@ -68,10 +69,10 @@ def all_cases(counts, seed):
     return [Case(point, error, nth) for point in counts for error in ERRORS[point.call] for nth in choices(point, error)]
 
 
-def sample(cases, seed, size):
-    """Takes from each phase in turn: most points belong to the starts."""
+def sample(cases, seed, size, weights):
+    """Takes from each phase in turn: most points belong to the starts. A phase in `weights` gives that many cases in a turn."""
     turn, taken = {}, Counter()
     for case in sorted(cases, key=lambda case: draw(seed, *case.point, case.error, case.nth == 0)):
-        turn[case] = taken[case.point.phase]
+        turn[case] = taken[case.point.phase] // weights.get(case.point.phase, 1)
         taken[case.point.phase] += 1
     return sorted(turn, key=turn.get)[:size]

@@ -29,6 +29,12 @@ std::string TargetOf(const std::string& link) {
   return target;
 }
 
+// "" or "/name". `path` ends with a slash.
+std::optional<std::string> RestBelow(const std::string& root, const std::string& path) {
+  if (!path.starts_with(root + "/")) return std::nullopt;
+  return path.substr(root.size(), path.size() - root.size() - 1);
+}
+
 bool IsDirectory(int descriptor) {
   struct stat status = {};
   return ::fstat(descriptor, &status) == 0 && S_ISDIR(status.st_mode);
@@ -45,11 +51,12 @@ FaultyDisk::FaultyDisk(std::string folder)
 }
 
 std::optional<std::string> FaultyDisk::Relative(const std::string& absolute) const {
-  if (!absolute.starts_with(root_)) return std::nullopt;
-  std::string rest = fs::path(absolute + "/").lexically_normal().string().substr(root_.size());
-  if (!rest.starts_with('/')) return std::nullopt;
-  rest.pop_back();
-  return rest.erase(0, 1);
+  if (!absolute.starts_with(folder_)) return std::nullopt;
+  const std::string normal = fs::path(absolute + "/").lexically_normal();
+  if (auto rest = RestBelow(root_, normal)) return rest->erase(0, 1);
+  if (const auto rest = RestBelow(second_root_, normal))
+    return std::string(kSecondDirectory) + *rest;
+  return std::nullopt;
 }
 
 std::optional<std::string> FaultyDisk::Locate(int descriptor) const {
@@ -66,6 +73,10 @@ std::optional<std::string> FaultyDisk::Locate(int directory, const char* path) c
 
 bool FaultyDisk::Exists(const std::string& path) const {
   return ::access(Absolute(path).c_str(), F_OK) == 0;
+}
+
+DirtyPages& FaultyDisk::PagesOf(const std::string& path) {
+  return IsInSecondDirectory(path) ? second_pages_ : first_pages_;
 }
 
 int FaultyDisk::Decide(std::string_view call, const std::string& path) {
@@ -141,7 +152,7 @@ ssize_t FaultyDisk::Rename(const std::string& from, const std::string& to, const
 ssize_t FaultyDisk::Write(int descriptor, const std::string& path, off_t position, std::size_t size,
                           const std::function<ssize_t(std::size_t)>& real) {
   const std::lock_guard lock(mutex_);
-  if (fault_.call.starts_with("sync")) dirty_pages_.NoteWrite(descriptor, position, size);
+  if (fault_.call.starts_with("sync")) PagesOf(path).NoteWrite(descriptor, position, size);
   if (short_write_ && short_write_->descriptor == descriptor && short_write_->end == position) {
     short_write_.reset();
     return Run("write", path, fault_.error, nullptr);
@@ -160,9 +171,9 @@ ssize_t FaultyDisk::Write(int descriptor, const std::string& path, off_t positio
 ssize_t FaultyDisk::Sync(int descriptor, const std::string& path, const RealCall& real) {
   if (IsDirectory(descriptor)) return Call("sync_directory", path, real);
   const std::lock_guard lock(mutex_);
-  const int pending = dirty_pages_.PendingError(descriptor);
+  const int pending = PagesOf(path).PendingError(descriptor);
   const int error = pending != 0 ? pending : Decide("sync", path);
-  dirty_pages_.Settle(descriptor, error == 0);
+  PagesOf(path).Settle(descriptor, error == 0);
   return Run("sync", path, error, real);
 }
 
@@ -170,18 +181,18 @@ ssize_t FaultyDisk::SyncRange(int descriptor, const std::string& path, bool wait
                               const RealCall& real) {
   const std::lock_guard lock(mutex_);
   const char* call = waits ? "sync_range_wait" : "sync_range_start";
-  const int pending = waits ? dirty_pages_.PendingError(descriptor) : 0;
+  const int pending = waits ? PagesOf(path).PendingError(descriptor) : 0;
   const int error = pending != 0 ? pending : Decide(call, path);
-  if (error != 0 && waits) dirty_pages_.Settle(descriptor, false);
-  if (error != 0 && !waits) dirty_pages_.NoteError(descriptor, error);
+  if (error != 0 && waits) PagesOf(path).Settle(descriptor, false);
+  if (error != 0 && !waits) PagesOf(path).NoteError(descriptor, error);
   return Run(call, path, error, real);
 }
 
 ssize_t FaultyDisk::SyncFileSystem(const std::string& path, const RealCall& real) {
   const std::lock_guard lock(mutex_);
   const int error = Decide("syncfs", path);
-  if (error == 0) dirty_pages_.SettleAll();
-  if (error != 0) dirty_pages_.NoteErrorOfAll(error);
+  if (error == 0) PagesOf(path).SettleAll();
+  if (error != 0) PagesOf(path).NoteErrorOfAll(error);
   return Run("syncfs", path, error, real);
 }
 

@@ -1,9 +1,10 @@
-// The disk under one broker of the sweep: it traces each file call below the data directory, and
+// The disks under one broker of the sweep: it traces each file call below a data directory, and
 // fails those that the case names. preload.cc brings the calls here, from any thread.
 //
 // The environment variable DISK_SWEEP names the case's folder, which holds:
 //
-//   data/   the data directory
+//   data/   the first data directory
+//   second/ the second one, if there is one; it counts as another file system
 //   fault   "call place errno nth milliseconds", read at the start; without it nothing fails
 //   armed   while it exists, the nth such call in that place fails; then, for that many
 //           milliseconds, so does every such call in the same part (places.h)
@@ -12,7 +13,7 @@
 //           names that was made, what lost_names.py needs to undo it
 //   kept/   links to files that were removed or replaced, if the fault is of a directory's sync
 //
-// Calls below the data directory run one at a time, so that the trace has their true order.
+// Calls below the data directories run one at a time, so that the trace has their true order.
 #pragma once
 
 #include <sys/types.h>
@@ -36,7 +37,7 @@ class FaultyDisk {
  public:
   explicit FaultyDisk(std::string folder);
 
-  // The path below the data directory, or none if the file is elsewhere.
+  // The path relative to the first data directory, or none if the file is in neither.
   std::optional<std::string> Locate(int descriptor) const;
   std::optional<std::string> Locate(int directory, const char* path) const;
 
@@ -74,6 +75,7 @@ class FaultyDisk {
   std::optional<std::string> Relative(const std::string& absolute) const;
   std::string Absolute(const std::string& path) const { return root_ + "/" + path; }
   bool Exists(const std::string& path) const;
+  DirtyPages& PagesOf(const std::string& path);
   // The errno with which this call has to fail, or 0.
   int Decide(std::string_view call, const std::string& path);
   // Fails with `error`, or else makes the real call. `change` is traced if that succeeds.
@@ -84,13 +86,15 @@ class FaultyDisk {
 
   const std::string folder_;
   const std::string root_ = folder_ + "/data";
+  const std::string second_root_ = folder_ + "/second";
   Fault fault_;
   int trace_ = -1;
   std::mutex mutex_;  // guards what follows
   int calls_seen_ = 0;
   std::optional<Clock::time_point> fault_ends_;
   std::optional<ShortWrite> short_write_;
-  DirtyPages dirty_pages_;
+  DirtyPages first_pages_;
+  DirtyPages second_pages_;
 };
 
 }  // namespace kronika::sweep

@@ -32,7 +32,7 @@ class FaultyDisk(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-"))).resolve()
         self.data = self.folder / "data"
-        for name in ("data/store", "data/journal", "kept"):
+        for name in ("data/store", "data/journal", "data/topics", "second/topics", "kept"):
             (self.folder / name).mkdir(parents=True)
         (self.folder / "armed").touch()
 
@@ -43,6 +43,12 @@ class FaultyDisk(unittest.TestCase):
                    environment={"LD_PRELOAD": str(LIBRARY), "DISK_SWEEP": str(self.folder)})
         self.assertTrue((self.folder / "fired").exists())
         return [int(word) for word in done.stdout.split()]
+
+    def trace(self):
+        return [line.split("\t") for line in (self.folder / "trace").read_text().splitlines()]
+
+    def lose_names(self):
+        lost_names.undo(lost_names.lost_changes(self.trace()), self.data, self.folder / "kept")
 
     def test_a_failed_sync_drops_what_was_written_since_the_last_good_one(self):
         errors = self.errors_of(f"sync store.log {errno.ENOSPC} 2 0", """
@@ -91,9 +97,8 @@ class FaultyDisk(unittest.TestCase):
             attempt(create, "journal/0-2/1.wal")
             attempt(create, "journal/0-2/unknown")
         """)
-        trace = [line.split("\t") for line in (self.folder / "trace").read_text().splitlines()]
         self.assertEqual(["journal.directory", "journal.file", "journal.other"],
-                         [place for call, place, *_ in trace if call in ("mkdir", "create")])
+                         [place for call, place, *_ in self.trace() if call in ("mkdir", "create")])
 
     def test_a_failed_sync_of_a_directory_loses_its_names(self):
         (self.data / "store/replaced").write_text("old")
@@ -110,10 +115,45 @@ class FaultyDisk(unittest.TestCase):
             create("store/unsynced")
         """)
         self.assertEqual([0, errno.EIO, 0], errors)
-        trace = [line.split("\t") for line in (self.folder / "trace").read_text().splitlines()]
-        lost_names.undo(lost_names.lost_changes(trace), self.data, self.folder / "kept")
+        self.lose_names()
         self.assertEqual({"before": "", "replaced": "old", "removed": "removed", "after": ""},
                          {path.name: path.read_text() for path in (self.data / "store").iterdir()})
+
+    def test_a_lasting_fault_spreads_over_the_second_directory_only(self):
+        errors = self.errors_of(f"create second.reserve {errno.EIO} 1 600000", """
+            for path in ("../second/topics/room.reserved", "../second/owner", "../second/topics/disk-probe", "topics/room.reserved"):
+                attempt(create, path)
+        """)
+        self.assertEqual([errno.EIO, errno.EIO, errno.EIO, 0], errors)
+
+    def test_the_second_directory_is_another_file_system(self):
+        errors = self.errors_of(f"sync second.stamp {errno.EIO} 1 0", """
+            assert os.stat(".").st_dev != os.stat("../second").st_dev
+            file = create("../second/owner")
+            os.write(file, b"aa")
+            libc.syncfs(os.open("topics", os.O_RDONLY))
+            attempt(os.fsync, file)
+        """)
+        self.assertEqual([errno.EIO], errors)
+        self.assertEqual(b"\0\0", (self.folder / "second/owner").read_bytes())
+
+    def test_the_copy_of_a_move_loses_its_names_although_it_is_renamed(self):
+        errors = self.errors_of(f"sync_directory second.future {errno.EIO} 2 0", """
+            future = "../second/topics/a-0.7-future"
+            os.mkdir(future)
+            create(future + "/before")
+            attempt(sync_directory, future)
+            create(future + "/lost")
+            libc.syncfs(os.open("topics", os.O_RDONLY))
+            attempt(sync_directory, future)
+            create(future + "/after")
+            os.rename(future, "../second/topics/a-0")
+            attempt(sync_directory, "../second/topics/a-0")
+            create("../second/topics/a-0/unsynced")
+        """)
+        self.assertEqual([0, errno.EIO, 0], errors)
+        self.lose_names()
+        self.assertEqual({"before", "after"}, {path.name for path in (self.folder / "second/topics/a-0").iterdir()})
 
 
 if __name__ == "__main__":

@@ -81,8 +81,9 @@ class Ledger:
         broker.ask("OffsetCommit", 7, group_id=GROUP, topics=[{"name": name, "partitions": [{"committed_offset": offset}]}])
         self.offsets[name] = {offset}
 
-    def check(self, broker):
-        for name in self.topics:
+    def check(self, broker, names=None):
+        """Of the records, only those of the topics in `names`, if it is given."""
+        for name in self.topics if names is None else names:
             try:
                 self._check_records(broker, name)
             except AssertionError as error:

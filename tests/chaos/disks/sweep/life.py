@@ -1,4 +1,7 @@
-"""The scripted life of one broker, as a list of phases. A phase ends when the broker has done the work that it causes."""
+"""The scripted lives of a broker with one data directory and with two, as lists of phases.
+
+A phase ends when the broker has done the work that it causes.
+"""
 
 import functools
 
@@ -16,11 +19,25 @@ if SHARD_COUNT:
     # New topics go to the shards in turn, and the checkpoint that `doomed` causes must cover `quiet`.
     # As the fifth topic it shares the first one's shard, if there are two or four.
     TOPICS["doomed"] = TOPICS.pop("doomed")
+# The topics that begin in the first of two directories.
+NEAR = {"arriving": SMALL_SEGMENTS} | {f"near{number}": {} for number in range(1, len(TOPICS))}
+STARTS = ("first_start", "start", "replay")  # before which no broker runs
+MOVES = ("move_in", "move_out")
 
 
 class Life:
+    HAS_SECOND = False
+    PREFIX = ""  # of its phases in the names of cases
+    PHASES = ("first_start", "create_topics", "small_batches", "stop",
+              "start", "first_large_batches", "large_batches", "roll", "compaction", "delete_records", "checkpoint", "delete_topic", "kill",
+              "replay", "read")
+
     def __init__(self, broker, ledger):
         self.broker, self.ledger = broker, ledger
+        self.home = broker.second or broker.data  # of TOPICS
+
+    def is_swept(self, phase, _place):
+        return phase != "kill"
 
     def produce(self, topic, size, count=1):
         return [self.ledger.produce(self.broker, topic, size) for _ in range(count)][-1]
@@ -29,11 +46,11 @@ class Life:
         """After a fault the broker may put its background work off, which harms no client."""
         self.broker.wait(lambda: self.broker.fault_is_over() or condition(), what)
 
-    def files(self, pattern):
+    def files(self, pattern, directory=None):
         try:
-            return list(self.broker.data.glob(pattern))
+            return list((directory or self.home).glob(pattern))
         except FileNotFoundError:  # a directory was removed meanwhile
-            return self.files(pattern)
+            return self.files(pattern, directory)
 
     def segment_bytes(self, topic):
         return sum(path.stat().st_size for path in self.files(f"topics/{topic}-0/*.log"))
@@ -46,7 +63,8 @@ class Life:
 
     def first_start(self):
         self.broker.start()
-        self.await_work(lambda: len(self.files("journal/**/*.wal")) >= JOURNALS * JOURNAL_FILES, "each journal has all its files")
+        self.await_work(lambda: len(self.files("journal/**/*.wal", self.broker.data)) >= JOURNALS * JOURNAL_FILES,
+                        "each journal has all its files")
 
     def create_topics(self):
         for name, configs in TOPICS.items():
@@ -116,7 +134,71 @@ class Life:
         self.ledger.check(self.broker)
 
 
-PHASES = ("first_start", "create_topics", "small_batches", "stop",
-          "start", "first_large_batches", "large_batches", "roll", "compaction", "delete_records", "checkpoint", "delete_topic", "kill",
-          "replay", "read")
-STARTS = ("first_start", "start", "replay")  # before which no broker runs
+class LifeWithSecond(Life):
+    """TOPICS lie in the second directory. Before the kill, one replica moves into it and one out of it."""
+
+    HAS_SECOND = True
+    PREFIX = "two_"
+    PHASES = (*Life.PHASES[:Life.PHASES.index("kill")], "fill_moving", *MOVES, *Life.PHASES[Life.PHASES.index("kill"):])
+
+    def is_swept(self, phase, place):
+        """Outside the moves, the first directory is left to the other life."""
+        return phase not in ("fill_moving", "kill") and (phase in MOVES or place.startswith("second.") or place == "top.register")
+
+    def is_only_in(self, directory, topic):
+        other = self.broker.data if directory == self.broker.second else self.broker.second
+        return (directory / f"topics/{topic}-0").exists() and not (other / f"topics/{topic}-0").exists()
+
+    def await_settled_folders(self):
+        """Every move ends, and leaves neither a part of a copy nor a second one."""
+        def is_settled():
+            first, second = ({path.name for path in self.files("topics/*-*/", each)} for each in (self.broker.data, self.broker.second))
+            return not any(name.endswith("-future") or (name.endswith("-0") and name in first & second) for name in first | second)
+
+        self.await_moves()
+        self.broker.wait(is_settled, "each replica has one folder")
+
+    def await_moves(self):
+        self.broker.wait(lambda: not self.broker.metric("kronika_data_dir_moves_pending"), "the moves end")
+
+    def create_topics(self):
+        """New replicas go to the two directories in turn. With two or four shards, `quiet` and `doomed` still share one."""
+        for pair in zip(NEAR.items(), TOPICS.items(), strict=True):
+            for name, configs in pair:
+                self.ledger.create(self.broker, name, configs)
+                self.broker.ask("ListOffsets", 2, replica_id=-1, topics=[{"name": name, "partitions": [{"timestamp": -1}]}])
+
+    def small_batches(self):
+        super().small_batches()
+        for name in NEAR:
+            self.produce(name, SMALL)
+
+    def fill_moving(self):
+        """Each of the two gets a full segment and a begun one. The last batch is only in the journal."""
+        assert self.broker.fault_has_fired() or all(self.is_only_in(self.home, name) for name in TOPICS.keys() - {"doomed"}), \
+            "the topics are not in the second directory"
+        for name in ("arriving", "rolled"):
+            self.produce(name, LARGE, 4)
+            self.produce(name, SMALL)
+
+    def move(self, topic, source, target):
+        self.broker.ask("AlterReplicaLogDirs", 1, dirs=[{"path": str(target), "topics": [{"name": topic, "partitions": [0]}]}])
+        self.produce(topic, SMALL)
+        self.await_work(lambda: not self.files(f"topics/{topic}-*", source), "the original is removed")
+        self.produce(topic, LARGE)
+        self.produce(topic, SMALL)
+
+    def move_in(self):
+        self.move("arriving", self.broker.data, self.broker.second)
+
+    def move_out(self):
+        self.move("rolled", self.broker.second, self.broker.data)
+
+
+LIVES = (Life, LifeWithSecond)
+
+
+def find_phase(name):
+    """(the life, its phase) for a phase as a case names it."""
+    script = LifeWithSecond if name.startswith(LifeWithSecond.PREFIX) else Life
+    return script, name.removeprefix(script.PREFIX)

@@ -21,6 +21,23 @@ def directory_of(path):
     return PurePosixPath(path).parent
 
 
+def is_in_second(path):
+    return str(path).startswith("../second")
+
+
+def renamed(path, change):
+    """The name that a path has after a rename of it or of a directory above it."""
+    path = PurePosixPath(path)
+    return change.path / path.relative_to(change.source) if path.is_relative_to(change.source) else path
+
+
+def follow(change, later):
+    """The same change, named as after a later one, which may have renamed its directory."""
+    if later.kind != "renamed" or not directory_of(change.path).is_relative_to(later.source):
+        return change
+    return change._replace(path=str(renamed(change.path, later)), source=change.source and str(renamed(change.source, later)))
+
+
 def lost_changes(trace):
     """Oldest first. A change is left out if a later one that is not lost has touched the same name."""
     changes, unsynced, lost, failed = [], {}, set(), set()
@@ -31,20 +48,32 @@ def lost_changes(trace):
         if change:
             unsynced.setdefault(directory_of(path), []).append(len(changes))
             changes.append(Change(path, *change))
+            if changes[-1].kind == "renamed":
+                for directory in [each for each in unsynced if each.is_relative_to(changes[-1].source)]:
+                    unsynced.setdefault(renamed(directory, changes[-1]), []).extend(unsynced.pop(directory))
+                failed = {renamed(directory, changes[-1]) for directory in failed}
         elif call == "syncfs" and error == "0":
-            unsynced.clear()
+            unsynced = {directory: each for directory, each in unsynced.items() if is_in_second(directory) != is_in_second(path)}
         elif call == "sync_directory":
             covered = unsynced.pop(PurePosixPath(path), [])
             if error != "0":
                 lost.update(covered)
                 failed.add(PurePosixPath(path))
     lost.update(index for directory in failed for index in unsynced.get(directory, []))
-    last_kept = {name: index for index, change in enumerate(changes) if index not in lost for name in (change.path, change.source) if name}
-    return [changes[index] for index in sorted(lost)
-            if all(last_kept.get(name, -1) < index for name in (changes[index].path, changes[index].source))]
+    undone = []
+    for index in sorted(lost):
+        change = changes[index]
+        for later in (each for number, each in enumerate(changes) if number > index and number not in lost):
+            if {change.path, change.source} & {later.path, later.source} - {""}:
+                break
+            change = follow(change, later)
+        else:
+            undone.append(change)
+    return undone
 
 
 def undo(changes, data, kept):
+    """`data` is the first data directory, to which the paths of the second are relative too."""
     for change in reversed(changes):
         path = data / change.path
         if not path.parent.is_dir():

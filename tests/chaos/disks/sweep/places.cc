@@ -22,6 +22,8 @@ constexpr std::array kRules = std::to_array<Rule>({
     {"journal/[0-9]*-[0-9]*", "journal.directory"},  // of a shard
     {"journal/*", "journal.other"},
     {"topics", "topics.directory"},
+    {"topics/*-future", "topics.future"},  // the folder into which a move copies
+    {"topics/*-future/*", "topics.copy"},
     {"topics/*/*.log", "topics.segment"},
     {"topics/*/*.log.*", "topics.segment"},
     {"topics/*/*", "topics.side"},
@@ -34,6 +36,19 @@ constexpr std::array kRules = std::to_array<Rule>({
     {"store/[0-9]*.dbtmp", "store.current"},
     {"store/*", "store.other"},
     {"identity*", "top.identity"},
+    {"data-dirs*", "top.register"},
+    {"../second", "second.directory"},
+    {"../second/owner*", "second.stamp"},
+    {"../second/topics", "second.topics"},
+    {"../second/topics/room.reserved*", "second.reserve"},
+    {"../second/topics/disk-probe", "second.probe"},
+    {"../second/topics/*-future", "second.future"},
+    {"../second/topics/*-future/*", "second.copy"},
+    {"../second/topics/*/*.log", "second.segment"},
+    {"../second/topics/*/*.log.*", "second.segment"},
+    {"../second/topics/*/*", "second.side"},
+    {"../second/topics/*", "second.partition"},
+    {"../second/*", "second.other"},
 });
 
 }  // namespace

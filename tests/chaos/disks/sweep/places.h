@@ -9,10 +9,16 @@
 
 namespace kronika::sweep {
 
-// `path` is relative to the data directory, which is "".
+inline constexpr std::string_view kSecondDirectory = "../second";
+
+// `path` is relative to the first data directory, which is "".
 std::string_view PlaceOf(std::string_view path);
 
-// The journal, the topics, the store, or the files beside them.
+inline bool IsInSecondDirectory(std::string_view path) {
+  return path.starts_with(kSecondDirectory);
+}
+
+// The journal, the topics, the store, the files beside them, or all of the second directory.
 inline std::string_view PartOf(std::string_view place) {
   return place.substr(0, place.find('.'));
 }

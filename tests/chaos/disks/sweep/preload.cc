@@ -1,9 +1,10 @@
 // The library that the sweep preloads into a broker. It takes the place of libc's file functions,
-// also for RocksDB and the C++ library, and hands those below the data directory to FaultyDisk.
+// also for RocksDB and the C++ library, and hands those below a data directory to FaultyDisk.
 // Without DISK_SWEEP in the environment it changes nothing.
 //
-// It also presents the data directory as ext4 on an idle device with a write cache, since the
-// broker uses syncfs only there. The kernel's files that say so are replaced by the case's.
+// It also presents each data directory as ext4 on an idle device of its own with a write cache,
+// since the broker uses syncfs only there. The kernel's files that say so are replaced by the
+// case's.
 //
 // Called from any thread. FaultyDisk's own file calls go straight to libc.
 #include <dirent.h>
@@ -24,6 +25,7 @@
 #include <vector>
 
 #include "tests/chaos/disks/sweep/faulty_disk.h"
+#include "tests/chaos/disks/sweep/places.h"
 
 // libc's own function.
 #define REAL(name)                                                                           \
@@ -58,7 +60,7 @@ struct Target {
   const char* path = nullptr;
 };
 
-// Calls `below(path)` for a file below the data directory, and `real()` for any other.
+// Calls `below(path)` for a file below a data directory, and `real()` for any other.
 template <class Real, class Below>
 auto Route(Target target, const Real& real, const Below& below) -> decltype(real()) {
   if (disk == nullptr || is_inside) return real();
@@ -95,6 +97,15 @@ int Remove(Target target, const Real& real) {
 template <class Real>
 int Sync(int file, const Real& real) {
   return Route({file}, real, [&](const auto& path) { return disk->Sync(file, path, real); });
+}
+
+template <class Real>
+int Stat(Target target, struct stat* status, const Real& real) {
+  return Route(target, real, [&](const auto& path) {
+    const ssize_t result = disk->Call("stat", path, real);
+    if (result == 0 && IsInSecondDirectory(path)) ++status->st_dev;
+    return result;
+  });
 }
 
 // The case's file that stands for one of the kernel's, or "".
@@ -274,8 +285,8 @@ REPLACE(int, remove, (const char* name)) {
 }
 
 REPLACE(int, fstatat, (int directory, const char* name, struct stat* status, int flags)) {
-  return Plain("stat", {directory, name},
-               [&] { return REAL(fstatat)(directory, name, status, flags); });
+  return Stat({directory, name}, status,
+              [&] { return REAL(fstatat)(directory, name, status, flags); });
 }
 
 REPLACE(int, stat, (const char* name, struct stat* status)) {
@@ -287,7 +298,7 @@ REPLACE(int, lstat, (const char* name, struct stat* status)) {
 }
 
 REPLACE(int, fstat, (int file, struct stat* status)) {
-  return Plain("stat", {file}, [&] { return REAL(fstat)(file, status); });
+  return Stat({file}, status, [&] { return REAL(fstat)(file, status); });
 }
 
 REPLACE(int, access, (const char* name, int mode)) {

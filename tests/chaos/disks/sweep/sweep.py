@@ -3,6 +3,7 @@
 
     sweep.py                       a sample
     sweep.py '*'                   all cases
+    sweep.py 'two_*'               those of a broker with two data directories
     sweep.py '*/store.*/sync/*'    the cases that match; cases.py explains their names
 
 KRONIKA_SWEEP_SEED draws another sample, and other calls to fail once.
@@ -26,12 +27,14 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "support"))
 import cases
 import ports
 from cluster import BINARY, SANITIZED, Kronika
+from life import LIVES, MOVES, Life, LifeWithSecond, find_phase
 from process import ROOT
 from swept_broker import LIBRARY, SHARD_COUNT
 from trial import NotFired, Trial, discover
 
 SEED = int(os.environ.get("KRONIKA_SWEEP_SEED", "1"))
-SAMPLE_CASES = 130
+SAMPLE_CASES = {Life: 76, LifeWithSecond: 28}
+SAMPLE_WEIGHTS = {LifeWithSecond.PREFIX + phase: 3 for phase in MOVES}
 DISCOVERIES = 3  # a point counts if each of these lives reaches it
 TRIES_TO_FIRE = 5
 JOB_BYTES = (300 + 150 * SHARD_COUNT) << 20  # of files
@@ -46,12 +49,12 @@ class Sweep:
         for _ in range(options.jobs):
             self.ports.put([ports.free_port() for _ in range(3)])
 
-    def find_points(self, lives):
+    def find_points(self, script, lives):
         """{point: the calls that each life makes there at least}"""
         own = self.ports.get()
-        found = [discover(self.folder / "life", own, self.saved)]
+        found = [discover(script, self.folder / f"{script.PREFIX}life", own, self.saved)]
         for _ in range(lives - 1):
-            found.append(discover(self.folder / "again", own))
+            found.append(discover(script, self.folder / "again", own))
             shutil.rmtree(self.folder / "again")
         self.ports.put(own)
         return {point: count for point in found[0] if (count := min(each.get(point, 0) for each in found))}
@@ -75,7 +78,7 @@ class Sweep:
         except AssertionError as error:
             if self.options.keep:
                 shutil.copytree(folder, self.options.keep / str(case).replace("/", "-"), dirs_exist_ok=True,
-                                ignore=shutil.ignore_patterns("data", "killed", "kept"))
+                                ignore=shutil.ignore_patterns("data", "second", "killed", "kept"))
             return self._fail(case, error)
         finally:
             shutil.rmtree(folder)
@@ -92,14 +95,20 @@ class Sweep:
     def choose_cases(self):
         patterns = self.options.cases
         if patterns and not set("*?[") & set("".join(patterns)):
-            self.find_points(1)
+            for script in {find_phase(name)[0] for name in patterns}:
+                self.find_points(script, 1)
             return [cases.Case.parse(name) for name in patterns]
-        counts = self.find_points(DISCOVERIES)
-        every = cases.all_cases(counts, SEED)
-        print(f"the life has {len(counts)} points and {len(every)} cases; seed {SEED}", flush=True)
-        if not patterns:
-            return cases.sample(every, SEED, SAMPLE_CASES)
-        return [case for case in every if any(fnmatch.fnmatchcase(str(case), pattern) for pattern in patterns)]
+        chosen = []
+        for script in LIVES:
+            counts = self.find_points(script, DISCOVERIES)
+            every = cases.all_cases(counts, SEED)
+            print(f"the life with {'two directories' if script.HAS_SECOND else 'one directory'} has {len(counts)} points and "
+                  f"{len(every)} cases; seed {SEED}", flush=True)
+            if patterns:
+                chosen += [case for case in every if any(fnmatch.fnmatchcase(str(case), pattern) for pattern in patterns)]
+            else:
+                chosen += cases.sample(every, SEED, SAMPLE_CASES[script], SAMPLE_WEIGHTS)
+        return chosen
 
     def run(self):
         begin = time.monotonic()
@@ -114,7 +123,7 @@ class Sweep:
         finally:
             pool.shutdown(cancel_futures=True)
         cpu = sum(sum(resource.getrusage(who)[:2]) for who in (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
-        counts = ", ".join(f"{outcomes[name]} {name}" for name in ("served", "exited", "stopped", "failed"))
+        counts = ", ".join(f"{outcomes[name]} {name}" for name in ("served", "offline", "exited", "stopped", "failed"))
         print(f"{len({case.point for case in chosen})} points, {len(chosen)} cases: {counts}; "
               f"{time.monotonic() - begin:.0f} s, {cpu:.0f} s of CPU")
         if not outcomes["failed"]:

@@ -30,14 +30,27 @@ class Exited(Exception):
     """The broker's process has ended."""
 
 
-def copy_directory(source, target):
-    run(["cp", "-a", "--sparse=always", source, target], BOUND_SECONDS)
+class WentOffline(Exception):
+    """The broker goes on without its second directory."""
+
+
+def data_directories(folder):
+    return [path for path in (folder / "data", folder / "second") if path.exists()]
+
+
+def copy_directories(source, target):
+    """The data directories in one folder, into another."""
+    target.mkdir(exist_ok=True)
+    run(["cp", "-a", "--sparse=always", *data_directories(source), target], BOUND_SECONDS)
 
 
 class Broker:
-    def __init__(self, folder, ports):
+    def __init__(self, folder, ports, has_second):
         """`ports` are for clients, peers and the admin server."""
         self.folder, self.data = folder, folder / "data"
+        self.second = folder / "second" if has_second else None
+        self.needs_second = has_second  # whether a wait ends when that directory goes offline
+        self.is_stopping = False
         self.port, peer_port, self.admin_port = ports
         self.peers = f"1@127.0.0.1:{peer_port}"
         self.process = None
@@ -47,6 +60,8 @@ class Broker:
         settings = SETTINGS | {"data_dir": self.data, "listeners": f"PLAINTEXT://127.0.0.1:{self.port}", "cluster_peers": self.peers,
                                "peer_listener": f"127.0.0.1:{peer_port}", "admin_listener": f"127.0.0.1:{self.admin_port}"}
         lines = [f"{key}: {value}\n" for key, value in settings.items()]
+        if has_second:
+            lines.append(f"data_dirs: [{self.second}]\n")
         lines += ["broker_defaults:\n", *(f"  {key}: {value}\n" for key, value in BROKER_DEFAULTS.items())]
         (folder / "kept").mkdir(parents=True)
         (folder / "kronika.yaml").write_text("".join(lines))
@@ -63,15 +78,19 @@ class Broker:
     def format(self):
         (self.folder / "founding").write_text(run([BINARY, "format", "--brokers", self.peers], BOUND_SECONDS).stdout)
         run([BINARY, "format", "--config", self.folder / "kronika.yaml", "--from", self.folder / "founding"], BOUND_SECONDS)
+        if self.second:
+            self.second.mkdir(exist_ok=True)  # as a mount point
 
     def start(self):
         self._starts += 1
+        self.is_stopping = False
         self.process = Process([BINARY, "start", "--config", self.folder / "kronika.yaml"], self.folder / f"start-{self._starts}.log",
                                {"LD_PRELOAD": str(LIBRARY), "DISK_SWEEP": str(self.folder)})
         self.ask("Metadata", 4, topics=[])
 
     def stop(self):
         """Raises Exited unless the exit code is 0."""
+        self.is_stopping = True
         if self._end(signal.SIGTERM) != 0:
             raise Exited
 
@@ -87,7 +106,7 @@ class Broker:
         """The copy is what a kill at this moment would leave."""
         self.process.signal(signal.SIGSTOP)
         self.wait(lambda: os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOHANG | os.WNOWAIT), "the broker pauses")
-        copy_directory(self.data, target)
+        copy_directories(self.folder, target)
         self.process.signal(signal.SIGCONT)
 
     def plan_fault(self, call, place, error, nth, seconds):
@@ -104,6 +123,9 @@ class Broker:
     def fault_has_fired(self):
         return (self.folder / "fired").exists()
 
+    def seconds_since_fault(self):
+        return time.time() - (self.folder / "fired").stat().st_mtime
+
     def fault_is_over(self):
         if self._fault_end is None and self.fault_has_fired():
             self._fault_end = time.monotonic() + self._fault_seconds
@@ -117,8 +139,13 @@ class Broker:
     def trace(self):
         return [line.split("\t") for line in (self.folder / "trace").read_text().splitlines()]
 
+    def expect_second(self):
+        """Raises WentOffline if the present process has run without its second directory."""
+        if self.needs_second and f"{self.second} is offline" in self.process.output():
+            raise WentOffline
+
     def wait(self, condition, what):
-        """As wait_for, but raises Exited as soon as the process has ended. The pauses grow with the wait."""
+        """As wait_for, but raises Exited or WentOffline as soon as that has happened. The pauses grow with the wait."""
         begin = time.monotonic()
 
         def holds():
@@ -126,6 +153,7 @@ class Broker:
                 raise Exited
             self.fault_is_over()  # starts its clock
             if not (value := condition()):
+                self.expect_second()
                 time.sleep(min((time.monotonic() - begin) / 10, 0.5))
             return value
         return wait_for(holds, BOUND_SECONDS, what, POLL_SECONDS)
@@ -138,7 +166,8 @@ class Broker:
             nonlocal last
             try:
                 self._connection = self._connection or wire.Connection(self.port, BOUND_SECONDS)
-                told = innermost(APIS[api].ask(self._connection, version, **request))
+                answer = APIS[api].ask(self._connection, version, **request)
+                told = innermost(answer["results"][0] if api == "AlterReplicaLogDirs" else answer)
             except OSError as error:
                 self._disconnect()
                 last = error
@@ -167,3 +196,10 @@ class Broker:
             finally:
                 connection.close()
         return float(self.wait(read, f"the admin port reports {name}"))
+
+    def second_is_online(self):
+        return self.metric(f'kronika_data_dir_online{{path="{self.second}"}}') == 1
+
+    def health(self):
+        done = run([BINARY, "cluster", "health", "-b", f"127.0.0.1:{self.port}"], BOUND_SECONDS, check=False)
+        return done.stdout + done.stderr
