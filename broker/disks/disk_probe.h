@@ -17,7 +17,7 @@ namespace kronika::broker {
 
 class DiskProbe {
  public:
-  // `on_failed` is told if the file cannot even be opened for an I/O error.
+  // `on_failed` is called if the file cannot even be opened for an I/O error.
   DiskProbe(Loop& loop, Files& files, std::function<void(const Error&)> on_failed)
       : files_(files), on_failed_(std::move(on_failed)), scope_(loop) {}
 

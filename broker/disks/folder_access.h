@@ -2,7 +2,7 @@
 // open files. A move learns from it what has changed, holds the calls for a moment, and then points
 // them to another directory (folder_move.h).
 //
-// On that loop. It lives while a call, an open file or a move refers to it. Paths are below the
+// On that loop. It exists while a call, an open file or a move refers to it. Paths are below the
 // root, and include those of the folders beside this one, such as that of an install.
 #pragma once
 

@@ -56,12 +56,16 @@ void FolderMove::Cancel(Error why) {
   failure_ = std::move(why);
   Thaw();
   // This ends a call that waits for room there.
-  target_.RemoveAll(future_,
-                    [](const Status& status) { IgnoreError(status, "GiveUp() repeats it"); });
+  is_cancel_removing_ = true;
+  target_.RemoveAll(future_, scope_.Guard([this](const Status& status) {
+    IgnoreError(status, "GiveUp() repeats it");
+    is_cancel_removing_ = false;
+  }));
 }
 
 bool FolderMove::EndsWith(const Status& status) {
-  if (!failure_ && access_->is_disturbed()) failure_ = Busy("the replica is receiving a snapshot");
+  if (!failure_ && access_->is_disturbed())
+    failure_ = Busy("the replica is receiving a snapshot, or its disk has reported an error");
   if (!failure_ && !status) failure_ = status.error();
   if (failure_) GiveUp();
   return failure_.has_value();
@@ -131,7 +135,9 @@ void FolderMove::SyncOriginals() {
 void FolderMove::TryAgain() {
   Release();
   const Status may_go_on =
-      ++attempts_ < kAttemptsMax ? Status() : std::unexpected(Busy("its files stay in use"));
+      ++attempts_ < kAttemptsMax
+          ? Status()
+          : std::unexpected(Busy("its files stay in use, or wait for disk space"));
   scope_.RunAfter(kAttemptPause,
                   [may_go_on, next = Then(&FolderMove::CopyRound)]() mutable { next(may_go_on); });
 }
@@ -224,8 +230,14 @@ void FolderMove::GiveUp() {
   }
   wal::RunSideBySide(std::move(steps), scope_.Guard([this](const Status& removed) {
     IgnoreError(removed, "the next start removes it");
-    std::exchange(done_, nullptr)(std::unexpected(*failure_));
+    EndWithFailure();
   }));
+}
+
+// A late removal would unlink the files of the next move to this target.
+void FolderMove::EndWithFailure() {
+  if (!is_cancel_removing_) return std::exchange(done_, nullptr)(std::unexpected(*failure_));
+  scope_.RunAfter(5 * kQuietPoll, [this] { EndWithFailure(); });
 }
 
 }  // namespace kronika::broker

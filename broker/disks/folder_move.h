@@ -70,6 +70,7 @@ class FolderMove {
   void Thaw();
   void Release();
   void GiveUp();
+  void EndWithFailure();
 
   const Environment& environment_;
   const std::string folder_;
@@ -89,6 +90,7 @@ class FolderMove {
   std::vector<std::unique_ptr<File>> others_;  // for each, its copy; after the switch its original
   bool is_named_ = false;
   bool is_recorded_ = false;
+  bool is_cancel_removing_ = false;
   Scope scope_{environment_.loop};
 };
 

@@ -27,23 +27,21 @@ void FolderMoves::Store(const std::string& folder, std::optional<DataDirId> targ
 
 void FolderMoves::Want(const std::string& folder, GroupId group, DataDirId target) {
   Store(folder, target);
+  stalled_.erase(folder);
   const auto running = running_.find(folder);
   if (running != running_.end() && running->second->target() == target) {
-    wishes_[folder] = {group, target};
+    requests_[folder] = {group, target};
     return;
   }
   if (running != running_.end()) running->second->Cancel(Superseded());
-  if (placements().Find(folder).dir == target) {
-    wishes_.erase(folder);
-    return;
-  }
-  Wish& wish = wishes_[folder];
-  wish = {.group = group, .target = target, .is_queued = wish.is_queued};
+  if (placements().Find(folder).dir == target) return EndRequest(folder);
+  Request& request = requests_[folder];
+  request = {.group = group, .target = target, .is_queued = request.is_queued};
   Enqueue(folder);
 }
 
 bool FolderMoves::Forget(const std::string& folder) {
-  wishes_.erase(folder);
+  EndRequest(folder);
   const auto running = running_.find(folder);
   if (running != running_.end()) running->second->Cancel(Superseded());
   return running != running_.end();
@@ -55,16 +53,17 @@ void FolderMoves::StopAll() {
 }
 
 std::optional<ReplicaPlace::Move> FolderMoves::Find(const std::string& folder) const {
-  const auto wish = wishes_.find(folder);
-  if (wish == wishes_.end()) return std::nullopt;
+  const auto request = requests_.find(folder);
+  if (request == requests_.end()) return std::nullopt;
   const auto running = running_.find(folder);
-  const bool copies = running != running_.end() && running->second->target() == wish->second.target;
-  return {{wish->second.target, copies ? running->second->copied_bytes() : 0}};
+  const bool copies =
+      running != running_.end() && running->second->target() == request->second.target;
+  return {{request->second.target, copies ? running->second->copied_bytes() : 0}};
 }
 
 void FolderMoves::Enqueue(const std::string& folder) {
-  const auto wish = wishes_.find(folder);
-  if (wish == wishes_.end() || std::exchange(wish->second.is_queued, true)) return;
+  const auto request = requests_.find(folder);
+  if (request == requests_.end() || std::exchange(request->second.is_queued, true)) return;
   queue_.push_back(folder);
   if (running_.size() < kAtOnce && queue_.size() == 1) scope_.Post([this] { StartSome(); });
 }
@@ -73,17 +72,18 @@ void FolderMoves::StartSome() {
   while (!is_stopped_ && running_.size() < kAtOnce && !queue_.empty()) {
     const std::string folder = std::move(queue_.front());
     queue_.pop_front();
-    const auto found = wishes_.find(folder);
-    if (found == wishes_.end() || !std::exchange(found->second.is_queued, false)) continue;
+    const auto found = requests_.find(folder);
+    if (found == requests_.end() || !std::exchange(found->second.is_queued, false)) continue;
     if (running_.contains(folder)) continue;  // its end puts it into the queue again
-    const Wish wish = found->second;
-    if (const std::string why = environment_.obstacle(wish.target, wish.group, 0); !why.empty()) {
+    const Request request = found->second;
+    if (const std::string why = environment_.obstacle(request.target, request.group, 0);
+        !why.empty()) {
       GiveUp(folder, why);
       continue;
     }
     auto& move = running_[folder];
-    move = std::make_unique<FolderMove>(environment_.move, folder, wish.group, wish.target);
-    move->Start([this, folder, target = wish.target](const Status& outcome) {
+    move = std::make_unique<FolderMove>(environment_.move, folder, request.group, request.target);
+    move->Start([this, folder, target = request.target](const Status& outcome) {
       scope_.Post([=, this] { OnEnded(folder, target, outcome); });
     });
     if (!std::exchange(is_watching_, true)) scope_.RunAfter(kWatchPeriod, [this] { Watch(); });
@@ -94,10 +94,10 @@ void FolderMoves::Watch() {
   is_watching_ = !running_.empty();
   if (is_watching_) scope_.RunAfter(kWatchPeriod, [this] { Watch(); });
   for (const auto& [folder, move] : running_) {
-    const auto wish = wishes_.find(folder);
-    if (wish == wishes_.end()) continue;
+    const auto request = requests_.find(folder);
+    if (request == requests_.end()) continue;
     std::string why =
-        environment_.obstacle(move->target(), wish->second.group, move->copied_bytes());
+        environment_.obstacle(move->target(), request->second.group, move->copied_bytes());
     if (!why.empty()) move->Cancel({ErrorCode::kNoSpace, std::move(why)});
   }
 }
@@ -108,16 +108,15 @@ void FolderMoves::OnEnded(const std::string& folder, DataDirId target, const Sta
     ++completed_;
     environment_.log.Info("{}: moved to {}", folder, placements().dirs()[target].path);
   }
-  if (const auto found = wishes_.find(folder); found != wishes_.end()) {
-    Wish& wish = found->second;
-    if (wish.target == placements().Find(folder).dir) {
-      wishes_.erase(found);
-    } else if (outcome || wish.target != target || outcome.error().code == ErrorCode::kShutdown) {
+  if (const auto found = requests_.find(folder); found != requests_.end()) {
+    const Request& request = found->second;
+    if (request.target == placements().Find(folder).dir) {
+      EndRequest(folder);
+    } else if (outcome || request.target != target ||
+               outcome.error().code == ErrorCode::kShutdown) {
       Enqueue(folder);
     } else if (outcome.error().code == ErrorCode::kBusy) {
-      environment_.log.Debug("{}: its move waits: {}", folder, outcome.error().text);
-      wish.pause = std::clamp(2 * wish.pause, kRetryPauseMin, kRetryPauseMax);
-      scope_.RunAfter(wish.pause, [this, folder] { Enqueue(folder); });
+      RetryLater(folder, outcome.error());
     } else {
       GiveUp(folder, outcome.error().Describe());
     }
@@ -125,11 +124,30 @@ void FolderMoves::OnEnded(const std::string& folder, DataDirId target, const Sta
   StartSome();
 }
 
+void FolderMoves::RetryLater(const std::string& folder, const Error& why) {
+  Request& request = requests_.at(folder);
+  const Duration before = request.pause;
+  request.pause = std::clamp(2 * before, kRetryPauseMin, kRetryPauseMax);
+  stalled_.insert(folder);
+  scope_.RunAfter(request.pause, [this, folder] { Enqueue(folder); });
+  if (request.pause < kRetryPauseMax) return;
+  if (before < kRetryPauseMax) {
+    environment_.log.Warn("{}: cannot move to {} yet: {}; it is retried every minute", folder,
+                          placements().dirs()[request.target].path, why.text);
+  }
+  environment_.on_stalled(request.group);
+}
+
+void FolderMoves::EndRequest(const std::string& folder) {
+  requests_.erase(folder);
+  stalled_.erase(folder);
+}
+
 void FolderMoves::GiveUp(const std::string& folder, const std::string& why) {
   ++given_up_;
   environment_.log.Warn("{}: giving up its move to {}: {}", folder,
-                        placements().dirs()[wishes_.at(folder).target].path, why);
-  wishes_.erase(folder);
+                        placements().dirs()[requests_.at(folder).target].path, why);
+  EndRequest(folder);
   Store(folder, std::nullopt);
 }
 

@@ -1,7 +1,7 @@
 // FolderMoves: the moves of one shard's replicas between data directories: those that are wanted,
 // and the few that are under way.
 //
-// On the shard's loop. A wish is in the folder's record, so after a restart its move begins anew.
+// On the shard's loop. A request is in the folder's record, so after a restart its move begins anew.
 // It ends when the replica has arrived or is gone, or when the target cannot take it.
 #pragma once
 
@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -28,22 +29,26 @@ class FolderMoves {
     // Why the directory cannot take the group's replica, of which so many bytes are there already.
     // Empty: it can.
     std::function<std::string(DataDirId, GroupId, std::uint64_t copied_bytes)> obstacle;
+    // After each attempt, once the replica has been too busy to move for about a minute.
+    std::function<void(GroupId)> on_stalled;
   };
 
   explicit FolderMoves(Environment environment) : environment_(std::move(environment)) {}
 
-  // In place of an earlier wish. The directory in which the folder lies ends that.
+  // In place of an earlier request. The directory in which the folder lies ends that.
   void Want(const std::string& folder, GroupId group, DataDirId target);
   // The folder is to be removed. Returns whether that has to wait for its move.
   bool Forget(const std::string& folder);
-  // Before a stop. The wishes stay in the store.
+  // Before a stop. The requests stay in the store.
   void StopAll();
 
   std::optional<ReplicaPlace::Move> Find(const std::string& folder) const;
-  MoveCounters counters() const { return {wishes_.size(), completed_, given_up_}; }
+  MoveCounters counters() const {
+    return {requests_.size(), stalled_.size(), completed_, given_up_};
+  }
 
  private:
-  struct Wish {
+  struct Request {
     GroupId group;
     DataDirId target = kFirstDataDir;
     Duration pause = {};  // after the last attempt
@@ -56,11 +61,14 @@ class FolderMoves {
   void StartSome();
   void Watch();
   void OnEnded(const std::string& folder, DataDirId target, const Status& outcome);
+  void RetryLater(const std::string& folder, const Error& why);
+  void EndRequest(const std::string& folder);
   void GiveUp(const std::string& folder, const std::string& why);
 
   const Environment environment_;
-  std::map<std::string, Wish> wishes_;  // these two by folder
+  std::map<std::string, Request> requests_;  // these two by folder
   std::map<std::string, std::unique_ptr<FolderMove>> running_;
+  std::set<std::string> stalled_;  // the requests that have a pause
   std::deque<std::string> queue_;
   bool is_watching_ = false;
   bool is_stopped_ = false;

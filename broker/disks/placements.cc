@@ -24,8 +24,8 @@ void Placements::Table::Set(const std::string& folder, const Entry& entry) {
 
 DataDirId Placements::Table::Choose(const std::string& folder, bool is_internal,
                                     const std::vector<DirSuitability>& suitability) {
-  const auto wish = preferred.extract(folder);
-  if (wish && suitability[wish.mapped()] < DirSuitability::kLow) return wish.mapped();
+  const auto chosen = preferred.extract(folder);
+  if (chosen && suitability[chosen.mapped()] < DirSuitability::kLow) return chosen.mapped();
   if (is_internal && suitability[kFirstDataDir] < DirSuitability::kLow) return kFirstDataDir;
   return std::ranges::min(std::views::iota(kFirstDataDir, static_cast<DataDirId>(ordinary.size())),
                           {}, [&](DataDirId id) {

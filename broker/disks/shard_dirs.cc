@@ -29,7 +29,7 @@ FolderMove::Environment MoveEnvironmentOf(const ShardDirs::Environment& environm
 ShardDirs::ShardDirs(Environment environment)
     : environment_(std::move(environment)),
       moves_({MoveEnvironmentOf(environment_), environment_.log,
-              std::bind_front(&ShardDirs::ObstacleTo, this)}) {}
+              std::bind_front(&ShardDirs::ObstacleTo, this), environment_.on_move_stalled}) {}
 
 // Every replica also needs the first directory, for its manifest.
 const DiskState& ShardDirs::DiskOf(DataDirId dir) const {

@@ -37,6 +37,7 @@ class ShardDirs final : public ReplicaDirs {
     std::function<std::uint64_t(GroupId)> bytes_of;
     std::function<void(const std::string& folder)> close_idle_files;
     std::function<void(GroupId, DataDirId)> on_switched;
+    std::function<void(GroupId)> on_move_stalled;
   };
 
   explicit ShardDirs(Environment environment);

@@ -52,12 +52,13 @@ struct ReplicaPlace {
 };
 
 struct MoveCounters {
-  std::size_t wanted = 0;  // now, including those that are under way
+  std::size_t wanted = 0;   // now, including those that are under way
+  std::size_t stalled = 0;  // those of them whose replica was busy at the last attempt
   std::uint64_t completed = 0;
   std::uint64_t given_up = 0;
 };
 
-// A data directory as clients are told of it.
+// A data directory as it is reported to clients.
 struct DataDirReport {
   DataDirId id = kFirstDataDir;
   std::string path;

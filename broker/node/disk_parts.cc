@@ -12,20 +12,15 @@
 namespace kronika::broker {
 namespace {
 
-using SizedReplicas = std::vector<SizedReplica>;
-
-void AskForOffline(const Sharded<Shard>& shards, Callback<SizedReplicas> done) {
-  shards.AskAll<SizedReplicas>(
-      [](Shard& shard, Callback<SizedReplicas> answer) {
-        SizedReplicas own;
-        for (const auto& [group, bytes] : shard.replicas().fences().offline())
-          own.push_back({group, bytes});
-        answer(std::move(own));
+void AskForOffline(const Sharded<Shard>& shards, Callback<OfflineReplicas> done) {
+  shards.AskAll<OfflineReplicas>(
+      [](Shard& shard, Callback<OfflineReplicas> answer) {
+        answer(shard.replicas().fences().offline());
       },
-      [done = std::move(done)](const std::vector<Result<SizedReplicas>>& answers) mutable {
-        SizedReplicas all;
-        for (const Result<SizedReplicas>& answer : answers) {
-          if (answer) all.insert(all.end(), answer->begin(), answer->end());
+      [done = std::move(done)](std::vector<Result<OfflineReplicas>> answers) mutable {
+        OfflineReplicas all;
+        for (Result<OfflineReplicas>& answer : answers) {
+          if (answer) all.merge(*answer);
         }
         done(std::move(all));
       });
@@ -35,6 +30,7 @@ MoveCounters SumOfMoves(const Shards& shards) {
   MoveCounters sum;
   for (const ShardStatus& status : shards.statuses()) {
     sum.wanted += status.moves.wanted;
+    sum.stalled += status.moves.stalled;
     sum.completed += status.moves.completed;
     sum.given_up += status.moves.given_up;
   }
@@ -47,18 +43,23 @@ DiskParts::DiskParts(Environment environment) : environment_(std::move(environme
   const ReplicaRepairs::Environment& cluster = environment_.repairs;
   const DataDirSpecs& specs = environment_.dirs.specs();
   const Shards& shards = environment_.shards;
+  const auto has_moves = [&shards] {
+    const MoveCounters moves = SumOfMoves(shards);
+    return moves.wanted > moves.stalled;
+  };
   if (std::ranges::count_if(specs, &DataDirSpec::is_online) > 1) {
-    balancer_.emplace(DiskBalancer::Environment{
-        environment_.balancing, cluster.log, environment_.dirs,
-        shards.all().To<Replicas>(std::mem_fn(&Shard::replicas)), cluster.image,
-        [&shards] { return SumOfMoves(shards).wanted > 0; }, cluster.self, environment_.settings});
+    balancer_.emplace(
+        DiskBalancer::Environment{environment_.balancing, cluster.log, environment_.dirs,
+                                  shards.all().To<Replicas>(std::mem_fn(&Shard::replicas)),
+                                  cluster.image, has_moves, cluster.self, environment_.settings});
   }
   const std::vector<std::size_t> replicas = environment_.dirs.CountReplicas();
   for (DataDirId dir = 0; dir < specs.size() && !repairs_; ++dir) {
     if (specs[dir].is_online() || replicas[dir] == 0) continue;
     repairs_.emplace(OfflineRepairs::Environment{
         cluster, std::bind_front(AskForOffline, std::cref(shards.all())),
-        [this] { return UsableForNewReplicas(); }, environment_.settings});
+        [this] { return UsableForNewReplicas(); }, *environment_.dirs.placements(),
+        environment_.settings});
   }
   for (const std::string& line : DescribeOffline()) cluster.log.Error("{}", line);
 }
@@ -67,15 +68,15 @@ std::vector<DataDirReport> DiskParts::Report() const {
   return environment_.dirs.Report(*environment_.repairs.image(), environment_.repairs.self);
 }
 
-std::uint64_t DiskParts::UsableForNewReplicas() const {
+std::map<DataDirId, std::uint64_t> DiskParts::UsableForNewReplicas() const {
   std::set<DataDirId> file_systems;
-  std::uint64_t sum = 0;
+  std::map<DataDirId, std::uint64_t> out;
   for (const DataDirReport& each : Report()) {
     const DataDirId file_system = environment_.dirs.specs()[each.id].file_system.value_or(each.id);
     if (each.usable_bytes > 0 && !each.is_cordoned && file_systems.insert(file_system).second)
-      sum += static_cast<std::uint64_t>(each.usable_bytes);
+      out[each.id] = static_cast<std::uint64_t>(each.usable_bytes);
   }
-  return sum;
+  return out;
 }
 
 std::vector<std::string> DiskParts::DescribeOffline() const {

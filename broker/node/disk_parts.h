@@ -33,7 +33,7 @@ class DiskParts {
 
  private:
   std::vector<DataDirReport> Report() const;
-  std::uint64_t UsableForNewReplicas() const;
+  std::map<DataDirId, std::uint64_t> UsableForNewReplicas() const;
 
   const Environment environment_;
   std::optional<DiskBalancer> balancer_;

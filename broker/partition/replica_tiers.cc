@@ -90,7 +90,7 @@ bool ReplicaTiers::RefreshToldExtent() {
 
 void ReplicaTiers::LookUpCatalog(const wal::PartitionLog& local) {
   const PartitionEnvironment& environment = log_.environment();
-  if (tiering_ == nullptr || environment.disk == nullptr || !environment.disk->nearly_full() ||
+  if (tiering_ == nullptr || log_.disk() == nullptr || !log_.disk()->nearly_full() ||
       log_.group()->silent())
     return;
   const raft::LeaderState* told = environment.leader_states.Find(group_id());

@@ -164,6 +164,9 @@ std::unique_ptr<raft::InstallSink> SnapshotInstaller::OpenSink(const raft::LogSt
   if (own.index > start.index) return std::make_unique<Refusal>(environment.loop, kCaughtUp);
   if (discarding_)
     return std::make_unique<Refusal>(environment.loop, "an earlier snapshot is being deleted");
+  awaits_move_ = awaits_move_ && environment.dirs->FindMove(log_.directory());
+  if (awaits_move_)
+    return std::make_unique<Refusal>(environment.loop, "the replica is moving to another disk");
   std::optional<wal::InstallBase> base;
   if (environment.partial_installs()) {
     base = BaseOf(*log_.local(), own, start);
@@ -188,7 +191,19 @@ void SnapshotInstaller::OnStagedFolderFound() {
 
 void SnapshotInstaller::DiscardObsolete() {
   if (!obsolete_at_ || discarding_ || !log_.is_open() || !log_.group()) return;
-  if (log_.group()->status().applied < *obsolete_at_) return;
+  if (log_.group()->status().applied >= *obsolete_at_) Discard();
+}
+
+// The journal may already name an install whose manifest is staged.
+void SnapshotInstaller::DiscardForMove() {
+  if (!obsolete_at_ || discarding_ || !log_.is_open() || !staged_->keys().empty()) return;
+  if (!log_.disk()->low()) return;
+  Discard();
+  // Not before: if a write waits for room, only the next install frees the folder's space.
+  awaits_move_ = discarding_;
+}
+
+void SnapshotInstaller::Discard() {
   if (const auto transfer = transfer_.lock()) {
     if (transfer->finishing) return;
     transfer->writer.reset();
@@ -204,6 +219,7 @@ void SnapshotInstaller::DiscardObsolete() {
     discarding_ = false;
     obsolete_at_.reset();
     if (status) return;
+    awaits_move_ = false;
     log_.environment().log.Warn("{}: cannot delete an unused snapshot: {}; the next start retries",
                                 log_.directory(), status.error().Describe());
   };

@@ -4,7 +4,8 @@
 // On the worker's loop. It lives until its log has ended.
 // 1. The old log is closed before its folder is touched.
 // 2. A swap that a crash cut short is repeated before the log opens (SAFETY A8).
-// 3. A staged folder stays, for the next install to resume, until appends have made it obsolete.
+// 3. A staged folder stays, for the next install to resume, until appends have made it obsolete,
+//    or until it blocks the replica's move away from a full disk.
 #pragma once
 
 #include <cstdint>
@@ -39,6 +40,9 @@ class SnapshotInstaller {
   void OnStagedFolderFound();
   // Deletes the staged folder, if the replica has caught up without it and nothing writes there.
   void DiscardObsolete();
+  // For a stalled move to another data directory. If this one is low, deletes an unfinished install,
+  // and refuses others until the move has ended. It may take a second call.
+  void DiscardForMove();
   // Expires when nothing is under way in the log's folder any more, after this object's end.
   std::weak_ptr<const void> FolderInUse() const;
   const std::shared_ptr<StagedInstalls>& staged() const { return staged_; }
@@ -46,6 +50,8 @@ class SnapshotInstaller {
  private:
   struct Transfer;
   class Sink;
+
+  void Discard();
 
   ReplicaLog& log_;
   std::unique_ptr<wal::PartitionLog> replaced_;  // by an install, while it closes
@@ -55,6 +61,7 @@ class SnapshotInstaller {
   std::weak_ptr<Transfer> transfer_;       // of the newest sink
   std::optional<Index> obsolete_at_;       // once this is applied, the staged folder is of no use
   bool discarding_ = false;
+  bool awaits_move_ = false;
 };
 
 }  // namespace kronika::broker

@@ -14,6 +14,10 @@ constexpr Duration kAfterUnreadable = std::chrono::hours(1);
 constexpr Duration kBetweenPasses = std::chrono::milliseconds(10);
 constexpr Duration kRetryCompactionTurn = std::chrono::milliseconds(100);
 
+bool IsOnLowDisk(Replica& replica) {
+  return replica.log().disk() != nullptr && replica.log().disk()->low();
+}
+
 }  // namespace
 
 Compactor::Compactor(Environment environment) : environment_(std::move(environment)) {
@@ -43,7 +47,7 @@ bool Compactor::Step() {
   const Instant now = environment_.loop.Now();
   const auto weigh = [&](GroupId group, Replica& partition) {
     const auto plan = partition.log().PlanCompaction();
-    if (!plan || !plan->due) return;
+    if (!plan || !plan->due || IsOnLowDisk(partition)) return;
     if (auto held = not_before_.find(group); held != not_before_.end() && now < held->second)
       return;
     if (search_->dirtiest && plan->dirty_ratio() <= search_->dirty_ratio) return;
@@ -70,12 +74,12 @@ void Compactor::AwaitTurn() {
 void Compactor::Begin(const DeletionGate::Answer& permit) {
   const Search search = *std::exchange(search_, std::nullopt);
   const std::optional<GroupId> group = search.dirtiest;
-  if (!permit || !permit->now_ms() || (environment_.disk && environment_.disk->low()))
+  if (!permit || !permit->now_ms())
     return LookAfter(std::chrono::milliseconds(environment_.settings.cleaner_backoff_ms));
   // Planned again: the log or its configs may have changed since the search came by.
   Replica* partition = FindWalked(environment_.first_from, *group);
   const auto plan = partition ? partition->log().PlanCompaction(search.end_offset) : std::nullopt;
-  if (!plan || !plan->due) return LookAfter(kBetweenPasses);
+  if (!plan || !plan->due || IsOnLowDisk(*partition)) return LookAfter(kBetweenPasses);
   ReplicaLog::CompactionBudget budget{
       .map_bytes_max = static_cast<std::size_t>(environment_.settings.cleaner_map_bytes),
       .bytes_per_second =

@@ -40,8 +40,7 @@ class Compactor {
   struct Environment {
     Loop& loop;
     Log& log;
-    Rng* rng = nullptr;               // none: hashes have no secret
-    const DiskState* disk = nullptr;  // none: room is not looked at
+    Rng* rng = nullptr;  // none: hashes have no secret
     metadata::BrokerSettings settings;
     FirstReplicaFrom first_from;
     DeletionGate& gate;

@@ -29,8 +29,8 @@ void Fences::AwaitFiles(const wal::Manifest& manifest, std::string_view name) {
 
 void Fences::AwaitDataDir(const wal::Manifest& manifest, const std::string& path, KvBatch batch) {
   fenced_[manifest.group] = {manifest.incarnation, "its data directory " + path + " is offline"};
-  std::uint64_t& bytes = offline_[manifest.group];
-  for (const wal::SegmentManifest& segment : manifest.segments) bytes += segment.bytes;
+  OfflineReplica& offline = offline_[manifest.group] = {manifest.directory};
+  for (const wal::SegmentManifest& segment : manifest.segments) offline.bytes += segment.bytes;
   batch.Put(PartitionKey(manifest.group), wal::EncodeManifest(manifest));
   kv_.Apply(std::move(batch), Durability::kBuffered, [](const Status&) {});
 }

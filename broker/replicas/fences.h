@@ -6,6 +6,7 @@
 #pragma once
 
 #include <map>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -60,6 +61,13 @@ class FencedPartition final : public Partition {
   WaitList waiters_;
 };
 
+// A replica whose data directory is offline.
+struct OfflineReplica {
+  std::string folder;
+  std::uint64_t bytes = 0;  // of its segments
+};
+using OfflineReplicas = std::map<GroupId, OfflineReplica>;
+
 class Fences {
  public:
   // `self` and `directory` are this broker's.
@@ -77,8 +85,7 @@ class Fences {
   // The same for a replica whose data directory is offline, without a line of its own. `batch` is
   // stored with the manifest.
   void AwaitDataDir(const wal::Manifest& manifest, const std::string& path, KvBatch batch);
-  // Those, with the bytes of their segments.
-  const std::map<GroupId, std::uint64_t>& offline() const { return offline_; }
+  const OfflineReplicas& offline() const { return offline_; }
   // In memory only. Returns whether the replica was fenced.
   bool Remove(GroupId group) {
     offline_.erase(group);
@@ -96,7 +103,7 @@ class Fences {
   const BrokerId self_;
   const Uuid directory_;
   std::map<GroupId, FencedReplica> fenced_;
-  std::map<GroupId, std::uint64_t> offline_;
+  OfflineReplicas offline_;
 };
 
 }  // namespace kronika::broker

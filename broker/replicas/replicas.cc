@@ -372,15 +372,16 @@ std::unique_ptr<ShardDirs> Replicas::MakeDirs() {
   const auto on_switched = [this](GroupId group, DataDirId dir) {
     if (Replica* replica = FindGroup(group)) replica->log().set_data_dir(dir);
   };
+  // An install that has filled its disk would neither end nor let its replica leave.
+  const auto on_stalled = [this](GroupId group) {
+    if (Replica* replica = FindGroup(group)) replica->snapshots().DiscardForMove();
+  };
   return std::make_unique<ShardDirs>(ShardDirs::Environment{
       environment_.loop, environment_.log, environment_.kv, environment_.dirs, environment_.self,
       environment_.settings.dir_move_bytes_per_second,
       [this]() -> const metadata::Image& { return *image_; }, bytes_of,
-      [this](const std::string& folder) { open_files_.CloseIdle(folder); }, on_switched});
-}
-
-void Replicas::StopMoves() {
-  if (dirs_) dirs_->moves().StopAll();
+      [this](const std::string& folder) { open_files_.CloseIdle(folder); }, on_switched,
+      on_stalled});
 }
 
 void Replicas::TakeConfigs(const metadata::Image& image) {
@@ -414,8 +415,8 @@ std::unique_ptr<Compactor> Replicas::MakeCompactor() {
     return next;
   };
   return std::make_unique<Compactor>(Compactor::Environment{
-      environment_.loop, environment_.log, environment_.rng, environment_.disk,
-      environment_.settings, std::move(each), environment_.gate, environment_.limits.compactions});
+      environment_.loop, environment_.log, environment_.rng, environment_.settings, std::move(each),
+      environment_.gate, environment_.limits.compactions});
 }
 
 std::unique_ptr<Retention> Replicas::MakeRetention() {

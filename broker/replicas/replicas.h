@@ -33,6 +33,7 @@
 #include "broker/replicas/retention.h"
 #include "broker/replicas/review_schedule.h"
 #include "broker/replicas/settings_cache.h"
+#include "broker/replicas/start/leftovers.h"
 #include "broker/replicas/start/start_plan.h"
 #include "metadata/configs/broker_configs.h"
 #include "metadata/image/observer.h"
@@ -91,9 +92,6 @@ struct ReplicasEnvironment {
   SeveralDirs dirs = {};
 };
 
-// What the store held of the partitions' states (partition_state.h), by StateKeyPrefix.
-using StoredStates = std::map<std::string, std::vector<std::pair<std::string, std::string>>>;
-
 class Replicas final : public Partitions, public metadata::Observer {
  public:
   explicit Replicas(ReplicasEnvironment environment);
@@ -128,9 +126,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   const std::map<GroupId, FencedReplica>& fenced() const { return fences_.all(); }
   const Fences& fences() const { return fences_; }
   // Null with one data directory.
-  const ShardDirs* dirs() const { return dirs_.get(); }
-  // Before a stop.
-  void StopMoves();
+  ShardDirs* dirs() const { return dirs_.get(); }
   // For work in steps that ends with this object.
   Scope& scope() { return scope_; }
   const PartitionCounters& counters() const { return counters_; }
@@ -145,7 +141,6 @@ class Replicas final : public Partitions, public metadata::Observer {
 
  private:
   void Restart(Recovery::Restart restart, const metadata::PartitionRef& place);
-  void ForgetStaged(const StoredOwners& owners);
   // `succeeds_fenced`: the records of the fenced replica are still in the journal.
   void Create(const metadata::PartitionRef& place, raft::ReplicaId self, bool succeeds_fenced);
   void Remove(GroupId group);
@@ -161,7 +156,6 @@ class Replicas final : public Partitions, public metadata::Observer {
   void RemoveFenced(GroupId group);
   void RemoveFromJournal(Leftovers left);
   void ForgetData(const Leftovers& left);
-  void ForgetUnknownStates(const Recovery& recovery);
   void KeepState(Replica& partition, const metadata::PartitionRef& place);
   void Fence(GroupId group, const FencedReplica& replica);
   // For its successor, which takes its folder. Whether it was fenced.
@@ -170,8 +164,6 @@ class Replicas final : public Partitions, public metadata::Observer {
   void ForgetFencesOfOthers(const metadata::Image& image);
   // Its folder may be put back: fenced for this life alone.
   void SetAside(GroupId group);
-  // Whether its segments lie in a data directory that is offline. It is then fenced for this life.
-  bool AwaitsDataDir(const wal::Manifest& manifest, bool is_install);
   // What a replica begins its life here with.
   struct Beginning {
     raft::GroupSpec spec;
@@ -185,7 +177,6 @@ class Replicas final : public Partitions, public metadata::Observer {
   void OpenLog(Replica& replica);
   bool IsOwn(const metadata::PartitionRef& place) const;
   void OnFolderRetired(const std::string& folder);
-  void RemoveLeftovers(const std::shared_ptr<const StoredOwners>& owners);
   void LookForFolders(const std::set<std::string>& there);
   void RemoveUnplaced(const metadata::Image& image);
   void PursueWish(const metadata::PartitionRef& place);

@@ -8,7 +8,6 @@
 #include "broker/replicas/replicas.h"
 #include "wal/log/segment/directory.h"
 #include "wal/log/segment/names.h"
-#include "wal/log/segment/side_by_side.h"
 
 namespace kronika::broker {
 namespace {
@@ -30,6 +29,23 @@ void ReadFirstBatch(Replica& replica) {
       [](const ReadResult&) {});
 }
 
+// Fences the replica for this run if its segments lie in an offline data directory. One without
+// segments needs nothing of the directory, and gets another one.
+bool AwaitsDataDir(const wal::Manifest& manifest, bool is_install, const ShardDirs* dirs,
+                   FolderOwners& owners, Fences& fences) {
+  if (dirs == nullptr || manifest.segments.empty()) return false;
+  Placements& placements = dirs->placements();
+  if (!placements.IsOffline(manifest.directory)) return false;
+  owners.Reserve(manifest.directory, manifest.group);
+  KvBatch batch;
+  if (is_install)
+    placements.Update(
+        manifest.directory, [](Placement& each) { each.swap_is_pending = true; }, batch);
+  fences.AwaitDataDir(manifest, placements.dirs()[placements.Find(manifest.directory).dir].path,
+                      std::move(batch));
+  return true;
+}
+
 }  // namespace
 
 void Replicas::Recover(ShardStartPlan plan, const metadata::ImagePtr& image) {
@@ -45,10 +61,16 @@ void Replicas::Recover(ShardStartPlan plan, const metadata::ImagePtr& image) {
   for (const GroupId id : recovery.forget_fences) fences_.RemoveStored(id);
   for (const auto& [id, folder] : recovery.forget) ForgetData({.group = id, .directory = folder});
   for (auto& [id, fenced] : recovery.fence) fences_.Add(id, std::move(fenced));
-  for (const auto& [id, manifest] : recovery.awaits_files) AwaitsDataDir(manifest, false);
+  for (const auto& [id, manifest] : recovery.awaits_files)
+    AwaitsDataDir(manifest, false, dirs(), folders_.owners(), fences_);
   for (auto& [id, restart] : recovery.restart) Restart(std::move(restart), image->FindGroup(id));
-  ForgetStaged(*plan.owners);
-  ForgetUnknownStates(recovery);
+  const ReplicasHere here{partitions_, fences_, environment_.groups};
+  if (const Status forgotten = ForgetLeftoverInstalls(here, *plan.owners, environment_.kv);
+      !forgotten) {
+    environment_.log.Warn("cannot delete leftover snapshot manifests: {}; the next start retries",
+                          forgotten.error().Describe());
+  }
+  ForgetLeftoverStates(here, recovery, states_, environment_.kv);
   for (const auto& [id, partition] : partitions_)
     awaited_.Add(id, partition->log().group()->self().incarnation, !partition->directory().empty());
   RemoveUnplaced(*image);
@@ -69,52 +91,14 @@ void Replicas::Recover(ShardStartPlan plan, const metadata::ImagePtr& image) {
       Fence(id, fenced);  // stored: what showed the damage may be gone at the next start
     }
   }
-  RemoveLeftovers(plan.owners);
-}
-
-void Replicas::RemoveLeftovers(const std::shared_ptr<const StoredOwners>& owners) {
-  const auto here = std::make_shared<std::set<GroupId>>();
-  for (const auto& [id, partition] : partitions_) here->insert(id);
-  for (const auto& [id, fenced] : fences_.all()) here->insert(id);
-  const ShardId shard = environment_.groups.options().shard;
-  const auto stay = std::make_shared<std::set<std::string>>();
-  const auto dirs = dirs_ ? dirs_->files().dirs() : std::vector{&environment_.files};
-  std::vector<wal::Step> steps;
-  for (DataDirId dir = 0; dir < dirs.size(); ++dir) {
-    if (dirs[dir] == nullptr) continue;
-    const auto is_stale = [=, this](GroupId group) {
-      if (owners->CleanerOf(group) != shard) return false;
-      return !here->contains(group) || (dirs_ && dirs_->files().DirOf(group).value_or(dir) != dir);
-    };
-    steps.emplace_back([=, files = dirs[dir]](Done<void> next) {
-      wal::RemoveLeftovers(*files, {is_stale, shard == kMainShard},
-                           [stay, next = std::move(next)](auto folders) mutable {
-                             if (folders) stay->merge(*folders);
-                             next(folders ? Status() : std::unexpected(folders.error()));
-                           });
-    });
-  }
-  wal::RunSideBySide(std::move(steps), scope_.Guard([this, stay](const Status& removed) {
-    if (removed) return LookForFolders(*stay);
-    environment_.log.Warn(
-        "cannot delete leftover partition directories: {}; the next start retries",
-        removed.error().Describe());
-  }));
-}
-
-// A replica without segments needs nothing of the directory, and gets another one.
-bool Replicas::AwaitsDataDir(const wal::Manifest& manifest, bool is_install) {
-  if (!dirs_ || manifest.segments.empty()) return false;
-  Placements& placements = dirs_->placements();
-  if (!placements.IsOffline(manifest.directory)) return false;
-  folders_.owners().Reserve(manifest.directory, manifest.group);
-  KvBatch batch;
-  if (is_install)
-    placements.Update(
-        manifest.directory, [](Placement& each) { each.swap_is_pending = true; }, batch);
-  fences_.AwaitDataDir(manifest, placements.dirs()[placements.Find(manifest.directory).dir].path,
-                       std::move(batch));
-  return true;
+  RemoveLeftoverFolders(
+      here, plan.owners, environment_.files, environment_.dirs.files,
+      scope_.Guard([this](const Result<std::set<std::string>>& stay) {
+        if (stay) return LookForFolders(*stay);
+        environment_.log.Warn(
+            "cannot delete leftover partition directories: {}; the next start retries",
+            stay.error().Describe());
+      }));
 }
 
 // An install that the journal names, and no checkpoint has passed, has its manifest in the store.
@@ -137,7 +121,9 @@ void Replicas::Restart(Recovery::Restart restart, const metadata::PartitionRef& 
     // A coordinator's state is made from the installed records, which no later start would do.
     if (restart.install && (place ? place.topic->internal() : folder.starts_with("__")))
       return fences_.Add(id, {restart.spec.self.incarnation, "its data directory is offline"});
-    if (AwaitsDataDir(WithHardState(restart.manifest, restart.spec), staged != nullptr)) return;
+    if (AwaitsDataDir(WithHardState(restart.manifest, restart.spec), staged != nullptr, dirs(),
+                      folders_.owners(), fences_))
+      return;
   }
   raft::LogStart& start = restart.spec.recovered.start;
   const Index applied = start.index;
@@ -148,40 +134,6 @@ void Replicas::Restart(Recovery::Restart restart, const metadata::PartitionRef& 
       place);
   if (restart.backlog)
     environment_.replay_backlog(*FindGroup(id), {id, applied + 1, restart.backlog->last});
-}
-
-// Staged for installs that a crash ended, or that a checkpoint has passed.
-void Replicas::ForgetStaged(const StoredOwners& owners) {
-  std::set<std::string> named;
-  for (const auto& [id, partition] : partitions_)
-    named.merge(partition->snapshots().staged()->keys());
-  const auto keeps = [&](GroupId group) {
-    return fences_.contains(group) ||
-           owners.CleanerOf(group) != environment_.groups.options().shard;
-  };
-  if (auto status = ForgetUnnamed(environment_.kv, named, keeps); !status)
-    environment_.log.Warn("cannot delete leftover snapshot manifests: {}; the next start retries",
-                          status.error().Describe());
-}
-
-// Of replicas that are no more, or came back as new ones.
-void Replicas::ForgetUnknownStates(const Recovery& recovery) {
-  std::set<std::string> known;
-  for (const auto& [id, manifest] : recovery.awaits_files)
-    known.insert(StateKeyPrefix(id, manifest.incarnation));
-  for (const auto& [id, partition] : partitions_) {
-    if (const auto* group = environment_.groups.Find(id))
-      known.insert(StateKeyPrefix(id, group->self().incarnation));
-  }
-  KvBatch batch;
-  for (const auto& [id, bytes] : fences_.offline())
-    known.insert(StateKeyPrefix(id, fenced().at(id).incarnation));
-  std::erase_if(states_, [&](const auto& state) {
-    if (known.contains(state.first)) return false;
-    for (const auto& [key, value] : state.second) batch.Delete(state.first + key);
-    return true;
-  });
-  if (!batch.empty()) environment_.kv.Apply(std::move(batch), Durability::kBuffered, [](Status) {});
 }
 
 void Replicas::KeepState(Replica& partition, const metadata::PartitionRef& place) {
@@ -317,8 +269,14 @@ void Replicas::Remove(GroupId group) {
 // Its entries would stay in the journal for ever, and the next topic of its name would wait for its
 // folder.
 void Replicas::RemoveFenced(GroupId group) {
-  if (!fences_.Remove(group)) return;
-  RemoveFromJournal({.group = group, .directory = folders_.owners().FolderOf(group)});
+  if (!fences_.contains(group)) return;
+  // Offline replicas come in thousands, and FolderOf() walks all folders.
+  const auto offline = fences_.offline().find(group);
+  std::string folder = offline != fences_.offline().end() ? offline->second.folder
+                                                          : folders_.owners().FolderOf(group);
+  if (!folders_.owners().Owns(group, folder)) folder.clear();
+  fences_.Remove(group);
+  RemoveFromJournal({.group = group, .directory = std::move(folder)});
 }
 
 void Replicas::RemoveFromJournal(Leftovers left) {

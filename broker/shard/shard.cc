@@ -329,7 +329,7 @@ void Shard::Decommission() {
 }
 
 void Shard::TakeLastCheckpoint(Done<void> done) {
-  replicas_->StopMoves();
+  if (ShardDirs* dirs = replicas_->dirs()) dirs->moves().StopAll();
   checkpointer_->Run(Checkpointer::Purpose::kClosing,
                      scope_.Guard([this, done = std::move(done)](Status checkpointed) mutable {
                        checkpointer_->Stop();

@@ -108,6 +108,7 @@ Result<bool> VerifyDirMoves(client::Cluster& cluster, const DirMovesByBroker& wa
   if (wanted.empty()) PrintLine("");
   bool all_ended = true;
   for (const auto& [broker, moves] : wanted) {
+    if (!cluster.To(broker)) continue;  // a broker that is down moves nothing
     KRONIKA_ASSIGN(const auto dirs, client::DescribeDataDirs(cluster, broker));
     for (const auto& [name, target] : moves) {
       PrintLine(DescribeDirMove(broker, dirs, name, target));
@@ -122,6 +123,7 @@ Result<bool> CancelDirMoves(client::Cluster& cluster, const DirMovesByBroker& wa
                             client::Milliseconds timeout) {
   DirMovesByBroker back;
   for (const auto& [broker, moves] : wanted) {
+    if (!cluster.To(broker)) continue;  // a broker that is down moves nothing
     KRONIKA_ASSIGN(const auto dirs, client::DescribeDataDirs(cluster, broker));
     for (const auto& [name, target] : moves) {
       const client::DataDir* current = client::FindCurrentDir(dirs, name);

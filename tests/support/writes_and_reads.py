@@ -240,5 +240,5 @@ NEITHER = {
     "ElectLeaders": "it changes only leaders",
     "DescribeCluster": "it follows the brokers that come and go, not a request",
     "DescribeQuorum": "the metadata log also grows by itself",
-    "AlterReplicaLogDirs": "a broker has one directory, so nothing moves",
+    "AlterReplicaLogDirs": "the brokers of these tests have one directory, so nothing moves",
 }

@@ -40,6 +40,8 @@ class DataDirs {
   void Stop() { on_reading_ = nullptr; }
 
   const DataDirSpecs& specs() const { return environment_.specs; }
+  // Null with one directory.
+  Placements* placements() const { return environment_.placements.get(); }
   // By directory.
   const std::vector<DiskState>& states() const { return states_; }
   std::vector<std::size_t> CountReplicas() const;

@@ -13,8 +13,8 @@ namespace kronika::broker {
 namespace {
 
 // Long enough for the room of the last moves' originals to show.
-constexpr Duration kLookPauseMin = std::chrono::seconds(3);
-constexpr Duration kLookPauseMax = std::chrono::seconds(30);
+constexpr Duration kCheckPauseMin = std::chrono::seconds(3);
+constexpr Duration kCheckPauseMax = std::chrono::seconds(30);
 constexpr std::size_t kMovesPerShardMax = 1000;
 
 using Candidates = std::vector<SizedReplica>;
@@ -32,8 +32,11 @@ void FindCandidates(Replicas& replicas, const Evening& plan, Callback<Candidates
       }
       from = GroupId{next->group.value + 1};
       // A hidden topic takes room like any other.
-      ReplicaLog& log = replicas.FindGroup(next->group)->log();
-      if (!log.is_open() || log.data_dir() != plan.from) continue;
+      Replica& replica = *replicas.FindGroup(next->group);
+      ReplicaLog& log = replica.log();
+      if (!log.is_open() || log.data_dir() != plan.from || replica.Place().move) continue;
+      // Internal topics stay in the one directory that is never offline.
+      if (plan.from == kFirstDataDir && replica.keeps_state()) continue;
       work += log.segment_count();
       if (log.bytes() <= plan.bytes) found.push_back({next->group, log.bytes()});
     }
@@ -59,25 +62,25 @@ std::vector<DirFill> FillsOf(const DataDirs& dirs, const metadata::Image& image,
 
 }  // namespace
 
-void DiskBalancer::LookLater() {
+void DiskBalancer::CheckLater() {
   const std::chrono::milliseconds settle(
       metadata::NumberInForce(*environment_.image(), environment_.self, "balance.settle.ms",
                               environment_.settings.balance_settle_ms));
   const Duration pause = std::min<std::chrono::milliseconds>(settle / 10, std::chrono::hours(1));
-  scope_.RunAfter(std::clamp(pause, kLookPauseMin, kLookPauseMax), [this] { Look(); });
+  scope_.RunAfter(std::clamp(pause, kCheckPauseMin, kCheckPauseMax), [this] { Check(); });
 }
 
-void DiskBalancer::Look() {
+void DiskBalancer::Check() {
   const metadata::ImagePtr image = environment_.image();
   const bool is_on = image->balance_mode == metadata::BalanceMode::kFull &&
                      image->format_version >= metadata::kVersionOfDataDirs;
   const bool has_moves = environment_.has_moves();
-  if (std::exchange(had_moves_, has_moves) || has_moves || !is_on) return LookLater();
+  if (std::exchange(had_moves_, has_moves) || has_moves || !is_on) return CheckLater();
   TryPlans(PlanEvening(FillsOf(environment_.dirs, *image, environment_.self)));
 }
 
 void DiskBalancer::TryPlans(std::vector<Evening> plans) {
-  if (plans.empty()) return LookLater();
+  if (plans.empty()) return CheckLater();
   const Evening plan = plans.front();
   plans.erase(plans.begin());
   auto choose = [this, plan, plans](const std::vector<Result<Candidates>>& answers) {
@@ -108,7 +111,7 @@ void DiskBalancer::StartMoves(const Evening& plan, const std::vector<GroupId>& g
     }
   });
   had_moves_ = true;
-  LookLater();
+  CheckLater();
 }
 
 }  // namespace kronika::broker

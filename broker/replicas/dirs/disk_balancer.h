@@ -26,24 +26,24 @@ class DiskBalancer {
     const DataDirs& dirs;
     Sharded<Replicas> shards;
     std::function<metadata::ImagePtr()> image;
-    std::function<bool()> has_moves;  // in any shard, of any origin
+    std::function<bool()> has_moves;  // of any origin, except stalled ones
     BrokerId self;
     metadata::BrokerSettings settings;
   };
 
   explicit DiskBalancer(Environment environment) : environment_(std::move(environment)) {
-    LookLater();
+    CheckLater();
   }
 
  private:
-  void LookLater();
-  void Look();
+  void CheckLater();
+  void Check();
   // Until one of `plans` finds a replica that fits.
   void TryPlans(std::vector<Evening> plans);
   void StartMoves(const Evening& plan, const std::vector<GroupId>& groups);
 
   const Environment environment_;
-  bool had_moves_ = false;  // at the last look
+  bool had_moves_ = false;  // at the last check
   Scope scope_{environment_.loop};
 };
 

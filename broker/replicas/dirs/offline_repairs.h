@@ -5,7 +5,7 @@
 // 1. As in replica_repairs.h, a replica is given up only while its leader has a majority without
 //    it. So a disk that is missing on every broker destroys nothing.
 // 2. Many are rebuilt at a time, and there is no limit for each hour.
-// 3. It gives up only what the other directories have room for.
+// 3. It gives up a replica only if one other directory has room for it, and rebuilds it there.
 #pragma once
 
 #include <functional>
@@ -14,7 +14,8 @@
 #include <utility>
 #include <vector>
 
-#include "broker/disks/evening.h"
+#include "broker/disks/placements.h"
+#include "broker/replicas/fences.h"
 #include "broker/replicas/replica_repairs.h"
 #include "metadata/configs/broker_configs.h"
 
@@ -27,13 +28,15 @@ class OfflineRepairs {
   struct Environment {
     ReplicaRepairs::Environment repairs;  // without `ask_fenced`
     // Of all shards, as of image(). It may answer inside the call.
-    std::function<void(Callback<std::vector<SizedReplica>>)> ask_offline;
-    std::function<std::uint64_t()> usable_bytes;  // of the directories that may get replicas
+    std::function<void(Callback<OfflineReplicas>)> ask_offline;
+    // Of the directories that may get replicas, one for each file system.
+    std::function<std::map<DataDirId, std::uint64_t>()> usable_bytes;
+    Placements& placements;
     metadata::BrokerSettings settings;
   };
 
   explicit OfflineRepairs(Environment environment) : environment_(std::move(environment)) {
-    LookLater();
+    CheckLater();
   }
 
   // What becomes of the offline replicas, as a sentence for an operator.
@@ -44,29 +47,31 @@ class OfflineRepairs {
   struct Repair {
     GroupId group;
     raft::ReplicaId offline;
-    std::uint64_t bytes = 0;
+    OfflineReplica files;
   };
   struct UnderWay {
     raft::ReplicaId offline;
     std::uint64_t bytes = 0;
+    DataDirId target = kFirstDataDir;
     Instant begun;
   };
   using Repairs = std::vector<Repair>;
 
   Duration TimeLeft(const metadata::Image& image) const;
-  void LookLater();
-  void Look();
+  void CheckLater();
+  void Check();
   void ForgetEnded(const metadata::Image& image);
-  void OnOffline(const metadata::Image& image, const std::vector<SizedReplica>& offline);
+  void OnOffline(const metadata::Image& image, const OfflineReplicas& offline);
   void AskLeader(BrokerId leader, Repairs repairs);
-  void AskController(const Repair& repair);
+  void StartThoseThatFit(const Repairs& repairs);
+  void AskController(const Repair& repair, DataDirId target);
 
   const Environment environment_;
   const ReplicaRepairs::Environment& cluster_ = environment_.repairs;
   const Instant offline_since_ = cluster_.loop.Now();
   std::map<GroupId, UnderWay> under_way_;
   std::size_t questions_ = 0;  // to shards and leaders
-  bool lacks_room_ = false;    // at the last look
+  bool lacks_room_ = false;    // at the last check
   std::uint64_t begun_ = 0;
   Scope scope_{cluster_.loop};
 };

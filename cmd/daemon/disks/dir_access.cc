@@ -33,10 +33,16 @@ Status SyncDataFolder(const fs::path& folder) {
 }
 
 Status WriteAndSync(const Descriptor& file, std::string_view text, const fs::path& path) {
-  errno = ENOSPC;  // for a short write
-  if (::pwrite(file.get(), text.data(), text.size(), 0) != std::ssize(text) ||
-      ::fsync(file.get()) != 0)
-    return CannotWrite(path);
+  // Only the write after a short one reports the cause.
+  for (std::size_t done = 0; done < text.size();) {
+    const std::string_view rest = text.substr(done);
+    errno = ENOSPC;
+    const ssize_t written =
+        ::pwrite(file.get(), rest.data(), rest.size(), static_cast<off_t>(done));
+    if (written <= 0) return CannotWrite(path);
+    done += static_cast<std::size_t>(written);
+  }
+  if (::fsync(file.get()) != 0) return CannotWrite(path);
   return {};
 }
 
@@ -158,7 +164,10 @@ Status PrepareDir(const std::string& path, const metadata::Identity& identity) {
   KRONIKA_ASSIGN(const auto written, WriteTemporary(stamp, DirStamp::Prepared(identity).Encode()));
   KRONIKA_TRY(SyncDataFolder(root));
   if (std::rename(written.c_str(), stamp.c_str()) != 0) return CannotWrite(stamp);
-  return SyncDataFolder(root);
+  Status synced = SyncDataFolder(root);
+  // A later sync would succeed without making the name durable (SAFETY F1).
+  if (!synced) ::unlink(stamp.c_str());
+  return synced;
 }
 
 Status RestampDir(const DirFinding& found, const DirStamp& stamp) {

@@ -133,6 +133,12 @@ class DirPlanner {
       const std::string path = dirs.contains(number) ? dirs.at(number).path
                                                      : fmt::format("/unknown-data-dir-{}", number);
       const bool is_replaced = std::ranges::count(findings_, path, &DirFinding::path) > 0;
+      if (!is_replaced && dirs.contains(number) &&
+          dirs.at(number).boot_epoch + 1 >= owner_.identity.boot_epoch) {
+        plan_.notes.push_back(fmt::format(
+            "data directory {} is no longer listed; any replicas that it still has go offline",
+            path));
+      }
       plan_.specs.push_back(
           {.path = path,
            .offline_because =

@@ -1,4 +1,4 @@
-// FurtherDisks: the disks of a simulated broker's further data directories. They outlast its lives,
+// FurtherDisks: the disks of a simulated broker's further data directories. They outlast its runs,
 // and stand in for the daemon's stamps: a directory is offline while its disk is not mounted.
 //
 // One thread.

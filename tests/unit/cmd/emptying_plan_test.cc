@@ -82,6 +82,9 @@ TEST(EmptyingPlan, KeepsOtherCordons) {
   EXPECT_EQ(ChangeCordons(dirs, "/c,/removed", "/a", true), "/a,/c");
   EXPECT_EQ(ChangeCordons(dirs, "*", "/b", false), "/a,/c");
   EXPECT_EQ(ChangeCordons(dirs, "/a", "/a", false), "");
+  auto all_flagged = dirs;
+  for (auto& dir : all_flagged) dir.is_cordoned = true;
+  EXPECT_EQ(ChangeCordons(all_flagged, "/a", "/a", false), "");
 }
 
 }  // namespace

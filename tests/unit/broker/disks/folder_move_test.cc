@@ -16,7 +16,7 @@ using Contents = std::map<std::string, std::string>;
 constexpr GroupId kMoved{7};
 constexpr const char* kFolder = "t-0";
 
-// One life of a broker with two directories, as far as moves go.
+// One run of a broker with two directories, as far as moves go.
 struct Process {
   Process(SimScheduler& scheduler, FakeDisk& first_disk, FakeDisk& second_disk, FakeKvStore& store)
       : loop(scheduler), first(first_disk, loop), second(second_disk, loop), kv(store, loop) {
@@ -32,6 +32,7 @@ struct Process {
   FakeKv kv;
   std::int64_t rate = INT64_MAX;
   std::string obstacle;
+  int stalls = 0;
   RoutedFiles files{loop, {&first, &second}, std::make_shared<Placements>(DataDirSpecs(2))};
   std::unique_ptr<File> active;
   FolderMoves moves{{{loop,
@@ -41,7 +42,8 @@ struct Process {
                       [](const std::string&) {},
                       [](GroupId, DataDirId) {}},
                      NullLog(),
-                     [this](DataDirId, GroupId, std::uint64_t) { return obstacle; }}};
+                     [this](DataDirId, GroupId, std::uint64_t) { return obstacle; },
+                     [this](GroupId) { ++stalls; }}};
 };
 
 class MoveWorld {
@@ -206,6 +208,20 @@ TEST(FolderMove, ItWaitsForAnInstallAndForAFileWithoutAName) {
   EXPECT_TRUE(world.scheduler().RunUntilTrue([&] { return world.dir() == 1; }, seconds(30)));
 }
 
+TEST(FolderMove, AMoveThatStaysBlockedIsReported) {
+  MoveWorld world(7);
+  Process& process = world.process();
+  world.disk(0).WriteAll("t-0.7-install/20.log", "staged");
+  process.moves.Want(kFolder, kMoved, 1);
+  world.scheduler().RunFor(seconds(50));
+  EXPECT_EQ(process.moves.counters().stalled, 1U);
+  EXPECT_EQ(process.stalls, 0);
+  ASSERT_TRUE(world.scheduler().RunUntilTrue([&] { return process.stalls == 1; }, seconds(20)));
+  world.Await([&](Done<void> done) { process.files.RemoveAll("t-0.7-install", std::move(done)); });
+  ASSERT_TRUE(world.scheduler().RunUntilTrue([&] { return !world.is_moving(); }, seconds(70)));
+  EXPECT_EQ(process.moves.counters().stalled, 0U);
+}
+
 TEST(FolderMove, ATargetThatHangsHoldsTheWritesForTenSecondsAtMost) {
   MoveWorld world(5);
   Process& process = world.process();
@@ -217,6 +233,7 @@ TEST(FolderMove, ATargetThatHangsHoldsTheWritesForTenSecondsAtMost) {
   const std::string before = world.durable().at("9.log");
   world.scheduler().RunFor(seconds(11));
   EXPECT_GT(world.durable().at("9.log").size(), before.size() + 100);
+  world.disk(1).SetDelays({}, {});
   EXPECT_EQ(world.LosePowerAndCheck(), 0U);
 }
 

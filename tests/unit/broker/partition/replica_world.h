@@ -92,7 +92,8 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
                                  },
                              .shares = share_environment_,
                              .tiering = tiering_,
-                             .validator = validator_});
+                             .validator = validator_,
+                             .dirs = dirs_});
   }
   wal::Manifest Checkpoint() {
     wal::Manifest out;
@@ -191,6 +192,7 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
   ShareEnvironment* share_environment_ = nullptr;
   Tiering* tiering_ = nullptr;
   SchemaValidator* validator_ = nullptr;
+  ReplicaDirs* dirs_ = nullptr;
   Replica* partition_ = nullptr;
   std::shared_ptr<raft::Group> group_;
 };

@@ -159,6 +159,14 @@ TEST_F(CompactorTest, NoPassBeginsWhileSomethingIsInDoubt) {
   EXPECT_EQ(RemovedWithinAMinute(), 3U);
 }
 
+TEST_F(CompactorTest, AReplicaIsSparedWhileItsDiskIsLow) {
+  disk_.SetCapacity(kReserveBytes * 3 / 4);
+  reserve_.Start();
+  EXPECT_EQ(RemovedWithinAMinute(), 0U);
+  disk_.SetCapacity(100 * kReserveBytes);
+  EXPECT_EQ(RemovedWithinAMinute(), 3U);
+}
+
 TEST_F(CompactorTest, APolicyThatChangedBeforeTheConfirmationCounts) {
   gate_.confirm = [this] {
     SetPolicy(false);
