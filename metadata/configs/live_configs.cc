@@ -121,7 +121,7 @@ bool IsCordoned(const Image& image, BrokerId broker) {
 
 bool IsCordoned(const Image& image, BrokerId broker, std::string_view data_dir) {
   const auto set = DynamicBrokerConfig(image, broker, kCordonConfig);
-  return set && (NamesDataDir(set->value, data_dir) || IsCordoned(image, broker));
+  return set && NamesDataDir(set->value, data_dir);
 }
 
 TopicDefaults DynamicTopicDefaults(const Image& image, BrokerId broker) {

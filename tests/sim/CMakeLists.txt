@@ -63,8 +63,9 @@ if(KRONIKA_TEST_BUILD)
   kronika_sim_world(operator 1..100 1..1000 400)
   kronika_sim_world(recovery 1..40 1..3000 200)
   # Compaction by lagging metadata; older disks beside a newer bucket; dead letters by lagging metadata; a mirror; conditional appends;
-  # a streams group; all faults of a failing disk; a journal that fills behind a hanging segment; a successor whose disk hung earlier.
-  foreach(seed 6 9 30 27 7 16 41 32 50)
+  # a streams group; all faults of a failing disk; a journal that fills behind a hanging segment; a successor whose disk hung earlier;
+  # moves between several disks.
+  foreach(seed 6 9 30 27 7 16 41 32 50 5)
     kronika_sim_test(mixed_seed_${seed} sim kronika-sim mixed --seed ${seed})
   endforeach()
   kronika_sim_test(mixed_seeds_long "sim;long" kronika-sim mixed --seeds 1..500)

@@ -19,7 +19,7 @@ SECTIONS = {
     "Consumer groups": "consumer_group",
     "Share groups": "share_",
     "Transactions": "transaction",
-    "Disk": "disk_|journal_|checkpoints_",
+    "Disk": "data_dir_|disk_|journal_|checkpoints_",
     "Retention, compaction and repair": "retention_|deletions_|compaction_|scrub_|replicas_|segment_",
     "Replication": "groups|leadership|broker_unfit|install|catch_up_|move_|balance_",
     "Peers": "peer_",

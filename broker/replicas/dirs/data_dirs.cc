@@ -90,8 +90,11 @@ std::vector<DataDirReport> DataDirs::Report(const metadata::Image& image, Broker
   for (DataDirId dir = 0; dir < states_.size(); ++dir) {
     const DataDirSpec& spec = specs()[dir];
     if (!spec.is_listed && replicas[dir] == 0) continue;
-    DataDirReport& report = out.emplace_back(dir, DistinctPath(specs(), dir), spec.is_online(),
-                                             metadata::IsCordoned(image, self, spec.path));
+    // With one directory, any value cordons the broker, even one with an earlier path.
+    const bool is_cordoned = environment_.placements ? metadata::IsCordoned(image, self, spec.path)
+                                                     : metadata::IsCordoned(image, self);
+    DataDirReport& report =
+        out.emplace_back(dir, DistinctPath(specs(), dir), spec.is_online(), is_cordoned);
     if (!states_[dir].space()) continue;
     report.total_bytes = static_cast<std::int64_t>(states_[dir].space()->total_bytes);
     report.usable_bytes = static_cast<std::int64_t>(states_[dir].usable_bytes());

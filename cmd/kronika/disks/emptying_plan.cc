@@ -157,8 +157,7 @@ std::string ChangeCordons(const DataDirs& dirs, std::string_view value, std::str
                           bool cordoned) {
   std::vector<std::string_view> out;
   for (const DataDir& dir : dirs) {
-    // The flag also shows the cordon of the whole broker, so it counts only without a value.
-    bool listed = value == "*" || (value.empty() && dir.is_cordoned && dir.is_online);
+    bool listed = value.empty() ? dir.is_cordoned : value == "*";
     for (const std::string_view each : SplitAt(value, ',')) listed = listed || each == dir.path;
     if (dir.path == path ? cordoned : listed) out.push_back(dir.path);
   }
