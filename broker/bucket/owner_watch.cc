@@ -96,7 +96,10 @@ std::string OwnerWatch::LastingProblem() const {
 }
 
 bool OwnerWatch::FindsMarks() const {
-  return standing_ >= Standing::kBehind && IsRecent(listed_at_);
+  if (standing_ >= Standing::kBehind && IsRecent(listed_at_)) return true;
+  // A claim is committed before its marker is written, and a listing in between has none.
+  return tenure_ && tenure_->claim < NewestMark(environment_.image()->ownership).claim &&
+         IsRecent(tenure_->confirmed);
 }
 
 bool OwnerWatch::NeedsClaim() const {

@@ -96,6 +96,14 @@ TEST_F(OwnerConditions, MarksThatAreNotWrittenYetDifferFromMarksThatAreElsewhere
   EXPECT_TRUE(!owner.FindsMarks() && !owner.AwaitsFirstMarks());
 }
 
+TEST_F(OwnerConditions, TheMarksCountAsFoundBetweenAClaimAndItsFirstMark) {
+  image->ownership.marks = {{2, kSettledSequence, 8}};
+  scheduler.RunFor(1s);
+  EXPECT_TRUE(owner.FindsMarks() && !owner.MayUpload());
+  scheduler.RunFor(20s);
+  EXPECT_FALSE(owner.FindsMarks());
+}
+
 TEST_F(OwnerConditions, EachClaimBeginsANewGrace) {
   ++own().claim;
   ExpectANewGrace(kOwn);
