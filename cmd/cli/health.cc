@@ -144,7 +144,9 @@ class Judgement {
       if (view_.short_of_disk.contains(broker)) continue;
       const auto cause = view_.shortages.find(broker);
       for (const client::DataDir& dir : dirs) {
-        if (!dir.is_low()) continue;
+        const bool is_unused =
+            &dir != &dirs.front() && dir.replicas.empty() && !view_.without_lists.contains(broker);
+        if (!dir.is_low() || is_unused) continue;
         out.push_back(fmt::format(
             "broker {} rejects writes to the replicas in data directory {}{}", broker, dir.path,
             cause != view_.shortages.end()
