@@ -2,7 +2,7 @@
 #include "broker/disks/evening.h"
 
 #include <algorithm>
-#include <functional>
+#include <utility>
 
 namespace kronika::broker {
 namespace {
@@ -15,7 +15,8 @@ double FillOf(const DirFill& dir) {
 
 std::vector<Evening> PlanEvening(std::vector<DirFill> dirs) {
   std::erase_if(dirs, [](const DirFill& dir) { return dir.total_bytes == 0; });
-  std::ranges::stable_sort(dirs, {}, FillOf);
+  std::ranges::sort(dirs, {},
+                    [](const DirFill& each) { return std::pair(FillOf(each), each.dir); });
   const auto to = std::ranges::find_if(
       dirs, [](const DirFill& dir) { return !dir.is_cordoned && dir.usable_bytes > 0; });
   std::vector<Evening> out;
@@ -34,8 +35,14 @@ std::vector<Evening> PlanEvening(std::vector<DirFill> dirs) {
   return out;
 }
 
+void SortLargestFirst(std::vector<SizedReplica>& replicas) {
+  std::ranges::sort(replicas, [](const SizedReplica& a, const SizedReplica& b) {
+    return a.bytes != b.bytes ? a.bytes > b.bytes : a.group < b.group;
+  });
+}
+
 std::vector<GroupId> ChooseReplicas(std::vector<SizedReplica> candidates, const Evening& plan) {
-  std::ranges::stable_sort(candidates, std::greater(), &SizedReplica::bytes);
+  SortLargestFirst(candidates);
   std::vector<GroupId> out;
   std::uint64_t left = plan.bytes;
   for (const SizedReplica& replica : candidates) {

@@ -41,6 +41,7 @@ struct SizedReplica {
   GroupId group;
   std::uint64_t bytes = 0;
 };
+void SortLargestFirst(std::vector<SizedReplica>& replicas);
 // The largest ones that fit into the plan together.
 std::vector<GroupId> ChooseReplicas(std::vector<SizedReplica> candidates, const Evening& plan);
 

@@ -1,7 +1,7 @@
 // FolderMoves: the moves of one shard's replicas between data directories: those that are wanted,
 // and the few that are under way.
 //
-// On the shard's loop. A request is in the folder's record, so after a restart its move begins anew.
+// On the shard's loop. A request is in the folder's record, so after a restart it begins anew.
 // It ends when the replica has arrived or is gone, or when the target cannot take it.
 #pragma once
 

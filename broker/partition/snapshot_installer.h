@@ -40,8 +40,8 @@ class SnapshotInstaller {
   void OnStagedFolderFound();
   // Deletes the staged folder, if the replica has caught up without it and nothing writes there.
   void DiscardObsolete();
-  // For a stalled move to another data directory. If this one is low, deletes an unfinished install,
-  // and refuses others until the move has ended. It may take a second call.
+  // For a stalled move to another data directory. If this one is low, deletes an unfinished
+  // install, and refuses others until the move has ended. It may take a second call.
   void DiscardForMove();
   // Expires when nothing is under way in the log's folder any more, after this object's end.
   std::weak_ptr<const void> FolderInUse() const;

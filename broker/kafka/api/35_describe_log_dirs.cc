@@ -5,9 +5,10 @@
 //   v4   total and usable bytes
 //   v5   whether new replicas are kept away from the directory (cordoned.log.dirs)
 //
-// As in Kafka, a replica that moves is also listed in its target, as a future one, and these are left
-// out: unknown topics, partitions without a replica here, and all of an offline directory. Usable is what may still be written until producers are
-// refused (disk_reserve_bytes), so that 0 says that they are.
+// As in Kafka, a replica that moves is also listed in its target, as a future one, and these are
+// left out: unknown topics, partitions without a replica here, and all of an offline directory.
+// Usable is what may still be written until producers are refused (disk_reserve_bytes), so that 0
+// says that they are.
 // Source: Kafka protocol guide; KIP-113, KIP-827, KIP-1066.
 #include "proto/kafka/describe_log_dirs.h"
 

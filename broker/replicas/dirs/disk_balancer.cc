@@ -25,7 +25,7 @@ void FindCandidates(Replicas& replicas, const Evening& plan, Callback<Candidates
     for (std::size_t work = 0; work < LogWalk::kPerStep; ++work) {
       const std::optional<WalkedReplica> next = replicas.WalkFrom(from);
       if (!next) {
-        std::ranges::stable_sort(found, std::greater(), &SizedReplica::bytes);
+        SortLargestFirst(found);
         found.resize(std::min(found.size(), kMovesPerShardMax));
         done(std::move(found));
         return true;

@@ -93,7 +93,7 @@ bool MoveAndCrash(MixedCluster& mixed, const PlacedReplica& moved, std::uint64_t
   const DataDirId target = DrawOtherDir(cluster.rng(), victim, replica->Place().dir);
   const FakeDisk& disk = *victim.disks()[target];
   const std::uint64_t calls_before = CountCalls(disk);
-  if (replica->MoveTo(target) != KafkaError::kNone) return true;
+  if (replica->MoveTo(target) != broker::KafkaError::kNone) return true;
   const auto is_over = [&] {
     const broker::Replica* now = victim.FindReplica(moved.group);
     return now == nullptr || !now->Place().move;

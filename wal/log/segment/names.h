@@ -2,8 +2,8 @@
 //
 // Pure. Kafka: `<topic>-<partition>/<base offset, 20 digits>.log|.index|.timeindex`,
 // `leader-epoch-checkpoint`. Ours: `<base>.sums` (chunk_sums.h), `<base>.log.compacted-<number>`
-// (and so on) until the segments that it replaces are gone, `<directory>.<group>-delete`, `-install`
-// and `-future`. Topic names are checked before they get here: no '/', at most 249 characters.
+// (and so on) until the segments that it replaces are gone, `<directory>.<group>-delete`,
+// `-install` and `-future`. Topic names were checked before: no '/', at most 249 characters.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // See leftovers.h.
-#include "broker/replicas/start/leftovers.h"
+#include "broker/replicas/leftovers.h"
 
 #include "broker/partition/replica.h"
 #include "wal/log/segment/directory.h"
