@@ -217,7 +217,7 @@ class SeveralDisks(unittest.TestCase):
         script = 'fsfreeze --freeze "$0"; cat >/dev/null; fsfreeze --unfreeze "$0"'
         with subprocess.Popen(["sh", "-c", script, self.disk.point], stdin=subprocess.PIPE, start_new_session=True):
             self.expect_in_health("broker 1", "hang", f"{self.disk.point}/topics/", seconds=120)
-            wait_for(lambda: self.metric(0, 'kronika_groups{role="leader"}') == 0, 30, "it leads nothing")
+            wait_for(lambda: self.metric(0, 'kronika_groups{role="follower"}') == PARTITIONS + 1, 30, "it leads nothing")
             self.write_more()
         self.verify()
         self.assertEqual(1, self.cluster.log(0).count("recovered the local state"))
