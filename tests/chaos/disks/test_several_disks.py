@@ -32,6 +32,8 @@ POWER_CUTS = 5 if LONG_FORM else 1
 @power.needs_power_cut()
 @unittest.skipIf(Kronika.missing(), Kronika.missing())
 class SeveralDisks(unittest.TestCase):
+    logs = ""  # of the brokers, for a failed test
+
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
         stack = self.enterContext(contextlib.ExitStack())
