@@ -149,12 +149,15 @@ void OfferPlainAsKafkaWould(Settings& settings) {
     settings.SetDefault("kronika.sasl_plain_without_tls", "true");
 }
 
+bool ListensOnlyOnLoopback(const config::Options& options) {
+  return std::ranges::all_of(options.listeners,
+                             [](const auto& each) { return each.address.loopback(); });
+}
+
 // The admin port and the console are opened only to those who can read all records anyway.
 void AddImageDefaults(Settings& settings, const Surroundings& surroundings, bool enforces_acls) {
   const config::Options options = CheckAsBroker(settings, surroundings).options;
-  const bool open = !enforces_acls && !options.HasSecurity() &&
-                    std::ranges::any_of(options.listeners,
-                                        [](const auto& each) { return !each.address.loopback(); });
+  const bool open = !enforces_acls && !options.HasSecurity() && !ListensOnlyOnLoopback(options);
   const std::string& admin = surroundings.admin_listener;
   settings.SetDefault("kronika.admin_listener",
                       open ? admin : "127.0.0.1:" + admin.substr(admin.rfind(':') + 1));
@@ -204,6 +207,11 @@ StartPlan PlanStart(Settings settings, const Surroundings& surroundings) {
                                     ? error.Describe()
                                     : settings.OriginOf(subject) +
                                           error.text.substr(subject.size()));
+  }
+  if (settings.problems.empty() && ListensOnlyOnLoopback(report.options)) {
+    settings.notes.emplace_back(
+        "warning: all listeners are on loopback, which published ports and other containers do not "
+        "reach. Unless the container uses the host's network, listen on 0.0.0.0");
   }
   plan.options = std::move(report.options);
   plan.config_path = surroundings.run_dir + "/server.properties";

@@ -85,7 +85,10 @@ class InContainers(unittest.TestCase):
                 (beside, "echo one | kafka-console-producer --broker-list kafka-1:19092 --topic old", 0, ""),
                 (beside, "kafka-run-class kafka.tools.GetOffsetShell --broker-list kafka-1:19092 --topic old", 0, "old:0:1"),
                 (beside, "kafka-run-class kafka.tools.JmxTool", 2, "no Java"),
-                (beside, "kafka-producer-perf-test", 2, "kronika bench produce")):
+                (beside, "kafka-producer-perf-test", 2, "kronika bench produce"),
+                # Like a broker that has become another user, it now keeps its file to itself.
+                (inside, "chmod 0 /dev/shm/kronika-*/server.properties; unset KAFKA_LISTENERS; "
+                 "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://kafka-1:19092 kafka-topics --list --zookeeper application:2181", 0, "old")):
             with self.subTest(script):
                 done = where(script)
                 self.assertEqual(code, done.returncode, done.stderr)

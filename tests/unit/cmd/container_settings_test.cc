@@ -67,6 +67,17 @@ TEST(ContainerSettings, CompletesASingleBrokerAndLetsOwnVariablesWin) {
   EXPECT_EQ(PlanOf("KAFKA_MESSAGE_MAX_BYTES=10000000").options.journal_files, 8u);
 }
 
+TEST(ContainerSettings, WarnsIfAllListenersAreOnLoopback) {
+  const auto warns = [](const std::string& listeners) {
+    const StartPlan plan = PlanOf("KAFKA_LISTENERS=" + listeners);
+    EXPECT_EQ(AsLines(plan.problems), "") << listeners;
+    return AsLines(plan.notes).contains("are on loopback");
+  };
+  EXPECT_TRUE(warns("PLAINTEXT://localhost:1,CONTROLLER://:2"));
+  EXPECT_TRUE(warns("PLAINTEXT://[::1]:1"));
+  EXPECT_FALSE(warns("PLAINTEXT://:1,CONTROLLER://localhost:2"));
+}
+
 TEST(ContainerSettings, RefusesWhatWouldSplitTheClusterOrWeakenSecurity) {
   const std::string tls =
       "KAFKA_LISTENERS=SSL://:1,SASL_SSL://:2,CONTROLLER://:3\nKAFKA_SSL_KEYSTORE_LOCATION=/pem\n";
