@@ -151,12 +151,10 @@ class Start(unittest.TestCase):
 
     @clients.needs("go")
     def test_go(self):
-        """With the modules that tests/fetch.sh got."""
         built = Path.home() / ".cache" / "kronika-clients" / "go" / "franz_go"
         if not built.exists():
             self.skipTest("not installed: franz-go (tests/fetch.sh says why)")
-        for file in ("go.mod", "go.sum"):
-            shutil.copy(ROOT / "tests/clients/matrix/franz_go" / file, self.terminal.folder)
+        clients.copy_go_pins(ROOT / "tests/clients/matrix/franz_go", self.terminal.folder)
         self.example("Go", "hello.go", HOME=str(Path.home()), GOTOOLCHAIN="local", GOPROXY="off")
 
     @clients.needs("g++")

@@ -40,6 +40,12 @@ def debian_kafka_python():
     return done.stdout.strip()
 
 
+def copy_go_pins(module, folder):
+    """Lets a Go program in `folder` build with the modules that tests/fetch.sh got for the folder `module`."""
+    for file in ("go.mod", "go.sum"):
+        shutil.copy(module / file, folder)
+
+
 def producer(bootstrap, **settings):
     """A kafka-python producer without idempotence and retries. The library's defaults would hide a broker's errors from the test."""
     import kafka

@@ -1,7 +1,6 @@
 """The workers of docs/develop/queues.md do what the page says: each alone, on a broker of its own. The short form has the one in Python."""
 
 import re
-import shutil
 import sys
 from pathlib import Path
 
@@ -9,6 +8,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent))
 from queues import HERE, SECONDS, Queue, QueueTest, only_kronika
 
 sys.path.insert(0, str(HERE.parent))
+import clients
 import manual
 import results
 from callers import CONFLUENT, FRANZ_GO, JAVA
@@ -72,8 +72,7 @@ class Go(Worker, QueueTest):
     HEADING, CALLER = "Go", FRANZ_GO
 
     def prepare(self, terminal):
-        for file in ("go.mod", "go.sum"):
-            shutil.copy(HERE.parent / "matrix" / "franz_go" / file, terminal.folder)
+        clients.copy_go_pins(HERE.parent / "matrix" / "franz_go", terminal.folder)
         terminal.environment |= {"HOME": str(Path.home()), "GOTOOLCHAIN": "local", "GOPROXY": "off"}
 
 

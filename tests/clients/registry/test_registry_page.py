@@ -1,7 +1,6 @@
 """The programs and commands of docs/develop/schemas.md do what the page says. The short form leaves out the one in Go."""
 
 import re
-import shutil
 import sys
 from pathlib import Path
 from typing import ClassVar
@@ -63,8 +62,7 @@ class Python(PageTest):
 @clients.needs("go")
 class Go(PageTest):
     def test_the_two_programs_read_each_other(self):
-        for file in ("go.mod", "go.sum"):
-            shutil.copy(HERE / "go" / file, self.terminal.folder)
+        clients.copy_go_pins(HERE / "go", self.terminal.folder)
         self.terminal.environment |= GO
         self.expect_program("Go", ["order 2 coffee"])
         self.expect_program("Python", ["order 2 coffee", "order 1 tea"])

@@ -115,12 +115,10 @@ class Examples(SecuredTest):
         self.follow(manual.under(PAGE, "client.properties")[1] + script)
 
     def follow_in_go(self, heading, folder):
-        """With the modules that tests/fetch.sh got."""
         built = Path.home() / ".cache" / "kronika-clients" / "go" / folder
         if not built.exists():
             self.skipTest(f"not installed: {heading} (tests/fetch.sh says why)")
-        for file in ("go.mod", "go.sum"):
-            shutil.copy(ROOT / "tests/clients/matrix" / folder / file, self.here)
+        clients.copy_go_pins(ROOT / "tests/clients/matrix" / folder, self.here)
         self.environment |= {"GOTOOLCHAIN": "local", "GOPROXY": "off"}
         self.save("TLS in Go", "tls.go")
         self.follow(self.save(heading, "hello.go"))

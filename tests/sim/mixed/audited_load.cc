@@ -6,9 +6,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "proto/kafka/delete_topics.h"
 #include "proto/kafka/features.h"
-#include "proto/kafka/incremental_alter_configs.h"
 #include "proto/kafka/update_features.h"
 #include "wal/record_builder.h"
 
@@ -18,6 +16,26 @@ using kafka::KafkaError;
 using std::chrono::seconds;
 
 constexpr std::int32_t kAuditedRequestMs = 1000;
+
+Call<kafka::DeleteTopicsRequest> DeleteTopicCall(const char* topic) {
+  kafka::DeleteTopicsRequest request;
+  request.timeout_ms = kAuditedRequestMs;
+  request.topics.push_back({.name = topic});
+  return {{}, request, 6};
+}
+
+Call<kafka::IncrementalAlterConfigsRequest> SetConfigsCall(ConfigOwner owner, const char* name,
+                                                           const ConfigTexts& configs) {
+  constexpr std::int8_t kSet = 0;
+  constexpr std::int8_t kRemove = 1;
+  kafka::IncrementalAlterConfigsRequest request;
+  request.resources.push_back({.resource_type = std::to_underlying(owner), .resource_name = name});
+  for (const auto& [config, value] : configs) {
+    request.resources[0].configs.push_back(
+        {.name = config, .config_operation = value.empty() ? kRemove : kSet, .value = value});
+  }
+  return {{}, request, 1};
+}
 
 AuditedLoad::AuditedLoad(SimCluster& cluster)
     : cluster_(cluster),
@@ -71,12 +89,8 @@ void AuditedLoad::CreateTopic(const char* topic, const ConfigTexts& configs) {
 
 void AuditedLoad::DeleteTopic(const char* topic) {
   ledgers_.erase(topic);
-  kafka::DeleteTopicsRequest request;
-  request.timeout_ms = kAuditedRequestMs;
-  request.topics.push_back({.name = topic});
   AwaitRequest(topic, [&](const Then& then) {
-    Insist<kafka::DeleteTopicsRequest>({{}, request, 6}, then,
-                                       KafkaError::kUnknownTopicOrPartition);
+    Insist(DeleteTopicCall(topic), then, KafkaError::kUnknownTopicOrPartition);
   });
 }
 
@@ -86,15 +100,7 @@ void AuditedLoad::AwaitConfigs(ConfigOwner owner, const char* name, const Config
 
 void AuditedLoad::SetConfigs(ConfigOwner owner, const char* name, const ConfigTexts& configs,
                              const Then& then) {
-  constexpr std::int8_t kSet = 0;
-  constexpr std::int8_t kRemove = 1;
-  kafka::IncrementalAlterConfigsRequest request;
-  request.resources.push_back({.resource_type = std::to_underlying(owner), .resource_name = name});
-  for (const auto& [config, value] : configs) {
-    request.resources[0].configs.push_back(
-        {.name = config, .config_operation = value.empty() ? kRemove : kSet, .value = value});
-  }
-  Insist<kafka::IncrementalAlterConfigsRequest>({{}, request, 1}, then);
+  Insist(SetConfigsCall(owner, name, configs), then);
 }
 
 void AuditedLoad::RaiseMetadataVersion(std::function<void()> then) {

@@ -15,6 +15,8 @@
 #include <string_view>
 #include <utility>
 
+#include "proto/kafka/delete_topics.h"
+#include "proto/kafka/incremental_alter_configs.h"
 #include "tests/sim/clients/cluster_caller.h"
 #include "tests/sim/cluster/sim_cluster.h"
 #include "tests/sim/mixed/ledger.h"
@@ -28,6 +30,10 @@ inline constexpr const char* kLimitsTopic = "limits";  // its limits of retentio
 // An empty value removes the config. Requests view these texts, so they are literals.
 using ConfigTexts = std::map<std::string_view, std::string_view>;
 enum class ConfigOwner : std::int8_t { kTopic = 2, kGroup = 32, kBrokers = 4, kSubscription = 16 };
+
+Call<kafka::DeleteTopicsRequest> DeleteTopicCall(const char* topic);
+Call<kafka::IncrementalAlterConfigsRequest> SetConfigsCall(ConfigOwner owner, const char* name,
+                                                           const ConfigTexts& configs);
 
 class AuditedLoad {
  public:

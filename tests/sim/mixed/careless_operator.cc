@@ -8,8 +8,6 @@
 
 #include "metadata/configs/protection.h"
 #include "proto/kafka/delete_records.h"
-#include "proto/kafka/delete_topics.h"
-#include "proto/kafka/incremental_alter_configs.h"
 
 namespace kronika::sim {
 namespace {
@@ -40,15 +38,9 @@ void CarelessOperator::MakeMistake() {
   all_brokers_knew_ =
       all_brokers_knew_ || std::ranges::all_of(mixed_.cluster.brokers(), KnowsOfProtection);
   if (all_brokers_knew_ && world_.rng.Chance(0.6)) return DeleteRecords();
-  if (world_.rng.Chance(0.3)) return DeleteTopic();
-  SetConfig(world_.rng.Chance(0.5) ? "retention.ms" : "retention.bytes", "4000");
-}
-
-void CarelessOperator::DeleteTopic() {
-  kafka::DeleteTopicsRequest request;
-  request.timeout_ms = kCarelessRequestMs;
-  request.topics.push_back({.name = kKeptTopic});
-  ExpectRefusal<kafka::DeleteTopicsRequest>({{}, request, 6});
+  if (world_.rng.Chance(0.3)) return ExpectRefusal(DeleteTopicCall(kKeptTopic));
+  const char* limit = world_.rng.Chance(0.5) ? "retention.ms" : "retention.bytes";
+  ExpectRefusal(SetConfigsCall(ConfigOwner::kTopic, kKeptTopic, {{limit, "4000"}}));
 }
 
 void CarelessOperator::DeleteRecords() {
@@ -58,14 +50,6 @@ void CarelessOperator::DeleteRecords() {
   request.topics.push_back(
       {.name = kKeptTopic, .partitions = {{.partition_index = 0, .offset = kHighWatermark}}});
   ExpectRefusal<kafka::DeleteRecordsRequest>({{Target::kLeader, kKeptTopic}, request, 2});
-}
-
-void CarelessOperator::SetConfig(std::string_view name, std::string_view value) {
-  kafka::IncrementalAlterConfigsRequest request;
-  request.resources.push_back({.resource_type = std::to_underlying(ConfigOwner::kTopic),
-                               .resource_name = kKeptTopic,
-                               .configs = {{.name = name, .value = value}}});
-  ExpectRefusal<kafka::IncrementalAlterConfigsRequest>({{}, request, 1});
 }
 
 template <class Request>

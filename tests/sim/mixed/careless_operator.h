@@ -4,8 +4,6 @@
 // One thread. Each request is sent once, and one is under way at a time.
 #pragma once
 
-#include <string_view>
-
 #include "tests/sim/mixed/mixed_cluster.h"
 
 namespace kronika::sim {
@@ -21,9 +19,7 @@ class CarelessOperator {
 
  private:
   void MakeMistake();
-  void DeleteTopic();
   void DeleteRecords();
-  void SetConfig(std::string_view name, std::string_view value);
   template <class Request>
   void ExpectRefusal(Call<Request> call);
 
