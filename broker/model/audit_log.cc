@@ -46,6 +46,8 @@ std::string_view Name(AuditEvent event) {
       return "change";
     case AuditEvent::kPolicyViolation:
       return "policy_violation";
+    case AuditEvent::kRefused:
+      return "refused";
   }
   std::unreachable();
 }

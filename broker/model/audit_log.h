@@ -33,11 +33,12 @@ enum class AuditEvent {
   kWouldDeny,        // let through, since rights are only reported
   kChange,           // by an administrator
   kPolicyViolation,  // a change broke a topic policy, and was let through
+  kRefused,          // a change was refused, by a guard rail or a limit
 };
-inline constexpr std::array kAuditEvents = {AuditEvent::kLogin,          AuditEvent::kLoginFailed,
-                                            AuditEvent::kSessionEnded,   AuditEvent::kDenied,
-                                            AuditEvent::kWouldDeny,      AuditEvent::kChange,
-                                            AuditEvent::kPolicyViolation};
+inline constexpr std::array kAuditEvents = {AuditEvent::kLogin,           AuditEvent::kLoginFailed,
+                                            AuditEvent::kSessionEnded,    AuditEvent::kDenied,
+                                            AuditEvent::kWouldDeny,       AuditEvent::kChange,
+                                            AuditEvent::kPolicyViolation, AuditEvent::kRefused};
 
 std::string_view Name(AuditEvent event);
 

@@ -9,7 +9,7 @@ set_source_files_properties(${generated}/needs.cc TARGET_DIRECTORY kronika_broke
 add_custom_target(kronika_needs DEPENDS ${generated}/needs.cc)
 kronika_sources(kronika_broker UNIT requests
   access.cc admin_rules.cc consumer_group_rules.cc group_rules.cc metadata_rules.cc recent_rights.cc record_rules.cc traces.cc
-  token_rules.cc
+  refusal_traces.cc token_rules.cc
   share_group_rules.cc transaction_rules.cc ${generated}/needs.cc)
 add_dependencies(kronika_broker kronika_needs)
 add_dependencies(generated_code kronika_needs)

@@ -101,4 +101,16 @@ void Access::TraceChange(metadata::Resource resource, std::string_view change,
                  {"unconfirmed", outcome == KafkaError::kNone ? "" : Name(outcome)}});
 }
 
+void Access::TraceRefusal(metadata::Resource resource, KafkaError outcome,
+                          std::string_view why) const {
+  if (outcome != KafkaError::kPolicyViolation && outcome != KafkaError::kTopicDeletionDisabled)
+    return;
+  audit_->Write(AuditEvent::kRefused, {{"principal", caller_->principal},
+                                       {"address", caller_->address},
+                                       {"api", kafka::GetApi(api_).name},
+                                       {"resource_type", NameOf(resource.type)},
+                                       {"resource", resource.name},
+                                       {"why", why}});
+}
+
 }  // namespace kronika::broker::rights

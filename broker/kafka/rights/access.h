@@ -55,13 +55,15 @@ class Access {
   // Clears the bits of `authorized_operations` that the caller lacks, if they were asked for.
   void KeepAllowed(std::int32_t& operations, metadata::Resource resource) const;
 
+  void TraceDenial(const Right& right, std::string_view name) const;
   // `outcome` is kNone, or an error after which the change may take effect all the same.
   void TraceChange(metadata::Resource resource, std::string_view change, KafkaError outcome) const;
+  // Writes nothing unless `outcome` says that a guard rail or a limit has refused the change.
+  void TraceRefusal(metadata::Resource resource, KafkaError outcome, std::string_view why) const;
 
  private:
   bool Has(const Right& right, std::string_view name) const;
   bool HasOnCluster(const Right& right) const;
-  void TraceDenial(const Right& right, std::string_view name) const;
 
   metadata::ImagePtr image_;
   std::shared_ptr<const metadata::Caller> caller_;

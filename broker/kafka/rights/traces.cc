@@ -54,6 +54,9 @@ void TraceChanges(Check<kafka::DeleteRecordsRequest>& check) {
     for (const auto& topic : response.topics) {
       TracePartitions(access, {ResourceType::kTopic, topic.name}, "delete records of partition",
                       topic.partitions, describe);
+      if (topic.partitions.empty()) continue;
+      access.TraceRefusal({ResourceType::kTopic, topic.name}, topic.partitions.front().error_code,
+                          "the topic is protected, or its cleanup.policy lacks delete");
     }
   });
 }

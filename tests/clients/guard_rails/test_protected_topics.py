@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 import sys
 import urllib.error
 import urllib.parse
@@ -152,6 +153,20 @@ class ProtectedTopics(ClusterTest):
                     lifted = self.state(topic)
                     self.assertIsNone(attempt(topic))
                     wait_for(lambda topic=topic, lifted=lifted: self.state(topic) != lifted, 60, "the attempt has an effect")
+
+    def test_the_audit_log_has_the_refusals(self):
+        topic = self.protected_topic(f"retention.ms={YEAR}")
+        self.command("topic", "alter", topic, "-c", "retention.bytes=1", "--dry-run")
+        self.delete_topics({"name": None, "topic_id": self.id_of(topic)})
+        self.alter("AlterConfigs", topic)
+        self.alter("IncrementalAlterConfigs", topic, ("retention.ms", SET, "1"))
+        self.delete_records(topic)
+
+        def refused():
+            return re.findall(rf'event=refused principal="User:ANONYMOUS" .* api="(\w+)" .* resource="{topic}" why=".*is protected',
+                              self.cluster.log(0))
+        wait_for(lambda: "DeleteRecords" in refused(), 60, "the last audit line")
+        self.assertEqual(["DeleteTopics", "AlterConfigs", "IncrementalAlterConfigs", "DeleteRecords"], refused())
 
     def test_dry_runs_foresee_the_refusal(self):
         topic = self.protected_topic()

@@ -47,6 +47,10 @@ class TopicPolicies(PolicyTest):
             self.assertRegex(self.refusal("topic", "create", "shop.late", "-p", "3", *flags),
                              r"POLICY_VIOLATION: Topic policy shop requires partitions \.\.2, but shop.late would have 3")
             self.assertIn("requires retention.ms", self.refusal("topic", "alter", "shop.early", "-c", "retention.ms=-1", *flags))
+        self.refusal("topic", "add-partitions", "shop.early", "--partitions", "4")
+        for api, topic in (("CreateTopics", "shop.late"), ("CreatePartitions", "shop.early")):
+            line = f'event=refused .* api="{api}" .* resource="{topic}" why="Topic policy shop requires partitions'
+            wait_for(lambda line=line: re.search(line, self.cluster.log(0)), 60, f"the audit line of {api}")
         self.assertIn("kronika.topic.policy.shop", self.broker_configs())
         self.cluster.command("config", "set", "--reset", "kronika.topic.policy.shop")
         self.cluster.command("topic", "create", "shop.late", "-p", "3")

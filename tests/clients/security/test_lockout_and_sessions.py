@@ -1,5 +1,6 @@
 """A new cluster without super users keeps its last administrator; a new password can keep a user's connections."""
 
+import re
 import sys
 from pathlib import Path
 from typing import ClassVar
@@ -23,6 +24,9 @@ class LastAdministrator(CommandTest):
         for line in ("acl remove --user chief --yes --force", "user delete chief --force",
                      "kafka-acls --add --deny-principal User:* --cluster --operation Alter --force"):
             self.assertIn("kronika.lockout.protection=false", self.call(line, user="chief", code=1))
+        for api in ("DeleteAcls", "AlterUserScramCredentials", "CreateAcls"):
+            line = f'event=refused principal="User:chief" .* api="{api}" .*lockout.protection'
+            wait_for(lambda line=line: re.search(line, self.cluster.log(0)), 30, f"the audit line of {api}")
         self.assertTrue(self.logs_in("chief", self.cluster.password("chief")))
         self.call("acl add --user-group ops --cluster --operation all", user="chief")
         self.call("user-group add ops deputy", user="chief")

@@ -1,5 +1,6 @@
 """ACLs for address ranges and user groups at real brokers: stored members, the groups of OAuth tokens, and `kronika acl explain`."""
 
+import re
 import sys
 import urllib.error
 import urllib.request
@@ -47,6 +48,15 @@ class UserGroups(CommandTest):
     @staticmethod
     def writes(connection, topic):
         return connection.produce(topic, wire.batch([b"x"]))[0] != TOPIC_DENIED
+
+    def test_a_team_cannot_lift_a_protection_and_the_attempt_is_audited(self):
+        self.call("topic create ledger -p 1 -c kronika.protected=true")
+        self.call("acl add --user-group owners --topic ledger --operation all")
+        self.call("user-group add owners erin")
+        self.addCleanup(self.call, "user-group remove owners erin")
+        self.assertIn("needs ALTER on the cluster", self.call("topic alter ledger -c kronika.protected=false", user="erin", code=1))
+        line = 'event=denied principal="User:erin" .* api="IncrementalAlterConfigs" operation="ALTER" resource_type="CLUSTER"'
+        wait_for(lambda: any(re.search(line, self.cluster.log(broker)) for broker in range(self.BROKERS)), 30, "the audit line")
 
     def test_a_change_of_members_applies_to_an_open_connection_and_any_deny_wins(self):
         alice = self.enterContext(self.cluster.connect(self.leader_of_new("pay"), user="alice"))
