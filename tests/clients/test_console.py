@@ -148,6 +148,11 @@ class Views(BrowserTest):
         self.expect_rows(["0", "1"], "Lag", "Partition")
         self.click("8")
         self.expect_orders([24, 27])
+        self.cluster.command("topic", "trim", topic, "--before=5")
+        self.open("group", group=MARKUP)
+        self.expect_rows([("8", "2"), ("3", "5"), (str(2**53 + 1), "0")], "Lag", "Committed offset", "Lag")  # deleted records are no lag
+        described = json.loads(self.cluster.command("group", "describe", MARKUP, "--format=json").stdout)
+        self.assertEqual([2, 5, 0], [each["lag"] for each in described["partitions"]])
         with Process(["kcat", "-b", self.cluster.bootstrap, "-X", f"client.id={MARKUP}", "-G", MARKUP, topic], self.folder / "kcat"):
             self.open("members", group=MARKUP)
             self.expect_rows([(MARKUP, f"{topic}-0, {topic}-1, {topic}-2")], "Members", "Client", "Partitions")

@@ -248,7 +248,8 @@ Result<GroupReport> ReportGroup(client::Coordinator& coordinator, client::Moment
   AddEnds(coordinator.cluster(), report.partitions);
   for (auto& each : report.partitions) {
     if (report.info.kind != GroupKind::kShare && each.committed && each.end)
-      each.lag = std::max<std::int64_t>(0, *each.end - *each.committed);
+      each.lag =
+          std::max<std::int64_t>(0, *each.end - std::max(*each.committed, each.start.value_or(0)));
   }
   return report;
 }

@@ -131,27 +131,46 @@ ByPartition EndsOf(Inquiry& inquiry, std::span<const Group> groups) {
   return {};
 }
 
-std::optional<std::int64_t> LagOf(const Group& group, const TopicPartition& where,
-                                  const ByPartition& ends) {
-  if (group.is_share()) return ValueAt(group.unfinished, where);
-  const auto committed = ValueAt(group.committed, where);
-  const auto end = ValueAt(ends, where);
-  if (!committed || !end) return std::nullopt;
-  return *end - std::min(*end, *committed);
+struct LogBounds {
+  ByPartition ends;
+  ByPartition starts = {};  // only of the partitions in which a group is behind
+};
+
+LogBounds BoundsOf(Inquiry& inquiry, std::span<const Group> groups) {
+  LogBounds out{.ends = EndsOf(inquiry, groups)};
+  std::set<TopicPartition> behind;
+  for (const auto& group : groups) {
+    if (group.is_share()) continue;
+    for (const auto& [where, committed] : group.committed) {
+      if (ValueAt(out.ends, where) > committed) behind.insert(where);
+    }
+  }
+  if (!behind.empty()) out.starts = inquiry.Offsets(behind, client::kStartOfLog);
+  return out;
 }
 
-void SortByLag(std::vector<Group>& groups, const ByPartition& ends) {
+// Deleted records are no lag.
+std::optional<std::int64_t> LagOf(const Group& group, const TopicPartition& where,
+                                  const LogBounds& logs) {
+  if (group.is_share()) return ValueAt(group.unfinished, where);
+  const auto committed = ValueAt(group.committed, where);
+  const auto end = ValueAt(logs.ends, where);
+  if (!committed || !end) return std::nullopt;
+  return *end - std::min(*end, std::max(*committed, ValueAt(logs.starts, where).value_or(0)));
+}
+
+void SortByLag(std::vector<Group>& groups, const LogBounds& logs) {
   std::map<std::string, std::int64_t> lags;
   for (const Group& group : groups) {
     for (const auto& [where, members] : group.partitions)
-      lags[group.info.group] += LagOf(group, where, ends).value_or(0);
+      lags[group.info.group] += LagOf(group, where, logs).value_or(0);
   }
   std::ranges::sort(groups, {}, [&](const Group& group) {
     return std::pair(-lags[group.info.group], std::string_view(group.info.group));
   });
 }
 
-void AddSummary(const Group& group, const ByPartition& ends, Json& out) {
+void AddSummary(const Group& group, const LogBounds& logs, Json& out) {
   out.Set("group", group.info.group);
   if (group.info.state.empty()) return;  // its coordinator did not answer
   out.Set("state", group.info.state);
@@ -164,9 +183,10 @@ void AddSummary(const Group& group, const ByPartition& ends, Json& out) {
   std::int64_t sum = 0;
   std::size_t known = 0;
   for (const auto& [where, member] : group.partitions) {
-    const auto lag = LagOf(group, where, ends);
+    const auto lag = LagOf(group, where, logs);
     sum += lag.value_or(0);
-    if (lag || ValueAt(ends, where) == 0) ++known;  // clients commit nothing in an empty partition
+    if (lag || ValueAt(logs.ends, where) == 0)
+      ++known;  // clients commit nothing in an empty partition
   }
   if (known > 0) out.Set("lag", sum);
   out.Set("lag_is_partial", known < group.partitions.size());
@@ -234,28 +254,28 @@ Status ShowGroups(const Question& question, Inquiry& inquiry, Json& out) {
       inquiry.Note(Sentence(group.error()));
     }
   }
-  const ByPartition ends = EndsOf(inquiry, groups);
-  if (by_lag) SortByLag(groups, ends);
+  const LogBounds logs = BoundsOf(inquiry, groups);
+  if (by_lag) SortByLag(groups, logs);
   const auto page = by_lag ? out.Page(groups, question.form.page) : std::span<const Group>(groups);
-  out.Objects("groups", page, [&](const Group& group) { AddSummary(group, ends, out); });
+  out.Objects("groups", page, [&](const Group& group) { AddSummary(group, logs, out); });
   return {};
 }
 
 Status ShowGroup(const Question& question, Inquiry& inquiry, Json& out) {
   KRONIKA_ASSIGN(const auto group,
                  FindGroup(inquiry, question.form.group, client::LagDetail::kParts));
-  const ByPartition ends = EndsOf(inquiry, {&group, 1});
-  AddSummary(group, ends, out);
+  const LogBounds logs = BoundsOf(inquiry, {&group, 1});
+  AddSummary(group, logs, out);
   std::vector<TopicPartition> rows;
   for (const auto& [where, member] : group.partitions) {
-    if (!question.form.only_problems || LagOf(group, where, ends) > 0) rows.push_back(where);
+    if (!question.form.only_problems || LagOf(group, where, logs) > 0) rows.push_back(where);
   }
   out.Objects("partitions", out.Page(rows, question.form.page), [&](const TopicPartition& where) {
     out.Set("topic", where.topic);
     out.Set("partition", where.partition);
     out.Set("committed", ValueAt(group.committed, where));
-    out.Set("end", ValueAt(ends, where));
-    out.Set("lag", LagOf(group, where, ends));
+    out.Set("end", ValueAt(logs.ends, where));
+    out.Set("lag", LagOf(group, where, logs));
     if (const auto found = group.lag_parts.find(where); found != group.lag_parts.end()) {
       const client::ShareLagParts& parts = found->second;
       out.Set("available", parts.available);
