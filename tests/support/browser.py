@@ -34,7 +34,7 @@ MARKUP = """<img src=x onerror="window.ran=1"><script>window.ran=1</script> &amp
 TAB, ENTER, ESCAPE = "\ue004", "\ue007", "\ue00c"  # WebDriver's codes
 CHANGES = ("create-topic", "alter-topic", "add-partitions", "delete-topic", "undelete-topic", "write-record", "preview-reset",
            "reset-offsets", "resend-record", "empty-topic", "delete-group", "add-acl", "remove-acl", "set-quota",
-           "preview-replay", "replay")
+           "set-policy", "preview-replay", "replay")
 SCHEMA_CHANGES = ("register-schema", "preview-subject-deletion", "delete-subject", "preview-compatibility", "set-compatibility")
 CHANGES += SCHEMA_CHANGES
 FAINT_TEXTS = r"""

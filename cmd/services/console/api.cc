@@ -47,6 +47,7 @@ constexpr Route kRoutes[] = {
     {"add-partitions", &AddPartitions, Route::Kind::kChange},
     {"delete-topic", &DeleteTopic, Route::Kind::kChange},
     {"undelete-topic", &UndeleteTopic, Route::Kind::kChange},
+    {"set-policy", &SetTopicPolicy, Route::Kind::kChange},
     {"write-record", &WriteRecord, Route::Kind::kChange},
     {"preview-reset", &PreviewReset, Route::Kind::kPreview},
     {"reset-offsets", &ResetOffsets, Route::Kind::kChange},

@@ -20,6 +20,8 @@ Status AddPartitions(const Question& question, Inquiry& inquiry, Json& out);
 Status DeleteTopic(const Question& question, Inquiry& inquiry, Json& out);
 // id; topic: the name that it gets.
 Status UndeleteTopic(const Question& question, Inquiry& inquiry, Json& out);
+// One pair: the name of the policy, and its rules (none removes it).
+Status SetTopicPolicy(const Question& question, Inquiry& inquiry, Json& out);
 // topic, partition or partitioner, key, text, tombstone; the pairs are headers. key_schema and
 // value_schema are "VERSION" or "VERSION:MESSAGE" to encode with, or "text"; a part whose subject
 // exists needs one of these.

@@ -68,7 +68,7 @@ END_NO_RECORDS = {
         /v1/recovery/hold/* /v1/mirror/inspect/*
         /v1/mirror/inspect/adopt /v1/mirror/inspect/check /v1/mirror/inspect/clients /v1/mirror/inspect/compare
         /v1/mirror/inspect/ends /v1/mirror/inspect/markers /v1/mirror/inspect/site /v1/mirror/inspect/verify"""),
-    *entries("console", "create-topic add-partitions undelete-topic reset-offsets delete-group add-acl remove-acl set-quota"),
+    *entries("console", "create-topic add-partitions undelete-topic reset-offsets delete-group add-acl remove-acl set-quota set-policy"),
     *entries("command", """acl add, acl explain, acl list, acl remove, user-group add, user-group list, user-group remove,
         backup, bench consume, broker add, broker can-stop, broker decommission,
         broker dirs, broker drain, broker empty-dir, broker list, broker undrain, cert create, cert renew, client list, client subscribe,

@@ -340,12 +340,24 @@ class Visitors(VisitorTest):
         self.submit("The quota was removed")
         self.expect_text("No quota was found")
 
+    def test_a_topic_policy_is_set_changed_and_removed(self):
+        self.open("broker", broker=1, filter="topic.policy")
+        self.fill("Set topic policy", "shop", TAB, "prefix shop.; partitions 1..2")
+        self.submit("The policy was set")
+        self.expect_rows([("kronika.topic.policy.shop", "prefix shop.; partitions 1..2")], "Configs", "Name", "Value")
+        self.screenshot("policy")
+        self.assertEqual(400, self.change("set-policy", shop="partitions many")[0])
+        self.fill("Edit", "\ue003")  # Backspace
+        self.submit("The policy was removed")
+        self.expect_text("No config matches")
+
     def test_nobody_grants_themselves_rights_or_locks_themselves_out(self):
         self.open("topics")
         self.log_in("bob")
         acl = {"principal": "User:bob", "type": "CLUSTER", "name": "kafka-cluster", "pattern": "LITERAL", "operation": "ALTER"}
         self.assertEqual(403, self.change("add-acl", **acl | {"type": "TOPIC"}, permission="ALLOW")[0])
         self.assertEqual(403, self.change("set-quota", user="bob", quota="producer_byte_rate")[0])
+        self.assertEqual(403, self.change("set-policy", shop="partitions 1")[0])
         self.assertEqual(403, self.ask("delete-group", {"group": CHARTED, "confirm": CHARTED}, self.login)[0])
         self.cluster.allow("User:bob", "alter", "cluster", "kafka-cluster")
         self.assertIn("lock you out", self.change("add-acl", **acl, permission="DENY")[1])

@@ -6,6 +6,7 @@
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/admin/trim.h"
 #include "cmd/services/console/changes.h"
+#include "metadata/configs/topic_policy.h"
 
 namespace kronika::web {
 namespace {
@@ -39,6 +40,14 @@ Status AlterTopic(const Question& question, Inquiry& inquiry, Json&) {
   for (const auto& [name, value] : form.pairs) edits.push_back({name, value});
   return client::AlterConfigs(inquiry.cluster(), client::ConfigOwner::Topic(form.topic), edits,
                               false);
+}
+
+Status SetTopicPolicy(const Question& question, Inquiry& inquiry, Json&) {
+  if (question.form.pairs.size() != 1)
+    return Fail(ErrorCode::kInvalidArgument, "the name of one policy is required");
+  const auto& [name, rules] = question.form.pairs.front();
+  return client::AlterConfigs(inquiry.cluster(), {.kind = client::ConfigOwner::Kind::kAllBrokers},
+                              {{std::string(metadata::kTopicPolicyPrefix) + name, rules}}, false);
 }
 
 Status AddPartitions(const Question& question, Inquiry& inquiry, Json&) {

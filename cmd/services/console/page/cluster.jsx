@@ -5,6 +5,7 @@ import { Opener } from "./change.jsx";
 import { Traffic } from "./charts.jsx";
 import { UNKNOWN, count, inUnits, size } from "./format.js";
 import { Answer, Badge, Check, Facts, Problem, Search, Table, TopicLink } from "./parts.jsx";
+import { SetPolicy, policyIn } from "./policies.jsx";
 import { EditConfig, idToChange } from "./topic_changes.jsx";
 
 function Health({ reasons, catchingUp }) {
@@ -168,9 +169,14 @@ export function Configs({ topic, broker, group, filter = "", set }) {
   const answer = useView("configs", { topic, broker, group });
   const id = idToChange(answer);
   const shown = (config) => config.name.includes(filter.toLowerCase()) && (!set || isSet(config));
+  const ofBroker = broker !== undefined;
+  const dialogFor = (config) =>
+    ofBroker
+      ? policyIn(config) && <SetPolicy name={policyIn(config)} rules={config.value} />
+      : !config.read_only && <EditConfig topic={topic} id={id} config={config} />;
   const edit = (config) =>
-    !config.read_only && (
-      <Opener dialog={<EditConfig topic={topic} id={id} config={config} />} label={`Edit ${config.name}`}>
+    dialogFor(config) && (
+      <Opener dialog={dialogFor(config)} label={`Edit ${config.name}`}>
         Edit
       </Opener>
     );
@@ -181,12 +187,13 @@ export function Configs({ topic, broker, group, filter = "", set }) {
         <Check name="set" value={set}>
           Hide defaults
         </Check>
+        {ofBroker && <Opener dialog={<SetPolicy />}>Set topic policy</Opener>}
       </div>
       <Answer of={answer}>
         {(data) => (
           <Table
             label="Configs"
-            columns={id ? [...CONFIG_COLUMNS, ["Change", edit, "number action"]] : CONFIG_COLUMNS}
+            columns={id || ofBroker ? [...CONFIG_COLUMNS, ["Change", edit, "number action"]] : CONFIG_COLUMNS}
             rows={data.configs.filter(shown).sort((one, other) => rank(one) - rank(other))}
             keyOf={(config) => config.name}
             empty="No config matches."
