@@ -37,6 +37,12 @@ TEST_F(MigrationCheck, NamesOnlyInheritedConfigsThatDifferInTheTarget) {
   EXPECT_EQ(OutlineOfCopy(contents, {.defaults = {{"log.retention.ms", "-1"}}}), "");
 }
 
+TEST_F(MigrationCheck, NamesTheAclsOfUserGroups) {
+  Contents contents;
+  contents.settings.acls.insert({.name = "a", .principal = "Group:ops"});
+  EXPECT_EQ(OutlineOfCopy(contents, {.enforces_acls = true}), "note group-acl Group:ops;");
+}
+
 TEST_F(MigrationCheck, NamesUnenforcedAndRefusedAcls) {
   Contents contents;
   contents.settings.acls.insert({.name = "a", .principal = "User:a", .host = "0:0:0:0:0:0:0:1"});

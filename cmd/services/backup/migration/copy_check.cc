@@ -102,6 +102,12 @@ bool OnlyOfFirstAdministrator(const client::Acls& acls) {
 
 void CheckCopiedAcls(const Settings& settings, const TargetFacts& target, Differences& out) {
   for (const metadata::Acl& acl : settings.acls) {
+    if (acl.principal.starts_with(metadata::kGroupPrefix)) {
+      out[{Severity::kNote, "group-acl", "principal",
+           "its ACLs apply to the members of that user group here, also if they matched nobody in "
+           "the source (docs/secure/rights.md#user-groups)"}]
+          .insert(acl.principal);
+    }
     metadata::AclAdded added{acl};
     added.acl.host = metadata::NormalHost(acl.host);
     const auto refusal = metadata::CheckAccessChange(added);
