@@ -11,6 +11,7 @@ group with an ACL for a range: one in the store, and one only in the journal.
 """
 
 import json
+import re
 import sys
 import tempfile
 import urllib.request
@@ -24,7 +25,7 @@ import test_released
 import wire
 from certificates import THIS_MACHINE, Authority
 from cluster import BINARY, SMALL_JOURNAL, Kronika
-from process import run
+from process import run, wait_for
 from schemas import APIS
 from test_released import SAMPLES, produce
 
@@ -105,6 +106,17 @@ class MetadataVersion16(test_released.MetadataVersion4):
             tokens = APIS["DescribeDelegationToken"].ask(connection, owners=None)["tokens"]
             self.assertEqual(["journalled", "stored"], sorted(each["renewers"][0]["principal_name"] for each in tokens))
             self.assertEqual([0, 0], [APIS["RenewDelegationToken"].ask(connection, hmac=each["hmac"])["error_code"] for each in tokens])
+
+    def test_the_upgrade_names_the_acls_of_groups(self):
+        self.start()
+        with wire.Connection(self.port) as connection:
+            acl = {"resource_type": 2, "resource_name": "orders", "resource_pattern_type": 3, "principal": "Group:ops", "host": "*",
+                   "operation": 3, "permission_type": 3}
+            self.assertEqual(0, APIS["CreateAcls"].ask(connection, creations=[acl])["results"][0]["error_code"])
+        for options in (["--dry-run"], []):
+            said = run([BINARY, "cluster", "upgrade", *options, "-b", self.bootstrap]).stderr
+            self.assertRegex(said, "this ACL applies as soon as its group has members: .*Group:ops")
+        wait_for(lambda: re.search("ACL now applies to the group's members: .*Group:ops", self.brokers[0].output()), 30, "the audit line")
 
 
 class MetadataVersion17(test_released.MetadataVersion4):

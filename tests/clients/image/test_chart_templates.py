@@ -94,6 +94,11 @@ class Templates(unittest.TestCase):
         self.assertEqual(f"0.0.0.0:{port}", node_file["schema_registry_listener"])
         self.assertNotIn("8081", str([render(), render("--set=schemaRegistry=null")]))
 
+    def test_the_traffic_policy_is_set_only_on_request(self):
+        for policy, expected in (("", None), ("Local", "Local")):
+            objects = render("--set", f"external.type=NodePort,external.host=node,external.port=30092,external.trafficPolicy={policy}")
+            self.assertEqual(expected, objects["Service/kronika-0-external"]["spec"].get("externalTrafficPolicy"))
+
     def test_openshift_assigns_the_ids(self):
         for pod in pods(render(sections=["Users and monitoring", "OpenShift"])):
             self.assertEqual({"runAsNonRoot", "fsGroupChangePolicy", "seccompProfile"}, pod["spec"]["securityContext"].keys())

@@ -100,6 +100,9 @@ sasl.oauthbearer.expected.issuer=i
 sasl.oauthbearer.expected.audience=a,b
 )";
   EXPECT_EQ(Kafkas(file).value().oauth_keys.location, "https://p.invalid/k");
+  const std::string own = "listener.name.sasl_ssl.oauthbearer.sasl.oauthbearer.jwks.endpoint.url=";
+  EXPECT_EQ(Kafkas(file + own + "https://own.invalid/k").value().oauth_keys.location,
+            "https://own.invalid/k");
   file += "kronika.oauth_algorithms=RS256\n";
   EXPECT_EQ(Kafkas(file).value().oauth_algorithms, Names{"RS256"});
   EXPECT_EQ(Kafkas(file + "kronika.oauth_keys=/f").value().oauth_keys.location, "/f");

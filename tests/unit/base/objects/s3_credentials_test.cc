@@ -137,6 +137,13 @@ TEST_F(S3KeySource, AnInstanceThatMayNotAssumeItsRoleSaysSo) {
   EXPECT_TRUE(FailsWith(S3Client(options_).Delete("k"), ErrorCode::kDenied, "AssumeRoleUnauth"));
 }
 
+TEST_F(S3KeySource, ASilentInstanceIsExplainedByItsHopLimit) {
+  ScriptedServer service{{0}};
+  options_.instance_metadata = service.endpoint();
+  options_.timeout = std::chrono::milliseconds(200);
+  EXPECT_TRUE(FailsWith(S3Client(options_).Delete("k"), ErrorCode::kTimedOut, "hop limit"));
+}
+
 TEST_F(S3KeySource, TheInstanceIsAskedWithASessionToken) {
   const std::string keys = R"({"AccessKeyId": "one", "SecretAccessKey": "s", "Token": "t", )";
   ScriptedServer service{
