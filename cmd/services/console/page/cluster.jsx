@@ -168,7 +168,7 @@ const CONFIG_COLUMNS = [
 export function Configs({ topic, broker, group, filter = "", set }) {
   const answer = useView("configs", { topic, broker, group });
   const id = idToChange(answer);
-  const shown = (config) => config.name.includes(filter.toLowerCase()) && (!set || isSet(config));
+  const shown = (config) => config.name.toLowerCase().includes(filter.toLowerCase()) && (!set || isSet(config));
   const ofBroker = broker !== undefined;
   const dialogFor = (config) =>
     ofBroker
