@@ -78,7 +78,8 @@ bool AuditLog::TakeLine(Shared& shared, AuditEvent event,
   Kind& kind = shared.kinds[static_cast<std::size_t>(event)];
   ++kind.counts.events;
   if (!log_->Enabled(LogLevel::kInfo)) return false;
-  const bool is_denial = event == AuditEvent::kDenied || event == AuditEvent::kWouldDeny;
+  const bool is_denial = event == AuditEvent::kDenied || event == AuditEvent::kWouldDeny ||
+                         event == AuditEvent::kRefused;
   const std::size_t hash = is_denial ? HashOf(event, fields) : 0;
   if (is_denial && loop_->Now() - shared.denials_since >= std::chrono::minutes(1)) {
     shared.denials.clear();

@@ -7,7 +7,7 @@
 //    hides no change. What is left out is counted, and told in one line a second later.
 // 2. A value is quoted, cut at kValueBytesMax and escaped to printable ASCII: a client's text can
 //    forge neither a line nor a field.
-// 3. Of equal denials one a minute is written, so that a busy client hides no other.
+// 3. Of equal denials or refusals one a minute is written, so that a busy client hides no other.
 // 4. Nothing here waits: Log drops lines while its file or pipe takes none.
 #pragma once
 

@@ -103,8 +103,7 @@ void Access::TraceChange(metadata::Resource resource, std::string_view change,
 
 void Access::TraceRefusal(metadata::Resource resource, KafkaError outcome,
                           std::string_view why) const {
-  if (outcome != KafkaError::kPolicyViolation && outcome != KafkaError::kTopicDeletionDisabled)
-    return;
+  if (outcome != KafkaError::kPolicyViolation) return;
   audit_->Write(AuditEvent::kRefused, {{"principal", caller_->principal},
                                        {"address", caller_->address},
                                        {"api", kafka::GetApi(api_).name},

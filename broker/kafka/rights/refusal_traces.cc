@@ -3,6 +3,10 @@
 //
 // The request's loop, in every rights mode. A line is written when the answer leaves. Dry runs get
 // none.
+#include <algorithm>
+#include <string>
+
+#include "broker/kafka/rights/deletion_disabled.h"
 #include "broker/kafka/rights/needs.h"
 #include "proto/kafka/alter_configs.h"
 #include "proto/kafka/alter_partition_reassignments.h"
@@ -38,9 +42,20 @@ constexpr auto kTraceTopic = [](const Access& access, const auto& topic) {
   TraceRefusedPart(access, {metadata::ResourceType::kTopic, topic.name}, topic);
 };
 
-constexpr auto kTraceAccessChange = [](const Access& access, const auto& outcome) {
-  TraceRefusedPart(access, metadata::kClusterResource, outcome);
-};
+// For parts that are all refused for the same reason.
+template <class Parts>
+void TraceFirstRefusedPart(const Access& access, metadata::Resource resource, const Parts& parts) {
+  const auto found =
+      std::ranges::find(parts, KafkaError::kPolicyViolation, &Parts::value_type::error_code);
+  if (found != parts.end()) TraceRefusedPart(access, resource, *found);
+}
+
+template <class Request, class Parts>
+void TraceLockout(Check<Request>& check, Parts parts) {
+  check.Amend([access = check.access(), parts](const typename Request::Response& response) {
+    TraceFirstRefusedPart(access, metadata::kClusterResource, response.*parts);
+  });
+}
 
 constexpr auto kTraceTopicConfigs = [](const Access& access, const auto& owner) {
   if (owner.resource_type != kafka::kTopicResource) return;
@@ -61,10 +76,14 @@ void TraceChanges(Check<kafka::CreatePartitionsRequest>& check) {
 }
 
 void TraceChanges(Check<kafka::DeleteTopicsRequest>& check) {
-  const auto trace = [](const Access& access, const auto& topic) {
+  const auto trace = [disabled = DeletionDisabledError(check.version())](const Access& access,
+                                                                         const auto& topic) {
     const metadata::TopicPtr by_id = access.image().FindTopic(topic.topic_id);
     const std::string name = by_id ? by_id->name : std::string(topic.name.value_or(""));
-    TraceRefusedPart(access, {metadata::ResourceType::kTopic, name}, topic);
+    access.TraceRefusal(
+        {metadata::ResourceType::kTopic, name},
+        topic.error_code == disabled ? KafkaError::kPolicyViolation : topic.error_code,
+        topic.error_message.value_or(""));
   };
   TraceEachPart(check, &kafka::DeleteTopicsResponse::responses, trace);
 }
@@ -77,28 +96,23 @@ void TraceChanges(Check<kafka::IncrementalAlterConfigsRequest>& check) {
   TraceEachPart(check, &kafka::IncrementalAlterConfigsResponse::responses, kTraceTopicConfigs);
 }
 
-// One line for each topic.
 void TraceChanges(Check<kafka::AlterPartitionReassignmentsRequest>& check) {
-  TraceEachPart(check, &kafka::AlterPartitionReassignmentsResponse::responses,
-                [](const Access& access, const auto& topic) {
-                  for (const auto& partition : topic.partitions) {
-                    if (partition.error_code != KafkaError::kPolicyViolation) continue;
-                    return TraceRefusedPart(access, {metadata::ResourceType::kTopic, topic.name},
-                                            partition);
-                  }
-                });
+  const auto trace = [](const Access& access, const auto& topic) {
+    TraceFirstRefusedPart(access, {metadata::ResourceType::kTopic, topic.name}, topic.partitions);
+  };
+  TraceEachPart(check, &kafka::AlterPartitionReassignmentsResponse::responses, trace);
 }
 
 void TraceChanges(Check<kafka::CreateAclsRequest>& check) {
-  TraceEachPart(check, &kafka::CreateAclsResponse::results, kTraceAccessChange);
+  TraceLockout(check, &kafka::CreateAclsResponse::results);
 }
 
 void TraceChanges(Check<kafka::DeleteAclsRequest>& check) {
-  TraceEachPart(check, &kafka::DeleteAclsResponse::filter_results, kTraceAccessChange);
+  TraceLockout(check, &kafka::DeleteAclsResponse::filter_results);
 }
 
 void TraceChanges(Check<kafka::AlterUserScramCredentialsRequest>& check) {
-  TraceEachPart(check, &kafka::AlterUserScramCredentialsResponse::results, kTraceAccessChange);
+  TraceLockout(check, &kafka::AlterUserScramCredentialsResponse::results);
 }
 
 }  // namespace kronika::broker::rights

@@ -160,13 +160,17 @@ class ProtectedTopics(ClusterTest):
         self.delete_topics({"name": None, "topic_id": self.id_of(topic)})
         self.alter("AlterConfigs", topic)
         self.alter("IncrementalAlterConfigs", topic, ("retention.ms", SET, "1"))
+        self.alter("IncrementalAlterConfigs", topic, ("retention.ms", SET, "1"))  # a repetition gets no line
+        other = self.protected_topic()
+        self.ask("DeleteTopics", 1, topic_names=[other], timeout_ms=30_000)  # this version has another error code
         self.delete_records(topic)
 
-        def refused():
+        def refused(topic=topic):
             return re.findall(rf'event=refused principal="User:ANONYMOUS" .* api="(\w+)" .* resource="{topic}" why=".*is protected',
                               self.cluster.log(0))
         wait_for(lambda: "DeleteRecords" in refused(), 60, "the last audit line")
         self.assertEqual(["DeleteTopics", "AlterConfigs", "IncrementalAlterConfigs", "DeleteRecords"], refused())
+        self.assertEqual(["DeleteTopics"], refused(other))
 
     def test_dry_runs_foresee_the_refusal(self):
         topic = self.protected_topic()

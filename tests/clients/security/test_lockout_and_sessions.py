@@ -27,6 +27,7 @@ class LastAdministrator(CommandTest):
         for api in ("DeleteAcls", "AlterUserScramCredentials", "CreateAcls"):
             line = f'event=refused principal="User:chief" .* api="{api}" .*lockout.protection'
             wait_for(lambda line=line: re.search(line, self.cluster.log(0)), 30, f"the audit line of {api}")
+        self.assertEqual(1, self.cluster.log(0).count('event=refused principal="User:chief" address="127.0.0.1" api="DeleteAcls"'))
         self.assertTrue(self.logs_in("chief", self.cluster.password("chief")))
         self.call("acl add --user-group ops --cluster --operation all", user="chief")
         self.call("user-group add ops deputy", user="chief")
