@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/admin/trim.h"
 #include "cmd/services/console/changes.h"
