@@ -4,6 +4,7 @@ Short form: both are unpacked here, and run on their own libraries. Long form, a
 systems of Debian 12 and 13 that have no compiler, under the real service unit.
 """
 
+import ctypes
 import os
 import re
 import resource
@@ -107,7 +108,7 @@ class Package(unittest.TestCase):
         broker = self.enterContext(Process([program, "start", "--config", node_file], self.folder / "log"))
         wait_for(lambda: listener in broker.output(), 60, "the broker listens")
         resource.prlimit(broker.pid, resource.RLIMIT_CORE, (0, 0))
-        os.kill(broker.pid, signal.SIGSEGV)
+        ctypes.CDLL(None).tgkill(broker.pid, broker.pid, signal.SIGSEGV)  # kill() may strike another thread than the main one
         self.assertEqual(-signal.SIGSEGV, broker.wait(30))
         trace = broker.output().partition("fatal signal SIGSEGV")[2]
         self.assertRegex(trace, r"(?s)kronika::.* at \S*cmd/daemon/\w+\.cc:[1-9].* at \S*cmd/kronika/main\.cc:[1-9]")
