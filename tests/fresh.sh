@@ -82,7 +82,7 @@ make_chroot() {
   mount --bind "$chroot" "$chroot"
   mount -t proc proc "$chroot/proc"
   mount --rbind /dev "$chroot/dev"
-  mount -t sysfs -o ro sysfs "$chroot/sys"
+  mount -t sysfs sysfs "$chroot/sys"  # writable, since tests set the cache mode of their loop devices
   mount -t tmpfs tmpfs "$chroot/tmp"
   if [[ -n $ccache ]]; then
     mkdir -p "$chroot/root/.cache/ccache"
