@@ -337,7 +337,6 @@ class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, coordinated.Trans
         self.cluster.restart(1)
         wait_for(lambda: self.cluster.ready(1), 30, "it serves again")
         wait_for(lambda: all(len(self.connect(b).describe_cluster()[1]) == self.BROKERS for b in (0, 2)), 20, "it is named again")
-        wait_for(lambda: self.cluster.ready(victim), 30, "it accepts clients, for the next case")
         wait_for(lambda: self.in_sync(topic), 30, "all replicas are in sync")
         self.assertFalse(self.led_by_first(topic, 0))
         body = struct.pack(">b", 0) + wire.array([wire.string(topic) + wire.array([struct.pack(">i", p) for p in range(3)])])
