@@ -340,7 +340,7 @@ class Visitors(VisitorTest):
         self.submit("The quota was removed")
         self.expect_text("No quota was found")
 
-    def test_a_topic_policy_is_set_changed_and_removed(self):
+    def test_a_topic_policy_is_set_and_removed(self):
         self.open("broker", broker=1, filter="topic.policy")
         self.fill("Set topic policy", "shop", TAB, "prefix shop.; partitions 1..2")
         self.submit("The policy was set")
