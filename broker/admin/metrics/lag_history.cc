@@ -1,6 +1,8 @@
 // See lag_history.h.
 #include "broker/admin/metrics/lag_history.h"
 
+#include "broker/model/consumer_lag.h"
+
 namespace kronika::broker {
 namespace {
 
@@ -60,13 +62,14 @@ bool LagHistory::AddGroup(const std::string& name, const GroupMap::Offsets& offs
       const PartitionId partition{each->second.topic, each->first};
       const auto range = find_range(topic->first, partition);
       if (!range || each->second.offset < 0) continue;
-      // Deleted records wait for nobody.
-      const std::int64_t committed = std::max(each->second.offset, range->start);
-      const std::int64_t end = range->high_watermark;
+      const ConsumerPosition position{.committed = each->second.offset,
+                                      .log_start = range->start,
+                                      .high_watermark = range->high_watermark};
       sum.lag.records = std::max<std::int64_t>(sum.lag.records, 0);
-      if (end <= committed) continue;
-      sum.lag.records += std::min(end - committed, INT64_MAX - sum.lag.records);
-      const Interval since = WaitingSince(partition, committed, {end, round_.now});
+      if (position.lag() == 0) continue;
+      sum.lag.records += std::min(position.lag(), INT64_MAX - sum.lag.records);
+      const Interval since =
+          WaitingSince(partition, position.next(), {position.high_watermark, round_.now});
       sum.lag.seconds = std::max(sum.lag.seconds, (round_.now - since) * kIntervalMs / 1000);
     }
   }

@@ -6,6 +6,8 @@
 #include <map>
 #include <utility>
 
+#include "broker/model/consumer_lag.h"
+
 namespace kronika::broker {
 namespace {
 
@@ -25,8 +27,10 @@ void AddLag(ConsumerGroupSummary& out, const GroupMap::Offsets& offsets,
       const KnownWatermark* known = watermarks.Find({stored.topic, number});
       if (known == nullptr) continue;
       ++out.partitions_known;
-      const std::int64_t next = std::max(stored.offset, known->log_start);
-      const std::int64_t lag = std::max<std::int64_t>(0, known->high_watermark - next);
+      const ConsumerPosition position{.committed = stored.offset,
+                                      .log_start = known->log_start,
+                                      .high_watermark = known->high_watermark};
+      const std::int64_t lag = position.lag();
       out.lag += lag;
       out.lag_max = std::max(out.lag_max, lag);
       const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(now - known->at);

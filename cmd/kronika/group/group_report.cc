@@ -8,6 +8,7 @@
 #include <set>
 
 #include "base/plural.h"
+#include "broker/model/consumer_lag.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/client/admin/admin.h"
@@ -247,9 +248,11 @@ Result<GroupReport> ReportGroup(client::Coordinator& coordinator, client::Moment
   }
   AddEnds(coordinator.cluster(), report.partitions);
   for (auto& each : report.partitions) {
-    if (report.info.kind != GroupKind::kShare && each.committed && each.end)
-      each.lag =
-          std::max<std::int64_t>(0, *each.end - std::max(*each.committed, each.start.value_or(0)));
+    if (report.info.kind == GroupKind::kShare || !each.committed || !each.end) continue;
+    const broker::ConsumerPosition position{.committed = *each.committed,
+                                            .log_start = each.start.value_or(0),
+                                            .high_watermark = *each.end};
+    each.lag = position.lag();
   }
   return report;
 }

@@ -1,4 +1,5 @@
 // The views of consumer groups and share groups, their lag and their members; see views.h.
+#include "broker/model/consumer_lag.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/share_groups.h"
 #include "cmd/services/console/views.h"
@@ -149,14 +150,16 @@ LogBounds BoundsOf(Inquiry& inquiry, std::span<const Group> groups) {
   return out;
 }
 
-// Deleted records are no lag.
 std::optional<std::int64_t> LagOf(const Group& group, const TopicPartition& where,
                                   const LogBounds& logs) {
   if (group.is_share()) return ValueAt(group.unfinished, where);
   const auto committed = ValueAt(group.committed, where);
   const auto end = ValueAt(logs.ends, where);
   if (!committed || !end) return std::nullopt;
-  return *end - std::min(*end, std::max(*committed, ValueAt(logs.starts, where).value_or(0)));
+  const broker::ConsumerPosition position{.committed = *committed,
+                                          .log_start = ValueAt(logs.starts, where).value_or(0),
+                                          .high_watermark = *end};
+  return position.lag();
 }
 
 void SortByLag(std::vector<Group>& groups, const LogBounds& logs) {
