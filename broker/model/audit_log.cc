@@ -78,16 +78,16 @@ bool AuditLog::TakeLine(Shared& shared, AuditEvent event,
   Kind& kind = shared.kinds[static_cast<std::size_t>(event)];
   ++kind.counts.events;
   if (!log_->Enabled(LogLevel::kInfo)) return false;
-  const bool is_denial = event == AuditEvent::kDenied || event == AuditEvent::kWouldDeny ||
-                         event == AuditEvent::kRefused;
-  const std::size_t hash = is_denial ? HashOf(event, fields) : 0;
-  if (is_denial && loop_->Now() - shared.denials_since >= std::chrono::minutes(1)) {
-    shared.denials.clear();
-    shared.denials_since = loop_->Now();
+  const bool deduplicates = event == AuditEvent::kDenied || event == AuditEvent::kWouldDeny ||
+                            event == AuditEvent::kRefused;
+  const std::size_t hash = deduplicates ? HashOf(event, fields) : 0;
+  if (deduplicates && loop_->Now() - shared.written_since >= std::chrono::minutes(1)) {
+    shared.written.clear();
+    shared.written_since = loop_->Now();
   }
-  if (is_denial && shared.denials.contains(hash)) return false;
+  if (deduplicates && shared.written.contains(hash)) return false;
   if (kind.lines.TryTake(loop_->Now())) {
-    if (is_denial) shared.denials.insert(hash);
+    if (deduplicates) shared.written.insert(hash);
     return true;
   }
   ++kind.counts.left_out;

@@ -81,8 +81,9 @@ class AuditLog {
 
   struct Shared {
     std::array<Kind, kAuditEvents.size()> kinds;
-    std::set<std::size_t> denials;  // hashes of this minute's lines; the allowance bounds them
-    Instant denials_since;
+    // Hashes of this minute's denials and refusals; the allowance bounds them.
+    std::set<std::size_t> written;
+    Instant written_since;
   };
 
   bool TakeLine(Shared& shared, AuditEvent event, std::initializer_list<AuditField> fields);

@@ -32,6 +32,7 @@ struct DeleteCall {
   op::DeleteTopics::Request topics;    // sent to the controller
   std::vector<std::size_t> positions;  // where their results belong
   MutationQuota quota;
+  rights::Access access;
   const MetadataView* lists_hidden_of = nullptr;
 };
 
@@ -51,11 +52,13 @@ void Finish(DeleteCall call, const Result<op::TopicResults>& results) {
   for (std::size_t i = 0; i < call.positions.size(); ++i) {
     Deleted& out = call.response.responses[call.positions[i]];
     const ChangeOutcome outcome = OutcomeAt(results, i);
-    // Kafka's clients know this error for a topic that may not be deleted.
-    out.error_code = outcome.error == KafkaError::kPolicyViolation &&
-                             !outcome.text.starts_with(metadata::kViolationOpening)
-                         ? rights::DeletionDisabledError(call.reply.version())
-                         : outcome.error;
+    out.error_code = outcome.error;
+    if (outcome.error == KafkaError::kPolicyViolation) {
+      rights::TraceRefusedDeletion(call.access, out.name.value_or(""), out.topic_id, outcome.text);
+      // Kafka's clients know this error for a topic that may not be deleted.
+      if (!outcome.text.starts_with(metadata::kViolationOpening))
+        out.error_code = rights::DeletionDisabledError(call.reply.version());
+    }
     if (results && i < results->size()) {
       const metadata::TopicResult& topic = (*results)[i];
       if (!topic.name.empty()) out.name = topic.name;
@@ -138,7 +141,8 @@ void Answer(const Services& services, const RequestContext& context,
                   .response = {},
                   .topics = {},
                   .positions = {},
-                  .quota = MutationQuotaOf(services, context, *request)};
+                  .quota = MutationQuotaOf(services, context, *request),
+                  .access = {services, context, DeleteTopicsRequest::kApiKey}};
   const auto topics = ReadTopics(*request, context.version);
   std::map<std::pair<std::string, Uuid>, int> times;
   for (const auto& topic : topics) ++times[{topic.name, topic.id}];

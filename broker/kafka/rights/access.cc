@@ -101,9 +101,7 @@ void Access::TraceChange(metadata::Resource resource, std::string_view change,
                  {"unconfirmed", outcome == KafkaError::kNone ? "" : Name(outcome)}});
 }
 
-void Access::TraceRefusal(metadata::Resource resource, KafkaError outcome,
-                          std::string_view why) const {
-  if (outcome != KafkaError::kPolicyViolation) return;
+void Access::TraceRefusal(metadata::Resource resource, std::string_view why) const {
   audit_->Write(AuditEvent::kRefused, {{"principal", caller_->principal},
                                        {"address", caller_->address},
                                        {"api", kafka::GetApi(api_).name},

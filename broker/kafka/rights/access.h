@@ -58,8 +58,8 @@ class Access {
   void TraceDenial(const Right& right, std::string_view name) const;
   // `outcome` is kNone, or an error after which the change may take effect all the same.
   void TraceChange(metadata::Resource resource, std::string_view change, KafkaError outcome) const;
-  // Writes nothing unless `outcome` is kPolicyViolation.
-  void TraceRefusal(metadata::Resource resource, KafkaError outcome, std::string_view why) const;
+  // For a change that a guard rail or a limit has refused.
+  void TraceRefusal(metadata::Resource resource, std::string_view why) const;
 
  private:
   bool Has(const Right& right, std::string_view name) const;

@@ -6,6 +6,7 @@
 #include "broker/kafka/rights/needs.h"
 #include "metadata/controller/controller.h"
 #include "proto/kafka/alter_configs.h"
+#include "proto/kafka/constants.h"
 #include "proto/kafka/create_topics.h"
 #include "proto/kafka/delete_topics.h"
 #include "proto/kafka/describe_configs.h"
@@ -19,16 +20,13 @@ using kafka::DeleteTopicsRequest;
 using kafka::DeleteTopicsResponse;
 using metadata::DeleteIntent;
 
-// What has configs, in Kafka's numbers. Every other type belongs to the cluster.
-constexpr std::int8_t kTopicConfigs = 2;
-constexpr std::int8_t kGroupConfigs = 32;
-
+// The configs of every type but topics and groups belong to the cluster.
 template <class Needs, class Request, class Answers>
 void CheckConfigs(Check<Request>& check, Answers answers) {
   check.RefuseEach(&Request::resources, answers, [&](const auto& resource) {
-    const Right& right = resource.resource_type == kTopicConfigs   ? Needs::kTopic
-                         : resource.resource_type == kGroupConfigs ? Needs::kGroup
-                                                                   : Needs::kBroker;
+    const Right& right = resource.resource_type == kafka::kTopicResource   ? Needs::kTopic
+                         : resource.resource_type == kafka::kGroupResource ? Needs::kGroup
+                                                                           : Needs::kBroker;
     return check.access().Allows(right, resource.resource_name) ? KafkaError::kNone
                                                                 : DenialOf(right);
   });
@@ -78,6 +76,16 @@ KafkaError JudgeDeletionById(const Access& access, const DeleteTopicsRequest& re
   return KafkaError::kTopicAuthorizationFailed;
 }
 
+void RefuseDisabledDeletion(Check<DeleteTopicsRequest>& check) {
+  constexpr std::string_view kWhy =
+      "Topic deletion is disabled: this broker has delete.topic.enable=false.";
+  for (const std::string_view name : check.request().topic_names)
+    TraceRefusedDeletion(check.access(), name, {}, kWhy);
+  for (const auto& topic : check.request().topics)
+    TraceRefusedDeletion(check.access(), topic.name.value_or(""), topic.topic_id, kWhy);
+  check.Refuse(DeletionDisabledError(check.version()));
+}
+
 }  // namespace
 
 void ApplyRule(Check<kafka::CreateTopicsRequest>& check) {
@@ -108,7 +116,7 @@ void ApplyRule(Check<DeleteTopicsRequest>& check) {
   // checks its own setting too, but it may run a release that has none.
   const bool names_topics = !request.topic_names.empty() || !request.topics.empty();
   if (names_topics && !check.settings().delete_topics && metadata::Deletes(IntentOf(request)))
-    return check.Refuse(DeletionDisabledError(check.version()));
+    return RefuseDisabledDeletion(check);
   check.RefuseEach(
       &DeleteTopicsRequest::topic_names, &DeleteTopicsResponse::responses,
       [&](std::string_view name) { return JudgeDeletionByName(access, request, name); });

@@ -2,11 +2,9 @@
 // protection has refused. The metadata log has no trace of them.
 //
 // The request's loop, in every rights mode. A line is written when the answer leaves. Dry runs get
-// none.
+// none. The answer of DeleteTopics does not show such a refusal; see deletion_disabled.h.
 #include <algorithm>
-#include <string>
 
-#include "broker/kafka/rights/deletion_disabled.h"
 #include "broker/kafka/rights/needs.h"
 #include "proto/kafka/alter_configs.h"
 #include "proto/kafka/alter_partition_reassignments.h"
@@ -16,7 +14,6 @@
 #include "proto/kafka/create_partitions.h"
 #include "proto/kafka/create_topics.h"
 #include "proto/kafka/delete_acls.h"
-#include "proto/kafka/delete_topics.h"
 #include "proto/kafka/incremental_alter_configs.h"
 
 namespace kronika::broker::rights {
@@ -24,7 +21,8 @@ namespace {
 
 template <class Part>
 void TraceRefusedPart(const Access& access, metadata::Resource resource, const Part& part) {
-  access.TraceRefusal(resource, part.error_code, part.error_message.value_or(""));
+  if (part.error_code == KafkaError::kPolicyViolation)
+    access.TraceRefusal(resource, part.error_message.value_or(""));
 }
 
 // Calls `trace(access, part)` for each of the answer's `parts`.
@@ -73,19 +71,6 @@ void TraceChanges(Check<kafka::CreateTopicsRequest>& check) {
 
 void TraceChanges(Check<kafka::CreatePartitionsRequest>& check) {
   TraceEachPart(check, &kafka::CreatePartitionsResponse::results, kTraceTopic);
-}
-
-void TraceChanges(Check<kafka::DeleteTopicsRequest>& check) {
-  const auto trace = [disabled = DeletionDisabledError(check.version())](const Access& access,
-                                                                         const auto& topic) {
-    const metadata::TopicPtr by_id = access.image().FindTopic(topic.topic_id);
-    const std::string name = by_id ? by_id->name : std::string(topic.name.value_or(""));
-    access.TraceRefusal(
-        {metadata::ResourceType::kTopic, name},
-        topic.error_code == disabled ? KafkaError::kPolicyViolation : topic.error_code,
-        topic.error_message.value_or(""));
-  };
-  TraceEachPart(check, &kafka::DeleteTopicsResponse::responses, trace);
 }
 
 void TraceChanges(Check<kafka::AlterConfigsRequest>& check) {

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "broker/kafka/rights/needs.h"
+#include "metadata/configs/protection.h"
 #include "proto/kafka/alter_share_group_offsets.h"
 #include "proto/kafka/delete_groups.h"
 #include "proto/kafka/delete_records.h"
@@ -54,9 +55,13 @@ void TraceChanges(Check<kafka::DeleteRecordsRequest>& check) {
     for (const auto& topic : response.topics) {
       TracePartitions(access, {ResourceType::kTopic, topic.name}, "delete records of partition",
                       topic.partitions, describe);
-      if (topic.partitions.empty()) continue;
-      access.TraceRefusal({ResourceType::kTopic, topic.name}, topic.partitions.front().error_code,
-                          "the topic is protected, or its cleanup.policy lacks delete");
+      // A compacted topic answers with the same error, which is no guard rail.
+      const metadata::TopicPtr known = access.image().FindTopic(topic.name);
+      if (known && metadata::IsProtected(*known) && !topic.partitions.empty() &&
+          topic.partitions.front().error_code == KafkaError::kPolicyViolation) {
+        access.TraceRefusal({ResourceType::kTopic, topic.name},
+                            metadata::ProtectionText(topic.name, "its records cannot be deleted"));
+      }
     }
   });
 }

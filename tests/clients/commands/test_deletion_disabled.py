@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 import sys
 import urllib.error
 import urllib.parse
@@ -15,6 +16,7 @@ import wire
 from cluster import BINARY, PEER_IS_KAFKA, ClusterTest
 from process import Process, run, wait_for
 from schemas import APIS, ERRORS
+from secured_commands import CommandTest
 
 DISABLED = "{delete.topic.enable: false}"
 
@@ -91,6 +93,22 @@ class Disabled(DeletionTest):
         static_broker_config = 4
         self.assertEqual([("false", static_broker_config, True)], [(c["value"], c["config_source"], c["read_only"]) for c in configs])
         self.assertEqual(1, self.cluster.command("config", "set", "delete.topic.enable=true", check=False).returncode)
+
+
+class WithRights(CommandTest):
+    """Here the broker refuses before it checks the caller's rights."""
+
+    BROKERS = 1
+    USERS = ("alice",)
+    RIGHTS = "enforce"
+    SETTINGS: ClassVar = {"broker_defaults": DISABLED}
+
+    def test_the_refusal_is_audited(self):
+        self.call("topic create kept")
+        self.cluster.allow("User:alice", "all", "topic", "kept")
+        self.assertIn("TOPIC_DELETION_DISABLED", self.call("topic delete kept", user="alice", code=1))
+        line = 'event=refused principal="User:alice" .* resource="kept" why=".*delete.topic.enable=false'
+        wait_for(lambda: re.search(line, self.cluster.log(0)), 30, "the audit line")
 
 
 class Console(DeletionTest):

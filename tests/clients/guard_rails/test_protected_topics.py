@@ -163,6 +163,9 @@ class ProtectedTopics(ClusterTest):
         self.alter("IncrementalAlterConfigs", topic, ("retention.ms", SET, "1"))  # a repetition gets no line
         other = self.protected_topic()
         self.ask("DeleteTopics", 1, topic_names=[other], timeout_ms=30_000)  # this version has another error code
+        self.ask("DeleteTopics", 1, topic_names=["twice", "twice"], timeout_ms=30_000)  # the same code, but no refusal
+        self.cluster.command("topic", "create", "compacted", "-p", "1", "-c", "cleanup.policy=compact")
+        self.assertIn("POLICY_VIOLATION", self.delete_records("compacted"))
         self.delete_records(topic)
 
         def refused(topic=topic):
@@ -171,6 +174,7 @@ class ProtectedTopics(ClusterTest):
         wait_for(lambda: "DeleteRecords" in refused(), 60, "the last audit line")
         self.assertEqual(["DeleteTopics", "AlterConfigs", "IncrementalAlterConfigs", "DeleteRecords"], refused())
         self.assertEqual(["DeleteTopics"], refused(other))
+        self.assertNotRegex(self.cluster.log(0), 'event=refused .* resource="(twice|compacted)"')
 
     def test_dry_runs_foresee_the_refusal(self):
         topic = self.protected_topic()
