@@ -80,6 +80,15 @@ void TopicCreator::WantAll(std::vector<metadata::TopicRequest> specs,
                                 loop_.Now() + kCreationTimeMax, std::move(done));
 }
 
+const metadata::TopicPolicies& TopicCreator::PoliciesOf(const metadata::Image& image,
+                                                        const metadata::ConfigMap& node_file) {
+  BrokerConfigs::Diff(policies_from_, image.broker_configs,
+                      [this](const auto&, const auto*, const auto*) { policies_.reset(); });
+  policies_from_ = image.broker_configs;
+  if (!policies_) policies_.emplace(image, node_file);
+  return *policies_;
+}
+
 std::string_view TopicCreator::RecentRefusal(std::string_view name) {
   if (loop_.Now() >= refusals_end_) refusals_.clear();
   const auto found = refusals_.find(name);

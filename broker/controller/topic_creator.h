@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -19,6 +20,8 @@
 #include "base/loop.h"
 #include "broker/rpc/admin_forwarder.h"
 #include "metadata/configs/broker_configs.h"
+#include "metadata/configs/topic_policy.h"
+#include "metadata/image/image.h"
 #include "proto/kafka/constants.h"
 
 namespace kronika::broker {
@@ -54,8 +57,14 @@ class TopicCreator {
     return pending_.size() < kPendingMax && !pending_.contains(name);
   }
   std::size_t pending() const { return pending_.size(); }
+  // The topic policies of `image`, until the next call. Clients ask for a forbidden topic again and
+  // again, so they are parsed only when a broker config has changed. `node_file` never changes.
+  const metadata::TopicPolicies& PoliciesOf(const metadata::Image& image,
+                                            const metadata::ConfigMap& node_file);
 
  private:
+  using BrokerConfigs = decltype(metadata::Image::broker_configs);
+
   metadata::TopicRequest SpecOf(std::string_view name, std::size_t registered) const;
 
   Loop& loop_;
@@ -65,6 +74,8 @@ class TopicCreator {
   std::set<std::string, std::less<>> pending_;
   std::map<std::string, std::string, std::less<>> refusals_;  // by topic, kPendingMax at most
   Instant refusals_end_ = {};                                 // when all of them are forgotten
+  std::optional<metadata::TopicPolicies> policies_;
+  BrokerConfigs policies_from_;
 };
 
 }  // namespace kronika::broker

@@ -151,16 +151,16 @@ class MetadataAnswer {
   }
 
   // The response does not wait for the controller, whose refusal brings the rule into the log.
-  bool ViolatesPolicy(std::string_view name) {
-    if (!policies_) policies_.emplace(*image_, services_.topic_defaults);
+  bool ViolatesPolicy(std::string_view name) const {
+    const auto& policies = services_.creator->PoliciesOf(*image_, services_.topic_defaults);
     const metadata::Topic topic{.name = std::string(name)};
-    if (policies_->size() == 0 || topic.internal()) return false;
+    if (policies.size() == 0 || topic.internal()) return false;
     std::int64_t replicas = services_.settings.replication_factor;
     if (replicas == 0) {
       replicas = std::clamp<std::int64_t>(std::ssize(image_->ExpectedBrokers()), 1,
                                           metadata::kDefaultReplicas);
     }
-    const auto violations = policies_->Violations(
+    const auto violations = policies.Violations(
         {.after = topic, .partitions = services_.settings.partitions, .replicas = replicas});
     return std::ranges::any_of(violations, &metadata::PolicyViolation::enforced);
   }
@@ -231,7 +231,6 @@ class MetadataAnswer {
   Reply<MetadataResponse> reply_;
   const metadata::ImagePtr image_;
   MetadataResponse response_;
-  std::optional<metadata::TopicPolicies> policies_;  // parsed when a topic is to be created
   std::set<BrokerId> listed_;
   bool each_once_ = false;  // no topic of the request repeats
   std::set<std::pair<std::optional<std::string_view>, Uuid>> seen_;

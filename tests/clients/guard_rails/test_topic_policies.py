@@ -75,6 +75,24 @@ class TopicPolicies(PolicyTest):
         wait_for(lambda: "but the name is auto.1" in self.cluster.log(0), 60, "the log names the rule")
         wait_for(lambda: error_of("auto.one") == 0, 60, "a topic that fits is created")
         self.assertEqual(ERRORS["POLICY_VIOLATION"], error_of("auto.1"))
+        self.set_policy("auto", r"name auto\.[0-9]+; mode enforce")
+        self.assertEqual(ERRORS["POLICY_VIOLATION"], error_of("auto.two"))
+        wait_for(lambda: error_of("auto.1") == 0, 60, "the changed policy allows the topic")
+
+
+class Reassignments(PolicyTest):
+    BROKERS = 2
+
+    def test_another_replication_factor_is_refused_and_audited_once(self):
+        self.cluster.command("topic", "create", "solo.orders", "-p", "2", "-r", "1")
+        self.set_policy("solo", "replicas 1; mode enforce")
+        moves = [{"name": "solo.orders", "partitions": [{"partition_index": index, "replicas": [1, 2]} for index in range(2)]}]
+        with wire.Connection(self.cluster.port(0), seconds=60) as connection:
+            answer = APIS["AlterPartitionReassignments"].ask(connection, 0, topics=moves, timeout_ms=30_000)
+        self.assertEqual([ERRORS["POLICY_VIOLATION"]] * 2, [each["error_code"] for each in answer["responses"][0]["partitions"]])
+        line = 'event=refused .* api="AlterPartitionReassignments" .* resource="solo.orders" why="Topic policy solo requires replicas 1'
+        wait_for(lambda: re.search(line, self.cluster.log(0)), 60, "the audit line")
+        self.assertIn('kronika_audit_events_total{event="refused"} 1\n', self.cluster.get(0, "/metrics"))
 
 
 class Restores(PolicyTest):

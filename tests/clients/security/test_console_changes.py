@@ -340,13 +340,16 @@ class Visitors(VisitorTest):
         self.submit("The quota was removed")
         self.expect_text("No quota was found")
 
-    def test_a_topic_policy_is_set_and_removed(self):
+    def test_a_topic_policy_is_set_changed_and_removed(self):
         self.open("broker", broker=1, filter="topic.policy")
         self.fill("Set topic policy", "shop", TAB, "prefix shop.; partitions 1..2")
         self.submit("The policy was set")
         self.expect_rows([("kronika.topic.policy.shop", "prefix shop.; partitions 1..2")], "Configs", "Name", "Value")
         self.screenshot("policy")
         self.assertEqual(400, self.change("set-policy", shop="partitions many")[0])
+        self.fill("Edit", "prefix shop.; partitions 1..3")
+        self.submit("The policy was set")
+        self.expect_rows([("kronika.topic.policy.shop", "prefix shop.; partitions 1..3")], "Configs", "Name", "Value")
         self.fill("Edit", "\ue003")  # Backspace
         self.submit("The policy was removed")
         self.expect_text("No config matches")
