@@ -1,5 +1,6 @@
 """A link copies the protection of a topic and never lifts it. Topic policies only report its topics, and are copied with the ACLs."""
 
+import re
 import sys
 from pathlib import Path
 
@@ -17,6 +18,9 @@ class GuardRails(MirrorTest):
         def configs():
             return backups.own_configs(self.cluster, topic)
 
+        def refusals():
+            return int(re.search(r'kronika_audit_events_total{event="refused"} (\d+)', self.cluster.get(0, "/metrics"))[1])
+
         self.cluster.command("config", "set", "kronika.topic.policy.wide=partitions 5..; mode enforce")
         topic = self.source_topic("orders", "kronika.protected=true", "retention.ms=-1", records=10)
         self.create_link()
@@ -25,6 +29,8 @@ class GuardRails(MirrorTest):
         self.source.command("topic", "alter", topic, "-c", "kronika.protected=false")
         self.source.command("topic", "alter", topic, "-c", "retention.ms=86400000")
         self.wait(lambda: "is protected" in str(self.link.status()["problems"]), "the link names the change that it cannot copy")
+        self.wait(lambda: refusals() >= 2, "the link has tried again")
+        self.assertEqual(1, self.cluster.log(0).count("event=refused"))
         self.assertEqual(("true", "-1"), (configs()["kronika.protected"], configs()["retention.ms"]))
         self.assertIn(f"protected topics: {topic}", str(self.link("failover", "--dry-run")))
         self.cluster.command("topic", "alter", topic, "-c", "kronika.protected=false")
@@ -42,6 +48,8 @@ class GuardRails(MirrorTest):
         self.source.command("user-group", "add", "ops", "carol")
         self.create_link()
         self.wait(lambda: all(copied()), "all three are copied")
+        self.cluster.command("config", "set", "kronika.topic.policy.shop=prefix shop.; partitions 1..3")
+        self.wait(lambda: re.search("policies differ.*kronika.topic.policy.shop", str(self.link.status()["notes"])), "the link names it")
         self.source.command("config", "set", "--reset", "kronika.topic.policy.shop")
         self.source.command("acl", "remove", *acl)
         self.source.command("user-group", "remove", "ops", "carol")

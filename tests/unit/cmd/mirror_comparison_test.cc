@@ -144,6 +144,23 @@ TEST_F(MirrorLinkWork, AQuotaFollowsTheSourceOnlyIfTheLinkOwnsOrAdoptsIt) {
   EXPECT_EQ(kind(), DifferenceKind::kSettingPending);
 }
 
+TEST_F(MirrorLinkWork, TopicPoliciesThatDifferAreNamedAndDoNotDelayAPromotion) {
+  const auto key = [](const std::string& name) { return "kronika.topic.policy." + name; };
+  for (const char* name : {"changed", "equal", "here"})
+    image_.broker_configs.Set({"", key(name)}, "replicas 3");
+  image_.broker_configs.Set({"", "log.retention.ms"}, "1");
+  const client::ClusterInfo source = to_source_.Describe(std::nullopt).value();
+  SourceSettings settings;
+  const Sides sides{.link = link_, .source = source, .image = image_, .settings = &settings};
+  EXPECT_EQ(Compare(sides).value(), Differences{}) << "the source's policies were not read";
+  settings.topic_policies = metadata::ConfigMap{
+      {key("changed"), "replicas 2"}, {key("equal"), "replicas 3"}, {key("there"), "replicas 3"}};
+  constexpr DifferenceKind kKind = DifferenceKind::kPolicyDiffers;
+  EXPECT_EQ(Compare(sides).value(),
+            (Differences{{kKind, key("changed")}, {kKind, key("here")}, {kKind, key("there")}}));
+  EXPECT_EQ(EffectOf(kKind), Effect::kStays);
+}
+
 TEST_F(MirrorLinkWork, DeletionHereIsOfferedOnlyAfterAFailoverOfOneTopic) {
   link_.ended_topics = {"t"};
   source_.topic_id = Uuid{{2}};

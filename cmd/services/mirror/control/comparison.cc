@@ -8,6 +8,7 @@
 
 #include "cmd/services/mirror/control/topic_relation.h"
 #include "cmd/services/mirror/control/topics.h"
+#include "metadata/configs/topic_policy.h"
 #include "metadata/controller/mirrors/mirror_changes.h"
 
 namespace kronika::mirror::control {
@@ -270,6 +271,18 @@ Status CompareGroupConfigs(const Sides& sides, const SourceGroupConfigs& wanted,
   return {};
 }
 
+// Not kSettingPending: a link does not write the policies again while the source's stay the same, so
+// a promotion would wait for ever for one that was changed here.
+void ComparePolicies(const Sides& sides, metadata::ConfigMap unmatched, Differences& out) {
+  sides.image.broker_configs.ForEach([&](const auto& key, const std::string& value) {
+    const auto& [broker, name] = key;
+    if (!broker.empty() || !metadata::IsTopicPolicyConfig(name)) return;
+    const auto [theirs, is_only_here] = unmatched.try_emplace(name);
+    if (!is_only_here && theirs->second == value) unmatched.erase(theirs);
+  });
+  for (const auto& [name, value] : unmatched) out.push_back({DifferenceKind::kPolicyDiffers, name});
+}
+
 Status CompareSettings(const Sides& sides, Differences& out) {
   const metadata::MirrorLink& link = sides.link;
   if (!link.copies_offsets) out.push_back({DifferenceKind::kSettingsLeftOut, "group offsets"});
@@ -278,6 +291,7 @@ Status CompareSettings(const Sides& sides, Differences& out) {
   const SourceSettings& settings = *sides.settings;
   if (settings.acls) CompareAcls(sides, *settings.acls, out);
   if (settings.quotas) CompareQuotas(sides, *settings.quotas, out);
+  if (settings.topic_policies) ComparePolicies(sides, *settings.topic_policies, out);
   if (!settings.group_configs) return {};
   return CompareGroupConfigs(sides, *settings.group_configs, out);
 }

@@ -90,8 +90,11 @@ constexpr auto kKindRows = std::to_array<KindRow>({
      "{}"},
     {"group_left_out", Effect::kLeftOut, "left out by the link's group selection: {}"},
     {"settings_left_out", Effect::kLeftOut, "left out by the link's options: {}"},
+    {"policy_differs", Effect::kStays,
+     "these topic policies differ between the clusters, or exist in only one: {}; unless the link "
+     "is about to copy a recent change, align them with `kronika config set`"},
 });
-static_assert(kKindRows.size() == std::to_underlying(DifferenceKind::kSettingsLeftOut) + 1);
+static_assert(kKindRows.size() == std::to_underlying(DifferenceKind::kPolicyDiffers) + 1);
 
 KindRow RowOf(DifferenceKind kind) {
   const std::size_t at = std::to_underlying(kind);

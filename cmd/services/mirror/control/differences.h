@@ -18,7 +18,7 @@ enum class Effect : std::uint8_t {
   kLeftOut,   // the link's settings ask for it
 };
 
-// In the order in which they are reported.
+// Those of one effect are reported in this order. The numbers travel between brokers, so append.
 enum class DifferenceKind : std::uint8_t {
   kTopicGone,
   kNameTaken,
@@ -50,11 +50,12 @@ enum class DifferenceKind : std::uint8_t {
   kReservedTopicLeftOut,
   kGroupLeftOut,
   kSettingsLeftOut,
+  kPolicyDiffers,
 };
 
 struct Difference {
   DifferenceKind kind = DifferenceKind::kTopicGone;
-  std::string subject = {};  // a topic, partition, group, id, ACL or quota, as users read it
+  std::string subject = {};  // a topic, partition, group, id or setting, as users read it
   bool operator==(const Difference&) const = default;
   static void Fields(auto& io, auto& self) { io(self.kind, self.subject); }
 };

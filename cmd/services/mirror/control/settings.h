@@ -35,7 +35,7 @@ client::Acls FindKeptDenyRules(const metadata::Image& image, const Uuid& link,
                                const client::Acls& wanted);
 
 // The metadata does not say which configs a link has set, so one that the source removes during a
-// change of controller stays here. The comparison names those of groups.
+// change of controller stays here. The comparison names it.
 struct CopiedConfigs {
   std::map<std::string, metadata::ConfigMap> groups;
   metadata::ConfigMap topic_policies;
