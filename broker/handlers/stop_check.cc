@@ -81,9 +81,15 @@ api::StopVerdict StopCheck::TakeVerdict() {
   for (const auto& [id, why] : hanging_) {
     if (missed_.erase(id.value) > 0) out += why + "\n";
   }
-  if (!missed_.empty())
-    out += fmt::format("away or behind: broker {}; start it, and let it catch up\n",
-                       fmt::join(missed_, ", "));
+  const auto is_heard = [this](std::int32_t id) {
+    return std::ranges::count(heard_, BrokerId{id}) > 0;
+  };
+  if (!missed_.empty()) {
+    out += fmt::format("away or behind: broker {}; {}\n", fmt::join(missed_, ", "),
+                       std::ranges::all_of(missed_, is_heard)
+                           ? "it is running; if it does not catch up, see `kronika cluster health`"
+                           : "start it, and let it catch up");
+  }
   if (lacks_replicas_) {
     out +=
         "too few replicas to take one offline: a partition needs at least three, and more than "

@@ -160,6 +160,7 @@ Result<TopicInfo> Cluster::AwaitLeaders(const std::string& topic, Moment deadlin
     auto info = DescribeTopic(topic);
     if (info && AllLed(*info)) return info;
     if (IsDenied(info) || (!info && missing.Believed(info.error()))) return info;
+    if (!info && KafkaErrorOf(info.error()) == KafkaError::kInvalidTopicException) return info;
     Error why = info
                     ? Error{ErrorCode::kTimedOut,
                             "not every partition has a leader; `kronika cluster health` lists them",

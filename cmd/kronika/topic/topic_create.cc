@@ -55,11 +55,14 @@ int MakeTopic(Cluster& cluster, const client::NewTopic& topic, bool may_exist, F
   std::int64_t replicas = topic.replication_factor;
   if (!topic.dry_run) {
     const auto info = cluster.AwaitLeaders(topic.name, cluster.RequestDeadline());
-    if (!info) return OperationError(info.error());
-    replicas = std::ssize(info->partitions.front().replicas);
-    sentence = (made ? "created with " : "already exists with ") +
-               Plural(info->partitions.size(), "partition") + " and replication factor " +
-               std::to_string(replicas);
+    // CREATE does not include the permission to describe a topic.
+    if (!info && !client::IsDenied(info)) return OperationError(info.error());
+    sentence = made ? "created" : "already exists";
+    if (info) {
+      replicas = std::ssize(info->partitions.front().replicas);
+      sentence += " with " + Plural(info->partitions.size(), "partition") +
+                  " and replication factor " + std::to_string(replicas);
+    }
   }
   table.Add({topic.name, result});
   if (ForPeople(format)) PrintOutcome(format, "topic " + topic.name + " " + sentence, table);

@@ -41,6 +41,10 @@ class Habits(ClusterTest):
         for line in ("topic delete one --topic --dry-run", "topic consume one two -g g", "topic produce one -k k -K :"):
             self.kronika(line, code=2, stdin="")
 
+    def test_an_invalid_name_is_not_retried(self):
+        # A command that waited for its timeout would outlast the test's.
+        self.assertIn("INVALID_TOPIC", self.kronika("topic produce no/name --timeout-ms 1h", code=1, stdin="1\n"))
+
     def test_a_stray_config_creates_no_topic(self):
         self.assertIn("--config", self.kronika("topic create stray -c segment.ms=1d retention.ms=-1", code=2))
         self.assertNotIn("stray", self.kronika("topic list"))

@@ -58,6 +58,13 @@ class UserGroups(CommandTest):
         line = 'event=denied principal="User:erin" .* api="IncrementalAlterConfigs" operation="ALTER" resource_type="CLUSTER"'
         wait_for(lambda: any(re.search(line, self.cluster.log(broker)) for broker in range(self.BROKERS)), 30, "the audit line")
 
+    def test_a_user_who_may_only_create_topics_is_shown_no_denial(self):
+        self.call("acl add --user carol --cluster --operation create")
+        self.addCleanup(self.call, "acl remove --user carol --cluster --operation create --yes")
+        self.assertEqual("topic unseen created\n", self.call("topic create unseen", user="carol"))
+        self.assertIn("already exists", self.call("topic create unseen --if-not-exists", user="carol"))
+        self.assertIn("unseen", self.call("topic list"))
+
     def test_a_change_of_members_applies_to_an_open_connection_and_any_deny_wins(self):
         alice = self.enterContext(self.cluster.connect(self.leader_of_new("pay"), user="alice"))
         self.call("acl add --user-group payments --topic pay --operation write")
