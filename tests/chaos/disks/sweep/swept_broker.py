@@ -105,9 +105,11 @@ class Broker:
     def copy_data_while_paused(self, target):
         """The copy is what a kill at this moment would leave."""
         self.process.signal(signal.SIGSTOP)
-        self.wait(lambda: os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOHANG | os.WNOWAIT), "the broker pauses")
-        copy_directories(self.folder, target)
-        self.process.signal(signal.SIGCONT)
+        try:
+            self.wait(lambda: os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOHANG | os.WNOWAIT), "it pauses")
+            copy_directories(self.folder, target)
+        finally:  # the trial goes on after WentOffline
+            self.process.signal(signal.SIGCONT)
 
     def plan_fault(self, call, place, error, nth, seconds):
         """For the next starts. Nothing fails before arm()."""
