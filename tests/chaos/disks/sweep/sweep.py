@@ -60,13 +60,18 @@ class Sweep:
         return {point: count for point in found[0] if (count := min(each.get(point, 0) for each in found))}
 
     def run_case(self, case):
-        """Returns the outcome. The number of calls varies with timing, so further tries aim at earlier ones."""
+        """Returns the outcome, or None if the fault did not fire. The number of calls varies with timing, so
+        further tries aim at earlier ones."""
         for attempt in range(TRIES_TO_FIRE):
             try:
                 return self._try(case._replace(nth=case.nth and max(case.nth >> attempt, 1)))
             except NotFired:
                 continue
-        return self._fail(case, f"the fault did not fire in {TRIES_TO_FIRE} lives")
+        return None
+
+    def run_alone(self, case):
+        """As the points were found. Under load a move can end before the write that was to fail."""
+        return self.run_case(case) or self._fail(case, f"the fault did not fire in {2 * TRIES_TO_FIRE} lives")
 
     def _try(self, case):
         own, folder = self.ports.get(), Path(tempfile.mkdtemp(dir=self.folder))
@@ -119,9 +124,10 @@ class Sweep:
             return True
         pool = ThreadPoolExecutor(self.options.jobs)
         try:
-            outcomes = Counter(pool.map(self.run_case, chosen))
+            in_parallel = list(pool.map(self.run_case, chosen))
         finally:
             pool.shutdown(cancel_futures=True)
+        outcomes = Counter(outcome or self.run_alone(case) for case, outcome in zip(chosen, in_parallel, strict=True))
         cpu = sum(sum(resource.getrusage(who)[:2]) for who in (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
         counts = ", ".join(f"{outcomes[name]} {name}" for name in ("served", "offline", "exited", "stopped", "failed"))
         print(f"{len({case.point for case in chosen})} points, {len(chosen)} cases: {counts}; "
