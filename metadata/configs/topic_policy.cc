@@ -22,10 +22,11 @@ std::unexpected<Error> InvalidClause(std::string_view clause, std::string_view w
   return Fail(ErrorCode::kInvalidArgument, fmt::format("the clause '{}' {}", clause, why));
 }
 
+constexpr std::string_view kClauseSpace = " \t\r\n";
+
 std::string_view WithoutOuterSpace(std::string_view text) {
-  constexpr std::string_view kSpace = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(kSpace), text.size()));
-  return text.substr(0, text.find_last_not_of(kSpace) + 1);
+  text.remove_prefix(std::min(text.find_first_not_of(kClauseSpace), text.size()));
+  return text.substr(0, text.find_last_not_of(kClauseSpace) + 1);
 }
 
 bool HasOnlyAlphanumericsOr(std::string_view text, std::string_view others) {
@@ -89,8 +90,8 @@ Status AddPolicyClause(TopicPolicy& policy, std::string_view key, std::string_vi
   } else if (TakesRange(key)) {
     auto range = ParsePolicyRange(key, value);
     if (!range)
-      return InvalidClause(clause,
-                           "needs a number without a unit, or a range like 1..12, 3.. or ..12");
+      return InvalidClause(
+          clause, "needs a number without a unit, or an ascending range like 1..12, 3.. or ..12");
     policy.ranges.push_back(std::move(*range));
   } else {
     return InvalidClause(
@@ -157,6 +158,9 @@ Status CheckTopicPolicy(std::string_view config, std::string_view value) {
   KRONIKA_ASSIGN(const TopicPolicy policy, ParseTopicPolicy(config, value));
   if (policy.pattern.empty() && policy.ranges.empty())
     return invalid("a policy needs a name pattern or a range, as in 'partitions 1..12'");
+  // Otherwise a following "mode enforce" would become a part of the pattern.
+  if (policy.pattern.find_first_of(kClauseSpace) != std::string::npos)
+    return invalid("the name pattern has a space, which no topic name has; is a ';' missing?");
   const re2::RE2 pattern(policy.pattern, re2::RE2::Quiet);
   if (pattern.ok()) return {};
   return invalid("the name pattern is not a valid RE2 expression: " + pattern.error());

@@ -177,7 +177,8 @@ TEST_F(GuardRails, AMalformedPolicyIsRefused) {
   for (const char* rules :
        {"", "prefix t", "partitions", "partitions ..", "partitions 3..1", "partitions x",
         "partitions=1", "partitions 1; partitions 2", "cleanup.policy 1", "name (",
-        "mode on; replicas 1", "prefix t*; replicas 1", "min.cleanable.dirty.ratio ..2"})
+        "name t.* mode enforce", "mode on; replicas 1", "prefix t*; replicas 1",
+        "min.cleanable.dirty.ratio ..2"})
     EXPECT_EQ(SetPolicy(rules), kInvalid) << rules;
   EXPECT_EQ(SetForBrokers({{"kronika.topic.policy.", "replicas 1"}}), kInvalid);
   EXPECT_EQ(SetForBrokers({{"kronika.topic.policy.p", "replicas 1"}}, "1"), kInvalid);
