@@ -42,7 +42,9 @@ void TellOfUnknownDenied(Cluster& cluster, const Acls& denials) {
     if (IsMembership(acl)) unknown.erase(metadata::PrincipalOfGroup(acl.name));
   }
   for (const std::string& principal : unknown) {
-    PrintMessage("note: no allow ACL names the principal '" + principal + "'; check its spelling");
+    const bool means_group = principal.starts_with("User:Group:");
+    PrintMessage("note: no allow ACL names the principal '" + principal + "'; " +
+                 (means_group ? "a user group is named with --user-group" : "check its spelling"));
   }
 }
 
@@ -90,7 +92,7 @@ int Remove(const Arguments& arguments, Cluster& cluster, Format format) {
     return OperationError(
         {ErrorCode::kNotFound,
          "there is no such ACL; `kronika acl list` with the same options shows those that apply, "
-         "and denials are removed with --deny"});
+         "and denials are removed with --deny, and ACLs for a host with --host as it is listed"});
   }
   if (choice->complete()) TellOfMissing(exact, *acls);
   std::vector<metadata::AclFilter> filters;
