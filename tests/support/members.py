@@ -28,6 +28,14 @@ def create(bootstrap, topic, partitions, replicas=3):
     admin.close()
 
 
+def resume_abandoned_join(consumer):
+    """kafka-python 3.0.13 rejoins when its topic is missing. If a poll times out meanwhile and the topic is back by the next one, it
+    never applies the assignment that it was sent, and reads nothing more."""
+    coordinator = consumer._coordinator
+    if coordinator.rejoining and not coordinator.need_rejoin():
+        coordinator.request_rejoin()
+
+
 class Member:
     """A kafka-python consumer on a thread of its own, which only polls; it commits what it was given every half second."""
 
@@ -62,6 +70,7 @@ class Member:
             while not self._end.is_set():
                 for where, records in consumer.poll(timeout_ms=100).items():
                     self.take(where, records)
+                resume_abandoned_join(consumer)
             consumer.close()
             self.owned = set()
         except Exception as error:  # pylint: disable=broad-except  # told by stop(), in the test's own thread
