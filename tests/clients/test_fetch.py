@@ -108,7 +108,8 @@ class Racks(ClusterTest):
             self.assertEqual(sent, told.splitlines())
             return self.fetches(self.NEAR) - before
         self.assertEqual(0, read(), f"broker {leader} serves a consumer without a rack")
-        self.assertGreater(read("-X", "client.rack=cellar"), 0)
+        # The leader serves it too unless the follower has caught up within the last half second.
+        wait_for(lambda: read("-X", "client.rack=cellar") > 0, 30, "the follower serves the consumer in its rack")
 
 
 class Compression(ClusterTest):
