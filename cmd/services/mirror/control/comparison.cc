@@ -271,8 +271,8 @@ Status CompareGroupConfigs(const Sides& sides, const SourceGroupConfigs& wanted,
   return {};
 }
 
-// Not kSettingPending: a link does not write the policies again while the source's stay the same, so
-// a promotion would wait for ever for one that was changed here.
+// Not kSettingPending: a link does not write the policies again while the source's stay the same,
+// so a promotion would wait for ever for one that was changed here.
 void ComparePolicies(const Sides& sides, metadata::ConfigMap unmatched, Differences& out) {
   sides.image.broker_configs.ForEach([&](const auto& key, const std::string& value) {
     const auto& [broker, name] = key;
