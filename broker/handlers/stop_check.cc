@@ -81,15 +81,16 @@ api::StopVerdict StopCheck::TakeVerdict() {
   for (const auto& [id, why] : hanging_) {
     if (missed_.erase(id.value) > 0) out += why + "\n";
   }
-  const auto is_heard = [this](std::int32_t id) {
-    return std::ranges::count(heard_, BrokerId{id}) > 0;
+  std::vector<std::int32_t> away;
+  std::vector<std::int32_t> behind;
+  for (const std::int32_t id : missed_)
+    (std::ranges::count(heard_, BrokerId{id}) > 0 ? behind : away).push_back(id);
+  const auto advise = [&](const std::vector<std::int32_t>& ids, std::string_view advice) {
+    if (!ids.empty())
+      out += fmt::format("away or behind: broker {}; {}\n", fmt::join(ids, ", "), advice);
   };
-  if (!missed_.empty()) {
-    out += fmt::format("away or behind: broker {}; {}\n", fmt::join(missed_, ", "),
-                       std::ranges::all_of(missed_, is_heard)
-                           ? "it is running; if it does not catch up, see `kronika cluster health`"
-                           : "start it, and let it catch up");
-  }
+  advise(away, "start it, and let it catch up");
+  advise(behind, "it is running; if it does not catch up, see `kronika cluster health`");
   if (lacks_replicas_) {
     out +=
         "too few replicas to take one offline: a partition needs at least three, and more than "

@@ -183,7 +183,7 @@ class Bodies(SampleCluster):
         self.await_settled()
         self.cluster.kill(2)
         self.await_body("/v1/brokers", r"^3 \S+ serving no ")
-        self.await_body("/v1/brokers/2/can-stop", "^away or behind.*start it")
+        self.await_body("/v1/brokers/2/can-stop", r"^away or behind.*start it.*\n(?!away)")
         self.get("/v1/brokers", "/v1/brokers/2/can-stop", "/v1/brokers/2/can-stop?format=json")
         self.record_check("POST /v1/check", "scratch")
         self.record_health(r"(in sync (1,2|2,1|none) of.*){4}")
