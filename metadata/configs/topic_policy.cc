@@ -166,11 +166,19 @@ Status CheckTopicPolicy(std::string_view config, std::string_view value) {
   return invalid("the name pattern is not a valid RE2 expression: " + pattern.error());
 }
 
-TopicPolicies::TopicPolicies(const Image& image, const ConfigMap& node_file) {
-  image.broker_configs.ForEach([this](const auto& key, const std::string& value) {
-    if (!key.first.empty() || !IsTopicPolicyConfig(key.second)) return;
-    if (auto policy = ParseTopicPolicy(key.second, value)) policies_.push_back(std::move(*policy));
+ConfigMap TopicPolicyConfigs(const Image& image) {
+  ConfigMap out;
+  image.broker_configs.ForEach([&out](const auto& key, const std::string& value) {
+    const auto& [broker, name] = key;
+    if (broker.empty() && IsTopicPolicyConfig(name)) out.emplace(name, value);
   });
+  return out;
+}
+
+TopicPolicies::TopicPolicies(const Image& image, const ConfigMap& node_file) {
+  for (const auto& [name, value] : TopicPolicyConfigs(image)) {
+    if (auto policy = ParseTopicPolicy(name, value)) policies_.push_back(std::move(*policy));
+  }
   if (!policies_.empty()) defaults_ = TopicDefaultsInForce(image, kNoBroker, node_file);
 }
 

@@ -38,6 +38,9 @@ inline bool IsTopicPolicyConfig(std::string_view name) {
   return name.starts_with(kTopicPolicyPrefix);
 }
 
+// The policies as they are stored, by the name of their config.
+ConfigMap TopicPolicyConfigs(const Image& image);
+
 struct TopicPolicy {
   struct Range {
     std::string subject;  // "partitions", "replicas" or a topic config

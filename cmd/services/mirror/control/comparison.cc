@@ -274,12 +274,10 @@ Status CompareGroupConfigs(const Sides& sides, const SourceGroupConfigs& wanted,
 // Not kSettingPending: a link does not write the policies again while the source's stay the same,
 // so a promotion would wait for ever for one that was changed here.
 void ComparePolicies(const Sides& sides, metadata::ConfigMap unmatched, Differences& out) {
-  sides.image.broker_configs.ForEach([&](const auto& key, const std::string& value) {
-    const auto& [broker, name] = key;
-    if (!broker.empty() || !metadata::IsTopicPolicyConfig(name)) return;
+  for (const auto& [name, value] : metadata::TopicPolicyConfigs(sides.image)) {
     const auto [theirs, is_only_here] = unmatched.try_emplace(name);
     if (!is_only_here && theirs->second == value) unmatched.erase(theirs);
-  });
+  }
   for (const auto& [name, value] : unmatched) out.push_back({DifferenceKind::kPolicyDiffers, name});
 }
 
