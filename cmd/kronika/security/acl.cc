@@ -42,7 +42,7 @@ void TellOfUnknownDenied(Cluster& cluster, const Acls& denials) {
     if (IsMembership(acl)) unknown.erase(metadata::PrincipalOfGroup(acl.name));
   }
   for (const std::string& principal : unknown) {
-    const bool means_group = principal.starts_with("User:Group:");
+    const bool means_group = principal.starts_with("User:" + metadata::PrincipalOfGroup(""));
     PrintMessage("note: no allow ACL names the principal '" + principal + "'; " +
                  (means_group ? "a user group is named with --user-group" : "check its spelling"));
   }
@@ -91,8 +91,9 @@ int Remove(const Arguments& arguments, Cluster& cluster, Format format) {
   if (acls->empty()) {
     return OperationError(
         {ErrorCode::kNotFound,
-         "there is no such ACL; `kronika acl list` with the same options shows those that apply, "
-         "and denials are removed with --deny, and ACLs for a host with --host as it is listed"});
+         "there is no such ACL; `kronika acl list` with the same options shows those that apply. "
+         "Removing a denial needs --deny; removing an ACL for a host needs --host, as it is "
+         "listed"});
   }
   if (choice->complete()) TellOfMissing(exact, *acls);
   std::vector<metadata::AclFilter> filters;
