@@ -101,6 +101,8 @@ class Racks(ClusterTest):
             partition, leader = next((p, node - 1) for p in range(6) for node in [connection.leader(topic, p)[1]] if node - 1 != self.NEAR)
         sent = [f"record {number}" for number in range(1000)]
         clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, "-p", str(partition), stdin="\n".join(sent) + "\n")
+        with wire.Connection(self.cluster.port(self.NEAR)) as follower:
+            wait_for(lambda: follower.fetch_from_replica(topic, partition)[:2] == (0, len(sent)), 30, "the follower has caught up")
 
         def read(*words):
             before = self.fetches(self.NEAR)
@@ -108,8 +110,8 @@ class Racks(ClusterTest):
             self.assertEqual(sent, told.splitlines())
             return self.fetches(self.NEAR) - before
         self.assertEqual(0, read(), f"broker {leader} serves a consumer without a rack")
-        # The leader serves it too unless the follower has caught up within the last half second.
-        wait_for(lambda: read("-X", "client.rack=cellar") > 0, 30, "the follower serves the consumer in its rack")
+        # The leader serves it if the follower has stalled for half a second, as it may on a busy machine.
+        self.assertTrue(any(read("-X", "client.rack=cellar") > 0 for _ in range(3)), "the follower serves the consumer in its rack")
 
 
 class Compression(ClusterTest):
