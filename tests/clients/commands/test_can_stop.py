@@ -13,10 +13,7 @@ from cluster import BINARY, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest, repeats
 from process import run, wait_for
 
 
-class Rolling(ClusterTest):
-    # A replica that is behind stays in sync, as it does through any short restart.
-    SETTINGS = SMALL_JOURNAL | {"broker_defaults": "{replica.lag.time.max.ms: 600000}"}
-
+class CanStopTest(ClusterTest):
     @classmethod
     def missing(cls):
         return "the admin port is Kronika's" if PEER_IS_KAFKA else super().missing()
@@ -30,6 +27,11 @@ class Rolling(ClusterTest):
             done = run([BINARY, "broker", "can-stop", str(broker_id), "--admin", admin, *flags], check=False)
             return done.returncode == code and text in done.stdout + done.stderr and done
         return wait_for(given, 60, f"can-stop {broker_id} ends with {code} and says {text!r}").stdout
+
+
+class Rolling(CanStopTest):
+    # A replica that is behind stays in sync, as it does through any short restart.
+    SETTINGS = SMALL_JOURNAL | {"broker_defaults": "{replica.lag.time.max.ms: 600000}"}
 
     def await_json(self, broker_id, can_stop, should_wait):
         field = f'"should_wait":{json.dumps(should_wait)}'  # as the chart's hook reads it
@@ -105,6 +107,21 @@ class Rolling(ClusterTest):
         self.cluster.kill(2)
         self.cluster.restart(1)
         self.await_caught_up(1)
+
+
+class Advice(CanStopTest):
+    SETTINGS = SMALL_JOURNAL | {"broker_defaults": "{replica.lag.time.max.ms: 2000}"}
+
+    @repeats("a broker that is away")
+    def test_only_a_broker_that_is_away_is_to_be_started(self):
+        self.cluster.command("topic", "create", "missed", "-p", "1", "-r", "3")
+        self.cluster.command("config", "set", "replica.catch.up.bytes.per.second=1000000")
+        self.cluster.kill(1)
+        self.cluster.command("topic", "produce", "missed", stdin=f"{'x' * 99_999}\n" * 1500, seconds=300)  # more than a journal
+        self.cluster.start()
+        self.await_answer(1, 10, "missed-0\naway or behind: broker 2; it is running;")
+        self.cluster.kill(2)
+        self.await_answer(1, 10, "away or behind: broker 3; start it, and let it catch up\naway or behind: broker 2; it is running;")
 
 
 class Hook(unittest.TestCase):
