@@ -155,10 +155,11 @@ TEST_F(MirrorLinkWork, TopicPoliciesThatDifferAreNamedAndDoNotDelayAPromotion) {
   EXPECT_EQ(Compare(sides).value(), Differences{}) << "the source's policies were not read";
   settings.topic_policies = metadata::ConfigMap{
       {key("changed"), "replicas 2"}, {key("equal"), "replicas 3"}, {key("there"), "replicas 3"}};
-  constexpr DifferenceKind kKind = DifferenceKind::kPolicyDiffers;
-  EXPECT_EQ(Compare(sides).value(),
-            (Differences{{kKind, key("changed")}, {kKind, key("here")}, {kKind, key("there")}}));
-  EXPECT_EQ(EffectOf(kKind), Effect::kStays);
+  const Differences expected = {{DifferenceKind::kPolicyDiffers, key("changed")},
+                                {DifferenceKind::kPolicyDiffers, key("there")},
+                                {DifferenceKind::kPolicyOnlyHere, key("here")}};
+  EXPECT_EQ(Compare(sides).value(), expected);
+  for (const Difference& each : expected) EXPECT_EQ(EffectOf(each.kind), Effect::kStays);
 }
 
 TEST_F(MirrorLinkWork, DeletionHereIsOfferedOnlyAfterAFailoverOfOneTopic) {

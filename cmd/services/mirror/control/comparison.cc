@@ -273,12 +273,13 @@ Status CompareGroupConfigs(const Sides& sides, const SourceGroupConfigs& wanted,
 
 // Not kSettingPending: a link does not write the policies again while the source's stay the same,
 // so a promotion would wait for ever for one that was changed here.
-void ComparePolicies(const Sides& sides, metadata::ConfigMap unmatched, Differences& out) {
-  for (const auto& [name, value] : metadata::TopicPolicyConfigs(sides.image)) {
-    const auto [theirs, is_only_here] = unmatched.try_emplace(name);
-    if (!is_only_here && theirs->second == value) unmatched.erase(theirs);
+void ComparePolicies(const Sides& sides, const metadata::ConfigMap& wanted, Differences& out) {
+  metadata::ConfigMap here = metadata::TopicPolicyConfigs(sides.image);
+  for (const auto& [name, value] : wanted) {
+    const auto copy = here.extract(name);
+    if (!copy || copy.mapped() != value) out.push_back({DifferenceKind::kPolicyDiffers, name});
   }
-  for (const auto& [name, value] : unmatched) out.push_back({DifferenceKind::kPolicyDiffers, name});
+  for (const auto& [name, value] : here) out.push_back({DifferenceKind::kPolicyOnlyHere, name});
 }
 
 Status CompareSettings(const Sides& sides, Differences& out) {

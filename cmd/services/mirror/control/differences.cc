@@ -91,10 +91,12 @@ constexpr auto kKindRows = std::to_array<KindRow>({
     {"group_left_out", Effect::kLeftOut, "left out by the link's group selection: {}"},
     {"settings_left_out", Effect::kLeftOut, "left out by the link's options: {}"},
     {"policy_differs", Effect::kStays,
-     "these topic policies differ between the clusters, or exist in only one: {}; unless the link "
-     "is about to copy a recent change, align them with `kronika config set`"},
+     "these topic policies differ from the source's, or are missing: {}; unless the link is about "
+     "to copy a recent change, align them with `kronika config set`"},
+    {"policy_only_here", Effect::kStays,
+     "these topic policies exist only in the mirroring cluster: {}"},
 });
-static_assert(kKindRows.size() == std::to_underlying(DifferenceKind::kPolicyDiffers) + 1);
+static_assert(kKindRows.size() == std::to_underlying(DifferenceKind::kPolicyOnlyHere) + 1);
 
 KindRow RowOf(DifferenceKind kind) {
   const std::size_t at = std::to_underlying(kind);

@@ -51,6 +51,7 @@ enum class DifferenceKind : std::uint8_t {
   kGroupLeftOut,
   kSettingsLeftOut,
   kPolicyDiffers,
+  kPolicyOnlyHere,
 };
 
 struct Difference {

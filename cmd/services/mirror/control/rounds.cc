@@ -22,7 +22,7 @@ bool IsUnread(DifferenceKind kind, const Sides& sides) {
   if (kind == kAclOnlyHere || kind == kDenyKept) return !sides.settings->acls;
   if (kind == kQuotaOnlyHere || kind == kQuotaDiffers) return !sides.settings->quotas;
   if (kind == kGroupConfigOnlyHere) return !sides.settings->group_configs;
-  if (kind == kPolicyDiffers) return !sides.settings->topic_policies;
+  if (kind == kPolicyDiffers || kind == kPolicyOnlyHere) return !sides.settings->topic_policies;
   if (kind == kOffsetMetadata || kind == kGroupLeftOut) return sides.source_offsets == nullptr;
   return kind == kOffsetsOnlyHere &&
          (sides.source_offsets == nullptr || sides.local_offsets == nullptr);
