@@ -90,7 +90,7 @@ api::StopVerdict StopCheck::TakeVerdict() {
       out += fmt::format("away or behind: broker {}; {}\n", fmt::join(ids, ", "), advice);
   };
   advise(away, "start it, and let it catch up");
-  advise(behind, "it is running; if it does not catch up, see `kronika cluster health`");
+  advise(behind, "running, but not in sync; if that lasts, see `kronika cluster health`");
   if (lacks_replicas_) {
     out +=
         "too few replicas to take one offline: a partition needs at least three, and more than "

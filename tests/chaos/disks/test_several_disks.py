@@ -156,7 +156,7 @@ class SeveralDisks(unittest.TestCase):
             self.expect_online(self.volumes[broker, 1].point, False, broker)
         self.expect_in_health(f"{self.disk.point} is offline", "as far as the other replicas have a quorum")
         can_stop = [BINARY, "broker", "can-stop", "1", "--admin", f"127.0.0.1:{self.cluster.admin_port(0)}"]
-        wait_for(lambda: "it is running" in run(can_stop, check=False).stdout, 30, "can-stop advises no start")
+        wait_for(lambda: "running, but not in sync" in run(can_stop, check=False).stdout, 30, "can-stop advises no start")
         for broker in range(3):
             volume = self.volumes[broker, 1]
             self.assertEqual([], list(volume.point.iterdir()))

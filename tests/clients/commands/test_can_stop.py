@@ -110,18 +110,19 @@ class Rolling(CanStopTest):
 
 
 class Advice(CanStopTest):
+    BROKERS = 5  # a catch-up is throttled only while the partition has a quorum without it
     SETTINGS = SMALL_JOURNAL | {"broker_defaults": "{replica.lag.time.max.ms: 2000}"}
 
     @repeats("a broker that is away")
     def test_only_a_broker_that_is_away_is_to_be_started(self):
-        self.cluster.command("topic", "create", "missed", "-p", "1", "-r", "3")
+        self.cluster.command("topic", "create", "missed", "-p", "1", "-r", "5", "-c", "min.insync.replicas=4")
         self.cluster.command("config", "set", "replica.catch.up.bytes.per.second=1000000")
         self.cluster.kill(1)
         self.cluster.command("topic", "produce", "missed", stdin=f"{'x' * 99_999}\n" * 1500, seconds=300)  # more than a journal
         self.cluster.start()
-        self.await_answer(1, 10, "missed-0\naway or behind: broker 2; it is running;")
+        self.await_answer(1, 10, "missed-0\naway or behind: broker 2; running, but")
         self.cluster.kill(2)
-        self.await_answer(1, 10, "away or behind: broker 3; start it, and let it catch up\naway or behind: broker 2; it is running;")
+        self.await_answer(1, 10, "away or behind: broker 3; start it, and let it catch up\naway or behind: broker 2; running, but")
 
 
 class Hook(unittest.TestCase):
