@@ -1,18 +1,19 @@
 """A Debian base system without compilers, booted by systemd-nspawn with a network of its own that has only loopback. Root only.
 
-debootstrap makes each release once, in the user's cache; a System is a copy of that.
+debootstrap makes each release once for its list of packages, in the user's cache; a System is a copy of that.
 """
 
 import os
 import shutil
 import subprocess
+import zlib
 from pathlib import Path
 
 from process import ROOT, Process, run, wait_for
 
 CACHE = Path.home() / ".cache" / "kronika-systems"
-# debootstrap cannot order logrotate's dependencies in Debian 13.
-PACKAGES = {"bookworm": "systemd,kcat,curl,logrotate", "trixie": "systemd,kcat,curl"}
+# The system cannot download what the package recommends. debootstrap cannot order logrotate's dependencies in Debian 13.
+PACKAGES = {"bookworm": "systemd,kcat,curl,ca-certificates,logrotate", "trixie": "systemd,kcat,curl,ca-certificates"}
 
 
 def missing():
@@ -23,12 +24,13 @@ def missing():
 
 
 def base_system(suite):
-    if not (CACHE / suite).exists():
+    finished = CACHE / f"{suite}-{zlib.crc32(PACKAGES[suite].encode()):08x}"
+    if not finished.exists():
         unfinished = CACHE / f"{suite}.{os.getpid()}"
         unfinished.mkdir(parents=True)
         run([ROOT / "tests" / "base_system.sh", suite, unfinished, PACKAGES[suite]], 1200)
-        unfinished.rename(CACHE / suite)
-    return CACHE / suite
+        unfinished.rename(finished)
+    return finished
 
 
 class System:
