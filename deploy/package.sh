@@ -131,7 +131,7 @@ if [[ -n $architecture && $architecture != "$(dpkg --print-architecture)" ]]; th
   "$root/deploy/arm64/sysroot.sh"
   (cd "$root" && cmake --preset arm64 >/dev/null && cmake --build --preset arm64 --target kronika >&2)
 elif [[ -z $build ]]; then
-  say "this builds the program twice, for profile-guided optimisation: up to about 40 minutes on two cores"
+  say "this builds the program twice, for profile-guided optimisation: about 40 minutes on two cores"
   say "the quick way, after deploy/quickstart.sh: deploy/package.sh --from build/release packs that program without compiling"
   build="$root/build/package"
   "$root/deploy/setup.sh" >&2
