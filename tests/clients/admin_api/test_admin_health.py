@@ -28,7 +28,8 @@ def settled_health(cluster, has_settled):
 def lacks_broker_3(partitions):
     def has_settled(health):
         out_of_sync = [each for each in health["partitions"] if re.search(r"in sync (1,2|2,1|none) of", each["problem"])]
-        return health["brokers_missing"] == [3] and health["controller"] in (1, 2) and len(out_of_sync) == partitions
+        is_unlisted = "broker 3 is missing" in health["unhealthy_reasons"]  # it "does not respond" while Metadata still lists it
+        return health["brokers_missing"] == [3] and is_unlisted and health["controller"] in (1, 2) and len(out_of_sync) == partitions
     return has_settled
 
 
