@@ -160,6 +160,9 @@ TEST_F(MirrorLinkWork, TopicPoliciesThatDifferAreNamedAndDoNotDelayAPromotion) {
                                 {DifferenceKind::kPolicyOnlyHere, key("here")}};
   EXPECT_EQ(Compare(sides).value(), expected);
   for (const Difference& each : expected) EXPECT_EQ(EffectOf(each.kind), Effect::kStays);
+  EXPECT_EQ(
+      DescribeDifferences({{DifferenceKind::kPolicyOnlyHere, "p"}}, Effect::kStays),
+      std::vector<std::string>{"these topic policies exist only in the mirroring cluster: p"});
 }
 
 TEST_F(MirrorLinkWork, DeletionHereIsOfferedOnlyAfterAFailoverOfOneTopic) {
