@@ -160,7 +160,7 @@ Result<TopicInfo> Cluster::AwaitLeaders(const std::string& topic, Moment deadlin
     auto info = DescribeTopic(topic);
     if (info && AllLed(*info)) return info;
     if (IsDenied(info) || (!info && missing.Believed(info.error()))) return info;
-    // Other errors that Kafka does not call retriable, such as UNKNOWN_SERVER_ERROR, may pass.
+    // An invalid name is permanent, unlike non-retriable errors such as UNKNOWN_SERVER_ERROR.
     if (!info && KafkaErrorOf(info.error()) == KafkaError::kInvalidTopicException) return info;
     Error why = info
                     ? Error{ErrorCode::kTimedOut,
