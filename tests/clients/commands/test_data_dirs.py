@@ -91,7 +91,8 @@ class Emptying(DirCommands, ClusterTest):
         self.assertIn("\nTo remove it, delete it from data_dirs", done.stdout)
         self.assertEqual(([6, 0, 6], [False, True, False]), (self.column("replicas"), self.column("cordoned")))
         self.assertEqual(unthrottled, self.throttle())
-        wait_for(lambda: not any(each.is_file() for each in Path(self.paths[1], "topics").rglob("*")), 30, "no file is left behind")
+        wait_for(lambda: {each.name for each in Path(self.paths[1], "topics").rglob("*") if each.is_file()} <= {"room.reserved"}, 30,
+                 "no file but the emergency reserve is left behind")
         self.expect_records(topic, values)
         self.assertIn("is empty", self.empty(self.paths[1]).stdout, "again")
 
