@@ -160,7 +160,7 @@ Result<TopicInfo> Cluster::AwaitLeaders(const std::string& topic, Moment deadlin
     auto info = DescribeTopic(topic);
     if (info && AllLed(*info)) return info;
     if (IsDenied(info) || (!info && missing.Believed(info.error()))) return info;
-    // An invalid name is permanent, unlike non-retriable errors such as UNKNOWN_SERVER_ERROR.
+    // An invalid name is permanent; other non-retriable errors (UNKNOWN_SERVER_ERROR) may not be.
     if (!info && KafkaErrorOf(info.error()) == KafkaError::kInvalidTopicException) return info;
     Error why = info
                     ? Error{ErrorCode::kTimedOut,
