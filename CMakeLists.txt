@@ -1,6 +1,6 @@
 # The quickstart also builds with the compiler and the CMake of a stock Debian 12; see decision 0097.
 cmake_minimum_required(VERSION 3.25...4.4)
-project(kronika VERSION 0.5.0 LANGUAGES C CXX)
+project(kronika VERSION 0.6.0 LANGUAGES C CXX)
 
 # Options. The presets in CMakePresets.json set them; see docs/internals/testing.md.
 option(KRONIKA_TEST_BUILD "Compile planted bugs and tests (never in a release)" OFF)

@@ -57,6 +57,7 @@ struct MirrorSettings {
 struct TopicSettings {
   std::int32_t min_insync_replicas = 1;
   std::int32_t message_bytes_max = 0;
+  std::int32_t decompressed_record_bytes_max = INT32_MAX;  // of a producer's compressed batch
   std::int64_t timestamp_before_max_ms = INT64_MAX;  // of a record, against the leader's clock
   std::int64_t timestamp_after_max_ms = INT64_MAX;
   bool log_append_time = false;

@@ -123,6 +123,9 @@ inline constexpr std::uint32_t kVersionOfUserGroups = 17;
 // There are the configs against a lockout and for keeping sessions (acl.h).
 inline constexpr std::uint32_t kVersionOfAccessConfigs = 17;
 
+// Topics can have max.decompressed.message.bytes.
+inline constexpr std::uint32_t kVersionOfRecordLimits = 18;
+
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);
 

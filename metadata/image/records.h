@@ -40,7 +40,7 @@ inline constexpr Incarnation kPlacedHere{std::numeric_limits<std::uint64_t>::max
 // The highest metadata version that this program knows: it covers all that is written to a
 // metadata log, and how that is applied. A record of a version above the image's own may not be
 // written (format_version.h); decision 0013 says what each version brought.
-inline constexpr std::uint32_t kFormatVersion = 17;
+inline constexpr std::uint32_t kFormatVersion = 18;
 
 // One Kafka listener as clients are told to reach it.
 struct Listener {

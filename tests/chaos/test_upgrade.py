@@ -24,7 +24,7 @@ from cluster import BINARY, SMALL_JOURNAL
 from process import Process, run, wait_for
 
 EARLIER = os.environ.get("KRONIKA_EARLIER", "")
-NEWEST = 17  # metadata version
+NEWEST = 18  # metadata version
 GROUP = "readers"
 MEMBER = """
     import contextlib, signal, sys, threading
