@@ -7,6 +7,7 @@
 #include "broker/coordinator/transaction/transitions.h"
 #include "metadata/image/link_events.h"
 #include "metadata/image/mirror_lookup.h"
+#include "proto/kafka/constants.h"
 
 namespace kronika::broker {
 namespace {
@@ -113,6 +114,23 @@ bool ReturnsTooEarly(const metadata::Image& image, const StoredTransaction& stor
          MirrorsFormerTopic(image);
 }
 
+// Whether such a producer may have a transaction at the source. If it adds a topic that is no
+// mirror, nothing else distinguishes it from a local one. A promotion at the source has fenced one
+// that left a transaction with records open here.
+bool MayHaveReturned(const metadata::Image& image, const StoredTransaction& stored) {
+  const auto has_records = [](const auto& each) {
+    return each.second.name != kafka::kOffsetsTopic;
+  };
+  return stored.known() && metadata::LinkEventsAfter(image, stored.link_events).created &&
+         std::ranges::none_of(stored.partitions.topics, has_records) && MirrorsFormerTopic(image);
+}
+
+// The only error for it would fence the producer, so the call passes and the doubt stays.
+bool AddsOffsets(const metadata::Image& image, const TransactionCall& call) {
+  const auto* add = std::get_if<PartitionsCall>(&call);
+  return add && AddsToTopic(image, *add, std::mem_fn(&metadata::Topic::internal));
+}
+
 // Whether this cluster has aborted the producer's transaction and raised its epoch, as a timeout
 // does. No source can have committed that transaction.
 bool WasAbortedHere(const StoredTransaction& stored, ProducerAndEpoch producer) {
@@ -157,7 +175,9 @@ KafkaError CheckAgainstMirrors(const metadata::Image& image, const StoredTransac
   if (AwaitsPromotion(image, stored, call) || ReturnsTooEarly(image, stored, call))
     return KafkaError::kCoordinatorLoadInProgress;
   if (KeepsFenceOfPromotion(image, stored, call)) return KafkaError::kProducerFenced;
-  return IsInDoubt(image, stored) ? ErrorInDoubt(image, stored, call) : KafkaError::kNone;
+  const bool in_doubt =
+      IsInDoubt(image, stored) || (MayHaveReturned(image, stored) && !AddsOffsets(image, call));
+  return in_doubt ? ErrorInDoubt(image, stored, call) : KafkaError::kNone;
 }
 
 LinkFacts FindLinkFacts(const metadata::Image& image, const StoredTransaction& stored,
@@ -165,12 +185,9 @@ LinkFacts FindLinkFacts(const metadata::Image& image, const StoredTransaction& s
   LinkFacts out{
       .events = metadata::CountLinkEvents(image),
       .unused_since_creation = metadata::LinkEventsAfter(image, stored.link_events).created,
-      .in_doubt = IsInDoubt(image, stored)};
+      .in_doubt = IsInDoubt(image, stored) || MayHaveReturned(image, stored)};
   // A producer that has returned too early can add its offsets, but no topic.
-  const auto* add = std::get_if<PartitionsCall>(&call);
-  if (add && out.unused_since_creation &&
-      AddsToTopic(image, *add, std::mem_fn(&metadata::Topic::internal)))
-    out.events.reset();
+  if (out.unused_since_creation && AddsOffsets(image, call)) out.events.reset();
   return out;
 }
 

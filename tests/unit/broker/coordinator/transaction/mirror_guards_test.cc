@@ -77,7 +77,7 @@ class MirrorGuards : public testing::Test {
   }
   KafkaError Add(Producer producer, const Uuid& topic, Kind kind = Kind::kAddByClient) {
     PartitionsCall call{kind, producer};
-    call.partitions.Add({topic, 0}, "t", Index{9});
+    call.partitions.Add({topic, 0}, image_.FindTopic(topic)->name, Index{9});
     return Ask(call).error;
   }
   KafkaError Commit(Producer producer) { return Ask(EndTransactionCall{producer, true}).error; }
@@ -194,9 +194,36 @@ TEST_F(MirrorGuards, ATransactionThatWasLeftOpenHereDoesNotKeepAPromotionFromFen
   EXPECT_EQ(Add({7, 1}, kOrders), kProducerFenced);
 }
 
+TEST_F(MirrorGuards, AProducerThatReturnsEarlyCannotCommitWithATopicThatIsNoMirror) {
+  UseHere();
+  CreateLink();
+  EXPECT_EQ(Add(kOwn, kLocal), kUnknownProducerId);
+  EXPECT_EQ(Add(kOwn, kLocal, Kind::kAddByLeader), kTransactionAbortable);
+  EXPECT_EQ(Ask(EndTransactionCall{kOwn, false}).error, kNone);
+  EXPECT_EQ(Add(kOwn, kLocal), kNone) << "a local producer goes on after one abort";
+  EXPECT_EQ(Commit(kOwn), kNone);
+}
+
+TEST_F(MirrorGuards, AProducerThatReturnsEarlyCannotCommitOnlyItsOffsets) {
+  UseHere();
+  CreateLink();
+  EXPECT_EQ(Add(kOwn, kOffsets), kNone);
+  EXPECT_EQ(Add(kOwn, kLocal), kUnknownProducerId);
+  EXPECT_EQ(Commit(kOwn), kCoordinatorLoadInProgress);
+}
+
+TEST_F(MirrorGuards, ALocalTransactionGoesOnThroughAReversal) {
+  UseHere();
+  ASSERT_EQ(Add(kOwn, kLocal), kNone);
+  CreateLink();
+  EXPECT_EQ(Add(kOwn, kOffsets), kNone);
+  EXPECT_EQ(Commit(kOwn), kNone);
+}
+
 TEST_F(MirrorGuards, AnIdThatIsUsedBesideALinkIsLeftAlone) {
   UseHere();
   CreateLink();
+  topic_->mirror.value().begins_at.clear();
   EXPECT_EQ(Add(kOwn, kLocal), kNone);
   EXPECT_EQ(Commit(kOwn), kNone);
   EXPECT_EQ(Copy(kForeign), kProducerFenced);
