@@ -18,6 +18,9 @@ struct PromotionRequest {
   // promotion aborts a transaction or leaves a group's offsets behind.
   std::uint64_t switch_attempt = 0;
   std::int64_t shared_producer_ids_end = INT64_MAX;  // see metadata::MirrorEnded
+  // The mirrors take the source's log starts. A broker of 0.5.0 that forwards the request drops
+  // this field, so its absence must be the choice that deletes nothing.
+  bool follows_deletions = false;
 
   bool is_switch() const { return switch_attempt != 0; }
 
@@ -25,9 +28,10 @@ struct PromotionRequest {
   static void Fields(auto& io, auto& self) {
     io(self.link, self.topics, self.dry_run, self.quiet_ms, self.timeout_ms);
     constexpr bool kReads = requires { io.left(); };
-    if (kReads ? io.HasMore() : self.accept_loss || self.is_switch()) io(self.accept_loss);
-    if (kReads ? io.HasMore() : self.is_switch())
-      io(self.switch_attempt, self.shared_producer_ids_end);
+    const bool has_more = self.is_switch() || self.follows_deletions;
+    if (kReads ? io.HasMore() : self.accept_loss || has_more) io(self.accept_loss);
+    if (kReads ? io.HasMore() : has_more) io(self.switch_attempt, self.shared_producer_ids_end);
+    if (kReads ? io.HasMore() : self.follows_deletions) io(self.follows_deletions);
     io.IgnoreRest();
   }
 };

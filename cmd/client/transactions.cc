@@ -110,8 +110,9 @@ Result<TransactionInfo> DescribeTransaction(Coordinator& coordinator, Moment dea
   return InfoOf(answer.transaction_states.front(), coordinator.Find(deadline).value_or(-1));
 }
 
-Status AddOpenTransactions(Cluster& cluster, std::int32_t leader,
-                           std::vector<TopicPartition> partitions, std::set<OpenTransaction>& out) {
+Status DescribeProducers(Cluster& cluster, std::int32_t leader,
+                         std::vector<TopicPartition> partitions,
+                         const std::function<void(const PartitionProducer&)>& visit) {
   Status first_error;
   while (!partitions.empty()) {
     kafka::DescribeProducersRequest request;
@@ -135,10 +136,12 @@ Status AddOpenTransactions(Cluster& cluster, std::int32_t leader,
                                             partition.error_message.value_or("")));
         }
         for (const auto& each : partition.active_producers) {
-          if (each.current_txn_start_offset < 0) continue;
-          out.insert({where, each.producer_id, each.current_txn_start_offset,
-                      static_cast<std::int16_t>(each.producer_epoch), each.coordinator_epoch,
-                      leader});
+          visit({.where = where,
+                 .producer = {.id = each.producer_id,
+                              .epoch = static_cast<std::int16_t>(each.producer_epoch)},
+                 .last_timestamp_ms = each.last_timestamp,
+                 .coordinator_epoch = each.coordinator_epoch,
+                 .transaction_first_offset = each.current_txn_start_offset});
         }
       }
     }
@@ -146,6 +149,16 @@ Status AddOpenTransactions(Cluster& cluster, std::int32_t leader,
     partitions = std::move(left_out);
   }
   return first_error;
+}
+
+Status AddOpenTransactions(Cluster& cluster, std::int32_t leader,
+                           std::vector<TopicPartition> partitions, std::set<OpenTransaction>& out) {
+  const auto add = [&](const PartitionProducer& each) {
+    if (each.transaction_first_offset < 0) return;
+    out.insert({each.where, each.producer.id, each.transaction_first_offset, each.producer.epoch,
+                each.coordinator_epoch, leader});
+  };
+  return DescribeProducers(cluster, leader, std::move(partitions), add);
 }
 
 std::map<TopicPartition, std::int64_t> FirstOffsets(Cluster& cluster,

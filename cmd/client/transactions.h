@@ -3,6 +3,7 @@
 // Blocking, through a Cluster or a Coordinator that the caller owns. Source: KIP-98, KIP-664.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -34,6 +35,15 @@ struct OpenTransaction {
   auto operator<=>(const OpenTransaction&) const = default;
 };
 
+// What a partition knows of an idempotent or transactional producer.
+struct PartitionProducer {
+  TopicPartition where;
+  ProducerIdentity producer;
+  std::int64_t last_timestamp_ms = -1;
+  std::int32_t coordinator_epoch = -1;         // of its last marker; -1: it has none
+  std::int64_t transaction_first_offset = -1;  // -1: none is open
+};
+
 // The protocol's version, 1 or 2 (KIP-890). kUnsupported: the cluster has no transactions.
 Result<std::int16_t> TransactionVersion(Cluster& cluster);
 
@@ -42,8 +52,12 @@ Result<std::vector<TransactionInfo>> ListTransactions(Cluster& cluster,
                                                       const std::vector<std::string>& states);
 // kNotFound: the coordinator does not know the id.
 Result<TransactionInfo> DescribeTransaction(Coordinator& coordinator, Moment deadline);
-// Adds the transactions that are open in `partitions`, which `leader` leads. The error is that of
-// the first partition that is not told; the others are added all the same.
+// Visits the producers of `partitions`, which `leader` leads. The error is that of the first
+// partition that is not described; the others are visited all the same.
+Status DescribeProducers(Cluster& cluster, std::int32_t leader,
+                         std::vector<TopicPartition> partitions,
+                         const std::function<void(const PartitionProducer&)>& visit);
+// Likewise, adds the transactions that are open in them.
 Status AddOpenTransactions(Cluster& cluster, std::int32_t leader,
                            std::vector<TopicPartition> partitions, std::set<OpenTransaction>& out);
 // The offset of its first record in each partition that has one and whose leader tells it.

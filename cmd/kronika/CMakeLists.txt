@@ -34,7 +34,8 @@ kronika_sources(kronika_commands
   image/volume.cc image/initial_topics.cc image/voter_advice.cc image/zookeeper_claim.cc image/zookeeper_session.cc
   image/dedicated_controllers.cc image/derived_voters.cc image/start_log.cc)
 kronika_sources(kronika_commands
-  mirror/cutover.cc mirror/invocation.cc mirror/link_commands.cc mirror/mirror_admin.cc mirror/mirror_commands.cc mirror/report_view.cc
+  mirror/cutover.cc mirror/doubtful_transactions.cc
+  mirror/invocation.cc mirror/link_commands.cc mirror/mirror_admin.cc mirror/mirror_commands.cc mirror/report_view.cc
   mirror/reversal.cc mirror/reversal_plan.cc mirror/switch.cc mirror/switch_cancel.cc mirror/switch_plan.cc mirror/switch_source.cc mirror/verification.cc)
 kronika_sources(kronika_commands clients/client_list.cc clients/subscriptions.cc)
 kronika_sources(kronika_commands UNIT dir_commands disks/dir_list.cc disks/empty_dir.cc disks/emptying_plan.cc)

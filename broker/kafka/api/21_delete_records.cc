@@ -2,6 +2,7 @@
 // it is gone for readers at once. Its files go when nobody needs them any more.
 //
 // Only leaders do it. Refused: internal topics (17), and protected or only compacted ones (44).
+// A link may trim a compacted mirror, whose source had another cleanup policy for a while.
 #include "proto/kafka/delete_records.h"
 
 #include "broker/kafka/api/serve.h"
@@ -10,6 +11,7 @@
 #include "metadata/configs/live_configs.h"
 #include "metadata/configs/protection.h"
 #include "metadata/image/format_version.h"
+#include "metadata/image/mirror_lookup.h"
 
 namespace kronika::broker {
 namespace {
@@ -20,13 +22,15 @@ using AskedTrim = DeleteRecordsRequest::Partition;
 
 // Why nothing of the topic may be deleted; kNone: it may.
 KafkaError CheckTopic(const Services& services, const metadata::Image& image,
-                      const metadata::Topic* topic) {
+                      const metadata::Topic* topic, const metadata::Caller& caller) {
   if (!topic) return KafkaError::kUnknownTopicOrPartition;
   if (topic->internal()) return KafkaError::kInvalidTopicException;
   if (metadata::IsProtected(*topic)) return KafkaError::kPolicyViolation;
   const auto defaults =
       metadata::TopicDefaultsInForce(image, services.broker, services.topic_defaults);
-  if (!metadata::ResolveSettings(*topic, defaults).deletes) return KafkaError::kPolicyViolation;
+  const bool by_link = metadata::IsMirroring(*topic) && caller == metadata::TheCluster();
+  if (!by_link && !metadata::ResolveSettings(*topic, defaults).deletes)
+    return KafkaError::kPolicyViolation;
   const bool known = metadata::NeedsFormatVersion(image, metadata::kVersionOfLogStarts).has_value();
   return known ? KafkaError::kNone : KafkaError::kUnsupportedVersion;
 }
@@ -35,15 +39,15 @@ void DeleteBefore(Partition& replica, std::int64_t offset, AppendDone done) {
   replica.DeleteRecords(offset, std::move(done));
 }
 
-void Answer(const Services& services, const RequestContext&, Allowed<DeleteRecordsRequest> request,
-            Reply<DeleteRecordsResponse> reply) {
+void Answer(const Services& services, const RequestContext& context,
+            Allowed<DeleteRecordsRequest> request, Reply<DeleteRecordsResponse> reply) {
   KeepLastOfEachPartition(request->topics);
   bool has_local_write = false;
   const auto image = services.metadata->Image();
   PartitionQuestions<std::int64_t, AppendResult> questions(services.shards);
   for (const auto& asked_topic : request->topics) {
     const auto topic = image->FindTopic(asked_topic.name);
-    const KafkaError refused = CheckTopic(services, *image, topic.get());
+    const KafkaError refused = CheckTopic(services, *image, topic.get(), *context.caller);
     for (const AskedTrim& asked : asked_topic.partitions) {
       if (refused != KafkaError::kNone) {
         questions.Refuse(refused);

@@ -9,6 +9,7 @@
 #include "base/text/name_list.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/terminal/question.h"
+#include "cmd/kronika/mirror/doubtful_transactions.h"
 #include "cmd/kronika/mirror/report_view.h"
 #include "metadata/configs/protection.h"
 
@@ -22,6 +23,7 @@ struct Cutover {
   std::vector<std::string> topics = {};  // whose mirror this command ends
   std::vector<std::string> refusals = {};
   std::vector<std::string> notes = {};
+  std::optional<Doubts> doubts = {};  // of a failover
 };
 
 // The selected topics that the link has now.
@@ -49,28 +51,43 @@ Status AwaitWritable(const Invocation& call, broker::MirrorLinkReport& link) {
                   "; check `kronika cluster health`, and repeat this command to wait longer");
 }
 
-Table TransactionsTable(const Invocation& call, const broker::MirrorLinkReport& link) {
-  Table table({{"TOPIC", "topic"},
-               {"PARTITION", "partition", CellKind::kNumber},
-               {"PRODUCER-ID", "producer_id", CellKind::kNumber},
-               {"FIRST-OFFSET", "first_offset", CellKind::kNumber}});
+// With `doubts`, it also has the producers whose transactions have ended, and a column for that.
+Table TransactionsTable(const Invocation& call, const broker::MirrorLinkReport& link,
+                        const std::optional<Doubts>& doubts = std::nullopt) {
+  std::vector<Column> columns{{"TOPIC", "topic"},
+                              {"PARTITION", "partition", CellKind::kNumber},
+                              {"PRODUCER-ID", "producer_id", CellKind::kNumber},
+                              {"FIRST-OFFSET", "first_offset", CellKind::kNumber}};
+  if (doubts) columns.push_back({"STATE", "state"});
+  Table table(std::move(columns));
   for (const auto* topic : AffectedTopics(call, link)) {
     if (call.dry_run && !StillMirrors(*topic)) continue;
     for (std::size_t number = 0; number < topic->partitions.size(); ++number) {
-      for (const auto& each : topic->partitions[number].transactions)
-        table.Add({topic->name, std::to_string(number), std::to_string(each.producer_id),
-                   std::to_string(each.first_offset)});
+      for (const auto& each : topic->partitions[number].transactions) {
+        std::vector row{topic->name, std::to_string(number), std::to_string(each.producer_id),
+                        std::to_string(each.first_offset)};
+        if (doubts) row.emplace_back("open");
+        table.Add(std::move(row));
+      }
     }
   }
+  if (!doubts) return table;
+  for (const auto& [topic, partition, producer_id] : doubts->found.producers)
+    table.Add({topic, std::to_string(partition), std::to_string(producer_id), "", "ended"});
   return table;
 }
 
-void PrintCutoverText(const Invocation& call, const Cutover& cutover, const Table& aborted) {
+std::string_view TitleOfTransactions(const Invocation& call, const Cutover& cutover) {
+  if (cutover.doubts) return "Doubtful transactions, of which a failover aborts the open ones:";
+  return call.dry_run ? "Open transactions that would be aborted:" : "Aborted transactions:";
+}
+
+void PrintCutoverText(const Invocation& call, const Cutover& cutover, const Table& transactions) {
   for (const std::string& note : cutover.notes) PrintLine("note: " + Printable(note));
   if (!cutover.refusals.empty()) return;
-  if (!aborted.empty()) {
-    PrintLine(call.dry_run ? "Open transactions that would be aborted:" : "Aborted transactions:");
-    Print(call.format, aborted);
+  if (!transactions.empty()) {
+    PrintLine(TitleOfTransactions(call, cutover));
+    Print(call.format, transactions);
   }
   if (cutover.topics.empty()) return PrintLine("No selected topic is still being mirrored.");
   PrintLine(fmt::format("{} {}: {}.", call.dry_run ? cutover.would : cutover.done,
@@ -84,15 +101,20 @@ Result<int> FinishCutover(const Invocation& call, const Cutover& cutover,
   const bool refused = !cutover.refusals.empty();
   if (refused) link.topics.clear();  // no transaction is aborted
   const Status writable = call.dry_run || refused ? Status() : AwaitWritable(call, link);
-  const Table aborted = TransactionsTable(call, link);
+  const Table transactions = TransactionsTable(call, link, cutover.doubts);
   if (ForPeople(call.format)) {
-    PrintCutoverText(call, cutover, aborted);
+    PrintCutoverText(call, cutover, transactions);
   } else {
     kafka::JsonText json = BeginOutcome(call, cutover.changed && !call.dry_run && !refused);
     AddList(json, "topics", cutover.topics);
     AddList(json, "refusals", cutover.refusals);
     AddList(json, "notes", cutover.notes);
-    AddField(json, "aborted_transactions", aborted);
+    AddField(json, "aborted_transactions", TransactionsTable(call, link));
+    if (cutover.doubts) {
+      AddField(json, "doubtful_transactions", transactions);
+      AddSeconds(json, "doubtful_age_seconds", cutover.doubts->age_ms);
+      AddField(json, "doubtful_complete", cutover.doubts->found.problem.empty());
+    }
     add_fields(json);
     json.EndObject();
     PrintDocument(call.format, json.Take());
@@ -157,7 +179,8 @@ Result<broker::PromotionRequest> ReadPromotion(const Invocation& call) {
                                   .dry_run = call.dry_run,
                                   .quiet_ms = static_cast<std::int32_t>(quiet_ms),
                                   .timeout_ms = static_cast<std::int32_t>(wait_ms),
-                                  .accept_loss = call.arguments.Has("--accept-loss")};
+                                  .accept_loss = call.arguments.Has("--accept-loss"),
+                                  .follows_deletions = !call.arguments.Has("--keep-deleted")};
 }
 
 std::vector<std::string> NotesOfPromotion(const broker::PromotionResponse& response) {
@@ -233,7 +256,13 @@ Result<int> FailOverLink(const Invocation& call) {
     }
     if (!WarnAndAsk(warning, call.arguments.Has("--yes")))
       return Fail(ErrorCode::kInvalidArgument, "nothing was changed");
-    KRONIKA_TRY(call.admin.Change({record}));
+  }
+  if (cutover.changed) {
+    cutover.doubts = FindDoubts(call.admin, link, report.now_ms);
+    std::ranges::move(NotesOfDoubts(*cutover.doubts), std::back_inserter(cutover.notes));
+    if (!call.dry_run) KRONIKA_TRY(call.admin.Change({record}));
+  } else {
+    cutover.doubts = Doubts{.found = {.problem = "the mirrors have ended before"}};
   }
   return FinishCutover(call, cutover, std::move(link), [&](kafka::JsonText& json) {
     AddKnown(json, "lag_records", lag.records);

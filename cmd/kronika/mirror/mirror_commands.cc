@@ -30,7 +30,10 @@ constexpr Option kSourceProfile{
 
 constexpr Option kAcceptLoss{
     .name = "--accept-loss",
-    .help = "Promote even if the mirrors lack records that the source has or had"};
+    .help = "Promote even if records or group offsets that the source has or had are missing"};
+constexpr Option kKeepDeleted{
+    .name = "--keep-deleted",
+    .help = "Keep the copies of records that the source has deleted, and serve them again"};
 
 Option QuietOption(std::string_view default_ms) {
   return {.name = "--quiet-ms",
@@ -128,6 +131,7 @@ std::vector<Option> OptionsOfSwitch() {
         .default_value = "10000"},
        QuietOption("1000"),
        kAcceptLoss,
+       kKeepDeleted,
        kWait,
        {.name = "--cancel", .help = "Take back a switch that has not promoted the standby"},
        {.name = "--force",
@@ -151,7 +155,8 @@ CommandList Verbs() {
                         {kLinkName, kOnlyTopic}),
       Verb<&PromoteLink>(
           "promote", "Make mirrored topics writable, once they have all of the source's records",
-          {kLinkName, kOnlyTopic, QuietOption("2000"), kAcceptLoss, kWait, kDryRunOption}),
+          {kLinkName, kOnlyTopic, QuietOption("2000"), kAcceptLoss, kKeepDeleted, kWait,
+           kDryRunOption}),
       Verb<&FailOverLink>("failover",
                           "Make mirrored topics writable now, without the records not yet copied",
                           {kLinkName, kOnlyTopic, kWait, kDryRunOption, kYes}),

@@ -168,6 +168,7 @@ class PlannedSwitch {
       std::erase_if(compared.differences, [](const auto& each) {
         return each.kind == mirror::control::DifferenceKind::kOpenTransaction;
       });
+      if (!promotion_.follows_deletions) KeepDeletedRecords(compared.differences);
       auto [lasting, passing] =
           FindObstacles(link_, target_, clients, compared, promotion_.accept_loss);
       if (lasting.empty() && !passing.empty() && !found_.in_progress() &&
@@ -193,6 +194,7 @@ class PlannedSwitch {
     }
     out_.differences = compared.differences;
     out_.Note(DescribeDifferences(compared.differences, mirror::control::Effect::kLoses));
+    out_.Note(DescribeDifferences(compared.differences, mirror::control::Effect::kDeletes));
     out_.Note(DescribeDifferences(compared.differences, mirror::control::Effect::kRestarts));
     out_.Note(DescribeLastingDifferences(compared.differences));
     out_.Note(link_.progress.notes);

@@ -103,8 +103,7 @@ SwitchObstacles FindObstacles(const broker::MirrorLinkReport& link,
   SwitchObstacles out{.lasting = DescribeDifferences(others, Effect::kBlocks),
                       .passing = DescribeDifferences(missing, Effect::kBlocks)};
   for (const std::string& loss : DescribeDifferences(others, Effect::kLoses)) {
-    if (!accept_loss)
-      out.lasting.push_back(loss + "; to switch without these records, pass --accept-loss");
+    if (!accept_loss) out.lasting.push_back(loss + "; to switch without them, pass --accept-loss");
   }
   // Their topics would stay read-only, and the producers that move would be in doubt (rule M9).
   std::vector<std::string> links = target.unended_links;

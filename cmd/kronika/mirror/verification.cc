@@ -75,18 +75,30 @@ Result<OtherFindings> CompareOthers(const Invocation& call, const metadata::Mirr
   OtherFindings out{.differences = response->differences, .notes = std::move(response->problems)};
   // A new topic takes a moment to appear, like a new record.
   mirror::control::Differences new_topics;
+  mirror::control::Differences erased;
   mirror::control::Differences others;
-  for (const auto& each : out.differences)
-    (each.kind == mirror::control::DifferenceKind::kTopicMissing ? new_topics : others)
-        .push_back(each);
+  for (const auto& each : out.differences) {
+    using enum mirror::control::DifferenceKind;
+    auto& part = each.kind == kErasedRecords ? erased : others;
+    (each.kind == kTopicMissing ? new_topics : part).push_back(each);
+  }
+  out.problems = DescribeDifferences(erased, Effect::kDeletes);
   std::ranges::move(DescribeDifferences(new_topics, Effect::kBlocks),
                     std::back_inserter(out.notes));
   for (const Effect effect : {Effect::kBlocks, Effect::kLoses})
     std::ranges::move(DescribeDifferences(others, effect), std::back_inserter(out.problems));
   for (const Effect effect :
-       {Effect::kPending, Effect::kRestarts, Effect::kStays, Effect::kLeftOut})
+       {Effect::kDeletes, Effect::kPending, Effect::kRestarts, Effect::kStays, Effect::kLeftOut})
     std::ranges::move(DescribeDifferences(others, effect), std::back_inserter(out.notes));
   return out;
+}
+
+std::string_view VerdictText(bool equal, const mirror::control::Differences& differences) {
+  if (!equal) return "the mirror differs";
+  const auto is_deleted = [](const auto& each) { return IsDeletedAtSource(each.kind); };
+  return std::ranges::any_of(differences, is_deleted)
+             ? "they are equal, and the mirror has older ones too"
+             : "no differences";
 }
 
 }  // namespace
@@ -150,8 +162,7 @@ Result<int> VerifyLink(const Invocation& call) {
     for (const std::string& note : others.notes) PrintLine("note: " + Printable(note));
     for (const std::string& text : others.problems) PrintLine("problem: " + Printable(text));
     PrintLine(fmt::format("Compared {} in {}: {}.", Plural(records, "record"),
-                          Plural(partitions, "partition"),
-                          equal ? "no differences" : "the mirror differs"));
+                          Plural(partitions, "partition"), VerdictText(equal, others.differences)));
   } else {
     kafka::JsonText json;
     json.BeginObject();

@@ -187,6 +187,36 @@ struct MarkersRequest {
   }
 };
 
+struct DoubtfulProducer {
+  std::string topic = {};
+  std::int32_t partition = 0;
+  std::int64_t producer_id = -1;
+  auto operator<=>(const DoubtfulProducer&) const = default;
+  static void Fields(auto& io, auto& self) { io(self.topic, self.partition, self.producer_id); }
+};
+
+struct DoubtsResponse {
+  std::vector<DoubtfulProducer> producers = {};  // sorted
+  std::string problem = {};                      // not empty: some partitions are missing
+  static void Fields(auto& io, auto& self) {
+    io(self.producers, self.problem);
+    io.IgnoreRest();
+  }
+};
+
+// Asks which producers may have ended a transaction in a link's mirrors since some time. It does
+// not contact the source. Brokers before 0.6.0 lack this route.
+struct DoubtsRequest {
+  using Response = DoubtsResponse;
+  static constexpr std::string_view kPath = "/v1/mirror/inspect/doubts";
+  Uuid link = {};
+  std::int64_t since_ms = 0;  // by this cluster's clock
+  static void Fields(auto& io, auto& self) {
+    io(self.link, self.since_ms);
+    io.IgnoreRest();
+  }
+};
+
 // Makes a link the owner of the ACLs and quotas that both clusters have. Brokers before 0.5.0 lack
 // this route.
 struct AdoptRequest {

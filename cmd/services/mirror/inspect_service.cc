@@ -23,7 +23,7 @@ constexpr std::array kApis = {
     kafka::ApiKey::kListTransactions,   kafka::ApiKey::kDescribeTransactions,
     kafka::ApiKey::kDescribeGroups,     kafka::ApiKey::kConsumerGroupDescribe,
     kafka::ApiKey::kShareGroupDescribe, kafka::ApiKey::kStreamsGroupDescribe,
-    kafka::ApiKey::kLeaveGroup};
+    kafka::ApiKey::kLeaveGroup,         kafka::ApiKey::kDescribeProducers};
 constexpr host::ServiceSpec kSpec{.name = "mirror-inspect", .threads = 2, .apis = kApis};
 constexpr std::size_t kJobsMax = 8;
 
@@ -101,6 +101,7 @@ std::optional<broker::admin::HttpAnswer> InspectService::Answer(
   if (path == inspect::MarkersRequest::kPath) return StartJob<inspect::MarkersRequest>(request);
   if (path == inspect::CompareRequest::kPath) return StartJob<inspect::CompareRequest>(request);
   if (path == inspect::AdoptRequest::kPath) return StartJob<inspect::AdoptRequest>(request);
+  if (path == inspect::DoubtsRequest::kPath) return StartJob<inspect::DoubtsRequest>(request);
   if (path == inspect::SiteRequest::kPath) return StartJob<inspect::SiteRequest>(request);
   if (path == inspect::ClientsRequest::kPath) return StartJob<inspect::ClientsRequest>(request);
   return std::nullopt;

@@ -18,6 +18,8 @@ namespace {
 
 constexpr std::array kLinkApis = {kafka::ApiKey::kApiVersions,
                                   kafka::ApiKey::kMetadata,
+                                  kafka::ApiKey::kListOffsets,
+                                  kafka::ApiKey::kDeleteRecords,
                                   kafka::ApiKey::kFindCoordinator,
                                   kafka::ApiKey::kListGroups,
                                   kafka::ApiKey::kOffsetFetch,

@@ -13,7 +13,7 @@ import members
 import results
 import stepped
 from cluster import Kronika, long_form
-from mirroring import SECONDS, Link, MirrorTest, admin_of, end_of, fill, parameter, produce
+from mirroring import NEEDS_ATTENTION, SECONDS, Link, MirrorTest, admin_of, end_of, fill, parameter, produce
 from prometheus import needs_prometheus, start_prometheus
 
 REVERSE_MIB = parameter("REVERSE_MIB", 10 * 1024)
@@ -52,6 +52,31 @@ class SecondSite(MirrorTest):
         self.back.await_copy(self.cluster, topic)
         self.assert_same_records(topic)
         self.assert_read_only(self.source, topic)
+
+    def test_erased_records_do_not_return_at_a_promotion(self):
+        topics = erased, compacted, kept = [self.source_topic(word, records=10) for word in ("erased", "compacted", "kept")]
+        self.create_link()
+        self.link.await_copy(self.source, *topics)
+        for topic in topics:
+            self.source.command("topic", "trim", topic, "--before=6")
+        self.source.command("topic", "alter", compacted, "-c", "cleanup.policy=compact")
+        self.assertIn(f"{erased}-0 (offsets 0 to 5)", str(self.link("verify", exit_codes=(NEEDS_ATTENTION,))["problems"]))
+        self.link("promote", "--quiet-ms=100", "--topic", kept, "--keep-deleted")
+        self.link("promote", "--quiet-ms=100")
+        self.assertEqual([6, 6, 0], [backups.offset_of(self.cluster, topic, 0, backups.EARLIEST) for topic in topics])
+
+    def test_a_local_group_of_the_same_name_is_left_alone(self):
+        topic, local, group = self.source_topic("orders", records=10), self.topic("local"), f"{self.name}-workers"
+        backups.commit(self.source, group, topic, {0: 7})
+        self.source.command("group", "config", group, "kronika.share.filter=region=eu")
+        self.cluster.command("topic", "create", local, "-p", "1")
+        backups.commit(self.cluster, group, local, {0: 0})
+        self.create_link()
+        self.link.await_copy(self.source, topic)
+        self.assertIn(group, self.link.refusal("promote", "--quiet-ms=100"))
+        self.link("promote", "--quiet-ms=100", "--accept-loss")
+        self.assertEqual({(local, 0): 0}, members.committed(self.cluster.bootstrap, group))
+        self.assertNotIn("region=eu", self.cluster.command("group", "config", group).stdout)
 
     @long_form
     @needs_prometheus

@@ -92,6 +92,34 @@ class MovingProducers(TwoSites):
         self.begin(self.debits)
         self.assert_cannot_finish(self.cluster, self.credits)
 
+    def test_a_partial_promotion_is_refused_until_the_transaction_has_ended(self):
+        promotion = ("promote", "--topic", self.credits, "--quiet-ms=100")
+        for topic in (self.debits, self.credits):
+            self.begin(topic)
+            self.assertIn(self.producers[0].name, self.link.refusal(*promotion, "--accept-loss"))
+        for producer in self.producers:
+            producer.end(commit=True).await_markers()
+        self.link(*promotion)
+        self.link.await_copy(self.source, self.debits)
+        for topic in (self.debits, self.credits):
+            self.assertEqual(["first", "first", "torn", "torn"], stepped.values(self.cluster.port(0), topic))
+
+    def test_a_failover_lists_the_transactions_that_it_may_tear(self):
+        self.link.await_copy(self.source, self.debits, self.credits)
+        self.source.command("topic", "delete", self.credits)
+        self.source_topic("credits")  # The link does not copy the new topic.
+        torn, unfinished = (stepped.Producer([self.source.port(0)], f"{self.name}-{word}") for word in ("torn", "unfinished"))
+        torn.write(self.debits, "k", "torn").write(self.credits, "k", "torn").end(commit=True).await_markers()
+        unfinished.write(self.debits, "k", "open")
+        self.link.await_copy(self.source, self.debits)
+        expected = {(self.debits, producer.identity["producer_id"], state) for producer, state in ((torn, "ended"), (unfinished, "open"))}
+        self.assertRegex(self.link.run("failover", "--dry-run").stdout, rf"{self.debits} +0 +{torn.identity['producer_id']} .*ended")
+        for option in ("--dry-run", "--yes"):
+            report = self.link("failover", option)
+            self.assertLessEqual(expected, {(row["topic"], row["producer_id"], row["state"]) for row in report["doubtful_transactions"]})
+            self.assertTrue(report["doubtful_complete"])
+        self.assertFalse(self.link("failover", "--yes")["doubtful_complete"], "the first failover has forgotten the producers")
+
     @long_form
     def test_the_failover_of_one_topic(self):
         self.link("promote", "--topic", self.credits, "--quiet-ms=100")

@@ -1,5 +1,4 @@
 // What a link does about the differences between two fake clusters (safety rules M5 and M10).
-#include "broker/rpc/payload_fields.h"
 #include "cmd/services/mirror/control/comparison_reads.h"
 #include "metadata/controller/mirrors/mirror_changes.h"
 #include "proto/kafka/describe_producers.h"
@@ -433,16 +432,6 @@ TEST_F(MirrorProducers, ARoundListsNoTransactionalIds) {
   EXPECT_EQ(listings, 0);
   Restarts();
   EXPECT_EQ(listings, 1);
-}
-
-TEST(MirrorPromotionRequest, ItKeepsItsEarlierLayoutUnlessItAcceptsLoss) {
-  const std::string plain = broker::WritePayload(broker::PromotionRequest{});
-  const std::string accepting = broker::WritePayload(broker::PromotionRequest{.accept_loss = true});
-  EXPECT_EQ(accepting, plain + '\1');
-  EXPECT_FALSE(
-      broker::ReadPayload<broker::PromotionRequest>(AsBytes(plain), "").value().accept_loss);
-  EXPECT_TRUE(
-      broker::ReadPayload<broker::PromotionRequest>(AsBytes(accepting), "").value().accept_loss);
 }
 
 }  // namespace

@@ -41,9 +41,10 @@ struct FakeSource : client::FakeBroker {
         out.topics.back().partitions.push_back({.leader_id = 1, .leader_epoch = epoch});
       }
     });
-    Serve<kafka::ListOffsetsRequest>([this](const auto&, auto& out) {
-      out.topics.push_back({.name = "t", .partitions = {{.offset = end}}});
-      if (--reads_until_write == 0) ++end;
+    Serve<kafka::ListOffsetsRequest>([this](const auto& in, auto& out) {
+      const bool of_start = in.topics.at(0).partitions.at(0).timestamp == client::kStartOfLog;
+      out.topics.push_back({.name = "t", .partitions = {{.offset = of_start ? start : end}}});
+      if (!of_start && --reads_until_write == 0) ++end;
     });
     Serve<kafka::DescribeConfigsRequest>([this](const auto& in, auto& out) {
       for (const auto& each : in.resources)
@@ -68,9 +69,10 @@ struct FakeSource : client::FakeBroker {
     Serve<kafka::DescribeTransactionsRequest>([this](const auto&, auto& out) {
       out.transaction_states.push_back({.transactional_id = "x",
                                         .transaction_state = transaction,
+                                        .transaction_start_time_ms = transaction_began_ms,
                                         .producer_id = 9,
                                         .producer_epoch = 4,
-                                        .topics = {{"t", {0}}}});
+                                        .topics = {{transaction_topic, {0}}}});
     });
     Serve<kafka::DescribeAclsRequest>([this](const auto&, auto& out) {
       out.error_code = acl_error;
@@ -87,6 +89,7 @@ struct FakeSource : client::FakeBroker {
   Lines topics = {"t"};
   Uuid topic_id{{1}};
   std::int32_t epoch = 3;
+  std::int64_t start = 0;
   std::int64_t end = 10;
   int reads_until_write = 0;
   decltype(decltype(kafka::DescribeConfigsResponse::results)::value_type::configs) configs;
@@ -95,6 +98,8 @@ struct FakeSource : client::FakeBroker {
   KafkaError group_error = KafkaError::kNone;
   std::int64_t written_before_commit = 0;
   std::string transaction = "Ongoing";
+  std::string transaction_topic = "t";
+  std::int64_t transaction_began_ms = 0;
   std::map<std::string, Permission> acls;
   KafkaError acl_error = KafkaError::kNone;
 };
@@ -165,11 +170,19 @@ class MirrorLinkWork : public testing::Test, public Target {
     image_.mirrored_topics.Set(topic.id, link_.id);
     copy_.ended = state != MirrorState::kMirroring;
   }
+  // A zero `link` makes it a topic of this cluster.
+  void AddTopic(const std::string& name, const Uuid& id, const Uuid& link = {}) {
+    metadata::Topic topic{.name = name, .id = id};
+    if (!link.IsZero()) {
+      topic.mirror = metadata::TopicMirror{.link = link, .source_topic = id};
+      image_.mirrored_topics.Set(id, link);
+    }
+    image_.topic_names.Set(name, id);
+    image_.topics.Set(id, std::make_shared<metadata::Topic>(topic));
+  }
   // This cluster has given out the producer ids below `next_id`, and "x" has `producer` here.
   void UseProducerIds(std::int64_t next_id, std::int64_t producer) {
-    const metadata::Topic topic{.name = "__transaction_state", .id = Uuid{{7}}};
-    image_.topic_names.Set(topic.name, topic.id);
-    image_.topics.Set(topic.id, std::make_shared<metadata::Topic>(topic));
+    AddTopic("__transaction_state", Uuid{{7}});
     image_.next_producer_id = next_id;
     local_.Serve<kafka::DescribeTransactionsRequest>([producer](const auto&, auto& out) {
       out.transaction_states.push_back({.transactional_id = "x", .producer_id = producer});
@@ -187,7 +200,12 @@ class MirrorLinkWork : public testing::Test, public Target {
     writes_.clear();
     Session session{link_, to_source_, to_local_, *this};
     return Promote(session, rounds_, {},
-                   {.dry_run = dry_run, .quiet_ms = 0, .accept_loss = accept_loss_}, deadline)
+                   {.topics = promoted_,
+                    .dry_run = dry_run,
+                    .quiet_ms = 0,
+                    .accept_loss = accept_loss_,
+                    .follows_deletions = follows_deletions_},
+                   deadline)
         .value();
   }
   static bool Mentions(const Lines& lines, std::string_view text) {
@@ -218,6 +236,8 @@ class MirrorLinkWork : public testing::Test, public Target {
   bool healthy_ = false;
   bool has_group_here_ = false;
   bool accept_loss_ = false;
+  bool follows_deletions_ = true;
+  Lines promoted_;  // empty: the whole link
 };
 
 }  // namespace kronika::mirror::control::link_test

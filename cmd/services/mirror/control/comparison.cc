@@ -6,6 +6,7 @@
 #include <iterator>
 #include <map>
 
+#include "cmd/services/mirror/control/local_groups.h"
 #include "cmd/services/mirror/control/topic_relation.h"
 #include "cmd/services/mirror/control/topics.h"
 #include "metadata/configs/topic_policy.h"
@@ -119,6 +120,19 @@ void AddLateRecords(const Sides& sides, Differences& out) {
   }
 }
 
+DifferenceKind KindOfDeleted(const DeletedRecords& records) {
+  using enum DifferenceKind;
+  if (records.is_protected) return records.erased ? kErasedProtected : kKeptRecords;
+  return records.erased ? kErasedRecords : kCleanedRecords;
+}
+
+void AddDeletedRecords(const Sides& sides, Differences& out) {
+  for (const DeletedRecords& each : *sides.deleted) {
+    out.push_back({KindOfDeleted(each), fmt::format("{} (offsets {} to {})", each.where.Describe(),
+                                                    each.from, each.to - 1)});
+  }
+}
+
 void CompareTopicConfigs(const Sides& sides, Differences& out) {
   for (const auto& [name, wanted] : *sides.topic_configs) {
     if (!IsPaired(sides, name)) continue;
@@ -150,6 +164,10 @@ void CompareOffsets(const Sides& sides, Differences& out) {
   const auto add = [&](DifferenceKind kind, const SourceGroup& group) {
     out.push_back({kind, NameOfGroup(group.second, group.first)});
   };
+  const GroupNames unrelated =
+      sides.local_offsets == nullptr
+          ? GroupNames()
+          : FindUnrelatedGroups(sides.image, sides.link.id, *sides.local_offsets);
   for (const auto& [group, offsets] : sides.source_offsets->groups) {
     bool too_large = false;
     bool behind = false;
@@ -158,6 +176,10 @@ void CompareOffsets(const Sides& sides, Differences& out) {
       too_large = too_large || MetadataLength(committed.metadata) > sides.offset_metadata_max;
       behind = behind || (sides.local_offsets != nullptr &&
                           OffsetIn(sides.local_offsets->groups, group, where) != committed.offset);
+    }
+    if (behind && unrelated.contains(group.first)) {
+      add(DifferenceKind::kGroupNameTaken, group);
+      continue;
     }
     if (too_large) add(DifferenceKind::kOffsetMetadata, group);
     if (behind) add(DifferenceKind::kOffsetsBehind, group);
@@ -185,6 +207,29 @@ bool Moves(const Sides& sides, const client::TransactionInfo& info) {
                              [&](const auto& where) { return IsInScope(sides, where.topic); });
 }
 
+// The source hides the ids that the link may not describe, and has forgotten a transaction whose
+// marker the copy has missed (safety rule M12).
+void AddUnlistedTransactions(const Sides& sides, Differences& out) {
+  std::set<std::pair<std::int64_t, client::TopicPartition>> listed;
+  for (const client::TransactionInfo& each : sides.producers->transactions) {
+    if (!IsOpen(each)) continue;
+    for (const client::TopicPartition& where : each.partitions)
+      listed.emplace(each.producer.id, where);
+  }
+  for (const broker::MirrorTopicReport& topic : sides.copy->topics) {
+    if (!sides.ends->contains(topic.name)) continue;
+    for (std::size_t at = 0; at < topic.partitions.size(); ++at) {
+      const client::TopicPartition where{topic.name, static_cast<std::int32_t>(at)};
+      for (const broker::MirrorTransaction& open : topic.partitions[at].transactions) {
+        if (listed.contains({open.producer_id, where})) continue;
+        out.push_back({DifferenceKind::kUnlistedTransaction,
+                       fmt::format("{} (producer {} from offset {})", where.Describe(),
+                                   open.producer_id, open.first_offset)});
+      }
+    }
+  }
+}
+
 void CompareProducers(const Sides& sides, Differences& out) {
   const ListedProducers& producers = *sides.producers;
   for (const client::TransactionInfo& each : producers.transactions) {
@@ -199,6 +244,7 @@ void CompareProducers(const Sides& sides, Differences& out) {
   }
   for (const std::int64_t id : FindCollidingProducerIds(sides))
     out.push_back({DifferenceKind::kProducerIdCollides, std::to_string(id)});
+  if (sides.ends != nullptr) AddUnlistedTransactions(sides, out);
 }
 
 std::string AclText(const metadata::Acl& acl) {
@@ -292,6 +338,8 @@ Status CompareSettings(const Sides& sides, Differences& out) {
   if (settings.quotas) CompareQuotas(sides, *settings.quotas, out);
   if (settings.topic_policies) ComparePolicies(sides, *settings.topic_policies, out);
   if (!settings.group_configs) return {};
+  for (const std::string& group : settings.unconfigured_groups)
+    out.push_back({DifferenceKind::kGroupConfigsLeftOut, group});
   return CompareGroupConfigs(sides, *settings.group_configs, out);
 }
 
@@ -324,6 +372,7 @@ Result<Differences> Compare(const Sides& sides) {
   KRONIKA_TRY(CompareTopics(sides, out));
   if (sides.copy != nullptr) std::ranges::move(CompareLogs(sides), std::back_inserter(out));
   if (sides.late != nullptr) AddLateRecords(sides, out);
+  if (sides.deleted != nullptr) AddDeletedRecords(sides, out);
   if (sides.topic_configs != nullptr) CompareTopicConfigs(sides, out);
   if (sides.source_offsets != nullptr) CompareOffsets(sides, out);
   if (sides.producers != nullptr) CompareProducers(sides, out);

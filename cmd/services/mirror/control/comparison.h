@@ -9,6 +9,7 @@
 #include <optional>
 #include <set>
 
+#include "cmd/services/mirror/control/deleted_records.h"
 #include "cmd/services/mirror/control/differences.h"
 #include "cmd/services/mirror/control/offsets.h"
 #include "cmd/services/mirror/control/producers.h"
@@ -27,8 +28,10 @@ struct Sides {
   bool reverses = false;
 
   const broker::MirrorLinkReport* copy = nullptr;
-  const Ends* ends = nullptr;  // needs `copy`
+  const Ends* ends =
+      nullptr;  // needs `copy`; they have not moved since it and `producers` were read
   const std::vector<broker::LateRecords>* late = nullptr;
+  const std::vector<DeletedRecords>* deleted = nullptr;
   // By topic: the configs that the source's topic gives its mirror.
   const std::map<std::string, metadata::ConfigMap>* topic_configs = nullptr;
   const SourceSettings* settings = nullptr;

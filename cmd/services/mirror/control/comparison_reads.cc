@@ -25,6 +25,9 @@ Result<Differences> ReadAndCompare(Session& session, const ComparisonScope& scop
     std::erase_if(topics, [&](const auto& each) { return !only.contains(each->name); });
   const auto configs = ReadTopicConfigs(session, topics);
   sides.topic_configs = session.ValueOrProblem("compare topic configs", configs);
+  const auto deleted =
+      scope.reverses ? std::vector<DeletedRecords>() : FindDeletedRecords(session, source, topics);
+  sides.deleted = session.ValueOrProblem("compare log starts", deleted);
   const SourceSettings settings = only.empty() ? ReadSettings(session) : SourceSettings();
   sides.settings = &settings;
   const auto theirs = ReadGroupOffsets(session);

@@ -95,8 +95,29 @@ constexpr auto kKindRows = std::to_array<KindRow>({
      "to copy a recent change, align them with `kronika config set`"},
     {"policy_only_here", Effect::kStays,
      "these topic policies exist only in the mirroring cluster: {}"},
+    {"unlisted_transaction", Effect::kLoses,
+     "the promotion would abort transactions that the source does not list as open, and may have "
+     "committed in other partitions: {}; allow the link to DESCRIBE their transactional ids, or "
+     "end hanging ones at the source"},
+    {"erased_records", Effect::kDeletes,
+     "the source has deleted records that were copied: {}; a promotion deletes the copies too, "
+     "unless it has --keep-deleted"},
+    {"cleaned_records", Effect::kDeletes,
+     "the source's retention or Kafka Streams has deleted records that were copied: {}; a "
+     "promotion deletes the copies too, unless it has --keep-deleted"},
+    {"erased_protected", Effect::kBlocks,
+     "the source has deleted records whose copies are protected: {}; lift the protection in both "
+     "clusters so that a promotion deletes them, or promote with --keep-deleted"},
+    {"kept_records", Effect::kStays,
+     "records that the source has deleted stay, because of a protection or --keep-deleted: {}"},
+    {"group_name_taken", Effect::kLoses,
+     "the offsets of {} are not copied, because groups that read the mirroring cluster's own "
+     "topics have these names; rename the groups in one of the clusters"},
+    {"group_configs_left_out", Effect::kLeftOut,
+     "the configs of these groups are left out, because they are in use in the mirroring cluster, "
+     "or read none of the link's topics: {}"},
 });
-static_assert(kKindRows.size() == std::to_underlying(DifferenceKind::kPolicyOnlyHere) + 1);
+static_assert(kKindRows.size() == std::to_underlying(DifferenceKind::kGroupConfigsLeftOut) + 1);
 
 KindRow RowOf(DifferenceKind kind) {
   const std::size_t at = std::to_underlying(kind);
@@ -128,8 +149,20 @@ std::string_view NameOf(Effect effect) {
       return "stays";
     case Effect::kLeftOut:
       return "left_out";
+    case Effect::kDeletes:
+      return "deletes";
   }
   std::unreachable();
+}
+
+bool IsDeletedAtSource(DifferenceKind kind) {
+  return kind >= DifferenceKind::kErasedRecords && kind <= DifferenceKind::kKeptRecords;
+}
+
+void KeepDeletedRecords(Differences& differences) {
+  for (Difference& each : differences) {
+    if (IsDeletedAtSource(each.kind)) each.kind = DifferenceKind::kKeptRecords;
+  }
 }
 
 std::vector<std::string> DescribeDifferences(const Differences& differences, Effect effect) {

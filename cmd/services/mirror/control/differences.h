@@ -16,6 +16,7 @@ enum class Effect : std::uint8_t {
   kRestarts,  // a producer may have to restart after a promotion
   kStays,     // it is named, and remains after a promotion
   kLeftOut,   // the link's settings ask for it
+  kDeletes,   // a promotion deletes records here
 };
 
 // Those of one effect are reported in this order. The numbers travel between brokers, so append.
@@ -52,6 +53,13 @@ enum class DifferenceKind : std::uint8_t {
   kSettingsLeftOut,
   kPolicyDiffers,
   kPolicyOnlyHere,
+  kUnlistedTransaction,
+  kErasedRecords,
+  kCleanedRecords,  // like kErasedRecords, but the source's routine cleanup explains it
+  kErasedProtected,
+  kKeptRecords,
+  kGroupNameTaken,
+  kGroupConfigsLeftOut,
 };
 
 struct Difference {
@@ -67,6 +75,11 @@ Effect EffectOf(DifferenceKind kind);
 // For JSON, such as "acl_only_here" and "left_out".
 std::string_view NameOf(DifferenceKind kind);
 std::string_view NameOf(Effect effect);
+
+// Whether it stands for records that the mirror has below the source's log start.
+bool IsDeletedAtSource(DifferenceKind kind);
+// For --keep-deleted: all of those become kKeptRecords.
+void KeepDeletedRecords(Differences& differences);
 
 // One line for each kind that has this effect, with its first subjects and the remedy.
 std::vector<std::string> DescribeDifferences(const Differences& differences, Effect effect);

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/contains.h"
+#include "base/plural.h"
 #include "base/text/name_list.h"
 #include "broker/model/mirrored_commit.h"
 #include "cmd/client/share_groups.h"
@@ -150,15 +151,22 @@ Status WriteChanges(Target& target, client::Cluster& local, const SourceGroup& g
   return {};
 }
 
-Result<ListedOffsets> ReadOffsetsOf(Session& session, client::Cluster& cluster) {
+bool HasMembers(const client::ListedGroup& group) {
+  return !group.state.empty() && group.state != "Empty" && group.state != "Dead";
+}
+
+Result<ListedOffsets> ReadOffsetsOf(Session& session, client::Cluster& cluster, OnlyGroups only) {
   ListedOffsets out;
   if (!session.link.copies_offsets) return out;
   KRONIKA_ASSIGN(const auto selects, CompileMirrorFilter(session.link.groups));
   KRONIKA_ASSIGN(const auto selects_topic, CompileTopicSelection(session.link.topics));
   KRONIKA_ASSIGN(const auto listed, ListEveryGroup(cluster));
   std::vector<client::ListedGroup> groups;
-  for (const client::ListedGroup& each : listed)
+  for (const client::ListedGroup& each : listed) {
+    if (only != nullptr && !only->contains(each.group)) continue;
     selects(each.group) ? groups.push_back(each) : out.not_selected.push_back(each.group);
+    if (HasMembers(each)) out.with_members.insert(each.group);
+  }
   KeysByCoordinator by_coordinator;
   for (const client::ListedGroup& each : groups) {
     if (each.kind() != client::GroupKind::kShare)
@@ -250,12 +258,12 @@ Status RemoveConfirmed(Session& session, const metadata::Image& image, const Gro
 
 }  // namespace
 
-Result<ListedOffsets> ReadGroupOffsets(Session& session) {
-  return ReadOffsetsOf(session, session.source);
+Result<ListedOffsets> ReadGroupOffsets(Session& session, OnlyGroups only) {
+  return ReadOffsetsOf(session, session.source, only);
 }
 
-Result<ListedOffsets> ReadLocalOffsets(Session& session) {
-  return ReadOffsetsOf(session, session.local);
+Result<ListedOffsets> ReadLocalOffsets(Session& session, OnlyGroups only) {
+  return ReadOffsetsOf(session, session.local, only);
 }
 
 void KeepOffsetsOf(const Ends& ends, GroupOffsets& groups) {
@@ -289,7 +297,7 @@ Result<std::set<SourceGroup>> ListGroupsWithMembers(Session& session) {
   KRONIKA_ASSIGN(const auto listed, client::ListGroups(session.local, {}));
   std::set<SourceGroup> out;
   for (const client::ListedGroup& each : listed) {
-    if (each.state != "Empty" && each.state != "Dead") out.emplace(each.group, each.kind());
+    if (HasMembers(each)) out.emplace(each.group, each.kind());
   }
   return out;
 }
@@ -298,6 +306,20 @@ std::string NoteOfGroupsInUse(std::vector<std::string> names) {
   return "offsets are not copied to groups that have members or another type here: " +
          FirstNames(std::move(names)) +
          "; members that have moved count until their session times out";
+}
+
+void NoteRepeats(Session& session, const Ends& ends, const GroupOffsets& groups) {
+  for (const auto& [group, offsets] : groups) {
+    std::uint64_t records = 0;
+    for (const auto& [where, committed] : offsets) {
+      const std::int64_t end = ends.at(where.topic)[static_cast<std::size_t>(where.partition)];
+      if (end > committed.offset) records += static_cast<std::uint64_t>(end - committed.offset);
+    }
+    if (records == 0) continue;
+    session.notes.push_back(fmt::format(
+        "{} resumes {} before the end, and repeats those that it has read but not committed",
+        NameOfGroup(group.second, group.first), Plural(records, "record")));
+  }
 }
 
 Result<std::int64_t> WriteGroupOffsets(Session& session, const GroupOffsets& groups,

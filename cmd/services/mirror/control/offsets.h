@@ -18,11 +18,14 @@ struct ListedOffsets {
   GroupOffsets groups = {};  // that the link selects
   std::vector<std::string> not_selected = {};
   std::set<std::string> denied = {};  // selected, but the link may not read them
+  std::set<std::string> with_members = {};
 };
+// Null: all that the link selects.
+using OnlyGroups = const std::set<std::string>*;
 // Of all groups at the source, or an error. One that the link may not read is a problem.
-Result<ListedOffsets> ReadGroupOffsets(Session& session);
+Result<ListedOffsets> ReadGroupOffsets(Session& session, OnlyGroups only = nullptr);
 // The same for this cluster.
-Result<ListedOffsets> ReadLocalOffsets(Session& session);
+Result<ListedOffsets> ReadLocalOffsets(Session& session, OnlyGroups only = nullptr);
 // Keeps the offsets of these partitions, and the groups that have any.
 void KeepOffsetsOf(const Ends& ends, GroupOffsets& groups);
 // The same for all topics that the link is mirroring.
@@ -30,6 +33,8 @@ void KeepOffsetsOfMirrors(const metadata::Image& image, const Uuid& link, GroupO
 // Those of this cluster. No offsets are copied to them.
 Result<std::set<SourceGroup>> ListGroupsWithMembers(Session& session);
 std::string NoteOfGroupsInUse(std::vector<std::string> names);
+// Notes how far before `ends` each group resumes. The groups have only offsets of those partitions.
+void NoteRepeats(Session& session, const Ends& ends, const GroupOffsets& groups);
 
 // Writes the offsets of mirroring topics that differ from `written`, and updates that. A group that
 // is in use here is left alone, with a note. Returns the number of the other groups.

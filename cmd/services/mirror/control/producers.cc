@@ -5,7 +5,6 @@
 #include "broker/coordinator/transaction/records.h"
 #include "cmd/services/mirror/control/coordinator_batches.h"
 #include "proto/kafka/constants.h"
-#include "proto/kafka/describe_producers.h"
 #include "proto/kafka/describe_transactions.h"
 #include "proto/kafka/init_producer_id.h"
 
@@ -98,28 +97,8 @@ Status AddActiveProducers(Session& session, const client::ClusterInfo& source,
   KRONIKA_ASSIGN(const auto image, session.target.Image());
   const auto own = OwnProducerIdsBelow(*image, session.shared_producer_ids_end);
   if (own.empty()) return {};
-  std::map<std::int32_t, kafka::DescribeProducersRequest> by_leader;
-  for (const metadata::TopicPtr& topic : topics) {
-    const client::TopicInfo* original = FindOriginal(source, *topic);
-    if (original == nullptr) continue;
-    for (const client::PartitionInfo& each : original->partitions) {
-      auto& asked = by_leader[each.leader].topics;
-      if (asked.empty() || asked.back().name != topic->name)
-        asked.emplace_back().name = topic->name;
-      asked.back().partition_indexes.push_back(each.index);
-    }
-  }
-  for (const auto& [leader, request] : by_leader) {
-    KRONIKA_ASSIGN(const auto response, session.source.CallAt(leader, request));
-    for (const auto& topic : response.topics) {
-      KRONIKA_TRY(client::CheckParts(topic.partitions, "topic " + topic.name));
-      for (const auto& partition : topic.partitions) {
-        for (const auto& each : partition.active_producers) {
-          if (IsAmong(own, each.producer_id)) out.insert(each.producer_id);
-        }
-      }
-    }
-  }
+  KRONIKA_ASSIGN(out, ListProducersOf(session, source, topics));
+  std::erase_if(out, [&](std::int64_t id) { return !IsAmong(own, id); });
   return {};
 }
 
@@ -147,6 +126,20 @@ Result<ListedProducers> ReadTransactionalIds(Session& session) {
   if (image->FindTopic(kafka::kTransactionTopic)) {
     KRONIKA_ASSIGN(out.here, ReadLocalProducers(session.local, out.transactions));
   }
+  return out;
+}
+
+Result<std::set<std::int64_t>> ListProducersOf(Session& session, const client::ClusterInfo& source,
+                                               const std::vector<metadata::TopicPtr>& topics) {
+  std::map<std::int32_t, std::vector<client::TopicPartition>> by_leader;
+  for (const client::TopicInfo* original : FindOriginals(source, topics)) {
+    for (const client::PartitionInfo& each : original->partitions)
+      by_leader[each.leader].push_back({original->name, each.index});
+  }
+  std::set<std::int64_t> out;
+  const auto add = [&](const client::PartitionProducer& each) { out.insert(each.producer.id); };
+  for (auto& [leader, partitions] : by_leader)
+    KRONIKA_TRY(client::DescribeProducers(session.source, leader, std::move(partitions), add));
   return out;
 }
 

@@ -27,6 +27,9 @@ struct ListedProducers {
 
 // All but `active`. This reads every transactional id of the source, so rounds do not call it.
 Result<ListedProducers> ReadTransactionalIds(Session& session);
+// The producer ids that the originals of `topics` know.
+Result<std::set<std::int64_t>> ListProducersOf(Session& session, const client::ClusterInfo& source,
+                                               const std::vector<metadata::TopicPtr>& topics);
 // For `active`, in the originals of `topics`. A failure is a problem of the session.
 std::set<std::int64_t> ReadActiveProducers(Session& session, const client::ClusterInfo& source,
                                            const std::vector<metadata::TopicPtr>& topics);

@@ -1,8 +1,9 @@
 // See promotion.h.
 #include "cmd/services/mirror/control/promotion.h"
 
-#include "base/plural.h"
 #include "base/text/name_list.h"
+#include "cmd/services/mirror/control/local_groups.h"
+#include "cmd/services/mirror/control/open_transactions.h"
 #include "cmd/services/mirror/control/topics.h"
 
 namespace kronika::mirror::control {
@@ -61,6 +62,9 @@ class Preparation {
     }
     KRONIKA_ASSIGN(ends_, ReadAllEnds());
     KRONIKA_TRY(CheckCopyEarly());
+    KRONIKA_ASSIGN(const auto image, session_.target.Image());
+    PartialPromotionGuard guard(*image, session_.link, topics_, whole_link());
+    KRONIKA_TRY(guard.Check(session_, source_));
     const client::Moment quiet_until = client::Now() + client::Milliseconds(request_.quiet_ms);
     settings_ = ReadSettings(session_);
     if (!request_.dry_run) {
@@ -70,7 +74,8 @@ class Preparation {
     producers_.active = ReadActiveProducers(session_, source, topics_);
     KRONIKA_TRY(AwaitQuiet(quiet_until));
     KRONIKA_TRY(AwaitCopy());
-    return MoveClients(rounds, out);
+    KRONIKA_TRY(AwaitTransactions(guard));
+    return MoveClients(rounds, guard, out);
   }
 
  private:
@@ -156,8 +161,9 @@ class Preparation {
     return obstacles.empty() ? Status() : Refuse(obstacles.front());
   }
 
-  static Result<Differences> CompareOrRefuse(const Sides& sides) {
+  Result<Differences> CompareOrRefuse(const Sides& sides) const {
     KRONIKA_ASSIGN(auto differences, Compare(sides));
+    if (!request_.follows_deletions) KeepDeletedRecords(differences);
     KRONIKA_TRY(CheckObstacles(differences));
     return differences;
   }
@@ -217,7 +223,7 @@ class Preparation {
   Status CheckLosses(const Differences& differences) const {
     const auto losses = DescribeDifferences(differences, Effect::kLoses);
     if (losses.empty() || request_.accept_loss) return {};
-    return Refuse(fmt::format("{}; to promote without these records, pass --accept-loss",
+    return Refuse(fmt::format("{}; to promote without them, pass --accept-loss",
                               fmt::join(losses, "; also, ")));
   }
 
@@ -235,6 +241,18 @@ class Preparation {
       if (behind.empty()) return {};
       if (client::Now() >= deadline_)
         return Refuse(behind.front() + " in time; retry when `kronika mirror status` shows no lag");
+      KRONIKA_TRY(Pause());
+    }
+  }
+
+  Status AwaitTransactions(PartialPromotionGuard& guard) {
+    for (;;) {
+      KRONIKA_ASSIGN(auto awaited, guard.Check(session_, source_));
+      if (awaited.empty()) return {};
+      if (client::Now() >= deadline_) {
+        return Refuse("the open transactions of " + FirstNames(std::move(awaited)) +
+                      " may still write to a promoted topic; retry when they have ended");
+      }
       KRONIKA_TRY(Pause());
     }
   }
@@ -262,21 +280,28 @@ class Preparation {
   Status SettleDifferences(Rounds& rounds, const ListedOffsets& offsets,
                            broker::PromotionResponse& out) {
     KRONIKA_TRY(ReadLateRecords(rounds));
+    KRONIKA_ASSIGN(deleted_, FindDeletedRecords(session_, source_, topics_));
     KRONIKA_ASSIGN(const auto image, session_.target.Image());
     Sides sides = SidesWith(*image);
     sides.copy = &copy_;
+    sides.ends = &ends_;
+    sides.deleted = &deleted_;
     sides.settings = &settings_;
     sides.producers = &producers_;
     sides.source_offsets = &offsets;
     sides.offset_metadata_max = session_.target.OffsetMetadataMax();
     auto local = ReadLocalOffsets(session_);
-    sides.local_offsets = session_.ValueOrProblem("compare group offsets", local);
+    if (!local)
+      return Refuse("cannot read this cluster's groups (" + local.error().Describe() + "); retry");
+    sides.local_offsets = &*local;
+    unrelated_groups_ = FindUnrelatedGroups(*image, session_.link.id, *local);
     const auto stale = KeepRemovable(*image, rounds.WithoutLocalGroups(FindOffsetsOnlyHere(sides)));
     if (!stale.empty() && !request_.dry_run) {
       rounds.ForgetOffsets();
       RemoveOffsetsInTime(stale);
-      local = ReadLocalOffsets(session_);
-      sides.local_offsets = session_.ValueOrProblem("compare group offsets", local);
+      auto left = ReadLocalOffsets(session_);
+      if (session_.ValueOrProblem("compare group offsets", left) != nullptr)
+        *local = std::move(*left);
     }
     KRONIKA_ASSIGN(auto differences, CompareOrRefuse(sides));
     settled_ = true;
@@ -284,8 +309,8 @@ class Preparation {
     const std::set<std::int64_t> forgotten = FindCollidingProducerIds(sides);
     out.forgotten_producers.assign(forgotten.begin(), forgotten.end());
     std::erase_if(differences, [&](const Difference& each) { return !IsNoted(each.kind); });
-    for (const Effect effect :
-         {Effect::kLoses, Effect::kPending, Effect::kRestarts, Effect::kStays, Effect::kLeftOut})
+    for (const Effect effect : {Effect::kLoses, Effect::kDeletes, Effect::kPending,
+                                Effect::kRestarts, Effect::kStays, Effect::kLeftOut})
       std::ranges::move(DescribeDifferences(differences, effect),
                         std::back_inserter(session_.notes));
     if (request_.dry_run && !stale.empty())
@@ -296,7 +321,7 @@ class Preparation {
     return {};
   }
 
-  Status MoveClients(Rounds& rounds, broker::PromotionResponse& out) {
+  Status MoveClients(Rounds& rounds, PartialPromotionGuard& guard, broker::PromotionResponse& out) {
     // In this order, the offsets include those of every transaction that is listed as committed.
     KRONIKA_TRY(ReadProducers());
     KRONIKA_ASSIGN(auto ids, SelectMovingIds(producers_, ends_, whole_link()));
@@ -304,7 +329,7 @@ class Preparation {
     SourceTransactions open;
     std::ranges::copy_if(ids, std::back_inserter(open), is_open);
     std::erase_if(ids, is_open);
-    if (request_.is_switch()) KRONIKA_TRY(CheckNoneOpen(open));
+    if (request_.is_switch()) KRONIKA_TRY(CheckNoTransactionIsOpen(open, copy_));
     KRONIKA_ASSIGN(auto offsets, ReadGroupOffsets(session_));
     if (!offsets.denied.empty())
       return Refuse(
@@ -312,6 +337,7 @@ class Preparation {
     KRONIKA_TRY(CheckEndsUnchanged());
     KRONIKA_TRY(SettleDifferences(rounds, offsets, out));
     GroupOffsets& groups = offsets.groups;
+    EraseGroups(unrelated_groups_, groups);
     KRONIKA_TRY(NoteWaitingGroups(groups));
     KeepOffsetsOf(ends_, groups);
     KRONIKA_TRY(LeaveOutGroupsInUse(groups));
@@ -324,11 +350,13 @@ class Preparation {
     if (request_.is_switch() && out.groups < std::ssize(groups))
       return Refuse("some groups have members or another type here, and would lose their offsets");
     KRONIKA_TRY(AdoptTransactionalIds(session_, producers_, std::move(ids), request_.dry_run, out));
-    KRONIKA_TRY(CheckStillWanted());
+    KRONIKA_TRY(CheckStillWanted(guard));
+    const bool deletes = request_.follows_deletions && !request_.dry_run && !deleted_.empty();
+    if (deletes) KRONIKA_TRY(DeleteCopies(session_, deleted_));
     // This fences their producers, so it comes as late as it can.
     KRONIKA_TRY(AdoptTransactionalIds(session_, producers_, open, request_.dry_run, out));
-    if (!open.empty()) KRONIKA_TRY(CheckStillWanted());
-    NoteRepeats(groups);
+    if (deletes || !open.empty()) KRONIKA_TRY(CheckStillWanted(guard));
+    NoteRepeats(session_, ends_, groups);
     return {};
   }
 
@@ -341,27 +369,14 @@ class Preparation {
     }
     if (names.empty()) return {};
     if (request_.is_switch()) return Refuse(NoteOfGroupsInUse(names));
+    if (!request_.accept_loss)
+      return Refuse(NoteOfGroupsInUse(names) + "; stop them and retry, or pass --accept-loss");
     session_.notes.push_back(NoteOfGroupsInUse(names));
     return {};
   }
 
-  Status CheckNoneOpen(const SourceTransactions& open) const {
-    if (!open.empty())
-      return Refuse("transaction " + open.front().id + " is still open at the source");
-    for (const broker::MirrorTopicReport& topic : copy_.topics) {
-      const auto has_open = [](const auto& each) {
-        return !each.ended && !each.transactions.empty();
-      };
-      if (std::ranges::none_of(topic.partitions, has_open)) continue;
-      return Refuse(fmt::format(
-          "topic {0} has a transaction that no coordinator will end; run `kronika txn abort {0}` "
-          "at the source",
-          topic.name));
-    }
-    return {};
-  }
-
-  Status CheckStillWanted() {
+  Status CheckStillWanted(PartialPromotionGuard& guard) {
+    KRONIKA_TRY(guard.Check(session_, source_));
     KRONIKA_TRY(CheckEndsUnchanged());
     if (client::Now() < deadline_) return {};
     // The operator has been told of a timeout by now, and may have reopened the source.
@@ -387,20 +402,6 @@ class Preparation {
     return {};
   }
 
-  void NoteRepeats(const GroupOffsets& groups) {
-    for (const auto& [group, offsets] : groups) {
-      std::uint64_t records = 0;
-      for (const auto& [where, committed] : offsets) {
-        const std::int64_t end = ends_.at(where.topic)[static_cast<std::size_t>(where.partition)];
-        if (end > committed.offset) records += static_cast<std::uint64_t>(end - committed.offset);
-      }
-      if (records == 0) continue;
-      session_.notes.push_back(fmt::format(
-          "{} resumes {} before the end, and repeats those that it has read but not committed",
-          NameOfGroup(group.second, group.first), Plural(records, "record")));
-    }
-  }
-
   Session& session_;
   const broker::PromotionRequest& request_;
   const client::Moment deadline_;
@@ -411,6 +412,8 @@ class Preparation {
   ListedProducers producers_;
   broker::MirrorLinkReport copy_;
   std::vector<broker::LateRecords> late_;
+  std::vector<DeletedRecords> deleted_;
+  GroupNames unrelated_groups_;
   std::vector<std::string> early_losses_;
   bool settled_ = false;
 };

@@ -1,11 +1,12 @@
 // Promotion: ends mirrors without losing a record.
 //
 //   follow topics ─▶ ends ─▶ quiet time ─▶ ends ─▶ wait for the copy ─▶ read ids and offsets
-//     ─▶ ends ─▶ write offsets and ids ─▶ ends ─▶ MirrorEnded
+//     ─▶ ends ─▶ write offsets and ids ─▶ move log starts ─▶ ends ─▶ MirrorEnded
 //
 // All readings of the source's ends must agree. Only the last step decides: after a crash or a
 // refusal before it, the topics are still mirrors. A dry run makes the same comparisons
-// (comparison.h), and writes nothing.
+// (comparison.h), and writes nothing. A partial promotion also checks the source's open
+// transactions at its beginning and before its last step (open_transactions.h).
 #pragma once
 
 #include "broker/mirror/promotion.h"

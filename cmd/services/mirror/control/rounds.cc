@@ -4,6 +4,7 @@
 #include <iterator>
 #include <ranges>
 
+#include "cmd/services/mirror/control/local_groups.h"
 #include "cmd/services/mirror/control/topics.h"
 
 namespace kronika::mirror::control {
@@ -21,10 +22,11 @@ bool IsUnread(DifferenceKind kind, const Sides& sides) {
   using enum DifferenceKind;
   if (kind == kAclOnlyHere || kind == kDenyKept) return !sides.settings->acls;
   if (kind == kQuotaOnlyHere || kind == kQuotaDiffers) return !sides.settings->quotas;
-  if (kind == kGroupConfigOnlyHere) return !sides.settings->group_configs;
+  if (kind == kGroupConfigOnlyHere || kind == kGroupConfigsLeftOut)
+    return !sides.settings->group_configs;
   if (kind == kPolicyDiffers || kind == kPolicyOnlyHere) return !sides.settings->topic_policies;
   if (kind == kOffsetMetadata || kind == kGroupLeftOut) return sides.source_offsets == nullptr;
-  return kind == kOffsetsOnlyHere &&
+  return (kind == kOffsetsOnlyHere || kind == kGroupNameTaken) &&
          (sides.source_offsets == nullptr || sides.local_offsets == nullptr);
 }
 
@@ -108,11 +110,19 @@ Status Rounds::Copy(Session& session, const metadata::Image& image) {
   KRONIKA_ASSIGN(const auto source, DescribeSource(session));
   const Status followed = FollowSourceTopics(session, source);
   session.NoteFailure("follow the source's topics", followed);
-  if (offsets != nullptr && followed && !waiting_)
-    session.NoteFailure("copy group offsets",
-                        CompleteSnapshot(session, source, {now_ms, offsets->groups}));
-  if (offsets != nullptr)
-    session.NoteFailure("reserve groups", ReserveGroups(session, offsets->groups, written_));
+  auto read_here = offsets != nullptr ? ReadLocalOffsets(session) : ListedOffsets();
+  ListedOffsets* local =
+      session.ValueOrProblem("compare group offsets", read_here) != nullptr ? &*read_here : nullptr;
+  if (offsets != nullptr && local != nullptr) {
+    const GroupNames unrelated = FindUnrelatedGroups(image, session.link.id, *local);
+    GroupOffsets groups = offsets->groups;
+    EraseGroups(unrelated, groups);
+    if (waiting_) EraseGroups(unrelated, waiting_->groups);
+    if (followed && !waiting_)
+      session.NoteFailure("copy group offsets",
+                          CompleteSnapshot(session, source, {now_ms, groups}));
+    session.NoteFailure("reserve groups", ReserveGroups(session, std::move(groups), written_));
+  }
 
   if (configs_from_ >= topics.size()) configs_from_ = 0;
   const auto due = std::span(topics).subspan(
@@ -123,8 +133,9 @@ Status Rounds::Copy(Session& session, const metadata::Image& image) {
   const SourceSettings settings = ReadSettings(session);
   CopySettings(session, settings, copied_configs_);
   const ListedOffsets none;
-  session.NoteFailure("compare the clusters",
-                      CompareAfterCopy(session, source, settings, needs_offsets ? offsets : &none));
+  session.NoteFailure(
+      "compare the clusters",
+      CompareAfterCopy(session, source, settings, needs_offsets ? offsets : &none, local));
   if (session.problems.empty()) progress_.synced_at_ms = client::WallMilliseconds();
   return late_.Update(session, source, image, progress_.late);
 }
@@ -132,19 +143,19 @@ Status Rounds::Copy(Session& session, const metadata::Image& image) {
 // The partitions are left to `status`, which has their present state. What is known of a part that
 // could not be read stays.
 Status Rounds::CompareAfterCopy(Session& session, const client::ClusterInfo& source,
-                                const SourceSettings& settings, const ListedOffsets* offsets) {
+                                const SourceSettings& settings, const ListedOffsets* offsets,
+                                ListedOffsets* local) {
   KRONIKA_ASSIGN(const auto image, session.target.Image());
   Sides sides{.link = session.link,
               .source = source,
               .image = *image,
               .settings = &settings,
               .source_offsets = offsets,
+              .local_offsets = local,
               .offset_metadata_max = session.target.OffsetMetadataMax()};
   const bool compares_offsets =
       offsets != nullptr && !MirroringTopics(*image, session.link.id).empty();
-  auto local = compares_offsets ? ReadLocalOffsets(session) : ListedOffsets();
-  sides.local_offsets = session.ValueOrProblem("compare group offsets", local);
-  if (local && compares_offsets)
+  if (local != nullptr && compares_offsets)
     session.NoteFailure("remove group offsets", RemoveOffsetsOnlyHere(session, sides, *local));
   KRONIKA_ASSIGN(auto found, Compare(sides));
   std::erase_if(differences_, [&](const Difference& each) { return !IsUnread(each.kind, sides); });

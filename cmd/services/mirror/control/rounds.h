@@ -45,7 +45,8 @@ class Rounds {
   Status Copy(Session& session, const metadata::Image& image);
   Status Watch(Session& session, const metadata::Image& image);
   Status CompareAfterCopy(Session& session, const client::ClusterInfo& source,
-                          const SourceSettings& settings, const ListedOffsets* offsets);
+                          const SourceSettings& settings, const ListedOffsets* offsets,
+                          ListedOffsets* local);
   Status RemoveOffsetsOnlyHere(Session& session, const Sides& sides, ListedOffsets& local);
   void SetHolders(std::vector<Holder> holders, std::int64_t since_ms);
   Status WriteSnapshotIfCovered(Session& session);

@@ -3,6 +3,7 @@
 
 #include "base/text/name_list.h"
 #include "cmd/client/admin/configs.h"
+#include "cmd/services/mirror/control/local_groups.h"
 #include "metadata/configs/group_configs.h"
 #include "metadata/configs/topic_policy.h"
 #include "metadata/controller/access_changes.h"
@@ -83,6 +84,32 @@ Status ReadQuotas(Session& session, SourceSettings& out) {
   return {};
 }
 
+// A link for some topics concerns only their readers, unless it names its groups (safety rule M14).
+Status LeaveOutOtherGroups(Session& session, SourceGroupConfigs& found, SourceSettings& out) {
+  GroupNames names;
+  for (const auto& [group, configs] : found) names.insert(group);
+  if (names.empty()) return {};
+  const metadata::MirrorLink& link = session.link;
+  KRONIKA_ASSIGN(const auto image, session.target.Image());
+  GroupNames of_link = names;
+  if (!link.topics.include.empty() && link.groups.include.empty()) {
+    KRONIKA_ASSIGN(auto theirs, ReadGroupOffsets(session, &names));
+    of_link = FindReadersOfMirrors(*image, link.id, std::move(theirs.groups));
+  }
+  KRONIKA_ASSIGN(const auto local, ReadLocalOffsets(session, &names));
+  const GroupNames in_use = FindGroupsInUse(*image, local);
+  for (auto& [group, configs] : found) {
+    if (!configs || (of_link.contains(group) && !in_use.contains(group))) continue;
+    metadata::ConfigMap here;
+    if (const auto* stored = image->group_configs.Find(group)) {
+      for (const auto& [name, value] : **stored) here.emplace(name, value);
+    }
+    if (here != *configs) out.unconfigured_groups.push_back(group);
+    configs.reset();
+  }
+  return {};
+}
+
 Status ReadGroupConfigs(Session& session, SourceSettings& out) {
   auto groups = client::ListGroupsWithConfigs(session.source);
   if (!groups) return IsUnsupported(groups) ? Status() : std::unexpected(groups.error());
@@ -102,6 +129,7 @@ Status ReadGroupConfigs(Session& session, SourceSettings& out) {
     return {};
   };
   KRONIKA_TRY(InChunks(selected, kSettingsPerRequest, read_chunk));
+  KRONIKA_TRY(LeaveOutOtherGroups(session, found, out));
   out.group_configs = std::move(found);
   return {};
 }

@@ -15,7 +15,7 @@
 
 namespace kronika::mirror::control {
 
-// Of the selected groups that have any. Absent: that group's cannot be read.
+// Of the selected groups that have any. Absent: that group's cannot be read, or are left out.
 using SourceGroupConfigs = std::map<std::string, std::optional<metadata::ConfigMap>>;
 
 // Without what is not valid here. Absent: the link leaves it out, or it cannot be read.
@@ -24,7 +24,8 @@ struct SourceSettings {
   std::optional<client::Quotas> quotas = {};
   std::optional<SourceGroupConfigs> group_configs = {};
   std::optional<metadata::ConfigMap> topic_policies = {};
-  std::set<metadata::QuotaKey> skipped_quotas = {};  // the source has them, with invalid values
+  std::set<metadata::QuotaKey> skipped_quotas = {};   // the source has them, with invalid values
+  std::vector<std::string> unconfigured_groups = {};  // whose differing configs are left out
 };
 // Failures are problems of the session.
 SourceSettings ReadSettings(Session& session);

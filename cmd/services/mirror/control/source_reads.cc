@@ -31,19 +31,29 @@ const client::TopicInfo* FindOriginal(const client::ClusterInfo& source,
   return same ? found : nullptr;
 }
 
-Ends ListEnds(client::Cluster& cluster, const std::vector<const client::TopicInfo*>& topics,
-              bool stable) {
+std::vector<const client::TopicInfo*> FindOriginals(const client::ClusterInfo& source,
+                                                    const std::vector<metadata::TopicPtr>& topics) {
+  std::vector<const client::TopicInfo*> out;
+  for (const metadata::TopicPtr& topic : topics) {
+    if (const client::TopicInfo* found = FindOriginal(source, *topic)) out.push_back(found);
+  }
+  return out;
+}
+
+Ends ListOffsetsAt(client::Cluster& cluster, const std::vector<const client::TopicInfo*>& topics,
+                   const TimestampOf& timestamp_of, bool stable) {
   Ends out;
   std::map<std::int32_t, kafka::ListOffsetsRequest> by_leader;
   for (const client::TopicInfo* topic : topics) {
     out[topic->name].assign(topic->partitions.size(), -1);
+    const std::int64_t timestamp = timestamp_of(topic->name);
     for (const client::PartitionInfo& each : topic->partitions) {
       auto& asked = by_leader[each.leader].topics;
       if (asked.empty() || asked.back().name != topic->name)
         asked.emplace_back().name = topic->name;
       asked.back().partitions.push_back({.partition_index = each.index,
                                          .current_leader_epoch = each.leader_epoch,
-                                         .timestamp = -1});
+                                         .timestamp = timestamp});
     }
   }
   for (auto& [leader, request] : by_leader) {
@@ -56,22 +66,25 @@ Ends ListEnds(client::Cluster& cluster, const std::vector<const client::TopicInf
       const auto ends = out.find(topic.name);
       for (const auto& each : topic.partitions) {
         const auto at = static_cast<std::size_t>(each.partition_index);
-        if (each.error_code == kafka::KafkaError::kNone && ends != out.end() &&
-            at < ends->second.size())
-          ends->second[at] = each.offset;
+        if (each.error_code != kafka::KafkaError::kNone || ends == out.end() ||
+            at >= ends->second.size())
+          continue;
+        const bool all_older = each.offset < 0 && timestamp_of(topic.name) >= 0;
+        ends->second[at] = all_older ? INT64_MAX : each.offset;
       }
     }
   }
   return out;
 }
 
+Ends ListEnds(client::Cluster& cluster, const std::vector<const client::TopicInfo*>& topics,
+              bool stable) {
+  return ListOffsetsAt(cluster, topics, [](const std::string&) { return -1; }, stable);
+}
+
 Ends ReadEnds(Session& session, const client::ClusterInfo& source,
               const std::vector<metadata::TopicPtr>& topics) {
-  std::vector<const client::TopicInfo*> originals;
-  for (const metadata::TopicPtr& topic : topics) {
-    if (const client::TopicInfo* found = FindOriginal(source, *topic)) originals.push_back(found);
-  }
-  Ends out = ListEnds(session.source, originals, /*stable=*/false);
+  Ends out = ListEnds(session.source, FindOriginals(source, topics), /*stable=*/false);
   // The source may lack partitions that are being mirrored.
   for (const metadata::TopicPtr& topic : topics) {
     const auto ends = out.find(topic->name);
@@ -81,16 +94,21 @@ Ends ReadEnds(Session& session, const client::ClusterInfo& source,
   return out;
 }
 
-Status CheckAllKnown(const Ends& ends) {
+std::string NameUnknownPartitions(const Ends& ends) {
   std::vector<std::string> unknown;
   for (const auto& [topic, partitions] : ends) {
     for (std::size_t at = 0; at < partitions.size(); ++at) {
       if (partitions[at] < 0) unknown.push_back(fmt::format("{}-{}", topic, at));
     }
   }
+  return unknown.empty() ? "" : FirstNames(std::move(unknown));
+}
+
+Status CheckAllKnown(const Ends& ends) {
+  const std::string unknown = NameUnknownPartitions(ends);
   if (unknown.empty()) return {};
   return Fail(ErrorCode::kUnavailable,
-              "no leader at the source reported the end offset of " + FirstNames(unknown));
+              "no leader at the source reported the end offset of " + unknown);
 }
 
 Result<std::map<std::string, SourceConfigs>> ReadConfigs(Session& session,

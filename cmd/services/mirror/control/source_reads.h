@@ -1,6 +1,7 @@
 // Reads of a link's source that cover many topics with few requests.
 #pragma once
 
+#include <functional>
 #include <map>
 
 #include "cmd/services/mirror/control/session.h"
@@ -16,15 +17,25 @@ const client::TopicInfo* FindSourceTopic(const client::ClusterInfo& source, std:
 // Null: the source has no topic of this name, or one that `topic` does not mirror.
 const client::TopicInfo* FindOriginal(const client::ClusterInfo& source,
                                       const metadata::Topic& topic);
+// Topics without an original are left out.
+std::vector<const client::TopicInfo*> FindOriginals(const client::ClusterInfo& source,
+                                                    const std::vector<metadata::TopicPtr>& topics);
 
 // High watermarks by topic and partition; -1 where no leader has answered.
 using Ends = std::map<std::string, std::vector<std::int64_t>>;
-// With one request to each leader. `stable`: the last stable offsets instead.
+// The timestamp of a ListOffsets request, by topic.
+using TimestampOf = std::function<std::int64_t(const std::string&)>;
+// Other offsets in that shape, with one request to each leader. INT64_MAX: no record is that new.
+Ends ListOffsetsAt(client::Cluster& cluster, const std::vector<const client::TopicInfo*>& topics,
+                   const TimestampOf& timestamp_of, bool stable = false);
+// `stable`: the last stable offsets instead.
 Ends ListEnds(client::Cluster& cluster, const std::vector<const client::TopicInfo*>& topics,
               bool stable);
 // Topics without an original are left out.
 Ends ReadEnds(Session& session, const client::ClusterInfo& source,
               const std::vector<metadata::TopicPtr>& topics);
+// Empty: all offsets are known.
+std::string NameUnknownPartitions(const Ends& ends);
 // kUnavailable names the partitions whose end is unknown.
 Status CheckAllKnown(const Ends& ends);
 
