@@ -16,9 +16,15 @@ namespace {
 // A misspelled or missing field must not turn a record into a tombstone, or drop its key.
 Status CheckJsonFields(const nlohmann::json& object,
                        std::initializer_list<std::string_view> known) {
-  if (!object.contains("value") && !object.contains("value_base64"))
+  if (!object.is_object())
     return Fail(ErrorCode::kInvalidArgument,
                 R"(expected a JSON object on one line, such as {"key":"k","value":"v"})");
+  if (!object.contains("value") && !object.contains("value_base64")) {
+    return Fail(ErrorCode::kInvalidArgument,
+                object.contains("payload")
+                    ? "the field 'value' is missing; kcat -J calls it 'payload', so rename that"
+                    : "the field 'value' is missing; a tombstone has \"value\":null");
+  }
   for (const auto& field : object.items()) {
     if (std::ranges::find(known, field.key()) != known.end()) continue;
     return Fail(ErrorCode::kInvalidArgument,
@@ -56,7 +62,16 @@ Result<std::optional<std::int64_t>> ReadJsonNumber(const nlohmann::json& object,
 }  // namespace
 
 Result<InputRecord> ParseJsonRecord(std::string_view line) {
-  const auto object = nlohmann::json::parse(line, nullptr, /*allow_exceptions=*/false);
+  nlohmann::json object;
+  try {
+    object = nlohmann::json::parse(line);
+  } catch (const nlohmann::json::parse_error& error) {
+    return Fail(
+        ErrorCode::kInvalidArgument,
+        fmt::format("invalid JSON at byte {}; each line must be one JSON object", error.byte));
+  } catch (const nlohmann::json::out_of_range&) {
+    return Fail(ErrorCode::kInvalidArgument, "a number is too large");
+  }
   KRONIKA_TRY(CheckJsonFields(object, {"topic", "partition", "offset", "timestamp", "key",
                                        "key_base64", "value", "value_base64", "headers"}));
   InputRecord out;

@@ -7,7 +7,6 @@
 #include "cmd/kronika/topic/topic_records.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <cstdio>
 #include <deque>
@@ -22,7 +21,6 @@
 #include "cmd/cli/registry_arguments.h"
 #include "cmd/cli/terminal/input_lines.h"
 #include "cmd/cli/terminal/wait_notice.h"
-#include "cmd/client/admin/configs.h"
 #include "cmd/client/partitioner.h"
 #include "cmd/client/producer.h"
 #include "cmd/kronika/topic/input_record.h"
@@ -236,17 +234,9 @@ class LineSender {
     const auto count = static_cast<std::uint32_t>(producer_.topic().partitions.size());
     if (setup_.partition) return *setup_.partition;
     if (input.partition) return static_cast<std::int32_t>(*input.partition);
-    const auto partitioner = setup_.partitioner.value_or(client::Partitioner::kCrc32c);
+    const auto partitioner = setup_.partitioner.value_or(client::Partitioner::kJava);
     const auto hash = input.key ? client::HashOfKey(partitioner, *input.key) : std::nullopt;
-    const std::uint32_t partition = (hash ? *hash : turn_++) % count;
-    if (compare_with_java_ && input.key && client::JavaKeyHash(*input.key) % count != partition) {
-      compare_with_java_ = false;
-      PrintNote(
-          fmt::format("the key of line {} goes to partition {}, but Java producers send it "
-                      "to partition {}; specify --partitioner java to match them",
-                      line_number_, partition, client::JavaKeyHash(*input.key) % count));
-    }
-    return static_cast<std::int32_t>(partition);
+    return static_cast<std::int32_t>((hash ? *hash : turn_++) % count);
   }
 
   void SendWaiting(std::int32_t partition, Waiting& waiting) {
@@ -265,23 +255,7 @@ class LineSender {
   std::uint32_t turn_ = 0;
   bool told_blank_ = false;
   bool noted_seconds_ = false;
-  bool compare_with_java_ = !setup_.partitioner && ::isatty(STDERR_FILENO) == 1;
 };
-
-// Compaction works within a partition: a value or a tombstone that goes to another one replaces
-// nothing. A user who may not read the topic's configs is not warned.
-void WarnOfDefaultPartitioner(const ProduceSetup& setup, Cluster& cluster,
-                              const client::TopicInfo& topic) {
-  if (!setup.HasKeys() || setup.json || setup.partitioner || setup.partition ||
-      topic.partitions.size() < 2)
-    return;
-  const auto policy = client::FindTopicConfig(cluster, topic.name, "cleanup.policy");
-  if (!policy || !policy->contains("compact")) return;
-  PrintMessage("warning: topic " + topic.name +
-               " is compacted, and this command's default partitioner differs from those of Java "
-               "and librdkafka, so a record may not replace theirs for the same key; choose "
-               "--partitioner java, librdkafka or crc32c (the default)");
-}
 
 }  // namespace
 
@@ -318,7 +292,6 @@ int RunTopicProduce(const Arguments& arguments) {
          "the topic has only " + Plural(producer.topic().partitions.size(), "partition"),
          "--partition"});
   }
-  WarnOfDefaultPartitioner(*produce, cluster, producer.topic());
   const Status sent = LineSender(producer, *produce, progress).SendAll();
   progress.Finish();
   const std::string rest = failed == 0 ? "" : "; " + std::to_string(failed) + " not acknowledged";
@@ -350,7 +323,7 @@ std::vector<Option> ProduceOptions(const Option& topic) {
         .help = "Separator between the key and the value in each line"},
        {.name = "--partitioner",
         .value = "java|librdkafka|crc32c",
-        .help = "Partitioner that maps keys to partitions; defaults to crc32c"},
+        .help = "Partitioner that maps keys to partitions; defaults to java"},
        {.name = "--tombstones",
         .short_name = "-Z",
         .help = "Produce a null value (tombstone) instead of an empty one"},

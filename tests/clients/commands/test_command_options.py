@@ -121,15 +121,14 @@ class CommandOptions(ClusterTest):
         keys = ["k\u00e4se" * (i % 4) + str(i) for i in range(60)]
         for ours, theirs in (("java", "murmur2_random"), ("librdkafka", "consistent_random")):
             self.create(ours, "-c", "cleanup.policy=compact", partitions=7)
-            told = self.kronika("topic", "produce", ours, "-K", ":", "-Z", "--partitioner", ours,
-                                stdin="".join(f"{key}:\n" for key in keys))
-            self.assertNotIn("warning", told.stderr)
+            option = [] if ours == "java" else ["--partitioner", ours]
+            self.kronika("topic", "produce", ours, "-K", ":", "-Z", *option, stdin="".join(f"{key}:\n" for key in keys))
             clients.kcat(self.cluster.bootstrap, "-P", "-t", ours, "-K", ":", "-X", f"partitioner={theirs}",
                          stdin="".join(f"{key}:v\n" for key in keys))
             rows = [line.split() for line in self.kronika("topic", "consume", ours, "--format-string", r"%k %p %S\n").stdout.splitlines()]
             tombstones, values = ({key: partition for key, partition, size in rows if size == wanted} for wanted in ("-1", "1"))
             self.assertEqual((set(keys), values), (set(tombstones), tombstones))
-        self.assertIn("is compacted", self.kronika("topic", "produce", "java", "-K", ":", "-H", "a=1", "-H", "b=", stdin="k:\n").stderr)
+        self.kronika("topic", "produce", "java", "-K", ":", "-H", "a=1", "-H", "b=", stdin="k:\n")
         form = r"%t %p %o %T %%\t%k=%s %K %S %h\n"
         printed = clients.kcat(self.cluster.bootstrap, "-C", "-e", "-t", "java", "-X", "fetch.wait.max.ms=10", "-f", form)
         self.assertEqual(sorted(printed.splitlines()),

@@ -1,10 +1,7 @@
 """The command line takes the spellings of other tools, units and its own JSON, and suggests what was meant."""
 
 import json
-import os
-import pty
 import re
-import subprocess
 import sys
 import unittest
 from pathlib import Path
@@ -119,26 +116,12 @@ class Habits(ClusterTest):
         for record, line in zip(records, printed.splitlines(), strict=True):
             self.assertEqual(record, {name: json.loads(line)[name] for name in record})
         self.kronika("topic produce copy --input-format json", stdin=printed)
-        for line, cause in (("{", "JSON object"), ('{"key":"k"}', "JSON object"), ('{"value":{}}', "string or null"),
+        for line, cause in (("{", "invalid JSON at byte 2"), ("[]", "expected a JSON object"), ('{"key":"k"}', "'value' is missing"),
+                            ('{"key":"k","payload":"v"}', "kcat -J"), ('{"value":{}}', "string or null"),
                             ('{"value":"","kye":""}', "'kye'"), ('{"value_base64":"?"}', "Base64"),
                             ('{"value":"","headers":[1]}', "'headers'"), ('{"value":"","partition":3}', "--partitioner")):
             self.assertRegex(self.kronika("topic produce copy --input-format json", code=1, stdin=line), f"line 1: .*{cause}")
         self.assertEqual(printed, self.kronika("topic consume copy --format json"))
-
-    def test_only_a_terminal_is_told_of_the_partitioner(self):
-        self.kronika("topic create keyed -p 3")
-        command = [BINARY, "topic", "produce", "keyed", "-K", ":", "-b", self.cluster.bootstrap]
-        lines = "".join(f"{key}:v\n" for key in range(20))
-        self.assertNotIn("Java", run(command, stdin=lines).stderr)
-        for more, notices in (([], 1), (["--partitioner", "crc32c"], 0)):
-            ours, theirs = pty.openpty()
-            self.addCleanup(os.close, ours)
-            self.addCleanup(os.close, theirs)
-            subprocess.run(command + more, input=lines, text=True, stderr=theirs, check=True, timeout=60)
-            shown = b""
-            while b"Produced" not in shown:
-                shown += os.read(ours, 4096)
-            self.assertEqual(notices, shown.count(b"--partitioner java"))
 
     @unittest.skipIf(PEER_IS_KAFKA, "Apache Kafka has no admin port")
     def test_the_admin_port_is_no_bootstrap_server(self):

@@ -14,7 +14,7 @@ export const Placement = () => (
     <Input label="Hash the key as" name="partitioner" as="select">
       <option value="java">Java's producer does</option>
       <option value="librdkafka">librdkafka does</option>
-      <option value="crc32c">kronika topic produce does</option>
+      <option value="crc32c">kronika topic produce did before 0.6.0</option>
     </Input>
   </>
 );
