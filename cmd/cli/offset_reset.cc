@@ -38,15 +38,16 @@ Result<std::set<TopicPartition>> PartitionsToReset(OffsetPlanner& planner,
   return chosen;
 }
 
-// If none are named, those that the group has committed offsets of.
+// If none are named, the topics that the group has committed offsets of. A relative target takes
+// only the partitions that have one.
 Result<std::vector<TopicChoice>> Choices(std::vector<TopicChoice> named,
-                                         const CommittedOffsets& committed) {
+                                         const CommittedOffsets& committed, bool is_relative) {
   if (!named.empty()) return named;
   for (const auto& [where, offset] : committed) {
     if (named.empty() || named.back().topic != where.topic) {
       named.push_back({.topic = where.topic, .partitions = {}});
     }
-    named.back().partitions.push_back(where.partition);
+    if (is_relative) named.back().partitions.push_back(where.partition);
   }
   if (!named.empty()) return named;
   return Fail(ErrorCode::kNotFound, "the group has no committed offsets; specify a --topic");
@@ -75,10 +76,12 @@ Result<std::vector<OffsetMove>> PlanReset(Coordinator& coordinator, client::Grou
     return choices.empty() || IsChosen(choices, where);
   };
   KRONIKA_ASSIGN(auto committed, client::FetchGroupOffsets(coordinator, kind, deadline, is_moved));
+  const bool is_relative =
+      target.to == SeekTarget::To::kCurrent || target.to == SeekTarget::To::kShift;
   // A share group also lists the partitions that it has not begun. They would move to their ends.
-  if (target.to == SeekTarget::To::kCurrent || target.to == SeekTarget::To::kShift)
+  if (is_relative)
     std::erase_if(committed, [](const auto& each) { return each.second.offset < 0; });
-  KRONIKA_ASSIGN(const auto chosen, Choices(std::move(choices), committed));
+  KRONIKA_ASSIGN(const auto chosen, Choices(std::move(choices), committed, is_relative));
   OffsetPlanner planner(coordinator.cluster(), deadline);
   KRONIKA_ASSIGN(const auto partitions, PartitionsToReset(planner, chosen));
   std::vector<OffsetMove> moves;

@@ -23,7 +23,8 @@ struct OffsetMove {
 bool IsChosen(const std::vector<TopicChoice>& choices, const client::TopicPartition& where);
 // kInvalidArgument: it has members.
 Status RequireNoMembers(const client::GroupInfo& info);
-// Sorted by partition. Without `choices`: of all that the group has offsets of, or kNotFound.
+// Sorted by partition. Without `choices`: of all topics that the group has offsets of, or
+// kNotFound.
 Result<std::vector<OffsetMove>> PlanReset(client::Coordinator& coordinator, client::GroupKind kind,
                                           std::vector<TopicChoice> choices,
                                           const SeekTarget& target, client::Moment deadline);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <set>
+#include "base/plural.h"
 #include "cmd/cli/offset_planner.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
@@ -200,6 +201,14 @@ Status Commit(client::Cluster& cluster, GroupKind kind, const OffsetsByGroup& pl
   return {};
 }
 
+void ReportUnusedRows(const OffsetsByGroup& file, const OffsetsByGroup& plans) {
+  for (const auto& [group, offsets] : file) {
+    if (plans.contains(group)) continue;
+    PrintToolWarning(fmt::format("the file has {} for the group '{}', which is not selected",
+                                 Plural(offsets.size(), "unused row"), Printable(group)));
+  }
+}
+
 void PrintNewOffsets(const Arguments& arguments, const PaddedRows& rows) {
   if (!arguments.Has("--export")) {
     PrintLine("");
@@ -237,6 +246,7 @@ Status ResetChosenGroups(client::Cluster& cluster, const Arguments& arguments, G
                       std::to_string(plan[where].offset)});
     plans[group] = std::move(plan);
   }
+  if (scenario.file) ReportUnusedRows(*scenario.file, plans);
   if (arguments.Has("--execute")) KRONIKA_TRY(Commit(cluster, kind, plans));
   PrintNewOffsets(arguments, rows);
   return {};

@@ -2,6 +2,7 @@
 #include "cmd/kafka_tools/groups/offsets_csv.h"
 #include <algorithm>
 #include <sstream>
+#include <utility>
 #include "base/disk/read_file.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/kafka_tools/java_text.h"
@@ -13,9 +14,11 @@ constexpr std::size_t kUnquotedBytesMax = 24;  // Kafka's CSV library quotes all
 constexpr ReadLimits kCsvLimits{.bytes_max = std::size_t{256} << 20,
                                 .line_bytes_max = std::size_t{1} << 20};
 
+// Blanks around a field count only inside quotes.
 std::vector<std::string> SplitFields(std::string_view line) {
   std::vector<std::string> out(1);
   bool quoted = false;
+  std::string blanks;  // which count if the field goes on
   for (std::size_t i = 0; i < line.size(); ++i) {
     if (quoted && line.substr(i).starts_with("\"\"")) {
       out.back() += line[i++];
@@ -23,8 +26,11 @@ std::vector<std::string> SplitFields(std::string_view line) {
       quoted = !quoted;
     } else if (line[i] == ',' && !quoted) {
       out.emplace_back();
+      blanks.clear();
+    } else if (!quoted && JavaTrim(line.substr(i, 1)).empty()) {
+      if (!out.back().empty()) blanks += line[i];
     } else {
-      out.back() += line[i];
+      out.back() += std::exchange(blanks, {}) + line[i];
     }
   }
   return out;
@@ -58,7 +64,13 @@ Result<OffsetsByGroup> ReadOffsetsCsv(const std::string& path,
                   "expected GROUP,TOPIC,PARTITION,OFFSET; GROUP may be omitted with one --group",
                   path + " line " + std::to_string(number));
     }
-    out[fields[0]][{fields[1], *partition}].offset = *offset;
+    std::int64_t& target = out[fields[0]][{fields[1], *partition}].offset;
+    if (target >= 0 && target != *offset) {
+      return Fail(ErrorCode::kInvalidArgument,
+                  "an earlier line has another offset for this group and partition",
+                  path + " line " + std::to_string(number));
+    }
+    target = *offset;
   }
   return out;
 }

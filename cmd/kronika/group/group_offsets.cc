@@ -235,7 +235,7 @@ std::vector<Option> ResetOptions(const Option& group) {
            .value = "TOPIC[:P,...]",
            .help = "A topic, or only these partitions of it; repeatable",
            .repeated = true},
-          {.name = "--all-topics", .help = "All partitions for which the group has an offset"},
+          {.name = "--all-topics", .help = "All topics in which the group has an offset"},
           {.name = "--to-earliest", .help = "Reset to the start of the log"},
           {.name = "--to-latest", .help = "Reset to the end of the log"},
           {.name = "--to-current",

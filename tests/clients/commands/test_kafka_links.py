@@ -163,6 +163,18 @@ class LinksAtWork(ClusterTest):
         self.assertIn("line 2", done.stdout)
         self.assertNotIn("csv", self.tool("consumer-groups --list").stdout)
 
+    def test_no_row_of_a_csv_file_is_dropped_silently(self):
+        topic = self.create("--partitions 2")
+        plan = self.folder / "padded.csv"
+        plan.write_text(f"billing,{topic},0,0\nbilling , {topic} ,1,0\nbiling,{topic},0,0\n")
+        done = self.tool("consumer-groups --reset-offsets --group billing --dry-run --export --from-file", plan)
+        self.assertEqual([f"{topic},0,0", f"{topic},1,0"], sorted(done.stdout.split()))
+        self.assertIn("1 unused row for the group 'biling'", done.stderr)
+        plan.write_text(f"{topic},0,0\n{topic},0,1\n")
+        done = self.tool("consumer-groups --reset-offsets --group billing --dry-run --from-file", plan, check=False)
+        self.assertEqual(1, done.returncode)
+        self.assertIn("line 2", done.stdout)
+
     def test_the_printed_rollback_plan_moves_replicas_back(self):
         topic = self.create("--replica-assignment 1:2")
         self.tool(f"console-producer --topic {topic}", stdin="moved\n")

@@ -188,6 +188,14 @@ class GroupCommands(ClusterTest):
         for other in {0, 1, 2} - {broker}:
             self.assertNotIn("told", [g["id"] for g in self.cluster.status(other)["consumer_groups"]])
 
+    def test_a_reset_covers_partitions_without_a_commit(self):
+        topic = self.create([str(i) for i in range(30)], 3)
+        self.kronika("group", "reset-offsets", "partial", "--topic", f"{topic}:1", "--to-offset", "4")
+        self.kronika("group", "reset-offsets", "partial", "--all-topics", "--shift-by", "1")
+        self.assertEqual({(topic, 1): 5}, members.committed(self.cluster.bootstrap, "partial"))
+        self.kronika("group", "reset-offsets", "partial", "--all-topics", "--by-duration", "1h")
+        self.assertEqual({(topic, partition): 0 for partition in range(3)}, members.committed(self.cluster.bootstrap, "partial"))
+
     def test_reset(self):
         topic = self.create([str(i) for i in range(30)], 3)
         other = self.create(["x"], 1)
