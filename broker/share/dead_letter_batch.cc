@@ -86,14 +86,16 @@ class LetterBuilder {
     if (out_.count >= order_.count_max) return false;
     if (order_.originals && !order_.originals->Covers(offset)) return false;
     const std::array numbers = {std::to_string(order_.route.source_partition),
-                                std::to_string(offset), std::to_string(due.deliveries)};
+                                std::to_string(offset), std::to_string(due.deliveries),
+                                std::to_string(order_.term.value)};
     const wal::NewRecord bare{.timestamp = order_.wall_ms,
                               .headers = {{"__dlq.errors.topic", order_.route.source_topic},
                                           {"__dlq.errors.partition", numbers[0]},
                                           {"__dlq.errors.offset", numbers[1]},
                                           {"__dlq.errors.group", order_.group},
                                           {"__dlq.errors.delivery.count", numbers[2]},
-                                          {"__dlq.errors.message", MessageOf(due.dead_letter)}}};
+                                          {"__dlq.errors.message", MessageOf(due.dead_letter)},
+                                          {"__dlq.errors.leader.epoch", numbers[3]}}};
     const wal::RecordView* original = originals_ ? originals_->Find(offset) : nullptr;
     const wal::NewRecord whole = original != nullptr ? WithOriginal(bare, *original) : bare;
     const bool fits =

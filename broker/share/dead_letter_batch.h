@@ -16,6 +16,7 @@ struct DeadLetterOrder {
   DeadLetterRoute route;
   std::string group;
   std::int64_t wall_ms = 0;
+  Term term = {};  // of the leader; no record of the order has a higher leader epoch
   std::int64_t count_max = 1;
   std::vector<RangeMap<Unfinished>::Part> records = {};  // ascending; not empty
   // With it, the letters have key, value and headers of their records. It covers the first record.

@@ -72,6 +72,7 @@ void DeadLetterSender::Read(std::vector<RangeMap<Unfinished>::Part> records) {
   DeadLetterOrder order{.route = std::move(*route),
                         .group = environment_.group,
                         .wall_ms = host.AgreedWallMs(),
+                        .term = host.term(),
                         .count_max = count_max_,
                         .records = std::move(records)};
   if (!settings.dead_letters_copy_record) return Build(std::move(order));

@@ -5,10 +5,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/crc32c.h"
 #include "base/text/parse_number.h"
 #include "cmd/cli/terminal/time_text.h"
+#include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/share_groups.h"
 #include "metadata/configs/share_settings.h"
@@ -16,15 +18,81 @@
 namespace kronika::cmd {
 namespace {
 
-// Each choice has its own position, since it passes over the letters of the others.
-std::string ReplayProgressGroup(const Arguments& arguments) {
-  std::set<std::string> words;
-  for (const char* option : {"--topic", "--offset", "--since", "--until"}) {
-    for (const std::string& value : arguments.List(option)) words.insert(option + value);
+constexpr std::string_view kSelectingOptions[] = {"--topic", "--offset", "--since", "--until"};
+
+// Each is an option with its value.
+std::set<std::string> SelectingWords(const Arguments& arguments) {
+  std::set<std::string> out;
+  for (const std::string_view option : kSelectingOptions) {
+    for (const std::string& value : arguments.List(option)) out.insert(std::string(option) + value);
   }
-  const std::string group = arguments.Text("GROUP") + ".replay";
+  return out;
+}
+
+// `selection` has one of those words on each line.
+Result<LetterChoice> ParseSelection(std::string_view selection) {
+  Arguments arguments;
+  for (const auto line : std::views::split(selection, '\n')) {
+    const std::string_view word(line.begin(), line.end());
+    const auto* option = std::ranges::find_if(
+        kSelectingOptions, [&](std::string_view each) { return word.starts_with(each); });
+    if (option == std::end(kSelectingOptions))
+      return Fail(ErrorCode::kInvalidArgument, "not a selection");
+    arguments.Add(*option, std::string(word.substr(option->size())));
+  }
+  return ReadLetterChoice(arguments);
+}
+
+// Each choice has its own position, since it passes over the letters of the others.
+std::string ReplayProgressGroup(const std::string& group, const std::set<std::string>& words) {
+  if (words.empty()) return group + ".replay";
   const std::string choice = fmt::format("{}", fmt::join(words, " "));
-  return words.empty() ? group : fmt::format("{}.{:08x}", group, crc32c::Value(AsBytes(choice)));
+  return fmt::format("{}.replay.{:08x}", group, crc32c::Value(AsBytes(choice)));
+}
+
+Result<std::set<std::string>> TopicsOfShareGroup(const std::string& group,
+                                                 client::Cluster& cluster) {
+  client::Coordinator coordinator(cluster, group);
+  KRONIKA_ASSIGN(const auto positions,
+                 client::DescribeShareOffsets(coordinator, cluster.RequestDeadline()));
+  std::set<std::string> out;
+  for (const auto& [where, position] : positions) out.insert(where.topic);
+  return out;
+}
+
+// A position without a selection is that of all letters only if its group has no suffix.
+Result<std::vector<client::EarlierReplay>> FindEarlierReplays(const std::string& group,
+                                                              const client::ReplayOptions& own,
+                                                              client::Cluster& cluster) {
+  const std::string of_all = ReplayProgressGroup(group, {});
+  KRONIKA_ASSIGN(const auto groups, client::ListGroups(cluster, {}));
+  std::vector<client::EarlierReplay> out;
+  std::optional<std::set<std::string>> consumed;
+  for (const client::ListedGroup& each : groups) {
+    if (each.group == own.progress_group) continue;
+    if (each.group != of_all && !each.group.starts_with(of_all + ".")) continue;
+    client::Coordinator coordinator(cluster, each.group);
+    KRONIKA_ASSIGN(const auto committed,
+                   client::FetchCommitted(coordinator, {}, cluster.RequestDeadline()));
+    client::EarlierReplay replay;
+    std::string selection;
+    for (const auto& [where, position] : committed) {
+      if (where.topic != own.dead_letter_topic) continue;
+      replay.positions[where.partition] = position.offset;
+      if (!position.metadata.empty()) selection = position.metadata;
+    }
+    const auto choice = ParseSelection(selection);
+    if (!choice || selection.empty() != (each.group == of_all)) continue;
+    if (choice->topics.empty() && !consumed) {
+      KRONIKA_ASSIGN(consumed, TopicsOfShareGroup(group, cluster));
+    }
+    replay.was_chosen = [choice = *choice, consumed](const client::DeadLetter& letter) {
+      return choice.Includes(letter) &&
+             (!choice.topics.empty() || consumed->contains(letter.source.topic));
+    };
+    out.push_back(std::move(replay));
+  }
+  return out;
 }
 
 Result<std::string> FindDeadLetterTopic(const Arguments& arguments, client::Cluster& cluster) {
@@ -55,23 +123,29 @@ Result<std::set<std::string>> FindReplayTargets(const std::string& group,
     out.insert(each.topic);
   }
   if (!out.empty()) return out;
-  client::Coordinator coordinator(cluster, group);
-  KRONIKA_ASSIGN(const auto positions,
-                 client::DescribeShareOffsets(coordinator, cluster.RequestDeadline()));
-  for (const auto& [where, position] : positions) out.insert(where.topic);
-  return out;
+  return TopicsOfShareGroup(group, cluster);
 }
 
-std::vector<std::string> CompactedAmong(const std::set<std::string>& topics,
-                                        client::Cluster& cluster) {
+Result<std::string> DescribeReplayLoss(const std::set<std::string>& topics,
+                                       client::Cluster& cluster) {
+  if (topics.empty()) return "";
   const auto policies =
       client::DescribeOneConfig(cluster, {topics.begin(), topics.end()}, "cleanup.policy");
-  std::vector<std::string> out;
-  if (!policies) return out;
-  for (const auto& [topic, policy] : *policies) {
-    if (policy.contains("compact")) out.push_back(topic);
+  if (client::IsDenied(policies)) {
+    return fmt::format(
+        "without DESCRIBE_CONFIGS on {}, it is unknown whether that is compacted, where a "
+        "replayed record would replace any newer value of its key",
+        policies.error().where);
   }
-  return out;
+  KRONIKA_TRY(policies);
+  std::vector<std::string> compacted;
+  for (const auto& [topic, policy] : *policies) {
+    if (policy.contains("compact")) compacted.push_back(topic);
+  }
+  if (compacted.empty()) return "";
+  return fmt::format(
+      "{} {} compacted, so a replayed record would replace any newer value of its key",
+      fmt::join(compacted, ", "), compacted.size() == 1 ? "is" : "are");
 }
 
 }  // namespace
@@ -124,11 +198,19 @@ Result<ReplayPlan> PlanReplay(const Arguments& arguments, const LetterChoice& ch
     on_skipped(letter.source.topic);
     return false;
   };
-  return ReplayPlan{.options = {.dead_letter_topic = from,
-                                .progress_group = ReplayProgressGroup(arguments),
-                                .is_chosen = std::move(is_chosen),
-                                .from_beginning = arguments.Has("--again")},
-                    .compacted_topics = CompactedAmong(targets, cluster)};
+  const std::set<std::string> words = SelectingWords(arguments);
+  ReplayPlan out{.options = {.dead_letter_topic = from,
+                             .progress_group = ReplayProgressGroup(group, words),
+                             .is_chosen = std::move(is_chosen),
+                             .selection = fmt::format("{}", fmt::join(words, "\n")),
+                             .from_beginning = arguments.Has("--again")}};
+  if (!out.options.from_beginning) {
+    KRONIKA_ASSIGN(out.options.earlier, FindEarlierReplays(group, out.options, cluster));
+  }
+  if (!arguments.Has("--accept-loss")) {
+    KRONIKA_ASSIGN(out.loss, DescribeReplayLoss(targets, cluster));
+  }
+  return out;
 }
 
 }  // namespace kronika::cmd

@@ -1,8 +1,8 @@
 // ReplayPlan: which dead letters a replay takes, from which topic, and where it keeps its position.
 // `kronika group replay` and the console share it, so either continues a replay of the other.
 //
-// Blocking, on one thread. Its arguments are GROUP, --topic, --offset, --since, --until, --from and
-// --again.
+// Blocking, on one thread. Its arguments are GROUP, --topic, --offset, --since, --until, --from,
+// --again and --accept-loss.
 #pragma once
 
 #include <set>
@@ -28,8 +28,9 @@ Result<LetterChoice> ReadLetterChoice(const Arguments& arguments);
 struct ReplayPlan {
   // The caller adds dry_run, codec and patience.
   client::ReplayOptions options;
-  // In these, a replayed record replaces any newer value of its key.
-  std::vector<std::string> compacted_topics;
+  // Why a replayed record may replace a newer value of its key. Empty: it cannot, or --accept-loss
+  // allows it. Otherwise the caller must not replay.
+  std::string loss;
 };
 
 // Is called for each chosen letter that is skipped, because the group does not read its topic.

@@ -15,7 +15,7 @@ namespace {
 // Small, to stay within any usual max.message.bytes.
 constexpr std::size_t kReplayBatchBytes = 16 << 10;
 constexpr std::size_t kReplayHeldBytesMax = 4 << 20;
-// A record that is newer than its letter by more than this is of a recreated topic.
+// For letters without an epoch: a record that is newer by more than this is of a recreated topic.
 constexpr std::int64_t kProducerClockSkewMs = 60'000;
 
 std::optional<std::string> OwnedText(const std::optional<Bytes>& bytes) {
@@ -37,6 +37,8 @@ DeadLetter ParseDeadLetter(const wal::RecordView& record) {
       out.source.partition = ParseWhole<std::int32_t>(text).value_or(-1);
     } else if (key == "__dlq.errors.offset") {
       out.source_offset = ParseWhole<std::int64_t>(text).value_or(-1);
+    } else if (key == "__dlq.errors.leader.epoch") {
+      out.source_epoch = ParseWhole<std::int32_t>(text);
     } else if (!key.starts_with("__dlq.errors.") && key != wal::kDeliverAtHeader &&
                key != wal::kExpiresAtHeader) {
       out.content.headers.emplace_back(key, OwnedText(value));
@@ -44,6 +46,11 @@ DeadLetter ParseDeadLetter(const wal::RecordView& record) {
   }
   if (out.source.partition < 0 || out.source_offset < 0) out.group.clear();
   return out;
+}
+
+bool IsNewerThan(const DeadLetter& letter, const RecordContent& record) {
+  if (letter.source_epoch) return record.leader_epoch > *letter.source_epoch;
+  return record.timestamp - kProducerClockSkewMs > letter.content.timestamp;
 }
 
 std::size_t ContentBytes(const RecordContent& content) {
@@ -93,7 +100,12 @@ Status DeadLetterReplay::Step() {
   const auto choose = [&](std::int32_t, const wal::BatchHeader&, const wal::RecordView& record) {
     if (record.offset >= step_end) return;
     DeadLetter letter = ParseDeadLetter(record);
-    if (!letter.group.empty() && options_.is_chosen(letter)) letters.push_back(std::move(letter));
+    if (letter.group.empty() || !options_.is_chosen(letter)) return;
+    if (WasReplayed(from.partition, letter)) {
+      resumed_ = true;
+      return;
+    }
+    letters.push_back(std::move(letter));
     if (letters.size() == options_.step_letters_max) step_end = record.offset + 1;
   };
   KRONIKA_ASSIGN(const std::int64_t fetched_end, Fetch(from, range.next, choose));
@@ -108,6 +120,14 @@ Status DeadLetterReplay::Step() {
   letters_left_ -= next - std::exchange(range.next, next);
   if (next == range.end) unread_.erase(from.partition);
   return replayed ? committed : replayed;
+}
+
+bool DeadLetterReplay::WasReplayed(std::int32_t partition, const DeadLetter& letter) const {
+  return std::ranges::any_of(options_.earlier, [&](const EarlierReplay& replay) {
+    const auto position = replay.positions.find(partition);
+    return position != replay.positions.end() && letter.offset < position->second &&
+           replay.was_chosen(letter);
+  });
 }
 
 Status DeadLetterReplay::ReplayFront(std::span<DeadLetter>& letters) {
@@ -159,14 +179,15 @@ Result<std::optional<RecordContent>> DeadLetterReplay::FindContent(DeadLetter& l
     if (letter.source_offset < starts[letter.source.partition]) return std::nullopt;
     KRONIKA_ASSIGN(auto ends, ListOffsets(cluster_, topic, kEndOfLog, deadline));
     if (letter.source_offset >= ends[letter.source.partition]) return std::nullopt;
-    const auto keep = [this](std::int32_t, const wal::BatchHeader&, const wal::RecordView& record) {
-      fetched_[record.offset] = ParseDeadLetter(record).content;
+    const auto keep = [this](std::int32_t, const wal::BatchHeader& batch,
+                             const wal::RecordView& record) {
+      RecordContent& content = fetched_[record.offset] = ParseDeadLetter(record).content;
+      content.leader_epoch = batch.leader_epoch;
     };
     KRONIKA_TRY(Fetch(letter.source, letter.source_offset, keep));
   }
   const auto found = fetched_.find(letter.source_offset);
-  if (found == fetched_.end() || found->second.timestamp - kProducerClockSkewMs > copied.timestamp)
-    return std::nullopt;
+  if (found == fetched_.end() || IsNewerThan(letter, found->second)) return std::nullopt;
   return found->second;
 }
 
@@ -203,7 +224,7 @@ Status DeadLetterReplay::Produce(const TopicPartition& where,
 
 Status DeadLetterReplay::Commit(const TopicPartition& where, std::int64_t offset) {
   if (options_.dry_run) return {};
-  const CommittedOffsets offsets{{where, {.offset = offset}}};
+  const CommittedOffsets offsets{{where, {.offset = offset, .metadata = options_.selection}}};
   KRONIKA_ASSIGN(const auto refused,
                  CommitOffsets(coordinator_, {}, offsets, cluster_.RequestDeadline()));
   if (refused.empty()) return {};

@@ -27,6 +27,7 @@ struct RecordContent {
   std::optional<std::string> value;
   std::vector<std::pair<std::string, std::optional<std::string>>> headers;
   std::int64_t timestamp = 0;
+  std::int32_t leader_epoch = -1;  // of its batch in the source
 };
 
 struct DeadLetter {
@@ -34,6 +35,8 @@ struct DeadLetter {
   std::string group;
   TopicPartition source;
   std::int64_t source_offset = -1;
+  // Of the source when the letter was written. A recreated topic has higher ones (safety rule C10).
+  std::optional<std::int32_t> source_epoch = std::nullopt;
   RecordContent content;  // its timestamp is the letter's own
 };
 
@@ -44,11 +47,19 @@ struct LetterRange {
 };
 using LetterRanges = std::map<std::int32_t, LetterRange>;  // by partition
 
+// A replay of the same group with another selection.
+struct EarlierReplay {
+  std::map<std::int32_t, std::int64_t> positions;  // by partition of the dead-letter topic
+  std::function<bool(const DeadLetter&)> was_chosen;
+};
+
 struct ReplayOptions {
   std::string dead_letter_topic;
   std::string progress_group;
   std::function<bool(const DeadLetter&)> is_chosen;
-  bool from_beginning = false;  // whatever the progress group has committed
+  std::string selection = {};  // stored with the position, for replays with another selection
+  std::vector<EarlierReplay> earlier = {};  // what these have replayed is left out
+  bool from_beginning = false;              // whatever the progress group has committed
   bool dry_run = false;
   wal::Codec codec = wal::Codec::kNone;
   Milliseconds patience{};
@@ -80,6 +91,7 @@ class DeadLetterReplay {
   const std::map<TopicPartition, ReplayCounts>& counts() const { return counts_; }
 
  private:
+  bool WasReplayed(std::int32_t partition, const DeadLetter& letter) const;
   // Returns the offset behind what was read. kNotFound: the offset is out of range.
   Result<std::int64_t> Fetch(const TopicPartition& where, std::int64_t offset,
                              const TopicReader::OnPartitionRecord& on_record);

@@ -71,8 +71,12 @@ int RunGroupReplay(const Arguments& arguments, client::Cluster& cluster, Format 
         topic));
   });
   if (!plan) return OperationError(plan.error());
-  for (const std::string& topic : plan->compacted_topics)
-    PrintMessage(topic + " is compacted: a replayed record replaces any newer value of its key");
+  if (!plan->loss.empty()) {
+    return OperationError(
+        {ErrorCode::kInvalidArgument,
+         plan->loss +
+             "; nothing was replayed: choose other topics with --topic, or specify --accept-loss"});
+  }
 
   const bool dry_run = arguments.Has("--dry-run");
   plan->options.dry_run = dry_run;
@@ -80,10 +84,10 @@ int RunGroupReplay(const Arguments& arguments, client::Cluster& cluster, Format 
   plan->options.patience = PatienceOf(cluster.options());
   client::DeadLetterReplay replay(cluster, plan->options);
   if (const Status started = replay.Start(); !started) return OperationError(started.error());
-  if (replay.resumed())
-    PrintMessage("continuing after the last replay with these options; --again starts over");
   const std::int64_t unread = replay.letters_left();
   Status ended = ReplayToTheEnd(replay);
+  if (replay.resumed())
+    PrintMessage("leaving out what earlier replays have taken; --again starts over");
   const bool complete = PrintReplay(replay, dry_run, format);
   if (ended && unread > 0 && replay.counts().empty())
     PrintMessage(fmt::format("no new record of {} is a matching dead letter of group {:?}",
@@ -123,6 +127,9 @@ CommandList GroupReplayCommands() {
              .value = "TOPIC",
              .help = "The dead-letter topic; by default the one in the group's config"},
             {.name = "--again", .help = "Also replay what an earlier run has replayed"},
+            {.name = "--accept-loss",
+             .help =
+                 "Replay into compacted topics, where records replace newer values of their keys"},
             {.name = "--compression",
              .value = "none|gzip|snappy|lz4|zstd",
              .help = "Compression codec for the replayed records",

@@ -70,9 +70,40 @@ class DeadLetters(QueueTest):
         member.finish(REJECT, [2])
         queue.reaches(3, 2)
         self.assertEqual((0, 1, 0), self.replay(queue))
-        self.assertEqual((0, 1, 0), self.replay(queue, "--topic", f"{queue.name}:0", "--offset", "1"))
+        self.assertEqual((0, 0, 0), self.replay(queue, "--topic", queue.name), "the same letters, selected in other words")
+        self.assertEqual((0, 1, 0), self.replay(queue, "--topic", f"{queue.name}:0", "--offset", "1", "--again"))
         self.assertEqual((0, 3, 0), self.replay(queue, "--again", "--dry-run"))
         self.assertEqual([*records, *records, records[1]], [*queue.read().values()])
+
+    def test_a_replay_leaves_out_what_a_narrower_one_has_taken(self):
+        queue, _ = self.with_target({COPY: "true"})
+        records = [Record(value) for value in (b"a", b"b", b"c")]
+        queue.write(records)
+        reject(queue, 3)
+        queue.reaches(3, 0)
+        self.assertEqual((0, 1, 0), self.replay(queue, "--offset", "1", "--since", "2020-01-01 10:00"))
+        self.assertEqual((0, 2, 0), self.replay(queue))
+        self.assertEqual([*records, records[1], records[0], records[2]], [*queue.read().values()])
+
+    def test_a_replay_replaces_no_newer_value_unasked(self):
+        queue, _ = self.with_target()
+        queue.write([Record(b"old", key=b"key")])
+        reject(queue, 1)
+        queue.reaches(1, 0)
+        queue.set_configs(TOPIC, {"cleanup.policy": "compact"})
+        refused = self.cluster.command("group", "replay", queue.name, check=False)
+        self.assertEqual((1, 1), (refused.returncode, len(queue.read())))
+        self.assertRegex(refused.stderr, "is compacted.*--accept-loss")
+        self.assertEqual((0, 1, 0), self.replay(queue, "--accept-loss"))
+
+    def test_a_replay_takes_no_record_of_a_recreated_topic(self):
+        queue, _ = self.with_target()
+        queue.write([Record(b"failed")])
+        reject(queue, 1)
+        queue.reaches(1, 0)
+        self.cluster.command("topic", "delete", queue.name)
+        queue.create().write([Record(b"another")])
+        self.assertEqual((1, 0, 1), self.replay(queue, "--topic", queue.name))
 
     def test_a_replay_that_fails_skips_nothing_and_reads_content_from_the_topic(self):
         queue, target = self.with_target()
@@ -101,7 +132,7 @@ class DeadLetters(QueueTest):
         letters = [*target.read().values()]
         source = {"topic": queue.name, "partition": "0", "group": queue.name}
         self.assertEqual([source | {"offset": "1", "delivery.count": "1"}, source | {"offset": "2", "delivery.count": "2"}],
-                         [{key: text for key, text in about(letter).items() if key != "message"} for letter in letters])
+                         [{key: text for key, text in about(letter).items() if key not in ("message", "leader.epoch")} for letter in letters])
         self.assertRegex(about(letters[0])["message"], "reject")
         self.assertRegex(about(letters[1])["message"], "deliver")
         self.assertEqual([(None, None, 6)] * 2, [(letter.key, letter.value, len(letter.headers)) for letter in letters])
@@ -139,11 +170,11 @@ class DeadLetters(QueueTest):
         queue.write([Record(b"small"), Record(bytes(8 << 20), (("own", b"1"),), b"key"), Record(b"last")], gzip=True)
         reject(queue, 3)
         queue.reaches(3, 0)
-        self.assertEqual([(b"small", 6), (None, 6), (b"last", 6)], [(each.value, len(each.headers)) for each in target.read().values()])
+        self.assertEqual([(b"small", 7), (None, 7), (b"last", 7)], [(each.value, len(each.headers)) for each in target.read().values()])
 
     def test_kafka_20723_a_batch_is_not_decompressed_as_a_whole(self):
         queue, target = self.with_target({COPY: "true"})
-        large = Record(random.Random(1).randbytes(1 << 10) + bytes(1 << 20))  # brokers refuse a higher ratio
+        large = Record(random.Random(1).randbytes(1 << 10) + bytes(1 << 20))
         queue.write([large] * 160 + [Record(b"last")], gzip=True)
         broker = Path(f"/proc/{self.cluster.pid(queue.leader())}")
 

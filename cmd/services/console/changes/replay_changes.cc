@@ -15,7 +15,8 @@ constexpr client::Milliseconds kReplayPatience{4000};
 // Each letter may need a fetch and a produce of its own.
 constexpr std::size_t kReplayStepLettersMax = 100;
 constexpr std::size_t kSkippedTopicsMax = 20;
-constexpr std::string_view kReplayChoices[] = {"topic", "offset", "since", "until", "again"};
+constexpr std::string_view kReplayChoices[] = {"topic", "offset", "since",
+                                               "until", "again",  "accept-loss"};
 
 Result<cmd::Arguments> ReplayArgumentsOf(const Form& form) {
   cmd::Arguments out;
@@ -23,7 +24,8 @@ Result<cmd::Arguments> ReplayArgumentsOf(const Form& form) {
   if (!form.topic.empty()) out.Add("--from", form.topic);
   for (const auto& [name, value] : form.pairs) {
     if (std::ranges::count(kReplayChoices, name) == 0 || !value || value->size() > INT16_MAX)
-      return Fail(ErrorCode::kInvalidArgument, "topic, offset, since, until or again is expected",
+      return Fail(ErrorCode::kInvalidArgument,
+                  "topic, offset, since, until, again or accept-loss is expected",
                   "parameter 'name'");
     out.Add("--" + name, *value);
   }
@@ -66,6 +68,10 @@ Status ReplayPart(const Form& form, bool dry_run, Inquiry& inquiry, Json& out) {
     if (skipped.size() < kSkippedTopicsMax) skipped.insert(topic.substr(0, kTopicBytesMax));
   };
   KRONIKA_ASSIGN(auto plan, cmd::PlanReplay(arguments, choice, inquiry.cluster(), on_skipped));
+  if (!plan.loss.empty()) {
+    return Fail(ErrorCode::kInvalidArgument,
+                plan.loss + "; enter other topics, or choose to replace newer values");
+  }
   const std::string& topic = plan.options.dead_letter_topic;
   KRONIKA_TRY(inquiry.DescribeTopic(topic));
   if (!dry_run || !form.ranges.empty()) {
@@ -91,7 +97,6 @@ Status ReplayPart(const Form& form, bool dry_run, Inquiry& inquiry, Json& out) {
   out.Set("rest", LetterRangesText(replay.unread()));
   out.Set("unread", replay.letters_left());
   out.Set("resumed", replay.resumed());
-  out.Set("compacted", plan.compacted_topics);
   out.Set("skipped", std::vector<std::string>(skipped.begin(), skipped.end()));
   AddReplayCounts(replay, out);
   return {};

@@ -38,20 +38,17 @@ function remarks({ sources, skipped }) {
 }
 
 function Preview({ plan }) {
-  const { topic, sources, resumed, compacted } = plan;
+  const { topic, sources, resumed } = plan;
   const records = sum(sources, "records");
   const warnings = [
     records > 0 &&
       `${plural(records, "record")} will be produced again. All other groups and consumers of the topic receive them too.`,
-    records > 0 &&
-      compacted.length > 0 &&
-      `${compacted.join(", ")} is compacted: a replayed record replaces any newer value of its key.`,
     ...remarks(plan),
     sources.length > ROWS_MAX && `The first ${ROWS_MAX} of ${count(sources.length)} partitions are shown.`,
   ].filter(Boolean);
   return (
     <>
-      {resumed && <p class="quiet">This continues after the last replay with the same selection.</p>}
+      {resumed && <p class="quiet">This leaves out what earlier replays have taken.</p>}
       <Table
         label="Preview"
         columns={COLUMNS}
@@ -77,6 +74,7 @@ export function Replay({ group }) {
             ...all,
             error: data.error,
             rest: data.rest,
+            resumed: all?.resumed || data.resumed,
             sources: merged([...(all?.sources ?? []), ...data.sources]),
             skipped: [...new Set([...(all?.skipped ?? []), ...data.skipped])],
           }
@@ -124,6 +122,10 @@ export function Replay({ group }) {
       <label>
         <input type="checkbox" name="again" />
         Start over: also replay what was replayed before
+      </label>
+      <label>
+        <input type="checkbox" name="accept-loss" />
+        In compacted topics, replace newer values of the same keys
       </label>
       <p class="quiet" role="status">
         {progress}
