@@ -8,7 +8,8 @@
 //               -6 (v11)  the first offset that waits for its upload
 //               ≥ 0       the first record that is not older
 //               Anything else, or too early a version, is UNSUPPORTED_VERSION for that partition.
-//   v4          the client's leader epoch is checked, and the offset's is told
+//   v4          the client's leader epoch is checked, and the offset's is told. That of a deleted
+//               topic of the same name counts as none: admin clients never refresh it.
 //   before v5   OFFSET_NOT_AVAILABLE is LEADER_NOT_AVAILABLE
 //   v10         a time limit; clients that know of none send 0, and the broker's own holds
 //
@@ -90,8 +91,9 @@ void Answer(const Services& services, const RequestContext& context,
       } else {
         const OffsetQuery query{
             .kind = *kind, .timestamp_ms = partition.timestamp, .isolation = isolation};
-        questions.Add(topic.get(), partition.partition_index,
-                      {query, partition.current_leader_epoch});
+        const std::int32_t epoch = partition.current_leader_epoch;
+        const bool is_foreign = IsEpochOfEarlierTopic(*topic, partition.partition_index, epoch);
+        questions.Add(topic.get(), partition.partition_index, {query, is_foreign ? -1 : epoch});
       }
     }
   }

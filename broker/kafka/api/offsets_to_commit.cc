@@ -14,14 +14,10 @@ bool IsOfAnother(const Services& services, const metadata::Topic& topic,
                  const OffsetToCommit& asked) {
   if (asked.offset.leader_epoch < 1) return false;
   const auto epoch = static_cast<std::uint64_t>(asked.offset.leader_epoch);
-  const auto& partition = topic.partitions[static_cast<std::size_t>(asked.partition)];
   const std::int32_t heard = services.leadership->Find(topic.id, asked.partition).leader_epoch;
   const bool later =
       heard >= 0 && epoch > static_cast<std::uint64_t>(heard) + metadata::kEpochFloorMargin;
-  const bool while_hidden = topic.floor_when_hidden != Term{} &&
-                            epoch > topic.floor_when_hidden.value &&
-                            epoch <= topic.epoch_floor.value;
-  return epoch <= partition->epoch_floor.value || while_hidden || later;
+  return later || IsEpochOfEarlierTopic(topic, asked.partition, asked.offset.leader_epoch);
 }
 
 // As Kafka counts them: in units of UTF-16.

@@ -81,6 +81,15 @@ std::vector<BrokerId> OtherBrokersInRack(const Services& services, const Request
   return out;
 }
 
+bool IsEpochOfEarlierTopic(const metadata::Topic& topic, std::int32_t partition,
+                           std::int32_t epoch) {
+  if (epoch < 1 || !HasPartition(topic, partition)) return false;
+  const Term term{static_cast<std::uint64_t>(epoch)};
+  const bool while_hidden = topic.floor_when_hidden != Term{} && term > topic.floor_when_hidden &&
+                            term <= topic.epoch_floor;
+  return while_hidden || term <= topic.partitions[static_cast<std::size_t>(partition)]->epoch_floor;
+}
+
 KafkaError CheckLeaderEpoch(std::int32_t client, std::int32_t ours) {
   if (client < 0 || client == ours) return KafkaError::kNone;
   return client < ours ? KafkaError::kFencedLeaderEpoch : KafkaError::kUnknownLeaderEpoch;

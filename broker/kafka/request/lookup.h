@@ -50,6 +50,11 @@ bool HasPartition(const metadata::Topic& topic, std::int32_t partition);
 // The client's idea of the leader epoch against ours; -1 is no idea.
 KafkaError CheckLeaderEpoch(std::int32_t client, std::int32_t ours);
 
+// Whether the epoch is that of a topic which had the name before this one, or while this one was
+// hidden (safety rule C10).
+bool IsEpochOfEarlierTopic(const metadata::Topic& topic, std::int32_t partition,
+                           std::int32_t epoch);
+
 // Of a broker in any response that names brokers.
 template <class Endpoint>
 void SetAddress(Endpoint& out, const metadata::Broker& broker, const metadata::Listener& listener) {

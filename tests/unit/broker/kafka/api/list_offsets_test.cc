@@ -93,6 +93,18 @@ TEST_F(ListOffsetsTest, ChecksTheLeaderEpochFromVersion4On) {
   EXPECT_EQ(cluster.Call(request, 3).topics[0].partitions[0].error_code, KafkaError::kNone);
 }
 
+TEST_F(ListOffsetsTest, TheEpochOfADeletedTopicOfTheSameNameIsAnswered) {
+  cluster.ApplyRecord(metadata::TopicDeleted{.topic = topic, .epoch_floor = Term{21}});
+  cluster.At(cluster.AddTopic("t", 2), 0).status.leader_epoch = 23;
+  const auto error_with = [&](std::int32_t epoch) {
+    auto request = MakeRequest({-1});
+    request.topics[0].partitions[0].current_leader_epoch = epoch;
+    return cluster.Call(request, 4).topics[0].partitions[0].error_code;
+  };
+  EXPECT_EQ(error_with(5), KafkaError::kNone);
+  EXPECT_EQ(error_with(22), KafkaError::kFencedLeaderEpoch);
+}
+
 TEST_F(ListOffsetsTest, APartitionAskedForTwiceIsRefused) {
   auto request = MakeRequest({-1, -1, -1});
   request.topics[0].partitions[1].partition_index = 0;
