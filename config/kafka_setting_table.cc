@@ -205,8 +205,7 @@ constexpr KafkaSetting kKafkaSettings[] = {
     Protective(
         "max.connections.per.ip.overrides", {Danger::kLowerOverride},
         "max.connections.per.ip applies to all addresses; limit or block a host with a firewall"),
-    Protective("max.decompressed.message.bytes", Below("2147483639"),
-               "message.max.bytes limits only the compressed size of a batch"),
+    Honoured("max.decompressed.message.bytes"),
     NoEffect("max.incremental.fetch.session.cache.slots",
              "every client connection may have a fetch session; none is evicted"),
     NoEffect("max.request.partition.size.limit",

@@ -130,7 +130,7 @@ class SnappyStream final : public Decompressor {
 
  private:
   static constexpr std::size_t kFrameHeaderBytes = 16;
-  static constexpr std::size_t kRatioMax = 64;  // a copy of 64 bytes takes at least two
+  static constexpr std::size_t kRatioMax = 22;  // a copy of 64 bytes takes at least three
 
   Status NextBlock() {
     Bytes block = std::exchange(input_, {});
@@ -199,16 +199,9 @@ std::unique_ptr<Decompressor> MakeUnbounded(Codec codec, Bytes compressed, std::
 
 }  // namespace
 
-std::size_t DecompressionLimits::Allowed(std::size_t compressed_bytes) const {
-  const std::size_t by_ratio =
-      compressed_bytes > bytes_max / ratio_max ? bytes_max : compressed_bytes * ratio_max;
-  return std::min(bytes_max, std::max(bytes_always_allowed, by_ratio));
-}
-
 std::unique_ptr<Decompressor> MakeDecompressor(Codec codec, Bytes compressed,
-                                               const DecompressionLimits& limits) {
-  const std::size_t allowed = limits.Allowed(compressed.size());
-  return std::make_unique<Bounded>(MakeUnbounded(codec, compressed, allowed), allowed);
+                                               std::size_t bytes_max) {
+  return std::make_unique<Bounded>(MakeUnbounded(codec, compressed, bytes_max), bytes_max);
 }
 
 }  // namespace kronika::wal

@@ -1,44 +1,19 @@
 // See recompress.h.
 #include "wal/recompress.h"
 
-#include <algorithm>
 #include <cstring>
 #include <string>
 #include <vector>
 
-#include "wal/compression.h"
 #include "wal/record_builder.h"
 
 namespace kronika::wal {
 namespace {
 
 constexpr std::size_t kPieceBytes = 64 * 1024;
+// A batch up to this size is compressed in one piece.
+constexpr std::size_t kPendingBytesMax = 4 << 20;
 constexpr std::int16_t kCodecBits = 7;
-
-Result<std::vector<std::byte>> Decompress(Codec codec, Bytes compressed) {
-  const auto stream = MakeDecompressor(codec, compressed, {});
-  std::vector<std::byte> out;
-  std::size_t size = 0;
-  while (true) {
-    if (out.size() - size < kPieceBytes) out.resize(std::max(out.size() * 2, 4 * kPieceBytes));
-    KRONIKA_ASSIGN(const auto more, stream->Read(MutableBytes(out).subspan(size)));
-    if (more == 0) break;
-    size += more;
-  }
-  out.resize(size);
-  return out;
-}
-
-Slice CompressedBatch(BatchHeader header, Bytes records, const Compression& wanted) {
-  std::string compressed;
-  if (wanted.codec != Codec::kNone) {
-    compressed = Compress(wanted.codec, records, wanted.level);
-    records = AsBytes(compressed);
-  }
-  header.attributes =
-      static_cast<std::int16_t>((header.attributes & ~kCodecBits) | static_cast<int>(wanted.codec));
-  return MakeBatch(header, records);
-}
 
 }  // namespace
 
@@ -71,25 +46,59 @@ Slice MakeBatch(BatchHeader header, Bytes records) {
   return out;
 }
 
-Result<Slice> Recompress(Bytes batch, BatchHeader header, const Compression& wanted) {
-  Bytes records = batch.subspan(kBatchHeaderBytes);
-  std::vector<std::byte> decompressed;
-  if (header.codec() != Codec::kNone) {
-    KRONIKA_ASSIGN(decompressed, Decompress(header.codec(), records));
-    records = decompressed;
-  }
-  return CompressedBatch(header, records, wanted);
+Status BatchWriter::Add(const RecordView& record, std::int64_t base_timestamp) {
+  AppendRecord(pending_, record, base_timestamp);
+  return AddEncoded({});
 }
 
-Result<Slice> Renumber(Bytes batch, const BatchHeader& header, const Compression& wanted) {
+Status BatchWriter::AddEncoded(Bytes records) {
+  pending_ += AsText(records);
+  if (pending_.size() <= kPendingBytesMax) return {};
+  KRONIKA_TRY(Write(AsBytes(pending_), /*is_last=*/false));
+  pending_.clear();
+  return {};
+}
+
+Status BatchWriter::Write(Bytes records, bool is_last) {
+  compressor_->Write(records, is_last, compressed_);
+  if (kBatchHeaderBytes + compressed_.size() <= bytes_max_) return {};
+  return Fail(ErrorCode::kInvalidArgument,
+              "the rewritten batch would have more than " + std::to_string(bytes_max_) + " bytes");
+}
+
+Result<Slice> BatchWriter::Finish(BatchHeader header) {
+  KRONIKA_TRY(Write(AsBytes(pending_), /*is_last=*/true));
+  header.attributes =
+      static_cast<std::int16_t>((header.attributes & ~kCodecBits) | static_cast<int>(codec_));
+  return MakeBatch(header, AsBytes(compressed_));
+}
+
+Result<Slice> Recompress(Bytes batch, const BatchHeader& header, const Compression& wanted,
+                         std::size_t bytes_max) {
+  BatchWriter writer(wanted, bytes_max);
+  const Bytes records = batch.subspan(kBatchHeaderBytes);
+  if (header.codec() == Codec::kNone) {
+    KRONIKA_TRY(writer.AddEncoded(records));
+    return writer.Finish(header);
+  }
+  const auto stream = MakeDecompressor(header.codec(), records);
+  for (std::vector<std::byte> piece(kPieceBytes);;) {
+    KRONIKA_ASSIGN(const auto size, stream->Read(piece));
+    if (size == 0) return writer.Finish(header);
+    KRONIKA_TRY(writer.AddEncoded(Bytes(piece).first(size)));
+  }
+}
+
+Result<Slice> Renumber(Bytes batch, const BatchHeader& header, const Compression& wanted,
+                       std::size_t bytes_max) {
   RecordReader reader(batch, header);
-  std::string records;
+  BatchWriter writer(wanted, bytes_max);
   for (std::int32_t delta = 0;; ++delta) {
     KRONIKA_ASSIGN(const auto next, reader.Next());
-    if (next == nullptr) return CompressedBatch(header, AsBytes(records), wanted);
+    if (next == nullptr) return writer.Finish(header);
     RecordView record = *next;
     record.offset_delta = delta;
-    AppendRecord(records, record, header.base_timestamp);
+    KRONIKA_TRY(writer.Add(record, header.base_timestamp));
   }
 }
 

@@ -79,8 +79,7 @@ std::string_view Name(BatchVerdict verdict) {
     case BatchVerdict::kRecords:
       return "records are malformed";
     case BatchVerdict::kExpansion:
-      return "the records decompress to more than 16 MiB and a thousand times their size, or to "
-             "more than 256 MiB";
+      return "a record decompresses to more than max.decompressed.message.bytes";
     case BatchVerdict::kOffsetDeltas:
       return "record offsets are not consecutive";
     case BatchVerdict::kKeyMissing:

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include "base/check.h"
 #include "wal/delivery_times.h"
@@ -13,6 +14,15 @@ namespace {
 
 constexpr std::size_t kReadBytes = 16 * 1024;
 constexpr std::size_t kLengthBytesMax = 5;
+constexpr std::size_t kLightRecordBytesMax = 8 << 20;
+
+std::size_t LightBytesMax(std::size_t compressed_bytes) {
+  return std::clamp<std::size_t>(64 * compressed_bytes, 1 << 20, 64 << 20);
+}
+
+std::unexpected<Error> GaveUp() {
+  return Fail(ErrorCode::kBusy, "the batch was not read to its end", "record batch");
+}
 
 std::unexpected<Error> Malformed(std::string text) {
   return Fail(ErrorCode::kCorruption, std::move(text), "record");
@@ -93,14 +103,15 @@ std::optional<Bytes> FindLastHeader(const RecordView& record, std::string_view k
 
 RecordReader::RecordReader(Bytes batch, const BatchHeader& header,
                            const DecompressionLimits& limits)
-    : header_(header) {
+    : header_(header), limits_(limits) {
   KRONIKA_CHECK(batch.size() == header.total_bytes && header.total_bytes >= kBatchHeaderBytes);
   unread_ = batch.subspan(kBatchHeaderBytes);
   if (!header.has_known_codec() || header.codec() == Codec::kNone) {
     end_of_input_ = true;
     return;
   }
-  decompressor_ = MakeDecompressor(header.codec(), unread_, limits);
+  decompressor_ = MakeDecompressor(header.codec(), unread_,
+                                   limits.light_only ? LightBytesMax(unread_.size()) : SIZE_MAX);
   unread_ = {};
 }
 
@@ -108,14 +119,20 @@ RecordReader::~RecordReader() = default;
 
 Status RecordReader::Fill(std::size_t want) {
   while (unread_.size() < want && !end_of_input_) {
+    if (limits_.cancelled != nullptr && *limits_.cancelled) return GaveUp();
     // The buffer grows with what was really produced, never with what a record declares.
     const std::size_t kept = unread_.size();
     if (kept > 0) std::memmove(buffer_.data(), unread_.data(), kept);
-    if (buffer_.size() < kept + kReadBytes)
-      buffer_.resize(std::max(kReadBytes, 2 * kept) + kReadBytes);
-    KRONIKA_ASSIGN(auto size, decompressor_->Read(MutableBytes(buffer_).subspan(kept)));
-    end_of_input_ = size == 0;
-    unread_ = Bytes(buffer_).first(kept + size);
+    if (buffer_.size() < kept + kReadBytes) {
+      const std::size_t grown = std::max(kReadBytes, std::min(2 * kept, want)) + kReadBytes;
+      buffer_.reserve(grown);  // or resize() would double it
+      buffer_.resize(grown);
+    }
+    auto size = decompressor_->Read(MutableBytes(buffer_).subspan(kept));
+    if (!size && size.error().code == ErrorCode::kInvalidArgument) return GaveUp();
+    if (!size) return std::unexpected(std::move(size).error());
+    end_of_input_ = *size == 0;
+    unread_ = Bytes(buffer_).first(kept + *size);
   }
   return {};
 }
@@ -125,6 +142,11 @@ Result<Bytes> RecordReader::TakeRecord() {
   Cursor cursor(unread_);
   const std::int32_t size = cursor.Varint32();
   if (!cursor.ok() || size < 0) return Malformed("invalid record length");
+  if (decompressor_) {
+    if (std::cmp_greater(size, limits_.record_bytes_max))
+      return Fail(ErrorCode::kInvalidArgument, std::string(Name(BatchVerdict::kExpansion)));
+    if (limits_.light_only && std::cmp_greater(size, kLightRecordBytesMax)) return GaveUp();
+  }
   const std::size_t prefix = unread_.size() - cursor.left();
   const std::size_t whole = prefix + static_cast<std::size_t>(size);
   KRONIKA_TRY(Fill(whole));
@@ -194,8 +216,10 @@ RecordsCheck CheckRecords(Bytes batch, const BatchHeader& header, const RecordRu
   for (std::int32_t i = 0;; ++i) {
     auto record = reader.Next();
     if (!record) {
-      const bool malformed = record.error().code == ErrorCode::kCorruption;
-      return {.verdict = malformed ? BatchVerdict::kRecords : BatchVerdict::kExpansion};
+      const ErrorCode code = record.error().code;
+      if (code == ErrorCode::kBusy) return {.gave_up = true};
+      if (code == ErrorCode::kCorruption) return {.verdict = BatchVerdict::kRecords};
+      return {.verdict = BatchVerdict::kExpansion, .bad_records = {i}};
     }
     if (*record == nullptr) break;
     const RecordView& it = **record;
@@ -219,8 +243,9 @@ RecordsCheck CheckRecords(Bytes batch, const BatchHeader& header, const RecordRu
 
 Result<std::optional<OffsetAndTimestamp>> FindTimestamp(Bytes batch, const BatchHeader& header,
                                                         std::int64_t at_least,
-                                                        std::int64_t offset_min) {
-  RecordReader reader(batch, header);
+                                                        std::int64_t offset_min,
+                                                        const DecompressionLimits& limits) {
+  RecordReader reader(batch, header, limits);
   while (true) {
     KRONIKA_ASSIGN(auto record, reader.Next());
     if (record == nullptr) return std::nullopt;
@@ -231,8 +256,9 @@ Result<std::optional<OffsetAndTimestamp>> FindTimestamp(Bytes batch, const Batch
 }
 
 Result<OffsetAndTimestamp> FindMaxTimestamp(Bytes batch, const BatchHeader& header,
-                                            std::int64_t offset_min) {
-  RecordReader reader(batch, header);
+                                            std::int64_t offset_min,
+                                            const DecompressionLimits& limits) {
+  RecordReader reader(batch, header, limits);
   OffsetAndTimestamp out;
   while (true) {
     KRONIKA_ASSIGN(auto record, reader.Next());

@@ -2,12 +2,17 @@
 //
 // Pure, callable from any thread; an object is used from one thread at a time.
 // 1. An uncompressed batch is read in place, without a copy. Of a compressed one only as much is
-//    decompressed at a time as the largest record needs, within DecompressionLimits.
+//    decompressed at a time as the largest record needs.
 // 2. A declared length is believed only as far as bytes are there.
+// 3. By default every batch can be read, whatever its ratio. Only a producer's records have a limit.
+//
+// A *heavy* batch would take too much time or memory for a loop or a worker: it has a compressed
+// record above 8 MiB, or decompresses to more than 64 times its size (at least 1 MiB, at most 64).
 //
 // Source: https://kafka.apache.org/documentation/#record
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -41,6 +46,13 @@ std::vector<RecordHeader> ParseHeaders(const RecordView& record);
 // The value of its last header with that key. None if there is no such header or its value is null.
 std::optional<Bytes> FindLastHeader(const RecordView& record, std::string_view key);
 
+// These hold for compressed batches only.
+struct DecompressionLimits {
+  std::size_t record_bytes_max = INT32_MAX;      // as max.decompressed.message.bytes
+  bool light_only = false;                       // the reader gives up on a heavy batch
+  const std::atomic<bool>* cancelled = nullptr;  // it gives up once another thread has set this
+};
+
 class RecordReader {
  public:
   // `batch` is one whole batch and outlives the reader; `header` is its parsed header.
@@ -48,7 +60,8 @@ class RecordReader {
   ~RecordReader();
 
   // The next record; none after the last. kCorruption: malformed, fewer or more records than
-  // declared, bytes left over; kInvalidArgument: decompresses to more than is allowed.
+  // declared, bytes left over; kInvalidArgument: the record is above the limit; kBusy: the reader
+  // has given up.
   Result<const RecordView*> Next();
 
  private:
@@ -58,6 +71,7 @@ class RecordReader {
   Status Parse(Bytes body);
 
   BatchHeader header_;
+  const DecompressionLimits limits_;
   std::unique_ptr<Decompressor>
       decompressor_;  // none: uncompressed, `unread_` is the rest of the batch
   std::vector<std::byte> buffer_;
@@ -99,6 +113,7 @@ struct RecordsCheck {
   std::vector<std::int32_t> bad_records;
   std::int64_t max_timestamp = kNoTimestamp;
   std::int64_t offset_of_max_timestamp = -1;  // of the first record that has it
+  bool gave_up = false;                       // by DecompressionLimits; nothing else is known then
 };
 inline constexpr std::size_t kNamedRecordsMax = 100;
 
@@ -108,7 +123,7 @@ RecordsCheck CheckRecords(Bytes batch, const BatchHeader& header, const RecordRu
                           const DecompressionLimits& limits = {});
 
 // The first record of a stored batch with timestamp >= `at_least`: its offset and timestamp; none
-// if there is none. kCorruption as RecordReader.
+// if there is none. Errors as RecordReader.
 struct OffsetAndTimestamp {
   std::int64_t offset = -1;
   std::int64_t timestamp = kNoTimestamp;
@@ -116,10 +131,12 @@ struct OffsetAndTimestamp {
 };
 Result<std::optional<OffsetAndTimestamp>> FindTimestamp(Bytes batch, const BatchHeader& header,
                                                         std::int64_t at_least,
-                                                        std::int64_t offset_min = 0);
+                                                        std::int64_t offset_min = 0,
+                                                        const DecompressionLimits& limits = {});
 // The record with the largest timestamp (the first of several) from `offset_min` on; offset -1 if
-// there is none. kCorruption as RecordReader.
+// there is none. Errors as RecordReader.
 Result<OffsetAndTimestamp> FindMaxTimestamp(Bytes batch, const BatchHeader& header,
-                                            std::int64_t offset_min = 0);
+                                            std::int64_t offset_min = 0,
+                                            const DecompressionLimits& limits = {});
 
 }  // namespace kronika::wal

@@ -85,16 +85,29 @@ WarningLines BucketReadsFailing(Broker& broker) {
                       NameOfBroker(broker), why)};
 }
 
-WarningLines DeadLettersStuck(Broker& broker) {
-  static_assert(StuckDeadLetterSummary::kLinesMax >= kLinesPerKind);
-  StuckDeadLetterSummary all;
+// The same of a summary that each shard makes.
+template <class Summary>
+WarningLines FirstLinesOfShards(const Broker& broker, Summary ShardStatus::* summary,
+                                std::string_view rest) {
+  static_assert(Summary::kLinesMax >= kLinesPerKind);
+  Summary all;
   for (const ShardStatus& status : broker.shards().statuses()) {
-    const auto& [count, first] = status.stuck_dead_letters;
+    const auto& [count, first] = status.*summary;
     all.count += count;
     all.first.insert(first.begin(), first.end());
   }
-  return FirstLines(broker, all.first, all.count,
-                    "have undelivered dead letters; the broker's log names their share groups");
+  return FirstLines(broker, all.first, all.count, rest);
+}
+
+WarningLines DeadLettersStuck(Broker& broker) {
+  return FirstLinesOfShards(
+      broker, &ShardStatus::stuck_dead_letters,
+      "have undelivered dead letters; the broker's log names their share groups");
+}
+
+WarningLines CompactionFailing(Broker& broker) {
+  return FirstLinesOfShards(broker, &ShardStatus::failing_compactions,
+                            "cannot be compacted; the broker's log names them");
 }
 
 WarningLines MemoryOvercommitted(Broker& broker) {
@@ -278,6 +291,7 @@ constexpr std::pair<std::string_view, HealthWarnings (*)(Broker&)> kWarningKinds
     {"bucket_reads_failing", AsWarnings<BucketReadsFailing>},
     {"uploads_failing", AsWarnings<UploadsFailing>},
     {"dead_letters_stuck", AsWarnings<DeadLettersStuck>},
+    {"compaction_failing", AsWarnings<CompactionFailing>},
     {"cordon_blocks_topics", AsWarnings<CordonBlocksTopics>},
     {"memory_overcommitted", AsWarnings<MemoryOvercommitted>},
     {"protective_setting_ignored", AsWarnings<ProtectiveSettingIgnored>},

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/precise_clock.h"
 #include "wal/recompress.h"
 
 namespace kronika::broker {
@@ -62,10 +63,14 @@ void AppendQueue::Recompress(const CheckedBatch& checked) {
   wal::Compression wanted{.codec = checked.header.codec()};
   if (settings_.codec >= 0)
     wanted = {static_cast<wal::Codec>(settings_.codec), settings_.compression_level};
-  auto work = [result, batch = checked.batch, header = checked.header, wanted,
+  const auto bytes_max = static_cast<std::size_t>(
+      std::min<std::int64_t>(settings_.message_bytes_max, settings_.segment_bytes));
+  auto work = [result, batch = checked.batch, header = checked.header, wanted, bytes_max,
                renumbers = checked.misnumbered] {
-    result->batch = renumbers ? wal::Renumber(batch.bytes(), header, wanted)
-                              : wal::Recompress(batch.bytes(), header, wanted);
+    const Instant start = PreciseNow();
+    result->batch = renumbers ? wal::Renumber(batch.bytes(), header, wanted, bytes_max)
+                              : wal::Recompress(batch.bytes(), header, wanted, bytes_max);
+    result->took = PreciseNow() - start;
   };
   environment_.loop.Background(std::move(work), [this, owner = lifetime_.watch(), result] {
     result->is_there = true;
@@ -75,6 +80,14 @@ void AppendQueue::Recompress(const CheckedBatch& checked) {
 
 std::optional<AppendResult> AppendQueue::TakeRecompressed(CheckedBatch& checked) {
   const auto result = std::exchange(checked.recompressed, nullptr);
+  if (checked.charge_work) checked.charge_work(result->took);
+  if (!result->batch && result->batch.error().code == ErrorCode::kInvalidArgument) {
+    return AppendResult{
+        .error = KafkaError::kMessageTooLarge,
+        .text =
+            "the batch is larger than max.message.bytes or segment.bytes after the broker "
+            "rewrote it to apply compression.type or correct its offset deltas"};
+  }
   if (!result->batch)
     return AppendResult{.error = KafkaError::kInvalidRecord, .text = result->batch.error().text};
   const std::int64_t max_timestamp = checked.header.max_timestamp;
@@ -84,14 +97,7 @@ std::optional<AppendResult> AppendQueue::TakeRecompressed(CheckedBatch& checked)
   checked.header = *wal::ParseBatchHeader(checked.batch.bytes());
   checked.header.max_timestamp = max_timestamp;
   checked.misnumbered = false;
-  const auto bytes_max =
-      std::min<std::int64_t>(settings_.message_bytes_max, settings_.segment_bytes);
-  if (static_cast<std::int64_t>(checked.batch.size()) <= bytes_max) return std::nullopt;
-  return AppendResult{
-      .error = KafkaError::kMessageTooLarge,
-      .text =
-          "the batch is larger than max.message.bytes or segment.bytes after the broker rewrote it "
-          "to apply compression.type or correct its offset deltas"};
+  return std::nullopt;
 }
 
 bool AppendQueue::TryAppend(CheckedBatch& checked) {

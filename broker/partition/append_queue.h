@@ -30,6 +30,7 @@ struct CheckedBatch {
     bool started = false;
     bool is_there = false;
     Result<Slice> batch;
+    Duration took = {};
   };
 
   Slice batch;
@@ -43,8 +44,9 @@ struct CheckedBatch {
   std::optional<std::uint64_t> connection = std::nullopt;
   std::shared_ptr<Recompressed> recompressed = nullptr;  // null: it is ready
   bool misnumbered = false;
-  std::optional<std::int64_t> expected_end = std::nullopt;  // these two as AppendRequest's
+  std::optional<std::int64_t> expected_end = std::nullopt;  // these three as AppendRequest's
   std::function<bool()> follows_refusal = nullptr;
+  ChargeWork charge_work = nullptr;
   bool leader_confirmed = false;  // by a quorum, after the batch arrived
   bool has_yielded = false;       // consumers delay it no longer
 };

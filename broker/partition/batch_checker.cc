@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/precise_clock.h"
+
 namespace kronika::broker {
 namespace {
 
@@ -13,6 +15,8 @@ constexpr std::size_t kCompressedFactor = 64;
 constexpr std::size_t kJobSizeMax = 64;
 // About what a waiting batch keeps in memory beside its bytes.
 constexpr std::size_t kOverheadBytes = 1024;
+// Longer than its request, so that the restore advances although its client asks again.
+constexpr Duration kHeavyRestoreTimeout = std::chrono::minutes(10);
 
 std::size_t CostOf(const Slice& batch) {
   const auto header = wal::ParseBatchHeader(batch.bytes());
@@ -30,7 +34,7 @@ bool BatchChecker::Wants(const Slice& batch) {
   return IsForWorkers(workers_, cost_in_turn_);
 }
 
-void BatchChecker::Check(Slice batch, const BatchRules& rules, Done done) {
+void BatchChecker::Check(Slice batch, const BatchRules& rules, Done done, ChargeWork charge_work) {
   if (waiting_bytes_ >= kWaitingBytesMax ||
       (!open_ && filled_.IsReached({.bytes = kWaitingBytesMax}))) {
     return done(std::unexpected(AppendResult{
@@ -45,7 +49,10 @@ void BatchChecker::Check(Slice batch, const BatchRules& rules, Done done) {
   open_->bytes += bytes;
   waiting_bytes_ += bytes;
   open_->cost += CostOf(batch);
-  open_->items.push_back({.batch = std::move(batch), .rules = rules, .done = std::move(done)});
+  open_->items.push_back({.batch = std::move(batch),
+                          .rules = rules,
+                          .done = std::move(done),
+                          .charge_work = std::move(charge_work)});
   if (open_->cost >= kJobSizeMax * workers_->job_bytes_min()) HandOver();
 }
 
@@ -62,7 +69,11 @@ void BatchChecker::RunQueued() {
   queued_.pop_front();
   ++running_;
   auto check = [&items = job->items] {
-    for (Item& item : items) item.verdict = CheckProducedBatch(std::move(item.batch), item.rules);
+    for (Item& item : items) {
+      const Instant start = item.charge_work ? PreciseNow() : Instant();
+      item.verdict = CheckProducedBatch(std::move(item.batch), item.rules);
+      if (item.charge_work) item.took = PreciseNow() - start;
+    }
   };
   workers_->Run(check, scope_.Guard([this, job] {
     job->ended = true;
@@ -75,11 +86,54 @@ void BatchChecker::RunQueued() {
 // A job leaves only when all of it is told: a batch that comes meanwhile stays behind it.
 void BatchChecker::TellEnded() {
   while (!jobs_.empty() && jobs_.front()->ended) {
-    for (Item& item : jobs_.front()->items) item.done(std::move(item.verdict));
+    for (Item& item : jobs_.front()->items) {
+      if (item.charge_work) item.charge_work(item.took);
+      item.done(std::move(item.verdict));
+    }
     waiting_bytes_ -= jobs_.front()->bytes;
     filled_.Release({.bytes = jobs_.front()->bytes});
     jobs_.pop_front();
   }
+}
+
+void BatchChecker::CheckHeavy(GroupId partition, ProducedBatch batch, const AppendRequest& request,
+                              Done done) {
+  HeavyChecks::Check check{.partition = partition,
+                           .bytes = batch.bytes.size(),
+                           .timeout = std::chrono::milliseconds(request.timeout_ms),
+                           .charge_work = request.charge_work};
+  const auto verdict = std::make_shared<BatchOrRefusal>(std::move(batch));
+  if ((*verdict)->unchecked) {
+    check.work = [verdict](const std::atomic<bool>& cancelled) {
+      BatchRules rules = *(*verdict)->unchecked;
+      rules.decompression.light_only = false;
+      rules.decompression.cancelled = &cancelled;
+      *verdict = CheckProducedBatch(std::move((*verdict)->bytes), rules);
+    };
+  }
+  check.done = [verdict, done = std::move(done)](std::optional<AppendResult> refusal) mutable {
+    if (refusal) return done(std::unexpected(*std::move(refusal)));
+    if (*verdict) (*verdict)->passed_heavy_checks = true;
+    done(std::move(*verdict));
+  };
+  heavy_.Add(std::move(check));
+}
+
+void BatchChecker::CheckHeavyRestore(
+    GroupId partition, Slices batches,
+    std::move_only_function<void(std::optional<AppendResult>)> done) {
+  HeavyChecks::Check check{.partition = partition, .timeout = kHeavyRestoreTimeout};
+  for (const Slice& batch : batches) check.bytes += batch.size();
+  const auto sound = std::make_shared<Status>();
+  check.work = [sound, batches = std::move(batches)](const std::atomic<bool>& cancelled) {
+    *sound = CheckRestoredRecords(batches, {.cancelled = &cancelled});
+  };
+  check.done = [sound, done = std::move(done)](std::optional<AppendResult> refusal) mutable {
+    if (!refusal && !*sound)
+      refusal = AppendResult{.error = KafkaError::kInvalidRecord, .text = sound->error().text};
+    done(std::move(refusal));
+  };
+  heavy_.Add(std::move(check));
 }
 
 }  // namespace kronika::broker

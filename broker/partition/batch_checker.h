@@ -8,6 +8,7 @@
 //    It holds for all shards together.
 // 3. A job may take long, so these workers do nothing else. Few jobs are with them at a time, and a
 //    stop waits only for those.
+// 4. Heavy batches take another way, behind this one (waiting/heavy_checks.h).
 #pragma once
 
 #include <deque>
@@ -19,6 +20,7 @@
 #include "base/scope.h"
 #include "base/workers.h"
 #include "broker/partition/batch_validation.h"
+#include "broker/partition/waiting/heavy_checks.h"
 
 namespace kronika::broker {
 
@@ -30,21 +32,34 @@ class BatchChecker {
   static constexpr std::size_t kWaitingBytesMax = std::size_t{512} << 20;
 
   // `workers` may be null.
-  BatchChecker(Loop& loop, Workers* workers, const SharedUsage& waiting = {})
-      : workers_(workers), filled_(loop, waiting), scope_(loop) {}
+  BatchChecker(Loop& loop, Workers* workers, const SharedUsage& waiting = {},
+               const SharedUsage& heavy = {})
+      : workers_(workers), filled_(loop, waiting), heavy_(loop, heavy), scope_(loop) {}
 
   // False: the caller checks `batch` at once. True: it calls Check().
   bool Wants(const Slice& batch);
   // `done` runs in a later turn, unless this object ends first; inside the call with a retriable
   // refusal, if too much waits.
-  void Check(Slice batch, const BatchRules& rules, Done done);
+  void Check(Slice batch, const BatchRules& rules, Done done, ChargeWork charge_work = nullptr);
+
+  // For the result of a check with `light_only`. True: the caller has to call CheckHeavy().
+  bool NeedsHeavyCheck(GroupId partition, const ProducedBatch& batch) const {
+    return !batch.passed_heavy_checks && (batch.unchecked || heavy_.HoldsBatchesOf(partition));
+  }
+  // `done` runs as that of Check(), here and below.
+  void CheckHeavy(GroupId partition, ProducedBatch batch, const AppendRequest& request, Done done);
+  // CheckRestoredRecords() without limits. `done` gets the refusal, if any.
+  void CheckHeavyRestore(GroupId partition, Slices batches,
+                         std::move_only_function<void(std::optional<AppendResult>)> done);
 
  private:
   struct Item {
     Slice batch;
     BatchRules rules;
     Done done;
+    ChargeWork charge_work;
     BatchOrRefusal verdict = {};
+    Duration took = {};  // only with `charge_work`
   };
   struct Job {
     std::vector<Item> items;
@@ -65,6 +80,7 @@ class BatchChecker {
   SharedLimit filled_;  // the bytes of the jobs but `open_`, so that no single batch takes a lock
   Instant turn_;
   std::size_t cost_in_turn_ = 0;
+  HeavyChecks heavy_;
   Scope scope_;
 };
 

@@ -29,11 +29,11 @@ KafkaError ToKafka(wal::BatchVerdict verdict) {
     case wal::BatchVerdict::kControl:
     case wal::BatchVerdict::kSequence:
     case wal::BatchVerdict::kRecords:
+    case wal::BatchVerdict::kExpansion:
     case wal::BatchVerdict::kKeyMissing:
     case wal::BatchVerdict::kDeliveryHeader:
       return KafkaError::kInvalidRecord;
     case wal::BatchVerdict::kTooLarge:
-    case wal::BatchVerdict::kExpansion:
       return KafkaError::kMessageTooLarge;
     case wal::BatchVerdict::kCrc:
       return KafkaError::kCorruptMessage;
@@ -67,13 +67,14 @@ wal::RecordRules RecordRulesOf(const metadata::TopicSettings& settings, std::int
   return out;
 }
 
-Status CheckContent(Bytes batch, const wal::BatchHeader& header) {
+Status CheckContent(Bytes batch, const wal::BatchHeader& header,
+                    const wal::DecompressionLimits& limits) {
   if (header.control() && !header.transactional())
     return Fail(ErrorCode::kCorruption, "a control batch is not a transaction marker");
   if (header.transactional() && (header.producer_id < 0 || header.producer_epoch < 0))
     return Fail(ErrorCode::kCorruption, "a transactional batch has no producer id or epoch");
   if (header.control()) KRONIKA_TRY(wal::ParseMarker(batch, header));
-  wal::RecordReader reader(batch, header);
+  wal::RecordReader reader(batch, header, limits);
   for (std::int32_t last = -1;;) {
     KRONIKA_ASSIGN(const auto record, reader.Next());
     if (record == nullptr) return {};
@@ -92,6 +93,8 @@ BatchRules RulesOf(const AppendRequest& request, const metadata::TopicSettings& 
                      .segment_bytes = static_cast<std::size_t>(settings.segment_bytes),
                      .sequence_required = !request.without_sequence},
           .records = RecordRulesOf(settings, now_ms),
+          .decompression = {.record_bytes_max =
+                                static_cast<std::size_t>(settings.decompressed_record_bytes_max)},
           .zstd_allowed = request.produce_version >= kFirstVersionWithZstd,
           .validation = request.from_client ? settings.validation : nullptr};
 }
@@ -114,7 +117,12 @@ BatchOrRefusal CheckProducedBatch(Slice bytes, const BatchRules& rules) {
   std::optional<KnownIdsCheck> ids;
   if (rules.validation && rules.schemas && NeedsOnlyIds(*rules.validation))
     record_rules.observer = &ids.emplace(*rules.validation, *rules.schemas);
-  const auto records = wal::CheckRecords(batch, header, record_rules);
+  const auto records = wal::CheckRecords(batch, header, record_rules, rules.decompression);
+  if (records.gave_up) {
+    return ProducedBatch{.bytes = Detached(std::move(bytes)),
+                         .header = header,
+                         .unchecked = std::make_shared<const BatchRules>(rules)};
+  }
   if (ToKafka(records.verdict) == KafkaError::kNone) {
     // The records' own, whatever the producer's header claims: searches by time go by it.
     header.max_timestamp = records.max_timestamp;
@@ -152,11 +160,20 @@ std::expected<Slices, AppendResult> CheckRestoredBatches(const RestoreRequest& r
     if (header->total_bytes > bytes_max)
       return refuse(KafkaError::kMessageTooLarge, "it is larger than max.message.bytes");
     out.push_back(request.batches.Sub(at, header->total_bytes));
-    if (const Status sound = CheckContent(out.back().bytes(), *header); !sound)
-      return refuse(KafkaError::kInvalidRecord, sound.error().text);
     next = header->next_offset();
   }
   return out;
+}
+
+Status CheckRestoredRecords(const Slices& batches, const wal::DecompressionLimits& limits) {
+  for (const Slice& batch : batches) {
+    const wal::BatchHeader header = *wal::ParseBatchHeader(batch.bytes());
+    const Status sound = CheckContent(batch.bytes(), header, limits);
+    if (sound) continue;
+    return Fail(sound.error().code,
+                fmt::format("the batch at offset {}: {}", header.base_offset, sound.error().text));
+  }
+  return {};
 }
 
 }  // namespace kronika::broker

@@ -22,6 +22,7 @@ class SchemaTable;
 struct BatchRules {
   wal::BatchLimits limits;
   wal::RecordRules records;
+  wal::DecompressionLimits decompression = {};
   bool zstd_allowed = false;
   std::shared_ptr<const metadata::ValidationSettings> validation = nullptr;
   std::shared_ptr<const SchemaTable> schemas = nullptr;  // null: none is known
@@ -37,6 +38,9 @@ struct ProducedBatch {
   // Of the rules. Unless `schemas_valid`, the schema validator still has to judge the batch.
   std::shared_ptr<const metadata::ValidationSettings> validation = nullptr;
   bool schemas_valid = false;
+  // Not null: the batch is heavy, and its records still have to be checked against these rules.
+  std::shared_ptr<const BatchRules> unchecked = nullptr;
+  bool passed_heavy_checks = false;  // nothing of its partition is ahead of it there
 };
 using BatchOrRefusal = std::expected<ProducedBatch, AppendResult>;
 
@@ -44,9 +48,11 @@ using BatchOrRefusal = std::expected<ProducedBatch, AppendResult>;
 BatchOrRefusal CheckProducedBatch(Slice bytes, const BatchRules& rules);
 
 // The request's batches, a slice each; or the refusal of all. `bytes_max` is max.message.bytes.
-// They were in a log before, so they may be what no producer sends: markers, and batches that
-// compaction has thinned out or emptied. Every replica can apply, read and compact what passes.
+// They were in a log before, so they may be what no producer sends: markers, batches that
+// compaction has thinned out or emptied, and records of any size.
 std::expected<Slices, AppendResult> CheckRestoredBatches(const RestoreRequest& request,
                                                          std::size_t bytes_max);
+// Every replica can apply, read and compact what passes this, too. kBusy: as RecordReader.
+Status CheckRestoredRecords(const Slices& batches, const wal::DecompressionLimits& limits);
 
 }  // namespace kronika::broker

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/contains.h"
+#include "broker/partition/batch_checker.h"
 #include "broker/partition/batch_validation.h"
 #include "broker/partition/confirmations.h"
 #include "broker/partition/isr.h"
@@ -234,6 +235,21 @@ void Leader::Restore(const RestoreRequest& request, AppendDone done) {
   for (const Slice& batch : *batches) {
     if (auto refused = RefuseLarge(batch.size())) return done(std::move(*refused));
   }
+  BatchChecker* checker = environment_.checker;
+  const Status sound = request.records_are_checked
+                           ? Status()
+                           : CheckRestoredRecords(*batches, {.light_only = checker != nullptr});
+  if (!sound && sound.error().code == ErrorCode::kBusy) {
+    auto resume = [this, owner = lifetime_.watch(), checked = request,
+                   done = std::move(done)](std::optional<AppendResult> refusal) mutable {
+      if (owner.ended()) return done(NotLeading(nullptr, Acks::kAll));
+      if (refusal) return done(*std::move(refusal));
+      checked.records_are_checked = true;
+      Restore(checked, std::move(done));
+    };
+    return checker->CheckHeavyRestore(group_.id(), *std::move(batches), std::move(resume));
+  }
+  if (!sound) return done({.error = KafkaError::kInvalidRecord, .text = sound.error().text});
   const std::int64_t before = appended_end_;
   const Status proposed = ProposeRestored(request, *batches);
   // The client asks again for what found no room, unless the answer tells it that all is done.

@@ -159,9 +159,12 @@ void Leader::Append(AppendRequest request, AppendDone done) {
   if (rules.validation && environment_.validator) rules.schemas = environment_.validator->table();
   Slice batch = std::move(request.batch);
   BatchChecker* checker = request.from_client ? environment_.checker : nullptr;
+  rules.decompression.light_only = checker != nullptr;
   if (checker == nullptr || !checker->Wants(batch))
     return OnChecked(CheckProducedBatch(std::move(batch), rules), request, std::move(done));
-  checker->Check(std::move(batch), rules, ResumeAppend(std::move(request), std::move(done)));
+  ChargeWork charge_work = request.charge_work;
+  checker->Check(std::move(batch), rules, ResumeAppend(std::move(request), std::move(done)),
+                 std::move(charge_work));
 }
 
 std::move_only_function<void(BatchOrRefusal)> Leader::ResumeAppend(AppendRequest request,
@@ -177,6 +180,11 @@ std::move_only_function<void(BatchOrRefusal)> Leader::ResumeAppend(AppendRequest
 
 void Leader::OnChecked(BatchOrRefusal produced, const AppendRequest& request, AppendDone done) {
   if (!produced) return done(std::move(produced).error());
+  BatchChecker* checker = request.from_client ? environment_.checker : nullptr;
+  if (checker != nullptr && checker->NeedsHeavyCheck(group_.id(), *produced)) {
+    return checker->CheckHeavy(group_.id(), std::move(*produced), request,
+                               ResumeAppend(request, std::move(done)));
+  }
   SchemaValidator* validator = request.from_client ? environment_.validator : nullptr;
   if (validator != nullptr && (produced->validation || validator->HoldsBatchesOf(group_.id()))) {
     BatchToValidate batch = ToValidate(group_.id(), *produced, request);
@@ -198,6 +206,7 @@ void Leader::OnChecked(BatchOrRefusal produced, const AppendRequest& request, Ap
   checked.connection = request.connection;
   checked.expected_end = request.expected_end;
   checked.follows_refusal = request.follows_refusal;
+  checked.charge_work = request.charge_work;
   if (!checked.header.transactional() || !request.ask_coordinator)
     return queue_.Add(std::move(checked));
   AppendWhenConfirmed(std::move(checked), request.produce_version, request.ask_coordinator);

@@ -63,7 +63,7 @@ struct AppendRequest {
   std::int32_t timeout_ms = 0;
   // When a batch has waited too long, those of its connection that are behind it fail with it.
   std::optional<std::uint64_t> connection = std::nullopt;
-  // Called on the loop with the time that schema validation took on other threads. May be null.
+  // Called on the loop with the time that other threads took for the batch. May be null.
   ChargeWork charge_work = nullptr;
   // A conditional append, which only the schema registry's topic takes. If the leader's log ends
   // elsewhere, the result is kOffsetOutOfRange, with that end as its base_offset.
@@ -99,6 +99,7 @@ struct RestoreRequest {
   std::int64_t log_end = 0;
   // Of extents that end at `log_start`, encoded: the log begins with them. Empty: none.
   std::string catalog = {};
+  bool records_are_checked = false;  // set by the leader, when it continues after a heavy check
 };
 
 enum class Isolation : std::int8_t { kReadUncommitted = 0, kReadCommitted = 1 };

@@ -1,6 +1,7 @@
 // See compactor.h.
 #include "broker/replicas/compactor.h"
 
+#include <ranges>
 #include <utility>
 
 #include "base/plural.h"
@@ -32,6 +33,21 @@ void Compactor::SetSettings(const metadata::BrokerSettings& settings) {
   LookAfter(std::chrono::milliseconds(settings.cleaner_backoff_ms));
 }
 
+FailingCompactions Compactor::SummarizeFailures() const {
+  FailingCompactions out{.count = failures_.size()};
+  for (const auto& [group, failure] : failures_ | std::views::take(FailingCompactions::kLinesMax))
+    out.first.emplace(group, failure.text);
+  return out;
+}
+
+// Those whose replica has gone, or whose topic is compacted no more. A search finds the others.
+void Compactor::ForgetSettledFailures() {
+  std::erase_if(failures_, [this](const auto& failed) {
+    Replica* partition = FindWalked(environment_.first_from, failed.first);
+    return partition == nullptr || !partition->log().settings().compacts;
+  });
+}
+
 // Every search and every pass ends here, and with it this shard's turn.
 void Compactor::LookAfter(Duration pause) {
   passes_.Release(passes_.own());
@@ -39,6 +55,7 @@ void Compactor::LookAfter(Duration pause) {
 }
 
 void Compactor::Look() {
+  ForgetSettledFailures();
   search_ = Search{};
   RunInSteps(scope_, "the search for a log to compact", [this] { return Step(); });
 }
@@ -47,8 +64,9 @@ bool Compactor::Step() {
   const Instant now = environment_.loop.Now();
   const auto weigh = [&](GroupId group, Replica& partition) {
     const auto plan = partition.log().PlanCompaction();
+    if (plan && !plan->due) failures_.erase(group);
     if (!plan || !plan->due || IsOnLowDisk(partition)) return;
-    if (auto held = not_before_.find(group); held != not_before_.end() && now < held->second)
+    if (auto held = failures_.find(group); held != failures_.end() && now < held->second.retry_at)
       return;
     if (search_->dirtiest && plan->dirty_ratio() <= search_->dirty_ratio) return;
     search_->dirtiest = group;
@@ -96,8 +114,8 @@ void Compactor::Ended(GroupId group, const std::string& directory, Instant began
                       const Result<wal::CompactionOutcome>& outcome) {
   counters_.running = false;
   const Instant now = environment_.loop.Now();
-  std::erase_if(not_before_, [&](const auto& held) { return held.second <= now; });
   if (outcome) {
+    failures_.erase(group);
     const auto& done = *outcome;
     ++counters_.passes;
     counters_.bytes_read += done.bytes_before;
@@ -115,9 +133,11 @@ void Compactor::Ended(GroupId group, const std::string& directory, Instant began
   const ErrorCode code = outcome.error().code;
   if (code != ErrorCode::kShutdown && code != ErrorCode::kBusy) {
     ++counters_.failed;
-    environment_.log.Warn("{}: compaction failed: {}; it will be retried", directory,
-                          outcome.error().Describe());
-    not_before_[group] = now + (code == ErrorCode::kUnsupported ? kAfterUnreadable : kAfterFailure);
+    Failure& failure = failures_[group];
+    failure = {now + (code == ErrorCode::kUnsupported ? kAfterUnreadable : kAfterFailure),
+               fmt::format("{}: compaction failed: {}; it will be retried", directory,
+                           outcome.error().Describe())};
+    environment_.log.Warn("{}", failure.text);
   }
   LookAfter(code == ErrorCode::kBusy
                 ? std::chrono::milliseconds(environment_.settings.cleaner_backoff_ms)

@@ -5,7 +5,7 @@
 // 1. One pass at a time in a broker: its memory and its reading are bounded by the two settings.
 //    The shards take turns.
 // 2. A pass that fails changes nothing; its log waits a minute, one whose records cannot be read an
-//    hour.
+//    hour. Health names it until a pass succeeds, or none is due any more.
 // 3. While the disk is nearly full no pass begins: it needs room for a run of segments first.
 // 4. A pass takes only records that were there before the gate confirmed the topic's policy. It
 //    dates and removes tombstones, so it is a rule by time.
@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "base/limits/shared_limit.h"
@@ -21,6 +22,7 @@
 #include "base/rng.h"
 #include "base/scope.h"
 #include "broker/model/deletion_gate.h"
+#include "broker/model/failing_compactions.h"
 #include "broker/replicas/log_walk.h"
 #include "metadata/configs/broker_configs.h"
 
@@ -49,6 +51,7 @@ class Compactor {
   explicit Compactor(Environment environment);
 
   const CompactionCounters& counters() const { return counters_; }
+  FailingCompactions SummarizeFailures() const;
   // From now on, also for a pause that has begun.
   void SetSettings(const metadata::BrokerSettings& settings);
 
@@ -59,6 +62,11 @@ class Compactor {
     double dirty_ratio = 0;
     std::int64_t end_offset = 0;  // of the dirtiest log
   };
+  struct Failure {
+    Instant retry_at;
+    std::string text;
+  };
+  void ForgetSettledFailures();
   void LookAfter(Duration pause);
   void Look();
   // True: the search is over.
@@ -70,8 +78,8 @@ class Compactor {
 
   Environment environment_;
   CompactionCounters counters_;
-  std::map<GroupId, Instant> not_before_;  // of logs that failed
-  std::optional<Search> search_;           // that is under way
+  std::map<GroupId, Failure> failures_;  // of each log's last pass
+  std::optional<Search> search_;         // that is under way
   TimerId timer_;
   SharedLimit passes_{environment_.loop, environment_.passes};
   Scope scope_{environment_.loop};

@@ -50,6 +50,7 @@ inline constexpr std::size_t kOpenSegmentFilesMax = 16'384;
 struct ReplicaLimits {
   SharedUsage compactions = {};
   SharedUsage unchecked_batches = {};
+  SharedUsage heavy_checks = {};
   SharedUsage held_schema_batches = {};
   SharedUsage counted_schema_batches = {};
 };
@@ -130,7 +131,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   // For work in steps that ends with this object.
   Scope& scope() { return scope_; }
   const PartitionCounters& counters() const { return counters_; }
-  const CompactionCounters& compaction() const { return compactor_->counters(); }
+  const Compactor& compactor() const { return *compactor_; }
   const RetentionCounters& retention() const { return retention_->counters(); }
   // Producers are refused: the disk is nearly full.
   std::size_t tail_cache_bytes() const { return tail_cache_.bytes(); }
@@ -198,7 +199,7 @@ class Replicas final : public Partitions, public metadata::Observer {
                              environment_.segment_descriptors};
   PartitionCounters counters_;
   BatchChecker checker_{environment_.loop, environment_.workers,
-                        environment_.limits.unchecked_batches};
+                        environment_.limits.unchecked_batches, environment_.limits.heavy_checks};
   std::unique_ptr<SchemaValidator> validator_;
   std::unique_ptr<ShardDirs> dirs_ = MakeDirs();
   std::shared_ptr<PartitionEnvironment> shared_ =

@@ -13,6 +13,7 @@
 #include "broker/bucket/owner_lease.h"
 #include "broker/leadership/brokers_view.h"
 #include "broker/model/data_dir.h"
+#include "broker/model/failing_compactions.h"
 #include "broker/model/tier_status.h"
 #include "broker/partition/disk_reserve.h"
 #include "broker/replicas/deletion_guard.h"
@@ -64,6 +65,7 @@ struct ShardStatus {
   std::string schema_problem = {};  // why records could not be validated in the last minute
   TierSummary tiering = {};
   StuckDeadLetterSummary stuck_dead_letters = {};
+  FailingCompactions failing_compactions = {};
   MoveCounters moves = {};
   std::size_t replicas_damaged = 0;  // with those that are fenced, but not offline
   std::size_t replicas_differing = 0;

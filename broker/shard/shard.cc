@@ -306,6 +306,7 @@ void Shard::SendStatus() {
   now.schema_problem = RecentSchemaProblem(*replicas_->counters().schemas, seams_.loop.Now());
   now.tiering = tiering_->Summarize();
   now.stuck_dead_letters = shares_->SummarizeStuckDeadLetters();
+  now.failing_compactions = replicas_->compactor().SummarizeFailures();
   const ScrubCounters scrub = scrub_ ? scrub_->Counters() : ScrubCounters();
   if (const ShardDirs* dirs = replicas_->dirs()) now.moves = dirs->moves().counters();
   now.replicas_damaged =

@@ -16,6 +16,7 @@ struct SharedLimits {
     return {.copies = {.installs = {.has_several_shards = true}},
             .replicas = {.compactions = usage(),
                          .unchecked_batches = usage(),
+                         .heavy_checks = usage(),
                          .held_schema_batches = usage(),
                          .counted_schema_batches = usage()},
             .scrub = {.replicas = usage()},

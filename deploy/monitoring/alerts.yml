@@ -310,7 +310,7 @@ groups:
       - alert: KronikaHealthWarning
         expr: >-
           kronika_health_warning{kind=~"broker_unfit|repair_blocked|move_set_aside|mirror_failing|schema_registry"} == 1
-          or kronika_health_warning{kind=~"kerberos_failing|token_secret_differs"} == 1
+          or kronika_health_warning{kind=~"kerberos_failing|token_secret_differs|compaction_failing"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -132,6 +132,15 @@ constexpr ConfigDefinition kTopicConfigs[] = {
      .synonym = "log.cleaner.max.compaction.lag.ms",
      .documentation = "Maximum age of a segment before it is rolled and compacted, regardless of "
                       "the dirty ratio."},
+    {.name = "max.decompressed.message.bytes",
+     .type = ConfigType::kInt,
+     .default_value = "67108864",
+     .min = 1,
+     .max = kIntMax,
+     .synonym = "max.decompressed.message.bytes",
+     .documentation = "Maximum size of one record of a producer's compressed batch, after "
+                      "decompression. It does not apply to records that are stored, mirrored or "
+                      "restored."},
     {.name = "max.message.bytes",
      .type = ConfigType::kInt,
      .default_value = "1048588",

@@ -121,6 +121,8 @@ TopicSettings ResolveSettings(const Topic& topic, const ConfigMap& defaults) {
   return {
       .min_insync_replicas = static_cast<std::int32_t>(number("min.insync.replicas")),
       .message_bytes_max = static_cast<std::int32_t>(number("max.message.bytes")),
+      .decompressed_record_bytes_max =
+          static_cast<std::int32_t>(number("max.decompressed.message.bytes")),
       // A coordinator has to write its records also when its clock is wrong.
       .timestamp_before_max_ms =
           topic.internal() ? INT64_MAX : number("message.timestamp.before.max.ms"),

@@ -124,7 +124,10 @@ std::optional<Refusal> PlanTopic(const ControllerView& view, const PolicyRules& 
   CheckedConfigs checked = CheckTopicConfigs(given);
   if (checked.refusal) return std::move(checked.refusal);
   if (auto large = CheckBatchBytes(view, checked.configs, PlacesOfAll(topic))) return large;
-  for (auto& config : checked.configs) wanted[config.name] = std::move(config.value);
+  for (auto& config : checked.configs) {
+    if (auto wrong = CheckVersionOfConfig(view.image, config.name)) return wrong;
+    wanted[config.name] = std::move(config.value);
+  }
   if (auto wrong = CheckInternal(topic, wanted)) return wrong;
   if (auto wrong = KeepRestoreMark(topic, request, wanted)) return wrong;
   std::vector<ConfigValue> all;
@@ -167,13 +170,7 @@ std::optional<Refusal> CheckBrokerValue(const ControllerView& view, const Config
   *value = NormalConfigValue(known, *value);
   if (auto checked = CheckConfig(known, *value); !checked)
     return Refuse(RefusalCode::kInvalidConfig, checked.error().text);
-  const bool is_move_rate = known.name == kDirMoveRate;
-  if (known.name == kCordonConfig || known.name == kRepairThrottledConfig || is_move_rate) {
-    const std::uint32_t needed = is_move_rate ? kVersionOfDataDirs : kVersionOfCordons;
-    if (auto usable = NeedsFormatVersion(view.image, needed); !usable)
-      return Refuse(RefusalCode::kInvalidConfig,
-                    fmt::format("{}: {}", known.name, usable.error().text));
-  }
+  if (auto wrong = CheckVersionOfConfig(view.image, known.name)) return wrong;
   if (known.name != kMessageBytes) return std::nullopt;
   return CheckBatchBytes(view, static_cast<std::uint64_t>(ConfigAsInt(*value)),
                          view.image.RegisteredBrokers());

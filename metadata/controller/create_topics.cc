@@ -47,6 +47,10 @@ class TopicPlanner {
     auto configs = CheckTopicConfigs(request.configs);
     if (configs.refusal) return Refused(result, std::move(*configs.refusal));
     if (auto refusal = CheckRestore(configs.configs)) return Refused(result, std::move(*refusal));
+    for (const ConfigValue& config : configs.configs) {
+      if (auto refusal = CheckVersionOfConfig(image_, config.name))
+        return Refused(result, std::move(*refusal));
+    }
     Topic wanted{.name = request.name, .configs = std::move(configs.configs)};
     if (auto refusal = ApplyProtection(view_, nullptr, wanted))
       return Refused(result, std::move(*refusal));

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "metadata/configs/group_configs.h"
+#include "metadata/configs/live_configs.h"
 #include "metadata/configs/protection.h"
 #include "metadata/configs/schemas_topic.h"
 #include "metadata/configs/topic_configs.h"
@@ -129,6 +130,16 @@ std::optional<Refusal> CheckShareConfigsOfTopic(const Image& image,
                               name));
   }
   return std::nullopt;
+}
+
+std::optional<Refusal> CheckVersionOfConfig(const Image& image, std::string_view name) {
+  std::uint32_t needed = 0;
+  if (name == kCordonConfig || name == kRepairThrottledConfig) needed = kVersionOfCordons;
+  if (name == kDirMoveRate) needed = kVersionOfDataDirs;
+  if (name == "max.decompressed.message.bytes") needed = kVersionOfRecordLimits;
+  const Status known = NeedsFormatVersion(image, needed);
+  if (known) return std::nullopt;
+  return Refuse(RefusalCode::kInvalidConfig, fmt::format("{}: {}", name, known.error().text));
 }
 
 std::optional<Refusal> CheckSchemaConfigs(const Image& image, const Topic& topic,

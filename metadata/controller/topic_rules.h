@@ -35,6 +35,9 @@ CheckedConfigs CheckTopicConfigs(
 // For a name that FindTopicConfig does not know.
 std::string WhyNoTopicConfig(const std::string& name);
 
+// Whether the metadata version has a topic or broker config that needs no other check.
+std::optional<Refusal> CheckVersionOfConfig(const Image& image, std::string_view name);
+
 // Of all configs that a topic is to have: whether the cluster and the topic can have those that
 // share groups mind.
 std::optional<Refusal> CheckShareConfigsOfTopic(const Image& image,

@@ -1,4 +1,4 @@
-"""Data directories of the metadata versions 15 to 17 open whole; test_released.py says how the samples are made.
+"""Data directories of the metadata versions 15 to 18 open whole; test_released.py says how the samples are made.
 
 tests/released/metadata-15.tar.xz has what metadata-4.tar.xz has, a schema in the registry's topic, and a topic that validates records.
 metadata-16.tar.xz has the first, and two pairs of a telemetry subscription and a delegation token: one in the store, and one only in
@@ -8,6 +8,7 @@ metadata-17-links.tar.xz has the first, a deleted link that was failed over, and
 metadata-17-switch.tar.xz has the first, in a cluster that a planned switch has made the standby, with its listener CLIENTS closed.
 metadata-17-teams.tar.xz has the first as a protected topic, a topic policy, a password that keeps sessions, and two members of a user
 group with an ACL for a range: one in the store, and one only in the journal.
+metadata-18.tar.xz has the first, and max.decompressed.message.bytes for one topic and for all brokers.
 """
 
 import json
@@ -206,6 +207,24 @@ class MetadataVersion17WithSwitch(test_released.MetadataVersion4):
         status = run([BINARY, "mirror", "status", "--format=json", "--admin", f"127.0.0.1:{self.port + 552}"], check=False)
         state = json.loads(status.stdout)["switch"]
         self.assertEqual(("standby", ["CLIENTS"]), (state["phase"], state["listeners"]))
+
+
+class MetadataVersion18(test_released.MetadataVersion4):
+    SAMPLE = SAMPLES / "metadata-18.tar.xz"
+
+    @staticmethod
+    def fill(cluster):
+        test_released.MetadataVersion4.fill(cluster)
+        cluster.command("config", "set", "max.decompressed.message.bytes=2000")
+        cluster.command("topic", "create", "inheriting", "-p", "1")
+        cluster.command("topic", "create", "limited", "-p", "1", "-c", "max.decompressed.message.bytes=1000")
+
+    def assert_all_there(self):
+        super().assert_all_there()
+        for topic, limit in (("limited", 1000), ("inheriting", 2000)):
+            command = [BINARY, "topic", "produce", topic, "--compression", "zstd", "-b", self.bootstrap]
+            run(command, stdin="x" * (limit - 100))
+            self.assertIn("max.decompressed.message.bytes", run(command, check=False, stdin="x" * limit).stderr)
 
 
 if __name__ == "__main__":

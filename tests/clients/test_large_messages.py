@@ -27,17 +27,18 @@ PRODUCE = """
     producer.flush(60)
     sys.exit(str(told[0]) if told and told[0] else None if told else "no answer")
 """
-# Sends ten values of 20 MB, which shrink to about 100 kB each.
+# Sends forty values of 2 MB, which shrink to a sixth.
 PRODUCE_GZIP = """
-    import sys
+    import random, sys
     from confluent_kafka import Producer
     producer = Producer({"bootstrap.servers": sys.argv[1], "message.max.bytes": 100_000_000, "compression.type": "gzip",
                          "compression.level": 1, "log_level": 0})
     told = []
-    for _ in range(10):
-        producer.produce(sys.argv[2], b"0123456789" * 2_000_000, callback=lambda error, message: told.append(error))
+    value = bytes(random.Random(1).choices(b"01", k=2_000_000))
+    for _ in range(40):
+        producer.produce(sys.argv[2], value, callback=lambda error, message: told.append(error))
     producer.flush(120)
-    sys.exit(None if told == [None] * 10 else str(told))
+    sys.exit(None if told == [None] * 40 else str(told))
 """
 # Prints the first letter and the length of each value, and whether all its letters are the same.
 CONSUME = """

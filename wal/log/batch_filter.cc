@@ -3,11 +3,9 @@
 
 #include <algorithm>
 #include <array>
-#include <string>
 #include <utility>
 
 #include "base/planted.h"
-#include "wal/compression.h"
 #include "wal/log/aborted_of_run.h"
 #include "wal/recompress.h"
 #include "wal/record_reader.h"
@@ -90,15 +88,13 @@ class BatchRun {
     if (header.timestamp_type() == TimestampType::kCreateTime)
       header.max_timestamp = max_timestamp_;
     header.record_count = static_cast<std::int32_t>(kept_);
-    std::string records;
+    BatchWriter writer({.codec = header.codec()});
     RecordReader reader(batch_.bytes(), header_);
     for (const bool keeps : keeps_) {
       KRONIKA_ASSIGN(const auto* record, reader.Next());
-      if (keeps) AppendRecord(records, *record, header.base_timestamp);
+      if (keeps) KRONIKA_TRY(writer.Add(*record, header.base_timestamp));
     }
-    if (header.codec() == Codec::kNone) return MakeBatch(header, AsBytes(records));
-    const std::string compressed = Compress(header.codec(), AsBytes(records));
-    return MakeBatch(header, AsBytes(compressed));
+    return writer.Finish(header);
   }
 
   bool unchanged() const { return kept_ == keeps_.size() && !NotesTime(); }

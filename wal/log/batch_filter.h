@@ -60,8 +60,8 @@ struct Filtered {
   std::set<std::int64_t> before_marker;
 };
 
-// Adds what is kept of `run`, which is whole checked batches in order. kCorruption,
-// kInvalidArgument: a batch's records cannot be read (record_reader.h).
+// Adds what is kept of `run`, which is whole checked batches in order. kCorruption: a batch's
+// records cannot be read; kInvalidArgument: as BatchWriter.
 Status FilterBatches(const Slice& run, const FilterRules& rules, Filtered& out);
 
 // Puts the keys of `run` into the map from `next` on, and moves `next` behind the last record that

@@ -25,14 +25,32 @@ Result<Found> EachBatch(Bytes run, Visit visit) {
   return Found{};
 }
 
+// `read(Bytes, const DecompressionLimits&)` is pure.
+template <class T, class Read>
+void ReadRun(Loop& loop, Slice run, Read read, Callback<T> done) {
+  Result<T> light = read(run.bytes(), {.light_only = true});
+  if (light || light.error().code != ErrorCode::kBusy) return done(std::move(light));
+  const auto result = std::make_shared<Result<T>>();
+  loop.Background([result, run = std::move(run), read] { *result = read(run.bytes(), {}); },
+                  [result, done = std::move(done)]() mutable { done(std::move(*result)); });
+}
+
 struct TimestampSearch : std::enable_shared_from_this<TimestampSearch> {
   std::shared_ptr<LogCore> core;
   std::int64_t at_least = 0;
   std::int64_t from = 0;  // everything below was searched
   Done<Found> done;
 
-  Result<Found> Search(Bytes run) const {
-    return FindTimestampInRun(run, at_least, core->log_start_offset);
+  // Calls `go_on` if the run has no answer.
+  void Search(Slice run, Thunk go_on) {
+    auto searched = [self = shared_from_this(),
+                     go_on = std::move(go_on)](Result<Found> found) mutable {
+      if (!found || *found) return self->done(std::move(found));
+      if (self->core->closed) return self->done(ShutDown());
+      go_on();
+    };
+    FindTimestampInRun(core->environment.loop, std::move(run), at_least, core->log_start_offset,
+                       std::move(searched));
   }
 
   void Next() {
@@ -67,19 +85,23 @@ struct TimestampSearch : std::enable_shared_from_this<TimestampSearch> {
   void SearchChunk(const std::shared_ptr<Segment>& segment, std::size_t chunk, std::int64_t end) {
     auto read = [self = shared_from_this(), segment, end](Result<Slice> bytes) {
       if (!bytes) return self->done(std::unexpected(std::move(bytes).error()));
-      auto found = self->Search(bytes->bytes());
-      if (!found || *found) return self->done(std::move(found));
-      self->from = end;
-      if (end >= self->core->EndOfSegment(*segment)) return self->Next();
-      self->NextChunk(segment);
+      self->Search(*std::move(bytes), [self, segment, end] {
+        self->from = end;
+        if (end >= self->core->EndOfSegment(*segment)) return self->Next();
+        self->NextChunk(segment);
+      });
     };
     segment->ReadChunk(core->environment.open_files, chunk, end, std::move(read));
   }
 
   void SearchPending() {
     for (const auto& batch : core->pending.batches()) {
-      auto found = Search(batch.bytes.bytes());
-      if (!found || *found) return done(std::move(found));
+      const std::int64_t end = batch.header.next_offset();
+      if (batch.header.max_timestamp < at_least || end <= from) continue;
+      return Search(batch.bytes, [self = shared_from_this(), end] {
+        self->from = end;
+        self->core->environment.loop.Post([self] { self->Next(); });
+      });
     }
     done(Found{});
   }
@@ -91,6 +113,12 @@ struct TimestampSearch : std::enable_shared_from_this<TimestampSearch> {
     const auto first = std::ranges::find_if(core->segments, [this](const auto& segment) {
       return core->EndOfSegment(*segment) > core->log_start_offset;
     });
+    if (first == core->segments.end()) {
+      for (const auto& batch : core->pending.batches()) {
+        if (batch.header.next_offset() > core->log_start_offset)
+          return FindLargestAfter(batch.bytes, core->log_start_offset);
+      }
+    }
     if (first == core->segments.end() || (*first)->base_offset() >= core->log_start_offset)
       return FindLargest(kNoTimestamp);
     core->WithChunks(*first, [this, self = shared_from_this(), segment = *first](Status status) {
@@ -98,14 +126,20 @@ struct TimestampSearch : std::enable_shared_from_this<TimestampSearch> {
       if (core->closed) return done(ShutDown());
       const std::size_t chunk = FindChunk(segment->chunks(), core->log_start_offset);
       auto read = [self, offset = core->log_start_offset](const Result<Slice>& bytes) {
-        const auto claim =
-            bytes ? LargestTimestampInRun(bytes->bytes(), offset) : std::unexpected(bytes.error());
-        if (!claim) return self->done(std::unexpected(claim.error()));
-        self->FindLargest(*claim);
+        if (!bytes) return self->done(std::unexpected(bytes.error()));
+        self->FindLargestAfter(*bytes, offset);
       };
       segment->ReadChunk(core->environment.open_files, chunk, core->EndOfChunk(*segment, chunk),
                          std::move(read));
     });
+  }
+
+  void FindLargestAfter(Slice first_run, std::int64_t offset) {
+    LargestTimestampInRun(core->environment.loop, std::move(first_run), offset,
+                          [self = shared_from_this()](const Result<std::int64_t>& claim) {
+                            if (!claim) return self->done(std::unexpected(claim.error()));
+                            self->FindLargest(*claim);
+                          });
   }
 
   // `claim` is the largest timestamp in that chunk.
@@ -120,9 +154,7 @@ struct TimestampSearch : std::enable_shared_from_this<TimestampSearch> {
       }
     }
     for (const auto& batch : core->pending.batches()) {
-      const auto largest = LargestTimestampInRun(batch.bytes.bytes(), from);
-      if (!largest) return done(std::unexpected(largest.error()));
-      claim = std::max(claim, *largest);
+      if (batch.header.base_offset >= from) claim = std::max(claim, batch.header.max_timestamp);
     }
     at_least = claim;
     Next();
@@ -131,26 +163,34 @@ struct TimestampSearch : std::enable_shared_from_this<TimestampSearch> {
 
 }  // namespace
 
-Result<Found> FindTimestampInRun(Bytes run, std::int64_t at_least, std::int64_t offset) {
-  return EachBatch(run, [&](Bytes batch, const BatchHeader& header) -> Result<Found> {
-    if (header.max_timestamp < at_least || header.next_offset() <= offset) return Found{};
-    return FindTimestamp(batch, header, at_least, offset);
-  });
+void FindTimestampInRun(Loop& loop, Slice run, std::int64_t at_least, std::int64_t offset,
+                        Callback<Found> done) {
+  const auto read = [at_least, offset](Bytes bytes, const DecompressionLimits& limits) {
+    return EachBatch(bytes, [&](Bytes batch, const BatchHeader& header) -> Result<Found> {
+      if (header.max_timestamp < at_least || header.next_offset() <= offset) return Found{};
+      return FindTimestamp(batch, header, at_least, offset, limits);
+    });
+  };
+  ReadRun<Found>(loop, std::move(run), read, std::move(done));
 }
 
-Result<std::int64_t> LargestTimestampInRun(Bytes run, std::int64_t offset) {
-  std::int64_t largest = kNoTimestamp;
-  auto visited = EachBatch(run, [&](Bytes batch, const BatchHeader& header) -> Result<Found> {
-    if (header.base_offset >= offset) {
-      largest = std::max(largest, header.max_timestamp);
-    } else if (header.next_offset() > offset) {
-      KRONIKA_ASSIGN(const auto found, FindMaxTimestamp(batch, header, offset));
-      largest = std::max(largest, found.timestamp);
-    }
-    return Found{};
-  });
-  if (!visited) return std::unexpected(std::move(visited).error());
-  return largest;
+void LargestTimestampInRun(Loop& loop, Slice run, std::int64_t offset,
+                           Callback<std::int64_t> done) {
+  const auto read = [offset](Bytes bytes,
+                             const DecompressionLimits& limits) -> Result<std::int64_t> {
+    std::int64_t largest = kNoTimestamp;
+    KRONIKA_TRY(EachBatch(bytes, [&](Bytes batch, const BatchHeader& header) -> Result<Found> {
+      if (header.base_offset >= offset) {
+        largest = std::max(largest, header.max_timestamp);
+      } else if (header.next_offset() > offset) {
+        KRONIKA_ASSIGN(const auto found, FindMaxTimestamp(batch, header, offset, limits));
+        largest = std::max(largest, found.timestamp);
+      }
+      return Found{};
+    }));
+    return largest;
+  };
+  ReadRun<std::int64_t>(loop, std::move(run), read, std::move(done));
 }
 
 void SearchTimestamp(std::shared_ptr<LogCore> core, std::int64_t at_least, Done<Found> done) {

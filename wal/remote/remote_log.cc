@@ -243,10 +243,14 @@ void RemoteLog::FindTimestamp(TimeQuery query, Callback<FoundRecord> done) const
   auto search = [log = *this, query](const FoundChunk& chunk, Done<FoundRecord> done) mutable {
     if (!chunk.trailer) return done(FoundRecord{});
     log.caches_->chunks.MarkPassed(log.DownloadOf(chunk.trailer, chunk.number).id);
-    auto found = FindTimestampInRun(chunk.batches.bytes(), query.at_least, query.from);
-    if (!found || *found) return done(std::move(found));
-    query.from = chunk.trailer->EndOfChunk(chunk.number);
-    log.FindTimestamp(query, std::move(done));
+    auto go_on = [log, query, end = chunk.trailer->EndOfChunk(chunk.number)](
+                     FoundRecord found, Done<FoundRecord> done) mutable {
+      if (found) return done(found);
+      query.from = end;
+      log.FindTimestamp(query, std::move(done));
+    };
+    FindTimestampInRun(log.caches_->chunks.loop(), chunk.batches, query.at_least, query.from,
+                       OnSuccess(std::move(done), std::move(go_on)));
   };
   FindChunk(query, OnSuccess(std::move(done), std::move(search)));
 }
@@ -256,13 +260,15 @@ void RemoteLog::FindLargestTimestamp(std::int64_t at_least, Callback<FoundRecord
   const std::int64_t start = catalog_->start_offset;
   auto search = [log = *this, at_least, start](const FoundChunk& first, Done<FoundRecord> done) {
     if (!first.trailer) return done(FoundRecord{});
-    const auto own = LargestTimestampInRun(first.batches.bytes(), start);
-    if (!own) return done(std::unexpected(own.error()));
     log.caches_->chunks.MarkPassed(log.DownloadOf(first.trailer, first.number).id);
-    std::int64_t largest = std::max({at_least, *own, first.later_max_timestamp});
+    std::int64_t largest = std::max(at_least, first.later_max_timestamp);
     for (const Chunk& later : std::span(first.trailer->chunks).subspan(first.number + 1))
       largest = std::max(largest, later.max_timestamp);
-    log.FindTimestamp({.at_least = largest, .from = start}, std::move(done));
+    auto go_on = [log, largest, start](std::int64_t own, Done<FoundRecord> done) {
+      log.FindTimestamp({.at_least = std::max(largest, own), .from = start}, std::move(done));
+    };
+    LargestTimestampInRun(log.caches_->chunks.loop(), first.batches, start,
+                          OnSuccess(std::move(done), std::move(go_on)));
   };
   FindChunk({.at_least = at_least, .from = start}, OnSuccess(std::move(done), std::move(search)));
 }

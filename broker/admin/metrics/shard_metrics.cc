@@ -109,7 +109,7 @@ ShardMetrics ReadShardMetrics(Shard& shard) {
   out.fenced_replicas = replicas.fenced().size();
   out.duplicates = replicas.counters().duplicates;
   out.tail_cache_bytes = replicas.tail_cache_bytes();
-  out.compaction = replicas.compaction();
+  out.compaction = replicas.compactor().counters();
   out.retention = replicas.retention();
   out.schemas = *replicas.counters().schemas;
   out.shares = shard.shares().for_partitions().counts;

@@ -216,9 +216,7 @@ class PushDecoder {
 };
 
 Result<std::string> DecompressPush(Bytes payload, wal::Codec codec) {
-  const auto stream = wal::MakeDecompressor(
-      codec, payload,
-      {.bytes_max = kDecompressedPushBytesMax, .bytes_always_allowed = kDecompressedPushBytesMax});
+  const auto stream = wal::MakeDecompressor(codec, payload, kDecompressedPushBytesMax);
   std::string out;
   std::array<std::byte, 16 << 10> piece;
   for (;;) {

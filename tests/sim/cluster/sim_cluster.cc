@@ -47,7 +47,7 @@ void AddCounters(broker::Shard& shard, SeedReport& report) {
   report.counts["checkpoints"] += shard.checkpointer().counters().completed;
   report.counts["files recycled"] += shard.journal().status().files_recycled;
   report.counts["KiB written once"] += shard.journal().status().bytes_referenced >> 10;
-  const auto& compaction = shard.replicas().compaction();
+  const auto& compaction = shard.replicas().compactor().counters();
   report.counts["compactions"] += compaction.passes;
   report.counts["compactions given up"] += compaction.failed;
   report.counts["records compacted away"] += compaction.records_removed;

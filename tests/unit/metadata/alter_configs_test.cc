@@ -47,6 +47,16 @@ TEST_F(AlterConfigsTest, ABrokersOwnRateCountsBeforeThatOfAll) {
   EXPECT_EQ(decided_, 0u) << "there is nothing to delete any more";
 }
 
+TEST_F(AlterConfigsTest, TheLimitOfDecompressedRecordsWaitsForItsMetadataVersion) {
+  const ConfigChange limit{"max.decompressed.message.bytes", ConfigOperation::kSet, "1000"};
+  EXPECT_FALSE(Alter(ConfigScope::kTopic, "t", {limit}));
+  EXPECT_EQ(ResolveSettings(*world_.image->FindTopic("t"), {}).decompressed_record_bytes_max, 1000);
+  world_ = World::Registered(3, kVersionOfRecordLimits - 1);
+  world_.Create({.name = "t", .partitions = 1});
+  EXPECT_TRUE(Alter(ConfigScope::kTopic, "t", {limit}));
+  EXPECT_TRUE(Alter(ConfigScope::kBroker, "", {limit}));
+}
+
 TEST_F(AlterConfigsTest, ATopicsConfigsAreSetEditedAndTakenBack) {
   using enum ConfigOperation;
   const auto value = [&](std::string_view name) {

@@ -16,9 +16,7 @@ constexpr std::string_view kSurveyMagic = "kronika-survey";
 constexpr int kSurveyFormat = 1;
 
 Result<std::string> Unpack(Bytes object) {
-  const auto source = wal::MakeDecompressor(
-      wal::Codec::kZstd, object,
-      {.bytes_max = kManifestBytesMax, .bytes_always_allowed = kManifestBytesMax});
+  const auto source = wal::MakeDecompressor(wal::Codec::kZstd, object, kManifestBytesMax);
   std::string out;
   for (std::vector<std::byte> piece(64 << 10);;) {
     const auto size = source->Read(piece);

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "wal/compression.h"
 #include "wal/marker.h"
 #include "wal/recompress.h"
 #include "wal/record_builder.h"
@@ -25,7 +24,7 @@ Result<Batch> CutFront(const Batch& batch, std::int64_t start) {
   header.base_offset = start;
   header.record_count = 0;
   header.max_timestamp = wal::kNoTimestamp;
-  std::string records;
+  wal::BatchWriter writer({.codec = header.codec()});
   wal::RecordReader reader(batch.bytes.bytes(), batch.header);
   while (true) {
     KRONIKA_ASSIGN(const auto next, reader.Next());
@@ -33,13 +32,11 @@ Result<Batch> CutFront(const Batch& batch, std::int64_t start) {
     wal::RecordView record = *next;
     if (record.offset < start) continue;
     record.offset_delta = static_cast<std::int32_t>(record.offset - start);
-    wal::AppendRecord(records, record, header.base_timestamp);
+    KRONIKA_TRY(writer.Add(record, header.base_timestamp));
     header.max_timestamp = std::max(header.max_timestamp, record.timestamp);
     ++header.record_count;
   }
-  if (header.codec() != wal::Codec::kNone)
-    records = wal::Compress(header.codec(), AsBytes(records));
-  return BatchOf(header, AsBytes(records));
+  return writer.Finish(header).transform(Parsed);
 }
 
 }  // namespace

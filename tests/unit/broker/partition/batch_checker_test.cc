@@ -97,5 +97,69 @@ TEST_F(BatchCheckerTest, ABatchKeepsNoLargeBlock) {
   EXPECT_EQ(checked.value().bytes.block_size(), batch.size());
 }
 
+class HeavyChecksTest : public BatchCheckerTest {
+ protected:
+  static Slice Heavy() {
+    const std::string zeros(2 << 20, '\0');
+    return wal::RecordBuilder({.codec = wal::Codec::kZstd}).Add({.value = zeros}).Build();
+  }
+  // As a leader does.
+  void Send(const std::string& name, std::uint32_t partition, Slice batch) {
+    auto produced = CheckProducedBatch(
+        std::move(batch), {.decompression = {.light_only = true}, .zstd_allowed = true});
+    if (!checker.NeedsHeavyCheck(GroupId{partition}, produced.value())) {
+      told += name;
+      return;
+    }
+    const AppendRequest request{.timeout_ms = 5000, .charge_work = [this](Duration) { ++charges; }};
+    checker.CheckHeavy(GroupId{partition}, *std::move(produced), request,
+                       [this, name](const BatchOrRefusal& verdict) {
+                         EXPECT_TRUE(!verdict || !verdict->unchecked);
+                         told += verdict ? name : "-";
+                       });
+  }
+  int charges = 0;
+};
+
+TEST_F(HeavyChecksTest, OnlyItsOwnPartitionWaitsForAHeavyBatch) {
+  Send("A", 1, Heavy());
+  Send("B", 2, Heavy());
+  Send("a", 1, BatchOf(10));
+  Send("b", 2, BatchOf(10));
+  Send("c", 3, BatchOf(10));
+  EXPECT_EQ(told, "c");
+  scheduler.RunFor(std::chrono::seconds(1));
+  Send("d", 1, BatchOf(10));
+  EXPECT_EQ(told, "cAaBbd");
+  EXPECT_EQ(charges, 2);
+}
+
+TEST_F(HeavyChecksTest, TheQueueIsBounded) {
+  Send("A", 1, Heavy());
+  const Slice batch = BatchOf(1 << 19);
+  for (int i = 0; i < 200 && told.empty(); ++i) Send("a", 1, batch);
+  EXPECT_EQ(told, "-");
+}
+
+TEST_F(HeavyChecksTest, ABatchThatMissesItsTimeoutTakesThoseBehindItAlong) {
+  const SharedUsage usage = SharedUsage::ForSeveralLoops();
+  SharedLimit other_shard(loop, usage);
+  other_shard.Take({.jobs = 1});
+  HeavyChecks checks(loop, usage);
+  const auto done = [this](const std::optional<AppendResult>& refusal) {
+    told += refusal && refusal->error == KafkaError::kNotEnoughReplicas ? "-" : "+";
+  };
+  checks.Add({.partition = GroupId{1},
+              .timeout = std::chrono::seconds(3),
+              .work = [](const std::atomic<bool>&) { ADD_FAILURE() << "two checks at a time"; },
+              .done = done});
+  checks.Add({.partition = GroupId{1}, .done = done});
+  scheduler.RunFor(std::chrono::seconds(2));
+  EXPECT_EQ(told, "");
+  scheduler.RunFor(std::chrono::seconds(2));
+  EXPECT_EQ(told, "--");
+  EXPECT_FALSE(checks.HoldsBatchesOf(GroupId{1}));
+}
+
 }  // namespace
 }  // namespace kronika::broker

@@ -167,6 +167,24 @@ TEST_F(CompactorTest, AReplicaIsSparedWhileItsDiskIsLow) {
   EXPECT_EQ(RemovedWithinAMinute(), 3U);
 }
 
+TEST_F(CompactorTest, AFailingLogIsNamedUntilAPassSucceedsOrItIsCompactedNoMore) {
+  disk_.Inject({.call = DiskFault::Call::kCreate, .persistent = true});
+  EXPECT_EQ(RemovedWithinAMinute(), 0U);
+  const FailingCompactions failing = compactor_.SummarizeFailures();
+  ASSERT_EQ(failing.count, 1U);
+  EXPECT_TRUE(
+      failing.first.at(kGroup).starts_with(partition_->directory() + ": compaction failed"));
+  SetPolicy(false);
+  RemovedWithinAMinute();
+  EXPECT_EQ(compactor_.SummarizeFailures().count, 0U);
+  SetPolicy(true);
+  RemovedWithinAMinute();
+  EXPECT_EQ(compactor_.SummarizeFailures().count, 1U);
+  disk_.ClearFaults();
+  EXPECT_EQ(RemovedWithinAMinute(), 3U);
+  EXPECT_EQ(compactor_.SummarizeFailures().count, 0U);
+}
+
 TEST_F(CompactorTest, APolicyThatChangedBeforeTheConfirmationCounts) {
   gate_.confirm = [this] {
     SetPolicy(false);

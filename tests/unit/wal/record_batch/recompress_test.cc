@@ -56,6 +56,18 @@ TEST(Recompress, KeepsRecordsAndNumbersFromEveryCodecToEveryOther) {
   }
 }
 
+TEST(Recompress, ABatchOfSeveralPiecesIsOneFrame) {
+  const Slice batch = Build(Codec::kZstd, 30'000);
+  const BatchHeader header = *ParseBatchHeader(batch.bytes());
+  const auto values = ValuesOf(batch);
+  for (const Codec to : kAll) {
+    EXPECT_TRUE(ValuesOf(*Recompress(batch.bytes(), header, {.codec = to})) == values) << Name(to);
+    const auto bounded = Renumber(batch.bytes(), header, {.codec = to}, /*bytes_max=*/10'000);
+    ASSERT_FALSE(bounded) << Name(to);
+    EXPECT_EQ(bounded.error().code, ErrorCode::kInvalidArgument);
+  }
+}
+
 TEST(Recompress, ALevelMakesADifference) {
   const Slice batch = Build(Codec::kNone, 2000);
   const BatchHeader header = *ParseBatchHeader(batch.bytes());

@@ -163,21 +163,41 @@ TEST(HasLinkedBlocks, IsAFlagOfTheLz4Frame) {
   }
 }
 
-// Seen to fail without the Bounded stream around each codec.
+constexpr Codec kCompressing[] = {Codec::kGzip, Codec::kLz4, Codec::kZstd, Codec::kSnappy};
+
+// A small record, and then `count` blank ones.
+Slice Blanks(Codec codec, int count, std::size_t bytes) {
+  const std::string zeros(bytes, '\0');
+  RecordBuilder builder({.codec = codec});
+  builder.Add({.value = "small"});
+  for (int i = 0; i < count; ++i) builder.Add({.value = zeros});
+  return builder.Build();
+}
+
 TEST(CheckRecords, BombsAreRefused) {
-  const std::string zeros(40 << 20, '\0');
-  const DecompressionLimits limits{
-      .bytes_max = 64 << 20, .bytes_always_allowed = 1 << 20, .ratio_max = 20};
-  for (Codec codec : {Codec::kGzip, Codec::kLz4, Codec::kZstd, Codec::kSnappy}) {
-    RecordBuilder builder({.codec = codec});
-    builder.Add({.value = zeros});
-    const Slice batch = builder.Build();
-    RecordReader reader(batch.bytes(), *ParseCheckedBatch(batch.bytes()), limits);
-    const auto record = reader.Next();
-    ASSERT_FALSE(record) << Name(codec);
-    EXPECT_EQ(record.error().code, ErrorCode::kInvalidArgument) << Name(codec);
-    EXPECT_EQ(Check(batch, {}, limits).verdict, BatchVerdict::kExpansion) << Name(codec);
+  for (const Codec codec : kCompressing) {
+    const Slice batch = Blanks(codec, 1, 20 << 20);
+    // Even the first pass, which reads little, sees the declared size.
+    const RecordsCheck check = Check(batch, {}, {.record_bytes_max = 1 << 20, .light_only = true});
+    EXPECT_EQ(check.verdict, BatchVerdict::kExpansion) << Name(codec);
+    EXPECT_EQ(check.bad_records, std::vector{1}) << Name(codec);
   }
+}
+
+TEST(CheckRecords, TheLimitIsOfARecordAndOnlyOfACompressedOne) {
+  const DecompressionLimits limits{.record_bytes_max = (1 << 20) + 100};
+  for (const Codec codec : kCompressing)
+    EXPECT_EQ(Check(Blanks(codec, 20, 1 << 20), {}, limits).verdict, BatchVerdict::kOk);
+  EXPECT_EQ(Check(Blanks(Codec::kNone, 1, 2 << 20), {}, limits).verdict, BatchVerdict::kOk);
+}
+
+TEST(CheckRecords, OnlyAHeavyBatchOrACancellationEndsAPassEarly) {
+  EXPECT_FALSE(Check(Blanks(Codec::kZstd, 9, 100'000), {}, {.light_only = true}).gave_up);
+  EXPECT_TRUE(Check(Blanks(Codec::kZstd, 11, 100'000), {}, {.light_only = true}).gave_up);
+  EXPECT_FALSE(Check(Blanks(Codec::kSnappy, 1, 7 << 20), {}, {.light_only = true}).gave_up);
+  EXPECT_TRUE(Check(Blanks(Codec::kSnappy, 1, 9 << 20), {}, {.light_only = true}).gave_up);
+  const std::atomic<bool> cancelled = true;
+  EXPECT_TRUE(Check(Blanks(Codec::kZstd, 1, 10), {}, {.cancelled = &cancelled}).gave_up);
 }
 
 }  // namespace
