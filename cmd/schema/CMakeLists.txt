@@ -1,7 +1,7 @@
 # Avro, Protobuf and JSON schemas. Each format's folder adds its files, as a unit of its own.
 find_package(nlohmann_json REQUIRED)
-kronika_library(kronika_schema SOURCES framing.cc json_document.cc json_parser.cc json_writer.cc schema.cc subject_name.cc text_diff.cc
-  formats/parse.cc
+kronika_library(kronika_schema SOURCES decimal_digits.cc framing.cc json_document.cc json_parser.cc json_writer.cc schema.cc
+  subject_name.cc text_diff.cc formats/parse.cc
   DEPS kronika_base)
 target_link_libraries(kronika_schema PRIVATE nlohmann_json::nlohmann_json)
 

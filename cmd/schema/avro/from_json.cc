@@ -27,6 +27,22 @@ std::optional<std::string> CodePointsToBytes(std::string_view text) {
   return bytes;
 }
 
+bool IsRawBytes(const Json& json) {
+  return json.members().size() == 1 && json[kRawBytesMember].is_string();
+}
+
+bool IsNumberText(std::string_view text) {
+  return text.find_first_not_of("0123456789+-.eE") == std::string_view::npos && CheckJson(text);
+}
+
+// A consumer sees the float nearest to 0.1 as 0.10000000149, so a double is the better branch.
+bool YieldsToDouble(const Type& branch, const Type& parent, const Json& json) {
+  return branch.kind == Kind::kFloat && json.is_number() &&
+         ReadReal<float>(json) != ReadReal<double>(json) &&
+         std::ranges::any_of(parent.branches,
+                             [](const Type* other) { return other->kind == Kind::kDouble; });
+}
+
 // Whether the branch takes this kind of JSON value at all.
 bool IsCandidate(const Type& type, const Json& json) {
   switch (type.kind) {
@@ -43,7 +59,7 @@ bool IsCandidate(const Type& type, const Json& json) {
              json.text() == "-Infinity";
     case Kind::kBytes:
     case Kind::kFixed:
-      return json.is_string() || (json.is_number() && type.decimal);
+      return json.is_string() || (IsDecimal(type) && (json.is_number() || IsRawBytes(json)));
     case Kind::kString:
     case Kind::kEnum:
       return json.is_string();
@@ -65,7 +81,8 @@ class ValueEncoder {
 
   Result<std::string> Run(const Type& type, const Json& json) {
     const bool unsized = type.kind == Kind::kBytes && IsCandidate(type, json);
-    if (unsized ? EncodeBytes(type, json, false) : Encode(type, json, {})) return std::move(out_);
+    if (unsized ? EncodeBytes(type, json, {}, false) : Encode(type, json, {}))
+      return std::move(out_);
     if (steps_left_ > 0) return failure_.path.Failure(failure_.problem);
     return Fail(ErrorCode::kInvalidArgument,
                 fmt::format("the value is more than {} levels deep or too complex; name the "
@@ -76,9 +93,10 @@ class ValueEncoder {
  private:
   struct Context {
     std::size_t depth = 0;
-    bool in_default = false;  // where a union's value has no wrapper
+    bool in_default = false;   // where a union's value has no wrapper, and a decimal is its bytes
+    bool is_inferred = false;  // within a branch that the input has not named
 
-    Context Deeper() const { return {depth + 1, in_default}; }
+    Context Deeper() const { return {depth + 1, in_default, is_inferred}; }
   };
   struct Failure {
     std::string problem;
@@ -101,10 +119,10 @@ class ValueEncoder {
         return EncodeInteger(type, json);
       case Kind::kFloat:
       case Kind::kDouble:
-        return EncodeReal(type, json);
+        return EncodeReal(type, json) && (!context.is_inferred || RequireUnrounded(type, json));
       case Kind::kBytes:
       case Kind::kFixed:
-        return EncodeBytes(type, json, type.kind == Kind::kBytes);
+        return EncodeBytes(type, json, context, type.kind == Kind::kBytes);
       case Kind::kString:
         PutSized(json.text());
         return true;
@@ -142,23 +160,48 @@ class ValueEncoder {
            Refuse(fmt::format("{:.100} is outside the range of {}", json.text(), type.Label()));
   }
 
-  bool EncodeBytes(const Type& type, const Json& json, bool sized) {
-    auto bytes = json.is_string() ? CodePointsToBytes(json.text())
-                                  : DecimalFromJson(json.text(), *type.decimal);
-    if (!bytes && json.is_string())
-      return Refuse("bytes must be a string of the characters U+0000 to U+00FF");
+  bool RequireUnrounded(const Type& type, const Json& json) {
+    if (type.kind == Kind::kFloat ? KeepsDigits<float>(json) : KeepsDigits<double>(json))
+      return true;
+    return Refuse(fmt::format("{:.100} loses digits as a {}; to round it, name the union's branch",
+                              json.text(), type.Label()));
+  }
+
+  bool EncodeBytes(const Type& type, const Json& json, Context context, bool sized) {
+    const bool is_raw = IsRawBytes(json);
+    if (IsDecimal(type) && !is_raw && !(context.in_default && json.is_string()))
+      return EncodeDecimal(type, json.text(), sized);
+    const std::string_view text = is_raw ? json[kRawBytesMember].text() : json.text();
+    if (is_raw && !Spend(text.size())) return false;
+    const auto bytes = CodePointsToBytes(text);
+    if (!bytes) return Refuse("bytes must be a string of the characters U+0000 to U+00FF");
+    return PutBytes(type, *bytes, sized);
+  }
+
+  bool EncodeDecimal(const Type& type, std::string_view text, bool sized) {
+    if (!type.decimal || !IsNumberText(text)) {
+      return Refuse(fmt::format("{}; a decimal's bytes are written as {{\"{}\": \"...\"}}",
+                                type.decimal ? Excerpt(text) + " is not a number"
+                                             : "the precision or scale is invalid or unsupported",
+                                kRawBytesMember));
+    }
+    auto bytes = DecimalFromJson(text, *type.decimal);
     if (!bytes) {
       return Refuse(fmt::format("{:.100} does not fit a decimal with precision {} and scale {}",
-                                json.text(), type.decimal->precision, type.decimal->scale));
+                                text, type.decimal->precision, type.decimal->scale));
     }
-    if (json.is_number() && bytes->size() < type.size) {
+    if (bytes->size() < type.size) {
       if (!Spend(type.size)) return false;
       bytes->insert(0, type.size - bytes->size(), ((*bytes)[0] & 0x80) != 0 ? '\xFF' : '\0');
     }
-    if (type.kind == Kind::kFixed && bytes->size() != type.size)
-      return Refuse(fmt::format("expected {} bytes, but found {}", type.size, bytes->size()));
-    if (sized) PutLong(std::ssize(*bytes));
-    out_ += *bytes;
+    return PutBytes(type, *bytes, sized);
+  }
+
+  bool PutBytes(const Type& type, std::string_view bytes, bool sized) {
+    if (type.kind == Kind::kFixed && bytes.size() != type.size)
+      return Refuse(fmt::format("expected {} bytes, but found {}", type.size, bytes.size()));
+    if (sized) PutLong(std::ssize(bytes));
+    out_ += bytes;
     return true;
   }
 
@@ -224,10 +267,11 @@ class ValueEncoder {
   bool EncodeUnion(const Type& type, const Json& json, Context context) {
     if (!Spend(type.branches.size())) return false;
     std::optional<Failure> first_failure;
-    const auto attempt = [&](std::size_t branch, const Json& value) {
+    const auto attempt = [&](std::size_t branch, const Json& value, bool is_named) {
       constexpr std::size_t kStepsOfFailure = 30;  // It formats a message.
       const std::size_t start = out_.size();
       PutLong(static_cast<std::int64_t>(branch));
+      context.is_inferred = !is_named && !context.in_default;
       if (Encode(*type.branches[branch], value, context)) return true;
       Spend(kStepsOfFailure);
       out_.resize(start);
@@ -237,10 +281,11 @@ class ValueEncoder {
     const bool may_be_wrapped = !context.in_default && json.members().size() == 1;
     for (std::size_t i = 0; may_be_wrapped && i < type.branches.size(); ++i) {
       const auto& [label, value] = json.members()[0];
-      if (type.branches[i]->HasLabel(label) && attempt(i, value)) return true;
+      if (type.branches[i]->HasLabel(label) && attempt(i, value, true)) return true;
     }
     for (std::size_t i = 0; i < type.branches.size() && steps_left_ > 0; ++i) {
-      if (IsCandidate(*type.branches[i], json) && attempt(i, json)) return true;
+      if (!context.in_default && YieldsToDouble(*type.branches[i], type, json)) continue;
+      if (IsCandidate(*type.branches[i], json) && attempt(i, json, false)) return true;
     }
     if (!first_failure)
       return Refuse(fmt::format("no branch of the union takes {}", Describe(json.kind())));

@@ -11,37 +11,10 @@
 #include <ranges>
 
 #include "base/text/parse_number.h"
+#include "cmd/schema/decimal_digits.h"
 
 namespace kronika::schema::avro {
 namespace {
-
-// The value is `digits` times ten to the power of `exponent`.
-struct DecimalDigits {
-  bool negative = false;
-  std::string digits;  // without leading or trailing zeros, so empty for zero
-  std::int64_t exponent = 0;
-};
-
-// `number` is a JSON number.
-std::optional<DecimalDigits> SplitNumber(std::string_view number) {
-  DecimalDigits out{.negative = number.starts_with('-'), .digits = {}};
-  if (out.negative) number.remove_prefix(1);
-  if (const std::size_t e = number.find_first_of("eE"); e != number.npos) {
-    const auto exponent = ParseWhole<std::int32_t>(number.substr(e + 1 + (number[e + 1] == '+')));
-    if (!exponent) return std::nullopt;
-    out.exponent = *exponent;
-    number = number.substr(0, e);
-  }
-  out.digits = number;
-  if (const std::size_t point = number.find('.'); point != number.npos) {
-    out.exponent -= static_cast<std::int64_t>(number.size() - point - 1);
-    out.digits.erase(point, 1);
-  }
-  for (; out.digits.ends_with('0'); ++out.exponent) out.digits.pop_back();
-  out.digits.erase(0, out.digits.find_first_not_of('0'));
-  if (out.digits.empty()) out.exponent = 0;
-  return out;
-}
 
 // Puts the point before the last `scale` digits.
 std::string WithPoint(std::string digits, std::size_t scale) {
@@ -93,10 +66,35 @@ std::optional<Real> ReadReal(const Json& json) {
   return value && std::isfinite(*value) ? value : std::nullopt;
 }
 
+template <std::floating_point Real>
+bool KeepsDigits(const Json& json) {
+  const auto value = ReadReal<Real>(json);
+  if (!value || !json.is_number()) return value.has_value();
+  const auto given = SplitNumber(json.text());
+  std::array<char, 800> buffer{};  // a double has up to 767 significant digits
+  const auto prints_alike = [&](auto... precision) {
+    const auto [end, error] = std::to_chars(buffer.begin(), buffer.end(), *value,
+                                            std::chars_format::scientific, precision...);
+    return error == std::errc() && SplitNumber(std::string_view(buffer.data(), end)) == given;
+  };
+  if (!given) return false;
+  // The zeros at the end of a whole number count.
+  if (json.text().find_first_of(".eE") == std::string_view::npos)
+    return prints_alike(static_cast<int>(json.text().size()));
+  return prints_alike() || prints_alike(static_cast<int>(given->digits.size()) - 1);
+}
+
+template bool KeepsDigits<float>(const Json&);
+template bool KeepsDigits<double>(const Json&);
 template std::string RealToJson(float);
 template std::string RealToJson(double);
 template std::optional<float> ReadReal(const Json&);
 template std::optional<double> ReadReal(const Json&);
+
+bool IsDecimal(const Type& type) {
+  return (type.kind == Kind::kBytes || type.kind == Kind::kFixed) &&
+         (type.logical_type == "decimal" || type.logical_type == "big-decimal");
+}
 
 std::optional<std::string> DecimalToJson(std::string_view bytes, Decimal decimal) {
   constexpr std::size_t kBytesMax = 128;  // enough for kDecimalDigitsMax

@@ -13,8 +13,12 @@
 
 namespace kronika::schema::avro {
 
-// JSON parsers refuse numbers beyond a double's range. A larger precision is treated as bytes.
+// JSON parsers refuse numbers beyond a double's range. A larger decimal has only its bytes.
 inline constexpr int kDecimalDigitsMax = 300;
+
+// The only member of the object that stands for a decimal's bytes. A plain string would be taken
+// for the number.
+inline constexpr std::string_view kRawBytesMember = "raw_bytes";
 
 // The shortest digits that read back as `value`, in Java's notation: 0.5, 3.0, 1.0E10. NaN,
 // Infinity and -Infinity become strings.
@@ -23,6 +27,12 @@ std::string RealToJson(Real value);
 // A number within the type's range, or a string with such a number or one of those three words.
 template <std::floating_point Real>
 std::optional<Real> ReadReal(const Json& json);
+// Whether ReadReal() gives a value that agrees with every digit that was written.
+template <std::floating_point Real>
+bool KeepsDigits(const Json& json);
+
+// Whether some consumer reads the type's bytes as a number. If the type has no `decimal`, we cannot.
+bool IsDecimal(const Type& type);
 
 // `bytes` is the unscaled value in big-endian two's complement. Nothing if there are none, or if
 // the value has more digits than the precision.

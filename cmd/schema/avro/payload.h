@@ -25,11 +25,11 @@ enum class Strings : bool { kAnyBytes, kUtf8 };
 // its time is proportional to the payload's size.
 Status Validate(const Type& type, Bytes payload, Strings strings);
 
-// A byte of a string that is not UTF-8 becomes a question mark.
+// Fails for a string that is not UTF-8, which JSON cannot hold.
 Result<std::string> ToJson(const Type& type, Bytes payload);
 
-// Also accepts a union's value without the name of its branch, for the first branch that fits; a
-// record without the fields that have defaults; and a decimal's bytes as a string.
+// Also accepts a union's value without the name of its branch, for the first branch that takes it
+// without rounding; a record without the fields that have defaults; and a decimal in quotes.
 Result<std::string> FromJson(const Type& type, std::string_view json);
 
 // Avro's zigzag encoding keeps the sign in the lowest bit.

@@ -107,11 +107,19 @@ class ValuePrinter {
     out_ += '}';
   }
 
-  // Each byte is the character with that code point.
   void PrintBytes(const Type& type, std::string_view bytes) {
+    if (!IsDecimal(type)) return PrintCodePoints(bytes);
     if (type.decimal) {
       if (const auto number = DecimalToJson(bytes, *type.decimal)) return Append(*number);
     }
+    out_ += '{';
+    PrintKey(kRawBytesMember);
+    PrintCodePoints(bytes);
+    out_ += '}';
+  }
+
+  // Each byte is the character with that code point.
+  void PrintCodePoints(std::string_view bytes) {
     constexpr std::string_view kHexDigits = "0123456789ABCDEF";
     out_ += '"';
     for (const char c : bytes) {
@@ -164,7 +172,7 @@ class ValuePrinter {
 }  // namespace
 
 Result<std::string> ToJson(const Type& type, Bytes payload) {
-  KRONIKA_TRY(Validate(type, payload, Strings::kAnyBytes));
+  KRONIKA_TRY(Validate(type, payload, Strings::kUtf8));
   return ValuePrinter(payload).Run(type);
 }
 

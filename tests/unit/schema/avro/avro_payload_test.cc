@@ -50,19 +50,60 @@ TEST(AvroPayload, DecimalsAreExactNumbers) {
   ExpectEncoding(type, R"({"d":1.28})", "\4\0\x80"s);
   ExpectEncoding(type, R"({"d":-1.28})", "\2\x80");
   ExpectEncoding(type, R"({"d":0.00})", "\2\0"s);
-  ExpectEncoding(type, R"({"d":""})", "\0"s);
+  ExpectEncoding(type, R"({"d":{"raw_bytes":""}})", "\0"s);
   ExpectEncoding(R"({"type":"fixed","name":"F","size":13,)" + logical, "-0.01",
                  std::string(13, '\xFF'));
   const std::string large = R"({"d":1234567890123456789012345678.91})";
   EXPECT_EQ(Rewritten(type, large), large);
   EXPECT_EQ(Rewritten(type, R"({"d":1.5e2})"), R"({"d":150.00})");
-  EXPECT_EQ(Rewritten(type, R"({"d":"\u0001"})"), R"({"d":0.01})");
+  EXPECT_EQ(Rewritten(type, R"({"d":{"raw_bytes":"\u0001"}})"), R"({"d":0.01})");
   EXPECT_EQ(Rewritten(type, R"({"d":0.125})"),
             "field d: 0.125 does not fit a decimal with precision 30 and scale 2");
   EXPECT_TRUE(Rewritten(type, R"({"d":1e28})").contains("does not fit"));
 }
 
-TEST(AvroPayload, AnInvalidDecimalIsBytes) {
+TEST(AvroPayload, ADecimalInQuotesIsThatNumber) {
+  const std::string decimal = R"({"type":"bytes","logicalType":"decimal","precision":6,"scale":2})";
+  EXPECT_EQ(Avro(decimal)->JsonToPayload(R"("12.50")", ""), "\4\xE2");
+  EXPECT_EQ(Rewritten(decimal, R"("-12")"), "-12.00");
+  const std::string optional = "[\"null\"," + decimal + "]";
+  EXPECT_EQ(Rewritten(optional, R"("19.99")"), R"({"bytes":19.99})");
+  EXPECT_EQ(Rewritten(optional, R"({"bytes":"19.99"})"), R"({"bytes":19.99})");
+  for (const char* large : {R"("10000")", R"("0.125")", R"({"bytes":"10000"})"})
+    EXPECT_TRUE(Rewritten(optional, large).contains("does not fit a decimal")) << large;
+  for (const char* other : {R"("12,50")", R"(" 1")", R"("")", R"("1e")", R"("\u0001")"})
+    EXPECT_TRUE(Rewritten(decimal, other).contains("is not a number")) << other;
+  // Bytes beyond the precision come back as they were, although they spell a number.
+  ExpectEncoding(optional, R"({"bytes":{"raw_bytes":"19.99"}})", "\2\n19.99");
+  // The specification writes a default as bytes.
+  EXPECT_EQ(Rewritten(Record(Field("d", decimal, R"(,"default":"1")")), "{}"), R"({"d":0.49})");
+}
+
+TEST(AvroPayload, NoValueIsRoundedToFitAUnion) {
+  const char* const wide = R"(["null","double","long"])";
+  const char* const reals = R"(["float","double"])";
+  const char* const narrow = R"(["null","float"])";
+  const std::string records = "[" + Record(Field("x", R"("float")"), "A") + "," +
+                              Record(Field("x", R"("double")"), "B") + "]";
+  const std::tuple<std::string, std::string, std::string> cases[] = {
+      {wide, "9007199254740993", R"({"long":9007199254740993})"},
+      {wide, "9007199254741000000", R"({"long":9007199254741000000})"},
+      {wide, "9007199254740992", R"({"double":9.007199254740992E15})"},
+      {wide, "0.10000000000000001", R"({"double":0.1})"},
+      {wide, "0", R"({"double":0.0})"},
+      {reals, "0.123456789012", R"({"double":0.123456789012})"},
+      {reals, "0.1", R"({"double":0.1})"},
+      {reals, "0.5", R"({"float":0.5})"},
+      {reals, R"("NaN")", R"({"float":"NaN"})"},
+      {narrow, "0.1", R"({"float":0.1})"},
+      {narrow, "16777217",
+       "16777217 loses digits as a float; to round it, name the union's branch"},
+      {narrow, R"({"float":16777217})", R"({"float":1.6777216E7})"},
+      {records, R"({"x":0.123456789012})", R"({"B":{"x":0.123456789012}})"}};
+  for (const auto& [type, json, shown] : cases) EXPECT_EQ(Rewritten(type, json), shown) << json;
+}
+
+TEST(AvroPayload, AnInvalidDecimalHasOnlyItsBytes) {
   const auto fixed = [](const std::string& attributes) {
     return R"({"type":"fixed","name":"F","size":3,"logicalType":"decimal",)" + attributes + "}";
   };
@@ -71,8 +112,10 @@ TEST(AvroPayload, AnInvalidDecimalIsBytes) {
   ExpectEncoding(fixed(R"("precision":6)"), "65", bytes);
   for (const char* invalid : {R"("precision":6,"scale":"2")", R"("precision":6,"scale":2.0)",
                               R"("precision":6,"scale":null)", R"("precision":"6")",
-                              R"("precision":1,"scale":2)", R"("precision":7,"scale":2)"})
-    ExpectEncoding(fixed(invalid), R"("\u0000\u0000A")", bytes);
+                              R"("precision":1,"scale":2)", R"("precision":7,"scale":2)"}) {
+    ExpectEncoding(fixed(invalid), R"({"raw_bytes":"\u0000\u0000A"})", bytes);
+    EXPECT_TRUE(Rewritten(fixed(invalid), R"("1.5")").contains("invalid or unsupported"));
+  }
 }
 
 TEST(AvroPayload, InputMayOmitWrappersAndDefaults) {
@@ -122,7 +165,7 @@ TEST(AvroPayload, RefusesWhatIsNotExactlyOneValue) {
   EXPECT_EQ(Avro(ints)->PayloadToJson(AsBytes("\1\2\2\2\4\0"s)), "[1,2]");
 }
 
-TEST(AvroPayload, AStringThatIsNotUtf8IsInvalidButCanBeShown) {
+TEST(AvroPayload, AStringThatIsNotUtf8IsInvalid) {
   const Parsed schema = Avro(Record(Field("s", R"("string")") + "," + Field("d", R"("double")")));
   for (std::size_t size = 1; size < 20; ++size) {
     for (std::size_t bad = 0; bad < size; ++bad) {
@@ -135,7 +178,7 @@ TEST(AvroPayload, AStringThatIsNotUtf8IsInvalidButCanBeShown) {
     }
   }
   EXPECT_FALSE(Avro(R"("string")")->Validate(AsBytes("\4a\xFF")));
-  EXPECT_EQ(Avro(R"("string")")->PayloadToJson(AsBytes("\4a\xFF")), R"("a?")");
+  EXPECT_FALSE(Avro(R"("string")")->PayloadToJson(AsBytes("\4a\xFF")));
 }
 
 TEST(AvroPayload, WorkIsBoundedByThePayload) {
