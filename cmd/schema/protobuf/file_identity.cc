@@ -52,16 +52,18 @@ bool HasConfluentsLayout(const std::vector<TextLine>& lines) {
   return has_nested;
 }
 
-// Go's serializer puts an empty line between any two statements, even between fields.
+// Go's serializer puts an empty line between any two statements, even between fields, and no map
+// behind a nested message. A source file in that layout cannot be distinguished.
 bool HasGosLayout(const std::vector<TextLine>& lines) {
-  bool separates_fields = false;
+  std::set<std::size_t> scopes;  // the indents of the open scopes that have had a message
   for (std::size_t at = 1; at < lines.size(); ++at) {
-    const std::string_view words = lines[at].words;
-    if (!lines[at - 1].words.ends_with(';') || words == "}") continue;
-    if (!lines[at].follows_gap) return false;
-    separates_fields = separates_fields || (words.contains(" = ") && !words.starts_with("option "));
+    const TextLine& line = lines[at];
+    if (lines[at - 1].words.ends_with(';') && line.words != "}" && !line.follows_gap) return false;
+    scopes.erase(scopes.upper_bound(line.indent), scopes.end());
+    if (line.words.starts_with("map<") && scopes.contains(line.indent)) return false;
+    if (line.words.starts_with("message ")) scopes.insert(line.indent);
   }
-  return separates_fields;
+  return lines.size() > 1 && lines.front().words.ends_with("\";");
 }
 
 DeclarationOrder OrderFor(Normalization normalization) {
@@ -103,7 +105,8 @@ Numbering FileIdentity::NumberingOfSender(Normalization normalization) const {
 PrintStyle FileIdentity::StyleToStore(Normalization normalization) const {
   PrintStyle style{.order = OrderFor(normalization), .entries = MapEntries::kPlaceholders};
   // Placeholders would be a guess, which could mislead readers that are right without them.
-  if (printer_ == Printer::kGo || (normalization == Normalization::kByClient && !states_indexes_))
+  if (printer_ != Printer::kOther ||
+      (normalization == Normalization::kByClient && !states_indexes_))
     style.entries = MapEntries::kImplied;
   if (NumberingOfSender(normalization) == Numbering::kWithoutMaps)
     style.entries = MapEntries::kLast;
@@ -111,10 +114,9 @@ PrintStyle FileIdentity::StyleToStore(Normalization normalization) const {
 }
 
 std::string FileIdentity::TextToStore(Normalization normalization) const {
-  if (normalization == Normalization::kNone) return canonical_text_;
   // Our layout would claim that the source file has its maps first.
-  if (normalization == Normalization::kByClient && !confluents_text_.empty())
-    return confluents_text_;
+  if (!confluents_text_.empty()) return confluents_text_;
+  if (normalization == Normalization::kNone) return canonical_text_;
   return PrintProtoFile(file_, StyleToStore(normalization));
 }
 
@@ -150,10 +152,11 @@ Likeness FileIdentity::LikenessOf(const FileIdentity& stored, Normalization norm
     return is_whole ? Likeness::kEquivalent : Likeness::kApproximate;
   const bool found_by_confluent =
       stored.is_ambiguous_ ? normalized || !states_indexes_ : normalized && !states_indexes_;
-  // Release 0.4.0 counted in every text as protoc does, and stored no placeholders.
-  const bool found_earlier =
-      !stored.has_placeholders_ && indexes_.Positions(Numbering::kDescriptor) ==
-                                       stored.indexes_.Positions(Numbering::kDescriptor);
+  // Release 0.4.0 stored no placeholders. Confluent's text is read as it stands, so code that counts
+  // otherwise must not get its id.
+  const bool found_earlier = !stored.has_placeholders_ && stored.confluents_text_.empty() &&
+                             indexes_.Positions(Numbering::kDescriptor) ==
+                                 stored.indexes_.Positions(Numbering::kDescriptor);
   return found_by_confluent || found_earlier ? Likeness::kApproximate : Likeness::kDifferent;
 }
 

@@ -4,7 +4,7 @@
 //
 // A text is *ambiguous* if clients that count in it get other indexes than protoc. Release 0.4.0
 // and other registries store such texts. We do for groups; for a source file that is sent with
-// `normalize`, because its producers may count in either way; and for the text of Go's serializer.
+// `normalize`, because its producers may count in either way; and for a printer's text.
 //
 // Any thread.
 #pragma once

@@ -84,6 +84,32 @@ Result<const pb::Descriptor*> MessageIndexes::Take(std::string_view& payload,
   return scopes_[scope].type;
 }
 
+std::vector<const pb::Descriptor*> MessageIndexes::TakeCandidates(std::string_view& payload) const {
+  const auto count = TakeIndex(payload);
+  if (!count) return {};
+  std::vector<std::size_t> candidates = {0};
+  for (std::size_t level = 0; level < std::max<std::size_t>(*count, 1); ++level) {
+    const auto index = *count == 0 ? count : TakeIndex(payload);
+    if (!index || candidates.empty()) return {};
+    for (const std::size_t scope : std::exchange(candidates, {})) {
+      const auto& members = MembersOf(scope, Numbering::kDescriptor);
+      if (*index >= members.size()) continue;
+      // The message with the index among the declared ones is the last that can be meant.
+      const auto& declared = MembersOf(scope, Numbering::kWithoutMaps);
+      const std::size_t counted = members[*index];
+      if (scopes_[counted].is_implied && !scopes_[counted].type->options().map_entry())
+        candidates.push_back(counted);
+      for (auto at = std::ranges::lower_bound(declared, counted);
+           at != declared.end() && std::cmp_less_equal(at - declared.begin(), *index); ++at)
+        candidates.push_back(*at);
+    }
+  }
+  std::vector<const pb::Descriptor*> types;
+  types.reserve(candidates.size());
+  for (const std::size_t scope : candidates) types.push_back(scopes_[scope].type);
+  return types;
+}
+
 std::string MessageIndexes::Encode(const pb::Descriptor& type, Numbering numbering) const {
   std::deque<const pb::Descriptor*> path;
   for (const auto* level = &type; level != nullptr; level = level->containing_type())

@@ -41,6 +41,9 @@ class MessageIndexes {
 
   // Removes the indexes from the front of `payload`. Fails with kInvalidArgument.
   Result<const pb::Descriptor*> Take(std::string_view& payload, Numbering numbering) const;
+  // The same for a sender that may have counted any of the maps and groups that precede a message.
+  // Returns each type that it can have meant, or none.
+  std::vector<const pb::Descriptor*> TakeCandidates(std::string_view& payload) const;
   // `type` is a message of the file.
   std::string Encode(const pb::Descriptor& type, Numbering numbering) const;
 

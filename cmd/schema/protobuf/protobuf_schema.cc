@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "base/buffer.h"
 #include "base/text/base64.h"
@@ -27,6 +28,33 @@ namespace kronika::schema {
 namespace {
 
 constexpr std::string_view kFirstMessage("\0", 1);  // as message indexes
+
+// Each costs a pass over the payload.
+constexpr std::size_t kCandidatesMax = 32;
+
+using MessageTypes = std::vector<const pb::Descriptor*>;
+
+// If the bytes fit none, the first one is returned, so that its check names the fault.
+MessageTypes BestFits(const PayloadChecker& checker, const MessageTypes& candidates,
+                      std::string_view bytes) {
+  MessageTypes best;
+  auto best_fit = PayloadChecker::Fit::kWithUnknownFields;
+  for (const pb::Descriptor* type : candidates) {
+    const PayloadChecker::Fit fit = checker.FitOf(*type, bytes);
+    if (fit < best_fit) continue;
+    if (std::exchange(best_fit, fit) < fit) best.clear();
+    best.push_back(type);
+  }
+  return best.empty() ? MessageTypes{candidates.front()} : best;
+}
+
+std::unexpected<Error> Ambiguity(const MessageTypes& types) {
+  return Fail(ErrorCode::kInvalidArgument,
+              RealNames(fmt::format("the message type is ambiguous: it can be {} or {}, because "
+                                    "producers count the map or group before them differently; "
+                                    "soft-delete this version, and register its source file",
+                                    types[0]->full_name(), types[1]->full_name())));
+}
 
 // Confluent's clients take the messages of a file that only re-exports another from that one.
 std::optional<MessageIndexes> ReexportedMessages(const pb::FileDescriptor& file) {
@@ -141,8 +169,8 @@ class ProtobufSchema final : public Schema {
     if (first_message_ && bytes.starts_with(kFirstMessage) &&
         first_message_->Accepts(bytes.substr(kFirstMessage.size())))
       return {};
-    KRONIKA_ASSIGN(const pb::Descriptor* type, TakeMessageType(bytes));
-    KRONIKA_TRY(pool_.checker().Check(*type, bytes, PayloadChecker::AnyValues::kBytes));
+    KRONIKA_ASSIGN(const MessageTypes types, TakeBestTypes(bytes));
+    KRONIKA_TRY(pool_.checker().Check(*types.front(), bytes, PayloadChecker::AnyValues::kBytes));
     return {};
   }
 
@@ -155,7 +183,11 @@ class ProtobufSchema final : public Schema {
   Result<std::string> JsonToPayload(std::string_view json, std::string_view name) const override {
     KRONIKA_ASSIGN(const pb::Descriptor* type, FindMessageType(name));
     KRONIKA_ASSIGN(const std::string bytes, JsonToMessage(pool_, *type, json));
-    return indexes().Encode(*type, identity_.numbering()) + bytes;
+    std::string payload = indexes().Encode(*type, identity_.numbering()) + bytes;
+    // What is written must be readable.
+    std::string_view written = payload;
+    KRONIKA_TRY(TakeMessageType(written));
+    return payload;
   }
 
  private:
@@ -165,18 +197,29 @@ class ProtobufSchema final : public Schema {
     return ImportedMembersOf(pool_.file(), indexes().file());
   }
 
-  // Another numbering wins if the schema's own names no type, or if the text is ambiguous and the
-  // data fits the other type better.
-  Result<const pb::Descriptor*> TakeMessageType(std::string_view& payload) const {
+  // The types that fit the data best, among those that its indexes can name. There are several
+  // only if the text is ambiguous.
+  Result<MessageTypes> TakeBestTypes(std::string_view& payload) const {
     std::string_view rest = payload;
-    auto type = indexes().Take(payload, identity_.numbering());
-    if (type && !identity_.is_ambiguous()) return type;
-    const bool by_text = identity_.numbering() == Numbering::kText;
-    auto other = indexes().Take(rest, by_text ? Numbering::kDescriptor : Numbering::kWithoutMaps);
-    if (!other || (type && *type == *other)) return type;
-    payload = rest;
-    const PayloadChecker& checker = pool_.checker();
-    return !type || checker.FitOf(**other, rest) > checker.FitOf(**type, rest) ? other : type;
+    if (!identity_.is_ambiguous()) {
+      auto type = indexes().Take(payload, identity_.numbering());
+      if (type) return MessageTypes{*type};
+      const auto other = indexes().Take(rest, Numbering::kWithoutMaps);
+      if (!other) return std::unexpected(type.error());
+      payload = rest;
+      return MessageTypes{*other};
+    }
+    const MessageTypes candidates = indexes().TakeCandidates(payload);
+    if (candidates.empty())
+      return std::unexpected(indexes().Take(rest, identity_.numbering()).error());
+    if (candidates.size() > kCandidatesMax) return Ambiguity(candidates);
+    return candidates.size() == 1 ? candidates : BestFits(pool_.checker(), candidates, payload);
+  }
+
+  Result<const pb::Descriptor*> TakeMessageType(std::string_view& payload) const {
+    KRONIKA_ASSIGN(const MessageTypes types, TakeBestTypes(payload));
+    if (types.size() > 1) return Ambiguity(types);
+    return types.front();
   }
 
   // `name` may lack the package.

@@ -232,6 +232,26 @@ TEST_F(RegistryProtobuf, GosTextGetsNoPlaceholderBecauseItsIndexesAreUnknown) {
   EXPECT_EQ(IndexInText(2), 1);
 }
 
+TEST_F(RegistryProtobuf, GosTextOfAMessageWithOneFieldGetsNoPlaceholder) {
+  EXPECT_EQ(Add(fmt::format("syntax = \"proto3\";\n\npackage shop;\n\nmessage Order {{\n  {}\n\n"
+                            "  message Created {{\n    string id = 1;\n  }}\n}}\n",
+                            kLabels)),
+            1);
+  EXPECT_EQ(IndexInText(1), 0);
+}
+
+TEST_F(RegistryProtobuf, ConfluentsTextGetsNoPlaceholderBecauseItsIndexesAreUnknown) {
+  const std::string text = ConfluentsOrder("  bool paid = 2;\n");
+  EXPECT_EQ(Add(text), 1);
+  EXPECT_EQ(IndexInText(1), 0);
+  const std::string fields = fmt::format("bool paid = 2; {}", kLabels);
+  EXPECT_EQ(Find(DescriptorOf(Order(kCreated, fields))), 1);
+  EXPECT_EQ(Find(DescriptorOf(Order(fields, kCreated))), 40403);
+  // A version that has a placeholder keeps its id.
+  EXPECT_EQ(Add(Order(fields, kCreated), "", "t"), 2);
+  EXPECT_EQ(Add(text, "", "t"), 2);
+}
+
 TEST_F(RegistryProtobuf, ATextWhoseMapsAClientHasMovedFindsItsSourceFile) {
   const std::string fields = fmt::format("bool paid = 2; {}", kLabels);
   EXPECT_EQ(Add(Order(kCreated, fields)), 1);
@@ -313,7 +333,7 @@ TEST_F(RegistryProtobuf, ConfluentsTextServesGeneratedCodeOnlyIfTheyCountAlike) 
   EXPECT_EQ(Add(Order(kCreated, kLabels)), 1);
   EXPECT_EQ(Add(DescriptorOf(Order(kCreated, kLabels))), 1);
   EXPECT_EQ(Add(JavasOrder(), "?normalize=true"), 1);
-  EXPECT_EQ(Find(JavasOrder()), 1) << "as in release 0.4.0";
+  EXPECT_EQ(Find(JavasOrder()), 40403) << "its records would be misread";
   const std::string descriptor = DescriptorOf(Order(kLabels, kCreated));
   EXPECT_EQ(Find(descriptor, "?normalize=true"), 1) << "as in Confluent's registry";
   EXPECT_EQ(Add(descriptor, "?normalize=true"), 2);
@@ -332,8 +352,8 @@ TEST_F(RegistryProtobuf, OnlyConfluentsLayoutIsCountedAsItStands) {
   const auto index_with = [&](std::string_view last_lines) {
     std::string text = ConfluentsOrder();
     Store(++id, text.insert(text.size() - 2, last_lines));
-    return parsed.Stored(state, {.id = id}).value()->JsonToPayload("{}", "Order.Created")->back() /
-           2;
+    const SchemaPtr stored = parsed.Stored(state, {.id = id}).value();
+    return stored->JsonToPayload(R"({"id":"x"})", "Order.Created").value().at(2) / 2;
   };
   EXPECT_EQ(index_with("  message B {\n    bool b = 1 [json_name = \"a // b\"];\n  }\n"), 0);
   for (const char* lines : {"  // A comment.\n", "\n  message B {}\n", "  bool b = 2;\n",

@@ -78,17 +78,24 @@ message Order {
 }
 )";
 
+constexpr std::string_view kTie =
+    "the message type is ambiguous: it can be Order.Created or Order.Cancelled";
+
 TEST_F(ProtobufPayloadTest, RecordsOfAnAmbiguousTextAreReadByWhatFits) {
   schema_ = Read(kAmbiguous, Origin::kStored);
   EXPECT_EQ(NameOf("\4\0\0"s), "Order.Created");
   EXPECT_EQ(NameOf("\4\0\4"s), "Order.Cancelled");
-  EXPECT_EQ(NameOf("\4\0\2\x0a\1x"s), "Order.Created");  // both fit
+  const std::string both_fit = "\4\0\2\x0a\1x"s;
+  EXPECT_TRUE(ToJson(both_fit).starts_with(kTie)) << ToJson(both_fit);
+  EXPECT_TRUE(NameOf(both_fit).starts_with(kTie));
+  EXPECT_EQ(Problem(both_fit), "");
   EXPECT_EQ(ToJson("\4\0\2\x0a\1x\x10\7"s), R"({"reason":"x","code":7})");
   EXPECT_EQ(Problem("\4\0\2\x08\1"s).substr(0, 22), "Order.Created.customer");
-  EXPECT_EQ(schema_->JsonToPayload("{}", "Order.Created"), "\4\0\2"s);
+  EXPECT_TRUE(Text(schema_->JsonToPayload("{}", "Order.Created")).starts_with(kTie));
+  EXPECT_EQ(schema_->JsonToPayload("{}", "Order.Cancelled"), "\4\0\4"s);
   // So is a source file that was imported.
   schema_ = Read("// Orders.\n" + std::string(kAmbiguous), Origin::kStored);
-  EXPECT_EQ(NameOf("\4\0\2\x0a\1x"s), "Order.Created");
+  EXPECT_TRUE(NameOf(both_fit).starts_with(kTie));
   // A new schema has only one reading.
   schema_ = Read(kAmbiguous);
   EXPECT_EQ(NameOf("\4\0\2\x0a\1x\x10\7"s), "Order.Created");
@@ -101,11 +108,24 @@ TEST_F(ProtobufPayloadTest, AnotherRegistrysTextIsCountedAsItStands) {
   for (const auto& each : {stored, Read(*stored->SerializedText())}) {
     schema_ = each;
     EXPECT_EQ(NameOf("\4\0\0"s), "Order.Created");
-    EXPECT_EQ(NameOf("\4\0\2\x0a\1x"s), "Order.Cancelled");
-    EXPECT_EQ(schema_->JsonToPayload("{}", "Order.Cancelled"), "\4\0\2"s);
+    EXPECT_EQ(NameOf("\4\0\2\x10\7"s), "Order.Cancelled");
+    EXPECT_EQ(schema_->JsonToPayload(R"({"code":7})", "Order.Cancelled"), "\4\0\2\x10\7"s);
   }
   schema_ = stored;
   EXPECT_EQ(NameOf("\4\0\4"s), "Order.Cancelled");  // by a serializer that counts the entry
+  EXPECT_TRUE(NameOf("\4\0\2\x0a\1x"s).starts_with(kTie));
+}
+
+// The source file may have had any of the maps before the message.
+TEST_F(ProtobufPayloadTest, APrinterMayHaveMovedOnlySomeOfTheMaps) {
+  schema_ = Read(R"(syntax = "proto3"; message M {
+      map<string, bool> x = 1; map<string, bool> y = 2;
+      message A { bool a = 1; } message B { bool b = 2; } message C { bool c = 3; } })",
+                 Origin::kStored);
+  EXPECT_EQ(NameOf("\4\0\4\x08\1"s), "M.A");
+  EXPECT_EQ(NameOf("\4\0\4\x10\1"s), "M.B");
+  EXPECT_EQ(NameOf("\4\0\4\x18\1"s), "M.C");
+  EXPECT_EQ(NameOf("\4\0\x0a"s), "M has no message with the index 5");
 }
 
 TEST_F(ProtobufPayloadTest, AFileThatOnlyReexportsAnotherHasItsMessages) {
