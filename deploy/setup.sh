@@ -20,7 +20,7 @@ build_needs="
   libgrpc++-dev libabsl-dev libprotobuf-dev libprotoc-dev protobuf-compiler=protoc protobuf-compiler-grpc
   librocksdb-dev liburing-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libcli11-dev nlohmann-json3-dev
   libisal-dev libzstd-dev liblz4-dev libsnappy-dev zlib1g-dev libssl-dev libjose-dev libjansson-dev libre2-dev libjemalloc-dev
-  libcurl4-openssl-dev libpugixml-dev libkrb5-dev ca-certificates
+  libcurl4-openssl-dev libpugixml-dev libvalijson-dev libkrb5-dev ca-certificates
 "
 test_needs="
   libgtest-dev librapidcheck-dev libbenchmark-dev librdkafka-dev
@@ -38,7 +38,7 @@ optional_needs="
   iproute2=ip nftables=nft vde-switch|vde2=vde_switch vde-wirefilter|vde2=wirefilter
   debootstrap buildah umoci runc=runc
   krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit python3-gssapi
-  python3-snappy python3-lz4 python3-zstandard python3-venv shellcheck=shellcheck
+  json-schema-test-suite python3-snappy python3-lz4 python3-zstandard python3-venv shellcheck=shellcheck
   chromium=chromium chromium-driver=chromedriver zsh=zsh fish=fish man-db=man mold=mold
 "
 

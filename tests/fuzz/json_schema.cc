@@ -1,5 +1,7 @@
 // Fuzz target: two JSON Schemas, separated by a line feed; the second may refer to the first as
 // "first". Every schema reads itself, and comparisons end with findings in UTF-8 or at their limit.
+// The second text is also validated as a payload of the first.
+#include "base/buffer.h"
 #include "base/check.h"
 #include "base/text/utf8.h"
 #include "cmd/schema/schema.h"
@@ -37,6 +39,8 @@ void Run(std::string_view input) {
       schema::Parse({schema::Format::kJson, input.substr(0, end), {}, schema::Origin::kStored});
   if (!first) return;
   Compare(**first, **first);
+  const Status valid = (*first)->Validate(AsBytes(input.substr(end)));
+  KRONIKA_CHECK(valid || !valid.error().text.starts_with("the validator failed"));
   const schema::Reference references[] = {{"first", *first}};
   const auto second = schema::Parse({schema::Format::kJson, input.substr(end), references});
   if (!second) return;

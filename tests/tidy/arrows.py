@@ -66,6 +66,8 @@ HEAVY = {
     "MIT Kerberos": (r"gssapi/|krb5/|base/crypto/gss_library", ("base/crypto/gss_library.h", "base/crypto/gss_library.cc",
                                                                 "base/crypto/kerberos.cc")),
     "pugixml": (r"pugi", ("base/objects/s3_documents.cc",)),
+    "Valijson": (r"valijson/|cmd/schema/json/valijson_adapter", ("cmd/schema/json/valijson_adapter.h",
+                                                                 "cmd/schema/json/payload_validator.cc")),
     "liburing": (r"liburing", ("base/disk/uring.h",)),
 }
 HEAVY_REASON = "its headers cost seconds in every file that includes them; include our wrapper instead"

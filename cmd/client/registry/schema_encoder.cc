@@ -27,6 +27,9 @@ Result<SchemaEncoder> SchemaEncoder::Fetch(SchemaCache& schemas, const SchemaCho
 Result<std::string> SchemaEncoder::Encode(std::string_view json, std::string_view message) const {
   const auto payload = schema_->JsonToPayload(json, message);
   if (payload) return schema::Frame(id_, *payload);
+  if (payload.error().code == ErrorCode::kUnsupported)
+    return Fail(ErrorCode::kInvalidArgument, payload.error().text,
+                "schema " + schema::Describe(id_));
   return Fail(ErrorCode::kInvalidArgument,
               fmt::format("the {} does not match schema {}: {}", part_, schema::Describe(id_),
                           payload.error().Describe()));

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <mutex>
 #include <set>
 
 #include "base/buffer.h"
@@ -12,6 +13,7 @@
 #include "base/text/split.h"
 #include "base/text/utf8.h"
 #include "cmd/schema/json/node_builder.h"
+#include "cmd/schema/json/payload_validator.h"
 #include "cmd/schema/json/subset_prover.h"
 #include "cmd/schema/json_document.h"
 #include "cmd/schema/json_writer.h"
@@ -20,7 +22,7 @@ namespace kronika::schema {
 namespace {
 
 constexpr std::size_t kDocumentsBytesMax = 4 * kSchemaBytesMax;
-// Of a payload that is converted, and so becomes a document in memory.
+// A payload becomes a document in memory.
 constexpr JsonLimits kPayloadLimits{.bytes_max = std::size_t{4} << 20};
 
 // As Java's BigDecimal prints it: all digits are kept, and there is an exponent only if the number
@@ -126,23 +128,43 @@ class JsonSchema final : public Schema {
   }
 
   Status Validate(std::span<const std::byte> payload) const override {
-    return CheckJson(AsText(payload), {.bytes_max = payload.size()});
+    KRONIKA_TRY(ParseValid(AsText(payload)));
+    return {};
   }
 
   Result<std::string> PayloadToJson(std::span<const std::byte> payload) const override {
-    return JsonToPayload(AsText(payload), "");
+    KRONIKA_ASSIGN(const Json value, ParseJson(AsText(payload), kPayloadLimits));
+    return CompactJson(value);
   }
 
   Result<std::string> JsonToPayload(std::string_view text, std::string_view) const override {
-    KRONIKA_ASSIGN(const Json value, ParseJson(text, kPayloadLimits));
+    KRONIKA_ASSIGN(const Json value, ParseValid(text));
     return CompactJson(value);
   }
 
  private:
+  Result<json::PayloadValidator> CompileValidator() const {
+    // As a new schema, since a stored one's malformed keywords would be ignored.
+    auto validator = BuildNodes(Origin::kNew).and_then(json::PayloadValidator::Compile);
+    if (validator) return validator;
+    return Fail(ErrorCode::kUnsupported,
+                "no value can be validated with this JSON Schema: " + validator.error().text);
+  }
+
+  Result<Json> ParseValid(std::string_view text) const {
+    std::call_once(validator_compiled_, [&] { validator_ = CompileValidator(); });
+    KRONIKA_TRY(*validator_);
+    KRONIKA_ASSIGN(Json value, ParseJson(text, kPayloadLimits));
+    KRONIKA_TRY((*validator_)->Validate(value, text.size()));
+    return value;
+  }
+
   const Json document_;
   const std::string canonical_text_;
   const bool is_respelled_;  // the canonical text has other digits than the document
   const std::vector<Reference> references_;
+  mutable std::once_flag validator_compiled_;
+  mutable std::optional<Result<json::PayloadValidator>> validator_;
 };
 
 }  // namespace

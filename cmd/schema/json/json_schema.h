@@ -1,6 +1,7 @@
 // JSON Schemas of the drafts 4 to 2020-12 (decision 0075).
 //
-// A payload is JSON text. It is only checked for being well-formed, not against the schema.
+// A payload is JSON text. Validating or writing one fails with kUnsupported if a part of the schema
+// cannot be checked (decision 0102). Reading one needs only well-formed JSON.
 //
 // Pure; any thread.
 #pragma once

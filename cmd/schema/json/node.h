@@ -18,6 +18,9 @@
 
 namespace kronika::schema::json {
 
+// The last two are for a schema without a known $schema, whose keywords may be of any draft.
+enum class Draft : std::uint8_t { k4, k6, k7, k2019, k2020, kUnnamed, kUnknown };
+
 // A set of kinds of values. The type "number" is kInteger and kFraction.
 using Types = std::uint8_t;
 inline constexpr Types kNull = 1;
@@ -110,6 +113,7 @@ struct Node : Assertions {
   const Node* property_names = nullptr;
   const Node* unevaluated_properties = nullptr;
 
+  Draft draft = Draft::kUnnamed;
   bool has_default = false;
   std::size_t index = 0;  // among the nodes of its schema
   // Its place, for messages: the path of `parent`, then `step`.

@@ -19,28 +19,6 @@ constexpr std::size_t kNodesMax = 50'000;
 // A $ref can lead into a value of `const` or `enum`, whose parts then count again.
 constexpr std::size_t kLiteralBytesMax = 4 * kSchemaBytesMax;
 
-Number NumberOf(const Json& number) {
-  return std::strtold(std::string(number.text()).c_str(), nullptr);
-}
-
-std::string KeyOf(const Json& value) {
-  if (value.is_number()) {
-    const Number number = NumberOf(value) + 0;  // the sum has no -0
-    // The decimal digits of extreme numbers take long to compute.
-    const bool is_extreme =
-        std::isnormal(number) ? std::abs(std::ilogb(number)) > 100 : number != 0;
-    return is_extreme ? fmt::format("{:a}", number) : fmt::format("{}", number);
-  }
-  if (!value.is_array() && !value.is_object()) return CompactJson(value);
-  std::vector<std::string> parts;
-  for (const Json& item : value.items()) parts.push_back(KeyOf(item));
-  if (value.is_array()) return fmt::format("[{}]", fmt::join(parts, ","));
-  for (const auto& [name, member] : value.members())
-    parts.push_back(QuoteJson(name) + ":" + KeyOf(member));
-  std::ranges::sort(parts);
-  return fmt::format("{{{}}}", fmt::join(parts, ","));
-}
-
 Literal LiteralOf(const Json& value) {
   Literal out{.key = KeyOf(value), .type = value.is_bool() ? kBoolean : kNull, .value = &value};
   if (value.is_number()) {
@@ -191,6 +169,7 @@ class NodeBuilder {
                            Describe(at_.json->kind())));
       return;
     }
+    node_->draft = at_.resource->draft;
     node_->has_default = Find("default") != nullptr;
     // Before 2019-09, the keywords beside a $ref do not count.
     if (ReadRef("$ref", Draft::k4) && at_.resource->draft < Draft::k2019) return;
@@ -325,7 +304,7 @@ class NodeBuilder {
     const Draft draft = at_.resource->draft;
     for (const std::string_view keyword :
          {"dependencies", "dependentRequired", "dependentSchemas"}) {
-      if (draft != Draft::kUnnamed && (keyword == "dependencies") != (draft < Draft::k2019))
+      if (draft < Draft::kUnnamed && (keyword == "dependencies") != (draft < Draft::k2019))
         continue;
       const Json* map = Expect(keyword, Json::Kind::kObject);
       if (map == nullptr) continue;
@@ -387,6 +366,28 @@ class NodeBuilder {
 };
 
 }  // namespace
+
+Number NumberOf(const Json& number) {
+  return std::strtold(std::string(number.text()).c_str(), nullptr);
+}
+
+std::string KeyOf(const Json& value) {
+  if (value.is_number()) {
+    const Number number = NumberOf(value) + 0;  // the sum has no -0
+    // The decimal digits of extreme numbers take long to compute.
+    const bool is_extreme =
+        std::isnormal(number) ? std::abs(std::ilogb(number)) > 100 : number != 0;
+    return is_extreme ? fmt::format("{:a}", number) : fmt::format("{}", number);
+  }
+  if (!value.is_array() && !value.is_object()) return CompactJson(value);
+  std::vector<std::string> parts;
+  for (const Json& item : value.items()) parts.push_back(KeyOf(item));
+  if (value.is_array()) return fmt::format("[{}]", fmt::join(parts, ","));
+  for (const auto& [name, member] : value.members())
+    parts.push_back(QuoteJson(name) + ":" + KeyOf(member));
+  std::ranges::sort(parts);
+  return fmt::format("{{{}}}", fmt::join(parts, ","));
+}
 
 std::string PathOf(const Node& node) {
   return node.parent ? PathOf(*node.parent) + node.step : node.step;

@@ -15,6 +15,10 @@ namespace kronika::schema::json {
 // The first node is the root.
 using Nodes = std::deque<Node>;
 
+Number NumberOf(const Json& number);
+// A value's JSON text, the same for equal values.
+std::string KeyOf(const Json& value);
+
 // In a new schema, a malformed keyword, a $ref without a target and a $ref that leads back to
 // itself fail with kInvalidArgument. In a stored one the keyword is ignored and the $ref is opaque.
 Result<Nodes> BuildNodes(Located root, RefResolver& resolver, Origin origin);

@@ -32,7 +32,8 @@ Draft DraftOf(const Json& json, Draft inherited) {
   for (const auto& [part, draft] : kDrafts) {
     if (named.contains(part)) return draft;
   }
-  return inherited;
+  // That URI stands for the latest draft.
+  return named.empty() || named.contains("://json-schema.org/schema") ? inherited : Draft::kUnknown;
 }
 
 std::string_view WithoutFragment(std::string_view uri) {

@@ -14,12 +14,10 @@
 #include <unordered_map>
 
 #include "base/result.h"
+#include "cmd/schema/json/node.h"
 #include "cmd/schema/json_document.h"
 
 namespace kronika::schema::json {
-
-// kUnnamed is for a schema without a known $schema, whose keywords may be of any draft.
-enum class Draft : std::uint8_t { k4, k6, k7, k2019, k2020, kUnnamed };
 
 struct Resource {
   std::string uri;

@@ -7,6 +7,7 @@ from typing import ClassVar
 from uuid import UUID
 
 from registry_fixture import RegistryTest, record
+from schema_clients import PYTHON, needs_python
 
 # isort: split
 import manual
@@ -104,6 +105,25 @@ class Commands(CommandTest):
                 message = " --value-message Order" if kind == "protobuf" else ""
                 self.kronika(f"topic produce {topic} --value-schema latest{message}", '{"price": {"cents": 5}}\n\n')
                 self.assertEqual('{"price":{"cents":5}}\n', self.kronika(f"topic consume {topic} --decode").stdout)
+
+    @needs_python
+    def test_fastavro_reads_the_numbers_that_were_typed(self):
+        schema = record({"name": "price", "type": {"type": "bytes", "logicalType": "decimal", "precision": 6, "scale": 2}},
+                        {"name": "count", "type": ["null", "double", "long"]}, {"name": "share", "type": ["float", "double"]})
+        topic, _ = self.new_topic(schema)
+        typed = '{"price": "12.50", "count": 9007199254740993, "share": 0.123456789012}'
+        self.kronika(f"topic produce {topic} --value-schema latest", typed)
+        refused = self.kronika(f"topic produce {topic} --value-schema latest", typed.replace("12.", "12345."), 1)
+        self.assertIn("precision 6", refused.stderr)
+        read = ("import base64, fastavro, io, json, sys; payload = io.BytesIO(base64.b64decode(sys.argv[2])[5:]);"
+                "print(json.dumps(fastavro.schemaless_reader(payload, json.loads(sys.argv[1])), default=str))")
+        self.assertEqual(typed, run([PYTHON, "-c", read, schema, self.json(f"topic consume {topic}")["value_base64"]]).stdout.strip())
+
+    def test_a_value_must_match_its_json_schema(self):
+        for schema, cause in (('{"type": "object"}', "the type must be object"), ('{"pattern": "(?=a)"}', "no value can be validated")):
+            topic, _ = self.new_topic(schema, "JSON")
+            self.assertIn(cause, self.kronika(f"topic produce {topic} --value-schema latest", "[1]", 1).stderr)
+            self.assertEqual("", self.kronika(f"topic consume {topic}").stdout)
 
     def test_a_pipe_copies_decoded_keys_values_and_tombstones(self):
         decimal = {"name": "total", "type": {"type": "bytes", "logicalType": "decimal", "precision": 30, "scale": 2}}

@@ -1,5 +1,6 @@
 """Topics that validate records against the schema registry, and the protection of the registry's own topic."""
 
+import json
 import re
 import struct
 import sys
@@ -13,10 +14,11 @@ import bounds
 import results
 import stepped
 import wire
-from cluster import long_form
-from process import wait_for
+from cluster import LONG_FORM, long_form
+from process import run, wait_for
 from prometheus import needs_prometheus, start_prometheus
 from registry_fixture import RegistryTest, record, subject_path
+from schema_clients import HERE, PYTHON, needs_python
 from schemas import APIS, ERRORS
 
 VALUES = "confluent.value.schema.validation=true"
@@ -83,7 +85,7 @@ class OneBroker(ValidationTest):
         for schema_type, schema, good, bad in (
                 ("AVRO", record("id"), b"\2", b"\x80"),
                 ("PROTOBUF", 'syntax = "proto3"; message Order { string id = 1; }', b"\0\x0a\1a", b"\0\x0a\5a"),
-                ("JSON", '{"title": "Order", "type": "object"}', b"{}", b"{")):
+                ("JSON", '{"title": "Order", "type": "object"}', b"{}", b"[]")):
             with self.subTest(schema_type):
                 topic = self.create(VALUES, PAYLOADS, STRATEGY + "TopicRecordNameStrategy")
                 schema_id = self.registry.register(f"{topic}-Order", schema, schema_type)
@@ -91,6 +93,19 @@ class OneBroker(ValidationTest):
                 self.assertEqual([1], list(causes))
                 self.assertIn("cannot be decoded", causes[1])
                 self.assertEqual({}, self.rejected(topic, framed(schema_id, good)))
+
+    @needs_python
+    def test_json_values_get_the_verdicts_of_pythons_jsonschema(self):
+        topic, count, compared = self.create(VALUES, PAYLOADS), 2000 if LONG_FORM else 40, 0
+        self.registry.call("PUT", f"/config/{topic}-value", {"compatibility": "NONE"})
+        for line in run([PYTHON, HERE / "python" / "json_pairs.py", "1", str(count), "verdicts"], 600).stdout.splitlines():
+            case = json.loads(line)
+            schema_id = self.registry.register(f"{topic}-value", json.dumps(case["schema"]), "JSON")
+            causes = self.rejected(topic, *(framed(schema_id, json.dumps(value).encode()) for value in case["values"]))
+            if "no value can be validated" not in causes.get(0, ""):
+                self.assertEqual(case["invalid"], list(causes), line)
+                compared += 1
+        self.assertGreater(compared, 0.7 * count)
 
     @bounds.three_tries
     def test_payloads_past_a_limit_are_rejected_at_once_with_little_memory(self):

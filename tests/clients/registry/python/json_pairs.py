@@ -1,9 +1,10 @@
 """Generates pairs of JSON Schemas, and looks for a counterexample to each with the library jsonschema.
 
-    json_pairs.py SEED COUNT
+    json_pairs.py SEED COUNT [verdicts]
 
 prints one JSON line for each writer's schema: {"writer", "readers": [{"schema", "refuses"}]}. `refuses` lists a value that the writer
 accepts and the reader does not, or is empty. Names, numbers and strings come from small pools, so that keywords meet each other.
+With `verdicts`, a line is {"schema", "values", "invalid"} instead, where `invalid` has the indexes of the values that the schema refuses.
 """
 
 import copy
@@ -134,4 +135,12 @@ def main():
         print(json.dumps({"writer": writer, "readers": readers}))
 
 
-main()
+def print_verdicts():
+    for _ in range(int(sys.argv[2])):
+        draft = RANDOM.choice(list(DRAFTS))
+        document = {"$schema": DRAFTS[draft]} | schema(draft, 2, False)
+        values, accepts = [*SCALARS, *(value() for _ in range(60))], validator(document).is_valid
+        print(json.dumps({"schema": document, "values": values, "invalid": [at for at, each in enumerate(values) if not accepts(each)]}))
+
+
+(print_verdicts if sys.argv[3:] == ["verdicts"] else main)()

@@ -1,1 +1,1 @@
-kronika_test(unit_cmd json_schema_test.cc)
+kronika_test(unit_cmd json_payload_test.cc json_schema_test.cc)

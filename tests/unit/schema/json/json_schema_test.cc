@@ -57,15 +57,6 @@ TEST(JsonSchemaTest, TheCanonicalTextKeepsTheOrderAndTheNormalizedOneSorts) {
   EXPECT_EQ(schema->RecordName({}), "Order");
 }
 
-TEST(JsonSchemaTest, APayloadOnlyHasToBeWellFormed) {
-  const auto schema = *Read("{'type':'string'}");
-  EXPECT_TRUE(schema->Validate(AsBytes("[1]")));
-  EXPECT_FALSE(schema->Validate(AsBytes("[1")));
-  EXPECT_FALSE(schema->Validate(AsBytes("")));
-  EXPECT_EQ(schema->PayloadToJson(AsBytes("{\"a\":\n 12345678901234567890123}")),
-            R"({"a":12345678901234567890123})");
-}
-
 TEST(JsonSchemaTest, AMalformedNewSchemaIsRefusedAndAStoredOneLoads) {
   constexpr std::pair<const char*, const char*> kCases[] = {
       {"[]", "#: a schema must be an object or a boolean, not an array"},
