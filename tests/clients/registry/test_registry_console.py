@@ -56,12 +56,15 @@ class Visitors(VisitorTest):
         super().setUp()
         self.registry = Registry(self.registry_port, headers=self.login)
 
-    def write(self, topic, value, *headers):
-        """Through the console, which takes Base64."""
+    def resend(self, topic, value, *headers, **form):
+        """The console takes Base64."""
         fields = [("name", ""), ("name", ""), ("value", b64encode(value))]
         for name, content in headers:
             fields += [("name", b64encode(name)), ("value", b64encode(content))]
-        status, text = self.ask("resend-record", [("topic", topic), ("partition", 0), *fields], self.login)
+        return self.ask("resend-record", [("topic", topic), ("partition", 0), *form.items(), *fields], self.login)
+
+    def write(self, topic, value, *headers):
+        status, text = self.resend(topic, value, *headers, value_schema="text")
         self.assertEqual(200, status, text)
 
     def test_records_are_shown_by_their_schemas(self):
@@ -160,6 +163,32 @@ class Visitors(VisitorTest):
             status, text = self.ask("write-record", {"topic": topic, "text": "{}"} | form, self.login)
             self.assertEqual((400, True), (status, words in text), text)
         self.assertEqual("2", self.view("write-record", topic=topic, tombstone=1, confirm=topic)["offset"])
+
+    def test_records_that_would_break_consumers_are_refused(self):
+        source, topic = self.create("loose"), self.create("strict")
+        own = self.registry.register(f"{topic}-value", '{"properties": {"id": {"type": "integer"}}}', "JSON")
+        other = self.registry.register("another", NOTE)
+        status, text = self.ask("write-record", {"topic": topic, "text": '{"id": "x"}', "value_schema": "1"}, self.login)
+        self.assertEqual((400, True), (status, "field /id: the type must be integer" in text), text)
+        for value, cause in ((b'{"id": 1}', "schema id"), (framed(own, b'{"id": "x"}'), "field /id"),
+                             (framed(other, avro_string("x")), "not a version")):
+            status, text = self.resend(topic, value)
+            self.assertEqual((400, True), (status, cause in text), text)
+        self.assertEqual(200, self.resend(topic, framed(own, b'{"id": 1}'))[0])
+        self.assertEqual(200, self.resend(topic, b'{"id": 2}', (b"__value_schema_id", framed(own, b"")))[0])
+        self.assertEqual(200, self.resend(source, b"plain")[0])
+        self.open("records", topic=source)
+        self.element("td.value button").click()
+        self.click("Resend")
+        self.element("dialog.change [name=topic]").clear()
+        self.element("dialog.change [name=topic]").send_keys(topic)
+        self.element("[name=unchecked]")
+        self.element("dialog.change .primary").click()
+        self.expect_text("its consumers may fail on this value", REFUSAL)
+        self.element("[name=unchecked]").click()
+        self.expect_readable("resend-unchecked")
+        self.element("dialog.change .primary").click()
+        self.expect_text("offset 2 in partition 0", OUTCOME)
 
     def test_a_warning_if_only_the_records_show_a_schema(self):
         topic = self.create("unknown")

@@ -20,8 +20,7 @@ struct TypedPart {
   std::string_view schema;  // VERSION, VERSION:MESSAGE, kAsPlainText, or empty
 };
 
-Status RequireNoSchema(const client::RegistryClient& registry, const std::string& subject) {
-  const auto latest = registry.GetVersion(subject, client::kLatestVersion);
+Status RequireNoSchema(const Result<client::RegisteredSchema>& latest, const std::string& subject) {
   if (!latest && latest.error().code == ErrorCode::kNotFound) return {};
   return Fail(ErrorCode::kInvalidArgument,
               latest ? "the topic has a schema; open the dialog again to encode the record with it"
@@ -37,7 +36,7 @@ Result<std::string> EncodeTyped(const std::string& topic, const TypedPart& part,
                  access.Connect(SchemaAccess::Purpose::kBrowse, inquiry.CallDeadline()));
   const std::string subject = topic + "-" + part.name;
   if (part.schema.empty()) {
-    KRONIKA_TRY(RequireNoSchema(registry, subject));
+    KRONIKA_TRY(RequireNoSchema(registry.GetVersion(subject, client::kLatestVersion), subject));
     return std::string(part.text);
   }
   std::string_view message = part.schema;
@@ -52,6 +51,50 @@ Result<std::string> EncodeTyped(const std::string& topic, const TypedPart& part,
   // Nothing was written, whatever kept the registry from answering.
   return Fail(client::IsDenied(encoder) ? ErrorCode::kDenied : ErrorCode::kInvalidArgument,
               Sentence(encoder.error()), "subject " + subject);
+}
+
+// Whether consumers that expect the subject's schemas can read the data.
+Status CheckEncoded(client::SchemaCache& schemas, const std::string& subject,
+                    const schema::Framed& framed) {
+  KRONIKA_ASSIGN(const auto named, schemas.client().GetById(framed.id, subject));
+  const auto version = schemas.client().LookUp(subject, named.schema, client::Normalize::kNo);
+  if (!version && version.error().code == ErrorCode::kNotFound)
+    return Fail(ErrorCode::kNotFound, "its schema is not a version of that subject");
+  KRONIKA_TRY(version);
+  KRONIKA_ASSIGN(const auto parsed, schemas.Parse(named.schema));
+  std::string scratch;
+  return parsed->Validate(framed.Payload(scratch));
+}
+
+// Unless the visitor has chosen to write the key or value unchecked.
+Status RequireCopyMatches(const Form& form, const wal::NewRecord& record, bool is_key,
+                          Inquiry& inquiry) {
+  const SchemaAccess& access = inquiry.visitor().schemas;
+  const auto& data = is_key ? record.key : record.value;
+  if (!data || !access.has_registry() ||
+      (is_key ? form.key_schema : form.value_schema) == kAsPlainText)
+    return {};
+  const std::string_view part = is_key ? "key" : "value";
+  const std::string subject = fmt::format("{}-{}", form.topic, part);
+  std::optional<Bytes> header;
+  for (const auto& [name, value] : record.headers) {
+    if (name != (is_key ? schema::kKeySchemaIdHeader : schema::kValueSchemaIdHeader)) continue;
+    header = value ? std::optional(AsBytes(*value)) : std::nullopt;
+  }
+  auto registry = access.Connect(SchemaAccess::Purpose::kBrowse, inquiry.CallDeadline());
+  const auto latest = registry ? registry->GetVersion(subject, client::kLatestVersion)
+                               : std::unexpected(registry.error());
+  if (!latest) return RequireNoSchema(latest, subject);
+  client::SchemaCache schemas(std::move(*registry));
+  const Status matches =
+      schema::Unframe(AsBytes(*data), header).and_then([&](const schema::Framed& framed) {
+        return CheckEncoded(schemas, subject, framed);
+      });
+  if (matches) return {};
+  return Fail(ErrorCode::kInvalidArgument,
+              fmt::format("the topic has a schema in the subject {}, and its consumers may fail on "
+                          "this {}: {}",
+                          subject, part, matches.error().Describe()));
 }
 
 // Such a header would override the id in the encoded data.
@@ -135,6 +178,8 @@ Status ResendRecord(const Question& question, Inquiry& inquiry, Json& out) {
       .timestamp = client::WallMilliseconds(), .key = parts[0].value, .value = parts[1].value};
   for (const auto& [name, value] : std::span(parts).subspan(2))
     record.headers.emplace_back(name, value);
+  for (const bool is_key : {true, false})
+    KRONIKA_TRY(RequireCopyMatches(question.form, record, is_key, inquiry));
   return ProduceOnce(question.form, record, inquiry, out);
 }
 

@@ -6,7 +6,7 @@ import { Change, Confirm, Input, Warning, WholeNumber } from "./change.jsx";
 import { parseHeaders } from "./entries.js";
 import { TYPE_TITLES } from "./format.js";
 
-const PLAIN = "text";
+export const PLAIN = "text";
 
 export const Placement = () => (
   <>
@@ -25,11 +25,11 @@ export const showWritten = (topic, { partition, offset }) => ({
 });
 
 // A zero byte and a schema id of less than 2^24, as Confluent's serializers write them.
-const seemsEncoded = ({ value }) => Boolean(value?.schema?.json) || /^0000(?!0{6}).{8}/.test(value?.hex ?? "");
+export const seemsEncoded = ({ value }) => Boolean(value?.schema?.json) || /^0000(?!0{6}).{8}/.test(value?.hex ?? "");
 
 // Gives the `key` and `value` subjects. Without the latter, the newest records may still show that there is a schema: in a
 // registry that the console does not know, or under the name of their record type.
-async function findSchemas(topic) {
+export async function findSchemas(topic) {
   const { data: schemas } = await ask("topic-schemas", { topic });
   if (!schemas || schemas.value) return schemas ?? {};
   const { data } = await ask("records", { topic, from: "newest" });
