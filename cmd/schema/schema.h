@@ -63,6 +63,8 @@ class Schema {
   virtual std::size_t LoadedBytes() const { return canonical_text().size(); }
   // The part of LoadedBytes() that lies in the ImportCache of its Source, and is counted there.
   virtual std::size_t SharedBytes() const { return 0; }
+  // Builds what Validate() needs, unless that was done. Returns about how much memory it keeps.
+  virtual std::size_t PrepareValidation() const { return 0; }
   // Whether release 0.4 cannot parse the text that was given, or the canonical one.
   virtual bool NeedsNewParser() const { return false; }
   // The canonical text without differences that have no meaning, such as the order of options.

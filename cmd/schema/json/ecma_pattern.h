@@ -24,6 +24,8 @@ class PatternCompiler {
  public:
   // `pattern` outlives the compiler. kUnsupported: RE2 cannot run it, as with a lookahead.
   Result<Regex> Compile(std::string_view pattern);
+  // The most that the patterns so far can take.
+  std::size_t bytes() const { return bytes_; }
 
  private:
   std::map<std::string_view, Regex> compiled_;

@@ -127,6 +127,11 @@ class JsonSchema final : public Schema {
     return Fail(ErrorCode::kInvalidArgument, "the JSON Schema has no title");
   }
 
+  std::size_t PrepareValidation() const override {
+    std::call_once(validator_compiled_, [&] { validator_ = CompileValidator(); });
+    return *validator_ ? (*validator_)->bytes() : 0;
+  }
+
   Status Validate(std::span<const std::byte> payload) const override {
     KRONIKA_TRY(ParseValid(AsText(payload)));
     return {};
@@ -152,7 +157,7 @@ class JsonSchema final : public Schema {
   }
 
   Result<Json> ParseValid(std::string_view text) const {
-    std::call_once(validator_compiled_, [&] { validator_ = CompileValidator(); });
+    PrepareValidation();
     KRONIKA_TRY(*validator_);
     KRONIKA_ASSIGN(Json value, ParseJson(text, kPayloadLimits));
     KRONIKA_TRY((*validator_)->Validate(value, text.size()));

@@ -388,6 +388,17 @@ class NodeCompiler {
   std::vector<KeywordCheck>& checks_;
 };
 
+std::size_t BytesOf(const Node& node, const CompiledNode& compiled) {
+  constexpr std::size_t kBytesPerCheck = 400;
+  constexpr std::size_t kBytesPerName = 3 * kBytesPerStep;  // and each takes a step
+  std::size_t bytes = kBytesPerCheck;
+  for (const KeywordCheck& check : compiled.checks)
+    bytes += kBytesPerCheck + kBytesPerName * check.steps;
+  if (!node.literals) return bytes;
+  for (const Literal& literal : *node.literals) bytes += sizeof(std::string) + literal.key.size();
+  return bytes;
+}
+
 // As in "/lines/2/price". Nothing if `value` is no part of `root`.
 std::optional<std::string> PointerTo(const Json* value, const Json& root) {
   if (value == &root) return "";
@@ -418,7 +429,12 @@ std::string DescribeFailure(Validation::Failure failure, const Json& root) {
 
 struct PayloadValidator::Program {
   std::deque<CompiledNode> nodes;  // by Node::index; they point to each other
+  std::size_t bytes = 0;
 };
+
+std::size_t PayloadValidator::bytes() const {
+  return program_->bytes;
+}
 
 Result<PayloadValidator> PayloadValidator::Compile(const Nodes& nodes) try {
   auto program = std::make_shared<Program>();
@@ -427,10 +443,12 @@ Result<PayloadValidator> PayloadValidator::Compile(const Nodes& nodes) try {
   PatternCompiler patterns;
   for (const Node& node : nodes) {
     const Status compiled = NodeCompiler(node, program->nodes, patterns).Run();
+    program->bytes += BytesOf(node, program->nodes[node.index]);
     if (compiled) continue;
     return Fail(ErrorCode::kUnsupported,
                 ToUtf8(fmt::format("{:.300}: {}", PathOf(node), compiled.error().text)));
   }
+  program->bytes += patterns.bytes();
   return PayloadValidator(std::move(program));
 } catch (const std::exception& error) {
   return Fail(ErrorCode::kUnsupported, error.what());

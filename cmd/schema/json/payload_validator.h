@@ -22,6 +22,9 @@ class PayloadValidator {
   // `text_bytes` is the size of the value's text. Fails with kInvalidArgument, and names the field.
   Status Validate(const Json& value, std::size_t text_bytes) const;
 
+  // An estimate of its memory.
+  std::size_t bytes() const;
+
  private:
   struct Program;
 

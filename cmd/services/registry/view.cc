@@ -51,7 +51,7 @@ bool View::IsUsedByTopic(std::string_view topic, broker::SchemaId id) const {
 Result<std::shared_ptr<const broker::RecordSchema>> View::Parse(broker::SchemaId id) const {
   if (state_.FindId(KeyOf(id)) == nullptr)
     return Fail(ErrorCode::kNotFound, fmt::format("no schema has the id {}", id.id));
-  KRONIKA_ASSIGN(SchemaPtr parsed, parsed_->Stored(state_, KeyOf(id)));
+  KRONIKA_ASSIGN(SchemaPtr parsed, parsed_->ForValidation(state_, KeyOf(id)));
   return std::make_shared<const ParsedRecordSchema>(std::move(parsed));
 }
 

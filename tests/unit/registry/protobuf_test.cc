@@ -424,6 +424,21 @@ TEST_F(RegistryImports, ASharedImportIsCountedOnce) {
   EXPECT_EQ(cache.Stored(state, {.id = 2}), first) << "nothing was evicted";
 }
 
+TEST_F(RegistryImports, TheValidatorOfAJsonSchemaIsCountedOnce) {
+  for (const int id : {1, 2}) {
+    const std::string text = fmt::format(R"({{"pattern":"{}"}})", id);
+    ASSERT_EQ(Register(std::to_string(id), text, R"("schemaType":"JSON")"), id);
+  }
+  ParsedSchemas cache(4000);
+  const std::weak_ptr<const schema::Schema> first = cache.ForValidation(state, {.id = 1}).value();
+  const std::size_t with_one = cache.bytes();
+  ASSERT_TRUE(cache.ForValidation(state, {.id = 1}));
+  EXPECT_EQ(cache.bytes(), with_one);
+  ASSERT_TRUE(cache.ForValidation(state, {.id = 2}));
+  EXPECT_TRUE(first.expired());
+  EXPECT_EQ(cache.bytes(), with_one);
+}
+
 TEST_F(RegistryImports, AFullCacheKeepsASchemaThatIsInUse) {
   StoreImporters(300);
   ParsedSchemas cache(160'000);

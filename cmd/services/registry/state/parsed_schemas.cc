@@ -12,6 +12,8 @@ namespace {
 
 // What an entry costs beside its text.
 constexpr std::size_t kEntryOverheadBytes = 256;
+// The limit is in bytes of text, of which each takes about this much memory once it is parsed.
+constexpr std::size_t kMemoryPerTextByte = 32;
 
 std::unexpected<Error> BadReferences(std::string text) {
   return Fail(ErrorCode::kInvalidArgument, std::move(text));
@@ -35,7 +37,7 @@ struct ParsedSchemas::Entry {
   Entry& operator=(const Entry&) = delete;
   ~Entry() {
     const std::lock_guard lock(cache.mutex_);
-    cache.text_bytes_ -= bytes;
+    cache.text_bytes_ -= bytes + validation_bytes;
     const auto slot = cache.by_id_.find(id);
     if (slot != cache.by_id_.end() && slot->second.entry.expired()) cache.by_id_.erase(slot);
   }
@@ -46,6 +48,7 @@ struct ParsedSchemas::Entry {
   const SchemaPtr schema;
   const std::vector<EntryPtr> references;
   const std::size_t bytes;
+  mutable std::size_t validation_bytes = 0;  // under the cache's lock
 };
 
 // The schemas that one schema needs. Each is visited once, however many paths lead to it.
@@ -162,6 +165,19 @@ Result<SchemaPtr> ParsedSchemas::Stored(const State& state, const ContextId& id)
   Resolution resolution(*this, state);
   KRONIKA_ASSIGN(SchemaPtr parsed, resolution.Run(*content, schema::Origin::kStored));
   return resolution.Cache(id, content, std::move(parsed))->schema;
+}
+
+Result<SchemaPtr> ParsedSchemas::ForValidation(const State& state, const ContextId& id) {
+  KRONIKA_ASSIGN(SchemaPtr parsed, Stored(state, id));
+  const std::size_t bytes = parsed->PrepareValidation() / kMemoryPerTextByte;
+  if (bytes == 0) return parsed;
+  if (const EntryPtr entry = Cached(id, state.FindId(id)->content)) {
+    const std::lock_guard lock(mutex_);
+    text_bytes_ += bytes - std::exchange(entry->validation_bytes, bytes);
+  }
+  while (TakeEvicted() != nullptr) {
+  }
+  return parsed;
 }
 
 Result<SchemaPtr> ParsedSchemas::Parse(const State& state, const Content& content,

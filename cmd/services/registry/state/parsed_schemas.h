@@ -30,6 +30,8 @@ class ParsedSchemas {
   // Both fail with kInvalidArgument. `id` is one of `state`.
   Result<SchemaPtr> Stored(const State& state, const ContextId& id);
   Result<SchemaPtr> Parse(const State& state, const Content& content, schema::Origin origin);
+  // As Stored(). What the schema builds to validate records counts towards the limit, too.
+  Result<SchemaPtr> ForValidation(const State& state, const ContextId& id);
 
   // What counts towards the limit.
   std::size_t bytes();
