@@ -9,6 +9,7 @@
 #include "base/planted.h"
 #include "base/plural.h"
 #include "base/text/name_list.h"
+#include "metadata/controller/hidden_topics.h"
 
 namespace kronika::broker {
 namespace {
@@ -38,13 +39,14 @@ Offline OfflineWithout(const StateRequest& request, const metadata::Image& image
   const std::vector<BrokerId> absent = AbsentFor(request, image);
   image.groups.ForEach([&](GroupId id, const metadata::GroupPlace&) {
     const auto place = image.FindGroup(id);
-    if (place.topic->hidden) return;
+    // A drain takes a hidden topic offline at worst, but a leaving broker has to hand it over.
+    if (place.topic->hidden && request.change == StateChange::kDrain) return;
     const metadata::GroupMembers& members = place.partition->members;
     const bool holds = absence.safe.contains(id) && HoldsAfterMoving(members, absent);
     if (!members.ReplicaOf(request.broker).valid() || holds) return;
     const bool only_copy = members.voters.size() == 1;
-    out.partitions.push_back(fmt::format("{}-{}{}", place.topic->name, place.partition->number,
-                                         only_copy ? " (its only replica)" : ""));
+    out.partitions.push_back(metadata::PartitionLabel(*place.topic, *place.partition) +
+                             (only_copy ? " (its only replica)" : ""));
     out.only_copies = out.only_copies && only_copy;
     for (const auto& voter : members.voters) out.others.insert(voter.broker);
   });
@@ -157,7 +159,7 @@ std::optional<Objection> Leaves(const StateRequest& request, const metadata::Ima
       fmt::format(
           "broker {0} is not responding, and partitions that have no majority without it cannot be "
           "reassigned: {1}. Start broker {0}. {2}If its disk is permanently lost, use `kronika "
-          "topic delete`, or give it a new disk with `kronika broker replace {0}`",
+          "topic delete --now`, or give it a new disk with `kronika broker replace {0}`",
           request.broker.value, FirstNames(std::move(offline.partitions)),
           WayOut(request, image, absence, offline.others)),
       true};

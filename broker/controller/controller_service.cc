@@ -205,13 +205,14 @@ metadata::Records ControllerService::RemoveHiddenTopics(
     const metadata::ControllerView& view) const {
   if (view.image.hidden_names.empty() || environment_.gate == nullptr) return {};
   const auto permit = environment_.gate->Check();
-  if (!permit) return {};
-  metadata::ControllerView permitted = view;
-  permitted.wall_ms = permit->now_ms().value_or(INT64_MIN);
+  const auto now_ms = permit ? permit->now_ms() : std::nullopt;
+  if (!now_ms) return {};
   metadata::Records out;
-  for (const auto& [topic, why] : metadata::DueRemovals(permitted, kRemovalsPerDecision)) {
-    environment_.log.Info("permanently removed the deleted topic {}: {}; its id was {}",
-                          topic->name, why, topic->id.ToString());
+  for (const auto& topic : metadata::ExpiredTopics(view.image, *now_ms, kRemovalsPerDecision)) {
+    environment_.log.Info(
+        "permanently removed the deleted topic {}: its delete.topic.grace.ms has elapsed; its id "
+        "was {}",
+        topic->name, topic->id.ToString());
     out.emplace_back(metadata::RemovalOf(*topic));
   }
   return out;

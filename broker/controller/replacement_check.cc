@@ -9,6 +9,7 @@
 #include "base/planted.h"
 #include "base/text/name_list.h"
 #include "metadata/configs/protection.h"
+#include "metadata/controller/hidden_topics.h"
 #include "metadata/identity/additions.h"
 #include "metadata/image/directory_claim.h"
 
@@ -140,12 +141,11 @@ Losses LossesOf(const ReplacementRequest& request, const metadata::Image& image,
   Losses out;
   image.groups.ForEach([&](GroupId id, const metadata::GroupPlace&) {
     const auto place = image.FindGroup(id);
-    if (place.topic->hidden) return;
     const metadata::GroupMembers& members = place.partition->members;
     if (!members.ReplicaOf(request.broker).valid() || safe.contains(id)) return;
     const bool only_copy = members.voters.size() == 1;
-    out.partitions.push_back(fmt::format("{}-{}{}", place.topic->name, place.partition->number,
-                                         only_copy ? " (the only copy)" : ""));
+    out.partitions.push_back(metadata::PartitionLabel(*place.topic, *place.partition) +
+                             (only_copy ? " (the only copy)" : ""));
     if (metadata::IsProtected(*place.topic)) out.protected_topics.insert(place.topic->name);
     if (only_copy) return;
     out.only_copies = false;

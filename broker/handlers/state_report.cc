@@ -8,6 +8,7 @@
 
 #include "metadata/controller/broker_states.h"
 #include "metadata/controller/brokers/departures.h"
+#include "metadata/controller/hidden_topics.h"
 #include "metadata/controller/moves.h"
 #include "metadata/image/losses.h"
 
@@ -42,7 +43,7 @@ class Report {
     } else if (leads && out_.state == NameOf(BrokerState::kDrained)) {
       why = WhyItLeads(partition.members, now.in_sync);
     }
-    if (!why.empty()) Add(fmt::format("{}-{}: {}", topic.name, partition.number, why));
+    if (!why.empty()) Add(metadata::PartitionLabel(topic, partition) + ": " + why);
   }
 
   void LookAtMetadata() {
@@ -121,7 +122,7 @@ std::vector<api::StateSummary> DescribeStates(const StateFacts& facts,
     Report report(facts, summary);
     if (known->state != BrokerState::kGone) {
       facts.image.topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
-        if (topic->hidden) return;
+        if (topic->hidden && known->state != BrokerState::kLeaving) return;
         for (const auto& partition : topic->partitions) report.Look(*topic, *partition);
       });
       report.LookAtMetadata();

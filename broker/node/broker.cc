@@ -305,7 +305,10 @@ MainState Broker::StateForShards() {
 void Broker::OnDiskReading() {
   if (fatal_) return;
   shards_->PublishState();
-  if (disk().space()) discards_->OnFreeBytes(*Image(), disk().space()->writable_bytes());
+  for (DataDirId dir = 0; dir < data_dirs_.states().size(); ++dir) {
+    if (const auto& space = data_dirs_.states()[dir].space())
+      discards_->OnReading(*Image(), dir, *space);
+  }
 }
 
 void Broker::OnBrokersChanged(const metadata::Image& image) {

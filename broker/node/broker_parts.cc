@@ -134,12 +134,13 @@ void Broker::MakeDeletionGuard() {
   ServeClockDoubt(groups_->calls(), deletion_guard_->clock());
   discards_ = std::make_unique<Discards>(Discards::Environment{
       seams_.loop, *deletion_guard_, config_.self.broker, config_.disk_reserve_bytes,
-      [this](const Discards::Topics& topics, Callback<std::vector<UnshedBytes>> done) {
-        ShedUploadedInShards(shards_->all().To<Replicas>(std::mem_fn(&Shard::replicas)),
-                             data_dirs_.shortest(), topics, std::move(done));
+      [this](DataDirId dir, const Discards::Topics& topics,
+             Callback<std::vector<UnshedBytes>> done) {
+        ShedUploadedInShards(shards_->all().To<Replicas>(std::mem_fn(&Shard::replicas)), dir,
+                             topics, std::move(done));
       },
-      [this](op::DeleteTopics::Request topics, std::uint64_t free_bytes) {
-        AskToDiscard(std::move(topics), free_bytes, *admin_, seams_.loop, seams_.log);
+      [this](op::DeleteTopics::Request topics, std::string why) {
+        AskToDiscard(std::move(topics), std::move(why), *admin_, seams_.loop, seams_.log);
       }});
 }
 
@@ -290,17 +291,18 @@ void Broker::MakeCoordinators() {
   group_coordinator_ = std::make_unique<GroupCoordinator>(
       GroupCoordinator::Environment{seams_.loop, seams_.log, seams_.rng, image, partition,
                                     stood_still, settings_, clock, config_.group_memory_bytes});
-  transaction_parts_ = std::make_unique<TransactionParts>(
-      TransactionParts::Environment{.replicas = {seams_.loop, image, partition, stood_still, clock},
-                                    .running = running_,
-                                    .log = seams_.log,
-                                    .peers = groups_->calls(),
-                                    .leadership = *leadership_,
-                                    .admin = *admin_,
-                                    .settings = settings_,
-                                    .self = config_.self.broker,
-                                    .partitions = shards_->partitions(),
-                                    .process_nonce = config_.self.process_nonce});
+  transaction_parts_ = std::make_unique<TransactionParts>(TransactionParts::Environment{
+      .replicas = {seams_.loop, image, partition, stood_still, clock},
+      .running = running_,
+      .log = seams_.log,
+      .peers = groups_->calls(),
+      .leadership = *leadership_,
+      .admin = *admin_,
+      .settings = settings_,
+      .self = config_.self.broker,
+      .partitions = shards_->partitions(),
+      .process_nonce = config_.self.process_nonce,
+      .on_blocked = std::bind_front(&Discards::OnBlockedTransaction, discards_.get())});
   share_parts_ = std::make_unique<ShareParts>(ShareParts::Environment{
       running_, seams_.log, transaction_parts_->calls, *leadership_, *admin_, *group_coordinator_,
       image, shards_->partitions(), shards_->all().To<ShardShares>(std::mem_fn(&Shard::shares)),

@@ -1,7 +1,10 @@
 // See discards.h.
 #include "broker/replicas/discards.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <utility>
 
@@ -15,61 +18,127 @@ namespace {
 constexpr std::uint64_t kFreeBytesMin = std::uint64_t{256} << 20;  // also without a reserve
 constexpr std::size_t kTopicsAtOnce = 1000;
 constexpr Duration kDiscardTimeout = std::chrono::seconds(2);
+constexpr Duration kShedIntervalMin = std::chrono::milliseconds(500);
+
+struct DiscardCandidate {
+  metadata::TopicPtr topic;
+  UnshedBytes local;
+};
+
+std::uint64_t EnoughFreeBytes(std::uint64_t reserve_bytes) {
+  return std::max(2 * reserve_bytes, kFreeBytesMin);
+}
+
+// Topics that together free `lack` bytes, and of which none can be spared. Tiered topics are spared
+// first, since they have more to lose, and then those with the most grace left.
+Discards::Topics ChooseByBytes(std::vector<DiscardCandidate> candidates, std::uint64_t lack) {
+  std::uint64_t freed = 0;
+  for (const DiscardCandidate& each : candidates) freed += each.local.bytes;
+  if (freed < lack) return {};
+  std::ranges::stable_sort(candidates, std::greater(), [](const DiscardCandidate& each) {
+    return std::pair(each.local.is_tiered, each.topic->hidden.value_or(metadata::Grace()).until_ms);
+  });
+  Discards::Topics out;
+  for (const DiscardCandidate& each : candidates) {
+    if (freed - each.local.bytes >= lack) {
+      freed -= each.local.bytes;
+    } else {
+      out.push_back(each.topic);
+    }
+  }
+  return out;
+}
+
+// Writes wait for inodes or a quota, and nothing says how much is missing.
+bool IsShortOfOtherThanBytes(const SpaceInfo& space, std::uint64_t reserve_bytes) {
+  const bool lacks_inodes = space.total_inodes != 0 && space.free_inodes == 0;
+  return !space.shortage.empty() &&
+         (lacks_inodes || space.free_bytes >= EnoughFreeBytes(reserve_bytes));
+}
+
+// One topic at a time, the one with the most replicas, until the writes go on.
+Discards::Topics ChooseByReplicas(std::vector<DiscardCandidate> candidates) {
+  std::erase_if(candidates, [](const DiscardCandidate& each) { return each.local.is_tiered; });
+  const auto widest = std::ranges::max_element(candidates, {}, [](const DiscardCandidate& each) {
+    return std::pair(each.local.open_replicas, each.local.bytes);
+  });
+  if (widest == candidates.end()) return {};
+  return {widest->topic};
+}
 
 }  // namespace
 
 void UnshedBytes::Merge(const UnshedBytes& other) {
   bytes += other.bytes;
   is_tiered = is_tiered || other.is_tiered;
-  has_open_replica = has_open_replica || other.has_open_replica;
+  open_replicas += other.open_replicas;
 }
 
-std::optional<std::uint64_t> Discards::LackingBytes() const {
+std::optional<std::uint64_t> Discards::LackingBytes(const SpaceInfo& space) const {
   const std::uint64_t reserve = environment_.disk_reserve_bytes;
-  const std::uint64_t enough = std::max(2 * reserve, kFreeBytesMin);
-  if (free_bytes_ >= enough || !environment_.gate.Check()) return std::nullopt;
+  const std::uint64_t enough = EnoughFreeBytes(reserve);
+  const std::uint64_t free_bytes = space.writable_bytes();
+  if (free_bytes >= enough || !environment_.gate.Check()) return std::nullopt;
   // It is a relief already if producers are taken again.
   const std::uint64_t takes_records = reserve + reserve / 8;
-  return (free_bytes_ < reserve ? takes_records : enough) - free_bytes_;
+  return (free_bytes < reserve ? takes_records : enough) - free_bytes;
 }
 
-void Discards::OnFreeBytes(const metadata::Image& image, std::uint64_t free_bytes) {
-  free_bytes_ = free_bytes;
-  if (!LackingBytes()) return shed_since_.clear();
-  if (std::exchange(is_asking_, true)) return;
+void Discards::OnReading(const metadata::Image& image, DataDirId dir, const SpaceInfo& space) {
+  Disk& disk = disks_[dir];
+  disk.space = space;
+  if (!LackingBytes(space)) return disk.short_since.clear();
+  const Instant now = environment_.loop.Now();
+  if (now < disk.next_question || std::exchange(disk.is_asking, true)) return;
+  disk.next_question = now + kShedIntervalMin;
   Topics topics;
   std::ranges::copy_if(
       metadata::HiddenTopics(image), std::back_inserter(topics),
       [this](const auto& topic) { return metadata::HasReplicaOn(*topic, environment_.self); });
-  environment_.shed_uploaded(
-      topics, lifetime_.Guard([this, topics](const Result<std::vector<UnshedBytes>>& unshed) {
-        is_asking_ = false;
-        if (unshed) Choose(topics, *unshed);
-      }));
+  auto choose = [this, &disk, topics](const Result<std::vector<UnshedBytes>>& unshed) {
+    disk.is_asking = false;
+    if (unshed) Choose(disk, topics, *unshed);
+  };
+  environment_.shed_uploaded(dir, topics, lifetime_.Guard(std::move(choose)));
 }
 
-void Discards::Choose(const Topics& topics, const std::vector<UnshedBytes>& unshed) {
-  auto shed_before = std::exchange(shed_since_, {});
-  const std::optional<std::uint64_t> lack = LackingBytes();
+void Discards::Choose(Disk& disk, const Topics& topics, const std::vector<UnshedBytes>& unshed) {
+  auto short_before = std::exchange(disk.short_since, {});
+  const std::optional<std::uint64_t> lack = LackingBytes(disk.space);
   if (!lack) return;
   const Instant now = environment_.loop.Now();
-  op::DeleteTopics::Request out;
-  std::optional<Uuid> tiered;
-  for (std::size_t i = 0; i < topics.size() && out.size() < kTopicsAtOnce; ++i) {
-    const Uuid& id = topics[i]->id;
-    if (!unshed[i].may_be_tiered()) {
-      out.push_back({.id = id, .intent = metadata::DeleteIntent::kDiscard});
-      continue;
-    }
-    const Instant since = shed_before.try_emplace(id, now).first->second;
-    shed_since_[id] = since;
-    if (now - since >= kTieredPatience && unshed[i].bytes >= *lack) tiered = id;
+  std::vector<DiscardCandidate> candidates;
+  for (std::size_t i = 0; i < topics.size(); ++i) {
+    const Instant since = short_before.try_emplace(topics[i]->id, now).first->second;
+    disk.short_since[topics[i]->id] = since;
+    if (unshed[i].open_replicas > 0 && now - since >= kPatience)
+      candidates.push_back({topics[i], unshed[i]});
   }
-  if (out.empty() && tiered)
-    out.push_back({.id = *tiered, .intent = metadata::DeleteIntent::kDiscard});
-  if (out.empty()) return;
-  shed_since_.clear();  // what goes now may be enough
-  environment_.discard(std::move(out), free_bytes_);
+  Topics chosen = ChooseByBytes(candidates, *lack);
+  if (chosen.empty() && IsShortOfOtherThanBytes(disk.space, environment_.disk_reserve_bytes))
+    chosen = ChooseByReplicas(std::move(candidates));
+  if (chosen.empty()) return;
+  // What goes now may be enough, also for the other disks.
+  for (auto& [dir, each] : disks_) each.short_since.clear();
+  Discard(chosen, disk.space.shortage.empty()
+                      ? fmt::format("only {} bytes of disk space are free", disk.space.free_bytes)
+                      : "the disk " + disk.space.shortage);
+}
+
+void Discards::OnBlockedTransaction(const Topics& topics, std::string_view transactional_id) {
+  if (!environment_.gate.Check()) return;
+  Discard(topics, fmt::format("the transaction of {:?} cannot complete, because its marker cannot "
+                              "be written there",
+                              transactional_id));
+}
+
+void Discards::Discard(const Topics& topics, std::string why) const {
+  op::DeleteTopics::Request request;
+  for (const metadata::TopicPtr& topic : topics) {
+    if (request.size() == kTopicsAtOnce) break;
+    request.push_back({.id = topic->id, .intent = metadata::DeleteIntent::kDiscard});
+  }
+  environment_.discard(std::move(request), std::move(why));
 }
 
 UnshedBytes ShedUploaded(Replicas& replicas, const metadata::Topic& topic, DataDirId dir) {
@@ -81,7 +150,7 @@ UnshedBytes ShedUploaded(Replicas& replicas, const metadata::Topic& topic, DataD
     const bool is_tiered = replica->log().is_tiered();
     out.Merge({.bytes = is_tiered ? replica->tiers()->ShedUploaded() : replica->LogBytes(),
                .is_tiered = is_tiered,
-               .has_open_replica = true});
+               .open_replicas = 1});
   }
   return out;
 }
@@ -106,15 +175,14 @@ void ShedUploadedInShards(const Sharded<Replicas>& shards, DataDirId dir,
       });
 }
 
-void AskToDiscard(op::DeleteTopics::Request topics, std::uint64_t free_bytes, AdminForwarder& admin,
+void AskToDiscard(op::DeleteTopics::Request topics, std::string why, AdminForwarder& admin,
                   const Loop& loop, Log& log) {
-  auto tell = [&log, free_bytes](const Result<op::TopicResults>& results) {
+  auto tell = [&log, why = std::move(why)](const Result<op::TopicResults>& results) {
     if (!results) return;
     for (const metadata::TopicResult& outcome : *results) {
       if (outcome.refusal) continue;
-      log.Info(
-          "permanently removed the deleted topic {} early: only {} bytes of disk space are free",
-          outcome.name, free_bytes);
+      log.Info("permanently removed the deleted topic {} early: {}; its id was {}", outcome.name,
+               why, outcome.id.ToString());
     }
   };
   admin.Call<op::DeleteTopics>(metadata::TheCluster(), std::move(topics),

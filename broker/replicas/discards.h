@@ -1,18 +1,26 @@
-// Discards: a broker whose disk fills up asks for the end of the hidden topics that it holds,
-// before its reserve is reached and records are refused (broker/partition/disk_reserve.h).
+// Discards: the only two reasons for which a broker asks the controller to end a hidden topic
+// before its grace is over.
 //
 // On the main loop. The controller ends a topic only if it is still hidden.
-// 1. Most of a tiered topic may take no disk at all. It first loses its uploaded segments, and ends
-//    only if the disk stays short and its other local bytes would relieve it.
-// 2. It decides when all shards have answered, by the newest reading of the disk.
+// 1. A data directory has been short of room for kPatience, and the end of the topic relieves it.
+//    Short begins at twice the reserve, before records are refused (partition/disk_reserve.h).
+//    Nothing ends if all hidden topics together would not suffice, and none that is not needed.
+// 2. A transaction has waited for nothing but the topic's markers (transaction/marker_calls.h).
+//
+// Most of a tiered topic may take no disk at all. It first loses its uploaded segments, and only
+// its other local bytes count. A decision is made when all shards have answered, by the newest
+// reading of the disk.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <vector>
 
+#include "base/disk/files.h"
 #include "base/lifetime.h"
 #include "base/log.h"
 #include "base/loop.h"
@@ -30,16 +38,14 @@ class Replicas;
 struct UnshedBytes {
   std::uint64_t bytes = 0;  // that the bucket does not have
   bool is_tiered = false;
-  bool has_open_replica = false;
+  std::size_t open_replicas = 0;
 
-  // Only an open replica shows that a topic is not tiered.
-  bool may_be_tiered() const { return is_tiered || !has_open_replica; }
   void Merge(const UnshedBytes& other);
 };
 
 class Discards {
  public:
-  static constexpr Duration kTieredPatience = std::chrono::seconds(30);
+  static constexpr Duration kPatience = std::chrono::seconds(30);
 
   using Topics = std::vector<metadata::TopicPtr>;
   struct Environment {
@@ -48,23 +54,31 @@ class Discards {
     BrokerId self;
     std::uint64_t disk_reserve_bytes = 0;
     // As ShedUploadedInShards() and AskToDiscard() below.
-    std::function<void(const Topics&, Callback<std::vector<UnshedBytes>>)> shed_uploaded;
-    std::function<void(op::DeleteTopics::Request, std::uint64_t free_bytes)> discard;
+    std::function<void(DataDirId, const Topics&, Callback<std::vector<UnshedBytes>>)> shed_uploaded;
+    std::function<void(op::DeleteTopics::Request, std::string why)> discard;
   };
   explicit Discards(Environment environment) : environment_(std::move(environment)) {}
 
-  // To be called with each reading of the disk.
-  void OnFreeBytes(const metadata::Image& image, std::uint64_t free_bytes);
+  // To be called with each reading of a disk, or more often.
+  void OnReading(const metadata::Image& image, DataDirId dir, const SpaceInfo& space);
+  // Without `topics`, which are hidden, the transaction would be complete.
+  void OnBlockedTransaction(const Topics& topics, std::string_view transactional_id);
 
  private:
+  struct Disk {
+    SpaceInfo space;
+    bool is_asking = false;
+    Instant next_question;
+    std::map<Uuid, Instant> short_since;  // by hidden topic
+  };
+
   // How many bytes would relieve the disk. None: there is room, or nothing may be deleted now.
-  std::optional<std::uint64_t> LackingBytes() const;
-  void Choose(const Topics& topics, const std::vector<UnshedBytes>& unshed);
+  std::optional<std::uint64_t> LackingBytes(const SpaceInfo& space) const;
+  void Choose(Disk& disk, const Topics& topics, const std::vector<UnshedBytes>& unshed);
+  void Discard(const Topics& topics, std::string why) const;
 
   const Environment environment_;
-  std::uint64_t free_bytes_ = 0;
-  bool is_asking_ = false;
-  std::map<Uuid, Instant> shed_since_;  // by tiered topic, while the disk is short
+  std::map<DataDirId, Disk> disks_;
   Lifetime lifetime_;
 };
 
@@ -76,8 +90,8 @@ UnshedBytes ShedUploaded(Replicas& replicas, const metadata::Topic& topic,
 void ShedUploadedInShards(const Sharded<Replicas>& shards, DataDirId dir,
                           const Discards::Topics& topics, Callback<std::vector<UnshedBytes>> done);
 
-// What fails is chosen again with the next look at the disk.
-void AskToDiscard(op::DeleteTopics::Request topics, std::uint64_t free_bytes, AdminForwarder& admin,
+// Logs `why` for each topic that ends. What fails is chosen again as long as the reason lasts.
+void AskToDiscard(op::DeleteTopics::Request topics, std::string why, AdminForwarder& admin,
                   const Loop& loop, Log& log);
 
 }  // namespace kronika::broker

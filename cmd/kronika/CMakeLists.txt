@@ -19,7 +19,7 @@ kronika_sources(kronika_commands UNIT client_commands
   topic/topic_consume.cc topic/topic_consume_group.cc topic/topic_consume_share.cc topic/topic_describe.cc topic/topic_records.cc
   topic/topic_trim.cc group/group.cc group/group_offsets.cc group/group_report.cc group/txn.cc tools/bench.cc tools/verify.cc
   tools/verify_queue.cc tools/verify_transactions.cc group/group_config.cc group/group_replay.cc topic/input_record.cc
-  topic/topic_create.cc topic/produce_progress.cc)
+  topic/topic_create.cc topic/topic_delete.cc topic/produce_progress.cc)
 kronika_sources(kronika_commands
   cluster/broker.cc cluster/broker_leave.cc cluster/broker_members.cc cluster/cluster.cc cluster/cluster_balance.cc
   cluster/cluster_check.cc cluster/cluster_hold.cc cluster/cluster_recover.cc cluster/cluster_upgrade.cc cluster/held_comparison.cc

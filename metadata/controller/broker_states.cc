@@ -25,7 +25,7 @@ std::unexpected<Error> IsLeaving(BrokerId broker) {
 // Partitions that would have more replicas than there are brokers for them.
 struct TooWide {
   std::vector<std::string> names;
-  std::string topic;  // of the first one
+  TopicPtr topic;  // of the first one
 };
 
 TooWide WithoutRoom(const Image& image, BrokerId leaves, std::size_t brokers) {
@@ -34,12 +34,11 @@ TooWide WithoutRoom(const Image& image, BrokerId leaves, std::size_t brokers) {
   };
   TooWide out;
   image.topics.ForEach([&](const Uuid&, const TopicPtr& topic) {
-    if (topic->hidden) return;  // it goes when the broker leaves
     for (const auto& partition : topic->partitions) {
       const GroupMembers& members = partition->members;
       const auto& replicas = members.wish ? members.wish->voters : members.voters;
       if (replicas.size() <= brokers || std::ranges::all_of(replicas, stays)) continue;
-      if (out.names.empty()) out.topic = topic->name;
+      if (out.names.empty()) out.topic = topic;
       out.names.push_back(
           fmt::format("{}-{} ({})", topic->name, partition->number, replicas.size()));
     }
@@ -57,11 +56,16 @@ Status CheckRoom(const Image& image, BrokerId leaves) {
         "broker {} is the last one: no other broker could take over its partitions", leaves.value));
   TooWide wide = WithoutRoom(image, leaves, others.size());
   if (wide.names.empty()) return {};
-  return Refused(
-      fmt::format("without broker {} the cluster has {}, too few for the replicas of {}. Add a "
-                  "broker, or lower the replication factor: `kronika partition move {} --to {}`",
-                  leaves.value, Plural(others.size(), "broker"), FirstNames(std::move(wide.names)),
-                  wide.topic, fmt::join(others, ",")));
+  const std::string remedy =
+      wide.topic->hidden
+          ? fmt::format("purge the deleted topic: `kronika topic delete {} --now --id={}`",
+                        wide.topic->name, wide.topic->id.ToString())
+          : fmt::format("lower the replication factor: `kronika partition move {} --to {}`",
+                        wide.topic->name, fmt::join(others, ","));
+  return Refused(fmt::format(
+      "without broker {} the cluster has {}, too few for the replicas of {}. Add a "
+      "broker, or {}",
+      leaves.value, Plural(others.size(), "broker"), FirstNames(std::move(wide.names)), remedy));
 }
 
 // The metadata group goes on without it, and nobody is a member twice (voters.h).

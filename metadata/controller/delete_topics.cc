@@ -44,6 +44,15 @@ TopicPtr TopicOf(const Image& image, const DeleteRequest& request) {
   return only_hidden ? nullptr : topic;
 }
 
+// A permanent deletion by a name that several topics have, live or hidden.
+bool IsAmbiguous(const Image& image, const DeleteRequest& request) {
+  const auto* hidden = image.hidden_names.Find(request.name);
+  if (hidden == nullptr) return false;
+  if (request.intent == DeleteIntent::kDiscard) return hidden->size() > 1;
+  return request.intent == DeleteIntent::kForGood &&
+         (hidden->size() > 1 || image.FindTopic(request.name) != nullptr);
+}
+
 // Rights go by name, so a new name is as good as copying the records from one topic to another.
 bool MayRename(const ControllerView& view, const Topic& topic, std::string_view name) {
   const auto may = [&](Operation operation, std::string_view on) {
@@ -86,8 +95,7 @@ Record Deletion(const ControllerView& view, const DeleteRequest& request, const 
   const Term floor = highest + kEpochFloorMargin;
   const std::int64_t grace_ms = view.settings.delete_topic_grace_ms;
   const bool kept = request.intent == DeleteIntent::kDelete && grace_ms > 0 && !topic.internal() &&
-                    view.image.format_version >= kVersionOfUndelete &&
-                    WhyNotKept(view, topic).empty();
+                    view.image.format_version >= kVersionOfUndelete;
   if (!kept && request.intent != DeleteIntent::kRename)
     return TopicDeleted{.topic = topic.id, .epoch_floor = floor};
   return TopicHidden{.topic = topic.id,
@@ -134,6 +142,10 @@ class DeletionPlanner {
     if (planned_.contains(topic->id))
       return Refusal{.code = RefusalCode::kInvalidRequest,
                      .text = "The topic appears twice in the request."};
+    if (IsAmbiguous(view_.image, request)) {
+      return Refusal{.code = RefusalCode::kInvalidRequest,
+                     .text = "Several live or deleted topics have this name. Specify the id."};
+    }
     if (!topic->hidden && !Undoes(request.intent) && IsOwnedByRegistry(*topic))
       return RefuseChangeOfSchemasTopic("be deleted or renamed");
     if (!topic->hidden && Deletes(request.intent) && IsProtected(*topic)) {

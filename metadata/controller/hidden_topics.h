@@ -4,13 +4,12 @@
 //     ▲──── TopicUndeleted ────┘
 //
 // Pure functions; any thread. Source: decisions 0034 and 0037.
-// 1. A hidden topic holds nothing up. It goes early if it is in the way of a disk or a broker that
-//    leaves, and if nobody could lead one of its partitions.
-// 2. Of one name kHiddenPerNameMax stay: the kHiddenLastKept that were deleted last, and the
-//    earliest ones.
+// The controller ends a hidden topic by itself only when its grace is over. The brokers know what
+// justifies an earlier end, and ask for it (broker/replicas/discards.h).
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -18,19 +17,9 @@
 
 namespace kronika::metadata {
 
-// A test suite deletes and creates one name all day long.
-inline constexpr std::size_t kHiddenPerNameMax = 5;
-inline constexpr std::size_t kHiddenLastKept = 2;
-
-// Why the topic's records cannot be kept after its deletion, for people. Empty: they can.
-std::string WhyNotKept(const ControllerView& view, const Topic& topic);
-
-struct Removal {
-  TopicPtr topic;
-  std::string why;  // for people
-};
-// Hidden topics that are to go now, `topics_max` at most. To be asked now and then.
-std::vector<Removal> DueRemovals(const ControllerView& view, std::size_t topics_max);
+// Hidden topics whose grace is over at `now_ms`, `topics_max` at most.
+std::vector<TopicPtr> ExpiredTopics(const Image& image, std::int64_t now_ms,
+                                    std::size_t topics_max);
 
 // The end of a hidden topic. Its hiding has raised the epoch floor.
 inline TopicDeleted RemovalOf(const Topic& hidden) {
@@ -39,6 +28,9 @@ inline TopicDeleted RemovalOf(const Topic& hidden) {
 
 // By name; of one name, the one that was deleted last comes first.
 std::vector<TopicPtr> HiddenTopics(const Image& image);
+
+// For people: "orders-0", or "orders-0 of a deleted topic".
+std::string PartitionLabel(const Topic& topic, const Partition& partition);
 
 // Whether the broker has a replica of the topic, or may have one.
 bool HasReplicaOn(const Topic& topic, BrokerId broker);

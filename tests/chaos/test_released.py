@@ -123,7 +123,8 @@ class MetadataVersion6(MetadataVersion4):
         self.start()
         self.assertEqual([["second"], ["third"]], [stepped.values(self.port, topic) for topic in ("renamed", "orders")])
         successor = self.epoch()
-        self.kronika("topic", "delete", "--now", "orders")
+        live = json.loads(self.cluster.command("topic", "list", "orders", "--format", "json").stdout)[0]["id"]
+        self.kronika("topic", "delete", "--now", "orders", f"--id={live}")
         self.kronika("topic", "undelete", "orders")
         wait_for(lambda: self.epoch() > successor, 10, "its leader epoch is above its successor's")
         self.assert_all_there()

@@ -86,14 +86,15 @@ class FirstStart(ClusterTest):
                               timeout=30, check=False).returncode
 
     def test_deleting_the_offsets_is_asked_about(self):
-        self.assertEqual(1, self.typed(b"\n", BINARY, "topic", "delete", OFFSETS, "-b"))
+        self.assertIn("specify --now", self.cluster.command("topic", "delete", OFFSETS, "--force", check=False).stderr)
+        self.assertEqual(1, self.typed(b"\n", BINARY, "topic", "delete", OFFSETS, "--now", "-b"))
         tool = self.folder / "kafka-topics.sh"
         tool.symlink_to(BINARY)
         self.assertEqual(1, self.typed(b"no\n", tool, "--delete", "--topic", ".*", "--bootstrap-server"))
         self.assertTrue(self.partitions(OFFSETS) and self.partitions("early"))
-        self.assertEqual(0, self.typed(b"y\n", BINARY, "topic", "delete", OFFSETS, "-b"))
+        self.assertEqual(0, self.typed(b"y\n", BINARY, "topic", "delete", OFFSETS, "--now", "-b"))
         self.commit()
-        self.assertIn("`kronika group reset-offsets", self.cluster.command("topic", "delete", OFFSETS, stdin="").stderr)
+        self.assertIn("`kronika group reset-offsets", self.cluster.command("topic", "delete", OFFSETS, "--now", stdin="").stderr)
         self.commit()
 
 

@@ -16,6 +16,7 @@ constexpr Duration kPatienceMax = 16s;
 constexpr Duration kPauseStep = 10ms;
 // The pause grows up to this many steps. By then 12 s have passed, and the log is told.
 constexpr int kFailuresMax = 50;
+constexpr Duration kBlockedReportInterval = 5s;
 
 // On the shard's loop.
 void AppendMarkerInEpoch(Partitions& replicas, const MarkersPayload::Target& target,
@@ -36,9 +37,10 @@ MarkerCalls::MarkerCalls(Environment environment) : environment_(std::move(envir
 }
 
 void MarkerCalls::Send(MarkerJob job) {
-  const std::set<PartitionId> partitions = job.order.partitions.Ids();
+  const auto progress = std::make_shared<Progress>(Progress{job.order.partitions.Ids()});
   Route({.job = std::make_shared<const MarkerJob>(std::move(job)),
-         .partitions = {partitions.begin(), partitions.end()},
+         .progress = progress,
+         .partitions = {progress->unmarked.begin(), progress->unmarked.end()},
          .patience = kPatienceFirst});
 }
 
@@ -55,6 +57,7 @@ void MarkerCalls::Route(Attempt attempt) {
     const auto topic = image->FindStoredTopic(partition.topic);
     if (proves_deletion && !topic) {
       deleted.push_back(partition);
+      attempt.progress->unmarked.erase(partition);
     } else if (led.leader == kNoBroker) {
       leaderless.push_back(partition);
     } else {
@@ -95,6 +98,7 @@ void MarkerCalls::OnAnswer(Attempt attempt, const Result<Slice>& answer) {
     // A partition that knows a later epoch of the producer has nothing open of this one.
     if (errors[i] == KafkaError::kNone || errors[i] == KafkaError::kInvalidProducerEpoch) {
       marked.push_back(asked[i]);
+      attempt.progress->unmarked.erase(asked[i]);
     } else {
       attempt.partitions.push_back(asked[i]);
       why = errors[i];
@@ -118,9 +122,27 @@ void MarkerCalls::Retry(Attempt attempt, KafkaError why) {
         order.transactional_id, order.partitions.topics.at(partition.topic).name, partition.number,
         Name(why));
   }
+  ReportIfBlocked(attempt);
   const Duration pause = attempt.failures * kPauseStep;
   scope_.RunAfter(pause,
                   [this, attempt = std::move(attempt)]() mutable { Route(std::move(attempt)); });
+}
+
+void MarkerCalls::ReportIfBlocked(const Attempt& attempt) const {
+  Progress& progress = *attempt.progress;
+  const metadata::ImagePtr image = environment_.image();
+  std::vector<metadata::TopicPtr> hidden;
+  for (const PartitionId& partition : progress.unmarked) {
+    if (!hidden.empty() && hidden.back()->id == partition.topic) continue;
+    metadata::TopicPtr topic = image->FindStoredTopic(partition.topic);
+    if (!topic || !topic->hidden) return progress.next_report.reset();
+    hidden.push_back(std::move(topic));
+  }
+  const Instant now = environment_.loop.Now();
+  if (!progress.next_report) progress.next_report = now + kHiddenPatience;
+  if (now < *progress.next_report || !environment_.on_blocked) return;
+  progress.next_report = now + kBlockedReportInterval;
+  environment_.on_blocked(hidden, attempt.job->order.transactional_id);
 }
 
 void MarkerCalls::Write(BrokerId from, const MarkersPayload& payload, Callback<Slice> answer) {

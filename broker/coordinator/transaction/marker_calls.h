@@ -4,7 +4,8 @@
 // transaction waits for another one; the calls of a turn share a frame.
 // 1. A marker is sent until its partition has it, its topic is deleted, or its coordinator is gone.
 // 2. Only an image as new as the transaction proves that a topic is deleted (safety rule T7). A
-//    hidden topic is not: it may come back.
+//    hidden topic is not: it may come back. But a transaction that has waited for hidden topics
+//    alone for kHiddenPatience reports them, so that they end (broker/replicas/discards.h).
 // 3. A late or repeated call writes nothing, since in the first version its marker would end the
 //    producer's next transaction. A leader takes a sender's calls in the order of their numbers
 //    only, and only those that are meant for its own epoch. The mailbox keeps that order, and
@@ -14,6 +15,9 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
+#include <string_view>
 #include <vector>
 
 #include "base/log.h"
@@ -30,6 +34,10 @@ namespace kronika::broker {
 
 class MarkerCalls {
  public:
+  static constexpr Duration kHiddenPatience = std::chrono::seconds(30);
+
+  using OnBlocked = std::function<void(const std::vector<metadata::TopicPtr>& hidden,
+                                       std::string_view transactional_id)>;
   struct Environment {
     Loop& loop;
     Log& log;
@@ -38,15 +46,21 @@ class MarkerCalls {
     std::function<metadata::ImagePtr()> image;
     Sharded<Partitions> partitions;
     std::uint64_t process_nonce = 0;
+    OnBlocked on_blocked = nullptr;  // repeated every few seconds
   };
   explicit MarkerCalls(Environment environment);
 
   void Send(MarkerJob job);
 
  private:
+  struct Progress {
+    std::set<PartitionId> unmarked;
+    std::optional<Instant> next_report = {};  // set while all of those are of hidden topics
+  };
   // Some partitions of a job. Each partition is in one attempt at a time.
   struct Attempt {
     std::shared_ptr<const MarkerJob> job;
+    std::shared_ptr<Progress> progress;  // of the whole job
     std::vector<PartitionId> partitions;
     int failures = 0;
     Duration patience{};
@@ -55,6 +69,7 @@ class MarkerCalls {
   void Ask(BrokerId leader, Attempt attempt, std::vector<MarkersPayload::Target> targets);
   void OnAnswer(Attempt attempt, const Result<Slice>& answer);
   void Retry(Attempt attempt, KafkaError why);
+  void ReportIfBlocked(const Attempt& attempt) const;
   void Write(BrokerId from, const MarkersPayload& payload, Callback<Slice> answer);
 
   Environment environment_;

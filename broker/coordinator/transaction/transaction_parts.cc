@@ -23,7 +23,7 @@ TransactionContext MakeContext(const TransactionParts::Environment& with, Marker
 TransactionParts::TransactionParts(const Environment& with)
     : calls(with.running, with.peers, with.self),
       markers({with.replicas.loop, with.log, calls, with.leadership, with.replicas.image,
-               with.partitions, with.process_nonce}),
+               with.partitions, with.process_nonce, with.on_blocked}),
       transactions(with.replicas, MakeContext(with, markers)),
       confirmer({with.replicas.loop, calls, with.leadership, with.replicas.image, transactions}) {}
 

@@ -20,6 +20,7 @@ struct TransactionParts {
     BrokerId self;
     Sharded<Partitions> partitions;  // to which markers are written
     std::uint64_t process_nonce = 0;
+    MarkerCalls::OnBlocked on_blocked = nullptr;
   };
   explicit TransactionParts(const Environment& with);
 

@@ -12,6 +12,7 @@
 
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/rights/deletion_disabled.h"
+#include "metadata/configs/live_configs.h"
 #include "metadata/configs/topic_policy.h"
 #include "metadata/controller/hidden_topics.h"
 #include "metadata/controller/topic_rules.h"
@@ -155,7 +156,12 @@ void Answer(const Services& services, const RequestContext& context,
   }
   const auto image = services.metadata->Image();
   for (const auto& topic : topics) Add(call, *image, topic, times[{topic.name, topic.id}] > 1);
-  if (request->list_hidden) call.lists_hidden_of = services.metadata;
+  if (request->list_hidden) {
+    call.lists_hidden_of = services.metadata;
+    call.response.grace_ms =
+        metadata::SettingsInForce(*image, services.broker, services.settings).delete_topic_grace_ms;
+    call.response.keeps_none = image->format_version < metadata::kVersionOfUndelete;
+  }
   if (call.topics.empty()) return Finish(std::move(call), {});
   auto forwarded = call.topics;
   services.admin->Call<op::DeleteTopics>(

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "metadata/image/image.h"
 #include "proto/kafka/create_partitions.h"
 #include "proto/kafka/delete_topics.h"
 
@@ -17,11 +18,11 @@ constexpr std::int8_t kRename = 5;
 
 struct HiddenAfterwards {
   Uuid changed;  // the topic that the request named
-  std::vector<HiddenTopic> topics;
+  DeletionTerms terms;
 
   std::optional<HiddenTopic> Kept() const {
-    const auto kept = std::ranges::find(topics, changed, &HiddenTopic::id);
-    return kept == topics.end() ? std::nullopt : std::optional(*kept);
+    const auto kept = std::ranges::find(terms.hidden, changed, &HiddenTopic::id);
+    return kept == terms.hidden.end() ? std::nullopt : std::optional(*kept);
   }
 };
 
@@ -32,27 +33,12 @@ Result<HiddenAfterwards> Ask(Cluster& cluster, kafka::DeleteTopicsRequest reques
   request.list_hidden = true;
   KRONIKA_ASSIGN(auto answer, cluster.CallAny(request));
   KRONIKA_TRY(CheckParts(answer.responses, "topic " + name));
-  HiddenAfterwards out;
+  HiddenAfterwards out{.changed = {}, .terms = {{}, answer.grace_ms, answer.keeps_none}};
   if (!answer.responses.empty()) out.changed = answer.responses.front().topic_id;
   for (const auto& each : answer.hidden_topics)
-    out.topics.push_back({each.name, each.topic_id, each.partitions, each.from_ms, each.until_ms});
+    out.terms.hidden.push_back(
+        {each.name, each.topic_id, each.partitions, each.from_ms, each.until_ms});
   return out;
-}
-
-// A request whose answer is lost is sent again. By name, that would end a deleted topic of the same
-// name as well, so where there is one the request names its topic by id.
-Status SpareNamesakes(Cluster& cluster, kafka::DeleteTopicsRequest& request,
-                      const std::string& name) {
-  KRONIKA_ASSIGN(const auto hidden, ListHiddenTopics(cluster));
-  const auto last = std::ranges::find(hidden, name, &HiddenTopic::name);
-  if (last == hidden.end()) return {};
-  const auto live = cluster.DescribeTopic(name);
-  if (!live && live.error().code != ErrorCode::kNotFound) return std::unexpected(live.error());
-  // Only the controller knows for sure that the name is free, and a repetition finds nothing more.
-  if (!live && std::ranges::count(hidden, name, &HiddenTopic::name) == 1) return {};
-  request.topics = {{.name = std::nullopt, .topic_id = live ? live->id : last->id}};
-  if (!live) request.intent = kDiscard;
-  return {};
 }
 
 }  // namespace
@@ -71,8 +57,19 @@ Status AddPartitions(Cluster& cluster, const std::string& topic, std::int32_t pa
 }
 
 Result<std::vector<HiddenTopic>> ListHiddenTopics(Cluster& cluster) {
+  KRONIKA_ASSIGN(auto terms, ReadDeletionTerms(cluster));
+  return std::move(terms.hidden);
+}
+
+std::string DeletionTerms::WhyFinal(const std::string& topic) const {
+  if (grace_ms == 0) return "delete.topic.grace.ms is 0";
+  if (keeps_none) return "the cluster's metadata version is too old for undeleting";
+  return metadata::Topic{.name = topic}.internal() ? "it is an internal topic" : "";
+}
+
+Result<DeletionTerms> ReadDeletionTerms(Cluster& cluster) {
   KRONIKA_ASSIGN(auto hidden, Ask(cluster, {}, ""));
-  return std::move(hidden.topics);
+  return std::move(hidden.terms);
 }
 
 Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const std::string& topic,
@@ -80,17 +77,16 @@ Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const std::stri
   kafka::DeleteTopicsRequest request;
   request.topics.emplace_back().name = topic;
   request.topic_names.push_back(topic);
-  if (for_good) {
-    request.intent = kForGood;
-    KRONIKA_TRY(SpareNamesakes(cluster, request, topic));
-  }
+  if (for_good) request.intent = kForGood;
   KRONIKA_ASSIGN(const auto hidden, Ask(cluster, std::move(request), topic));
   return hidden.Kept();
 }
 
-Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const TopicInfo& topic) {
+Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const TopicInfo& topic,
+                                               bool for_good) {
   kafka::DeleteTopicsRequest request;
   request.topics.emplace_back().topic_id = topic.id;
+  if (for_good) request.intent = kForGood;
   KRONIKA_ASSIGN(const auto hidden, Ask(cluster, std::move(request), topic.name));
   return hidden.Kept();
 }

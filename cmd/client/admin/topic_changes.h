@@ -28,11 +28,28 @@ struct HiddenTopic {
 // nothing: Kafka's, and earlier ones of Kronika.
 Result<std::vector<HiddenTopic>> ListHiddenTopics(Cluster& cluster);
 
-// Deletes a topic, and gives what is kept of it. `for_good`: nothing is, and it may be hidden.
+// What a deletion means in this cluster now.
+struct DeletionTerms {
+  std::vector<HiddenTopic> hidden;  // as ListHiddenTopics() gives them
+  std::int64_t grace_ms = -1;       // -1: the broker does not say
+  bool keeps_none = false;          // the metadata version is too old for undeleting
+
+  // Why a deletion of the topic could not be undone. Empty: no reason is known.
+  std::string WhyFinal(const std::string& topic) const;
+  // The same, but empty if the grace is 0: the operator has then chosen final deletions.
+  std::string WhyUnexpectedlyFinal(const std::string& topic) const {
+    return grace_ms == 0 ? "" : WhyFinal(topic);
+  }
+};
+Result<DeletionTerms> ReadDeletionTerms(Cluster& cluster);
+
+// Deletes a topic, and gives what is kept of it. `for_good`: nothing is, and it may be hidden; the
+// controller then refuses a name that several topics have.
 Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const std::string& topic,
                                                bool for_good);
 // By its id, which spares a later topic of the same name.
-Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const TopicInfo& topic);
+Result<std::optional<HiddenTopic>> RemoveTopic(Cluster& cluster, const TopicInfo& topic,
+                                               bool for_good);
 
 // Ends this very topic for good, unless it was brought back meanwhile.
 Status DiscardTopic(Cluster& cluster, const HiddenTopic& topic);

@@ -126,7 +126,7 @@ class Commands(ClusterTest):
 
     def test_the_coordinators_topic_is_not_deleted(self):
         _, producer = mixed_topic(self)
-        for words, text in (((), "could never complete"), (("--dry-run",), "lost a partition")):
+        for words, text in ((("--now",), "could never complete"), (("--dry-run",), "lost a partition")):
             self.assertIn(text, kronika(self, "topic", "delete", "__transaction_state", *words, check=False).stderr)
         self.assertEqual("Ongoing", self.json("txn", "describe", producer.id)["state"])
 

@@ -13,7 +13,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import clients
 import results
 import stepped
-from cluster import BINARY, SMALL_JOURNAL, ClusterTest
+from cluster import BINARY, SMALL_JOURNAL, ClusterTest, long_form
 from process import run, wait_for
 from relay import Relay
 from schemas import APIS
@@ -156,22 +156,30 @@ class Undelete(ClusterTest):
         kept = self.kept(topic)
         relay = self.enterContext(contextlib.closing(Relay(self.cluster)))
         relay.watch(APIS["DeleteTopics"], lambda exchange: (exchange.forward(), exchange.forward())[0])
-        relay.command("topic", "delete", topic, "--now")
+        relay.command("topic", "delete", topic, "--now", f"--id={self.kronika('topic', 'list', topic)[0]['id']}")
         self.await_metadata()
         self.assertEqual(kept, self.kept(topic))
         self.kronika("topic", "undelete", topic)
         self.assertEqual(["0 a", "1 b"], self.records(topic))
 
-    def test_a_deletion_says_which_topic_of_its_name_it_ends(self):
+    def test_an_ambiguous_purge_is_refused(self):
         topic = self.taken_name()
-        self.assertIn("that clients use now", self.command("topic", "delete", topic, "--now", "--dry-run").stderr)
-        for _ in range(4):
-            self.assertNotIn("at most", self.command("topic", "delete", topic).stderr)
-            self.kronika("topic", "create", topic)
-        ending = wait_for(lambda: len(kept := self.kept(topic)) == 5 and kept[1]["id"], 10, "five are kept")
-        self.assertIn(f"{ending} would be purged", self.command("topic", "delete", topic, "--dry-run").stderr)
-        self.assertIn(f"{ending} is purged", self.command("topic", "delete", topic).stderr)
-        wait_for(lambda: ending not in [each["id"] for each in self.kept(topic)], 10, "it has ended")
+        for flags in ((), ("--dry-run",), ("--regex",)):
+            self.assertIn("a live topic and 1 deleted topic have this name", self.refused("topic", "delete", topic, "--now", *flags))
+        self.kronika("topic", "delete", topic)
+        self.assertIn("2 deleted topics have this name", self.refused("topic", "delete", topic, "--now"))
+        self.kronika("topic", "create", topic)
+        self.kronika("topic", "delete", topic, "--now", "--deleted")
+        self.assertEqual([], self.kept(topic))
+        self.assertIn("no deleted topic of that name", self.refused("topic", "delete", topic, "--now", "--deleted"))
+        self.assertTrue(self.kronika("topic", "list", topic))
+
+    def test_without_a_grace_a_deletion_needs_no_option(self):
+        topic = self.filled()
+        self.grace(0)
+        for flags in (("--dry-run",), ()):
+            self.assertIn("permanent, because delete.topic.grace.ms is 0", self.command("topic", "delete", topic, *flags).stderr)
+        self.await_end(topic)
 
     def test_its_grace_passes(self):
         self.grace(3000)  # the deletion has to be answered within it
@@ -210,17 +218,27 @@ class Undelete(ClusterTest):
         run([BINARY, "broker", "drain", *broker])
         self.assertTrue(self.kept(topic))
 
-    def test_it_gives_way_before_a_disk_reaches_its_reserve(self):
-        topic = self.filled()
-        self.kronika("topic", "delete", topic)
+    @long_form
+    def test_it_outlasts_a_low_disk_that_it_would_not_relieve_and_ends_for_a_transaction(self):
+        """The end of the topic that blocks a transaction shows that both have waited for long enough."""
+        idle, blocking = self.filled(), self.topic()
+        self.kronika("topic", "create", blocking, "-p", "1", "-r", "1")
+        self.command("partition", "move", f"{blocking}:0", "--to", "2", "--wait")
+        self.kronika("topic", "delete", idle)
         self.addCleanup(self.restart, 2)
         self.addCleanup(self.cluster.configure, 2, disk_reserve_bytes=0)
         # The free space has to stay between the reserve and its double, so other tests may change it by a third either way.
         self.cluster.configure(2, disk_reserve_bytes=min(shutil.disk_usage(self.folder).free * 2 // 3, 1 << 40))
         self.restart(2)
-        self.await_end(topic)
-        self.await_logged(f"permanently removed the deleted topic {topic} early: only", 2)
-        self.assertNotIn("produce requests are rejected", self.cluster.log(2))
+        ports = [self.cluster.port(i) for i in (0, 2)]
+        producer = stepped.Producer([*ports, self.cluster.port(1)], "blocked").write(blocking, "k", "v")
+        self.kronika("topic", "delete", blocking)
+        self.addCleanup(self.cluster.restart, 1)
+        self.cluster.kill(1)
+        producer.end(commit=True)
+        wait_for(lambda: f"deleted topic {blocking} early: the transaction" in self.cluster.log(0) + self.cluster.log(2), 90, "it ends")
+        kept = json.loads(self.cluster.command("topic", "list", "--deleted", idle, blocking, "--format", "json").stdout)
+        self.assertEqual([idle], [each["name"] for each in kept])
 
 
 if __name__ == "__main__":

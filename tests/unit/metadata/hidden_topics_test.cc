@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "metadata/controller/broker_states.h"
+#include "metadata/controller/brokers/departures.h"
 #include "metadata/store/store.h"
 #include "tests/unit/metadata/world.h"
 
@@ -155,16 +156,27 @@ TEST_F(HiddenTopicsTest, ItComesBackUnderAnotherNameAndKeepsItsFolders) {
   EXPECT_EQ(image().FindTopic("a.b")->FolderPrefix(), "a.b");
 }
 
-TEST_F(HiddenTopicsTest, OfOneNameTheEarliestAndTheLastStay) {
+TEST_F(HiddenTopicsTest, AllOfOneNameStay) {
   Ask(kDelete);
   for (std::uint8_t id = 1; id <= 7; ++id) {
     world_.Create({.name = "a.b", .id = TestUuid(id)});
     Ask(View(), {.name = "a.b"});
-    for (const auto& due : DueRemovals(View(), 9)) world_.Must({RemovalOf(*due.topic)});
   }
-  std::vector<Uuid> kept;
-  for (const auto& topic : HiddenTopics(image())) kept.push_back(topic->id);
-  EXPECT_EQ(kept, (std::vector{TestUuid(7), TestUuid(6), TestUuid(2), TestUuid(1), id_}));
+  EXPECT_EQ(HiddenTopics(image()).size(), 8u);
+  EXPECT_TRUE(ExpiredTopics(image(), kNowMs, 9).empty());
+  EXPECT_EQ(ExpiredTopics(image(), kUntilMs, 3).size(), 3u);
+}
+
+TEST_F(HiddenTopicsTest, APurgeByANameThatSeveralHaveIsRefused) {
+  Ask(kDelete);
+  world_.Create({.name = "a.b", .id = TestUuid(9)});
+  EXPECT_EQ(Ask(View(), {.name = "a.b", .intent = kForGood}), RefusalCode::kInvalidRequest);
+  EXPECT_FALSE(Ask(View(), {.name = "a.b"}));
+  for (const DeleteIntent intent : {kForGood, kDiscard})
+    EXPECT_EQ(Ask(View(), {.name = "a.b", .intent = intent}), RefusalCode::kInvalidRequest);
+  EXPECT_FALSE(Ask(kDiscard));
+  EXPECT_FALSE(Ask(View(), {.name = "a.b", .intent = kForGood}));
+  EXPECT_TRUE(image().topics.empty());
 }
 
 TEST_F(HiddenTopicsTest, AnotherNameNeedsEachOfFourRights) {
@@ -225,37 +237,26 @@ TEST_F(HiddenTopicsTest, ItDoesNotComeBackBesideANameThatCollides) {
 
 TEST_F(HiddenTopicsTest, ItEndsWhenItsGraceIsOverAndNoSooner) {
   Ask(kDelete);
-  ControllerView view = View();
-  view.wall_ms = kUntilMs - 1;
-  EXPECT_TRUE(DueRemovals(view, 9).empty());
-  view.wall_ms = kUntilMs;
-  world_.Must({RemovalOf(*DueRemovals(view, 9).at(0).topic)});
+  EXPECT_TRUE(ExpiredTopics(image(), kUntilMs - 1, 9).empty());
+  world_.Must({RemovalOf(*ExpiredTopics(image(), kUntilMs, 9).at(0))});
   EXPECT_TRUE(image().topics.empty() && image().groups.empty() && image().hidden_names.empty());
 }
 
-TEST_F(HiddenTopicsTest, ItHoldsNothingUp) {
-  Ask(kDelete);
-  const auto goes = [this](std::vector<BrokerId> short_of_disk, std::vector<BrokerId> away) {
-    ControllerView view = View();
-    view.short_of_disk = std::move(short_of_disk);
-    view.away = std::move(away);
-    return !DueRemovals(view, 9).empty();
-  };
-  EXPECT_FALSE(goes({{4}}, {{1}, {4}}));
-  EXPECT_TRUE(goes({{3}}, {}));
-  EXPECT_TRUE(goes({}, {{1}, {2}}));
-  world_.Must(*ReplaceBroker(image(), {2}, TestUuid(22)));
-  EXPECT_FALSE(goes({}, {}));
-  EXPECT_TRUE(goes({}, {{1}}));
+TEST_F(HiddenTopicsTest, ItIsKeptAlthoughItsBrokersAreAwayOrLeaving) {
   world_.Must(*ChangeBrokerState(View(), {3}, StateChange::kDecommission));
-  EXPECT_TRUE(goes({}, {}));
+  ControllerView view = View();
+  view.away = {{1}, {2}};
+  EXPECT_FALSE(Ask(view, {.id = id_}));
+  EXPECT_TRUE(image().FindHiddenTopic("a.b"));
+  EXPECT_EQ(PlanDepartures(View(), 9).size(), 1u) << "its replica moves like any other";
 }
 
-TEST_F(HiddenTopicsTest, AShortDiskAloneDoesNotEndATieredOne) {
-  world_.Must({ConfigSet{.subject = "a.b", .name = "remote.storage.enable", .value = "true"}});
-  ControllerView full = View();
-  full.short_of_disk = {{1}};
-  EXPECT_EQ(WhyNotKept(full, *image().FindTopic(id_)), "");
+TEST_F(HiddenTopicsTest, ADecommissioningThatCouldNotKeepItIsRefused) {
+  const Uuid wide = world_.Create({.name = "wide", .assignment = {{{1}, {2}, {3}, {4}}}}).id;
+  Ask(View(), {.id = wide});
+  const auto refused = ChangeBrokerState(View(), {4}, StateChange::kDecommission);
+  ASSERT_FALSE(refused);
+  EXPECT_TRUE(refused.error().text.contains("topic delete wide --now --id=" + wide.ToString()));
 }
 
 TEST_F(HiddenTopicsTest, SomeDeletionsAreForGoodAtOnce) {
@@ -269,9 +270,6 @@ TEST_F(HiddenTopicsTest, SomeDeletionsAreForGoodAtOnce) {
   ControllerView without_grace = View();
   without_grace.settings.delete_topic_grace_ms = 0;
   EXPECT_FALSE(is_kept(without_grace, {.id = id_}));
-  ControllerView full = View();
-  full.short_of_disk = {{1}};
-  EXPECT_FALSE(is_kept(full, {.id = id_}));
   world_.Create({.name = "__consumer_offsets"});
   EXPECT_FALSE(is_kept(View(), {.name = "__consumer_offsets"}));
   Ask(kDelete);

@@ -59,9 +59,19 @@ Status AddPartitions(const Question& question, Inquiry& inquiry, Json&) {
 }
 
 Status DeleteTopic(const Question& question, Inquiry& inquiry, Json& out) {
-  KRONIKA_TRY(RequireConfirmedTopic(question.form, inquiry));
-  KRONIKA_ASSIGN(const auto kept,
-                 client::RemoveTopic(inquiry.cluster(), inquiry.info().topics.front()));
+  const Form& form = question.form;
+  KRONIKA_TRY(RequireConfirmedTopic(form, inquiry));
+  KRONIKA_ASSIGN(const auto terms, client::ReadDeletionTerms(inquiry.cluster()));
+  if (const std::string why = terms.WhyUnexpectedlyFinal(form.topic);
+      !why.empty() && !form.permanent) {
+    return Fail(ErrorCode::kInvalidArgument,
+                fmt::format("the deletion could not be undone, because {}; select \"Delete "
+                            "permanently\" to proceed",
+                            why));
+  }
+  KRONIKA_ASSIGN(
+      const auto kept,
+      client::RemoveTopic(inquiry.cluster(), inquiry.info().topics.front(), form.permanent));
   if (kept) out.Set("until_ms", kept->until_ms);
   return {};
 }

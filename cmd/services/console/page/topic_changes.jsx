@@ -1,7 +1,7 @@
 // The dialogs that create, alter, empty, delete and undelete a topic.
 import { useState } from "preact/hooks";
 import { link } from "./address.js";
-import { askToChange } from "./api.js";
+import { askToChange, useView } from "./api.js";
 import { Change, Confirm, Input, Warning, WholeNumber } from "./change.jsx";
 import { canRemoveRecords, expandUnits } from "./entries.js";
 import { inUnits, plural, toTheSecond, zone } from "./format.js";
@@ -97,27 +97,37 @@ export const EmptyTopic = ({ topic, id }) => (
   </Change>
 );
 
-export const DeleteTopic = ({ topic, id }) => (
-  <Change
-    title={`Delete ${topic}`}
-    action="Delete"
-    destroys
-    send={(fields) => askToChange("delete-topic", { topic, id, ...fields })}
-    done={({ until_ms }) =>
-      until_ms
-        ? {
-            text: `${topic} was deleted. It can be restored until ${toTheSecond(until_ms)} ${zone}.`,
-            next: link("deleted"),
-          }
-        : { text: `${topic} was deleted permanently.`, next: link("topics") }
-    }
-  >
-    <Confirm name={topic}>
-      Clients lose the topic and its records at once. It can be restored only within delete.topic.grace.ms, and
-      while there is enough disk space.
-    </Confirm>
-  </Change>
-);
+export function DeleteTopic({ topic, id }) {
+  const [permanent, setPermanent] = useState(false);
+  const whyFinal = useView("deleted", { topic, filter: topic }).data?.why_final;
+  return (
+    <Change
+      title={`Delete ${topic}`}
+      action="Delete"
+      destroys
+      send={(fields) => askToChange("delete-topic", { topic, id, ...fields })}
+      done={({ until_ms }) =>
+        until_ms
+          ? {
+              text: `${topic} was deleted. It can be restored until ${toTheSecond(until_ms)} ${zone}.`,
+              next: link("deleted"),
+            }
+          : { text: `${topic} was deleted permanently.`, next: link("topics") }
+      }
+    >
+      <Confirm name={topic}>
+        Clients lose the topic and its records at once.{" "}
+        {whyFinal || permanent
+          ? `It cannot be restored${whyFinal ? `, because ${whyFinal}` : ""}.`
+          : "It can be restored within delete.topic.grace.ms, unless a full disk or a blocked transaction needs it to go."}
+      </Confirm>
+      <label>
+        <input type="checkbox" name="permanent" onChange={(event) => setPermanent(event.target.checked)} />
+        Delete permanently
+      </label>
+    </Change>
+  );
+}
 
 export const UndeleteTopic = ({ name, id }) => (
   <Change

@@ -109,7 +109,10 @@ Status ShowTopics(const Question& question, Inquiry& inquiry, Json& out) {
 }
 
 Status ShowDeletedTopics(const Question& question, Inquiry& inquiry, Json& out) {
-  KRONIKA_ASSIGN(auto topics, client::ListHiddenTopics(inquiry.cluster()));
+  KRONIKA_ASSIGN(auto terms, client::ReadDeletionTerms(inquiry.cluster()));
+  if (const std::string why = terms.WhyFinal(question.form.topic); !why.empty())
+    out.Set("why_final", why);
+  auto& topics = terms.hidden;
   const Filter filter(question.form.filter);
   std::erase_if(topics, [&](const auto& each) { return !filter.Matches(each.name); });
   out.Objects("topics", out.Page(topics, question.form.page), [&](const client::HiddenTopic& each) {

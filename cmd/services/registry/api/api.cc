@@ -112,7 +112,7 @@ ApiStatus CheckTopicIsWritable(const metadata::Image& image) {
       if (!image.FindHiddenTopic(metadata::kSchemasTopic)) return {};
       return read_only(
           "the topic _schemas was deleted; bring it back with `kronika topic undelete _schemas`, "
-          "or give it up with `kronika topic delete _schemas --now`");
+          "or give it up with `kronika topic delete _schemas --now --deleted`");
     case kWritable:
       return {};
     case kForeign:

@@ -65,6 +65,16 @@ TEST_F(AbsenceCheckTest, WhoIsNotNeededMayBeDrainedAndMayLeave) {
   EXPECT_EQ(Judge(StateChange::kDecommission, kTwo), "none");
 }
 
+TEST_F(AbsenceCheckTest, ADeletedTopicHoldsUpADecommissioningButNoDrain) {
+  const Uuid id = world_.Create({.name = "single", .assignment = {{kFour}}}).id;
+  world_.Must({metadata::TopicHidden{.topic = id}});
+  EXPECT_EQ(Judge(StateChange::kDrain, kFour), "none");
+  absence_.live.erase(kFour);
+  ExpectRefusal(StateChange::kDecommission, kFour, "single-0 of a deleted topic");
+  Set(kFour, BrokerState::kLeaving);
+  EXPECT_EQ(Report(kFour).replicas, 1u);
+}
+
 TEST_F(AbsenceCheckTest, APartitionThatWouldBeOfflineIsNamedAndCanBeAccepted) {
   world_.Create({.name = "single", .assignment = {{kTwo}}});
   ExpectRefusal(StateChange::kDrain, kTwo,

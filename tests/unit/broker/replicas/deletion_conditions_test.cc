@@ -1,7 +1,4 @@
-// Safety rule G1: conditions that each, alone, keep local records or a deleted topic.
-#include "broker/replicas/discards.h"
-#include "metadata/controller/broker_states.h"
-#include "metadata/controller/hidden_topics.h"
+// Safety rule G1: conditions that each, alone, keep local records.
 #include "tests/unit/broker/replicas/replicas_fixture.h"
 #include "tests/unit/metadata/world.h"
 #include "wal/record_builder.h"
@@ -135,56 +132,6 @@ TEST_F(LocalConditions, OnlyAnOpenReplicaShowsThatATopicIsNotTiered) {
 TEST_F(LocalConditions, AnImageThatIsOlderThanAReplicaDoesNotRemoveIt) {
   EXPECT_TRUE(WasUnplaced({1}, replicas_test::Replica(1, 5), *image_));
   EXPECT_FALSE(WasUnplaced({1}, replicas_test::Replica(1, 7), *image_));
-}
-
-class HiddenTopicConditions : public replicas_test::ReplicasTest {
- protected:
-  Uuid Create(const std::string& name) {
-    return world_.Create({.name = name, .assignment = {{BrokerId{1}}}}).id;
-  }
-
-  metadata::World world_ = metadata::World::Registered(4);
-};
-
-TEST_F(HiddenTopicConditions, ATieredOneWaitsAnewWhenAnotherIsDiscarded) {
-  const auto shed = [](const Discards::Topics& topics, Callback<std::vector<UnshedBytes>> done) {
-    std::vector<UnshedBytes> out;
-    for (const auto& topic : topics) out.push_back({UINT64_MAX, topic->name == "tiered", true});
-    done(out);
-  };
-  op::DeleteTopics::Request chosen;
-  Discards discards({loop_, gate_, {1}, 0, shed, [&](auto topics, auto) { chosen = topics; }});
-  const auto choose = [&](const metadata::Image& image) {
-    discards.OnFreeBytes(image, 0);
-    return std::exchange(chosen, {});
-  };
-  world_.Must({metadata::TopicHidden{.topic = Create("tiered")}});
-  const metadata::ImagePtr alone = world_.image;
-  world_.Must({metadata::TopicHidden{.topic = Create("plain")}});
-  choose(*alone);
-  scheduler_.RunFor(Discards::kTieredPatience);
-  EXPECT_EQ(choose(*world_.image).size(), 1U);
-  EXPECT_EQ(choose(*alone).size(), 0U);
-  scheduler_.RunFor(Discards::kTieredPatience);
-  EXPECT_EQ(choose(*alone).at(0).intent, metadata::DeleteIntent::kDiscard);
-}
-
-TEST_F(HiddenTopicConditions, TheControllerKeepsOneThatMayHaveObjectsOrIsInNobodysWay) {
-  const Uuid id = Create("t");
-  const auto is_kept = [this](const metadata::Topic& topic) {
-    metadata::ControllerView view = world_.View();
-    view.short_of_disk = {{1}};
-    return WhyNotKept(view, topic).empty();
-  };
-  metadata::Topic restored = *world_.image->FindTopic(id);
-  EXPECT_FALSE(is_kept(restored));
-  restored.origins.emplace_back();
-  EXPECT_TRUE(is_kept(restored));
-  world_.Must(
-      {metadata::ConfigSet{.subject = "t", .name = "remote.log.copy.disable", .value = "true"}});
-  EXPECT_TRUE(is_kept(*world_.image->FindTopic(id)));
-  world_.Must(ChangeBrokerState(world_.View(), {4}, metadata::StateChange::kDecommission).value());
-  EXPECT_TRUE(is_kept(restored));
 }
 
 }  // namespace kronika::broker::deletion_conditions_test

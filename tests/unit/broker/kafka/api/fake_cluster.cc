@@ -70,9 +70,14 @@ FakeCluster::FakeCluster(const FakeClusterOptions& options)
                                                                        services.settings,
                                                                        {&deletion_gate},
                                                                        options.group_memory_bytes});
-  transaction_parts = std::make_unique<TransactionParts>(
-      TransactionParts::Environment{here, running, NullLog(), peers, *this, *this,
-                                    services.settings, services.broker, shards.partitions()});
+  const auto on_blocked = [out = options.blocking_topics](
+                              const std::vector<metadata::TopicPtr>& topics, std::string_view) {
+    if (out == nullptr) return;
+    for (const auto& topic : topics) out->push_back(topic->id);
+  };
+  transaction_parts = std::make_unique<TransactionParts>(TransactionParts::Environment{
+      here, running, NullLog(), peers, *this, *this, services.settings, services.broker,
+      shards.partitions(), 0, on_blocked});
   MakeShareParts();
   services.share_calls = &share_parts->calls;
   services.share_sessions = &share_parts->sessions;

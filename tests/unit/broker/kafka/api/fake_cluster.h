@@ -179,9 +179,10 @@ struct Forwarded : Op::Request {
 
 struct FakeClusterOptions {
   std::size_t group_memory_bytes = SIZE_MAX;
-  std::size_t further_shards = 0;    // see fake_shards.h
-  Loop* shard_loop = nullptr;        // null: the cluster's own
-  Partitions* partitions = nullptr;  // that the shards find; null: the cluster's own
+  std::size_t further_shards = 0;                // see fake_shards.h
+  Loop* shard_loop = nullptr;                    // null: the cluster's own
+  Partitions* partitions = nullptr;              // that the shards find; null: the cluster's own
+  std::vector<Uuid>* blocking_topics = nullptr;  // gets those that MarkerCalls reports
 };
 
 class FakeCluster final : public MetadataView,

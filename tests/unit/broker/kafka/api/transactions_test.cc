@@ -82,7 +82,8 @@ class TransactionsTest : public testing::Test {
     cluster_.ApplyRecord(metadata::TopicDeleted{.topic = topic_, .epoch_floor = Term{21}});
   }
 
-  FakeCluster cluster_;
+  std::vector<Uuid> blocking_topics_;
+  FakeCluster cluster_{FakeClusterOptions{.blocking_topics = &blocking_topics_}};
   FakePartition* state_ = nullptr;
   metadata::ImagePtr before_topic_;
   Uuid topic_;
@@ -159,6 +160,25 @@ TEST_F(TransactionsTest, AHiddenTopicGetsItsMarkers) {
   Commit();
   EXPECT_EQ(Settled().transaction_state, "CompleteCommit");
   EXPECT_EQ(Markers(0), 1u);
+}
+
+TEST_F(TransactionsTest, AHiddenTopicIsReportedOnlyIfNothingElseBlocksTheTransaction) {
+  cluster_.SetMetadataVersion(5);
+  const Uuid live = cluster_.AddTopic("live", 1);
+  Add({0, 1});
+  Add({0}, "live");
+  cluster_.ApplyRecord(metadata::TopicHidden{.topic = topic_});
+  cluster_.led[{topic_, 0}] = {};
+  const auto led = std::exchange(cluster_.led[{live, 0}], {});
+  Commit();
+  cluster_.scheduler.RunFor(2 * MarkerCalls::kHiddenPatience);
+  cluster_.led[{live, 0}] = led;
+  cluster_.scheduler.RunFor(MarkerCalls::kHiddenPatience - 1s);
+  EXPECT_TRUE(blocking_topics_.empty());
+  cluster_.scheduler.RunFor(3s);
+  EXPECT_EQ(blocking_topics_, std::vector{topic_});
+  DeleteTopic();
+  EXPECT_EQ(Settled().transaction_state, "CompleteCommit");
 }
 
 TEST_F(TransactionsTest, AnOlderImageDoesNotProveADeletion) {
