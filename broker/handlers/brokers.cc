@@ -110,12 +110,22 @@ void CanStopBroker(Handlers& handlers, const admin::ExchangeOf<admin::route::kCa
   auto check_partitions = [&broker, call, owner = handlers.watch()](const Result<Quorum>& quorum) {
     if (owner.ended()) return;
     if (!quorum) return call.Refuse(RefusalOf(quorum.error()));
-    RunInSteps(broker.loop(), owner, "/v1/brokers/N/can-stop",
-               [call, check = std::make_unique<StopCheck>(broker, call.request.broker, *quorum)] {
-                 if (!check->Gather()) return false;
-                 call.respond(check->TakeVerdict());
-                 return true;
-               });
+    std::vector<BrokerId> others;
+    for (const QuorumMember& member : quorum->members) {
+      if (member.heard && member.broker != call.request.broker) others.push_back(member.broker);
+    }
+    CollectFencedGroups(
+        broker, others, [&broker, call, owner, known = *quorum](FencedByBroker fenced) {
+          if (owner.ended()) return;
+          auto check =
+              std::make_unique<StopCheck>(broker, call.request.broker, known, std::move(fenced));
+          RunInSteps(broker.loop(), owner, "/v1/brokers/N/can-stop",
+                     [call, check = std::move(check)] {
+                       if (!check->Gather()) return false;
+                       call.respond(check->TakeVerdict());
+                       return true;
+                     });
+        });
   };
   broker.admin().Call<op::DescribeQuorum>(call.caller, {}, broker.loop().Now() + kQuorumPatience,
                                           std::move(check_partitions));

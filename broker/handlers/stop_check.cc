@@ -11,8 +11,9 @@
 
 namespace kronika::broker {
 
-StopCheck::StopCheck(const Broker& asked, BrokerId stopping, const Quorum& quorum)
-    : asked_(asked), stopping_(stopping), walk_(*asked.Image()) {
+StopCheck::StopCheck(const Broker& asked, BrokerId stopping, const Quorum& quorum,
+                     FencedByBroker fenced)
+    : asked_(asked), stopping_(stopping), fenced_(std::move(fenced)), walk_(*asked.Image()) {
   const auto settings = metadata::ResolveBrokerSettings(asked.config().broker_defaults);
   std::vector<BrokerId> in_sync;
   for (const QuorumMember& member : quorum.members) {
@@ -23,10 +24,16 @@ StopCheck::StopCheck(const Broker& asked, BrokerId stopping, const Quorum& quoru
     if (member.voter && member.behind_ms <= settings.replica_lag_max_ms)
       in_sync.push_back(member.broker);
   }
-  if (Halts(asked.Image()->metadata_group, in_sync, 1)) halted_.emplace_back("the metadata group");
+  if (Halts(kMetadataGroup, asked.Image()->metadata_group, in_sync, 1))
+    halted_.emplace_back("the metadata group");
 }
 
-bool StopCheck::AreTooFew(const std::vector<raft::ReplicaId>& voters,
+bool StopCheck::MayBeFenced(BrokerId broker, GroupId group) const {
+  const auto groups = fenced_.find(broker);
+  return groups == fenced_.end() || std::ranges::binary_search(groups->second, group);
+}
+
+bool StopCheck::AreTooFew(GroupId group, const std::vector<raft::ReplicaId>& voters,
                           const std::vector<BrokerId>& in_sync, std::size_t replicas_min) {
   if (std::ranges::count(voters, stopping_, &raft::ReplicaId::broker) == 0) return false;
   const auto image = asked_.Image();
@@ -34,6 +41,7 @@ bool StopCheck::AreTooFew(const std::vector<raft::ReplicaId>& voters,
   for (const raft::ReplicaId& voter : voters) {
     const bool counts = std::ranges::count(heard_, voter.broker) > 0 &&
                         std::ranges::count(in_sync, voter.broker) > 0 &&
+                        !MayBeFenced(voter.broker, group) &&
                         !metadata::IsLost(*image->FindBroker(voter.broker), voter);
     if (!counts && voter.broker != stopping_) missed.push_back(voter.broker.value);
   }
@@ -45,11 +53,11 @@ bool StopCheck::AreTooFew(const std::vector<raft::ReplicaId>& voters,
   return true;
 }
 
-bool StopCheck::Halts(const metadata::GroupMembers& members, const std::vector<BrokerId>& in_sync,
-                      std::size_t replicas_min) {
+bool StopCheck::Halts(GroupId group, const metadata::GroupMembers& members,
+                      const std::vector<BrokerId>& in_sync, std::size_t replicas_min) {
   if (asked_.fitness().Of(stopping_).Has(UnfitReason::kJournalHangs)) return false;
-  return AreTooFew(members.voters, in_sync, replicas_min) ||
-         (members.wish && AreTooFew(members.wish->voters, heard_, replicas_min));
+  return AreTooFew(group, members.voters, in_sync, replicas_min) ||
+         (members.wish && AreTooFew(group, members.wish->voters, heard_, replicas_min));
 }
 
 bool StopCheck::Gather() {
@@ -62,7 +70,7 @@ bool StopCheck::Gather() {
     for (const auto& each : partitions) {
       if (metadata::IsLost(*image, each->members)) continue;
       const PartitionLeadership now = asked_.leadership().Find(topic->id, each->number);
-      if (Halts(each->members, now.in_sync, replicas_min))
+      if (Halts(each->group, each->members, now.in_sync, replicas_min))
         halted_.push_back(fmt::format("{}-{}", topic->name, each->number));
     }
   });

@@ -6,6 +6,8 @@
 // 2. A reassignment may end meanwhile, so as many of its new voters have to be heard.
 // 3. A partition that is lost does not count: no broker helps it.
 // 4. A broker whose disk hangs counts as away. If its journal does, it can always stop.
+// 5. A replica that is fenced or in an offline data directory does not count, nor does any of a
+//    broker that has not said which those are.
 #pragma once
 
 #include <map>
@@ -17,13 +19,14 @@
 #include "broker/api/brokers.h"
 #include "broker/model/quorum.h"
 #include "broker/node/broker.h"
+#include "broker/node/fenced_groups.h"
 
 namespace kronika::broker {
 
 class StopCheck {
  public:
   // `quorum`: as the controller has just told it.
-  StopCheck(const Broker& asked, BrokerId stopping, const Quorum& quorum);
+  StopCheck(const Broker& asked, BrokerId stopping, const Quorum& quorum, FencedByBroker fenced);
 
   // True after the last step.
   bool Gather();
@@ -32,13 +35,15 @@ class StopCheck {
 
  private:
   // Both note the voters that are missed.
-  bool Halts(const metadata::GroupMembers& members, const std::vector<BrokerId>& in_sync,
-             std::size_t replicas_min);
-  bool AreTooFew(const std::vector<raft::ReplicaId>& voters, const std::vector<BrokerId>& in_sync,
-                 std::size_t replicas_min);
+  bool Halts(GroupId group, const metadata::GroupMembers& members,
+             const std::vector<BrokerId>& in_sync, std::size_t replicas_min);
+  bool AreTooFew(GroupId group, const std::vector<raft::ReplicaId>& voters,
+                 const std::vector<BrokerId>& in_sync, std::size_t replicas_min);
+  bool MayBeFenced(BrokerId broker, GroupId group) const;
 
   const Broker& asked_;
   const BrokerId stopping_;
+  const FencedByBroker fenced_;
   std::vector<BrokerId> heard_;
   std::map<BrokerId, std::string> hanging_;  // with the advice
   PartitionWalk walk_;

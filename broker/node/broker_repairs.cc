@@ -4,33 +4,15 @@
 
 #include "broker/balance/balancer.h"
 #include "broker/bucket/bucket_parts.h"
-#include "broker/controller/testimony.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/node/broker.h"
 #include "broker/node/controller_parts.h"
 #include "broker/node/disk_parts.h"
+#include "broker/node/fenced_groups.h"
 #include "broker/recovery/survivor.h"
 #include "broker/replicas/deletion_guard.h"
 
 namespace kronika::broker {
-namespace {
-
-void AskForFenced(const Sharded<Shard>& shards, Callback<std::vector<GroupId>> done) {
-  using Groups = std::vector<GroupId>;
-  shards.AskAll<Groups>(
-      [](Shard& shard, Callback<Groups> answer) {
-        Groups fenced;
-        for (const auto& [group, replica] : shard.replicas().fenced()) {
-          if (!shard.replicas().fences().offline().contains(group)) fenced.push_back(group);
-        }
-        answer(std::move(fenced));
-      },
-      [done = std::move(done)](const std::vector<Result<Groups>>& lists) mutable {
-        done(MergeGroups(lists));
-      });
-}
-
-}  // namespace
 
 void Broker::MakeRepairs() {
   const RepairEnvironment repairs{member_,
@@ -42,7 +24,8 @@ void Broker::MakeRepairs() {
                                   config_.self.broker,
                                   *deletion_guard_};
   repairs_ = std::make_unique<ReplicaRepairs>(
-      repairs, std::bind_front(AskForFenced, std::cref(shards_->all())));
+      repairs, std::bind_front(AskForFenced, std::cref(shards_->all()), OfflineFences::kLeftOut));
+  ServeFencedGroups(*this);
   repairs_->Start();
   disk_parts_ = std::make_unique<DiskParts>(
       DiskParts::Environment{balancing_, data_dirs_, *shards_, repairs, settings_});

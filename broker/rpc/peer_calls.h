@@ -84,6 +84,8 @@ using PromoteMirror = PeerCall<81, Slice, Slice>;
 using ReportSwitch = PeerCall<82, Slice, Slice>;
 // As HighWatermarks, whose response is followed by the log start offsets in the same order.
 using OffsetRanges = PeerCall<92, std::vector<PartitionId>, std::vector<std::int64_t>>;
+// The groups whose replica there is fenced, or in an offline data directory; sorted.
+using FencedGroups = PeerCall<96, Nothing, std::vector<GroupId>>;
 
 // operations.cc checks that no kind is used twice.
 using All =
@@ -91,7 +93,7 @@ using All =
                LedWithout, Relay, ConfirmTransactions, WriteMarkers, Digest, FetchRange, Check,
                ConfirmVoter, DigestState, OpenShare, ChangeShares, DescribeShares, WriteDeadLetters,
                FitnessReport, LoadReport, StorageReport, ClockDoubt, PromoteMirror, ReportMirrors,
-               ReportSwitch, OfferCatalog, OffsetRanges>;
+               ReportSwitch, OfferCatalog, OffsetRanges, FencedGroups>;
 
 }  // namespace rpc
 }  // namespace kronika::broker

@@ -12,7 +12,7 @@ import results
 from browser import BrowserTest
 from cluster import BINARY, LONG_FORM, PEER_IS_KAFKA, ClusterTest
 from further_dirs import WithDirs
-from process import wait_for
+from process import run, wait_for
 
 THROTTLE = "replica.alter.log.dirs.io.max.bytes.per.second"
 
@@ -173,6 +173,35 @@ class OfflineDirCommands(OfflineDir, ClusterTest):
         self.assertEqual((["online", "offline"], [2, None]), (self.column("state"), self.column("replicas")))
         self.assertIn(lost, self.cluster.command("broker", "dirs").stderr, "the broker's explanation")
         self.assertIn("is offline", self.cluster.command("broker", "empty-dir", "1", lost, check=False).stderr)
+
+
+@unittest.skipIf(PEER_IS_KAFKA, "the admin port is Kronika's")
+class OfflineDirStop(OfflineDir, ClusterTest):
+    def test_can_stop_does_not_count_replicas_that_are_offline_and_still_in_sync(self):
+        self.cluster.command("topic", "create", "orders", "--partitions", "2", "--replication-factor", "3")
+        wait_for(lambda: [each["replicas"] for each in self.dirs()] == [1] * 6, 30, "the replicas are spread")
+        self.cluster.command("partition", "move", "orders", "--to", "2,3,1", "--wait")
+
+        def produce():
+            for partition in range(2):
+                self.cluster.command("topic", "produce", "orders", "--partition", str(partition), stdin="one\n")
+        produce()
+        self.cluster.stop()  # writes the segments
+        for broker in range(self.BROKERS):
+            self.cluster.configure(broker, broker_defaults="{replica.lag.time.max.ms: 600000}")
+        self.cluster.start()
+        produce()
+        self.cluster.kill(0)
+        lost = self.cluster.data_dir(0, 1)
+        lost.rename(lost.with_name("unmounted"))
+        lost.mkdir()
+        self.cluster.start()
+
+        def can_stop(broker):
+            return run([BINARY, "broker", "can-stop", broker, "--admin", f"127.0.0.1:{self.cluster.admin_port(1)}"], check=False)
+        self.assertRegex(wait_for(lambda: "metadata" not in (said := can_stop("2").stdout) and said, 30, "broker 1 is heard"),
+                         r"without halting orders-\d\naway or behind: broker 1; running")
+        self.assertEqual(0, can_stop("1").returncode)
 
 
 class OfflineDirConsole(OfflineDir, BrowserTest):
