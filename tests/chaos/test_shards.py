@@ -373,6 +373,12 @@ class OneDirectory(unittest.TestCase):
         lines = [json.loads(line) for line in run([*command, "--format", "json"]).stdout.splitlines()]
         self.assertEqual(headings, [(line["shard"], line["set"]) for line in lines if "journal" in line])
         self.assertEqual([0] * (shards + 1), [line["damages"] for line in lines if "verdict" in line])
+        if shards:
+            last = self.data / "journal" / f"{journal_set}-{shards}"
+            aside = last.rename(self.data / "aside")
+            partial = run(command, check=False)
+            aside.rename(last)
+            self.assertEqual((1, True), (partial.returncode, f"a journal is missing: {last}" in partial.stderr))
 
 
 @needs_shards

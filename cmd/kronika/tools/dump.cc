@@ -1,7 +1,7 @@
 // `kronika dump`: prints what lies in a data directory, for people and programs. It only reads, and
 // needs no broker.
 //
-// Main thread. Exit code 1 when something is damaged. A file of a running broker may end in a batch
+// Main thread. Exit code 1 when something is damaged or could not be read. A file of a running broker may end in a batch
 // that is still being written: it is told as an incomplete end, not as damage.
 #include <fmt/core.h>
 
@@ -186,9 +186,9 @@ bool DumpSegment(const std::string& name, Bytes content, const LogDump& dump, Du
 std::optional<fs::path> DataDirectoryOf(const fs::path& path) {
   std::error_code ignored;
   const fs::path data = path.parent_path().parent_path();
-  const bool ours = path.parent_path().filename() == "topics" &&
-                    fs::exists(data / "journal", ignored) &&
-                    fs::exists(data / "store/CURRENT", ignored);
+  const bool ours =
+      path.parent_path().filename() == "topics" &&
+      (fs::exists(data / "journal", ignored) || fs::exists(data / "store/CURRENT", ignored));
   return ours ? std::optional(data) : std::nullopt;
 }
 
@@ -196,6 +196,7 @@ struct DumpedPartition {
   fs::path path;                 // to read, and to name in messages
   fs::path whole;                // the same, absolute
   std::optional<fs::path> data;  // the broker's first data directory
+  bool lacks_data = false;       // it is in a further directory, and `data` is unknown
 };
 
 // DATA/topics/NAME stands for that folder in whichever data directory it is.
@@ -215,10 +216,13 @@ DumpedPartition FindDumpedPartition(const Arguments& arguments) {
       !fs::exists(whole.parent_path().parent_path() / kDirStampFile, ignored))
     return {path, whole, data};
   if (arguments.Has("--data-dir")) return {path, whole, arguments.Text("--data-dir")};
-  PrintMessage(
-      "note: the newest records may be only in the journal (write-ahead log); to print them too, "
-      "specify the broker's data_dir with --data-dir");
-  return {path, whole, std::nullopt};
+  return {path, whole, std::nullopt, true};
+}
+
+Result<JournalBatches> ReadJournalOf(const DumpedPartition& partition) {
+  if (partition.data) return ReadJournalBatches(*partition.data, partition.whole.filename());
+  if (!partition.lacks_data) return JournalBatches();
+  return Fail(ErrorCode::kInvalidArgument, "specify the broker's data_dir with --data-dir");
 }
 
 // Those that no segment had. A later leader may have replaced the segments' last ones.
@@ -256,13 +260,17 @@ int RunDumpLog(const Arguments& arguments) {
   auto format = ParseFormat(arguments.Text("--format"));
   if (!format) return UsageError(format.error());
   const LogDump dump{.format = *format, .records = arguments.Has("--records")};
-  const auto [path, whole, data] = FindDumpedPartition(arguments);
+  const DumpedPartition partition = FindDumpedPartition(arguments);
+  const fs::path& path = partition.path;
   std::error_code ignored;
-  const auto journal = data ? ReadJournalBatches(*data, whole.filename()) : JournalBatches();
+  const auto journal = ReadJournalOf(partition);
   // The segments are worth reading all the same.
-  if (!journal)
-    std::fprintf(stderr, "kronika: skipping the journal: %s\n",
-                 Printable(journal.error().Describe()).c_str());
+  if (!journal) {
+    PrintMessage(
+        "the dump is incomplete without the journal (write-ahead log), which has the newest "
+        "records: " +
+        Printable(journal.error().Describe()));
+  }
   const bool in_journal = journal && !journal->batches.empty();
   std::vector<fs::path> files;
   if (fs::is_directory(path, ignored)) {
@@ -281,7 +289,7 @@ int RunDumpLog(const Arguments& arguments) {
   } else if (!in_journal) {
     files = {path};
   }
-  bool right = true;
+  bool right = journal.has_value();
   DumpedEnd end;
   for (const auto& file : files) {
     const auto content = ReadDumpedFile(file);
@@ -291,7 +299,7 @@ int RunDumpLog(const Arguments& arguments) {
     if (of_file.offset > end.offset) end = of_file;
   }
   if (journal && journal->last_reference)
-    right = CheckReference(whole.parent_path(), *journal->last_reference, dump) && right;
+    right = CheckReference(partition.whole.parent_path(), *journal->last_reference, dump) && right;
   if (in_journal) right = DumpJournalBatches(journal->batches, end, dump) && right;
   return right ? kExitOk : kExitError;
 }
@@ -348,17 +356,43 @@ void PrintJournalHeading(const fs::path& folder, SetAndShard id, Format format) 
   PrintDocument(format, json.Take());
 }
 
+// By the store beside `given`. Without one, only gaps between the shards' numbers show.
+std::vector<std::string> MissingJournals(const fs::path& given,
+                                         const std::map<SetAndShard, fs::path>& found) {
+  std::error_code ignored;
+  const fs::path whole = (fs::absolute(given, ignored) / "").lexically_normal().parent_path();
+  std::vector<std::string> out;
+  if (whole.filename() == "journal") {
+    if (const auto used = JournalFoldersInUse(whole.parent_path())) {
+      for (const fs::path& folder : *used) {
+        const auto files = FilesOf(folder);
+        if (!files || files->empty()) out.push_back(folder.string());
+      }
+      return out;
+    }
+  }
+  for (const auto& [id, path] : found) {
+    const auto [set, shard] = id;
+    if (shard > 0 && !found.contains({set, shard - 1}))
+      out.push_back(fmt::format("shard {} in set {}", shard - 1, set));
+  }
+  return out;
+}
+
 // It needs no store, so it also prints a set that an interrupted change of `shards` has left.
 int RunDumpJournal(const Arguments& arguments) {
   auto format = ParseFormat(arguments.Text("--format"));
   if (!format) return UsageError(format.error());
   const fs::path folder = ResolveJournalFolder(arguments.Text("DIR"));
   const auto journals = ListShardJournals(folder);
-  if (journals.empty()) return DumpJournal(folder, arguments.Text("DIR"), *format);
-  bool right = true;
+  bool right = !journals.empty() || DumpJournal(folder, arguments.Text("DIR"), *format) == kExitOk;
   for (const auto& [id, path] : journals) {
     if (journals.size() > 1) PrintJournalHeading(path, id, *format);
     right = DumpJournal(path, path.string(), *format) == kExitOk && right;
+  }
+  for (const std::string& missing : MissingJournals(arguments.Text("DIR"), journals)) {
+    PrintMessage("the dump is incomplete, because a journal is missing: " + Printable(missing));
+    right = false;
   }
   return right ? kExitOk : kExitError;
 }

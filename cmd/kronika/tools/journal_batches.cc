@@ -73,6 +73,15 @@ fs::path FolderOfJournal(const fs::path& data, const broker::JournalSet& set,
   return set.OptionsOf(shard, std::move(whole)).folder;
 }
 
+Result<std::vector<wal::NamedJournalFile>> ReadJournalOfShard(const fs::path& data,
+                                                              const broker::JournalSet& set,
+                                                              broker::ShardId shard) {
+  const fs::path folder = FolderOfJournal(data, set, shard);
+  KRONIKA_ASSIGN(auto files, ReadJournalFiles(folder));
+  if (files.empty()) return Fail(ErrorCode::kNotFound, "no journal files here", folder.string());
+  return files;
+}
+
 }  // namespace
 
 Result<std::vector<wal::NamedJournalFile>> ReadJournalFiles(const fs::path& folder) {
@@ -101,6 +110,18 @@ Result<fs::path> LocatePartitionFolder(const fs::path& data, const std::string& 
   return fs::path(known->dirs.at(placed->second.dir).path) / "topics" / name;
 }
 
+Result<std::vector<fs::path>> JournalFoldersInUse(const fs::path& data) {
+  AsioLoop loop;
+  KRONIKA_ASSIGN(const auto store,
+                 RocksKv::Open({.path = data / "store", .read_only = true}, loop));
+  KRONIKA_ASSIGN(const auto set, broker::JournalSet::Load(*store));
+  std::vector<fs::path> out;
+  out.reserve(set.size());
+  for (broker::ShardId shard = 0; shard < set.size(); ++shard)
+    out.push_back(FolderOfJournal(data, set, shard));
+  return out;
+}
+
 Result<JournalBatches> ReadJournalBatches(const fs::path& data, const std::string& name) {
   AsioLoop loop;
   KRONIKA_ASSIGN(const auto store,
@@ -108,7 +129,7 @@ Result<JournalBatches> ReadJournalBatches(const fs::path& data, const std::strin
   auto image = ReadStoredImage(*store);
   if (!image) return std::unexpected(std::move(image).error());
   KRONIKA_ASSIGN(const auto set, broker::JournalSet::Load(*store));
-  KRONIKA_ASSIGN(auto files, ReadJournalFiles(FolderOfJournal(data, set, broker::kMainShard)));
+  KRONIKA_ASSIGN(auto files, ReadJournalOfShard(data, set, broker::kMainShard));
   for (const wal::JournalEntry& entry : wal::EntriesOf(files, kMetadataGroup)) {
     if (entry.index <= (*image)->applied || !IsData(entry)) continue;
     // An entry that does not apply is void here as everywhere.
@@ -123,7 +144,7 @@ Result<JournalBatches> ReadJournalBatches(const fs::path& data, const std::strin
   const broker::ShardId shard = broker::ShardOf(*place.topic, *place.partition, set.shards);
   if (shard != broker::kMainShard) {
     files.clear();  // one journal at a time in memory
-    KRONIKA_ASSIGN(files, ReadJournalFiles(FolderOfJournal(data, set, shard)));
+    KRONIKA_ASSIGN(files, ReadJournalOfShard(data, set, shard));
   }
   const Index checkpointed = ReadCheckpointedIndex(*store, *group);
   JournalBatches out;

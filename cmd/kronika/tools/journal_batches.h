@@ -28,8 +28,11 @@ struct JournalBatches {
 Result<std::filesystem::path> LocatePartitionFolder(const std::filesystem::path& data,
                                                     const std::string& name);
 
+// The folders of the journals that the broker with the first data directory `data` uses.
+Result<std::vector<std::filesystem::path>> JournalFoldersInUse(const std::filesystem::path& data);
+
 // Of the partition whose folder is `name`. kNotFound: the metadata in `data` knows no such
-// partition.
+// partition, or its journal is missing.
 Result<JournalBatches> ReadJournalBatches(const std::filesystem::path& data,
                                           const std::string& name);
 

@@ -95,6 +95,8 @@ class DataDirs(unittest.TestCase):
         name = next(self.c.glob("topics/kept-*")).name
         for words in ([self.cluster.data(0) / "topics" / name], [self.c / "topics" / name, "--data-dir", self.cluster.data(0)]):
             self.assertIn("record-", run([BINARY, "dump", "log", "--records", *words]).stdout)
+        partial = run([BINARY, "dump", "log", "--records", self.c / "topics" / name], check=False)
+        self.assertEqual((1, True, True), (partial.returncode, "record-" in partial.stdout, "--data-dir" in partial.stderr))
 
     def test_copies_are_offline(self):
         self.fill()
