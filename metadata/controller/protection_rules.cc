@@ -85,6 +85,19 @@ std::string WhatWouldEndRecords(const Topic& before, const Topic& after,
   return {};
 }
 
+// A restore and a mirror keep everything for a while, and then apply all of the source's configs.
+std::optional<Refusal> CheckProtecting(const Topic& before, const Topic& after,
+                                       const ConfigMap& defaults) {
+  if (!IsProtected(after) || before.mirror || before.Config(kRestoreConfig) != nullptr)
+    return std::nullopt;
+  const std::string change = WhatWouldEndRecords(before, after, defaults);
+  if (change.empty()) return std::nullopt;
+  return Refuse(RefusalCode::kPolicyViolation,
+                fmt::format("This request protects topic {}, so {}. If those records should go, "
+                            "make that change first, in a request of its own.",
+                            after.name, change));
+}
+
 }  // namespace
 
 std::optional<Refusal> ApplyProtection(const ControllerView& view, const Topic* before,
@@ -100,7 +113,7 @@ std::optional<Refusal> ApplyProtection(const ControllerView& view, const Topic* 
     if (auto unclear = CheckSameCleanupPolicy(view.image, defaults, after)) return unclear;
     PinInheritedConfigs(view, defaults, after);
   }
-  if (!was_protected) return std::nullopt;
+  if (!was_protected) return before ? CheckProtecting(*before, after, defaults) : std::nullopt;
   if (!IsProtected(after) &&
       !IsAllowed(view.image, view.caller, Operation::kAlter, kClusterResource)) {
     return Refuse(

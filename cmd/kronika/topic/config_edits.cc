@@ -6,8 +6,28 @@
 
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/units.h"
+#include "metadata/configs/topic_policy.h"
 
 namespace kronika::cmd {
+namespace {
+
+// Any name is valid for a policy, so the brokers accept the removal of a mistyped one.
+Status CheckResetPoliciesExist(client::Cluster& cluster, const client::ConfigOwner& owner,
+                               const std::vector<client::ConfigEdit>& edits) {
+  if (owner.kind != client::ConfigOwner::Kind::kAllBrokers) return {};
+  for (const client::ConfigEdit& edit : edits) {
+    if (edit.value || !edit.name.starts_with(metadata::kTopicPolicyPrefix)) continue;
+    KRONIKA_ASSIGN(const auto configs, client::DescribeConfigs(cluster, owner));
+    if (std::ranges::count(configs, edit.name, &client::ConfigInfo::name) > 0) continue;
+    return Fail(
+        ErrorCode::kNotFound,
+        "there is no such policy, so nothing was changed; `kronika config list` shows the policies",
+        edit.name);
+  }
+  return {};
+}
+
+}  // namespace
 
 Result<std::vector<client::ConfigEdit>> ReadConfigEdits(const Arguments& arguments,
                                                         std::string_view pairs) {
@@ -33,6 +53,8 @@ std::optional<int> ApplyConfigEdits(client::Cluster& cluster, const Arguments& a
                                     const client::ConfigOwner& owner,
                                     const std::vector<client::ConfigEdit>& edits) {
   const bool dry_run = arguments.Has("--dry-run");
+  if (const Status known = CheckResetPoliciesExist(cluster, owner, edits); !known)
+    return OperationError(known.error());
   if (auto altered = client::AlterConfigs(cluster, owner, edits, dry_run); !altered)
     return OperationError(altered.error());
   if (!dry_run) return std::nullopt;

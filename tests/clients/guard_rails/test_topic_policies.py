@@ -52,6 +52,7 @@ class TopicPolicies(PolicyTest):
             line = f'event=refused .* api="{api}" .* resource="{topic}" why="Topic policy shop requires partitions'
             wait_for(lambda line=line: re.search(line, self.cluster.log(0)), 60, f"the audit line of {api}")
         self.assertIn("kronika.topic.policy.shop", self.broker_configs())
+        self.assertIn("no such policy", self.cluster.command("config", "set", "--reset", "kronika.topic.policy.shpo", check=False).stderr)
         self.cluster.command("config", "set", "--reset", "kronika.topic.policy.shop")
         self.cluster.command("topic", "create", "shop.late", "-p", "3")
 

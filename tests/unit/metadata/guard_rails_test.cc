@@ -134,7 +134,17 @@ TEST_F(GuardRails, G2ProtectingChangesNoCleanupPolicy) {
   EXPECT_EQ(Set({{"kronika.protected", "true"}}), kInvalid) << "the brokers disagree";
   ASSERT_EQ(SetForBrokers({{"log.cleanup.policy", "compact"}}), kAccepted);
   EXPECT_EQ(Set({{"kronika.protected", "true"}}), kInvalid) << "it is not compacted now";
-  EXPECT_EQ(Set({{"kronika.protected", "true"}, {"cleanup.policy", "delete"}}), kAccepted);
+  EXPECT_EQ(Set({{"cleanup.policy", "delete"}}), kAccepted);
+  EXPECT_EQ(Set({{"kronika.protected", "true"}}), kAccepted);
+}
+
+TEST_F(GuardRails, G2TheRequestThatProtectsEndsNoRecords) {
+  ASSERT_EQ(Create({.name = "t", .configs = {{"retention.ms", "-1"}}}), kAccepted);
+  EXPECT_EQ(Set({{"kronika.protected", "true"}, {"retention.ms", "1000"}}), kViolation);
+  EXPECT_EQ(Set({{"kronika.protected", "true"}, {"cleanup.policy", "compact"}}), kViolation);
+  EXPECT_EQ(Replace({{"kronika.protected", "true"}}), kViolation) << "the default is a week";
+  EXPECT_EQ(Set({{"kronika.protected", "false"}, {"retention.ms", "1000"}}), kAccepted);
+  EXPECT_EQ(Set({{"kronika.protected", "true"}, {"retention.ms", "2000"}}), kAccepted);
 }
 
 TEST_F(GuardRails, G2UploadedRecordsStay) {
