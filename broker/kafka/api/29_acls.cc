@@ -3,10 +3,12 @@
 // ACLs can be written in every rights mode, so that they are in place before they are enforced.
 // Before metadata version 3 the answer is SECURITY_DISABLED, as Kafka's is without an authorizer:
 // tools that copy a cluster go on then.
+#include <set>
 #include <tuple>
 
 #include "broker/kafka/api/access_changes.h"
 #include "broker/kafka/api/serve.h"
+#include "metadata/controller/access/lockout.h"
 #include "metadata/image/format_version.h"
 #include "proto/kafka/create_acls.h"
 #include "proto/kafka/delete_acls.h"
@@ -71,7 +73,41 @@ void Forward(const Services& services, const RequestContext& context,
   ForwardAccessChanges(services, *context.caller, std::move(changes), std::move(done));
 }
 
-void AnswerDescribe(const Services& services, const RequestContext&,
+// What the controller would say to the changes of a dry run, if it has this broker's super users.
+AccessOutcome JudgeTrial(const Services& services, const metadata::Caller& caller,
+                         const DescribeAclsRequest& request) {
+  const auto image = services.metadata->Image();
+  std::set<Acl> added;
+  std::set<Acl> removed;
+  for (const auto& in : request.trial_changes) {
+    const Acl acl{.type = metadata::ResourceType{in.resource_type},
+                  .pattern = metadata::PatternType{in.pattern_type},
+                  .name = std::string(in.resource_name),
+                  .principal = std::string(in.principal),
+                  .host = metadata::NormalHost(in.host),
+                  .operation = metadata::Operation{in.operation},
+                  .permission = metadata::Permission{in.permission_type}};
+    if (image->acls.Contains(acl) != in.is_removal) continue;
+    (in.is_removal ? removed : added).insert(acl);
+  }
+  metadata::Records records;
+  for (const Acl& acl : added) {
+    if (const auto wrong = metadata::CheckAccessChange(*image, metadata::AclAdded{acl}))
+      return {OutcomeOf(wrong).error, wrong->text};
+    records.emplace_back(metadata::AclAdded{acl});
+  }
+  for (const Acl& acl : removed) records.emplace_back(metadata::AclRemoved{acl});
+  for (const auto& user : request.trial_deleted_users) {
+    for (const ScramMechanism mechanism : kScramMechanisms) {
+      if (image->FindVerifier(user.name, mechanism) != nullptr)
+        records.emplace_back(metadata::VerifierRemoved{std::string(user.name), mechanism});
+    }
+  }
+  if (services.has_super_users || !metadata::LocksOut(*image, caller, records)) return {};
+  return {KafkaError::kPolicyViolation, std::string(metadata::kLockoutRefusal)};
+}
+
+void AnswerDescribe(const Services& services, const RequestContext& context,
                     Allowed<DescribeAclsRequest> request, Reply<DescribeAclsResponse> reply) {
   const auto image = services.metadata->Image();
   metadata::AclFilter filter = ReadFilter(*request);
@@ -80,6 +116,8 @@ void AnswerDescribe(const Services& services, const RequestContext&,
   TellError(CheckVersion(*image), response);
   if (const auto wrong = metadata::CheckAccessChange(filter))
     TellError({KafkaError::kInvalidRequest, wrong->text}, response);
+  if (response.error_code == KafkaError::kNone)
+    TellError(JudgeTrial(services, *context.caller, *request), response);
   if (response.error_code != KafkaError::kNone) return reply(response);
   const std::vector<Acl> acls = image->acls.Find(filter);
   const auto resource = [](const Acl& acl) { return std::tie(acl.type, acl.pattern, acl.name); };

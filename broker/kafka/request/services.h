@@ -81,6 +81,7 @@ struct Services {
   // Summed over the shards. The callback may run inside the call.
   std::function<void(std::move_only_function<void(std::vector<raft::CatchUp>)>)> catch_ups = {};
   metadata::BrokerSettings settings = {};
+  bool has_super_users = false;  // in the node file
   metadata::ConfigMap topic_defaults = {};
   metadata::ConfigMap broker_configs = {};
   metadata::ConfigMap node_configs = {};  // see api/node_configs.h

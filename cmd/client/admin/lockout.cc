@@ -5,8 +5,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "metadata/acl/acl_store.h"
+#include "proto/kafka/describe_acls.h"
 
 namespace kronika::client {
 namespace {
@@ -98,6 +100,35 @@ std::optional<std::string> LockoutWarning(Cluster& cluster, const AclChange& cha
       certain ? "locks" : "may lock", fmt::join(callers, ", "),
       change.added.empty() ? "`kronika acl add --cluster`"
                            : "`kronika acl remove --cluster --deny`");
+}
+
+Status TryAccessChange(Cluster& cluster, const AccessTrial& trial) {
+  kafka::DescribeAclsRequest request;
+  request.resource_type_filter = std::to_underlying(metadata::ResourceType::kCluster);
+  request.resource_name_filter.reset();
+  request.principal_filter.reset();
+  request.host_filter.reset();
+  request.operation = std::to_underlying(metadata::Operation::kAlter);
+  request.permission_type = std::to_underlying(metadata::Permission::kDeny);
+  for (const Acls* acls : {&trial.added, &trial.removed}) {
+    for (const Acl& acl : *acls) {
+      request.trial_changes.push_back({.is_removal = acls == &trial.removed,
+                                       .resource_type = std::to_underlying(acl.type),
+                                       .resource_name = acl.name,
+                                       .pattern_type = std::to_underlying(acl.pattern),
+                                       .principal = acl.principal,
+                                       .host = acl.host,
+                                       .operation = std::to_underlying(acl.operation),
+                                       .permission_type = std::to_underlying(acl.permission)});
+    }
+  }
+  for (const std::string& user : trial.deleted_users) request.trial_deleted_users.push_back({user});
+  KRONIKA_ASSIGN(const auto answer, cluster.CallAny(request));
+  // A cluster without ACLs locks nobody out.
+  if (answer.error_code == kafka::KafkaError::kClusterAuthorizationFailed ||
+      (answer.error_code == kafka::KafkaError::kSecurityDisabled && trial.added.empty()))
+    return {};
+  return CheckPart(answer, "the change would be refused");
 }
 
 }  // namespace kronika::client

@@ -7,6 +7,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "cmd/client/admin/access.h"
 
@@ -20,5 +21,15 @@ struct AclChange {
 // The warning, with the way back. None: the caller keeps ALTER and DESCRIBE on the cluster, rights
 // are not enforced, or the ACLs cannot be read.
 std::optional<std::string> LockoutWarning(Cluster& cluster, const AclChange& change);
+
+struct AccessTrial {
+  Acls added = {};
+  Acls removed = {};
+  std::vector<std::string> deleted_users = {};
+};
+// For dry runs: changes nothing, and fails if the brokers would refuse the change, as their lockout
+// protection does. Kafka and releases before 0.6.0 do not say, nor does any to a caller who may not
+// list ACLs.
+Status TryAccessChange(Cluster& cluster, const AccessTrial& trial);
 
 }  // namespace kronika::client

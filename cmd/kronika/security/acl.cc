@@ -66,6 +66,8 @@ int AclAdd(const Arguments& arguments, Cluster& cluster, Format format) {
       !wanted)
     return OperationError(wanted.error());
   if (arguments.Has("--dry-run")) {
+    if (const Status valid = client::TryAccessChange(cluster, {.added = acls}); !valid)
+      return OperationError(valid.error());
     Print(format, AclTable(acls, "would be added"));
     return kExitOk;
   }
@@ -100,6 +102,8 @@ int Remove(const Arguments& arguments, Cluster& cluster, Format format) {
   for (const Acl& acl : *acls) filters.push_back(client::FilterFor(acl));
   const auto lockout = client::LockoutWarning(cluster, {.removed = filters});
   if (arguments.Has("--dry-run") || (!choice->complete() && !arguments.Has("--yes"))) {
+    if (const Status valid = client::TryAccessChange(cluster, {.removed = *acls}); !valid)
+      return OperationError(valid.error());
     Print(format, AclTable(*acls, "would be removed"));
     if (lockout) PrintMessage("warning: " + *lockout);
     if (arguments.Has("--dry-run")) return kExitOk;

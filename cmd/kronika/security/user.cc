@@ -14,6 +14,7 @@
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/watch.h"
 #include "cmd/client/admin/access.h"
+#include "cmd/client/admin/lockout.h"
 
 namespace kronika::cmd {
 namespace {
@@ -173,7 +174,7 @@ int SetPassword(const Arguments& arguments, bool is_new) {
 Status DeleteOne(Cluster& cluster, const std::string& user, bool dry_run) {
   KRONIKA_ASSIGN(const auto before, CredentialsOf(cluster, user));
   if (before.empty()) return std::unexpected(NoSuchUser(user));
-  if (dry_run) return {};
+  if (dry_run) return client::TryAccessChange(cluster, {.deleted_users = {user}});
   const Change change{user, before};
   KRONIKA_TRY(Apply(cluster, change));
   WarnIfTokensRemain(cluster, user);

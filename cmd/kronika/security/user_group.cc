@@ -64,7 +64,9 @@ int AddMembers(const Arguments& arguments, client::Cluster& cluster, Format form
   if (!acls) return OperationError(acls.error());
   Status done = ConfirmLockout(arguments, client::LockoutWarning(cluster, {.added = *wanted}));
   const bool dry_run = arguments.Has("--dry-run");
-  if (done && !dry_run) done = client::CreateAcls(cluster, *wanted);
+  if (done)
+    done = dry_run ? client::TryAccessChange(cluster, {.added = *wanted})
+                   : client::CreateAcls(cluster, *wanted);
   if (!done) return OperationError(done.error());
   if (!dry_run) client::AwaitAcl(cluster, *wanted->rbegin(), /*present=*/true);
   PrintMemberships(format, *wanted, dry_run ? "would be added" : "added");
@@ -94,7 +96,9 @@ int RemoveMembers(const Arguments& arguments, client::Cluster& cluster, Format f
   }
   Status done = ConfirmLockout(arguments, client::LockoutWarning(cluster, {.removed = filters}));
   const bool dry_run = arguments.Has("--dry-run");
-  if (done && !dry_run) done = client::DeleteAcls(cluster, filters);
+  if (done)
+    done = dry_run ? client::TryAccessChange(cluster, {.removed = *wanted})
+                   : client::DeleteAcls(cluster, filters);
   if (!done) return OperationError(done.error());
   if (!dry_run) client::AwaitAcl(cluster, *wanted->rbegin(), /*present=*/false);
   PrintMemberships(format, *wanted, dry_run ? "would be removed" : "removed");
