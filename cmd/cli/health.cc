@@ -288,6 +288,7 @@ class Judgement {
                             Plural(count, "corrupt replica") +
                             ", not repaired yet; run `kronika cluster check` for details");
     }
+    out.reasons.insert(out.reasons.end(), view_.bucket_losses.begin(), view_.bucket_losses.end());
     const std::size_t there = view_.info.brokers.size() - view_.silent.size();
     if (there < view_.brokers_expected) {
       out.reasons.push_back(std::to_string(there) + " of " +

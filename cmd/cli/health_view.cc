@@ -80,7 +80,8 @@ void AddCatchUpsAndWarnings(const kafka::DescribeLogDirsResponse& answer, Health
   for (const auto& each : answer.catch_ups)
     view.catch_ups.push_back({each.broker_id, each.partitions, each.bytes_left, each.seconds_left});
   for (const auto& each : answer.warnings) {
-    if (!Contains(view.warnings, each.text)) view.warnings.push_back(each.text);
+    auto& lines = each.kind == "objects_lost" ? view.bucket_losses : view.warnings;
+    if (!Contains(lines, each.text)) lines.push_back(each.text);
     if (each.condition == "disk_shortage") view.shortages.emplace(each.broker_id, each.text);
     if (each.condition == "disk_hangs") view.hanging.emplace(each.broker_id, each.text);
     if (const auto hanging = HangingInReleasedWarning(each.text); hanging && each.broker_id < 0)

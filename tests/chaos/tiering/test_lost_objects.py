@@ -44,9 +44,9 @@ class LostObjects(TieredTest):
 
         self.store.delete(min(self.extents()))
         self.admin("cluster", "check", topic)
-        self.await_warning(f"{topic}-0: the bucket is missing offsets 0 to ")
-        self.assertRegex(self.cluster.command("cluster", "health").stdout, r"^healthy, \d warning")
-        self.assertEqual(UNHEALTHY, self.cluster.command("cluster", "health", "--strict", check=False).returncode)
+        wait_for(lambda: f"{topic}-0: the bucket is missing offsets 0 to " in self.cluster.command("cluster", "health", check=False).stdout,
+                 60, "health names the loss", 0.3)
+        self.assertEqual(UNHEALTHY, self.cluster.command("cluster", "health", check=False).returncode)
         self.cluster.command("topic", "delete", "--now", topic)
 
     @repeats("LostObjects.AClaimComparesTheCatalogAndRefillsAnEmptiedBucket")

@@ -180,7 +180,7 @@ class OnGarage(TieredTest):
         wait_for(lambda: self.total("kronika_storage_read_errors_total") > errors + 1, 20, "the failed reads are counted")
         self.store.put(key, sound)
         wait_for(lambda: consumer.output().split() == ["other", *values], 60, "the consumer has gone on, and skipped nothing")
-        self.cluster.command("cluster", "health")
+        wait_for(lambda: self.cluster.command("cluster", "health", check=False).returncode == 0, 60, "the object counts as found")
 
     @repeats("TieredReplica.EveryOffsetIsReadFromTheBucketAlsoAfterARestart")
     def test_a_share_group_drains_the_bucket(self):

@@ -44,7 +44,11 @@ def restart_with(cluster, broker, keys):
     cluster.kill(broker)
     cluster.configure(broker, **keys)
     cluster.restart(broker)
-    wait_for(lambda: cluster.ready(broker) and cluster.command("cluster", "health", check=False).returncode == 0, 60, "it is healthy")
+
+    def misses_only_objects():
+        report = cluster.command("cluster", "health", "--format", "json", check=False).stdout
+        return report and all("bucket" in reason for reason in json.loads(report)["unhealthy_reasons"])
+    wait_for(lambda: cluster.ready(broker) and misses_only_objects(), 60, "its replicas are in sync")
 
 
 def only_in_bucket(cluster):

@@ -160,6 +160,12 @@ TEST(Health, WithoutAMajorityNothingCanBeWritten) {
   EXPECT_FALSE(Judge(view).partitions[0].writable);
 }
 
+TEST(Health, ObjectsThatTheBucketHasLostAreAFault) {
+  HealthView view = Well();
+  view.bucket_losses = {"t-0: the bucket is missing offsets 0 to 9"};
+  EXPECT_EQ(Judge(view).reasons, view.bucket_losses);
+}
+
 TEST(Health, ABrokerThatIsShortOfDiskIsNamedWithTheWayOut) {
   HealthView view = Well();
   view.short_of_disk = {3};
