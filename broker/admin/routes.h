@@ -221,7 +221,7 @@ inline constexpr Route<api::ClaimRequest, api::Accepted> kClaim{
     {.name = "claimStorage",
      .summary =
          "Makes this cluster the owner of its objects and of those that it was restored from "
-         "(`kronika storage claim`). It does not check for data loss; /v1/storage/losses does.",
+         "(`kronika storage claim`). It is rejected if /v1/storage/losses lists anything.",
      .errors = kClaimErrors,
      .invalid_query = api::ClaimRequest::kInvalidQuery}};
 inline constexpr Route<api::ClaimRequest, api::Accepted> kClaimOwn{
@@ -229,8 +229,8 @@ inline constexpr Route<api::ClaimRequest, api::Accepted> kClaimOwn{
     "/v1/storage/claim/own",
     Need::kAlter,
     {.name = "claimOwnStorage",
-     .summary = "Claims only this cluster's own objects (`kronika storage claim --own-only`). It "
-                "does not check for data loss either.",
+     .summary = "Claims only this cluster's own objects (`kronika storage claim --own-only`), with "
+                "the same check for losses.",
      .errors = kClaimErrors,
      .invalid_query = api::ClaimRequest::kInvalidQuery}};
 

@@ -9,14 +9,21 @@ namespace kronika::broker::api {
 
 struct ClaimRequest {
   static constexpr std::string_view kInvalidQuery =
-      "invalid query: only ?without-marks is supported";
+      "invalid query: only ?without-marks and ?accept-loss are supported";
+  // Ends each refusal that `accept_loss` would avoid.
+  static constexpr std::string_view kLossAdvice = "add ?accept-loss to claim anyway";
 
   bool without_marks = false;
+  bool accept_loss = false;
 
   static void Parameters(auto& io, auto& self) {
     io.Query({"without-marks", "Claim even if the cluster's ownership markers are not found.",
               kInvalidQuery},
              self.without_marks);
+    io.Query({"accept-loss",
+              "Claim even if that hides records from a restore, or they cannot be counted.",
+              kInvalidQuery},
+             self.accept_loss);
   }
 };
 

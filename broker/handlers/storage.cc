@@ -1,4 +1,6 @@
 // The routes about the ownership of the bucket; see handlers.h.
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "broker/bucket/bucket_parts.h"
@@ -29,6 +31,25 @@ void GetClaimLosses(Handlers& handlers, const admin::ExchangeOf<admin::route::kC
   });
 }
 
+// Runs `then()` unless the claim would hide records whose loss the caller has not accepted.
+void IfLossesAreAccepted(Broker& broker, const admin::ExchangeOf<admin::route::kClaim>& call,
+                         auto then) {
+  if (call.request.accept_loss) return then();
+  broker.bucket_parts().claim->Preview([call, then](const Result<api::ClaimLosses>& preview) {
+    constexpr std::string_view kAdvice = api::ClaimRequest::kLossAdvice;
+    if (!preview) {
+      return call.Refuse(
+          {503, fmt::format(
+                    "the records that the claim would hide cannot be counted: {}; try again, or {}",
+                    preview.error().Describe(), kAdvice)});
+    }
+    if (preview->losses.empty()) return then();
+    call.Refuse({409, fmt::format("the claim would hide records from a restore; restore those that "
+                                  "/v1/storage/losses lists, and {}",
+                                  kAdvice)});
+  });
+}
+
 template <bool kOwnOnly>
 void ClaimStorage(Handlers& handlers, const admin::ExchangeOf<admin::route::kClaim>& call) {
   auto commit = [&handlers, caller = call.caller](const metadata::BucketClaimed& claim,
@@ -42,9 +63,11 @@ void ClaimStorage(Handlers& handlers, const admin::ExchangeOf<admin::route::kCla
         });
   };
   IfClaimable(handlers.broker(), call, [&broker = handlers.broker(), call, commit] {
-    broker.bucket_parts().claim->Run(
-        {.own_only = kOwnOnly, .without_marks = call.request.without_marks}, commit,
-        RespondToChange(call));
+    IfLossesAreAccepted(broker, call, [&broker, call, commit] {
+      broker.bucket_parts().claim->Run(
+          {.own_only = kOwnOnly, .without_marks = call.request.without_marks}, commit,
+          RespondToChange(call));
+    });
   });
 }
 

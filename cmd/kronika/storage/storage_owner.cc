@@ -156,8 +156,11 @@ int ClaimStorage(const Arguments& arguments) {
     PrintLine("dry run; nothing was claimed");
     return kExitOk;
   }
-  const auto claimed =
-      CallAdmin(*admin, own_only ? route::kClaimOwn : route::kClaim, {without_marks});
+  const auto& claim = own_only ? route::kClaimOwn : route::kClaim;
+  auto claimed = CallAdmin(*admin, claim, {without_marks});
+  // The losses were shown and confirmed above. Release 0.5.0 would reject the parameter.
+  if (!claimed && claimed.error().text.contains(api::ClaimRequest::kLossAdvice))
+    claimed = CallAdmin(*admin, claim, {.without_marks = without_marks, .accept_loss = true});
   if (!claimed) return OperationError(claimed.error());
   PrintLine("claimed; deletion of unneeded objects begins after kronika.storage.delete.grace.ms");
   return kExitOk;

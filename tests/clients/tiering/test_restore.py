@@ -8,6 +8,8 @@ import sys
 import tempfile
 import time
 import unittest
+import urllib.error
+import urllib.request
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
@@ -150,6 +152,11 @@ class FromGarage(unittest.TestCase):
             self.assertEqual(1, told.returncode)
             self.assertRegex(told.stderr, r"(?s)about 5 records.*: orders.*about 7 records.*: later.*--accept-loss")
         survey = re.findall(r"--survey=\d+", told.stderr)[0]
+        for route in ("claim", "claim/own"):
+            with self.assertRaises(urllib.error.HTTPError) as refused:
+                urllib.request.urlopen(f"http://127.0.0.1:{old.admin_port(0)}/v1/storage/{route}", data=b"", timeout=60)
+            with refused.exception as response:
+                self.assertEqual((409, True), (response.code, b"?accept-loss" in response.read()))
         admin(old, "storage", "claim", "--dry-run", "--accept-loss")
         self.assertEqual(10, admin(old, "storage", "status", "--strict", check=False).returncode)
         before = self.store.list(f"{self.prefix}/")
