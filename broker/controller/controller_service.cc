@@ -63,8 +63,6 @@ metadata::ControllerView ControllerService::View() const {
   if (group_)
     view.settings = metadata::SettingsInForce(view.image, group_->self().broker, view.settings);
   for (const BrokerId broker : view.live) {
-    if (environment_.short_of_disk && environment_.short_of_disk(broker))
-      view.short_of_disk.push_back(broker);
     if (environment_.is_unfit && environment_.is_unfit(broker)) view.unfit.push_back(broker);
   }
   for (const auto& [broker, abilities] : abilities_) {

@@ -44,7 +44,6 @@ struct ControllerEnvironment {
   metadata::Records first_records = {};           // committed together with the founding
   std::uint32_t founding_version = metadata::kFormatVersion;
   std::function<std::int64_t()> agreed_wall_ms = nullptr;  // none: the loop's clock
-  std::function<bool(BrokerId)> short_of_disk = nullptr;   // none: nobody is
   metadata::ConfigMap topic_defaults = {};
   bool names_bucket = false;
   std::function<bool(BrokerId)> is_unfit = nullptr;  // none: nobody is

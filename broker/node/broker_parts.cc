@@ -149,12 +149,7 @@ void Broker::MakeController() {
       seams_.loop, seams_.log, *machine_, settings_, config_.cluster, config_.founders,
       config_.journal.SmallEntryBytesMax(), config_.groups.tick,
       metadata::RecordsOf(config_.identity.access), config_.founding_version,
-      [this] { return groups_->AgreedWallMs(); },
-      [this](BrokerId broker) {
-        return raft::IsShort(broker == config_.self.broker ? disk().room()
-                                                           : groups_->peers().RoomOf(broker));
-      },
-      config_.topic_defaults, seams_.objects != nullptr,
+      [this] { return groups_->AgreedWallMs(); }, config_.topic_defaults, seams_.objects != nullptr,
       [this](BrokerId broker) { return fitness_->Of(broker).any(); }, deletion_guard_.get(),
       config_.has_super_users});
   machine_->SetStatusHandler([this](const raft::NodeStatus& status) {

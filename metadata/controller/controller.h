@@ -65,10 +65,9 @@ struct ControllerView {
   std::map<BrokerId, std::uint32_t> known_versions = {};  // of the live: metadata versions
   // The largest batch that a broker's journal takes, as it said last (batch_limits.h).
   std::map<BrokerId, std::uint64_t> batch_bytes_max = {};
-  std::vector<BrokerId> away = {};   // not heard of for so long that nobody should wait for them
-  Caller caller = {};                // who asks for the decision
-  std::vector<BrokerId> unfit = {};  // of the live (decision 0058)
-  std::vector<BrokerId> short_of_disk = {};
+  std::vector<BrokerId> away = {};      // not heard of for so long that nobody should wait for them
+  Caller caller = {};                   // who asks for the decision
+  std::vector<BrokerId> unfit = {};     // of the live (decision 0058)
   std::int64_t wall_ms = 0;             // the brokers' agreed clock
   std::vector<BrokerId> replaced = {};  // see BalancePlan
   // Of the controller's node file.

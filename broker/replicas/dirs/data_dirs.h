@@ -47,7 +47,6 @@ class DataDirs {
   std::vector<std::size_t> CountReplicas() const;
   // That of the directory which is shortest of room, as far as it holds for the whole broker.
   const DiskState& state() const { return whole_; }
-  DataDirId shortest() const { return shortest_; }
   // As if the directories that have replicas, or may get some, were one disk.
   DiskState Sum(const metadata::Image& image, BrokerId self) const;
   // Without those that are neither listed nor have a replica.
