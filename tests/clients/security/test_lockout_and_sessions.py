@@ -22,7 +22,8 @@ class LastAdministrator(CommandTest):
         self.cluster.configure(0, super_users="[]")
         self.cluster.start()
         self.call("acl add --user chief --topic orders --operation read --dry-run", user="chief")
-        for line in ("acl remove --user chief --dry-run", "user delete chief --dry-run", "acl add --user '*' --deny --cluster --operation alter --dry-run",
+        for line in ("acl remove --user chief --dry-run", "user delete chief --dry-run",
+                     "acl add --user '*' --deny --cluster --operation alter --dry-run",
                      "acl remove --user chief --yes --force", "user delete chief --force",
                      "kafka-acls --add --deny-principal User:* --cluster --operation Alter --force"):
             self.assertIn("kronika.lockout.protection=false", self.call(line, user="chief", code=1))

@@ -1,4 +1,5 @@
 // Safety rule G1: conditions that each, alone, keep local records.
+#include "broker/replicas/discards.h"
 #include "tests/unit/broker/replicas/replicas_fixture.h"
 #include "tests/unit/metadata/world.h"
 #include "wal/record_builder.h"
@@ -119,14 +120,16 @@ TEST_F(LocalConditions, CompactionWaitsForTheUploaderAndForItsLag) {
   EXPECT_FALSE(is_due());
 }
 
-TEST_F(LocalConditions, OnlyAnOpenReplicaShowsThatATopicIsNotTiered) {
+TEST_F(LocalConditions, OnlyOpenReplicasInTheShortDirectoryCountAsRelief) {
   const metadata::TopicPtr topic = image_->FindTopic(topic_);
-  EXPECT_FALSE(ShedUploaded(*replicas_, *topic).may_be_tiered());
+  EXPECT_FALSE(ShedUploaded(*replicas_, *topic).is_tiered);
+  EXPECT_EQ(ShedUploaded(*replicas_, *topic).open_replicas, 1U);
+  EXPECT_EQ(ShedUploaded(*replicas_, *topic, kFirstDataDir + 1).open_replicas, 0U);
   Configure([](auto& settings) { settings.remote.uploads = true; });
-  EXPECT_TRUE(ShedUploaded(*replicas_, *topic).may_be_tiered());
+  EXPECT_TRUE(ShedUploaded(*replicas_, *topic).is_tiered);
   Configure([](auto& settings) { settings.remote.uploads = false; });
   log().set_state(ReplicaState::kSwapping);
-  EXPECT_TRUE(ShedUploaded(*replicas_, *topic).may_be_tiered());
+  EXPECT_EQ(ShedUploaded(*replicas_, *topic).open_replicas, 0U);
 }
 
 TEST_F(LocalConditions, AnImageThatIsOlderThanAReplicaDoesNotRemoveIt) {
