@@ -133,6 +133,8 @@ TEST_F(ReplacementCheckTest, AnOnlyCopyDoesNotComeBackByWaiting) {
     for (auto& join : witness.testimony->joins) join.broker = request_.broker;
   }
   ExpectRefusal("single-0 (the only copy)", false);
+  world_.Must({metadata::TopicHidden{.topic = world_.image->FindTopic("single")->id}});
+  ExpectRefusal("single-0 of a deleted topic (the only copy)", false);
 }
 
 TEST_F(ReplacementCheckTest, TheMetadataGroupIsNeverGivenUp) {
