@@ -1,6 +1,11 @@
 // Reading records; see fetcher.h.
 #include "cmd/client/fetcher.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/bytes.h"
 #include "proto/kafka/fetch.h"
 #include "wal/marker.h"
 
@@ -72,10 +77,26 @@ Result<std::vector<Fetched>> ReceiveFetch(Connection& connection, Moment deadlin
   return out;
 }
 
+Status CheckMessageFormat(Bytes records) {
+  constexpr std::size_t kFormatAt = 16;  // in every format: behind offset, length and four bytes
+  if (records.size() <= kFormatAt || records[kFormatAt] >= std::byte{2}) return {};
+  // Zeros are what a preallocated file ends with.
+  if (std::ranges::all_of(records.first(kFormatAt),
+                          [](std::byte each) { return each == std::byte{}; }))
+    return {};
+  return Fail(ErrorCode::kUnsupported,
+              fmt::format("message format {}, from before Kafka 0.11, is not supported: delete "
+                          "those records, or copy the topic with MirrorMaker, which converts them",
+                          std::to_integer<int>(records[kFormatAt])),
+              fmt::format("batch at offset {}", LoadBe<std::int64_t>(records.data())));
+}
+
 Result<RecordsRead> ReadRecords(const Slice& records, std::int64_t from,
                                 const OnRecord& on_record) {
   RecordsRead out{.next_offset = from};
-  for (Bytes left = records.bytes(); left.size() >= wal::kBatchHeaderBytes;) {
+  for (Bytes left = records.bytes();;) {
+    KRONIKA_TRY(CheckMessageFormat(left));
+    if (left.size() < wal::kBatchHeaderBytes) break;
     KRONIKA_ASSIGN(const auto size, wal::ParseBatchHeader(left));
     if (size.total_bytes > left.size()) break;
     const std::string where = "batch at offset " + std::to_string(size.base_offset);
@@ -99,7 +120,9 @@ Result<RecordsRead> ReadRecords(const Slice& records, std::int64_t from,
 
 Result<std::vector<FetchedBatch>> BatchesOf(const Slice& records, std::int64_t to) {
   std::vector<FetchedBatch> out;
-  for (std::size_t at = 0; at + wal::kBatchHeaderBytes <= records.size();) {
+  for (std::size_t at = 0;;) {
+    KRONIKA_TRY(CheckMessageFormat(records.bytes().subspan(at)));
+    if (at + wal::kBatchHeaderBytes > records.size()) break;
     KRONIKA_ASSIGN(const auto header, wal::ParseBatchHeader(records.bytes().subspan(at)));
     if (at + header.total_bytes > records.size()) break;
     out.push_back({header, records.Sub(at, header.total_bytes)});

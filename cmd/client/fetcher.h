@@ -48,13 +48,17 @@ struct Fetched {
 Status SendFetch(Connection& connection, const FetchCall& call, Moment deadline);
 Result<std::vector<Fetched>> ReceiveFetch(Connection& connection, Moment deadline);
 
+// kUnsupported, with the way out: `records` begin with a message of format 0 or 1.
+Status CheckMessageFormat(Bytes records);
+
 using OnRecord = std::function<void(const wal::BatchHeader&, const wal::RecordView&)>;
 struct RecordsRead {
   std::int64_t next_offset = 0;  // where to go on
   std::uint64_t records = 0;
 };
 // Every record of `records` from offset `from` on; an incomplete batch at the end is left.
-// kCorruption: a batch's checksum or shape is wrong; `where` has its offset.
+// kCorruption: a batch's checksum or shape is wrong; kUnsupported: its format is old. `where` has
+// its offset.
 Result<RecordsRead> ReadRecords(const Slice& records, std::int64_t from, const OnRecord& on_record);
 
 struct FetchedBatch {
@@ -62,6 +66,7 @@ struct FetchedBatch {
   Slice bytes;
 };
 // The whole batches of `records`, up to the first one that reaches the offset `to`; not checked.
+// kUnsupported: one has an old format.
 Result<std::vector<FetchedBatch>> BatchesOf(const Slice& records, std::int64_t to = INT64_MAX);
 // The base offsets of the batches that belong to aborted transactions. kCorruption.
 Result<std::set<std::int64_t>> AbortedBatches(const Fetched& fetched);

@@ -140,7 +140,9 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   void AddBatch(Place place, const metadata::Topic* topic, std::size_t topic_hash,
                 const ProduceRequest::Partition& data, bool has_transactional_id) {
     Slice batch = data.records.value_or(Slice{});
-    const auto header = wal::ParseBatchHeader(batch.bytes());
+    auto header = wal::ParseBatchHeader(batch.bytes());
+    // Other formats have other fields in these places. The partition refuses them.
+    if (header && header->magic != 2) header = wal::BatchHeader{};
     const SentBatch sent{.topic = topic != nullptr ? topic->id : Uuid{},
                          .topic_hash = topic_hash,
                          .partition = data.index,

@@ -18,7 +18,7 @@ namespace {
 bool IsTransactional(const kafka::ProduceRequest::Partition& data) {
   if (!data.records || data.restore) return false;
   const auto header = wal::ParseBatchHeader(data.records->bytes());
-  return header && header->transactional();
+  return header && header->magic == 2 && header->transactional();
 }
 
 // The batches decide, not the request's transactional id (CVE-2018-17196). An idempotent batch

@@ -15,8 +15,8 @@ namespace {
 constexpr std::size_t kReadBytes = 1 << 20;
 constexpr std::size_t kDownloadBytes = 16 << 20;
 constexpr std::size_t kBatchBytesMax = client::kResponseBytesMax;
-// Every message format has its number here, behind offset, length and four more bytes.
-constexpr std::size_t kMagicAt = 16;
+// A batch of any format has that many, up to the number of its format.
+constexpr std::size_t kBatchBytesMin = 17;
 
 }  // namespace
 
@@ -64,16 +64,10 @@ Status SegmentReader::Fill(std::size_t bytes) {
 
 Result<std::optional<Batch>> SegmentReader::Next() {
   if (position_ == file_.bytes) return std::nullopt;
-  KRONIKA_TRY(Fill(kMagicAt + 1));
-  // Zeros are what a preallocated file ends with.
-  const bool zeros = std::ranges::all_of(unread_.bytes().first(kMagicAt),
-                                         [](std::byte each) { return each == std::byte{}; });
-  if (const int magic = std::to_integer<int>(unread_.data()[kMagicAt]); magic < 2 && !zeros) {
+  KRONIKA_TRY(Fill(kBatchBytesMin));
+  if (const Status known = client::CheckMessageFormat(unread_.bytes()); !known) {
     return Fail(ErrorCode::kUnsupported,
-                fmt::format("position {} has message format {}, from before Kafka 0.11: delete "
-                            "those records, or copy the topic with MirrorMaker",
-                            position_, magic),
-                path_);
+                fmt::format("at position {}, {}", position_, known.error().text), path_);
   }
   KRONIKA_TRY(Fill(wal::kBatchHeaderBytes));
   const auto unchecked = wal::ParseBatchHeader(unread_.bytes());

@@ -67,6 +67,16 @@ TEST_F(ProduceTest, AppendsInTheOrderOfArrivalAndAnswersOffsets) {
   }
 }
 
+// Format 1 has a bit of its timestamp where format 2 has the transactional flag.
+TEST_F(ProduceTest, AnOldFormatIsLeftToThePartitionToRefuse) {
+  Slice old = MakeBatch(/*attributes=*/0x10);
+  old.mutable_bytes()[16] = std::byte{1};
+  const auto response = cluster.Call(MakeRequest({{"t", 0, old}}), 3);
+  EXPECT_NE(response.responses.at(0).partition_responses.at(0).error_code,
+            KafkaError::kTransactionalIdAuthorizationFailed);
+  EXPECT_EQ(cluster.At(topic, 0).appended.size(), 1u);
+}
+
 TEST_F(ProduceTest, APartitionThatStandsTwiceGetsNoBatch) {
   const auto response = cluster.Call(MakeRequest({{"t", 0}, {"t", 1}, {"t", 0}}), 9);
   const auto& parts = response.responses.at(0).partition_responses;
