@@ -115,6 +115,7 @@ void TransactionCoordinator::TakeCalls(Busy& busy, std::vector<StoredTransaction
 
 void TransactionCoordinator::Propose(Write write, std::vector<StoredTransaction> states) {
   busy_[write.id].writing = true;
+  write.commits = states.back().state == TransactionState::kPrepareCommit;
   const bool ends = write.completes || states.back().decided();
   output_.proposals.push_back({++last_proposal_, write.id, std::move(states), ends});
   writes_.emplace(last_proposal_, std::move(write));
@@ -240,6 +241,26 @@ bool TransactionCoordinator::HasMarker(std::string_view id, PartitionId partitio
   if (found == busy_.end() || !found->second.open || !applied_.Find(id).decided()) return false;
   const auto& unmarked = found->second.open->unmarked;
   return unmarked && !unmarked->contains(partition);
+}
+
+CommitProgress TransactionCoordinator::Commits() const {
+  const auto is_commit = [](const Waiting& waiting) {
+    const auto* end = std::get_if<EndTransactionCall>(&waiting.call);
+    return end != nullptr && end->commit;
+  };
+  CommitProgress out{.epoch = epoch_, .decisions = counters_.commits + counters_.resumed};
+  for (const auto& [proposal, write] : writes_) out.deciding = out.deciding || write.commits;
+  for (const auto& [id, busy] : busy_) {
+    out.deciding = out.deciding || std::ranges::any_of(busy.waiting, is_commit);
+    const StoredTransaction& stored = applied_.Find(id);
+    if (stored.state != TransactionState::kPrepareCommit) continue;
+    for (const auto& [topic_id, topic] : stored.partitions.topics) {
+      for (const std::int32_t number : topic.partitions) {
+        if (!HasMarker(id, {topic_id, number})) out.unmarked_topics.insert(topic.name);
+      }
+    }
+  }
+  return out;
 }
 
 void TransactionCoordinator::AddTo(TransactionGauges& gauges, CoordinatorTime now) const {

@@ -49,6 +49,15 @@ struct TransactionGauges {
   std::int64_t overdue_ms = 0;  // the longest time that one is open after its timeout or decision
 };
 
+// How far a coordinator's commits are. If two of these have the same epoch and decisions, it has
+// decided no commit in between.
+struct CommitProgress {
+  std::int32_t epoch = 0;
+  std::uint64_t decisions = 0;                 // of all coordinators that share the counters
+  bool deciding = false;                       // a commit waits, or its decision is not applied yet
+  std::set<std::string> unmarked_topics = {};  // they lack the marker of a decided commit
+};
+
 class TransactionCoordinator {
  public:
   // `applied` and `counters` outlive it. `epoch` goes into its markers.
@@ -71,6 +80,7 @@ class TransactionCoordinator {
   TransactionOutput Take() { return std::exchange(output_, {}); }
 
   bool HasMarker(std::string_view id, PartitionId partition) const;
+  CommitProgress Commits() const;
   void AddTo(TransactionGauges& gauges, CoordinatorTime now) const;
 
  private:
@@ -98,6 +108,7 @@ class TransactionCoordinator {
     std::string id;
     std::vector<TransactionAnswer> answers = {};
     bool completes = false;
+    bool commits = false;
   };
 
   // Does all that the id's state allows now. Its Busy may be gone afterwards.

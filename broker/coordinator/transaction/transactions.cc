@@ -14,7 +14,8 @@ constexpr Duration kCallTimeMax = std::chrono::seconds(15);
 }  // namespace
 
 Transactions::Transactions(Environment environment, TransactionContext context)
-    : CoordinatorPartitions(kTransactionTopic, std::move(environment)),
+    : CoordinatorPartitions(kTransactionTopic, environment),
+      loop_(environment.loop),
       context_(std::move(context)) {}
 
 std::unique_ptr<PartitionState> Transactions::MakeState(const metadata::PartitionRef& place) {
@@ -24,6 +25,7 @@ std::unique_ptr<PartitionState> Transactions::MakeState(const metadata::Partitio
 void Transactions::Call(std::string_view id, TransactionCall call,
                         TransactionPartition::Answered done) {
   if (id.empty()) return done({0, KafkaError::kInvalidRequest});
+  if (WaitsForPause(id, call)) return done({0, KafkaError::kConcurrentTransactions});
   const metadata::ImagePtr image = CurrentImage();
   if (HasHadLinks(*image) || image->site_switch.in_progress()) {
     const TransactionPartition* state = Find(id);
@@ -42,6 +44,16 @@ void Transactions::Call(std::string_view id, TransactionCall call,
     coordinator.Call(ticket, std::string(id), std::move(call), now);
   };
   CoordinatorPartitions::Call(id, ask, kCallTimeMax, std::move(done));
+}
+
+// A backup must not make a transaction time out, so one that has used half of its time commits.
+bool Transactions::WaitsForPause(std::string_view id, const TransactionCall& call) const {
+  const auto* end = std::get_if<EndTransactionCall>(&call);
+  if (end == nullptr || !end->commit || !pause_.IsActive(loop_.Now())) return false;
+  const TransactionPartition* state = Find(id);
+  if (state == nullptr || state->coordinator() == nullptr) return false;
+  const StoredTransaction& stored = state->map().Find(id);
+  return stored.ongoing() && state->Now().wall_ms - stored.started_ms < stored.timeout_ms / 2;
 }
 
 // The answer is kept, since each copied id asks once, and a link can have many topics.

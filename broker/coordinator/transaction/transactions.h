@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "broker/coordinator/coordinator_partitions.h"
+#include "broker/coordinator/transaction/commit_pause.h"
 #include "broker/coordinator/transaction/transaction_partition.h"
 
 namespace kronika::broker {
@@ -21,6 +22,12 @@ class Transactions : private CoordinatorPartitions<TransactionPartition> {
   // `done` runs within seconds, possibly inside the call.
   void Call(std::string_view id, TransactionCall call, TransactionPartition::Answered done);
 
+  // As CommitPause::Request(). Meanwhile a commit gets kConcurrentTransactions, which clients retry.
+  bool PauseCommits(std::int64_t owner, Duration length) {
+    return pause_.Request(owner, length, loop_.Now());
+  }
+
+  using CoordinatorPartitions::all;
   using CoordinatorPartitions::Confirmed;
   using CoordinatorPartitions::Led;
   using CoordinatorPartitions::PlaceOf;
@@ -31,8 +38,11 @@ class Transactions : private CoordinatorPartitions<TransactionPartition> {
 
  private:
   bool FollowsFailover(const metadata::ImagePtr& image);
+  bool WaitsForPause(std::string_view id, const TransactionCall& call) const;
 
+  Loop& loop_;
   TransactionContext context_;
+  CommitPause pause_;
   std::weak_ptr<const metadata::Image> failover_checked_in_;
   bool follows_failover_ = false;
 };

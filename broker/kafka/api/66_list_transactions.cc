@@ -5,6 +5,9 @@
 //
 // As in ListGroups, a partition whose leader begins is waited for, and each leadership is confirmed
 // by a quorum. One that is not confirmed fails the request: Flink aborts what this list shows.
+//
+// With a pause id, the request pauses commits for a backup, and lists the coordinators' progress in
+// place of the ids (decision 0099).
 #include "proto/kafka/list_transactions.h"
 
 #include <re2/re2.h>
@@ -14,6 +17,7 @@
 #include "broker/coordinator/transaction/transactions.h"
 #include "broker/kafka/api/gathered_answer.h"
 #include "broker/kafka/api/serve.h"
+#include "proto/kafka/constants.h"
 
 namespace kronika::broker {
 namespace {
@@ -63,8 +67,42 @@ class TransactionFilter {
   std::optional<RE2> pattern_;
 };
 
+// A coordinator that is not confirmed is left out, which the client sees from coordinator_count.
+void AnswerPause(const Services& services, const ListTransactionsRequest& request,
+                 Reply<ListTransactionsResponse> reply) {
+  const auto image = services.metadata->Image();
+  const auto log = image->FindTopic(kafka::kTransactionTopic);
+  ListTransactionsResponse response;
+  response.coordinator_count = log ? static_cast<std::int32_t>(log->partitions.size()) : 0;
+  response.is_paused = services.transactions->PauseCommits(
+      request.pause_id, std::chrono::milliseconds(request.pause_ms));
+  image->topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
+    if (topic->mirror && topic->mirror->state == metadata::MirrorState::kMirroring)
+      response.mirrored_topics.push_back(topic->name);
+  });
+  const auto gathered = Gather(std::move(reply), std::move(response));
+  for (const auto& [place, partition] : services.transactions->all()) {
+    if (partition->coordinator() == nullptr) continue;
+    const auto add = [number = place.number](ListTransactionsResponse& out, KafkaError,
+                                             const TransactionMap*,
+                                             const TransactionCoordinator* coordinator) {
+      if (coordinator == nullptr) return;
+      const CommitProgress progress = coordinator->Commits();
+      out.coordinators.push_back(
+          {.partition = number,
+           .epoch = progress.epoch,
+           .decisions = static_cast<std::int64_t>(progress.decisions),
+           .deciding = progress.deciding,
+           .unmarked_topics = {progress.unmarked_topics.begin(), progress.unmarked_topics.end()}});
+    };
+    partition->Confirmed(gathered->Expect(add));
+  }
+  gathered->SendWithin(*services.loop, kListTransactionsTimeout);
+}
+
 void Answer(const Services& services, const RequestContext&,
             Allowed<ListTransactionsRequest> request, Reply<ListTransactionsResponse> reply) {
+  if (request->pause_id != 0) return AnswerPause(services, *request, std::move(reply));
   ListTransactionsResponse empty;
   std::set<std::string_view> unknown;
   for (const auto name : request->state_filters) {

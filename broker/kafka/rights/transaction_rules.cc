@@ -59,6 +59,9 @@ void ApplyRule(Check<kafka::DescribeTransactionsRequest>& check) {
 }
 
 void ApplyRule(Check<kafka::ListTransactionsRequest>& check) {
+  if (check.request().pause_id != 0)
+    check.Demand(ListTransactionsNeeds::kPause, metadata::kClusterResource.name);
+  if (check.is_answered()) return;
   check.Amend([access = check.access()](kafka::ListTransactionsResponse& response) {
     std::erase_if(response.transaction_states, [&](const auto& transaction) {
       return !access.Shows(ListTransactionsNeeds::kListed, transaction.transactional_id);

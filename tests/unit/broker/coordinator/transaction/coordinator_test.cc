@@ -98,6 +98,19 @@ class TransactionOrder : public testing::Test {
   std::vector<TransactionProposal> proposed_;
 };
 
+TEST_F(TransactionOrder, ACommitShowsFromItsCallToItsLastMarker) {
+  const std::uint64_t before = coordinator_->Commits().decisions;
+  End();
+  EXPECT_TRUE(coordinator_->Commits().deciding);
+  Commit();
+  EXPECT_FALSE(coordinator_->Commits().deciding);
+  EXPECT_EQ(coordinator_->Commits().decisions, before + 1);
+  Mark(0);
+  EXPECT_EQ(coordinator_->Commits().unmarked_topics, std::set<std::string>{"t"});
+  Mark(1);
+  EXPECT_TRUE(coordinator_->Commits().unmarked_topics.empty());
+}
+
 TEST_F(TransactionOrder, MarkersFollowTheCommittedDecision) {
   ASSERT_EQ(End(), "[PrepareCommit]!");
   EXPECT_EQ(Refuse(), "NOT_COORDINATOR?");

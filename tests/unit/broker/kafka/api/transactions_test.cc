@@ -233,6 +233,40 @@ TEST_F(TransactionsTest, ALateCallForMarkersWritesNothing) {
   EXPECT_EQ(Markers(0), 2u);
 }
 
+TEST_F(TransactionsTest, APauseDelaysCommitsAndShowsThoseThatWereMade) {
+  const auto pause = [&](std::int64_t id, std::int32_t ms) {
+    return cluster_.Call(kafka::ListTransactionsRequest{.pause_id = id, .pause_ms = ms}, 2);
+  };
+  Add({0});
+  const auto before = pause(1, 3000);
+  EXPECT_TRUE(before.is_paused);
+  EXPECT_EQ(before.coordinator_count, 1);
+  EXPECT_FALSE(pause(2, 3000).is_paused);
+  pause(2, 0);
+  EXPECT_EQ(Commit(), kConcurrentTransactions);
+  EXPECT_EQ(pause(1, 0).coordinators.at(0).decisions, before.coordinators.at(0).decisions);
+  EXPECT_EQ(Commit(), kNone);
+  EXPECT_GT(pause(1, 0).coordinators.at(0).decisions, before.coordinators.at(0).decisions);
+}
+
+TEST_F(TransactionsTest, APauseLetsNoTransactionTimeOut) {
+  Add({0});
+  cluster_.scheduler.RunFor(451s);
+  ASSERT_TRUE(
+      cluster_.Call(kafka::ListTransactionsRequest{.pause_id = 1, .pause_ms = 3000}, 2).is_paused);
+  EXPECT_EQ(Commit(), kNone);
+}
+
+TEST(CommitPauseTest, IsBoundedAndLeavesProducersTwoThirdsOfTheTime) {
+  CommitPause pause;
+  const Instant start = Instant() + 1h;
+  EXPECT_TRUE(pause.Request(1, 1h, start));
+  EXPECT_TRUE(pause.Request(1, 1h, start + 9s));
+  EXPECT_FALSE(pause.IsActive(start + 10s));
+  EXPECT_FALSE(pause.Request(1, 1s, start + 29s));
+  EXPECT_TRUE(pause.Request(2, 1s, start + 30s));
+}
+
 TEST_F(TransactionsTest, ListsByEachFilter) {
   Init("ab");
   Add({0});
