@@ -1,7 +1,8 @@
 # The Kafka client behind the command line: blocking, our own codecs, nothing of the broker.
 kronika_sources(kronika_client
   coordinator.cc consumer_groups.cc assignors.cc assignor_codec.cc group_member.cc fetcher.cc producer.cc partitioner.cc crew.cc
-  histogram.cc replica_survey.cc transactions.cc hanging.cc transactional_producer.cc admin/admin.cc admin/configs.cc admin/features.cc
+  histogram.cc replica_survey.cc transactions.cc hanging.cc paused_commits.cc
+  transactional_producer.cc admin/admin.cc admin/configs.cc admin/features.cc
   admin/moves.cc admin/topic_changes.cc admin/trim.cc admin/access.cc net/clock.cc net/socket.cc net/connection.cc net/cluster.cc
   net/connection_security.cc net/tls_client.cc net/key_store.cc net/sasl.cc admin/quotas.cc share_groups.cc share/share_member.cc
   share/share_session.cc share/dead_letter_replay.cc share/share_consumer.cc net/token_endpoint.cc admin/clients.cc streams_groups.cc)

@@ -205,7 +205,7 @@ Result<backup::Outcomes> RestoreFromBucket(const Arguments& arguments,
         plan.contents.cluster_id));
   }
   choices.users_come_later = true;
-  choices.has_unrequested_loss = plan.has_unrequested_loss;
+  plan.contents.is_incomplete = plan.has_unrequested_loss;
   return backup::Restore(cluster, std::move(plan.contents), choices, report);
 }
 

@@ -9,6 +9,7 @@
 #include "base/plural.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/printable.h"
+#include "cmd/services/backup/first_batches.h"
 #include "cmd/services/backup/migration/source_check.h"
 #include "cmd/services/backup/survey.h"
 
@@ -86,7 +87,9 @@ int RunMigrateCheck(const Arguments& arguments, client::Cluster& cluster, Format
   SkippedParts skipped;
   auto source = backup::SurveySource(cluster, std::vector(topics.begin(), topics.end()), skipped);
   if (!source) return OperationError(source.error());
+  backup::Differences formats = backup::CheckMessageFormats(cluster, source->contents, skipped);
   backup::MigrationReport report = backup::CheckMigration(std::move(*source), {});
+  report.differences.merge(formats);
   report.differences.merge(skipped.Take());
   if (ForPeople(format)) {
     PrintMigrationText(report, format);

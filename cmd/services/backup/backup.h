@@ -6,7 +6,6 @@
 
 #include <string>
 
-#include "cmd/services/backup/leaders.h"
 #include "cmd/services/backup/outcome.h"
 #include "cmd/services/backup/survey.h"
 
@@ -20,11 +19,8 @@ struct BackupTask {
 
 Result<Outcomes> TakeBackup(client::Cluster& cluster, const BackupTask& task, Watcher& watcher);
 
-// Fills in the topic's logs, or leaves nothing of them behind.
-using TopicCopier =
-    std::function<Status(Leaders&, StoredTopic&, client::Moment transactions_until)>;
-// A topic that is deleted meanwhile leaves the survey, unless `scope` names it.
-Status CopyTopics(client::Cluster& cluster, const SurveyScope& scope, Survey& survey,
-                  Watcher& watcher, const TopicCopier& copy);
+// The dry run of a backup, wherever it goes. It reads each partition's first batch, and pauses no
+// commit.
+Result<Outcomes> PlanBackup(client::Cluster& cluster, SurveyScope scope, Watcher& watcher);
 
 }  // namespace kronika::backup

@@ -36,7 +36,7 @@ Result<Contents> Choose(Contents all, const RestoreChoices& choices, Watcher& wa
   for (const StoredTopic& topic : all.topics) {
     if (choices.topics.empty()) names[topic.name] = topic.name;
   }
-  Contents out{.settings = std::move(all.settings)};
+  Contents out{.settings = std::move(all.settings), .is_incomplete = all.is_incomplete};
   Differences differences;
   for (const auto& [stored, name] : names) {
     const auto found = std::ranges::find(all.topics, stored, &StoredTopic::name);

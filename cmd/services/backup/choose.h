@@ -21,8 +21,6 @@ struct RestoreChoices {
   // The contents have no users, so the cluster may well refuse their rights mode as a lock-out.
   // That is a warning then.
   bool users_come_later = false;
-  // Whoever found the contents has warned of a loss that needs `accepts_loss`.
-  bool has_unrequested_loss = false;
 };
 
 // The contents with the chosen topics alone, under their new names.

@@ -62,7 +62,7 @@ std::vector<ForecastLoss> CleanupForecast::Losses(std::span<const LogFacts> logs
                      "{4}={5}; --config {4}=-1 keeps them",
                      topic_, records, all.records,
                      limit.is_default ? "this cluster's default" : "its", name, limit.value),
-         !limit.is_default});
+         given.contains(name)});
   };
   add_expiry(all.expired, "retention.ms", retention_ms_);
   add_expiry(oversize, "retention.bytes", retention_bytes_);

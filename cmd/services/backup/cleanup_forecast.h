@@ -1,7 +1,7 @@
 // CleanupForecast: how many records retention and compaction will delete from a restored topic.
 //
-// Pure. A loss is *requested* if it follows from the topic's stored configs or from --config. One
-// that the new cluster's defaults bring about is not (decision 0057).
+// Pure. A loss by retention is *requested* only if --config sets that limit, and one by compaction
+// only if the topic was compacted before (decision 0057).
 #pragma once
 
 #include <cstdint>

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "cmd/services/backup/formats/sieve.h"
 #include "cmd/services/backup/formats/words.h"
 
 namespace kronika::backup {
@@ -17,57 +16,65 @@ using kafka::KafkaError;
 // Small, so that a broker's loop and its disk are soon back with its other clients.
 constexpr std::int32_t kFetchBytes = 256 << 10;
 
-class Copy {
+}  // namespace
+
+// One call of Extend().
+class PartitionCopy::Pass {
  public:
-  Copy(Leaders& leaders, const CopyTask& task, LogSink& writer)
-      : leaders_(leaders),
+  Pass(PartitionCopy& copy, Leaders& leaders, const CopyTask& task)
+      : copy_(copy),
+        leaders_(leaders),
         task_(task),
-        writer_(writer),
         surveyed_(task.topic.partitions[static_cast<std::size_t>(task.partition)]),
         name_(fmt::format("{}-{}", task.topic.name, task.partition)),
         compacted_(task.topic.InForce("cleanup.policy").contains("compact")),
-        end_(surveyed_.end) {}
+        is_mirror_(task.cut.mirrored_topics.contains(task.topic.name)),
+        doubtful_from_(DoubtfulFrom()) {}
 
-  Result<StoredLog> Run() {
-    KRONIKA_TRY(BeginAt(surveyed_.start));
-    // Once at least: only a fetch names the topic by its id.
-    do {
+  Status Run() {
+    copy_.doubts_ = {};
+    copy_.end_ = std::max(copy_.end_, surveyed_.end);
+    // The first pass fetches once at least: only a fetch names the topic by its id.
+    bool must_fetch = !copy_.began_;
+    if (must_fetch) KRONIKA_TRY(BeginAt(surveyed_.start));
+    while (std::exchange(must_fetch, false) || !IsDone()) {
       KRONIKA_ASSIGN(const auto fetched, Fetch());
       KRONIKA_TRY(fetched.error == KafkaError::kNone ? Take(fetched) : BeginAnew());
-    } while (!IsDone());
-    if (sieve_.HasOpenBelow(surveyed_.end))
-      leaders_.watcher().Warn(name_ +
-                              ": a transaction stayed open; the copy records it as aborted");
-    std::int64_t end = std::max(end_, position_);
-    for (const Batch& marker : sieve_.AbortOpen(end)) {
-      KRONIKA_TRY(Write(marker));
-      end = marker.header.next_offset();
     }
-    return writer_.Finish(end);
+    if (!task_.cut.is_paused || is_mirror_) copy_.doubts_.aborts = copy_.sieve_.OpenOffsets();
+    return copy_.writer_.Suspend();
   }
 
  private:
+  std::int64_t DoubtfulFrom() const {
+    if (task_.cut.is_paused) return surveyed_.end;
+    const auto earlier = task_.cut.earlier_ends.find({task_.topic.name, task_.partition});
+    return earlier == task_.cut.earlier_ends.end() ? 0 : earlier->second;
+  }
+
   bool IsDone() const {
-    if (position_ < end_) return false;
-    return !sieve_.HasOpenBelow(surveyed_.end) || position_ >= given_up_at_;
+    if (copy_.position_ < copy_.end_) return false;
+    return task_.cut.is_paused || !copy_.sieve_.HasOpenBelow(surveyed_.end) ||
+           copy_.position_ >= given_up_at_;
   }
 
   Status BeginAt(std::int64_t start) {
-    position_ = start_ = start;
-    sieve_ = Sieve(start);
-    began_ = client::Now();
-    return writer_.Begin(start);
+    copy_.position_ = copy_.start_ = start;
+    copy_.sieve_ = Sieve(start);
+    copy_.began_ = client::Now();
+    copy_.doubts_ = {};
+    return copy_.writer_.Begin(start);
   }
 
   Status BeginAnew() {
     KRONIKA_ASSIGN(auto starts, leaders_.ListStarts());
     const std::int64_t start = starts[task_.partition];
-    if (start <= position_) {
+    if (start <= copy_.position_) {
       return Fail(ErrorCode::kCorruption,
-                  fmt::format("the log does not reach offset {} any more", position_), name_);
+                  fmt::format("the log does not reach offset {} any more", copy_.position_), name_);
     }
     leaders_.watcher().Warn(name_ + ": its oldest records were deleted before they were copied");
-    KRONIKA_TRY(leaders_.watcher().Passed(0, Surveyed(start) - Surveyed(position_)));
+    KRONIKA_TRY(leaders_.watcher().Passed(0, Surveyed(start) - Surveyed(copy_.position_)));
     return BeginAt(start);
   }
 
@@ -76,12 +83,12 @@ class Copy {
   // Its error is none, or that the offset is out of range.
   Result<client::Fetched> Fetch() {
     // For the broker's download from its bucket, or else for a marker.
-    const client::Milliseconds wait = position_ < end_
+    const client::Milliseconds wait = copy_.position_ < copy_.end_
                                           ? leaders_.cluster().options().request_timeout / 4
                                           : client::Milliseconds(IsDone() ? 0 : 200);
     const client::FetchCall call{.topic = task_.topic.name,
                                  .topic_id = leaders_.topic().id,
-                                 .partitions = {{task_.partition, position_}},
+                                 .partitions = {{task_.partition, copy_.position_}},
                                  .partition_bytes_max = kFetchBytes,
                                  .wait_max = wait};
     client::Fetched out;
@@ -94,11 +101,11 @@ class Copy {
       if (out.error == KafkaError::kOffsetOutOfRange) return {};
       if (out.error != KafkaError::kNone)
         return std::unexpected(client::FromKafka(out.error, name_));
-      if (!out.records.empty() || position_ >= end_) return {};
+      if (!out.records.empty() || copy_.position_ >= copy_.end_) return {};
       return Fail(ErrorCode::kUnavailable,
                   fmt::format("no records were received from offset {}; if the topic is tiered, "
                               "see `kronika storage status`",
-                              position_),
+                              copy_.position_),
                   name_);
     };
     KRONIKA_TRY(leaders_.Call(task_.partition, ask));
@@ -108,9 +115,10 @@ class Copy {
   Status Take(const client::Fetched& fetched) {
     if (client::Now() >= task_.transactions_until)
       given_up_at_ = std::min(given_up_at_, fetched.high_watermark);
-    KRONIKA_ASSIGN(auto batches, client::BatchesOf(fetched.records));
-    const std::int64_t before = position_;
-    for (Batch& batch : batches) {
+    auto batches = client::BatchesOf(fetched.records);
+    if (!batches) return Fail(batches.error().code, batches.error().Describe(), name_);
+    const std::int64_t before = copy_.position_;
+    for (Batch& batch : *batches) {
       if (IsDone()) break;
       if (const auto sound = wal::ParseCheckedBatch(batch.bytes.bytes()); !sound)
         return Fail(
@@ -118,54 +126,81 @@ class Copy {
             "a batch is corrupt as fetched (run `kronika cluster check`): " + sound.error().text,
             name_);
       const wal::BatchHeader header = batch.header;
-      if (header.next_offset() <= position_) continue;
-      if (header.base_offset > position_ || header.record_count <= header.last_offset_delta)
-        NoteThinned(fetched.high_watermark);
-      position_ = header.next_offset();
-      const auto kept = sieve_.Pass(std::move(batch));
+      if (header.next_offset() <= copy_.position_) continue;
+      if (header.base_offset > copy_.position_ || header.record_count <= header.last_offset_delta)
+        KRONIKA_TRY(NoteThinned(before, fetched.high_watermark));
+      copy_.position_ = header.next_offset();
+      const auto kept = copy_.sieve_.Pass(std::move(batch));
       if (!kept) return Fail(ErrorCode::kCorruption, kept.error().text, name_);
-      if (*kept) KRONIKA_TRY(Write(**kept));
+      if (!*kept) continue;
+      if (IsCommitMarker(**kept)) NoteCommit(header);
+      KRONIKA_TRY(copy_.writer_.Append(task_.change ? task_.change(**kept) : **kept));
     }
-    if (position_ == before && position_ < end_)
+    if (copy_.position_ == before && copy_.position_ < copy_.end_)
       return Fail(ErrorCode::kCorruption, "the leader's response contains no complete batch",
                   name_);
     return leaders_.watcher().Passed(fetched.records.size(),
-                                     Surveyed(position_) - Surveyed(before));
+                                     Surveyed(copy_.position_) - Surveyed(before));
   }
 
-  void NoteThinned(std::int64_t high_watermark) {
-    if (!compacted_) return;
-    end_ = std::max(end_, high_watermark);
+  // Compaction removes a tombstone or marker no sooner than delete.retention.ms after the records
+  // that it concerns, which the copy may have.
+  Status NoteThinned(std::int64_t fetched_from, std::int64_t high_watermark) {
+    if (!compacted_) return {};
+    copy_.end_ = std::max(copy_.end_, high_watermark);
     const std::string kept = task_.topic.InForce("delete.retention.ms");
-    const auto spent = std::chrono::duration_cast<client::Milliseconds>(client::Now() - began_);
-    if (position_ == start_ || spent.count() <= Words(kept).Number<std::int64_t>()) return;
-    leaders_.watcher().Warn(name_ +
-                            ": copying it took longer than its delete.retention.ms, so the copy "
-                            "may lack tombstones and markers; raise that config or --rate");
+    const auto spent =
+        std::chrono::duration_cast<client::Milliseconds>(client::Now() - *copy_.began_);
+    if (fetched_from == copy_.start_ || spent.count() <= Words(kept).Number<std::int64_t>())
+      return {};
+    return Fail(ErrorCode::kTimedOut,
+                "copying it took longer than its delete.retention.ms, so deleted keys could return "
+                "and transactions be torn; raise that config or --rate",
+                name_);
   }
 
-  Status Write(const Batch& batch) {
-    return writer_.Append(task_.change ? task_.change(batch) : batch);
+  // How far a mirror's other partitions lag is not known, so each producer's last commit is listed.
+  void NoteCommit(const wal::BatchHeader& marker) {
+    if (is_mirror_) {
+      copy_.doubts_.commits[marker.producer_id] = marker.base_offset;
+    } else if (marker.base_offset >= doubtful_from_) {
+      copy_.doubts_.commits.try_emplace(marker.producer_id, marker.base_offset);
+    }
   }
 
+  PartitionCopy& copy_;
   Leaders& leaders_;
   const CopyTask& task_;
-  LogSink& writer_;
   const StoredLog& surveyed_;
   const std::string name_;
   const bool compacted_;
-  Sieve sieve_{0};
-  client::Moment began_;
-  std::int64_t start_ = 0;
-  std::int64_t position_ = 0;
-  std::int64_t end_;                      // the copy reaches at least so far
+  const bool is_mirror_;
+  const std::int64_t doubtful_from_;      // of commit markers
   std::int64_t given_up_at_ = INT64_MAX;  // the log's end when waiting for markers was over
 };
 
-}  // namespace
+Status PartitionCopy::Extend(Leaders& leaders, const CopyTask& task) {
+  change_ = task.change;
+  return Pass(*this, leaders, task).Run();
+}
 
-Result<StoredLog> CopyPartition(Leaders& leaders, const CopyTask& task, LogSink& writer) {
-  return Copy(leaders, task, writer).Run();
+Result<StoredLog> PartitionCopy::Finish() {
+  std::int64_t end = std::max(end_, position_);
+  for (const Batch& marker : sieve_.AbortOpen(end)) {
+    KRONIKA_TRY(writer_.Append(change_ ? change_(marker) : marker));
+    end = marker.header.next_offset();
+  }
+  return writer_.Finish(end);
+}
+
+std::string_view CauseOfDoubts(const CutFacts& cut) {
+  if (!cut.is_paused)
+    return "commits could not be paused in the source; stop these producers for a copy without "
+           "doubts";
+  if (!cut.mirrored_topics.empty())
+    return "the partitions of a mirror lag differently, which may affect earlier commits too; the "
+           "mirror's source has them whole";
+  return "compaction ran during the copy; stop these producers for a copy without doubts";
 }
 
 }  // namespace kronika::backup

@@ -9,6 +9,7 @@
 
 #include "base/plural.h"
 #include "cmd/services/backup/copy.h"
+#include "cmd/services/backup/first_batches.h"
 #include "cmd/services/backup/formats/kafka_metadata.h"
 #include "cmd/services/backup/formats/sieve.h"
 #include "cmd/services/backup/migration/carried_configs.h"
@@ -113,12 +114,16 @@ Result<std::vector<Target>> FindTargets(const ExportTask& task, const Contents& 
   return out;
 }
 
-Result<StoredLog> WriteDraft(Leaders& leaders, const CopyTask& copy, const Target& target) {
+Result<StoredLog> WriteDraft(Leaders& leaders, const CopyTask& task, const Target& target,
+                             DoubtfulTransactions& doubtful) {
   KRONIKA_ASSIGN(const auto id, ReadText(target.folder + std::string(kTopicIdFile), 1 << 20));
   RemoveFolder(target.draft);
   KRONIKA_TRY(MakeFolder(target.draft, Readers::kAll));
   LogWriter writer(target.draft, Readers::kAll);
-  auto log = CopyPartition(leaders, copy, writer);
+  PartitionCopy copy(writer);
+  KRONIKA_TRY(copy.Extend(leaders, task));
+  doubtful.Add(fmt::format("{}-{}", task.topic.name, task.partition), copy.doubts());
+  auto log = copy.Finish();
   if (!log) return log;
   KRONIKA_TRY(WriteText(target.draft + std::string(kTopicIdFile), id, Readers::kAll));
   KRONIKA_TRY(WriteText(fmt::format("{}/{}", target.draft, wal::kEpochCheckpointName),
@@ -130,13 +135,15 @@ Result<StoredLog> WriteDraft(Leaders& leaders, const CopyTask& copy, const Targe
 Status Replace(client::Cluster& cluster, const Survey& survey, std::span<const Target> targets,
                Outcomes& outcomes, Watcher& watcher) {
   const client::Moment transactions_until = cluster.RequestDeadline();
+  DoubtfulTransactions doubtful;
   for (const Target& target : targets) {
     Leaders leaders(cluster, survey.infos[target.topic], watcher);
-    const CopyTask copy{survey.contents.topics[target.topic], target.partition, transactions_until,
-                        &ForKafka};
-    KRONIKA_ASSIGN(const auto log, WriteDraft(leaders, copy, target));
+    const CopyTask copy{survey.contents.topics[target.topic], target.partition, survey.cut,
+                        transactions_until, &ForKafka};
+    KRONIKA_ASSIGN(const auto log, WriteDraft(leaders, copy, target, doubtful));
     outcomes[target.topic].Add(log);
   }
+  doubtful.Report(CauseOfDoubts(survey.cut), watcher);
   for (const Target& target : targets) {
     if (::renameat2(AT_FDCWD, target.draft.c_str(), AT_FDCWD, target.folder.c_str(),
                     RENAME_EXCHANGE) != 0)
@@ -156,9 +163,9 @@ Batch ForKafka(const Batch& batch) {
 }
 
 Result<Outcomes> Export(client::Cluster& cluster, const ExportTask& task, Watcher& watcher) {
-  KRONIKA_ASSIGN(
-      const auto survey,
-      SurveyCluster(cluster, {.topics = task.topics, .settings = false, .groups = false}, watcher));
+  const SurveyScope scope{
+      .topics = task.topics, .settings = false, .groups = false, .pauses_commits = !task.dry_run};
+  KRONIKA_ASSIGN(const auto survey, SurveyCluster(cluster, scope, watcher));
   KRONIKA_ASSIGN(const auto targets, FindTargets(task, survey.contents, watcher));
   Outcomes planned;
   for (const StoredTopic& topic : survey.contents.topics) planned.push_back({topic.name});
@@ -170,7 +177,11 @@ Result<Outcomes> Export(client::Cluster& cluster, const ExportTask& task, Watche
     planned[target.topic].Add(log);
     offsets += log.end - log.start;
   }
-  if (task.dry_run) return planned;
+  if (task.dry_run) {
+    for (const StoredTopic& topic : survey.contents.topics)
+      KRONIKA_TRY(CheckFirstBatches(cluster, topic, watcher));
+    return planned;
+  }
   watcher.Begin(Stage::kCopying, offsets);
   const Status written = Replace(cluster, survey, targets, done, watcher);
   for (const Target& target : targets) RemoveFolder(target.draft);

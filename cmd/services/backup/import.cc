@@ -13,6 +13,7 @@
 #include "cmd/services/backup/migration/carried_configs.h"
 #include "cmd/services/backup/restore_groups.h"
 #include "metadata/configs/schemas_topic.h"
+#include "metadata/configs/topic_configs.h"
 #include "proto/kafka/constants.h"
 
 namespace kronika::backup {
@@ -21,9 +22,6 @@ namespace {
 using Directories = std::span<const KafkaDirectory>;
 
 using kafka::kOffsetsTopic;
-constexpr std::string_view kInternalTopics[] = {kOffsetsTopic, "__cluster_metadata",
-                                                "__remote_log_metadata", "__share_group_state",
-                                                kafka::kTransactionTopic};
 
 bool IsWanted(const std::string& topic, const RestoreChoices& choices) {
   return std::ranges::count(kInternalTopics, topic) == 0 &&
@@ -59,8 +57,11 @@ Result<KafkaMetadata> MetadataByFolders(Directories directories, const RestoreCh
   return out;
 }
 
-Result<StoredLog> FindLog(Directories directories, const client::TopicPartition& partition, Uuid id,
-                          Watcher& watcher) {
+// Adds the next partition to the last topic of `out`.
+Status AddLog(Directories directories, Uuid id, Contents& out, Watcher& watcher) {
+  StoredTopic& topic = out.topics.back();
+  const client::TopicPartition partition{topic.name,
+                                         static_cast<std::int32_t>(topic.partitions.size())};
   KRONIKA_ASSIGN(auto found, FindBestReplica(directories, partition, id));
   if (!found) {
     return Fail(ErrorCode::kNotFound,
@@ -74,7 +75,16 @@ Result<StoredLog> FindLog(Directories directories, const client::TopicPartition&
   if (replica.torn_bytes > 0)
     warn(fmt::format("skipping the last {}, an incomplete write left by a crash",
                      Plural(replica.torn_bytes, "byte")));
+  if (topic.InForce(metadata::kRemoteStorageConfig) == "true" &&
+      replica.log.start > std::max<std::int64_t>(replica.noted_start, 0)) {
+    out.is_incomplete = true;
+    warn(fmt::format(
+        "the records below offset {} are at most in Kafka's tiered storage, which an import does "
+        "not read; a mirror or `kronika backup` of the running Kafka copies them",
+        replica.log.start));
+  }
   if (replica.high_watermark > replica.log.end) {
+    out.is_incomplete = true;
     warn(
         fmt::format("the log ends at offset {}, but Kafka had acknowledged up to {}: another "
                     "broker may have the rest",
@@ -84,7 +94,8 @@ Result<StoredLog> FindLog(Directories directories, const client::TopicPartition&
         "the records from offset {} on are imported, but may never have been acknowledged",
         replica.high_watermark));
   }
-  return std::move(replica.log);
+  topic.partitions.push_back(std::move(replica.log));
+  return {};
 }
 
 Status ReadGroups(Directories directories, const KafkaTopic& offsets, Contents& out,
@@ -98,8 +109,12 @@ Status ReadGroups(Directories directories, const KafkaTopic& offsets, Contents& 
     missing += found ? 0 : 1;
   }
   if (missing > 0) {
-    watcher.Warn(fmt::format("the directories lack {} of {}; the affected groups get no offsets",
-                             Plural(missing, "partition"), kOffsetsTopic));
+    out.is_incomplete = true;
+    watcher.Warn(
+        fmt::format("the directories lack {} of {}, so some groups get no offsets and may skip "
+                    "records; specify "
+                    "the log directories of more brokers, or --no-groups",
+                    Plural(missing, "partition"), kOffsetsTopic));
   }
   if (!all.share_groups.empty()) {
     watcher.Warn(
@@ -114,6 +129,38 @@ Status ReadGroups(Directories directories, const KafkaTopic& offsets, Contents& 
     }
   }
   return {};
+}
+
+// What Kafka does where neither a topic, a dynamic config nor server.properties says otherwise.
+ConfigMap BuiltInRetention() {
+  return {{"cleanup.policy", "delete"}, {"retention.bytes", "-1"}, {"retention.ms", "604800000"}};
+}
+
+// The new cluster's defaults must not delete what Kafka may have kept. Returns whether that leaves
+// the topic without a retention time.
+bool KeepAllUnlessKnown(StoredTopic& topic, const ConfigMap& given) {
+  const auto inherit = [&](const std::string& name, const char* value) {
+    return !given.contains(name) && !topic.configs.contains(name) &&
+           topic.inherited.emplace(name, value).second;
+  };
+  inherit("cleanup.policy", "delete");
+  const auto policy = given.find("cleanup.policy");
+  if ((policy != given.end() ? policy->second : topic.InForce("cleanup.policy")) == "compact")
+    return false;
+  inherit("retention.bytes", "-1");
+  return inherit("retention.ms", "-1");
+}
+
+void KeepAllWhereRetentionIsUnknown(Contents& contents, const ConfigMap& given, Watcher& watcher) {
+  std::vector<std::string> unlimited;
+  for (StoredTopic& topic : contents.topics) {
+    if (KeepAllUnlessKnown(topic, given)) unlimited.push_back(topic.name);
+  }
+  if (unlimited.empty()) return;
+  watcher.Warn(fmt::format(
+      "Kafka's retention is not known for {}, so every record is kept (retention.ms=-1): {}. "
+      "--server-properties, --config or `kronika topic alter` sets a limit",
+      Plural(unlimited.size(), "topic"), FirstNames(unlimited)));
 }
 
 }  // namespace
@@ -132,6 +179,7 @@ Result<Contents> ReadKafka(Directories directories, const RestoreChoices& choice
                     "metadata log, it is not known which topics overrode it; set it with --config",
                     name));
   }
+  if (logged && !server_properties.empty()) defaults.merge(BuiltInRetention());
   KRONIKA_ASSIGN(const auto kafka,
                  logged ? std::move(*logged) : MetadataByFolders(directories, choices, watcher));
   Contents out;
@@ -142,10 +190,10 @@ Result<Contents> ReadKafka(Directories directories, const RestoreChoices& choice
     InheritDefaults(defaults, topic);
     for (std::int32_t number = 0; number <= from.replicas.rbegin()->first; ++number) {
       KRONIKA_TRY(watcher.Passed(0, 0));
-      KRONIKA_ASSIGN(auto log, FindLog(directories, {name, number}, from.id, watcher));
-      topic.partitions.push_back(std::move(log));
+      KRONIKA_TRY(AddLog(directories, from.id, out, watcher));
     }
   }
+  KeepAllWhereRetentionIsUnknown(out, choices.configs, watcher);
   const std::string schemas(metadata::kSchemasTopic);
   if (kafka.topics.contains(schemas) && !IsWanted(schemas, choices))
     watcher.Warn(SchemasLeftOutText());

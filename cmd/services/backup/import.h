@@ -12,7 +12,8 @@
 namespace kronika::backup {
 
 // Only the topics of `choices`; the groups, if it wants them. The topics inherit Kafka's dynamic
-// cluster-wide defaults, and otherwise those of its `server_properties`.
+// cluster-wide defaults, and otherwise those of its `server_properties`. A topic whose retention
+// is not known from these keeps every record.
 Result<Contents> ReadKafka(std::span<const KafkaDirectory> directories,
                            const RestoreChoices& choices, Watcher& watcher,
                            const ConfigMap& server_properties = {});

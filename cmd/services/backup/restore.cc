@@ -16,6 +16,7 @@
 #include "cmd/services/backup/migration/copy_check.h"
 #include "cmd/services/backup/parallel.h"
 #include "cmd/services/backup/restore_groups.h"
+#include "cmd/services/backup/restore_rights.h"
 #include "cmd/services/backup/restore_schemas.h"
 #include "cmd/services/backup/settings.h"
 #include "cmd/services/backup/survey.h"
@@ -103,18 +104,16 @@ class TopicRestore {
                 "topic " + topic_.name);
   }
 
-  Status CheckLogs(const ConfigMap& defaults) {
+  Status CheckLogs(const ConfigMap& defaults, DoubtfulTransactions& doubtful) {
     const LossQuery losses = CleanupForecast(topic_, defaults).Query(client::WallMilliseconds());
     std::string sums;
     for (const StoredLog& log : topic_.partitions) {
       const auto known = log.remote ? log.remote->facts : std::nullopt;
       KRONIKA_ASSIGN(const auto facts, known ? *known : CheckLog(log, watcher_, losses));
+      doubtful.Add(fmt::format("{}-{}", topic_.name, facts_.size()), facts.doubts);
       facts_.push_back(facts);
       batch_bytes_max_ = std::max(batch_bytes_max_, facts.batch_bytes_max);
       sums += fmt::format("{} {} {};", log.start, facts.end, facts.crc);
-      if (facts.end == log.end) continue;
-      watcher_.Warn(log.folder +
-                    ": the log ends with open transactions, which are treated as aborted");
     }
     mark_ = topic_.mark.empty() ? fmt::format("{:08x}", crc32c::Value(AsBytes(sums))) : topic_.mark;
     if (present_mark_.empty()) return TryMarkedCreation();
@@ -279,8 +278,8 @@ Status EndRestore(Cluster& cluster, std::vector<TopicRestore>& topics) {
 }
 
 Status CheckLosses(const std::vector<TopicRestore>& topics, const ConfigMap& defaults,
-                   const RestoreChoices& choices) {
-  bool unrequested = choices.has_unrequested_loss;
+                   const RestoreChoices& choices, bool is_incomplete) {
+  bool unrequested = is_incomplete;
   for (const TopicRestore& topic : topics)
     unrequested = topic.WarnOfLosses(defaults, choices.configs) || unrequested;
   if (!unrequested || choices.accepts_loss) return {};
@@ -348,13 +347,17 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents,
   if (contents.settings.HasQuotasOrGroupConfigs())
     KRONIKA_TRY(CheckVersion(cluster, metadata::kVersionOfQuotas));
   if (!contents.settings.users.empty()) KRONIKA_TRY(CheckRightToRestoreUsers(cluster));
+  KRONIKA_TRY(CheckRightsToRestore(cluster, contents, watcher));
+  KRONIKA_TRY(CheckGroups(cluster, contents));
   watcher.Begin(Stage::kChecking, offsets);
-  for (TopicRestore& topic : out) KRONIKA_TRY(topic.CheckLogs(defaults));
+  DoubtfulTransactions doubtful;
+  for (TopicRestore& topic : out) KRONIKA_TRY(topic.CheckLogs(defaults, doubtful));
+  doubtful.Report("the logs end at different times, and open transactions are aborted", watcher);
   const TargetFacts target{.brokers = info.brokers.size(),
                            .defaults = defaults,
                            .replication_factor_chosen = choices.replication_factor.has_value()};
   KRONIKA_TRY(CheckDifferences(cluster, contents, out, target, watcher));
-  KRONIKA_TRY(CheckLosses(out, defaults, choices));
+  KRONIKA_TRY(CheckLosses(out, defaults, choices, contents.is_incomplete));
   watcher.Begin(Stage::kCopying, offsets);
   return out;
 }

@@ -1,7 +1,8 @@
 // Brings stored topics into a running cluster, with their offsets, configs and groups' offsets.
 //
 // Blocking, through a Cluster that the caller owns. In this order:
-// 1. All files are read and checked, and the cluster is asked whether it would take the topics.
+// 1. All files are read and checked, and the cluster is asked whether it would take the topics
+//    and the groups' offsets from this user.
 //    Records that would be lost are counted, and a loss that nobody requested ends the restore.
 // 2. The topics are created with a mark that names their batches, and keeps producers, retention
 //    and compaction away. A topic that has this mark already is from an interrupted run.

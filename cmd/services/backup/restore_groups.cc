@@ -52,6 +52,23 @@ void WarnOfGroupsLeftOut(const Settings& left_out, Watcher& watcher) {
 
 }  // namespace
 
+Status CheckGroups(Cluster& cluster, const Contents& contents) {
+  if (contents.groups.empty() && contents.share_groups.empty()) return {};
+  // Unlike a question to a coordinator, a listing does not create __consumer_offsets.
+  KRONIKA_ASSIGN(const auto present, client::ListGroups(cluster, {}));
+  for (const client::ListedGroup& listed : present) {
+    for (const client::GroupKind kind : kGroupKinds) {
+      if (!contents.GroupsOf(kind).contains(listed.group) || listed.state == "Dead") continue;
+      if (listed.kind() == kind && listed.state == "Empty") continue;
+      const auto error = listed.kind() == kind ? kafka::KafkaError::kNonEmptyGroup
+                                               : kafka::KafkaError::kGroupIdNotFound;
+      return Fail(ErrorCode::kBusy, std::string(WayOutOf(error)),
+                  client::NameOfGroup(kind, listed.group));
+    }
+  }
+  return {};
+}
+
 Status RestoreGroups(Cluster& cluster, client::GroupKind kind, const GroupOffsets& groups,
                      Watcher& watcher) {
   for (const auto& [group, offsets] : groups) {

@@ -9,6 +9,9 @@
 
 namespace kronika::backup {
 
+// Refuses what RestoreGroups() would: a group that has members, or is of the other kind.
+Status CheckGroups(client::Cluster& cluster, const Contents& contents);
+
 Status RestoreGroups(client::Cluster& cluster, client::GroupKind kind, const GroupOffsets& groups,
                      Watcher& watcher);
 

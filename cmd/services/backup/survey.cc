@@ -4,9 +4,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/contains.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/configs.h"
-#include "cmd/client/share_groups.h"
+#include "cmd/client/admin/data_dirs.h"
+#include "cmd/services/backup/cut.h"
 #include "cmd/services/backup/formats/files.h"
 #include "cmd/services/backup/leaders.h"
 #include "cmd/services/backup/migration/carried_configs.h"
@@ -129,44 +131,28 @@ Result<Survey> ReadSteadyMetadata(Cluster& cluster, const SurveyScope& scope, Wa
   return last;
 }
 
-// Each broker lists the groups that it coordinates. Those of a partition that is between two
-// leaders would be missing without a word.
-Result<std::vector<client::ListedGroup>> ListAllGroups(Cluster& cluster) {
-  const std::string topic = "__consumer_offsets";
-  const client::Moment deadline = client::Now() + PatienceOf(cluster);
-  const auto first = cluster.DescribeTopic(topic);
-  if (client::IsDenied(first) || (!first && first.error().code == ErrorCode::kNotFound))
-    return client::ListGroups(cluster, {});
-  const auto leader = [](const auto& each) { return std::pair(each.leader, each.leader_epoch); };
-  do {
-    KRONIKA_ASSIGN(const auto before, cluster.AwaitLeaders(topic, deadline));
-    auto groups = client::ListGroups(cluster, {});
-    const auto after = cluster.DescribeTopic(topic);
-    if (!groups ||
-        (after && std::ranges::equal(before.partitions, after->partitions, {}, leader, leader)))
-      return groups;
-  } while (client::Now() < deadline);
-  return Fail(ErrorCode::kTimedOut,
-              "its partition leaders keep changing; retry when they are stable", "topic " + topic);
-}
-
-Status ReadGroups(Cluster& cluster, Contents& contents, Watcher& watcher) {
-  KRONIKA_ASSIGN(const auto groups, ListAllGroups(cluster));
-  const auto is_saved = [&](const client::TopicPartition& where) { return contents.Has(where); };
-  for (const auto& listed : groups) {
-    KRONIKA_TRY(watcher.Passed(0, 0));
-    client::Coordinator coordinator(cluster, listed.group);
-    KRONIKA_ASSIGN(auto offsets,
-                   client::FetchGroupOffsets(coordinator, listed.kind(),
-                                             client::Now() + PatienceOf(cluster), is_saved));
-    for (auto& [where, committed] : offsets) {
-      if (committed.offset < 0 || !contents.Has(where)) continue;
-      contents.GroupsOf(listed.kind())[listed.group][where] = {
-          .offset = committed.offset, .metadata = std::move(committed.metadata)};
+// Metadata omits the topics that the user may not describe, but the brokers' directories name them.
+Status CheckNoneIsHidden(Cluster& cluster, const Survey& survey) {
+  std::set<std::string> unseen;
+  KRONIKA_ASSIGN(const auto info, cluster.DescribeBrokers());
+  for (const client::BrokerInfo& broker : info.brokers) {
+    KRONIKA_ASSIGN(const auto dirs, client::DescribeDataDirs(cluster, broker.id));
+    for (const client::DataDir& dir : dirs) {
+      for (const auto& [partition, bytes] : dir.replicas) {
+        const auto& [topic, number] = partition;
+        if (!survey.contents.Has({topic, 0}) && !Contains(kInternalTopics, topic))
+          unseen.insert(topic);
+      }
     }
   }
-  contents.AddUnreadPartitions();
-  return {};
+  // Those that are not denied were created or deleted meanwhile, or are being restored.
+  const auto named = cluster.Describe(std::vector(unseen.begin(), unseen.end()));
+  if (named) return {};
+  if (!client::IsDenied(named)) return std::unexpected(named.error());
+  return Fail(ErrorCode::kDenied,
+              "this user may not describe it, so the backup would lack it: grant READ and "
+              "DESCRIBE_CONFIGS on all topics, or select the others with --topic",
+              named.error().where);
 }
 
 void WarnIfSchemasAreLeftOut(Cluster& cluster, Watcher& watcher) {
@@ -209,18 +195,9 @@ Result<Survey> SurveyCluster(Cluster& cluster, const SurveyScope& scope, Watcher
   auto out = ReadSteadyMetadata(cluster, scope, watcher);
   if (!out) return out;
   out->contents.taken_ms = client::WallMilliseconds();
-  if (scope.groups) KRONIKA_TRY(ReadGroups(cluster, out->contents, watcher));
-  for (std::size_t at = 0; at < out->infos.size();) {
-    KRONIKA_TRY(watcher.Passed(0, 0));
-    const Status read = ReadEnds(cluster, out->contents.topics[at]);
-    if (read) {
-      ++at;
-      continue;
-    }
-    if (read.error().code != ErrorCode::kNotFound || !scope.topics.empty())
-      return std::unexpected(read.error());
-    out->LeaveOut(at, watcher);
-  }
+  if (scope.topics.empty())
+    KRONIKA_TRY(cluster.RetryWhileUnavailable([&] { return CheckNoneIsHidden(cluster, *out); }));
+  KRONIKA_TRY(TakeCut(cluster, scope, *out, watcher));
   if (const auto schemas = out->FindSchemas()) {
     const Status read = ReadEnds(cluster, out->contents.topics[*schemas]);
     if (!read && (read.error().code != ErrorCode::kNotFound || !scope.topics.empty()))

@@ -2,13 +2,13 @@
 //
 // Blocking, through a Cluster that the caller owns. It reads in this order:
 // 1. The metadata, again and again until two readings agree, so that it is of one moment.
-// 2. The committed offsets of consumer groups, and the start offsets of share groups.
-// 3. Where the logs start and end. So the ends hold every record that a group had read, or had
-//    written before it committed.
-// 4. Where _schemas ends, once more. So it holds every schema that those records name.
+// 2. Where the logs start and end, and the groups' offsets (cut.h).
+// 3. Where _schemas ends, once more. So it holds every schema that those records name.
 #pragma once
 
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,12 +23,22 @@ struct SurveyScope {
   bool settings = true;                  // quotas, and the configs of brokers and groups
   bool access = true;                    // with them users, ACLs and the rights mode
   bool groups = true;
-  bool skips_denied = false;  // a topic whose configs may not be read, with a warning
+  bool skips_denied = false;   // a topic whose configs may not be read, with a warning
+  bool pauses_commits = true;  // for the cut, if the cluster can
+};
+
+// What is known about the transactions at the ends of a survey's logs.
+struct CutFacts {
+  bool is_paused = false;  // every transaction has all its commit markers below the ends, or none
+  std::set<std::string> mirrored_topics = {};  // except in these
+  // Without a pause: the commit markers below these offsets are of whole transactions.
+  std::map<client::TopicPartition, std::int64_t> earlier_ends = {};
 };
 
 struct Survey {
   Contents contents;                     // its logs have neither folders nor segments
   std::vector<client::TopicInfo> infos;  // one for each topic of the contents
+  CutFacts cut = {};
 
   // Takes out the topic at this place, which was deleted, with its groups' offsets.
   void LeaveOut(std::size_t at, Watcher& watcher);

@@ -110,7 +110,7 @@ class TwoClusters(ClusterTest):
         clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, "-z", "lz4", "-X", "linger.ms=200", stdin="deleted\n" * 50 + "kept\n")
         self.cluster.command("topic", "trim", topic, "--before", "50")
         clients.python(backups.TRANSACTIONS, self.cluster.bootstrap, topic, "open")
-        self.assertIn("stayed open", self.cluster.command("backup", folder, "--topic", topic, "--timeout-ms", "1500").stderr)
+        self.assertNotIn("doubtful", self.cluster.command("backup", folder, "--topic", topic).stderr)
         self.target.command("restore", folder, "--topic", f"{topic}=renamed")
         for isolation in ("read_committed", "read_uncommitted"):
             self.assertEqual(backups.records(self.cluster, topic, isolation), backups.records(self.target, "renamed", isolation))
@@ -153,13 +153,28 @@ class TwoClusters(ClusterTest):
         kafka = self.folder / self.topic("kafka")
         shutil.copytree(next(folder.rglob("*.log")).parent, kafka / f"{topic}-0")
         (kafka / "meta.properties").touch()
-        for words, loss in ((("import", kafka, "--config=cleanup.policy=delete"), "3 of 4 records will expire"),
+        self.cluster.command("topic", "alter", topic, "-c", "retention.ms=86400000")
+        self.cluster.command("backup", limited := self.folder / self.topic("limited"), "--topic", topic)
+        for words, loss in ((("restore", limited), "3 of 4 records will expire"),
                             (("restore", folder, "--config=cleanup.policy=compact"), "4 of 4 records have no key")):
             for dry_run in (("--dry-run",), ()):
                 self.assertRegex(self.refused(self.target, *words, *dry_run), f"(?s){loss}.*--accept-loss")
             self.assertIn(loss, self.target.command(*words, "--dry-run", "--accept-loss").stderr)
         self.assertIn("3 of 4 records", self.target.command("restore", folder, "--config=retention.ms=3600000", "--dry-run").stderr)
         self.assertNotIn(topic, self.target.command("topic", "list").stdout)
+        self.target.command("import", kafka, "--config=cleanup.policy=delete")
+        self.assertEqual({"cleanup.policy": "delete", "retention.ms": "-1"}, backups.own_configs(self.target, topic))
+
+    def test_a_dry_run_refuses_a_group_that_has_members(self):
+        topic, folder = self.create("busy", "-p", "1")
+        backups.commit(self.cluster, topic, topic, {0: 0})
+        self.cluster.command("backup", folder, "--topic", topic)
+        member = Process(["kcat", "-b", self.cluster.bootstrap, "-G", topic, topic], self.folder / self.topic("member"))
+        self.addCleanup(member.stop)
+        wait_for(lambda: "assigned" in member.output(), 60, "the consumer joins")
+        for dry_run in (("--dry-run",), ()):
+            self.assertIn("has active members", self.refused(self.cluster, "restore", folder, "--topic", f"{topic}=again", *dry_run))
+        self.assertNotIn("again", self.cluster.command("topic", "list").stdout)
 
     def test_a_backup_that_fails_leaves_nothing_and_a_damaged_one_changes_nothing(self):
         topic, folder = self.create("failing", megabytes=5)
@@ -178,6 +193,38 @@ class TwoClusters(ClusterTest):
         shutil.rmtree(segment.parent)
         self.assertIn(segment.name, self.refused(self.target, "restore", folder))
         self.assertNotIn(topic, self.target.command("topic", "list").stdout)
+
+
+class MissingRights(ClusterTest):
+    BROKERS = 1
+    SETTINGS = SMALL_JOURNAL | {"broker_defaults": FEW_PARTITIONS}
+
+    def refused_without(self, denial, text, *words):
+        """Both the command and its dry run, while the ACL `denial` is in force."""
+        acl = ("--principal=User:ANONYMOUS", "--deny", *denial.split())
+        self.cluster.command("acl", "add", *acl)
+        for dry_run in (("--dry-run",), ()):
+            done = self.cluster.command(*words, *dry_run, check=False)
+            self.assertEqual(1, done.returncode, denial)
+            self.assertRegex(done.stderr, text)
+        self.cluster.command("acl", "remove", *acl)
+
+    @unittest.skipIf(PEER_IS_KAFKA, "a restore is Kronika's")
+    def test_they_are_found_before_anything_is_written(self):
+        folder = self.folder / "backup"
+        self.cluster.command("topic", "create", "orders", "payroll", "-p", "1")
+        self.cluster.command("group", "reset-offsets", "billing", "--topic=orders", "--to-earliest")
+        self.cluster.command("acl", "add", "--principal=User:ANONYMOUS", "--cluster", "--topic=*", "--group=*", "--operation=all")
+        self.cluster.command("rights", "enforce")
+        self.refused_without("--topic=payroll --operation=all", "payroll.*may not describe it", "backup", folder)
+        self.refused_without("--topic=payroll --operation=read", "payroll.*AUTHORIZATION_FAILED", "backup", folder)
+        self.cluster.command("backup", folder)
+        restore = ("restore", folder, "--topic=orders=again")
+        for denial in ("--topic=again --operation=write", "--topic=again --operation=alter-configs", "--topic=again --operation=read",
+                       "--group=billing --operation=read"):
+            self.refused_without(denial, "AUTHORIZATION_FAILED", *restore)
+        self.assertNotIn("again", self.cluster.command("topic", "list").stdout)
+        self.cluster.command(*restore)
 
 
 class UsersAndRights(CommandTest):

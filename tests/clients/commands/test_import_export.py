@@ -118,6 +118,7 @@ class ImportAndExport(ClusterTest):
         self.assertIn("will expire", told.stderr)
         self.assertIn(f"internal topic {changelog} is not", told.stderr)
         told = self.cluster.command("import", kafka.data(0), f"--topic={changelog}",
+                                    "--server-properties", kafka.data(0).parent / "server.properties",
                                     *(f"--topic={topic}={topic}{BACK}" for topic in TOPICS))
         self.assertEqual(1, told.stderr.count("warning"), told.stderr)
         self.assertRegex(told.stderr, "share groups are not imported.*: workers")

@@ -85,7 +85,8 @@ class Migration(ClusterTest):
         self.assertIn(properties.name, self.cluster.command(*words, "--server-properties", properties, check=False).stderr)
         properties.write_text("message.max.bytes=10000000\nlog.retention.ms=1\n")
         self.assertNotIn("will reject", self.cluster.command(*words, "--server-properties", properties).stderr)
-        self.assertEqual({"cleanup.policy": "delete", "max.message.bytes": "10000000"}, backups.own_configs(self.cluster, "imported"),
+        self.assertEqual({"cleanup.policy": "delete", "max.message.bytes": "10000000", "retention.ms": "-1"},
+                         backups.own_configs(self.cluster, "imported"),
                          "without the metadata log, the topic may have had a longer retention of its own")
 
     def test_a_topic_whose_configs_are_denied_is_reported_as_unchecked(self):

@@ -225,7 +225,9 @@ class Tools(StreamsStage):
     @only_kronika
     def test_a_restore_warns_of_a_changelog_that_it_leaves_out(self):
         source, changelog, backup = f"{self.group}-in", f"{self.group}-counts-changelog", self.folder / self.group
-        self.commit(self.member(), 0)
+        member = self.member()
+        self.commit(member, 0)
+        member.leave()
         self.cluster.command("backup", backup, "--topic", source, "--topic", changelog)
 
         def warnings(*more):

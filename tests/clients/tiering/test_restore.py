@@ -229,6 +229,7 @@ class FromGarage(unittest.TestCase):
         self.wipe(old)
         told = self.restore(new, *one).stderr
         self.assertIn("missing in payments-0", told)
+        self.assertRegex(told, r"doubtful transactions of producer \d+: .*aborted in payments-0 from offset 4")
         self.assertIn("kronika storage claim", told)
         new.command("verify", "check", history)
         self.assertEqual(state(new), before)

@@ -3,6 +3,7 @@
 #include "cmd/client/net/cluster.h"
 #include "cmd/services/backup/bucket/group_offsets.h"
 #include "cmd/services/backup/bucket/known_surveys.h"
+#include "cmd/services/backup/bucket/recent_commits.h"
 #include "cmd/services/backup/bucket/survey_names.h"
 #include "cmd/services/backup/bucket/uploaded_log.h"
 #include "cmd/services/backup/cleanup_forecast.h"
@@ -213,7 +214,7 @@ TEST_F(BackupBucket, AnAdoptionReadsFewTrailersAndAbortsWhatIsUnended) {
   catalog_.Trim(40);
   EXPECT_EQ(wal::Catalog::Decode(log.remote->catalog.bytes()).value(), catalog_);
   EXPECT_EQ(log.remote->markers.at(0).header.base_offset, 302);
-  EXPECT_EQ(log.remote->facts->first_aborted, 300);
+  EXPECT_EQ(log.remote->facts->FirstAborted(), 300);
   EXPECT_EQ(requests_, 6);
   EXPECT_EQ(Describe(Find({.start = 301, .copies = true}).value().log), "b@301 abort:7@302");
   EXPECT_EQ(Find({.start = 400}).value().log.end, 400);
@@ -315,7 +316,7 @@ TEST(StorageErrorText, NamesTheBucketToo) {
   EXPECT_EQ(client::DetailOf(error), "");
 }
 
-TEST(CleanupForecastTest, OnlyTheNewClustersDefaultsAreNotRequested) {
+TEST(CleanupForecastTest, OnlyTheCommandRequestsALossByRetention) {
   const LogFacts log{.bytes = 1000, .records = 100};
   for (const auto& [name, value, count] :
        {std::tuple("retention.bytes", "300", "70 of 100"),
@@ -328,8 +329,21 @@ TEST(CleanupForecastTest, OnlyTheNewClustersDefaultsAreNotRequested) {
     EXPECT_FALSE(losses.front().requested);
     topic.inherited[name] = value;
     for (const auto& loss : CleanupForecast(topic, defaults).Losses({&log, 1}, {}))
+      EXPECT_FALSE(loss.requested);
+    for (const auto& loss : CleanupForecast(topic, defaults).Losses({&log, 1}, {{name, value}}))
       EXPECT_TRUE(loss.requested);
   }
+}
+
+TEST_F(BackupBucket, CommitsBehindTheReachedSurveyAreDoubtful) {
+  Upload({InTransaction(0, "a", 7), Marker(1, 7, true), InTransaction(2, "b", 8)});
+  Upload({Marker(3, 8, true), InTransaction(4, "c", 9), Marker(5, 9, false)});
+  UploadedLog found = Find().value();
+  ASSERT_TRUE(
+      AddRecentCommits(*this, {{{.folder = next_.folder}, found.last, 3, found.log}}, *this));
+  EXPECT_EQ(found.log.remote->facts->doubts.commits, (decltype(LogDoubts::commits){{8, 3}}));
+  EXPECT_TRUE(IsAdopted(found.log));
+  EXPECT_EQ(warnings_, "");
 }
 
 TEST_F(BackupBucket, AnExtentWithoutBatchesHidesNone) {

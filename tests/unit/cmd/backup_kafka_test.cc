@@ -132,6 +132,47 @@ TEST_F(KafkaFiles, AReassignmentChangesTheNumberOfReplicas) {
             (std::map<std::int32_t, std::size_t>{{0, 3}, {1, 1}, {2, 2}}));
 }
 
+// Kafka's records of the topic "t" with one partition, and with tiered storage.
+Batch MetadataOfTieredTopic() {
+  const std::string id(16, 'i');
+  wal::RecordBuilder builder({});
+  builder.Add({.value = std::string{1, 2, 0, 2, 't'} + id});
+  builder.Add({.value = std::string{1, 3, 0, 0, 0, 0, 0} + id + std::string{2, 0, 0, 0, 0}});
+  builder.Add({.value = std::string{1, 4, 0, 2, 2, 't', 22} + "remote.storage.enable\5true"});
+  return Parsed(builder.Build());
+}
+
+TEST_F(KafkaFiles, RecordsThatTheDirectoriesLackAreALoss) {
+  Write("one/__cluster_metadata-0", 0, {MetadataOfTieredTopic()});
+  Write("one/t-0", 5, {Plain(5, "a")});
+  const auto is_incomplete = [&] {
+    const auto directories = OpenKafkaDirectories({{folder_ + "/one"}}).value();
+    return ReadKafka(directories, {}, *this).value().is_incomplete;
+  };
+  EXPECT_TRUE(is_incomplete());
+  EXPECT_TRUE(warnings_.contains("below offset 5 are at most in Kafka's tiered storage"));
+  Put("one/log-start-offset-checkpoint", "0\n1\nt 0 5\n");
+  EXPECT_FALSE(is_incomplete());
+  Put("one/replication-offset-checkpoint", "0\n1\nt 0 7\n");
+  EXPECT_TRUE(is_incomplete());
+}
+
+TEST_F(KafkaFiles, ATopicKeepsEverythingUnlessKafkasRetentionIsKnown) {
+  Write("one/__cluster_metadata-0", 0, {MetadataOfTieredTopic()});
+  Write("one/t-0", 0, {Plain(0, "a")});
+  const auto directories = OpenKafkaDirectories({{folder_ + "/one"}}).value();
+  const auto retention = [&](const ConfigMap& server_properties) {
+    const StoredTopic topic = ReadKafka(directories, {}, *this, server_properties)->topics.at(0);
+    return fmt::format("{} {} {}", topic.InForce("cleanup.policy"), topic.InForce("retention.ms"),
+                       topic.InForce("retention.bytes"));
+  };
+  EXPECT_EQ(retention({{"log.retention.hours", "1"}}), "delete 3600000 -1");
+  EXPECT_EQ(retention({{"node.id", "1"}}), "delete 604800000 -1");
+  EXPECT_EQ(warnings_, "");
+  EXPECT_EQ(retention({}), "delete -1 -1");
+  EXPECT_TRUE(warnings_.contains("every record is kept"));
+}
+
 Batch Offset(std::int64_t at, std::string_view group, std::int64_t offset,
              std::int64_t producer = -1) {
   const Slice key = kafka::EncodeKey(kafka::OffsetCommitKey{.group = group, .topic = "t"});

@@ -2,8 +2,8 @@
 #include "cmd/services/backup/bucket/bucket_backup.h"
 
 #include "base/crc32c.h"
-#include "cmd/services/backup/copy.h"
 #include "cmd/services/backup/formats/manifest.h"
+#include "cmd/services/backup/topic_copier.h"
 #include "wal/log/segment/names.h"
 
 namespace kronika::backup {
@@ -13,35 +13,46 @@ constexpr std::size_t kObjectBytes = 32 << 20;
 constexpr auto kManifestKey = "manifest";
 
 // The objects that this run has written, or may have.
-class WrittenObjects {
+class WrittenObjects final : public LogStore {
  public:
   explicit WrittenObjects(Bucket& bucket) : bucket_(bucket) {}
 
-  std::size_t count() const { return keys_.size(); }
-  Status Put(std::string key, std::string_view bytes) {
-    return bucket_.Put(keys_.emplace_back(std::move(key)), {Slice::CopyOf(bytes)});
+  Result<std::unique_ptr<LogSink>> Create(const std::string& name) override;
+  void Remove(const std::string& name) override {
+    IgnoreError(DeleteUnder(name + "/"), "no manifest names them");
   }
-  // The last one goes first, so that no manifest outlives its segments.
-  Status KeepFirst(std::size_t count) {
-    for (; keys_.size() > count; keys_.pop_back()) KRONIKA_TRY(bucket_.Delete(keys_.back()));
+
+  Status Put(const std::string& key, std::string_view bytes) {
+    keys_.insert(key);
+    return bucket_.Put(key, {Slice::CopyOf(bytes)});
+  }
+  Status DeleteUnder(const std::string& prefix) {
+    for (auto key = keys_.lower_bound(prefix); key != keys_.end() && key->starts_with(prefix);
+         key = keys_.erase(key))
+      KRONIKA_TRY(bucket_.Delete(*key));
     return {};
+  }
+  // The manifest goes first, so that it does not outlive its segments.
+  Status DeleteAll() {
+    if (keys_.erase(kManifestKey) > 0) KRONIKA_TRY(bucket_.Delete(kManifestKey));
+    return DeleteUnder("");
   }
 
  private:
   Bucket& bucket_;
-  std::vector<std::string> keys_;
+  std::set<std::string> keys_;
 };
 
 class ObjectWriter final : public LogSink {
  public:
   ObjectWriter(WrittenObjects& objects, std::string folder)
-      : objects_(objects), objects_before_(objects.count()), log_{std::move(folder)} {}
+      : objects_(objects), log_{std::move(folder)} {}
 
   Status Begin(std::int64_t start) override {
     log_.start = start;
     log_.segments.clear();
     unwritten_.clear();
-    return objects_.KeepFirst(objects_before_);
+    return objects_.DeleteUnder(log_.folder + "/");
   }
 
   Status Append(const Batch& batch) override {
@@ -50,8 +61,14 @@ class ObjectWriter final : public LogSink {
     return unwritten_.size() < kObjectBytes ? Status() : Flush();
   }
 
-  Result<StoredLog> Finish(std::int64_t end) override {
+  Status Suspend() override {
     if (!unwritten_.empty()) KRONIKA_TRY(Flush());
+    unwritten_.shrink_to_fit();
+    return {};
+  }
+
+  Result<StoredLog> Finish(std::int64_t end) override {
+    KRONIKA_TRY(Suspend());
     log_.end = end;
     return log_;
   }
@@ -67,10 +84,13 @@ class ObjectWriter final : public LogSink {
   }
 
   WrittenObjects& objects_;
-  const std::size_t objects_before_;
   StoredLog log_;
   std::string unwritten_;
 };
+
+Result<std::unique_ptr<LogSink>> WrittenObjects::Create(const std::string& name) {
+  return std::make_unique<ObjectWriter>(*this, name);
+}
 
 RemoteLog SegmentsIn(const Bucket& bucket, const std::string& folder, const StoredLog& log) {
   return {.open = [&bucket, folder, segments = log.segments](std::size_t at) {
@@ -93,23 +113,13 @@ Result<Outcomes> TakeBackup(client::Cluster& cluster, Bucket& bucket, const Back
         "the prefix is not empty, and a backup never overwrites objects: specify a new prefix",
         bucket.location());
   }
+  if (task.dry_run) return PlanBackup(cluster, task.scope, watcher);
   KRONIKA_ASSIGN(auto survey, SurveyCluster(cluster, task.scope, watcher));
-  if (task.dry_run) return OutcomesOf(survey.contents);
   WrittenObjects objects(bucket);
-  const auto copy = [&](Leaders& leaders, StoredTopic& topic, client::Moment until) -> Status {
-    const std::size_t before = objects.count();
-    for (std::int32_t number = 0; StoredLog & log : topic.partitions) {
-      ObjectWriter writer(objects, wal::PartitionDirectory(topic.name, number));
-      auto copied = CopyPartition(leaders, {topic, number++, until}, writer);
-      if (leaders.topic_deleted()) IgnoreError(objects.KeepFirst(before), "no manifest names them");
-      KRONIKA_ASSIGN(log, std::move(copied));
-    }
-    return {};
-  };
-  Status done = CopyTopics(cluster, task.scope, survey, watcher, copy);
+  Status done = CopyTopics(cluster, task.scope, survey, objects, watcher);
   if (done) done = objects.Put(kManifestKey, EncodeManifest(survey.contents));
   if (done) return OutcomesOf(survey.contents);
-  if (const Status removed = objects.KeepFirst(0); !removed)
+  if (const Status removed = objects.DeleteAll(); !removed)
     watcher.Warn(
         "objects of the unfinished backup may be left in the bucket; delete them manually: " +
         removed.error().Describe());

@@ -9,6 +9,7 @@
 #include "cmd/client/admin/admin.h"
 #include "cmd/services/backup/bucket/group_offsets.h"
 #include "cmd/services/backup/bucket/orphaned_topics.h"
+#include "cmd/services/backup/bucket/recent_commits.h"
 #include "cmd/services/backup/bucket/survey_names.h"
 #include "cmd/services/backup/bucket/uploaded_log.h"
 #include "cmd/services/backup/cleanup_forecast.h"
@@ -70,7 +71,11 @@ class Planner {
     KRONIKA_TRY(PassOverLocalTopics());
     KRONIKA_TRY(FindLogs());
     for (TopicSearch& search : searches_) AddTopic(search);
-    if (choices_.groups) KRONIKA_TRY(AddGroups());
+    KRONIKA_ASSIGN(const auto reached, FindReachedSurvey());
+    KRONIKA_TRY(
+        AddRecentCommits(bucket_, UploadsAfter(reached.value_or(StoredSurvey{})), watcher_));
+    if (uploads_.newest_offsets) plan_.behind.clear();
+    if (choices_.groups) AddGroups(uploads_.newest_offsets ? newest_ : reached);
     return std::move(plan_);
   }
 
@@ -324,7 +329,7 @@ class Planner {
       }
       ranges_[topic.name].push_back(
           {log.start, log.end,
-           forked ? log.start : std::min(log.end, log.remote->facts->first_aborted)});
+           forked ? log.start : std::min(log.end, log.remote->facts->FirstAborted())});
       search.mark.pins.push_back(found.last);
       for (const auto& folder : found.adopted)
         origins.insert(folder.cluster.ToString() + "/" + folder.topic.ToString());
@@ -343,24 +348,43 @@ class Planner {
                     topic.name, Plural(search.surveyed.stale.size(), "partition")));
   }
 
-  Status AddGroups() {
-    if (newest_.has_stale_groups)
-      watcher_.Warn(
-          "a group coordinator was offline during the newest metadata backup: its groups get older "
-          "offsets, and new groups get none");
-    if (newest_.contents.groups.empty() && newest_.contents.share_groups.empty()) return {};
+  // The newest one whose ends all uploads reach.
+  Result<std::optional<StoredSurvey>> FindReachedSurvey() {
     std::optional<StoredSurvey> reached = newest_;
-    while (reached && !uploads_.newest_offsets) {
+    while (reached) {
       auto behind = PartitionsBehind(*reached, newest_, ranges_);
       if (behind.empty()) break;
       plan_.behind = std::move(behind);
       KRONIKA_ASSIGN(reached, TakeSurvey());
     }
+    return reached;
+  }
+
+  std::vector<RecentUploads> UploadsAfter(const StoredSurvey& reached) {
+    std::vector<RecentUploads> out;
+    for (std::size_t topic = 0; topic < searches_.size(); ++topic) {
+      const TopicSearch& search = searches_[topic];
+      const StoredTopic* then = reached.Find(search.topic.name, search.surveyed.id);
+      for (std::size_t at = 0; StoredLog & log : plan_.contents.topics[topic].partitions) {
+        const bool existed = then != nullptr && at < then->partitions.size();
+        const std::int64_t from = std::max(log.start, existed ? then->partitions[at].end : 0);
+        if (from < log.end) out.push_back({search.queries[at], search.logs[at].last, from, log});
+        ++at;
+      }
+    }
+    return out;
+  }
+
+  void AddGroups(const std::optional<StoredSurvey>& reached) {
+    if (newest_.has_stale_groups)
+      watcher_.Warn(
+          "a group coordinator was offline during the newest metadata backup: its groups get older "
+          "offsets, and new groups get none");
+    if (newest_.contents.groups.empty() && newest_.contents.share_groups.empty()) return;
     if (reached) plan_.offsets_ms = reached->contents.taken_ms;
-    const StoredSurvey chosen = std::move(reached).value_or(StoredSurvey{});
+    const StoredSurvey chosen = reached.value_or(StoredSurvey{});
     for (const client::GroupKind kind : kGroupKinds)
       plan_.contents.GroupsOf(kind) = ChooseOffsets(kind, chosen, newest_, ranges_);
-    return {};
   }
 
   client::Cluster& cluster_;

@@ -317,7 +317,7 @@ class LogSearch final : private Watcher {
                                       catalog.spans.back().youngest_ms, /*commit=*/false, 0);
       out.markers.push_back({*wal::ParseBatchHeader(marker.bytes()), marker});
       facts.batch_bytes_max = marker.size();
-      facts.first_aborted = std::min(facts.first_aborted, each.first_offset);
+      facts.doubts.aborts[each.producer_id] = each.first_offset;
     }
     out.facts = facts;
     return out;

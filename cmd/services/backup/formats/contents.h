@@ -72,6 +72,11 @@ struct StoredTopic {
 inline constexpr std::string_view kKeepingConfigs[] = {"cleanup.policy", "delete.retention.ms",
                                                        "retention.bytes", "retention.ms"};
 
+// Kafka's own, which no copy has.
+inline constexpr std::string_view kInternalTopics[] = {
+    "__cluster_metadata", "__consumer_offsets", "__remote_log_metadata", "__share_group_state",
+    "__transaction_state"};
+
 inline constexpr std::int32_t kAllBrokers = -1;
 
 // What belongs to the cluster as a whole.
@@ -102,6 +107,8 @@ struct Contents {
   std::vector<StoredTopic> topics = {};  // by name
   GroupOffsets groups = {};              // without leader epochs, which mean nothing elsewhere
   GroupOffsets share_groups = {};        // their start offsets
+  // The source had records or offsets that are missing here, and the user was warned of them.
+  bool is_incomplete = false;
 
   GroupOffsets& GroupsOf(client::GroupKind kind) {
     return kind == client::GroupKind::kShare ? share_groups : groups;

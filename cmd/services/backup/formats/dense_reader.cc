@@ -29,7 +29,7 @@ Status DenseReader::ReadAhead() {
     KRONIKA_ASSIGN(auto read, reader_.Next());
     if (!read) {
       read_all_ = true;
-      first_aborted_ = sieve_.FirstOpen();
+      aborted_ = sieve_.OpenOffsets();
       std::ranges::move(sieve_.AbortOpen(log_.end), std::back_inserter(ahead_));
       break;
     }
@@ -71,12 +71,20 @@ Result<std::optional<Batch>> DenseReader::Next() {
   return out;
 }
 
+std::int64_t LogFacts::FirstAborted() const {
+  std::int64_t out = INT64_MAX;
+  for (const auto& [producer, offset] : doubts.aborts) out = std::min(out, offset);
+  return out;
+}
+
 Result<LogFacts> CheckLog(const StoredLog& log, Watcher& watcher, LossQuery losses) {
   LogFacts out{.end = log.start};
   for (DenseReader reader(log);;) {
     KRONIKA_ASSIGN(const auto batch, reader.Next());
-    out.first_aborted = reader.first_aborted();
-    if (!batch) return out;
+    if (!batch) {
+      out.doubts.aborts = reader.aborted();
+      return out;
+    }
     const wal::BatchHeader& header = batch->header;
     KRONIKA_TRY(watcher.Passed(header.total_bytes, header.next_offset() - out.end));
     out.end = header.next_offset();
@@ -85,6 +93,8 @@ Result<LogFacts> CheckLog(const StoredLog& log, Watcher& watcher, LossQuery loss
     // The header holds the CRC of the rest.
     out.crc = crc32c::Extend(out.crc, batch->bytes.bytes().first(wal::kBatchHeaderBytes));
     out.has_gaps = out.has_gaps || header.record_count <= header.last_offset_delta;
+    if (losses.doubts_commits && IsCommitMarker(*batch))
+      out.doubts.commits.try_emplace(header.producer_id, header.base_offset);
     if (header.control()) continue;
     out.records += header.record_count;
     if (header.max_timestamp >= 0 && header.max_timestamp < losses.expired_before_ms)

@@ -9,6 +9,7 @@
 #include <deque>
 #include <optional>
 
+#include "cmd/services/backup/formats/doubtful.h"
 #include "cmd/services/backup/formats/sieve.h"
 #include "cmd/services/backup/formats/watcher.h"
 
@@ -21,8 +22,8 @@ class DenseReader {
       : log_(log), reader_(log), sieve_(log.start), next_offset_(log.start) {}
   // None at the end. A gap comes as a batch without records, like those that compaction leaves.
   Result<std::optional<Batch>> Next();
-  // At the end; as in LogFacts.
-  std::int64_t first_aborted() const { return first_aborted_; }
+  // At the end: where the transactions begin that the log left open, by producer id.
+  const std::map<std::int64_t, std::int64_t>& aborted() const { return aborted_; }
 
  private:
   Status ReadAhead();
@@ -33,13 +34,14 @@ class DenseReader {
   std::deque<Batch> ahead_;
   bool read_all_ = false;
   std::int64_t next_offset_;
-  std::int64_t first_aborted_ = INT64_MAX;
+  std::map<std::int64_t, std::int64_t> aborted_;
 };
 
 // Which records to count because the restored topic would delete them.
 struct LossQuery {
   std::int64_t expired_before_ms = 0;  // since 1970
   bool counts_keyless = false;         // this decompresses every batch
+  bool doubts_commits = false;         // every commit marker goes into LogFacts::doubts
 };
 
 // What a DenseReader gives of a log.
@@ -53,7 +55,10 @@ struct LogFacts {
   std::int64_t expired = 0;
   std::int64_t keyless = 0;
   bool has_gaps = false;
-  std::int64_t first_aborted = INT64_MAX;  // the first offset of a transaction that it left open
+  LogDoubts doubts = {};  // its aborts are the transactions that the log left open
+
+  // The first offset of those; INT64_MAX: there is none.
+  std::int64_t FirstAborted() const;
 };
 // Reads all of it.
 Result<LogFacts> CheckLog(const StoredLog& log, Watcher& watcher, LossQuery losses = {});

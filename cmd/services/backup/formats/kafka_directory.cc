@@ -124,14 +124,15 @@ Result<Uuid> KafkaDirectory::ReadTopicId(const TopicPartition& partition) const 
 
 Result<KafkaReplica> KafkaDirectory::ReadReplica(const TopicPartition& partition) const {
   KafkaReplica out{.log = {FolderOf(partition)},
-                   .high_watermark = OffsetIn(high_watermarks_, partition)};
+                   .high_watermark = OffsetIn(high_watermarks_, partition),
+                   .noted_start = OffsetIn(log_starts_, partition)};
   StoredLog& log = out.log;
   KRONIKA_ASSIGN(log.segments, ListSegments(log.folder));
   if (!log.segments.empty()) {
     log.start = log.segments.front().base_offset;
     log.end = log.segments.back().base_offset;
   }
-  log.start = std::max(log.start, OffsetIn(log_starts_, partition));
+  log.start = std::max(log.start, out.noted_start);
   KRONIKA_TRY(FindEnd(partition, out));
   log.end = std::max(log.start, log.end);
   return out;

@@ -21,6 +21,7 @@ struct KafkaReplica {
   StoredLog log;                     // without a torn tail
   std::int32_t last_epoch = -1;      // of its last batch
   std::int64_t high_watermark = -1;  // as last noted; -1: not at all
+  std::int64_t noted_start = -1;     // likewise; below log.start if tiered storage has the rest
   std::uint64_t torn_bytes = 0;
 };
 

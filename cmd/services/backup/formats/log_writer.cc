@@ -35,6 +35,12 @@ Status LogWriter::Append(const Batch& batch) {
   return unwritten_.size() < kWriteBytes ? Status() : Flush();
 }
 
+Status LogWriter::Suspend() {
+  KRONIKA_TRY(Close());
+  unwritten_.shrink_to_fit();
+  return {};
+}
+
 Result<StoredLog> LogWriter::Finish(std::int64_t end) {
   if (end > log_.end) KRONIKA_TRY(Roll(end));
   log_.end = end;
@@ -44,7 +50,7 @@ Result<StoredLog> LogWriter::Finish(std::int64_t end) {
 }
 
 Status LogWriter::Roll(std::int64_t base_offset) {
-  if (file_.valid()) KRONIKA_TRY(Close());
+  KRONIKA_TRY(Close());
   log_.segments.push_back({base_offset});
   crc_ = 0;
   KRONIKA_ASSIGN(file_, CreateFile(path(), readers_));
@@ -52,6 +58,8 @@ Status LogWriter::Roll(std::int64_t base_offset) {
 }
 
 Status LogWriter::Flush() {
+  if (!file_.valid()) file_ = Descriptor(::open(path().c_str(), O_WRONLY | O_APPEND | O_CLOEXEC));
+  if (!file_.valid()) return SystemFailure(path());
   KRONIKA_TRY(WriteAll(file_, unwritten_, path()));
   unwritten_.clear();
   // Gigabytes that go to the disk at once would hold up the syncs of a broker on the same disk.
@@ -61,6 +69,7 @@ Status LogWriter::Flush() {
 }
 
 Status LogWriter::Close() {
+  if (!file_.valid() && unwritten_.empty()) return {};
   KRONIKA_TRY(Flush());
   if (::fsync(file_.get()) != 0) return SystemFailure(path());
   // The page cache is better spent on what consumers read.

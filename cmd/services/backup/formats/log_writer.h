@@ -19,6 +19,8 @@ class LogSink {
   virtual Status Begin(std::int64_t start) = 0;
   // Offsets rise.
   virtual Status Append(const Batch& batch) = 0;
+  // Gives up files and buffers until the next call, so that many logs can be unfinished.
+  virtual Status Suspend() = 0;
   // The segments and their names are durable.
   virtual Result<StoredLog> Finish(std::int64_t end) = 0;
 };
@@ -30,6 +32,7 @@ class LogWriter final : public LogSink {
 
   Status Begin(std::int64_t start) override;
   Status Append(const Batch& batch) override;
+  Status Suspend() override;
   Result<StoredLog> Finish(std::int64_t end) override;
 
  private:

@@ -45,6 +45,12 @@ Batch BatchOf(const wal::BatchHeader& header, Bytes records) {
   return Parsed(wal::MakeBatch(header, records));
 }
 
+bool IsCommitMarker(const Batch& batch) {
+  if (!batch.header.control()) return false;
+  const auto marker = wal::ParseMarker(batch.bytes.bytes(), batch.header);
+  return marker && marker->commit;
+}
+
 Result<std::optional<Batch>> Sieve::Pass(Batch batch) {
   if (batch.header.next_offset() <= log_start_ || batch.header.record_count == 0)
     return std::nullopt;
@@ -68,6 +74,12 @@ Result<std::optional<Batch>> Sieve::Pass(Batch batch) {
 std::int64_t Sieve::FirstOpen() const {
   std::int64_t out = INT64_MAX;
   for (const auto& [producer, open] : open_) out = std::min(out, open.first_offset);
+  return out;
+}
+
+std::map<std::int64_t, std::int64_t> Sieve::OpenOffsets() const {
+  std::map<std::int64_t, std::int64_t> out;
+  for (const auto& [producer, open] : open_) out[producer] = open.first_offset;
   return out;
 }
 

@@ -22,6 +22,8 @@ class Sieve {
   Result<std::optional<Batch>> Pass(Batch batch);
   // Where the oldest open transaction begins; INT64_MAX: none is open.
   std::int64_t FirstOpen() const;
+  // Where each open transaction begins, by producer id.
+  std::map<std::int64_t, std::int64_t> OpenOffsets() const;
   bool HasOpenBelow(std::int64_t offset) const { return FirstOpen() < offset; }
   // A marker that aborts each open transaction, at the offsets from `end` on.
   std::vector<Batch> AbortOpen(std::int64_t end);
@@ -35,6 +37,9 @@ class Sieve {
   std::int64_t log_start_;
   std::map<std::int64_t, Open> open_;  // by producer id
 };
+
+// Whether it is a marker that commits a transaction.
+bool IsCommitMarker(const Batch& batch);
 
 // `header` with these records behind it; length and CRC are set here.
 Batch BatchOf(const wal::BatchHeader& header, Bytes records);

@@ -115,7 +115,7 @@ void AddDiskNeeded(const StoredTopic& topic, const SourceFacts& source, Migratio
   if (topic.InForce(metadata::kRemoteStorageConfig) != "true") return;
   out.differences[{Severity::kWarning, "disk", "topic",
                    "the disk estimate omits records that are only in tiered storage; a restore "
-                   "needs disk space for them too, and an import skips them"}]
+                   "needs disk space for them too, and an import cannot read them"}]
       .insert(topic.name);
 }
 
