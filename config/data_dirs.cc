@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/text/normal_path.h"
 #include "config/parts.h"
 #include "config/setters.h"
 
@@ -36,9 +37,7 @@ std::string WhyUnusableDataDir(const std::string& path, const Options& options) 
 
 std::string NormalDirectory(const std::string& path) {
   std::error_code ignored;
-  std::string out = std::filesystem::absolute(path, ignored).lexically_normal();
-  if (out.size() > 1 && out.ends_with('/')) out.pop_back();
-  return out;
+  return NormalPath(std::filesystem::absolute(path, ignored).string());
 }
 
 std::string_view DescribeOverlap(const std::string& path, const std::string& other) {

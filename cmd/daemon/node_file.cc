@@ -13,6 +13,7 @@
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
 #include "config/check.h"
+#include "config/data_dirs.h"
 #include "config/kafka_settings.h"
 #include "metadata/identity/identity_file.h"
 
@@ -117,7 +118,7 @@ int PrintError(const Error& error) {
 }
 
 std::string AbsoluteDataDir(const config::Options& options) {
-  return std::filesystem::absolute(options.data_dir).lexically_normal();
+  return config::NormalDirectory(options.data_dir);
 }
 
 metadata::ConfigMap NodeConfigsOf(const config::Options& options,

@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 #include <algorithm>
 #include <cstdio>
+#include "base/text/normal_path.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kafka_tools/reassign.h"
@@ -43,7 +44,8 @@ void PrintDirRefusal(std::int32_t broker, const client::PartitionName& name,
 kafka::KafkaError PredictDirRefusal(const client::DataDirs& dirs, const client::PartitionName& name,
                                     const std::string& path) {
   using enum kafka::KafkaError;
-  const auto target = std::ranges::find(dirs, path, &client::DataDir::path);
+  const auto target = std::ranges::find_if(
+      dirs, [&](const client::DataDir& dir) { return IsSamePath(dir.path, path); });
   if (target == dirs.end()) return kLogDirNotFound;
   if (!target->is_online) return kKafkaStorageError;
   const bool stays = target->replicas.contains(name);
@@ -78,7 +80,7 @@ std::string DescribeDirMove(std::int32_t broker, const client::DataDirs& dirs,
         "log directory on the broker.",
         DashedName(name), broker);
   }
-  if ((future ? future : current)->path == target) {
+  if (IsSamePath((future ? future : current)->path, target)) {
     return fmt::format("Reassignment of replica {} {}.", DashedReplica(broker, name),
                        future ? "is still in progress" : "completed successfully");
   }

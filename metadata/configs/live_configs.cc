@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <array>
 
-#include "base/contains.h"
+#include "base/text/normal_path.h"
 #include "metadata/configs/topic_policy.h"
 #include "metadata/image/format_version.h"
 
@@ -64,7 +64,8 @@ constexpr ConfigDefinition kCordon = {
         "leaves none, no new replicas are placed on the broker."};
 
 bool NamesDataDir(std::string_view cordons, std::string_view path) {
-  return cordons == "*" || cordons == path || Contains(ConfigAsList(cordons), path);
+  const auto is_same = [path](std::string_view entry) { return IsSamePath(entry, path); };
+  return cordons == "*" || is_same(cordons) || std::ranges::any_of(ConfigAsList(cordons), is_same);
 }
 
 const ConfigDefinition* FindTopicDefault(std::string_view name) {

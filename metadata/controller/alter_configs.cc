@@ -9,6 +9,7 @@
 #include <ranges>
 #include <set>
 
+#include "base/text/normal_path.h"
 #include "base/text/parse_number.h"
 #include "metadata/configs/broker_configs.h"
 #include "metadata/configs/live_configs.h"
@@ -58,9 +59,12 @@ std::string ChangedList(std::string_view now, const ConfigChange& change) {
   }
   for (const auto part : std::views::split(*change.value, ',')) {
     std::string item(part.begin(), part.end());
-    const bool there = std::ranges::find(items, item) != items.end();
+    const auto is_item = [&](const std::string& each) {
+      return change.name == kCordonConfig ? IsSamePath(each, item) : each == item;
+    };
+    const bool there = std::ranges::any_of(items, is_item);
     if (change.operation == ConfigOperation::kSubtract) {
-      std::erase(items, item);
+      std::erase_if(items, is_item);
     } else if (!there && !item.empty()) {
       items.push_back(std::move(item));
     }

@@ -4,6 +4,7 @@
 // Kafka's reassignment tool sends it for a plan that names directories, and repeats it after
 // REPLICA_NOT_AVAILABLE until the replica has arrived. That is then placed there at once.
 // Source: Kafka protocol guide; KIP-113.
+#include "base/text/normal_path.h"
 #include "proto/kafka/alter_replica_log_dirs.h"
 
 #include <algorithm>
@@ -35,9 +36,9 @@ void Answer(const Services& services, const RequestContext&,
             Allowed<AlterReplicaLogDirsRequest> request, Reply<AlterReplicaLogDirsResponse> reply) {
   const std::vector<DataDirReport> dirs = services.data_dirs();
   const auto image = services.metadata->Image();
-  std::map<std::pair<std::string_view, std::int32_t>, std::string_view> paths;
+  std::map<std::pair<std::string_view, std::int32_t>, std::string> paths;
   const auto note_path = [&](std::string_view path, std::string_view topic, std::int32_t number) {
-    paths[{topic, number}] = path;
+    paths[{topic, number}] = NormalPath(path);
     return KafkaError::kNone;
   };
   AlterReplicaLogDirsResponse response = AnswerEachReplica(*request, note_path);

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/normal_path.h"
 #include "broker/kafka/api/logger_config.h"
 #include "broker/kafka/api/serve.h"
 #include "metadata/configs/live_configs.h"
@@ -49,8 +50,9 @@ inline bool CordonsUnknownDirectory(const Services& services,
     if (request.subject != std::to_string(services.broker.value)) return true;
     const std::vector<DataDirReport> dirs = services.data_dirs();
     const auto is_known = [&dirs](std::string_view path) {
-      return std::ranges::any_of(
-          dirs, [path](const DataDirReport& each) { return each.is_listed && each.path == path; });
+      return std::ranges::any_of(dirs, [path](const DataDirReport& each) {
+        return each.is_listed && IsSamePath(each.path, path);
+      });
     };
     return !is_known(value) && !std::ranges::all_of(metadata::ConfigAsList(value), is_known);
   });

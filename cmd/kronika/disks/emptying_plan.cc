@@ -5,10 +5,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <functional>
 #include <vector>
 
+#include "base/text/normal_path.h"
 #include "base/text/split.h"
 #include "cmd/cli/terminal/output.h"
 
@@ -23,10 +23,6 @@ using Shares = std::map<std::string, EmptyingPlan::Share>;
 constexpr double kReplicaWeightBytes = 1 << 20;
 // For a broker that does not report its free space.
 constexpr std::int64_t kAssumedRoomBytes = std::int64_t{1} << 60;
-
-std::string NormalDirPath(std::string_view path) {
-  return (std::filesystem::path(path) / "").lexically_normal().string();
-}
 
 Shares EmptyShares(const DataDirs& dirs, const DataDir& source) {
   Shares out;
@@ -116,7 +112,7 @@ DirContents ContentsOf(const DataDirs& dirs, const DataDir& dir) {
 Result<const DataDir*> FindDirByPath(const DataDirs& dirs, std::string_view path) {
   std::vector<std::string_view> paths;
   for (const DataDir& dir : dirs) {
-    if (NormalDirPath(dir.path) == NormalDirPath(path)) return &dir;
+    if (IsSamePath(dir.path, path)) return &dir;
     paths.push_back(dir.path);
   }
   return Fail(ErrorCode::kNotFound,
@@ -158,7 +154,8 @@ std::string ChangeCordons(const DataDirs& dirs, std::string_view value, std::str
   std::vector<std::string_view> out;
   for (const DataDir& dir : dirs) {
     bool listed = value.empty() ? dir.is_cordoned : value == "*";
-    for (const std::string_view each : SplitAt(value, ',')) listed = listed || each == dir.path;
+    for (const std::string_view each : SplitAt(value, ','))
+      listed = listed || IsSamePath(each, dir.path);
     if (dir.path == path ? cordoned : listed) out.push_back(dir.path);
   }
   return fmt::format("{}", fmt::join(out, ","));

@@ -317,7 +317,7 @@ TEST_F(BalanceTest, ABrokerIsCordonedOnlyWithAllItsDataDirectories) {
   ASSERT_TRUE(Configure("4", kCordonConfig, "/b, /removed"));
   EXPECT_TRUE(IsCordoned(*image, {4}, "/b"));
   EXPECT_FALSE(IsCordoned(*image, {4}, "/a") || IsCordoned(*image, {4}));
-  ASSERT_TRUE(Configure("4", kCordonConfig, "/b,/a"));
+  ASSERT_TRUE(Configure("4", kCordonConfig, "//b,/a/"));
   EXPECT_TRUE(IsCordoned(*image, {4}));
 }
 
