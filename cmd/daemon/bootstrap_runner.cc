@@ -131,6 +131,7 @@ class VoterExchange {
 Status FormatWithVoters(const metadata::BootstrapPlan& plan, const config::Options& options,
                         Log& log) {
   const std::filesystem::path root = options.data_dir;
+  KRONIKA_TRY(CheckOtherDirsAreEmpty(options.data_dirs.paths));
   KRONIKA_TRY(CheckHoldsNoData(root));
   // A broker whose journal is left on another device is not empty.
   if (!options.journal_device.dir.empty()) KRONIKA_TRY(JournalDirectory::Open(options, {}));

@@ -7,9 +7,11 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <utility>
 
 #include "cmd/daemon/disks/dir_access.h"
 #include "config/data_dirs.h"
+#include "metadata/identity/identity_file.h"
 
 namespace kronika::cmd {
 namespace {
@@ -32,6 +34,35 @@ std::vector<DirFinding> ExamineEach(const std::vector<std::string>& paths, const
   for (std::size_t i = 0; i < paths.size(); ++i)
     out.push_back(jobs[i].Wait().value_or(HangingDir(paths[i])));
   return out;
+}
+
+std::vector<DirFinding> ExamineWithoutWriting(const std::vector<std::string>& paths) {
+  return ExamineEach(paths, [](const std::string& path, const auto&) { return ExamineDir(path); });
+}
+
+// The cause and the next step. Empty if the directory has no data.
+std::string WhyDirIsNotEmpty(const DirFinding& found) {
+  std::error_code ignored;
+  switch (found.kind) {
+    case DirFinding::Kind::kFree:
+    case DirFinding::Kind::kNoParent:
+      return "";
+    case DirFinding::Kind::kStamped:
+      return fmt::format(
+          "it is a further data directory of broker {}, whose first directory is missing. Mount "
+          "that disk, and list it as data_dir or first in log.dirs. If it is lost, move the "
+          "contents of all this broker's directories aside",
+          found.stamp.broker);
+    case DirFinding::Kind::kOccupied:
+      if (std::filesystem::exists(std::filesystem::path(found.path) / metadata::kIdentityFile,
+                                  ignored))
+        return "it has a broker's identity. List it as data_dir or first in log.dirs";
+      return "it contains the data of a broker. Move that aside, or remove the path from the list";
+    case DirFinding::Kind::kUnusable:
+      return "it is damaged or cannot be read, and may hold data. Check its disk and permissions, "
+             "or remove the path from the list";
+  }
+  std::unreachable();
 }
 
 // Returns the paths that are not taken without the explicit step. Those may overlap others.
@@ -74,9 +105,7 @@ Status CheckDirsAreSeparate(const config::Options& options, const std::vector<Di
 
 Result<DirPlan> PreviewDataDirs(const config::Options& options) {
   KRONIKA_ASSIGN(const auto owner, ReadDirOwner(options.data_dir));
-  auto findings = ExamineEach(options.data_dirs.paths, [](const std::string& path, const auto&) {
-    return ExamineDir(path);
-  });
+  auto findings = ExamineWithoutWriting(options.data_dirs.paths);
   KRONIKA_ASSIGN(const auto skipped, CheckListedDirs(options, owner, findings));
   for (DirFinding& found : findings) {
     if (!IsTakenAsNew(owner, skipped, found)) continue;
@@ -93,6 +122,15 @@ std::string DescribeNotTaken(const std::string& path) {
       path, AddDataDirCommand(path));
 }
 
+Status CheckOtherDirsAreEmpty(const std::vector<std::string>& paths) {
+  for (const DirFinding& found : ExamineWithoutWriting(paths)) {
+    const std::string why = WhyDirIsNotEmpty(found);
+    if (why.empty()) continue;
+    return Fail(ErrorCode::kAlreadyExists, "no cluster was created, because " + why, found.path);
+  }
+  return {};
+}
+
 Result<FurtherDirs> FurtherDirs::Open(const config::Options& options,
                                       const metadata::Identity& identity, DirHistory& history,
                                       Log& log) {
@@ -102,8 +140,7 @@ Result<FurtherDirs> FurtherDirs::Open(const config::Options& options,
   KRONIKA_ASSIGN(const auto skipped, CheckListedDirs(options, out.owner_, out.findings_));
   out.PrepareNew(skipped);
   out.plan_ = PlanDataDirs(out.owner_, skipped, out.findings_);
-  out.plan_.specs[broker::kFirstDataDir].path =
-      std::filesystem::absolute(options.data_dir).lexically_normal();
+  out.plan_.specs[broker::kFirstDataDir].path = config::NormalDirectory(options.data_dir);
   for (const std::string& note : out.plan_.notes) log.Info("{}", note);
   for (const std::string& path : out.plan_.not_taken) log.Warn("{}", DescribeNotTaken(path));
   for (const broker::DataDirSpec& spec : out.specs()) {

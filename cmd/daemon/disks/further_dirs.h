@@ -21,6 +21,9 @@ Status CheckDirsAreSeparate(const config::Options& options, const std::vector<Di
 // What a start would find. Only reads, and needs no lock. Errors as for FurtherDirs::Open().
 Result<DirPlan> PreviewDataDirs(const config::Options& options);
 std::string DescribeNotTaken(const std::string& path);
+// For a broker whose first directory is empty. kAlreadyExists if one of its other `paths` has data
+// or cannot be read: it may belong to a cluster already (safety rule A12). Only reads.
+Status CheckOtherDirsAreEmpty(const std::vector<std::string>& paths);
 
 class FurtherDirs {
  public:

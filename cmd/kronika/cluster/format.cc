@@ -197,7 +197,10 @@ Result<Uuid> FormatFrom(const config::Options& options, const Arguments& argumen
   std::optional<JournalDirectory> journal_dir;
   if (!formatted_before) {
     KRONIKA_TRY(CheckNodeFile(options, text, identity, purpose));
-    if (purpose == Purpose::kFounds) WarnOfAnotherBrokersHost(options, text);
+    if (purpose == Purpose::kFounds) {
+      KRONIKA_TRY(CheckOtherDirsAreEmpty(options.data_dirs.paths));
+      WarnOfAnotherBrokersHost(options, text);
+    }
     KRONIKA_TRY(BecomeOwnerOf(options.data_dir));
     if (!options.journal_device.dir.empty()) {
       KRONIKA_ASSIGN(journal_dir, JournalDirectory::Open(options, identity));

@@ -12,6 +12,7 @@
 
 #include "base/descriptor.h"
 #include "cmd/cli/small_files.h"
+#include "cmd/daemon/disks/further_dirs.h"
 #include "config/data_dirs.h"
 
 namespace kronika::cmd::container {
@@ -77,7 +78,11 @@ Result<std::string> ChooseVolume(const VolumeCandidates& candidates) {
       if (HasEntry(directory, name)) return directory;
     }
   }
-  for (const std::string& directory : all) KRONIKA_TRY(RefuseKafkaData(directory));
+  for (const std::string& directory : all) {
+    KRONIKA_TRY(RefuseKafkaData(directory));
+    if (HasEntry(directory, "owner") && HasEntry(directory, "topics"))
+      KRONIKA_TRY(CheckOtherDirsAreEmpty({directory}));
+  }
   for (const std::string& directory : candidates.log_dirs) {
     if (!MountPointOf(directory, candidates.mounts).empty()) return directory;
   }

@@ -18,7 +18,8 @@ struct VolumeCandidates {
 };
 
 // The first that has Kronika's data, else the first of `log_dirs` and `vendors` that is on a
-// mount, else `own`. Writes nothing. kAlreadyExists: there is Kafka's data, and none of Kronika.
+// mount, else `own`. Writes nothing. kAlreadyExists: no volume has Kronika's identity, but one
+// has Kafka's data, or is a further directory of a broker.
 Result<std::string> ChooseVolume(const VolumeCandidates& candidates);
 // The entries of `log_dirs` beside the chosen one that are on a mount. Replicas on the container's
 // own file system would be lost with it.

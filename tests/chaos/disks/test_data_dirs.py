@@ -1,6 +1,7 @@
 """How a broker recognises its further data directories. Plain directories stand for disks, and a rename for a mount."""
 
 import fcntl
+import json
 import os
 import shutil
 import signal
@@ -135,6 +136,32 @@ class DataDirs(unittest.TestCase):
             self.assert_not_added(path, cause)
         self.assertEqual(before, files())
         self.assert_not_added(self.folder / "unlisted", "add it to data_dirs")
+
+    def test_no_cluster_is_created_beside_the_directories_of_an_earlier_one(self):
+        self.start_with(self.a)
+        self.expect([self.a])
+        self.cluster.stop()
+        first, founding = self.cluster.data(0), next(self.folder.rglob("founding"))
+        for further, cause in ((first, "it has a broker's identity"), (self.a, "it is a further data directory of broker 1")):
+            self.cluster.configure(0, data_dir=self.c, data_dirs=further)
+            for words in (["start", "--bootstrap"], ["format", "--from", founding]):
+                done = self.kronika(*words)
+                self.assertEqual(1, done.returncode)
+                self.assertRegex(done.stderr, f"{further}.*{cause}|{cause}.*{further}")
+                self.assertFalse(self.c.exists())
+
+    def test_a_directory_has_one_name(self):
+        first = self.cluster.data(0)
+        self.cluster.configure(0, data_dir=f"{first}/")
+        self.start_with(f"{self.a}/")
+        self.expect([first, self.a])
+
+        def cordoned():
+            listed = json.loads(self.cluster.command("broker", "dirs", "--format", "json").stdout)
+            return [each["path"] for each in listed if each["cordoned"]]
+        for spelling, path in ((f"{first}/", first), (f"{self.a}/.", self.a)):
+            self.cluster.command("config", "set", "--broker", "1", f"cordoned.log.dirs={spelling}")
+            wait_for(lambda path=path: cordoned() == [str(path)], 20, f"{path} is cordoned")
 
     def test_a_link_to_another_data_directory_is_refused(self):
         self.cluster.stop()
