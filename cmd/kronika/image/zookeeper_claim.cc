@@ -3,12 +3,16 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <netdb.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <csignal>
+#include <set>
 
 #include "base/disk/read_file.h"
 #include "base/rng.h"
@@ -42,15 +46,54 @@ std::string ChrootOf(std::string_view connect) {
   return std::string(connect);
 }
 
-// Otherwise the file has no ZooKeeper any more, or only the stand-in of this container.
-bool NamesAnotherContainer(std::string_view connect) {
-  const std::string host(connect.substr(0, connect.find_first_of(":,/")));
+// Empty unless it is an IP address.
+std::string NumericHostOf(const sockaddr* address) {
+  if (address == nullptr) return "";
+  std::array<char, NI_MAXHOST> text{};
+  const socklen_t size = address->sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
+  const int failed =
+      getnameinfo(address, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
+  return failed == 0 ? text.data() : "";
+}
+
+// Those under which other containers reach this one.
+std::set<std::string> AddressesOfThisContainer() {
+  std::set<std::string> out;
+  ifaddrs* interfaces = nullptr;
+  if (getifaddrs(&interfaces) != 0) return out;
+  for (const ifaddrs* each = interfaces; each != nullptr; each = each->ifa_next) {
+    if ((each->ifa_flags & IFF_LOOPBACK) == 0) out.insert(NumericHostOf(each->ifa_addr));
+  }
+  freeifaddrs(interfaces);
+  return out;
+}
+
+// Ordered by how long an empty broker 1 waits for it.
+enum class ZooKeeperPlace : std::uint8_t {
+  kNowhere,      // the file has none any more, or only the stand-in on localhost
+  kOwnAddress,   // the stand-in, or a real one on the host's network
+  kOtherAddress  // another container
+};
+
+ZooKeeperPlace LocateZooKeeper(std::string_view server) {
+  const std::string host(server.substr(0, server.find(':')));
   addrinfo* found = nullptr;
-  if (host == "localhost" || host == "127.0.0.1" ||
+  if (host == "localhost" || host == "127.0.0.1" || host == "0.0.0.0" ||
       getaddrinfo(host.c_str(), nullptr, nullptr, &found) != 0)
-    return false;
+    return ZooKeeperPlace::kNowhere;
+  const std::string address = NumericHostOf(found->ai_addr);
   freeaddrinfo(found);
-  return true;
+  return AddressesOfThisContainer().contains(address) ? ZooKeeperPlace::kOwnAddress
+                                                      : ZooKeeperPlace::kOtherAddress;
+}
+
+client::Moment DeadlineOfEmptyBrokerOne(std::string_view connect) {
+  ZooKeeperPlace place = ZooKeeperPlace::kNowhere;
+  for (const std::string_view server : SplitAt(connect.substr(0, connect.find('/')), ','))
+    place = std::max(place, LocateZooKeeper(server));
+  if (place == ZooKeeperPlace::kOtherAddress) return client::Moment::max();
+  return client::Now() +
+         (place == ZooKeeperPlace::kOwnAddress ? kBrokerOnePatience : Milliseconds(0));
 }
 
 }  // namespace
@@ -70,9 +113,8 @@ Status ZooKeeperClaim::Acquire() {
                     data_dir_, kNotAloneFile)));
   // A full disk must not stop a broker that needs no claim.
   if (Status loaded = LoadToken(); !loaded && !use_.contains_broker_one) return loaded;
-  const bool is_patient = began_empty_ && !use_.has_several_voters && use_.contains_broker_one &&
-                          NamesAnotherContainer(use_.connect);
-  client::Moment give_up_at = client::Now() + (is_patient ? kBrokerOnePatience : Milliseconds(0));
+  const bool is_patient = began_empty_ && !use_.has_several_voters && use_.contains_broker_one;
+  client::Moment give_up_at = is_patient ? DeadlineOfEmptyBrokerOne(use_.connect) : client::Now();
   for (WaitLog log;; client::Pause(kClaimPollInterval)) {
     const Status polled = Poll();
     if (polled) return {};

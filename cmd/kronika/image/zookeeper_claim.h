@@ -11,7 +11,7 @@
 //    and never if its id and host name imply a broker 1.
 // 3. An empty volume that has met another broker records that, and never creates a cluster.
 // 4. A running broker restores its nodes if they are lost, and stops if they are another's.
-// 5. Broker 1 on an empty volume waits a limited time for a ZooKeeper in another container.
+// 5. Broker 1 on an empty volume waits without limit for a ZooKeeper in another container.
 #pragma once
 
 #include <optional>

@@ -258,8 +258,8 @@ class DropIn(unittest.TestCase):
         self.stage.create("application", command=["bash", "-c", script], environment=variables(broker_id="ignored")).run()
         self.assertIn('"made"', self.kcat(HOST, (), "-L"))
 
-    def test_confluent_one_broker_with_zookeeper(self):
-        self.assert_works(confluent(zookeeper_connect="application:2181"))
+    def test_confluent_one_broker_whose_zookeeper_was_removed(self):
+        self.assert_works(confluent(zookeeper_connect="removed:2181"))
 
     def test_confluent_three_brokers_with_zookeeper_and_an_emptied_broker_one(self):
         self.assert_works(confluent((1, 2, 3), zookeeper_connect="application:2181", create_topics="made:2:3"))

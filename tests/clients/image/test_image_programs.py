@@ -58,7 +58,7 @@ class InContainers(unittest.TestCase):
     def test_scripts_for_kafka_images(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
         image = containers.UnpackedImage(folder)
-        services = confluent(zookeeper_connect="application:2181") | {"application": {}}
+        services = confluent(zookeeper_connect="removed:2181") | {"application": {}}
         stage = self.enterContext(Compose(image, folder, {
             name: each | {"image": image.name, "hostname": name, "volumes": [f"own-{name}:/var/lib/kronika", *each.get("volumes", [])]}
             for name, each in services.items()}))
@@ -79,16 +79,16 @@ class InContainers(unittest.TestCase):
                 (beside, "echo exit | nc kafka-1 19092", 0, ""),
                 (beside, "cub zk-ready kafka-1:19092/root 5 && cub sr-ready kafka-1 19092 5", 0, ""),
                 (beside, "cub sr-ready kafka-1 8081 0", 1, "accepts no connection"),
-                (inside, "kafka-topics --create --zookeeper application:2181 --topic old", 0, "Created topic old"),
+                (inside, "kafka-topics --create --zookeeper removed:2181 --topic old", 0, "Created topic old"),
                 (inside, "kafka-topics.sh --delete --zookeeper=other:2181 --topic old", 1, "use --bootstrap-server"),
-                (beside, "kafka-topics --list --zookeeper application:2181", 1, "use --bootstrap-server"),
+                (beside, "kafka-topics --list --zookeeper removed:2181", 1, "use --bootstrap-server"),
                 (beside, "echo one | kafka-console-producer --broker-list kafka-1:19092 --topic old", 0, ""),
                 (beside, "kafka-run-class kafka.tools.GetOffsetShell --broker-list kafka-1:19092 --topic old", 0, "old:0:1"),
                 (beside, "kafka-run-class kafka.tools.JmxTool", 2, "no Java"),
                 (beside, "kafka-producer-perf-test", 2, "kronika bench produce"),
                 # Like a broker that has become another user, it now keeps its file to itself.
                 (inside, "chmod 0 /dev/shm/kronika-*/server.properties; unset KAFKA_LISTENERS; "
-                 "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://kafka-1:19092 kafka-topics --list --zookeeper application:2181", 0, "old")):
+                 "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://kafka-1:19092 kafka-topics --list --zookeeper removed:2181", 0, "old")):
             with self.subTest(script):
                 done = where(script)
                 self.assertEqual(code, done.returncode, done.stderr)

@@ -91,6 +91,15 @@ class ZooKeeperSetups(unittest.TestCase):
         self.assertFalse(service.formatted())
         self.serve(Service(self), **BROKER_ONE)
 
+    def test_a_further_directory_does_not_become_a_new_cluster(self):
+        service = Service(self)
+        (service.data / "topics").mkdir(parents=True)
+        (service.data / "owner").write_text("damaged")
+        broker = self.start(service, **BROKER_ONE)
+        self.assertEqual(1, broker.wait(60), broker.output())
+        self.assertIn("no cluster was created", broker.output())
+        self.assertEqual(["owner", "topics"], sorted(each.name for each in service.data.iterdir()))
+
     def test_a_running_broker_restores_its_claim_and_stops_if_it_is_taken(self):
         self.zookeeper.start()
         broker = self.serve(Service(self))
@@ -141,6 +150,10 @@ class ZooKeeperSetups(unittest.TestCase):
         brokers = [self.start(each, host="127.1", **BROKER_ONE) for each in services]  # a name that is not the container's own
         for broker in brokers:
             wait_for_log(broker, "waiting for ZooKeeper")
+        for broker in brokers:  # for longer than the 20 s that a ZooKeeper at its own address gets
+            wait_for(lambda broker=broker: broker.output().count("waiting for ZooKeeper") >= 3 or SERVING in broker.output(), 90,
+                     "it has repeated the message twice")
+        self.assertFalse(any(each.formatted() for each in services))
         self.zookeeper.start()
         wait_for(lambda: sum(broker.running() for broker in brokers) == 1, 60, "two are refused")
         self.assertEqual(1, sum(each.formatted() for each in services))
