@@ -16,17 +16,34 @@ using Listings = decltype(FoundFolders::listings);
 std::map<std::string, std::set<DataDirId>> FindCopies(const FoundFolders& found,
                                                       PlacementPlan& plan) {
   std::map<std::string, std::set<DataDirId>> out;
-  for (const auto& [folder, record] : found.records) out[folder];
+  for (const auto& [folder, record] : found.records) {
+    if (!Salvage::FromRecordKey(folder)) out[folder];
+  }
   for (const auto& [folder, manifest] : found.manifests) out[folder];
   for (const std::string& folder : found.installing) out[folder];
   for (DataDirId dir = 0; dir < found.listings.size(); ++dir) {
     if (!found.listings[dir]) continue;
     for (const std::string& name : *found.listings[dir]) {
       if (wal::IsFutureDirectory(name)) plan.to_remove.emplace_back(dir, name);
-      if (!wal::GroupOfSideDirectory(name)) out[name].insert(dir);
+      if (!wal::GroupOfSideDirectory(name) && !IsSalvageFolder(name)) out[name].insert(dir);
     }
   }
   return out;
+}
+
+// Takes the copies that are moved aside out of `copies`.
+void PlanSalvages(const FoundFolders& found, std::map<std::string, std::set<DataDirId>>& copies,
+                  PlacementPlan& plan) {
+  for (const auto& [key, record] : found.records) {
+    const std::optional<Salvage> salvage = Salvage::FromRecordKey(key);
+    if (!salvage || !found.listings[record.dir]) continue;
+    PutPlacement(key, {}, plan.records);
+    const auto own = found.records.find(salvage->folder);
+    if (own != found.records.end() && own->second.dir == record.dir && !own->second.is_retired)
+      continue;
+    if (copies[salvage->folder].erase(record.dir) > 0)
+      plan.to_salvage.emplace_back(record.dir, *salvage);
+  }
 }
 
 void PlanFolder(const std::string& folder, std::set<DataDirId> copies, const FoundFolders& found,
@@ -68,8 +85,9 @@ void PlanFolder(const std::string& folder, std::set<DataDirId> copies, const Fou
 
 PlacementPlan PlanPlacements(const FoundFolders& found) {
   PlacementPlan plan;
-  for (auto& [folder, copies] : FindCopies(found, plan))
-    PlanFolder(folder, std::move(copies), found, plan);
+  auto all_copies = FindCopies(found, plan);
+  PlanSalvages(found, all_copies, plan);
+  for (auto& [folder, copies] : all_copies) PlanFolder(folder, std::move(copies), found, plan);
   return plan;
 }
 
@@ -105,6 +123,11 @@ void CarryOut(PlacementPlan plan, const std::vector<Files*>& dirs, Kv& kv, Callb
       wal::RetireDirectory(*files, folder, unused, std::move(next));
     });
     --unused.value;
+  }
+  for (auto& [dir, salvage] : plan.to_salvage) {
+    steps.emplace_back([files = dirs[dir], salvage = std::move(salvage)](Done<void> next) {
+      MoveAside(*files, salvage, std::move(next));
+    });
   }
   for (auto& [dir, manifest] : plan.to_swap) {
     steps.emplace_back([files = dirs[dir], manifest = std::move(manifest)](Done<void> next) {

@@ -9,7 +9,9 @@
 //   its files or it has no record                    the store is older than a move
 //   neither a record nor a manifest names it         no copy of it is removed (A14)
 //
-// The unfinished copy of a move is always removed. On the main loop.
+// The unfinished copy of a move is always removed. Before all that, a copy with a salvage record
+// (salvage.h) is moved aside, unless it is still a replica's: that recovery did not finish.
+// On the main loop.
 #pragma once
 
 #include <map>
@@ -20,6 +22,7 @@
 
 #include "base/disk/files.h"
 #include "broker/disks/placement_record.h"
+#include "broker/disks/salvage.h"
 #include "wal/log/segment/manifest.h"
 
 namespace kronika::broker {
@@ -36,7 +39,8 @@ struct PlacementPlan {
   PlacementMap placements = {};
   std::vector<std::pair<DataDirId, std::string>> to_remove = {};
   std::vector<std::pair<DataDirId, wal::Manifest>> to_swap = {};
-  KvBatch records = {};  // for after both
+  std::vector<std::pair<DataDirId, Salvage>> to_salvage = {};
+  KvBatch records = {};  // for after those three
 };
 
 // Pure.

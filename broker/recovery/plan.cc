@@ -201,8 +201,13 @@ class Planner {
       Describe(fate, best, candidates);
     }
     for (const Survey* survivor : survivors_) {
-      if (fate.kind != Kind::kWhole && std::ranges::binary_search(survivor->fenced, fate.group))
-        fate.dropped.push_back(survivor->broker());
+      if (fate.kind == Kind::kWhole || !std::ranges::binary_search(survivor->fenced, fate.group))
+        continue;
+      fate.dropped.push_back(survivor->broker());
+      const auto offline = survivor->offline.find(fate.group);
+      if (offline == survivor->offline.end()) continue;
+      fate.has_offline_replica = true;
+      plan_.offline.insert({survivor->broker(), offline->second});
     }
     plan_.needed = plan_.needed || !has_majority;
     plan_.groups.push_back(std::move(fate));

@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -38,10 +39,18 @@ struct GroupFate {
   std::int64_t committed_offset = 0;
   std::int64_t end_offset = 0;
   std::int32_t open_transactions = 0;
-  // Survivors whose replica is deleted although it is damaged, or longer than the best one.
+  // Survivors whose replica is not used because it is fenced, or although it is longer than the
+  // best one.
   std::vector<BrokerId> dropped = {};
+  bool has_offline_replica = false;  // among those; it may be intact
 
   std::string Name() const;
+};
+
+struct OfflineDirectory {
+  BrokerId broker;
+  std::string path;
+  auto operator<=>(const OfflineDirectory&) const = default;
 };
 
 struct RecoveryPlan {
@@ -52,6 +61,9 @@ struct RecoveryPlan {
   std::string doubt;                          // why the survivors are doubted; empty: they are not
   std::vector<GroupFate> groups;              // the metadata group first
   std::vector<std::string> forgotten_topics;  // that only other metadata than the best has
+  // Those with replicas of partitions that are not whole. The operator has to bring each back, or
+  // to abandon it (safety rule H4).
+  std::set<OfflineDirectory> offline;
   bool needed = false;  // a group has no majority, or a survivor is held or doubted
   metadata::ImagePtr image;
 };

@@ -16,6 +16,10 @@ namespace {
 
 constexpr Duration kSurvivorSettlePause = std::chrono::milliseconds(10);
 
+std::unexpected<Error> QuarantinedAgain() {
+  return Fail(ErrorCode::kBusy, "this broker was quarantined again in the meantime");
+}
+
 std::int64_t EndBehind(const std::vector<raft::Entry>& entries, std::int64_t end) {
   for (const raft::Entry& entry : entries) {
     if (entry.type != raft::EntryType::kData) continue;
@@ -79,6 +83,10 @@ void ShardSurvivor::Describe(Callback<ShardSurvey> done) {
     if (!walk.Step(environment_.groups, [&](raft::Group& group) { AddToSurvey(group, survey); }))
       return false;
     for (const auto& [group, why] : environment_.replicas.fenced()) survey.fenced.push_back(group);
+    for (const auto& [group, files] : environment_.replicas.fences().offline()) {
+      const Placements& placements = environment_.replicas.dirs()->placements();
+      survey.offline[group] = placements.dirs()[placements.Find(files.folder).dir].path;
+    }
     done(std::move(survey));
     return true;
   };
@@ -112,16 +120,25 @@ bool ShardSurvivor::Settled() const {
 
 void ShardSurvivor::AwaitSettled(const ShardPlan& plan, Callback<void> done) {
   if (Settled()) return CheckPlan(plan, std::move(done));
-  scope_.RunAfter(
-      kSurvivorSettlePause, [this, freezes = freezes_, plan, done = std::move(done)]() mutable {
-        if (freezes != freezes_)
-          return done(Fail(ErrorCode::kBusy, "this broker was quarantined again in the meantime"));
-        AwaitSettled(plan, std::move(done));
-      });
+  scope_.RunAfter(kSurvivorSettlePause,
+                  [this, freezes = freezes_, plan, done = std::move(done)]() mutable {
+                    if (freezes != freezes_) return done(QuarantinedAgain());
+                    AwaitSettled(plan, std::move(done));
+                  });
+}
+
+void ShardSurvivor::GoOnAlone(const ShardPlan& plan, Callback<void> done) {
+  auto next = [this, freezes = freezes_, plan, done = std::move(done)](Status kept) mutable {
+    if (!kept) return done(std::move(kept));
+    if (freezes != freezes_) return done(QuarantinedAgain());
+    ForceVoters(plan, std::move(done));
+  };
+  SalvageReplicas(environment_.replicas, environment_.storage, *plan.first,
+                  scope_.Guard(std::move(next)));
 }
 
 // All replicas change in the turn of the check. A frozen shard has nothing else to do.
-void ShardSurvivor::GoOnAlone(const ShardPlan& plan, Callback<void> done) {
+void ShardSurvivor::ForceVoters(const ShardPlan& plan, Callback<void> done) {
   auto change = [this, plan, done = std::move(done)](Status fits) mutable {
     if (!fits) return done(std::move(fits));
     const metadata::Image& first = *plan.first;

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "base/scope.h"
+#include "broker/recovery/shard_salvage.h"
 #include "broker/recovery/survey.h"
 
 namespace kronika::raft {
@@ -35,6 +36,7 @@ struct ShardSurvey {
   Term term_max;
   std::vector<SurveyedReplica> replicas = {};  // of partitions, and without their topics
   std::vector<GroupId> fenced = {};
+  OfflineGroups offline = {};
 };
 
 // A shard's part of a recovery plan.
@@ -54,6 +56,7 @@ class ShardSurvivor {
     Loop& loop;
     raft::GroupManager& groups;
     Replicas& replicas;
+    ShardStorage storage;
     // Sends a message to Survivor::OnDiverged().
     std::function<void(const raft::Divergence&)> report_divergence;
   };
@@ -72,11 +75,13 @@ class ShardSurvivor {
   // Waits until nothing is on its way to the disk or to a state machine, and then checks the plan.
   // kBusy: it was frozen anew meanwhile.
   void AwaitSettled(const ShardPlan& plan, Callback<void> done);
-  // As AwaitSettled(), and then changes the replicas. `done` runs when that is durable.
+  // Moves aside the fenced replicas that the plan replaces. Then as AwaitSettled(), and then changes
+  // the replicas. `done` runs when all that is durable.
   void GoOnAlone(const ShardPlan& plan, Callback<void> done);
 
  private:
   bool Settled() const;
+  void ForceVoters(const ShardPlan& plan, Callback<void> done);
   void AddToSurvey(raft::Group& group, ShardSurvey& survey) const;
 
   const Environment environment_;

@@ -15,7 +15,7 @@
 namespace kronika::broker {
 namespace {
 
-constexpr std::uint32_t kSurveyMagic = 0x3156534b;  // "KSV1"
+constexpr std::uint32_t kSurveyMagic = 0x3256534b;  // "KSV2"
 constexpr std::uint32_t kImageMagic = 0x314e474b;   // "KGN1"
 
 std::unexpected<Error> Malformed() {
@@ -39,10 +39,10 @@ Result<Bytes> Unsealed(std::uint32_t magic, Bytes bytes) {
   return body;
 }
 
-template <class Item, class Put>
-void PutList(LeWriter& out, const std::vector<Item>& items, Put put) {
+template <class Items, class Put>
+void PutList(LeWriter& out, const Items& items, Put put) {
   out.Int(static_cast<std::uint32_t>(items.size()));
-  for (const Item& item : items) put(item);
+  for (const auto& item : items) put(item);
 }
 
 void Put(LeWriter& out, const Uuid& id) {
@@ -137,6 +137,8 @@ std::string EncodeSurvey(const Survey& survey) {
   out.Blob(survey.image ? EncodeImage(*survey.image) : "");
   PutList(out, survey.replicas, [&](const SurveyedReplica& replica) { Put(out, replica); });
   PutList(out, survey.fenced, [&](GroupId group) { out.Int(group.value); });
+  PutList(out, survey.offline,
+          [&](const auto& each) { out.Int(each.first.value).Blob(each.second); });
   return Sealed(kSurveyMagic, out.Take());
 }
 
@@ -154,6 +156,10 @@ Result<Survey> DecodeSurvey(Bytes bytes) {
   if (const Bytes image = in.Blob(); !image.empty()) out.image = in.Or(DecodeImage(image));
   out.replicas = in.List([&] { return TakeReplica(in); });
   out.fenced = in.List([&] { return GroupId{in.Int<std::uint32_t>()}; });
+  for (auto count = in.Int<std::uint32_t>(); count > 0 && in.ok(); --count) {
+    const GroupId group{in.Int<std::uint32_t>()};
+    out.offline[group] = AsText(in.Blob());
+  }
   KRONIKA_TRY(in.End());
   const bool sorted = std::ranges::is_sorted(out.replicas, {}, &SurveyedReplica::group);
   if (!sorted || (out.image != nullptr) != (out.Find(kMetadataGroup) != nullptr))

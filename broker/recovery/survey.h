@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -40,6 +41,9 @@ struct SurveyedReplica {
   bool operator==(const SurveyedReplica&) const = default;
 };
 
+// Fenced replicas that may be intact, each with the path of its offline data directory.
+using OfflineGroups = std::map<GroupId, std::string>;
+
 struct Survey {
   Uuid cluster;
   metadata::BrokerRegistered self;  // with its lives
@@ -53,6 +57,7 @@ struct Survey {
   metadata::ImagePtr image = nullptr;
   std::vector<SurveyedReplica> replicas = {};  // by group, so the metadata group's is the first
   std::vector<GroupId> fenced = {};
+  OfflineGroups offline = {};
 
   BrokerId broker() const { return self.broker; }
   const SurveyedReplica* Find(GroupId group) const;

@@ -91,6 +91,7 @@ Survey Survivor::JoinSurveys(std::vector<ShardSurvey> shards) const {
   for (ShardSurvey& shard : shards) {
     out.term_max = std::max(out.term_max, shard.term_max);
     out.fenced.insert(out.fenced.end(), shard.fenced.begin(), shard.fenced.end());
+    out.offline.merge(shard.offline);
     for (SurveyedReplica& replica : shard.replicas) {
       replica.topic = TopicOf(replica.group, *applied, *out.image);
       out.replicas.push_back(std::move(replica));

@@ -99,6 +99,7 @@ bool Replicas::StopSome() {
 
 void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) {
   image_ = image;
+  folders_.OnImage(*image);
   if (!delta.topics.empty() || !delta.groups.empty()) partitions_.ClearCache();
   if (!delta.broker_configs.empty()) TakeConfigs(*image);
   for (const auto& change : delta.groups) {

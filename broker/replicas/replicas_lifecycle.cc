@@ -29,6 +29,12 @@ void ReadFirstBatch(Replica& replica) {
       [](const ReadResult&) {});
 }
 
+void BeginRetiring(FolderTable& folders, const std::string& folder, GroupId group, Log& log) {
+  if (folder.empty()) return;
+  if (const std::string name = folders.BeginRetiring(folder, group); !name.empty())
+    log.Info("{}: the recovery does not use this replica; keeping its files as {}", folder, name);
+}
+
 enum class PendingInstall : std::uint8_t { kNone, kOfRecords, kWithState };
 
 // Fences the replica for this run if its segments lie in an offline data directory. One without
@@ -55,6 +61,7 @@ bool AwaitsDataDir(const wal::Manifest& manifest, PendingInstall install, const 
 
 void Replicas::Recover(ShardStartPlan plan, const metadata::ImagePtr& image) {
   image_ = image;
+  folders_.OnImage(*image);
   environment_.groups.hooks().display_name = [this](GroupId group) {
     return DisplayName(*image_, group);
   };
@@ -64,7 +71,10 @@ void Replicas::Recover(ShardStartPlan plan, const metadata::ImagePtr& image) {
   for (const RemovalNote& note : plan.removal_notes) removal_notes_.Adopt(note);
   Recovery& recovery = plan.recovery;
   for (const GroupId id : recovery.forget_fences) fences_.RemoveStored(id);
-  for (const auto& [id, folder] : recovery.forget) ForgetData({.group = id, .directory = folder});
+  for (const auto& [id, folder] : recovery.forget) {
+    BeginRetiring(folders_, folder, id, environment_.log);
+    ForgetData({.group = id, .directory = folder});
+  }
   for (auto& [id, fenced] : recovery.fence) fences_.Add(id, std::move(fenced));
   for (const auto& [id, manifest] : recovery.awaits_files)
     AwaitsDataDir(manifest, PendingInstall::kNone, dirs(), folders_.owners(), fences_);
@@ -290,7 +300,7 @@ void Replicas::RemoveFenced(GroupId group) {
 
 void Replicas::RemoveFromJournal(Leftovers left) {
   const GroupId group = left.group;
-  if (!left.directory.empty()) folders_.owners().MarkRetiring(left.directory);
+  BeginRetiring(folders_, left.directory, group, environment_.log);
   ++removals_pending_;
   environment_.groups.RemoveGroup(group,
                                   scope_.Guard([this, left = std::move(left)](Status removed) {

@@ -114,8 +114,10 @@ void Shard::MakeParts(const MainParts& main, MainShardHooks hooks) {
   mirrors_ = std::make_unique<ShardMirrors>(
       ShardMirrors::Environment{running_, *replicas_, [this] { return image_; }, config_.self,
                                 config_.topic_defaults, id_, main.shard_count, main.mirrors});
+  const ShardStorage storage{config_.self, seams_.segment_files, seams_.kv, *main.folders,
+                             seams_.log};
   survivor_ = std::make_unique<ShardSurvivor>(
-      ShardSurvivor::Environment{scope_, *groups_, *replicas_, main.report_divergence});
+      ShardSurvivor::Environment{scope_, *groups_, *replicas_, storage, main.report_divergence});
   services_ = std::make_unique<ShardServices>(seams_.loop, main_, *replicas_, main.wait_lists);
 }
 

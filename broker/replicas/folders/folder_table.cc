@@ -2,6 +2,7 @@
 #include "broker/replicas/folders/folder_table.h"
 
 #include "broker/disks/shard_dirs.h"
+#include "metadata/image/image.h"
 #include "wal/log/segment/directory.h"
 
 namespace kronika::broker {
@@ -15,6 +16,20 @@ constexpr Duration kRetireRetryMax = std::chrono::minutes(1);
 constexpr Duration kRetireRetryPause = std::chrono::seconds(1);
 
 }  // namespace
+
+// After a crash, a shard may start with the generation's first image (recovery/next_image.h).
+void FolderTable::OnImage(const metadata::Image& image) {
+  const bool is_first = image.generation > Generation{1} &&
+                        image.applied.value == image.metadata_group.metadata_index + 1;
+  const Generation before = std::exchange(generation_, image.generation);
+  is_recovery_ = is_first || (before != Generation{0} && before != generation_);
+}
+
+std::string FolderTable::BeginRetiring(const std::string& folder, GroupId group) {
+  owners_.MarkRetiring(folder);
+  if (!is_recovery_) return "";
+  return (salvages_[folder] = Salvage::Of(folder, group, generation_)).name;
+}
 
 void FolderTable::Retire(const std::string& folder, GroupId group,
                          const std::weak_ptr<const void>& in_use) {
@@ -33,7 +48,18 @@ void FolderTable::RetireBy(Instant deadline, const std::string& folder, GroupId 
   open_files_.ForgetFolder(folder);
   Files* files = dirs_ ? dirs_->files().dirs()[dirs_->placements().Find(folder).dir] : &files_;
   if (files == nullptr) return scope_.Post([=, this] { Release(folder, group); });
-  wal::RetireDirectory(*files, folder, group, scope_.Guard([=, this](const Status& retired) {
+  const auto salvage = salvages_.find(folder);
+  if (salvage == salvages_.end()) return RetireNow(deadline, folder, group, *files);
+  // No deadline ends these attempts, since a successor would clear the folder.
+  MoveAside(*files, salvage->second, scope_.Guard([=, this](const Status& moved) {
+    if (moved) return RetireNow(deadline, folder, group, *files);
+    scope_.RunAfter(kRetireRetryPause, [=, this] { RetireBy(deadline, folder, group, {}); });
+  }));
+}
+
+void FolderTable::RetireNow(Instant deadline, const std::string& folder, GroupId group,
+                            Files& files) {
+  wal::RetireDirectory(files, folder, group, scope_.Guard([=, this](const Status& retired) {
     if (!retired && scope_.Now() < deadline + kRetireRetryMax) {
       scope_.RunAfter(kRetireRetryPause, [=, this] { RetireBy(deadline, folder, group, {}); });
       return;
@@ -43,6 +69,7 @@ void FolderTable::RetireBy(Instant deadline, const std::string& folder, GroupId 
 }
 
 void FolderTable::Release(const std::string& folder, GroupId group) {
+  salvages_.erase(folder);
   if (dirs_ != nullptr) dirs_->Release(folder, group);
   on_retired_(folder);
 }

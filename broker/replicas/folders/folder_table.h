@@ -14,8 +14,13 @@
 
 #include "base/ids.h"
 #include "base/scope.h"
+#include "broker/disks/salvage.h"
 #include "broker/replicas/folders/folder_owners.h"
 #include "wal/log/segment/open_files.h"
+
+namespace kronika::metadata {
+class Image;
+}
 
 namespace kronika::broker {
 
@@ -48,12 +53,18 @@ class FolderTable {
     auto found = waiting_.extract(folder);
     return found ? std::move(found.mapped()) : std::set<GroupId>();
   }
+  // With each image, before replicas are removed because of it.
+  void OnImage(const metadata::Image& image);
+  // In the turn in which the group's replica is removed. If that is a recovery's doing, Retire()
+  // keeps the files in a salvage folder, whose name this returns. Otherwise it is empty.
+  std::string BeginRetiring(const std::string& folder, GroupId group);
   // Puts the folder aside for removal once `in_use` has expired, and then calls `on_retired`.
   void Retire(const std::string& folder, GroupId group, const std::weak_ptr<const void>& in_use);
 
  private:
   void RetireBy(Instant deadline, const std::string& folder, GroupId group,
                 const std::weak_ptr<const void>& in_use);
+  void RetireNow(Instant deadline, const std::string& folder, GroupId group, Files& files);
   void Release(const std::string& folder, GroupId group);
 
   Files& files_;
@@ -62,6 +73,9 @@ class FolderTable {
   ShardDirs* dirs_ = nullptr;
   const OnRetired on_retired_;
   std::map<std::string, std::set<GroupId>> waiting_;  // by folder
+  Generation generation_{0};                          // of the last image; 0: there was none
+  bool is_recovery_ = false;                          // that image begins its generation
+  std::map<std::string, Salvage> salvages_;           // by folder, until it is released
   Scope scope_;
 };
 

@@ -5,11 +5,13 @@
 // Main thread. Nothing changes before the operator's word. The second plan is made of brokers that
 // stand still; if it gives up more than the first, the operator is asked again.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstdio>
 #include <iostream>
 
+#include "base/text/normal_path.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/input_lines.h"
 #include "cmd/kronika/cluster/broker_target.h"
@@ -41,6 +43,23 @@ Status CheckAllAreAsked(const RecoveryPlan& plan) {
           IdList(plan.unasked)));
 }
 
+// `abandoned` has the values of --abandon-dir.
+Status CheckDirsAreBackOrAbandoned(const RecoveryPlan& plan,
+                                   const std::vector<std::string>& abandoned) {
+  std::vector<std::string> missing;
+  for (const broker::OfflineDirectory& dir : plan.offline) {
+    const std::string name = NameOfOfflineDir(dir);
+    const auto is_named = [&](const std::string& given) { return IsSamePath(given, name); };
+    if (std::ranges::none_of(abandoned, is_named)) missing.push_back(name);
+  }
+  if (missing.empty()) return {};
+  return Fail(ErrorCode::kInvalidArgument,
+              fmt::format("offline data directories may have records that this recovery would "
+                          "lose: mount their disks, and run the command again. If they are lost "
+                          "for good, add --abandon-dir {}",
+                          fmt::join(missing, " --abandon-dir ")));
+}
+
 bool Confirms(const RecoveryPlan& plan, InputLines& input) {
   const std::string words = plan.given_up.empty() ? "recover" : "give up " + IdList(plan.given_up);
   std::fflush(stdout);
@@ -60,13 +79,15 @@ int Interrupted(const Error& error) {
   return kExitError;
 }
 
-int CarryOut(SurvivorPorts& ports, const RecoveryPlan& confirmed, Format format,
-             InputLines& input) {
+int CarryOut(SurvivorPorts& ports, const RecoveryPlan& confirmed,
+             const std::vector<std::string>& abandoned, Format format, InputLines& input) {
   const Generation generation = confirmed.image->generation;
   const auto surveys = ports.Hold(confirmed.survivors, generation);
   if (!surveys) return Interrupted(surveys.error());
   const auto plan = PlanOf(*surveys, generation);
   if (!plan) return Interrupted(plan.error());
+  if (const Status back = CheckDirsAreBackOrAbandoned(*plan, abandoned); !back)
+    return Interrupted(back.error());
   if (const std::string worse = broker::WhatGotWorse(confirmed, *plan); !worse.empty()) {
     Tell("the brokers are now paused, and the plan has changed: " + worse);
     PrintPlan(format, *plan, {});
@@ -94,8 +115,13 @@ int Recover(const Arguments& arguments) {
   if (const Status all = CheckAllAreAsked(*plan); !all) return OperationError(all.error());
   PrintPlan(*format, *plan, ports.unreached());
   if (arguments.Has("--dry-run") || !plan->needed) return kExitOk;
+  const std::vector<std::string>& abandoned = arguments.List("--abandon-dir");
+  if (const Status back = CheckDirsAreBackOrAbandoned(*plan, abandoned); !back) {
+    std::fflush(stdout);
+    return OperationError(back.error());
+  }
   InputLines input(std::cin, [](std::string_view) {});
-  if (Confirms(*plan, input)) return CarryOut(ports, *plan, *format, input);
+  if (Confirms(*plan, input)) return CarryOut(ports, *plan, abandoned, *format, input);
   Tell("not confirmed; nothing was changed");
   return kExitError;
 }
@@ -103,7 +129,12 @@ int Recover(const Arguments& arguments) {
 }  // namespace
 
 CommandList RecoverCommands() {
-  std::vector<Option> options = WithAdminOptions({kDryRunOption, kFormatOption});
+  const Option abandon{
+      .name = "--abandon-dir",
+      .value = "ID:PATH",
+      .help = "Recover without this offline data directory of a broker; repeatable",
+      .repeated = true};
+  std::vector<Option> options = WithAdminOptions({abandon, kDryRunOption, kFormatOption});
   Option& admin = *std::ranges::find(options, "--admin", &Option::name);
   admin.value = "HOST:PORT,...";
   admin.help =

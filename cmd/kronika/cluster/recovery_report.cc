@@ -2,8 +2,10 @@
 #include "cmd/kronika/cluster/recovery_report.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <iterator>
 #include <tuple>
 #include <utility>
 
@@ -20,14 +22,14 @@ using broker::GroupFate;
 using broker::RecoveryPlan;
 using Kind = GroupFate::Kind;
 
-std::string_view NameOf(Kind kind) {
-  switch (kind) {
+std::string_view StateOfGroup(const GroupFate& fate) {
+  switch (fate.kind) {
     case Kind::kWhole:
       return "whole";
     case Kind::kInDoubt:
       return "in doubt";
     case Kind::kEmpty:
-      return "lost";
+      return fate.has_offline_replica ? "offline" : "lost";
   }
   std::unreachable();
 }
@@ -70,7 +72,7 @@ Table TableOf(const RecoveryPlan& plan, Format format) {
     };
     table.Add({std::to_string(fate->group.value),
                fate->group == kMetadataGroup ? "(metadata)" : fate->topic,
-               of_partition(fate->partition), std::string(NameOf(fate->kind)),
+               of_partition(fate->partition), std::string(StateOfGroup(*fate)),
                std::to_string(fate->last.index.value), std::to_string(fate->last.term.value),
                IdList(fate->holders), of_partition(fate->committed_offset),
                of_partition(fate->end_offset), of_partition(fate->open_transactions),
@@ -93,6 +95,12 @@ std::vector<std::string> PartitionsWhere(const RecoveryPlan& plan, Predicate is)
 
 std::vector<std::string> PartitionsThatAre(const RecoveryPlan& plan, Kind kind) {
   return PartitionsWhere(plan, [kind](const GroupFate& fate) { return fate.kind == kind; });
+}
+
+std::vector<std::string> OfflineDirsOf(const RecoveryPlan& plan) {
+  std::vector<std::string> out;
+  std::ranges::transform(plan.offline, std::back_inserter(out), NameOfOfflineDir);
+  return out;
 }
 
 std::vector<std::string> NotesOn(const RecoveryPlan& plan) {
@@ -137,13 +145,12 @@ std::vector<std::string> NotesOn(const RecoveryPlan& plan) {
         "If some of these brokers served clients while separated from the others, records that "
         "only the others acknowledged may be lost at any offset.");
   }
-  const std::string lost = FirstNames(PartitionsThatAre(plan, Kind::kEmpty));
-  note("These partitions have no intact replica left, and will restart empty at offset 0", lost);
-  if (!lost.empty()) {
-    out.emplace_back(
-        "Their corrupt replicas will be deleted, with any records that they still contain. To save "
-        "those records first, see docs/reference/storage.md#all-replicas-are-fenced.");
-  }
+  note(
+      "These data directories are offline, and may have intact replicas. Mount their disks first; "
+      "the brokers' logs have the cause. Otherwise the recovery needs --abandon-dir for each",
+      fmt::format("{}", fmt::join(OfflineDirsOf(plan), ", ")));
+  note("These partitions have no usable replica, and will restart empty at offset 0",
+       FirstNames(PartitionsThatAre(plan, Kind::kEmpty)));
   if (!plan.image->ownership.marks.empty()) {
     out.push_back(fmt::format(
         "The bucket may have records of tiered topics that are lost here. Before its "
@@ -151,14 +158,16 @@ std::vector<std::string> NotesOn(const RecoveryPlan& plan) {
         "--generation={} --node-file FILE --topic OLD=NEW --config retention.ms=-1` copies them.",
         plan.image->cluster.ToString(), plan.image->generation.value - 1));
   }
-  note("Corrupt or longer replicas of these partitions will be deleted (--format wide shows where)",
-       FirstNames(PartitionsWhere(plan, [](const auto& fate) { return !fate.dropped.empty(); })));
+  note(
+      "Corrupt, offline or longer replicas of these partitions will be moved aside (--format wide "
+      "shows where)",
+      FirstNames(PartitionsWhere(plan, [](const auto& fate) { return !fate.dropped.empty(); })));
   note("These partitions of protected topics may lose records",
        FirstNames(PartitionsWhere(plan, [&](const GroupFate& fate) {
          const metadata::TopicPtr topic = plan.image->FindTopic(fate.topic_id);
          return fate.kind != Kind::kWhole && topic && metadata::IsProtected(*topic);
        })));
-  note("These topics are not in the newest surviving metadata, and their data will be deleted",
+  note("These topics are not in the newest surviving metadata, and will be moved aside",
        FirstNames(plan.forgotten_topics));
   return out;
 }
@@ -178,6 +187,10 @@ std::string IdList(const std::vector<BrokerId>& brokers) {
   return JoinNumbers(ids);
 }
 
+std::string NameOfOfflineDir(const broker::OfflineDirectory& dir) {
+  return fmt::format("{}:{}", dir.broker.value, dir.path);
+}
+
 void PrintPlan(Format format, const RecoveryPlan& plan, const std::vector<std::string>& unreached) {
   if (ForPeople(format)) {
     Print(format, TableOf(plan, format));
@@ -193,6 +206,7 @@ void PrintPlan(Format format, const RecoveryPlan& plan, const std::vector<std::s
   PutIds(json, "survivors", plan.survivors);
   PutIds(json, "given_up", plan.given_up);
   AddList(json, "unreached", unreached);
+  AddList(json, "offline_directories", OfflineDirsOf(plan));
   AddList(json, "forgotten_topics", plan.forgotten_topics);
   AddList(json, "notes", NotesOn(plan));
   AddField(json, "groups", TableOf(plan, format));
@@ -226,6 +240,12 @@ std::string OutcomeOf(const RecoveryPlan& plan) {
         "\nWith a lost partition, share groups have lost their positions in it, and may skip its "
         "first new records. Before producers start: `kronika group reset-offsets GROUP --share "
         "--topic TOPIC:PARTITION --to-earliest`.";
+  }
+  if (!plan.doubt.empty() || !plan.forgotten_topics.empty() ||
+      std::ranges::any_of(plan.groups, [](const auto& fate) { return !fate.dropped.empty(); })) {
+    out +=
+        "\nThe files of replicas that were not used are kept in topics/*-salvage of their data "
+        "directories, and take up disk space until you delete them.";
   }
   if (!plan.image->ownership.marks.empty()) {
     out +=

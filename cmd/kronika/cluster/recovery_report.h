@@ -11,6 +11,8 @@ namespace kronika::cmd {
 
 // "1,2".
 std::string IdList(const std::vector<BrokerId>& brokers);
+// "ID:PATH", as --abandon-dir takes it.
+std::string NameOfOfflineDir(const broker::OfflineDirectory& dir);
 
 // On the standard output. `unreached`: a line for each admin port that did not answer.
 void PrintPlan(Format format, const broker::RecoveryPlan& plan,

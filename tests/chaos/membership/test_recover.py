@@ -272,6 +272,7 @@ class Recover(Recovery, ChaosTest):
         self.wait_until_healthy()
         self.assertEqual([generation + 1] * 3, [self.cluster.status(broker)["generation"] for broker in range(self.BROKERS)])
         self.assertEqual(list(range(300)), self.read(topic))
+        self.assertTrue(list(self.cluster.data(2).glob(f"topics/{topic}-*-salvage/*.log")), "an older copy is kept")
         self.write(topic, 1000)
         self.cluster.stop()
         self.cluster.start()

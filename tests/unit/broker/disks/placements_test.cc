@@ -131,6 +131,27 @@ TEST_F(PlacementStartTest, UnknownFoldersAreKeptAndRetiredOnesAreNot) {
   EXPECT_FALSE(plan.placements.contains("t-0"));
 }
 
+TEST_F(PlacementStartTest, ACopyThatARecoveryAbandonedIsMovedAside) {
+  const Salvage salvage = Salvage::Of("t-0", {7}, {2});
+  found_.records[salvage.RecordKey()] = In(1);
+  const PlacementPlan offline = Plan({}, {Names{"t-0"}, std::nullopt});
+  EXPECT_TRUE(offline.records.empty());
+  for (const Placement& own : {In(0), Placement{1, 1, true}}) {
+    const PlacementPlan plan = Plan(own, {Names{"t-0"}, Names{"t-0"}});
+    EXPECT_EQ(plan.to_salvage, (std::vector{std::pair(DataDirId{1}, salvage)}));
+    EXPECT_EQ(plan.to_remove, Removals());
+  }
+  const PlacementPlan interrupted = Plan(In(1), {Names{}, Names{"t-0"}});
+  EXPECT_TRUE(interrupted.to_salvage.empty());
+  EXPECT_EQ(interrupted.placements, (PlacementMap{{"t-0", In(1)}}));
+}
+
+TEST_F(PlacementStartTest, ASalvageFolderIsNoPartitionFolder) {
+  const std::string name = Salvage::Of(std::string(249, 'x') + "-10000", {7}, {2}).name;
+  EXPECT_EQ(name.size(), 255U);
+  EXPECT_FALSE(Plan({}, {Names{"t-0"}, Names{name}}).placements.contains(name));
+}
+
 TEST(SideDirectories, AreKnownByTheirGroupEvenIfTheNameWasCut) {
   const std::string longest = std::string(249, 'x') + "-10000";
   EXPECT_EQ(wal::GroupOfSideDirectory(wal::FutureDirectory(longest, {7})), GroupId{7});

@@ -169,6 +169,19 @@ TEST_F(PlanTest, AReplicaOfAnotherTopicUnderTheSameGroupIdIsNoCandidate) {
   EXPECT_TRUE(GoOnAloneAt(*plan.image, {3}).empty());
 }
 
+TEST_F(PlanTest, AnOfflineDirectoryIsNamedOnlyIfAPartitionNeedsIt) {
+  Survey damaged = Survivor(3, At(2, 10));
+  damaged.replicas.pop_back();
+  damaged.fenced = {kGroup};
+  EXPECT_TRUE(Plan({damaged}).offline.empty());
+  Survey absent = damaged;
+  absent.offline = {{kGroup, "/disk"}};
+  const std::set<OfflineDirectory> expected{{BrokerId{3}, "/disk"}};
+  EXPECT_EQ(Plan({absent}).offline, expected);
+  EXPECT_EQ(Plan({absent, Survivor(1, At(2, 5))}).offline, expected) << "it may have the best one";
+  EXPECT_TRUE(Plan({absent, Survivor(1, At(2, 5)), Survivor(2, At(2, 5))}).offline.empty());
+}
+
 // A removal behind the creation would delete the new replica.
 TEST_F(PlanTest, AGroupIdThatBecomesAnotherTopicsIsOneChange) {
   metadata::World other = metadata::World::Registered(3);
@@ -221,6 +234,7 @@ TEST_F(PlanTest, ASurveyComesThroughItsBytesAndNoPartOfThemIsOne) {
   Survey survey = Survivor(3, At(2, 8), {At(2, 9), At(3, 12)});
   survey.hold = Hold{.generation = {4}, .begun = true};
   survey.fenced = {GroupId{5}};
+  survey.offline = {{GroupId{5}, "/disk"}};
   const std::string bytes = EncodeSurvey(survey);
   const auto decoded = DecodeSurvey(AsBytes(bytes));
   ASSERT_TRUE(decoded);
@@ -228,6 +242,7 @@ TEST_F(PlanTest, ASurveyComesThroughItsBytesAndNoPartOfThemIsOne) {
   EXPECT_EQ(decoded->hold, survey.hold);
   EXPECT_EQ(decoded->self, survey.self);
   EXPECT_EQ(decoded->fenced, survey.fenced);
+  EXPECT_EQ(decoded->offline, survey.offline);
   EXPECT_TRUE(decoded->image->SameContent(*survey.image));
   for (std::size_t size = 0; size < bytes.size(); ++size)
     EXPECT_FALSE(DecodeSurvey(AsBytes(bytes).first(size))) << size;

@@ -43,6 +43,7 @@ struct LoneShard {
   raft::FakeLogStore store{loop, log_disk};
   std::unique_ptr<raft::Transport> transport = network.Attach(kSelf, loop, 1);
   raft::GroupManager groups{{loop, *transport, store, rng, NullLog()}, kSelf, {}};
+  std::shared_ptr<FolderOwners> folders = std::make_shared<FolderOwners>();
   Replicas replicas{{.loop = loop,
                      .files = files,
                      .kv = kv,
@@ -50,7 +51,8 @@ struct LoneShard {
                      .log = NullLog(),
                      .gate = gate,
                      .self = kSelf,
-                     .directory = Directory(1)}};
+                     .directory = Directory(1),
+                     .folders = folders}};
   Mailbox::Ends ends;
   std::optional<ShardSurvivor> survivor;
 };
@@ -69,7 +71,9 @@ class SurvivorOfShards : public testing::Test, private metadata::Observer {
     for (LoneShard& shard : shards_) {
       shard.ends = Mailbox::Connect(main_.loop, shard.loop, [] { return milliseconds(3); });
       const auto report = [this](const raft::Divergence& found) { survivor_->OnDiverged(found); };
+      const ShardStorage storage{kSelf, shard.files, shard.kv, *shard.folders, NullLog()};
       shard.survivor.emplace(ShardSurvivor::Environment{shard.loop, shard.groups, shard.replicas,
+                                                        storage,
                                                         CallAcross(*shard.ends.second, report)});
       auto plans = PlanStart({}, *founding, kSelf, Directory(1));
       shard.replicas.Recover(std::move(plans.front()), founding);

@@ -42,6 +42,25 @@ TEST_F(FolderTableTest, AFailedRetirementIsRepeated) {
   EXPECT_FALSE(disk_.ReadAll("t-0/file"));
 }
 
+TEST_F(FolderTableTest, OnlyARecoveryKeepsTheFilesOfARemovedReplica) {
+  metadata::Image image;
+  const auto remove = [&](const std::string& folder, std::uint64_t applied) {
+    disk_.WriteAll(folder + "/file", "");
+    image.applied = {applied};
+    folders_.OnImage(image);
+    folders_.BeginRetiring(folder, GroupId{7});
+    folders_.Retire(folder, GroupId{7}, {});
+    scheduler_.RunFor(std::chrono::seconds(5));
+    EXPECT_FALSE(disk_.ReadAll(folder + "/file"));
+    return disk_.ReadAll(folder + ".7.2-salvage/file").has_value();
+  };
+  image.generation = {2};
+  image.metadata_group.metadata_index = 1000;
+  disk_.Inject({.call = DiskFault::Call::kName, .path_part = "t-0"});
+  EXPECT_TRUE(remove("t-0", 1001));
+  EXPECT_FALSE(remove("t-1", 1002));
+}
+
 TEST_F(FolderTableTest, AFolderThatRetiresIsNotRetiredAgainByItsGroupsNextReplica) {
   EXPECT_TRUE(owners_.Acquire("t-0", kGroup));
   EXPECT_TRUE(owners_.Owns(kGroup, "t-0"));
