@@ -18,7 +18,7 @@ import wire
 from backups import EARLIEST, LATEST, offset_of
 from cluster import BINARY, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest, Kronika
 from process import Process, run, wait_for
-from schemas import ERRORS
+from schemas import APIS, ERRORS
 from secured import ROOT_USER, Secured
 from secured_commands import CommandTest
 
@@ -225,6 +225,10 @@ class MissingRights(ClusterTest):
             self.refused_without(denial, "AUTHORIZATION_FAILED", *restore)
         self.assertNotIn("again", self.cluster.command("topic", "list").stdout)
         self.cluster.command(*restore)
+        self.cluster.command("acl", "add", "--principal=User:ANONYMOUS", "--deny", "--cluster", "--operation=describe-configs")
+        with wire.Connection(self.cluster.port(0)) as connection:
+            paused = APIS["ListTransactions"].ask(connection, pause_id=1, pause_ms=1000)
+        self.assertEqual(ERRORS["CLUSTER_AUTHORIZATION_FAILED"], paused["error_code"])
 
 
 class UsersAndRights(CommandTest):

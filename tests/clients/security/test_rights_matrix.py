@@ -214,7 +214,8 @@ class Tables(unittest.TestCase):
         tokens = {need for need in needed if need[0].endswith("DelegationToken")}  # see test_delegation_tokens.py
         # The answer does not wait for these topics; see test_streams_groups.py.
         internal = {("StreamsGroupHeartbeat", right) for right in ("topic:create", "cluster:create")}
-        self.assertEqual(set(), needed - matter - undelete - restore - tokens - internal)
+        pause = {("ListTransactions", "cluster:describe_configs")}  # not in Kafka; see test_backup.py
+        self.assertEqual(set(), needed - matter - undelete - restore - pause - tokens - internal)
 
     def test_the_page_has_the_rights_of_the_schemas(self):
         file = ROOT / "docs/reference/security.md"
