@@ -247,6 +247,10 @@ class Recover(Recovery, ChaosTest):
         self.assertFalse(self.dry_run(0, 1, 2)["needed"])
 
     def test_copies_of_different_moments_and_an_interrupted_recovery(self):
+        kept = self.create("kept", 1)  # later writes let every copy know that its first records are committed
+        for first in (0, 100, 200):
+            self.write(kept, first)
+            self.assert_replicas_equal(kept)
         topic = self.create("copies")
         copies = {}
         for moment, broker in enumerate((1, 2, 0)):
@@ -272,7 +276,8 @@ class Recover(Recovery, ChaosTest):
         self.wait_until_healthy()
         self.assertEqual([generation + 1] * 3, [self.cluster.status(broker)["generation"] for broker in range(self.BROKERS)])
         self.assertEqual(list(range(300)), self.read(topic))
-        self.assertTrue(list(self.cluster.data(2).glob(f"topics/{topic}-*-salvage/*.log")), "an older copy is kept")
+        salvaged = [any(self.cluster.data(broker).glob(f"topics/{kept}-0.*-salvage/*.log")) for broker in range(self.BROKERS)]
+        self.assertEqual([False, True, True], sorted(salvaged), "all replicas but the best are moved aside")
         self.write(topic, 1000)
         self.cluster.stop()
         self.cluster.start()
