@@ -18,7 +18,7 @@ import wire
 from backups import EARLIEST, LATEST, offset_of
 from cluster import BINARY, PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest, Kronika
 from process import Process, run, wait_for
-from schemas import APIS, ERRORS
+from schemas import APIS, ERRORS, Codec
 from secured import ROOT_USER, Secured
 from secured_commands import CommandTest
 
@@ -226,8 +226,11 @@ class MissingRights(ClusterTest):
         self.assertNotIn("again", self.cluster.command("topic", "list").stdout)
         self.cluster.command(*restore)
         self.cluster.command("acl", "add", "--principal=User:ANONYMOUS", "--deny", "--cluster", "--operation=describe-configs")
+        api = APIS["ListTransactions"]
+        codec, pause_id = Codec(api, 0), wire.uvarint(10_000) + b"\x08" + (1).to_bytes(8, "big")
+        body = codec.write(api.request, {}).removesuffix(codec.no_tags) + b"\x01" + pause_id
         with wire.Connection(self.cluster.port(0)) as connection:
-            paused = APIS["ListTransactions"].ask(connection, pause_id=1, pause_ms=1000)
+            paused = codec.read(api.response, connection.request(api.key, 0, body, flexible=True))
         self.assertEqual(ERRORS["CLUSTER_AUTHORIZATION_FAILED"], paused["error_code"])
 
 
