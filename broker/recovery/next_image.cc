@@ -7,6 +7,7 @@
 
 #include "metadata/identity/identity.h"
 #include "metadata/image/format_version.h"
+#include "metadata/image/truncations.h"
 #include "metadata/image/wish.h"
 
 namespace kronika::broker {
@@ -110,6 +111,8 @@ void Restart(metadata::Partition& partition, const GroupFate& fate, const Recove
     partition.created_at = at;
     members.founding = {first};
   }
+  if (next.format_version >= metadata::kVersionOfTruncations)
+    metadata::AddTruncation(partition, at, fate.end_offset);
   partition.epoch_floor = next.epoch_floor;
   for (raft::ReplicaId& replica : assigned)
     replica = replica.broker == first.broker

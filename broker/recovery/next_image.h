@@ -7,6 +7,7 @@
 // 2. A broker that is given up has a directory that never starts, since X - 1. `kronika broker
 //    replace` and `decommission` take it from there.
 // 3. The epoch floor is the term in which the generation begins.
+// 4. Each partition of rule 1 has a truncation at X - 1, which lowers the offsets of groups.
 #pragma once
 
 #include <vector>

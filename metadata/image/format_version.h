@@ -126,6 +126,9 @@ inline constexpr std::uint32_t kVersionOfAccessConfigs = 17;
 // Topics can have max.decompressed.message.bytes.
 inline constexpr std::uint32_t kVersionOfRecordLimits = 18;
 
+// A recovery records where it has continued each log (truncations.h).
+inline constexpr std::uint32_t kVersionOfTruncations = 18;
+
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);
 

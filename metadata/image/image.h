@@ -85,6 +85,15 @@ struct GroupMembers {
 // deletion has not heard of yet.
 inline constexpr std::uint64_t kEpochFloorMargin = 16;
 
+// A recovery has continued a partition's log from `end_offset`, and may have lost what followed.
+// truncations.h has what follows from that.
+struct Truncation {
+  Index at;  // of the recovery, in the metadata log
+  std::int64_t end_offset = 0;
+  Term epoch_floor;  // of the records below `end_offset`; the recovery raises the partition's
+  bool operator==(const Truncation&) const = default;
+};
+
 struct Partition {
   GroupId group;
   std::int32_t number = 0;
@@ -93,7 +102,8 @@ struct Partition {
   Term epoch_floor;  // the term that the `created` record of a founding replica carries (safety
                      // rules A3, C10)
   GroupMembers members;
-  bool pinned = false;  // somebody chose its brokers, and has not released it
+  bool pinned = false;                       // somebody chose its brokers, and has not released it
+  std::vector<Truncation> truncations = {};  // both indexes and offsets ascend
   bool operator==(const Partition&) const = default;
   bool BootsFounding(raft::ReplicaId replica) const {
     return replica.incarnation.value == created_at.value;

@@ -193,6 +193,12 @@ std::string EncodePartition(const Uuid& topic, const Partition& partition) {
   stored.set_created_at(partition.created_at.value);
   stored.set_epoch_floor(partition.epoch_floor.value);
   Put(*stored.mutable_members(), partition.members);
+  for (const Truncation& truncation : partition.truncations) {
+    wire::Truncation& out = *stored.add_truncations();
+    out.set_at(truncation.at.value);
+    out.set_end_offset(truncation.end_offset);
+    out.set_epoch_floor(truncation.epoch_floor.value);
+  }
   return stored.SerializeAsString();
 }
 
@@ -204,6 +210,8 @@ Result<DecodedPartition> DecodePartition(Bytes bytes) {
   out.partition.created_at = {stored.created_at()};
   out.partition.epoch_floor = {stored.epoch_floor()};
   out.partition.pinned = stored.pinned();
+  for (const wire::Truncation& in : stored.truncations())
+    out.partition.truncations.push_back({{in.at()}, in.end_offset(), {in.epoch_floor()}});
   if (!Take(stored.members(), out.partition.members)) return Corrupt("a partition");
   return out;
 }

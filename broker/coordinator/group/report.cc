@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/model/consumer_lag.h"
+#include "metadata/image/truncations.h"
 
 namespace kronika::broker {
 namespace {
@@ -27,7 +28,10 @@ void AddLag(ConsumerGroupSummary& out, const GroupMap::Offsets& offsets,
       const KnownWatermark* known = watermarks.Find({stored.topic, number});
       if (known == nullptr) continue;
       ++out.partitions_known;
-      const ConsumerPosition position{.committed = stored.offset,
+      const auto lowered =
+          owner ? metadata::LoweredOffset(*owner, number, stored.offset, stored.metadata_index)
+                : std::nullopt;
+      const ConsumerPosition position{.committed = lowered.value_or(stored.offset),
                                       .log_start = known->log_start,
                                       .high_watermark = known->high_watermark};
       const std::int64_t lag = position.lag();

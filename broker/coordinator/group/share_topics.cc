@@ -4,7 +4,21 @@
 #include <algorithm>
 #include <utility>
 
+#include "metadata/image/truncations.h"
+
 namespace kronika::broker {
+namespace {
+
+SharedTopic NewSharedTopic(const metadata::Topic& topic) {
+  SharedTopic out{.name = topic.name,
+                  .created_at = topic.created_at,
+                  .first_partition_count = static_cast<std::int32_t>(topic.partitions.size())};
+  for (const metadata::PartitionPtr& partition : topic.partitions)
+    out.created_at = std::max(out.created_at, metadata::EmptiedAt(*partition));
+  return out;
+}
+
+}  // namespace
 
 const SharedTopics& ShareTopics::stored() const {
   static const SharedTopics kNone;
@@ -15,10 +29,7 @@ const SharedTopics& ShareTopics::stored() const {
 SharedTopic ShareTopics::Current(const metadata::Topic& topic) const {
   const auto count = static_cast<std::int32_t>(topic.partitions.size());
   const auto found = stored().find(topic.id);
-  SharedTopic out = found != stored().end() ? found->second
-                                            : SharedTopic{.name = topic.name,
-                                                          .created_at = topic.created_at,
-                                                          .first_partition_count = count};
+  SharedTopic out = found != stored().end() ? found->second : NewSharedTopic(topic);
   // An earlier coordinator may have had a newer image.
   out.partition_count = std::max(out.partition_count, count);
   // A recovery may have lost later records, whose deletions the partitions remember. Only a new

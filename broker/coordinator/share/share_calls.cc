@@ -7,6 +7,7 @@
 
 #include "broker/coordinator/group/group_coordinator.h"
 #include "broker/coordinator/share/shard_share_calls.h"
+#include "metadata/image/truncations.h"
 
 namespace kronika::broker {
 namespace {
@@ -86,11 +87,16 @@ void ShareCalls::Opening::Finish(const Result<Slice>& answer) {
 
 void ShareCalls::ServeOpening(ShareQuestion question, Callback<Slice> answer) {
   const std::string group = question.group;
-  auto read = [question = std::move(question), answer = std::move(answer)](
-                  KafkaError error, const GroupMap* map, const Coordinator*) mutable {
+  auto read = [question = std::move(question), answer = std::move(answer),
+               image = environment_.image()](KafkaError error, const GroupMap* map,
+                                             const Coordinator*) mutable {
     std::vector<ShareOpening> out;
     for (const ShareTarget& target : question.targets) {
-      out.push_back(map ? map->shares().OpeningOf(question.group, target.partition)
+      const metadata::TopicPtr topic = image->FindStoredTopic(target.partition.topic);
+      const auto number = static_cast<std::size_t>(target.partition.number);
+      const bool exists = topic && number < topic->partitions.size();
+      const Index emptied_at = exists ? metadata::EmptiedAt(*topic->partitions[number]) : Index{};
+      out.push_back(map ? map->shares().OpeningOf(question.group, target.partition, emptied_at)
                         : ShareOpening{.error = error});
     }
     answer(EncodeOpenings(out));

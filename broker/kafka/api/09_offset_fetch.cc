@@ -11,7 +11,9 @@
 // committed for an earlier topic of that name. A quorum confirms the coordinator first (safety
 // rule C1). A coordinator whose image is older than a commit for a topic that it does not know
 // answers COORDINATOR_LOAD_IN_PROGRESS: an earlier coordinator knew the topic, and -1 would send
-// the consumer back to the beginning.
+// the consumer back to the beginning. An offset from before a recovery is lowered to the end that
+// the log had then (metadata/image/truncations.h).
+#include "metadata/image/truncations.h"
 #include "proto/kafka/offset_fetch.h"
 
 #include <memory>
@@ -56,7 +58,7 @@ class Reader {
       topic.name = known ? std::string_view(known->name) : wanted.name;
       for (const std::int32_t number : wanted.partition_indexes) {
         const auto* stored = map_.FindOffset({group_, topic.name, number});
-        AddPartition(topic, number, Live(known.get(), stored));
+        AddPartition(topic, number, known.get(), Live(known.get(), stored));
         if (options_.topics_by_id && !known)
           topic.partitions.back().error_code = KafkaError::kUnknownTopicId;
       }
@@ -73,7 +75,8 @@ class Reader {
       typename Topics::value_type topic;
       topic.name = name;
       for (const auto& [number, stored] : partitions) {
-        if (const auto* live = Live(known.get(), &stored)) AddPartition(topic, number, live);
+        if (const auto* live = Live(known.get(), &stored))
+          AddPartition(topic, number, known.get(), live);
       }
       if (topic.partitions.empty()) continue;
       if constexpr (requires { topic.topic_id; }) topic.topic_id = known->id;
@@ -82,8 +85,10 @@ class Reader {
     return !behind_;
   }
 
+  // `known` is null only if `stored` is.
   template <class Topic>
-  void AddPartition(Topic& topic, std::int32_t number, const StoredOffset* stored) const {
+  void AddPartition(Topic& topic, std::int32_t number, const metadata::Topic* known,
+                    const StoredOffset* stored) const {
     auto& out = topic.partitions.emplace_back();
     if (options_.require_stable && map_.pending().Has({group_, topic.name, number})) {
       out.error_code = KafkaError::kUnstableOffsetCommit;
@@ -93,6 +98,13 @@ class Reader {
     out.committed_offset = stored ? stored->offset : -1;
     out.committed_leader_epoch = stored ? stored->leader_epoch : -1;
     out.metadata = stored ? stored->metadata : "";
+    if (stored == nullptr) return;
+    // Its epoch may be one of the lost records, for which the client would reset its position.
+    if (const auto lowered =
+            metadata::LoweredOffset(*known, number, stored->offset, stored->metadata_index)) {
+      out.committed_offset = *lowered;
+      out.committed_leader_epoch = -1;
+    }
   }
 
   // Null: never committed, or for another topic of that name, or not to be told.

@@ -5,6 +5,7 @@
 // The coordinator knows the group's topics, and asks the partitions' leaders. As in Kafka, unknown
 // groups, topics and partitions are no error: they have start offset -1, like a partition that the
 // group has not read yet. But one that was added to a topic of the group begins at its log start.
+#include "metadata/image/truncations.h"
 #include "proto/kafka/describe_share_group_offsets.h"
 
 #include <map>
@@ -54,7 +55,10 @@ void AskShareLeaders(const Services& services, const ShareMap& shares, ShareQues
           {.partition_index = number, .start_offset = -1, .leader_epoch = -1});
       if (!topic || !HasPartition(*topic, number)) continue;
       ShareTarget target{{topic->id, number}};
-      if (shares.OpeningOf(question.group, target.partition).from_beginning) target.start = 0;
+      const Index emptied_at =
+          metadata::EmptiedAt(*topic->partitions[static_cast<std::size_t>(number)]);
+      if (shares.OpeningOf(question.group, target.partition, emptied_at).from_beginning)
+        target.start = 0;
       question.targets.push_back(target);
       places.emplace_back(out.topics.size() - 1, part.partitions.size() - 1);
     }

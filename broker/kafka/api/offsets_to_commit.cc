@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/kafka/request/lookup.h"
+#include "metadata/image/truncations.h"
 
 namespace kronika::broker {
 namespace {
@@ -17,6 +18,11 @@ bool IsOfAnother(const Services& services, const metadata::Topic& topic,
   const std::int32_t heard = services.leadership->Find(topic.id, asked.partition).leader_epoch;
   const bool later =
       heard >= 0 && epoch > static_cast<std::uint64_t>(heard) + metadata::kEpochFloorMargin;
+  // A recovery raises the partition's floor above the epochs of its own surviving records.
+  const bool is_own = epoch > topic.epoch_floor.value || epoch <= topic.floor_when_hidden.value;
+  const auto& partition = *topic.partitions[static_cast<std::size_t>(asked.partition)];
+  if (is_own && metadata::IsSurvivingPosition(partition, asked.offset.offset, Term{epoch}))
+    return later;
   return later || IsEpochOfEarlierTopic(topic, asked.partition, asked.offset.leader_epoch);
 }
 

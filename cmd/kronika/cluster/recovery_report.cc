@@ -13,6 +13,7 @@
 #include "cmd/cli/terminal/output.h"
 #include "metadata/configs/protection.h"
 #include "metadata/image/directory_claim.h"
+#include "metadata/image/format_version.h"
 #include "proto/kafka/constants.h"
 
 namespace kronika::cmd {
@@ -100,6 +101,25 @@ std::vector<std::string> PartitionsThatAre(const RecoveryPlan& plan, Kind kind) 
 std::vector<std::string> OfflineDirsOf(const RecoveryPlan& plan) {
   std::vector<std::string> out;
   std::ranges::transform(plan.offline, std::back_inserter(out), NameOfOfflineDir);
+  return out;
+}
+
+// Below that version, the metadata cannot say where the logs ended.
+std::string AdviceWithoutTruncations(const RecoveryPlan& plan) {
+  std::string out = fmt::format(
+      "\nThe metadata version is below {}, so a consumer group whose offset lies beyond a log's "
+      "new "
+      "end would skip records. Before producers start: `kronika group reset-offsets GROUP "
+      "--all-topics --to-current`.",
+      metadata::kVersionOfTruncations);
+  if (std::ranges::any_of(plan.groups, [](const GroupFate& fate) {
+        return fate.kind == Kind::kEmpty && !IsInternal(fate);
+      })) {
+    out +=
+        "\nWith a lost partition, share groups have lost their positions in it, and may skip its "
+        "first new records. Before producers start: `kronika group reset-offsets GROUP --share "
+        "--topic TOPIC:PARTITION --to-earliest`.";
+  }
   return out;
 }
 
@@ -229,17 +249,9 @@ std::string OutcomeOf(const RecoveryPlan& plan) {
   }
   if (std::ranges::any_of(plan.groups,
                           [](const auto& fate) { return fate.kind != Kind::kWhole; })) {
-    out +=
-        "\nA consumer group whose offset lies beyond a log's new end would skip records. Before "
-        "producers start: `kronika group reset-offsets GROUP --all-topics --to-current`.";
-  }
-  if (std::ranges::any_of(plan.groups, [](const GroupFate& fate) {
-        return fate.kind == Kind::kEmpty && !IsInternal(fate);
-      })) {
-    out +=
-        "\nWith a lost partition, share groups have lost their positions in it, and may skip its "
-        "first new records. Before producers start: `kronika group reset-offsets GROUP --share "
-        "--topic TOPIC:PARTITION --to-earliest`.";
+    out += plan.image->format_version >= metadata::kVersionOfTruncations
+               ? "\nOffsets of groups that lay beyond a log's new end were lowered to it."
+               : AdviceWithoutTruncations(plan);
   }
   if (!plan.doubt.empty() || !plan.forgotten_topics.empty() ||
       std::ranges::any_of(plan.groups, [](const auto& fate) { return !fate.dropped.empty(); })) {

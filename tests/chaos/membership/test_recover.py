@@ -102,7 +102,7 @@ class Recover(Recovery, ChaosTest):
         self.assertNotIn("held", self.why_not_ready(2))
         told = self.follow("Most disks are lost", 2, (2,), "give up 1,2\n")
         print(told, flush=True)
-        self.assertIn("share groups have lost their positions", told)
+        self.assertIn("were lowered to it", told)
         self.assertRegex(told, rf"protected topics may lose records: {single}-\d, {single}-\d\.")
         wait_for(lambda: "broker 1 is missing" in self.cluster.command("cluster", "health", check=False).stdout, 30, "health names it", 0.2)
         self.old_members_return(old)

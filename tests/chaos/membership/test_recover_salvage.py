@@ -1,5 +1,6 @@
-"""A recovery keeps the files that it cannot use. A rename stands for a mount."""
+"""A recovery keeps the files that it cannot use, and groups skip no new record after it. A rename stands for a mount."""
 
+import json
 import re
 import sys
 import tempfile
@@ -35,12 +36,21 @@ class Salvage(unittest.TestCase):
         self.cluster.command("topic", "create", "orders", "-p", "2")
         for partition in (0, 1):
             self.write(partition, values("old", 100))
+        self.cluster.command("group", "reset-offsets", "billing", "--topic", "orders", "--to-offset", "100")
+        self.cluster.command("group", "reset-offsets", "workers", "--share", "--topic", "orders", "--to-offset", "100")
         self.cluster.stop()
         (self.replica,) = self.disk.glob("topics/orders-*")
         self.lost = int(self.replica.name[-1])
 
     def write(self, partition, records):
         clients.kcat(self.bootstrap, "-P", "-t", "orders", "-p", str(partition), stdin="".join(f"{each}\n" for each in records))
+
+    def read_as(self, group):
+        return clients.kcat(self.bootstrap, "-G", group, "-e", "-q", "orders").split()
+
+    def positions(self, group, field):
+        described = json.loads(self.cluster.command("group", "describe", group, "--format", "json").stdout)
+        return {each["partition"]: each[field] for each in described["partitions"]}
 
     def recover(self, *words, check=True):
         return run([BINARY, "cluster", "recover", "--admin", f"127.0.0.1:{self.cluster.admin_port(0)}", *words], 60, check,
@@ -71,8 +81,11 @@ class Salvage(unittest.TestCase):
         (self.folder / "unmounted").rename(self.disk)
         self.cluster.start()
         self.assertEqual(values("old", 100), self.salvaged())
+        self.assertEqual({self.lost: 0, 1 - self.lost: 100}, self.positions("workers", "start_offset"))
+        self.assertEqual(values("new", 150), self.read_as("billing"))
+        self.assertEqual({self.lost: 150, 1 - self.lost: 100}, self.positions("billing", "committed_offset"))
 
-    def test_a_corrupt_replica_is_moved_aside(self):
+    def test_a_corrupt_replica_is_moved_aside_and_surviving_records_can_be_committed(self):
         (segment,) = self.replica.glob("*.log")
         segment.write_bytes(segment.read_bytes()[:-2])
         self.cluster.start()
@@ -86,6 +99,9 @@ class Salvage(unittest.TestCase):
         self.recover()
         self.await_ready()
         self.assertEqual(values("old", 99), self.salvaged()[:99])
+        self.cluster.command("group", "reset-offsets", "audit", "--topic", "orders", "--to-earliest")
+        self.assertEqual(values("old", 100), self.read_as("audit"))
+        self.assertEqual(100, self.positions("audit", "committed_offset")[1 - self.lost])
 
 
 if __name__ == "__main__":

@@ -276,7 +276,8 @@ const StoredShareGroup* ShareMap::Find(std::string_view group) const {
   return ValueAt(groups_, group);
 }
 
-ShareOpening ShareMap::OpeningOf(std::string_view name, const PartitionId& partition) const {
+ShareOpening ShareMap::OpeningOf(std::string_view name, const PartitionId& partition,
+                                 Index emptied_at) const {
   const StoredShareGroup* group = Find(name);
   if (!group) return {.error = KafkaError::kGroupIdNotFound};
   const auto found = group->topics.find(partition.topic);
@@ -287,7 +288,8 @@ ShareOpening ShareMap::OpeningOf(std::string_view name, const PartitionId& parti
   // With the epoch of the change, the opening would make the partition ignore that change.
   const bool changing = topic.deleting() || topic.resets.contains(partition.number);
   if (changing) return {.error = KafkaError::kCoordinatorLoadInProgress};
-  return {.epoch = topic.epoch, .from_beginning = partition.number >= topic.first_partition_count};
+  const bool is_new = partition.number >= topic.first_partition_count;
+  return {.epoch = topic.epoch, .from_beginning = is_new || emptied_at > topic.created_at};
 }
 
 std::vector<std::string> ShareMap::Keys() const {

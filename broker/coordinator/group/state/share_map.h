@@ -18,6 +18,7 @@ struct SharedTopic {
   // The numbers are stored.
   enum class Deletion : std::int8_t { kNone = 0, kOffsets = 1, kGroup = 2 };
   std::string name;
+  // Of the topic, or of the last recovery that emptied a partition before the group subscribed.
   Index created_at = {};
   Generation generation = {};  // the cluster's, when the record was written
   std::int32_t first_partition_count = 0;
@@ -61,8 +62,10 @@ class ShareMap {
 
   const StoredShareGroup* Find(std::string_view group) const;
   const ByText<StoredShareGroup>& groups() const { return groups_; }
-  // What a leader without state of the group is told (safety rule Q10).
-  ShareOpening OpeningOf(std::string_view group, const PartitionId& partition) const;
+  // What a leader without state of the group is told (safety rule Q10). `emptied_at` is the
+  // partition's metadata::EmptiedAt().
+  ShareOpening OpeningOf(std::string_view group, const PartitionId& partition,
+                         Index emptied_at = {}) const;
   // The record keys of all that is here.
   std::vector<std::string> Keys() const;
   // For scripts and people: a line for each group, member and topic.

@@ -6,6 +6,8 @@
 #include "broker/recovery/next_image.h"
 #include "metadata/image/delta.h"
 #include "metadata/image/directory_claim.h"
+#include "metadata/image/format_version.h"
+#include "metadata/image/truncations.h"
 #include "metadata/store/codec.h"
 #include "tests/unit/metadata/world.h"
 
@@ -182,6 +184,41 @@ TEST_F(PlanTest, AnOfflineDirectoryIsNamedOnlyIfAPartitionNeedsIt) {
   EXPECT_TRUE(Plan({absent, Survivor(1, At(2, 5)), Survivor(2, At(2, 5))}).offline.empty());
 }
 
+TEST_F(PlanTest, EachRecoveryLowersOnlyTheOffsetsFromBeforeIt) {
+  const auto recover_at = [this](std::uint64_t end) {
+    world_.image =
+        DecodeImage(AsBytes(EncodeImage(*Plan({Survivor(3, At(2, end))}).image))).value();
+    return world_.image->applied;
+  };
+  const auto fetch = [this](std::int64_t offset, Index committed_at) {
+    return metadata::LoweredOffset(*world_.image->FindGroup(kGroup).topic, 0, offset, committed_at)
+        .value_or(offset);
+  };
+  const Index before = world_.image->applied;
+  const Index first = recover_at(10);
+  EXPECT_EQ(fetch(100, before), 10);
+  EXPECT_EQ(fetch(7, before), 7);
+  EXPECT_EQ(fetch(100, first), 100);
+  const Index second = recover_at(50);
+  EXPECT_EQ(fetch(100, before), 10) << "it has read none of the records since the first one";
+  EXPECT_EQ(fetch(100, first), 50);
+  recover_at(5);
+  for (const Index committed_at : {before, first, second}) EXPECT_EQ(fetch(100, committed_at), 5);
+  const metadata::Partition& partition = *world_.image->FindGroup(kGroup).partition;
+  EXPECT_EQ(partition.truncations.size(), 1U);
+  EXPECT_TRUE(IsSurvivingPosition(partition, 5, Term{2}));
+  EXPECT_FALSE(IsSurvivingPosition(partition, 6, Term{2}));
+  EXPECT_EQ(EmptiedAt(partition), Index{});
+}
+
+TEST_F(PlanTest, AnOlderMetadataVersionGetsNoTruncations) {
+  auto older = std::make_shared<metadata::Image>(*world_.image);
+  older->format_version = metadata::kVersionOfTruncations - 1;
+  world_.image = older;
+  EXPECT_TRUE(
+      Plan({Survivor(3, At(2, 10))}).image->FindGroup(kGroup).partition->truncations.empty());
+}
+
 // A removal behind the creation would delete the new replica.
 TEST_F(PlanTest, AGroupIdThatBecomesAnotherTopicsIsOneChange) {
   metadata::World other = metadata::World::Registered(3);
@@ -258,6 +295,9 @@ TEST_F(PlanTest, WhatIsStoredStaysAsItIs) {
   const std::string state = metadata::EncodeState(*Plan({Survivor(3, At(2, 10))}).image);
   EXPECT_TRUE(state.starts_with("\x08\x03"));
   EXPECT_TRUE(state.ends_with("\x48\x02\x50\x02")) << "the generation, and the balance mode";
+  const metadata::Partition truncated{.truncations = {{Index{9}, 100, Term{3}}}};
+  EXPECT_TRUE(
+      metadata::EncodePartition({}, truncated).ends_with("\x3a\x06\x08\x09\x10\x64\x18\x03"));
 }
 
 }  // namespace
