@@ -83,8 +83,11 @@ ZooKeeperPlace LocateZooKeeper(std::string_view server) {
     return ZooKeeperPlace::kNowhere;
   const std::string address = NumericHostOf(found->ai_addr);
   freeaddrinfo(found);
-  return AddressesOfThisContainer().contains(address) ? ZooKeeperPlace::kOwnAddress
-                                                      : ZooKeeperPlace::kOtherAddress;
+  // On the host's network, the host's own name often stands for 127.0.1.1.
+  const bool is_name = host.find_first_not_of("0123456789.") != std::string::npos;
+  const bool is_own = (is_name && (address.starts_with("127.") || address == "::1")) ||
+                      AddressesOfThisContainer().contains(address);
+  return is_own ? ZooKeeperPlace::kOwnAddress : ZooKeeperPlace::kOtherAddress;
 }
 
 client::Moment DeadlineOfEmptyBrokerOne(std::string_view connect) {

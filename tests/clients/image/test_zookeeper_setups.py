@@ -131,6 +131,12 @@ class ZooKeeperSetups(unittest.TestCase):
         self.serve(service, **BROKER_ONE)
 
     @long_form
+    def test_broker_one_gives_up_on_a_name_of_its_own_host(self):
+        broker = self.start(Service(self), host="LOCALHOST", **BROKER_ONE)  # has to be resolved, as the host's name is
+        wait_for_log(broker, "waiting for ZooKeeper")
+        wait_for_log(broker, READY)
+
+    @long_form
     def test_no_cluster_is_created_beside_kafka(self):
         self.zookeeper.start()
         for path in ("/some/chroot/brokers/ids", "/some/chroot/brokers/ids/1001"):
