@@ -123,7 +123,7 @@ class MetadataVersion6(MetadataVersion4):
         self.start()
         self.assertEqual([["second"], ["third"]], [stepped.values(self.port, topic) for topic in ("renamed", "orders")])
         successor = self.epoch()
-        live = json.loads(self.cluster.command("topic", "list", "orders", "--format", "json").stdout)[0]["id"]
+        live = json.loads(self.kronika("topic", "list", "orders", "--format", "json"))[0]["id"]
         self.kronika("topic", "delete", "--now", "orders", f"--id={live}")
         self.kronika("topic", "undelete", "orders")
         wait_for(lambda: self.epoch() > successor, 10, "its leader epoch is above its successor's")
