@@ -14,6 +14,7 @@
 #include <sstream>
 
 #include "base/disk/read_file.h"
+#include "broker/disks/salvage.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/daemon/disks/dir_records.h"
@@ -220,6 +221,7 @@ DumpedPartition FindDumpedPartition(const Arguments& arguments) {
 }
 
 Result<JournalBatches> ReadJournalOf(const DumpedPartition& partition) {
+  if (broker::IsSalvageFolder(partition.whole.filename().string())) return JournalBatches();
   if (partition.data) return ReadJournalBatches(*partition.data, partition.whole.filename());
   if (!partition.lacks_data) return JournalBatches();
   return Fail(ErrorCode::kInvalidArgument, "specify the broker's data_dir with --data-dir");

@@ -81,6 +81,7 @@ class Salvage(unittest.TestCase):
         (self.folder / "unmounted").rename(self.disk)
         self.cluster.start()
         self.assertEqual(values("old", 100), self.salvaged())
+        self.assertIn("old-099", run([BINARY, "dump", "log", "--records", next(self.disk.glob("topics/*-salvage"))]).stdout)
         self.assertEqual({self.lost: 0, 1 - self.lost: 100}, self.positions("workers", "start_offset"))
         self.assertEqual(values("new", 150), self.read_as("billing"))
         self.assertEqual({self.lost: 150, 1 - self.lost: 100}, self.positions("billing", "committed_offset"))
