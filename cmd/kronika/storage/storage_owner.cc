@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <map>
 
 #include "base/plural.h"
@@ -111,7 +112,9 @@ bool WarnOfHiddenRecords(const api::ClaimLosses& preview, const std::string& clu
   return by_kind.contains("orphaned");
 }
 
-Status CheckClaimLosses(const AdminAccess& admin, const std::string& cluster, bool accepts_loss) {
+// Gives whether the user was shown any.
+Result<bool> CheckClaimLosses(const AdminAccess& admin, const std::string& cluster,
+                              bool accepts_loss) {
   const auto preview = CallAdmin(admin, route::kClaimLosses);
   if (preview) {
     // A loss of an unknown kind might be graver than those below.
@@ -119,7 +122,7 @@ Status CheckClaimLosses(const AdminAccess& admin, const std::string& cluster, bo
       if (each.kind != "orphaned" && each.kind != "newer")
         return BadReport("has the unknown loss '" + each.kind + "'", admin.address);
     }
-    if (!WarnOfHiddenRecords(*preview, cluster) || accepts_loss) return {};
+    if (!WarnOfHiddenRecords(*preview, cluster) || accepts_loss) return !preview->losses.empty();
     return Fail(ErrorCode::kInvalidArgument,
                 "nothing was claimed: restore those topics into a new cluster, or discard them "
                 "with --accept-loss");
@@ -131,8 +134,16 @@ Status CheckClaimLosses(const AdminAccess& admin, const std::string& cluster, bo
   const bool earlier = error.code == ErrorCode::kUnsupported;
   PrintMessage("warning: the records that the claim would hide cannot be counted: " +
                (earlier ? "the broker runs an earlier release" : error.Describe()));
-  if (earlier || accepts_loss) return {};
+  if (earlier || accepts_loss) return false;
   return Fail(error.code, "nothing was claimed: try again, or specify --accept-loss");
+}
+
+// A confirmation is enough for those. Time has passed since the user saw them.
+bool HidesOnlyNewerRecords(const AdminAccess& admin) {
+  const auto preview = CallAdmin(admin, route::kClaimLosses);
+  return preview && std::ranges::all_of(preview->losses, [](const api::ClaimLoss& each) {
+           return each.kind == "newer";
+         });
 }
 
 int ClaimStorage(const Arguments& arguments) {
@@ -141,8 +152,9 @@ int ClaimStorage(const Arguments& arguments) {
   const auto shown = ReadStorageReport(*admin);
   if (!shown) return OperationError(shown.error());
   PrintStorageForPeople(*shown, Format::kTable);
-  const Status accepted = CheckClaimLosses(*admin, shown->cluster, arguments.Has("--accept-loss"));
-  if (!accepted) return OperationError(accepted.error());
+  const bool accepts_loss = arguments.Has("--accept-loss");
+  const auto showed_losses = CheckClaimLosses(*admin, shown->cluster, accepts_loss);
+  if (!showed_losses) return OperationError(showed_losses.error());
   const bool dry_run = arguments.Has("--dry-run");
   const bool own_only = arguments.Has("--own-only");
   const bool without_marks = arguments.Has("--without-marks");
@@ -158,9 +170,15 @@ int ClaimStorage(const Arguments& arguments) {
   }
   const auto& claim = own_only ? route::kClaimOwn : route::kClaim;
   auto claimed = CallAdmin(*admin, claim, {without_marks});
-  // The losses were shown and confirmed above. Release 0.5.0 would reject the parameter.
-  if (!claimed && claimed.error().text.contains(api::ClaimRequest::kLossAdvice))
+  // The parameter is sent only on demand, because release 0.5.0 would reject it.
+  if (!claimed && claimed.error().text.contains(api::ClaimRequest::kLossAdvice)) {
+    if (!accepts_loss && !(*showed_losses && HidesOnlyNewerRecords(*admin))) {
+      return OperationError({claimed.error().code,
+                             "nothing was claimed: the losses have changed, or cannot be counted; "
+                             "run the command again"});
+    }
     claimed = CallAdmin(*admin, claim, {.without_marks = without_marks, .accept_loss = true});
+  }
   if (!claimed) return OperationError(claimed.error());
   PrintLine("claimed; deletion of unneeded objects begins after kronika.storage.delete.grace.ms");
   return kExitOk;

@@ -188,6 +188,13 @@ class Commands(unittest.TestCase):
                      *in_every_format("storage status --strict", "GET /v1/storage", ["storage-restored", STARTING]),
                      ("storage status --strict", {"GET /v1/storage": "storage-healthy"}), *failing("storage status", "GET /v1/storage", []))
 
+    def test_storage_claim_accepts_only_the_losses_that_it_showed(self):
+        refused = (409, "the claim would hide records from a restore; add ?accept-loss to claim anyway\n")
+        for flags, losses, is_accepted in (("", "losses-none", False), ("", "losses-newer", True), (" --accept-loss", "losses-none", True)):
+            routes = {"GET /v1/storage": "storage-restored", "GET /v1/storage/losses": losses, "POST /v1/storage/claim": refused}
+            transcript = transcript_of(f"storage claim --yes{flags}", routes)
+            self.assertEqual(is_accepted, "sent POST /v1/storage/claim?accept-loss" in transcript, transcript)
+
     def test_storage_claim(self):
         losses, claim = "GET /v1/storage/losses", "POST /v1/storage/claim"
         status = {"GET /v1/storage": "storage-restored"}
