@@ -28,6 +28,22 @@
 namespace kronika::metadata {
 namespace {
 
+// A test suite deletes and creates one name all day long, and each hidden partition is a Raft group.
+std::optional<Refusal> CheckHiddenNamesakes(const Image& image, const std::string& name) {
+  constexpr std::size_t kTopicsAlwaysAllowed = 5;
+  constexpr std::size_t kHiddenPartitionsMax = 10'000;
+  const auto* hidden = image.hidden_names.Find(name);
+  if (hidden == nullptr || hidden->size() <= kTopicsAlwaysAllowed) return std::nullopt;
+  std::size_t partitions = 0;
+  for (const Uuid& id : *hidden) partitions += image.FindStoredTopic(id)->partitions.size();
+  if (partitions < kHiddenPartitionsMax) return std::nullopt;
+  return Refusal{RefusalCode::kPolicyViolation,
+                 fmt::format("{} deleted topics of this name are still kept, with {} partitions. "
+                             "Purge them with `kronika topic delete {} --now --deleted`. With "
+                             "delete.topic.grace.ms=0, deleted topics are not kept.",
+                             hidden->size(), partitions, name)};
+}
+
 class TopicPlanner {
  public:
   explicit TopicPlanner(const ControllerView& view)
@@ -198,6 +214,8 @@ class TopicPlanner {
                                         "a kept tail of this topic exists.",
                                         link->name)));
     }
+    if (auto refusal = CheckHiddenNamesakes(image_, request.name))
+      return Refused(result, std::move(*refusal));
     PlacementLoad load = load_;
     const auto placed = request.assignment.empty()
                             ? Place(brokers_, result.partitions, result.replication_factor, load)

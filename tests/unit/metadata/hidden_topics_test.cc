@@ -167,6 +167,21 @@ TEST_F(HiddenTopicsTest, AllOfOneNameStay) {
   EXPECT_EQ(ExpiredTopics(image(), kUntilMs, 3).size(), 3u);
 }
 
+TEST_F(HiddenTopicsTest, ANameWithTooManyHiddenPartitionsIsRefusedUntilSomeEnd) {
+  const auto create = [this](std::uint8_t id) {
+    return world_
+        .Create({.name = "t", .id = TestUuid(id), .partitions = 2000, .replication_factor = 1})
+        .refusal;
+  };
+  for (std::uint8_t id = 1; id <= 6; ++id) {
+    ASSERT_FALSE(create(id));
+    Ask(View(), {.name = "t"});
+  }
+  EXPECT_EQ(create(7).value_or(Refusal()).code, RefusalCode::kPolicyViolation);
+  Ask(View(), {.id = TestUuid(1), .intent = kDiscard});
+  EXPECT_FALSE(create(7));
+}
+
 TEST_F(HiddenTopicsTest, APurgeByANameThatSeveralHaveIsRefused) {
   Ask(kDelete);
   world_.Create({.name = "a.b", .id = TestUuid(9)});
