@@ -17,9 +17,8 @@ namespace {
 
 // Carried in addition to kKeepingConfigs.
 constexpr std::string_view kOtherCarriedConfigs[] = {
-    "max.compaction.lag.ms",          "max.decompressed.message.bytes",  "max.message.bytes",
-    "message.timestamp.after.max.ms", "message.timestamp.before.max.ms", "message.timestamp.type",
-    "min.compaction.lag.ms"};
+    "max.compaction.lag.ms",           "max.message.bytes",      "message.timestamp.after.max.ms",
+    "message.timestamp.before.max.ms", "message.timestamp.type", "min.compaction.lag.ms"};
 
 // In Kafka's order of precedence, after log.retention.ms.
 constexpr std::pair<std::string_view, std::int64_t> kRetentionUnits[] = {
