@@ -48,9 +48,11 @@ DeadLetter ParseDeadLetter(const wal::RecordView& record) {
   return out;
 }
 
+// A mirror or a restore raises the epochs too, but keeps the timestamps.
 bool IsNewerThan(const DeadLetter& letter, const RecordContent& record) {
-  if (letter.source_epoch) return record.leader_epoch > *letter.source_epoch;
-  return record.timestamp - kProducerClockSkewMs > letter.content.timestamp;
+  if (letter.source_epoch && record.leader_epoch <= *letter.source_epoch) return false;
+  const std::int64_t skew_ms = letter.source_epoch ? 0 : kProducerClockSkewMs;
+  return record.timestamp - skew_ms > letter.content.timestamp;
 }
 
 std::size_t ContentBytes(const RecordContent& content) {

@@ -13,10 +13,12 @@ from queues import (ACCEPT, ENABLE, GROUP, LETTERS, LIMIT, LOCK, OK, REJECT, REL
 import bounds
 import clients
 import results
+from cluster import PEER_IS_KAFKA
 from schemas import APIS, ERRORS
 from secured import SecuredTest
 
 COPY = "errors.deadletterqueue.copy.record.enable"
+HEADERS = 6 if PEER_IS_KAFKA else 7  # Kronika adds the leader epoch
 
 
 @only_kronika
@@ -121,7 +123,7 @@ class DeadLetters(QueueTest):
         self.assertEqual(4, len(target.read()), "the group does not read the forged letter's topic")
         self.assertEqual({3: 1, 4: 1}, queue.rest())
 
-    def test_a_rejected_and_an_exhausted_record_get_six_headers_and_no_content(self):
+    def test_a_rejected_and_an_exhausted_record_get_headers_and_no_content(self):
         queue, target = self.with_target({LIMIT: 2})
         queue.write([Record(b"secret", (("own", b"1"),), b"key")] * 3)
         member = queue.member()
@@ -135,7 +137,7 @@ class DeadLetters(QueueTest):
                          [{key: text for key, text in about(letter).items() if key not in ("message", "leader.epoch")} for letter in letters])
         self.assertRegex(about(letters[0])["message"], "reject")
         self.assertRegex(about(letters[1])["message"], "deliver")
-        self.assertEqual([(None, None, 6)] * 2, [(letter.key, letter.value, len(letter.headers)) for letter in letters])
+        self.assertEqual([(None, None, HEADERS)] * 2, [(letter.key, letter.value, len(letter.headers)) for letter in letters])
 
     def test_the_last_delivery_ends_with_its_lock_or_its_connection(self):
         queue, target = self.with_target({LIMIT: 2, LOCK: 500})
@@ -170,7 +172,8 @@ class DeadLetters(QueueTest):
         queue.write([Record(b"small"), Record(bytes(8 << 20), (("own", b"1"),), b"key"), Record(b"last")], gzip=True)
         reject(queue, 3)
         queue.reaches(3, 0)
-        self.assertEqual([(b"small", 7), (None, 7), (b"last", 7)], [(each.value, len(each.headers)) for each in target.read().values()])
+        self.assertEqual([(b"small", HEADERS), (None, HEADERS), (b"last", HEADERS)],
+                         [(each.value, len(each.headers)) for each in target.read().values()])
 
     def test_kafka_20723_a_batch_is_not_decompressed_as_a_whole(self):
         queue, target = self.with_target({COPY: "true"})
