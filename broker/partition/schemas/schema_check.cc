@@ -8,6 +8,8 @@
 #include <map>
 #include <memory>
 
+#include "base/precise_clock.h"
+
 namespace kronika::broker {
 namespace {
 
@@ -217,12 +219,16 @@ bool KnownIdsCheck::IsKnown(const wal::RecordView& record, bool is_key) {
 }
 
 SchemaVerdict CheckSchemas(Bytes batch, const wal::BatchHeader& header,
-                           const metadata::ValidationSettings& settings, const SchemaTable* table) {
+                           const metadata::ValidationSettings& settings, const SchemaTable* table,
+                           Duration time_max) {
+  const Instant until = PreciseNow() + time_max;
   SchemaVerdict out;
   PartCheck keys(settings, table, /*is_key=*/true);
   PartCheck values(settings, table, /*is_key=*/false);
   wal::RecordReader reader(batch, header);
   for (std::int32_t index = 0; index < header.record_count; ++index) {
+    // A schema can make each tiny record cost many steps. Few are checked between two readings.
+    if (index % 8 == 7 && PreciseNow() >= until) return {.timed_out = true};
     const auto record = reader.Next();
     PartCheck* part = &keys;
     std::optional<RecordFault> fault;

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/loop.h"
 #include "broker/model/schema_source.h"
 #include "metadata/configs/validation_settings.h"
 #include "wal/record_reader.h"
@@ -59,6 +60,7 @@ struct InvalidRecord {
 struct SchemaVerdict {
   std::array<std::int32_t, kSchemaFaultNames.size()> invalid = {};  // records, by SchemaFault
   std::vector<InvalidRecord> records = {};  // the first wal::kNamedRecordsMax of them
+  bool timed_out = false;                   // not all records were checked
 
   // If so, a newer table may give another verdict.
   bool has_unknown_schema() const {
@@ -68,6 +70,7 @@ struct SchemaVerdict {
 
 // For a batch that passed CheckProducedBatch(). A null `table` knows no schema. Not on the loop.
 SchemaVerdict CheckSchemas(Bytes batch, const wal::BatchHeader& header,
-                           const metadata::ValidationSettings& settings, const SchemaTable* table);
+                           const metadata::ValidationSettings& settings, const SchemaTable* table,
+                           Duration time_max = std::chrono::seconds(10));
 
 }  // namespace kronika::broker

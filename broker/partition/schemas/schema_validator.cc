@@ -164,6 +164,9 @@ void SchemaValidator::StartJobs() {
 void SchemaValidator::OnChecked(const ItemPtr& item) {
   counters_.work += item->work;
   if (item->batch.charge_work) item->batch.charge_work(item->work);
+  if (item->verdict.timed_out)
+    return FinishUnchecked(*item,
+                           "the batch takes too long; send smaller ones, or simplify the schema");
   if (!item->verdict.has_unknown_schema() || item->is_table_confirmed) return FinishChecked(*item);
   unconfirmed_.push_back(item);
 }

@@ -137,6 +137,17 @@ class SchemaValidation : public ReplicaTest {
   int charges_ = 0;
 };
 
+TEST_F(SchemaValidation, TheCheckOfABatchHasATimeLimit) {
+  const Slice batch = BatchOfValues(std::vector(20, WithSchemaId(1)));
+  const auto times_out = [&](Duration time_max) {
+    return CheckSchemas(batch.bytes(), *wal::ParseBatchHeader(batch.bytes()),
+                        *partition_->log().settings().validation, registry_.current.get(), time_max)
+        .timed_out;
+  };
+  EXPECT_TRUE(times_out({}));
+  EXPECT_FALSE(times_out(std::chrono::hours(1)));
+}
+
 TEST_F(SchemaValidation, KnownIdsNeedNeitherAJobNorAConfirmation) {
   registry_.confirms_at_once = false;
   EXPECT_EQ(Write({WithSchemaId(1, "bad"), WithSchemaGuid(1), WithSchemaId(1, "")}).error, kNone);
