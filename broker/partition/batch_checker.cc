@@ -18,6 +18,10 @@ constexpr std::size_t kOverheadBytes = 1024;
 // Longer than its request, so that the restore advances although its client asks again.
 constexpr Duration kHeavyRestoreTimeout = std::chrono::minutes(10);
 
+AppendResult NotDecompressed(const Error& why) {
+  return {.error = KafkaError::kNotEnoughReplicas, .text = why.text + "; retry"};
+}
+
 std::size_t CostOf(const Slice& batch) {
   const auto header = wal::ParseBatchHeader(batch.bytes());
   const bool compressed = header && header->codec() != wal::Codec::kNone;
@@ -111,8 +115,8 @@ void BatchChecker::CheckHeavy(GroupId partition, ProducedBatch batch, const Appe
       *verdict = CheckProducedBatch(std::move((*verdict)->bytes), rules);
     };
   }
-  check.done = [verdict, done = std::move(done)](std::optional<AppendResult> refusal) mutable {
-    if (refusal) return done(std::unexpected(*std::move(refusal)));
+  check.done = [verdict, done = std::move(done)](const Status& checked) mutable {
+    if (!checked) return done(std::unexpected(NotDecompressed(checked.error())));
     if (*verdict) (*verdict)->passed_heavy_checks = true;
     done(std::move(*verdict));
   };
@@ -128,10 +132,10 @@ void BatchChecker::CheckHeavyRestore(
   check.work = [sound, batches = std::move(batches)](const std::atomic<bool>& cancelled) {
     *sound = CheckRestoredRecords(batches, {.cancelled = &cancelled});
   };
-  check.done = [sound, done = std::move(done)](std::optional<AppendResult> refusal) mutable {
-    if (!refusal && !*sound)
-      refusal = AppendResult{.error = KafkaError::kInvalidRecord, .text = sound->error().text};
-    done(std::move(refusal));
+  check.done = [sound, done = std::move(done)](const Status& checked) mutable {
+    if (!checked) return done(NotDecompressed(checked.error()));
+    if (*sound) return done(std::nullopt);
+    done(AppendResult{.error = KafkaError::kInvalidRecord, .text = sound->error().text});
   };
   heavy_.Add(std::move(check));
 }

@@ -14,10 +14,6 @@ constexpr Duration kRetryHeavyTurn = std::chrono::milliseconds(5);
 // About what a waiting batch keeps in memory beside its bytes.
 constexpr std::size_t kHeavyOverheadBytes = 1024;
 
-AppendResult NotDecompressed(std::string_view why) {
-  return {.error = KafkaError::kNotEnoughReplicas, .text = std::string(why) + "; retry"};
-}
-
 }  // namespace
 
 HeavyChecks::~HeavyChecks() {
@@ -26,8 +22,8 @@ HeavyChecks::~HeavyChecks() {
 
 void HeavyChecks::Add(Check check) {
   if (waiting_bytes_ >= kWaitingBytesMax) {
-    return check.done(
-        NotDecompressed("the leader is overloaded: too many batches wait to be decompressed"));
+    return check.done(Fail(ErrorCode::kBusy,
+                           "the leader is overloaded: too many batches wait to be decompressed"));
   }
   check.bytes += kHeavyOverheadBytes;
   waiting_bytes_ += check.bytes;
@@ -57,7 +53,7 @@ void HeavyChecks::RunFirst() {
   scope_.Background(std::move(work), [this, &job, timer, took] {
     scope_.Cancel(timer);
     running_.Release({.jobs = 1});
-    if (const ChargeWork& charge = job.checks.front().charge_work) charge(*took);
+    if (const auto& charge = job.checks.front().charge_work) charge(*took);
     FinishFirst();
   });
 }
@@ -66,13 +62,13 @@ void HeavyChecks::RunFirst() {
 void HeavyChecks::FinishFirst() {
   Job& job = jobs_.front();
   const GroupId partition = job.checks.front().partition;
-  std::optional<AppendResult> refusal;
+  Status checked;
   if (*job.cancelled)
-    refusal = NotDecompressed("a batch was not decompressed within its request's timeout");
+    checked = Fail(ErrorCode::kBusy, "a batch was not decompressed within its request's timeout");
   for (std::size_t i = 0; i < job.checks.size(); ++i) {
     Check check = std::move(job.checks[i]);
     waiting_bytes_ -= check.bytes;
-    check.done(refusal);
+    check.done(checked);
   }
   if (last_of_.at(partition) == &job) last_of_.erase(partition);
   jobs_.pop_front();

@@ -5,7 +5,7 @@
 // 1. A broker runs one check at a time, so all of them together hold one record in memory.
 // 2. The batches that reach a partition behind a heavy one wait for it, and keep their order.
 // 3. A check ends with its request's timeout. Those that wait for it then fail with it, so none
-//    overtakes its retry. A full queue refuses inside the call. Both refusals are retriable.
+//    overtakes its retry. A full queue refuses inside the call. Both are kBusy.
 #pragma once
 
 #include <atomic>
@@ -13,13 +13,12 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <vector>
 
 #include "base/ids.h"
 #include "base/limits/shared_limit.h"
+#include "base/result.h"
 #include "base/scope.h"
-#include "broker/partition/partition.h"
 
 namespace kronika::broker {
 
@@ -31,12 +30,12 @@ class HeavyChecks {
     GroupId partition;
     std::size_t bytes = 0;
     Duration timeout = {};
-    ChargeWork charge_work = nullptr;  // may be null
+    std::function<void(Duration)> charge_work = nullptr;  // may be null
     // Runs on another thread, and stops early once `cancelled` is set. Null: the batch is checked,
     // and only waits for those before it.
     std::function<void(const std::atomic<bool>& cancelled)> work = nullptr;
-    // Without a refusal, `work` has run to its end. Not called if this object ends first.
-    std::move_only_function<void(std::optional<AppendResult> refusal)> done;
+    // Without an error, `work` has run to its end. Not called if this object ends first.
+    Callback<void> done;
   };
 
   HeavyChecks(Loop& loop, const SharedUsage& running) : running_(loop, running), scope_(loop) {}

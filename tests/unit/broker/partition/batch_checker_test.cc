@@ -146,9 +146,7 @@ TEST_F(HeavyChecksTest, ABatchThatMissesItsTimeoutTakesThoseBehindItAlong) {
   SharedLimit other_shard(loop, usage);
   other_shard.Take({.jobs = 1});
   HeavyChecks checks(loop, usage);
-  const auto done = [this](const std::optional<AppendResult>& refusal) {
-    told += refusal && refusal->error == KafkaError::kNotEnoughReplicas ? "-" : "+";
-  };
+  const auto done = [this](const Status& checked) { told += checked ? "+" : "-"; };
   checks.Add({.partition = GroupId{1},
               .timeout = std::chrono::seconds(3),
               .work = [](const std::atomic<bool>&) { ADD_FAILURE() << "two checks at a time"; },
