@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
-from mirroring import SECONDS, MirrorTest, parameter
+from mirroring import SECONDS, Link, MirrorTest, admin_of, parameter
 
 import backups
 import clients
@@ -80,7 +80,7 @@ class BatchRatios(MirrorTest):
         self.assertEqual(lines, cluster.command("topic", "consume", topic, "--format-string", form).stdout.splitlines())
         stock = clients.kcat(cluster.bootstrap, "-C", "-e", "-t", topic, "-f", form, "-X", "fetch.wait.max.ms=10",
                              "-X", f"receive.message.max.bytes={FETCH_BYTES}")
-        self.assertEqual(lines, stock.stdout.splitlines())
+        self.assertEqual(lines, stock.splitlines())
         for offset in self.draw.sample([*expected], 3):
             self.assertEqual(offset, backups.offset_of(cluster, topic, 0, expected[offset].timestamp))
         # For a share group, the broker itself reads the batches that compaction has thinned out.
@@ -88,7 +88,7 @@ class BatchRatios(MirrorTest):
         cluster.command("group", "config", group, "share.auto.offset.reset=earliest")
         shared = cluster.command("topic", "consume", topic, "--share", group, "-n", str(len(lines)), "--format-string", form)
         self.assertCountEqual(lines, shared.stdout.splitlines())
-        cluster.command("cluster", "check", "--topic", topic, "--admin", f"127.0.0.1:{cluster.admin_port(0)}", seconds=SECONDS)
+        run([BINARY, "cluster", "check", "--topic", topic, "--admin", admin_of(cluster)], SECONDS)
         run([BINARY, "dump", "log", cluster.data(0) / "topics" / f"{topic}-0"])
 
     def fill(self, stored, codecs):
@@ -120,8 +120,11 @@ class BatchRatios(MirrorTest):
             self.expect_readable(self.source, topic, records)
             topics[topic] = self.compact(topic, records, keys)
             self.expect_readable(self.source, topic, topics[topic])
-        self.link.await_copy(self.source, *topics)
-        self.link.run("verify")
+        link = Link(self.cluster, f"{self.name}-{seed}")
+        link.run("create", "--source", self.source.bootstrap, *(f"--topic={topic}" for topic in topics))
+        link.await_copy(self.source, *topics)
+        link.run("verify")
+        link.run("promote")  # Share groups read no mirror.
         backup = self.folder / f"backup-{seed}"
         self.source.command("backup", backup, *(f"--topic={topic}" for topic in topics), seconds=SECONDS)
         self.cluster.command("restore", backup, *(f"--topic={topic}=restored-{topic}" for topic in topics), seconds=SECONDS)
@@ -132,7 +135,6 @@ class BatchRatios(MirrorTest):
             self.assertEqual(0, cluster.metric(0, "kronika_compaction_failed_total"))
 
     def test_every_reader_reads_every_batch_after_each_step(self):
-        self.link.run("create", "--source", self.source.bootstrap, *self.selection)
         for seed in range(FIRST, LAST + 1):
             with self.subTest(seed=seed):
                 self.run_seed(seed)
