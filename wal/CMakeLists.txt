@@ -6,7 +6,7 @@ pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 find_package(Snappy REQUIRED)
 kronika_library(kronika_wal DEPS kronika_base Boost::headers ZLIB::ZLIB PkgConfig::LZ4 PkgConfig::ZSTD Snappy::snappy)
 kronika_sources(kronika_wal
-  record_batch.cc record_reader.cc record_builder.cc compress.cc decompress.cc recompress.cc marker.cc delivery_times.cc tail.cc)
+  record_batch.cc record_reader.cc record_builder.cc compress.cc decompress.cc recompress.cc heavy_reads.cc marker.cc delivery_times.cc tail.cc)
 add_subdirectory(journal)
 add_subdirectory(log)
 add_subdirectory(remote)

@@ -4,7 +4,7 @@
 // 1. An uncompressed batch is read in place, without a copy. Of a compressed one only as much is
 //    decompressed at a time as the largest record needs.
 // 2. A declared length is believed only as far as bytes are there.
-// 3. By default every batch can be read, whatever its ratio. Only a producer's records have a limit.
+// 3. By default every batch can be read, whatever its ratio. Only producers' records have a limit.
 //
 // A *heavy* batch would take too much time or memory for a loop or a worker: it has a compressed
 // record above 8 MiB, or decompresses to more than 64 times its size (at least 1 MiB, at most 64).

@@ -102,10 +102,10 @@ void BatchChecker::TellEnded() {
 
 void BatchChecker::CheckHeavy(GroupId partition, ProducedBatch batch, const AppendRequest& request,
                               Done done) {
-  HeavyChecks::Check check{.partition = partition,
-                           .bytes = batch.bytes.size(),
-                           .timeout = std::chrono::milliseconds(request.timeout_ms),
-                           .charge_work = request.charge_work};
+  wal::HeavyReads::Task check{.partition = partition,
+                              .bytes = batch.bytes.size(),
+                              .timeout = std::chrono::milliseconds(request.timeout_ms),
+                              .charge_work = request.charge_work};
   const auto verdict = std::make_shared<BatchOrRefusal>(std::move(batch));
   if ((*verdict)->unchecked) {
     check.work = [verdict](const std::atomic<bool>& cancelled) {
@@ -126,7 +126,7 @@ void BatchChecker::CheckHeavy(GroupId partition, ProducedBatch batch, const Appe
 void BatchChecker::CheckHeavyRestore(
     GroupId partition, Slices batches,
     std::move_only_function<void(std::optional<AppendResult>)> done) {
-  HeavyChecks::Check check{.partition = partition, .timeout = kHeavyRestoreTimeout};
+  wal::HeavyReads::Task check{.partition = partition, .timeout = kHeavyRestoreTimeout};
   for (const Slice& batch : batches) check.bytes += batch.size();
   const auto sound = std::make_shared<Status>();
   check.work = [sound, batches = std::move(batches)](const std::atomic<bool>& cancelled) {

@@ -8,7 +8,7 @@
 //    It holds for all shards together.
 // 3. A job may take long, so these workers do nothing else. Few jobs are with them at a time, and a
 //    stop waits only for those.
-// 4. Heavy batches take another way, behind this one (waiting/heavy_checks.h).
+// 4. Heavy batches take another way, behind this one (wal/heavy_reads.h).
 #pragma once
 
 #include <deque>
@@ -20,7 +20,7 @@
 #include "base/scope.h"
 #include "base/workers.h"
 #include "broker/partition/batch_validation.h"
-#include "broker/partition/waiting/heavy_checks.h"
+#include "wal/heavy_reads.h"
 
 namespace kronika::broker {
 
@@ -51,6 +51,8 @@ class BatchChecker {
   // CheckRestoredRecords() without limits. `done` gets the refusal, if any.
   void CheckHeavyRestore(GroupId partition, Slices batches,
                          std::move_only_function<void(std::optional<AppendResult>)> done);
+  // For the searches by time of the same shard.
+  wal::HeavyReads& heavy_reads() { return heavy_; }
 
  private:
   struct Item {
@@ -80,7 +82,7 @@ class BatchChecker {
   SharedLimit filled_;  // the bytes of the jobs but `open_`, so that no single batch takes a lock
   Instant turn_;
   std::size_t cost_in_turn_ = 0;
-  HeavyChecks heavy_;
+  wal::HeavyReads heavy_;
   Scope scope_;
 };
 

@@ -308,7 +308,8 @@ void LogReader::FindTimestamp(std::int64_t at_least, std::int64_t from,
   if (!in_bucket) return log_.local()->FindTimestamp(at_least, std::move(go_on));
   Tiering* tiering = log_.environment().tiering;
   if (tiering == nullptr) return go_on(BucketFailed());
-  tiering->Open(log_.catalog()).FindTimestamp({at_least, from, local_start}, std::move(go_on));
+  tiering->Open(log_.catalog(), log_.environment().heavy_reads)
+      .FindTimestamp({at_least, from, local_start}, std::move(go_on));
 }
 
 // The bucket is asked last, so that it has whatever left the disk meanwhile.
@@ -323,7 +324,8 @@ void LogReader::FindLargestTimestamp(Callback<FoundRecord> done) {
                    done = std::move(done)](const Result<FoundRecord>& remote) mutable {
       remote ? done(remote->value_or(local)) : done(BucketFailed());
     };
-    tiering->Open(log_.catalog()).FindLargestTimestamp(local->timestamp, std::move(choose));
+    tiering->Open(log_.catalog(), log_.environment().heavy_reads)
+        .FindLargestTimestamp(local->timestamp, std::move(choose));
   });
 }
 

@@ -85,11 +85,12 @@ struct PartitionEnvironment {
   // A read has met damage in that group's segments. None: it is fenced for it.
   std::function<void(GroupId)> repair = nullptr;
   TakePayloads take_payloads = nullptr;
-  BatchChecker* checker = nullptr;       // none: each batch is checked at once
-  ShareEnvironment* shares = nullptr;    // none: no share group is served
-  Tiering* tiering = nullptr;            // none: this broker has no bucket
-  SchemaValidator* validator = nullptr;  // none: no record is validated
-  ReplicaDirs* dirs = nullptr;           // none: the broker has one data directory
+  BatchChecker* checker = nullptr;         // none: each batch is checked at once
+  ShareEnvironment* shares = nullptr;      // none: no share group is served
+  Tiering* tiering = nullptr;              // none: this broker has no bucket
+  SchemaValidator* validator = nullptr;    // none: no record is validated
+  ReplicaDirs* dirs = nullptr;             // none: the broker has one data directory
+  wal::HeavyReads* heavy_reads = nullptr;  // the checker's
   std::shared_ptr<JournalWaiters> journal_waiters = std::make_shared<JournalWaiters>(loop);
   std::shared_ptr<ConsumerPriority> consumer_priority =
       std::make_shared<ConsumerPriority>(loop, log);

@@ -83,7 +83,7 @@ Status ReplicaLog::Load() {
                      .end_offset = manifest_.end_offset};
   local_ = std::make_unique<wal::PartitionLog>(
       wal::LogEnvironment{environment_->loop, environment_->files, environment_->open_files,
-                          environment_->tail_cache},
+                          environment_->tail_cache, environment_->heavy_reads},
       options(), std::exchange(manifest_, std::move(kept)));
   return {};
 }

@@ -362,7 +362,8 @@ PartitionEnvironment Replicas::MakeEnvironment() {
           environment_.shares,
           environment_.tiering,
           validator_.get(),
-          dirs_.get()};
+          dirs_.get(),
+          &checker_.heavy_reads()};
 }
 
 std::unique_ptr<ShardDirs> Replicas::MakeDirs() {

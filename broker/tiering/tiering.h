@@ -66,7 +66,9 @@ class Tiering {
   const TierCounters& counters() const { return counters_; }
   TierSummary Summarize() const;
 
-  wal::RemoteLog Open(wal::CatalogPtr catalog) { return {caches_, std::move(catalog)}; }
+  wal::RemoteLog Open(wal::CatalogPtr catalog, wal::HeavyReads* heavy_reads = nullptr) {
+    return {caches_, std::move(catalog), heavy_reads};
+  }
   // An extent is in memory while it is uploaded.
   Slots& uploads() { return uploads_; }
   // How long an upload that is in no hurry holds back so many bytes that it has read. All such

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "wal/heavy_reads.h"
 
 namespace kronika::wal {
 namespace {
@@ -27,12 +28,20 @@ Result<Found> EachBatch(Bytes run, Visit visit) {
 
 // `read(Bytes, const DecompressionLimits&)` is pure.
 template <class T, class Read>
-void ReadRun(Loop& loop, Slice run, Read read, Callback<T> done) {
-  Result<T> light = read(run.bytes(), {.light_only = true});
+void SearchRun(HeavyReads* heavy, Slice run, Read read, Callback<T> done) {
+  constexpr Duration kSearchTimeout = std::chrono::seconds(30);  // as that of ListOffsets
+  Result<T> light = read(run.bytes(), {.light_only = heavy != nullptr});
   if (light || light.error().code != ErrorCode::kBusy) return done(std::move(light));
   const auto result = std::make_shared<Result<T>>();
-  loop.Background([result, run = std::move(run), read] { *result = read(run.bytes(), {}); },
-                  [result, done = std::move(done)]() mutable { done(std::move(*result)); });
+  HeavyReads::Task task{.bytes = run.size(), .timeout = kSearchTimeout};
+  task.work = [result, run = std::move(run), read](const std::atomic<bool>& cancelled) {
+    *result = read(run.bytes(), {.cancelled = &cancelled});
+  };
+  task.done = [result, done = std::move(done)](const Status& searched) mutable {
+    if (!searched) return done(std::unexpected(searched.error()));
+    done(std::move(*result));
+  };
+  heavy->Add(std::move(task));
 }
 
 struct TimestampSearch : std::enable_shared_from_this<TimestampSearch> {
@@ -49,8 +58,8 @@ struct TimestampSearch : std::enable_shared_from_this<TimestampSearch> {
       if (self->core->closed) return self->done(ShutDown());
       go_on();
     };
-    FindTimestampInRun(core->environment.loop, std::move(run), at_least, core->log_start_offset,
-                       std::move(searched));
+    FindTimestampInRun(core->environment.heavy_reads, std::move(run), at_least,
+                       core->log_start_offset, std::move(searched));
   }
 
   void Next() {
@@ -135,7 +144,7 @@ struct TimestampSearch : std::enable_shared_from_this<TimestampSearch> {
   }
 
   void FindLargestAfter(Slice first_run, std::int64_t offset) {
-    LargestTimestampInRun(core->environment.loop, std::move(first_run), offset,
+    LargestTimestampInRun(core->environment.heavy_reads, std::move(first_run), offset,
                           [self = shared_from_this()](const Result<std::int64_t>& claim) {
                             if (!claim) return self->done(std::unexpected(claim.error()));
                             self->FindLargest(*claim);
@@ -163,7 +172,7 @@ struct TimestampSearch : std::enable_shared_from_this<TimestampSearch> {
 
 }  // namespace
 
-void FindTimestampInRun(Loop& loop, Slice run, std::int64_t at_least, std::int64_t offset,
+void FindTimestampInRun(HeavyReads* heavy, Slice run, std::int64_t at_least, std::int64_t offset,
                         Callback<Found> done) {
   const auto read = [at_least, offset](Bytes bytes, const DecompressionLimits& limits) {
     return EachBatch(bytes, [&](Bytes batch, const BatchHeader& header) -> Result<Found> {
@@ -171,10 +180,10 @@ void FindTimestampInRun(Loop& loop, Slice run, std::int64_t at_least, std::int64
       return FindTimestamp(batch, header, at_least, offset, limits);
     });
   };
-  ReadRun<Found>(loop, std::move(run), read, std::move(done));
+  SearchRun<Found>(heavy, std::move(run), read, std::move(done));
 }
 
-void LargestTimestampInRun(Loop& loop, Slice run, std::int64_t offset,
+void LargestTimestampInRun(HeavyReads* heavy, Slice run, std::int64_t offset,
                            Callback<std::int64_t> done) {
   const auto read = [offset](Bytes bytes,
                              const DecompressionLimits& limits) -> Result<std::int64_t> {
@@ -190,7 +199,7 @@ void LargestTimestampInRun(Loop& loop, Slice run, std::int64_t offset,
     }));
     return largest;
   };
-  ReadRun<std::int64_t>(loop, std::move(run), read, std::move(done));
+  SearchRun<std::int64_t>(heavy, std::move(run), read, std::move(done));
 }
 
 void SearchTimestamp(std::shared_ptr<LogCore> core, std::int64_t at_least, Done<Found> done) {

@@ -7,10 +7,11 @@
 namespace kronika::wal {
 
 // Among the records at or above `offset` in a run of whole checked batches. `done` runs inside the
-// call, unless a heavy batch (record_reader.h) has to be read, which happens in the background.
-void FindTimestampInRun(Loop& loop, Slice run, std::int64_t at_least, std::int64_t offset,
+// call, unless `heavy` has to read a batch; it may be null. kBusy: as HeavyReads.
+void FindTimestampInRun(HeavyReads* heavy, Slice run, std::int64_t at_least, std::int64_t offset,
                         Callback<std::optional<OffsetAndTimestamp>> done);
-void LargestTimestampInRun(Loop& loop, Slice run, std::int64_t offset, Callback<std::int64_t> done);
+void LargestTimestampInRun(HeavyReads* heavy, Slice run, std::int64_t offset,
+                           Callback<std::int64_t> done);
 
 // As PartitionLog::FindTimestamp and FindLargestTimestamp.
 void SearchTimestamp(std::shared_ptr<LogCore> core, std::int64_t at_least,

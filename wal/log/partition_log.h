@@ -46,11 +46,14 @@ struct LogOptions {
   std::size_t index_bytes_min = 0;
 };
 
+class HeavyReads;
+
 struct LogEnvironment {
   Loop& loop;
   Files& files;
   OpenFiles& open_files;
   TailCache& tail_cache;
+  HeavyReads* heavy_reads = nullptr;  // none: a search reads a heavy batch on the loop
 };
 
 // What a checkpoint puts into the manifest beside the log's own part; all of the state after entry

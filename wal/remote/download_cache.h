@@ -55,8 +55,6 @@ class DownloadCache {
   // For damage that a reader finds after the download.
   void ReportFailure(const Error& error) const { on_failure_(error); }
   std::size_t bytes() const { return bytes_; }
-  // For a reader's own work, which ends with this cache.
-  Loop& loop() { return scope_; }
 
  private:
   struct Entry {

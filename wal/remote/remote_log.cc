@@ -249,7 +249,7 @@ void RemoteLog::FindTimestamp(TimeQuery query, Callback<FoundRecord> done) const
       query.from = end;
       log.FindTimestamp(query, std::move(done));
     };
-    FindTimestampInRun(log.caches_->chunks.loop(), chunk.batches, query.at_least, query.from,
+    FindTimestampInRun(log.heavy_reads_, chunk.batches, query.at_least, query.from,
                        OnSuccess(std::move(done), std::move(go_on)));
   };
   FindChunk(query, OnSuccess(std::move(done), std::move(search)));
@@ -267,7 +267,7 @@ void RemoteLog::FindLargestTimestamp(std::int64_t at_least, Callback<FoundRecord
     auto go_on = [log, largest, start](std::int64_t own, Done<FoundRecord> done) {
       log.FindTimestamp({.at_least = std::max(largest, own), .from = start}, std::move(done));
     };
-    LargestTimestampInRun(log.caches_->chunks.loop(), first.batches, start,
+    LargestTimestampInRun(log.heavy_reads_, first.batches, start,
                           OnSuccess(std::move(done), std::move(go_on)));
   };
   FindChunk({.at_least = at_least, .from = start}, OnSuccess(std::move(done), std::move(search)));

@@ -16,6 +16,8 @@
 
 namespace kronika::wal {
 
+class HeavyReads;
+
 // Apart, so that a reader's chunks do not push out the trailers that lead to them.
 struct RemoteCaches {
   DownloadCache trailers;
@@ -40,8 +42,9 @@ class RemoteLog {
   // If it is false of a span, it has to be false of each of its extents.
   using SpanFilter = std::function<bool(const Span&)>;
 
-  RemoteLog(RemoteCaches& caches, CatalogPtr catalog)
-      : caches_(&caches), catalog_(std::move(catalog)) {}
+  // `heavy_reads` is for searches by time, as in LogEnvironment.
+  RemoteLog(RemoteCaches& caches, CatalogPtr catalog, HeavyReads* heavy_reads = nullptr)
+      : caches_(&caches), catalog_(std::move(catalog)), heavy_reads_(heavy_reads) {}
 
   // Offsets are at or above the catalog's start.
   // Batches of one chunk, from the one that holds `offset` on. If compaction left none, the range
@@ -81,6 +84,7 @@ class RemoteLog {
 
   RemoteCaches* caches_;
   CatalogPtr catalog_;
+  HeavyReads* heavy_reads_;
   bool marks_passed_ = true;
 };
 

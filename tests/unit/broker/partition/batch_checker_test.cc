@@ -145,7 +145,7 @@ TEST_F(HeavyChecksTest, ABatchThatMissesItsTimeoutTakesThoseBehindItAlong) {
   const SharedUsage usage = SharedUsage::ForSeveralLoops();
   SharedLimit other_shard(loop, usage);
   other_shard.Take({.jobs = 1});
-  HeavyChecks checks(loop, usage);
+  wal::HeavyReads checks(loop, usage);
   const auto done = [this](const Status& checked) { told += checked ? "+" : "-"; };
   checks.Add({.partition = GroupId{1},
               .timeout = std::chrono::seconds(3),

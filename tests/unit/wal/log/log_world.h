@@ -15,6 +15,7 @@
 #include "base/fake/fake_disk.h"
 #include "base/fake/fake_files.h"
 #include "base/fake/sim_loop.h"
+#include "wal/heavy_reads.h"
 #include "wal/log/log_core.h"
 #include "wal/record_builder.h"
 
@@ -81,6 +82,7 @@ class LogWorld {
   void Stop() {
     log_.reset();
     if (loop_) loop_->Kill();
+    heavy_reads_.reset();
     open_files_.reset();
     cache_.reset();
     files_.reset();
@@ -91,6 +93,7 @@ class LogWorld {
     files_ = std::make_unique<FakeFiles>(disk_, *loop_);
     open_files_ = std::make_unique<OpenFiles>(*loop_, *files_, 8);
     cache_ = std::make_unique<TailCache>(cache_bytes);
+    heavy_reads_ = std::make_unique<HeavyReads>(*loop_, SharedUsage());
     log_ = std::make_unique<PartitionLog>(environment(), options_, manifest_);
     log_->ahead().Restore(std::exchange(written_ahead, {}));
     for (const LoggedBatch& entry : journal_) {
@@ -105,7 +108,9 @@ class LogWorld {
     Start();
   }
 
-  LogEnvironment environment() { return {*loop_, *files_, *open_files_, *cache_}; }
+  LogEnvironment environment() {
+    return {*loop_, *files_, *open_files_, *cache_, heavy_reads_.get()};
+  }
   PartitionLog& log() { return *log_; }
   FakeDisk& disk() { return disk_; }
   SimScheduler& scheduler() { return scheduler_; }
@@ -212,6 +217,7 @@ class LogWorld {
   std::unique_ptr<FakeFiles> files_;
   std::unique_ptr<OpenFiles> open_files_;
   std::unique_ptr<TailCache> cache_;
+  std::unique_ptr<HeavyReads> heavy_reads_;
   std::unique_ptr<PartitionLog> log_;
 };
 

@@ -1,11 +1,11 @@
-// HeavyChecks: reads the records of heavy batches (wal/record_reader.h) on a background thread, so
-// that a megabyte which expands to gigabytes holds up neither a loop nor other partitions.
+// HeavyReads: reads the records of heavy batches (record_reader.h) on a background thread, so that
+// a megabyte which expands to gigabytes holds up neither a loop nor other partitions.
 //
 // On the shard's loop.
-// 1. A broker runs one check at a time, so all of them together hold one record in memory.
+// 1. A broker runs one task at a time, so all of them together hold one record in memory.
 // 2. The batches that reach a partition behind a heavy one wait for it, and keep their order.
-// 3. A check ends with its request's timeout. Those that wait for it then fail with it, so none
-//    overtakes its retry. A full queue refuses inside the call. Both are kBusy.
+// 3. A task ends with its timeout. Those that wait for it then fail with it, so none overtakes its
+//    retry. A full queue refuses inside the call. Both are kBusy.
 #pragma once
 
 #include <atomic>
@@ -20,14 +20,14 @@
 #include "base/result.h"
 #include "base/scope.h"
 
-namespace kronika::broker {
+namespace kronika::wal {
 
-class HeavyChecks {
+class HeavyReads {
  public:
   static constexpr std::size_t kWaitingBytesMax = std::size_t{64} << 20;
 
-  struct Check {
-    GroupId partition;
+  struct Task {
+    GroupId partition = {};  // whose batches wait for it; by default nobody's
     std::size_t bytes = 0;
     Duration timeout = {};
     std::function<void(Duration)> charge_work = nullptr;  // may be null
@@ -38,16 +38,16 @@ class HeavyChecks {
     Callback<void> done;
   };
 
-  HeavyChecks(Loop& loop, const SharedUsage& running) : running_(loop, running), scope_(loop) {}
-  ~HeavyChecks();
+  HeavyReads(Loop& loop, const SharedUsage& running) : running_(loop, running), scope_(loop) {}
+  ~HeavyReads();
 
   bool HoldsBatchesOf(GroupId partition) const { return last_of_.contains(partition); }
-  // A check without work needs HoldsBatchesOf().
-  void Add(Check check);
+  // A task without work needs HoldsBatchesOf().
+  void Add(Task task);
 
  private:
   struct Job {
-    std::vector<Check> checks;  // the heavy one, and those that wait for it
+    std::vector<Task> tasks;  // the heavy one, and those that wait for it
     Instant deadline;
     std::shared_ptr<std::atomic<bool>> cancelled = std::make_shared<std::atomic<bool>>(false);
   };
@@ -61,4 +61,4 @@ class HeavyChecks {
   Scope scope_;
 };
 
-}  // namespace kronika::broker
+}  // namespace kronika::wal
