@@ -144,6 +144,8 @@ void Answer(const Services& services, const RequestContext&,
     result.total_bytes = dir.total_bytes;
     result.usable_bytes = dir.usable_bytes;
     result.is_cordoned = dir.is_cordoned;
+    if (request->include_held && dirs.size() > 1)
+      result.held_replicas = static_cast<std::int32_t>(dir.replicas);
   }
   if (request->include_warnings) {
     for (HealthWarning& each : services.health_warnings())

@@ -43,7 +43,8 @@ Result<DataDirs> DataDirsOf(const kafka::DescribeLogDirsResponse& response) {
                                             .is_online = is_online,
                                             .is_cordoned = result.is_cordoned,
                                             .total_bytes = result.total_bytes,
-                                            .usable_bytes = result.usable_bytes});
+                                            .usable_bytes = result.usable_bytes,
+                                            .held_replicas = result.held_replicas});
     for (const auto& topic : result.topics) {
       for (const auto& each : topic.partitions) {
         BytesByPartition& list = each.is_future_key ? dir.incoming : dir.replicas;
@@ -57,6 +58,7 @@ Result<DataDirs> DataDirsOf(const kafka::DescribeLogDirsResponse& response) {
 Result<DataDirs> DescribeDataDirs(Cluster& cluster, std::int32_t broker) {
   kafka::DescribeLogDirsRequest request;
   request.topics = std::nullopt;
+  request.include_held = true;
   KRONIKA_ASSIGN(const auto response, cluster.CallAt(broker, request));
   return DataDirsOf(response);
 }

@@ -21,8 +21,9 @@ struct DataDir {
   std::string path;
   bool is_online = true;
   bool is_cordoned = false;
-  std::int64_t total_bytes = -1;   // of its file system; -1: not known
-  std::int64_t usable_bytes = -1;  // above the disk reserve; -1: not known
+  std::int64_t total_bytes = -1;    // of its file system; -1: not known
+  std::int64_t usable_bytes = -1;   // above the disk reserve; -1: not known
+  std::int32_t held_replicas = -1;  // with those of deleted topics; -1: not known
   // The replicas that are served from here, also while they move away. None if it is offline.
   BytesByPartition replicas = {};
   // What has been copied so far of the replicas that move here: Kafka's future replicas.

@@ -282,13 +282,16 @@ std::string StepsAfterEmptying(const DirSource& source, const DataDirs& dirs) {
 }
 
 // Brokers neither list nor move the replicas of deleted topics.
-void WarnOfDeletedTopics(const DirSource& source) {
-  const auto hidden = client::ListHiddenTopics(source.cluster);
-  if (!hidden || hidden->empty()) return;
-  PrintMessage(fmt::format(
-      "note: the directory may still hold replicas of {} that can be undeleted; keep it until "
-      "`kronika topic list --deleted` shows none that you need",
-      Plural(hidden->size(), "deleted topic")));
+Status RequireNoDeletedTopics(const DirSource& source, const DataDirs& dirs) {
+  KRONIKA_ASSIGN(const DataDir* dir, FindDirByPath(dirs, source.path));
+  if (dir->held_replicas == 0) return {};
+  KRONIKA_ASSIGN(const auto hidden, client::ListHiddenTopics(source.cluster));
+  if (hidden.empty()) return {};
+  return Fail(ErrorCode::kUnavailable,
+              "all live replicas have left, but the directory may still hold deleted topics that "
+              "can be undeleted (`kronika topic list --deleted`); keep it, and run the command "
+              "again when they have expired or are purged",
+              source.Describe());
 }
 
 // Also a throttle that an interrupted run has left.
@@ -362,12 +365,13 @@ int RunEmptying(const Arguments& arguments, Format format, const DirSource& sour
     done = source.WriteConfig(client::kDirMoveRateConfig,
                               rate == *rate_before ? std::nullopt : *rate_before);
   if (!done) PrintMessage("cannot remove the throttle: " + done.error().Describe());
+  if (const Status empty = waits ? RequireNoDeletedTopics(source, *after) : Status(); !empty)
+    return OperationError(empty.error());
   PrintDirOutcome(
       format, source, held, waits ? "empty" : "moving",
       source.Describe() + (waits ? " is empty and cordoned.\n" + StepsAfterEmptying(source, *after)
                                  : " is being emptied; run the command again to wait until it is"));
   WarnOfDirThrottle(source);
-  if (waits) WarnOfDeletedTopics(source);
   return kExitOk;
 }
 

@@ -67,6 +67,19 @@ class Emptying(DirCommands, ClusterTest):
     def throttle(self):
         return json.loads(self.cluster.command("config", "get", THROTTLE, "--broker", "1", "--format", "json").stdout)[0]["value"]
 
+    def test_a_directory_with_a_deleted_topic_is_not_empty(self):
+        topic = self.topic()
+        self.cluster.command("topic", "create", topic, "--partitions", "1")
+        self.produce(topic, [0])
+        counts = self.column("replicas")
+        self.cluster.command("topic", "delete", topic)
+        refused = self.empty(self.paths[counts.index(1)], check=False)
+        self.assertEqual((1, ""), (refused.returncode, refused.stdout))
+        self.assertIn("can be undeleted", refused.stderr)
+        self.assertIn("is empty", self.empty(self.paths[counts.index(0)]).stdout)
+        self.cluster.command("topic", "delete", topic, "--now")
+        self.assertIn("is empty", self.empty(self.paths[counts.index(1)]).stdout)
+
     def test_an_interrupted_command_is_repeated_after_a_restart(self):
         topic, values = self.create(12, 2400)
         self.assertEqual([4, 4, 4], self.column("replicas"))
