@@ -286,6 +286,8 @@ Result<CommittedOffsets> FetchCommitted(Coordinator& coordinator, const OffsetQu
 
 Result<PartitionErrors> CommitOffsets(Coordinator& coordinator, const Committer& committer,
                                       const CommittedOffsets& offsets, Moment deadline) {
+  constexpr kafka::VersionRange kCommitsWithRetention{2, 4};
+  constexpr std::int64_t kRetentionForEver = INT64_MAX / 2;  // brokers add their clock to it
   std::vector<TopicPartition> partitions;
   partitions.reserve(offsets.size());
   for (const auto& [where, offset] : offsets) partitions.push_back(where);
@@ -296,6 +298,7 @@ Result<PartitionErrors> CommitOffsets(Coordinator& coordinator, const Committer&
     request.member_id = committer.member_id;
     request.generation_id_or_member_epoch = committer.generation;
     if (committer.instance_id) request.group_instance_id = *committer.instance_id;
+    if (committer.never_expires) request.retention_time_ms = kRetentionForEver;
     ByTopic(part, request.topics, [&](auto& topic, const TopicPartition& each) {
       const CommittedOffset& offset = offsets.at(each);
       auto& partition = topic.partitions.emplace_back();
@@ -306,7 +309,7 @@ Result<PartitionErrors> CommitOffsets(Coordinator& coordinator, const Committer&
     });
     auto answer = coordinator.Call(
         request, until, [](const auto& found) { return FirstHealable(found.topics); },
-        kOffsetsWithTopicNames);
+        committer.never_expires ? kCommitsWithRetention : kOffsetsWithTopicNames);
     if (!answer) return std::unexpected(std::move(answer).error());
     return ErrorsIn(answer->topics);
   };

@@ -100,6 +100,7 @@ struct Committer {
   std::string member_id;
   std::int32_t generation = -1;
   std::optional<std::string> instance_id;
+  bool never_expires = false;  // its offsets outlast offsets.retention.minutes
 };
 using PartitionErrors = std::map<TopicPartition, kafka::KafkaError>;
 // The partitions that were refused and why; none: all are stored. Offsets beyond 256 KiB take

@@ -227,8 +227,8 @@ Status DeadLetterReplay::Produce(const TopicPartition& where,
 Status DeadLetterReplay::Commit(const TopicPartition& where, std::int64_t offset) {
   if (options_.dry_run) return {};
   const CommittedOffsets offsets{{where, {.offset = offset, .metadata = options_.selection}}};
-  KRONIKA_ASSIGN(const auto refused,
-                 CommitOffsets(coordinator_, {}, offsets, cluster_.RequestDeadline()));
+  KRONIKA_ASSIGN(const auto refused, CommitOffsets(coordinator_, {.never_expires = true}, offsets,
+                                                   cluster_.RequestDeadline()));
   if (refused.empty()) return {};
   return std::unexpected(FromKafka(refused.begin()->second, "group " + options_.progress_group));
 }

@@ -14,6 +14,7 @@ class OffsetsInParts : public testing::Test {
   void SetUp() override {
     broker_.Serve<kafka::OffsetCommitRequest>([this](const auto& request, auto& answer) {
       ++requests_;
+      retention_ms_ = request.retention_time_ms;
       const auto& partitions = request.topics.at(0).partitions;
       std::size_t bytes = 0;
       for (const auto& each : partitions) bytes += each.committed_metadata->size();
@@ -52,7 +53,16 @@ class OffsetsInParts : public testing::Test {
   std::size_t batch_bytes_max_ = 1 << 20;
   std::map<std::int32_t, std::int64_t> stored_;
   int requests_ = 0;
+  std::int64_t retention_ms_ = 0;
 };
+
+TEST_F(OffsetsInParts, OnlyAnOffsetThatNeverExpiresNamesItsRetention) {
+  Commit(1);
+  EXPECT_EQ(retention_ms_, -1);
+  ASSERT_TRUE(CommitOffsets(coordinator_, {.never_expires = true}, {{{"t", 0}, {.offset = 1}}},
+                            Now() + Milliseconds(10'000)));
+  EXPECT_GT(retention_ms_, Milliseconds(std::chrono::years(1000)).count());
+}
 
 TEST_F(OffsetsInParts, OnlyALargeGroupTakesSeveralRequests) {
   EXPECT_TRUE(Commit(60).empty());
