@@ -75,8 +75,8 @@ class ShardSurvivor {
   // Waits until nothing is on its way to the disk or to a state machine, and then checks the plan.
   // kBusy: it was frozen anew meanwhile.
   void AwaitSettled(const ShardPlan& plan, Callback<void> done);
-  // Moves aside the fenced replicas that the plan replaces. Then as AwaitSettled(), and then changes
-  // the replicas. `done` runs when all that is durable.
+  // Moves aside the fenced replicas that the plan replaces. Then as AwaitSettled(), and then
+  // changes the replicas. `done` runs when all that is durable.
   void GoOnAlone(const ShardPlan& plan, Callback<void> done);
 
  private:

@@ -28,7 +28,7 @@
 namespace kronika::metadata {
 namespace {
 
-// A test suite deletes and creates one name all day long, and each hidden partition is a Raft group.
+// A test suite deletes and creates one name all day, and each hidden partition is a Raft group.
 std::optional<Refusal> CheckHiddenNamesakes(const Image& image, const std::string& name) {
   constexpr std::size_t kTopicsAlwaysAllowed = 5;
   constexpr std::size_t kHiddenPartitionsMax = 10'000;

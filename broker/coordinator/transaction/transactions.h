@@ -22,7 +22,7 @@ class Transactions : private CoordinatorPartitions<TransactionPartition> {
   // `done` runs within seconds, possibly inside the call.
   void Call(std::string_view id, TransactionCall call, TransactionPartition::Answered done);
 
-  // As CommitPause::Request(). Meanwhile a commit gets kConcurrentTransactions, which clients retry.
+  // As CommitPause::Request(). Meanwhile a commit gets the retriable kConcurrentTransactions.
   bool PauseCommits(std::int64_t owner, Duration length) {
     return pause_.Request(owner, length, loop_.Now());
   }

@@ -1,8 +1,9 @@
 // `kronika dump`: prints what lies in a data directory, for people and programs. It only reads, and
 // needs no broker.
 //
-// Main thread. Exit code 1 when something is damaged or could not be read. A file of a running broker may end in a batch
-// that is still being written: it is told as an incomplete end, not as damage.
+// Main thread. Exit code 1 when something is damaged or could not be read. A file of a running
+// broker may end in a batch that is still being written: it is told as an incomplete end, not as
+// damage.
 #include <fmt/core.h>
 
 #include <algorithm>

@@ -31,7 +31,7 @@ std::optional<Real> ReadReal(const Json& json);
 template <std::floating_point Real>
 bool KeepsDigits(const Json& json);
 
-// Whether some consumer reads the type's bytes as a number. If the type has no `decimal`, we cannot.
+// Whether some consumer reads the type's bytes as a number. Without `decimal`, we cannot.
 bool IsDecimal(const Type& type);
 
 // `bytes` is the unscaled value in big-endian two's complement. Nothing if there are none, or if

@@ -17,7 +17,7 @@ bool IsInRange(const Json& number, const Range& range);
 
 // The digits with which a schema has written the number.
 DecimalDigits DigitsOf(Number number);
-// In decimal arithmetic, so 19.99 is a multiple of 0.01. `divisor` is from DigitsOf(), and positive.
+// In decimal arithmetic, so 19.99 is a multiple of 0.01. `divisor` is a positive DigitsOf().
 bool IsMultipleOf(const Json& number, const DecimalDigits& divisor);
 
 // Adds the size of what it has compared to `bytes`.

@@ -1,7 +1,7 @@
 // Instance: a value of a payload as Valijson sees it. Only payload_validator.cc includes this.
 //
-// The library's own adapters round numbers as they parse, and take 1.0 for a fraction. This one also
-// carries the state of the validation, and charges it for what the library reads.
+// The library's own adapters round numbers as they parse, and take 1.0 for a fraction. This one
+// also carries the state of the validation, and charges it for what the library reads.
 //
 // One thread. The names of the functions are the library's.
 #pragma once

@@ -152,8 +152,8 @@ Likeness FileIdentity::LikenessOf(const FileIdentity& stored, Normalization norm
     return is_whole ? Likeness::kEquivalent : Likeness::kApproximate;
   const bool found_by_confluent =
       stored.is_ambiguous_ ? normalized || !states_indexes_ : normalized && !states_indexes_;
-  // Release 0.4.0 stored no placeholders. Confluent's text is read as it stands, so code that counts
-  // otherwise must not get its id.
+  // Release 0.4.0 stored no placeholders. Confluent's text is read as it stands, so code that
+  // counts otherwise must not get its id.
   const bool found_earlier = !stored.has_placeholders_ && stored.confluents_text_.empty() &&
                              indexes_.Positions(Numbering::kDescriptor) ==
                                  stored.indexes_.Positions(Numbering::kDescriptor);
