@@ -83,7 +83,8 @@ int Backup(const Arguments& arguments) {
   const backup::BackupTask task{.folder = arguments.Text("FOLDER"),
                                 .scope = {.topics = ReadTopics(arguments),
                                           .access = !arguments.Has("--no-access"),
-                                          .groups = !arguments.Has("--no-groups")},
+                                          .groups = !arguments.Has("--no-groups"),
+                                          .accepts_loss = arguments.Has("--accept-loss")},
                                 .dry_run = arguments.Has("--dry-run")};
   return Run(arguments, "copied", [&](Cluster& cluster, CopyReport& report) {
     if (NamesBucket(arguments)) return BackUpToBucket(arguments, task, cluster, report);
@@ -192,6 +193,7 @@ CommandList BackupCommands() {
                                         .repeated = true},
                                        kNoGroups,
                                        kNoAccess,
+                                       kAcceptLoss,
                                        Rate("50"),
                                        kDryRunOption}),
        .run = &Backup},

@@ -203,7 +203,7 @@ Result<Contents> ReadKafka(Directories directories, const RestoreChoices& choice
   Contents all;
   all.groups = out.groups;
   for (const auto& [name, from] : kafka.topics) all.topics.emplace_back(name);
-  WarnOfLeftOutStreamsTopics(all, choices, watcher);
+  if (WarnOfLeftOutStreamsTopics(all, choices, watcher)) out.is_incomplete = true;
   return out;
 }
 

@@ -427,7 +427,7 @@ ConfigMap OwnConfigs(const StoredTopic& topic, const ConfigMap& in_force) {
 Result<Outcomes> Restore(Cluster& cluster, Contents contents, const RestoreChoices& choices,
                          Watcher& watcher) {
   WarnIfSchemasAreNotRestored(cluster, contents, choices, watcher);
-  WarnOfLeftOutStreamsTopics(contents, choices, watcher);
+  if (WarnOfLeftOutStreamsTopics(contents, choices, watcher)) contents.is_incomplete = true;
   KRONIKA_ASSIGN(auto chosen, Choose(std::move(contents), choices, watcher));
   KRONIKA_ASSIGN(auto topics, Plan(cluster, chosen, choices, watcher));
   WarnOfMissingDeadLetterTopics(chosen, watcher);

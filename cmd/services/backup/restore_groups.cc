@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "base/plural.h"
@@ -86,27 +87,33 @@ Status RestoreGroups(Cluster& cluster, client::GroupKind kind, const GroupOffset
   return {};
 }
 
-void WarnOfLeftOutStreamsTopics(const Contents& all, const RestoreChoices& choices,
+bool WarnOfLeftOutStreamsTopics(const Contents& all, const RestoreChoices& choices,
                                 Watcher& watcher) {
-  if (choices.topics.empty() || !choices.groups) return;
+  if (choices.topics.empty() || !choices.groups) return false;
   const auto is_chosen = [&](const auto& each) {
     return choices.topics.contains(each.first.topic);
   };
+  // A group keeps its id, so its application does not find an internal topic that is renamed.
+  const auto new_names = choices.topics | std::views::values;
+  bool warned = false;
   for (const auto& [group, offsets] : all.groups) {
     if (std::ranges::none_of(offsets, is_chosen)) continue;
     const std::string prefix = group + "-";
     for (auto topic = std::ranges::lower_bound(all.topics, prefix, {}, &StoredTopic::name);
          topic != all.topics.end() && topic->name.starts_with(prefix); ++topic) {
       const std::string& name = topic->name;
-      if (choices.topics.contains(name)) continue;
       if (!name.ends_with("-changelog") && !name.ends_with("-repartition")) continue;
+      if (std::ranges::contains(new_names, name)) continue;
       watcher.Warn(fmt::format(
-          "group {}: its offsets are restored, but its internal topic {} is not, so Kafka Streams "
-          "may resume without its state; add all its internal topics, or use --no-groups",
+          "group {}: its offsets are included, but its internal topic {} is not, so Kafka Streams "
+          "would resume without its state; add all its internal topics under their own names, or "
+          "use --no-groups",
           group, name));
+      warned = true;
       break;
     }
   }
+  return warned;
 }
 
 Status KeepOnlyConfigsOfNewShareGroups(Cluster& cluster, Contents& contents, Watcher& watcher) {

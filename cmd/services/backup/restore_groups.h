@@ -16,9 +16,9 @@ Status RestoreGroups(client::Cluster& cluster, client::GroupKind kind, const Gro
                      Watcher& watcher);
 
 // A Kafka Streams application that gets its offsets without its internal topics would resume with
-// empty state. `all` are the contents before the choice.
-void WarnOfLeftOutStreamsTopics(const Contents& all, const RestoreChoices& choices,
-                                Watcher& watcher);
+// empty state. `all` are the contents before the choice. True: there is such an application.
+[[nodiscard]] bool WarnOfLeftOutStreamsTopics(const Contents& all, const RestoreChoices& choices,
+                                              Watcher& watcher);
 
 // In a cluster that is in use, settings would bring back rights and filters that were taken away
 // since. But a share group that begins anew would drop what it rejects without its configs.

@@ -12,6 +12,7 @@
 #include "cmd/services/backup/formats/files.h"
 #include "cmd/services/backup/leaders.h"
 #include "cmd/services/backup/migration/carried_configs.h"
+#include "cmd/services/backup/restore_groups.h"
 #include "cmd/services/backup/tenants.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/configs/schemas_topic.h"
@@ -161,6 +162,21 @@ void WarnIfSchemasAreLeftOut(Cluster& cluster, Watcher& watcher) {
   watcher.Warn(SchemasLeftOutText());
 }
 
+// A restore could not tell that the backup lacks an application's internal topics.
+Status CheckStreamsStateIsIncluded(Cluster& cluster, const SurveyScope& scope,
+                                   const GroupOffsets& groups, Watcher& watcher) {
+  if (scope.topics.empty() || groups.empty()) return {};
+  KRONIKA_ASSIGN(const auto info, cluster.Describe(std::nullopt));
+  Contents all{.groups = groups};
+  for (const client::TopicInfo& topic : info.topics) all.topics.emplace_back(topic.name);
+  RestoreChoices chosen;
+  for (const std::string& name : scope.topics) chosen.topics[name] = name;
+  if (!WarnOfLeftOutStreamsTopics(all, chosen, watcher) || scope.accepts_loss) return {};
+  return Fail(ErrorCode::kInvalidArgument,
+              "nothing was written, because the backup would lack an application's state: follow "
+              "the warnings above, or specify --accept-loss");
+}
+
 }  // namespace
 
 Status ReadEnds(Cluster& cluster, StoredTopic& topic) {
@@ -198,6 +214,7 @@ Result<Survey> SurveyCluster(Cluster& cluster, const SurveyScope& scope, Watcher
   if (scope.topics.empty())
     KRONIKA_TRY(cluster.RetryWhileUnavailable([&] { return CheckNoneIsHidden(cluster, *out); }));
   KRONIKA_TRY(TakeCut(cluster, scope, *out, watcher));
+  KRONIKA_TRY(CheckStreamsStateIsIncluded(cluster, scope, out->contents.groups, watcher));
   if (const auto schemas = out->FindSchemas()) {
     const Status read = ReadEnds(cluster, out->contents.topics[*schemas]);
     if (!read && (read.error().code != ErrorCode::kNotFound || !scope.topics.empty()))

@@ -25,6 +25,7 @@ struct SurveyScope {
   bool groups = true;
   bool skips_denied = false;   // a topic whose configs may not be read, with a warning
   bool pauses_commits = true;  // for the cut, if the cluster can
+  bool accepts_loss = false;   // of the state of a Kafka Streams application
 };
 
 // What is known about the transactions at the ends of a survey's logs.

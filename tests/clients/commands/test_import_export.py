@@ -114,7 +114,7 @@ class ImportAndExport(ClusterTest):
         run([BINARY, "topic", "produce", changelog, "-b", bootstrap_of(kafka)], stdin="state\n")
         kafka.stop()
 
-        told = self.cluster.command("import", kafka.data(0), "--topic=codecs", "-c", "retention.ms=1", "--dry-run")
+        told = self.cluster.command("import", kafka.data(0), "--topic=codecs", "-c", "retention.ms=1", "--dry-run", "--accept-loss")
         self.assertIn("will expire", told.stderr)
         self.assertIn(f"internal topic {changelog} is not", told.stderr)
         told = self.cluster.command("import", kafka.data(0), f"--topic={changelog}",

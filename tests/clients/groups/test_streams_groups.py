@@ -214,7 +214,7 @@ class Tools(StreamsStage):
         self.assertEqual([("a:1", "0_0,0_1,0_2,0_3")], [(each["endpoint"], each["active_tasks"]) for each in told["members"]])
         self.assertEqual([("a:1", PARTITIONS, 0)], [(x["endpoint"], x["active_tasks"], x["standby_tasks"]) for x in self.in_console()])
         self.assertNotEqual(0, self.cluster.command("group", "delete", self.group, check=False).returncode)
-        saved = self.cluster.command("backup", self.folder / "backup", "--topic", f"{self.group}-in", "--format", "json")
+        saved = self.cluster.command("backup", self.folder / "backup", "--topic", f"{self.group}-in", "--accept-loss", "--format", "json")
         self.assertEqual([1], [each["groups"] for each in json.loads(saved.stdout)])
         member.leave()
         self.cluster.command("group", "reset-offsets", self.group, "--all-topics", "--to-earliest")
@@ -223,17 +223,23 @@ class Tools(StreamsStage):
         self.assertNotIn(self.group, [each["group"] for each in printed("list")])
 
     @only_kronika
-    def test_a_restore_warns_of_a_changelog_that_it_leaves_out(self):
+    def test_offsets_without_their_changelog_are_a_loss(self):
         source, changelog, backup = f"{self.group}-in", f"{self.group}-counts-changelog", self.folder / self.group
         member = self.member()
         self.commit(member, 0)
         member.leave()
-        self.cluster.command("backup", backup, "--topic", source, "--topic", changelog)
 
-        def warnings(*more):
-            return self.cluster.command("restore", backup, "--dry-run", "--topic", f"{source}={source}-again", *more).stderr
-        self.assertIn(f"{changelog} is not", warnings())
-        self.assertNotIn("internal topic", warnings("--no-groups") + warnings("--topic", f"{changelog}={changelog}-again"))
+        def assert_is_loss(*words):
+            for dry_run in (("--dry-run",), ()):
+                done = self.cluster.command(*words, *dry_run, check=False)
+                self.assertEqual(1, done.returncode, done.stderr)
+                self.assertRegex(done.stderr, f"(?s){changelog} is not.*--accept-loss")
+            for way_out in ("--no-groups", "--accept-loss"):
+                self.cluster.command(*words, "--dry-run", way_out)
+        assert_is_loss("backup", backup, "--topic", source)
+        self.assertFalse(backup.exists())
+        self.cluster.command("backup", backup, "--topic", source, "--topic", changelog)
+        assert_is_loss("restore", backup, "--topic", f"{source}={source}-again")
 
     @only_kronika
     def test_mistyped_commands_warn(self):

@@ -2,6 +2,7 @@
 #include "base/crc32c.h"
 #include "cmd/services/backup/formats/manifest.h"
 #include "cmd/services/backup/restore.h"
+#include "cmd/services/backup/restore_groups.h"
 #include "metadata/configs/group_configs.h"
 #include "tests/unit/cmd/backup_world.h"
 
@@ -14,6 +15,22 @@ const std::string kSample = "tests/released/backup-1";
 
 std::string Summed(const std::string& body) {
   return body + fmt::format("end {:08x}\n", crc32c::Value(AsBytes(body)));
+}
+
+TEST_F(BackupFiles, AnApplicationNeedsItsInternalTopicsUnderTheirOwnNames) {
+  const std::string changelog = "app-counts-changelog";
+  Contents all{.topics = {{.name = changelog}, {.name = "in"}, {.name = "other"}}};
+  all.groups["app"][{"in", 0}].offset = 1;
+  const auto is_loss = [&](const RestoreChoices& choices) {
+    return WarnOfLeftOutStreamsTopics(all, choices, *this);
+  };
+  EXPECT_FALSE(is_loss({}));
+  EXPECT_FALSE(is_loss({.topics = {{"other", "other"}}}));
+  EXPECT_FALSE(is_loss({.topics = {{"in", "in"}}, .groups = false}));
+  EXPECT_FALSE(is_loss({.topics = {{"in", "again"}, {changelog, changelog}}}));
+  EXPECT_EQ(warnings_, "");
+  EXPECT_TRUE(is_loss({.topics = {{"in", "in"}}}));
+  EXPECT_TRUE(is_loss({.topics = {{"in", "in"}, {changelog, "renamed"}}}));
 }
 
 TEST_F(BackupFiles, TheSampleOfFormat1IsReadAndWrittenAlike) {

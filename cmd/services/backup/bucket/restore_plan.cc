@@ -67,7 +67,8 @@ class Planner {
     if (!choices_.topics.empty() && !choices_.topics.contains(schemas) &&
         newest_.topics.contains(schemas) && source_.ToString() != target_.cluster_id)
       watcher_.Warn(SchemasLeftOutText());
-    WarnOfLeftOutStreamsTopics(newest_.contents, choices_, watcher_);
+    if (WarnOfLeftOutStreamsTopics(newest_.contents, choices_, watcher_))
+      plan_.has_unrequested_loss = true;
     KRONIKA_TRY(PassOverLocalTopics());
     KRONIKA_TRY(FindLogs());
     for (TopicSearch& search : searches_) AddTopic(search);

@@ -36,7 +36,7 @@ struct RestorePlan {
   std::vector<std::string> users = {};
   std::optional<std::int64_t> offsets_ms = {};  // of the groups' survey; none: no survey is reached
   std::vector<std::string> behind = {};         // the partitions that miss the survey after it
-  bool has_unrequested_loss = false;  // an orphaned topic, or a log of an abandoned history
+  bool has_unrequested_loss = false;            // the user was warned of it
 };
 
 // `bucket` outlives the plan.
