@@ -117,6 +117,7 @@ Status ReadGroups(Directories directories, const KafkaTopic& offsets, Contents& 
                     Plural(missing, "partition"), kOffsetsTopic));
   }
   if (!all.share_groups.empty()) {
+    out.is_incomplete = true;
     watcher.Warn(
         fmt::format("share groups are not imported, and would begin at the ends of the logs: {}. "
                     "`kronika backup` of a running Kafka includes them; or set each with `kronika "

@@ -117,7 +117,7 @@ class ImportAndExport(ClusterTest):
         told = self.cluster.command("import", kafka.data(0), "--topic=codecs", "-c", "retention.ms=1", "--dry-run", "--accept-loss")
         self.assertIn("will expire", told.stderr)
         self.assertIn(f"internal topic {changelog} is not", told.stderr)
-        told = self.cluster.command("import", kafka.data(0), f"--topic={changelog}",
+        told = self.cluster.command("import", kafka.data(0), f"--topic={changelog}", "--accept-loss",
                                     "--server-properties", kafka.data(0).parent / "server.properties",
                                     *(f"--topic={topic}={topic}{BACK}" for topic in TOPICS))
         self.assertEqual(1, told.stderr.count("warning"), told.stderr)

@@ -212,5 +212,18 @@ TEST_F(KafkaFiles, ShareGroupsAreNamedUnlessTheyWereDeleted) {
   EXPECT_EQ(groups.share_groups, std::set<std::string>{"kept"});
 }
 
+TEST_F(KafkaFiles, AShareGroupIsALossUnlessGroupsAreSkipped) {
+  wal::RecordBuilder builder({.base_offset = 0});
+  const Slice key = kafka::EncodeKey(kafka::ShareGroupMetadataKey{.group_id = "workers"});
+  builder.Add({.key = key.text(), .value = "epoch"});
+  Write("one/__consumer_offsets-0", 0, {Parsed(builder.Build())});
+  Write("one/t-0", 0, {Plain(0, "a")});
+  const auto directories = OpenKafkaDirectories({{folder_ + "/one"}}).value();
+  RestoreChoices choices{.configs = {{"cleanup.policy", "delete"}}};
+  EXPECT_TRUE(ReadKafka(directories, choices, *this).value().is_incomplete);
+  choices.groups = false;
+  EXPECT_FALSE(ReadKafka(directories, choices, *this).value().is_incomplete);
+}
+
 }  // namespace
 }  // namespace kronika::backup
