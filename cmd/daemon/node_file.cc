@@ -15,6 +15,7 @@
 #include "config/check.h"
 #include "config/data_dirs.h"
 #include "config/kafka_settings.h"
+#include "metadata/configs/live_configs.h"
 #include "metadata/identity/identity_file.h"
 
 namespace kronika::cmd {
@@ -131,6 +132,8 @@ metadata::ConfigMap NodeConfigsOf(const config::Options& options,
   return {{"advertised.listeners", DescribeListeners(options.advertised_listeners)},
           {"broker.id", id},
           {"broker.rack", options.rack},
+          {std::string(metadata::kStorageUrlConfig),
+           options.storage.configured() ? options.storage.location.Describe() : ""},
           {"listeners", DescribeListeners(options.listeners)},
           {"log.dir", AbsoluteDataDir(options)},
           {"log.dirs", log_dirs},

@@ -22,6 +22,8 @@ inline constexpr std::string_view kSendingRate = "leader.replication.throttled.r
 inline constexpr std::string_view kReceivingRate = "follower.replication.throttled.rate";
 inline constexpr std::string_view kRepairThrottledConfig = "balance.repair.throttled";
 inline constexpr std::string_view kCordonConfig = "cordoned.log.dirs";
+// Read-only: the storage_url of the broker's node file.
+inline constexpr std::string_view kStorageUrlConfig = "kronika.storage.url";
 inline constexpr std::string_view kDirMoveRate = "replica.alter.log.dirs.io.max.bytes.per.second";
 
 // Of a broker config of the tables: a broker's own, or under its broker's name the default of a

@@ -23,6 +23,8 @@ constexpr ConfigDefinition kOfTheNode[] = {
     {.name = "broker.id", .type = ConfigType::kInt, .documentation = "The broker's id."},
     {.name = "broker.rack",
      .documentation = "The broker's rack. Replicas are spread across racks."},
+    {.name = metadata::kStorageUrlConfig,
+     .documentation = "The bucket and prefix of tiered storage; empty if there is none."},
     {.name = "listeners", .documentation = "Addresses on which the broker listens for clients."},
     {.name = "log.dir", .documentation = "The data directory."},
     {.name = "log.dirs", .documentation = "The data directory."},

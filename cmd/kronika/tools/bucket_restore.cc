@@ -197,6 +197,7 @@ Result<backup::Outcomes> RestoreFromBucket(const Arguments& arguments,
                     fmt::join(plan.users, ", ")));
   }
   if (std::ranges::any_of(plan.partitions, &backup::PartitionPlan::adopted)) {
+    KRONIKA_TRY(backup::CheckBrokersUseBucket(cluster, bucket, report));
     PrintMessage(fmt::format(
         "the restored topics use the source cluster's objects in place, without copying them. Once "
         "this cluster has claimed cluster {}, even for an earlier restore, retention and topic "

@@ -261,7 +261,7 @@ class FromGarage(unittest.TestCase):
         self.assertIn("choose one of its clusters", self.restore(third, check=False).stderr)
         self.assertIn(f"specify {words[0]}", self.restore(third, from_first, "--dry-run").stderr)
         plain = self.start(bucket=False)
-        self.assertIn("--copy", self.restore(plain, *words, check=False).stderr)
+        self.assertRegex(self.restore(plain, *words, "--dry-run", check=False).stderr, "storage_url of broker 1 is not set.*--copy")
         self.assertNotIn("warning", self.restore(third, *words).stderr)
         self.restore(plain, *words, "--copy")
         for cluster in (third, plain):

@@ -7,6 +7,7 @@
 #include "base/plural.h"
 #include "base/text/name_list.h"
 #include "cmd/client/admin/admin.h"
+#include "cmd/client/admin/configs.h"
 #include "cmd/services/backup/bucket/group_offsets.h"
 #include "cmd/services/backup/bucket/orphaned_topics.h"
 #include "cmd/services/backup/bucket/recent_commits.h"
@@ -17,6 +18,7 @@
 #include "cmd/services/backup/migration/carried_configs.h"
 #include "cmd/services/backup/parallel.h"
 #include "cmd/services/backup/restore_groups.h"
+#include "metadata/configs/live_configs.h"
 #include "metadata/configs/schemas_topic.h"
 #include "metadata/configs/topic_configs.h"
 
@@ -411,6 +413,27 @@ Result<RestorePlan> PlanRestore(client::Cluster& cluster, const Bucket& bucket,
                                 const RestoreChoices& choices, const UploadChoices& uploads,
                                 Watcher& watcher) {
   return Planner(cluster, bucket, choices, uploads, watcher).Run();
+}
+
+Status CheckBrokersUseBucket(client::Cluster& cluster, const Bucket& bucket, Watcher& watcher) {
+  KRONIKA_ASSIGN(const auto info, cluster.DescribeBrokers());
+  for (const client::BrokerInfo& broker : info.brokers) {
+    const auto configs = client::DescribeConfigs(cluster, client::ConfigOwner::Broker(broker.id))
+                             .value_or(std::vector<client::ConfigInfo>());
+    const auto url =
+        std::ranges::find(configs, metadata::kStorageUrlConfig, &client::ConfigInfo::name);
+    if (url == configs.end()) {
+      watcher.Warn(fmt::format("could not check that the storage_url of broker {} is {}", broker.id,
+                               bucket.location()));
+    } else if (url->value != bucket.location()) {
+      return Fail(ErrorCode::kInvalidArgument,
+                  fmt::format("the cluster cannot adopt these objects, because the storage_url of "
+                              "broker {} is {}: bootstrap it with this one, or use --copy",
+                              broker.id, url->value.empty() ? "not set" : url->value),
+                  bucket.location());
+    }
+  }
+  return {};
 }
 
 std::string AgeOf(std::int64_t wall_ms) {

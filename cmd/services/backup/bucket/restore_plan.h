@@ -44,6 +44,10 @@ Result<RestorePlan> PlanRestore(client::Cluster& cluster, const Bucket& bucket,
                                 const RestoreChoices& choices, const UploadChoices& uploads,
                                 Watcher& watcher);
 
+// Refuses a cluster that could not adopt the objects in `bucket`, because a broker has another
+// storage_url or none. Warns if a broker does not report it.
+Status CheckBrokersUseBucket(client::Cluster& cluster, const Bucket& bucket, Watcher& watcher);
+
 // "40s", "12m", "5h" or "3d".
 std::string AgeOf(std::int64_t wall_ms);
 
