@@ -20,7 +20,9 @@ constexpr std::size_t kCallersNamedMax = 5;
 
 // None: the broker makes it of a token, a ticket or a certificate, by rules of its own.
 std::optional<std::string> OwnPrincipal(const Security& security) {
-  if (security.login && !security.login->user.empty()) return "User:" + security.login->user;
+  // With extensions, the user is the id of a delegation token.
+  if (security.login && !security.login->user.empty() && security.login->token_extensions.empty())
+    return "User:" + security.login->user;
   if (security.login || security.tls) return std::nullopt;
   return std::string(metadata::kAnonymous);
 }
@@ -29,6 +31,11 @@ std::optional<std::string> OwnPrincipal(const Security& security) {
 bool MayChangeAcls(const AclStore& acls, const metadata::Caller& caller) {
   return acls.Allows(caller, metadata::Operation::kAlter, metadata::kClusterResource) &&
          acls.Allows(caller, metadata::Operation::kDescribe, metadata::kClusterResource);
+}
+
+bool MayUndoEnforcing(const AclStore& acls, const metadata::Caller& caller) {
+  return acls.Allows(caller, metadata::Operation::kAlter, metadata::kClusterResource) &&
+         acls.Allows(caller, metadata::Operation::kAlterConfigs, metadata::kClusterResource);
 }
 
 // Such as "User:a" and "User:b at 10.0.0.1". The principal User:* and the address * stand for those
@@ -100,6 +107,33 @@ std::optional<std::string> LockoutWarning(Cluster& cluster, const AclChange& cha
       certain ? "locks" : "may lock", fmt::join(callers, ", "),
       change.added.empty() ? "`kronika acl add --cluster`"
                            : "`kronika acl remove --cluster --deny`");
+}
+
+LockoutRisk RiskOfEnforcing(const AclStore& present, const Acls& added, const Security& security,
+                            bool may_enforce_now) {
+  AclStore after = present;
+  for (const Acl& acl : added) after.Add(acl);
+  std::set<std::string> principals{"User:*"};
+  std::set<std::string> addresses{std::string(metadata::kWildcard)};
+  for (const Acl& acl : after.Find({.type = metadata::ResourceType::kCluster})) {
+    principals.insert(acl.principal);
+    addresses.insert(acl.host.substr(0, acl.host.find('/')));  // of a range, its first address
+  }
+  for (const Acl& acl : added) {
+    if (IsMembership(acl)) principals.insert(acl.principal);
+  }
+  if (const auto own = OwnPrincipal(security)) principals = {*own};
+  bool may_pass = may_enforce_now;  // as a super user
+  bool may_fail = false;
+  for (const std::string& principal : principals) {
+    for (const std::string& address : addresses) {
+      const metadata::Caller caller{.principal = principal, .address = address};
+      if (MayUndoEnforcing(present, caller) != may_enforce_now) continue;
+      (MayUndoEnforcing(after, caller) ? may_pass : may_fail) = true;
+    }
+  }
+  if (!may_pass) return LockoutRisk::kCertain;
+  return may_fail ? LockoutRisk::kPossible : LockoutRisk::kNone;
 }
 
 Status TryAccessChange(Cluster& cluster, const AccessTrial& trial) {

@@ -22,6 +22,13 @@ struct AclChange {
 // are not enforced, or the ACLs cannot be read.
 std::optional<std::string> LockoutWarning(Cluster& cluster, const AclChange& change);
 
+enum class LockoutRisk { kNone, kPossible, kCertain };
+
+// Whether the brokers would refuse to enforce ACLs once `added` exist, because the caller lacks
+// ALTER or ALTER_CONFIGS on the cluster. `may_enforce_now` is their answer with `present`. Pure.
+LockoutRisk RiskOfEnforcing(const metadata::AclStore& present, const Acls& added,
+                            const Security& security, bool may_enforce_now);
+
 struct AccessTrial {
   Acls added = {};
   Acls removed = {};

@@ -53,7 +53,8 @@ Status CheckWritable(const std::string& folder, bool is_there) {
   std::filesystem::path path(folder);
   if (!path.has_filename()) path = path.parent_path();
   if (!is_there) path = path.has_parent_path() ? path.parent_path() : ".";
-  if (::access(path.c_str(), W_OK | X_OK) != 0) return SystemFailure(folder);
+  // Syncing a folder opens it for reading.
+  if (::access(path.c_str(), R_OK | W_OK | X_OK) != 0) return SystemFailure(folder);
   return {};
 }
 

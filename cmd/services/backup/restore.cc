@@ -348,6 +348,7 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents,
     KRONIKA_TRY(CheckVersion(cluster, metadata::kVersionOfQuotas));
   if (!contents.settings.users.empty()) KRONIKA_TRY(CheckRightToRestoreUsers(cluster));
   KRONIKA_TRY(CheckRightsToRestore(cluster, contents, watcher));
+  KRONIKA_TRY(CheckRightsMode(cluster, contents.settings, choices, watcher));
   KRONIKA_TRY(CheckGroups(cluster, contents));
   watcher.Begin(Stage::kChecking, offsets);
   DoubtfulTransactions doubtful;
@@ -437,11 +438,7 @@ Result<Outcomes> Restore(Cluster& cluster, Contents contents, const RestoreChoic
     done.error().text += "; run the same command again to resume";
     return std::unexpected(std::move(done).error());
   }
-  if (const Status set = RestoreRightsMode(cluster, chosen.settings); !set) {
-    if (!choices.users_come_later || set.error().code != ErrorCode::kInvalidArgument)
-      return std::unexpected(set.error());
-    watcher.Warn(set.error().text);
-  }
+  KRONIKA_TRY(RestoreRightsMode(cluster, chosen.settings, choices, watcher));
   return OutcomesOf(chosen);
 }
 

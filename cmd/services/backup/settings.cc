@@ -55,6 +55,22 @@ Status RestoreUsers(Cluster& cluster, const std::vector<client::StoredUser>& use
   return {};
 }
 
+// The mode of `settings`, unless the cluster's is as strict.
+std::optional<std::string> StricterRightsMode(Cluster& cluster, const Settings& settings) {
+  const auto all = settings.configs.find(kAllBrokers);
+  if (all == settings.configs.end()) return std::nullopt;
+  const auto wanted = all->second.find(metadata::kRightsConfig);
+  if (wanted == all->second.end()) return std::nullopt;
+  const auto present = client::DescribeRightsMode(cluster);
+  if (present && metadata::ParseRightsMode(*present) >= metadata::ParseRightsMode(wanted->second))
+    return std::nullopt;
+  return wanted->second;
+}
+
+Status SetRightsMode(Cluster& cluster, const std::string& mode, bool dry_run) {
+  return client::AlterConfigs(cluster, {}, {{std::string(metadata::kRightsConfig), mode}}, dry_run);
+}
+
 }  // namespace
 
 Status CheckRightToRestoreUsers(Cluster& cluster) {
@@ -96,19 +112,41 @@ Status RestoreSettings(Cluster& cluster, const Settings& settings, Watcher& watc
   return {};
 }
 
-Status RestoreRightsMode(Cluster& cluster, const Settings& settings) {
-  const auto all = settings.configs.find(kAllBrokers);
-  if (all == settings.configs.end()) return {};
-  const auto wanted = all->second.find(metadata::kRightsConfig);
-  if (wanted == all->second.end()) return {};
-  const auto present = client::DescribeRightsMode(cluster);
-  if (present && metadata::ParseRightsMode(*present) >= metadata::ParseRightsMode(wanted->second))
-    return {};
-  const Status set = client::AlterConfigs(cluster, {}, {{wanted->first, wanted->second}}, false);
+Status CheckRightsMode(Cluster& cluster, const Settings& settings, const RestoreChoices& choices,
+                       Watcher& watcher) {
+  const auto wanted = StricterRightsMode(cluster, settings);
+  if (!wanted || *wanted != NameOf(metadata::RightsMode::kEnforce)) return {};
+  const Status tried = SetRightsMode(cluster, *wanted, /*dry_run=*/true);
+  if (!tried && tried.error().code != ErrorCode::kInvalidArgument) return tried;
+  KRONIKA_ASSIGN(const auto present, client::DescribeAclStore(cluster));
+  const client::LockoutRisk risk = client::RiskOfEnforcing(
+      present, settings.acls, cluster.options().security, tried.has_value());
+  if (risk == client::LockoutRisk::kNone) return {};
+  if (risk == client::LockoutRisk::kCertain && !choices.users_come_later) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "the source enforced ACLs, and `kronika rights enforce` would lock you out here, "
+                "also with its ACLs: connect as a super user or as a user with ALTER and "
+                "ALTER_CONFIGS on the cluster, or skip ACLs and the mode with --no-access");
+  }
+  watcher.Warn(
+      "the last step, `kronika rights enforce`, is refused unless you are a super user, or the "
+      "ACLs then give your principal and address ALTER and ALTER_CONFIGS on the cluster");
+  return {};
+}
+
+Status RestoreRightsMode(Cluster& cluster, const Settings& settings, const RestoreChoices& choices,
+                         Watcher& watcher) {
+  const auto wanted = StricterRightsMode(cluster, settings);
+  if (!wanted) return {};
+  const Status set = SetRightsMode(cluster, *wanted, /*dry_run=*/false);
   if (set) return set;
-  return Fail(set.error().code, fmt::format("everything is restored except the authorization mode, "
-                                            "which `kronika rights {}` sets: {}",
-                                            wanted->second, set.error().text));
+  const std::string text = fmt::format(
+      "everything is restored except the authorization mode, which `kronika rights {}` sets: {}",
+      *wanted, set.error().text);
+  if (!choices.users_come_later || set.error().code != ErrorCode::kInvalidArgument)
+    return Fail(set.error().code, text);
+  watcher.Warn(text);
+  return {};
 }
 
 }  // namespace kronika::backup

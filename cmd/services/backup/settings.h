@@ -4,6 +4,7 @@
 // first administrator keeps the password. So each step may be repeated.
 #pragma once
 
+#include "cmd/services/backup/choose.h"
 #include "cmd/services/backup/formats/contents.h"
 #include "cmd/services/backup/formats/watcher.h"
 
@@ -12,7 +13,13 @@ namespace kronika::backup {
 // All but the configs of groups (tenants.h) and the rights mode.
 Status RestoreSettings(client::Cluster& cluster, const Settings& settings, Watcher& watcher);
 // Last, because it may take rights from whoever restores. It never lowers the mode.
-Status RestoreRightsMode(client::Cluster& cluster, const Settings& settings);
+Status RestoreRightsMode(client::Cluster& cluster, const Settings& settings,
+                         const RestoreChoices& choices, Watcher& watcher);
+
+// kInvalidArgument, with the way out, if RestoreRightsMode() would be refused as a lockout. Warns if
+// that depends on what a client cannot know about itself.
+Status CheckRightsMode(client::Cluster& cluster, const Settings& settings,
+                       const RestoreChoices& choices, Watcher& watcher);
 
 // kDenied, with the way out, if RestoreSettings() could not restore users.
 Status CheckRightToRestoreUsers(client::Cluster& cluster);

@@ -66,6 +66,18 @@ class OpenCluster(CommandTest):
             self.assertIn("only a super user may restore", self.call(f"restore {self.folder}/backup {option}", user="alice", code=1))
         self.assertNotIn("orders", self.call("topic list"))
 
+    def test_a_restore_that_could_not_enforce_acls_creates_nothing(self):
+        folder = self.folder / "enforced"
+        for line in ("topic create prices -p 1", "rights enforce"):
+            self.call(line)
+        self.call(f"backup {folder}", listener="SASL_PLAINTEXT")  # which omits the users
+        for line in ("rights off", "topic delete prices --now"):
+            self.call(line)
+        for option in ("--dry-run", ""):
+            self.assertIn("would lock you out", self.call(f"restore {folder} {option}", user="alice", code=1))
+        self.assertNotIn("prices", self.call("topic list"))
+        self.call(f"restore {folder} --dry-run")
+
 
 class OneBroker(CommandTest):
     USERS = ("alice",)

@@ -1,6 +1,7 @@
 // A restore from a cluster's uploads: surveys, the choice of offsets, and the search for each log.
 #include "base/crc32c.h"
 #include "cmd/client/net/cluster.h"
+#include "cmd/services/backup/bucket/bucket_backup.h"
 #include "cmd/services/backup/bucket/group_offsets.h"
 #include "cmd/services/backup/bucket/known_surveys.h"
 #include "cmd/services/backup/bucket/recent_commits.h"
@@ -16,7 +17,7 @@ namespace {
 
 class BackupBucket : public BackupTest, public Bucket {
  public:
-  Status Put(const std::string&, Slices) override { return {}; }
+  Status Put(const std::string&, Slices) override { return put_; }
   Status Delete(const std::string&) override { return {}; }
   Result<Slice> Get(const std::string& key, ByteRange range) const override {
     ++requests_;
@@ -76,11 +77,22 @@ class BackupBucket : public BackupTest, public Bucket {
   }
 
   std::map<std::string, std::string> objects_;
+  Status put_;
   mutable int requests_ = 0;
   std::vector<std::string> keys_;
   wal::Catalog catalog_;
   wal::Extent next_{.folder = {Uuid{{1}}, Uuid{{2}}}};
 };
+
+TEST_F(BackupBucket, ADryRunFailsIfItMayNotWrite) {
+  client::Cluster unused(client::ClientOptions{});
+  const auto refusal = [&] { return TakeBackup(unused, *this, {.dry_run = true}, *this).error(); };
+  put_ = Fail(ErrorCode::kDenied, "read-only");
+  objects_["dry-run"] = "of an earlier one";
+  EXPECT_EQ(refusal().code, ErrorCode::kDenied);
+  objects_["manifest"] = "of a backup";
+  EXPECT_EQ(refusal().code, ErrorCode::kAlreadyExists);
+}
 
 TEST_F(BackupBucket, TheSampleOfASurveyIsReadAndWrittenAlike) {
   const auto decode = [](const std::string& text) {

@@ -1,8 +1,10 @@
 // The files of a backup: its manifest, its segments, and what a restore makes of them.
 #include "base/crc32c.h"
+#include "cmd/client/admin/lockout.h"
 #include "cmd/services/backup/formats/manifest.h"
 #include "cmd/services/backup/restore.h"
 #include "cmd/services/backup/restore_groups.h"
+#include "metadata/acl/acl_store.h"
 #include "metadata/configs/group_configs.h"
 #include "tests/unit/cmd/backup_world.h"
 
@@ -31,6 +33,22 @@ TEST_F(BackupFiles, AnApplicationNeedsItsInternalTopicsUnderTheirOwnNames) {
   EXPECT_EQ(warnings_, "");
   EXPECT_TRUE(is_loss({.topics = {{"in", "in"}}}));
   EXPECT_TRUE(is_loss({.topics = {{"in", "in"}, {changelog, "renamed"}}}));
+}
+
+TEST_F(BackupFiles, TheRestoredAclsDecideWhetherEnforcingLocksOut) {
+  using enum client::LockoutRisk;
+  const client::Security alice{.login = client::Login{.mechanism = "PLAIN", .user = "alice"}};
+  const auto risk = [&](const char* principal, const char* host, bool is_super_user) {
+    const metadata::Acl acl{.type = metadata::ResourceType::kCluster,
+                            .name = "kafka-cluster",
+                            .principal = principal,
+                            .host = host};
+    return client::RiskOfEnforcing({}, {acl}, alice, is_super_user);
+  };
+  EXPECT_EQ(risk("User:alice", "*", false), kNone);
+  EXPECT_EQ(risk("User:bob", "*", true), kNone);
+  EXPECT_EQ(risk("User:bob", "*", false), kCertain);
+  EXPECT_EQ(risk("User:alice", "10.0.0.0/8", false), kPossible);
 }
 
 TEST_F(BackupFiles, TheSampleOfFormat1IsReadAndWrittenAlike) {

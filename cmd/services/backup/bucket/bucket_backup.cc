@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::size_t kObjectBytes = 32 << 20;
 constexpr auto kManifestKey = "manifest";
+constexpr auto kDryRunKey = "dry-run";
 
 // The objects that this run has written, or may have.
 class WrittenObjects final : public LogStore {
@@ -102,17 +103,30 @@ RemoteLog SegmentsIn(const Bucket& bucket, const std::string& folder, const Stor
   }};
 }
 
-}  // namespace
-
-Result<Outcomes> TakeBackup(client::Cluster& cluster, Bucket& bucket, const BackupTask& task,
-                            Watcher& watcher) {
-  KRONIKA_ASSIGN(const bool used, bucket.HasAny(""));
-  if (used) {
+Status CheckPrefixIsEmpty(const Bucket& bucket) {
+  return bucket.ForEach("", [&](const ListedObject& object) -> Status {
+    if (object.key == kDryRunKey) return {};
     return Fail(
         ErrorCode::kAlreadyExists,
         "the prefix is not empty, and a backup never overwrites objects: specify a new prefix",
         bucket.location());
-  }
+  });
+}
+
+// A backup needs no permission to delete, so the object may stay.
+Status TryWriting(Bucket& bucket, Watcher& watcher) {
+  KRONIKA_TRY(bucket.Put(kDryRunKey, {Slice::CopyOf("Written by kronika backup --dry-run.\n")}));
+  if (const Status deleted = bucket.Delete(kDryRunKey); !deleted)
+    watcher.Warn("the dry run's test object stays in the bucket: " + deleted.error().Describe());
+  return {};
+}
+
+}  // namespace
+
+Result<Outcomes> TakeBackup(client::Cluster& cluster, Bucket& bucket, const BackupTask& task,
+                            Watcher& watcher) {
+  KRONIKA_TRY(CheckPrefixIsEmpty(bucket));
+  if (task.dry_run) KRONIKA_TRY(TryWriting(bucket, watcher));
   if (task.dry_run) return PlanBackup(cluster, task.scope, watcher);
   KRONIKA_ASSIGN(auto survey, SurveyCluster(cluster, task.scope, watcher));
   WrittenObjects objects(bucket);

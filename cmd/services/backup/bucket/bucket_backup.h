@@ -9,7 +9,7 @@
 
 namespace kronika::backup {
 
-// The task's folder is not looked at.
+// The task's folder is not looked at. A dry run writes one object, and deletes it again.
 Result<Outcomes> TakeBackup(client::Cluster& cluster, Bucket& bucket, const BackupTask& task,
                             Watcher& watcher);
 
