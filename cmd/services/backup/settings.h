@@ -16,8 +16,8 @@ Status RestoreSettings(client::Cluster& cluster, const Settings& settings, Watch
 Status RestoreRightsMode(client::Cluster& cluster, const Settings& settings,
                          const RestoreChoices& choices, Watcher& watcher);
 
-// kInvalidArgument, with the way out, if RestoreRightsMode() would be refused as a lockout. Warns if
-// that depends on what a client cannot know about itself.
+// kInvalidArgument, with the way out, if RestoreRightsMode() would be refused as a lockout. Warns
+// if that depends on what a client cannot know about itself.
 Status CheckRightsMode(client::Cluster& cluster, const Settings& settings,
                        const RestoreChoices& choices, Watcher& watcher);
 

@@ -162,7 +162,7 @@ void WarnIfSchemasAreLeftOut(Cluster& cluster, Watcher& watcher) {
   watcher.Warn(SchemasLeftOutText());
 }
 
-// A restore could not tell that the backup lacks an application's internal topics.
+// A restore could not detect that the backup lacks an application's internal topics.
 Status CheckStreamsStateIsIncluded(Cluster& cluster, const SurveyScope& scope,
                                    const GroupOffsets& groups, Watcher& watcher) {
   if (scope.topics.empty() || groups.empty()) return {};
