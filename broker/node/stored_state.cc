@@ -6,6 +6,7 @@
 
 #include "broker/membership/broker_lifecycle.h"
 #include "broker/replicas/checkpointer.h"
+#include "broker/replicas/folders/folder_table.h"
 #include "metadata/image/directory_claim.h"
 #include "raft/group/journal_log_store.h"
 
@@ -195,7 +196,8 @@ void StoredState::CheckFolders(Files& segment_files, Callback<void> done) {
   }
   const auto has_segments = [](const auto& item) { return !item.second.segments.empty(); };
   const auto may_have_left_folder = [](const auto& item) { return item.second.removed; };
-  if (std::ranges::none_of(replicas_.manifests, has_segments) &&
+  const bool may_salvage = image_ && BeginsGeneration(*image_->image);
+  if (!may_salvage && std::ranges::none_of(replicas_.manifests, has_segments) &&
       std::ranges::none_of(replicas_.journal, may_have_left_folder))
     return done({});
   segment_files.List("", [this, expected = std::move(expected),

@@ -1,6 +1,6 @@
 // Keeps the files of the replicas that a recovery replaces (disks/salvage.h). Fenced ones are moved
 // aside here. Open ones write out their committed records, and are moved when they are closed, by
-// replicas/folders/folder_table.h.
+// replicas/folders/folder_table.h, or after a crash by the next start (replicas/start/recovery.h).
 //
 // On a frozen shard's loop, before the generation's first image is installed. So no crash lets a
 // successor clear such a folder.

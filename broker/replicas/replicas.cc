@@ -290,7 +290,8 @@ void Replicas::Review(GroupId id) {
 }
 
 bool Replicas::CreationsPending() const {
-  return removals_pending_ > 0 || environment_.groups.CreationsPending();
+  return removals_pending_ > 0 || folders_.HoldsCheckpoints() ||
+         environment_.groups.CreationsPending();
 }
 
 bool Replicas::Expects(GroupId group, Incarnation incarnation) const {

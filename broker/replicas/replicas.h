@@ -138,6 +138,7 @@ class Replicas final : public Partitions, public metadata::Observer {
   bool disk_low() const { return environment_.disk && environment_.disk->low(); }
   // Some replica's creation or removal is not in the journal yet: metadata must not be checkpointed
   // past its record (SAFETY A3), or the next life would find one that the image does not know.
+  // The removals of a recovery include the renames of their folders.
   bool CreationsPending() const;
 
  private:

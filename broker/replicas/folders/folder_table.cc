@@ -17,18 +17,27 @@ constexpr Duration kRetireRetryPause = std::chrono::seconds(1);
 
 }  // namespace
 
-// After a crash, a shard may start with the generation's first image (recovery/next_image.h).
+bool BeginsGeneration(const metadata::Image& image) {
+  return image.generation > Generation{1} &&
+         image.applied.value == image.metadata_group.metadata_index + 1;
+}
+
+// After a crash, a shard may start with the generation's first image.
 void FolderTable::OnImage(const metadata::Image& image) {
-  const bool is_first = image.generation > Generation{1} &&
-                        image.applied.value == image.metadata_group.metadata_index + 1;
   const Generation before = std::exchange(generation_, image.generation);
-  is_recovery_ = is_first || (before != Generation{0} && before != generation_);
+  is_recovery_ = BeginsGeneration(image) || (before != Generation{0} && before != generation_);
 }
 
 std::string FolderTable::BeginRetiring(const std::string& folder, GroupId group) {
   owners_.MarkRetiring(folder);
   if (!is_recovery_) return "";
+  salvages_begun_ = scope_.Now();
   return (salvages_[folder] = Salvage::Of(folder, group, generation_)).name;
+}
+
+// A disk that refuses a rename for good must not make the journal fill up.
+bool FolderTable::HoldsCheckpoints() const {
+  return !salvages_.empty() && scope_.Now() < salvages_begun_ + kRetireRetryMax;
 }
 
 void FolderTable::Retire(const std::string& folder, GroupId group,

@@ -26,6 +26,9 @@ namespace kronika::broker {
 
 class ShardDirs;
 
+// Whether this is the image that a recovery has installed (recovery/next_image.h).
+bool BeginsGeneration(const metadata::Image& image);
+
 class FolderTable {
  public:
   // It has the folder released in FolderOwners, and then notifies whoever may wait for it.
@@ -58,6 +61,9 @@ class FolderTable {
   // In the turn in which the group's replica is removed. If that is a recovery's doing, Retire()
   // keeps the files in a salvage folder, whose name this returns. Otherwise it is empty.
   std::string BeginRetiring(const std::string& folder, GroupId group);
+  // Whether a recovery's renames are under way. Checkpoints wait for them, because a start resumes
+  // them only from the generation's first image and from successors without a checkpoint.
+  bool HoldsCheckpoints() const;
   // Puts the folder aside for removal once `in_use` has expired, and then calls `on_retired`.
   void Retire(const std::string& folder, GroupId group, const std::weak_ptr<const void>& in_use);
 
@@ -76,6 +82,7 @@ class FolderTable {
   Generation generation_{0};                          // of the last image; 0: there was none
   bool is_recovery_ = false;                          // that image begins its generation
   std::map<std::string, Salvage> salvages_;           // by folder, until it is released
+  Instant salvages_begun_ = {};
   Scope scope_;
 };
 

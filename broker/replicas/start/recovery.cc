@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <set>
 
+#include "broker/disks/salvage.h"
+#include "broker/replicas/folders/folder_table.h"
 #include "broker/replicas/start/group_start.h"
 #include "metadata/image/directory_claim.h"
 #include "raft/group/replica_record.h"
@@ -162,6 +164,35 @@ std::map<std::string, GroupId> FoldersOfRemoved(const RecoveredReplicas& held,
   return out;
 }
 
+// The journal gets a recovery's removal of a replica together with the creation of its successor.
+// A crash before the folder's rename would leave the files to the successor, which clears them. It
+// needs none of them until it has a checkpoint or an install, and neither precedes the rename.
+std::map<std::string, GroupId> FoldersToSalvage(const RecoveredReplicas& held,
+                                                const metadata::Image& image) {
+  std::map<std::string, GroupId> out;
+  if (!BeginsGeneration(image) || !held.folders) return out;
+  const auto is_of_recovery = [&](Incarnation incarnation) {
+    return incarnation.value >= image.metadata_group.metadata_index;
+  };
+  for (const auto& [id, journal] : held.journal) {
+    const metadata::PartitionRef place = image.FindGroup(id);
+    if (!place || !journal.created || journal.installed) continue;
+    if (!is_of_recovery(journal.created->self.incarnation)) continue;
+    const auto stored = held.manifests.find(id);
+    if (stored != held.manifests.end() && is_of_recovery(stored->second.incarnation)) continue;
+    const Salvage salvage =
+        Salvage::Of(wal::PartitionDirectory(place.topic->FolderPrefix(), place.partition->number),
+                    id, image.generation);
+    if (held.folders->contains(salvage.folder) && !held.folders->contains(salvage.name))
+      out.emplace(salvage.folder, id);
+  }
+  for (const auto& [id, manifest] : held.manifests) {
+    const auto found = out.find(manifest.directory);
+    if (found != out.end() && found->second != id) out.erase(found);
+  }
+  return out;
+}
+
 // A group that is newer than the image may have taken over any folder name. Without a manifest,
 // its files matter only if they came with an install, or if it is fenced.
 bool MayHaveFilesInUnknownFolder(const Recovery& recovery, const metadata::Image& image) {
@@ -197,7 +228,11 @@ Recovery Recover(RecoveredReplicas& held, const metadata::Image& image, BrokerId
     if (index > image.applied && !has_successor) held.journal[id].removed = true;
   }
   const auto left_behind = FoldersOfRemoved(held, image);
+  const auto to_salvage = FoldersToSalvage(held, image);
   for (const GroupId id : GroupsWithTraces(held)) Judge(id, held, out);
+  for (const auto& [folder, id] : to_salvage) {
+    if (out.restart.contains(id)) out.forget[id] = folder;
+  }
   if (!MayHaveFilesInUnknownFolder(out, image)) {
     for (const auto& [folder, id] : left_behind) out.forget.emplace(id, folder);
   }

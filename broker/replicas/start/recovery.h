@@ -65,7 +65,8 @@ struct Recovery {
   // Those of `fence` that the next start judges anew, each with the manifest to store for that. The
   // journal keeps their entries, but not their term and vote.
   std::map<GroupId, wal::Manifest> awaits_files;
-  // What the store still holds of replicas that are no more. A folder is named if it goes, too.
+  // What the store still holds of replicas that are no more. A folder is named if it goes, too;
+  // with the first image of a generation it becomes a salvage folder.
   std::map<GroupId, std::string> forget;
   std::vector<GroupId> forget_fences;  // of replicas that a later one succeeded
 };

@@ -61,6 +61,24 @@ TEST_F(FolderTableTest, OnlyARecoveryKeepsTheFilesOfARemovedReplica) {
   EXPECT_FALSE(remove("t-1", 1002));
 }
 
+TEST_F(FolderTableTest, CheckpointsWaitForTheRenameOfARecoveryButNotForEver) {
+  metadata::Image image;
+  image.generation = {2};
+  image.metadata_group.metadata_index = 1000;
+  image.applied = {1001};
+  folders_.OnImage(image);
+  disk_.WriteAll("t-0/file", "");
+  folders_.BeginRetiring("t-0", kGroup);
+  EXPECT_TRUE(folders_.HoldsCheckpoints());
+  folders_.Retire("t-0", kGroup, {});
+  scheduler_.RunFor(std::chrono::seconds(5));
+  EXPECT_FALSE(folders_.HoldsCheckpoints());
+  folders_.BeginRetiring("t-1", kGroup);
+  EXPECT_TRUE(folders_.HoldsCheckpoints());
+  scheduler_.RunFor(std::chrono::minutes(2));
+  EXPECT_FALSE(folders_.HoldsCheckpoints());
+}
+
 TEST_F(FolderTableTest, AFolderThatRetiresIsNotRetiredAgainByItsGroupsNextReplica) {
   EXPECT_TRUE(owners_.Acquire("t-0", kGroup));
   EXPECT_TRUE(owners_.Owns(kGroup, "t-0"));

@@ -266,6 +266,32 @@ TEST(Recovery, EachRow) {
   }
 }
 
+TEST(Recovery, AFolderThatARecoveryHadNotRenamedYetIsNotLeftToTheSuccessor) {
+  metadata::Image image = *ImageWithTopic();
+  image.generation = {2};
+  image.metadata_group.metadata_index = 5;
+  const auto outcome = [&](const std::function<void(RecoveredReplicas&)>& hold) {
+    RecoveredReplicas disk{.carried_out = Index{4}, .metadata_last = Index{6}};
+    disk.journal[kGroup] = Created(6);
+    disk.folders = std::set<std::string>{"t-0"};
+    hold(disk);
+    const Recovery recovery = Recover(disk, image, BrokerId{1}, Directory(1));
+    EXPECT_TRUE(recovery.restart.contains(kGroup));
+    return recovery.forget.contains(kGroup) ? recovery.forget.at(kGroup) : "";
+  };
+  EXPECT_EQ(outcome([](auto&) {}), "t-0");
+  EXPECT_EQ(outcome([](auto& disk) { disk.manifests[kGroup] = Checkpoint(3, 10); }), "t-0");
+
+  EXPECT_EQ(outcome([](auto& disk) { disk.folders->insert("t-0.1.2-salvage"); }), "");
+  EXPECT_EQ(outcome([](auto& disk) { disk.manifests[kGroup] = Checkpoint(6, 10); }), "");
+  EXPECT_EQ(outcome([](auto& disk) { disk.manifests[GroupId{2}] = Checkpoint(9, 10); }), "");
+  EXPECT_EQ(outcome([](auto& disk) { disk.journal[kGroup] = Created(3); }), "");
+  const raft::Installed installed{.start = {Index{20}, Term{3}, {}}};
+  EXPECT_EQ(outcome([&](auto& disk) { disk.journal[kGroup].installed = installed; }), "");
+  image.applied = {7};
+  EXPECT_EQ(outcome([](auto&) {}), "");
+}
+
 // What a directory that took this one's place is to hold is not missing here.
 TEST(Recovery, NothingIsMissingInAnotherDirectory) {
   RecoveredReplicas disk{.carried_out = Index{6}, .metadata_last = Index{6}};
