@@ -98,6 +98,21 @@ std::vector<std::string> PartitionsThatAre(const RecoveryPlan& plan, Kind kind) 
   return PartitionsWhere(plan, [kind](const GroupFate& fate) { return fate.kind == kind; });
 }
 
+std::vector<std::string> PartitionsWithOpenTransactions(const RecoveryPlan& plan) {
+  return PartitionsWhere(plan, [](const GroupFate& fate) { return fate.open_transactions > 0; });
+}
+
+// A transaction that is open in a whole partition may have lost its records in another one.
+std::vector<std::string> NotesOnTransactions(const RecoveryPlan& plan) {
+  const auto may_lose = [](const GroupFate& fate) { return fate.kind != Kind::kWhole; };
+  const std::string open = FirstNames(PartitionsWithOpenTransactions(plan));
+  if (open.empty() || PartitionsWhere(plan, may_lose).empty()) return {};
+  return {fmt::format(
+      "Transactions are open in {}. They are in doubt: a producer that is running or resumes one "
+      "could commit it without its lost records. Stop all transactional producers first.",
+      open)};
+}
+
 std::vector<std::string> OfflineDirsOf(const RecoveryPlan& plan) {
   std::vector<std::string> out;
   std::ranges::transform(plan.offline, std::back_inserter(out), NameOfOfflineDir);
@@ -189,6 +204,7 @@ std::vector<std::string> NotesOn(const RecoveryPlan& plan) {
        })));
   note("These topics are not in the newest surviving metadata, and will be moved aside",
        FirstNames(plan.forgotten_topics));
+  std::ranges::move(NotesOnTransactions(plan), std::back_inserter(out));
   return out;
 }
 
@@ -264,11 +280,12 @@ std::string OutcomeOf(const RecoveryPlan& plan) {
         "\nNothing is deleted from the bucket, and uploads may wait, until you run `kronika "
         "storage claim --own-only`.";
   }
-  auto open = PartitionsWhere(plan, [](const auto& fate) { return fate.open_transactions > 0; });
+  auto open = PartitionsWithOpenTransactions(plan);
   if (!open.empty()) {
     out += "\nTransactions were open in " + FirstNames(std::move(open)) +
-           ". A transaction that its coordinator no longer knows blocks read_committed consumers; "
-           "find it with `kronika txn hanging`.";
+           ". Before producers start, end each that `kronika txn list` shows as Ongoing with "
+           "`kronika txn abort ID`, which fences its producer. One that its coordinator no longer "
+           "knows blocks read_committed consumers; find it with `kronika txn hanging`.";
   }
   return out;
 }

@@ -306,6 +306,7 @@ class Transactions(Recovery, ChaosTest):
         survivor = 2 - coordinator
         self.cluster.kill(coordinator - 1)
         self.wait_until_asked(survivor)
+        self.assertIn("Transactions are open in orders-0. They are in doubt", "".join(self.dry_run(survivor)["notes"]))
         self.recover((survivor,), typed=f"give up {coordinator}\n")
         wait_for(lambda: self.all_led("orders", survivor) and self.all_led("__transaction_state", survivor), 30, "the survivor leads")
         stepped.Producer([at[survivor]], "later").write("orders", "k", "behind").end(commit=True).await_markers()
