@@ -11,6 +11,9 @@
 #include "base/text/split.h"
 #include "cmd/cli/terminal/output.h"
 #include "config/parts.h"
+#include "metadata/acl/caller.h"
+#include "metadata/configs/topic_configs.h"
+#include "metadata/controller/topic_rules.h"
 
 namespace kronika::cmd::container {
 namespace {
@@ -26,14 +29,28 @@ std::optional<client::NewTopic> ParseInitialTopic(std::string_view entry) {
   };
   client::NewTopic topic;
   topic.name = field();
+  if (metadata::CheckTopicName(metadata::Image(), topic.name)) return std::nullopt;
   topic.partitions = count();
   const std::int32_t replicas = count();
   if (topic.partitions == 0 || replicas == 0 || !std::in_range<std::int16_t>(replicas))
     return std::nullopt;
   topic.replication_factor = static_cast<std::int16_t>(replicas);
-  if (const auto policy = field(); !policy.empty())
-    topic.configs.emplace_back("cleanup.policy", policy);
+  const std::string_view policy = field();
+  if (policy.empty()) return topic;
+  const metadata::ConfigDefinition& definition = *metadata::FindTopicConfig("cleanup.policy");
+  if (!metadata::CheckConfig(definition, metadata::NormalConfigValue(definition, policy)))
+    return std::nullopt;
+  topic.configs.emplace_back("cleanup.policy", policy);
   return topic;
+}
+
+// An existing cluster may have the topics already, and has to survive an upgrade of the image.
+void RefuseOrSkipTopics(std::string_view why, Settings& settings,
+                        const Surroundings& surroundings) {
+  const std::string text =
+      fmt::format("{}. Correct or remove it; `kronika topic create` can create any topic", why);
+  if (surroundings.IsFirstStart()) return settings.Refuse(kTopicsVariable, text);
+  settings.notes.push_back(fmt::format("warning: {}: {}", kTopicsVariable, text));
 }
 
 std::optional<HostPort> FindPlaintextListener(const Settings& settings) {
@@ -67,9 +84,7 @@ InitialTopics TakeInitialTopics(Settings& settings, const Surroundings& surround
   const auto broker = FindPlaintextListener(settings);
   if (!broker) {
     settings.origins.erase("create.topics");
-    settings.notes.push_back(fmt::format(
-        "warning: {} has no effect without a PLAINTEXT listener; use `kronika topic create`",
-        kTopicsVariable));
+    RefuseOrSkipTopics("it has no effect without a PLAINTEXT listener", settings, surroundings);
     return {};
   }
   for (char& letter : text) {
@@ -82,12 +97,21 @@ InitialTopics TakeInitialTopics(Settings& settings, const Surroundings& surround
     if (auto topic = ParseInitialTopic(entry)) {
       out.topics.push_back(std::move(*topic));
     } else {
-      settings.notes.push_back(
-          fmt::format("warning: {}: skipping {:?}, which is not NAME:PARTITIONS:REPLICAS[:POLICY]",
-                      kTopicsVariable, entry));
+      RefuseOrSkipTopics(
+          fmt::format("cannot create {:?}, which is not NAME:PARTITIONS:REPLICAS[:POLICY]", entry),
+          settings, surroundings);
     }
   }
   return out;
+}
+
+void CheckMayCreateTopics(const std::vector<std::string>& super_users, Settings& settings,
+                          const Surroundings& surroundings) {
+  if (!surroundings.IsFirstStart() || std::ranges::contains(super_users, metadata::kAnonymous))
+    return;
+  settings.Refuse(kTopicsVariable,
+                  "the authorizer would deny the anonymous client that creates the topics. Remove "
+                  "the variable, and use `kronika topic create` as a super user");
 }
 
 void CreateInitialTopics(const InitialTopics& initial, std::size_t brokers) {

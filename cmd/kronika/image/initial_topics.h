@@ -1,7 +1,10 @@
 // The topics of KAFKA_CREATE_TOPICS, which wurstmeister's image creates at every start if they are
-// missing. As there, a topic that cannot be created is logged, and does not stop the broker.
+// missing. That image goes through ZooKeeper and a shell, so it needs no listener or rights, and
+// an entry may hold options. What cannot work here refuses the first start, since producers would
+// create those topics with the defaults. As there, a topic that the cluster rejects is logged.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "cmd/client/admin/admin.h"
@@ -16,6 +19,9 @@ struct InitialTopics {
 
 // Reads NAME:PARTITIONS:REPLICAS[:CLEANUP_POLICY],... Pure.
 InitialTopics TakeInitialTopics(Settings& settings, const Surroundings& surroundings);
+// For a broker that enforces ACLs, of which a new cluster has none. Pure.
+void CheckMayCreateTopics(const std::vector<std::string>& super_users, Settings& settings,
+                          const Surroundings& surroundings);
 // Blocks, and logs each result. It waits up to a minute for `brokers` brokers to be available.
 void CreateInitialTopics(const InitialTopics& initial, std::size_t brokers);
 

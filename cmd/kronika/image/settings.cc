@@ -66,6 +66,11 @@ SecurityProtocol ProtocolInMap(const std::string& map, std::string_view listener
 
 }  // namespace
 
+bool Surroundings::IsFirstStart() const {
+  const auto identity = read_file(data_dir + "/identity");
+  return !identity && identity.error().code == ErrorCode::kNotFound;
+}
+
 std::string Surroundings::VariableOr(const std::string& variable, std::string otherwise) const {
   const auto found = environment.find(variable);
   return found == environment.end() ? std::move(otherwise) : found->second;

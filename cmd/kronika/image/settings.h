@@ -29,6 +29,8 @@ struct Surroundings {
   std::string peer_listener = {};  // of a single broker without a controller listener
 
   std::string VariableOr(const std::string& variable, std::string otherwise) const;
+  // No broker has run in the data directory yet.
+  bool IsFirstStart() const;
 };
 
 // A broker that was configured for ZooKeeper, as zookeeper_claim.h needs to know it.

@@ -98,8 +98,7 @@ bool RestrictsClients(const Settings& settings, const std::string& name) {
 void ReportVariables(Settings& settings, const Surroundings& surroundings) {
   config::Properties used = settings.origins;
   const auto translated = config::FromServerProperties(settings.properties);
-  const auto identity = surroundings.read_file(surroundings.data_dir + "/identity");
-  const bool is_new = !identity && identity.error().code == ErrorCode::kNotFound;
+  const bool is_new = surroundings.IsFirstStart();
   for (const auto& [name, why] : translated.ignored) {
     const bool is_protective = translated.lost_protections.contains(name);
     if (RestrictsClients(settings, name)) {
@@ -201,6 +200,8 @@ StartPlan PlanStart(Settings settings, const Surroundings& surroundings) {
   AddImageDefaults(settings, surroundings, plan.access.enforces_acls);
 
   config::CheckReport report = CheckAsBroker(settings, surroundings);
+  if (plan.access.enforces_acls && report.problems.empty() && !plan.topics.topics.empty())
+    CheckMayCreateTopics(report.options.super_users, settings, surroundings);
   for (const Error& error : report.problems) {
     const std::string subject = error.text.substr(0, error.text.find(':'));
     settings.problems.push_back(surroundings.environment.contains(error.where)

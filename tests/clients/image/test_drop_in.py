@@ -51,14 +51,15 @@ class Entrypoint(unittest.TestCase):
     def test_wurstmeister_addresses_and_topics(self):
         service, published = Service(self), free_port()
         address = variables(host_name="127.0.0.1", port=service.port) | {"HOSTNAME_COMMAND": "echo localhost"}
-        topics = variables(create_topics="prices:3:1:compact,delete\n plain:2:1\nbad:x:1\nlarge:1:3\n", create_topics_separator="$'\n'")
+        topics = variables(create_topics="prices:3:1:compact,delete\n plain:2:1\nlarge:1:3\n", create_topics_separator="$'\n'")
         elsewhere = variables(advertised_port="_{PORT_COMMAND}") | {"PORT_COMMAND": f"echo {published}"}
         with service.start(address | topics | elsewhere, "start-kafka.sh") as broker:
             wait_for_log(broker, READY)
-            for line in (f"advertising PLAINTEXT://localhost:{published} ", 'skipping "bad:x:1"', "topic large was not created"):
+            for line in (f"advertising PLAINTEXT://localhost:{published} ", "topic large was not created"):
                 self.assertIn(line, broker.output())
-        with service.start(address | variables(create_topics="plain:5:1, later:4:1")) as broker:
+        with service.start(address | variables(create_topics="plain:5:1,bad:x:1, later:4:1")) as broker:
             wait_for_log(broker, READY)
+            self.assertIn('cannot create "bad:x:1"', broker.output())
             self.assertIn("compact,delete", service.kronika("topic", "describe", "prices"))
             listed = json.loads(service.kronika("topic", "list", "--format", "json"))
             self.assertEqual({"prices": 3, "plain": 2, "later": 4}, {each["name"]: each["partitions"] for each in listed})

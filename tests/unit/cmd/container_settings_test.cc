@@ -186,6 +186,23 @@ TEST(ContainerSettings, FirstUsersGetNoAclsAndCannotBeChangedSilently) {
   EXPECT_FALSE(CheckAccessUnchanged({.passwords = {}, .enforces_acls = true}, identity));
 }
 
+TEST(ContainerSettings, InitialTopicsThatCannotBeCreatedRefuseOnlyTheFirstStart) {
+  const std::string acls = "\nKAFKA_AUTHORIZER_CLASS_NAME=kafka.security.authorizer.AclAuthorizer";
+  const std::string sasl = "\nKAFKA_LISTENERS=SASL_PLAINTEXT://:1";
+  const auto is_refused = [](const std::string& value, const config::Properties& files = {}) {
+    return AsLines(PlanOf("KAFKA_CREATE_TOPICS=" + value, files).problems)
+        .contains("KAFKA_CREATE_TOPICS: ");
+  };
+  for (const std::string& value : std::vector<std::string>{
+           "a:x:1", "a:1:1 --config=retention.ms=-1", "a:1:1:compact --config=retention.ms=-1",
+           "$NAME:1:1", "a:1:1" + sasl, "a:1:1" + acls + "\nKAFKA_SUPER_USERS=User:admin"}) {
+    EXPECT_TRUE(is_refused(value)) << value;
+    EXPECT_FALSE(is_refused(value, {{"/d/identity", ""}})) << value;
+  }
+  EXPECT_FALSE(is_refused("a:1:1:compact, b:2:1"));
+  EXPECT_FALSE(is_refused("a:1:1" + acls + "\nKAFKA_SUPER_USERS=User:ANONYMOUS"));
+}
+
 TEST(ContainerSettings, DataGoesToAMountedDirectory) {
   const auto chosen = [](const std::string& mount) {
     return ChooseVolume({.own = "/none/own",
