@@ -45,7 +45,8 @@ ShareLog ReplicaShares::log() const {
           .high_watermark = log_.high_watermark(),
           .delivery_headers = log_.settings().delivery_headers,
           .restoring = log_.settings().restoring || IsOpenMirror(log_),
-          .local_start = log_.local_start_offset()};
+          .local_start = log_.local_start_offset(),
+          .mirroring = IsOpenMirror(log_)};
 }
 
 Index ReplicaShares::applied() const {

@@ -64,6 +64,7 @@ struct ShareLog {
   bool delivery_headers = false;
   bool restoring = false;        // or it is a mirror that has not ended
   std::int64_t local_start = 0;  // records below it are read from the bucket
+  bool mirroring = false;        // it is such a mirror
   std::int64_t ReadableEnd(bool read_committed) const {
     return read_committed ? last_stable_offset : high_watermark;
   }

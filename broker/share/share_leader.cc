@@ -71,6 +71,12 @@ bool ShareLeader::HasRoomFor(const std::string& group) const {
   return state.groups().size() + coming < kGroupsMax;
 }
 
+const char* ShareLeader::WhyUnavailable() const {
+  return host_.log().mirroring
+             ? "the topic is a read-only mirror; share groups can read it once the mirror has ended"
+             : "the topic is being restored";
+}
+
 void ShareLeader::Open(const std::string& group, const AskCoordinator& ask, ShareDone done) {
   // `latest` would be fixed in a log that is half filled.
   if (host_.log().restoring) return done(KafkaError::kOffsetNotAvailable);

@@ -38,8 +38,10 @@ class ShareLeader final : public ShareOffsets {
   // Null: the group has to be opened first.
   SharePartition* Find(const std::string& group);
   // `ask` is called inside the call, or not at all. After kNone, Find is worth trying again.
-  // kPolicyViolation: there are kGroupsMax groups. kOffsetNotAvailable: a restore is under way.
+  // kPolicyViolation: there are kGroupsMax groups. kOffsetNotAvailable: see WhyUnavailable().
   void Open(const std::string& group, const AskCoordinator& ask, ShareDone done);
+  // Why Open() fails with kOffsetNotAvailable now, for the consumer. The text is a literal.
+  const char* WhyUnavailable() const;
 
   Mark Now() const { return {host_.term(), host_.last_sent()}; }
   // Whether an entry was committed that left after `mark`: a quorum has confirmed the leader since.

@@ -17,14 +17,14 @@ constexpr ShareError kShareUnopened{KafkaError::kOffsetNotAvailable,
                                     "the share group's start offset is not committed yet; retry"};
 
 // Java's consumer throws at most other codes.
-ShareError ErrorOfOpening(KafkaError error) {
+ShareError ErrorOfOpening(KafkaError error, const char* why_unavailable) {
   if (error == KafkaError::kNone || error == KafkaError::kNotLeaderOrFollower) return {};
   if (error == KafkaError::kPolicyViolation) {
     return {KafkaError::kUnknownServerError,
             "this partition has reached its limit of 1,000 share groups: delete unused groups"};
   }
   return {KafkaError::kOffsetNotAvailable, error == KafkaError::kOffsetNotAvailable
-                                               ? "the topic is being restored"
+                                               ? why_unavailable
                                                : "the group coordinator has not confirmed that the "
                                                  "share group subscribes to this partition; retry"};
 }
@@ -95,9 +95,10 @@ SharePartition* ShardShareFetch::FindOrOpen(Target& target, ShareLeader& leader)
   const auto ask = [&](ShareOpeningDone done) {
     shard_.AskCoordinator(request_.group, target.id, std::move(done));
   };
-  leader.Open(request_.group, ask, lifetime_.Guard([this, &target](KafkaError error) {
+  const char* why = leader.WhyUnavailable();
+  leader.Open(request_.group, ask, lifetime_.Guard([this, &target, why](KafkaError error) {
     target.opening = false;
-    target.error = ErrorOfOpening(error);
+    target.error = ErrorOfOpening(error, why);
     if (error != KafkaError::kNone)
       target.find_again_at = shard_.loop().Now() + kFindShareAgainAfter;
     Wake();

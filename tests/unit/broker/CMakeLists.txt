@@ -43,7 +43,7 @@ kronika_test(unit_broker UNIT unit_broker_replicas replicas/checkpoint_pace_test
   tiering/reads_test.cc tiering/upkeep_test.cc tiering/deletion_conditions_test.cc replicas/checkpointer_test.cc node/stored_state_test.cc
   scrub/fence_check_test.cc scrub/messages_test.cc scrub/replica_comparison_test.cc scrub/state_comparison_test.cc
   scrub/scrub_progress_test.cc tiering/shared_slots_test.cc
-  share/share_leader_test.cc share/share_state_test.cc share/deletion_conditions_test.cc scrub/segment_repairs_test.cc
+  share/share_leader_test.cc share/share_state_test.cc share/deletion_conditions_test.cc share/incomplete_log_test.cc scrub/segment_repairs_test.cc
   shard/count_change_test.cc shard/journal_set_test.cc shard/remote_kv_test.cc replicas/removal_notes_test.cc replicas/start_plan_test.cc
   shard/local_disk_test.cc)
 kronika_test(unit_broker UNIT unit_broker_disks disks/placements_test.cc disks/folder_move_test.cc

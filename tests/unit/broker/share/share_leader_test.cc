@@ -417,14 +417,6 @@ TEST_F(ShareLeaderTest, ALetterWhoseRecordIsLostHoldsUpNoOther) {
   EXPECT_EQ(Lag(), 1);
 }
 
-TEST_F(ShareLeaderTest, NoUnknownGroupIsServedAndNoneDuringARestore) {
-  EXPECT_EQ(leader_->Find(group_), nullptr);
-  Open();
-  host_.offsets.restoring = true;
-  FailOver();
-  EXPECT_EQ(leader_->Find(group_), nullptr);
-}
-
 TEST_F(ShareLeaderTest, ASecondOpeningWaitsForTheCommitOfTheFirst) {
   BeginToOpen();
   const Outcome second = NoOutcome();
