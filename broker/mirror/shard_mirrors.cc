@@ -6,6 +6,7 @@
 
 #include "base/steps.h"
 #include "broker/mirror/broker_mirrors.h"
+#include "broker/mirror/streams_topics.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/configs/topic_configs.h"
 #include "metadata/image/mirror_lookup.h"
@@ -35,12 +36,12 @@ PartitionCopy::Environment EnvironmentOfCopies(const ShardMirrors::Environment& 
   return {shard.loop, find_log, retention_ms};
 }
 
-MirrorPartitionReport ReportOfMirrorLog(const PartitionStatus& status,
+MirrorPartitionReport ReportOfMirrorLog(const metadata::Topic& topic, const PartitionStatus& status,
                                         const MirrorPosition& position) {
   return {.leader_epoch = status.leader_epoch,
           .copied_end = std::min(position.copied_end, status.high_watermark),
           .stable_offset = status.last_stable_offset,
-          .lost_records = position.lost_records,
+          .lost_records = IsPurgedOnlyByStreams(topic) ? 0 : position.lost_records,
           .ended = position.ended,
           .stop = position.stop,
           .problem = position.stop_text};
@@ -188,7 +189,7 @@ void ShardMirrors::Copy(Watched& watched, std::int32_t number, const PartitionSt
         {environment_.shard, {id, serial}, topic.mirror->link, topic.name, copy->state()});
   }
   copy->RetryStop();
-  MirrorPartitionReport report = ReportOfMirrorLog(status, position);
+  MirrorPartitionReport report = ReportOfMirrorLog(topic, status, position);
   copy->AddTo(report);
   const bool keeps_failing = copy->HasFailedFor(kMirrorFailingAfter);
   CopyTotals& totals = pass_.totals[topic.mirror->link];
@@ -229,7 +230,7 @@ std::optional<MirrorPartitionReport> ShardMirrors::ReportOne(const metadata::Top
   Partition* partition = environment_.partitions.Find(topic.id, number);
   const PartitionMirror* log = partition != nullptr ? partition->mirror() : nullptr;
   if (log == nullptr) return std::nullopt;
-  auto out = ReportOfMirrorLog(partition->Status(), log->Position(topic.mirror->period));
+  auto out = ReportOfMirrorLog(topic, partition->Status(), log->Position(topic.mirror->period));
   out.leader = environment_.self.value;
   out.transactions = log->Transactions(topic.mirror->period);
   if (const Slot* slot = FindSlot({topic.id, number})) slot->copy->AddTo(out);

@@ -191,16 +191,13 @@ class StreamsMigration(MirrorTest):
         self.await_streams(lambda: sum(ends(self.source, REPARTITION, backups.EARLIEST)) > sum(copied_ends), "uncopied records are purged")
         self.link("resume")
         self.link.await_copy(self.source, *STREAMS_TOPICS)
-        self.wait(lambda: any(self.link.column(REPARTITION, "lost_records")), "the link reports the purged records")
+        self.assertEqual([0] * PARTITIONS, self.link.column(REPARTITION, "lost_records"), "purged records are no loss")
 
     def verify(self):
         report = self.link("verify", exit_codes=(NEEDS_ATTENTION,))
         self.assertEqual([(KEPT, 1)], [(each["topic"], each["offset"]) for each in report["differences"]])
-        self.assert_only_purged_records(report["problems"] + [each["subject"] for each in report["other_differences"]
-                                                              if each["effect"] in ("blocks", "loses")])
-
-    def assert_only_purged_records(self, complaints):
-        self.assertTrue(complaints and all(REPARTITION in each for each in complaints), complaints)
+        self.assertEqual([], report["problems"] + [each["subject"] for each in report["other_differences"]
+                                                   if each["effect"] in ("blocks", "loses")])
 
     def close_listener_within_a_transaction(self):
         def closed():
@@ -213,11 +210,8 @@ class StreamsMigration(MirrorTest):
         self.await_streams(closed, "the listener has closed within a transaction")
 
     def cut_over(self):
-        notes = self.link("promote", "--dry-run", exit_codes=(REFUSED,))["notes"]
-        self.assertIn(f"deleted records before they were copied: {REPARTITION}", " ".join(notes), "although producers still write")
         self.close_listener_within_a_transaction()
-        self.assert_only_purged_records(self.link("promote", exit_codes=(REFUSED,))["refusals"])
-        self.assertTrue(self.link("promote", "--accept-loss")["aborted_transactions"])
+        self.assertTrue(self.link("promote")["aborted_transactions"])
         purged = sum(ends(self.cluster, REPARTITION))
         marks = [store / "before-the-cut-over" for store in self.folder.glob(f"state/{APPLICATION}/*/rocksdb")]
         for mark in marks:

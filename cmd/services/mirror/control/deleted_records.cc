@@ -2,6 +2,7 @@
 #include "cmd/services/mirror/control/deleted_records.h"
 
 #include "base/text/parse_number.h"
+#include "broker/mirror/streams_topics.h"
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/admin/trim.h"
 #include "cmd/services/mirror/control/topics.h"
@@ -37,7 +38,7 @@ std::int64_t RetentionLimit(const metadata::ConfigMap& configs, const char* name
 
 // A size limit can delete records of any age, and so does Kafka Streams.
 bool IsCleanedAtAnyAge(const std::string& topic, const metadata::ConfigMap& configs) {
-  return RetentionLimit(configs, "retention.bytes") >= 0 || topic.ends_with("-repartition");
+  return RetentionLimit(configs, "retention.bytes") >= 0 || broker::NamesRepartitionTopic(topic);
 }
 
 // Sets `erased` where the copy has a record that the source's retention would have kept.

@@ -237,6 +237,21 @@ TEST_F(MirrorPull, M3OnlyABatchOrTheLogStartProvesAGap) {
   EXPECT_EQ(position.stop, MirrorStop::kNone);
 }
 
+TEST_F(MirrorPull, M3WhatKafkaStreamsPurgesIsNotLost) {
+  topic.name = "app-counts-repartition";
+  topic.configs = {{"retention.ms", "-1"}};
+  CopyTen();
+  source.start = source.end = 15;
+  source.Write(1);
+  Wait();
+  EXPECT_EQ(position.copied_end, 16);
+  EXPECT_EQ(Warning(MirrorWarning::kLostRecords), "");
+  topic.configs = {{"retention.bytes", "1000"}, {"retention.ms", "-1"}};
+  Publish();
+  Wait();
+  EXPECT_TRUE(Warning(MirrorWarning::kLostRecords).contains("lacks 5 records"));
+}
+
 // Kafka answers for an epoch that it has deleted with its log start.
 TEST_F(MirrorPull, M3ALostTailThatRetentionHidesIsReportedAsLostRecords) {
   CopyTen();
