@@ -242,6 +242,38 @@ TEST_F(GroupOfTheSameName, ALinkForSomeTopicsConfiguresOnlyTheirReaders) {
   EXPECT_EQ(Round(), Lines{"kronika.share.filter=region=eu"});
 }
 
+TEST_F(MirrorLinkWork, ALeftOutChangelogOfAMovingGroupIsALoss) {
+  source_.topics = {"g-counts-changelog", "other-counts-changelog", "t"};
+  link_.topics.include = {"t"};
+  ExpectRefusal("topics: g-counts-changelog of group g;");
+  Round();
+  EXPECT_TRUE(Mentions(Progress().problems, "with empty state"));
+  accept_loss_ = true;
+  EXPECT_TRUE(Mentions(Promotion().notes, "with empty state"));
+  EXPECT_EQ(writes_.back(), "end");
+}
+
+TEST_F(MirrorLinkWork, AChangelogIsNoLossIfItIsCopiedOrItsGroupStays) {
+  source_.topics = {"g-v2-counts-changelog", "t"};
+  link_.topics.include = {"t"};
+  const client::ClusterInfo source = to_source_.Describe(std::nullopt).value();
+  ListedOffsets offsets;
+  offsets.groups[{"g", client::GroupKind::kConsumer}][{"t", 0}] = {.offset = 7};
+  const auto is_lost = [&] {
+    const Sides sides{.link = link_, .source = source, .image = image_, .source_offsets = &offsets};
+    return !DescribeDifferences(Compare(sides).value(), Effect::kLoses).empty();
+  };
+  EXPECT_TRUE(is_lost());
+  offsets.not_selected = {"g-v2"};
+  EXPECT_FALSE(is_lost()) << "it belongs to another application";
+  offsets.not_selected.clear();
+  metadata::Topic copy{.name = "g-v2-counts-changelog", .id = Uuid{{3}}};
+  copy.mirror = metadata::TopicMirror{.link = Uuid{{8}}, .source_topic = source_.topic_id};
+  image_.topic_names.Set(copy.name, copy.id);
+  image_.topics.Set(copy.id, std::make_shared<metadata::Topic>(copy));
+  EXPECT_FALSE(is_lost()) << "another link copies it";
+}
+
 TEST(MirrorPromotionRequest, ItKeepsItsEarlierLayoutUnlessItAcceptsLoss) {
   const std::string plain = broker::WritePayload(broker::PromotionRequest{});
   const std::string accepting = broker::WritePayload(broker::PromotionRequest{.accept_loss = true});

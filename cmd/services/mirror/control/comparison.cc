@@ -6,6 +6,7 @@
 #include <iterator>
 #include <map>
 
+#include "broker/mirror/streams_topics.h"
 #include "cmd/services/mirror/control/local_groups.h"
 #include "cmd/services/mirror/control/topic_relation.h"
 #include "cmd/services/mirror/control/topics.h"
@@ -196,6 +197,33 @@ void CompareOffsets(const Sides& sides, Differences& out) {
     out.push_back({DifferenceKind::kGroupLeftOut, group});
 }
 
+// An application's id may begin with another's, so a topic belongs to the longest one that fits.
+Status AddLeftOutChangelogs(const Sides& sides, Differences& out) {
+  KRONIKA_ASSIGN(const auto selects, CompileTopicSelection(sides.link.topics));
+  const auto is_copied = [&](const auto& each) {
+    return each.second.offset >= 0 && IsPaired(sides, each.first.topic);
+  };
+  std::map<std::string_view, bool> resumes_here;
+  for (const std::string& group : sides.source_offsets->not_selected) resumes_here[group] = false;
+  for (const auto& [group, offsets] : sides.source_offsets->groups) {
+    if (group.second != client::GroupKind::kShare)
+      resumes_here[group.first] = std::ranges::any_of(offsets, is_copied);
+  }
+  for (const client::TopicInfo& each : sides.source.topics) {
+    if (!broker::NamesChangelogTopic(each.name) || selects(each.name) ||
+        IsSameTopic(each, sides.image.FindTopic(each.name)))
+      continue;
+    std::string_view group = each.name;
+    while (group.contains('-') && !resumes_here.contains(group))
+      group = group.substr(0, group.rfind('-'));
+    const auto owner = resumes_here.find(group);
+    if (owner != resumes_here.end() && owner->second)
+      out.push_back(
+          {DifferenceKind::kChangelogLeftOut, fmt::format("{} of group {}", each.name, group)});
+  }
+  return {};
+}
+
 bool IsOpen(const client::TransactionInfo& info) {
   return info.state == "Ongoing" || info.state.starts_with("Prepare");
 }
@@ -374,7 +402,10 @@ Result<Differences> Compare(const Sides& sides) {
   if (sides.late != nullptr) AddLateRecords(sides, out);
   if (sides.deleted != nullptr) AddDeletedRecords(sides, out);
   if (sides.topic_configs != nullptr) CompareTopicConfigs(sides, out);
-  if (sides.source_offsets != nullptr) CompareOffsets(sides, out);
+  if (sides.source_offsets != nullptr) {
+    CompareOffsets(sides, out);
+    KRONIKA_TRY(AddLeftOutChangelogs(sides, out));
+  }
   if (sides.producers != nullptr) CompareProducers(sides, out);
   if (sides.settings != nullptr && sides.only.empty()) KRONIKA_TRY(CompareSettings(sides, out));
   return SortedByKind(std::move(out));

@@ -116,8 +116,11 @@ constexpr auto kKindRows = std::to_array<KindRow>({
     {"group_configs_left_out", Effect::kLeftOut,
      "the configs of these groups are left out, because they are in use in the mirroring cluster, "
      "or read none of the link's topics: {}"},
+    {"changelog_left_out", Effect::kLoses,
+     "Kafka Streams would resume at its copied offsets with empty state, because the link leaves "
+     "out these changelog topics: {}; copy them with another link"},
 });
-static_assert(kKindRows.size() == std::to_underlying(DifferenceKind::kGroupConfigsLeftOut) + 1);
+static_assert(kKindRows.size() == std::to_underlying(DifferenceKind::kChangelogLeftOut) + 1);
 
 KindRow RowOf(DifferenceKind kind) {
   const std::size_t at = std::to_underlying(kind);

@@ -60,6 +60,7 @@ enum class DifferenceKind : std::uint8_t {
   kKeptRecords,
   kGroupNameTaken,
   kGroupConfigsLeftOut,
+  kChangelogLeftOut,
 };
 
 struct Difference {

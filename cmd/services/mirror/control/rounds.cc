@@ -25,7 +25,8 @@ bool IsUnread(DifferenceKind kind, const Sides& sides) {
   if (kind == kGroupConfigOnlyHere || kind == kGroupConfigsLeftOut)
     return !sides.settings->group_configs;
   if (kind == kPolicyDiffers || kind == kPolicyOnlyHere) return !sides.settings->topic_policies;
-  if (kind == kOffsetMetadata || kind == kGroupLeftOut) return sides.source_offsets == nullptr;
+  if (kind == kOffsetMetadata || kind == kGroupLeftOut || kind == kChangelogLeftOut)
+    return sides.source_offsets == nullptr;
   return (kind == kOffsetsOnlyHere || kind == kGroupNameTaken) &&
          (sides.source_offsets == nullptr || sides.local_offsets == nullptr);
 }

@@ -72,4 +72,11 @@ bool MirrorsUs(const client::TopicInfo& original, Term epoch_floor) {
   });
 }
 
+bool IsSameTopic(const client::TopicInfo& original, const metadata::TopicPtr& here) {
+  if (!here) return false;
+  if (here->id == original.id) return true;
+  return here->mirror && (here->mirror->source_topic == original.id ||
+                          MirrorsUs(original, here->mirror->epoch_floor));
+}
+
 }  // namespace kronika::mirror::control

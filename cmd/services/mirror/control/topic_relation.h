@@ -33,4 +33,7 @@ TopicRelation RelationOf(const client::TopicInfo& original, const metadata::Mirr
 // Whether a reversal has made `original` a mirror of the topic whose mirror here had that floor.
 bool MirrorsUs(const client::TopicInfo& original, Term epoch_floor);
 
+// Whether any link has made one of the two a copy of the other. `here` may be null.
+bool IsSameTopic(const client::TopicInfo& original, const metadata::TopicPtr& here);
+
 }  // namespace kronika::mirror::control
