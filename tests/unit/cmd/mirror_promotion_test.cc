@@ -274,6 +274,58 @@ TEST_F(MirrorLinkWork, AChangelogIsNoLossIfItIsCopiedOrItsGroupStays) {
   EXPECT_FALSE(is_lost()) << "another link copies it";
 }
 
+// An earlier link has brought the producers of another source. This source's "x" has the id 9.
+class SecondSource : public MirrorLinkWork {
+ protected:
+  SecondSource() {
+    image_.skipped_producer_ids = {{.first = 0, .end = 1000}, {.first = 1000, .end = 2000}};
+    image_.next_producer_id = 2000;
+  }
+  static void WriteToAudit(client::FakeBroker& cluster, std::int64_t producer) {
+    cluster.Serve<kafka::DescribeProducersRequest>([producer](const auto&, auto& out) {
+      auto& topic = out.topics.emplace_back();
+      topic.name = "audit";
+      topic.partitions.emplace_back().active_producers.push_back({.producer_id = producer});
+    });
+  }
+};
+
+TEST_F(SecondSource, NoTwoTransactionalIdsGetTheSameProducerId) {
+  AddTopic("__transaction_state", Uuid{{7}});
+  std::int64_t producer_of_y = 9;
+  local_.Serve<kafka::ListTransactionsRequest>(
+      [](const auto&, auto& out) { out.transaction_states.push_back({.transactional_id = "y"}); });
+  local_.Serve<kafka::DescribeTransactionsRequest>([&](const auto& in, auto& out) {
+    if (in.transactional_ids.at(0) == "y") {
+      out.transaction_states.push_back({.transactional_id = "y", .producer_id = producer_of_y});
+    } else {
+      out.transaction_states.push_back(
+          {.error_code = KafkaError::kTransactionalIdNotFound, .transactional_id = "x"});
+    }
+  });
+  EXPECT_TRUE(Mentions(Promotion().notes, "restart their producers when they move: x"));
+  EXPECT_EQ(writes_, (Lines{"commit 7", "end"}));
+  producer_of_y = 8;
+  Promotion();
+  EXPECT_EQ(writes_, (Lines{"commit 7", "adopt 9", "end"}));
+}
+
+TEST_F(SecondSource, TwoProducersWithOneIdInAPartitionNeedConsent) {
+  source_.topics = {"audit", "t"};
+  link_.topics.exclude = {"audit"};
+  AddTopic("audit", Uuid{{3}}, Uuid{{8}});
+  local_.Serve<kafka::MetadataRequest>([](const auto&, auto& out) {
+    out.brokers.push_back({.node_id = 1, .host = "127.0.0.1", .port = 1});
+    out.topics.push_back({.name = "audit"});
+    out.topics.back().partitions.push_back({.leader_id = 1});
+  });
+  WriteToAudit(source_, 5);
+  WriteToAudit(local_, 5);
+  ExpectRefusal("audit-0 (producer 5)");
+  WriteToAudit(local_, 6);
+  EXPECT_EQ(Promotion().refusals, Lines{});
+}
+
 TEST(MirrorPromotionRequest, ItKeepsItsEarlierLayoutUnlessItAcceptsLoss) {
   const std::string plain = broker::WritePayload(broker::PromotionRequest{});
   const std::string accepting = broker::WritePayload(broker::PromotionRequest{.accept_loss = true});

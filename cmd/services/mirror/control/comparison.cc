@@ -272,6 +272,10 @@ void CompareProducers(const Sides& sides, Differences& out) {
   }
   for (const std::int64_t id : FindCollidingProducerIds(sides))
     out.push_back({DifferenceKind::kProducerIdCollides, std::to_string(id)});
+  for (const auto& [where, id] : producers.shared) {
+    out.push_back(
+        {DifferenceKind::kProducerIdShared, fmt::format("{} (producer {})", where.Describe(), id)});
+  }
   if (sides.ends != nullptr) AddUnlistedTransactions(sides, out);
 }
 

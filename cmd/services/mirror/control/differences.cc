@@ -57,14 +57,14 @@ constexpr auto kKindRows = std::to_array<KindRow>({
      "these transactional ids have an open transaction, which the promotion aborts; most clients "
      "then fail with a fatal error, so pause them between two transactions, or restart them: {}"},
     {"transactional_id_collides", Effect::kRestarts,
-     "a promotion does not copy these transactional ids, since this cluster has given out their "
-     "producer ids too; restart their producers when they move: {}"},
+     "a promotion does not copy these transactional ids, since their producer ids are in use here "
+     "too; restart their producers when they move: {}"},
     {"transactional_id_in_use", Effect::kRestarts,
      "these transactional ids have another producer here; a promotion does not copy those that "
      "were used here since the link was created, and their producers must then restart: {}"},
     {"producer_id_collides", Effect::kRestarts,
-     "this cluster has also assigned these producer ids, so restart their producers after a "
-     "promotion: {}"},
+     "this cluster or another source has also assigned these producer ids, so restart their "
+     "producers after a promotion: {}"},
     {"created_after_end", Effect::kStays,
      "these topics exist only at the source, and the link has ended: {}"},
     {"topic_only_here", Effect::kStays, "these topics exist only in the mirroring cluster: {}"},
@@ -119,8 +119,12 @@ constexpr auto kKindRows = std::to_array<KindRow>({
     {"changelog_left_out", Effect::kLoses,
      "Kafka Streams would resume at its copied offsets with empty state, because the link leaves "
      "out these changelog topics: {}; copy them with another link"},
+    {"producer_id_shared", Effect::kLoses,
+     "different producers write under the same id to these partitions of both clusters, so new "
+     "records could be dropped as duplicates: {}; stop those at the source, and start them anew "
+     "after the promotion"},
 });
-static_assert(kKindRows.size() == std::to_underlying(DifferenceKind::kChangelogLeftOut) + 1);
+static_assert(kKindRows.size() == std::to_underlying(DifferenceKind::kProducerIdShared) + 1);
 
 KindRow RowOf(DifferenceKind kind) {
   const std::size_t at = std::to_underlying(kind);

@@ -61,6 +61,7 @@ enum class DifferenceKind : std::uint8_t {
   kGroupNameTaken,
   kGroupConfigsLeftOut,
   kChangelogLeftOut,
+  kProducerIdShared,
 };
 
 struct Difference {

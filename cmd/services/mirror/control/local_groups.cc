@@ -1,6 +1,8 @@
 // See local_groups.h.
 #include "cmd/services/mirror/control/local_groups.h"
 
+#include "cmd/services/mirror/control/topic_relation.h"
+
 namespace kronika::mirror::control {
 
 namespace {
@@ -34,10 +36,7 @@ GroupNames FindUnrelatedGroups(const metadata::Image& image, const Uuid& link,
         !HasOffsetInTopic(image, offsets, is_mirror))
       out.insert(group.first);
   }
-  const auto is_reversed = [](const metadata::TopicPtr& topic) {
-    return topic->mirror && !topic->mirror->begins_at.empty();
-  };
-  if (!out.empty() && std::ranges::any_of(TopicsOfLink(image, link), is_reversed)) out.clear();
+  if (!out.empty() && IsReversedLink(image, link)) out.clear();
   return out;
 }
 

@@ -4,6 +4,7 @@
 #include "base/text/name_list.h"
 #include "broker/coordinator/transaction/records.h"
 #include "cmd/services/mirror/control/coordinator_batches.h"
+#include "cmd/services/mirror/control/topic_relation.h"
 #include "proto/kafka/constants.h"
 #include "proto/kafka/describe_transactions.h"
 #include "proto/kafka/init_producer_id.h"
@@ -91,6 +92,71 @@ Result<ProducersOfIds> ReadLocalProducers(client::Cluster& local, const SourceTr
   return out;
 }
 
+using TopicsWithProducers = std::vector<const client::TopicInfo*>;
+
+Result<ProducersInPartitions> ListProducersIn(client::Cluster& cluster,
+                                              const TopicsWithProducers& topics) {
+  std::map<std::int32_t, std::vector<client::TopicPartition>> by_leader;
+  for (const client::TopicInfo* topic : topics) {
+    for (const client::PartitionInfo& each : topic->partitions)
+      by_leader[each.leader].push_back({topic->name, each.index});
+  }
+  ProducersInPartitions out;
+  const auto add = [&](const client::PartitionProducer& each) {
+    out.emplace(each.where, each.producer.id);
+  };
+  for (auto& [leader, partitions] : by_leader)
+    KRONIKA_TRY(client::DescribeProducers(cluster, leader, std::move(partitions), add));
+  return out;
+}
+
+// A producer that moves goes on writing to the topics of the same names, also to those that the
+// link leaves out. A partition would take it for the other producer with its id.
+Status AddSharedProducers(Session& session, const metadata::Image& image, ListedProducers& out) {
+  // There the same id is the same producer, which has written here before it moved to the source.
+  if (IsReversedLink(image, session.link.id)) return {};
+  KRONIKA_ASSIGN(const auto source, DescribeSource(session));
+  KRONIKA_ASSIGN(const auto selects, CompileTopicSelection(session.link.topics));
+  TopicsWithProducers theirs;
+  std::vector<std::string> names;
+  for (const client::TopicInfo& each : source.topics) {
+    const metadata::TopicPtr here = image.FindTopic(each.name);
+    if (!here || IsSameTopic(each, here) ||
+        RelationOf(each, session.link, selects, image) != TopicRelation::kNotSelected)
+      continue;
+    theirs.push_back(&each);
+    names.push_back(each.name);
+  }
+  if (names.empty()) return {};
+  KRONIKA_ASSIGN(const auto local, session.local.Describe(names));
+  TopicsWithProducers ours;
+  for (const client::TopicInfo& each : local.topics) ours.push_back(&each);
+  KRONIKA_ASSIGN(const auto writing_here, ListProducersIn(session.local, ours));
+  if (writing_here.empty()) return {};
+  KRONIKA_ASSIGN(out.shared, ListProducersIn(session.source, theirs));
+  std::erase_if(out.shared, [&](const auto& each) { return !writing_here.contains(each); });
+  return {};
+}
+
+// Two transactional ids with one producer id would end each other's transactions in any partition
+// that both use, such as one of the offsets topic.
+Status AddIdsHeldHere(Session& session, ListedProducers& out) {
+  const auto is_new = [&](const client::TransactionInfo& each) {
+    const auto known = out.here.find(each.id);
+    return known == out.here.end() || known->second != each.producer.id;
+  };
+  if (std::ranges::none_of(out.transactions, is_new)) return {};
+  KRONIKA_ASSIGN(const auto listed, client::ListTransactions(session.local, {}));
+  for (const client::TransactionInfo& each : listed) out.held_here.insert(each.producer.id);
+  return {};
+}
+
+// The creation of each link has skipped a range of ids.
+bool HasHadAnotherLink(const metadata::Image& image) {
+  const auto is_creation = [](const auto& range) { return range.first < range.end; };
+  return std::ranges::count_if(image.skipped_producer_ids, is_creation) > 1;
+}
+
 Status AddActiveProducers(Session& session, const client::ClusterInfo& source,
                           const std::vector<metadata::TopicPtr>& topics,
                           std::set<std::int64_t>& out) {
@@ -106,13 +172,17 @@ Status AddActiveProducers(Session& session, const client::ClusterInfo& source,
 
 bool ListedProducers::Collides(const client::TransactionInfo& info) const {
   const auto known = here.find(info.id);
-  return IsAmong(own, info.producer.id) &&
+  return (IsAmong(own, info.producer.id) || held_here.contains(info.producer.id)) &&
          (known == here.end() || known->second != info.producer.id);
 }
 
 Result<ListedProducers> ReadTransactionalIds(Session& session) {
   KRONIKA_ASSIGN(const auto image, session.target.Image());
   ListedProducers out{.own = OwnProducerIdsBelow(*image, session.shared_producer_ids_end)};
+  if (HasHadAnotherLink(*image)) {
+    session.NoteFailure("compare the producers of topics that both clusters have",
+                        AddSharedProducers(session, *image, out));
+  }
   auto listed = client::ListTransactions(session.source, {});
   if (!listed && listed.error().code == ErrorCode::kUnsupported) {
     session.notes.emplace_back(
@@ -125,21 +195,16 @@ Result<ListedProducers> ReadTransactionalIds(Session& session) {
   // Looking for a coordinator would create this topic.
   if (image->FindTopic(kafka::kTransactionTopic)) {
     KRONIKA_ASSIGN(out.here, ReadLocalProducers(session.local, out.transactions));
+    if (HasHadAnotherLink(*image)) KRONIKA_TRY(AddIdsHeldHere(session, out));
   }
   return out;
 }
 
 Result<std::set<std::int64_t>> ListProducersOf(Session& session, const client::ClusterInfo& source,
                                                const std::vector<metadata::TopicPtr>& topics) {
-  std::map<std::int32_t, std::vector<client::TopicPartition>> by_leader;
-  for (const client::TopicInfo* original : FindOriginals(source, topics)) {
-    for (const client::PartitionInfo& each : original->partitions)
-      by_leader[each.leader].push_back({original->name, each.index});
-  }
+  KRONIKA_ASSIGN(const auto listed, ListProducersIn(session.source, FindOriginals(source, topics)));
   std::set<std::int64_t> out;
-  const auto add = [&](const client::PartitionProducer& each) { out.insert(each.producer.id); };
-  for (auto& [leader, partitions] : by_leader)
-    KRONIKA_TRY(client::DescribeProducers(session.source, leader, std::move(partitions), add));
+  for (const auto& [where, id] : listed) out.insert(id);
   return out;
 }
 

@@ -12,6 +12,7 @@
 namespace kronika::mirror::control {
 
 using SourceTransactions = std::vector<client::TransactionInfo>;
+using ProducersInPartitions = std::set<std::pair<client::TopicPartition, std::int64_t>>;
 
 struct ListedProducers {
   SourceTransactions transactions = {};  // all of the source's that have a producer
@@ -19,6 +20,11 @@ struct ListedProducers {
   std::map<std::string, std::int64_t> here = {};
   std::vector<metadata::ProducerIdRange> own = {};  // that both clusters may have given out
   std::set<std::int64_t> active = {};               // those among `own` that the source's logs know
+  // These two are read only once this cluster has had another link, whose source may have given
+  // out the same ids. The producer ids of this cluster's transactional ids:
+  std::set<std::int64_t> held_here = {};
+  // The ids that write to a partition in both clusters, although neither topic is the other's copy.
+  ProducersInPartitions shared = {};
 
   // Whether its producer id may be another producer's here. It is not if it belongs to the same
   // transactional id, as after a switch there and back.

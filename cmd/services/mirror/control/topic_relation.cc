@@ -72,6 +72,13 @@ bool MirrorsUs(const client::TopicInfo& original, Term epoch_floor) {
   });
 }
 
+bool IsReversedLink(const metadata::Image& image, const Uuid& link) {
+  const auto is_reversed = [](const metadata::TopicPtr& topic) {
+    return topic->mirror && !topic->mirror->begins_at.empty();
+  };
+  return std::ranges::any_of(TopicsOfLink(image, link), is_reversed);
+}
+
 bool IsSameTopic(const client::TopicInfo& original, const metadata::TopicPtr& here) {
   if (!here) return false;
   if (here->id == original.id) return true;

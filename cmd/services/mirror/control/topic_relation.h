@@ -33,6 +33,9 @@ TopicRelation RelationOf(const client::TopicInfo& original, const metadata::Mirr
 // Whether a reversal has made `original` a mirror of the topic whose mirror here had that floor.
 bool MirrorsUs(const client::TopicInfo& original, Term epoch_floor);
 
+// Whether a reversal has created the link, and continues a topic that this cluster had before.
+bool IsReversedLink(const metadata::Image& image, const Uuid& link);
+
 // Whether any link has made one of the two a copy of the other. `here` may be null.
 bool IsSameTopic(const client::TopicInfo& original, const metadata::TopicPtr& here);
 
