@@ -98,8 +98,8 @@ Status AddLog(Directories directories, Uuid id, Contents& out, Watcher& watcher)
   return {};
 }
 
-Status ReadGroups(Directories directories, const KafkaTopic& offsets, Contents& out,
-                  Watcher& watcher) {
+Status ReadGroups(Directories directories, const KafkaTopic& offsets, bool counts_are_inferred,
+                  Contents& out, Watcher& watcher) {
   KafkaGroups all;
   std::size_t missing = 0;
   for (const auto& [number, replicas] : offsets.replicas) {
@@ -126,7 +126,14 @@ Status ReadGroups(Directories directories, const KafkaTopic& offsets, Contents& 
   }
   for (const auto& [group, committed] : all.committed) {
     for (const auto& [where, offset] : committed) {
-      if (out.Has(where)) out.groups[group][where] = offset;
+      if (out.Has(where)) {
+        out.groups[group][where] = offset;
+      } else if (counts_are_inferred && out.Has({where.topic, 0})) {
+        out.is_incomplete = true;
+        watcher.Warn(where.Describe() +
+                     " has committed offsets, but is in no directory; specify the log directories "
+                     "of more brokers");
+      }
     }
   }
   return {};
@@ -200,7 +207,8 @@ Result<Contents> ReadKafka(Directories directories, const RestoreChoices& choice
     watcher.Warn(SchemasLeftOutText());
   const auto offsets = kafka.topics.find(std::string(kOffsetsTopic));
   if (choices.groups && offsets != kafka.topics.end())
-    KRONIKA_TRY(ReadGroups(directories, offsets->second, out, watcher));
+    KRONIKA_TRY(
+        ReadGroups(directories, offsets->second, /*counts_are_inferred=*/!logged, out, watcher));
   Contents all;
   all.groups = out.groups;
   for (const auto& [name, from] : kafka.topics) all.topics.emplace_back(name);

@@ -358,7 +358,9 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents,
                            .defaults = defaults,
                            .replication_factor_chosen = choices.replication_factor.has_value()};
   KRONIKA_TRY(CheckDifferences(cluster, contents, out, target, watcher));
-  KRONIKA_TRY(CheckLosses(out, defaults, choices, contents.is_incomplete));
+  KRONIKA_ASSIGN(const bool groups_lose,
+                 RestoreGroupConfigs(cluster, contents, /*dry_run=*/true, watcher));
+  KRONIKA_TRY(CheckLosses(out, defaults, choices, contents.is_incomplete || groups_lose));
   watcher.Begin(Stage::kCopying, offsets);
   return out;
 }
@@ -406,7 +408,7 @@ Status Carry(Cluster& cluster, const Contents& contents, std::vector<TopicRestor
   KRONIKA_TRY(LoadWithoutCopying(cluster, topics, watcher));
   for (TopicRestore& topic : topics) KRONIKA_TRY(topic.Load());
   // Before the groups: a restore that goes on leaves the configs of those that have begun alone.
-  KRONIKA_TRY(RestoreGroupConfigs(cluster, contents.settings, watcher));
+  KRONIKA_TRY(RestoreGroupConfigs(cluster, contents, /*dry_run=*/false, watcher));
   for (const client::GroupKind kind : kGroupKinds)
     KRONIKA_TRY(RestoreGroups(cluster, kind, contents.GroupsOf(kind), watcher));
   KRONIKA_TRY(RestoreSettings(cluster, contents.settings, watcher));

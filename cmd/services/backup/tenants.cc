@@ -33,15 +33,15 @@ Result<ConfigMap> ConfigsOfGroup(Cluster& cluster, const std::string& group) {
   return out;
 }
 
-// What the cluster will never take is left out, with a warning that ends in `consequence`.
-Status SetOrWarn(Cluster& cluster, const std::string& group,
-                 const std::vector<client::ConfigEdit>& edits, std::string_view consequence,
-                 Watcher& watcher) {
-  if (edits.empty()) return {};
-  Status set = client::AlterConfigs(cluster, ConfigOwner::Group(group), edits, /*dry_run=*/false);
-  if (set || set.error().code != ErrorCode::kInvalidArgument) return set;
+// False: the cluster will never take them. The warning then ends in `consequence`.
+Result<bool> SetOrWarn(Cluster& cluster, const client::ConfigChange& change, bool dry_run,
+                       std::string_view consequence, Watcher& watcher) {
+  if (change.edits.empty()) return true;
+  const Status set = client::AlterConfigs(cluster, change.owner, change.edits, dry_run);
+  if (set || set.error().code != ErrorCode::kInvalidArgument)
+    return set.transform([] { return true; });
   watcher.Warn(fmt::format("{}; {}", set.error().Describe(), consequence));
-  return {};
+  return false;
 }
 
 Result<bool> HasShareGroup(Cluster& cluster, const std::string& group) {
@@ -64,10 +64,24 @@ void WarnOfEndedRecords(const std::string& group, const std::pair<std::string, s
                      group, name, value));
 }
 
+bool HasBacklog(const Contents& contents, const std::string& group) {
+  const auto starts = contents.share_groups.find(group);
+  if (starts == contents.share_groups.end()) return false;
+  return std::ranges::any_of(starts->second, [&](const auto& each) {
+    const auto& [where, start] = each;
+    const auto topic = std::ranges::find(contents.topics, where.topic, &StoredTopic::name);
+    return contents.Has(where) &&
+           start.offset < topic->partitions[static_cast<std::size_t>(where.partition)].end;
+  });
+}
+
 // In one request, since the configs of a group are checked against each other. The dead-letter
 // topic goes alone: these brokers may want another prefix, which must not cost the other configs.
-Status RestoreConfigsOfGroup(Cluster& cluster, const std::string& group, const ConfigMap& configs,
-                             Watcher& watcher) {
+// Returns whether the group may lose records by what it gets, or by what it does not get.
+Result<bool> RestoreConfigsOfGroup(Cluster& cluster, const Contents& contents,
+                                   const std::string& group, bool dry_run, Watcher& watcher) {
+  const ConfigMap& configs = contents.settings.group_configs.at(group);
+  bool expires_backlog = false;
   KRONIKA_ASSIGN(const auto present, ConfigsOfGroup(cluster, group));
   std::vector<client::ConfigEdit> edits, dead_letters;
   for (const auto& [name, value] : configs) {
@@ -87,12 +101,18 @@ Status RestoreConfigsOfGroup(Cluster& cluster, const std::string& group, const C
       KRONIKA_ASSIGN(const bool known, present.empty() ? HasShareGroup(cluster, group) : true);
       WarnOfEndedRecords(group, {name, value}, known, watcher);
       if (known) continue;  // the operator may have taken it away since
+      if (name == "kronika.share.ttl.ms" && value != "-1")
+        expires_backlog = HasBacklog(contents, group);
     }
     (name == metadata::kDeadLetterTopicConfig ? dead_letters : edits).push_back({name, value});
   }
-  KRONIKA_TRY(SetOrWarn(cluster, group, edits, "its configs are skipped", watcher));
-  return SetOrWarn(cluster, group, dead_letters,
-                   "until one is set, its rejected records are dropped", watcher);
+  const auto owner = ConfigOwner::Group(group);
+  KRONIKA_ASSIGN(const bool has_configs,
+                 SetOrWarn(cluster, {owner, edits}, dry_run, "its configs are skipped", watcher));
+  KRONIKA_ASSIGN(const bool has_dead_letters,
+                 SetOrWarn(cluster, {owner, dead_letters}, dry_run,
+                           "until one is set, its rejected records are dropped", watcher));
+  return expires_backlog || !has_configs || !has_dead_letters;
 }
 
 }  // namespace
@@ -105,23 +125,26 @@ Status ReadTenants(Cluster& cluster, bool with_groups, Settings& out, Watcher& w
     KRONIKA_TRY(watcher.Passed(0, 0));
     auto configs = ConfigsOfGroup(cluster, group);
     if (client::IsDenied(configs)) {
-      watcher.Warn("the configs of group " + group +
-                   " are skipped: they need DESCRIBE_CONFIGS on it");
-    } else if (!configs) {
-      return std::unexpected(std::move(configs).error());
-    } else if (!configs->empty()) {
-      out.group_configs[group] = std::move(*configs);
+      return Fail(ErrorCode::kDenied,
+                  "its configs need DESCRIBE_CONFIGS on it, unless groups are left out",
+                  "group " + group);
     }
+    KRONIKA_TRY(configs);
+    if (!configs->empty()) out.group_configs[group] = std::move(*configs);
   }
   return {};
 }
 
-Status RestoreGroupConfigs(Cluster& cluster, const Settings& settings, Watcher& watcher) {
-  for (const auto& [group, configs] : settings.group_configs) {
+Result<bool> RestoreGroupConfigs(Cluster& cluster, const Contents& contents, bool dry_run,
+                                 Watcher& watcher) {
+  bool loses_records = false;
+  for (const auto& [group, configs] : contents.settings.group_configs) {
     KRONIKA_TRY(watcher.Passed(0, 0));
-    KRONIKA_TRY(RestoreConfigsOfGroup(cluster, group, configs, watcher));
+    KRONIKA_ASSIGN(const bool loses,
+                   RestoreConfigsOfGroup(cluster, contents, group, dry_run, watcher));
+    loses_records = loses_records || loses;
   }
-  return {};
+  return loses_records;
 }
 
 Status RestoreQuotas(Cluster& cluster, const client::Quotas& quotas, Watcher& watcher) {

@@ -8,13 +8,15 @@
 
 namespace kronika::backup {
 
-// A cluster that is too old to list them has none. A group whose configs the caller may not read
-// is left out with a warning.
+// A cluster that is too old to list them has none. kDenied: the caller may not read
+// some group's configs.
 Status ReadTenants(client::Cluster& cluster, bool with_groups, Settings& out, Watcher& watcher);
 
 // These two set what the cluster lacks. What it will never take is left out with a warning, and
-// so are the filter and the lifetime of a group that it knows.
-Status RestoreGroupConfigs(client::Cluster& cluster, const Settings& settings, Watcher& watcher);
+// so are the filter and the lifetime of a group that it knows. The first returns whether a group may
+// lose records: it lacks a config, or gets a lifetime that its restored backlog may have outlived.
+Result<bool> RestoreGroupConfigs(client::Cluster& cluster, const Contents& contents, bool dry_run,
+                                 Watcher& watcher);
 Status RestoreQuotas(client::Cluster& cluster, const client::Quotas& quotas, Watcher& watcher);
 
 }  // namespace kronika::backup

@@ -113,7 +113,9 @@ class ShareGroupCommands(ClusterTest):
 
     def test_a_filter_that_was_taken_away_does_not_come_back(self):
         source, folder = self.target(), self.folder / "filtered"
-        for words in ("topic create jobs", "group reset-offsets workers --share --topic jobs --to-earliest",
+        self.rows("topic create jobs", source)
+        source.command("topic", "produce", "jobs", stdin="waiting\n")
+        for words in ("group reset-offsets workers --share --topic jobs --to-earliest",
                       "group config workers kronika.share.filter=region=eu kronika.share.ttl.ms=60000",
                       "group config unborn share.auto.offset.reset=earliest", f"backup {folder}",
                       "group config workers --reset kronika.share.filter --reset kronika.share.ttl.ms", "topic delete jobs --now"):
@@ -123,7 +125,10 @@ class ShareGroupCommands(ClusterTest):
 
         target = self.target()
         self.rows("topic create other", target)
-        told = target.command("restore", folder).stderr
+        refused = target.command("restore", folder, "--dry-run", check=False)
+        self.assertEqual(1, refused.returncode, "the backlog may have expired")
+        self.assertIn("--accept-loss", refused.stderr)
+        told = target.command("restore", folder, "--accept-loss").stderr
         self.assertIn("the configs of 1 group are skipped (unborn)", told)
         self.assertIn("gets kronika.share.ttl.ms=60000, which expires records without delivering them", told)
         self.assertEqual(["kronika.share.filter", "kronika.share.ttl.ms"], [each["key"] for each in self.rows("group config", target)])

@@ -212,6 +212,24 @@ TEST_F(KafkaFiles, ShareGroupsAreNamedUnlessTheyWereDeleted) {
   EXPECT_EQ(groups.share_groups, std::set<std::string>{"kept"});
 }
 
+TEST_F(KafkaFiles, AnOffsetShowsAPartitionThatTheDirectoriesLack) {
+  const Slice key =
+      kafka::EncodeKey(kafka::OffsetCommitKey{.group = "readers", .topic = "t", .partition = 1});
+  const Slice value = kafka::EncodeVersioned(kafka::OffsetCommitValue{.offset = 1}, 4);
+  Write("one/__consumer_offsets-0", 0,
+        {Parsed(wal::RecordBuilder({}).Add({.key = key.text(), .value = value.text()}).Build())});
+  Write("one/t-0", 0, {Plain(0, "a")});
+  const auto is_incomplete = [&] {
+    const auto directories = OpenKafkaDirectories({{folder_ + "/one"}}).value();
+    return ReadKafka(directories, {.configs = {{"cleanup.policy", "delete"}}}, *this)
+        .value()
+        .is_incomplete;
+  };
+  EXPECT_TRUE(is_incomplete());
+  Write("one/t-1", 0, {Plain(0, "a")});
+  EXPECT_FALSE(is_incomplete());
+}
+
 TEST_F(KafkaFiles, AShareGroupIsALossUnlessGroupsAreSkipped) {
   wal::RecordBuilder builder({.base_offset = 0});
   const Slice key = kafka::EncodeKey(kafka::ShareGroupMetadataKey{.group_id = "workers"});
